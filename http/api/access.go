@@ -18,164 +18,172 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Access says who may use an operation. The zero value lets in nobody but administrators, so that
-// what is forgotten is closed. The operator's token opens all.
+// Access is the access policy of an operation. The zero value allows only administrators, so an
+// operation without an explicit policy is closed to ordinary users. The operator token satisfies
+// every policy.
 type Access int
 
-// Those who may use an operation.
+// The access policies.
 const (
-	Admin   Access = iota // the session of an administrator of the realm, or of the top level for what all realms share
-	Support               // of somebody with that role there, or an administrator
-	Reader                // of anybody with a role there
-	Caller                // any valid session, in header or cookie
-	Holder                // who has the session token that the request names: it is its own credential
-	Anyone                // no credential
+	Admin       Access = iota // an administrator of the realm, or of the top-level realm for global resources
+	Support                   // a user with the support or administrator role in the realm
+	Reader                    // a user with any administrative role in the realm
+	AnySession                // any valid session, sent in a header or a cookie
+	TokenHolder               // the session token that the request is about serves as the credential
+	Anyone                    // no credential is required
 )
 
-// role is what has to be held in a realm.
-func (a Access) role() realm.Role {
+// requiredRole returns the lowest role in a realm that satisfies the access policy.
+func (a Access) requiredRole() realm.Role {
 	switch a {
 	case Support:
 		return realm.Support
 	case Reader:
 		return realm.Reader
-	case Caller, Holder, Anyone:
+	case AnySession, TokenHolder, Anyone:
 		return realm.User
 	case Admin:
 	}
 	return realm.Administrator
 }
 
-// ByOperator stands for the bearer of the operator's token in Request.By.
-const ByOperator = "operator"
+// OperatorID is the value of Request.CallerID for a request that is authenticated with the operator
+// token.
+const OperatorID = "operator"
 
-type byKey struct{}
+type callerIDKey struct{}
 
-// By names who was let in to change something, for records of who changed what; empty for a
-// context that is of no such request.
-func By(ctx context.Context) string {
-	by, _ := ctx.Value(byKey{}).(string)
-	return by
+// CallerIDFromContext returns the ID of the authorized caller, for audit records of changes. It
+// returns "" unless ctx belongs to an authorized request that modifies data.
+func CallerIDFromContext(ctx context.Context) string {
+	id, _ := ctx.Value(callerIDKey{}).(string)
+	return id
 }
 
-// Admit judges who asks. An unknown or dead session is 401, a session without
-// the right 403, and a store that cannot tell is neither.
-func (r *Request) Admit(who Access) error {
-	if who == Anyone || who == Holder {
+// Authorize checks the caller against an access policy and sets r.CallerID. An unknown or expired
+// session results in 401 and a missing role in 403. If the session store is unavailable, Authorize
+// returns the store's error instead of either status.
+func (r *Request) Authorize(access Access) error {
+	if access == Anyone || access == TokenHolder {
 		return nil
 	}
-	operator, err := r.Operator()
+	isOperator, err := r.IsOperator()
 	switch {
 	case err != nil:
 		return err
-	case operator:
-		r.By = ByOperator
+	case isOperator:
+		r.CallerID = OperatorID
 		return nil
 	}
-	caller, err := r.Caller()
+	caller, err := r.CallerSession()
 	if err != nil {
 		return err
 	}
-	r.By = caller.Principal.UniversalID
-	if err := r.demand(caller, who.role(), r.Realm); err != nil {
+	r.CallerID = caller.Principal.UniversalID
+	if err := r.requireRole(caller, access.requiredRole(), r.Realm); err != nil {
 		return err
 	}
 	r.Touch(caller)
 	return nil
 }
 
-// Holds reports whether a session gives a role in a realm. Whoever has one has it in the
-// realm of the account and all below it, in sessions that were made as that realm demands.
-func (r *Request) Holds(x session.Session, role realm.Role, in realm.Name) (bool, error) {
-	err := r.demand(x, role, in)
-	if told, ok := errors.AsType[Error](err); ok && told.Status == http.StatusForbidden {
+// HasRole reports whether a session has at least the given role in a realm. A role applies in the
+// user's own realm and all its subrealms, but only if the session meets the login requirements that
+// the user's realm sets for administrators.
+func (r *Request) HasRole(sess session.Session, role realm.Role, realmName realm.Name) (bool, error) {
+	err := r.requireRole(sess, role, realmName)
+	if apiErr, ok := errors.AsType[Error](err); ok && apiErr.Status == http.StatusForbidden {
 		return false, nil
 	}
 	return err == nil, err
 }
 
-// demand is Holds with the reason why not, for the client.
-func (r *Request) demand(x session.Session, role realm.Role, in realm.Name) error {
+// requireRole returns nil if a session has at least the given role in a realm, or else a 403 error
+// that explains what is missing: the role itself, a specific journey, an authentication level or a
+// second factor.
+func (r *Request) requireRole(sess session.Session, role realm.Role, realmName realm.Name) error {
 	if role == realm.User {
 		return nil
 	}
-	home := x.Principal.Realm
-	if !in.IsWithin(home) {
-		return Lacks(role, in)
+	homeRealm := sess.Principal.Realm
+	if !realmName.IsWithin(homeRealm) {
+		return MissingRole(role, realmName)
 	}
-	has, err := realm.Administrator, error(nil)
-	if !x.Admin {
-		has, err = r.h.cfg.Role(r.Context(), x.Principal)
+	userRole, err := realm.Administrator, error(nil)
+	if !sess.Admin {
+		userRole, err = r.handler.cfg.Role(r.Context(), sess.Principal)
 	}
 	switch {
 	case err != nil:
 		return err
-	case has < role:
-		return Lacks(role, in)
+	case userRole < role:
+		return MissingRole(role, realmName)
 	}
-	settings, err := r.SettingsOf(home)
+	settings, err := r.RealmSettings(homeRealm)
 	if err != nil {
 		return err
 	}
-	switch wanted := settings.Administrators; {
-	case wanted.Journey != "" && !slices.Contains(x.Trees, wanted.Journey):
-		return Error{Status: http.StatusForbidden, Message: "This operation requires a login with the journey " + wanted.Journey + ": log in again with that journey"}
-	case x.AuthLevel < wanted.Level:
-		return Error{Status: http.StatusForbidden, Message: fmt.Sprintf("This operation requires authentication level %d: log in again with a journey that reaches that level", wanted.Level)}
+	switch policy := settings.Administrators; {
+	case policy.Journey != "" && !slices.Contains(sess.Trees, policy.Journey):
+		return Error{Status: http.StatusForbidden, Message: "This operation requires a login with the journey " + policy.Journey + ": log in again with that journey"}
+	case sess.AuthLevel < policy.Level:
+		return Error{Status: http.StatusForbidden, Message: fmt.Sprintf("This operation requires authentication level %d: log in again with a journey that reaches that level", policy.Level)}
 	}
-	return r.requirePolicyMFA(x, settings)
+	return r.requirePolicyMFA(sess, settings)
 }
 
-// As is the role by which the caller does something to a user that needs one:
+// AuthorizeOnUser checks that the caller may act on a user's account, and returns the role in which
+// the caller acts:
 //
-//	the operator's token, an administrator there   realm.Administrator
-//	the user                                       realm.User
-//	who has the role that it needs                 that role
+//   - realm.Administrator for the operator or an administrator of the user's realm
+//   - realm.User if the account is the caller's own
+//   - the required role, if the caller has it
 //
-// All others are refused. Support helps those who have no role, so that nobody comes to a higher
-// one by another's account. A user without a name stands for all of a realm.
-func (r *Request) As(who session.Principal, needs realm.Role) (realm.Role, error) {
-	operator, err := r.Operator()
-	if operator || err != nil {
+// All other callers get an error. To prevent privilege escalation, support staff may act only on
+// users who have no role. A user with an empty name means all users of the realm.
+func (r *Request) AuthorizeOnUser(user session.Principal, required realm.Role) (realm.Role, error) {
+	isOperator, err := r.IsOperator()
+	if isOperator || err != nil {
 		return realm.Administrator, err
 	}
-	caller, err := r.Caller()
+	caller, err := r.CallerSession()
 	if err != nil {
 		return realm.User, err
 	}
-	if all, err := r.Holds(caller, realm.Administrator, who.Realm); all || err != nil {
+	if isAdmin, err := r.HasRole(caller, realm.Administrator, user.Realm); isAdmin || err != nil {
 		return realm.Administrator, err
 	}
-	if IsOf(caller, who) {
+	if IsSessionOf(caller, user) {
 		return realm.User, nil
 	}
-	if err := r.demand(caller, needs, who.Realm); err != nil || needs != realm.Support {
-		return needs, err
+	if err := r.requireRole(caller, required, user.Realm); err != nil || required != realm.Support {
+		return required, err
 	}
-	has, err := r.h.cfg.Role(r.Context(), who)
-	if err == nil && has > realm.User {
-		err = NotHelped(who.Realm)
+	userRole, err := r.handler.cfg.Role(r.Context(), user)
+	if err == nil && userRole > realm.User {
+		err = SupportNotAllowed(user.Realm)
 	}
-	return needs, err
+	return required, err
 }
 
-// IsOf reports whether a session is of the user of that realm and name.
-func IsOf(x session.Session, who session.Principal) bool {
-	return who.Username != "" && x.Principal.Realm == who.Realm && identity.SameName(x.Principal.Username, who.Username)
+// IsSessionOf reports whether a session belongs to the given user, comparing realm and username.
+func IsSessionOf(sess session.Session, user session.Principal) bool {
+	return user.Username != "" && sess.Principal.Realm == user.Realm && identity.SameName(sess.Principal.Username, user.Username)
 }
 
-// NotHelped refuses to let support help a user who has a role.
-func NotHelped(in realm.Name) Error {
-	e := Lacks(realm.Administrator, in)
+// SupportNotAllowed returns the 403 error for support staff who try to change a user who has an
+// administrative role.
+func SupportNotAllowed(realmName realm.Name) Error {
+	e := MissingRole(realm.Administrator, realmName)
 	e.Message = "Support staff cannot change a user who has a role. " + e.Message
 	return e
 }
 
-// Lacks says which role something takes.
-func Lacks(role realm.Role, in realm.Name) Error {
+// MissingRole returns the 403 error for a caller who lacks the required role in a realm.
+func MissingRole(role realm.Role, realmName realm.Name) Error {
 	where := "in the top-level realm"
-	if in != realm.Root {
-		where = "in the realm " + string(in)
+	if realmName != realm.Root {
+		where = "in the realm " + string(realmName)
 	}
 	return Error{
 		Status: http.StatusForbidden, Message: fmt.Sprintf("This operation requires the role %s %s: ask an administrator", role, where),
@@ -183,9 +191,9 @@ func Lacks(role realm.Role, in realm.Name) Error {
 	}
 }
 
-// Operator reports whether the request carries the operator token. A bearer
-// token that is another is refused, whatever else the request carries.
-func (r *Request) Operator() (bool, error) {
+// IsOperator reports whether the request carries the operator token. Any other bearer token results
+// in ErrUnauthorized, even if the request also has a valid session.
+func (r *Request) IsOperator() (bool, error) {
 	values := r.HTTP.Header["Authorization"]
 	if len(values) == 0 {
 		return false, nil
@@ -194,23 +202,22 @@ func (r *Request) Operator() (bool, error) {
 	if !strings.EqualFold(scheme, "Bearer") {
 		return false, nil
 	}
-	if len(values) == 1 && (r.h.cfg.OperatorToken.equal(token) || r.h.cfg.OtherOperatorToken.equal(token)) {
+	if len(values) == 1 && (r.handler.cfg.OperatorToken.equal(token) || r.handler.cfg.OtherOperatorToken.equal(token)) {
 		return true, nil
 	}
-	return false, ErrUnauthorised
+	return false, ErrUnauthorized
 }
 
-// OperatorToken is the secret of those who run the cluster: who presents it as
-// a bearer token may do everything. It prints as [redacted]. Empty, it opens
-// nothing.
+// OperatorToken is the secret bearer token of the cluster's operators, which authorizes every
+// operation. It prints as [redacted]. An empty OperatorToken matches no request.
 type OperatorToken string
 
 func (OperatorToken) String() string       { return redact.Mark }
 func (OperatorToken) GoString() string     { return redact.Mark }
 func (OperatorToken) LogValue() slog.Value { return slog.StringValue(redact.Mark) }
 
-// equal compares in time that does not depend on where two tokens differ.
-func (t OperatorToken) equal(given string) bool {
-	want, got := sha256.Sum256([]byte(t)), sha256.Sum256([]byte(given))
+// equal reports whether presented is the operator token, using a constant-time comparison.
+func (t OperatorToken) equal(presented string) bool {
+	want, got := sha256.Sum256([]byte(t)), sha256.Sum256([]byte(presented))
 	return subtle.ConstantTimeCompare(want[:], got[:]) == 1 && t != ""
 }

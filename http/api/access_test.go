@@ -248,7 +248,7 @@ caller	DELETE users/{id}/devices/profile/{identifier}
 `
 
 func who(a api.Access) string {
-	return map[api.Access]string{api.Admin: "admin", api.Support: "support", api.Reader: "reader", api.Caller: "caller", api.Holder: "token", api.Anyone: "anyone"}[a]
+	return map[api.Access]string{api.Admin: "admin", api.Support: "support", api.Reader: "reader", api.AnySession: "caller", api.TokenHolder: "token", api.Anyone: "anyone"}[a]
 }
 
 func route(name string, o api.Operation) string {
@@ -265,7 +265,7 @@ func mounted(t *testing.T) (r *apitest.Rig, all []api.Endpoint) {
 	r = apitest.New(t, func(c *apitest.Config) {
 		// The back channel requires transactions, but rejects an empty body before it uses them.
 		c.Login.Transactions = struct{ login.Transactions }{}
-		for _, room := range c.Rooms() {
+		for _, room := range c.Modules() {
 			table, err := room.Mount()
 			if err != nil {
 				t.Fatal(err)
@@ -314,25 +314,25 @@ func TestPoliciesHold(t *testing.T) {
 	r.Realms["/beta"], r.Realms["/alpha/sub"] = r.Realms["/alpha"], r.Realms["/alpha"]
 	for _, e := range all {
 		for _, o := range e.Operations {
-			if o.Access == api.Anyone || o.Access == api.Holder {
+			if o.Access == api.Anyone || o.Access == api.TokenHolder {
 				continue
 			}
 			t.Run(route(e.Name, o), func(t *testing.T) {
 				r.T = t
-				a := apitest.Asked{Method: o.Method, Path: "/" + strings.TrimSuffix(e.Name+"/"+strings.NewReplacer("{", "", "}", "").Replace(o.Path), "/")}
+				a := apitest.Request{Method: o.Method, Path: "/" + strings.TrimSuffix(e.Name+"/"+strings.NewReplacer("{", "", "}", "").Replace(o.Path), "/")}
 				if o.Action != "" {
 					a.Path += "?_action=" + o.Action
 				}
-				if got := r.Ask(a).Code; got != 401 && (o.Stranger == nil || got != 403) {
+				if got := r.Do(a).Code; got != 401 && (o.UnauthenticatedErr == nil || got != 403) {
 					t.Errorf("a stranger: %d", got)
 				}
 				wrong := a
 				wrong.Cookie, _ = r.Login("/", "admin", apitest.AsAdmin)
 				wrong.Header = apitest.Bearer("wrong")
-				if got := r.Ask(wrong).Code; got != 401 {
+				if got := r.Do(wrong).Code; got != 401 {
 					t.Errorf("a wrong bearer: %d", got)
 				}
-				if o.Access == api.Caller { // what such a route does depends on more: toWhom
+				if o.Access == api.AnySession { // what such a route does depends on more: toWhom
 					return
 				}
 				for _, who := range everyRole("/", "/alpha") {
@@ -346,7 +346,7 @@ func TestPoliciesHold(t *testing.T) {
 							about = realm.Root
 						}
 						may := about.IsWithin(who.Realm) && slices.Index(roles(), who.Name) >= slices.Index(roles(), longRole(o.Access))
-						if got := r.Ask(b).Code; got == 401 || (got != 403) != may {
+						if got := r.Do(b).Code; got == 401 || (got != 403) != may {
 							t.Errorf("%s of %s in %s: %d", who.Name, who.Realm, in, got)
 						}
 					}
@@ -383,7 +383,7 @@ func placed(in realm.Name) string {
 func TestNoOperatorToken(t *testing.T) {
 	r := apitest.New(t, func(c *apitest.Config) { c.API.OperatorToken = "" })
 	for _, header := range []string{"Bearer ", "Bearer", "Bearer x"} {
-		if w := r.Ask(apitest.Asked{Method: "GET", Path: "/users?_queryFilter=true", Header: map[string]string{"Authorization": header}}); w.Code != 401 {
+		if w := r.Do(apitest.Request{Method: "GET", Path: "/users?_queryFilter=true", Header: map[string]string{"Authorization": header}}); w.Code != 401 {
 			t.Errorf("%q: %d", header, w.Code)
 		}
 	}

@@ -103,7 +103,7 @@ func allowed(t *testing.T, r *apitest.Rig, caller identity.Identity, what string
 			path += `?_queryFilter=username+eq+"` + all[letter].Name + `"`
 		}
 		body = strings.NewReplacer("{id}", all[letter].Name, "{handle}", string(theirs.Handle())).Replace(body)
-		if w := r.Ask(apitest.Asked{Method: method, Path: placed(all[letter].Realm) + "/" + path, Body: body, Cookie: token}); w.Code != 403 {
+		if w := r.Do(apitest.Request{Method: method, Path: placed(all[letter].Realm) + "/" + path, Body: body, Cookie: token}); w.Code != 403 {
 			if w.Code >= 500 || w.Code == 404 && !strings.Contains(path, "applications") && !strings.Contains(path, "providers/") {
 				t.Errorf("%s of %s by %s: %d %s", what, letter, caller.Name, w.Code, w.Body)
 			}
@@ -140,7 +140,7 @@ func TestWhatRolesMayDoToWhom(t *testing.T) {
 	}
 	for _, e := range all {
 		for _, o := range e.Operations {
-			if what := route(e.Name, o); o.Access == api.Caller && !tried[what] && !slices.Contains(strings.Split(open, ", "), what) {
+			if what := route(e.Name, o); o.Access == api.AnySession && !tried[what] && !slices.Contains(strings.Split(open, ", "), what) {
 				t.Errorf("it is not said to whom %s may be done", what)
 			}
 		}

@@ -18,87 +18,91 @@ func (r *Request) KeepsSessions() bool {
 	return r.Settings.Passwords.KeepSessions || r.Query.Get("keepSessions") == "true"
 }
 
-// ChangeRequirement returns what callers must show to change the security settings of their own account.
-// While the cluster has members of release 0.3.0, whose logins record no methods, any recent login is enough.
+// ChangeRequirement returns the kind of login that callers need in order to change their account's
+// security settings. While the cluster has members of release 0.3.0, whose logins record no
+// authentication methods, any recent login is enough.
 func (r *Request) ChangeRequirement() account.Requirement {
-	need := account.ChangeRequirement(r.Settings, r.Now)
-	if mixed := r.h.cfg.MixedCluster; mixed != nil && mixed() {
-		need.Strongest = false
+	required := account.ChangeRequirement(r.Settings, r.Now)
+	if mixed := r.handler.cfg.MixedCluster; mixed != nil && mixed() {
+		required.Strongest = false
 	}
-	return need
+	return required
 }
 
-// Actor describes the caller to an account.Editor that changes the named user of the request's realm.
-// If that is the caller's own account, security changes require its strongest login, also of an
-// administrator: otherwise a stolen password would replace the administrator's second factor.
+// Actor describes the caller to an account.Editor that changes the named user of the request's
+// realm. If the account is the caller's own, security changes require a login with the account's
+// strongest authenticator. This also applies to administrators, because otherwise a stolen password
+// could replace an administrator's second factor.
 func (r *Request) Actor(name string) (account.Actor, error) {
-	by := account.Actor{
-		Cause: session.Cause{Reason: session.Destroyed, By: r.By}, Transaction: r.TransactionID(),
+	actor := account.Actor{
+		Cause: session.Cause{Reason: session.Destroyed, By: r.CallerID}, Transaction: r.TransactionID(),
 		KeepSessions: r.KeepsSessions(), Lockout: r.Settings.Lockout,
 	}
-	if r.By == ByOperator {
-		return by, nil
+	if r.CallerID == OperatorID {
+		return actor, nil
 	}
-	caller, err := r.Caller()
-	if err != nil || !IsOf(caller, session.Principal{Realm: r.Realm, Username: name}) {
-		return by, err
+	caller, err := r.CallerSession()
+	if err != nil || !IsSessionOf(caller, session.Principal{Realm: r.Realm, Username: name}) {
+		return actor, err
 	}
-	by.Session = caller.ID
-	by.Authorize = func(who identity.Identity, changes account.Changes) error {
+	actor.Session = caller.ID
+	actor.Authorize = func(user identity.Identity, changes account.Changes) error {
 		if !changes.NeedStrongestLogin() {
 			return nil
 		}
-		need := r.ChangeRequirement()
-		if administers, err := r.Holds(caller, realm.Administrator, r.Realm); err != nil {
+		required := r.ChangeRequirement()
+		if isAdmin, err := r.HasRole(caller, realm.Administrator, r.Realm); err != nil {
 			return err
-		} else if administers && (!need.Strongest || !account.HasSecondFactor(who)) {
-			need.Since = time.Time{} // as for any other user whom they manage: scripts keep their sessions
+		} else if isAdmin && (!required.Strongest || !account.HasSecondFactor(user)) {
+			required.Since = time.Time{} // administrators need no recent login, so that scripts can keep using one session
 		}
-		return r.RequireLogin(who, need)
+		return r.RequireLogin(user, required)
 	}
-	return by, nil
+	return actor, nil
 }
 
-// RequireLogin returns a 403 error unless the caller's session meets a requirement for an account. Its
-// detail tells clients which login to start.
-func (r *Request) RequireLogin(who identity.Identity, need account.Requirement) error {
-	caller, err := r.Caller()
+// RequireLogin returns a 403 error unless the caller's session meets the login requirement for the
+// user's account. The error's detail shows clients whether to start a fresh login or one with a
+// second factor.
+func (r *Request) RequireLogin(user identity.Identity, required account.Requirement) error {
+	caller, err := r.CallerSession()
 	if err != nil {
 		return err
 	}
-	if account.ReplacedSince(who, caller) {
-		return ErrUnauthorised
+	if account.ReplacedSince(user, caller) {
+		return ErrUnauthorized
 	}
-	gap := account.Check(who, account.SessionProof(caller), need)
+	gap := account.Check(user, account.SessionProof(caller), required)
 	if gap == account.Satisfied {
 		return nil
 	}
 	within := ""
-	if !need.Since.IsZero() {
-		within = fmt.Sprintf(" within the last %d minutes", r.Now.Sub(need.Since)/time.Minute)
+	if !required.Since.IsZero() {
+		within = fmt.Sprintf(" within the last %d minutes", r.Now.Sub(required.Since)/time.Minute)
 	}
-	refusal := Error{
+	apiErr := Error{
 		Status: http.StatusForbidden, Message: "This operation requires a login" + within + ": log in again with ForceAuth=true",
 		Detail: []callback.Entry{{Name: "freshLogin", Value: true}},
 	}
 	if gap == account.NeedsSecondFactor {
-		refusal.Message = "This operation requires a login" + within + " with a second factor: log in again with ForceAuth=true&requireMfa=enrolled"
-		refusal.Detail = append(refusal.Detail, callback.Entry{Name: "secondFactor", Value: true})
+		apiErr.Message = "This operation requires a login" + within + " with a second factor: log in again with ForceAuth=true&requireMfa=enrolled"
+		apiErr.Detail = append(apiErr.Detail, callback.Entry{Name: "secondFactor", Value: true})
 	}
-	return refusal
+	return apiErr
 }
 
-// requirePolicyMFA refuses the use of a role in a session below the MFA policy. Such a session is older
-// than the policy, or than its user's role or group.
-func (r *Request) requirePolicyMFA(x session.Session, home *realm.Settings) error {
-	if !home.MFA.IsRequiredForAnyUser() {
+// requirePolicyMFA returns a 403 error if a session does not meet the realm's MFA policy, so that
+// the session cannot use an administrative role. This happens to sessions created before the
+// policy, or before the user got the role or group.
+func (r *Request) requirePolicyMFA(sess session.Session, homeSettings *realm.Settings) error {
+	if !homeSettings.MFA.IsRequiredForAnyUser() {
 		return nil
 	}
-	who, err := r.h.cfg.User(r.Context(), x.Principal.Realm, x.Principal.Username)
+	user, err := r.handler.cfg.User(r.Context(), sess.Principal.Realm, sess.Principal.Username)
 	if err != nil && !errors.Is(err, identity.ErrNotFound) {
 		return err
 	}
-	if account.Check(who, account.SessionProof(x), account.Requirement{MFA: account.PolicyRequiresMFA(home, who)}) == account.Satisfied {
+	if account.Check(user, account.SessionProof(sess), account.Requirement{MFA: account.PolicyRequiresMFA(homeSettings, user)}) == account.Satisfied {
 		return nil
 	}
 	return Error{Status: http.StatusForbidden, Message: "The MFA policy requires a login with a second factor: log in again"}

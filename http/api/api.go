@@ -21,132 +21,140 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Sessions finds authenticated sessions.
+// Sessions looks up authenticated sessions.
 type Sessions interface {
-	// Session returns the valid session that a token opens. It returns
-	// session.ErrNotFound for certain absence, also for a token that is none of
-	// ours, and *unavailable.Error when it cannot know.
+	// Session returns the valid session for a token. It returns session.ErrNotFound if the session
+	// definitely does not exist or this cluster did not issue the token, and *unavailable.Error if
+	// an outage prevents the lookup.
 	Session(ctx context.Context, token session.TokenID) (session.Session, error)
-	// Touch notes that a session was used at now. It does not block.
-	Touch(x session.Session, now time.Time)
+	// Touch records that a session was used at now, which resets its idle timeout. It does not
+	// block.
+	Touch(sess session.Session, now time.Time)
 }
 
-// Realms knows the realms and their settings. The settings are shared and must
-// not be changed.
+// Realms looks up the settings of realms. The returned settings are shared and must not be
+// modified.
 type Realms interface {
-	// Realm returns journey.ErrNoRealm for certain absence; an inactive realm
-	// is there. Any other error means that nothing is known.
+	// SettingsIncludingInactive returns a realm's settings, even if the realm is inactive. It
+	// returns journey.ErrNoRealm if the realm definitely does not exist. Any other error means that
+	// the lookup failed.
 	SettingsIncludingInactive(ctx context.Context, name realm.Name) (*realm.Settings, error)
 }
 
-// Config is what the frame needs. Fields without a default are required.
+// Config holds the router's dependencies and limits. Fields without a documented default are
+// required.
 type Config struct {
-	// Path is the context path in front of /json, such as "/am"; empty for
-	// none. The Handler sees whole paths: mount it without stripping any.
+	// Path is the optional URL prefix before /json, such as "/am". The Handler expects full paths,
+	// so mount it without http.StripPrefix.
 	Path     string
 	Sessions Sessions
 	Realms   Realms
-	// Alias returns the realm that a name, or a host with or without its port, is an
-	// alias of; an error means that it is not known. Nil: there are no aliases.
-	Alias func(ctx context.Context, text string) (r realm.Name, ok bool, err error)
-	// Role is what a user may do in the realm of the account; nil: only sessions of the top
-	// level's administrators give a role.
-	Role func(ctx context.Context, who session.Principal) (realm.Role, error)
-	// User finds an account, or returns identity.ErrNotFound; nil: there are none.
+	// Alias resolves a realm alias, which is a name or a host with an optional port, to its realm.
+	// An error means that the lookup failed. If Alias is nil, there are no aliases.
+	Alias func(ctx context.Context, value string) (r realm.Name, ok bool, err error)
+	// Role returns a user's administrative role in the user's own realm. If Role is nil, only
+	// sessions of top-level administrators have a role.
+	Role func(ctx context.Context, user session.Principal) (realm.Role, error)
+	// User looks up an account, or returns identity.ErrNotFound. If User is nil, no accounts exist.
 	User func(ctx context.Context, r realm.Name, name string) (identity.Identity, error)
-	// MixedCluster reports whether the cluster has members of release 0.3.0; nil: never.
+	// MixedCluster reports whether the cluster has members of release 0.3.0. A nil function counts
+	// as false.
 	MixedCluster func() bool
-	// OperatorToken opens every operation when it is presented as a bearer
-	// token. Empty, no token does.
+	// OperatorToken authorizes every operation when it is presented as a bearer token. If it is
+	// empty, no bearer token is accepted.
 	OperatorToken OperatorToken
-	// OtherOperatorToken opens as much, while the cluster secret is being changed.
+	// OtherOperatorToken is a second operator token, accepted during a rotation of the cluster
+	// secret.
 	OtherOperatorToken OperatorToken
-	// OpenToken decrypts remember-me cookies, to find their realm. If it is nil, journeys see
-	// none of them.
-	OpenToken func(p clientside.Purpose, text string) (clientside.Content, error)
-	// OAuthTokenRealm returns the realm of a valid access token or refresh token, and the empty
-	// name for any other text. It is nil if no such tokens are issued.
-	OAuthTokenRealm func(ctx context.Context, text string) (realm.Name, error)
-	// Process are the settings that all realms share, as the configuration of this
-	// process has them: those of a request outside all realms.
-	Process realm.Deployment
-	// Origins may call from browsers of other sites: "https://app.example.com"
-	// each, as wire.ParseOrigin takes them. None by default.
+	// OpenToken decrypts remember-me cookies to find their realm. If OpenToken is nil, all
+	// remember-me cookies are hidden from journeys.
+	OpenToken func(p clientside.Purpose, value string) (clientside.Content, error)
+	// OAuthTokenRealm returns the realm of a valid access token or refresh token, and "" for any
+	// other string. It is nil if the server issues no OAuth tokens.
+	OAuthTokenRealm func(ctx context.Context, value string) (realm.Name, error)
+	// ProcessSettings are the global settings from this process's configuration file. They are the
+	// fallback for requests that do not belong to a realm.
+	ProcessSettings realm.Deployment
+	// Origins lists the origins that may send CORS requests, such as "https://app.example.com", in
+	// the syntax of wire.ParseOrigin. The default is none.
 	Origins []string
-	// MaxBody bounds a request's body, in bytes: clients echo whole steps,
-	// scripts and device profiles in it. Zero is 256 KiB. MaxAdminBody bounds
-	// that of a request to the configuration; zero is 8 MiB.
+	// MaxBody limits the size of a request body in bytes; zero means 256 KiB. It must be generous
+	// because clients echo whole login steps, including scripts and device profiles. MaxAdminBody
+	// is the limit for configuration requests; zero means 8 MiB.
 	MaxBody, MaxAdminBody int
-	// TransactionID returns the request's transaction id for logs, ClientIP the
-	// client's address.
+	// TransactionID returns the request's transaction ID for logs, and ClientIP returns the
+	// client's IP address.
 	TransactionID func(context.Context) string
 	ClientIP      func(*http.Request) string
-	// Route is told the endpoint of each request, one of Endpoints; nil is told nothing.
-	Route func(ctx context.Context, endpoint string)
-	// Watch is told of each request; nil: nobody is.
-	Watch Watch
-	// Log takes what an operator should see. Now is the clock, time.Now when
-	// nil.
+	// OnRoute, if not nil, is called for each request with the name of the matched endpoint (see
+	// Handler.Endpoints).
+	OnRoute func(ctx context.Context, endpoint string)
+	// Observer, if not nil, is notified before and after each request is handled.
+	Observer Observer
+	// Log receives messages for the operator. Now is the clock and defaults to time.Now.
 	Log *slog.Logger
 	Now func() time.Time
 }
 
-// Watch is told of requests but for those about this member's health, by the goroutine that
-// answers them: once it is known what they are about, and once they were answered. It must not
-// keep the Request.
-type Watch interface {
-	Asked(r *Request)
-	Answered(r *Request, status int)
+// Observer is notified of each request: OnRequest runs after routing, and OnResponse after the
+// response has been written. Health checks are not reported. The methods run on the request's
+// goroutine and must not retain the Request.
+type Observer interface {
+	OnRequest(r *Request)
+	OnResponse(r *Request, status int)
 }
 
-// Room is a part of the API, which mounts itself on the frame.
-type Room interface {
-	// Mount tells what the room serves, or what its configuration lacks.
-	Mount() (Table, error)
+// Module is a group of API endpoints that can be mounted on the Handler.
+type Module interface {
+	// Mount returns the module's endpoints, or an error if the module's configuration is
+	// incomplete.
+	Mount() (RouteTable, error)
 }
 
-// Table is what a room serves.
-type Table struct {
+// RouteTable lists the endpoints and error mappings of a Module.
+type RouteTable struct {
 	Endpoints []Endpoint
-	// Explain says what clients are told of errors that the frame does not know,
-	// and false of one that the room does not know either. Nil knows none.
-	Explain func(error) (Error, bool)
+	// MapError, if not nil, converts the module's own Go errors to HTTP errors. It returns false
+	// for an error that it does not recognize.
+	MapError func(error) (Error, bool)
 }
 
 // Handler is the API as an http.Handler. It is safe for concurrent use.
 type Handler struct {
-	cfg      Config
-	json     area
-	cookies  atomic.Pointer[cookies] // made last
-	cors     cors
-	explain  []func(error) (Error, bool)
-	requests sync.Pool
-	// warned is the second in which the operator was warned last.
-	warned atomic.Int64
-	told   telemetry.LogOnce
+	cfg          Config
+	jsonRoutes   routeGroup
+	cookies      atomic.Pointer[cookieHeaders] // caches the cookie headers for the latest settings
+	cors         corsPolicy
+	errorMappers []func(error) (Error, bool)
+	requestPool  sync.Pool
+	// lastWarnSecond is the Unix time of the last warning, used to log at most one warning per
+	// second.
+	lastWarnSecond atomic.Int64
+	logOnce        telemetry.LogOnce
 }
 
-// New mounts rooms. It reports all faults of the configuration at once.
-func New(cfg Config, rooms ...Room) (*Handler, error) {
-	var faults []error
+// New returns a Handler that serves the endpoints of the given modules. It reports all
+// configuration errors at once.
+func New(cfg Config, modules ...Module) (*Handler, error) {
+	var errs []error
 	if cfg.Sessions == nil || cfg.Realms == nil || cfg.TransactionID == nil || cfg.ClientIP == nil || cfg.Log == nil {
-		faults = append(faults, errors.New("api: Sessions, Realms, TransactionID, ClientIP and Log are required"))
+		errs = append(errs, errors.New("api: Sessions, Realms, TransactionID, ClientIP and Log are required"))
 	}
 	if cfg.Path != "" && (!strings.HasPrefix(cfg.Path, "/") || strings.HasSuffix(cfg.Path, "/")) {
-		faults = append(faults, fmt.Errorf("api: Path %q must start and not end with a slash", cfg.Path))
+		errs = append(errs, fmt.Errorf("api: Path %q must start and not end with a slash", cfg.Path))
 	}
-	if err := cfg.Process.Cookies.Check(); err != nil {
-		faults = append(faults, fmt.Errorf("api: Process.Cookies: %w", err))
+	if err := cfg.ProcessSettings.Cookies.Check(); err != nil {
+		errs = append(errs, fmt.Errorf("api: Process.Cookies: %w", err))
 	}
-	cors, err := newCORS(cfg.Origins)
-	faults = append(faults, err)
+	cors, err := newCORSPolicy(cfg.Origins)
+	errs = append(errs, err)
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
-	cfg.MaxBody = cmp.Or(cfg.MaxBody, maxBody)
-	cfg.MaxAdminBody = cmp.Or(cfg.MaxAdminBody, maxAdminBody)
-	if cfg.Route == nil {
-		cfg.Route = func(context.Context, string) {}
+	cfg.MaxBody = cmp.Or(cfg.MaxBody, defaultMaxBody)
+	cfg.MaxAdminBody = cmp.Or(cfg.MaxAdminBody, defaultMaxAdminBody)
+	if cfg.OnRoute == nil {
+		cfg.OnRoute = func(context.Context, string) {}
 	}
 	if cfg.Role == nil {
 		cfg.Role = func(context.Context, session.Principal) (realm.Role, error) { return realm.User, nil }
@@ -159,32 +167,32 @@ func New(cfg Config, rooms ...Room) (*Handler, error) {
 	if cfg.Alias == nil {
 		cfg.Alias = func(context.Context, string) (realm.Name, bool, error) { return "", false, nil }
 	}
-	h := &Handler{cfg: cfg, json: area{cfg.Path + "/json/", map[string]*endpoint{}}, cors: cors}
-	for _, room := range rooms {
-		table, err := room.Mount()
-		faults = append(faults, err)
-		if table.Explain != nil {
-			h.explain = append(h.explain, table.Explain)
+	h := &Handler{cfg: cfg, jsonRoutes: routeGroup{cfg.Path + "/json/", map[string]*endpoint{}}, cors: cors}
+	for _, module := range modules {
+		table, err := module.Mount()
+		errs = append(errs, err)
+		if table.MapError != nil {
+			h.errorMappers = append(h.errorMappers, table.MapError)
 		}
 		for _, e := range table.Endpoints {
-			faults = append(faults, h.mount(e))
+			errs = append(errs, h.mount(e))
 		}
 	}
-	if err := errors.Join(faults...); err != nil {
+	if err := errors.Join(errs...); err != nil {
 		return nil, err
 	}
-	h.cookies.Store(newCookies(cfg.Process.Cookies, cfg.Process.Cookies.Domains))
-	h.requests.New = func() any { return &Request{Buf: make([]byte, 0, bufferSize)} }
+	h.cookies.Store(newCookieHeaders(cfg.ProcessSettings.Cookies, cfg.ProcessSettings.Cookies.Domains))
+	h.requestPool.New = func() any { return &Request{Buf: make([]byte, 0, bufferSize)} }
 	return h, nil
 }
 
-// Endpoints are the names of all endpoints, in order.
-func (h *Handler) Endpoints() []string { return slices.Sorted(maps.Keys(h.json.endpoints)) }
+// Endpoints returns the sorted names of all endpoints.
+func (h *Handler) Endpoints() []string { return slices.Sorted(maps.Keys(h.jsonRoutes.endpoints)) }
 
-// Route is a kind of request that the server accepts.
+// Route identifies one API operation by method, path and action.
 type Route struct {
 	Method string
-	// Path is the part after the realm. A segment in braces matches any one segment.
+	// Path is the URL path after the realm. A segment in braces matches any one segment.
 	Path string
 	// Action is the _action parameter, or empty if there is none.
 	Action string
@@ -194,7 +202,7 @@ type Route struct {
 // Routes lists the operations of all endpoints below /json, in no particular order.
 func (h *Handler) Routes() []Route {
 	var routes []Route
-	for name, e := range h.json.endpoints {
+	for name, e := range h.jsonRoutes.endpoints {
 		for _, o := range e.Operations {
 			routes = append(routes, Route{o.Method, strings.TrimSuffix(name+"/"+o.Path, "/"), o.Action, e.Scope})
 		}
@@ -202,39 +210,43 @@ func (h *Handler) Routes() []Route {
 	return routes
 }
 
-// ServeHTTP answers one request.
-func (h *Handler) ServeHTTP(w http.ResponseWriter, in *http.Request) {
-	if h.cors.handle(w, in, nil) {
+// ServeHTTP handles CORS, routes the request to its operation, and converts a returned error to an
+// HTTP response.
+func (h *Handler) ServeHTTP(w http.ResponseWriter, req *http.Request) {
+	if h.cors.handle(w, req, nil) {
 		return
 	}
-	r := h.begin(w, in)
+	r := h.acquireRequest(w, req)
 	if err := h.serve(r); err != nil { //nolint:contextcheck // the Request holds the context
-		r.Refuse(err) //nolint:contextcheck // as above
+		r.WriteError(err) //nolint:contextcheck // the Request holds the context
 	}
-	if r.watched() {
-		h.cfg.Watch.Answered(r, cmp.Or(r.status, http.StatusOK))
+	if r.isObserved() {
+		h.cfg.Observer.OnResponse(r, cmp.Or(r.status, http.StatusOK))
 	}
-	h.end(r)
+	h.releaseRequest(r)
 }
 
-// watched reports whether anybody is told of the request.
-func (r *Request) watched() bool {
-	return r.h.cfg.Watch != nil && (r.endpoint == nil || r.endpoint.Scope != ThisMember) && r.idle() != Untold
+// isObserved reports whether the Observer must be notified of this request. Health checks and
+// unaudited page refreshes are skipped.
+func (r *Request) isObserved() bool {
+	return r.handler.cfg.Observer != nil && (r.endpoint == nil || r.endpoint.Scope != ThisMember) && r.trigger() != UnauditedRefresh
 }
 
+// serve routes a request, negotiates the API version, applies the CSRF check and runs the matching
+// operation.
 func (h *Handler) serve(r *Request) error {
-	e, err := h.route(r, &h.json)
+	e, err := h.route(r, &h.jsonRoutes)
 	if err == nil {
 		r.endpoint = e
 	}
-	if r.watched() {
-		h.cfg.Watch.Asked(r)
+	if r.isObserved() {
+		h.cfg.Observer.OnRequest(r)
 	}
 	if err != nil {
 		return err
 	}
-	h.cfg.Route(r.Context(), e.Name)
-	if err := r.negotiate(e.versions); err != nil {
+	h.cfg.OnRoute(r.Context(), e.Name)
+	if err := r.negotiateVersion(e.versions); err != nil {
 		return err
 	}
 	if err := h.checkCSRF(r); err != nil {
@@ -243,5 +255,5 @@ func (h *Handler) serve(r *Request) error {
 	if e.Serve != nil {
 		return e.Serve(r)
 	}
-	return r.perform(e.Operations)
+	return r.dispatch(e.Operations)
 }

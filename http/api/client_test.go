@@ -130,13 +130,13 @@ func TestThroughClient(t *testing.T) {
 	}
 
 	// A backup is larger than any body may otherwise be.
-	r.Saved = bytes.Repeat([]byte("backup. "), 1<<20)
+	r.BackupData = bytes.Repeat([]byte("backup. "), 1<<20)
 	var backup bytes.Buffer
 	must(c.Backup(ctx, &backup))
-	r.Saved = nil
+	r.BackupData = nil
 	must(c.Restore(ctx, &backup))
-	if len(r.Saved) != 8<<20 {
-		t.Errorf("restored %d bytes", len(r.Saved))
+	if len(r.BackupData) != 8<<20 {
+		t.Errorf("restored %d bytes", len(r.BackupData))
 	}
 	version, err := c.Version(ctx)
 	must(err)
@@ -144,7 +144,7 @@ func TestThroughClient(t *testing.T) {
 		t.Errorf("version: %+v", version)
 	}
 	must(c.Ready(ctx))
-	r.Well = &unavailable.Error{Reason: "no leader"}
+	r.HealthErr = &unavailable.Error{Reason: "no leader"}
 	if err := c.Ready(ctx); !client.IsStatus(err, http.StatusServiceUnavailable) {
 		t.Errorf("ready: %v", err)
 	}

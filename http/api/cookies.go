@@ -11,79 +11,81 @@ import (
 	"sojourn/internal/realm"
 )
 
-// cookies are realm.Cookies made ready for use.
-type cookies struct {
-	of     realm.Cookies
-	name   string
-	header string // the name as net/http spells it
-	// suffixes follow the session token, one for each domain; lb are whole
-	// headers.
-	suffixes, lb []string
-	// elsewhere are whole headers that take the session cookie away where it is not
-	// set now but may have been: for the host alone, and in the domains of the process.
-	elsewhere []string
+// cookieHeaders holds Set-Cookie header values precomputed from the cookie settings.
+type cookieHeaders struct {
+	settings   realm.Cookies
+	name       string
+	headerName string // the cookie name in canonical HTTP header form
+	// suffixes holds the cookie attributes that follow the session token, one per domain.
+	// loadBalancer holds complete Set-Cookie values for the load balancer cookie.
+	suffixes, loadBalancer []string
+	// expireStale holds Set-Cookie values that delete session cookies set under earlier settings:
+	// the host-only cookie, and cookies for domains in the configuration file that are no longer in
+	// use.
+	expireStale []string
 }
 
-// newCookies makes cookies of what has been checked. process are the domains that its
-// configuration has.
-func newCookies(of realm.Cookies, process []string) *cookies {
-	var marks string
-	if of.Secure {
-		marks += "; Secure"
+// newCookieHeaders precomputes the Set-Cookie values for validated cookie settings. processDomains
+// are the cookie domains in this process's configuration file.
+func newCookieHeaders(settings realm.Cookies, processDomains []string) *cookieHeaders {
+	var attributes string
+	if settings.Secure {
+		attributes += "; Secure"
 	}
-	if of.HTTPOnly {
-		marks += "; HttpOnly"
+	if settings.HTTPOnly {
+		attributes += "; HttpOnly"
 	}
-	if of.SameSite != realm.SameSiteOff {
-		marks += "; SameSite=" + string(of.SameSite)
+	if settings.SameSite != realm.SameSiteOff {
+		attributes += "; SameSite=" + string(settings.SameSite)
 	}
-	domains := of.Domains
+	domains := settings.Domains
 	if len(domains) == 0 {
 		domains = []string{""}
 	}
-	in := func(domain string) string {
+	suffixFor := func(domain string) string {
 		if domain != "" {
 			domain = "; Domain=" + domain
 		}
-		return "; Path=/" + domain + marks
+		return "; Path=/" + domain + attributes
 	}
-	out := &cookies{of: of, name: of.Name, header: textproto.CanonicalMIMEHeaderKey(of.Name)}
+	headers := &cookieHeaders{settings: settings, name: settings.Name, headerName: textproto.CanonicalMIMEHeaderKey(settings.Name)}
 	for _, domain := range domains {
-		suffix := in(domain)
-		out.suffixes = append(out.suffixes, suffix)
-		out.lb = append(out.lb, of.LBName+"="+of.LBValue+suffix)
+		suffix := suffixFor(domain)
+		headers.suffixes = append(headers.suffixes, suffix)
+		headers.loadBalancer = append(headers.loadBalancer, settings.LBName+"="+settings.LBValue+suffix)
 	}
-	for _, domain := range append([]string{""}, process...) {
+	for _, domain := range append([]string{""}, processDomains...) {
 		if !slices.Contains(domains, domain) {
-			out.elsewhere = append(out.elsewhere, out.name+gone+in(domain))
+			headers.expireStale = append(headers.expireStale, headers.name+expiredCookieValue+suffixFor(domain))
 		}
 	}
-	out.lb = slices.Clip(out.lb) // requests share them, and trees add their own
-	return out
+	headers.loadBalancer = slices.Clip(headers.loadBalancer) // requests share the slice, so appending a journey's cookies must copy it
+	return headers
 }
 
-// cookies are those that the settings say now. All realms have the same: they are
-// made when the settings have changed.
-func (r *Request) cookies() *cookies {
-	want := r.shared().Cookies
-	if made := r.h.cookies.Load(); made.of.Equal(want) {
-		return made
+// cookieHeaders returns the precomputed Set-Cookie values for the current settings. Cookie settings
+// are global, so one cached value serves all realms and is rebuilt when the settings change.
+func (r *Request) cookieHeaders() *cookieHeaders {
+	want := r.globalSettings().Cookies
+	if cached := r.handler.cookies.Load(); cached.settings.Equal(want) {
+		return cached
 	}
-	made := newCookies(want, r.h.cfg.Process.Cookies.Domains)
-	r.h.cookies.Store(made)
-	return made
+	cached := newCookieHeaders(want, r.handler.cfg.ProcessSettings.Cookies.Domains)
+	r.handler.cookies.Store(cached)
+	return cached
 }
 
-// shared are the settings that all realms share. Where they cannot be read, those
-// of the process hold: an operator must be let in all the same.
-func (r *Request) shared() *realm.Deployment {
+// globalSettings returns the settings that all realms share. If the stored settings cannot be read,
+// it falls back to the configuration file, so that an operator can still use the API during an
+// outage.
+func (r *Request) globalSettings() *realm.Deployment {
 	switch {
 	case r.Settings != nil:
 		return &r.Settings.Deployment
 	case r.deployment == nil:
-		r.deployment = &r.h.cfg.Process
+		r.deployment = &r.handler.cfg.ProcessSettings
 		if r.endpoint != nil && r.endpoint.Scope == AllRealms {
-			if settings, err := r.SettingsOf(realm.Root); err == nil {
+			if settings, err := r.RealmSettings(realm.Root); err == nil {
 				r.deployment = &settings.Deployment
 			}
 		}
@@ -91,71 +93,71 @@ func (r *Request) shared() *realm.Deployment {
 	return r.deployment
 }
 
-// gone is the value of a cookie that is taken away.
-const gone = "=LOGOUT; Expires=Thu, 01 Jan 1970 00:00:10 GMT"
+// expiredCookieValue follows a cookie's name in a Set-Cookie header to delete the cookie.
+const expiredCookieValue = "=LOGOUT; Expires=Thu, 01 Jan 1970 00:00:10 GMT"
 
-// SetCookies gives the client the load balancer's cookie, and that of a fresh
-// session unless token is empty: in AM's order the session's come first. A client
-// that has sent several loses those of elsewhere before it gets the new one: it may
-// know them by their name alone.
+// SetCookies sets the session cookie, unless token is empty, and then the load balancer cookie, in
+// the same order as PingAM. If the client sent several session cookies, stale ones are deleted
+// before the new one is set, because some clients identify cookies only by name.
 func (r *Request) SetCookies(token session.TokenID) {
-	k := r.cookies()
-	all := k.lb
+	headers := r.cookieHeaders()
+	lines := headers.loadBalancer
 	if token != "" {
-		all = make([]string, 0, len(k.elsewhere)+len(k.suffixes)+len(k.lb))
+		lines = make([]string, 0, len(headers.expireStale)+len(headers.suffixes)+len(headers.loadBalancer))
 		if len(r.CookieTokens()) > 1 {
-			all = append(all, k.elsewhere...)
+			lines = append(lines, headers.expireStale...)
 		}
-		for _, suffix := range k.suffixes {
-			all = append(all, k.name+"="+string(token)+suffix)
+		for _, suffix := range headers.suffixes {
+			lines = append(lines, headers.name+"="+string(token)+suffix)
 		}
-		all = append(all, k.lb...)
+		lines = append(lines, headers.loadBalancer...)
 	}
-	r.Writer.Header()["Set-Cookie"] = all
+	r.Writer.Header()["Set-Cookie"] = lines
 }
 
-// ClearCookies ends the session's cookies, also where they are not set now, and those by
-// which the browser would be let in again without a password. A browser removes a cookie
-// only by the attributes it was set with.
+// ClearCookies deletes the browser's session cookies and remember-me cookies, including session
+// cookies set under earlier settings. It sends one header per domain, because a browser deletes a
+// cookie only if the attributes match.
 func (r *Request) ClearCookies() {
-	k := r.cookies()
-	remembered, _ := r.persistent()
-	names := append([]string{k.name}, remembered...)
-	all := make([]string, 0, len(names)*len(k.suffixes)+len(k.elsewhere))
+	headers := r.cookieHeaders()
+	persistentNames, _ := r.findPersistentCookies()
+	names := append([]string{headers.name}, persistentNames...)
+	lines := make([]string, 0, len(names)*len(headers.suffixes)+len(headers.expireStale))
 	for _, name := range names {
-		for _, suffix := range k.suffixes {
-			all = append(all, name+gone+suffix)
+		for _, suffix := range headers.suffixes {
+			lines = append(lines, name+expiredCookieValue+suffix)
 		}
 	}
-	r.Writer.Header()["Set-Cookie"] = append(all, k.elsewhere...)
+	r.Writer.Header()["Set-Cookie"] = append(lines, headers.expireStale...)
 }
 
-// PersistentCookies are the texts of cookies that may let the browser in without a
-// password.
+// PersistentCookies returns the values of the request's remember-me cookies. It does not verify
+// them.
 func (r *Request) PersistentCookies() []string {
-	_, texts := r.persistent()
-	return texts
+	_, values := r.findPersistentCookies()
+	return values
 }
 
-// Remembered reports whether there are PersistentCookies.
-func (r *Request) Remembered() bool { return len(r.PersistentCookies()) > 0 }
+// HasPersistentCookie reports whether the request has a remember-me cookie, valid or not.
+func (r *Request) HasPersistentCookie() bool { return len(r.PersistentCookies()) > 0 }
 
-// persistent are the names of such cookies, each once, and their texts.
-func (r *Request) persistent() (names, texts []string) {
-	for pair := range r.pairs() {
-		name, text, persists := persistent(pair)
-		if !persists || len(texts) == maxPersistent {
+// findPersistentCookies returns the distinct names and the values of the request's remember-me
+// cookies, up to maxPersistentCookies.
+func (r *Request) findPersistentCookies() (names, values []string) {
+	for pair := range r.cookiePairs() {
+		name, value, isPersistent := parseCookiePair(pair)
+		if !isPersistent || len(values) == maxPersistentCookies {
 			continue
 		}
-		if texts = append(texts, text); !slices.Contains(names, name) {
+		if values = append(values, value); !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 	}
-	return names, texts
+	return names, values
 }
 
-// pairs are the client's cookies, each as it was sent.
-func (r *Request) pairs() iter.Seq[string] {
+// cookiePairs yields each cookie of the request as an unparsed "name=value" string.
+func (r *Request) cookiePairs() iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for _, line := range r.HTTP.Header["Cookie"] {
 			for pair := range strings.SplitSeq(line, ";") {
@@ -167,13 +169,14 @@ func (r *Request) pairs() iter.Seq[string] {
 	}
 }
 
-// persistent takes a cookie apart, and reports whether it may let the browser in without a
-// password. Each journey may give its own a name: they are known by how their texts begin.
-func persistent(pair string) (name, text string, persists bool) {
-	name, text, _ = strings.Cut(pair, "=")
-	name, text = strings.TrimSpace(name), strings.Trim(text, "\" \t")
-	return name, text, clientside.PersistentCookie.HasTokenPrefix(text)
+// parseCookiePair splits a "name=value" cookie and reports whether it is a remember-me cookie. Each
+// journey can choose the name of its remember-me cookie, so these cookies are recognized by the
+// prefix of their value.
+func parseCookiePair(pair string) (name, value string, isPersistent bool) {
+	name, value, _ = strings.Cut(pair, "=")
+	name, value = strings.TrimSpace(name), strings.Trim(value, "\" \t")
+	return name, value, clientside.PersistentCookie.HasTokenPrefix(value)
 }
 
-// maxPersistent bounds the persistent cookies that a logout takes away.
-const maxPersistent = 16
+// maxPersistentCookies limits how many remember-me cookies one logout revokes and deletes.
+const maxPersistentCookies = 16

@@ -29,26 +29,26 @@ func TestSeveralSessionCookies(t *testing.T) {
 		yes, no  = `{"valid":true,"sessionUid":"ctx-bjensen","uid":"bjensen","realm":"/alpha"}`, `{"valid":false}`
 		done     = `{"result":"Successfully logged out"}`
 	)
-	r := apitest.New(t, func(c *apitest.Config) { c.API.Process.Cookies.Domains = []string{"example.com"} })
+	r := apitest.New(t, func(c *apitest.Config) { c.API.ProcessSettings.Cookies.Domains = []string{"example.com"} })
 	r.Realms["/alpha"].Deployment.Cookies.Domains = []string{"example.com"}
 	own, _ := r.Login("/alpha", "bjensen")
 	second, _ := r.Login("/alpha", "bjensen")
-	dead := r.Gone()
-	r.Want("the older is over", apitest.Asked{Path: validate, Header: sent(dead, own)}, 200, yes)
-	r.Want("the newer is over", apitest.Asked{Path: validate, Header: sent(own, dead)}, 200, yes)
-	r.Want("both are over", apitest.Asked{Path: validate, Header: sent(dead, "x")}, 200, no)
-	r.Want("a name in other letters", apitest.Asked{Path: validate, Header: map[string]string{"Cookie": `iplanetdirectorypro="` + string(own) + `"`}}, 200, yes)
-	r.Want("escaped", apitest.Asked{Path: validate, Header: sent(session.TokenID(fmt.Sprintf("%%%02X%s", own[0], string(own[1:]))))}, 200, yes)
+	dead := r.EndedToken()
+	r.Expect("the older is over", apitest.Request{Path: validate, Header: sent(dead, own)}, 200, yes)
+	r.Expect("the newer is over", apitest.Request{Path: validate, Header: sent(own, dead)}, 200, yes)
+	r.Expect("both are over", apitest.Request{Path: validate, Header: sent(dead, "x")}, 200, no)
+	r.Expect("a name in other letters", apitest.Request{Path: validate, Header: map[string]string{"Cookie": `iplanetdirectorypro="` + string(own) + `"`}}, 200, yes)
+	r.Expect("escaped", apitest.Request{Path: validate, Header: sent(session.TokenID(fmt.Sprintf("%%%02X%s", own[0], string(own[1:]))))}, 200, yes)
 	many := slices.Repeat([]session.TokenID{dead}, 50)
-	r.Want("the same again and again", apitest.Asked{Path: validate, Header: sent(append(many, own)...)}, 200, yes)
-	r.Want("more than are looked at", apitest.Asked{Path: validate, Header: sent("1", "2", "3", "4", "5", "6", own)}, 200, no)
+	r.Expect("the same again and again", apitest.Request{Path: validate, Header: sent(append(many, own)...)}, 200, yes)
+	r.Expect("more than are looked at", apitest.Request{Path: validate, Header: sent("1", "2", "3", "4", "5", "6", own)}, 200, no)
 
 	r.Store.Fail = &unavailable.Error{Reason: "no lease"}
-	r.Want("nothing is known", apitest.Asked{Path: validate, Header: sent(dead, own)}, 503, apitest.Unavailable)
-	r.Want("a logout of what is not known", apitest.Asked{Path: logout, Header: sent(dead, own)}, 503, apitest.Unavailable)
+	r.Expect("nothing is known", apitest.Request{Path: validate, Header: sent(dead, own)}, 503, apitest.Unavailable)
+	r.Expect("a logout of what is not known", apitest.Request{Path: logout, Header: sent(dead, own)}, 503, apitest.Unavailable)
 	r.Store.Fail = nil
 
-	w := r.Ask(apitest.Asked{Path: logout, Header: sent(dead, own, second)})
+	w := r.Do(apitest.Request{Path: logout, Header: sent(dead, own, second)})
 	if w.Body.String() != done || len(r.Store.All) != 0 {
 		t.Errorf("a logout: %s, %d sessions live", w.Body, len(r.Store.All))
 	}
@@ -61,6 +61,6 @@ func TestSeveralSessionCookies(t *testing.T) {
 	two, _ := r.Login("/alpha", "bjensen")
 	header := sent(two)
 	header["iPlanetDirectoryPro"] = string(one)
-	r.Want("by header", apitest.Asked{Path: logout, Header: header}, 200, done)
-	r.Want("the cookie's", apitest.Asked{Path: validate, Header: sent(two)}, 200, yes)
+	r.Expect("by header", apitest.Request{Path: logout, Header: header}, 200, done)
+	r.Expect("the cookie's", apitest.Request{Path: validate, Header: sent(two)}, 200, yes)
 }

@@ -10,9 +10,9 @@ import (
 	"sojourn/http/wire"
 )
 
-// cors lets pages of listed origins call the API with cookies; pages of other
-// origins get no header at all (clients.md section 3).
-type cors struct{ origins map[string]struct{} }
+// corsPolicy lets web pages from the listed origins call the API with cookies. Responses to other
+// origins have no CORS headers.
+type corsPolicy struct{ origins map[string]struct{} }
 
 //nolint:gochecknoglobals // built once, never changed
 var (
@@ -23,66 +23,69 @@ var (
 	corsExposed = []string{"Content-API-Version, ETag, Retry-After, WWW-Authenticate, X-ForgeRock-TransactionId"}
 )
 
-const corsAccepted = "Accept-API-Version, Content-Type, X-Requested-With, X-Requested-Platform, Authorization, " +
+const corsDefaultHeaders = "Accept-API-Version, Content-Type, X-Requested-With, X-Requested-Platform, Authorization, " +
 	"Accept-Language, If-Match, If-None-Match, X-OpenAM-Username, X-OpenAM-Password"
 
-// maxAsked bounds the headers that a preflight may ask for, in bytes.
-const maxAsked = 4 << 10
+// maxAllowHeadersBytes limits the size of Access-Control-Allow-Headers in a preflight response.
+const maxAllowHeadersBytes = 4 << 10
 
-func newCORS(origins []string) (cors, error) {
-	out := cors{origins: make(map[string]struct{}, len(origins))}
-	for _, text := range origins {
-		parsed, err := wire.ParseOrigin(text)
+func newCORSPolicy(origins []string) (corsPolicy, error) {
+	policy := corsPolicy{origins: make(map[string]struct{}, len(origins))}
+	for _, origin := range origins {
+		parsed, err := wire.ParseOrigin(origin)
 		if err != nil {
-			return cors{}, fmt.Errorf("api: Origins: %w", err)
+			return corsPolicy{}, fmt.Errorf("api: Origins: %w", err)
 		}
-		out.origins[parsed] = struct{}{}
+		policy.origins[parsed] = struct{}{}
 	}
-	return out, nil
+	return policy, nil
 }
 
-// from reports whether a request is of a page of a listed origin. Apps and browser
-// extensions may send theirs in capitals.
-func (k cors) from(r *http.Request) bool {
+// allowsOrigin reports whether the request's Origin header is in the allowlist. The comparison
+// ignores case, because apps and browser extensions may send uppercase origins.
+func (p corsPolicy) allowsOrigin(r *http.Request) bool {
 	sent := r.Header["Origin"]
-	if len(sent) != 1 || len(k.origins) == 0 {
+	if len(sent) != 1 || len(p.origins) == 0 {
 		return false
 	}
-	text := strings.ToLower(sent[0])
-	_, listed := k.origins[text]
-	if port := strings.LastIndexByte(text, ':'); !listed && port > 0 {
-		_, listed = k.origins[wire.AnyPortOf(text[:port])]
+	origin := strings.ToLower(sent[0])
+	_, listed := p.origins[origin]
+	if port := strings.LastIndexByte(origin, ':'); !listed && port > 0 {
+		_, listed = p.origins[wire.AnyPortOf(origin[:port])]
 	}
 	return listed
 }
 
-// kept reports whether answers to a method may be kept: a browser keeps those of
-// preflights as well.
-func kept(method string) bool {
+// isCacheable reports whether responses to an HTTP method can be cached. OPTIONS counts because
+// browsers cache preflight responses.
+func isCacheable(method string) bool {
 	return method == http.MethodGet || method == http.MethodHead || method == http.MethodOptions
 }
 
-// handle adds the headers of CORS and answers a preflight itself; then it
-// returns true. also knows further origins, nil none. As soon as an origin is listed, every answer that a cache may keep
-// says that it varies by origin, and every answer to a page. Others do without: a
-// ninth header line makes net/http's map of them grow, twice.
-func (k cors) handle(w http.ResponseWriter, r *http.Request, also func(origin string) bool) bool {
-	if len(k.origins) == 0 && also == nil {
+// handle adds CORS headers to the response. It returns true if the request was a preflight, to
+// which it has then responded. allowExtra, if not nil, can accept origins that are not in the
+// allowlist.
+//
+// When CORS is enabled, "Vary: Origin" is set only on cacheable responses and for requests with an
+// Origin header. Other responses omit it because a ninth header makes net/http grow its header map
+// twice.
+func (p corsPolicy) handle(w http.ResponseWriter, r *http.Request, allowExtra func(origin string) bool) bool {
+	if len(p.origins) == 0 && allowExtra == nil {
 		return false
 	}
 	h := w.Header()
 	origin := r.Header["Origin"]
-	if len(origin) > 0 || kept(r.Method) {
+	if len(origin) > 0 || isCacheable(r.Method) {
 		h["Vary"] = varyOrigin
 	}
-	if !k.from(r) && (also == nil || len(origin) != 1 || !also(origin[0])) {
+	if !p.allowsOrigin(r) && (allowExtra == nil || len(origin) != 1 || !allowExtra(origin[0])) {
 		return false
 	}
-	h["Access-Control-Allow-Origin"] = origin[:1:1] // as sent, or browsers do not know it again
+	h["Access-Control-Allow-Origin"] = origin[:1:1] // echo the origin exactly, because browsers compare it byte for byte
 	h["Access-Control-Allow-Credentials"] = corsTrue
 	if r.Method == http.MethodOptions && len(r.Header["Access-Control-Request-Method"]) > 0 {
 		h["Access-Control-Allow-Methods"] = corsMethods
-		h["Access-Control-Allow-Headers"] = []string{accepted(r.Header["Access-Control-Request-Headers"])}
+		h["Access-Control-Allow-Headers"] = []string{allowedHeaders(r.Header["Access-Control-Request-Headers"])}
 		h["Access-Control-Max-Age"] = corsMaxAge
 		w.WriteHeader(http.StatusNoContent)
 		return true
@@ -91,15 +94,15 @@ func (k cors) handle(w http.ResponseWriter, r *http.Request, also func(origin st
 	return false
 }
 
-// accepted are the headers that a page of a listed origin may send: those of AM's
-// clients, and whichever it asks for, as its monitoring adds some to every request
-// (traceparent, baggage, sentry-trace). Who may call with a session's cookie gains
-// nothing by a header: any program can send it.
-func accepted(asked []string) string {
-	all := corsAccepted
-	for _, line := range asked {
+// allowedHeaders returns the value of Access-Control-Allow-Headers: the headers that PingAM's
+// clients use, plus every header that the preflight requested. Monitoring tools add headers such as
+// traceparent, baggage and sentry-trace to every request. Allowing them is safe because an allowed
+// origin can already send the user's cookies.
+func allowedHeaders(requested []string) string {
+	all := corsDefaultHeaders
+	for _, line := range requested {
 		for name := range strings.SplitSeq(line, ",") {
-			if name = strings.TrimSpace(name); httpguts.ValidHeaderFieldName(name) && len(all)+len(name) < maxAsked {
+			if name = strings.TrimSpace(name); httpguts.ValidHeaderFieldName(name) && len(all)+len(name) < maxAllowHeadersBytes {
 				all += ", " + name
 			}
 		}
@@ -107,9 +110,9 @@ func accepted(asked []string) string {
 	return all
 }
 
-// checkCSRF is AM's CSRF filter (am-contract section 1.3): a request that may
-// change something and carries its session token in the cookie, which browsers
-// send by themselves, must have a header that other sites' forms cannot send.
+// checkCSRF implements PingAM's CSRF protection. A state-changing request that authenticates with
+// the session cookie must have an X-Requested-With or Accept-API-Version header, which a cross-site
+// form cannot send.
 func (h *Handler) checkCSRF(r *Request) error {
 	switch r.HTTP.Method {
 	case http.MethodGet, http.MethodHead, http.MethodOptions:
@@ -118,11 +121,11 @@ func (h *Handler) checkCSRF(r *Request) error {
 	if len(r.HTTP.Header["X-Requested-With"]) > 0 || len(r.HTTP.Header["Accept-Api-Version"]) > 0 {
 		return nil
 	}
-	if len(r.HTTP.Header["Cookie"]) == 0 || r.shared().NoCSRFFilter || len(r.CookieTokens()) == 0 {
+	if len(r.HTTP.Header["Cookie"]) == 0 || r.globalSettings().NoCSRFFilter || len(r.CookieTokens()) == 0 {
 		return nil
 	}
 	if _, from := r.Token(); from == InHeader {
 		return nil
 	}
-	return errOtherSite
+	return errCSRF
 }

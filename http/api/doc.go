@@ -1,15 +1,15 @@
-// Package api is the frame of every request below /json: it finds out what is
-// asked for, in which realm and by whom, and writes answers and errors.
+// Package api is the router and middleware for all requests under /json. It determines the realm,
+// the endpoint and the caller, and writes responses and errors.
 //
-//	ServeHTTP   CORS, path to realm and endpoint, query, API version, CSRF rule
-//	operation   one function of a room, once its access policy has let the caller in
-//	fail        turns errors into AM's answers
+//	ServeHTTP    handles CORS, routing, the query, the API version and CSRF protection
+//	Operation    is a module's handler, which runs after its access policy is checked
+//	WriteError   converts Go errors to PingAM's error responses
 //
-// The frame knows no resource. Rooms mount themselves on it: login, session,
-// users and admin each bring a table of endpoints. What they have in common, by the
-// rules of Common REST that AM's come from, is here: lists with filters and pages (list.go),
-// revisions and preconditions (resource.go), AM's texts for what is refused (stored.go).
+// The router defines no resources. The modules login, session, users and admin each provide a table
+// of endpoints. This package has the helpers that they share, which follow PingAM's Common REST
+// conventions: filtered and paged lists (list.go), revisions and preconditions (resource.go), and
+// error messages for stored resources (store_errors.go).
 //
-// What the frame keeps of a request is a pooled Request, and it avoids allocation: to
-// validate a session must cost little more than a JSON echo.
+// Per-request state lives in a pooled Request. The package avoids allocations, because validating a
+// session must cost little more than echoing JSON.
 package api

@@ -11,43 +11,42 @@ import (
 	"sojourn/cts/session"
 )
 
-// Endpoint is a resource of the API, named by the first path part after the
-// realm. Rooms may share one: each brings operations of its own.
+// Endpoint is an API resource, named by the first path segment after the realm. Several modules can
+// add operations to the same endpoint.
 type Endpoint struct {
 	Name string
-	// Versions of the resource that exist, oldest first: the highest minor of each
-	// major, as in "2.1".
+	// Versions lists the supported resource versions, oldest first. Each entry is the highest minor
+	// version of one major version, such as "2.1".
 	Versions []string
-	// MaxBody bounds the request's body in bytes, where Config.MaxBody allows as
-	// much; zero is Config.MaxBody. Large takes as much as Config.MaxAdminBody.
-	MaxBody int
-	Large   bool
-	Form    Form
-	Scope   Scope
-	// Operations are what the endpoint offers. Serve stands in their place where
-	// it judges path, method and caller itself; Operations then only list its routes.
+	// MaxBody, if not zero, lowers the request body limit below Config.MaxBody. LargeBody raises
+	// the limit to Config.MaxAdminBody.
+	MaxBody   int
+	LargeBody bool
+	Style     ResponseStyle
+	Scope     Scope
+	// Operations lists the endpoint's operations. If Serve is set, it handles all requests and must
+	// check the path, method and caller itself; Operations then only documents the routes.
 	Operations []Operation
 	Serve      func(*Request) error
 }
 
-// Form is how an endpoint's answers look.
-type Form int
+// ResponseStyle selects the headers and the error format of an endpoint's responses.
+type ResponseStyle int
 
-// The forms, by am-contract sections 1.5 and 1.7.
+// The response styles, which match those of PingAM's endpoints.
 const (
-	Documents Form = iota // with the headers that only concern documents
-	Calls                 // without these
-	Login                 // a plain type, and errors of AM's old shape when version 1 is asked for
+	DocumentStyle ResponseStyle = iota // adds Content-Security-Policy and cross-origin isolation headers
+	ActionStyle                        // omits Content-Security-Policy and cross-origin isolation headers
+	LoginStyle                         // no charset in Content-Type, and PingAM's legacy error format for API version 1
 )
 
-// Scope is what a request to an endpoint is about.
+// Scope specifies whether an endpoint applies to one realm, the whole cluster or one member.
 type Scope int
 
-// The scopes.
 const (
-	InRealm    Scope = iota // the realm of the path, the query or the host
-	AllRealms               // no realm: what all share, by their common settings
-	ThisMember              // the process alone: nothing is asked of any store
+	InRealm    Scope = iota // applies to the realm named by the path, the query or the host
+	AllRealms               // applies to the whole cluster and uses the global settings
+	ThisMember              // applies only to this process and never reads a store
 )
 
 type endpoint struct {
@@ -56,48 +55,49 @@ type endpoint struct {
 	versions versions
 }
 
-// mount adds an endpoint, or the operations that a second room has for it.
+// mount registers an endpoint. If another module has registered the same name, mount merges the
+// operations, and returns an error if the two definitions conflict.
 func (h *Handler) mount(e Endpoint) error {
 	for i := range e.Operations {
 		if path := e.Operations[i].Path; path != "" {
-			e.Operations[i].parts = strings.Split(path, "/")
+			e.Operations[i].segments = strings.Split(path, "/")
 		}
 	}
-	there := h.json.endpoints[e.Name]
-	if there == nil {
+	existing := h.jsonRoutes.endpoints[e.Name]
+	if existing == nil {
 		versions, err := newVersions(e.Versions)
-		h.json.endpoints[e.Name] = &endpoint{e, versions}
+		h.jsonRoutes.endpoints[e.Name] = &endpoint{e, versions}
 		return err
 	}
-	if e.Scope != there.Scope || e.Form != there.Form || e.MaxBody != there.MaxBody || e.Large != there.Large ||
-		!slices.Equal(e.Versions, there.Versions) || e.Serve != nil || there.Serve != nil {
+	if e.Scope != existing.Scope || e.Style != existing.Style || e.MaxBody != existing.MaxBody || e.LargeBody != existing.LargeBody ||
+		!slices.Equal(e.Versions, existing.Versions) || e.Serve != nil || existing.Serve != nil {
 		return fmt.Errorf("api: conflicting definitions of endpoint %s", e.Name)
 	}
-	there.Operations = append(there.Operations, e.Operations...)
+	existing.Operations = append(existing.Operations, e.Operations...)
 	return nil
 }
 
-// Operation is one thing that can be done with a resource.
+// Operation maps an HTTP method, path and action to a handler and its access policy.
 type Operation struct {
 	Method string
-	// Path below the endpoint's name; a part in braces matches any one part.
+	// Path is relative to the endpoint's name. A segment in braces matches any one segment.
 	Path string
-	// Action is the _action parameter of a POST.
+	// Action is the value of the _action query parameter that selects this POST operation.
 	Action string
 	Access Access
-	// Stranger is what a request without a valid session is told; nil stands
-	// for 401.
-	Stranger error
-	// Major, when not zero, is the only major version that has the operation.
+	// UnauthenticatedErr, if not nil, replaces the default 401 error for requests without a valid
+	// session.
+	UnauthenticatedErr error
+	// Major, if not zero, restricts the operation to one major API version.
 	Major uint16
 	Run   func(*Request) error
 
-	parts []string
+	segments []string
 }
 
-// perform finds the operation that a request means, lets its access policy judge
-// who asks, and runs it.
-func (r *Request) perform(operations []Operation) error {
+// dispatch finds the operation that matches the request, checks its access policy and runs it. If
+// no operation matches, it returns PingAM's error for an unknown path, action or method.
+func (r *Request) dispatch(operations []Operation) error {
 	method := r.HTTP.Method
 	if method == http.MethodHead {
 		method = http.MethodGet
@@ -106,58 +106,61 @@ func (r *Request) perform(operations []Operation) error {
 	if method == http.MethodPost {
 		action = r.Query.Get("_action")
 	}
-	known, posts := false, false
+	pathFound, hasPost := false, false
 	for i := range operations {
 		o := &operations[i]
 		if !o.matches(r.Path) {
 			continue
 		}
-		known = true
-		posts = posts || o.Method == http.MethodPost
+		pathFound = true
+		hasPost = hasPost || o.Method == http.MethodPost
 		if o.Method != method || o.Action != action || (o.Major != 0 && o.Major != r.Major) {
 			continue
 		}
-		if err := r.Admit(o.Access); err != nil {
-			if o.Stranger != nil && errors.Is(err, session.ErrNotFound) {
-				return o.Stranger
+		if err := r.Authorize(o.Access); err != nil {
+			if o.UnauthenticatedErr != nil && errors.Is(err, session.ErrNotFound) {
+				return o.UnauthenticatedErr
 			}
 			return err
 		}
-		if method != http.MethodGet && o.Access < Holder && r.watched() {
-			r.HTTP = r.HTTP.WithContext(context.WithValue(r.HTTP.Context(), byKey{}, r.By))
+		if method != http.MethodGet && o.Access < TokenHolder && r.isObserved() {
+			r.HTTP = r.HTTP.WithContext(context.WithValue(r.HTTP.Context(), callerIDKey{}, r.CallerID))
 		}
 		return o.Run(r)
 	}
 	switch {
-	case !known:
+	case !pathFound:
 		return NotFound(strings.Join(r.Path, "/"))
-	case method == http.MethodPost && posts && action == "":
+	case method == http.MethodPost && hasPost && action == "":
 		return BadRequest("The _action parameter is missing")
-	case method == http.MethodPost && posts:
+	case method == http.MethodPost && hasPost:
 		return Error{Status: http.StatusNotImplemented, Message: "Action " + Shorten(action) + " not implemented for this resource"}
 	}
-	r.Writer.Header()["Allow"] = []string{allowed(operations, r.Path)}
+	r.Writer.Header()["Allow"] = []string{allowedMethods(operations, r.Path)}
 	return ErrMethod
 }
 
+// matches reports whether the path segments of a request match the operation's path pattern.
 func (o *Operation) matches(path []string) bool {
-	if len(path) != len(o.parts) {
+	if len(path) != len(o.segments) {
 		return false
 	}
-	for i, part := range o.parts {
-		if part != path[i] && part[0] != '{' {
+	for i, segment := range o.segments {
+		if segment != path[i] && segment[0] != '{' {
 			return false
 		}
 	}
 	return true
 }
 
-func allowed(operations []Operation, path []string) string {
-	var verbs string
+// allowedMethods returns the value of the Allow header for a path: the methods of all matching
+// operations.
+func allowedMethods(operations []Operation, path []string) string {
+	var methods string
 	for i := range operations {
-		if o := &operations[i]; o.matches(path) && !strings.Contains(verbs, o.Method) {
-			verbs += ", " + o.Method
+		if o := &operations[i]; o.matches(path) && !strings.Contains(methods, o.Method) {
+			methods += ", " + o.Method
 		}
 	}
-	return strings.TrimPrefix(verbs, ", ")
+	return strings.TrimPrefix(methods, ", ")
 }

@@ -4,24 +4,25 @@ import (
 	"sojourn/internal/filter"
 )
 
-// maxFilter bounds a _queryFilter, in bytes, and so what it costs to judge one resource.
-const maxFilter = 4 << 10
+// maxFilterBytes limits the length of _queryFilter, and with it the cost of matching one resource.
+const maxFilterBytes = 4 << 10
 
-// ReadFilter reads the _queryFilter parameter, or _queryId=* of older clients.
-func ReadFilter(r *Request) (filter.Filter, error) {
-	text, given := r.Query.Find("_queryFilter")
-	if !given && (r.Query.Get("_queryId") == "*" || r.Query.Get("_queryID") == "*") {
+// ParseQueryFilter parses the _queryFilter parameter. It also accepts _queryId=*, which older
+// clients send to list everything.
+func ParseQueryFilter(r *Request) (filter.Filter, error) {
+	expr, found := r.Query.Lookup("_queryFilter")
+	if !found && (r.Query.Get("_queryId") == "*" || r.Query.Get("_queryID") == "*") {
 		return filter.Constant(true), nil
 	}
-	if !given {
+	if !found {
 		return nil, BadRequest("The _queryFilter parameter is missing: use _queryFilter=true to list everything")
 	}
-	if len(text) > maxFilter {
+	if len(expr) > maxFilterBytes {
 		return nil, BadRequest("The _queryFilter is too long")
 	}
-	f, err := filter.Parse(text)
+	f, err := filter.Parse(expr)
 	if err != nil {
-		return nil, BadRequest("The _queryFilter is invalid: " + Shorten(text) + " (" + err.Error() + ")")
+		return nil, BadRequest("The _queryFilter is invalid: " + Shorten(expr) + " (" + err.Error() + ")")
 	}
 	return f, nil
 }

@@ -8,12 +8,12 @@ import (
 	"sojourn/cts/clientside"
 )
 
-// tokenKind is what a part of a text may be, judged only by its format.
+// tokenKind classifies a possible token by its format, without verifying it.
 type tokenKind int
 
 const (
-	opaqueToken           tokenKind = iota // any long base64url word: the operator token, an OAuth token
-	sessionToken                           // server-side or client-side
+	opaqueToken           tokenKind = iota // any long base64url word, such as the operator token or an OAuth token
+	sessionToken                           // the token of a server-side or client-side session
 	bareSessionToken                       // the JWT of a client-side session without its prefix
 	persistentCookieToken                  // a remember-me cookie
 )
@@ -21,31 +21,32 @@ const (
 const (
 	// minTokenLength is less than the length of every credential that this server issues.
 	minTokenLength = 48
-	// minWordLength is less than the length of the base64url word by which each is recognized.
+	// minWordLength is less than the length of the base64url word by which findTokens recognizes
+	// any credential.
 	minWordLength = 24
-	// minOAuthTokenLength is less than the length of an OAuth token without any content.
+	// minOAuthTokenLength is less than the length of an OAuth token with an empty payload.
 	minOAuthTokenLength = 90
-	// sessionSecretLength is the length of the part of a server-side session token in front
-	// of its first "*".
+	// sessionSecretLength is the number of characters before the first "*" in a server-side session
+	// token.
 	sessionSecretLength = 28
-	// sessionExtensionsPrefix starts the part of a session token between its two "*".
+	// sessionExtensionsPrefix starts the section between the two "*" characters of a session token.
 	sessionExtensionsPrefix = "AAJTS"
 )
 
-// findTokens yields the parts of text that have the format of one of this server's
-// credentials, after undoing percent-encoding.
-func findTokens(text string) iter.Seq2[tokenKind, string] {
+// findTokens yields the substrings of s that have the format of one of this server's credentials,
+// after undoing percent-encoding.
+func findTokens(s string) iter.Seq2[tokenKind, string] {
 	return func(yield func(tokenKind, string) bool) {
-		text := decodePercent(text)
-		for start := 0; start < len(text); {
+		s := decodePercent(s)
+		for start := 0; start < len(s); {
 			end := start
-			for end < len(text) && isBase64URL(text[end]) {
+			for end < len(s) && isBase64URL(s[end]) {
 				end++
 			}
 			next := end + 1
 			if end-start >= minWordLength {
-				kind, from, to := classifyWord(text, start, end)
-				if !yield(kind, text[from:to]) {
+				kind, from, to := classifyWord(s, start, end)
+				if !yield(kind, s[from:to]) {
 					return
 				}
 				next = max(next, to)
@@ -56,38 +57,38 @@ func findTokens(text string) iter.Seq2[tokenKind, string] {
 }
 
 // classifyWord returns the kind and the bounds of the token that contains the base64url word
-// text[start:end].
-func classifyWord(text string, start, end int) (kind tokenKind, from, to int) {
-	word := text[start:end]
+// s[start:end].
+func classifyWord(s string, start, end int) (kind tokenKind, from, to int) {
+	word := s[start:end]
 	switch {
-	case start > 0 && text[start-1] == '*' && strings.HasPrefix(word, sessionExtensionsPrefix):
-		from, to = start-1, skipDotted(text, end)
-		if to < len(text) && text[to] == '*' {
+	case start > 0 && s[start-1] == '*' && strings.HasPrefix(word, sessionExtensionsPrefix):
+		from, to = start-1, skipDotted(s, end)
+		if to < len(s) && s[to] == '*' {
 			to++
 		}
-		if clientside.Session.HasTokenPrefix(text[to:]) {
-			return sessionToken, from, skipDotted(text, to)
+		if clientside.Session.HasTokenPrefix(s[to:]) {
+			return sessionToken, from, skipDotted(s, to)
 		}
 		return sessionToken, max(0, from-sessionSecretLength), to
-	case !strings.HasPrefix(word, "eyJ"): // as every JWT starts
+	case !strings.HasPrefix(word, "eyJ"): // every JWT starts with "eyJ"
 	case clientside.PersistentCookie.HasTokenPrefix(word):
-		return persistentCookieToken, start, skipDotted(text, end)
+		return persistentCookieToken, start, skipDotted(s, end)
 	case clientside.Session.HasTokenPrefix(word):
-		return bareSessionToken, start, skipDotted(text, end)
+		return bareSessionToken, start, skipDotted(s, end)
 	}
 	return opaqueToken, start, end
 }
 
-// skipDotted returns the end of the base64url words and dots that start at text[i].
-func skipDotted(text string, i int) int {
-	for i < len(text) && (isBase64URL(text[i]) || text[i] == '.') {
+// skipDotted returns the index after the run of base64url characters and dots that starts at s[i].
+func skipDotted(s string, i int) int {
+	for i < len(s) && (isBase64URL(s[i]) || s[i] == '.') {
 		i++
 	}
 	return i
 }
 
-// looksLikeOAuthToken reports whether word may be an OAuth token of this server. Their first
-// byte is a small version number, which base64 writes as "A".
+// looksLikeOAuthToken reports whether word may be an OAuth token of this server. The first byte of
+// such a token is a small version number, which base64 encodes as "A".
 func looksLikeOAuthToken(word string) bool {
 	return len(word) >= minOAuthTokenLength && word[0] == 'A'
 }
@@ -96,16 +97,16 @@ func isBase64URL(c byte) bool {
 	return c|0x20-'a' < 26 || c-'0' < 10 || c == '-' || c == '_'
 }
 
-// decodePercent undoes all layers of percent-encoding in one pass: a goto inside a goto has
-// several. Unlike url.PathUnescape it keeps malformed escapes, so that they cannot hide a token
-// next to them.
-func decodePercent(text string) string {
-	if strings.IndexByte(text, '%') < 0 {
-		return text
+// decodePercent undoes all layers of percent-encoding in one pass, since nested redirect URLs are
+// encoded several times. Unlike url.PathUnescape, it keeps malformed escapes, so that they cannot
+// hide an adjacent token.
+func decodePercent(s string) string {
+	if strings.IndexByte(s, '%') < 0 {
+		return s
 	}
-	out := make([]byte, 0, len(text))
-	for i := range len(text) {
-		out = append(out, text[i])
+	out := make([]byte, 0, len(s))
+	for i := range len(s) {
+		out = append(out, s[i])
 		for n := len(out); n >= 3 && out[n-3] == '%' && isHex(out[n-2]) && isHex(out[n-1]); n = len(out) {
 			c, _ := strconv.ParseUint(string(out[n-2:]), 16, 8)
 			out = append(out[:n-3], byte(c))

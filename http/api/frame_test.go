@@ -112,7 +112,7 @@ func TestVersionNegotiation(t *testing.T) {
 	} {
 		t.Run(strings.Join(c.header, "+"), func(t *testing.T) {
 			s := newStand(t)
-			s.cfg.Process.DefaultVersion = c.setting
+			s.cfg.ProcessSettings.DefaultVersion = c.setting
 			w := s.do(s.request(start, "", header("Accept-API-Version", c.header...)))
 			got := w.Header().Get("Content-API-Version")
 			if w.Code != http.StatusOK {
@@ -128,7 +128,7 @@ func TestVersionNegotiation(t *testing.T) {
 // AM's manual asks for readable answers with each curl; authenticate has no such form.
 func TestPrettyPrint(t *testing.T) {
 	s := newStand(t)
-	s.run = func(r *api.Request) error { return r.Answer([]byte(`{"a":[1]}`)) }
+	s.run = func(r *api.Request) error { return r.WriteOK([]byte(`{"a":[1]}`)) }
 	for path, want := range map[string]string{
 		"things?_prettyPrint=true": "{\n  \"a\": [\n    1\n  ]\n}", "things?_prettyPrint=false": `{"a":[1]}`, "things": `{"a":[1]}`,
 		"authenticate?_prettyPrint=true": `{"a":[1]}`,
@@ -158,7 +158,7 @@ func TestCSRFRule(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := newStand(t)
-			s.cfg.Process.NoCSRFFilter = c.off
+			s.cfg.ProcessSettings.NoCSRFFilter = c.off
 			if w := s.do(s.request(start, "", c.edits...)); w.Code != c.want {
 				t.Errorf("got %d %s", w.Code, w.Body)
 			}
@@ -177,7 +177,7 @@ func TestCORS(t *testing.T) {
 	}
 	s := newStand(t)
 	s.cfg.Origins = []string{"https://App.example.com:443", "http://localhost:*", "capacitor://localhost", "https://münchen.example"}
-	s.run = func(*api.Request) error { return api.ErrUnauthorised }
+	s.run = func(*api.Request) error { return api.ErrUnauthorized }
 
 	w := s.do(preflight(page))
 	allowed := strings.ToLower(w.Header().Get("Access-Control-Allow-Headers"))
@@ -241,7 +241,7 @@ func TestCORS(t *testing.T) {
 }
 
 func TestNewReportsEveryFault(t *testing.T) {
-	_, err := api.New(api.Config{Path: "am/", Process: realm.Deployment{Cookies: realm.Cookies{Name: "a b"}}, Origins: []string{"*"}},
+	_, err := api.New(api.Config{Path: "am/", ProcessSettings: realm.Deployment{Cookies: realm.Cookies{Name: "a b"}}, Origins: []string{"*"}},
 		login.Config{}, session.Config{}, users.Config{}, admin.Config{})
 	if err == nil {
 		t.Fatal("taken")
@@ -257,10 +257,10 @@ func TestNewReportsEveryFault(t *testing.T) {
 
 func TestNewRefuses(t *testing.T) {
 	for name, edit := range map[string]func(*stand){
-		"SameSite none without Secure": func(s *stand) { s.cfg.Process.Cookies.SameSite = "none" },
-		"SameSite nonsense":            func(s *stand) { s.cfg.Process.Cookies.SameSite = "maybe" },
-		"a value that splits":          func(s *stand) { s.cfg.Process.Cookies.LBValue = "a\r\nSet-Cookie: x=y" },
-		"a domain that splits":         func(s *stand) { s.cfg.Process.Cookies.Domains = []string{"a;b"} },
+		"SameSite none without Secure": func(s *stand) { s.cfg.ProcessSettings.Cookies.SameSite = "none" },
+		"SameSite nonsense":            func(s *stand) { s.cfg.ProcessSettings.Cookies.SameSite = "maybe" },
+		"a value that splits":          func(s *stand) { s.cfg.ProcessSettings.Cookies.LBValue = "a\r\nSet-Cookie: x=y" },
+		"a domain that splits":         func(s *stand) { s.cfg.ProcessSettings.Cookies.Domains = []string{"a;b"} },
 		"an origin with a path":        func(s *stand) { s.cfg.Origins = []string{"https://a.example/"} },
 		"an origin that is anybody's":  func(s *stand) { s.cfg.Origins = []string{"null"} },
 		"an origin without a scheme":   func(s *stand) { s.cfg.Origins = []string{"a.example"} },

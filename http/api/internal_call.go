@@ -7,70 +7,74 @@ import (
 	"net/url"
 )
 
-// Reply is what the API has answered to Ask.
-type Reply struct {
-	Status int
-	Body   bytes.Buffer
-	header http.Header
-	idle   Idle
+// InternalResponse records the response to an in-process API call (see Request.CallAPI).
+type InternalResponse struct {
+	Status  int
+	Body    bytes.Buffer
+	header  http.Header
+	trigger Trigger
 }
 
 // Header implements http.ResponseWriter.
-func (r *Reply) Header() http.Header { return r.header }
+func (r *InternalResponse) Header() http.Header { return r.header }
 
-// WriteHeader implements http.ResponseWriter.
-func (r *Reply) WriteHeader(status int) {
+// WriteHeader implements http.ResponseWriter. It records only the first status.
+func (r *InternalResponse) WriteHeader(status int) {
 	if r.Status == 0 {
 		r.Status = status
 	}
 }
 
-func (r *Reply) Write(p []byte) (int, error) {
+func (r *InternalResponse) Write(p []byte) (int, error) {
 	r.WriteHeader(http.StatusOK)
 	return r.Body.Write(p)
 }
 
-// Question is a request to the API.
-type Question struct {
+// InternalRequest describes an in-process API call (see Request.CallAPI).
+type InternalRequest struct {
 	Method string
-	// Path follows /json/ and is escaped; Query and Version stand as in an address and in
-	// Accept-API-Version, which is left out for an empty one.
+	// Path is the escaped URL path after /json/, and Query is the raw query string. Version is the
+	// value of the Accept-API-Version header, which is omitted if Version is empty.
 	Path, Query, Version string
-	// Language is what Accept-Language says, empty for what the visitor's browser does.
+	// Language overrides the Accept-Language header. If it is empty, the browser's header is used.
 	Language string
 	Body     []byte
-	Idle     Idle
+	Trigger  Trigger
 }
 
-// Idle says whether a page asks by itself, again and again. That does not use the session of whoever
-// looks at it, which ends when nobody does any more.
-type Idle int
+// Trigger distinguishes requests caused by a user from a page's automatic refreshes. An automatic
+// refresh does not reset the session's idle timeout, so the session of an unattended page still
+// expires.
+type Trigger int
 
-// Who has led to a question.
+// The possible triggers of a request.
 const (
-	Used   Idle = iota // a person
-	Told               // a page by itself
-	Untold             // the same, about nobody: no Watch is told of it
+	UserAction       Trigger = iota // a user's click or form submission
+	AutoRefresh                     // a page's periodic refresh
+	UnauditedRefresh                // a periodic refresh that shows no specific user's data; not reported to the Observer
 )
 
-// idle is how a request came to be. Only a page's own can be by itself.
-func (r *Request) idle() Idle {
-	if out, asked := r.Writer.(*Reply); asked {
-		return out.idle
+// trigger returns what caused the request. Only in-process calls from pages can be automatic
+// refreshes; all other requests count as UserAction.
+func (r *Request) trigger() Trigger {
+	if resp, ok := r.Writer.(*InternalResponse); ok {
+		return resp.trigger
 	}
-	return Used
+	return UserAction
 }
 
-// Ask asks the API in the name of whoever has sent this request. So pages can do what any client can,
-// and rights are judged at one place. Cookies that the answer sets are for the visitor.
-func (r *Request) Ask(to http.Handler, q Question) *Reply {
-	from := r.HTTP
-	plain, err := url.PathUnescape(q.Path)
+// CallAPI calls the REST API in-process with the cookies and headers of the current request, except
+// Authorization. Pages use it so that they have the same permissions as any other client and
+// authorization stays in one place. The caller should pass cookies in the response on to the
+// browser.
+func (r *Request) CallAPI(handler http.Handler, call InternalRequest) *InternalResponse {
+	outer := r.HTTP
+	path, err := url.PathUnescape(call.Path)
 	if err != nil {
-		panic(err) // ours
+		panic(err) // the path is built by our own code, so this is a bug
 	}
-	header := make(http.Header, len(from.Header)+2)
-	for name, values := range from.Header {
+	header := make(http.Header, len(outer.Header)+2)
+	for name, values := range outer.Header {
 		switch name {
 		case "Origin", "Content-Length", "Authorization", "Sec-Fetch-Site", "If-None-Match", "If-Match", "Range":
 		default:
@@ -79,22 +83,22 @@ func (r *Request) Ask(to http.Handler, q Question) *Reply {
 	}
 	header["Content-Type"] = []string{"application/json"}
 	header["Accept"] = header["Content-Type"]
-	if q.Language != "" {
-		header["Accept-Language"] = []string{q.Language}
+	if call.Language != "" {
+		header["Accept-Language"] = []string{call.Language}
 	}
-	if q.Version != "" {
-		header["Accept-Api-Version"] = []string{q.Version}
+	if call.Version != "" {
+		header["Accept-Api-Version"] = []string{call.Version}
 	}
-	in := (&http.Request{
-		Method: q.Method, URL: &url.URL{Path: r.Base + "/json/" + plain, RawPath: r.Base + "/json/" + q.Path, RawQuery: q.Query},
-		Proto: from.Proto, ProtoMajor: from.ProtoMajor, ProtoMinor: from.ProtoMinor,
-		Header: header, Host: from.Host, RemoteAddr: from.RemoteAddr, TLS: from.TLS,
-		Body: http.NoBody, ContentLength: int64(len(q.Body)),
+	req := (&http.Request{
+		Method: call.Method, URL: &url.URL{Path: r.Base + "/json/" + path, RawPath: r.Base + "/json/" + call.Path, RawQuery: call.Query},
+		Proto: outer.Proto, ProtoMajor: outer.ProtoMajor, ProtoMinor: outer.ProtoMinor,
+		Header: header, Host: outer.Host, RemoteAddr: outer.RemoteAddr, TLS: outer.TLS,
+		Body: http.NoBody, ContentLength: int64(len(call.Body)),
 	}).WithContext(r.Context())
-	if len(q.Body) > 0 {
-		in.Body = io.NopCloser(bytes.NewReader(q.Body))
+	if len(call.Body) > 0 {
+		req.Body = io.NopCloser(bytes.NewReader(call.Body))
 	}
-	out := &Reply{header: http.Header{}, idle: q.Idle}
-	to.ServeHTTP(out, in)
-	return out
+	resp := &InternalResponse{header: http.Header{}, trigger: call.Trigger}
+	handler.ServeHTTP(resp, req)
+	return resp
 }

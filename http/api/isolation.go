@@ -14,8 +14,9 @@ import (
 )
 
 // All realms share one origin, so a browser sends its credentials for every realm with each
-// request. A realm's administrator writes its journeys and scripts, and must not get hold of
-// the credentials of another realm. Whatever passes request data to them filters it here.
+// request. A realm's administrator writes its journeys and scripts, and must not obtain the
+// credentials of another realm. All request data passed to journeys and scripts must therefore go
+// through FilterForRealm.
 
 // maxTokenChecks limits how many tokens of one request are decrypted or looked up. Further
 // ones are removed unchecked.
@@ -23,8 +24,8 @@ const maxTokenChecks = 16
 
 // FilterOptions describe the login that FilterForRealm filters for.
 type FilterOptions struct {
-	// Session is the token of the request's valid session in this realm, or empty if it has
-	// none. The caller has looked it up already, so the filter does not.
+	// Session is the token of the request's valid session in this realm, or empty if there is none.
+	// The caller has already verified it, so the filter skips the lookup.
 	Session session.TokenID
 	// ResumeCookie names the cookie of the suspended login that the request resumes, if any.
 	ResumeCookie string
@@ -40,8 +41,8 @@ type FilterOptions struct {
 //
 // It changes parameters in place. It never changes header, and copies it only if it removes
 // something.
-func (r *Request) FilterForRealm(header http.Header, parameters map[string][]string, o FilterOptions) (http.Header, map[string][]string) {
-	f := realmFilter{r: r, FilterOptions: o, sessionCookie: r.Settings.Deployment.Cookies.Name}
+func (r *Request) FilterForRealm(header http.Header, parameters map[string][]string, opts FilterOptions) (http.Header, map[string][]string) {
+	f := realmFilter{r: r, FilterOptions: opts, sessionCookie: r.Settings.Deployment.Cookies.Name}
 	filtered, copied := header, false
 	replace := func(name string, values []string) {
 		if !copied {
@@ -51,7 +52,8 @@ func (r *Request) FilterForRealm(header http.Header, parameters map[string][]str
 			delete(filtered, name)
 		}
 	}
-	// Cookies go first, so that other headers cannot use up maxTokenChecks before them.
+	// Filter cookies first, so that tokens in other headers cannot use up the maxTokenChecks
+	// budget.
 	if lines, changed := f.filterCookies(header["Cookie"]); changed {
 		replace("Cookie", lines)
 	}
@@ -91,7 +93,7 @@ func (f *realmFilter) filterHeader(name string, values []string) (kept []string,
 		switch {
 		case isSession:
 			hide = !f.isOwnSession(session.TokenID(value))
-		case name == "Referer" && strings.Contains(value, "suspendedId"): // an emailed link of any realm
+		case name == "Referer" && strings.Contains(value, "suspendedId"): // the URL of an emailed login link, which may belong to any realm
 			hide = true
 		default:
 			hide = f.containsForeignToken(value)
@@ -100,7 +102,7 @@ func (f *realmFilter) filterHeader(name string, values []string) (kept []string,
 			kept, changed = slices.Clone(values[:i]), true
 		}
 		switch {
-		case hide && name == "Referer": // nodes check which site it names
+		case hide && name == "Referer": // keep the URL without its query, because nodes check the referring site
 			if page, _, _ := strings.Cut(value, "?"); !f.containsForeignToken(page) {
 				kept = append(kept, page)
 			}
@@ -135,7 +137,7 @@ func (f *realmFilter) hidesCookie(pair string) bool {
 	switch {
 	case strings.EqualFold(name, f.sessionCookie):
 		return !f.isOwnSession(session.TokenID(decodePercent(strings.Trim(value, `"`))))
-	case strings.HasPrefix(name, wire.ReturnCookiePrefix): // only the login page reads it
+	case strings.HasPrefix(name, wire.ReturnCookiePrefix): // only the login page may read this cookie
 		return true
 	case strings.HasPrefix(name, journey.ResumeCookiePrefix) && name != f.ResumeCookie:
 		return true
@@ -143,9 +145,9 @@ func (f *realmFilter) hidesCookie(pair string) bool {
 	return f.containsForeignToken(pair)
 }
 
-// isOwnSession reports whether the value of a session cookie or session header is a valid
-// session of this realm. Anything else there is hidden, since it may be the session of a
-// PingAM that shares the cookie.
+// isOwnSession reports whether the value of a session cookie or session header is a valid session
+// of this realm. The filter hides all other values, since they may be sessions of a PingAM server
+// that shares the cookie.
 func (f *realmFilter) isOwnSession(token session.TokenID) bool {
 	if token == f.Session {
 		return true
@@ -157,12 +159,12 @@ func (f *realmFilter) isOwnSession(token session.TokenID) bool {
 	return err == nil && found.Principal.Realm == f.r.Realm
 }
 
-// containsForeignToken reports whether text contains a credential that the realm must not see.
-func (f *realmFilter) containsForeignToken(text string) bool {
-	if len(text) < minTokenLength {
+// containsForeignToken reports whether s contains a credential that the realm must not see.
+func (f *realmFilter) containsForeignToken(s string) bool {
+	if len(s) < minTokenLength {
 		return false
 	}
-	for kind, token := range findTokens(text) {
+	for kind, token := range findTokens(s) {
 		if f.isForeign(kind, token) {
 			return true
 		}
@@ -170,10 +172,11 @@ func (f *realmFilter) containsForeignToken(text string) bool {
 	return false
 }
 
-// isForeign reports whether the realm must not see a token. Tokens of other servers can look
-// like ours, and scripts may need them: one that this cluster certainly does not accept stays.
+// isForeign reports whether the realm must not see a token. A token that this cluster definitely
+// does not accept stays visible, because tokens of other servers can look like ours and scripts may
+// need them.
 func (f *realmFilter) isForeign(kind tokenKind, token string) bool {
-	cfg, ctx := &f.r.h.cfg, f.r.Context()
+	cfg, ctx := &f.r.handler.cfg, f.r.Context()
 	switch kind {
 	case sessionToken:
 		if session.TokenID(token) == f.Session {
@@ -184,10 +187,10 @@ func (f *realmFilter) isForeign(kind tokenKind, token string) bool {
 		}
 		found, err := f.r.Session(session.TokenID(token))
 		if errors.Is(err, session.ErrNotFound) {
-			// The format does not mark the end of a client-side token, so it may be a
-			// valid one with something appended.
-			text, _ := session.TokenID(token).ClientSideJWT()
-			return clientside.Session.HasTokenPrefix(text)
+			// The end of a client-side token cannot be recognized from its format, so the unknown
+			// token may be a valid token with extra characters appended.
+			s, _ := session.TokenID(token).ClientSideJWT()
+			return clientside.Session.HasTokenPrefix(s)
 		}
 		return err != nil || found.Principal.Realm != f.r.Realm
 	case persistentCookieToken:
@@ -214,11 +217,12 @@ func (f *realmFilter) isForeign(kind tokenKind, token string) bool {
 	return true
 }
 
-// spendCheck reports whether another token may be checked, and counts it.
+// spendCheck counts one token check and reports whether it is within the maxTokenChecks budget.
 func (f *realmFilter) spendCheck() bool {
 	f.checks++
 	return f.checks <= maxTokenChecks
 }
 
-// matches reports whether text is the token. It is faster than equal for other lengths.
-func (t OperatorToken) matches(text string) bool { return len(text) == len(t) && t.equal(text) }
+// matches reports whether s is the operator token. It skips the constant-time comparison if the
+// lengths differ.
+func (t OperatorToken) matches(s string) bool { return len(s) == len(t) && t.equal(s) }

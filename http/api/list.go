@@ -12,57 +12,60 @@ import (
 	"sojourn/internal/filter"
 )
 
-// AnswerList answers with those of bodies that fulfil the request's filter. A field
-// is a member at the top of a body.
-func AnswerList(r *Request, bodies [][]byte) error {
-	wanted, err := ReadFilter(r)
+// WriteList sends the JSON objects in bodies that match the request's _queryFilter, as a single
+// page of results. The filter can refer only to top-level fields.
+func WriteList(r *Request, bodies [][]byte) error {
+	queryFilter, err := ParseQueryFilter(r)
 	if err != nil {
 		return err
 	}
-	if wanted != filter.Constant(true) {
+	if queryFilter != filter.Constant(true) {
 		bodies = slices.DeleteFunc(bodies, func(body []byte) bool {
-			var members members
-			return json.Unmarshal(body, &members) != nil || !wanted.Matches(members)
+			var fields jsonFields
+			return json.Unmarshal(body, &fields) != nil || !queryFilter.Matches(fields)
 		})
 	}
-	return r.Answer(wire.AppendPage(r.Buf[:0], len(bodies), "", func(b []byte, i int) []byte { return append(b, bodies[i]...) }))
+	return r.WriteOK(wire.AppendPage(r.Buf[:0], len(bodies), "", func(b []byte, i int) []byte { return append(b, bodies[i]...) }))
 }
 
-// members are those at the top of a body.
-type members map[string]json.RawMessage
+// jsonFields holds the top-level fields of a JSON object, for matching against a query filter.
+type jsonFields map[string]json.RawMessage
 
-// Values implements filter.Record: a member's own text, or those in its list.
-func (m members) Values(name string) []string {
+// Values implements filter.Record. It returns a string field as one value, a string array as its
+// elements, and any other field as raw JSON.
+func (m jsonFields) Values(name string) []string {
 	var list []string
 	if json.Unmarshal(m[name], &list) == nil {
 		return list
 	}
-	var text string
-	if json.Unmarshal(m[name], &text) == nil {
-		return []string{text}
+	var value string
+	if json.Unmarshal(m[name], &value) == nil {
+		return []string{value}
 	}
 	return []string{string(m[name])}
 }
 
 // Has implements filter.Record.
-func (m members) Has(name string) bool { _, has := m[name]; return has }
+func (m jsonFields) Has(name string) bool { _, has := m[name]; return has }
 
-// AnswerResults answers an action that lists: the list, without a page around it.
-func AnswerResults(r *Request, bodies [][]byte) error {
+// WriteResults sends bodies as {"result":[...]} without paging fields, which is the response format
+// of actions that return a list.
+func WriteResults(r *Request, bodies [][]byte) error {
 	b := append(r.Buf[:0], `{"result":[`...)
 	b = append(b, bytes.Join(bodies, []byte(","))...)
-	return r.Answer(append(b, `]}`...))
+	return r.WriteOK(append(b, `]}`...))
 }
 
-// ErrPageCookie refuses a _pagedResultsCookie that no page has given.
+// ErrPageCookie is the 400 error for a malformed _pagedResultsCookie parameter.
 var ErrPageCookie = BadRequest("The _pagedResultsCookie is invalid: use the pagedResultsCookie of the previous response")
 
-// ReadPage reads _pageSize, at most as many as are allowed, and _pagedResultsCookie:
-// what the page before ended with, nil for the first.
-func ReadPage(r *Request, most int) (size int, after []byte, err error) {
-	size = most
-	if text := r.Query.Get("_pageSize"); text != "" {
-		if size, err = strconv.Atoi(text); err != nil || size < 1 {
+// ParsePaging parses the _pageSize and _pagedResultsCookie parameters. It returns the page size,
+// capped at maxSize, and the key of the previous page's last item, which is empty for the first
+// page.
+func ParsePaging(r *Request, maxSize int) (size int, after []byte, err error) {
+	size = maxSize
+	if value := r.Query.Get("_pageSize"); value != "" {
+		if size, err = strconv.Atoi(value); err != nil || size < 1 {
 			return 0, nil, BadRequest("The _pageSize must be a positive integer")
 		}
 	}
@@ -70,35 +73,36 @@ func ReadPage(r *Request, most int) (size int, after []byte, err error) {
 	if err != nil {
 		return 0, nil, ErrPageCookie
 	}
-	return max(min(size, most), 1), after, nil
+	return max(min(size, maxSize), 1), after, nil
 }
 
-// PageCookie asks for the page after one that ended with last.
+// PageCookie encodes the key of a page's last item as the pagedResultsCookie, the cursor with which
+// a client requests the next page.
 func PageCookie(last []byte) string { return base64.RawURLEncoding.EncodeToString(last) }
 
-// AppendSelected appends of a resource what the _fields parameter names, everything
-// without one. The _id and the _rev always stay.
-func AppendSelected(r *Request, b, resource []byte) []byte {
-	wanted := []string{"_id", "_rev"}
+// AppendSelectedFields appends a JSON resource to b, reduced to the fields listed in the _fields
+// parameter plus _id and _rev. Without that parameter, it appends the whole resource.
+func AppendSelectedFields(r *Request, b, resource []byte) []byte {
+	fields := []string{"_id", "_rev"}
 	for name := range strings.SplitSeq(r.Query.Get("_fields"), ",") {
 		if name = strings.TrimPrefix(strings.TrimSpace(name), "/"); name != "" {
-			wanted = append(wanted, name)
+			fields = append(fields, name)
 		}
 	}
-	if len(wanted) == 2 || slices.Contains(wanted, "*") {
+	if len(fields) == 2 || slices.Contains(fields, "*") {
 		return append(b, resource...)
 	}
-	begin := len(b)
+	start := len(b)
 	err := wire.Members(resource, func(name, value []byte) error {
-		if slices.Contains(wanted, string(name)) {
+		if slices.Contains(fields, string(name)) {
 			b = append(wire.AppendString(append(b, ','), string(name)), ':')
 			b = append(b, value...)
 		}
 		return nil
 	})
-	if err != nil || len(b) == begin {
-		return append(b[:begin], resource...)
+	if err != nil || len(b) == start {
+		return append(b[:start], resource...)
 	}
-	b[begin] = '{'
+	b[start] = '{'
 	return append(b, '}')
 }

@@ -7,20 +7,22 @@ import (
 	"strings"
 )
 
-// Limits on the languages that a request may ask for.
+// Limits on a request's language preferences.
 const (
 	maxLocales       = 10
-	maxLocale        = 35  // bytes of one tag
-	maxLanguageBytes = 512 // bytes of Accept-Language that are read
+	maxLocaleBytes   = 35  // maximum length of one language tag
+	maxLanguageBytes = 512 // the rest of a longer Accept-Language header is ignored
 )
 
-// Locales are the client's languages, best first: the locale parameter alone, else
-// Accept-Language. What is no language tag is passed over.
+// Locales returns the client's preferred languages, most preferred first. A valid locale query
+// parameter overrides the Accept-Language header. Invalid language tags are skipped.
 func (r *Request) Locales() []string {
-	return locales(r.Query.Get("locale"), r.HTTP.Header["Accept-Language"])
+	return parseLocales(r.Query.Get("locale"), r.HTTP.Header["Accept-Language"])
 }
 
-func locales(parameter string, header []string) []string {
+// parseLocales returns the locale parameter if it is a valid language tag, and otherwise the tags
+// of the Accept-Language header, sorted by descending quality value.
+func parseLocales(parameter string, header []string) []string {
 	if isLocale(parameter) {
 		return []string{parameter}
 	}
@@ -64,9 +66,9 @@ func locales(parameter string, header []string) []string {
 	return tags
 }
 
-// isLocale takes "en", "en-GB" and Java's "en_GB".
+// isLocale reports whether tag looks like a language tag, such as "en", "en-GB" or Java's "en_GB".
 func isLocale(tag string) bool {
-	if tag == "" || len(tag) > maxLocale || !isLetter(tag[0]) {
+	if tag == "" || len(tag) > maxLocaleBytes || !isLetter(tag[0]) {
 		return false
 	}
 	for i := range len(tag) {

@@ -8,81 +8,85 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Beside serves what stands beside /json, such as pages. serve gets each request with its
-// query, and InRealm in the realm that its realm parameter or its host names; or why that
-// cannot be.
-func (h *Handler) Beside(scope Scope, serve func(*Request, error)) http.Handler {
+// MountPage returns a handler for content outside /json, such as HTML pages. It parses the query
+// and, for the scope InRealm, selects the realm from the realm parameter or the host. It then calls
+// serve with the request and any error from these steps.
+func (h *Handler) MountPage(scope Scope, serve func(*Request, error)) http.Handler {
 	e := &endpoint{Endpoint: Endpoint{Scope: scope}}
-	return http.HandlerFunc(func(w http.ResponseWriter, in *http.Request) {
-		r := h.begin(w, in)
-		defer h.end(r)
+	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+		r := h.acquireRequest(w, req)
+		defer h.releaseRequest(r)
 		r.endpoint = e
 		var err error
-		if r.Query, err = parseQuery(in.URL.RawQuery); err == nil {
-			err = h.enter(r, place{realm: realm.Root}, e) //nolint:contextcheck // the Request holds the context
+		if r.Query, err = parseQuery(req.URL.RawQuery); err == nil {
+			err = h.loadRealm(r, pathRealm{realm: realm.Root}, e) //nolint:contextcheck // the Request holds the context
 		}
 		serve(r, err)
 	})
 }
 
-// Requery makes a request beside /json one with another query, and in the realm which that names.
-func (r *Request) Requery(query string) (err error) {
+// ReplaceQuery replaces the query string of a page request (see Handler.MountPage) and selects the
+// realm again from the new query.
+func (r *Request) ReplaceQuery(query string) (err error) {
 	r.HTTP = r.HTTP.Clone(r.Context())
 	r.HTTP.URL.RawQuery = query
 	if r.Query, err = parseQuery(query); err != nil {
 		return err
 	}
-	return r.h.enter(r, place{realm: realm.Root}, r.endpoint)
+	return r.handler.loadRealm(r, pathRealm{realm: realm.Root}, r.endpoint)
 }
 
-// Below serves what stands below another path than /json, with the realm in the path as there.
-// names are the first parts behind it. serve gets each request, or why it means nothing.
-func (h *Handler) Below(path string, names []string, serve func(*Request, error)) http.Handler {
-	in := area{h.cfg.Path + path, map[string]*endpoint{}}
-	for _, name := range names {
-		in.endpoints[name] = &endpoint{Endpoint: Endpoint{Name: name, Form: Calls}}
+// MountPrefix returns a handler for the named endpoints under a prefix other than /json, such as
+// /oauth2/. Paths specify the realm in the same ways as under /json. The handler calls serve with
+// each request and its routing error, if any.
+func (h *Handler) MountPrefix(prefix string, endpointNames []string, serve func(*Request, error)) http.Handler {
+	group := routeGroup{h.cfg.Path + prefix, map[string]*endpoint{}}
+	for _, name := range endpointNames {
+		group.endpoints[name] = &endpoint{Endpoint: Endpoint{Name: name, Style: ActionStyle}}
 	}
-	return http.HandlerFunc(func(w http.ResponseWriter, asked *http.Request) {
-		r := h.begin(w, asked)
-		defer h.end(r)
-		e, err := h.route(r, &in) //nolint:contextcheck // the Request holds the context
+	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+		r := h.acquireRequest(w, req)
+		defer h.releaseRequest(r)
+		e, err := h.route(r, &group) //nolint:contextcheck // the Request holds the context
 		if err == nil {
 			r.endpoint = e
 		}
-		if !r.watched() {
+		if !r.isObserved() {
 			serve(r, err)
 			return
 		}
-		told := &told{ResponseWriter: w, status: http.StatusOK}
-		r.Writer = told
-		h.cfg.Watch.Asked(r)
+		recorder := &statusRecorder{ResponseWriter: w, status: http.StatusOK}
+		r.Writer = recorder
+		h.cfg.Observer.OnRequest(r)
 		serve(r, err)
-		h.cfg.Watch.Answered(r, told.status)
+		h.cfg.Observer.OnResponse(r, recorder.status)
 	})
 }
 
-// told remembers which status was answered, also by a page.
-type told struct {
+// statusRecorder is an http.ResponseWriter that records the response status, for handlers that
+// bypass Request.Write.
+type statusRecorder struct {
 	http.ResponseWriter
 
 	status int
 }
 
-func (w *told) WriteHeader(status int) {
+func (w *statusRecorder) WriteHeader(status int) {
 	w.status = status
 	w.ResponseWriter.WriteHeader(status)
 }
 
-// CORS lets pages of other origins read the answer: of those that are configured, and of those
-// that also says. It answers a preflight itself, and returns true.
-func (r *Request) CORS(also func(origin string) bool) bool {
-	return r.h.cors.handle(r.Writer, r.HTTP, also)
+// HandleCORS adds CORS headers if the request's origin is configured or allowExtra accepts it. It
+// returns true if the request was a preflight, to which it has then responded.
+func (r *Request) HandleCORS(allowExtra func(origin string) bool) bool {
+	return r.handler.cors.handle(r.Writer, r.HTTP, allowExtra)
 }
 
-// TransactionID is the request's id in the log.
-func (r *Request) TransactionID() string { return r.h.cfg.TransactionID(r.Context()) }
+// TransactionID returns the ID that identifies this request in logs.
+func (r *Request) TransactionID() string { return r.handler.cfg.TransactionID(r.Context()) }
 
-// Acting is the context of what ends sessions: the audit has from it where the request came from.
-func (r *Request) Acting(ctx context.Context) context.Context {
-	return session.WithClient(ctx, r.ClientIP(), r.TransactionID()) //nolint:contextcheck // the id is of the request that ctx outlives
+// AuditContext adds the client's IP address and the transaction ID to ctx, so that audit records of
+// session changes show which request caused them.
+func (r *Request) AuditContext(ctx context.Context) context.Context {
+	return session.WithClient(ctx, r.ClientIP(), r.TransactionID()) //nolint:contextcheck // the transaction ID comes from the request's context, which ctx may outlive
 }

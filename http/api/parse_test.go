@@ -29,7 +29,7 @@ func TestQueryAgreesWithNetURL(t *testing.T) {
 			t.Fatalf("%q: got %v, want %v", raw, got, want)
 		}
 		for _, name := range []string{"a", "A", "b", "c", "d", "realm", "none", " "} {
-			value, ok := q.Find(name)
+			value, ok := q.Lookup(name)
 			if value != want.Get(name) || ok != want.Has(name) {
 				t.Fatalf("%q: %s is %q, %v", raw, name, value, ok)
 			}
@@ -42,9 +42,9 @@ func FuzzSplit(f *testing.F) {
 	f.Add("realms/root/realms/alpha/authenticate/")
 	f.Add("alpha/eu/sessions/x/y")
 	f.Add("realms/realms/realms/authenticate")
-	in := area{endpoints: map[string]*endpoint{"authenticate": {}, "sessions": {}}}
+	in := routeGroup{endpoints: map[string]*endpoint{"authenticate": {}, "sessions": {}}}
 	f.Fuzz(func(t *testing.T, path string) {
-		where, name, tail := in.split(path)
+		where, name, tail := in.splitPath(path)
 		if in.endpoints[name] == nil {
 			return
 		}
@@ -52,7 +52,7 @@ func FuzzSplit(f *testing.F) {
 		all := strings.Split(path, "/")
 		var want strings.Builder
 		at := 0
-		if where.long {
+		if where.longForm {
 			for ; at+1 < len(all) && all[at] == "realms"; at += 2 {
 				if at > 0 || all[at+1] != "root" {
 					want.WriteString("/" + all[at+1])
@@ -64,14 +64,14 @@ func FuzzSplit(f *testing.F) {
 			}
 		}
 		spelled := want.String()
-		if spelled == "" || (!where.long && spelled == "/root") {
+		if spelled == "" || (!where.longForm && spelled == "/root") {
 			spelled = "/"
 		}
 		if string(where.realm) != spelled || all[at] != name || strings.Join(all[at+1:], "/") != tail {
 			t.Fatalf("%q: realm %q (want %q), endpoint %q, rest %q", path, where.realm, spelled, name, tail)
 		}
-		if where.sent != strings.Join(append(all[:at:at], ""), "/") {
-			t.Fatalf("%q: the realm was sent as %q", path, where.sent)
+		if where.prefix != strings.Join(append(all[:at:at], ""), "/") {
+			t.Fatalf("%q: the realm was sent as %q", path, where.prefix)
 		}
 		if strings.Contains(string(where.realm), "//") || (len(where.realm) > 1 && strings.HasSuffix(string(where.realm), "/")) {
 			t.Fatalf("%q: realm %q has an empty part", path, where.realm)
@@ -83,7 +83,7 @@ func FuzzAcceptVersion(f *testing.F) {
 	f.Add("resource=2.0, protocol=1.0")
 	f.Add("protocol=2.2,resource=4")
 	f.Fuzz(func(t *testing.T, text string) {
-		got, err := acceptVersion([]string{text})
+		got, err := parseAcceptVersion([]string{text})
 		if err != nil {
 			var known Error
 			if !errors.As(err, &known) || known.Status != http.StatusBadRequest {
@@ -94,7 +94,7 @@ func FuzzAcceptVersion(f *testing.F) {
 		if got == (version{}) {
 			return
 		}
-		again, err := acceptVersion([]string{"resource=" + got.String()})
+		again, err := parseAcceptVersion([]string{"resource=" + got.String()})
 		if err != nil || again != got {
 			t.Fatalf("%q: %v became %v, %v", text, got, again, err)
 		}
@@ -118,7 +118,7 @@ func TestLocales(t *testing.T) {
 		{"endless", "", []string{strings.Repeat("y", 2*maxLanguageBytes)}, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			if got := locales(c.parameter, c.header); !reflect.DeepEqual(got, c.want) {
+			if got := parseLocales(c.parameter, c.header); !reflect.DeepEqual(got, c.want) {
 				t.Errorf("got %q, want %q", got, c.want)
 			}
 		})

@@ -5,20 +5,21 @@ import (
 	"strings"
 )
 
-// Query is a query string whose escapes have been checked. Reading one
-// parameter allocates nothing unless the value is escaped.
+// Query is a raw query string whose percent-encoding has been validated. Reading a parameter does
+// not allocate unless the value is escaped.
 type Query string
 
-// parseQuery checks size, number of parameters and escapes.
+// parseQuery validates the length, parameter count and percent-encoding of a query string.
 func parseQuery(raw string) (Query, error) {
-	if len(raw) > maxQuery {
+	if len(raw) > maxQueryBytes {
 		return "", Error{Status: 414, Message: "The query string is too long"}
 	}
-	return parseFields(raw)
+	return parseURLEncoded(raw)
 }
 
-// parseFields is parseQuery for a text of any length.
-func parseFields(raw string) (Query, error) {
+// parseURLEncoded validates the parameter count and percent-encoding of a query string or form
+// body. It does not limit the length.
+func parseURLEncoded(raw string) (Query, error) {
 	if raw == "" {
 		return "", nil
 	}
@@ -40,28 +41,29 @@ func isHex(c byte) bool {
 	return c >= '0' && c <= '9' || c|0x20 >= 'a' && c|0x20 <= 'f'
 }
 
-// Get returns the first value of a parameter, empty when there is none. Names
-// are compared with case, as AM does.
+// Get returns the first value of a parameter, or "" if it is absent. Names are case-sensitive, as
+// in PingAM.
 func (q Query) Get(name string) string {
-	value, _ := q.Find(name)
+	value, _ := q.Lookup(name)
 	return value
 }
 
-// Find is Get that tells an empty parameter from a missing one.
-func (q Query) Find(name string) (string, bool) {
-	value, _, there := q.find(name)
-	return value, there
+// Lookup returns the first value of a parameter and reports whether the parameter is present.
+func (q Query) Lookup(name string) (string, bool) {
+	value, _, found := q.cut(name)
+	return value, found
 }
 
-// Once is Get, and false for a parameter that is there more than once.
-func (q Query) Once(name string) (string, bool) {
-	value, rest, _ := q.find(name)
-	_, _, again := rest.find(name)
-	return value, !again
+// GetUnique returns the first value of a parameter, and false if the parameter is repeated. An
+// absent parameter yields "" and true.
+func (q Query) GetUnique(name string) (string, bool) {
+	value, rest, _ := q.cut(name)
+	_, _, repeated := rest.cut(name)
+	return value, !repeated
 }
 
-// find returns what follows the parameter as well.
-func (q Query) find(name string) (value string, behind Query, there bool) {
+// cut returns the first value of a parameter and the part of the query that follows it.
+func (q Query) cut(name string) (value string, remainder Query, found bool) {
 	for rest := string(q); rest != ""; {
 		var pair string
 		pair, rest, _ = strings.Cut(rest, "&")
@@ -73,9 +75,9 @@ func (q Query) find(name string) (value string, behind Query, there bool) {
 	return "", "", false
 }
 
-// All returns the parameters that are not left out, each with its values in
-// order; nil when there is none.
-func (q Query) All(leftOut func(name string) bool) map[string][]string {
+// All returns the values of all parameters except those for which exclude returns true. It returns
+// nil if no parameters remain.
+func (q Query) All(exclude func(name string) bool) map[string][]string {
 	var values map[string][]string
 	for rest := string(q); rest != ""; {
 		var pair string
@@ -84,7 +86,7 @@ func (q Query) All(leftOut func(name string) bool) map[string][]string {
 			continue
 		}
 		key, value, _ := strings.Cut(pair, "=")
-		if key = unescape(key); leftOut(key) {
+		if key = unescape(key); exclude(key) {
 			continue
 		}
 		if values == nil {
@@ -95,13 +97,14 @@ func (q Query) All(leftOut func(name string) bool) map[string][]string {
 	return values
 }
 
-func unescape(text string) string {
-	if !strings.ContainsAny(text, "%+") {
-		return text
+// unescape decodes a query key or value and replaces invalid UTF-8 with U+FFFD.
+func unescape(s string) string {
+	if !strings.ContainsAny(s, "%+") {
+		return s
 	}
-	plain, err := url.QueryUnescape(text)
+	decoded, err := url.QueryUnescape(s)
 	if err != nil {
-		return "" // parseQuery has refused malformed escapes
+		return "" // unreachable: parseQuery rejects malformed escapes
 	}
-	return strings.ToValidUTF8(plain, "\ufffd")
+	return strings.ToValidUTF8(decoded, "\ufffd")
 }

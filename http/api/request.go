@@ -16,85 +16,88 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Limits of one request. The listener bounds header size and time.
+// Limits on a single request. The HTTP server limits header size and read time.
 const (
-	maxBody      = 256 << 10 // default of Config.MaxBody
-	maxAdminBody = 8 << 20   // default of Config.MaxAdminBody
-	maxQuery     = 16 << 10  // bytes of the query string
-	maxParts     = 24        // path parts after the endpoint's name
-	maxParams    = 100       // query parameters
+	defaultMaxBody      = 256 << 10 // default of Config.MaxBody
+	defaultMaxAdminBody = 8 << 20   // default of Config.MaxAdminBody
+	maxQueryBytes       = 16 << 10  // maximum length of the query string
+	maxPathSegments     = 24        // maximum number of path segments after the endpoint's name
+	maxParams           = 100       // maximum number of query parameters
 
-	bufferSize = 4 << 10  // what a fresh request's buffer holds
-	maxKept    = 64 << 10 // a buffer that grew larger is not kept
+	bufferSize      = 4 << 10  // initial capacity of a request's buffers, in bytes
+	maxPooledBuffer = 64 << 10 // larger buffers are dropped instead of returned to the pool
 )
 
-// Request is one request on its way through the API. It is pooled: nothing may
-// keep it, its Path, its Buf or its body after the operation returned.
+// Request holds the state of one API request. Requests are pooled, so a handler must not retain the
+// Request, its Path, its Buf or its body after returning.
 type Request struct {
 	HTTP   *http.Request
 	Writer http.ResponseWriter
-	// Base is the context path of the API, as Config.Path.
+	// Base is the URL prefix before /json, such as "/am" (see Config.Path).
 	Base string
-	// Realm and its Settings are what the request is about. Outside all realms
-	// there are no settings.
+	// Realm is the realm that the request addresses, and Settings are that realm's settings.
+	// Settings is nil for endpoints that do not belong to a realm.
 	Realm    realm.Name
 	Settings *realm.Settings
-	// Path are the decoded parts after the endpoint's name; a trailing slash
-	// makes none.
+	// Path holds the decoded path segments after the endpoint's name. A trailing slash adds no
+	// segment.
 	Path  []string
 	Query Query
-	// Major is that of the resource version that serves the request.
+	// Major is the major number of the negotiated API version.
 	Major uint16
 	Now   time.Time
-	// By names who was let in, for records of who changed what.
-	By string
-	// Journey is what the request is a step of, zero for none.
+	// CallerID identifies the authenticated caller in audit records. It is a user's universal ID or
+	// OperatorID.
+	CallerID string
+	// Journey is the ID of the login that this request starts or continues, or zero for other
+	// requests.
 	Journey journey.ID
-	// Buf is for the answer: append to its beginning.
+	// Buf is a reusable buffer for the response body. Append to Buf[:0].
 	Buf []byte
 
-	h        *Handler
-	endpoint *endpoint
-	sent     string   // what names the realm in the path, empty when something else does
-	version  []string // as Content-API-Version has it
-	status   int      // that was answered, zero for none yet
-	// deployment are the shared settings of a request outside all realms, once known.
+	handler       *Handler
+	endpoint      *endpoint
+	realmPrefix   string   // the path segments that name the realm; empty if the path does not name it
+	versionHeader []string // value of the Content-API-Version response header
+	status        int      // HTTP status of the response; zero until it is written
+	// deployment caches the global settings for a request that does not belong to a realm.
 	deployment *realm.Deployment
-	parts      [maxParts]string
-	// cookieTokens are the session tokens that came in cookies, each once, and living
-	// the one of several whose session lives, once that was asked.
+	segmentBuf [maxPathSegments]string
+	// cookieTokens caches the distinct session tokens in the request's cookies. If there are
+	// several, activeToken caches the token that Token selected.
 	cookieTokens []session.TokenID
-	living       session.TokenID
-	sameName     [maxSameName]session.TokenID
-	in           []byte // the body
+	activeToken  session.TokenID
+	tokenBuf     [maxSessionCookies]session.TokenID
+	body         []byte // the request body, filled by readBody
 }
 
-func (h *Handler) begin(w http.ResponseWriter, in *http.Request) *Request {
-	r, _ := h.requests.Get().(*Request)
-	r.h, r.Writer, r.HTTP, r.Base, r.Now = h, w, in, h.cfg.Path, h.cfg.Now()
+// acquireRequest takes a Request from the pool and initializes it for an HTTP request.
+func (h *Handler) acquireRequest(w http.ResponseWriter, req *http.Request) *Request {
+	r, _ := h.requestPool.Get().(*Request)
+	r.handler, r.Writer, r.HTTP, r.Base, r.Now = h, w, req, h.cfg.Path, h.cfg.Now()
 	return r
 }
 
-func (h *Handler) end(r *Request) {
-	// What the buffers hold may be a secret: the next client's request starts
-	// with zeroes.
+// releaseRequest resets r and returns it to the pool.
+func (h *Handler) releaseRequest(r *Request) {
+	// Zero the buffers, which may contain secrets, before another client's request reuses them.
 	clear(r.Buf)
-	clear(r.in)
-	buf, in := r.Buf[:0], r.in[:0]
-	if cap(buf) > maxKept {
+	clear(r.body)
+	buf, body := r.Buf[:0], r.body[:0]
+	if cap(buf) > maxPooledBuffer {
 		buf = make([]byte, 0, bufferSize)
 	}
-	if cap(in) > maxKept {
-		in = nil
+	if cap(body) > maxPooledBuffer {
+		body = nil
 	}
-	*r = Request{Buf: buf, in: in}
-	h.requests.Put(r)
+	*r = Request{Buf: buf, body: body}
+	h.requestPool.Put(r)
 }
 
-// Context is that of the request.
+// Context returns the context of the HTTP request.
 func (r *Request) Context() context.Context { return r.HTTP.Context() }
 
-// Endpoint is the name of what the request is about, empty where there is no such thing.
+// Endpoint returns the name of the matched endpoint, or "" if none matched.
 func (r *Request) Endpoint() string {
 	if r.endpoint == nil {
 		return ""
@@ -102,38 +105,39 @@ func (r *Request) Endpoint() string {
 	return r.endpoint.Name
 }
 
-// ClientIP is the client's address.
-func (r *Request) ClientIP() string { return r.h.cfg.ClientIP(r.HTTP) }
+// ClientIP returns the client's IP address.
+func (r *Request) ClientIP() string { return r.handler.cfg.ClientIP(r.HTTP) }
 
-// Body returns the request's body, at most the endpoint's limit of it. A body that
-// is not empty must be JSON, by its Content-Type where it has one.
+// Body reads the request body, up to the endpoint's size limit. A non-empty body must be UTF-8, and
+// its Content-Type, if present, must be application/json.
 func (r *Request) Body() ([]byte, error) {
-	if err := r.read(); err != nil {
+	if err := r.readBody(); err != nil {
 		return nil, err
 	}
-	if len(r.in) > 0 && !r.takesType() {
+	if len(r.body) > 0 && !r.acceptsContentType() {
 		return nil, errMediaType
 	}
-	return unmarked(r.in)
+	return stripBOM(r.body)
 }
 
-// Form returns the fields of a request whose body is a form.
+// Form reads a request body of type application/x-www-form-urlencoded and returns its fields.
 func (r *Request) Form() (Query, error) {
-	if err := r.read(); err != nil || len(r.in) == 0 {
+	if err := r.readBody(); err != nil || len(r.body) == 0 {
 		return "", err
 	}
-	if kind, _, err := mime.ParseMediaType(r.HTTP.Header.Get("Content-Type")); err != nil || kind != "application/x-www-form-urlencoded" {
+	if mediaType, _, err := mime.ParseMediaType(r.HTTP.Header.Get("Content-Type")); err != nil || mediaType != "application/x-www-form-urlencoded" {
 		return "", errMediaType
 	}
-	return parseFields(string(r.in))
+	return parseURLEncoded(string(r.body))
 }
 
-// read fills r.in with the body.
-func (r *Request) read() error {
-	limit := r.h.cfg.MaxBody
+// readBody reads the request body into r.body. It returns ErrTooLarge if the body exceeds the
+// endpoint's limit.
+func (r *Request) readBody() error {
+	limit := r.handler.cfg.MaxBody
 	switch {
-	case r.endpoint.Large:
-		limit = r.h.cfg.MaxAdminBody
+	case r.endpoint.LargeBody:
+		limit = r.handler.cfg.MaxAdminBody
 	case r.endpoint.MaxBody > 0:
 		limit = min(limit, r.endpoint.MaxBody)
 	}
@@ -143,16 +147,16 @@ func (r *Request) read() error {
 	if r.HTTP.Body == nil || r.HTTP.Body == http.NoBody {
 		return nil
 	}
-	if cap(r.in) == 0 {
-		r.in = make([]byte, 0, bufferSize)
+	if cap(r.body) == 0 {
+		r.body = make([]byte, 0, bufferSize)
 	}
 	for {
-		if len(r.in) == cap(r.in) {
-			r.in = append(r.in, 0)[:len(r.in)]
+		if len(r.body) == cap(r.body) {
+			r.body = append(r.body, 0)[:len(r.body)]
 		}
-		n, err := r.HTTP.Body.Read(r.in[len(r.in):cap(r.in)])
-		r.in = r.in[:len(r.in)+n]
-		if len(r.in) > limit {
+		n, err := r.HTTP.Body.Read(r.body[len(r.body):cap(r.body)])
+		r.body = r.body[:len(r.body)+n]
+		if len(r.body) > limit {
 			return ErrTooLarge
 		}
 		if errors.Is(err, io.EOF) {
@@ -165,45 +169,47 @@ func (r *Request) read() error {
 	return nil
 }
 
-// unmarked takes the byte-order mark off a text, which editors put before a
-// file that is then sent as it is. Another encoding than UTF-8 is named, before
-// a parser calls it something else.
-func unmarked(text []byte) ([]byte, error) {
-	if !utf8.Valid(text) || bytes.IndexByte(text, 0) >= 0 {
+// stripBOM removes a leading byte order mark, which some editors add to files. It rejects bodies
+// that are not UTF-8, so that the client gets an encoding error instead of a misleading JSON syntax
+// error.
+func stripBOM(body []byte) ([]byte, error) {
+	if !utf8.Valid(body) || bytes.IndexByte(body, 0) >= 0 {
 		return nil, errEncoding
 	}
-	return bytes.TrimPrefix(text, []byte("\ufeff")), nil
+	return bytes.TrimPrefix(body, []byte("\ufeff")), nil
 }
 
-// BodyError is what a client is told whose body could not be read.
+// BodyError converts an error from reading a request body to an HTTP error: 413 if the body is too
+// large, 408 after a timeout, and 400 otherwise.
 func BodyError(err error) error {
 	var tooLarge *http.MaxBytesError
 	switch {
 	case errors.As(err, &tooLarge):
 		return ErrTooLarge
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		return errSlowBody
+		return errBodyTimeout
 	}
-	return errCutBody
+	return errTruncatedBody
 }
 
-// takesType judges the Content-Type of a body. One that is missing is taken, as in
-// AM: scripts and libraries leave it out. A wrong one is refused, which is what keeps
-// other sites' forms away: a browser asks before it sends JSON to another site, and
-// not before it sends a form. Nor does it ask before it sends a body without a type,
-// which a page can make (a Blob): such a page could log its visitor in as somebody
-// else. So the type may be missing only where no page of another site sends the
-// request, by what browsers say of it and pages cannot change.
-func (r *Request) takesType() bool {
+// acceptsContentType reports whether the body's Content-Type is application/json or may be omitted.
+//
+// Rejecting other types protects against CSRF, because browsers send cross-site forms without a
+// CORS preflight, but not JSON. A missing type is accepted as in PingAM, because scripts and
+// libraries omit it. However, a cross-site page can also send an untyped body (a Blob) without a
+// preflight, which would allow login CSRF. A missing type is therefore accepted only if the origin
+// is allowed, or if the Sec-Fetch-Site and Origin headers show that the request is not
+// cross-origin.
+func (r *Request) acceptsContentType() bool {
 	header := r.HTTP.Header["Content-Type"]
 	switch {
 	case len(header) == 0, len(header) == 1 && header[0] == "":
-		return r.h.cors.from(r.HTTP) || new(http.CrossOriginProtection).Check(r.HTTP) == nil
+		return r.handler.cors.allowsOrigin(r.HTTP) || new(http.CrossOriginProtection).Check(r.HTTP) == nil
 	case len(header) > 1:
 		return false
 	case header[0] == "application/json":
 		return true
 	}
-	kind, _, err := mime.ParseMediaType(header[0])
-	return err == nil && kind == "application/json"
+	mediaType, _, err := mime.ParseMediaType(header[0])
+	return err == nil && mediaType == "application/json"
 }

@@ -11,55 +11,57 @@ import (
 	"sojourn/internal/realm"
 )
 
-// ResourceName is the last part of the path: the name of what a request is about.
+// ResourceName returns the last path segment, which names the resource that the request addresses.
 func ResourceName(r *Request) string { return r.Path[len(r.Path)-1] }
 
-// ResourceType is what AM says about the kind of a thing.
+// ResourceType is the _type object with which PingAM describes the kind of a resource.
 type ResourceType struct {
 	ID         string `json:"_id"`
 	Name       string `json:"name"`
 	Collection bool   `json:"collection"`
 }
 
-// WithMeta writes an object with _id and _rev in front and, when kind is not
-// nil, _type behind; those that it has itself are left out.
-func WithMeta(object json.RawMessage, id, rev string, kind any) (json.RawMessage, error) {
-	var members map[string]json.RawMessage
-	if err := json.Unmarshal(object, &members); err != nil {
+// WithMeta returns a JSON object with the metadata fields _id and _rev at the front, replacing any
+// existing values. It also sets _type if resourceType is not nil.
+func WithMeta(object json.RawMessage, id, rev string, resourceType any) (json.RawMessage, error) {
+	var fields map[string]json.RawMessage
+	if err := json.Unmarshal(object, &fields); err != nil {
 		return nil, err
 	}
-	delete(members, "_id")
-	delete(members, "_rev")
-	if kind != nil {
-		raw, err := amjson.Marshal(kind)
+	delete(fields, "_id")
+	delete(fields, "_rev")
+	if resourceType != nil {
+		raw, err := amjson.Marshal(resourceType)
 		if err != nil {
 			return nil, err
 		}
-		members["_type"] = raw
+		fields["_type"] = raw
 	}
-	rest, err := amjson.Marshal(members)
+	rest, err := amjson.Marshal(fields)
 	if err != nil {
 		return nil, err
 	}
 	b := wire.AppendString([]byte(`{"_id":`), id)
 	b = wire.AppendString(append(b, `,"_rev":`...), rev)
-	if len(members) == 0 {
+	if len(fields) == 0 {
 		return append(b, '}'), nil
 	}
 	return append(append(b, ','), rest[1:]...), nil
 }
 
-// WithoutMeta is an object as it is stored: see amjson.Bare.
+// WithoutMeta removes metadata fields such as _id and _rev from a JSON object, to prepare it for
+// storage (see amjson.MarshalWithoutMetadata).
 func WithoutMeta(object json.RawMessage, keepType bool) (json.RawMessage, error) {
-	var members map[string]json.RawMessage
-	if err := json.Unmarshal(object, &members); err != nil {
+	var fields map[string]json.RawMessage
+	if err := json.Unmarshal(object, &fields); err != nil {
 		return nil, err
 	}
-	return amjson.MarshalWithoutMetadata(members, keepType)
+	return amjson.MarshalWithoutMetadata(fields, keepType)
 }
 
-// Precondition reads If-Match and If-None-Match.
-func Precondition(r *Request) (realm.Precondition, error) {
+// ParsePrecondition parses the request's If-Match and If-None-Match headers. Only one of them may
+// be present, and If-None-Match must be "*".
+func ParsePrecondition(r *Request) (realm.Precondition, error) {
 	match, noneMatch := r.HTTP.Header.Get("If-Match"), r.HTTP.Header.Get("If-None-Match")
 	switch {
 	case match != "" && noneMatch != "":
@@ -70,37 +72,38 @@ func Precondition(r *Request) (realm.Precondition, error) {
 	return realm.Precondition{IfMatch: strings.Trim(match, `"`), IfNoneMatch: noneMatch != ""}, nil
 }
 
-// Matches reports whether a thing of this revision is the one that a precondition
-// wants, if any.
-func Matches(p realm.Precondition, rev string) bool {
+// MatchesRevision reports whether an existing resource with revision rev satisfies the
+// precondition. An empty precondition always matches.
+func MatchesRevision(p realm.Precondition, rev string) bool {
 	return !p.IfNoneMatch && (p.IfMatch == "" || p.IfMatch == "*" || p.IfMatch == rev)
 }
 
-// ETag tells the revision of the answer to come.
-func ETag(r *Request, rev string) { r.Writer.Header()["Etag"] = []string{`"` + rev + `"`} }
+// SetETag sets the response's ETag header to a resource's revision.
+func SetETag(r *Request, rev string) { r.Writer.Header()["Etag"] = []string{`"` + rev + `"`} }
 
-// AnswerJSON answers with a value.
-func AnswerJSON(r *Request, v any) error {
+// WriteJSON sends v as JSON with status 200.
+func WriteJSON(r *Request, v any) error {
 	body, err := amjson.Marshal(v)
 	if err != nil {
 		return err
 	}
-	return r.Answer(append(r.Buf[:0], body...))
+	return r.WriteOK(append(r.Buf[:0], body...))
 }
 
-// Show answers with a document's body.
-func Show(r *Request, body []byte, rev string) error {
-	ETag(r, rev)
-	return r.Answer(append(r.Buf[:0], body...))
+// WriteResource sends a resource's JSON body with status 200 and its revision as the ETag.
+func WriteResource(r *Request, body []byte, rev string) error {
+	SetETag(r, rev)
+	return r.WriteOK(append(r.Buf[:0], body...))
 }
 
-// Written answers a write: 201 with the place of what is new, else 200. id is
-// the last part of the path that the new thing has below this request's.
-func Written(r *Request, body []byte, rev string, made bool, id string) error {
-	if !made {
-		return Show(r, body, rev)
+// WriteSaved responds to a successful write with the saved resource: 201 with a Location header if
+// it was created, and 200 otherwise. The location is the request's path, followed by id if id is
+// not empty.
+func WriteSaved(r *Request, body []byte, rev string, created bool, id string) error {
+	if !created {
+		return WriteResource(r, body, rev)
 	}
-	ETag(r, rev)
+	SetETag(r, rev)
 	path := r.HTTP.URL.EscapedPath()
 	if id != "" {
 		path = strings.TrimSuffix(path, "/") + "/" + strings.ReplaceAll(url.QueryEscape(id), "+", "%20")
@@ -111,5 +114,5 @@ func Written(r *Request, body []byte, rev string, made bool, id string) error {
 	return nil
 }
 
-// Success answers what was done and has nothing to show.
-func Success(r *Request) error { return r.Answer(append(r.Buf[:0], `{"success":true}`...)) }
+// WriteSuccess sends {"success":true}, the response of operations that have no result.
+func WriteSuccess(r *Request) error { return r.WriteOK(append(r.Buf[:0], `{"success":true}`...)) }

@@ -9,39 +9,40 @@ import (
 	"sojourn/http/wire"
 )
 
-// Header values that never change. net/http only reads them, and an append by
-// a middleware copies them, as length and capacity are equal.
+// Constant header values, shared by all responses. Sharing is safe because net/http only reads the
+// slices, and an append by a middleware copies them, since length equals capacity.
 //
 //nolint:gochecknoglobals // built once, never changed
 var (
-	typeJSON      = []string{"application/json"}
-	typeJSONUTF8  = []string{"application/json;charset=UTF-8"}
-	cachePrivate  = []string{"private"}
-	cacheNoStore  = []string{"no-store"}
-	pragmaNoCache = []string{"no-cache"}
-	expiresZero   = []string{"0"}
-	frameSame     = []string{"SAMEORIGIN"}
-	noSniff       = []string{"nosniff"}
-	contentPolicy = []string{"default-src 'none';frame-ancestors 'none';sandbox"}
-	sameOrigin    = []string{"same-origin"}
-	lengthZero    = []string{"0"}
+	typeJSON              = []string{"application/json"}
+	typeJSONUTF8          = []string{"application/json;charset=UTF-8"}
+	cachePrivate          = []string{"private"}
+	cacheNoStore          = []string{"no-store"}
+	pragmaNoCache         = []string{"no-cache"}
+	expiresZero           = []string{"0"}
+	frameSameOrigin       = []string{"SAMEORIGIN"}
+	noSniff               = []string{"nosniff"}
+	contentSecurityPolicy = []string{"default-src 'none';frame-ancestors 'none';sandbox"}
+	sameOrigin            = []string{"same-origin"}
+	lengthZero            = []string{"0"}
 )
 
-// Answer is Write with status 200. It takes over a body that was built in Buf.
-func (r *Request) Answer(body []byte) error {
+// WriteOK sends a 200 response with a JSON body. The body becomes r.Buf and is cleared after the
+// request, so build it by appending to r.Buf[:0].
+func (r *Request) WriteOK(body []byte) error {
 	r.Buf = body
 	r.Write(http.StatusOK, body)
 	return nil
 }
 
-// Write answers with a JSON body, in the form of the endpoint. Headers that were
-// set before stay, such as an ETag. Nobody may keep the answer. Without a body it
-// has the status alone.
+// Write sends a JSON response with the endpoint's security headers and with caching disabled.
+// Headers that were set earlier, such as ETag, are kept. A nil body sends the status without
+// content.
 func (r *Request) Write(status int, body []byte) {
 	r.status = status
 	h := r.Writer.Header()
-	if r.version != nil {
-		h["Content-Api-Version"] = r.version
+	if r.versionHeader != nil {
+		h["Content-Api-Version"] = r.versionHeader
 	}
 	if body == nil {
 		h["Cache-Control"] = cacheNoStore
@@ -49,43 +50,43 @@ func (r *Request) Write(status int, body []byte) {
 		r.Writer.WriteHeader(status)
 		return
 	}
-	form := Documents
+	style := DocumentStyle
 	if r.endpoint != nil {
-		form = r.endpoint.Form
+		style = r.endpoint.Style
 	}
 	h["Content-Type"] = typeJSONUTF8
 	cache := cacheNoStore
-	switch form {
-	case Documents:
-		h["Content-Security-Policy"] = contentPolicy
+	switch style {
+	case DocumentStyle:
+		h["Content-Security-Policy"] = contentSecurityPolicy
 		h["Cross-Origin-Opener-Policy"] = sameOrigin
 		h["Cross-Origin-Resource-Policy"] = sameOrigin
-	case Login:
+	case LoginStyle:
 		h["Content-Type"] = typeJSON
-		cache = cachePrivate // as AM has it: no browser keeps the answer to a post
-	case Calls:
+		cache = cachePrivate // same as PingAM; safe because browsers do not cache POST responses
+	case ActionStyle:
 	}
-	if form != Login && r.Query.Get("_prettyPrint") == "true" {
-		body = indented(body)
+	if style != LoginStyle && r.Query.Get("_prettyPrint") == "true" {
+		body = indentJSON(body)
 	}
 	if len(h["Cache-Control"]) == 0 {
 		h["Cache-Control"] = cache
 	}
 	h["Pragma"] = pragmaNoCache
 	h["Expires"] = expiresZero
-	h["X-Frame-Options"] = frameSame
+	h["X-Frame-Options"] = frameSameOrigin
 	h["X-Content-Type-Options"] = noSniff
-	// Up to its own buffer's size net/http counts for us.
+	// net/http sets Content-Length itself only for bodies that fit in its buffer.
 	if len(body) > 2000 {
 		h["Content-Length"] = []string{strconv.Itoa(len(body))}
 	}
 	r.Writer.WriteHeader(status)
-	// A client that went away is nobody to report this to.
+	// A write error means that the client has disconnected, so it is ignored.
 	_, _ = r.Writer.Write(body)
 }
 
-// indented is a body for people to read.
-func indented(body []byte) []byte {
+// indentJSON pretty-prints a JSON body. It returns invalid JSON unchanged.
+func indentJSON(body []byte) []byte {
 	var b bytes.Buffer
 	if json.Indent(&b, body, "", "  ") != nil {
 		return body
@@ -93,31 +94,34 @@ func indented(body []byte) []byte {
 	return b.Bytes()
 }
 
-// BeginLines begins an answer that is written as it goes: one JSON object a line.
-func BeginLines(r *Request) { begin(r, "application/x-ndjson") }
+// BeginNDJSON writes the response header for a stream of newline-delimited JSON objects.
+func BeginNDJSON(r *Request) { beginStream(r, "application/x-ndjson") }
 
-// BeginEvents writes the header of a stream of events.
-func BeginEvents(r *Request) { begin(r, wire.TypeEvents) }
+// BeginEventStream writes the response header for a stream of server-sent events.
+func BeginEventStream(r *Request) { beginStream(r, wire.TypeEvents) }
 
-func begin(r *Request, kind string) {
+// beginStream writes the 200 response header for a streamed body, with caching and proxy buffering
+// disabled.
+func beginStream(r *Request, contentType string) {
 	h := r.Writer.Header()
-	h["Content-Type"] = []string{kind}
+	h["Content-Type"] = []string{contentType}
 	h["Cache-Control"] = cacheNoStore
 	h["X-Content-Type-Options"] = noSniff
-	h["X-Accel-Buffering"] = []string{"no"} // what proxies hold back is no notification, and fills their disks
-	if r.version != nil {
-		h["Content-Api-Version"] = r.version
+	h["X-Accel-Buffering"] = []string{"no"} // proxy buffering would delay events and fill the proxy's disk
+	if r.versionHeader != nil {
+		h["Content-Api-Version"] = r.versionHeader
 	}
 	r.Writer.WriteHeader(http.StatusOK)
 }
 
-// comeAgain answers with a stream that says when to ask again, and why, and is over.
-func (r *Request) comeAgain(e Error) {
+// writeRetryStream reports an outage as a short server-sent event stream that contains the retry
+// delay and the reason. A browser's EventSource would stop reconnecting after a plain 503.
+func (r *Request) writeRetryStream(e Error) {
 	r.Buf = wire.AppendRetry(r.Buf[:0], r.Now, max(e.RetryAfter, wire.LeastPause))
 	body, err := wire.AppendSessionChange(r.Buf, wire.SessionChange{Kind: wire.ChangeOver, Reason: e.Message})
 	if err == nil {
 		r.Buf = body
 	}
-	BeginEvents(r)
+	BeginEventStream(r)
 	_, _ = r.Writer.Write(r.Buf)
 }

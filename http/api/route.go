@@ -10,132 +10,137 @@ import (
 	"sojourn/internal/realm"
 )
 
-// route finds the realm and the endpoint that a path means (am-contract
-// section 1.1) and fills the call with them:
+// route finds the endpoint and the realm of a request, and sets r.Path, r.Query, r.Realm and
+// r.Settings. It accepts the same path forms as PingAM:
 //
-//	/json/{endpoint}/…                                realm of ?realm=, else the top level
-//	/json/realms/root/realms/alpha/{endpoint}/…       the realm /alpha; "root" may be left out
-//	/json/alpha/{endpoint}/…                          the same, the old short form
+//	/json/{endpoint}/…                             the realm in ?realm=, or else the top-level realm
+//	/json/realms/root/realms/alpha/{endpoint}/…    the realm /alpha; "root" is optional
+//	/json/alpha/{endpoint}/…                       the realm /alpha, in the legacy short form
 //
-// A ?realm= that is not empty overrides the realm of the path. Either may be an alias.
-// Where neither names a realm, a host that is an alias does.
+// A non-empty realm parameter overrides the realm in the path, and both may be aliases. If neither
+// names a realm, the host is tried as an alias.
 //
-// What stands beside /json is found in the same way (Below).
-func (h *Handler) route(r *Request, in *area) (*endpoint, error) {
-	path, ok := strings.CutPrefix(r.HTTP.URL.Path, in.prefix)
+// Endpoints under other prefixes are routed in the same way (see MountPrefix).
+func (h *Handler) route(r *Request, group *routeGroup) (*endpoint, error) {
+	path, ok := strings.CutPrefix(r.HTTP.URL.Path, group.prefix)
 	if !ok {
 		return nil, NotFound(r.HTTP.URL.Path)
 	}
-	// A path with escapes that matter (a slash in a name) is cut before it is
-	// decoded.
+	// If the path has significant escapes, such as %2F in a name, split it into segments before
+	// decoding.
 	escaped := r.HTTP.URL.RawPath != ""
 	if escaped {
-		if path, ok = strings.CutPrefix(r.HTTP.URL.RawPath, in.prefix); !ok {
+		if path, ok = strings.CutPrefix(r.HTTP.URL.RawPath, group.prefix); !ok {
 			return nil, NotFound(r.HTTP.URL.RawPath)
 		}
 	}
-	where, name, tail := in.split(path)
-	if escaped && where.realm != realm.Root {
-		plain := unescapePath(string(where.realm))
-		if strings.Count(plain, "/") != strings.Count(string(where.realm), "/") {
-			return nil, InvalidRealm(plain)
+	parsed, name, tail := group.splitPath(path)
+	if escaped && parsed.realm != realm.Root {
+		decoded := unescapePath(string(parsed.realm))
+		if strings.Count(decoded, "/") != strings.Count(string(parsed.realm), "/") {
+			return nil, InvalidRealm(decoded)
 		}
-		where.realm = realm.Name(plain)
+		parsed.realm = realm.Name(decoded)
 	}
-	e := in.endpoints[name]
+	e := group.endpoints[name]
 	if e == nil {
 		return nil, NotFound(name)
 	}
 	var err error
-	if r.Path, err = parts(r.parts[:0], tail, escaped); err != nil {
+	if r.Path, err = appendPathSegments(r.segmentBuf[:0], tail, escaped); err != nil {
 		return nil, err
 	}
 	if r.Query, err = parseQuery(r.HTTP.URL.RawQuery); err != nil {
 		return nil, err
 	}
-	return e, h.enter(r, where, e)
+	return e, h.loadRealm(r, parsed, e)
 }
 
-// area is what is served below a path, each by the first part behind the realm.
-type area struct {
-	prefix    string // with the context path, and a slash at its end
+// routeGroup holds the endpoints under one URL prefix, keyed by the first path segment after the
+// realm.
+type routeGroup struct {
+	prefix    string // includes Config.Path and a trailing slash, as in "/am/json/"
 	endpoints map[string]*endpoint
 }
 
-type place struct {
+// pathRealm describes the realm that a URL path names, and in which form.
+type pathRealm struct {
 	realm realm.Name
-	// long is set for the form with "realms"; a short form that names no realm
-	// is as likely a mistyped endpoint. named is set for both where they say which.
-	long, named bool
-	// sent is the part of the path that says it, as it was sent, with a slash at its end.
-	sent string
+	// longForm is set for paths of the form /realms/{name}; an unknown realm in the short form
+	// could also be a mistyped endpoint. explicit is set if the path names a realm in either form.
+	longForm, explicit bool
+	// prefix holds the path segments that name the realm, as the client sent them, with a trailing
+	// slash.
+	prefix string
 }
 
-// split cuts path (without a leading slash) into realm, endpoint name and the
-// rest. Without an endpoint, name is the part that should have been one.
-func (a *area) split(path string) (where place, name, tail string) {
-	where.realm = realm.Root
+// splitPath splits a path without a leading slash into the realm, the endpoint name and the
+// remainder. If no endpoint matches, name is the segment at which an endpoint was expected.
+func (g *routeGroup) splitPath(path string) (parsed pathRealm, name, tail string) {
+	parsed.realm = realm.Root
 	rest := path
 	for first := true; ; first = false {
 		word, after, more := strings.Cut(rest, "/")
 		if word != "realms" || !more {
 			break
 		}
-		part, beyond, _ := strings.Cut(after, "/")
-		if part == "" {
-			return where, "", ""
+		segment, remainder, _ := strings.Cut(after, "/")
+		if segment == "" {
+			return parsed, "", ""
 		}
-		if !first || part != "root" {
-			where.realm = below(where.realm, rest[len("realms"):len("realms/")+len(part)])
+		if !first || segment != "root" {
+			parsed.realm = childRealm(parsed.realm, rest[len("realms"):len("realms/")+len(segment)])
 		}
-		where.long, where.named = true, true
-		rest = beyond
+		parsed.longForm, parsed.explicit = true, true
+		rest = remainder
 	}
-	if where.long {
-		where.sent = path[:len(path)-len(rest)]
+	if parsed.longForm {
+		parsed.prefix = path[:len(path)-len(rest)]
 		name, tail, _ = strings.Cut(rest, "/")
-		return where, name, tail
+		return parsed, name, tail
 	}
-	// The short form: parts up to the first that is an endpoint.
+	// In the short form, the realm consists of all segments before the first endpoint name.
 	for at := 0; at < len(path); {
 		name, tail, _ = strings.Cut(path[at:], "/")
 		if name == "" {
 			break
 		}
-		if a.endpoints[name] != nil {
-			where.sent = path[:at]
-			if where.named = at > 0; where.named && path[:at-1] != "root" {
-				where.realm = realm.Name("/" + path[:at-1])
+		if g.endpoints[name] != nil {
+			parsed.prefix = path[:at]
+			if parsed.explicit = at > 0; parsed.explicit && path[:at-1] != "root" {
+				parsed.realm = realm.Name("/" + path[:at-1])
 			}
-			return where, name, tail
+			return parsed, name, tail
 		}
 		at += len(name) + 1
 	}
 	name, _, _ = strings.Cut(path, "/")
-	return where, name, ""
+	return parsed, name, ""
 }
 
-// below appends "/part" to a realm; directly below the root it costs nothing.
-func below(parent realm.Name, part string) realm.Name {
+// childRealm appends a segment of the form "/name" to a realm name. It does not allocate if the
+// parent is the top-level realm.
+func childRealm(parent realm.Name, segment string) realm.Name {
 	if parent == realm.Root {
-		return realm.Name(part)
+		return realm.Name(segment)
 	}
-	return parent + realm.Name(part)
+	return parent + realm.Name(segment)
 }
 
-// realmOf is the realm that a request means, by its path and its realm parameter.
-func (h *Handler) realmOf(r *Request, where place, override string) (realm.Name, error) {
-	text := override
-	if text == "" && !where.named {
-		text = r.HTTP.Host
+// resolveRealm returns the request's realm. The realm query parameter (override) takes precedence,
+// then the realm in the path, and then a realm that has the host as an alias.
+func (h *Handler) resolveRealm(r *Request, parsed pathRealm, override string) (realm.Name, error) {
+	alias := override
+	if alias == "" && !parsed.explicit {
+		alias = r.HTTP.Host
 	}
-	if text != "" && text[0] != '/' { // as paths begin, and no alias
-		if name, ok, err := h.cfg.Alias(r.Context(), text); err != nil || ok {
+	if alias != "" && alias[0] != '/' { // a value with a leading slash is a realm path, not an alias
+		if name, ok, err := h.cfg.Alias(r.Context(), alias); err != nil || ok {
 			return name, err
 		}
 	}
 	if override == "" {
-		return where.realm, nil
+		return parsed.realm, nil
 	}
 	name, err := realm.Parse(override)
 	if err != nil {
@@ -144,52 +149,54 @@ func (h *Handler) realmOf(r *Request, where place, override string) (realm.Name,
 	return name, nil
 }
 
-// enter decides the realm and loads its settings.
-func (h *Handler) enter(r *Request, where place, e *endpoint) error {
+// loadRealm sets r.Realm and r.Settings for an endpoint. It returns 400 for an unknown realm, or
+// 404 if the path named the realm in the short form.
+func (h *Handler) loadRealm(r *Request, parsed pathRealm, e *endpoint) error {
 	if e.Scope != InRealm {
 		r.Realm = realm.Root
 		return nil
 	}
 	override := r.Query.Get("realm")
 	var err error
-	if r.Realm, err = h.realmOf(r, where, override); err != nil {
+	if r.Realm, err = h.resolveRealm(r, parsed, override); err != nil {
 		return err
 	}
-	settings, err := r.SettingsOf(r.Realm)
-	if errors.Is(err, journey.ErrNoRealm) { // or its name is written in another way
-		name, unknown := r.StoredRealm(r.Realm)
-		if unknown != nil {
-			return unknown
+	settings, err := r.RealmSettings(r.Realm)
+	if errors.Is(err, journey.ErrNoRealm) { // the name may be an alias or a different spelling of a realm
+		name, lookupErr := r.CanonicalRealm(r.Realm)
+		if lookupErr != nil {
+			return lookupErr
 		}
 		if name != r.Realm {
 			r.Realm = name
-			settings, err = r.SettingsOf(name)
+			settings, err = r.RealmSettings(name)
 		}
 	}
 	switch {
 	case err == nil:
 		r.Settings = settings
 		if override == "" {
-			r.sent = where.sent
+			r.realmPrefix = parsed.prefix
 		}
 		return nil
 	case !errors.Is(err, journey.ErrNoRealm):
 		return err
 	case override != "":
 		return InvalidRealm(override)
-	case where.long:
+	case parsed.longForm:
 		return InvalidRealm(string(r.Realm))
 	}
 	return NotFound(strings.TrimPrefix(string(r.Realm), "/"))
 }
 
-// Place is the part of a path that names the realm, in the form of this request: "" for the top
-// level, "/alpha" or "/realms/root/realms/alpha". Where the path does not say it, it is the short one.
-func (r *Request) Place() string {
+// RealmPath returns the URL path segments that name the realm, in the form that this request used:
+// "/alpha" or "/realms/root/realms/alpha". If the path did not name the realm, it returns the short
+// form, which is "" for the top-level realm.
+func (r *Request) RealmPath() string {
 	path := string(r.Realm)
 	switch {
-	case r.sent != "":
-		path = "/" + strings.TrimSuffix(r.sent, "/")
+	case r.realmPrefix != "":
+		path = "/" + strings.TrimSuffix(r.realmPrefix, "/")
 		if r.HTTP.URL.RawPath != "" {
 			return path
 		}
@@ -199,12 +206,12 @@ func (r *Request) Place() string {
 	return (&url.URL{Path: path}).EscapedPath()
 }
 
-// StoredRealm is the name under which a realm is stored that somebody writes so, or that has
-// this alias: a path may be written with one. It is the name itself when there is none.
-func (r *Request) StoredRealm(name realm.Name) (realm.Name, error) {
-	found, ok, err := r.h.cfg.Alias(r.Context(), string(name))
+// CanonicalRealm resolves an alias or a different spelling of a realm to the name under which the
+// realm is stored. If no realm matches, it returns name unchanged.
+func (r *Request) CanonicalRealm(name realm.Name) (realm.Name, error) {
+	found, ok, err := r.handler.cfg.Alias(r.Context(), string(name))
 	if alias := string(name[1:]); err == nil && !ok && !strings.Contains(alias, "/") {
-		found, ok, err = r.h.cfg.Alias(r.Context(), alias)
+		found, ok, err = r.handler.cfg.Alias(r.Context(), alias)
 	}
 	if err != nil || !ok {
 		return name, err
@@ -212,53 +219,59 @@ func (r *Request) StoredRealm(name realm.Name) (realm.Name, error) {
 	return found, nil
 }
 
-func parts(into []string, tail string, escaped bool) ([]string, error) {
+// appendPathSegments splits tail at slashes and appends the segments to dst, decoding them if
+// escaped is set. It returns 404 for an empty segment or if the segments exceed the capacity of
+// dst.
+func appendPathSegments(dst []string, tail string, escaped bool) ([]string, error) {
 	for tail != "" {
-		var part string
-		part, tail, _ = strings.Cut(tail, "/")
-		if part == "" || len(into) == cap(into) {
-			return nil, NotFound(Shorten(part))
+		var segment string
+		segment, tail, _ = strings.Cut(tail, "/")
+		if segment == "" || len(dst) == cap(dst) {
+			return nil, NotFound(Shorten(segment))
 		}
 		if escaped {
-			part = unescapePath(part)
+			segment = unescapePath(segment)
 		}
-		into = append(into, part)
+		dst = append(dst, segment)
 	}
-	return into, nil
+	return dst, nil
 }
 
-// unescapePath decodes a part of a path that net/http has parsed before, so
-// that its escapes are known to be well formed.
-func unescapePath(part string) string {
-	plain, err := url.PathUnescape(part)
+// unescapePath decodes a path segment. The escapes are known to be valid, because net/http has
+// already parsed the path.
+func unescapePath(segment string) string {
+	decoded, err := url.PathUnescape(segment)
 	if err != nil {
-		return part
+		return segment
 	}
-	return plain
+	return decoded
 }
 
-// SettingsOf returns the settings of a realm, as Realms.Realm does.
-func (r *Request) SettingsOf(name realm.Name) (*realm.Settings, error) {
-	return r.h.cfg.Realms.SettingsIncludingInactive(r.Context(), name)
+// RealmSettings returns the settings of the named realm. See Realms.SettingsIncludingInactive for
+// the errors.
+func (r *Request) RealmSettings(name realm.Name) (*realm.Settings, error) {
+	return r.handler.cfg.Realms.SettingsIncludingInactive(r.Context(), name)
 }
 
-// MayGoTo reports whether a client may be led to target: where the realm allows it,
-// and on the site that it has asked. What that site is called the request alone says,
-// where the configuration does not: whoever makes a host up leads nobody but himself,
-// for a browser takes its Host from the address that it asks. X-Forwarded-Host says
-// nothing here. The log names a site that is not listed, once.
-func (r *Request) MayGoTo(target string) bool {
-	if r.Settings.AllowsGoto(target) || r.onSite(target) {
+// AllowsRedirect reports whether the client may be redirected to target, to prevent open redirects.
+// The target must be allowed by the realm's settings or be on the request's own host. A rejected
+// origin is logged once.
+//
+// Trusting the Host header is safe because browsers set it from the URL, so a forged header
+// redirects only the attacker's own request. X-Forwarded-Host is ignored.
+func (r *Request) AllowsRedirect(target string) bool {
+	if r.Settings.AllowsGoto(target) || r.isSameHostRedirect(target) {
 		return true
 	}
-	if site, ok := listable(target); ok && len(target) <= r.Settings.Deployment.MaxGotoBytes {
-		r.WarnOnce("goto "+string(r.Realm)+" "+site, "ignored a goto URL that is not allowed: add it to the realm's validGotoDestinations", slog.String("goto", site))
+	if origin, ok := redirectOrigin(target); ok && len(target) <= r.Settings.Deployment.MaxGotoBytes {
+		r.WarnOnce("goto "+string(r.Realm)+" "+origin, "ignored a goto URL that is not allowed: add it to the realm's validGotoDestinations", slog.String("goto", origin))
 	}
 	return false
 }
 
-// listable is the site of a target that a realm could list.
-func listable(target string) (string, bool) {
+// redirectOrigin returns the scheme and host of a redirect target. It returns false if the target
+// is not an HTTP(S) URL that validGotoDestinations could allow.
+func redirectOrigin(target string) (string, bool) {
 	u, err := url.Parse(target)
 	if err != nil || u.Host == "" || !realm.IsGotoAllowed([]string{"http*://*:*/*", "http*://*:*/*?*"}, target) {
 		return "", false
@@ -266,13 +279,15 @@ func listable(target string) (string, bool) {
 	return strings.ToLower(u.Scheme + "://" + u.Host), true
 }
 
-func (r *Request) onSite(target string) bool {
+// isSameHostRedirect reports whether target points to the host in the request's Host header. If a
+// public URL is configured, the host must also be an alias of a realm.
+func (r *Request) isSameHostRedirect(target string) bool {
 	if len(target) > r.Settings.Deployment.MaxGotoBytes || !realm.IsSameOrigin(r.HTTP.Host, target) {
 		return false
 	}
 	if r.Settings.Deployment.PublicOrigin == "" {
 		return true
 	}
-	_, ours, err := r.h.cfg.Alias(r.Context(), r.HTTP.Host)
-	return err == nil && ours
+	_, isAlias, err := r.handler.cfg.Alias(r.Context(), r.HTTP.Host)
+	return err == nil && isAlias
 }

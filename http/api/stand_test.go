@@ -31,13 +31,13 @@ func newStand(tb testing.TB) *stand {
 		s.realms[name] = &settings
 	}
 	s.cfg = api.Config{
-		Path:          "/am",
-		Sessions:      &apitest.Sessions{},
-		Realms:        s.realms,
-		Process:       realm.DefaultDeployment(),
-		TransactionID: func(context.Context) string { return "" },
-		ClientIP:      func(r *http.Request) string { return r.RemoteAddr },
-		Log:           slog.New(slog.NewTextHandler(tb.Output(), nil)),
+		Path:            "/am",
+		Sessions:        &apitest.Sessions{},
+		Realms:          s.realms,
+		ProcessSettings: realm.DefaultDeployment(),
+		TransactionID:   func(context.Context) string { return "" },
+		ClientIP:        func(r *http.Request) string { return r.RemoteAddr },
+		Log:             slog.New(slog.NewTextHandler(tb.Output(), nil)),
 	}
 	return s
 }
@@ -47,14 +47,14 @@ func answer(r *api.Request) error {
 	if _, err := r.Body(); err != nil {
 		return err
 	}
-	return r.Answer(append(r.Buf[:0], "{}"...))
+	return r.WriteOK(append(r.Buf[:0], "{}"...))
 }
 
 // Mount is the room's.
-func (s *stand) Mount() (api.Table, error) {
+func (s *stand) Mount() (api.RouteTable, error) {
 	run := api.Operation{Method: http.MethodPost, Access: api.Anyone, Run: func(r *api.Request) error { return s.run(r) }}
-	return api.Table{Endpoints: []api.Endpoint{{
-		Name: "authenticate", Versions: s.versions, Form: api.Login, Operations: []api.Operation{run},
+	return api.RouteTable{Endpoints: []api.Endpoint{{
+		Name: "authenticate", Versions: s.versions, Style: api.LoginStyle, Operations: []api.Operation{run},
 	}, {
 		Name: "things", Versions: s.versions, Operations: []api.Operation{run},
 	}}}, nil
@@ -74,7 +74,7 @@ func (s *stand) request(path, body string, edits ...func(*http.Request)) *http.R
 func (s *stand) do(r *http.Request) *httptest.ResponseRecorder {
 	s.tb.Helper()
 	for _, settings := range s.realms {
-		settings.Deployment = s.cfg.Process
+		settings.Deployment = s.cfg.ProcessSettings
 	}
 	h, err := api.New(s.cfg, s)
 	if err != nil {

@@ -12,8 +12,9 @@ import (
 	"sojourn/internal/users/password"
 )
 
-// ExplainStored says what clients are told of errors about stored things.
-func ExplainStored(err error) (Error, bool) {
+// MapStoreError converts errors from reading, validating or writing users and configuration
+// documents to HTTP errors. It returns false for any other error.
+func MapStoreError(err error) (Error, bool) {
 	var (
 		setting   *realm.SettingError
 		template  *mail.TemplateError
@@ -39,19 +40,19 @@ func ExplainStored(err error) (Error, bool) {
 	return Error{}, false
 }
 
-// MaxDetail bounds what is said of a fault beside AM's text, in bytes. The words
-// are ours; what they quote is bounded by itself.
-const MaxDetail = 500
+// MaxDetailBytes limits the explanation that is appended to a PingAM error message. Client input
+// quoted in the explanation has a separate limit (see Shorten).
+const MaxDetailBytes = 500
 
-// InvalidAttribute is AM's text, with the attribute's first letter large, and
-// what we know besides.
+// InvalidAttribute returns PingAM's 400 error for an invalid attribute value, with the attribute
+// name capitalized as in PingAM. A non-empty detail is appended to the message.
 func InvalidAttribute(attribute, detail string) Error {
 	if attribute != "" {
 		attribute = strings.ToUpper(attribute[:1]) + attribute[1:]
 	}
 	message := "Data validation failed for the attribute, " + attribute
 	if detail != "" {
-		message += ": " + strings.ToValidUTF8(detail[:min(len(detail), MaxDetail)], "")
+		message += ": " + strings.ToValidUTF8(detail[:min(len(detail), MaxDetailBytes)], "")
 	}
 	return BadRequest(message)
 }

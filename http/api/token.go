@@ -9,65 +9,63 @@ import (
 	"sojourn/cts/session"
 )
 
-// Source says where a request carries its session token.
-type Source int
+// TokenSource specifies where a request carries its session token.
+type TokenSource int
 
-// The places.
 const (
-	Nowhere Source = iota
+	NoToken TokenSource = iota
 	InHeader
 	InCookie
 )
 
-// maxSameName bounds the cookies of one name that are looked at. A browser may hold one
-// for a host, and one for each domain above it.
-const maxSameName = 6
+// maxSessionCookies limits how many session cookies of one request are considered. A browser can
+// hold one for the host and one for each parent domain.
+const maxSessionCookies = 6
 
-// Token returns the session token that a request carries in the header named
-// as the session cookie, else in that cookie. Tokens in bodies are the
-// endpoints' business.
-func (r *Request) Token() (session.TokenID, Source) {
-	if values := r.HTTP.Header[r.cookies().header]; len(values) > 0 && values[0] != "" {
+// Token returns the request's session token and its source. A header with the name of the session
+// cookie takes precedence over the cookie. Tokens in request bodies are handled by the individual
+// endpoints.
+func (r *Request) Token() (session.TokenID, TokenSource) {
+	if values := r.HTTP.Header[r.cookieHeaders().headerName]; len(values) > 0 && values[0] != "" {
 		return session.TokenID(values[0]), InHeader
 	}
 	switch all := r.CookieTokens(); len(all) {
 	case 0:
-		return "", Nowhere
+		return "", NoToken
 	case 1:
 		return all[0], InCookie
 	}
-	if r.living == "" {
-		r.living = r.alive(r.CookieTokens())
+	if r.activeToken == "" {
+		r.activeToken = r.selectValidToken(r.CookieTokens())
 	}
-	return r.living, InCookie
+	return r.activeToken, InCookie
 }
 
-// alive is the one of several tokens whose session lives. A browser sends the older
-// of two cookies first: once the domains of cookies have been changed, that is one
-// whose session is over. Where none is known to live, it is one that cannot be judged,
-// so that whoever looks it up again comes to say so.
-func (r *Request) alive(tokens []session.TokenID) session.TokenID {
-	best, judged := tokens[0], true
+// selectValidToken returns the first token whose session is valid. After a change of cookie
+// domains, a browser sends the older, expired cookie first. If no session is valid, it prefers a
+// token whose lookup failed, so that the caller's next lookup reports the outage instead of 401.
+func (r *Request) selectValidToken(tokens []session.TokenID) session.TokenID {
+	best, allNotFound := tokens[0], true
 	for _, token := range tokens {
 		switch _, err := r.Session(token); {
 		case err == nil:
 			return token
-		case judged && !errors.Is(err, session.ErrNotFound):
-			best, judged = token, false
+		case allNotFound && !errors.Is(err, session.ErrNotFound):
+			best, allNotFound = token, false
 		}
 	}
 	return best
 }
 
-// CookieTokens returns the session tokens that came in cookies, each once and none that
-// is empty, without parsing other cookies. Their names compare without case, as in AM.
+// CookieTokens returns the distinct, non-empty session tokens in the request's cookies, without
+// parsing other cookies. The cookie name is case-insensitive, as in PingAM.
 func (r *Request) CookieTokens() []session.TokenID {
 	if r.cookieTokens != nil {
 		return r.cookieTokens
 	}
-	found, name := r.sameName[:0], r.cookies().name
+	found, name := r.tokenBuf[:0], r.cookieHeaders().name
 	for _, line := range r.HTTP.Header["Cookie"] {
-		for rest := line; rest != "" && len(found) < len(r.sameName); {
+		for rest := line; rest != "" && len(found) < len(r.tokenBuf); {
 			var pair string
 			pair, rest, _ = strings.Cut(rest, ";")
 			key, value, ok := strings.Cut(strings.TrimLeft(pair, " \t"), "=")
@@ -78,8 +76,8 @@ func (r *Request) CookieTokens() []session.TokenID {
 			if len(value) > 1 && value[0] == '"' && value[len(value)-1] == '"' {
 				value = value[1 : len(value)-1]
 			}
-			if plain, err := url.PathUnescape(value); err == nil { // as some frameworks write cookies
-				value = plain
+			if decoded, err := url.PathUnescape(value); err == nil { // some frameworks percent-encode cookie values
+				value = decoded
 			}
 			if value != "" && !slices.Contains(found, session.TokenID(value)) {
 				found = append(found, session.TokenID(value))
@@ -90,27 +88,26 @@ func (r *Request) CookieTokens() []session.TokenID {
 	return found
 }
 
-// ofAM is the name that AM gives the cookie which logs its user in again.
-const ofAM = "session-jwt"
+// amPersistentCookieName is the name of PingAM's remember-me cookie.
+const amPersistentCookieName = "session-jwt"
 
-// OtherCookies are the client's cookies as it sent them, without those that open its
-// user's account here, or at an AM beside.
-func (r *Request) OtherCookies() string {
+// CookiesWithoutCredentials returns the request's Cookie header without session cookies and
+// remember-me cookies, including those of a PingAM server on the same domain.
+func (r *Request) CookiesWithoutCredentials() string {
 	var kept []string
-	for pair := range r.pairs() {
-		name, _, persists := persistent(pair)
-		if pair != "" && !persists && !strings.EqualFold(name, r.cookies().name) && !strings.EqualFold(name, ofAM) {
+	for pair := range r.cookiePairs() {
+		name, _, isPersistent := parseCookiePair(pair)
+		if pair != "" && !isPersistent && !strings.EqualFold(name, r.cookieHeaders().name) && !strings.EqualFold(name, amPersistentCookieName) {
 			kept = append(kept, pair)
 		}
 	}
 	return strings.Join(kept, "; ")
 }
 
-// Session looks a token up. A token that is none of ours, or whose session is
-// over, is session.ErrNotFound; everything else means that the answer is not
-// known.
+// Session returns the valid session for a token. It returns session.ErrNotFound if the token is
+// unknown or the session has ended. Any other error means that the lookup failed.
 func (r *Request) Session(token session.TokenID) (session.Session, error) {
-	found, err := r.h.cfg.Sessions.Session(r.Context(), token)
+	found, err := r.handler.cfg.Sessions.Session(r.Context(), token)
 	if err != nil {
 		return session.Session{}, err
 	}
@@ -120,19 +117,19 @@ func (r *Request) Session(token session.TokenID) (session.Session, error) {
 	return found, nil
 }
 
-// Caller returns the session that the request itself carries, by header or
-// cookie: session.ErrNotFound when it carries none that is valid.
-func (r *Request) Caller() (session.Session, error) {
-	token, from := r.Token()
-	if from == Nowhere {
+// CallerSession returns the session whose token is in the request's header or cookie. It returns
+// session.ErrNotFound if the request has no valid session.
+func (r *Request) CallerSession() (session.Session, error) {
+	token, source := r.Token()
+	if source == NoToken {
 		return session.Session{}, session.ErrNotFound
 	}
 	return r.Session(token)
 }
 
-// Touch notes that the request has used a session.
-func (r *Request) Touch(x session.Session) {
-	if r.idle() == Used {
-		r.h.cfg.Sessions.Touch(x, r.Now)
+// Touch resets the session's idle timeout, unless the request is a page's automatic refresh.
+func (r *Request) Touch(sess session.Session) {
+	if r.trigger() == UserAction {
+		r.handler.cfg.Sessions.Touch(sess, r.Now)
 	}
 }

@@ -8,23 +8,24 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Users knows the users of the embedded repository.
+// Users looks up users in the embedded user store.
 type Users interface {
-	// Identity finds a user by a name that compares as identity.Key does, or returns
-	// identity.ErrNotFound.
+	// Identity looks up a user by name, normalized with identity.Key. It returns
+	// identity.ErrNotFound if there is no such user.
 	Identity(ctx context.Context, r realm.Name, name string) (identity.Identity, error)
 }
 
-// UserCalled is the name of the user whom somebody calls so, who need not exist: the
-// name itself, unless marks that nobody sees were pasted with it.
-func UserCalled(ctx context.Context, all Users, in realm.Name, name string) (string, error) {
-	plain := identity.StripInvisible(name)
-	if plain == name {
-		return plain, nil
+// ResolveUsername removes invisible characters that may have been pasted along with a username,
+// unless an existing user has the name with those characters. The returned name need not belong to
+// an existing user.
+func ResolveUsername(ctx context.Context, users Users, realmName realm.Name, name string) (string, error) {
+	cleaned := identity.StripInvisible(name)
+	if cleaned == name {
+		return cleaned, nil
 	}
-	found, err := all.Identity(ctx, in, name)
+	found, err := users.Identity(ctx, realmName, name)
 	if errors.Is(err, identity.ErrNotFound) {
-		return plain, nil
+		return cleaned, nil
 	}
 	return found.Name, err
 }

@@ -9,99 +9,100 @@ import (
 	"sojourn/internal/realm"
 )
 
-// version is a resource or protocol version; the zero value means none given.
+// version is a resource or protocol version. The zero value means unspecified.
 type version struct{ major, minor uint16 }
 
-// maxProtocol is the highest protocol version of CREST that is answered.
-var maxProtocol = version{2, 2} //nolint:gochecknoglobals // a constant that Go cannot spell
+// maxProtocol is the highest supported version of PingAM's Common REST (CREST) protocol.
+var maxProtocol = version{2, 2} //nolint:gochecknoglobals // Go has no struct constants
 
-// served is a version that exists, with its Content-API-Version header.
-type served struct {
+// supportedVersion is a resource version with its precomputed Content-API-Version header.
+type supportedVersion struct {
 	version
 	header []string
 }
 
 // versions are the resource versions of an endpoint: the highest minor of each
 // major, oldest first.
-type versions []served
+type versions []supportedVersion
 
-func newVersions(texts []string) (versions, error) {
-	list := make(versions, len(texts))
-	for i, text := range texts {
-		v, ok := parseVersion(text)
+// newVersions parses an endpoint's version strings, such as "2.1", and precomputes their response
+// headers.
+func newVersions(names []string) (versions, error) {
+	list := make(versions, len(names))
+	for i, s := range names {
+		v, ok := parseVersion(s)
 		if !ok {
-			return nil, fmt.Errorf("api: %q is not a version", text)
+			return nil, fmt.Errorf("api: %q is not a version", s)
 		}
-		list[i] = served{v, []string{"resource=" + text}}
+		list[i] = supportedVersion{v, []string{"resource=" + s}}
 	}
 	return list, nil
 }
 
-// negotiate picks the version that serves the request and remembers it. A
-// request for 2.0 is served by 2.1, as in AM: minors only add.
-func (r *Request) negotiate(have versions) error {
-	if len(have) == 0 {
+// negotiateVersion selects the resource version from the Accept-API-Version header and stores it in
+// r. Minor versions are backward compatible, so version 2.1 serves a request for 2.0, as in PingAM.
+func (r *Request) negotiateVersion(supported versions) error {
+	if len(supported) == 0 {
 		return nil
 	}
-	// Until the request has been understood, errors are of the latest version.
-	r.serve(have[len(have)-1])
-	asked, err := acceptVersion(r.HTTP.Header["Accept-Api-Version"])
+	// Default to the latest version, which determines the format of any negotiation error.
+	r.setVersion(supported[len(supported)-1])
+	requested, err := parseAcceptVersion(r.HTTP.Header["Accept-Api-Version"])
 	if err != nil {
 		return err
 	}
-	if asked == (version{}) {
-		switch r.shared().DefaultVersion {
+	if requested == (version{}) {
+		switch r.globalSettings().DefaultVersion {
 		case realm.VersionNone:
 			return BadRequest("No requested version specified and behavior set to NONE.")
 		case realm.VersionOldest:
-			r.serve(have[0])
+			r.setVersion(supported[0])
 		case realm.VersionLatest:
 		}
 		return nil
 	}
-	for _, s := range have {
-		if s.major == asked.major && asked.minor <= s.minor {
-			r.serve(s)
+	for _, s := range supported {
+		if s.major == requested.major && requested.minor <= s.minor {
+			r.setVersion(s)
 			return nil
 		}
 	}
 	return Error{
 		Status:  http.StatusNotFound,
-		Message: `Accept-API-Version: Requested version "` + asked.String() + `" does not match any routes.`,
+		Message: `Accept-API-Version: Requested version "` + requested.String() + `" does not match any routes.`,
 	}
 }
 
-func (r *Request) serve(s served) { r.Major, r.version = s.major, s.header }
+func (r *Request) setVersion(s supportedVersion) { r.Major, r.versionHeader = s.major, s.header }
 
 func (v version) String() string {
 	return strconv.Itoa(int(v.major)) + "." + strconv.Itoa(int(v.minor))
 }
 
-// acceptVersion reads Accept-API-Version: "protocol=" and "resource=" in any
-// order, with any spaces. It returns the resource version asked for, zero when
-// none is.
-func acceptVersion(header []string) (version, error) {
+// parseAcceptVersion parses the Accept-API-Version header, which has "protocol=" and "resource=" in
+// any order. It returns the requested resource version, or zero if the header specifies none.
+func parseAcceptVersion(header []string) (version, error) {
 	var protocol, resource version
 	for _, line := range header {
 		for rest := line; rest != ""; {
 			var item string
 			item, rest, _ = strings.Cut(rest, ",")
-			name, text, ok := strings.Cut(item, "=")
-			v, valid := parseVersion(strings.TrimSpace(text))
+			name, s, ok := strings.Cut(item, "=")
+			v, valid := parseVersion(strings.TrimSpace(s))
 			if !ok || !valid {
-				return version{}, badVersion(item)
+				return version{}, invalidVersionError(item)
 			}
-			into := &resource
+			dst := &resource
 			switch {
 			case strings.EqualFold(strings.TrimSpace(name), "protocol"):
-				into = &protocol
+				dst = &protocol
 			case !strings.EqualFold(strings.TrimSpace(name), "resource"):
-				return version{}, badVersion(item)
+				return version{}, invalidVersionError(item)
 			}
-			if *into != (version{}) {
-				return version{}, badVersion(line)
+			if *dst != (version{}) {
+				return version{}, invalidVersionError(line)
 			}
-			*into = v
+			*dst = v
 		}
 	}
 	if protocol.major > maxProtocol.major {
@@ -113,13 +114,13 @@ func acceptVersion(header []string) (version, error) {
 	return resource, nil
 }
 
-func badVersion(text string) error {
-	return BadRequest("Accept-API-Version: not a version: " + Shorten(strings.TrimSpace(text)))
+func invalidVersionError(s string) error {
+	return BadRequest("Accept-API-Version: not a version: " + Shorten(strings.TrimSpace(s)))
 }
 
-// parseVersion reads "2.1" or "2"; 0.0 is none.
-func parseVersion(text string) (version, bool) {
-	major, minor, dotted := strings.Cut(text, ".")
+// parseVersion parses a version such as "2.1" or "2". It rejects 0.0.
+func parseVersion(s string) (version, bool) {
+	major, minor, dotted := strings.Cut(s, ".")
 	if !dotted {
 		minor = "0"
 	}
@@ -129,13 +130,14 @@ func parseVersion(text string) (version, bool) {
 	return v, okA && okB && v != version{}
 }
 
-func parseDigits(text string) (uint16, bool) {
-	if text == "" || len(text) > 4 {
+// parseDigits parses an unsigned decimal number of one to four digits.
+func parseDigits(s string) (uint16, bool) {
+	if s == "" || len(s) > 4 {
 		return 0, false
 	}
 	var n uint16
-	for i := range len(text) {
-		d := text[i] - '0'
+	for i := range len(s) {
+		d := s[i] - '0'
 		if d > 9 {
 			return 0, false
 		}
@@ -144,13 +146,13 @@ func parseDigits(text string) (uint16, bool) {
 	return n, true
 }
 
-// Shorten bounds foreign text that is told back to its sender.
-func Shorten(text string) string { return ShortenTo(text, 100) }
+// Shorten truncates client input to 100 bytes for quoting in an error message.
+func Shorten(s string) string { return ShortenTo(s, 100) }
 
-// ShortenTo bounds a text to as many bytes.
-func ShortenTo(text string, most int) string {
-	if len(text) <= most {
-		return text
+// ShortenTo truncates s to maxBytes and appends an ellipsis if anything was cut.
+func ShortenTo(s string, maxBytes int) string {
+	if len(s) <= maxBytes {
+		return s
 	}
-	return strings.ToValidUTF8(text[:most], "") + "…"
+	return strings.ToValidUTF8(s[:maxBytes], "") + "…"
 }

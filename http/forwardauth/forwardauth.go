@@ -45,29 +45,29 @@ func (g *Guard) Serve(r *api.Request, fault error) {
 	h["Cache-Control"] = noStore
 	v, ok := read(r.HTTP, r.Query)
 	if !ok {
-		r.Refuse(api.NotFound(r.HTTP.URL.Path))
+		r.WriteError(api.NotFound(r.HTTP.URL.Path))
 		return
 	}
 	if fault != nil && !v.envoy {
-		r.Refuse(fault)
+		r.WriteError(fault)
 		return
 	}
-	x, err := r.Caller()
+	x, err := r.CallerSession()
 	switch {
 	case errors.Is(err, session.ErrNotFound), err == nil && !v.satisfied(x):
 		turnAway(r, v, v.loginParameters())
 	case err != nil:
-		r.Refuse(err)
+		r.WriteError(err)
 	default:
 		if err := g.admit(r, v, x); err != nil {
-			r.Refuse(err)
+			r.WriteError(err)
 		}
 	}
 }
 
 // admit accepts a session that the proxy wants, unless the session is below its realm's MFA policy.
 func (g *Guard) admit(r *api.Request, v visit, x session.Session) error {
-	settings, err := r.SettingsOf(x.Principal.Realm)
+	settings, err := r.RealmSettings(x.Principal.Realm)
 	if err != nil {
 		return err
 	}
@@ -127,7 +127,7 @@ func identify(r *api.Request, x session.Session, settings *realm.Settings) {
 	h := r.Writer.Header()
 	h["Remote-User"] = []string{plain(x.Principal.Username)}
 	h["Remote-Realm"] = []string{plain(string(x.Principal.Realm))}
-	h["Cookie"] = []string{r.OtherCookies()}
+	h["Cookie"] = []string{r.CookiesWithoutCredentials()}
 	for _, m := range settings.ForwardHeaders {
 		value := x.Property(m.Attribute)
 		if value == "" {
@@ -159,14 +159,14 @@ func plain(text string) string {
 
 // turnAway sends people to the login page, and tells programs where it is.
 func turnAway(r *api.Request, v visit, parameters url.Values) {
-	settings, err := r.SettingsOf(realm.Root)
+	settings, err := r.RealmSettings(realm.Root)
 	if err != nil {
-		r.Refuse(err)
+		r.WriteError(err)
 		return
 	}
 	where, err := loginPage(r, settings)
 	if err != nil {
-		r.Refuse(err)
+		r.WriteError(err)
 		return
 	}
 	page := v.opensPage(r.HTTP.Header)
@@ -198,7 +198,7 @@ func turnAway(r *api.Request, v visit, parameters url.Values) {
 // leadsBack reports whether the realm that people log in to lets them return.
 func leadsBack(r *api.Request, v visit, root *realm.Settings) bool {
 	if name, err := realm.Parse(v.realm); err == nil && name != realm.Root {
-		if own, err := r.SettingsOf(name); err == nil {
+		if own, err := r.RealmSettings(name); err == nil {
 			return own.AllowsGoto(v.url)
 		}
 	}

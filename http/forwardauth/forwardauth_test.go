@@ -27,7 +27,7 @@ type stand struct {
 func newStand(t *testing.T) stand {
 	t.Helper()
 	s := stand{Rig: apitest.New(t)}
-	s.http = s.Beside(api.AllRealms, s.guard(false).Serve)
+	s.http = s.MountPage(api.AllRealms, s.guard(false).Serve)
 	root := s.Realms["/"]
 	root.Deployment.Cookies.Domains, root.Deployment.PublicOrigin = []string{"example.test"}, "http://login.example.test"
 	root.GotoPatterns = []string{"http://app.example.test:*/*?*"}
@@ -127,7 +127,7 @@ func TestVerdicts(t *testing.T) {
 func TestToldOnce(t *testing.T) {
 	var log bytes.Buffer
 	s := stand{Rig: apitest.New(t, func(c *apitest.Config) { c.API.Log = slog.New(slog.NewTextHandler(&log, nil)) })}
-	s.http = s.Beside(api.AllRealms, s.guard(false).Serve)
+	s.http = s.MountPage(api.AllRealms, s.guard(false).Serve)
 	said := func(want string) {
 		t.Helper()
 		if got := log.String(); (want == "") != (got == "") || !strings.Contains(got, want) || strings.Count(got, "\n") > 1 {

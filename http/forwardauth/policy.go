@@ -33,7 +33,7 @@ func (g *Guard) stepUpParameters(r *api.Request, x session.Session, settings *re
 	if account.Check(who, proof, need) == account.Satisfied {
 		return nil, nil
 	}
-	root, err := r.SettingsOf(realm.Root)
+	root, err := r.RealmSettings(realm.Root)
 	if err != nil {
 		return nil, err
 	}

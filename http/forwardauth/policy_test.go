@@ -35,7 +35,7 @@ func TestMFAPolicy(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newStand(t)
-			s.http = s.Beside(api.AllRealms, s.guard(tt.mixed).Serve)
+			s.http = s.MountPage(api.AllRealms, s.guard(tt.mixed).Serve)
 			s.Realms["/alpha"].MFA, s.Realms["/alpha"].LoginPage = tt.policy, tt.loginPage
 			s.Users.All["/alpha"] = map[string]identity.Identity{"ann": {Realm: "/alpha", Name: "ann", Attributes: map[string][]string{"isMemberOf": {"staff"}, string(factor.OATH): {"{}"}}}}
 			token, _ := s.Login("/alpha", "ann", func(x *session.Session) {

@@ -119,7 +119,7 @@ func (v *visit) answer() (code string, err error) {
 	if err := v.readMark(); err != nil {
 		return "", err
 	}
-	x, err := v.r.Caller()
+	x, err := v.r.CallerSession()
 	switch {
 	case errors.Is(err, session.ErrNotFound), err == nil && x.Principal.Realm != v.r.Realm:
 		return "", v.redirectToLogin(v.firstLogin())
@@ -251,7 +251,7 @@ func (v *visit) give(x session.Session, u user) (string, error) {
 		return "", err
 	}
 	v.r.Touch(x)
-	v.r.By = x.Principal.UniversalID // for the audit: of others no client is told
+	v.r.CallerID = x.Principal.UniversalID // for the audit: of others no client is told
 	return v.config.Grants.Seal(grant.Token{Grant: g, Kind: grant.Code, RedirectURI: v.ask.redirect, CodeChallenge: v.ask.challenge}, v.p.CodeLifetime), nil
 }
 

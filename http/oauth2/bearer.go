@@ -91,11 +91,11 @@ func (s *Server) introspect(r *api.Request) error {
 	case f.fault != nil:
 		return f.fault
 	case err == nil:
-		return r.Answer(s.appendToken(r.Buf[:0], r, t))
+		return r.WriteOK(s.appendToken(r.Buf[:0], r, t))
 	case !errors.Is(err, grant.ErrInvalidToken):
 		return err
 	}
-	return r.Answer(append(r.Buf[:0], `{"active":false}`...))
+	return r.WriteOK(append(r.Buf[:0], `{"active":false}`...))
 }
 
 func (s *Server) appendToken(b []byte, r *api.Request, t grant.Token) []byte {
@@ -180,5 +180,5 @@ func (s *Server) revoke(r *api.Request) error {
 			return err
 		}
 	}
-	return r.Answer(append(r.Buf[:0], "{}"...))
+	return r.WriteOK(append(r.Buf[:0], "{}"...))
 }

@@ -16,7 +16,7 @@ func (s *Server) caller(r *api.Request, f *fields) (*realm.Client, error) {
 		warn(r, told, id)
 	}
 	if err == nil {
-		r.By = "id=" + c.ID + ",ou=agent" // as AM calls clients, and never as a user or an operator
+		r.CallerID = "id=" + c.ID + ",ou=agent" // as AM calls clients, and never as a user or an operator
 	}
 	return c, err
 }
@@ -33,7 +33,7 @@ func (s *Server) shown(r *api.Request, f *fields) (c *realm.Client, id string, e
 		if secret != "" || len(r.HTTP.Header["Authorization"]) > 0 {
 			return nil, id, errTwoWays
 		}
-		c, err = s.asserted(r.Context(), r.Realm, f.Query, addresses(s.base(r), r.Realm, r.Place()), r.Now)
+		c, err = s.asserted(r.Context(), r.Realm, f.Query, addresses(s.base(r), r.Realm, r.RealmPath()), r.Now)
 		return c, id, err
 	}
 	if sent := r.HTTP.Header["Authorization"]; len(sent) > 0 {

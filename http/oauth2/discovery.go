@@ -98,5 +98,5 @@ func answer(r *api.Request, v any) error {
 	if err != nil {
 		return err
 	}
-	return r.Answer(body)
+	return r.WriteOK(body)
 }

@@ -27,7 +27,7 @@ type fields struct {
 
 // get reads a parameter of at most so many bytes.
 func (f *fields) get(name string, most int) string {
-	value, once := f.Once(name)
+	value, once := f.GetUnique(name)
 	switch {
 	case f.fault != nil:
 	case !once:

@@ -165,7 +165,7 @@ func (s *Server) hinted(r *api.Request, text string) (hint, error) {
 	if err != nil {
 		return hint{}, err
 	}
-	if own, err := r.Caller(); err == nil {
+	if own, err := r.CallerSession(); err == nil {
 		if root, _ := own.OIDCSessionID(); h.means(root) { // a script may have it call the user otherwise
 			h.Subject = own.Principal.Username
 		}
@@ -190,5 +190,5 @@ func (s *Server) idTokenInfo(r *api.Request) error {
 	if h.Client != c.ID || r.Now.Unix() >= h.Expires {
 		return invalid("The ID token has expired, or was issued to another client")
 	}
-	return r.Answer(append(r.Buf[:0], h.said...))
+	return r.WriteOK(append(r.Buf[:0], h.said...))
 }

@@ -96,7 +96,7 @@ func (v *visit) redirectToLogin(next nextLogin) error {
 			Realm: v.r.Realm, Client: v.client.ID, Nonce: v.ask.own(), Session: next.after, Username: v.expectedName, Binding: grant.Binding{UserID: v.expectedID},
 		}}, markLife))
 	}
-	address := v.r.Base + strings.TrimSuffix(Path, "/") + v.r.Place() + "/" + atAuthorize + "?" + strings.ReplaceAll(back.Encode(), "%2F", "/") // it is encoded once more
+	address := v.r.Base + strings.TrimSuffix(Path, "/") + v.r.RealmPath() + "/" + atAuthorize + "?" + strings.ReplaceAll(back.Encode(), "%2F", "/") // it is encoded once more
 	if !realm.IsAuthorizeURL(address) {
 		return invalid("The authorization request is too long to resume after login: shorten its parameters, such as state")
 	}

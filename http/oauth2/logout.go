@@ -104,7 +104,7 @@ func (s *Server) end(r *api.Request, h hint) error {
 			found = append(found, x)
 		}
 	}
-	own, err := r.Caller()
+	own, err := r.CallerSession()
 	if err != nil && !errors.Is(err, session.ErrNotFound) {
 		return err
 	}

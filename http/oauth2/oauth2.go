@@ -196,7 +196,7 @@ func (s *Server) Handler(frame *api.Handler) http.Handler {
 		name, _, _ := strings.Cut(path, "/")
 		names = append(names, name)
 	}
-	return frame.Below(Path, names, s.route)
+	return frame.MountPrefix(Path, names, s.route)
 }
 
 // route answers one request, with the reason when it names no realm or endpoint that there is.
@@ -212,7 +212,7 @@ func (s *Server) route(r *api.Request, fault error) {
 	if fault == nil && strings.HasSuffix(r.HTTP.URL.Path, "/") {
 		fault = api.NotFound(path)
 	}
-	if path != atAuthorize && r.CORS(func(origin string) bool { // of all but what no page of another site may read
+	if path != atAuthorize && r.HandleCORS(func(origin string) bool { // of all but what no page of another site may read
 		listed, err := s.config.Clients.AllowsClientOrigin(r.Context(), r.Realm, origin)
 		return err == nil && listed
 	}) {
@@ -262,4 +262,4 @@ func (s *Server) base(r *api.Request) string {
 }
 
 // issuer names the provider, in the form of the request.
-func (s *Server) issuer(r *api.Request) string { return s.base(r) + r.Place() }
+func (s *Server) issuer(r *api.Request) string { return s.base(r) + r.RealmPath() }

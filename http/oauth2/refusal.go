@@ -49,8 +49,8 @@ func explain(r *api.Request, err error) refusal {
 	if errors.Is(err, grant.ErrInvalidToken) || errors.Is(err, grant.ErrAlreadyUsed) {
 		return errGrant
 	}
-	e := r.Conclude(err)
-	f := refusal{e.Status, "invalid_request", cmp.Or(e.Message, api.Reason(e.Status))}
+	e := r.PrepareError(err)
+	f := refusal{e.Status, "invalid_request", cmp.Or(e.Message, api.ReasonPhrase(e.Status))}
 	switch {
 	case e.Status == http.StatusServiceUnavailable:
 		f.code = "temporarily_unavailable"
@@ -95,8 +95,8 @@ func refuse(r *api.Request, err error) {
 func (s *Server) show(r *api.Request, err error, sent url.Values) {
 	told, own := errors.AsType[refusal](err)
 	if !own {
-		e, _ := r.Explain(err)
-		told = refusal{status: e.Status, about: cmp.Or(e.Message, api.Reason(e.Status))}
+		e, _ := r.ToAPIError(err)
+		told = refusal{status: e.Status, about: cmp.Or(e.Message, api.ReasonPhrase(e.Status))}
 	}
 	if told.status < http.StatusInternalServerError {
 		s.config.Pages.Fault(r, told.about)

@@ -210,7 +210,7 @@ func (pages) Consent(r *api.Request, _ *realm.Client, scopes []string, fields ur
 }
 func (pages) Fault(r *api.Request, why string) { show(r, http.StatusBadRequest, "fault: "+why) }
 func (pages) Busy(r *api.Request, err error, _ url.Values) {
-	show(r, r.Conclude(err).Status, "busy")
+	show(r, r.PrepareError(err).Status, "busy")
 }
 
 func (pages) Post(r *api.Request, to string, fields url.Values) {

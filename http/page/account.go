@@ -30,7 +30,7 @@ func (p *Pages) signedIn(v *view) (wire.SessionInfo, bool) {
 	switch {
 	case info.Username != "":
 		if own := realm.Name(info.Realm); own != v.r.Realm {
-			settings, err := v.r.SettingsOf(own)
+			settings, err := v.r.RealmSettings(own)
 			if err != nil {
 				p.outage(v, err)
 				return info, false
@@ -79,7 +79,7 @@ func (v *view) signIn(realm string, again bool) string {
 
 // own asks the API about the account of who is signed in, or has it changed. It is nil when it
 // has answered the visitor: nothing is known now, or a login of the last minutes is needed.
-func (p *Pages) own(v *view, who wire.SessionInfo, method, path string, query url.Values, body any) *api.Reply {
+func (p *Pages) own(v *view, who wire.SessionInfo, method, path string, query url.Values, body any) *api.InternalResponse {
 	var raw []byte
 	if body != nil {
 		var err error
@@ -222,7 +222,7 @@ func (v *view) changed() { v.redirect(v.Base + accountPath + "?" + paramSaved + 
 // askAgain asks for a login before what matters, when the last one is too long ago for that. It
 // reports whether it has.
 func (v *view) askAgain(who wire.SessionInfo) bool {
-	x, err := v.r.Caller()
+	x, err := v.r.CallerSession()
 	if err != nil || !v.r.Settings.Account.NeedsReauth(x.AuthTime(), v.r.Now) {
 		return false
 	}
@@ -231,7 +231,7 @@ func (v *view) askAgain(who wire.SessionInfo) bool {
 }
 
 // tooOld reports whether the API refuses a change because the visitor's last login is too long ago.
-func tooOld(out *api.Reply) bool {
+func tooOld(out *api.InternalResponse) bool {
 	var refused struct {
 		Detail struct {
 			Fresh bool `json:"freshLogin"`

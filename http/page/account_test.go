@@ -80,7 +80,7 @@ func TestAccountWithoutPassword(t *testing.T) {
 func TestAllowed(t *testing.T) {
 	g, token := owner(t)
 	g.rig.Realms["/alpha"].Provider = &realm.Provider{Scopes: map[string]map[string]string{"openid": {"": ""}}}
-	g.rig.Grants.Known = map[string]*realm.Client{"plans/1": {ID: "plans/1", Name: map[string]string{"": "Plans <1>"}}}
+	g.rig.Grants.Clients = map[string]*realm.Client{"plans/1": {ID: "plans/1", Name: map[string]string{"": "Plans <1>"}}}
 	for i, client := range []string{"plans/1", "mail"} {
 		g.rig.Grants.All = append(g.rig.Grants.All, grant.Grant{
 			ID: [16]byte{byte(i)}, Realm: "/alpha", Client: client, Username: "bjensen", Scopes: []string{"openid", "email"}, GrantedAt: time.Unix(1000, 0),

@@ -71,7 +71,7 @@ func (p *Pages) Busy(r *api.Request, err error, fields url.Values) {
 	v := p.view(r)
 	v.leadsAway()
 	again := step{Text: v.Say.TryAgain, URL: r.HTTP.URL.EscapedPath(), Get: true, Fields: flat(asked(r, fields))}
-	if e, _ := r.Explain(err); e.Status == http.StatusServiceUnavailable {
+	if e, _ := r.ToAPIError(err); e.Status == http.StatusServiceUnavailable {
 		v.later("", again)
 		return
 	}

@@ -39,7 +39,7 @@ func application(pages *page.Pages) func(*api.Request, error) {
 		}}
 		r.Settings = &settings
 		if faulty := r.HTTP.ParseForm(); err != nil || faulty != nil {
-			r.Refuse(errors.Join(err, faulty))
+			r.WriteError(errors.Join(err, faulty))
 			return
 		}
 		fields := r.HTTP.Form
@@ -143,7 +143,7 @@ func TestPost(t *testing.T) {
 // names, and finds the user name that it expects.
 func TestSignInForApplication(t *testing.T) {
 	g := newGallery(t)
-	g.rig.Grants.Known = map[string]*realm.Client{"plans": {ID: "plans", Name: map[string]string{"": "Plans"}, RedirectURIs: []string{"http://elsewhere.test/back?a=<b>"}}}
+	g.rig.Grants.Clients = map[string]*realm.Client{"plans": {ID: "plans", Name: map[string]string{"": "Plans"}, RedirectURIs: []string{"http://elsewhere.test/back?a=<b>"}}}
 	for to, want := range map[string]string{
 		asks("consent"): "to continue to Plans",
 		asks("consent", "redirect_uri", "http://evil.test/"): "",

@@ -39,7 +39,7 @@ const (
 
 // asks is what makes a copy of the page that shows a reply, with the authId that is
 // new in it. It is false for a reply that is no step.
-func (v *view) asks(out *api.Reply) (o original, authID string, ok bool) {
+func (v *view) asks(out *api.InternalResponse) (o original, authID string, ok bool) {
 	text, ok := strings.CutPrefix(out.Body.String(), stepBegins)
 	if !ok || out.Status != http.StatusOK {
 		return o, "", false

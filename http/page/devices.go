@@ -98,7 +98,7 @@ func (p *Pages) device(v *view) {
 		return
 	}
 	path := "/" + kind.Path() + "/" + url.PathEscape(id)
-	var out *api.Reply
+	var out *api.InternalResponse
 	switch {
 	case fields == nil:
 		p.showDevice(v, who, kind, all[at], nil)

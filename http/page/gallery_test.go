@@ -78,8 +78,8 @@ func newGallery(t testing.TB, edit ...func(*apitest.Config)) *gallery {
 	}
 	mux := http.NewServeMux()
 	mux.Handle("/am/json/", g.rig.Handler)
-	mux.Handle("/am/", g.rig.Beside(api.InRealm, pages.Serve))
-	mux.Handle(authorize, g.rig.Beside(api.InRealm, application(pages)))
+	mux.Handle("/am/", g.rig.MountPage(api.InRealm, pages.Serve))
+	mux.Handle(authorize, g.rig.MountPage(api.InRealm, application(pages)))
 	g.http = mux
 	return g
 }

@@ -74,7 +74,7 @@ func (p *Pages) login(v *view) {
 	}
 	var a *alert
 	if len(v.r.CookieTokens()) > 0 {
-		if _, err := v.r.Caller(); errors.Is(err, session.ErrNotFound) {
+		if _, err := v.r.CallerSession(); errors.Is(err, session.ErrNotFound) {
 			a = good(v.Say.Idle)
 		}
 	}
@@ -159,7 +159,7 @@ func (p *Pages) goOn(v *view, answers form.Answers) {
 }
 
 // show answers with what a journey has replied.
-func (p *Pages) show(v *view, answer wire.Reply, out *api.Reply, a *alert, given form.Answers) {
+func (p *Pages) show(v *view, answer wire.Reply, out *api.InternalResponse, a *alert, given form.Answers) {
 	v.why = node.Reason(out.Header().Get(wire.ReasonHeader))
 	switch {
 	case answer.Step != nil:

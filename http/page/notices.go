@@ -42,7 +42,7 @@ func detail(f *wire.Failure, name string) any {
 var lastTries = regexp.MustCompile(`locked out after (\d+) more`) //nolint:gochecknoglobals // compiled once
 
 // refused answers for a journey that has failed, or that there is none.
-func (p *Pages) refused(v *view, f *wire.Failure, out *api.Reply, given form.Answers) {
+func (p *Pages) refused(v *view, f *wire.Failure, out *api.InternalResponse, given form.Answers) {
 	if to, _ := detail(f, "failureUrl").(string); to != "" && form.Leads(to) {
 		v.leave(to)
 		return
@@ -222,7 +222,7 @@ func (p *Pages) otherUser(v *view) {
 
 // outage answers for a request that could not even be read.
 func (p *Pages) outage(v *view, fault error) {
-	e, known := v.r.Explain(fault)
+	e, known := v.r.ToAPIError(fault)
 	switch {
 	case e.Status == http.StatusServiceUnavailable:
 		p.busy(v, "")

@@ -222,7 +222,7 @@ func (a asset) serve(r *api.Request) {
 // lost answers for what is not there: programs as the API does, people with a page.
 func (p *Pages) lost(r *api.Request) {
 	if !strings.Contains(r.HTTP.Header.Get("Accept"), "text/html") {
-		r.Refuse(api.NotFound(r.HTTP.URL.Path))
+		r.WriteError(api.NotFound(r.HTTP.URL.Path))
 		return
 	}
 	v := p.view(r)

@@ -65,7 +65,7 @@ func (p *Pages) comesBack(v *view, sent url.Values) bool {
 		return false
 	}
 	v.sent = []byte(sent.Encode())
-	if err := v.r.Requery(query.Encode()); err != nil {
+	if err := v.r.ReplaceQuery(query.Encode()); err != nil {
 		p.outage(v, err)
 		return true
 	}

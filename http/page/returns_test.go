@@ -15,7 +15,7 @@ import (
 // a form of the provider's; nobody else gets in that way.
 func TestComeBack(t *testing.T) {
 	for _, post := range []bool{false, true} {
-		g := newGallery(t, func(c *apitest.Config) { c.API.Process.Cookies.Secure = post })
+		g := newGallery(t, func(c *apitest.Config) { c.API.ProcessSettings.Cookies.Secure = post })
 		for _, settings := range g.rig.Realms {
 			settings.Deployment.Cookies.Secure = post
 		}

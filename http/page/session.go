@@ -62,7 +62,7 @@ func (p *Pages) logout(v *view) {
 	to := v.r.Query.Get("goto")
 	if v.r.HTTP.Method != http.MethodPost {
 		info, status := p.session(v)
-		if info.Username != "" || status == http.StatusServiceUnavailable || v.r.Remembered() {
+		if info.Username != "" || status == http.StatusServiceUnavailable || v.r.HasPersistentCookie() {
 			v.Title, v.Who = v.Say.SignOutAsk, info.Username
 			v.Next = []step{{Text: v.Say.SignOut, Post: true}}
 			if v.r.Query.Get(paramAsk) != "" || p.foreignLink(v.r) {
@@ -92,7 +92,7 @@ func (p *Pages) logout(v *view) {
 
 func (p *Pages) loggedOut(v *view, to string) {
 	v.Title = v.Say.SignOut
-	if to != "" && v.r.MayGoTo(to) {
+	if to != "" && v.r.AllowsRedirect(to) {
 		v.Sub = v.Say.SignedOut.What
 		v.leave(to)
 		return
@@ -101,9 +101,9 @@ func (p *Pages) loggedOut(v *view, to string) {
 }
 
 // endSession logs the visitor out. Without a cookie of ours there is nothing to end.
-func (p *Pages) endSession(v *view) *api.Reply {
-	if len(v.r.CookieTokens()) == 0 && !v.r.Remembered() {
-		return &api.Reply{Status: http.StatusOK}
+func (p *Pages) endSession(v *view) *api.InternalResponse {
+	if len(v.r.CookieTokens()) == 0 && !v.r.HasPersistentCookie() {
+		return &api.InternalResponse{Status: http.StatusOK}
 	}
 	out := p.post(v, "sessions", "_action=logout", withProperties, nil)
 	if told := out.Header()["Clear-Site-Data"]; len(told) > 0 {

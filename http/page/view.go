@@ -220,7 +220,7 @@ func (v *view) write(status int, main string) {
 	defer buffers.Put(out)
 	out.Reset()
 	if err := v.p.template.ExecuteTemplate(out, "page", v); err != nil {
-		v.r.Refuse(err)
+		v.r.WriteError(err)
 		return
 	}
 	page := v.routed(out.Bytes())
@@ -280,7 +280,7 @@ func (v *view) leave(to string) {
 // host is the name of the site that a goto leads to, empty for one on this site.
 func (v *view) host() string {
 	to := v.r.Query.Get("goto")
-	if !strings.Contains(to, "://") || !v.r.MayGoTo(to) {
+	if !strings.Contains(to, "://") || !v.r.AllowsRedirect(to) {
 		return ""
 	}
 	u, err := url.Parse(to)

@@ -93,11 +93,11 @@ func startCluster(ts *testscript.TestScript, args []string) {
 	h, err := api.New(api.Config{
 		Path:     "/am",
 		Sessions: struct{ api.Sessions }{}, Realms: struct{ api.Realms }{},
-		OperatorToken: api.OperatorToken(master.OperatorToken().Reveal()),
-		Process:       realm.DefaultDeployment(),
-		TransactionID: func(context.Context) string { return "" },
-		ClientIP:      func(r *http.Request) string { return r.RemoteAddr },
-		Log:           slog.New(slog.DiscardHandler),
+		OperatorToken:   api.OperatorToken(master.OperatorToken().Reveal()),
+		ProcessSettings: realm.DefaultDeployment(),
+		TransactionID:   func(context.Context) string { return "" },
+		ClientIP:        func(r *http.Request) string { return r.RemoteAddr },
+		Log:             slog.New(slog.DiscardHandler),
 	}, admin.Cluster{Members: members})
 	ts.Check(err)
 	s := httptest.NewServer(h)

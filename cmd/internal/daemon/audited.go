@@ -34,7 +34,7 @@ func (a audited) before(ctx context.Context, kind realm.DocumentKind, in realm.N
 
 func (a audited) tell(ctx context.Context, d realm.Document, before, after []byte) {
 	a.trail.Changed(audit.Change{
-		By: api.By(ctx), Transaction: server.TransactionID(ctx), Kind: d.Kind, Realm: d.Realm, ID: d.ID, Before: before, After: after,
+		By: api.CallerIDFromContext(ctx), Transaction: server.TransactionID(ctx), Kind: d.Kind, Realm: d.Realm, ID: d.ID, Before: before, After: after,
 	})
 }
 
@@ -93,7 +93,7 @@ func (a audited) tellUser(ctx context.Context, operation string, before, after i
 		who, fields = before, nil
 	}
 	a.trail.ChangedUser(audit.UserChange{
-		By: api.By(ctx), Transaction: server.TransactionID(ctx), Operation: operation,
+		By: api.CallerIDFromContext(ctx), Transaction: server.TransactionID(ctx), Operation: operation,
 		User: who.Realm.UniversalID(who.Name, a.suffix), Realm: who.Realm, Fields: fields,
 	})
 }

@@ -33,7 +33,7 @@ func backupKeys(s secret.Secret) (keys [][]byte) {
 }
 
 // OpenBackup implements admin.Archive.
-func (a audited) OpenBackup(ctx context.Context, from io.Reader) (admin.OpenBackup, error) {
+func (a audited) OpenBackup(ctx context.Context, from io.Reader) (admin.BackupReader, error) {
 	opened, err := a.Store.OpenBackup(ctx, from)
 	if err != nil {
 		return nil, explained(err)

@@ -174,22 +174,22 @@ func (d *Daemon) moved(r actors.Report) {
 }
 
 // watchers are told of requests one after the other.
-type watchers []api.Watch
+type watchers []api.Observer
 
-func (all watchers) Asked(r *api.Request) {
+func (all watchers) OnRequest(r *api.Request) {
 	for _, w := range all {
-		w.Asked(r)
+		w.OnRequest(r)
 	}
 }
 
-func (all watchers) Answered(r *api.Request, status int) {
+func (all watchers) OnResponse(r *api.Request, status int) {
 	for _, w := range all {
-		w.Answered(r, status)
+		w.OnResponse(r, status)
 	}
 }
 
 // watching is who is told of requests, nil for nobody.
-func (d *Daemon) watching() api.Watch {
+func (d *Daemon) watching() api.Observer {
 	var all watchers
 	if d.audit.Wanted() {
 		all = append(all, d.audit)

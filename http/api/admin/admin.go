@@ -13,111 +13,120 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Documents is the configuration of realms. realm.ErrNoDocument is certain
-// absence, realm.ErrConflict a precondition that did not hold.
+// Documents stores the configuration of realms. The error realm.ErrNoDocument means that a document
+// definitely does not exist, and realm.ErrConflict that a precondition failed.
 type Documents interface {
-	// Writable is nil when documents of a kind can be written here, else an
-	// *api.ConflictError.
+	// Writable returns an *api.ConflictError if documents of this kind cannot be changed through
+	// the API, for example because they are loaded from files.
 	Writable(kind realm.DocumentKind) error
 	Document(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error)
-	// Documents returns all of a kind, in order of their ids.
+	// Documents returns all documents of one kind in a realm, sorted by ID.
 	Documents(ctx context.Context, kind realm.DocumentKind, r realm.Name) ([]realm.Document, error)
-	// PutDocument stores d under a new revision, which the result carries, and
-	// tells whether it was new.
+	// PutDocument stores d and returns it with its new revision. The boolean reports whether the
+	// document was created.
 	PutDocument(ctx context.Context, d realm.Document, p realm.Precondition) (realm.Document, bool, error)
-	// WriteDocuments makes writes in one step, if it can, and tells which documents
-	// were there.
+	// WriteDocuments applies a batch of writes, atomically if possible, and reports for each write
+	// whether the document already existed.
 	WriteDocuments(ctx context.Context, writes []realm.DocumentWrite) (existed []bool, err error)
-	// DeleteDocument removes a document and returns what it was.
+	// DeleteDocument deletes a document and returns its last version.
 	DeleteDocument(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string, p realm.Precondition) (realm.Document, error)
 }
 
-// Users are those of a realm, who go with it: see package users.
+// Users is the part of the user store that deleting and restoring a realm needs. Package users has
+// the endpoints for managing users.
 type Users interface {
 	Identities(ctx context.Context, r realm.Name, after string, limit int) ([]identity.Identity, error)
 	DeleteIdentity(ctx context.Context, r realm.Name, name string) error
 	Identity(ctx context.Context, r realm.Name, name string) (identity.Identity, error)
-	// ReturnIdentity stores a user as a backup has one, in the place of any other of that name.
-	ReturnIdentity(ctx context.Context, who identity.Identity) error
+	// RestoreIdentity restores a user from a backup, replacing any existing user with the same
+	// name.
+	ReturnIdentity(ctx context.Context, user identity.Identity) error
 }
 
-// Sessions are those of a realm, which end with it.
+// Sessions is the part of the session store that deleting and restoring a realm needs.
 type Sessions interface {
 	ListByRealm(ctx context.Context, r realm.Name, after session.ID, limit int) ([]session.Session, error)
-	// Expel ends every session of users who may not log in any more.
-	EndForDeletedAccounts(ctx context.Context, why session.Cause, r realm.Name, usernames ...string) error
-	// EndAllOf ends all of a user but one session. Who logs in afterwards stays.
-	EndAllForUser(ctx context.Context, why session.Cause, r realm.Name, username string, but session.ID) error
+	// EndForDeletedAccounts ends all sessions of users whose accounts are being deleted.
+	EndForDeletedAccounts(ctx context.Context, cause session.Cause, r realm.Name, usernames ...string) error
+	// EndAllForUser ends all sessions of a user, except the session with the given ID. Later logins
+	// are not affected.
+	EndAllForUser(ctx context.Context, cause session.Cause, r realm.Name, username string, except session.ID) error
 }
 
-// Config is what the configuration's own API needs. Every field but Mixed is required.
+// Config holds the dependencies of the configuration endpoints. All fields except MixedCluster are
+// required.
 type Config struct {
 	Documents Documents
 	Users     Users
 	Sessions  Sessions
 	Archive   Archive
-	// Process is that of api.Config: the weakest layer of all settings.
-	Process realm.Deployment
-	// NodeTypes are those that trees may use.
+	// ProcessSettings are the global settings from this process's configuration file. Stored
+	// settings override them.
+	ProcessSettings realm.Deployment
+	// NodeTypes is the registry of the node types that journeys can use.
 	NodeTypes *node.Registry
-	// ReturnTo is where identity providers send people back to, unless they are set up with another address.
-	ReturnTo string
-	// CheckWebhook says why this member would not call a webhook. The client is
-	// told the error's text.
+	// DefaultRedirectURI is the OAuth redirect URI for external identity providers that do not
+	// configure one.
+	DefaultRedirectURI string
+	// CheckWebhook returns an error if this member would refuse to call a webhook. The client
+	// receives the error's message.
 	CheckWebhook func(realm.Webhook) error
-	// JudgeScript says what keeps a script from running, JudgeDraft the same of one that is not stored and may
-	// not say of which generation it is.
-	JudgeScript, JudgeDraft ScriptJudge
-	// Mixed reports whether the cluster has members of release 0.3.0. Nil means never.
-	Mixed func() bool
+	// CheckScript validates a script that is being stored. CheckDraft validates a script that is
+	// only being checked and may not specify its evaluator version.
+	CheckScript, CheckDraft ScriptValidator
+	// MixedCluster reports whether the cluster has members of release 0.3.0. A nil function counts
+	// as false.
+	MixedCluster func() bool
 }
 
-// ScriptJudge says what is wrong with a script, which may load those beside it.
-type ScriptJudge func(ctx context.Context, s tree.Script, beside []tree.Script) ([]*script.Error, error)
+// ScriptValidator returns the errors that would prevent a script from running. The script may load
+// any of the given libraries.
+type ScriptValidator func(ctx context.Context, s tree.Script, libraries []tree.Script) ([]*script.Error, error)
 
-// trees is where AM keeps trees and their nodes.
-const trees = "authentication/authenticationtrees/"
+// treesPath is the URL path under which PingAM serves journeys and their nodes.
+const treesPath = "authentication/authenticationtrees/"
 
-// Mount serves realm-config, scripts and what global-config has of realms, all of
-// it for administrators alone.
-func (c Config) Mount() (api.Table, error) {
-	if c.Documents == nil || c.Users == nil || c.Sessions == nil || c.Archive == nil || c.NodeTypes == nil || c.CheckWebhook == nil || c.JudgeScript == nil || c.JudgeDraft == nil {
-		return api.Table{}, errors.New("admin: every field is required")
+// Mount implements api.Module. It returns the realm-config and scripts endpoints, and the realm and
+// settings operations of global-config. All operations except listing realms require an
+// administrator.
+func (c Config) Mount() (api.RouteTable, error) {
+	if c.Documents == nil || c.Users == nil || c.Sessions == nil || c.Archive == nil || c.NodeTypes == nil || c.CheckWebhook == nil || c.CheckScript == nil || c.CheckDraft == nil {
+		return api.RouteTable{}, errors.New("admin: every field is required")
 	}
-	nodes := c.nodes()
-	own := append(c.trees().operations(trees+"trees"),
-		api.Operation{Method: "POST", Path: trees + "nodes", Action: "getAllTypes", Run: c.nodeTypes},
-		api.Operation{Method: "POST", Path: trees + "nodes", Action: "nextdescendents", Run: c.allNodes},
-		api.Operation{Method: "GET", Path: trees + "nodes/{type}", Run: c.nodesOfType},
-		api.Operation{Method: "POST", Path: trees + "nodes/{type}", Action: "create", Run: nodes.create},
+	nodes := c.nodeHandler()
+	realmOps := append(c.treeHandler().operations(treesPath+"trees"),
+		api.Operation{Method: "POST", Path: treesPath + "nodes", Action: "getAllTypes", Run: c.listNodeTypes},
+		api.Operation{Method: "POST", Path: treesPath + "nodes", Action: "nextdescendents", Run: c.listAllNodes},
+		api.Operation{Method: "GET", Path: treesPath + "nodes/{type}", Run: c.listNodesOfType},
+		api.Operation{Method: "POST", Path: treesPath + "nodes/{type}", Action: "create", Run: nodes.create},
 		api.Operation{Method: "PUT", Path: "sojourn/journeys/{name}", Run: c.putJourney},
 	)
-	for _, path := range []string{trees + "nodes/{type}/{id}", trees + "nodes/{type}/{version}/{id}"} {
-		own = append(own,
-			api.Operation{Method: "GET", Path: path, Run: c.readNode},
+	for _, path := range []string{treesPath + "nodes/{type}/{id}", treesPath + "nodes/{type}/{version}/{id}"} {
+		realmOps = append(realmOps,
+			api.Operation{Method: "GET", Path: path, Run: c.getNode},
 			api.Operation{Method: "PUT", Path: path, Run: c.putNode},
 			api.Operation{Method: "DELETE", Path: path, Run: c.deleteNode})
 	}
 	for action, run := range map[string]func(*api.Request) error{
-		"schema": c.nodeSchema, "template": c.nodeTemplate, "getType": c.nodeType,
-		"listOutcomes": c.nodeOutcomes, "versionInfo": c.nodeVersions, "nextdescendents": c.nodesOfType,
+		"schema": c.getNodeSchema, "template": c.getNodeTemplate, "getType": c.getNodeType,
+		"listOutcomes": c.listNodeOutcomes, "versionInfo": c.listNodeVersions, "nextdescendents": c.listNodesOfType,
 	} {
-		own = append(own,
-			api.Operation{Method: "POST", Path: trees + "nodes/{type}", Action: action, Run: run},
-			api.Operation{Method: "POST", Path: trees + "nodes/{type}/{version}", Action: action, Run: run})
+		realmOps = append(realmOps,
+			api.Operation{Method: "POST", Path: treesPath + "nodes/{type}", Action: action, Run: run},
+			api.Operation{Method: "POST", Path: treesPath + "nodes/{type}/{version}", Action: action, Run: run})
 	}
-	own = append(own, c.emailTemplates().operations("emailTemplates")...)
-	own = append(own, c.webhooks().operations("webhooks")...)
-	own = append(own, c.clients()...)
-	own = append(own, c.providers()...)
-	own = append(own, c.settings(false)...)
-	global := append(c.realms(), c.settings(true)...)
-	return api.Table{
+	realmOps = append(realmOps, c.emailTemplateHandler().operations("emailTemplates")...)
+	realmOps = append(realmOps, c.webhookHandler().operations("webhooks")...)
+	realmOps = append(realmOps, c.clientOperations()...)
+	realmOps = append(realmOps, c.providerOperations()...)
+	realmOps = append(realmOps, c.settingsOperations(false)...)
+	globalOps := append(c.realmOperations(), c.settingsOperations(true)...)
+	return api.RouteTable{
 		Endpoints: []api.Endpoint{
-			{Name: "realm-config", Versions: []string{"1.0", "2.0", "3.0"}, Large: true, Operations: own},
-			{Name: "scripts", Versions: []string{"1.1", "2.0"}, Large: true, Operations: c.scripts()},
-			{Name: "global-config", Versions: []string{"1.0", "2.0"}, Large: true, Scope: api.AllRealms, Operations: global},
+			{Name: "realm-config", Versions: []string{"1.0", "2.0", "3.0"}, LargeBody: true, Operations: realmOps},
+			{Name: "scripts", Versions: []string{"1.1", "2.0"}, LargeBody: true, Operations: c.scriptOperations()},
+			{Name: "global-config", Versions: []string{"1.0", "2.0"}, LargeBody: true, Scope: api.AllRealms, Operations: globalOps},
 		},
-		Explain: api.ExplainStored,
+		MapError: api.MapStoreError,
 	}, nil
 }

@@ -26,8 +26,8 @@ func TestTrees(t *testing.T) {
 			`"staticNodes":{},"transactionalOnly":false,"uiConfig":{"categories":"[]"}}`
 	}
 	const path = alphaTrees + "trees/Log%20in"
-	apitest.New(t).Steps(t, []apitest.Step{
-		{Name: "none", Method: "GET", Path: path, Status: 404, Want: apitest.Missing},
+	apitest.New(t).RunSteps(t, []apitest.Step{
+		{Name: "none", Method: "GET", Path: path, Status: 404, Want: apitest.NotFound},
 		{Name: "create by put", Method: "PUT", Path: path, Body: apitest.Tree, Status: 201, Want: shown("1", "true"), ETag: `"1"`, Location: "/am/json" + path},
 		{Name: "replace", Method: "PUT", Path: path, Body: strings.Replace(apitest.Tree, "{", `{"enabled":false,"_rev":"1","_id":"other",`, 1), Status: 200, Want: shown("2", "false"), ETag: `"2"`},
 		{Name: "read", Method: "GET", Path: path, Status: 200, Want: shown("2", "false"), ETag: `"2"`},
@@ -45,9 +45,9 @@ func TestTrees(t *testing.T) {
 		{Name: "no entry", Method: "PUT", Path: path, Body: `{"nodes":{}}`, Status: 400, Want: `{"code":400,"reason":"Bad Request","message":"Node with ID entryNodeId must exist in the tree."}`},
 		{Name: "nodes that are none", Method: "PUT", Path: path, Body: `{"nodes":[]}`, Status: 400, Want: `{"code":400,"reason":"Bad Request","message":"Data validation failed for the attribute, Nodes"}`},
 		{Name: "no JSON", Method: "PUT", Path: path, Body: `{`, Status: 400},
-		{Name: "an escaped slash", Method: "GET", Path: alphaTrees + "trees/a%2Fb", Status: 404, Want: apitest.Missing},
+		{Name: "an escaped slash", Method: "GET", Path: alphaTrees + "trees/a%2Fb", Status: 404, Want: apitest.NotFound},
 		{Name: "delete", Method: "DELETE", Path: path, Status: 200, Want: shown("3", "true")},
-		{Name: "delete again", Method: "DELETE", Path: path, Status: 404, Want: apitest.Missing},
+		{Name: "delete again", Method: "DELETE", Path: path, Status: 404, Want: apitest.NotFound},
 		{Name: "a verb that there is not", Method: "PATCH", Path: path, Status: 405, Want: `{"code":405,"reason":"Method Not Allowed","message":"Method Not Allowed"}`},
 		{Name: "an unknown action", Method: "POST", Path: alphaTrees + "trees?_action=x", Status: 501},
 		{Name: "an unknown place", Method: "GET", Path: alphaTrees + "leaves", Status: 404, Want: `{"code":404,"reason":"Not Found","message":"Resource 'authentication/authenticationtrees/leaves' not found"}`},
@@ -62,14 +62,14 @@ func TestNodes(t *testing.T) {
 		ends = `"_outcomes":[{"displayName":"True","id":"true"},{"displayName":"False","id":"false"}]`
 		one  = `{"_id":"` + apitest.NodeID + `","_rev":"1",` + ends + `,` + kind + `}`
 	)
-	apitest.New(t).Steps(t, []apitest.Step{
-		{Name: "none", Method: "GET", Path: path, Status: 404, Want: apitest.Missing},
+	apitest.New(t).RunSteps(t, []apitest.Step{
+		{Name: "none", Method: "GET", Path: path, Status: 404, Want: apitest.NotFound},
 		{Name: "none of an unknown type", Method: "GET", Path: alphaTrees + "nodes/type1/node1", Status: 404, Want: `{"code":404,"reason":"Not Found","message":"Resource 'type1/node1' not found"}`},
 		{Name: "an unknown type", Method: "PUT", Path: alphaTrees + "nodes/type1/" + apitest.NodeID, Body: "{}", Status: 404, Want: `{"code":404,"reason":"Not Found","message":"Resource 'type1/` + apitest.NodeID + `' not found"}`},
 		{Name: "create by put", Method: "PUT", Path: path, Body: `{"_id":"x","_rev":"7","_type":{"_id":"y"},"_outcomes":[]}`, Status: 201, Want: one, ETag: `"1"`, Location: "/am/json" + path},
 		{Name: "read", Method: "GET", Path: path, Status: 200, Want: one},
 		{Name: "read by version", Method: "GET", Path: alphaTrees + "nodes/DataStoreDecisionNode/1.0/" + apitest.NodeID, Status: 200, Want: one},
-		{Name: "read as another type", Method: "GET", Path: alphaTrees + "nodes/PageNode/" + apitest.NodeID, Status: 404, Want: apitest.Missing},
+		{Name: "read as another type", Method: "GET", Path: alphaTrees + "nodes/PageNode/" + apitest.NodeID, Status: 404, Want: apitest.NotFound},
 		{
 			Name: "a page tells its last child's outcomes", Method: "PUT", Path: page, Body: `{"nodes":[{"_id":"` + apitest.NodeID + `","nodeType":"DataStoreDecisionNode","displayName":"d"}],"pageHeader":{},"pageDescription":{}}`, Status: 201, Location: "/am/json" + page,
 			Want: `{"_id":"` + nodeB + `","_rev":"2",` + ends + `,"_type":{"_id":"PageNode","collection":true,"name":"Page Node"},"nodes":[{"_id":"` + apitest.NodeID + `","nodeType":"DataStoreDecisionNode","displayName":"d"}],"pageDescription":{},"pageHeader":{}}`,
@@ -84,7 +84,7 @@ func TestNodes(t *testing.T) {
 		{Name: "versions", Method: "POST", Path: alphaTrees + "nodes/DataStoreDecisionNode?_action=versionInfo", Status: 200, Want: `[{"version":"1.0","changelog":""}]`},
 		{Name: "schema", Method: "POST", Path: alphaTrees + "nodes/DataStoreDecisionNode/1.0?_action=schema", Status: 200, Want: `{"type":"object","properties":{}}`},
 		{Name: "delete", Method: "DELETE", Path: path, Status: 200, Want: one},
-		{Name: "delete again", Method: "DELETE", Path: path, Status: 404, Want: apitest.Missing},
+		{Name: "delete again", Method: "DELETE", Path: path, Status: 404, Want: apitest.NotFound},
 	})
 }
 
@@ -97,7 +97,7 @@ func TestNodeTypes(t *testing.T) {
 			ID string `json:"_id"`
 		} `json:"result"`
 	}
-	w := r.Ask(apitest.Asked{Path: alphaTrees + "nodes?_action=getAllTypes", Header: header})
+	w := r.Do(apitest.Request{Path: alphaTrees + "nodes?_action=getAllTypes", Header: header})
 	if err := json.Unmarshal(w.Body.Bytes(), &all); err != nil || len(all.Result) < 20 {
 		t.Fatalf("%v: %d types: %s", err, len(all.Result), w.Body)
 	}
@@ -111,7 +111,7 @@ func TestNodeTypes(t *testing.T) {
 					Description string `json:"description"`
 				} `json:"properties"`
 			}
-			w := r.Ask(apitest.Asked{Path: alphaTrees + "nodes/" + kind.ID + "?_action=schema", Header: header})
+			w := r.Do(apitest.Request{Path: alphaTrees + "nodes/" + kind.ID + "?_action=schema", Header: header})
 			if err := json.Unmarshal(w.Body.Bytes(), &schema); err != nil || w.Code != 200 {
 				t.Fatalf("schema: %d %s", w.Code, w.Body)
 			}
@@ -121,7 +121,7 @@ func TestNodeTypes(t *testing.T) {
 				}
 			}
 			var template map[string]any
-			w = r.Ask(apitest.Asked{Path: alphaTrees + "nodes/" + kind.ID + "?_action=template", Header: header})
+			w = r.Do(apitest.Request{Path: alphaTrees + "nodes/" + kind.ID + "?_action=template", Header: header})
 			if err := json.Unmarshal(w.Body.Bytes(), &template); err != nil || w.Code != 200 {
 				t.Fatalf("template: %d %s", w.Code, w.Body)
 			}
@@ -141,8 +141,8 @@ func TestScripts(t *testing.T) {
 		shown = `{"_id":"` + apitest.NodeID + `","_rev":"1","context":"AUTHENTICATION_TREE_DECISION_NODE","createdBy":"operator","creationDate":1772366400000,"language":"JAVASCRIPT",` +
 			`"lastModifiedBy":"operator","lastModifiedDate":1772366400000,"name":"N","script":"b3V0Y29tZQ=="}`
 	)
-	apitest.New(t).Steps(t, []apitest.Step{
-		{Name: "none", Method: "GET", Path: path, Status: 404, Want: apitest.Missing},
+	apitest.New(t).RunSteps(t, []apitest.Step{
+		{Name: "none", Method: "GET", Path: path, Status: 404, Want: apitest.NotFound},
 		{Name: "no text", Method: "PUT", Path: path, Body: `{"name":"N"}`, Status: 400, Want: `{"code":400,"reason":"Bad Request","message":"Data validation failed for the attribute, Script"}`},
 		{Name: "create", Method: "PUT", Path: path, Body: body, Status: 201, Want: shown, Location: "/am/json" + path},
 		{Name: "by name", Method: "GET", Path: "/realms/root/realms/alpha/scripts?_queryFilter=name+eq+%22N%22", Status: 200, Want: `{"result":[` + shown + `],"resultCount":1` + apitest.PageEnd},
@@ -170,7 +170,7 @@ func TestScriptFaults(t *testing.T) {
 	)
 	var judged []string
 	r := apitest.New(t, func(c *apitest.Config) {
-		c.Admin.JudgeScript = func(_ context.Context, s tree.Script, beside []tree.Script) ([]*script.Error, error) {
+		c.Admin.CheckScript = func(_ context.Context, s tree.Script, beside []tree.Script) ([]*script.Error, error) {
 			judged = append(judged, s.Text)
 			switch {
 			case s.Text == "wrong":
@@ -180,9 +180,9 @@ func TestScriptFaults(t *testing.T) {
 			}
 			return nil, nil
 		}
-		c.Admin.JudgeDraft = c.Admin.JudgeScript
+		c.Admin.CheckDraft = c.Admin.CheckScript
 	})
-	r.Steps(t, []apitest.Step{
+	r.RunSteps(t, []apitest.Step{
 		{Name: "right", Method: "POST", Path: path + "?_action=validate", Body: `{"script":"b3V0Y29tZQ==","language":"JAVASCRIPT"}`, Status: 200, Want: `{"success":true}`},
 		{Name: "wrong", Method: "POST", Path: path + "?_action=validate", Body: `{"script":["wrong"]}`, Status: 200, Want: `{"success":false,"errors":[{"line":2,"column":7,"message":"no"}]}`},
 		{Name: "nothing", Method: "POST", Path: path + "?_action=validate", Body: `{}`, Status: 400, Want: `{"code":400,"reason":"Bad Request","message":"Data validation failed for the attribute, Script"}`},
@@ -201,7 +201,7 @@ func TestScriptFaults(t *testing.T) {
 func TestSettings(t *testing.T) {
 	const path = "/realms/root/realms/alpha/realm-config/"
 	r := apitest.New(t)
-	r.Steps(t, []apitest.Step{
+	r.RunSteps(t, []apitest.Step{
 		{Name: "session, default", Method: "GET", Path: path + "services/session", Status: 200},
 		{Name: "session", Method: "PUT", Path: path + "services/session", Body: `{"_id":"","dynamic":{"maxIdleTime":7},"_type":{}}`, Status: 200, ETag: `"1"`},
 		{Name: "session, nonsense", Method: "PUT", Path: path + "services/session", Body: `{"dynamic":{"maxIdleTime":"long"}}`, Status: 400},
@@ -218,7 +218,7 @@ func TestSettings(t *testing.T) {
 		path + "services/session": `"maxIdleTime":7`,
 		path + "authentication":   `"orgConfig":"Mine"`,
 	} {
-		w := r.Ask(apitest.Asked{Method: "GET", Path: path, Header: apitest.Bearer(apitest.OperatorToken)})
+		w := r.Do(apitest.Request{Method: "GET", Path: path, Header: apitest.Bearer(apitest.OperatorToken)})
 		if !strings.Contains(w.Body.String(), want) || !strings.Contains(w.Body.String(), `"_type":{`) {
 			t.Errorf("%s: %s", path, w.Body)
 		}
@@ -228,7 +228,7 @@ func TestSettings(t *testing.T) {
 	}
 	r.T = t
 	// frodo lists services by _id, and asks each for what is below it.
-	r.Want("services", apitest.Asked{Path: path + "services?_action=nextdescendents", Header: apitest.Bearer(apitest.OperatorToken)}, 200,
+	r.Expect("services", apitest.Request{Path: path + "services?_action=nextdescendents", Header: apitest.Bearer(apitest.OperatorToken)}, 200,
 		`{"result":[{"_id":"session","_rev":"1","_type":{"_id":"session","name":"Session","collection":false},`+
 			`"dynamic":{"maxCachingTime":3,"maxIdleTime":7,"maxSessionTime":120,"quotaLimit":5}},`+
 			`{"_id":"amSessionPropertyWhitelist","_rev":"#","_type":{"_id":"amSessionPropertyWhitelist","name":"Session Property Whitelist Service","collection":false},`+
@@ -238,8 +238,8 @@ func TestSettings(t *testing.T) {
 			`"pages":{"accent":"","forgottenPasswordUrl":"","links":[],"logo":"","name":"","registrationUrl":"","stylesheet":"","texts":{}},`+
 			`"passwords":{"keepSessions":false,"minimumLength":8,"refuseCommon":true},"questions":{"asked":1,"minimum":2,"texts":{"1":{"en":"What's your favorite color?","en_GB":"What is your favourite colour?","fr":"Quelle est votre couleur préférée?"},"2":{"en":"Who was your first employer?"}}},`+
 			`"roles":{"administrators":[],"readers":[],"support":[]},"terms":{"date":"","texts":{},"version":""}}]}`)
-	r.Want("below a service", apitest.Asked{Path: path + "services/session?_action=nextdescendents", Header: apitest.Bearer(apitest.OperatorToken)}, 200, `{"result":[]}`)
-	r.Want("below none", apitest.Asked{Path: path + "services/email?_action=nextdescendents", Header: apitest.Bearer(apitest.OperatorToken)}, 404,
+	r.Expect("below a service", apitest.Request{Path: path + "services/session?_action=nextdescendents", Header: apitest.Bearer(apitest.OperatorToken)}, 200, `{"result":[]}`)
+	r.Expect("below none", apitest.Request{Path: path + "services/email?_action=nextdescendents", Header: apitest.Bearer(apitest.OperatorToken)}, 404,
 		`{"code":404,"reason":"Not Found","message":"Resource 'services/email' not found"}`)
 }
 
@@ -259,13 +259,13 @@ func TestRealms(t *testing.T) {
 		{Name: "a slash in its name", Method: "POST", Path: path + "?_action=create", Body: `{"name":"a/b","parentPath":"/"}`, Status: 400},
 		{Name: "inactive", Method: "POST", Path: path + "?_action=create", Body: `{"name":"d","active":false}`, Status: 400},
 		{Name: "read", Method: "GET", Path: path + "/L2JldGE", Status: 200, Want: beta},
-		{Name: "an id that is none", Method: "GET", Path: path + "/*", Status: 404, Want: apitest.Missing},
+		{Name: "an id that is none", Method: "GET", Path: path + "/*", Status: 404, Want: apitest.NotFound},
 		{Name: "not empty", Method: "DELETE", Path: path + "/L2JldGE", Status: 409},
 		{Name: "the top level", Method: "DELETE", Path: path + "/Lw", Status: 403},
 		{Name: "delete below", Method: "DELETE", Path: path + "/L2JldGEvYw", Status: 200, Want: below},
 	}
-	r.Steps(t, steps)
-	w := r.Ask(apitest.Asked{Method: "GET", Path: path + "/?_queryFilter=true", Header: apitest.Bearer(apitest.OperatorToken)})
+	r.RunSteps(t, steps)
+	w := r.Do(apitest.Request{Method: "GET", Path: path + "/?_queryFilter=true", Header: apitest.Bearer(apitest.OperatorToken)})
 	if !strings.HasPrefix(w.Body.String(), `{"result":[{"_id":"Lw",`) || !strings.HasSuffix(w.Body.String(), `,`+beta+`],"resultCount":2`+apitest.PageEnd) {
 		t.Errorf("list: %s", w.Body)
 	}
@@ -279,7 +279,7 @@ func TestDeletedRealmTakesItsContentAlong(t *testing.T) {
 	})
 	token, _ := r.Login("/beta", "u")
 	foreign, _ := r.Login("/beta", "of a directory")
-	r.Steps(t, []apitest.Step{
+	r.RunSteps(t, []apitest.Step{
 		{Name: "realm", Method: "POST", Path: "/global-config/realms?_action=create", Body: `{"name":"beta"}`, Status: 201, Location: "/am/json/global-config/realms/L2JldGE"},
 		{Name: "user", Method: "POST", Path: "/realms/root/realms/beta/users?_action=create", Body: `{"username":"u","userpassword":"Ch4ng31t"}`, Status: 201, Location: "/am/json/realms/root/realms/beta/users/u"},
 		{
@@ -293,6 +293,6 @@ func TestDeletedRealmTakesItsContentAlong(t *testing.T) {
 	}
 	r.T = t
 	for _, token := range []session.TokenID{token, foreign} {
-		r.Want("its session", apitest.Asked{Path: "/sessions?_action=validate", Cookie: token}, 200, `{"valid":false}`)
+		r.Expect("its session", apitest.Request{Path: "/sessions?_action=validate", Cookie: token}, 200, `{"valid":false}`)
 	}
 }

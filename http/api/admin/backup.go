@@ -8,56 +8,60 @@ import (
 	"sojourn/http/api"
 )
 
-// Backups carries the whole token store out and in.
+// Backups exports and imports the whole replicated store.
 type Backups interface {
 	Backup(ctx context.Context, w io.Writer) error
-	// Restore replaces everything by a backup. After an error the store is as
-	// it was, or says itself that it is incomplete. What is no whole backup of
-	// this cluster is an *api.InvalidError.
+	// Restore replaces all data with a backup. After an error, the store is either unchanged or
+	// marked as incomplete. A truncated backup, or one from another cluster, results in an
+	// *api.InvalidError.
 	Restore(ctx context.Context, r io.Reader) error
 }
 
-// backup streams the whole store to the operator. Once bytes are out, an
-// error can only be told by cutting the connection.
-func (c Cluster) backup(r *api.Request) error {
-	w := &firstByte{r: r}
+// downloadBackup streams a backup of the whole store to the client. If an error occurs after the
+// first byte, it aborts the connection so that the client notices the failure.
+func (c Cluster) downloadBackup(r *api.Request) error {
+	w := &lazyHeaderWriter{r: r}
 	err := c.Backups.Backup(r.Context(), w)
 	switch {
 	case err == nil:
-		w.begin()
+		w.writeHeaderOnce()
 		return nil
-	case !w.begun:
+	case !w.headerWritten:
 		return err
 	}
 	r.Logger().Error("backup was interrupted: run it again", "err", err)
 	panic(http.ErrAbortHandler)
 }
 
-// firstByte writes the header of a backup with its first byte.
-type firstByte struct {
-	r     *api.Request
-	begun bool
+// lazyHeaderWriter delays the response header until the first byte of a backup, so that an early
+// failure can still be sent as an HTTP error.
+type lazyHeaderWriter struct {
+	r             *api.Request
+	headerWritten bool
 }
 
-func (f *firstByte) begin() {
-	if f.begun {
+// writeHeaderOnce writes the 200 response header for a backup download, unless it has already been
+// written.
+func (w *lazyHeaderWriter) writeHeaderOnce() {
+	if w.headerWritten {
 		return
 	}
-	f.begun = true
-	f.r.Writer.Header().Set("Cache-Control", "no-store")
-	f.r.Writer.Header().Set("Content-Type", "application/octet-stream")
-	f.r.Writer.Header().Set("X-Content-Type-Options", "nosniff")
-	f.r.Writer.WriteHeader(http.StatusOK)
+	w.headerWritten = true
+	w.r.Writer.Header().Set("Cache-Control", "no-store")
+	w.r.Writer.Header().Set("Content-Type", "application/octet-stream")
+	w.r.Writer.Header().Set("X-Content-Type-Options", "nosniff")
+	w.r.Writer.WriteHeader(http.StatusOK)
 }
 
-func (f *firstByte) Write(p []byte) (int, error) {
-	f.begin()
-	return f.r.Writer.Write(p)
+func (w *lazyHeaderWriter) Write(p []byte) (int, error) {
+	w.writeHeaderOnce()
+	return w.r.Writer.Write(p)
 }
 
-func (c Cluster) restore(r *api.Request) error {
+// restoreBackup replaces the whole store with the backup in the request body.
+func (c Cluster) restoreBackup(r *api.Request) error {
 	if err := c.Backups.Restore(r.Context(), r.HTTP.Body); err != nil {
 		return err
 	}
-	return api.Success(r)
+	return api.WriteSuccess(r)
 }

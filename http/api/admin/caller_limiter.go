@@ -8,33 +8,35 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// turns have each person ask one thing at a time where an answer takes a second of a member's work:
-// whoever asks a hundred at once waits for them, and nobody else does. Few share a place by chance.
-type turns struct {
-	seed   maphash.Seed
-	places [256]chan struct{}
+// callerLimiter limits each caller to one expensive request at a time, so that a caller who sends
+// many requests does not delay others. Callers are hashed to a fixed number of semaphores, so a few
+// may share one.
+type callerLimiter struct {
+	seed  maphash.Seed
+	slots [256]chan struct{}
 }
 
-// waiting is how long somebody waits for the own questions.
-const waiting = 5 * time.Second
+// maxSlotWait is how long a request waits for the same caller's earlier requests to finish.
+const maxSlotWait = 5 * time.Second
 
-func newTurns() *turns {
-	t := &turns{seed: maphash.MakeSeed()}
-	for i := range t.places {
-		t.places[i] = make(chan struct{}, 1)
+func newCallerLimiter() *callerLimiter {
+	l := &callerLimiter{seed: maphash.MakeSeed()}
+	for i := range l.slots {
+		l.slots[i] = make(chan struct{}, 1)
 	}
-	return t
+	return l
 }
 
-// take waits for somebody's turn, which leave ends.
-func (t *turns) take(ctx context.Context, who string) (leave func(), err error) {
-	ctx, cancel := context.WithTimeout(ctx, waiting)
+// acquire waits until the caller has no other request in progress, and returns a function that
+// releases the slot. It returns an *unavailable.Error after maxSlotWait.
+func (l *callerLimiter) acquire(ctx context.Context, callerID string) (release func(), err error) {
+	ctx, cancel := context.WithTimeout(ctx, maxSlotWait)
 	defer cancel()
-	place := t.places[maphash.String(t.seed, who)%uint64(len(t.places))]
+	slot := l.slots[maphash.String(l.seed, callerID)%uint64(len(l.slots))]
 	select {
-	case place <- struct{}{}:
-		return func() { <-place }, nil
+	case slot <- struct{}{}:
+		return func() { <-slot }, nil
 	case <-ctx.Done():
-		return nil, &unavailable.Error{Reason: "too many concurrent requests from this caller: send one at a time", RetryAfter: waiting}
+		return nil, &unavailable.Error{Reason: "too many concurrent requests from this caller: send one at a time", RetryAfter: maxSlotWait}
 	}
 }

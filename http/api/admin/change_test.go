@@ -26,7 +26,7 @@ func TestSettingsAreChanged(t *testing.T) {
 		for i := 0; i < len(headers); i += 2 {
 			header[headers[i]] = headers[i+1]
 		}
-		if w := r.Ask(apitest.Asked{Method: http.MethodPatch, Path: sessionSettings, Body: body, Header: header}); w.Code != status {
+		if w := r.Do(apitest.Request{Method: http.MethodPatch, Path: sessionSettings, Body: body, Header: header}); w.Code != status {
 			t.Errorf("%s: %d %s", body, w.Code, w.Body)
 		}
 	}
@@ -49,7 +49,7 @@ func TestChangesAtOnce(t *testing.T) {
 	for i := range 32 {
 		all.Go(func() {
 			body := fmt.Sprintf(`{"dynamic":{%q:%d},"x%d":1}`, names[i%len(names)], 40, i)
-			if w := r.Ask(apitest.Asked{Method: http.MethodPatch, Path: sessionSettings, Body: body, Header: apitest.Bearer(apitest.OperatorToken)}); w.Code != 200 {
+			if w := r.Do(apitest.Request{Method: http.MethodPatch, Path: sessionSettings, Body: body, Header: apitest.Bearer(apitest.OperatorToken)}); w.Code != 200 {
 				t.Errorf("%s: %d %s", body, w.Code, w.Body)
 			}
 		})
@@ -66,7 +66,7 @@ func TestChangesAtOnce(t *testing.T) {
 // A number that was written as a text is shown as the number that it is taken for.
 func TestNumbersAsTexts(t *testing.T) {
 	r := apitest.New(t)
-	w := r.Ask(apitest.Asked{Method: http.MethodPut, Path: sessionSettings, Body: `{"dynamic":{"maxIdleTime":"15"},"general":{"crossUpgradeReferenceFlag":"true"}}`, Header: apitest.Bearer(apitest.OperatorToken)})
+	w := r.Do(apitest.Request{Method: http.MethodPut, Path: sessionSettings, Body: `{"dynamic":{"maxIdleTime":"15"},"general":{"crossUpgradeReferenceFlag":"true"}}`, Header: apitest.Bearer(apitest.OperatorToken)})
 	if w.Code != 200 || !strings.Contains(w.Body.String(), `"maxIdleTime":15,`) || !strings.Contains(w.Body.String(), `"crossUpgradeReferenceFlag":true`) {
 		t.Errorf("%d %s", w.Code, w.Body)
 	}

@@ -18,12 +18,12 @@ func TestScriptOfClaimsStays(t *testing.T) {
 	)
 	r := apitest.New(t)
 	r.Realms["/alpha"].Provider = &realm.Provider{ClaimsScript: apitest.NodeID}
-	r.Steps(t, []apitest.Step{
+	r.RunSteps(t, []apitest.Step{
 		{Name: "write", Method: "PUT", Path: path, Body: document, Status: 201, Location: "/am/json" + path},
 		{Name: "used by that", Method: "DELETE", Path: path, Status: 409, Want: `{"code":409,"reason":"Conflict","message":"The script is used by the OAuth2 provider: remove it from the oauth-oidc settings first"}`},
 	})
 	r.Realms["/alpha"].Provider = nil
-	r.Steps(t, []apitest.Step{
+	r.RunSteps(t, []apitest.Step{
 		{Name: "a client names it", Method: "PUT", Path: client, Body: `{"overrideOAuth2ClientConfig":{"providerOverridesEnabled":true,"oidcClaimsScript":"` + apitest.NodeID + `"}}`, Status: 201, Location: "/am/json" + client},
 		{Name: "used by the client", Method: "DELETE", Path: path, Status: 409, Want: `{"code":409,"reason":"Conflict","message":"The script is used by client app: change or delete the client first"}`},
 		{Name: "the client goes", Method: "DELETE", Path: client, Status: 200},

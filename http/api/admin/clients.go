@@ -14,73 +14,75 @@ import (
 	"sojourn/internal/realm/settings"
 )
 
-// clients are the applications that get tokens. AM shows a single one in another shape than those
-// of a list, and takes both.
-func (c Config) clients() []api.Operation {
+// clientOperations returns the operations on OAuth clients. Like PingAM, they return a single
+// client in a different JSON format than the clients in a list, and accept both formats.
+func (c Config) clientOperations() []api.Operation {
 	const path = "agents/OAuth2Client"
-	one, all := documents{Config: c, kind: realm.KindClient, show: showClient(true)}, documents{Config: c, kind: realm.KindClient, show: showClient(false)}
+	single, list := documentHandler{Config: c, kind: realm.KindClient, render: clientRenderer(true)}, documentHandler{Config: c, kind: realm.KindClient, render: clientRenderer(false)}
 	return []api.Operation{
-		{Method: "GET", Path: path, Run: all.list},
-		{Method: "POST", Path: path, Action: "create", Run: one.createClient},
-		{Method: "GET", Path: path + "/{id}", Run: one.get},
-		{Method: "PUT", Path: path + "/{id}", Run: one.putClient},
-		{Method: "PATCH", Path: path + "/{id}", Run: one.changeClient},
-		{Method: "DELETE", Path: path + "/{id}", Run: one.remove},
+		{Method: "GET", Path: path, Run: list.list},
+		{Method: "POST", Path: path, Action: "create", Run: single.createClient},
+		{Method: "GET", Path: path + "/{id}", Run: single.get},
+		{Method: "PUT", Path: path + "/{id}", Run: single.putClient},
+		{Method: "PATCH", Path: path + "/{id}", Run: single.patchClient},
+		{Method: "DELETE", Path: path + "/{id}", Run: single.remove},
 	}
 }
 
-func showClient(wrapped bool) func(*api.Request, realm.Document) (json.RawMessage, error) {
+// clientRenderer returns a function that converts a stored OAuth client to PingAM's JSON format.
+// wrapped selects the format for a single client instead of the format for lists.
+func clientRenderer(wrapped bool) func(*api.Request, realm.Document) (json.RawMessage, error) {
 	return func(_ *api.Request, d realm.Document) (json.RawMessage, error) {
-		shown, err := settings.RenderClient(d.ID, d.Body, wrapped)
+		rendered, err := settings.RenderClient(d.ID, d.Body, wrapped)
 		if err != nil {
 			return nil, err
 		}
-		return api.WithMeta(shown, d.ID, d.Rev, api.ResourceType{ID: "OAuth2Client", Name: "OAuth2 Clients", Collection: true})
+		return api.WithMeta(rendered, d.ID, d.Rev, api.ResourceType{ID: "OAuth2Client", Name: "OAuth2 Clients", Collection: true})
 	}
 }
 
-func (k documents) putClient(r *api.Request) error {
+func (h documentHandler) putClient(r *api.Request) error {
 	body, err := r.Body()
 	if err != nil {
 		return err
 	}
-	d := clientOf(r, api.ResourceName(r))
-	d, made, err := k.amend(r, d, func(now json.RawMessage) (json.RawMessage, error) {
-		return k.storedClient(r, d.ID, body, settings.ClientWrite{Previous: now})
+	d := newClientDocument(r, api.ResourceName(r))
+	d, created, err := h.updateDocument(r, d, func(current json.RawMessage) (json.RawMessage, error) {
+		return h.buildClientBody(r, d.ID, body, settings.ClientWrite{Previous: current})
 	})
 	if err != nil {
 		return err
 	}
-	return k.written(r, d, made, "")
+	return h.writeSaved(r, d, created, "")
 }
 
-// changeClient lays a merge patch (RFC 7396) over a client. With oldSecretFor=SECONDS the secret
-// that it replaces is taken for so long beside the new one.
-func (k documents) changeClient(r *api.Request) error {
+// patchClient applies a JSON merge patch (RFC 7396) to an OAuth client. If the patch changes the
+// secret, the parameter oldSecretFor=SECONDS keeps the old secret valid for that long.
+func (h documentHandler) patchClient(r *api.Request) error {
 	patch, err := r.Body()
 	if err != nil {
 		return err
 	}
 	var w settings.ClientWrite
-	if text, given := r.Query.Find("oldSecretFor"); given {
-		seconds, err := strconv.ParseUint(text, 10, 31)
+	if value, found := r.Query.Lookup("oldSecretFor"); found {
+		seconds, err := strconv.ParseUint(value, 10, 31)
 		if err != nil {
 			return api.BadRequest("The oldSecretFor parameter must be a number of seconds")
 		}
-		w.OldSecretExpiry = r.Now.Add(time.Duration(seconds) * time.Second) //nolint:gosec // of 31 bits
+		w.OldSecretExpiry = r.Now.Add(time.Duration(seconds) * time.Second) //nolint:gosec // seconds has at most 31 bits, so it cannot overflow
 	}
-	d := clientOf(r, api.ResourceName(r))
-	d, _, err = k.amend(r, d, func(now json.RawMessage) (json.RawMessage, error) {
-		if now == nil {
+	d := newClientDocument(r, api.ResourceName(r))
+	d, _, err = h.updateDocument(r, d, func(current json.RawMessage) (json.RawMessage, error) {
+		if current == nil {
 			return nil, realm.ErrNoDocument
 		}
-		w.Previous = now
-		return k.storedClient(r, d.ID, merged(now, patch), w)
+		w.Previous = current
+		return h.buildClientBody(r, d.ID, applyMergePatch(current, patch), w)
 	})
-	return k.shown(r, d, err)
+	return h.writeDocument(r, d, err)
 }
 
-func (k documents) createClient(r *api.Request) error {
+func (h documentHandler) createClient(r *api.Request) error {
 	body, err := r.Body()
 	if err != nil {
 		return err
@@ -89,23 +91,24 @@ func (k documents) createClient(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	d := clientOf(r, id)
-	if d.Body, err = k.storedClient(r, id, body, settings.ClientWrite{}); err != nil {
+	d := newClientDocument(r, id)
+	if d.Body, err = h.buildClientBody(r, id, body, settings.ClientWrite{}); err != nil {
 		return err
 	}
-	if d, err = k.made(r, d); err != nil {
+	if d, err = h.createDocument(r, d); err != nil {
 		return err
 	}
-	return k.written(r, d, true, id)
+	return h.writeSaved(r, d, true, id)
 }
 
-func clientOf(r *api.Request, id string) realm.Document {
+func newClientDocument(r *api.Request, id string) realm.Document {
 	return realm.Document{Kind: realm.KindClient, Realm: r.Realm, ID: id}
 }
 
-// storedClient returns the document to store for a request's body.
-func (c Config) storedClient(r *api.Request, id string, body json.RawMessage, w settings.ClientWrite) (json.RawMessage, error) {
-	_, _ = rand.Read(w.Salt[:]) // it never fails
+// buildClientBody validates the OAuth client in a request body and returns the JSON to store. It
+// refuses to enable MFA for the client while some members would ignore that setting.
+func (c Config) buildClientBody(r *api.Request, id string, body json.RawMessage, w settings.ClientWrite) (json.RawMessage, error) {
+	_, _ = rand.Read(w.Salt[:]) // crypto/rand.Read never fails
 	w.NewID, w.Now = uuid.New(), r.Now
 	stored, err := settings.PrepareClientForStorage(id, body, w)
 	if err == nil && requiresMFA(stored) && !requiresMFA(w.Previous) {
@@ -115,6 +118,6 @@ func (c Config) storedClient(r *api.Request, id string, body json.RawMessage, w 
 }
 
 func requiresMFA(stored json.RawMessage) bool {
-	c, _ := settings.DecodeStoredClient("", stored) // invalid attributes count as absent
+	c, _ := settings.DecodeStoredClient("", stored) // ignore the error: invalid attributes are treated as absent
 	return c.RequireMFA
 }

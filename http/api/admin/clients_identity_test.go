@@ -15,7 +15,7 @@ func TestClientIdentity(t *testing.T) {
 	request := func(method, body string) string {
 		t.Helper()
 		r.Now = r.Now.Add(time.Second)
-		w := r.Ask(apitest.Asked{Method: method, Path: alphaClients + "/app", Body: body, Header: apitest.Bearer(apitest.OperatorToken)})
+		w := r.Do(apitest.Request{Method: method, Path: alphaClients + "/app", Body: body, Header: apitest.Bearer(apitest.OperatorToken)})
 		if w.Code/100 != 2 {
 			t.Fatalf("%s: %d %s", method, w.Code, w.Body)
 		}

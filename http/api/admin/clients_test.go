@@ -24,30 +24,30 @@ func TestProviderComesAndGoes(t *testing.T) {
 	const services = "/realms/root/realms/alpha/realm-config/services?_action=nextdescendents"
 	listed := func(want bool) {
 		t.Helper()
-		w := r.Ask(apitest.Asked{Path: services, Body: "{}", Header: apitest.Bearer(apitest.OperatorToken)})
+		w := r.Do(apitest.Request{Path: services, Body: "{}", Header: apitest.Bearer(apitest.OperatorToken)})
 		if w.Code != http.StatusOK || strings.Contains(w.Body.String(), `"oauth-oidc"`) != want {
 			t.Errorf("%d %s: the provider should be there: %t", w.Code, w.Body, want)
 		}
 	}
 	listed(false)
-	r.Steps(t, []apitest.Step{
-		{Name: "none", Method: "GET", Path: alphaProvider, Status: 404, Want: apitest.Missing},
-		{Name: "none to change", Method: "PATCH", Path: alphaProvider, Body: `{"coreOAuth2Config":{"codeLifetime":9}}`, Status: 404, Want: apitest.Missing},
-		{Name: "none to delete", Method: "DELETE", Path: alphaProvider, Status: 404, Want: apitest.Missing},
+	r.RunSteps(t, []apitest.Step{
+		{Name: "none", Method: "GET", Path: alphaProvider, Status: 404, Want: apitest.NotFound},
+		{Name: "none to change", Method: "PATCH", Path: alphaProvider, Body: `{"coreOAuth2Config":{"codeLifetime":9}}`, Status: 404, Want: apitest.NotFound},
+		{Name: "none to delete", Method: "DELETE", Path: alphaProvider, Status: 404, Want: apitest.NotFound},
 		{Name: "create", Method: "POST", Path: alphaProvider + "?_action=create", Body: "{}", Status: 201, Location: "/am/json" + alphaProvider},
 		{Name: "create again", Method: "POST", Path: alphaProvider + "?_action=create", Body: "{}", Status: 409, Want: `{"code":409,"reason":"Conflict","message":"Unable to save config: Service already exists"}`},
 		{Name: "read", Method: "GET", Path: alphaProvider, Status: 200},
 	})
 	listed(true)
-	r.Steps(t, []apitest.Step{
+	r.RunSteps(t, []apitest.Step{
 		{Name: "delete", Method: "DELETE", Path: alphaProvider, Status: 200},
-		{Name: "gone", Method: "GET", Path: alphaProvider, Status: 404, Want: apitest.Missing},
+		{Name: "gone", Method: "GET", Path: alphaProvider, Status: 404, Want: apitest.NotFound},
 		{Name: "make by put", Method: "PUT", Path: alphaProvider, Body: `{"advancedOAuth2Config":{"refreshTokenGracePeriod":0}}`, Status: 201, Location: "/am/json" + alphaProvider},
 		{Name: "replace", Method: "PUT", Path: alphaProvider, Body: `{"coreOAuth2Config":{"codeLifetime":"60","ours":1}}`, Status: 200},
 		{Name: "a life that is none", Method: "PUT", Path: alphaProvider, Body: `{"coreOAuth2Config":{"codeLifetime":0}}`, Status: 400},
 		{Name: "the defaults of all realms are there", Method: "GET", Path: "/global-config/services/oauth-oidc", Status: 200},
 	})
-	w := r.Ask(apitest.Asked{Method: http.MethodGet, Path: alphaProvider, Header: apitest.Bearer(apitest.OperatorToken)})
+	w := r.Do(apitest.Request{Method: http.MethodGet, Path: alphaProvider, Header: apitest.Bearer(apitest.OperatorToken)})
 	var shown struct {
 		ID       *string `json:"_id"`
 		Core     map[string]any
@@ -81,7 +81,7 @@ func TestClientShapes(t *testing.T) {
 	r := apitest.New(t)
 	ask := func(method, path, body string) string {
 		t.Helper()
-		w := r.Ask(apitest.Asked{Method: method, Path: alphaClients + path, Body: body, Version: "1.0", Header: apitest.Bearer(apitest.OperatorToken)})
+		w := r.Do(apitest.Request{Method: method, Path: alphaClients + path, Body: body, Version: "1.0", Header: apitest.Bearer(apitest.OperatorToken)})
 		if w.Code/100 != 2 {
 			t.Errorf("%s %s: %d %s", method, path, w.Code, w.Body)
 		}
@@ -110,8 +110,8 @@ func TestClientShapes(t *testing.T) {
 
 func TestClientsAreJudged(t *testing.T) {
 	redirect := func(to string) string { return `{"coreOAuth2ClientConfig":{"redirectionUris":["` + to + `"]}}` }
-	apitest.New(t).Steps(t, []apitest.Step{
-		{Name: "none", Method: "GET", Path: alphaClients + "/a", Status: 404, Want: apitest.Missing},
+	apitest.New(t).RunSteps(t, []apitest.Step{
+		{Name: "none", Method: "GET", Path: alphaClients + "/a", Status: 404, Want: apitest.NotFound},
 		{Name: "create", Method: "POST", Path: alphaClients + "?_action=create", Body: `{"_id":"a b"}`, Status: 201, Location: "/am/json" + alphaClients + "/a%20b"},
 		{Name: "create again", Method: "POST", Path: alphaClients + "?_action=create", Body: `{"_id":"a b"}`, Status: 409},
 		{Name: "without an id", Method: "POST", Path: alphaClients + "?_action=create", Body: `{}`, Status: 400, Want: `{"code":400,"reason":"Bad Request","message":"Data validation failed for the attribute, _id: a client ID must have 1 to 255 bytes and no control characters"}`},
@@ -122,11 +122,11 @@ func TestClientsAreJudged(t *testing.T) {
 		{Name: "a group in other letters", Method: "PUT", Path: alphaClients + "/a", Body: `{"coreOauth2ClientConfig":{}}`, Status: 400},
 		{Name: "a type that there is not", Method: "PUT", Path: alphaClients + "/a", Body: `{"coreOAuth2ClientConfig":{"clientType":"Secret"}}`, Status: 400},
 		{Name: "no JSON", Method: "PUT", Path: alphaClients + "/a", Body: `{`, Status: 400},
-		{Name: "none to change", Method: "PATCH", Path: alphaClients + "/a", Body: `{}`, Status: 404, Want: apitest.Missing},
+		{Name: "none to change", Method: "PATCH", Path: alphaClients + "/a", Body: `{}`, Status: 404, Want: apitest.NotFound},
 		{Name: "no patch", Method: "PATCH", Path: alphaClients + "/a%20b", Body: `1`, Status: 400},
 		{Name: "no time", Method: "PATCH", Path: alphaClients + "/a%20b?oldSecretFor=soon", Body: `{}`, Status: 400},
 		{Name: "delete", Method: "DELETE", Path: alphaClients + "/a%20b", Status: 200},
-		{Name: "delete again", Method: "DELETE", Path: alphaClients + "/a%20b", Status: 404, Want: apitest.Missing},
+		{Name: "delete again", Method: "DELETE", Path: alphaClients + "/a%20b", Status: 404, Want: apitest.NotFound},
 	})
 }
 
@@ -136,7 +136,7 @@ func TestClientSecrets(t *testing.T) {
 	const long = "yOsZ4mDtkPbiCTsFV3tDrgWJ"
 	put := func(secret string) {
 		t.Helper()
-		w := r.Ask(apitest.Asked{Method: http.MethodPut, Path: alphaClients + "/a", Body: `{"coreOAuth2ClientConfig":{"userpassword":` + secret + `}}`, Header: apitest.Bearer(apitest.OperatorToken)})
+		w := r.Do(apitest.Request{Method: http.MethodPut, Path: alphaClients + "/a", Body: `{"coreOAuth2ClientConfig":{"userpassword":` + secret + `}}`, Header: apitest.Bearer(apitest.OperatorToken)})
 		if w.Code/100 != 2 || !strings.Contains(w.Body.String(), `"userpassword":null`) || strings.Contains(w.Body.String(), long) {
 			t.Errorf("%d %s", w.Code, w.Body)
 		}
@@ -162,7 +162,7 @@ func TestClientSecrets(t *testing.T) {
 	want("short", "forgerock")
 	rotate := func(query, secret string) {
 		t.Helper()
-		w := r.Ask(apitest.Asked{Method: http.MethodPatch, Path: alphaClients + "/a" + query, Body: `{"coreOAuth2ClientConfig":{"userpassword":"` + secret + `"}}`, Header: apitest.Bearer(apitest.OperatorToken)})
+		w := r.Do(apitest.Request{Method: http.MethodPatch, Path: alphaClients + "/a" + query, Body: `{"coreOAuth2ClientConfig":{"userpassword":"` + secret + `"}}`, Header: apitest.Bearer(apitest.OperatorToken)})
 		if w.Code != http.StatusOK || strings.Contains(w.Body.String(), secret) {
 			t.Errorf("%d %s", w.Code, w.Body)
 		}
@@ -183,14 +183,14 @@ func TestClientSecrets(t *testing.T) {
 // A realm that is deleted takes its clients along.
 func TestClientsGoWithTheirRealm(t *testing.T) {
 	r := apitest.New(t)
-	if w := r.Ask(apitest.Asked{Path: "/global-config/realms?_action=create", Body: `{"name":"beta","parentPath":"/"}`, Header: apitest.Bearer(apitest.OperatorToken)}); w.Code != 201 {
+	if w := r.Do(apitest.Request{Path: "/global-config/realms?_action=create", Body: `{"name":"beta","parentPath":"/"}`, Header: apitest.Bearer(apitest.OperatorToken)}); w.Code != 201 {
 		t.Fatal(w.Code, w.Body)
 	}
 	d := realm.Document{Kind: realm.KindClient, Realm: "/beta", ID: "a", Body: []byte(`{}`)}
 	if _, _, err := r.Docs.PutDocument(t.Context(), d, realm.Precondition{}); err != nil {
 		t.Fatal(err)
 	}
-	if w := r.Ask(apitest.Asked{Method: http.MethodDelete, Path: "/global-config/realms/L2JldGE", Header: apitest.Bearer(apitest.OperatorToken)}); w.Code != 200 {
+	if w := r.Do(apitest.Request{Method: http.MethodDelete, Path: "/global-config/realms/L2JldGE", Header: apitest.Bearer(apitest.OperatorToken)}); w.Code != 200 {
 		t.Fatal(w.Code, w.Body)
 	}
 	if _, err := r.Docs.Document(t.Context(), realm.KindClient, "/beta", "a"); !errors.Is(err, realm.ErrNoDocument) {

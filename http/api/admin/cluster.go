@@ -6,8 +6,8 @@ import (
 	"sojourn/http/api"
 )
 
-// Cluster is what operators may ask. What is nil is not served: its paths are not
-// found.
+// Cluster is the API module for operating the cluster. The endpoints of any nil field are not
+// mounted and return 404.
 type Cluster struct {
 	Health  Health
 	Members Members
@@ -16,46 +16,47 @@ type Cluster struct {
 	Logins  Logins
 	Build   Build
 
-	turns *turns // of those who ask for logins
+	limiter *callerLimiter // limits each caller to one login history query at a time
 }
 
-// Mount serves serverinfo, health, and what belongs to the whole cluster.
-func (c Cluster) Mount() (api.Table, error) {
-	c.turns = newTurns()
-	cluster := api.Endpoint{Name: "global-config", Versions: []string{"1.0", "2.0"}, Large: true, Scope: api.AllRealms}
-	serve := func(access api.Access, method, path, action string, run func(*api.Request) error) {
+// Mount implements api.Module. It returns the serverinfo and health endpoints, and the operations
+// for backups, members, keys and the login history.
+func (c Cluster) Mount() (api.RouteTable, error) {
+	c.limiter = newCallerLimiter()
+	cluster := api.Endpoint{Name: "global-config", Versions: []string{"1.0", "2.0"}, LargeBody: true, Scope: api.AllRealms}
+	addOperation := func(access api.Access, method, path, action string, run func(*api.Request) error) {
 		cluster.Operations = append(cluster.Operations, api.Operation{Method: method, Path: path, Action: action, Access: access, Run: run})
 	}
 	if c.Backups != nil {
-		serve(api.Admin, http.MethodGet, "sojourn/backup", "", c.backup)
-		serve(api.Admin, http.MethodPost, "sojourn/backup", "", c.restore)
+		addOperation(api.Admin, http.MethodGet, "sojourn/backup", "", c.downloadBackup)
+		addOperation(api.Admin, http.MethodPost, "sojourn/backup", "", c.restoreBackup)
 	}
 	if c.Members != nil {
-		serve(api.Reader, http.MethodGet, "sojourn/members", "", c.members)
-		serve(api.Admin, http.MethodPost, "sojourn/members/{id}", "remove", memberAction(c.Members.Remove))
-		serve(api.Admin, http.MethodPost, "sojourn/members/{id}", "promote", memberAction(c.Members.Promote))
+		addOperation(api.Reader, http.MethodGet, "sojourn/members", "", c.listMembers)
+		addOperation(api.Admin, http.MethodPost, "sojourn/members/{id}", "remove", memberAction(c.Members.Remove))
+		addOperation(api.Admin, http.MethodPost, "sojourn/members/{id}", "promote", memberAction(c.Members.Promote))
 	}
 	if c.Keys != nil {
-		serve(api.Admin, http.MethodGet, "sojourn/keys", "", c.keys)
-		serve(api.Admin, http.MethodPost, "sojourn/keys", "rotate", c.rotate)
+		addOperation(api.Admin, http.MethodGet, "sojourn/keys", "", c.listKeys)
+		addOperation(api.Admin, http.MethodPost, "sojourn/keys", "rotate", c.rotateKeys)
 	}
 	if c.Logins != nil {
-		serve(api.Reader, http.MethodGet, "sojourn/logins", "", c.logins)
-		serve(api.Reader, http.MethodGet, "sojourn/figures", "", c.figures)
+		addOperation(api.Reader, http.MethodGet, "sojourn/logins", "", c.listLogins)
+		addOperation(api.Reader, http.MethodGet, "sojourn/figures", "", c.getLoginStats)
 	}
-	table := api.Table{Endpoints: []api.Endpoint{c.serverInfo()}}
+	table := api.RouteTable{Endpoints: []api.Endpoint{c.serverInfoEndpoint()}}
 	if c.Health != nil {
-		table.Endpoints = append(table.Endpoints, health(c.Health))
+		table.Endpoints = append(table.Endpoints, healthEndpoint(c.Health))
 	}
 	if len(cluster.Operations) > 0 {
 		table.Endpoints = append(table.Endpoints, cluster)
 	}
 	if c.Logins != nil {
 		table.Endpoints = append(table.Endpoints, api.Endpoint{
-			Name: "realm-config", Versions: []string{"1.0", "2.0", "3.0"}, Large: true,
+			Name: "realm-config", Versions: []string{"1.0", "2.0", "3.0"}, LargeBody: true,
 			Operations: []api.Operation{
-				{Method: http.MethodGet, Path: "sojourn/logins", Access: api.Reader, Run: c.logins},
-				{Method: http.MethodGet, Path: "sojourn/figures", Access: api.Reader, Run: c.figures},
+				{Method: http.MethodGet, Path: "sojourn/logins", Access: api.Reader, Run: c.listLogins},
+				{Method: http.MethodGet, Path: "sojourn/figures", Access: api.Reader, Run: c.getLoginStats},
 			},
 		})
 	}

@@ -13,151 +13,159 @@ import (
 	"sojourn/internal/realm"
 )
 
-// documents are those of one kind in a realm, as the API has them.
-type documents struct {
+// documentHandler implements the REST operations for one kind of configuration document in a realm.
+type documentHandler struct {
 	Config
 
 	kind realm.DocumentKind
-	// show is a stored document as AM shows it.
-	show func(r *api.Request, d realm.Document) (json.RawMessage, error)
-	// read makes the document that is stored of a request's body. Without an id, the
-	// body has one or it is made.
-	read func(r *api.Request, id string) (realm.Document, error)
-	// creates is set where a new one may be posted.
-	creates bool
+	// render converts a stored document to the JSON that PingAM returns.
+	render func(r *api.Request, d realm.Document) (json.RawMessage, error)
+	// parse converts the request body to the document to store. If id is empty, the ID comes from
+	// the body or is generated.
+	parse func(r *api.Request, id string) (realm.Document, error)
+	// allowCreate enables creating documents with POST and _action=create.
+	allowCreate bool
 }
 
-func (k documents) operations(path string) []api.Operation {
-	all := []api.Operation{
-		{Method: "GET", Path: path, Run: k.list},
-		{Method: "GET", Path: path + "/{id}", Run: k.get},
-		{Method: "PUT", Path: path + "/{id}", Run: k.put},
-		{Method: "DELETE", Path: path + "/{id}", Run: k.remove},
+// operations returns the list, get, put, delete and optional create operations for the documents
+// under path.
+func (h documentHandler) operations(path string) []api.Operation {
+	ops := []api.Operation{
+		{Method: "GET", Path: path, Run: h.list},
+		{Method: "GET", Path: path + "/{id}", Run: h.get},
+		{Method: "PUT", Path: path + "/{id}", Run: h.put},
+		{Method: "DELETE", Path: path + "/{id}", Run: h.remove},
 	}
-	if k.creates {
-		all = append(all, api.Operation{Method: "POST", Path: path, Action: "create", Run: k.create})
+	if h.allowCreate {
+		ops = append(ops, api.Operation{Method: "POST", Path: path, Action: "create", Run: h.create})
 	}
-	return all
+	return ops
 }
 
-func (k documents) list(r *api.Request) error {
-	all, err := k.Documents.Documents(r.Context(), k.kind, r.Realm)
+func (h documentHandler) list(r *api.Request) error {
+	docs, err := h.Documents.Documents(r.Context(), h.kind, r.Realm)
 	if err != nil {
 		return err
 	}
-	return k.listed(r, all)
+	return h.writeList(r, docs)
 }
 
-func (k documents) listed(r *api.Request, all []realm.Document) error {
-	bodies := make([][]byte, len(all))
-	for i, d := range all {
+// writeList renders docs and responds with those that match the request's _queryFilter.
+func (h documentHandler) writeList(r *api.Request, docs []realm.Document) error {
+	bodies := make([][]byte, len(docs))
+	for i, d := range docs {
 		var err error
-		if bodies[i], err = k.show(r, d); err != nil {
+		if bodies[i], err = h.render(r, d); err != nil {
 			return err
 		}
 	}
-	return api.AnswerList(r, bodies)
+	return api.WriteList(r, bodies)
 }
 
-func (k documents) get(r *api.Request) error {
-	d, err := k.Documents.Document(r.Context(), k.kind, r.Realm, api.ResourceName(r))
-	return k.shown(r, d, err)
+func (h documentHandler) get(r *api.Request) error {
+	d, err := h.Documents.Document(r.Context(), h.kind, r.Realm, api.ResourceName(r))
+	return h.writeDocument(r, d, err)
 }
 
-// shown answers with a document, unless there is an error.
-func (k documents) shown(r *api.Request, d realm.Document, err error) error {
+// writeDocument responds with the rendered document d. If err is not nil, it returns err instead,
+// so that callers can pass on the result of a lookup.
+func (h documentHandler) writeDocument(r *api.Request, d realm.Document, err error) error {
 	if err != nil {
 		return err
 	}
-	body, err := k.show(r, d)
+	body, err := h.render(r, d)
 	if err != nil {
 		return err
 	}
-	return api.Show(r, body, d.Rev)
+	return api.WriteResource(r, body, d.Rev)
 }
 
-func (k documents) put(r *api.Request) error {
-	d, err := k.read(r, api.ResourceName(r))
+func (h documentHandler) put(r *api.Request) error {
+	d, err := h.parse(r, api.ResourceName(r))
 	if err != nil {
 		return err
 	}
-	d, made, err := k.write(r, d)
+	d, created, err := h.saveDocument(r, d)
 	if err != nil {
 		return err
 	}
-	return k.written(r, d, made, "")
+	return h.writeSaved(r, d, created, "")
 }
 
-// written answers a write, as api.Written does.
-func (k documents) written(r *api.Request, d realm.Document, made bool, id string) error {
-	body, err := k.show(r, d)
+// writeSaved responds with a document that was just stored: 201 if it was created, and 200
+// otherwise (see api.WriteSaved).
+func (h documentHandler) writeSaved(r *api.Request, d realm.Document, created bool, id string) error {
+	body, err := h.render(r, d)
 	if err != nil {
 		return err
 	}
-	return api.Written(r, body, d.Rev, made, id)
+	return api.WriteSaved(r, body, d.Rev, created, id)
 }
 
-// write stores a document under the request's precondition, and tells whether it is
-// new.
-func (c Config) write(r *api.Request, d realm.Document) (realm.Document, bool, error) {
-	p, err := api.Precondition(r)
+// saveDocument stores a document, subject to the request's If-Match or If-None-Match header. The
+// boolean reports whether the document was created.
+func (c Config) saveDocument(r *api.Request, d realm.Document) (realm.Document, bool, error) {
+	p, err := api.ParsePrecondition(r)
 	if err != nil {
 		return d, false, err
 	}
-	return c.store(r, d, p)
+	return c.saveDocumentIf(r, d, p)
 }
 
-func (c Config) store(r *api.Request, d realm.Document, p realm.Precondition) (realm.Document, bool, error) {
+// saveDocumentIf stores a document if the precondition holds and the document is within the size
+// limit. The boolean reports whether the document was created.
+func (c Config) saveDocumentIf(r *api.Request, d realm.Document, p realm.Precondition) (realm.Document, bool, error) {
 	if len(d.Body) > realm.MaxDocumentBytes {
 		return d, false, api.ErrTooLarge
 	}
 	return c.Documents.PutDocument(r.Context(), d, p)
 }
 
-// amend replaces a document by what next makes of it, which is given nil where there is none.
-// Without a precondition, what somebody else has written meanwhile is no obstacle: next is asked
-// again.
-func (c Config) amend(r *api.Request, d realm.Document, next func(now json.RawMessage) (json.RawMessage, error)) (realm.Document, bool, error) {
-	asked, err := api.Precondition(r)
+// updateDocument does a read-modify-write of a document with optimistic locking. The update
+// function gets the current body, or nil if the document does not exist. After a conflict the
+// update is retried, unless the request has its own precondition. The boolean reports whether the
+// document was created.
+func (c Config) updateDocument(r *api.Request, d realm.Document, update func(current json.RawMessage) (json.RawMessage, error)) (realm.Document, bool, error) {
+	requested, err := api.ParsePrecondition(r)
 	if err != nil {
 		return d, false, err
 	}
 	for {
-		now, err := c.Documents.Document(r.Context(), d.Kind, d.Realm, d.ID)
-		p := realm.Precondition{IfMatch: now.Rev}
+		current, err := c.Documents.Document(r.Context(), d.Kind, d.Realm, d.ID)
+		p := realm.Precondition{IfMatch: current.Rev}
 		switch {
 		case errors.Is(err, realm.ErrNoDocument):
 			p = realm.Precondition{IfNoneMatch: true}
 		case err != nil:
 			return d, false, err
 		}
-		if asked != (realm.Precondition{}) {
-			p = asked
+		if requested != (realm.Precondition{}) {
+			p = requested
 		}
-		if d.Body, err = next(now.Body); err != nil {
+		if d.Body, err = update(current.Body); err != nil {
 			return d, false, err
 		}
-		stored, made, err := c.store(r, d, p)
-		if errors.Is(err, realm.ErrConflict) && p != asked && r.Context().Err() == nil {
+		stored, created, err := c.saveDocumentIf(r, d, p)
+		if errors.Is(err, realm.ErrConflict) && p != requested && r.Context().Err() == nil {
 			continue
 		}
-		return stored, made, err
+		return stored, created, err
 	}
 }
 
-func (k documents) create(r *api.Request) error {
-	d, err := k.read(r, "")
+func (h documentHandler) create(r *api.Request) error {
+	d, err := h.parse(r, "")
 	if err != nil {
 		return err
 	}
-	if d, err = k.made(r, d); err != nil {
+	if d, err = h.createDocument(r, d); err != nil {
 		return err
 	}
-	return k.written(r, d, true, d.ID)
+	return h.writeSaved(r, d, true, d.ID)
 }
 
-// made stores a document that must be new.
-func (c Config) made(r *api.Request, d realm.Document) (realm.Document, error) {
+// createDocument stores a new document, or returns a 409 error if its ID is already in use.
+func (c Config) createDocument(r *api.Request, d realm.Document) (realm.Document, error) {
 	d, _, err := c.Documents.PutDocument(r.Context(), d, realm.Precondition{IfNoneMatch: true})
 	if errors.Is(err, realm.ErrConflict) {
 		err = errExists
@@ -165,19 +173,19 @@ func (c Config) made(r *api.Request, d realm.Document) (realm.Document, error) {
 	return d, err
 }
 
-// errExists is what AM says.
+// errExists is PingAM's error for creating a document that already exists.
 var errExists = api.Error{Status: http.StatusConflict, Message: "Unable to save config: Service already exists"}
 
-func (k documents) remove(r *api.Request) error {
-	p, err := api.Precondition(r)
+func (h documentHandler) remove(r *api.Request) error {
+	p, err := api.ParsePrecondition(r)
 	if err != nil {
 		return err
 	}
-	d, err := k.Documents.DeleteDocument(r.Context(), k.kind, r.Realm, api.ResourceName(r), p)
-	return k.shown(r, d, err)
+	d, err := h.Documents.DeleteDocument(r.Context(), h.kind, r.Realm, api.ResourceName(r), p)
+	return h.writeDocument(r, d, err)
 }
 
-// definitionError is the answer to a tree, node or script that cannot be read.
+// definitionError converts an error from decoding a journey, node or script to PingAM's 400 error.
 func definitionError(err error) api.Error {
 	var (
 		attribute *tree.AttributeError
@@ -186,9 +194,9 @@ func definitionError(err error) api.Error {
 	)
 	switch {
 	case errors.As(err, &attribute):
-		refused := api.BadRequest("Invalid attribute specified.")
-		refused.Detail = []callback.Entry{{Name: "validAttributes", Value: attribute.Valid}}
-		return refused
+		apiErr := api.BadRequest("Invalid attribute specified.")
+		apiErr.Detail = []callback.Entry{{Name: "validAttributes", Value: attribute.Valid}}
+		return apiErr
 	case errors.As(err, &value):
 		return api.InvalidAttribute(value.Attribute, "")
 	case errors.As(err, &entry):
@@ -198,11 +206,10 @@ func definitionError(err error) api.Error {
 	return api.BadRequest(api.Shorten(err.Error()))
 }
 
-// webhooks are those that are called when a session ends, under names of their own
-// (am-contract section 7.7). Sessions that name one which is gone end without
-// telling it.
-func (c Config) webhooks() documents {
-	return c.asWritten(realm.KindWebhook, api.ResourceType{ID: "webhooks", Name: "Webhook Service", Collection: true}, func(name string, body []byte) error {
+// webhookHandler returns the handler for a realm's named webhooks, which are called when a session
+// ends. If a session refers to a deleted webhook, the session ends without that call.
+func (c Config) webhookHandler() documentHandler {
+	return c.verbatimHandler(realm.KindWebhook, api.ResourceType{ID: "webhooks", Name: "Webhook Service", Collection: true}, func(name string, body []byte) error {
 		if err := realm.CheckWebhookName(name); err != nil {
 			return err
 		}
@@ -217,10 +224,10 @@ func (c Config) webhooks() documents {
 	})
 }
 
-// emailTemplates have the form that IDM, which keeps them beside AM, gives them, and a
-// path of our own: AM has none.
-func (c Config) emailTemplates() documents {
-	return c.asWritten(realm.KindEmailTemplate, api.ResourceType{ID: "emailTemplates", Name: "Email Templates", Collection: true}, func(name string, body []byte) error {
+// emailTemplateHandler returns the handler for email templates. The JSON format is PingIDM's, and
+// the URL path is specific to Sojourn because PingAM has no email templates.
+func (c Config) emailTemplateHandler() documentHandler {
+	return c.verbatimHandler(realm.KindEmailTemplate, api.ResourceType{ID: "emailTemplates", Name: "Email Templates", Collection: true}, func(name string, body []byte) error {
 		if err := mail.CheckTemplateName(name); err != nil {
 			return err
 		}
@@ -229,20 +236,20 @@ func (c Config) emailTemplates() documents {
 	})
 }
 
-// asWritten are documents that are stored and shown as their clients write them, if
-// check takes them.
-func (c Config) asWritten(kind realm.DocumentKind, what api.ResourceType, check func(name string, body []byte) error) documents {
-	return documents{
+// verbatimHandler returns a handler for documents that are stored and returned as the client sent
+// them, once validate has accepted them.
+func (c Config) verbatimHandler(kind realm.DocumentKind, resourceType api.ResourceType, validate func(name string, body []byte) error) documentHandler {
+	return documentHandler{
 		Config: c, kind: kind,
-		show: func(_ *api.Request, d realm.Document) (json.RawMessage, error) {
-			return api.WithMeta(d.Body, d.ID, d.Rev, what)
+		render: func(_ *api.Request, d realm.Document) (json.RawMessage, error) {
+			return api.WithMeta(d.Body, d.ID, d.Rev, resourceType)
 		},
-		read: func(r *api.Request, name string) (realm.Document, error) {
+		parse: func(r *api.Request, name string) (realm.Document, error) {
 			body, err := r.Body()
 			if err != nil {
 				return realm.Document{}, err
 			}
-			if err := check(name, body); err != nil {
+			if err := validate(name, body); err != nil {
 				return realm.Document{}, err
 			}
 			stored, err := api.WithoutMeta(body, false)

@@ -33,7 +33,7 @@ func TestSecretsOfAMAreNotStored(t *testing.T) {
 			if strings.HasPrefix(place, "/global-config") {
 				kind, in = realm.KindGlobal, realm.Root
 			}
-			w := r.Ask(apitest.Asked{Method: http.MethodPut, Path: place, Body: tt.body, Header: apitest.Bearer(apitest.OperatorToken)})
+			w := r.Do(apitest.Request{Method: http.MethodPut, Path: place, Body: tt.body, Header: apitest.Bearer(apitest.OperatorToken)})
 			d, err := r.Docs.Document(t.Context(), kind, in, tt.id)
 			if w.Code != http.StatusOK || err != nil || string(d.Body) != tt.want {
 				t.Errorf("%d, stored %s, %v; want %s", w.Code, d.Body, err, tt.want)
@@ -49,7 +49,7 @@ func TestGlobalSettings(t *testing.T) {
 	kind := func(id, name string) string {
 		return `"_type":{"_id":"` + id + `","name":"` + name + `","collection":false},`
 	}
-	r.Want("session", apitest.Asked{Method: http.MethodGet, Path: place + "services/session", Header: apitest.Bearer(apitest.OperatorToken)}, 200,
+	r.Expect("session", apitest.Request{Method: http.MethodGet, Path: place + "services/session", Header: apitest.Bearer(apitest.OperatorToken)}, 200,
 		`{"_id":"","_rev":"#",`+kind("session", "Session")+
 			`"dynamic":{"maxCachingTime":3,"maxIdleTime":30,"maxSessionTime":120,"quotaLimit":5},`+
 			`"general":{"crossUpgradeReferenceFlag":false,"dnRestrictionOnly":false,"latestAccessTimeUpdateFrequency":60,"timeoutHandlers":[]},`+
@@ -62,18 +62,18 @@ func TestGlobalSettings(t *testing.T) {
 			`"openam-session-stateless-logout-poll-interval":60,"statelessCompressionType":"NONE","statelessEncryptionAesKey":null,`+
 			`"statelessEncryptionRsaKeyAlias":"test","statelessEncryptionType":"DIRECT","statelessLogoutByUser":false,`+
 			`"statelessSigningHmacSecret":null,"statelessSigningRsaKeyAlias":"test","statelessSigningType":"HS256"}}`)
-	r.Want("rest", apitest.Asked{Method: http.MethodGet, Path: place + "services/rest", Header: apitest.Bearer(apitest.OperatorToken)}, 200,
+	r.Expect("rest", apitest.Request{Method: http.MethodGet, Path: place + "services/rest", Header: apitest.Bearer(apitest.OperatorToken)}, 200,
 		`{"_id":"","_rev":"#",`+kind("rest", "REST APIs")+
 			`"csrfFilterEnabled":true,"defaultProtocolVersion":"Latest","defaultVersion":"Latest","descriptionsState":"STATIC","warningHeader":true}`)
-	r.Want("platform", apitest.Asked{Method: http.MethodGet, Path: place + "services/platform", Header: apitest.Bearer(apitest.OperatorToken)}, 200,
+	r.Expect("platform", apitest.Request{Method: http.MethodGet, Path: place + "services/platform", Header: apitest.Bearer(apitest.OperatorToken)}, 200,
 		`{"_id":"","_rev":"#",`+kind("platform", "Platform")+`"cookieDomains":[],"locale":"en_US"}`)
-	r.Want("validation", apitest.Asked{Method: http.MethodGet, Path: place + "services/validation", Header: apitest.Bearer(apitest.OperatorToken)}, 200,
+	r.Expect("validation", apitest.Request{Method: http.MethodGet, Path: place + "services/validation", Header: apitest.Bearer(apitest.OperatorToken)}, 200,
 		`{"_id":"","_rev":"#",`+kind("validation", "Validation Service")+`"defaults":{"validGotoDestinations":[]}}`)
-	r.Want("security properties", apitest.Asked{Method: http.MethodGet, Path: place + "servers/server-default/properties/security", Header: apitest.Bearer(apitest.OperatorToken)}, 200,
+	r.Expect("security properties", apitest.Request{Method: http.MethodGet, Path: place + "servers/server-default/properties/security", Header: apitest.Bearer(apitest.OperatorToken)}, 200,
 		`{"_id":"null/properties/security","_rev":"#","amconfig.header.cookie":{"com.iplanet.am.cookie.encode":false,`+
 			`"com.iplanet.am.cookie.name":"iPlanetDirectoryPro","com.iplanet.am.cookie.secure":false},`+
 			`"amconfig.header.crlcache":{"com.sun.identity.crl.cache.directory.password":null},"amconfig.header.encryption":{"am.encryption.pwd":null}}`)
-	r.Steps(t, []apitest.Step{
+	r.RunSteps(t, []apitest.Step{
 		{Name: "authentication", Method: "PUT", Path: place + "authentication", Body: `{"defaults":{"core":{"orgConfig":"Main"}},"keepPostProcessInstances":false}`, Status: 200},
 		{Name: "not an object", Method: "PUT", Path: place + "authentication", Body: `{"defaults":[]}`, Status: 400},
 		{Name: "a realm's session", Method: "PUT", Path: "/realms/root/realms/alpha/realm-config/services/session", Body: `{"stateless":{"statelessEncryptionType":"NONE"}}`, Status: 200},
@@ -86,11 +86,11 @@ func TestGlobalSettings(t *testing.T) {
 		{Name: "removed already", Method: "DELETE", Path: place + "servers/server-default/properties/advanced", Status: 404},
 	})
 	r.T = t
-	w := r.Ask(apitest.Asked{Method: http.MethodGet, Path: "/realms/root/realms/alpha/realm-config/authentication", Header: apitest.Bearer(apitest.OperatorToken)})
+	w := r.Do(apitest.Request{Method: http.MethodGet, Path: "/realms/root/realms/alpha/realm-config/authentication", Header: apitest.Bearer(apitest.OperatorToken)})
 	if !strings.Contains(w.Body.String(), `"orgConfig":"Main"`) {
 		t.Errorf("a realm does not show what holds for all: %s", w.Body)
 	}
-	w = r.Ask(apitest.Asked{Method: http.MethodGet, Path: place + "authentication", Header: apitest.Bearer(apitest.OperatorToken)})
+	w = r.Do(apitest.Request{Method: http.MethodGet, Path: place + "authentication", Header: apitest.Bearer(apitest.OperatorToken)})
 	if !strings.Contains(w.Body.String(), `"keepPostProcessInstances":false`) {
 		t.Errorf("what nobody knows is not kept: %s", w.Body)
 	}
@@ -106,11 +106,11 @@ func TestGlobalSettingsAreJudgedForEveryRealm(t *testing.T) {
 	store(realm.KindRealm, realm.Root, "/alpha", `{}`)
 	store(realm.KindSettings, "/alpha", realm.DocumentAuthentication, `{"trees":{"suspendedAuthenticationTimeout":4}}`)
 	const path = "/global-config/authentication"
-	r.Want("too short for /alpha", apitest.Asked{Method: http.MethodPut, Path: path, Body: `{"defaults":{"trees":{"authenticationSessionsMaxDuration":3}}}`, Header: apitest.Bearer(apitest.OperatorToken)}, 400,
+	r.Expect("too short for /alpha", apitest.Request{Method: http.MethodPut, Path: path, Body: `{"defaults":{"trees":{"authenticationSessionsMaxDuration":3}}}`, Header: apitest.Bearer(apitest.OperatorToken)}, 400,
 		`{"code":400,"reason":"Bad Request","message":"Data validation failed for the attribute, Trees.suspendedAuthenticationTimeout: `+
 			`it must not exceed the maximum duration of a journey, which is 3m0s (trees.authenticationSessionsMaxDuration) (settings of realm /alpha)"}`)
 	store(realm.KindSettings, "/alpha", realm.DocumentAuthentication, `{"trees":{"authenticationSessionsStateManagement":"elsewhere"}}`)
-	if w := r.Ask(apitest.Asked{Method: http.MethodPut, Path: path, Body: `{"defaults":{"core":{"orgConfig":"Main"}}}`, Header: apitest.Bearer(apitest.OperatorToken)}); w.Code != 200 {
+	if w := r.Do(apitest.Request{Method: http.MethodPut, Path: path, Body: `{"defaults":{"core":{"orgConfig":"Main"}}}`, Header: apitest.Bearer(apitest.OperatorToken)}); w.Code != 200 {
 		t.Errorf("%d %s", w.Code, w.Body)
 	}
 }
@@ -118,7 +118,7 @@ func TestGlobalSettingsAreJudgedForEveryRealm(t *testing.T) {
 // Sessions in memory are refused in AM's words, whole.
 func TestInMemorySessionsAreRefused(t *testing.T) {
 	r := apitest.New(t)
-	r.Want("for all realms", apitest.Asked{Method: http.MethodPut, Path: "/global-config/authentication", Body: `{"defaults":{"general":{"sessionStateManagement":"In-Memory"}}}`, Header: apitest.Bearer(apitest.OperatorToken)}, 400,
+	r.Expect("for all realms", apitest.Request{Method: http.MethodPut, Path: "/global-config/authentication", Body: `{"defaults":{"general":{"sessionStateManagement":"In-Memory"}}}`, Header: apitest.Bearer(apitest.OperatorToken)}, 400,
 		`{"code":400,"reason":"Bad Request","message":"Data validation failed for the attribute, General.sessionStateManagement: `+
 			`in-memory storage is not supported for authenticated sessions: they are stored in the token store (CTS) or client-side `+
 			`(general.statelessSessionsEnabled); only journeys can be stored in memory (trees.authenticationSessionsStateManagement)"}`)
@@ -126,12 +126,12 @@ func TestInMemorySessionsAreRefused(t *testing.T) {
 
 func TestSettingsInForce(t *testing.T) {
 	r := apitest.New(t)
-	r.Steps(t, []apitest.Step{
+	r.RunSteps(t, []apitest.Step{
 		{Name: "for all", Method: "PUT", Path: "/global-config/services/session", Body: `{"dynamic":{"maxIdleTime":7,"maxSessionTime":70}}`, Status: 200},
 		{Name: "for one", Method: "PUT", Path: "/realms/root/realms/alpha/realm-config/services/session", Body: `{"dynamic":{"maxIdleTime":"9"}}`, Status: 200},
 	})
 	r.T = t
-	w := r.Ask(apitest.Asked{Method: http.MethodGet, Path: "/realms/root/realms/alpha/realm-config/sojourn/settings?_queryFilter=true", Header: apitest.Bearer(apitest.OperatorToken)})
+	w := r.Do(apitest.Request{Method: http.MethodGet, Path: "/realms/root/realms/alpha/realm-config/sojourn/settings?_queryFilter=true", Header: apitest.Bearer(apitest.OperatorToken)})
 	for _, want := range []string{
 		`{"_id":"session.dynamic.maxIdleTime","document":"session","setting":"dynamic.maxIdleTime","value":9,"origin":"realm"}`,
 		`"setting":"dynamic.maxSessionTime","value":70,"origin":"global"}`,

@@ -9,18 +9,17 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// Health says how this member is: nil is well, an error why not. Both answer
-// at once.
+// Health reports the health of this member, where nil means healthy. Its methods do not block.
 type Health interface {
-	// Live is for whoever restarts the process, Ready for whoever sends it
-	// requests.
+	// Live is the liveness probe, which decides whether to restart the process. Ready is the
+	// readiness probe, which decides whether to send it requests.
 	Live() error
 	Ready() error
 }
 
-// health is /json/health/… (am-contract section 4.2): a status and no body,
-// but a member that is not ready says why.
-func health(member Health) api.Endpoint {
+// healthEndpoint serves /json/health/live and /json/health/ready. As in PingAM, responses have only
+// a status, except that a readiness failure caused by an outage includes the reason.
+func healthEndpoint(member Health) api.Endpoint {
 	live := func(r *api.Request) error {
 		status := http.StatusOK
 		if member.Live() != nil {
@@ -35,8 +34,8 @@ func health(member Health) api.Endpoint {
 			r.Write(http.StatusOK, nil)
 			return nil
 		}
-		// What an outage's reason says is for everybody. Why a store has
-		// failed names its files: that is for the log.
+		// The reason for an outage is safe to publish. Other errors, such as store failures, can
+		// contain file names and are not sent to the client.
 		cause, outage := errors.AsType[*unavailable.Error](err)
 		if member.Live() != nil || !outage {
 			r.Write(http.StatusServiceUnavailable, nil)
@@ -45,7 +44,7 @@ func health(member Health) api.Endpoint {
 		return api.Error{
 			Status:     http.StatusServiceUnavailable,
 			Message:    cause.Reason,
-			RetryAfter: max(cause.RetryAfter, api.RetryAfter),
+			RetryAfter: max(cause.RetryAfter, api.DefaultRetryAfter),
 		}
 	}
 	return api.Endpoint{Name: "health", Versions: []string{"1.0"}, Scope: api.ThisMember, Operations: []api.Operation{
@@ -54,16 +53,16 @@ func health(member Health) api.Endpoint {
 	}}
 }
 
-// IsAlive is AM's old health page, /isAlive.jsp below the context path.
-func IsAlive(member Health) http.HandlerFunc {
+// IsAliveHandler serves PingAM's legacy liveness page, /isAlive.jsp.
+func IsAliveHandler(member Health) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
-		status, says := http.StatusOK, "<h1>Server is ALIVE: </h1>\n"
+		status, body := http.StatusOK, "<h1>Server is ALIVE: </h1>\n"
 		if member.Live() != nil {
-			status, says = http.StatusServiceUnavailable, "<h1>Server is DOWN</h1>\n"
+			status, body = http.StatusServiceUnavailable, "<h1>Server is DOWN</h1>\n"
 		}
 		w.Header().Set("Content-Type", "text/html;charset=UTF-8")
 		w.Header().Set("Cache-Control", "no-store")
 		w.WriteHeader(status)
-		_, _ = io.WriteString(w, says)
+		_, _ = io.WriteString(w, body)
 	}
 }

@@ -19,26 +19,26 @@ func TestKeys(t *testing.T) {
 		bad     = `{"code":400,"reason":"Bad Request","message":"keep must be a duration that is not negative, such as \"24h\""}`
 	)
 	r := apitest.New(t)
-	as := func(method, path, body string) apitest.Asked {
-		return apitest.Asked{Method: method, Path: path, Header: apitest.Bearer(apitest.OperatorToken), Body: body}
+	as := func(method, path, body string) apitest.Request {
+		return apitest.Request{Method: method, Path: path, Header: apitest.Bearer(apitest.OperatorToken), Body: body}
 	}
-	r.Want("all", as("GET", path, ""), 200, `{"result":[`+authid+`,`+signing+`],"resultCount":2`+tail)
-	r.Want("rotate all", as("POST", path+"?_action=rotate", ""), 200, `{"result":[`+authid+`],"resultCount":1`+tail)
-	if r.Keyring.Asked != nil || r.Keyring.Keep != nil {
-		t.Errorf("rotated %v, kept %v", r.Keyring.Asked, r.Keyring.Keep)
+	r.Expect("all", as("GET", path, ""), 200, `{"result":[`+authid+`,`+signing+`],"resultCount":2`+tail)
+	r.Expect("rotate all", as("POST", path+"?_action=rotate", ""), 200, `{"result":[`+authid+`],"resultCount":1`+tail)
+	if r.Keyring.Purposes != nil || r.Keyring.Keep != nil {
+		t.Errorf("rotated %v, kept %v", r.Keyring.Purposes, r.Keyring.Keep)
 	}
-	r.Want("rotate two", as("POST", path+"?_action=rotate", `{"purposes":["authid","token-mark"],"keep":"36h"}`), 200, `{"result":[`+authid+`],"resultCount":1`+tail)
-	if !slices.Equal(r.Keyring.Asked, []string{"authid", "token-mark"}) || r.Keyring.Keep == nil || *r.Keyring.Keep != 36*time.Hour {
-		t.Errorf("rotated %v, kept %v", r.Keyring.Asked, r.Keyring.Keep)
+	r.Expect("rotate two", as("POST", path+"?_action=rotate", `{"purposes":["authid","token-mark"],"keep":"36h"}`), 200, `{"result":[`+authid+`],"resultCount":1`+tail)
+	if !slices.Equal(r.Keyring.Purposes, []string{"authid", "token-mark"}) || r.Keyring.Keep == nil || *r.Keyring.Keep != 36*time.Hour {
+		t.Errorf("rotated %v, kept %v", r.Keyring.Purposes, r.Keyring.Keep)
 	}
-	r.Want("refused", as("POST", path+"?_action=rotate", `{"purposes":["full"]}`), 409, `{"code":409,"reason":"Conflict","message":"8 generations are accepted already"}`)
+	r.Expect("refused", as("POST", path+"?_action=rotate", `{"purposes":["full"]}`), 409, `{"code":409,"reason":"Conflict","message":"8 generations are accepted already"}`)
 	for _, keep := range []string{`"-1s"`, `"soon"`, `7`, `null`} {
-		r.Want("keep "+keep, as("POST", path+"?_action=rotate", `{"keep":`+keep+`}`), 400, bad)
+		r.Expect("keep "+keep, as("POST", path+"?_action=rotate", `{"keep":`+keep+`}`), 400, bad)
 	}
-	r.Want("no list", as("POST", path+"?_action=rotate", `{"purposes":"authid"}`), 400, `{"code":400,"reason":"Bad Request","message":"purposes must be a list of strings"}`)
+	r.Expect("no list", as("POST", path+"?_action=rotate", `{"purposes":"authid"}`), 400, `{"code":400,"reason":"Bad Request","message":"purposes must be a list of strings"}`)
 	r.Keyring.Fail = &unavailable.Error{Reason: "no leader", RetryAfter: time.Second}
-	for _, a := range []apitest.Asked{as("GET", path, ""), as("POST", path+"?_action=rotate", "")} {
-		if w := r.Ask(a); w.Code != 503 || w.Header().Get("Retry-After") != "1" {
+	for _, a := range []apitest.Request{as("GET", path, ""), as("POST", path+"?_action=rotate", "")} {
+		if w := r.Do(a); w.Code != 503 || w.Header().Get("Retry-After") != "1" {
 			t.Errorf("%s without a leader: %d, Retry-After %q", a.Method, w.Code, w.Header().Get("Retry-After"))
 		}
 	}

@@ -9,44 +9,47 @@ import (
 	"sojourn/internal/amjson"
 )
 
-// Logins tells how the latest logins went, at all members that can be asked.
+// Logins queries the history of recent logins on all reachable members.
 type Logins interface {
 	Logins(ctx context.Context, q logbook.Query) ([]logbook.Login, error)
-	Count(ctx context.Context, q logbook.Query, by logbook.By) ([]logbook.Count, error)
-	// Figures are those of a realm and all below it.
+	Count(ctx context.Context, q logbook.Query, groupBy logbook.By) ([]logbook.Count, error)
+	// Figures returns the login statistics of a realm and its subrealms.
 	Figures(ctx context.Context, within string) (logbook.Figures, error)
 }
 
-// logins lists those that the query names, the latest first, or counts them by its parameter
-// count. A request to a realm is told of that and of those below it.
-func (c Cluster) logins(r *api.Request) error {
-	given, err := url.ParseQuery(r.HTTP.URL.RawQuery)
+// listLogins responds with the recent logins that match the query parameters, newest first. With
+// the count parameter, it responds with grouped counts instead. The results cover the request's
+// realm and its subrealms.
+func (c Cluster) listLogins(r *api.Request) error {
+	params, err := url.ParseQuery(r.HTTP.URL.RawQuery)
 	if err != nil {
 		return api.BadRequest("The query string is malformed: check its URL encoding")
 	}
-	q, err := logbook.ParseQuery(given)
+	q, err := logbook.ParseQuery(params)
 	if err != nil {
 		return api.BadRequest(err.Error())
 	}
 	q.Within = string(r.Realm)
-	leave, err := c.turns.take(r.Context(), r.By)
+	release, err := c.limiter.acquire(r.Context(), r.CallerID)
 	if err != nil {
 		return err
 	}
-	defer leave()
-	r.Query = everything
-	if by := given.Get("count"); by != "" {
-		return c.count(r, q, by)
+	defer release()
+	r.Query = matchAllQuery
+	if groupBy := params.Get("count"); groupBy != "" {
+		return c.countLogins(r, q, groupBy)
 	}
 	all, err := c.Logins.Logins(r.Context(), q)
 	if err != nil {
 		return err
 	}
-	return list(r, all)
+	return writeItems(r, all)
 }
 
-func (c Cluster) count(r *api.Request, q logbook.Query, by string) error {
-	kind, err := logbook.ParseBy(by)
+// countLogins responds with the number of logins that match q, grouped by a field such as "journey"
+// or "user".
+func (c Cluster) countLogins(r *api.Request, q logbook.Query, groupBy string) error {
+	kind, err := logbook.ParseBy(groupBy)
 	if err != nil {
 		return api.BadRequest(err.Error())
 	}
@@ -54,18 +57,19 @@ func (c Cluster) count(r *api.Request, q logbook.Query, by string) error {
 	if err != nil {
 		return err
 	}
-	return list(r, all)
+	return writeItems(r, all)
 }
 
-// figures say how the last hour was, in the realm that is asked and those below it.
-func (c Cluster) figures(r *api.Request) error {
-	f, err := c.Logins.Figures(r.Context(), string(r.Realm))
+// getLoginStats responds with the last hour's login statistics for the request's realm and its
+// subrealms.
+func (c Cluster) getLoginStats(r *api.Request) error {
+	stats, err := c.Logins.Figures(r.Context(), string(r.Realm))
 	if err != nil {
 		return err
 	}
-	body, err := amjson.Marshal(f)
+	body, err := amjson.Marshal(stats)
 	if err != nil {
 		return err
 	}
-	return r.Answer(body)
+	return r.WriteOK(body)
 }

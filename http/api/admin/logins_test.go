@@ -46,7 +46,7 @@ func TestOneQuestionAtATime(t *testing.T) {
 			token, _ := r.Login("/alpha", name)
 			for range times {
 				asking.Go(func() {
-					switch w := r.Ask(apitest.Asked{Method: "GET", Path: "/alpha/realm-config/sojourn/logins?_queryFilter=true", Cookie: token}); w.Code {
+					switch w := r.Do(apitest.Request{Method: "GET", Path: "/alpha/realm-config/sojourn/logins?_queryFilter=true", Cookie: token}); w.Code {
 					case 200:
 						answered.Add(1)
 					case 503:
@@ -99,7 +99,7 @@ func TestLoginsOfAnOldRealm(t *testing.T) {
 	r := apitest.New(t, func(c *apitest.Config) { c.Ops.Logins = logins })
 	r.Realms[old] = r.Realms["/alpha"]
 	for _, what := range []string{"logins", "figures"} {
-		if w := r.Ask(apitest.Asked{Method: "GET", Path: "/realm-config/sojourn/" + what + "?realm=" + url.QueryEscape(old), Header: apitest.Bearer(apitest.OperatorToken)}); w.Code != 200 {
+		if w := r.Do(apitest.Request{Method: "GET", Path: "/realm-config/sojourn/" + what + "?realm=" + url.QueryEscape(old), Header: apitest.Bearer(apitest.OperatorToken)}); w.Code != 200 {
 			t.Errorf("%s: %d %s", what, w.Code, w.Body)
 		}
 	}

@@ -12,90 +12,95 @@ import (
 	"sojourn/internal/amjson"
 )
 
-// Members are the members of the cluster; a member alone lists itself.
+// Members lists and changes the members of the cluster. A single server lists only itself.
 type Members interface {
-	// Members lists all that are configured or were heard of, in any order. It
-	// answers without a leader as well: what is not known then is left out.
+	// Members returns all configured or discovered members, in no particular order. It also works
+	// without a raft leader, and then omits the fields that are unknown.
 	Members(ctx context.Context) ([]wire.ClusterMember, error)
-	// Remove takes a member out of the configuration for good and returns when
-	// that is committed; Promote gives it a vote. ErrNoMember is certain absence,
-	// an *api.ConflictError says why it must not be done.
+	// Remove permanently removes a member from the raft configuration and returns once the change
+	// is committed. Promote makes a member a voter. Both return ErrNoMember for an unknown ID, and
+	// an *api.ConflictError if the change is unsafe.
 	Remove(ctx context.Context, id string) error
 	Promote(ctx context.Context, id string) error
 }
 
-// ErrNoMember says that no member has an id.
+// ErrNoMember is the 404 error for an unknown member ID.
 var ErrNoMember = api.Error{Status: http.StatusNotFound, Message: "No such member: list the members with sojourn members"}
 
-// members lists by name. Without a filter, all are meant.
-func (c Cluster) members(r *api.Request) error {
-	all, err := c.Members.Members(r.Context())
+// listMembers responds with the cluster's members, sorted by name. The _queryFilter parameter is
+// optional.
+func (c Cluster) listMembers(r *api.Request) error {
+	members, err := c.Members.Members(r.Context())
 	if err != nil {
 		return err
 	}
-	slices.SortFunc(all, func(a, b wire.ClusterMember) int {
+	slices.SortFunc(members, func(a, b wire.ClusterMember) int {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID))
 	})
-	r.Query = cmp.Or(r.Query, everything)
-	return list(r, all)
+	r.Query = cmp.Or(r.Query, matchAllQuery)
+	return writeItems(r, members)
 }
 
-// everything is the query of those who leave the filter out.
-const everything = "_queryFilter=true"
+// matchAllQuery is the default query string for lists whose _queryFilter is optional.
+const matchAllQuery = "_queryFilter=true"
 
-func list[T any](r *api.Request, all []T) error {
-	bodies := make([][]byte, len(all))
-	for i, one := range all {
+// writeItems encodes items as JSON and responds with those that match the request's _queryFilter.
+func writeItems[T any](r *api.Request, items []T) error {
+	bodies := make([][]byte, len(items))
+	for i, item := range items {
 		var err error
-		if bodies[i], err = amjson.Marshal(one); err != nil {
+		if bodies[i], err = amjson.Marshal(item); err != nil {
 			return err
 		}
 	}
-	return api.AnswerList(r, bodies)
+	return api.WriteList(r, bodies)
 }
 
-func memberAction(do func(context.Context, string) error) func(*api.Request) error {
+// memberAction returns a handler that calls action with the member ID from the URL path.
+func memberAction(action func(context.Context, string) error) func(*api.Request) error {
 	return func(r *api.Request) error {
-		if err := do(r.Context(), api.ResourceName(r)); err != nil {
+		if err := action(r.Context(), api.ResourceName(r)); err != nil {
 			return err
 		}
-		return api.Success(r)
+		return api.WriteSuccess(r)
 	}
 }
 
-// Keys are the keys that the cluster signs and encrypts with.
+// Keys lists and rotates the cluster's signing and encryption keys.
 type Keys interface {
-	// Keys lists the rings.
+	// Keys returns the key ring of each purpose.
 	Keys(ctx context.Context) ([]wire.KeyRing, error)
-	// Rotate makes new generations of the purposes, of all for none, and returns
-	// their rings when every member uses them. Those before are accepted for keep;
-	// nil is for as long as what they protect may live. An *api.ConflictError says
-	// why it was not done.
+	// Rotate creates a new key for each of the purposes, or for all if purposes is empty, and
+	// returns their key rings once every member uses the new keys. Old keys stay valid for keep, or
+	// for the maximum lifetime of their tokens if keep is nil. An *api.ConflictError explains a
+	// refused rotation.
 	Rotate(ctx context.Context, purposes []string, keep *time.Duration) ([]wire.KeyRing, error)
 }
 
-func (c Cluster) keys(r *api.Request) error {
-	all, err := c.Keys.Keys(r.Context())
+func (c Cluster) listKeys(r *api.Request) error {
+	rings, err := c.Keys.Keys(r.Context())
 	if err != nil {
 		return err
 	}
-	r.Query = cmp.Or(r.Query, everything)
-	return list(r, all)
+	r.Query = cmp.Or(r.Query, matchAllQuery)
+	return writeItems(r, rings)
 }
 
-func (c Cluster) rotate(r *api.Request) error {
+// rotateKeys rotates the keys that the request body names and responds with their updated key
+// rings.
+func (c Cluster) rotateKeys(r *api.Request) error {
 	body, err := r.Body()
 	if err != nil {
 		return err
 	}
-	in, err := wire.DecodeKeyRotation(body)
+	req, err := wire.DecodeKeyRotation(body)
 	if err != nil {
 		return api.BadRequest(err.Error())
 	}
-	all, err := c.Keys.Rotate(r.Context(), in.Purposes, in.Keep)
+	rings, err := c.Keys.Rotate(r.Context(), req.Purposes, req.Keep)
 	if err != nil {
 		return err
 	}
-	r.Query = everything
-	return list(r, all)
+	r.Query = matchAllQuery
+	return writeItems(r, rings)
 }

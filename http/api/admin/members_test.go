@@ -26,29 +26,29 @@ func TestMembers(t *testing.T) {
 		done = `{"success":true}`
 	)
 	r := apitest.New(t)
-	as := func(method, path string) apitest.Asked {
-		return apitest.Asked{Method: method, Path: path, Header: apitest.Bearer(apitest.OperatorToken)}
+	as := func(method, path string) apitest.Request {
+		return apitest.Request{Method: method, Path: path, Header: apitest.Bearer(apitest.OperatorToken)}
 	}
-	r.Want("all, by name", as("GET", path), 200, `{"result":[`+one+","+three+","+two+`],"resultCount":3`+tail)
-	r.Want("filtered", as("GET", path+"?_queryFilter=state+eq+%22dead%22"), 200, `{"result":[`+three+`],"resultCount":1`+tail)
-	r.Want("bad filter", as("GET", path+"?_queryFilter=x"), 400, `{"code":400,"reason":"Bad Request","message":"The _queryFilter is invalid: x (at byte 1: \"\" is not a comparison operator)"}`)
-	r.Want("one alone", as("GET", path+"/a1"), 405, `{"code":405,"reason":"Method Not Allowed","message":"Method Not Allowed"}`)
-	r.Want("no action", as("POST", path+"/a1"), 400, `{"code":400,"reason":"Bad Request","message":"The _action parameter is missing"}`)
-	r.Want("another action", as("POST", path+"/a1?_action=demote"), 501, `{"code":501,"reason":"Not Implemented","message":"Action demote not implemented for this resource"}`)
+	r.Expect("all, by name", as("GET", path), 200, `{"result":[`+one+","+three+","+two+`],"resultCount":3`+tail)
+	r.Expect("filtered", as("GET", path+"?_queryFilter=state+eq+%22dead%22"), 200, `{"result":[`+three+`],"resultCount":1`+tail)
+	r.Expect("bad filter", as("GET", path+"?_queryFilter=x"), 400, `{"code":400,"reason":"Bad Request","message":"The _queryFilter is invalid: x (at byte 1: \"\" is not a comparison operator)"}`)
+	r.Expect("one alone", as("GET", path+"/a1"), 405, `{"code":405,"reason":"Method Not Allowed","message":"Method Not Allowed"}`)
+	r.Expect("no action", as("POST", path+"/a1"), 400, `{"code":400,"reason":"Bad Request","message":"The _action parameter is missing"}`)
+	r.Expect("another action", as("POST", path+"/a1?_action=demote"), 501, `{"code":501,"reason":"Not Implemented","message":"Action demote not implemented for this resource"}`)
 	for _, action := range []string{"remove", "promote"} {
-		r.Want(action+" nobody", as("POST", path+"/zz?_action="+action), 404, `{"code":404,"reason":"Not Found","message":"No such member: list the members with sojourn members"}`)
+		r.Expect(action+" nobody", as("POST", path+"/zz?_action="+action), 404, `{"code":404,"reason":"Not Found","message":"No such member: list the members with sojourn members"}`)
 	}
-	r.Want("remove without a quorum", as("POST", path+"/a1?_action=remove"), 409, `{"code":409,"reason":"Conflict","message":"1 of 2 voters would be alive: no quorum"}`)
-	r.Want("promote", as("POST", path+"/c3?_action=promote"), 200, done)
-	r.Want("promoted", as("GET", path+"?_queryFilter=name+eq+%22three%22+and+voter+eq+%22true%22"), 200,
+	r.Expect("remove without a quorum", as("POST", path+"/a1?_action=remove"), 409, `{"code":409,"reason":"Conflict","message":"1 of 2 voters would be alive: no quorum"}`)
+	r.Expect("promote", as("POST", path+"/c3?_action=promote"), 200, done)
+	r.Expect("promoted", as("GET", path+"?_queryFilter=name+eq+%22three%22+and+voter+eq+%22true%22"), 200,
 		`{"result":[`+three[:len(`{"_id":"c3","member":"","name":"three","address":"","http":"","voter":`)]+
 			`true`+three[len(`{"_id":"c3","member":"","name":"three","address":"","http":"","voter":false`):]+`],"resultCount":1`+tail)
-	r.Want("remove", as("POST", path+"/c3?_action=remove"), 200, done)
-	r.Want("remove again", as("POST", path+"/c3?_action=remove"), 404, `{"code":404,"reason":"Not Found","message":"No such member: list the members with sojourn members"}`)
+	r.Expect("remove", as("POST", path+"/c3?_action=remove"), 200, done)
+	r.Expect("remove again", as("POST", path+"/c3?_action=remove"), 404, `{"code":404,"reason":"Not Found","message":"No such member: list the members with sojourn members"}`)
 
 	r.Members.Fail = &unavailable.Error{Reason: "no leader", RetryAfter: 1500 * time.Millisecond}
-	for _, a := range []apitest.Asked{as("GET", path), as("POST", path+"/b2?_action=remove"), as("POST", path+"/b2?_action=promote")} {
-		w := r.Ask(a)
+	for _, a := range []apitest.Request{as("GET", path), as("POST", path+"/b2?_action=remove"), as("POST", path+"/b2?_action=promote")} {
+		w := r.Do(a)
 		if w.Code != 503 || w.Header().Get("Retry-After") != "2" {
 			t.Errorf("%s %s without a leader: %d, Retry-After %q", a.Method, a.Path, w.Code, w.Header().Get("Retry-After"))
 		}
@@ -60,7 +60,7 @@ func TestMembersStandAlone(t *testing.T) {
 	const path = "/global-config/sojourn/members"
 	var rooms apitest.Config
 	r := apitest.New(t, func(c *apitest.Config) { c.Ops.Members = nil })
-	if w := r.Ask(apitest.Asked{Method: "GET", Path: path, Header: apitest.Bearer(apitest.OperatorToken)}); w.Code != 404 {
+	if w := r.Do(apitest.Request{Method: "GET", Path: path, Header: apitest.Bearer(apitest.OperatorToken)}); w.Code != 404 {
 		t.Errorf("without members: %d", w.Code)
 	}
 	r = apitest.New(t, func(c *apitest.Config) { rooms = *c })
@@ -69,7 +69,7 @@ func TestMembersStandAlone(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.Handler = alone
-	if w := r.Ask(apitest.Asked{Method: "GET", Path: path, Header: apitest.Bearer(apitest.OperatorToken)}); w.Code != 200 {
+	if w := r.Do(apitest.Request{Method: "GET", Path: path, Header: apitest.Bearer(apitest.OperatorToken)}); w.Code != 200 {
 		t.Errorf("with members alone: %d", w.Code)
 	}
 }
@@ -90,7 +90,7 @@ func TestReadySaysWhy(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := apitest.New(t, func(c *apitest.Config) { c.Ops.Health = condition{tc.live, tc.ready} })
-			w := r.Ask(apitest.Asked{Method: "GET", Path: "/health/ready"})
+			w := r.Do(apitest.Request{Method: "GET", Path: "/health/ready"})
 			if w.Code != http.StatusServiceUnavailable || w.Body.String() != tc.body || w.Header().Get("Cache-Control") != "no-store" {
 				t.Errorf("%d %v %s", w.Code, w.Header(), w.Body)
 			}

@@ -13,34 +13,36 @@ import (
 	"sojourn/internal/realm"
 )
 
-// nodes are those of a realm. Their paths name a type as well, which must be theirs.
-func (c Config) nodes() documents {
-	return documents{Config: c, kind: realm.KindNode, show: c.showNode, read: c.newNode}
+// nodeHandler returns the handler for a realm's journey nodes. A node's URL includes its type,
+// which must match the stored node.
+func (c Config) nodeHandler() documentHandler {
+	return documentHandler{Config: c, kind: realm.KindNode, render: c.renderNode, parse: c.parseNode}
 }
 
-func (c Config) readNode(r *api.Request) error {
-	d, err := c.nodeDocument(r)
-	return c.nodes().shown(r, d, err)
+func (c Config) getNode(r *api.Request) error {
+	d, err := c.findNodeDocument(r)
+	return c.nodeHandler().writeDocument(r, d, err)
 }
 
 func (c Config) deleteNode(r *api.Request) error {
-	p, err := api.Precondition(r)
+	p, err := api.ParsePrecondition(r)
 	if err != nil {
 		return err
 	}
-	if _, err := c.nodeDocument(r); err != nil {
+	if _, err := c.findNodeDocument(r); err != nil {
 		return err
 	}
 	d, err := c.Documents.DeleteDocument(r.Context(), realm.KindNode, r.Realm, api.ResourceName(r), p)
-	return c.nodes().shown(r, d, err)
+	return c.nodeHandler().writeDocument(r, d, err)
 }
 
-// typeOf is the type that the path names: the part after "nodes".
-func typeOf(r *api.Request) string { return r.Path[3] }
+// nodeTypeFromPath returns the node type in the request's URL, which is the path segment after
+// "nodes".
+func nodeTypeFromPath(r *api.Request) string { return r.Path[3] }
 
-// showNode is a stored node as AM shows it, its outcomes included. Those of a
-// page are those of its last child, which is looked up.
-func (c Config) showNode(r *api.Request, d realm.Document) (json.RawMessage, error) {
+// renderNode converts a stored node to PingAM's JSON format, including its outcomes. Secrets are
+// omitted unless the request asks for them.
+func (c Config) renderNode(r *api.Request, d realm.Document) (json.RawMessage, error) {
 	n, err := tree.DecodeNode(d.Body)
 	if err != nil {
 		return nil, err
@@ -60,12 +62,14 @@ func (c Config) showNode(r *api.Request, d realm.Document) (json.RawMessage, err
 	return api.WithMeta(raw, d.ID, d.Rev, nil)
 }
 
+// describeNode returns a node's description, including its outcomes. A page node has the outcomes
+// of its last child, so that child is loaded from the store.
 func (c Config) describeNode(r *api.Request, n tree.Config) (tree.Description, error) {
 	set := tree.Set{Realm: r.Realm, Nodes: map[tree.NodeID]tree.Config{}}
 	if tree.BaseType(n.Type) == tree.PageType {
 		if children, err := tree.Children(n); err == nil && len(children) > 0 {
 			last := children[len(children)-1].ID
-			child, err := c.storedNode(r, string(last))
+			child, err := c.loadNode(r, string(last))
 			if err != nil && !errors.Is(err, realm.ErrNoDocument) {
 				return tree.Description{}, err
 			}
@@ -78,7 +82,8 @@ func (c Config) describeNode(r *api.Request, n tree.Config) (tree.Description, e
 	return description, nil
 }
 
-func (c Config) storedNode(r *api.Request, id string) (tree.Config, error) {
+// loadNode reads and decodes the node with the given ID from the request's realm.
+func (c Config) loadNode(r *api.Request, id string) (tree.Config, error) {
 	d, err := c.Documents.Document(r.Context(), realm.KindNode, r.Realm, id)
 	if err != nil {
 		return tree.Config{}, err
@@ -88,23 +93,26 @@ func (c Config) storedNode(r *api.Request, id string) (tree.Config, error) {
 	return n, err
 }
 
-// nodeDocument finds the node that the path names, of the type that it names.
-func (c Config) nodeDocument(r *api.Request) (realm.Document, error) {
+// findNodeDocument returns the stored node that the URL names. A node whose type differs from the
+// type in the URL counts as not found.
+func (c Config) findNodeDocument(r *api.Request) (realm.Document, error) {
 	d, err := c.Documents.Document(r.Context(), realm.KindNode, r.Realm, api.ResourceName(r))
-	if err == nil && typeOfNode(d) != tree.BaseType(typeOf(r)) {
+	if err == nil && storedNodeType(d) != tree.BaseType(nodeTypeFromPath(r)) {
 		err = realm.ErrNoDocument
 	}
 	if errors.Is(err, realm.ErrNoDocument) {
-		if _, known := c.NodeTypes.Type(typeOf(r)); !known {
-			return d, noNodeType(r)
+		if _, known := c.NodeTypes.Type(nodeTypeFromPath(r)); !known {
+			return d, nodeTypeNotFound(r)
 		}
 	}
 	return d, err
 }
 
-func noNodeType(r *api.Request) error { return api.NotFound(strings.Join(r.Path[3:], "/")) }
+func nodeTypeNotFound(r *api.Request) error { return api.NotFound(strings.Join(r.Path[3:], "/")) }
 
-func typeOfNode(d realm.Document) string {
+// storedNodeType returns the base type name of a stored node, or "" if the document cannot be
+// decoded.
+func storedNodeType(d realm.Document) string {
 	n, err := tree.DecodeNode(d.Body)
 	if err != nil {
 		return ""
@@ -112,48 +120,49 @@ func typeOfNode(d realm.Document) string {
 	return tree.BaseType(n.Type)
 }
 
-func (c Config) nodesOfType(r *api.Request) error {
-	if _, known := c.NodeTypes.Type(typeOf(r)); !known {
-		return noNodeType(r)
+func (c Config) listNodesOfType(r *api.Request) error {
+	if _, known := c.NodeTypes.Type(nodeTypeFromPath(r)); !known {
+		return nodeTypeNotFound(r)
 	}
-	return c.listNodes(r, tree.BaseType(typeOf(r)))
+	return c.listNodes(r, tree.BaseType(nodeTypeFromPath(r)))
 }
 
-func (c Config) allNodes(r *api.Request) error { return c.listNodes(r, "") }
+func (c Config) listAllNodes(r *api.Request) error { return c.listNodes(r, "") }
 
-func (c Config) listNodes(r *api.Request, kind string) error {
+// listNodes responds with the realm's nodes of one type, or with all nodes if typeName is empty.
+func (c Config) listNodes(r *api.Request, typeName string) error {
 	documents, err := c.Documents.Documents(r.Context(), realm.KindNode, r.Realm)
 	if err != nil {
 		return err
 	}
 	var bodies [][]byte
 	for _, d := range documents {
-		if kind != "" && typeOfNode(d) != kind {
+		if typeName != "" && storedNodeType(d) != typeName {
 			continue
 		}
-		body, err := c.showNode(r, d)
+		body, err := c.renderNode(r, d)
 		if err != nil {
 			return err
 		}
 		bodies = append(bodies, body)
 	}
 	if r.HTTP.Method == http.MethodPost {
-		return api.AnswerResults(r, bodies)
+		return api.WriteResults(r, bodies)
 	}
-	return api.AnswerList(r, bodies)
+	return api.WriteList(r, bodies)
 }
 
-// newNode reads a request's body as a node of the path's type. Attributes that the
-// type does not have are kept; what it has must be sound.
-func (c Config) newNode(r *api.Request, id string) (realm.Document, error) {
+// parseNode validates the request body as a node of the type in the URL, and returns the document
+// to store. Attributes that the type does not define are kept without validation.
+func (c Config) parseNode(r *api.Request, id string) (realm.Document, error) {
 	body, err := r.Body()
 	if err != nil {
 		return realm.Document{}, err
 	}
-	kind := typeOf(r)
-	known, ok := c.NodeTypes.Type(kind)
+	typeName := nodeTypeFromPath(r)
+	nodeType, ok := c.NodeTypes.Type(typeName)
 	if !ok {
-		return realm.Document{}, noNodeType(r)
+		return realm.Document{}, nodeTypeNotFound(r)
 	}
 	n, err := tree.DecodeNode(body)
 	if err != nil {
@@ -172,12 +181,12 @@ func (c Config) newNode(r *api.Request, id string) (realm.Document, error) {
 	if len(r.Path) == 6 {
 		n.Version = r.Path[4]
 	}
-	n.ID, n.Type = tree.NodeID(id), kind
+	n.ID, n.Type = tree.NodeID(id), typeName
 	if d, _ := c.NodeTypes.Describe(n); len(d.Errors) > 0 {
 		attribute, detail, _ := strings.Cut(d.Errors[0], ": ")
 		return realm.Document{}, api.InvalidAttribute(attribute, detail)
 	}
-	raw, err := tree.EncodeNode(n, known.Title)
+	raw, err := tree.EncodeNode(n, nodeType.Title)
 	if err != nil {
 		return realm.Document{}, err
 	}
@@ -185,7 +194,9 @@ func (c Config) newNode(r *api.Request, id string) (realm.Document, error) {
 	return realm.Document{Kind: realm.KindNode, Realm: r.Realm, ID: id, Body: stored}, err
 }
 
-func (c Config) nodeOutcomes(r *api.Request) error {
+// listNodeOutcomes responds with the outcomes that a node would have with the configuration in the
+// request body.
+func (c Config) listNodeOutcomes(r *api.Request) error {
 	body, err := r.Body()
 	if err != nil {
 		return err
@@ -197,10 +208,10 @@ func (c Config) nodeOutcomes(r *api.Request) error {
 	if err != nil {
 		return definitionError(err)
 	}
-	if _, known := c.NodeTypes.Type(typeOf(r)); !known {
-		return noNodeType(r)
+	if _, known := c.NodeTypes.Type(nodeTypeFromPath(r)); !known {
+		return nodeTypeNotFound(r)
 	}
-	n.Type = typeOf(r)
+	n.Type = nodeTypeFromPath(r)
 	description, err := c.describeNode(r, n)
 	if err != nil {
 		return err
@@ -209,29 +220,30 @@ func (c Config) nodeOutcomes(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	var shown struct {
+	var rendered struct {
 		Outcomes json.RawMessage `json:"_outcomes"`
 	}
-	if err := json.Unmarshal(raw, &shown); err != nil {
+	if err := json.Unmarshal(raw, &rendered); err != nil {
 		return err
 	}
-	return r.Answer(append(r.Buf[:0], shown.Outcomes...))
+	return r.WriteOK(append(r.Buf[:0], rendered.Outcomes...))
 }
 
-// nodeVersions tells the versions that a type has: one, so far.
-func (c Config) nodeVersions(r *api.Request) error {
-	if _, known := c.NodeTypes.Type(typeOf(r)); !known {
-		return noNodeType(r)
+// listNodeVersions responds with the versions of a node type. Every type currently has only version
+// 1.0.
+func (c Config) listNodeVersions(r *api.Request) error {
+	if _, known := c.NodeTypes.Type(nodeTypeFromPath(r)); !known {
+		return nodeTypeNotFound(r)
 	}
-	return r.Answer(append(r.Buf[:0], `[{"version":"1.0","changelog":""}]`...))
+	return r.WriteOK(append(r.Buf[:0], `[{"version":"1.0","changelog":""}]`...))
 }
 
 type (
-	items struct {
+	schemaItems struct {
 		Type string `json:"type"`
 	}
-	patterns map[string]items
-	options  struct {
+	schemaPatterns map[string]schemaItems
+	schemaOptions  struct {
 		Titles []string `json:"enum_titles"`
 	}
 )

@@ -9,24 +9,25 @@ import (
 	"sojourn/internal/realm"
 )
 
-// includesSecrets reports whether a request asks for the secrets of nodes. Without that,
-// responses have null for them, as in AM, so that frodo's exports contain none.
+// includesSecrets reports whether the request asks for nodes' secret attributes. By default they
+// are returned as null, as in PingAM, so that exports by the frodo tool contain no secrets.
 func includesSecrets(r *api.Request) bool { return r.Query.Get("includeSecrets") == "true" }
 
 // putNode stores a node, and keeps the stored secrets that the request omits.
 func (c Config) putNode(r *api.Request) error {
-	sent, err := c.newNode(r, api.ResourceName(r))
+	sent, err := c.parseNode(r, api.ResourceName(r))
 	if err != nil {
 		return err
 	}
-	d, created, err := c.amend(r, sent, func(stored json.RawMessage) (json.RawMessage, error) { return c.keepNodeSecrets(r, sent, stored) })
+	d, created, err := c.updateDocument(r, sent, func(stored json.RawMessage) (json.RawMessage, error) { return c.keepNodeSecrets(r, sent, stored) })
 	if err != nil {
 		return err
 	}
-	return c.nodes().written(r, d, created, "")
+	return c.nodeHandler().writeSaved(r, d, created, "")
 }
 
-// keepJourneySecrets gives the nodes among documents the stored secrets that they omit.
+// keepJourneySecrets copies stored secrets into the node documents that omit them, so that
+// importing an export without secrets does not erase them. It modifies documents in place.
 func (c Config) keepJourneySecrets(r *api.Request, documents []realm.Document) error {
 	for i, d := range documents {
 		if d.Kind != realm.KindNode {
@@ -46,6 +47,8 @@ func (c Config) keepJourneySecrets(r *api.Request, documents []realm.Document) e
 	return nil
 }
 
+// keepNodeSecrets returns the body of the node document d with omitted secrets copied from the
+// stored version. It logs a warning for secrets that cannot be kept.
 func (c Config) keepNodeSecrets(r *api.Request, d realm.Document, stored json.RawMessage) (json.RawMessage, error) {
 	body, dropped, err := c.NodeTypes.KeepDocumentSecrets(d.Body, stored)
 	if len(dropped) > 0 {

@@ -7,7 +7,7 @@ import (
 	"sojourn/internal/amjson"
 )
 
-type shownNodeType struct {
+type nodeTypeResponse struct {
 	ID         string   `json:"_id"`
 	Name       string   `json:"name"`
 	Collection bool     `json:"collection"`
@@ -18,65 +18,66 @@ type shownNodeType struct {
 	Help string `json:"help"`
 }
 
-func showNodeType(t *node.Type) shownNodeType {
-	shown := shownNodeType{ID: t.Name, Name: t.Title, Collection: true, Tags: []string{}, Help: t.Help.Purpose}
-	shown.Metadata.Tags = []string{}
-	return shown
+func newNodeTypeResponse(t *node.Type) nodeTypeResponse {
+	resp := nodeTypeResponse{ID: t.Name, Name: t.Title, Collection: true, Tags: []string{}, Help: t.Help.Purpose}
+	resp.Metadata.Tags = []string{}
+	return resp
 }
 
-func (c Config) nodeTypes(r *api.Request) error {
-	shown := []shownNodeType{}
+func (c Config) listNodeTypes(r *api.Request) error {
+	resp := []nodeTypeResponse{}
 	for _, t := range c.NodeTypes.Types() {
-		if !t.AllowsExtraAttributes { // which stands for the types of others
-			shown = append(shown, showNodeType(t))
+		if !t.AllowsExtraAttributes { // skip the generic type that represents all Node Designer types
+			resp = append(resp, newNodeTypeResponse(t))
 		}
 	}
-	return api.AnswerJSON(r, map[string]any{"result": shown})
+	return api.WriteJSON(r, map[string]any{"result": resp})
 }
 
-func (c Config) nodeType(r *api.Request) error {
-	t, ok := c.NodeTypes.Type(typeOf(r))
+func (c Config) getNodeType(r *api.Request) error {
+	t, ok := c.NodeTypes.Type(nodeTypeFromPath(r))
 	if !ok {
-		return noNodeType(r)
+		return nodeTypeNotFound(r)
 	}
-	return api.AnswerJSON(r, showNodeType(t))
+	return api.WriteJSON(r, newNodeTypeResponse(t))
 }
 
-// property is one attribute in a node type's JSON schema.
-type property struct {
-	Title       string   `json:"title"`
-	Description string   `json:"description"`
-	Order       int      `json:"propertyOrder"`
-	Type        string   `json:"type"`
-	Items       *items   `json:"items,omitempty"`
-	Patterns    patterns `json:"patternProperties,omitempty"`
-	Default     any      `json:"default,omitempty"`
-	Required    bool     `json:"required"`
-	Example     string   `json:"exampleValue"`
-	Enum        []string `json:"enum,omitempty"`
-	Options     *options `json:"options,omitempty"`
+// schemaProperty describes one attribute in a node type's JSON schema.
+type schemaProperty struct {
+	Title       string         `json:"title"`
+	Description string         `json:"description"`
+	Order       int            `json:"propertyOrder"`
+	Type        string         `json:"type"`
+	Items       *schemaItems   `json:"items,omitempty"`
+	Patterns    schemaPatterns `json:"patternProperties,omitempty"`
+	Default     any            `json:"default,omitempty"`
+	Required    bool           `json:"required"`
+	Example     string         `json:"exampleValue"`
+	Enum        []string       `json:"enum,omitempty"`
+	Options     *schemaOptions `json:"options,omitempty"`
 }
 
-func (c Config) nodeSchema(r *api.Request) error {
-	t, ok := c.NodeTypes.Type(typeOf(r))
+// getNodeSchema responds with the JSON schema of the attributes of the node type in the URL.
+func (c Config) getNodeSchema(r *api.Request) error {
+	t, ok := c.NodeTypes.Type(nodeTypeFromPath(r))
 	if !ok {
-		return noNodeType(r)
+		return nodeTypeNotFound(r)
 	}
-	fields, _ := c.NodeTypes.Schema(t.Name) // the type exists
+	fields, _ := c.NodeTypes.Schema(t.Name) // cannot fail, because the type was found above
 	b := append(r.Buf[:0], `{"type":"object","properties":{`...)
 	for i, f := range fields {
-		p := property{
+		p := schemaProperty{
 			Title: f.Title, Description: t.Help.Attributes[f.Name], Order: 100 * (i + 1),
 			Type: f.Type, Default: f.TemplateValue, Required: f.Required, Enum: f.Options,
 		}
 		switch f.Type {
 		case "array":
-			p.Items = &items{"string"}
+			p.Items = &schemaItems{"string"}
 		case "object":
-			p.Patterns = patterns{".*": {"string"}}
+			p.Patterns = schemaPatterns{".*": {"string"}}
 		}
 		if len(f.Options) > 0 {
-			p.Options = &options{f.Options}
+			p.Options = &schemaOptions{f.Options}
 		}
 		raw, err := amjson.Marshal(p)
 		if err != nil {
@@ -87,13 +88,14 @@ func (c Config) nodeSchema(r *api.Request) error {
 		}
 		b = append(append(wire.AppendString(b, f.Name), ':'), raw...)
 	}
-	return r.Answer(append(b, `}}`...))
+	return r.WriteOK(append(b, `}}`...))
 }
 
-func (c Config) nodeTemplate(r *api.Request) error {
-	template, ok := c.NodeTypes.Template(typeOf(r))
+// getNodeTemplate responds with the default attribute values of the node type in the URL.
+func (c Config) getNodeTemplate(r *api.Request) error {
+	template, ok := c.NodeTypes.Template(nodeTypeFromPath(r))
 	if !ok {
-		return noNodeType(r)
+		return nodeTypeNotFound(r)
 	}
-	return api.AnswerJSON(r, template)
+	return api.WriteJSON(r, template)
 }

@@ -12,82 +12,86 @@ import (
 	"sojourn/internal/realm"
 )
 
-// providers are the identity providers of a realm. AM keeps them by their types; a name is one provider's
-// alone, here as there, so only a write needs the type.
-func (c Config) providers() []api.Operation {
+// providerOperations returns the operations on a realm's external identity providers. The URL
+// includes the provider's type, as in PingAM, but names are unique across types, so only PUT uses
+// the type.
+func (c Config) providerOperations() []api.Operation {
 	const service = "services/SocialIdentityProviders"
-	k := documents{Config: c, kind: realm.KindIdentityProvider, show: showProvider}
+	h := documentHandler{Config: c, kind: realm.KindIdentityProvider, render: renderProvider}
 	return []api.Operation{
-		{Method: "GET", Path: service, Run: c.providerService},
-		{Method: "POST", Path: service, Action: "nextdescendents", Run: k.allProviders},
-		{Method: "GET", Path: service + "/{type}/{id}", Run: k.get},
-		{Method: "PUT", Path: service + "/{type}/{id}", Run: k.putProvider},
-		{Method: "DELETE", Path: service + "/{type}/{id}", Run: k.remove},
+		{Method: "GET", Path: service, Run: c.getProviderService},
+		{Method: "POST", Path: service, Action: "nextdescendents", Run: h.listProviders},
+		{Method: "GET", Path: service + "/{type}/{id}", Run: h.get},
+		{Method: "PUT", Path: service + "/{type}/{id}", Run: h.putProvider},
+		{Method: "DELETE", Path: service + "/{type}/{id}", Run: h.remove},
 	}
 }
 
-// providerService is always there.
-func (c Config) providerService(r *api.Request) error {
-	return r.Answer(append(wire.AppendString(append(r.Buf[:0], `{"_id":"","enabled":true,"defaultRedirectURI":`...), c.ReturnTo), '}'))
+// getProviderService responds with PingAM's SocialIdentityProviders service, which in Sojourn
+// always exists and is enabled.
+func (c Config) getProviderService(r *api.Request) error {
+	return r.WriteOK(append(wire.AppendString(append(r.Buf[:0], `{"_id":"","enabled":true,"defaultRedirectURI":`...), c.DefaultRedirectURI), '}'))
 }
 
-func showProvider(_ *api.Request, d realm.Document) (json.RawMessage, error) {
-	shown, err := realm.RedactProvider(d.Body)
+// renderProvider converts a stored identity provider to PingAM's JSON format.
+func renderProvider(_ *api.Request, d realm.Document) (json.RawMessage, error) {
+	rendered, err := realm.RedactProvider(d.Body)
 	if err != nil {
 		return nil, err
 	}
-	if named, _ := wire.Member(shown, "transform"); named == "" || named == realm.Unset { // frodo reads one, whatever it is
-		shown = merged(shown, []byte(`{"transform":"`+script.DefaultProfileScriptID+`"}`))
+	if transform, _ := wire.Member(rendered, "transform"); transform == "" || transform == realm.Unset { // the frodo tool expects every provider to name a transform script
+		rendered = applyMergePatch(rendered, []byte(`{"transform":"`+script.DefaultProfileScriptID+`"}`))
 	}
-	return api.WithMeta(shown, d.ID, d.Rev, nil)
+	return api.WithMeta(rendered, d.ID, d.Rev, nil)
 }
 
-func (k documents) allProviders(r *api.Request) error {
-	all, err := k.Documents.Documents(r.Context(), k.kind, r.Realm)
+func (h documentHandler) listProviders(r *api.Request) error {
+	all, err := h.Documents.Documents(r.Context(), h.kind, r.Realm)
 	bodies := make([][]byte, len(all))
 	for i := 0; err == nil && i < len(all); i++ {
-		bodies[i], err = showProvider(r, all[i])
+		bodies[i], err = renderProvider(r, all[i])
 	}
 	if err != nil {
 		return err
 	}
-	return api.AnswerResults(r, bodies)
+	return api.WriteResults(r, bodies)
 }
 
-func (k documents) putProvider(r *api.Request) error {
+func (h documentHandler) putProvider(r *api.Request) error {
 	body, err := r.Body()
 	if err != nil {
 		return err
 	}
-	members, err := amjson.Object(body)
-	if err != nil || members == nil {
+	fields, err := amjson.Object(body)
+	if err != nil || fields == nil {
 		return api.ErrNotJSON
 	}
 	typ := r.Path[len(r.Path)-2]
-	if members["_type"], err = amjson.Marshal(api.ResourceType{ID: typ, Name: typ, Collection: true}); err != nil {
+	if fields["_type"], err = amjson.Marshal(api.ResourceType{ID: typ, Name: typ, Collection: true}); err != nil {
 		return err
 	}
-	if body, err = amjson.Marshal(members); err != nil {
+	if body, err = amjson.Marshal(fields); err != nil {
 		return err
 	}
-	d := realm.Document{Kind: k.kind, Realm: r.Realm, ID: api.ResourceName(r)}
-	d, made, err := k.amend(r, d, func(now json.RawMessage) (json.RawMessage, error) {
-		return realm.PrepareProviderForStorage(d.ID, body, now)
+	d := realm.Document{Kind: h.kind, Realm: r.Realm, ID: api.ResourceName(r)}
+	d, created, err := h.updateDocument(r, d, func(current json.RawMessage) (json.RawMessage, error) {
+		return realm.PrepareProviderForStorage(d.ID, body, current)
 	})
 	if err != nil {
 		return err
 	}
-	return k.written(r, d, made, "")
+	return h.writeSaved(r, d, created, "")
 }
 
-// newProviders are those that came with a journey and that the realm lacks. Its own stay as they are: a journey
-// that comes from a rehearsal must not send everybody there.
-func (c Config) newProviders(r *api.Request, j tree.Journey) ([]realm.Document, error) {
+// missingProviders returns the identity providers of an imported journey that the realm does not
+// have yet. Existing providers are never overwritten, so that a journey from a test environment
+// cannot redirect users to a test provider.
+func (c Config) missingProviders(r *api.Request, j tree.Journey) ([]realm.Document, error) {
 	if len(j.Providers) == 0 {
 		return nil, nil
 	}
-	has, err := c.Documents.Documents(r.Context(), realm.KindIdentityProvider, r.Realm)
+	existing, err := c.Documents.Documents(r.Context(), realm.KindIdentityProvider, r.Realm)
 	return slices.DeleteFunc(j.ProviderDocuments(r.Realm), func(d realm.Document) bool {
-		return slices.ContainsFunc(has, func(own realm.Document) bool { return own.ID == d.ID })
+		return slices.ContainsFunc(existing, func(other realm.Document) bool { return other.ID == d.ID })
 	}), err
 }

@@ -14,7 +14,7 @@ func TestRealmNames(t *testing.T) {
 	create := func(name, body string, status int) apitest.Step {
 		return apitest.Step{Name: name, Method: "POST", Path: path + "?_action=create", Body: body, Status: status}
 	}
-	r.Steps(t, []apitest.Step{
+	r.RunSteps(t, []apitest.Step{
 		{
 			Name: "the first", Method: "POST", Path: path + "?_action=create", Body: `{"name":"beta","aliases":["customers","Beta.example.com"]}`,
 			Status: 201, Location: "/am/json" + path + "/L2JldGE",

@@ -20,29 +20,32 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// realms are the list of realms, and what all have in common.
-func (c Config) realms() []api.Operation {
+// realmOperations returns the global-config operations that list, create, update, delete and
+// restore realms.
+func (c Config) realmOperations() []api.Operation {
 	return []api.Operation{
-		{Method: "GET", Path: "authentication/authenticationtrees", Run: treeDefaults},
-		{Method: "GET", Path: "realms", Access: api.Reader, Run: c.queryRealms},
+		{Method: "GET", Path: "authentication/authenticationtrees", Run: getTreeDefaults},
+		{Method: "GET", Path: "realms", Access: api.Reader, Run: c.listRealms},
 		{Method: "POST", Path: "realms", Action: "create", Run: c.createRealm},
-		{Method: "GET", Path: "realms/{id}", Run: c.readRealm},
+		{Method: "GET", Path: "realms/{id}", Run: c.getRealm},
 		{Method: "PUT", Path: "realms/{id}", Run: c.putRealm},
 		{Method: "DELETE", Path: "realms/{id}", Run: c.deleteRealm},
 		{Method: "POST", Path: "sojourn/backup", Action: "restoreRealm", Run: c.restoreRealm},
 	}
 }
 
-func treeDefaults(r *api.Request) error {
+// getTreeDefaults responds with PingAM's global journey configuration, which is always empty in
+// Sojourn.
+func getTreeDefaults(r *api.Request) error {
 	kind := api.ResourceType{ID: "EMPTY", Name: "Authentication Trees Configuration"}
 	body, err := api.WithMeta(json.RawMessage("{}"), "", wire.Rev(nil), kind)
 	if err != nil {
 		return err
 	}
-	return api.Show(r, body, wire.Rev(nil))
+	return api.WriteResource(r, body, wire.Rev(nil))
 }
 
-// realmBody is a realm as AM's API has it. ParentPath is nil for the top level.
+// realmBody is the JSON form of a realm in PingAM's API. ParentPath is nil for the top-level realm.
 type realmBody struct {
 	ParentPath *string  `json:"parentPath"`
 	Active     *bool    `json:"active"`
@@ -50,10 +53,12 @@ type realmBody struct {
 	Aliases    []string `json:"aliases"`
 }
 
-// realmID is AM's id of a realm: its path in base64.
+// realmID returns PingAM's ID for a realm, which is its path in base64url.
 func realmID(n realm.Name) string { return base64.RawURLEncoding.EncodeToString([]byte(n)) }
 
-func realmOfPath(r *api.Request) (realm.Name, error) {
+// realmFromURL decodes the realm ID in the last path segment and returns the realm's canonical
+// name. A malformed ID results in realm.ErrNoDocument.
+func realmFromURL(r *api.Request) (realm.Name, error) {
 	raw, err := base64.RawURLEncoding.DecodeString(strings.TrimRight(api.ResourceName(r), "="))
 	if err != nil {
 		return "", realm.ErrNoDocument
@@ -62,24 +67,25 @@ func realmOfPath(r *api.Request) (realm.Name, error) {
 	if err != nil || string(name) != string(raw) {
 		return "", realm.ErrNoDocument
 	}
-	return r.StoredRealm(name)
+	return r.CanonicalRealm(name)
 }
 
-// rootDocument stands for the top level, which is stored nowhere.
+// rootDocument returns a synthetic document for the top-level realm, which is not stored.
 func rootDocument() realm.Document {
 	body := json.RawMessage(`{"active":true,"aliases":[],"name":"/","parentPath":null}`)
 	return realm.Document{Kind: realm.KindRealm, Realm: realm.Root, ID: string(realm.Root), Body: body, Rev: wire.Rev(body)}
 }
 
-// asRealms answers with documents of realms.
-func (c Config) asRealms() documents {
-	return documents{Config: c, kind: realm.KindRealm, show: func(_ *api.Request, d realm.Document) (json.RawMessage, error) {
+// realmHandler returns a documentHandler that renders realm documents with PingAM's realm IDs.
+func (c Config) realmHandler() documentHandler {
+	return documentHandler{Config: c, kind: realm.KindRealm, render: func(_ *api.Request, d realm.Document) (json.RawMessage, error) {
 		return api.WithMeta(d.Body, realmID(realm.Name(d.ID)), d.Rev, nil)
 	}}
 }
 
-func (c Config) realmDocument(r *api.Request) (realm.Document, error) {
-	name, err := realmOfPath(r)
+// findRealmDocument returns the document of the realm whose ID is in the URL.
+func (c Config) findRealmDocument(r *api.Request) (realm.Document, error) {
+	name, err := realmFromURL(r)
 	switch {
 	case err != nil:
 		return realm.Document{}, err
@@ -89,25 +95,24 @@ func (c Config) realmDocument(r *api.Request) (realm.Document, error) {
 	return c.Documents.Document(r.Context(), realm.KindRealm, realm.Root, string(name))
 }
 
-func (c Config) readRealm(r *api.Request) error {
-	d, err := c.realmDocument(r)
-	return c.asRealms().shown(r, d, err)
+func (c Config) getRealm(r *api.Request) error {
+	d, err := c.findRealmDocument(r)
+	return c.realmHandler().writeDocument(r, d, err)
 }
 
-func (c Config) queryRealms(r *api.Request) error {
+func (c Config) listRealms(r *api.Request) error {
 	documents, err := c.Documents.Documents(r.Context(), realm.KindRealm, realm.Root)
 	if err != nil {
 		return err
 	}
-	return c.asRealms().listed(r, append([]realm.Document{rootDocument()}, documents...))
+	return c.realmHandler().writeList(r, append([]realm.Document{rootDocument()}, documents...))
 }
 
-// errInactive says what an inactive realm would promise.
+// errInactive rejects a realm with "active": false, because Sojourn would not enforce that setting.
 var errInactive = api.BadRequest("Realms cannot be deactivated: delete the realm, or disable its journeys")
 
-// newRealm reads a request's body as a realm and makes the document that is
-// stored for it.
-func newRealm(r *api.Request) (realm.Document, error) {
+// parseRealm validates the realm in the request body and returns the document to store.
+func parseRealm(r *api.Request) (realm.Document, error) {
 	raw, err := r.Body()
 	if err != nil {
 		return realm.Document{}, err
@@ -143,11 +148,11 @@ func newRealm(r *api.Request) (realm.Document, error) {
 }
 
 func (c Config) createRealm(r *api.Request) error {
-	d, err := newRealm(r)
+	d, err := parseRealm(r)
 	if err != nil {
 		return err
 	}
-	if err := c.checkNames(r, d, nil); err != nil {
+	if err := c.validateRealmNames(r, d, nil); err != nil {
 		return err
 	}
 	parts := realm.Name(d.ID).Segments()
@@ -161,22 +166,22 @@ func (c Config) createRealm(r *api.Request) error {
 			return err
 		}
 	}
-	if d, err = c.made(r, d); err != nil {
+	if d, err = c.createDocument(r, d); err != nil {
 		return err
 	}
-	return c.asRealms().written(r, d, true, realmID(realm.Name(d.ID)))
+	return c.realmHandler().writeSaved(r, d, true, realmID(realm.Name(d.ID)))
 }
 
-// putRealm changes the aliases of a realm that exists; a realm keeps its name.
+// putRealm updates the aliases of an existing realm. A realm cannot be renamed.
 func (c Config) putRealm(r *api.Request) error {
-	old, err := c.realmDocument(r)
+	old, err := c.findRealmDocument(r)
 	if err != nil {
 		return err
 	}
 	if old.ID == string(realm.Root) {
 		return api.Error{Status: http.StatusForbidden, Message: "The top-level realm cannot be changed"}
 	}
-	d, err := newRealm(r)
+	d, err := parseRealm(r)
 	if err != nil {
 		return err
 	}
@@ -184,31 +189,31 @@ func (c Config) putRealm(r *api.Request) error {
 		return api.InvalidAttribute("name", "a realm cannot be renamed; create a new realm instead")
 	}
 	d.ID = old.ID
-	if err := c.checkNames(r, d, &old); err != nil {
+	if err := c.validateRealmNames(r, d, &old); err != nil {
 		return err
 	}
-	d, _, err = c.write(r, d)
+	d, _, err = c.saveDocument(r, d)
 	if err != nil {
 		return err
 	}
-	return c.asRealms().shown(r, d, nil)
+	return c.realmHandler().writeDocument(r, d, nil)
 }
 
-// deleteRealm removes a realm and all that is in it: a realm that is made again
-// under its name must start empty. One with realms below it stays.
+// deleteRealm deletes a realm and all its contents, so that a new realm with the same name starts
+// empty. It returns 409 if the realm has subrealms.
 func (c Config) deleteRealm(r *api.Request) error {
-	p, err := api.Precondition(r)
+	p, err := api.ParsePrecondition(r)
 	if err != nil {
 		return err
 	}
-	d, err := c.realmDocument(r)
+	d, err := c.findRealmDocument(r)
 	if err != nil {
 		return err
 	}
 	if d.ID == string(realm.Root) {
 		return api.Error{Status: http.StatusForbidden, Message: "The top-level realm cannot be deleted"}
 	}
-	if !api.Matches(p, d.Rev) {
+	if !api.MatchesRevision(p, d.Rev) {
 		return realm.ErrConflict
 	}
 	all, err := c.Documents.Documents(r.Context(), realm.KindRealm, realm.Root)
@@ -220,52 +225,55 @@ func (c Config) deleteRealm(r *api.Request) error {
 			return api.Error{Status: http.StatusConflict, Message: "The realm has subrealms: delete them first"}
 		}
 	}
-	if err := c.Documents.Writable(realm.KindRealm); err != nil { // before its users go
+	if err := c.Documents.Writable(realm.KindRealm); err != nil { // check this before deleting any users
 		return err
 	}
-	if err := c.empty(r, realm.Name(d.ID)); err != nil {
+	if err := c.deleteRealmContents(r, realm.Name(d.ID)); err != nil {
 		return err
 	}
 	if _, err := c.Documents.DeleteDocument(r.Context(), realm.KindRealm, realm.Root, d.ID, p); err != nil {
 		return err
 	}
-	return c.asRealms().shown(r, d, nil)
+	return c.realmHandler().writeDocument(r, d, nil)
 }
 
 const (
-	page = 500
-	// removals is how many users go at a time: the store writes them together.
-	removals = 32
+	pageSize = 500
+	// maxConcurrentUserWrites is how many users are deleted or restored in parallel, so that the
+	// store can commit the writes together.
+	maxConcurrentUserWrites = 32
 )
 
-func (c Config) empty(r *api.Request, in realm.Name) error {
-	for after := ""; ; { // from the last name on: who is gone still costs whoever reads past
-		some, err := c.Users.Identities(r.Context(), in, after, page)
+// deleteRealmContents deletes all users, sessions and configuration documents of a realm, but not
+// the realm itself.
+func (c Config) deleteRealmContents(r *api.Request, realmName realm.Name) error {
+	for after := ""; ; { // continue after the last name, because scanning past deleted users is slow
+		batch, err := c.Users.Identities(r.Context(), realmName, after, pageSize)
 		if err != nil {
 			return err
 		}
-		if len(some) == 0 {
+		if len(batch) == 0 {
 			if after == "" {
 				break
 			}
-			after = "" // for those who came meanwhile
+			after = "" // scan again for users created in the meantime
 			continue
 		}
-		if err := c.removeUsers(r.Context(), r, in, some); err != nil {
+		if err := c.deleteUsers(r.Context(), r, realmName, batch); err != nil {
 			return err
 		}
-		after = some[len(some)-1].Name
+		after = batch[len(batch)-1].Name
 	}
-	if err := c.expelAll(r, in); err != nil {
+	if err := c.endRealmSessions(r, realmName); err != nil {
 		return err
 	}
 	for _, kind := range append(realm.RealmScopedKinds(), realm.KindVersion) {
-		documents, err := c.Documents.Documents(r.Context(), kind, in)
+		documents, err := c.Documents.Documents(r.Context(), kind, realmName)
 		if err != nil {
 			return err
 		}
 		for _, d := range documents {
-			_, err := c.Documents.DeleteDocument(r.Context(), kind, in, d.ID, realm.Precondition{})
+			_, err := c.Documents.DeleteDocument(r.Context(), kind, realmName, d.ID, realm.Precondition{})
 			if err != nil && !errors.Is(err, realm.ErrNoDocument) {
 				return err
 			}
@@ -274,57 +282,58 @@ func (c Config) empty(r *api.Request, in realm.Name) error {
 	return nil
 }
 
-// removeUsers ends their sessions before and after: if the request ends in between, the next
-// one does not know whose they were, and a login that was under way must not come through.
-func (c Config) removeUsers(ctx context.Context, r *api.Request, in realm.Name, users []identity.Identity) error {
+// deleteUsers deletes users and ends their sessions both before and after. The first pass is needed
+// because a retry of an interrupted request could no longer find the deleted users. The second pass
+// catches logins that were in progress.
+func (c Config) deleteUsers(ctx context.Context, r *api.Request, realmName realm.Name, users []identity.Identity) error {
 	names := make([]string, len(users))
 	for i, u := range users {
 		names[i] = u.Name
 	}
-	if err := c.expel(ctx, r, in, names); err != nil {
+	if err := c.endUserSessions(ctx, r, realmName, names); err != nil {
 		return err
 	}
-	work, deleting := errgroup.WithContext(ctx)
-	work.SetLimit(removals)
+	group, groupCtx := errgroup.WithContext(ctx)
+	group.SetLimit(maxConcurrentUserWrites)
 	for _, name := range names {
-		work.Go(func() error {
-			if err := c.Users.DeleteIdentity(deleting, in, name); !errors.Is(err, identity.ErrNotFound) {
+		group.Go(func() error {
+			if err := c.Users.DeleteIdentity(groupCtx, realmName, name); !errors.Is(err, identity.ErrNotFound) {
 				return err
 			}
 			return nil
 		})
 	}
-	if err := work.Wait(); err != nil {
+	if err := group.Wait(); err != nil {
 		return err
 	}
-	return c.expel(ctx, r, in, names)
+	return c.endUserSessions(ctx, r, realmName, names)
 }
 
-// expelAll ends the sessions of users that are not kept here, such as a
-// directory's.
-func (c Config) expelAll(r *api.Request, in realm.Name) error {
+// endRealmSessions ends all remaining sessions in a realm, such as those of users in an LDAP
+// directory.
+func (c Config) endRealmSessions(r *api.Request, realmName realm.Name) error {
 	for last := (session.ID{}); ; {
-		some, err := c.Sessions.ListByRealm(r.Context(), in, last, page)
-		if err != nil || len(some) == 0 {
+		batch, err := c.Sessions.ListByRealm(r.Context(), realmName, last, pageSize)
+		if err != nil || len(batch) == 0 {
 			return err
 		}
-		names := make([]string, len(some))
-		for i, x := range some {
-			names[i], last = x.Principal.Username, x.ID
+		names := make([]string, len(batch))
+		for i, sess := range batch {
+			names[i], last = sess.Principal.Username, sess.ID
 		}
 		slices.Sort(names)
-		if err := c.expel(r.Context(), r, in, slices.Compact(names)); err != nil {
+		if err := c.endUserSessions(r.Context(), r, realmName, slices.Compact(names)); err != nil {
 			return err
 		}
 	}
 }
 
-func (c Config) expel(ctx context.Context, r *api.Request, in realm.Name, names []string) error {
-	return c.Sessions.EndForDeletedAccounts(r.Acting(ctx), session.Cause{Reason: session.Destroyed, By: r.By}, in, names...)
+func (c Config) endUserSessions(ctx context.Context, r *api.Request, realmName realm.Name, names []string) error {
+	return c.Sessions.EndForDeletedAccounts(r.AuditContext(ctx), session.Cause{Reason: session.Destroyed, By: r.CallerID}, realmName, names...)
 }
 
-// reservedNames are those that AM lets no realm have: its endpoints, which in the short
-// form of a path stand where a realm's name may.
+// reservedNames returns the names that PingAM forbids for realms. They are endpoint names, which
+// would be ambiguous in short paths such as /json/alpha/users.
 func reservedNames() []string {
 	return []string{
 		"agents", "api", "applications", "applicationtypes", "authenticate", "cache", "conditiontypes", "dashboard",
@@ -334,10 +343,10 @@ func reservedNames() []string {
 	}
 }
 
-// checkNames judges the aliases that d gets beside those of old, and the name as well
-// where old is nil, as d is then a new realm. What is stored already was taken by an
-// earlier release, and does not stand in the way of other changes.
-func (c Config) checkNames(r *api.Request, d realm.Document, old *realm.Document) error {
+// validateRealmNames checks that the name and aliases of realm d are valid and not used by another
+// realm. old is the stored document, or nil for a new realm. Names and aliases that are already
+// stored are not checked again, because an earlier release may have accepted them.
+func (c Config) validateRealmNames(r *api.Request, d realm.Document, old *realm.Document) error {
 	added := realm.AliasesOf(d)
 	if len(added) > realm.MaxAliases {
 		return api.InvalidAttribute("aliases", fmt.Sprintf("a realm can have at most %d aliases", realm.MaxAliases))

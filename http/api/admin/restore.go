@@ -16,293 +16,305 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Archive opens backups, to take a part out of them. What is no whole backup of this cluster is an
-// *api.InvalidError.
+// Archive opens backups in order to restore parts of them. A truncated backup, or one from another
+// cluster, results in an *api.InvalidError.
 type Archive interface {
-	OpenBackup(ctx context.Context, r io.Reader) (OpenBackup, error)
+	OpenBackup(ctx context.Context, r io.Reader) (BackupReader, error)
 }
 
-// OpenBackup is a whole backup. Each shows its documents, and then its users: those of a realm one
-// after the other, in the order of identity.Key. Made is zero where it is not known.
-type OpenBackup interface {
+// BackupReader reads a complete backup. Each visits all documents and then all users, grouped by
+// realm and sorted by identity.Key. CreatedAt returns the zero time if the backup does not record
+// its creation time.
+type BackupReader interface {
 	Each(document func(realm.Document) error, user func(identity.Identity) error) error
 	CreatedAt() time.Time
 	Close()
 }
 
-// restoreRealm makes a realm, and all below it, what it was when a backup was made; or of its users one
-// alone. Without yes=true it only tells what would be done.
+// restoreRealm restores a realm and its subrealms, or a single user, from the backup in the request
+// body. Without yes=true, it is a dry run that only reports the changes.
 //
-// It compares and writes what differs. So it may end at any point and be asked for again, while people
-// log in. The writes are those that every release knows. A realm that is gone appears when all of it
-// is there.
+// It writes only the differences, so it is safe to interrupt and repeat while users log in. It uses
+// only store operations that all releases support. A deleted realm becomes visible only after all
+// its contents have been restored.
 func (c Config) restoreRealm(r *api.Request) error {
-	within, err := realm.Parse(r.Query.Get("realm"))
+	rootRealm, err := realm.Parse(r.Query.Get("realm"))
 	if err != nil || r.Query.Get("realm") == "" {
 		return api.BadRequest("The realm parameter must be a realm path, such as /alpha")
 	}
-	re := &restoring{
-		Config: c, r: r, within: within, user: identity.Key(identity.StripInvisible(r.Query.Get("user"))), yes: r.Query.Get("yes") == "true",
-		report: wire.RealmRestore{Realm: string(within), User: r.Query.Get("user")},
-		before: map[realm.Name]realm.Document{}, after: map[realm.Name]realm.Document{}, there: map[documentKey][sha256.Size]byte{},
+	rr := &realmRestorer{
+		Config: c, r: r, rootRealm: rootRealm, userKey: identity.Key(identity.StripInvisible(r.Query.Get("user"))), commit: r.Query.Get("yes") == "true",
+		report:        wire.RealmRestore{Realm: string(rootRealm), User: r.Query.Get("user")},
+		currentRealms: map[realm.Name]realm.Document{}, backupRealms: map[realm.Name]realm.Document{}, currentHashes: map[documentKey][sha256.Size]byte{},
 	}
-	if re.user == "" {
+	if rr.userKey == "" {
 		if err := c.Documents.Writable(realm.KindRealm); err != nil {
 			return err
 		}
 	}
-	if re.backup, err = c.Archive.OpenBackup(r.Context(), r.HTTP.Body); err != nil {
+	if rr.backup, err = c.Archive.OpenBackup(r.Context(), r.HTTP.Body); err != nil {
 		return err
 	}
-	defer re.backup.Close()
-	if made := re.backup.CreatedAt(); !made.IsZero() {
-		re.report.Made = &made
+	defer rr.backup.Close()
+	if createdAt := rr.backup.CreatedAt(); !createdAt.IsZero() {
+		rr.report.Made = &createdAt
 	}
-	if err := re.run(); err != nil {
+	if err := rr.run(); err != nil {
 		return err
 	}
-	re.report.Done = re.yes
-	return api.AnswerJSON(r, re.report)
+	rr.report.Done = rr.commit
+	return api.WriteJSON(r, rr.report)
 }
 
 type documentKey struct {
-	kind realm.DocumentKind
-	in   realm.Name
-	id   string
+	kind  realm.DocumentKind
+	realm realm.Name
+	id    string
 }
 
-// restoring is the restore of one realm.
-type restoring struct {
+// realmRestorer holds the state of one restoreRealm request.
+type realmRestorer struct {
 	Config
 
-	r      *api.Request
-	backup OpenBackup
-	within realm.Name
-	user   string // identity.Key of the one user; empty for all, with documents
-	yes    bool
-	report wire.RealmRestore
+	r         *api.Request
+	backup    BackupReader
+	rootRealm realm.Name
+	userKey   string // identity.Key of the only user to restore; empty to restore the whole realm
+	commit    bool
+	report    wire.RealmRestore
 
-	before, after map[realm.Name]realm.Document // the realms that there are, and that there will be
-	there         map[documentKey][sha256.Size]byte
-	writes        []realm.DocumentWrite
-	size          int // of writes, in bytes
+	currentRealms, backupRealms map[realm.Name]realm.Document // the realm documents under rootRealm, in the store and in the backup
+	currentHashes               map[documentKey][sha256.Size]byte
+	writes                      []realm.DocumentWrite
+	writesSize                  int // total size of the queued writes, in bytes
 }
 
-// eachDocument shows the documents of the backup, and reads no further.
-func (re *restoring) eachDocument(show func(realm.Document) error) error {
-	end := errors.New("the documents end here")
-	if err := re.backup.Each(show, func(identity.Identity) error { return end }); !errors.Is(err, end) {
+// eachDocument calls visit for each document in the backup, and stops before reading the users.
+func (rr *realmRestorer) eachDocument(visit func(realm.Document) error) error {
+	errStop := errors.New("the documents end here")
+	if err := rr.backup.Each(visit, func(identity.Identity) error { return errStop }); !errors.Is(err, errStop) {
 		return err
 	}
 	return nil
 }
 
-func (re *restoring) run() error {
-	if err := re.realms(); err != nil {
+// run performs the restore. Realm documents are written last, so that a deleted realm reappears
+// only when it is complete.
+func (rr *realmRestorer) run() error {
+	if err := rr.loadRealms(); err != nil {
 		return err
 	}
-	if re.user == "" {
-		if err := re.goneRealms(); err != nil {
+	if rr.userKey == "" {
+		if err := rr.deleteExtraRealms(); err != nil {
 			return err
 		}
-		if err := re.documents(); err != nil {
+		if err := rr.restoreDocuments(); err != nil {
 			return err
 		}
 	}
-	if err := re.users(); err != nil {
+	if err := rr.restoreUsers(); err != nil {
 		return err
 	}
-	if re.user == "" {
-		return re.appear()
+	if rr.userKey == "" {
+		return rr.restoreRealmDocuments()
 	}
 	return nil
 }
 
-// realms finds the realms of both sides, and refuses what cannot be.
-func (re *restoring) realms() error {
-	all, err := re.Documents.Documents(re.r.Context(), realm.KindRealm, realm.Root)
+// loadRealms collects the affected realms from the store and from the backup. It returns a conflict
+// if the realm is not in the backup, its parent does not exist, or one of its aliases now belongs
+// to another realm.
+func (rr *realmRestorer) loadRealms() error {
+	all, err := rr.Documents.Documents(rr.r.Context(), realm.KindRealm, realm.Root)
 	if err != nil {
 		return err
 	}
-	outside := slices.DeleteFunc(slices.Clone(all), func(d realm.Document) bool { return realm.Name(d.ID).IsWithin(re.within) })
+	outside := slices.DeleteFunc(slices.Clone(all), func(d realm.Document) bool { return realm.Name(d.ID).IsWithin(rr.rootRealm) })
 	for _, d := range all {
-		re.before[realm.Name(d.ID)] = d
+		rr.currentRealms[realm.Name(d.ID)] = d
 	}
-	maps.DeleteFunc(re.before, func(name realm.Name, _ realm.Document) bool { return !name.IsWithin(re.within) })
+	maps.DeleteFunc(rr.currentRealms, func(name realm.Name, _ realm.Document) bool { return !name.IsWithin(rr.rootRealm) })
 	var names []string
-	if err := re.eachDocument(func(d realm.Document) error {
+	if err := rr.eachDocument(func(d realm.Document) error {
 		if d.Kind == realm.KindRealm {
 			names = append(names, d.ID)
-			if realm.Name(d.ID).IsWithin(re.within) {
-				re.after[realm.Name(d.ID)] = d
+			if realm.Name(d.ID).IsWithin(rr.rootRealm) {
+				rr.backupRealms[realm.Name(d.ID)] = d
 			}
 		}
 		return nil
 	}); err != nil {
 		return err
 	}
-	if re.within == realm.Root {
-		re.before[realm.Root], re.after[realm.Root] = realm.Document{}, realm.Document{}
+	if rr.rootRealm == realm.Root {
+		rr.currentRealms[realm.Root], rr.backupRealms[realm.Root] = realm.Document{}, realm.Document{}
 	}
-	if _, has := re.after[re.within]; !has {
-		return &api.ConflictError{Reason: "The backup has no realm " + string(re.within) + "; it has " + strings.Join(append([]string{"/"}, names...), ", ")}
+	if _, found := rr.backupRealms[rr.rootRealm]; !found {
+		return &api.ConflictError{Reason: "The backup has no realm " + string(rr.rootRealm) + "; it has " + strings.Join(append([]string{"/"}, names...), ", ")}
 	}
-	if _, is := re.before[re.within]; !is && re.user != "" {
-		return &api.ConflictError{Reason: "There is no realm " + string(re.within) + ": restore the whole realm first"}
+	if _, exists := rr.currentRealms[rr.rootRealm]; !exists && rr.userKey != "" {
+		return &api.ConflictError{Reason: "There is no realm " + string(rr.rootRealm) + ": restore the whole realm first"}
 	}
-	if parts := re.within.Segments(); len(parts) > 1 {
+	if parts := rr.rootRealm.Segments(); len(parts) > 1 {
 		parent := "/" + strings.Join(parts[:len(parts)-1], "/")
 		if !slices.ContainsFunc(outside, func(d realm.Document) bool { return d.ID == parent }) {
 			return &api.ConflictError{Reason: "The parent realm " + parent + " does not exist: restore it first"}
 		}
 	}
-	for name, d := range re.after {
-		if alias, other := realm.FindAliasConflict(name, realm.AliasesOf(d), outside); other != "" && re.user == "" {
+	for name, d := range rr.backupRealms {
+		if alias, other := realm.FindAliasConflict(name, realm.AliasesOf(d), outside); other != "" && rr.userKey == "" {
 			return &api.ConflictError{Reason: alias + ", an alias of " + string(name) + " in the backup, now belongs to the realm " + string(other) + ": remove the alias from that realm first"}
 		}
 	}
 	return nil
 }
 
-// goneRealms removes the realms that the backup does not have, the lowest first.
-func (re *restoring) goneRealms() error {
-	for _, name := range slices.Backward(slices.Sorted(maps.Keys(re.before))) {
-		if _, stays := re.after[name]; stays {
+// deleteExtraRealms deletes the subrealms that are not in the backup, children before parents.
+func (rr *realmRestorer) deleteExtraRealms() error {
+	for _, name := range slices.Backward(slices.Sorted(maps.Keys(rr.currentRealms))) {
+		if _, inBackup := rr.backupRealms[name]; inBackup {
 			continue
 		}
-		re.report.Realms.Gone++
-		if err := re.everybody(name, func(some []identity.Identity) error {
-			re.report.Users.Gone += len(some)
+		rr.report.Realms.Gone++
+		if err := rr.eachUserBatch(name, func(batch []identity.Identity) error {
+			rr.report.Users.Gone += len(batch)
 			return nil
 		}); err != nil {
 			return err
 		}
-		if !re.yes {
+		if !rr.commit {
 			continue
 		}
-		if err := re.empty(re.r, name); err != nil {
+		if err := rr.deleteRealmContents(rr.r, name); err != nil {
 			return err
 		}
-		if _, err := re.Documents.DeleteDocument(re.r.Context(), realm.KindRealm, realm.Root, string(name), realm.Precondition{}); err != nil && !errors.Is(err, realm.ErrNoDocument) {
+		if _, err := rr.Documents.DeleteDocument(rr.r.Context(), realm.KindRealm, realm.Root, string(name), realm.Precondition{}); err != nil && !errors.Is(err, realm.ErrNoDocument) {
 			return err
 		}
 	}
 	return nil
 }
 
-// everybody shows the users of a realm, some at a time.
-func (re *restoring) everybody(in realm.Name, show func([]identity.Identity) error) error {
+// eachUserBatch calls visit with all current users of a realm, one page at a time.
+func (rr *realmRestorer) eachUserBatch(realmName realm.Name, visit func([]identity.Identity) error) error {
 	for after := ""; ; {
-		some, err := re.Users.Identities(re.r.Context(), in, after, page)
-		if err != nil || len(some) == 0 {
+		batch, err := rr.Users.Identities(rr.r.Context(), realmName, after, pageSize)
+		if err != nil || len(batch) == 0 {
 			return err
 		}
-		if err := show(some); err != nil {
+		if err := visit(batch); err != nil {
 			return err
 		}
-		after = some[len(some)-1].Name
+		after = batch[len(batch)-1].Name
 	}
 }
 
-// ofRealm are the kinds of documents that make a realm. Versions of trees are left alone: journeys
-// that have begun end on them.
-func (re *restoring) ofRealm() []realm.DocumentKind {
+// documentKinds returns the kinds of documents to restore. Stored journey versions are excluded,
+// because logins in progress still need them.
+func (rr *realmRestorer) documentKinds() []realm.DocumentKind {
 	kinds := realm.RealmScopedKinds()
-	if re.within == realm.Root {
+	if rr.rootRealm == realm.Root {
 		kinds = append(kinds, realm.KindGlobal)
 	}
 	return kinds
 }
 
-// documents writes those that differ and removes those that came since.
-func (re *restoring) documents() error {
-	for name := range re.before {
-		if _, stays := re.after[name]; !stays {
+// restoreDocuments writes the documents that differ from the backup and deletes the documents that
+// are not in the backup.
+func (rr *realmRestorer) restoreDocuments() error {
+	for name := range rr.currentRealms {
+		if _, inBackup := rr.backupRealms[name]; !inBackup {
 			continue
 		}
-		for _, kind := range re.ofRealm() {
-			all, err := re.Documents.Documents(re.r.Context(), kind, name)
+		for _, kind := range rr.documentKinds() {
+			all, err := rr.Documents.Documents(rr.r.Context(), kind, name)
 			if err != nil {
 				return err
 			}
 			for _, d := range all {
-				re.there[documentKey{kind, name, d.ID}] = sha256.Sum256(d.Body)
+				rr.currentHashes[documentKey{kind, name, d.ID}] = sha256.Sum256(d.Body)
 			}
 		}
 	}
-	if err := re.eachDocument(re.document); err != nil {
+	if err := rr.eachDocument(rr.restoreDocument); err != nil {
 		return err
 	}
-	for key := range re.there {
-		re.report.Documents.Gone++
-		if err := re.write(realm.DocumentWrite{Document: realm.Document{Kind: key.kind, Realm: key.in, ID: key.id}, Delete: true}); err != nil {
+	for key := range rr.currentHashes {
+		rr.report.Documents.Gone++
+		if err := rr.queueWrite(realm.DocumentWrite{Document: realm.Document{Kind: key.kind, Realm: key.realm, ID: key.id}, Delete: true}); err != nil {
 			return err
 		}
 	}
-	return re.flush()
+	return rr.flush()
 }
 
-func (re *restoring) document(d realm.Document) error {
-	if _, ours := re.after[d.Realm]; !ours || !slices.Contains(re.ofRealm(), d.Kind) {
+// restoreDocument queues a write for a document from the backup if it belongs to a restored realm
+// and the stored version is missing or different.
+func (rr *realmRestorer) restoreDocument(d realm.Document) error {
+	if _, inScope := rr.backupRealms[d.Realm]; !inScope || !slices.Contains(rr.documentKinds(), d.Kind) {
 		return nil
 	}
 	key := documentKey{d.Kind, d.Realm, d.ID}
-	sum, was := re.there[key]
-	delete(re.there, key)
+	hash, exists := rr.currentHashes[key]
+	delete(rr.currentHashes, key)
 	switch {
-	case !was:
-		re.report.Documents.Back++
-	case sum != sha256.Sum256(d.Body):
-		re.report.Documents.Changed++
+	case !exists:
+		rr.report.Documents.Back++
+	case hash != sha256.Sum256(d.Body):
+		rr.report.Documents.Changed++
 	default:
 		return nil
 	}
-	return re.write(realm.DocumentWrite{Document: d})
+	return rr.queueWrite(realm.DocumentWrite{Document: d})
 }
 
-// Writes that are made together, and so in one step, as far as the store makes them.
+// Limits of one batch of document writes, which the store applies atomically if it can.
 const (
-	maxWrites     = 4096
-	maxWritesSize = 2 << 20
+	maxBatchWrites = 4096
+	maxBatchBytes  = 2 << 20
 )
 
-func (re *restoring) write(w realm.DocumentWrite) error {
-	if !re.yes {
+// queueWrite adds a document write to the current batch, and flushes the batch first if it is full.
+// It does nothing in a dry run.
+func (rr *realmRestorer) queueWrite(w realm.DocumentWrite) error {
+	if !rr.commit {
 		return nil
 	}
-	if len(re.writes) == maxWrites || re.size+len(w.Body) > maxWritesSize {
-		if err := re.flush(); err != nil {
+	if len(rr.writes) == maxBatchWrites || rr.writesSize+len(w.Body) > maxBatchBytes {
+		if err := rr.flush(); err != nil {
 			return err
 		}
 	}
-	re.writes, re.size = append(re.writes, w), re.size+len(w.Body)
+	rr.writes, rr.writesSize = append(rr.writes, w), rr.writesSize+len(w.Body)
 	return nil
 }
 
-func (re *restoring) flush() error {
-	if len(re.writes) == 0 {
+// flush stores the queued document writes as one batch.
+func (rr *realmRestorer) flush() error {
+	if len(rr.writes) == 0 {
 		return nil
 	}
-	_, err := re.Documents.WriteDocuments(re.r.Context(), re.writes)
-	re.writes, re.size = nil, 0
+	_, err := rr.Documents.WriteDocuments(rr.r.Context(), rr.writes)
+	rr.writes, rr.writesSize = nil, 0
 	return err
 }
 
-// appear writes the realms themselves.
-func (re *restoring) appear() error {
-	for _, name := range slices.Sorted(maps.Keys(re.after)) {
-		was, is := re.before[name]
+// restoreRealmDocuments writes the documents that define the realms themselves, which makes deleted
+// realms visible again.
+func (rr *realmRestorer) restoreRealmDocuments() error {
+	for _, name := range slices.Sorted(maps.Keys(rr.backupRealms)) {
+		current, exists := rr.currentRealms[name]
 		switch {
-		case !is:
-			re.report.Realms.Back++
-		case string(was.Body) != string(re.after[name].Body):
-			re.report.Realms.Changed++
+		case !exists:
+			rr.report.Realms.Back++
+		case string(current.Body) != string(rr.backupRealms[name].Body):
+			rr.report.Realms.Changed++
 		default:
 			continue
 		}
-		if err := re.write(realm.DocumentWrite{Document: re.after[name]}); err != nil {
+		if err := rr.queueWrite(realm.DocumentWrite{Document: rr.backupRealms[name]}); err != nil {
 			return err
 		}
 	}
-	return re.flush()
+	return rr.flush()
 }

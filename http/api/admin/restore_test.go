@@ -150,7 +150,7 @@ func newScene(t *testing.T) *scene {
 }
 
 func (s *scene) restore(query string) (status int, body string) {
-	w := s.Ask(apitest.Asked{Path: "/global-config/sojourn/backup?_action=restoreRealm&" + query, Header: apitest.Bearer(apitest.OperatorToken), Body: "x"})
+	w := s.Do(apitest.Request{Path: "/global-config/sojourn/backup?_action=restoreRealm&" + query, Header: apitest.Bearer(apitest.OperatorToken), Body: "x"})
 	return w.Code, w.Body.String()
 }
 
@@ -288,7 +288,7 @@ func TestRestoreRealmRefuses(t *testing.T) {
 	s := newScene(t)
 	token, _ := s.Login("/alpha", "chief")
 	s.Users.All["/alpha"]["chief"] = identity.Identity{Realm: "/alpha", Name: "chief", RealmAdmin: true}
-	if w := s.Ask(apitest.Asked{Path: "/global-config/sojourn/backup?_action=restoreRealm&realm=/alpha", Cookie: token, Body: "x"}); w.Code != 403 {
+	if w := s.Do(apitest.Request{Path: "/global-config/sojourn/backup?_action=restoreRealm&realm=/alpha", Cookie: token, Body: "x"}); w.Code != 403 {
 		t.Errorf("an administrator of the realm: %d", w.Code)
 	}
 }

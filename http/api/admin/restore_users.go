@@ -16,183 +16,191 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// users goes through those of the backup and those that there are side by side: both are in the same
-// order. What differs is written some at a time.
-func (re *restoring) users() error {
-	work, ctx := errgroup.WithContext(re.r.Context())
-	work.SetLimit(removals)
-	var now *standing
-	left := maps.Clone(re.after) // realms that are still to come
-	err := re.backup.Each(func(realm.Document) error { return nil }, func(was identity.Identity) error {
-		if _, ours := re.after[was.Realm]; !ours || re.user != "" && (identity.Key(was.Name) != re.user || was.Realm != re.within) {
+// restoreUsers makes the stored users match the backup. It merge-joins the two lists, which are
+// sorted in the same order, and writes the differences concurrently.
+func (rr *realmRestorer) restoreUsers() error {
+	group, ctx := errgroup.WithContext(rr.r.Context())
+	group.SetLimit(maxConcurrentUserWrites)
+	var cursor *userCursor
+	pendingRealms := maps.Clone(rr.backupRealms) // realms for which the backup has had no users so far
+	err := rr.backup.Each(func(realm.Document) error { return nil }, func(saved identity.Identity) error {
+		if _, inScope := rr.backupRealms[saved.Realm]; !inScope || rr.userKey != "" && (identity.Key(saved.Name) != rr.userKey || saved.Realm != rr.rootRealm) {
 			return ctx.Err()
 		}
-		if now == nil || now.in != was.Realm {
-			if err := re.rest(ctx, now); err != nil {
+		if cursor == nil || cursor.realm != saved.Realm {
+			if err := rr.deleteRemainingUsers(ctx, cursor); err != nil {
 				return err
 			}
-			now = &standing{in: was.Realm}
-			delete(left, was.Realm)
+			cursor = &userCursor{realm: saved.Realm}
+			delete(pendingRealms, saved.Realm)
 		}
-		is, err := re.upTo(ctx, now, was)
+		current, err := rr.advanceTo(ctx, cursor, saved)
 		if err != nil {
 			return err
 		}
-		if re.restored(is, was) && re.yes {
-			work.Go(func() error { return re.putBack(ctx, is, was) })
+		if rr.countUserChange(current, saved) && rr.commit {
+			group.Go(func() error { return rr.restoreUser(ctx, current, saved) })
 		}
 		return ctx.Err()
 	})
 	if err == nil {
-		err = re.rest(ctx, now)
+		err = rr.deleteRemainingUsers(ctx, cursor)
 	}
-	for name := range left {
-		if err == nil && re.user == "" {
-			err = re.rest(ctx, &standing{in: name})
+	for name := range pendingRealms {
+		if err == nil && rr.userKey == "" {
+			err = rr.deleteRemainingUsers(ctx, &userCursor{realm: name})
 		}
 	}
-	if failed := work.Wait(); failed != nil { // it has ended ctx, and so the rest
-		return failed
+	if writeErr := group.Wait(); writeErr != nil { // a failed write cancels ctx, so report it instead of the resulting err
+		return writeErr
 	}
-	if re.user != "" && now == nil && err == nil {
-		return &api.ConflictError{Reason: "The backup has no user " + re.report.User + " in realm " + string(re.within)}
+	if rr.userKey != "" && cursor == nil && err == nil {
+		return &api.ConflictError{Reason: "The backup has no user " + rr.report.User + " in realm " + string(rr.rootRealm)}
 	}
 	return err
 }
 
-// standing are the users of a realm as they are now, from some name on.
-type standing struct {
-	in    realm.Name
-	some  []identity.Identity
-	after string // the last that was read
-	ended bool
+// userCursor iterates over the currently stored users of a realm, one page at a time.
+type userCursor struct {
+	realm realm.Name
+	batch []identity.Identity
+	after string // name of the last user fetched from the store
+	done  bool
 }
 
-// next is the first of those that are left, without taking it; nil after the last.
-func (re *restoring) next(ctx context.Context, now *standing) (*identity.Identity, error) {
-	if len(now.some) == 0 && !now.ended {
+// peekUser returns the cursor's next user without consuming it, and fetches another page if
+// necessary. It returns nil at the end.
+func (rr *realmRestorer) peekUser(ctx context.Context, cursor *userCursor) (*identity.Identity, error) {
+	if len(cursor.batch) == 0 && !cursor.done {
 		var err error
-		if now.some, err = re.Users.Identities(ctx, now.in, now.after, page); err != nil {
+		if cursor.batch, err = rr.Users.Identities(ctx, cursor.realm, cursor.after, pageSize); err != nil {
 			return nil, err
 		}
-		if now.ended = len(now.some) == 0; !now.ended {
-			now.after = now.some[len(now.some)-1].Name
+		if cursor.done = len(cursor.batch) == 0; !cursor.done {
+			cursor.after = cursor.batch[len(cursor.batch)-1].Name
 		}
 	}
-	if now.ended {
-		return nil, nil //nolint:nilnil // nobody is left
+	if cursor.done {
+		return nil, nil //nolint:nilnil // nil means that no users remain
 	}
-	return &now.some[0], nil
+	return &cursor.batch[0], nil
 }
 
-// upTo takes all who come before a user of the backup, who are gone with it, and then that user, who
-// is nil if there is none.
-func (re *restoring) upTo(ctx context.Context, now *standing, was identity.Identity) (*identity.Identity, error) {
-	if re.user != "" {
-		found, err := re.Users.Identity(ctx, was.Realm, was.Name)
+// advanceTo moves the cursor to a user from the backup and returns that user's stored version, or
+// nil if there is none. It deletes the stored users that it skips, because they are not in the
+// backup.
+func (rr *realmRestorer) advanceTo(ctx context.Context, cursor *userCursor, saved identity.Identity) (*identity.Identity, error) {
+	if rr.userKey != "" {
+		found, err := rr.Users.Identity(ctx, saved.Realm, saved.Name)
 		if errors.Is(err, identity.ErrNotFound) {
-			return nil, nil //nolint:nilnil // as is said above
+			return nil, nil //nolint:nilnil // nil means that the user is not in the store
 		}
 		return &found, err
 	}
-	var gone []identity.Identity
+	var extra []identity.Identity
 	for {
-		first, err := re.next(ctx, now)
+		first, err := rr.peekUser(ctx, cursor)
 		if err != nil {
 			return nil, err
 		}
-		if first == nil || identity.Key(first.Name) >= identity.Key(was.Name) {
-			if err := re.remove(ctx, now.in, gone); err != nil {
+		if first == nil || identity.Key(first.Name) >= identity.Key(saved.Name) {
+			if err := rr.deleteExtraUsers(ctx, cursor.realm, extra); err != nil {
 				return nil, err
 			}
-			if first == nil || identity.Key(first.Name) > identity.Key(was.Name) {
-				return nil, nil //nolint:nilnil // as is said above
+			if first == nil || identity.Key(first.Name) > identity.Key(saved.Name) {
+				return nil, nil //nolint:nilnil // nil means that the user is not in the store
 			}
-			now.some = now.some[1:]
+			cursor.batch = cursor.batch[1:]
 			return first, nil
 		}
-		if gone = append(gone, *first); len(gone) == page {
-			if err := re.remove(ctx, now.in, gone); err != nil {
+		if extra = append(extra, *first); len(extra) == pageSize {
+			if err := rr.deleteExtraUsers(ctx, cursor.realm, extra); err != nil {
 				return nil, err
 			}
-			gone = nil
+			extra = nil
 		}
-		now.some = now.some[1:]
+		cursor.batch = cursor.batch[1:]
 	}
 }
 
-// rest removes all who are left.
-func (re *restoring) rest(ctx context.Context, now *standing) error {
-	if now == nil || re.user != "" {
+// deleteRemainingUsers deletes all stored users that the cursor has not reached, because they are
+// not in the backup. It does nothing when a single user is restored.
+func (rr *realmRestorer) deleteRemainingUsers(ctx context.Context, cursor *userCursor) error {
+	if cursor == nil || rr.userKey != "" {
 		return nil
 	}
 	for {
-		first, err := re.next(ctx, now)
+		first, err := rr.peekUser(ctx, cursor)
 		if err != nil || first == nil {
 			return err
 		}
-		if err := re.remove(ctx, now.in, now.some); err != nil {
+		if err := rr.deleteExtraUsers(ctx, cursor.realm, cursor.batch); err != nil {
 			return err
 		}
-		now.some = nil
+		cursor.batch = nil
 	}
 }
 
-func (re *restoring) remove(ctx context.Context, in realm.Name, users []identity.Identity) error {
-	re.report.Users.Gone += len(users)
-	if !re.yes || len(users) == 0 {
+// deleteExtraUsers counts users that are not in the backup in the report, and deletes them unless
+// this is a dry run.
+func (rr *realmRestorer) deleteExtraUsers(ctx context.Context, realmName realm.Name, users []identity.Identity) error {
+	rr.report.Users.Gone += len(users)
+	if !rr.commit || len(users) == 0 {
 		return nil
 	}
-	return re.removeUsers(ctx, re.r, in, users)
+	return rr.deleteUsers(ctx, rr.r, realmName, users)
 }
 
-// restored counts a user of the backup, and reports whether there is something to write. is may be nil.
-func (re *restoring) restored(is *identity.Identity, was identity.Identity) bool {
+// countUserChange compares a stored user with the version in the backup, updates the report, and
+// returns true if the user must be written. current is nil if the user no longer exists.
+func (rr *realmRestorer) countUserChange(current *identity.Identity, saved identity.Identity) bool {
 	switch {
-	case is == nil:
-		re.report.Users.Back++
-	case !sameUser(*is, was):
-		re.report.Users.Changed++
+	case current == nil:
+		rr.report.Users.Back++
+	case !sameUser(*current, saved):
+		rr.report.Users.Changed++
 	default:
 		return false
 	}
 	return true
 }
 
-// sameUser compares all but what each login moves.
+// sameUser reports whether two versions of a user are equal, ignoring fields that logins update,
+// such as failure counters.
 func sameUser(a, b identity.Identity) bool {
 	return a.Name == b.Name && a.Hash == b.Hash && cmp.Or(a.Status, identity.Active) == cmp.Or(b.Status, identity.Active) &&
 		a.IsAdmin() == b.IsAdmin() && a.AccountID() == b.AccountID() && maps.EqualFunc(a.Profile(), b.Profile(), slices.Equal)
 }
 
-// putBack stores a user as the backup has one. Where a session or a persistent cookie could be of
-// somebody who may not have one any more, they end: meanwhile nobody can log in as the user, and
-// a mark has whoever was interrupted find a difference again.
-func (re *restoring) putBack(ctx context.Context, is *identity.Identity, was identity.Identity) error {
-	was.Failures, was.Permits = identity.Failures{}, nil // of that time
-	ends := is != nil && (is.Hash != was.Hash || is.AccountID() != was.AccountID() || is.IsAdmin() && !was.IsAdmin() || was.Status == identity.Inactive && is.Status != identity.Inactive)
-	if is != nil { // the marker never moves back
-		marker := is.Revocation()
-		if ends || account.Diff(*is, was).Email {
-			marker = marker.Next(re.r.Now, identity.Digest{}, false)
+// restoreUser replaces a stored user with the version from the backup. If that changes the password
+// or account identity, removes administrator rights or disables the account, it first ends the
+// user's sessions and remember-me cookies. During that step the account is disabled and marked, so
+// that no login succeeds and a repeated restore still finds a difference.
+func (rr *realmRestorer) restoreUser(ctx context.Context, current *identity.Identity, saved identity.Identity) error {
+	saved.Failures, saved.Permits = identity.Failures{}, nil // do not restore outdated login failures and reserved password attempts
+	mustRevoke := current != nil && (current.Hash != saved.Hash || current.AccountID() != saved.AccountID() || current.IsAdmin() && !saved.IsAdmin() || saved.Status == identity.Inactive && current.Status != identity.Inactive)
+	if current != nil { // keep the current revocation marker, so that revoked tokens stay revoked
+		marker := current.Revocation()
+		if mustRevoke || account.Diff(*current, saved).Email {
+			marker = marker.Next(rr.r.Now, identity.Digest{}, false)
 		}
 		if marker != (identity.Revocation{}) {
-			was = identity.Apply(was, identity.SetAttributes{Attributes: map[string][]string{identity.AttributeRevocation: marker.Values()}})
+			saved = identity.Apply(saved, identity.SetAttributes{Attributes: map[string][]string{identity.AttributeRevocation: marker.Values()}})
 		}
 	}
-	if ends {
-		between := was
-		between.Hash, between.Status, between.Attributes = "", identity.Inactive, maps.Clone(was.Attributes)
-		if between.Attributes == nil {
-			between.Attributes = map[string][]string{}
+	if mustRevoke {
+		disabled := saved
+		disabled.Hash, disabled.Status, disabled.Attributes = "", identity.Inactive, maps.Clone(saved.Attributes)
+		if disabled.Attributes == nil {
+			disabled.Attributes = map[string][]string{}
 		}
-		between.Attributes["sojournRestoring"] = []string{"TRUE"}
-		if err := re.Users.ReturnIdentity(ctx, between); err != nil {
+		disabled.Attributes["sojournRestoring"] = []string{"TRUE"}
+		if err := rr.Users.ReturnIdentity(ctx, disabled); err != nil {
 			return err
 		}
-		if err := re.Sessions.EndAllForUser(re.r.Acting(ctx), session.Cause{Reason: session.Destroyed, By: re.r.By}, was.Realm, was.Name, session.ID{}); err != nil {
+		if err := rr.Sessions.EndAllForUser(rr.r.AuditContext(ctx), session.Cause{Reason: session.Destroyed, By: rr.r.CallerID}, saved.Realm, saved.Name, session.ID{}); err != nil {
 			return err
 		}
 	}
-	return re.Users.ReturnIdentity(ctx, was)
+	return rr.Users.ReturnIdentity(ctx, saved)
 }

@@ -20,22 +20,23 @@ import (
 	"sojourn/internal/realm/settings"
 )
 
-// scripts are those of a realm. One that nodes name stays.
-func (c Config) scripts() []api.Operation {
-	k := documents{Config: c, kind: realm.KindScript, show: showScript, read: c.readScript}
+// scriptOperations returns the operations of the scripts endpoint.
+func (c Config) scriptOperations() []api.Operation {
+	h := documentHandler{Config: c, kind: realm.KindScript, render: renderScript, parse: c.parseScript}
 	return []api.Operation{
-		{Method: "GET", Run: k.list},
-		{Method: "POST", Action: "create", Run: k.create},
+		{Method: "GET", Run: h.list},
+		{Method: "POST", Action: "create", Run: h.create},
 		{Method: "POST", Action: "validate", Run: c.validateScript},
-		{Method: "GET", Path: "{id}", Run: k.getScript},
-		{Method: "PUT", Path: "{id}", Run: k.put},
+		{Method: "GET", Path: "{id}", Run: h.getScript},
+		{Method: "PUT", Path: "{id}", Run: h.put},
 		{Method: "DELETE", Path: "{id}", Run: c.deleteScript},
 	}
 }
 
-// getScript shows one, also of those that every AM has: trees name them.
-func (k documents) getScript(r *api.Request) error {
-	d, err := k.Documents.Document(r.Context(), k.kind, r.Realm, api.ResourceName(r))
+// getScript responds with a stored script. It falls back to the default scripts that ship with
+// PingAM, because journeys refer to them by ID.
+func (h documentHandler) getScript(r *api.Request) error {
+	d, err := h.Documents.Document(r.Context(), h.kind, r.Realm, api.ResourceName(r))
 	if stock, ok := script.Builtin(api.ResourceName(r)); ok && errors.Is(err, realm.ErrNoDocument) {
 		d = realm.Document{ID: api.ResourceName(r), Rev: "0"}
 		d.Body, err = json.Marshal(map[string]any{
@@ -43,10 +44,11 @@ func (k documents) getScript(r *api.Request) error {
 			"evaluatorVersion": cmp.Or(stock.Evaluator, "1.0"), "default": true, "description": "",
 		})
 	}
-	return k.shown(r, d, err)
+	return h.writeDocument(r, d, err)
 }
 
-func showScript(_ *api.Request, d realm.Document) (json.RawMessage, error) {
+// renderScript converts a stored script to PingAM's JSON format.
+func renderScript(_ *api.Request, d realm.Document) (json.RawMessage, error) {
 	s, err := tree.DecodeScript(d.Body)
 	if err != nil {
 		return nil, err
@@ -59,8 +61,9 @@ func showScript(_ *api.Request, d realm.Document) (json.RawMessage, error) {
 	return api.WithMeta(raw, d.ID, d.Rev, nil)
 }
 
-// readScript reads a request's body as a script. Two scripts of a realm have two names.
-func (c Config) readScript(r *api.Request, id string) (realm.Document, error) {
+// parseScript validates the script in the request body and returns the document to store. It
+// returns 409 if another script in the realm has the same name.
+func (c Config) parseScript(r *api.Request, id string) (realm.Document, error) {
 	body, err := r.Body()
 	if err != nil {
 		return realm.Document{}, err
@@ -86,21 +89,21 @@ func (c Config) readScript(r *api.Request, id string) (realm.Document, error) {
 	if err != nil {
 		return realm.Document{}, err
 	}
-	var earlier tree.Script
+	var previous tree.Script
 	for _, d := range documents {
 		if d.ID == id {
 			if other, err := tree.DecodeScript(d.Body); err == nil {
-				earlier = other
+				previous = other
 			}
 			continue
 		}
-		if name, err := wire.Member(d.Body, "name"); err == nil && name == s.Name { // the text is not looked at
+		if name, err := wire.Member(d.Body, "name"); err == nil && name == s.Name { // read only the name, to avoid decoding each script's source
 			return realm.Document{}, api.Error{Status: http.StatusConflict, Message: "Script with name " + api.Shorten(s.Name) + " already exist in the realm"}
 		}
 	}
-	stamp(r, &s, earlier)
+	setAuthorAttributes(r, &s, previous)
 	s.ID = id
-	if _, err := c.warn(r, s); err != nil {
+	if _, err := c.collectScriptWarnings(r, s); err != nil {
 		return realm.Document{}, err
 	}
 	raw, err := tree.EncodeScript(s)
@@ -111,8 +114,8 @@ func (c Config) readScript(r *api.Request, id string) (realm.Document, error) {
 	return realm.Document{Kind: realm.KindScript, Realm: r.Realm, ID: id, Body: stored}, err
 }
 
-// decodeScript reads a script of a request. Where its base64 does not hold UTF-8, the letters that cannot be
-// read are U+FFFD, as in AM.
+// decodeScript decodes the script in a request body. Invalid UTF-8 in the base64-encoded source is
+// replaced with U+FFFD, as in PingAM.
 func decodeScript(body []byte) (tree.Script, error) {
 	s, err := tree.DecodeScript(body)
 	if err != nil {
@@ -124,7 +127,8 @@ func decodeScript(body []byte) (tree.Script, error) {
 	return s, nil
 }
 
-// validateScript says what keeps a script from running, in AM's form.
+// validateScript checks the script in the request body without storing it, and responds with its
+// errors in PingAM's format.
 func (c Config) validateScript(r *api.Request) error {
 	body, err := r.Body()
 	if err != nil {
@@ -141,33 +145,34 @@ func (c Config) validateScript(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	faults, err := c.JudgeDraft(r.Context(), s, scriptsOf(documents))
+	problems, err := c.CheckDraft(r.Context(), s, decodeScripts(documents))
 	if err != nil {
 		return err
 	}
-	type fault struct {
+	type scriptError struct {
 		Line    int    `json:"line"`
 		Column  int    `json:"column"`
 		Message string `json:"message"`
 	}
-	answer := struct {
-		Success bool    `json:"success"`
-		Errors  []fault `json:"errors,omitempty"`
-	}{Success: len(faults) == 0}
-	for _, f := range faults {
-		if f.Script != s.Name { // a library that it loads
+	resp := struct {
+		Success bool          `json:"success"`
+		Errors  []scriptError `json:"errors,omitempty"`
+	}{Success: len(problems) == 0}
+	for _, f := range problems {
+		if f.Script != s.Name { // the error is in a library that the script loads
 			f = &script.Error{Text: f.Error()}
 		}
-		answer.Errors = append(answer.Errors, fault{max(f.Line, 1), max(f.Column, 1), f.Text})
+		resp.Errors = append(resp.Errors, scriptError{max(f.Line, 1), max(f.Column, 1), f.Text})
 	}
-	raw, err := json.Marshal(answer)
+	raw, err := json.Marshal(resp)
 	if err != nil {
 		return err
 	}
-	return r.Answer(raw)
+	return r.WriteOK(raw)
 }
 
-func scriptsOf(documents []realm.Document) []tree.Script {
+// decodeScripts decodes stored script documents and skips those that are invalid.
+func decodeScripts(documents []realm.Document) []tree.Script {
 	var all []tree.Script
 	for _, d := range documents {
 		if s, err := tree.DecodeScript(d.Body); err == nil {
@@ -177,49 +182,49 @@ func scriptsOf(documents []realm.Document) []tree.Script {
 	return all
 }
 
-// warn returns what keeps scripts from running that are stored all the same, as AM does, and tells the
-// operator.
-func (c Config) warn(r *api.Request, scripts ...tree.Script) (texts []string, err error) {
-	beside := scripts
+// collectScriptWarnings validates scripts, and logs and returns their errors as warnings. Scripts
+// with errors are stored anyway, as in PingAM.
+func (c Config) collectScriptWarnings(r *api.Request, scripts ...tree.Script) (warnings []string, err error) {
+	libraries := scripts
 	if slices.ContainsFunc(scripts, func(s tree.Script) bool { return script.MayRequireLibraries(s.Text) }) {
 		stored, err := c.Documents.Documents(r.Context(), realm.KindScript, r.Realm)
 		if err != nil {
 			return nil, err
 		}
-		beside = append(scriptsOf(stored), scripts...)
+		libraries = append(decodeScripts(stored), scripts...)
 	}
 	for _, s := range scripts {
-		faults, err := c.JudgeScript(r.Context(), s, beside)
+		problems, err := c.CheckScript(r.Context(), s, libraries)
 		if err != nil {
 			r.Logger().WarnContext(r.Context(), "stored a script without validating it", "script", s.Name, "err", err)
 		}
-		for _, fault := range faults {
-			r.Logger().WarnContext(r.Context(), "stored a script that has errors: fix it before a journey uses it", "script", s.Name, "err", fault)
-			texts = append(texts, fault.Error())
+		for _, problem := range problems {
+			r.Logger().WarnContext(r.Context(), "stored a script that has errors: fix it before a journey uses it", "script", s.Name, "err", problem)
+			warnings = append(warnings, problem.Error())
 		}
 	}
-	slices.Sort(texts)
-	return slices.Compact(texts), nil
+	slices.Sort(warnings)
+	return slices.Compact(warnings), nil
 }
 
-// stamp notes who wrote a script and when, in AM's names. What a client says
-// about that is written over.
-func stamp(r *api.Request, s *tree.Script, earlier tree.Script) {
-	by := json.RawMessage(wire.AppendString(nil, r.By))
+// setAuthorAttributes sets PingAM's attributes for who created and last modified a script and when,
+// overwriting values from the client. The creation attributes of the previous version are kept.
+func setAuthorAttributes(r *api.Request, s *tree.Script, previous tree.Script) {
+	by := json.RawMessage(wire.AppendString(nil, r.CallerID))
 	at := json.RawMessage(wire.AppendValue(nil, float64(r.Now.UnixMilli())))
 	s.Attributes["createdBy"], s.Attributes["creationDate"] = by, at
 	s.Attributes["lastModifiedBy"], s.Attributes["lastModifiedDate"] = by, at
 	for _, name := range [...]string{"createdBy", "creationDate"} {
-		if value, ok := earlier.Attributes[name]; ok {
+		if value, ok := previous.Attributes[name]; ok {
 			s.Attributes[name] = value
 		}
 	}
 }
 
-// deleteScript answers with the id alone, as AM does. A script that nodes name
-// stays.
+// deleteScript deletes a script and responds with only its ID, as PingAM does. It returns 409 if
+// the script is still in use.
 func (c Config) deleteScript(r *api.Request) error {
-	p, err := api.Precondition(r)
+	p, err := api.ParsePrecondition(r)
 	if err != nil {
 		return err
 	}
@@ -233,22 +238,23 @@ func (c Config) deleteScript(r *api.Request) error {
 		if err != nil {
 			continue
 		}
-		if namesScript(n, id) {
+		if usesScript(n, id) {
 			return api.Error{Status: http.StatusConflict, Message: "The script is used by node " + d.ID + ": change or delete the node first"}
 		}
 	}
-	if err := c.servesOthers(r, id); err != nil {
+	if err := c.checkScriptUnused(r, id); err != nil {
 		return err
 	}
 	if _, err := c.Documents.DeleteDocument(r.Context(), realm.KindScript, r.Realm, id, p); err != nil {
 		return err
 	}
-	return r.Answer(append(wire.AppendString(append(r.Buf[:0], `{"_id":`...), id), '}'))
+	return r.WriteOK(append(wire.AppendString(append(r.Buf[:0], `{"_id":`...), id), '}'))
 }
 
-// servesOthers is an error where a script tells applications of users, or reads what an identity provider tells.
-// In the place of AM's own comes what is built in.
-func (c Config) servesOthers(r *api.Request, id string) error {
+// checkScriptUnused returns a 409 error if the OpenID provider settings, an OAuth client or an
+// identity provider uses the script. PingAM's default scripts can always be deleted, because a
+// built-in version replaces them.
+func (c Config) checkScriptUnused(r *api.Request, id string) error {
 	if _, stock := script.Builtin(id); stock {
 		return nil
 	}
@@ -265,14 +271,14 @@ func (c Config) servesOthers(r *api.Request, id string) error {
 		return err
 	}
 	for _, d := range clients {
-		if one, err := settings.DecodeStoredClient(d.ID, d.Body); err == nil && one.Overrides != nil && strings.EqualFold(one.Overrides.ClaimsScript, id) {
+		if client, err := settings.DecodeStoredClient(d.ID, d.Body); err == nil && client.Overrides != nil && strings.EqualFold(client.Overrides.ClaimsScript, id) {
 			return api.Error{Status: http.StatusConflict, Message: "The script is used by client " + api.Shorten(d.ID) + ": change or delete the client first"}
 		}
 	}
 	return nil
 }
 
-func namesScript(n tree.Config, id string) bool {
-	var named string
-	return json.Unmarshal(n.Attributes["script"], &named) == nil && strings.EqualFold(named, id)
+func usesScript(n tree.Config, id string) bool {
+	var scriptID string
+	return json.Unmarshal(n.Attributes["script"], &scriptID) == nil && strings.EqualFold(scriptID, id)
 }

@@ -9,90 +9,95 @@ import (
 	"sojourn/internal/amjson"
 )
 
-// compatible is the AM version that clients are told. From 8.1.0 on they ask
-// for nodes by version, with paths that AM 8.0 does not have.
-const compatible = "8.0.1"
+// compatibleAMVersion is the PingAM version reported to clients. If it were 8.1.0 or later, clients
+// would request nodes by version, with paths that PingAM 8.0 does not have.
+const compatibleAMVersion = "8.0.1"
 
-func (c Cluster) serverInfo() api.Endpoint {
+func (c Cluster) serverInfoEndpoint() api.Endpoint {
 	return api.Endpoint{Name: "serverinfo", Versions: []string{"1.1"}, Operations: []api.Operation{
-		{Method: "GET", Path: "*", Access: api.Anyone, Run: serverInfo},
-		{Method: "GET", Path: "cookieDomains", Access: api.Anyone, Run: cookieDomains},
-		{Method: "GET", Path: "version", Access: api.Caller, Stranger: errNoSession, Run: c.version},
+		{Method: "GET", Path: "*", Access: api.Anyone, Run: getServerInfo},
+		{Method: "GET", Path: "cookieDomains", Access: api.Anyone, Run: getCookieDomains},
+		{Method: "GET", Path: "version", Access: api.AnySession, UnauthenticatedErr: errNoSession, Run: c.getVersion},
 	}}
 }
 
-func serverInfo(r *api.Request) error {
-	page, shared := r.Settings.ZeroPage, r.Settings.Deployment
+// getServerInfo responds with the public settings that PingAM's clients read before a login, such
+// as the name of the session cookie.
+func getServerInfo(r *api.Request) error {
+	zeroPage, global := r.Settings.ZeroPage, r.Settings.Deployment
 	info := wire.ServerInfo{
 		ID:                      "*",
-		Domains:                 domains(r),
+		Domains:                 cookieDomainList(r),
 		ProtectedUserAttributes: []string{},
-		CookieName:              shared.Cookies.Name,
-		SecureCookie:            shared.Cookies.Secure,
+		CookieName:              global.Cookies.Name,
+		SecureCookie:            global.Cookies.Secure,
 		ForgotPassword:          "false",
 		ForgotUsername:          "false",
 		KBAEnabled:              "false",
 		SelfRegistration:        "false",
-		Lang:                    strings.ReplaceAll(shared.Locale, "_", "-"),
+		Lang:                    strings.ReplaceAll(global.Locale, "_", "-"),
 		RegistrationDestination: "default",
 		SocialImplementations:   []string{},
 		ReferralsEnabled:        "false",
 		ZeroPageLogin: wire.ZeroPagePolicy{
-			Enabled: page.Enabled, RefererWhitelist: append([]string{}, page.Referrers...), AllowedWithoutReferer: page.WithoutReferrer,
+			Enabled: zeroPage.Enabled, RefererWhitelist: append([]string{}, zeroPage.Referrers...), AllowedWithoutReferer: zeroPage.WithoutReferrer,
 		},
 		Realm:             string(r.Realm),
-		SessionValidation: shared.ValidatesUsers,
+		SessionValidation: global.ValidatesUsers,
 		UserIDAttributes:  []string{},
 	}
-	return revised(r, &info, &info.Rev)
+	return writeWithRevision(r, &info, &info.Rev)
 }
 
-// revised answers with a value under a revision that is made of it.
-func revised(r *api.Request, value any, rev *string) error {
-	plain, err := amjson.Marshal(value)
+// writeWithRevision responds with value as JSON and an ETag computed from its content. rev must
+// point to the revision field in value, which is set to the same revision.
+func writeWithRevision(r *api.Request, value any, rev *string) error {
+	encoded, err := amjson.Marshal(value)
 	if err != nil {
 		return err
 	}
-	*rev = wire.Rev(plain)
-	api.ETag(r, *rev)
-	return api.AnswerJSON(r, value)
+	*rev = wire.Rev(encoded)
+	api.SetETag(r, *rev)
+	return api.WriteJSON(r, value)
 }
 
-// domains are those of the session cookie, none for a host-only one.
-func domains(r *api.Request) []string {
+// cookieDomainList returns the domains of the session cookie. The list is empty, but not nil, for a
+// host-only cookie.
+func cookieDomainList(r *api.Request) []string {
 	return append([]string{}, r.Settings.Deployment.Cookies.Domains...)
 }
 
-func cookieDomains(r *api.Request) error {
-	d := wire.CookieDomains{ID: "cookieDomains", Domains: domains(r)}
-	return revised(r, &d, &d.Rev)
+func getCookieDomains(r *api.Request) error {
+	d := wire.CookieDomains{ID: "cookieDomains", Domains: cookieDomainList(r)}
+	return writeWithRevision(r, &d, &d.Rev)
 }
 
-// errNoSession is AM's answer to strangers who ask for the version.
+// errNoSession is PingAM's error for a version request without a valid session.
 var errNoSession = api.Error{Status: http.StatusForbidden, Message: "No session for request."}
 
-func (c Cluster) version(r *api.Request) error {
+// getVersion responds with the compatible PingAM version and Sojourn's own build information.
+func (c Cluster) getVersion(r *api.Request) error {
 	build := c.Build
 	v := wire.ServerVersion{
 		ID:          "version",
-		Version:     compatible,
-		FullVersion: build.full(),
+		Version:     compatibleAMVersion,
+		FullVersion: build.fullVersion(),
 		Revision:    build.Revision,
 		Date:        build.Date,
 	}
-	return revised(r, &v, &v.Rev)
+	return writeWithRevision(r, &v, &v.Rev)
 }
 
-// Build names the program.
+// Build describes the build of the running binary.
 type Build struct {
-	// Version is the program's own, such as "0.3.0"; Revision and Date are
-	// those of its source.
+	// Version is Sojourn's release, such as "0.3.0". Revision and Date identify the source commit.
 	Version, Revision, Date string
 }
 
-// full names the program as AM's fullVersion names AM: with what is known.
-func (b Build) full() string {
-	full := "Sojourn " + b.Version + " (PingAM " + compatible + " compatible)"
+// fullVersion formats the build information like PingAM's fullVersion field, omitting unknown
+// parts.
+func (b Build) fullVersion() string {
+	full := "Sojourn " + b.Version + " (PingAM " + compatibleAMVersion + " compatible)"
 	if b.Revision != "" {
 		full += " Build " + b.Revision
 	}

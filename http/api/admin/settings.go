@@ -12,7 +12,8 @@ import (
 	"sojourn/internal/realm/settings"
 )
 
-// settingsType is how AM names a settings document.
+// settingsType returns PingAM's _type object for a settings document, or nil if the document has
+// none.
 func settingsType(id string) any {
 	switch id {
 	case realm.DocumentSession:
@@ -30,7 +31,7 @@ func settingsType(id string) any {
 	case realm.DocumentSojourn:
 		return api.ResourceType{ID: "sojourn", Name: "Sojourn"}
 	case realm.DocumentServerSession, realm.DocumentServerSecurity, realm.DocumentServerAdvanced:
-		return nil // AM names none
+		return nil // PingAM returns no _type for server properties
 	}
 	return api.ResourceType{ID: "EMPTY", Name: "Core"}
 }
@@ -39,103 +40,110 @@ func isService(id string) bool {
 	return settings.DocumentPath(id) == "services/"+id
 }
 
-// settings serve the settings documents of realms, or of the whole deployment.
-func (c Config) settings(global bool) []api.Operation {
+// settingsOperations returns the operations on a realm's settings documents, or on the global
+// settings documents if global is set.
+func (c Config) settingsOperations(global bool) []api.Operation {
 	documents := settings.RealmDocumentIDs()
 	if global {
 		documents = settings.GlobalDocumentIDs()
 	}
 	operations := []api.Operation{
-		{Method: "POST", Path: "services", Action: "nextdescendents", Run: func(r *api.Request) error { return c.allServices(r, documents, global) }},
+		{Method: "POST", Path: "services", Action: "nextdescendents", Run: func(r *api.Request) error { return c.listServices(r, documents, global) }},
 	}
 	for _, id := range documents {
-		at := settingsAt{c, id, global}
+		h := settingsHandler{c, id, global}
 		operations = append(operations,
-			api.Operation{Method: "GET", Path: settings.DocumentPath(id), Run: at.read},
-			api.Operation{Method: "PUT", Path: settings.DocumentPath(id), Run: at.put},
-			api.Operation{Method: "PATCH", Path: settings.DocumentPath(id), Run: at.change},
-			api.Operation{Method: "DELETE", Path: settings.DocumentPath(id), Run: at.reset})
+			api.Operation{Method: "GET", Path: settings.DocumentPath(id), Run: h.get},
+			api.Operation{Method: "PUT", Path: settings.DocumentPath(id), Run: h.put},
+			api.Operation{Method: "PATCH", Path: settings.DocumentPath(id), Run: h.patch},
+			api.Operation{Method: "DELETE", Path: settings.DocumentPath(id), Run: h.reset})
 		if isService(id) {
-			operations = append(operations, api.Operation{Method: "POST", Path: settings.DocumentPath(id), Action: "nextdescendents", Run: noDescendents})
+			operations = append(operations, api.Operation{Method: "POST", Path: settings.DocumentPath(id), Action: "nextdescendents", Run: listNoDescendants})
 		}
-		if at.optional() {
-			operations = append(operations, api.Operation{Method: "POST", Path: settings.DocumentPath(id), Action: "create", Run: at.create})
+		if h.isOptional() {
+			operations = append(operations, api.Operation{Method: "POST", Path: settings.DocumentPath(id), Action: "create", Run: h.create})
 		}
 	}
 	if !global {
-		operations = append(operations, api.Operation{Method: "GET", Path: "sojourn/settings", Run: c.inForce})
+		operations = append(operations, api.Operation{Method: "GET", Path: "sojourn/settings", Run: c.listEffectiveSettings})
 	}
 	return operations
 }
 
-// settingsAt is one settings document of a realm, or of the whole deployment.
-type settingsAt struct {
+// settingsHandler serves one settings document, either per realm or global.
+type settingsHandler struct {
 	Config
 
 	id     string
 	global bool
 }
 
-// optional documents are made and removed by operators, and not there before. A realm has all
-// others, whether they are stored or not.
-func (at settingsAt) optional() bool { return !at.global && settings.IsOptional(at.id) }
+// isOptional reports whether the settings document exists only after an administrator creates it.
+// All other documents always exist, with default values if nothing is stored.
+func (h settingsHandler) isOptional() bool { return !h.global && settings.IsOptional(h.id) }
 
-func (at settingsAt) document(r *api.Request) realm.Document {
-	if at.global {
-		return realm.Document{Kind: realm.KindGlobal, Realm: realm.Root, ID: at.id}
+// emptyDocument returns the settings document's kind, realm and ID, without a body.
+func (h settingsHandler) emptyDocument(r *api.Request) realm.Document {
+	if h.global {
+		return realm.Document{Kind: realm.KindGlobal, Realm: realm.Root, ID: h.id}
 	}
-	return realm.Document{Kind: realm.KindSettings, Realm: r.Realm, ID: at.id}
+	return realm.Document{Kind: realm.KindSettings, Realm: r.Realm, ID: h.id}
 }
 
-// name is the document's _id: AM shows one in lists, and for properties.
-func (at settingsAt) name() string {
-	if settingsType(at.id) == nil {
-		return "null/properties/" + at.id[len("server-"):]
+// resourceID returns the _id for a response with this single document. As in PingAM, it is empty
+// except for server properties.
+func (h settingsHandler) resourceID() string {
+	if settingsType(h.id) == nil {
+		return "null/properties/" + h.id[len("server-"):]
 	}
 	return ""
 }
 
-// show is the document with every attribute, stored or not. One that is not
-// stored has a revision all the same.
-func (at settingsAt) show(r *api.Request, as string) (body json.RawMessage, rev string, err error) {
-	stored := at.document(r)
-	d, err := at.Documents.Document(r.Context(), stored.Kind, stored.Realm, at.id)
+// render returns the settings document as JSON with the effective value of every attribute,
+// including defaults, and its revision. If the document is not stored, the revision is computed
+// from the content.
+func (h settingsHandler) render(r *api.Request, resourceID string) (body json.RawMessage, rev string, err error) {
+	stored := h.emptyDocument(r)
+	d, err := h.Documents.Document(r.Context(), stored.Kind, stored.Realm, h.id)
 	if err != nil && !errors.Is(err, realm.ErrNoDocument) {
 		return nil, "", err
 	}
-	layers, err := at.layers(r, stored.Realm)
+	layers, err := h.loadSettingsLayers(r, stored.Realm)
 	if err != nil {
 		return nil, "", err
 	}
-	var whole json.RawMessage
-	if at.global {
-		whole, err = layers.RenderGlobalDocument(at.id)
+	var effective json.RawMessage
+	if h.global {
+		effective, err = layers.RenderGlobalDocument(h.id)
 	} else {
-		whole, err = layers.RenderDocument(at.id)
+		effective, err = layers.RenderDocument(h.id)
 	}
 	if err != nil {
 		return nil, "", err
 	}
 	if rev = d.Rev; rev == "" {
-		rev = wire.Rev(whole)
+		rev = wire.Rev(effective)
 	}
-	body, err = api.WithMeta(whole, as, rev, settingsType(at.id))
+	body, err = api.WithMeta(effective, resourceID, rev, settingsType(h.id))
 	return body, rev, err
 }
 
-// layers are what the settings of a realm are made of now.
-func (c Config) layers(r *api.Request, in realm.Name) (settings.Layers, error) {
-	layers := settings.Layers{Process: c.Process}
+// loadSettingsLayers loads the sources of a realm's settings: the configuration file, the global
+// documents and the realm's own documents.
+func (c Config) loadSettingsLayers(r *api.Request, realmName realm.Name) (settings.Layers, error) {
+	layers := settings.Layers{Process: c.ProcessSettings}
 	var err error
-	if layers.Global, err = c.settingsBodies(r, realm.KindGlobal, realm.Root); err != nil {
+	if layers.Global, err = c.loadSettingsBodies(r, realm.KindGlobal, realm.Root); err != nil {
 		return layers, err
 	}
-	layers.Realm, err = c.settingsBodies(r, realm.KindSettings, in)
+	layers.Realm, err = c.loadSettingsBodies(r, realm.KindSettings, realmName)
 	return layers, err
 }
 
-func (c Config) settingsBodies(r *api.Request, kind realm.DocumentKind, in realm.Name) (map[string]json.RawMessage, error) {
-	documents, err := c.Documents.Documents(r.Context(), kind, in)
+// loadSettingsBodies returns the bodies of all documents of one kind in a realm, keyed by document
+// ID.
+func (c Config) loadSettingsBodies(r *api.Request, kind realm.DocumentKind, realmName realm.Name) (map[string]json.RawMessage, error) {
+	documents, err := c.Documents.Documents(r.Context(), kind, realmName)
 	bodies := make(map[string]json.RawMessage, len(documents))
 	for _, d := range documents {
 		bodies[d.ID] = d.Body
@@ -143,62 +151,64 @@ func (c Config) settingsBodies(r *api.Request, kind realm.DocumentKind, in realm
 	return bodies, err
 }
 
-func (at settingsAt) read(r *api.Request) error {
-	body, rev, err := at.show(r, at.name())
+func (h settingsHandler) get(r *api.Request) error {
+	body, rev, err := h.render(r, h.resourceID())
 	if err != nil {
 		return err
 	}
-	return api.Show(r, body, rev)
+	return api.WriteResource(r, body, rev)
 }
 
-func (at settingsAt) put(r *api.Request) error {
-	p, err := api.Precondition(r)
+func (h settingsHandler) put(r *api.Request) error {
+	p, err := api.ParsePrecondition(r)
 	if err != nil {
 		return err
 	}
-	made, err := at.store(r, p)
+	created, err := h.saveBody(r, p)
 	if err != nil {
 		return err
 	}
-	return at.answer(r, made && at.optional())
+	return h.writeSettings(r, created && h.isOptional())
 }
 
-func (at settingsAt) create(r *api.Request) error {
-	_, err := at.store(r, realm.Precondition{IfNoneMatch: true})
+func (h settingsHandler) create(r *api.Request) error {
+	_, err := h.saveBody(r, realm.Precondition{IfNoneMatch: true})
 	if errors.Is(err, realm.ErrConflict) {
 		err = errExists
 	}
 	if err != nil {
 		return err
 	}
-	return at.answer(r, true)
+	return h.writeSettings(r, true)
 }
 
-func (at settingsAt) store(r *api.Request, p realm.Precondition) (made bool, err error) {
+// saveBody validates the request body and stores it as the settings document if the precondition
+// holds.
+func (h settingsHandler) saveBody(r *api.Request, p realm.Precondition) (created bool, err error) {
 	body, err := r.Body()
 	if err != nil {
 		return false, err
 	}
-	d := at.document(r)
-	if d.Body, err = at.stored(r, body); err != nil {
+	d := h.emptyDocument(r)
+	if d.Body, err = h.prepareBody(r, body); err != nil {
 		return false, err
 	}
-	if at.id == realm.DocumentProvider {
-		was, err := at.Documents.Document(r.Context(), d.Kind, d.Realm, d.ID)
+	if h.id == realm.DocumentProvider {
+		previous, err := h.Documents.Document(r.Context(), d.Kind, d.Realm, d.ID)
 		if err != nil && !errors.Is(err, realm.ErrNoDocument) {
 			return false, err
 		}
-		if d.Body, err = settings.KeepSubject(d.Body, was.Body); err != nil {
+		if d.Body, err = settings.KeepSubject(d.Body, previous.Body); err != nil {
 			return false, err
 		}
 	}
-	_, made, err = at.Config.store(r, d, p)
-	return made, err
+	_, created, err = h.Config.saveDocumentIf(r, d, p)
+	return created, err
 }
 
-// change lays a merge patch (RFC 7396) over what is stored: AM has only put, with
-// which of two people who change two settings at once one loses.
-func (at settingsAt) change(r *api.Request) error {
+// patch applies a JSON merge patch (RFC 7396) to the stored settings document. PingAM offers only
+// PUT, with which concurrent changes to different settings overwrite each other.
+func (h settingsHandler) patch(r *api.Request) error {
 	patch, err := r.Body()
 	if err != nil {
 		return err
@@ -206,93 +216,96 @@ func (at settingsAt) change(r *api.Request) error {
 	if patch, err = api.WithoutMeta(patch, false); err != nil {
 		return api.ErrNotJSON
 	}
-	_, _, err = at.amend(r, at.document(r), func(now json.RawMessage) (json.RawMessage, error) {
-		if now == nil && at.optional() {
+	_, _, err = h.updateDocument(r, h.emptyDocument(r), func(current json.RawMessage) (json.RawMessage, error) {
+		if current == nil && h.isOptional() {
 			return nil, realm.ErrNoDocument
 		}
-		return at.stored(r, merged(now, patch))
+		return h.prepareBody(r, applyMergePatch(current, patch))
 	})
 	if err != nil {
 		return err
 	}
-	return at.answer(r, false)
+	return h.writeSettings(r, false)
 }
 
-// merged is a document with a merge patch laid over it: an object is merged member
-// by member, null removes one, all else takes the place of what is there.
-func merged(document, patch json.RawMessage) json.RawMessage {
-	var members, changes map[string]json.RawMessage
+// applyMergePatch applies a JSON merge patch (RFC 7396) to a document. Objects are merged
+// recursively, null removes a field, and any other value replaces the existing one.
+func applyMergePatch(document, patch json.RawMessage) json.RawMessage {
+	var fields, changes map[string]json.RawMessage
 	if json.Unmarshal(patch, &changes) != nil || changes == nil {
 		return patch
 	}
-	if json.Unmarshal(document, &members) != nil || members == nil {
-		members = map[string]json.RawMessage{}
+	if json.Unmarshal(document, &fields) != nil || fields == nil {
+		fields = map[string]json.RawMessage{}
 	}
 	for name, change := range changes {
 		if string(change) == "null" {
-			delete(members, name)
+			delete(fields, name)
 			continue
 		}
-		members[name] = merged(members[name], change)
+		fields[name] = applyMergePatch(fields[name], change)
 	}
-	body, err := amjson.Marshal(members)
+	body, err := amjson.Marshal(fields)
 	if err != nil {
-		panic(err) // they were JSON a moment ago
+		panic(err) // cannot happen, because all values were just parsed as JSON
 	}
 	return body
 }
 
-// stored is a new body of the document as it is to be stored: without AM's secrets. It is
-// refused when a realm's settings would be at fault with it.
-func (at settingsAt) stored(r *api.Request, body json.RawMessage) (json.RawMessage, error) {
-	if err := at.judge(r, body); err != nil {
+// prepareBody validates a new body for the settings document and returns it ready for storage,
+// without metadata and without PingAM's secret attributes.
+func (h settingsHandler) prepareBody(r *api.Request, body json.RawMessage) (json.RawMessage, error) {
+	if err := h.validateChange(r, body); err != nil {
 		return nil, err
 	}
 	plain, err := api.WithoutMeta(body, false)
 	if err != nil {
 		return nil, api.ErrNotJSON
 	}
-	return settings.Layers{Process: at.Process}.PrepareForStorage(at.id, plain, at.global)
+	return settings.Layers{Process: h.ProcessSettings}.PrepareForStorage(h.id, plain, h.global)
 }
 
-// reset removes the document: what is weaker holds again, and one that is optional is gone.
-func (at settingsAt) reset(r *api.Request) error {
-	if err := at.judge(r, nil); err != nil {
+// reset deletes the stored settings document, so that global or default values apply again. An
+// optional document ceases to exist.
+func (h settingsHandler) reset(r *api.Request) error {
+	if err := h.validateChange(r, nil); err != nil {
 		return err
 	}
-	p, err := api.Precondition(r)
+	p, err := api.ParsePrecondition(r)
 	if err != nil {
 		return err
 	}
-	was, rev, err := at.show(r, at.name())
+	previous, rev, err := h.render(r, h.resourceID())
 	if err != nil {
 		return err
 	}
-	d := at.document(r)
-	if _, err := at.Documents.DeleteDocument(r.Context(), d.Kind, d.Realm, d.ID, p); err != nil {
+	d := h.emptyDocument(r)
+	if _, err := h.Documents.DeleteDocument(r.Context(), d.Kind, d.Realm, d.ID, p); err != nil {
 		return err
 	}
-	if at.optional() {
-		return api.Show(r, was, rev)
+	if h.isOptional() {
+		return api.WriteResource(r, previous, rev)
 	}
-	return at.answer(r, false)
+	return h.writeSettings(r, false)
 }
 
-func (at settingsAt) answer(r *api.Request, made bool) error {
-	shown, rev, err := at.show(r, at.name())
+// writeSettings responds with the current settings document, with status 201 if it was just
+// created.
+func (h settingsHandler) writeSettings(r *api.Request, created bool) error {
+	body, rev, err := h.render(r, h.resourceID())
 	if err != nil {
 		return err
 	}
-	return api.Written(r, shown, rev, made, "")
+	return api.WriteSaved(r, body, rev, created, "")
 }
 
-// judge returns the first fault that settings would have with another body in
-// the document's place, and do not have as they are. A document of the whole
-// deployment is judged with each realm's own.
-func (at settingsAt) judge(r *api.Request, body json.RawMessage) error {
+// validateChange returns the first new error that replacing the settings document with body would
+// cause; existing errors are ignored. A global document is validated against the settings of every
+// realm.
+func (h settingsHandler) validateChange(r *api.Request, body json.RawMessage) error {
 	realms := []realm.Name{r.Realm}
-	if at.global {
-		documents, err := at.Documents.Documents(r.Context(), realm.KindRealm, realm.Root)
+	if h.global {
+		documents, err := h.Documents.Documents(r.Context(), realm.KindRealm, realm.Root)
 		if err != nil {
 			return err
 		}
@@ -302,71 +315,72 @@ func (at settingsAt) judge(r *api.Request, body json.RawMessage) error {
 		}
 	}
 	for _, name := range realms {
-		now, err := at.layers(r, name)
+		layers, err := h.loadSettingsLayers(r, name)
 		if err != nil {
 			return err
 		}
-		was, before := now.Settings()
-		in := now.Realm
-		if at.global {
-			in = now.Global
+		oldSettings, oldErr := layers.Settings()
+		bodies := layers.Realm
+		if h.global {
+			bodies = layers.Global
 		}
-		in[at.id] = body
-		is, after := now.Settings()
-		if fault := added(settingFaults(before), settingFaults(after)); fault != nil {
+		bodies[h.id] = body
+		newSettings, newErr := layers.Settings()
+		if settingErr := firstNewError(flattenSettingErrors(oldErr), flattenSettingErrors(newErr)); settingErr != nil {
 			if name != r.Realm {
-				fault.Detail += fmt.Sprintf(" (settings of realm %s)", name)
+				settingErr.Detail += fmt.Sprintf(" (settings of realm %s)", name)
 			}
-			return fault
+			return settingErr
 		}
-		if err := at.checkNewFeatures(&was, &is); err != nil {
+		if err := h.checkNewFeatures(&oldSettings, &newSettings); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// settingFaults takes joined errors apart.
-func settingFaults(err error) []*realm.SettingError {
+// flattenSettingErrors returns all setting errors contained in a possibly joined error.
+func flattenSettingErrors(err error) []*realm.SettingError {
 	var (
-		one  *realm.SettingError
-		many interface{ Unwrap() []error }
+		single *realm.SettingError
+		joined interface{ Unwrap() []error }
 	)
 	switch {
-	case errors.As(err, &many):
+	case errors.As(err, &joined):
 		var all []*realm.SettingError
-		for _, e := range many.Unwrap() {
-			all = append(all, settingFaults(e)...)
+		for _, e := range joined.Unwrap() {
+			all = append(all, flattenSettingErrors(e)...)
 		}
 		return all
-	case errors.As(err, &one):
-		return []*realm.SettingError{one}
+	case errors.As(err, &single):
+		return []*realm.SettingError{single}
 	}
 	return nil
 }
 
-// added is the first fault that was not there before.
-func added(before, after []*realm.SettingError) *realm.SettingError {
+// firstNewError returns the first error in after that is not in before, or nil if there is none.
+func firstNewError(before, after []*realm.SettingError) *realm.SettingError {
 	known := map[realm.SettingError]bool{}
-	for _, fault := range before {
-		known[*fault] = true
+	for _, settingErr := range before {
+		known[*settingErr] = true
 	}
-	for _, fault := range after {
-		if !known[*fault] {
-			return fault
+	for _, settingErr := range after {
+		if !known[*settingErr] {
+			return settingErr
 		}
 	}
 	return nil
 }
 
-// allServices lists the services that there are, as frodo asks for them.
-func (c Config) allServices(r *api.Request, documents []string, global bool) error {
+// listServices responds with the settings of all existing services. The frodo tool uses this action
+// for exports.
+func (c Config) listServices(r *api.Request, documents []string, global bool) error {
 	var bodies [][]byte
 	for _, id := range documents {
 		if !isService(id) {
 			continue
 		}
-		body, _, err := (settingsAt{c, id, global}).show(r, id)
+		body, _, err := (settingsHandler{c, id, global}).render(r, id)
 		if errors.Is(err, realm.ErrNoDocument) {
 			continue
 		}
@@ -375,14 +389,17 @@ func (c Config) allServices(r *api.Request, documents []string, global bool) err
 		}
 		bodies = append(bodies, body)
 	}
-	return api.AnswerResults(r, bodies)
+	return api.WriteResults(r, bodies)
 }
 
-// noDescendents answers for a service: none has anything below it.
-func noDescendents(r *api.Request) error { return api.AnswerResults(r, nil) }
+// listNoDescendants responds to a service's nextdescendents action with an empty list, because no
+// service has child resources.
+func listNoDescendants(r *api.Request) error { return api.WriteResults(r, nil) }
 
-func (c Config) inForce(r *api.Request) error {
-	layers, err := c.layers(r, r.Realm)
+// listEffectiveSettings responds with each setting of the realm, its effective value and where that
+// value comes from.
+func (c Config) listEffectiveSettings(r *api.Request) error {
+	layers, err := c.loadSettingsLayers(r, r.Realm)
 	if err != nil {
 		return err
 	}
@@ -400,5 +417,5 @@ func (c Config) inForce(r *api.Request) error {
 		}
 		bodies[i] = body
 	}
-	return api.AnswerList(r, bodies)
+	return api.WriteList(r, bodies)
 }

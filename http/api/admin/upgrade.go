@@ -7,21 +7,23 @@ import (
 	"sojourn/internal/realm"
 )
 
-// requireUpgrade refuses a feature while the cluster has members of release 0.3.0, which would ignore it.
+// requireUpgrade returns a conflict error while the cluster has members of release 0.3.0, which
+// would ignore the named feature.
 func (c Config) requireUpgrade(feature string) error {
-	if c.Mixed == nil || !c.Mixed() {
+	if c.MixedCluster == nil || !c.MixedCluster() {
 		return nil
 	}
 	return &api.ConflictError{Reason: feature + " cannot be enabled, because the cluster has members of release 0.3.0, which would ignore it. Upgrade all members first"}
 }
 
-// checkNewFeatures refuses a change of settings that enables something that not all members enforce.
+// checkNewFeatures rejects a settings change that enables an MFA policy or stable OpenID subjects
+// while some members are too old to enforce them.
 func (c Config) checkNewFeatures(before, after *realm.Settings) error {
-	was, is := before.MFA, after.MFA
+	oldMFA, newMFA := before.MFA, after.MFA
 	switch {
-	case is.Mode >= realm.MFAEnrolled && is.Mode > was.Mode,
-		is.Role > realm.User && (was.Role == realm.User || is.Role < was.Role),
-		slices.ContainsFunc(is.Groups, func(group string) bool { return !slices.Contains(was.Groups, group) }):
+	case newMFA.Mode >= realm.MFAEnrolled && newMFA.Mode > oldMFA.Mode,
+		newMFA.Role > realm.User && (oldMFA.Role == realm.User || newMFA.Role < oldMFA.Role),
+		slices.ContainsFunc(newMFA.Groups, func(group string) bool { return !slices.Contains(oldMFA.Groups, group) }):
 		return c.requireUpgrade("An MFA policy")
 	case hasStableSubject(after) && !hasStableSubject(before):
 		return c.requireUpgrade("The user ID as subject")

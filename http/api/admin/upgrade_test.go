@@ -19,7 +19,7 @@ func TestNewFeaturesWaitForAllMembers(t *testing.T) {
 		{alphaClients + "/app", `{"sojournConfig":{"requireMfa":true}}`, `{}`},
 	} {
 		var mixed bool
-		r := apitest.New(t, func(c *apitest.Config) { c.Admin.Mixed = func() bool { return mixed } })
+		r := apitest.New(t, func(c *apitest.Config) { c.Admin.MixedCluster = func() bool { return mixed } })
 		for _, step := range []struct {
 			name, body     string
 			mixed, refused bool
@@ -30,7 +30,7 @@ func TestNewFeaturesWaitForAllMembers(t *testing.T) {
 			{"disable in a mixed cluster", tt.off, true, false},
 		} {
 			mixed = step.mixed
-			w := r.Ask(apitest.Asked{Method: http.MethodPut, Path: tt.path, Body: step.body, Header: apitest.Bearer(apitest.OperatorToken)})
+			w := r.Do(apitest.Request{Method: http.MethodPut, Path: tt.path, Body: step.body, Header: apitest.Bearer(apitest.OperatorToken)})
 			if step.refused && w.Code != http.StatusConflict || !step.refused && w.Code/100 != 2 {
 				t.Errorf("%s, %s: %d %.200s", tt.on, step.name, w.Code, w.Body)
 			}

@@ -19,32 +19,32 @@ func TestWebhooks(t *testing.T) {
 			return nil
 		}
 	})
-	ask := func(method, name, body string) apitest.Asked {
-		return apitest.Asked{Method: method, Path: "/realms/root/realms/alpha/realm-config/webhooks" + name, Body: body, Header: apitest.Bearer(apitest.OperatorToken)}
+	ask := func(method, name, body string) apitest.Request {
+		return apitest.Request{Method: method, Path: "/realms/root/realms/alpha/realm-config/webhooks" + name, Body: body, Header: apitest.Bearer(apitest.OperatorToken)}
 	}
 	const body = `{"url":"https://h/p","body":"${WebhookEventType}","headers":{"X-Key":"k"}}`
 	const shown = `{"_id":"End of it","_rev":"1","_type":{"_id":"webhooks","name":"Webhook Service","collection":true},` +
 		`"body":"${WebhookEventType}","headers":{"X-Key":"k"},"url":"https://h/p"}`
-	r.Want("none yet", ask(http.MethodGet, "/End%20of%20it", ""), 404, `{"code":404,"reason":"Not Found","message":"Not Found"}`)
-	r.Want("make", ask(http.MethodPut, "/End%20of%20it", body), 201, shown)
-	r.Want("read", ask(http.MethodGet, "/End%20of%20it", ""), 200, shown)
-	r.Want("list", ask(http.MethodGet, "?_queryFilter=true", ""), 200,
+	r.Expect("none yet", ask(http.MethodGet, "/End%20of%20it", ""), 404, `{"code":404,"reason":"Not Found","message":"Not Found"}`)
+	r.Expect("make", ask(http.MethodPut, "/End%20of%20it", body), 201, shown)
+	r.Expect("read", ask(http.MethodGet, "/End%20of%20it", ""), 200, shown)
+	r.Expect("list", ask(http.MethodGet, "?_queryFilter=true", ""), 200,
 		`{"result":[`+shown+`],"resultCount":1,"pagedResultsCookie":null,"totalPagedResultsPolicy":"NONE","totalPagedResults":-1,"remainingPagedResults":-1}`)
-	r.Want("write again what was read", ask(http.MethodPut, "/End%20of%20it", shown), 200, strings.Replace(shown, `"1"`, `"2"`, 1))
-	r.Want("a URL that is none", ask(http.MethodPut, "/w", `{"url":"${x}"}`), 400,
+	r.Expect("write again what was read", ask(http.MethodPut, "/End%20of%20it", shown), 200, strings.Replace(shown, `"1"`, `"2"`, 1))
+	r.Expect("a URL that is none", ask(http.MethodPut, "/w", `{"url":"${x}"}`), 400,
 		`{"code":400,"reason":"Bad Request","message":"Data validation failed for the attribute, Url: the scheme must be http or https"}`)
-	r.Want("one that is not called", ask(http.MethodPut, "/w", `{"url":"http://h/"}`), 400,
+	r.Expect("one that is not called", ask(http.MethodPut, "/w", `{"url":"http://h/"}`), 400,
 		`{"code":400,"reason":"Bad Request","message":"Data validation failed for the attribute, Url: this host needs TLS"}`)
-	r.Want("a name that cannot be kept", ask(http.MethodPut, "/a%7Cb", body), 400,
+	r.Expect("a name that cannot be kept", ask(http.MethodPut, "/a%7Cb", body), 400,
 		`{"code":400,"reason":"Bad Request","message":"Data validation failed for the attribute, _id: the name must have 1 to 128 bytes and must not contain \"|\" or \"/\""}`)
-	r.Want("remove", ask(http.MethodDelete, "/End%20of%20it", ""), 200, strings.Replace(shown, `"1"`, `"2"`, 1))
-	r.Want("gone", ask(http.MethodDelete, "/End%20of%20it", ""), 404, `{"code":404,"reason":"Not Found","message":"Not Found"}`)
+	r.Expect("remove", ask(http.MethodDelete, "/End%20of%20it", ""), 200, strings.Replace(shown, `"1"`, `"2"`, 1))
+	r.Expect("gone", ask(http.MethodDelete, "/End%20of%20it", ""), 404, `{"code":404,"reason":"Not Found","message":"Not Found"}`)
 }
 
 // A realm that is deleted takes its webhooks along.
 func TestWebhooksGoWithTheirRealm(t *testing.T) {
 	r := apitest.New(t)
-	made := r.Ask(apitest.Asked{Path: "/global-config/realms?_action=create", Body: `{"name":"beta","parentPath":"/"}`, Header: apitest.Bearer(apitest.OperatorToken)})
+	made := r.Do(apitest.Request{Path: "/global-config/realms?_action=create", Body: `{"name":"beta","parentPath":"/"}`, Header: apitest.Bearer(apitest.OperatorToken)})
 	if made.Code != 201 {
 		t.Fatal(made.Code, made.Body)
 	}
@@ -52,7 +52,7 @@ func TestWebhooksGoWithTheirRealm(t *testing.T) {
 	if _, _, err := r.Docs.PutDocument(t.Context(), d, realm.Precondition{}); err != nil {
 		t.Fatal(err)
 	}
-	if w := r.Ask(apitest.Asked{Method: http.MethodDelete, Path: "/global-config/realms/" + "L2JldGE", Header: apitest.Bearer(apitest.OperatorToken)}); w.Code != 200 {
+	if w := r.Do(apitest.Request{Method: http.MethodDelete, Path: "/global-config/realms/" + "L2JldGE", Header: apitest.Bearer(apitest.OperatorToken)}); w.Code != 200 {
 		t.Fatal(w.Code, w.Body)
 	}
 	if _, err := r.Docs.Document(t.Context(), realm.KindWebhook, "/beta", "w"); !errors.Is(err, realm.ErrNoDocument) {

@@ -1,3 +1,3 @@
-// Package apitest is the whole API over stores in memory, for tests of its rooms
-// through the door.
+// Package apitest runs the whole REST API on in-memory stores, so that tests can exercise the API
+// modules through HTTP requests.
 package apitest

@@ -16,59 +16,63 @@ import (
 	"sojourn/http/server"
 )
 
-// Tree is one with one node, of type DataStoreDecisionNode and with the id NodeID.
+// Tree is the JSON of a minimal journey, whose only node is a DataStoreDecisionNode with the ID
+// NodeID.
 const (
 	Tree = `{"entryNodeId":"` + NodeID + `","nodes":{"` + NodeID + `":{"nodeType":"DataStoreDecisionNode","displayName":"Check",` +
 		`"connections":{"true":"70e691a5-1e33-4ac3-a356-e7b6d60d92e0","false":"e301438c-0bd0-429c-ab0c-66126501069a"},"x":440,"y":80}},"uiConfig":{"categories":"[]"}}`
 	NodeID = "1f0c6a52-7c1b-4a58-9d0e-2b6f4a1c9e77"
 )
 
-// Asked is a request to be made.
-type Asked struct {
+// Request describes a test request to the API. Method defaults to POST, and Path is relative to
+// /am/json.
+type Request struct {
 	Method, Path, Body string
-	Version            string // resource version; empty sends none
+	Version            string // resource version for Accept-API-Version; empty omits the header
 	Header             map[string]string
 	Cookie             session.TokenID
 }
 
-// Ask makes a request.
-func (r *Rig) Ask(a Asked) *httptest.ResponseRecorder {
+// Do sends a request to the rig's handler and returns the recorded response.
+func (r *Rig) Do(req Request) *httptest.ResponseRecorder {
 	r.T.Helper()
-	a.Method = cmp.Or(a.Method, http.MethodPost)
-	q := httptest.NewRequestWithContext(r.T.Context(), a.Method, "/am/json"+a.Path, strings.NewReader(a.Body))
-	if a.Body != "" {
-		q.Header.Set("Content-Type", "application/json")
+	req.Method = cmp.Or(req.Method, http.MethodPost)
+	httpReq := httptest.NewRequestWithContext(r.T.Context(), req.Method, "/am/json"+req.Path, strings.NewReader(req.Body))
+	if req.Body != "" {
+		httpReq.Header.Set("Content-Type", "application/json")
 	}
-	if a.Version != "" {
-		q.Header.Set("Accept-API-Version", "resource="+a.Version+", protocol=1.0")
+	if req.Version != "" {
+		httpReq.Header.Set("Accept-API-Version", "resource="+req.Version+", protocol=1.0")
 	}
-	q.Header.Set("X-Requested-With", "test")
-	if a.Cookie != "" {
-		q.Header.Set("Cookie", "iPlanetDirectoryPro="+string(a.Cookie))
+	httpReq.Header.Set("X-Requested-With", "test")
+	if req.Cookie != "" {
+		httpReq.Header.Set("Cookie", "iPlanetDirectoryPro="+string(req.Cookie))
 	}
-	for name, value := range a.Header {
-		q.Header.Set(name, value)
+	for name, value := range req.Header {
+		httpReq.Header.Set(name, value)
 	}
 	w := httptest.NewRecorder()
-	r.ServeHTTP(w, q)
+	r.ServeHTTP(w, httpReq)
 	return w
 }
 
-// HideRevs replaces the revisions that are made of a thing's own text by "#".
-func HideRevs(body string) string {
+// MaskRevisions replaces content-derived _rev values in a response body with "#", so that tests can
+// compare bodies exactly.
+func MaskRevisions(body string) string {
 	return regexp.MustCompile(`"_rev":"\d{8,}"`).ReplaceAllString(body, `"_rev":"#"`)
 }
 
-// Want asks and compares status and whole body.
-func (r *Rig) Want(name string, a Asked, status int, body string) {
+// Expect sends a request and fails the test unless the response has exactly the given status and
+// body.
+func (r *Rig) Expect(name string, req Request, status int, body string) {
 	r.T.Helper()
-	w := r.Ask(a)
-	if w.Code != status || HideRevs(w.Body.String()) != body {
+	w := r.Do(req)
+	if w.Code != status || MaskRevisions(w.Body.String()) != body {
 		r.T.Errorf("%s:\n got %d %s\nwant %d %s", name, w.Code, w.Body, status, body)
 	}
 }
 
-// Step is one request by the operator and its exact answer.
+// Step is one request with the operator token, and its expected response.
 type Step struct {
 	Name, Method, Path, Body string
 	Header                   map[string]string
@@ -77,16 +81,16 @@ type Step struct {
 	ETag, Location           string
 }
 
-// Steps makes requests one after the other.
-func (r *Rig) Steps(t *testing.T, steps []Step) {
+// RunSteps runs each step in order as a subtest and checks its response.
+func (r *Rig) RunSteps(t *testing.T, steps []Step) {
 	t.Helper()
 	for _, s := range steps {
 		t.Run(s.Name, func(t *testing.T) {
 			r.T = t
 			header := Bearer(OperatorToken)
 			maps.Copy(header, s.Header)
-			w := r.Ask(Asked{Method: s.Method, Path: s.Path, Body: s.Body, Header: header})
-			if w.Code != s.Status || (s.Want != "" && HideRevs(w.Body.String()) != s.Want) {
+			w := r.Do(Request{Method: s.Method, Path: s.Path, Body: s.Body, Header: header})
+			if w.Code != s.Status || (s.Want != "" && MaskRevisions(w.Body.String()) != s.Want) {
 				t.Errorf("\n got %d %s\nwant %d %s", w.Code, w.Body, s.Status, s.Want)
 			}
 			if got := w.Header().Get("ETag"); s.ETag != "" && got != s.ETag {
@@ -99,18 +103,19 @@ func (r *Rig) Steps(t *testing.T, steps []Step) {
 	}
 }
 
-// Lacks is what somebody is told without the role that something takes; where is "in the top-level realm"
-// or "in the realm /alpha".
-func Lacks(role, where string) string {
+// MissingRoleBody returns the expected body of the 403 response for a missing role. where is a
+// phrase such as "in the top-level realm" or "in the realm /alpha".
+func MissingRoleBody(role, where string) string {
 	return `{"code":403,"reason":"Forbidden","message":"This operation requires the role ` + role + " " + where + `: ask an administrator","detail":{"role":"` + role + `"}}`
 }
 
-// Bearer is the header of who presents a token.
+// Bearer returns an Authorization header with the given bearer token.
 func Bearer(token string) map[string]string {
 	return map[string]string{"Authorization": "Bearer " + token}
 }
 
-// Client serves the rig's API as the daemon does and returns a client of it.
+// Client starts a real HTTP server for the rig's API and returns a client with the operator token.
+// The server stops when the test ends.
 func (r *Rig) Client(t testing.TB) *client.Client {
 	t.Helper()
 	s, err := server.Listen(server.Config{
@@ -124,7 +129,7 @@ func (r *Rig) Client(t testing.TB) *client.Client {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, stop := context.WithCancel(context.Background()) //nolint:usetesting // ended by the cleanup, which waits for the server
+	ctx, stop := context.WithCancel(context.Background()) //nolint:usetesting // canceled by the cleanup function, which then waits for the server
 	done := make(chan error, 1)
 	go func() { done <- s.Run(ctx) }()
 	c, err := client.New(client.Config{Base: "http://" + s.Addr().String() + "/am", Operator: OperatorToken})

@@ -32,43 +32,44 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Noon is when every rig begins.
-var Noon = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC) //nolint:gochecknoglobals // a constant that Go cannot spell
+// Noon is the initial time on every rig's clock.
+var Noon = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC) //nolint:gochecknoglobals // Go has no time.Time constants
 
-// OperatorToken is that of every rig.
+// OperatorToken is the operator token that every rig accepts.
 const OperatorToken = "an operator token for tests"
 
-// Answers that many calls have in common.
+// Response bodies that many tests expect.
 const (
 	AccessDenied = `{"code":401,"reason":"Unauthorized","message":"Access Denied"}`
 	Forbidden    = `{"code":403,"reason":"Forbidden","message":"Forbidden"}`
-	Missing      = `{"code":404,"reason":"Not Found","message":"Not Found"}`
+	NotFound     = `{"code":404,"reason":"Not Found","message":"Not Found"}`
 	Unavailable  = `{"code":503,"reason":"Service Unavailable","message":"Service Unavailable"}`
 	NotJSON      = `{"code":400,"reason":"Bad Request","message":"The request could not be processed because the provided content is not valid JSON"}`
-	// PageEnd is what follows the results of a page that is the last.
+	// PageEnd is the JSON that follows the results on the last page of a list.
 	PageEnd = `,"pagedResultsCookie":null,"totalPagedResultsPolicy":"NONE","totalPagedResults":-1,"remainingPagedResults":-1}`
 )
 
-// Rig is the whole API over stores in memory.
+// Rig is a test fixture that serves the whole API from in-memory stores.
 type Rig struct {
 	T testing.TB
 	*api.Handler
 
-	Store   *Sessions
-	Users   *Users
-	Docs    *Documents
-	Grants  *Grants
-	Members *Members
-	Keyring *Keys
-	Realms  Realms
-	Now     time.Time
-	Well    error // what Health says
-	// Ill makes it fall ill while it is asked.
-	Ill   atomic.Bool
-	Saved []byte
+	Store     *Sessions
+	Users     *Users
+	Docs      *Documents
+	Grants    *Grants
+	Members   *Members
+	Keyring   *Keys
+	Realms    Realms
+	Now       time.Time
+	HealthErr error // the error that health checks and Backup return; nil means healthy
+	// NotReady makes the readiness check fail. Unlike HealthErr, it can be set while requests are
+	// running.
+	NotReady   atomic.Bool
+	BackupData []byte
 }
 
-// Config is the configuration of every room.
+// Config holds the configuration of the router and of every API module.
 type Config struct {
 	API     api.Config
 	Login   login.Config
@@ -78,10 +79,13 @@ type Config struct {
 	Ops     admin.Cluster
 }
 
-// Rooms are what a Config mounts.
-func (c Config) Rooms() []api.Room { return []api.Room{c.Login, c.Session, c.Users, c.Admin, c.Ops} }
+// Modules returns the configured API modules, for passing to api.New.
+func (c Config) Modules() []api.Module {
+	return []api.Module{c.Login, c.Session, c.Users, c.Admin, c.Ops}
+}
 
-// New makes a rig; edits change its configuration.
+// New returns a Rig with the realms "/" and "/alpha". The edit functions can change the
+// configuration before the handler is built.
 func New(t testing.TB, edit ...func(*Config)) *Rig {
 	t.Helper()
 	r := &Rig{
@@ -92,7 +96,7 @@ func New(t testing.TB, edit ...func(*Config)) *Rig {
 		Grants:  &Grants{},
 		Members: &Members{All: threeMembers()},
 		Keyring: &Keys{},
-		Realms:  Realms{"/": settingsOf("AMCtxId"), "/alpha": settingsOf("AMCtxId", "LoginLocation", "am.x")},
+		Realms:  Realms{"/": newSettings("AMCtxId"), "/alpha": newSettings("AMCtxId", "LoginLocation", "am.x")},
 		Now:     Noon,
 	}
 	editor := &account.Editor{Users: r.Users, Hash: r.Users.HashPassword, Sessions: r.Store, Now: func() time.Time { return r.Now }}
@@ -103,32 +107,32 @@ func New(t testing.TB, edit ...func(*Config)) *Rig {
 			Realms:        r.Realms,
 			OperatorToken: OperatorToken,
 			User:          r.Users.Identity,
-			Role: func(ctx context.Context, who cts.Principal) (realm.Role, error) {
-				found, err := r.Users.Lookup(ctx, who.Realm, who.Username)
+			Role: func(ctx context.Context, user cts.Principal) (realm.Role, error) {
+				found, err := r.Users.Lookup(ctx, user.Realm, user.Username)
 				if errors.Is(err, identity.ErrNotFound) {
 					err = nil
 				}
 				return found.Role(realm.RoleGroups{}), err
 			},
-			Process:       realm.DefaultDeployment(),
-			TransactionID: func(context.Context) string { return "" },
-			ClientIP:      func(q *http.Request) string { return q.RemoteAddr },
-			Log:           slog.New(slog.NewTextHandler(t.Output(), nil)),
-			Now:           func() time.Time { return r.Now },
+			ProcessSettings: realm.DefaultDeployment(),
+			TransactionID:   func(context.Context) string { return "" },
+			ClientIP:        func(req *http.Request) string { return req.RemoteAddr },
+			Log:             slog.New(slog.NewTextHandler(t.Output(), nil)),
+			Now:             func() time.Time { return r.Now },
 		},
 		Login: login.Config{
-			Journeys: noJourneys{},
-			Phones:   noJourneys{},
-			AuthIDs:  sync.OnceValue(func() *wire.AuthIDKeys { return &wire.AuthIDKeys{Active: bytes.Repeat([]byte{7}, wire.MinKey)} }),
-			Current:  func(context.Context) error { return nil },
-			Begins:   func(context.Context) bool { return true },
+			Journeys:          noJourneys{},
+			Phones:            noJourneys{},
+			AuthIDKeys:        sync.OnceValue(func() *wire.AuthIDKeys { return &wire.AuthIDKeys{Active: bytes.Repeat([]byte{7}, wire.MinKey)} }),
+			EnsureKeysCurrent: func(context.Context) error { return nil },
+			AdmitLogin:        func(context.Context) bool { return true },
 		},
-		Session: session.Config{Store: r.Store, Users: r.Users, RevokeAll: editor.RevokeAll, Changes: sessions.NewFeed(1), Ready: r.Ready, Stream: endedStream},
+		Session: session.Config{Store: r.Store, Users: r.Users, RevokeAll: editor.RevokeAll, Changes: sessions.NewFeed(1), Ready: r.Ready, BeginStream: beginCanceledStream},
 		Users:   users.Config{Store: r.Users, Editor: editor, Sessions: r.Store, Grants: r.Grants, Client: r.Grants.Client, Rand: rand.Reader, Stream: r.Users.Stream, Exported: r.Users.Exported},
 		Admin: admin.Config{
 			Documents: r.Docs, Users: r.Users, Sessions: r.Store, Archive: &Backup{},
-			Process: realm.DefaultDeployment(), NodeTypes: nodes.Builtin(), CheckWebhook: func(realm.Webhook) error { return nil },
-			JudgeScript: faultless, JudgeDraft: faultless,
+			ProcessSettings: realm.DefaultDeployment(), NodeTypes: nodes.Builtin(), CheckWebhook: func(realm.Webhook) error { return nil },
+			CheckScript: acceptAllScripts, CheckDraft: acceptAllScripts,
 		},
 		Ops: admin.Cluster{
 			Health: r, Members: r.Members, Keys: r.Keyring, Backups: r,
@@ -138,7 +142,7 @@ func New(t testing.TB, edit ...func(*Config)) *Rig {
 	for _, e := range edit {
 		e(&cfg)
 	}
-	h, err := api.New(cfg.API, cfg.Rooms()...)
+	h, err := api.New(cfg.API, cfg.Modules()...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -146,35 +150,40 @@ func New(t testing.TB, edit ...func(*Config)) *Rig {
 	return r
 }
 
-// faultless finds nothing wrong with any script.
-func faultless(context.Context, tree.Script, []tree.Script) ([]*script.Error, error) { return nil, nil }
+// acceptAllScripts is an admin.ScriptValidator that reports no errors.
+func acceptAllScripts(context.Context, tree.Script, []tree.Script) ([]*script.Error, error) {
+	return nil, nil
+}
 
-// endedStream ends as it begins, so that a test may ask for one as for anything.
-func endedStream(ctx context.Context, _ bool) (context.Context, error) {
-	ctx, end := context.WithCancel(ctx)
-	end()
+// beginCanceledStream returns a context that is already canceled, so that event streams close at
+// once and tests can request them like any other endpoint.
+func beginCanceledStream(ctx context.Context, _ bool) (context.Context, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	cancel()
 	return ctx, nil
 }
 
-func (r *Rig) Live() error { return r.Well }
+func (r *Rig) Live() error { return r.HealthErr }
 func (r *Rig) Ready() error {
-	if r.Ill.Load() {
+	if r.NotReady.Load() {
 		return errors.New("no leader")
 	}
-	return r.Well
+	return r.HealthErr
 }
 
-// Backup and Restore keep what they are given.
+// Backup implements admin.Backups. It writes BackupData, or returns HealthErr if that is set.
 func (r *Rig) Backup(_ context.Context, w io.Writer) error {
-	if r.Well != nil {
-		return r.Well
+	if r.HealthErr != nil {
+		return r.HealthErr
 	}
-	_, err := w.Write(r.Saved)
+	_, err := w.Write(r.BackupData)
 	return err
 }
 
-func (r *Rig) Restore(_ context.Context, from io.Reader) (err error) {
-	switch r.Saved, err = io.ReadAll(from); string(r.Saved) {
+// Restore implements admin.Backups by saving its input in BackupData. The inputs "cut" and "large"
+// simulate invalid backups.
+func (r *Rig) Restore(_ context.Context, src io.Reader) (err error) {
+	switch r.BackupData, err = io.ReadAll(src); string(r.BackupData) {
 	case "cut":
 		return fmt.Errorf("restore: %w", &api.InvalidError{Err: errors.New("not a whole backup")})
 	case "large":
@@ -183,9 +192,11 @@ func (r *Rig) Restore(_ context.Context, from io.Reader) (err error) {
 	return err
 }
 
-func settingsOf(names ...string) *realm.Settings {
+// newSettings returns default realm settings that expose the given session properties and allow
+// redirects to app.example.com.
+func newSettings(sessionProperties ...string) *realm.Settings {
 	s := realm.DefaultSettings()
-	s.SessionProperties = names
+	s.SessionProperties = sessionProperties
 	s.GotoPatterns = []string{"https://app.example.com/"}
 	return &s
 }

@@ -16,7 +16,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Realms are the settings of those that there are.
+// Realms is an in-memory api.Realms that maps realm names to their settings.
 type Realms map[realm.Name]*realm.Settings
 
 func (m Realms) SettingsIncludingInactive(_ context.Context, name realm.Name) (*realm.Settings, error) {
@@ -26,16 +26,15 @@ func (m Realms) SettingsIncludingInactive(_ context.Context, name realm.Name) (*
 	return nil, journey.ErrNoRealm
 }
 
-// Sessions is the slow, obvious keeper of sessions. Fail, when set, is
-// what every call answers.
+// Sessions is a simple in-memory session store. If Fail is set, calls return that error.
 type Sessions struct {
 	mu       sync.Mutex
 	All      map[session.ID]session.Session
 	Fail     error
 	Expelled []string
-	// Forgotten are the persistent cookies that were ended.
-	Forgotten []string
-	// Stuck is a session that cannot be ended.
+	// RevokedCookies records the remember-me cookies that were revoked.
+	RevokedCookies []string
+	// Stuck is the ID of a session that EndByHandle fails to end, to simulate a partial failure.
 	Stuck session.ID
 }
 
@@ -45,39 +44,40 @@ func testKeys() session.TokenKeys {
 
 func newSessions() *Sessions { return &Sessions{All: map[session.ID]session.Session{}} }
 
-// Login stores a session and returns its token.
-func (r *Rig) Login(where realm.Name, name string, edit ...func(*session.Session)) (session.TokenID, session.Session) {
+// Login creates a session for a user without running a journey, and returns the token and the
+// session. The edit functions can change the session before it is stored.
+func (r *Rig) Login(realmName realm.Name, name string, edit ...func(*session.Session)) (session.TokenID, session.Session) {
 	r.T.Helper()
 	n := len(r.Store.All) + 1
 	var journeyID [16]byte
-	binary.BigEndian.PutUint64(journeyID[8:], uint64(n)) //nolint:gosec // a small count
+	binary.BigEndian.PutUint64(journeyID[8:], uint64(n)) //nolint:gosec // n is a small positive count
 	s := session.New(
 		session.Policy{MaxSession: 2 * time.Hour, MaxIdle: 30 * time.Minute, TouchInterval: time.Minute},
-		session.Principal{Realm: where, Username: name, UniversalID: where.UniversalID(name, "dc=example")}, r.Now)
+		session.Principal{Realm: realmName, Username: name, UniversalID: realmName.UniversalID(name, "dc=example")}, r.Now)
 	s.Journey, s.ID = journeyID, testKeys().SessionID(journeyID)
 	s.Properties = map[string]string{"AMCtxId": "ctx-" + name}
 	for _, e := range edit {
 		e(&s)
 	}
 	r.Store.put(s)
-	return testKeys().NewToken(journeyID, uint64(n), "01"), s //nolint:gosec // a small count
+	return testKeys().NewToken(journeyID, uint64(n), "01"), s //nolint:gosec // n is a small positive count
 }
 
-// FailWith makes every call fail, also while there are some.
+// FailWith makes all later calls return err. It is safe to call while requests are running.
 func (m *Sessions) FailWith(err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.Fail = err
 }
 
-// Gone returns the token of a session that has ended.
-func (r *Rig) Gone() session.TokenID {
+// EndedToken returns a well-formed token whose session no longer exists.
+func (r *Rig) EndedToken() session.TokenID {
 	token, s := r.Login("/alpha", "gone")
 	delete(r.Store.All, s.ID)
 	return token
 }
 
-// AsAdmin makes a session an administrator's.
+// AsAdmin marks a session as an administrator's. Pass it to Rig.Login.
 func AsAdmin(s *session.Session) { s.Admin = true }
 
 func (m *Sessions) put(s session.Session) {
@@ -103,11 +103,11 @@ func (m *Sessions) Session(_ context.Context, token session.TokenID) (session.Se
 	return s, nil
 }
 
-func (m *Sessions) Touch(x session.Session, now time.Time) {
+func (m *Sessions) Touch(sess session.Session, now time.Time) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if s, ok := m.All[x.ID]; ok && !x.ClientSide {
-		m.All[x.ID] = s.WithLastAccess(now)
+	if s, ok := m.All[sess.ID]; ok && !sess.ClientSide {
+		m.All[sess.ID] = s.WithLastAccess(now)
 	}
 }
 
@@ -117,97 +117,98 @@ func (m *Sessions) End(_ context.Context, _ session.Cause, all ...session.Sessio
 	if m.Fail != nil {
 		return nil, m.Fail
 	}
-	were := make([]bool, len(all))
+	existed := make([]bool, len(all))
 	for i, s := range all {
-		_, were[i] = m.All[s.ID]
+		_, existed[i] = m.All[s.ID]
 		delete(m.All, s.ID)
 	}
-	return were, nil
+	return existed, nil
 }
 
-func (m *Sessions) EndByToken(ctx context.Context, why session.Cause, token session.TokenID) error {
+func (m *Sessions) EndByToken(ctx context.Context, cause session.Cause, token session.TokenID) error {
 	id, _, err := testKeys().Parse(token)
 	if err == nil {
-		_, err = m.End(ctx, why, session.Session{ID: id})
+		_, err = m.End(ctx, cause, session.Session{ID: id})
 		return err
 	}
 	return nil
 }
 
-// EndByHandle can end all but those that are stuck.
+// EndByHandle ends the sessions with the given handles, except the session in m.Stuck, for which it
+// returns an outage error.
 func (m *Sessions) EndByHandle(_ context.Context, _ session.Cause, handles ...session.Handle) ([]bool, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	gone := make([]bool, len(handles))
+	ended := make([]bool, len(handles))
 	for i, handle := range handles {
 		id, err := handle.ID()
-		gone[i] = m.Fail == nil && (err != nil || m.Stuck != id)
-		if gone[i] {
+		ended[i] = m.Fail == nil && (err != nil || m.Stuck != id)
+		if ended[i] {
 			delete(m.All, id)
 		}
 	}
-	if m.Fail == nil && slices.Contains(gone, false) {
-		return gone, &unavailable.Error{Reason: "stuck"}
+	if m.Fail == nil && slices.Contains(ended, false) {
+		return ended, &unavailable.Error{Reason: "stuck"}
 	}
-	return gone, m.Fail
+	return ended, m.Fail
 }
 
-func (m *Sessions) EndAllForUser(ctx context.Context, why session.Cause, where realm.Name, username string, but session.ID) error {
-	all, err := m.ListByUser(ctx, where, username, session.ID{}, len(m.All))
+func (m *Sessions) EndAllForUser(ctx context.Context, cause session.Cause, realmName realm.Name, username string, except session.ID) error {
+	all, err := m.ListByUser(ctx, realmName, username, session.ID{}, len(m.All))
 	if err == nil {
-		all = slices.DeleteFunc(all, func(x session.Session) bool { return x.ID == but && !x.ClientSide })
-		_, err = m.End(ctx, why, all...)
+		all = slices.DeleteFunc(all, func(sess session.Session) bool { return sess.ID == except && !sess.ClientSide })
+		_, err = m.End(ctx, cause, all...)
 	}
 	return err
 }
 
-func (m *Sessions) EndServerSide(ctx context.Context, why session.Cause, where realm.Name, username string, but session.ID) error {
-	all, err := m.ListByUser(ctx, where, username, session.ID{}, len(m.All))
+func (m *Sessions) EndServerSide(ctx context.Context, cause session.Cause, realmName realm.Name, username string, except session.ID) error {
+	all, err := m.ListByUser(ctx, realmName, username, session.ID{}, len(m.All))
 	if err == nil {
-		_, err = m.End(ctx, why, slices.DeleteFunc(all, func(x session.Session) bool { return x.ID == but || x.ClientSide })...)
+		_, err = m.End(ctx, cause, slices.DeleteFunc(all, func(sess session.Session) bool { return sess.ID == except || sess.ClientSide })...)
 	}
 	return err
 }
 
-// EndedSince returns false: only journeys repeat an edit.
+// AllEndedSince always returns false, because only journeys need it to retry an account change.
 func (m *Sessions) AllEndedSince(context.Context, realm.Name, string, time.Time) (bool, error) {
 	return false, m.Fail
 }
 
-func (m *Sessions) EndForDeletedAccounts(ctx context.Context, why session.Cause, where realm.Name, usernames ...string) error {
+func (m *Sessions) EndForDeletedAccounts(ctx context.Context, cause session.Cause, realmName realm.Name, usernames ...string) error {
 	for _, username := range usernames {
 		m.mu.Lock()
-		m.Expelled = append(m.Expelled, username+" by "+why.By)
+		m.Expelled = append(m.Expelled, username+" by "+cause.By)
 		m.mu.Unlock()
-		if err := m.EndAllForUser(ctx, why, where, username, session.ID{}); err != nil {
+		if err := m.EndAllForUser(ctx, cause, realmName, username, session.ID{}); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (m *Sessions) EndForDisabledAccount(ctx context.Context, why session.Cause, where realm.Name, username string) error {
-	return m.EndForDeletedAccounts(ctx, why, where, username)
+func (m *Sessions) EndForDisabledAccount(ctx context.Context, cause session.Cause, realmName realm.Name, username string) error {
+	return m.EndForDeletedAccounts(ctx, cause, realmName, username)
 }
 
-func (m *Sessions) RevokePersistentCookie(_ context.Context, text string) error {
+func (m *Sessions) RevokePersistentCookie(_ context.Context, cookie string) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.Forgotten = append(m.Forgotten, text)
+	m.RevokedCookies = append(m.RevokedCookies, cookie)
 	return m.Fail
 }
 
-func (m *Sessions) ReissueToken(_ context.Context, x session.Session) (session.TokenID, error) {
+func (m *Sessions) ReissueToken(_ context.Context, sess session.Session) (session.TokenID, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.All[x.ID] = x
-	return testKeys().NewToken(x.Journey, 1, "01"), m.Fail
+	m.All[sess.ID] = sess
+	return testKeys().NewToken(sess.Journey, 1, "01"), m.Fail
 }
 
-func (m *Sessions) SetProperties(_ context.Context, x session.Session, changes map[string]string, _ string) (session.Session, error) {
+func (m *Sessions) SetProperties(_ context.Context, sess session.Session, changes map[string]string, _ string) (session.Session, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	id := x.ID
+	id := sess.ID
 	s, ok := m.All[id]
 	switch {
 	case m.Fail != nil:
@@ -222,17 +223,19 @@ func (m *Sessions) SetProperties(_ context.Context, x session.Session, changes m
 	return s, nil
 }
 
-func (m *Sessions) ListByUser(_ context.Context, where realm.Name, username string, after session.ID, limit int) ([]session.Session, error) {
+func (m *Sessions) ListByUser(_ context.Context, realmName realm.Name, username string, after session.ID, limit int) ([]session.Session, error) {
 	return m.list(after, limit, func(s session.Session) bool {
-		return s.Principal.Realm == where && identity.SameName(s.Principal.Username, username)
+		return s.Principal.Realm == realmName && identity.SameName(s.Principal.Username, username)
 	})
 }
 
-func (m *Sessions) ListByRealm(_ context.Context, where realm.Name, after session.ID, limit int) ([]session.Session, error) {
-	return m.list(after, limit, func(s session.Session) bool { return s.Principal.Realm == where })
+func (m *Sessions) ListByRealm(_ context.Context, realmName realm.Name, after session.ID, limit int) ([]session.Session, error) {
+	return m.list(after, limit, func(s session.Session) bool { return s.Principal.Realm == realmName })
 }
 
-func (m *Sessions) list(after session.ID, limit int, wanted func(session.Session) bool) ([]session.Session, error) {
+// list returns up to limit sessions that satisfy match, sorted by ID and starting after the given
+// ID.
+func (m *Sessions) list(after session.ID, limit int, match func(session.Session) bool) ([]session.Session, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.Fail != nil {
@@ -240,7 +243,7 @@ func (m *Sessions) list(after session.ID, limit int, wanted func(session.Session
 	}
 	var found []session.Session
 	for _, s := range m.All {
-		if wanted(s) && bytes.Compare(s.ID[:], after[:]) > 0 {
+		if match(s) && bytes.Compare(s.ID[:], after[:]) > 0 {
 			found = append(found, s)
 		}
 	}
@@ -262,12 +265,13 @@ func (m *Sessions) ByHandle(_ context.Context, handle session.Handle) (session.S
 	return s, nil
 }
 
-// WithSecondFactor makes a session that of a login with a password and a security key.
+// WithSecondFactor marks a session as authenticated with a password and a security key. Pass it to
+// Rig.Login.
 func WithSecondFactor(s *session.Session) {
 	s.Properties[session.PropertyMethods] = account.Methods{}.With(account.Password, s.Created).With(account.SecurityKey, s.Created).String()
 }
 
-// WithPassword makes a session that of a login with only a password.
+// WithPassword marks a session as authenticated with only a password. Pass it to Rig.Login.
 func WithPassword(s *session.Session) {
 	s.Properties[session.PropertyMethods] = account.Methods{}.With(account.Password, s.Created).String()
 }

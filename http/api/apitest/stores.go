@@ -20,12 +20,12 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Users is the slow, obvious repository.
+// Users is a simple in-memory user store. If Fail is set, calls return that error.
 type Users struct {
 	mu   sync.Mutex
 	All  map[realm.Name]map[string]identity.Identity
 	Fail error
-	// Exports are the realms whose users were exported.
+	// Exports records the realms whose users were exported.
 	Exports []realm.Name
 }
 
@@ -47,7 +47,7 @@ func (*Users) CodeLocks(context.Context, realm.Name, string, time.Time) (map[ide
 	return map[identity.Authenticator]time.Time{}, nil
 }
 
-// Lookup has the same users as the repository.
+// Lookup returns the same user as Identity, because this store has no LDAP directory.
 func (m *Users) Lookup(ctx context.Context, r realm.Name, name string) (identity.Identity, error) {
 	return m.Identity(ctx, r, name)
 }
@@ -68,12 +68,13 @@ func (m *Users) Search(_ context.Context, r realm.Name, attribute, value string)
 	return found, cmp.Or(m.Fail, err)
 }
 
-// Update is UpdateIdentity.
+// Update applies a change to a user by calling UpdateIdentity.
 func (m *Users) Update(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
 	return m.UpdateIdentity(ctx, r, name, c)
 }
 
-// Authenticate compares hashes, and counts nothing.
+// Authenticate checks a password against the user's fake hash. It does not count failures or lock
+// accounts.
 func (m *Users) Authenticate(ctx context.Context, r realm.Name, name string, password identity.Secret, _ identity.Guess) (identity.Verdict, identity.Identity, error) {
 	i, err := m.Identity(ctx, r, name)
 	switch given, _ := m.Hash(ctx, password); {
@@ -87,7 +88,7 @@ func (m *Users) Authenticate(ctx context.Context, r realm.Name, name string, pas
 	return identity.Match, i, nil
 }
 
-// HashPassword is Hash for an account.Editor.
+// HashPassword adapts Hash to the signature that account.Editor needs.
 func (m *Users) HashPassword(ctx context.Context, _ identity.Identity, password identity.Secret) (identity.SetPassword, error) {
 	hash, err := m.Hash(ctx, password)
 	return identity.SetPassword{Hash: hash}, err
@@ -108,7 +109,8 @@ func (m *Users) Identities(_ context.Context, r realm.Name, after string, limit 
 	return found, nil
 }
 
-// Candidates has no directory that a filter could be given to.
+// Candidates returns a page of users and ignores the filter, which only an LDAP directory would
+// use.
 func (m *Users) Candidates(ctx context.Context, r realm.Name, _ filter.Filter, after string, limit int) ([]identity.Identity, error) {
 	return m.Identities(ctx, r, after, limit)
 }
@@ -123,11 +125,11 @@ func (m *Users) PutIdentity(_ context.Context, i identity.Identity, createOnly b
 		m.All[i.Realm] = map[string]identity.Identity{}
 	}
 	key := identity.Key(i.Name)
-	_, there := m.All[i.Realm][key]
-	if !there || !createOnly {
+	_, exists := m.All[i.Realm][key]
+	if !exists || !createOnly {
 		m.All[i.Realm][key] = i
 	}
-	return !there, nil
+	return !exists, nil
 }
 
 func (m *Users) UpdateIdentity(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
@@ -156,7 +158,7 @@ func (m *Users) DeleteIdentity(ctx context.Context, r realm.Name, name string) e
 }
 
 // Has implements users.Store.
-func (m *Users) Has(who identity.Identity, h identity.Hash) bool { return who.Hash == h }
+func (m *Users) Has(user identity.Identity, h identity.Hash) bool { return user.Hash == h }
 
 func (m *Users) Hash(_ context.Context, password identity.Secret) (identity.Hash, error) {
 	if err := identity.CheckPassword(password); err != nil {
@@ -165,7 +167,8 @@ func (m *Users) Hash(_ context.Context, password identity.Secret) (identity.Hash
 	return identity.Hash("hash of " + password), m.Fail
 }
 
-// Documents is the slow, obvious document store.
+// Documents is a simple in-memory store of configuration documents. If Fail is set, calls return
+// that error.
 type Documents struct {
 	mu   sync.Mutex
 	All  map[DocumentKey]realm.Document
@@ -173,14 +176,14 @@ type Documents struct {
 	Fail error
 }
 
-// DocumentKey is what a document is stored under.
+// DocumentKey identifies a document in Documents.All.
 type DocumentKey struct {
 	Kind  realm.DocumentKind
 	Realm realm.Name
 	ID    string
 }
 
-// FailWith makes every call fail, also while there are some.
+// FailWith makes all later calls return err. It is safe to call while requests are running.
 func (m *Documents) FailWith(err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -223,15 +226,17 @@ func (m *Documents) Documents(_ context.Context, kind realm.DocumentKind, r real
 	return found, nil
 }
 
-func (m *Documents) holds(key DocumentKey, p realm.Precondition) bool {
-	old, there := m.All[key]
+// preconditionHolds reports whether the document stored under key satisfies an If-Match or
+// If-None-Match precondition. The caller must hold m.mu.
+func (m *Documents) preconditionHolds(key DocumentKey, p realm.Precondition) bool {
+	old, exists := m.All[key]
 	switch {
 	case p.IfNoneMatch:
-		return !there
+		return !exists
 	case p.IfMatch == "*":
-		return there
+		return exists
 	case p.IfMatch != "":
-		return there && old.Rev == p.IfMatch
+		return exists && old.Rev == p.IfMatch
 	}
 	return true
 }
@@ -243,14 +248,14 @@ func (m *Documents) PutDocument(_ context.Context, d realm.Document, p realm.Pre
 	if m.Fail != nil {
 		return d, false, m.Fail
 	}
-	if !m.holds(key, p) {
+	if !m.preconditionHolds(key, p) {
 		return d, false, realm.ErrConflict
 	}
-	_, there := m.All[key]
+	_, exists := m.All[key]
 	m.revs++
 	d.Rev = strconv.Itoa(m.revs)
 	m.All[key] = d
-	return d, !there, nil
+	return d, !exists, nil
 }
 
 func (m *Documents) WriteDocuments(ctx context.Context, writes []realm.DocumentWrite) (existed []bool, err error) {
@@ -260,11 +265,11 @@ func (m *Documents) WriteDocuments(ctx context.Context, writes []realm.DocumentW
 			existed = append(existed, err == nil)
 			continue
 		}
-		_, made, err := m.PutDocument(ctx, w.Document, realm.Precondition{})
+		_, created, err := m.PutDocument(ctx, w.Document, realm.Precondition{})
 		if err != nil {
 			return existed, err
 		}
-		existed = append(existed, !made)
+		existed = append(existed, !created)
 	}
 	return existed, nil
 }
@@ -277,28 +282,30 @@ func (m *Documents) DeleteDocument(ctx context.Context, kind realm.DocumentKind,
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	key := DocumentKey{kind, r, id}
-	if !m.holds(key, p) {
+	if !m.preconditionHolds(key, p) {
 		return d, realm.ErrConflict
 	}
 	delete(m.All, key)
 	return d, nil
 }
 
-// Members is a cluster that does what it is told.
+// Members is an in-memory admin.Members. It applies every membership change except removing the
+// leader.
 type Members struct {
 	mu   sync.Mutex
 	All  []wire.ClusterMember
 	Fail error
 }
 
-// threeMembers are a leader that answers, a follower, and one that is gone.
+// threeMembers returns a test cluster with a leader (the local member), a follower and a dead
+// member.
 func threeMembers() []wire.ClusterMember {
-	lease, over, lag := 612345*time.Microsecond, -time.Second, uint64(3)
+	lease, expired, lag := 612345*time.Microsecond, -time.Second, uint64(3)
 	waiting, outstanding := int64(70), int64(4)
 	return []wire.ClusterMember{
 		{
 			ID: "b2", Process: "22", Name: "two", Address: "10.0.0.2:7946", HTTP: "10.0.0.2:8080", Voter: true, State: wire.MemberAlive,
-			Lease: wire.Seconds(over), Lag: &lag, Waiting: &waiting, Outstanding: &outstanding, LastSeen: wire.Moment(Noon.Add(1234567 * time.Nanosecond)), Sees: []string{"one", "two"}, Protocol: 1, Version: "0.1.0",
+			Lease: wire.Seconds(expired), Lag: &lag, Waiting: &waiting, Outstanding: &outstanding, LastSeen: wire.Moment(Noon.Add(1234567 * time.Nanosecond)), Sees: []string{"one", "two"}, Protocol: 1, Version: "0.1.0",
 		},
 		{ID: "c3", Name: "three", State: wire.MemberDead, Sees: []string{}},
 		{
@@ -331,7 +338,9 @@ func (m *Members) Promote(_ context.Context, id string) error {
 	})
 }
 
-func (m *Members) change(id string, do func(i int) error) error {
+// change calls apply with the index of the member that has the given ID, or returns
+// admin.ErrNoMember.
+func (m *Members) change(id string, apply func(i int) error) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.Fail != nil {
@@ -341,14 +350,15 @@ func (m *Members) change(id string, do func(i int) error) error {
 	if i < 0 {
 		return fmt.Errorf("member %s: %w", id, admin.ErrNoMember)
 	}
-	return do(i)
+	return apply(i)
 }
 
-// Keys are two rings; a rotation of one called "full" is refused.
+// Keys is a fake admin.Keys with two fixed key rings. It records the arguments of Rotate and
+// rejects the purpose "full".
 type Keys struct {
-	Fail  error
-	Asked []string
-	Keep  *time.Duration
+	Fail     error
+	Purposes []string
+	Keep     *time.Duration
 }
 
 func (m *Keys) Keys(context.Context) ([]wire.KeyRing, error) {
@@ -362,7 +372,7 @@ func (m *Keys) Keys(context.Context) ([]wire.KeyRing, error) {
 }
 
 func (m *Keys) Rotate(ctx context.Context, purposes []string, keep *time.Duration) ([]wire.KeyRing, error) {
-	m.Asked, m.Keep = purposes, keep
+	m.Purposes, m.Keep = purposes, keep
 	if slices.Contains(purposes, "full") {
 		return nil, &api.ConflictError{Reason: "8 generations are accepted already"}
 	}
@@ -370,38 +380,38 @@ func (m *Keys) Rotate(ctx context.Context, purposes []string, keep *time.Duratio
 	return all[:1], err
 }
 
-// Stream is users.Config.Stream.
+// Stream returns ctx unchanged, for use as users.Config.Stream.
 func (*Users) Stream(ctx context.Context, _ bool) (context.Context, error) { return ctx, nil }
 
-// Exported is users.Config.Exported.
-func (m *Users) Exported(_, _ string, in realm.Name, _ bool) {
+// Exported records the realm of a user export in m.Exports, for use as users.Config.Exported.
+func (m *Users) Exported(_, _ string, realmName realm.Name, _ bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.Exports = append(m.Exports, in)
+	m.Exports = append(m.Exports, realmName)
 }
 
 // ReturnIdentity implements admin.Users.
-func (m *Users) ReturnIdentity(ctx context.Context, who identity.Identity) error {
-	_, err := m.PutIdentity(ctx, who, false)
+func (m *Users) ReturnIdentity(ctx context.Context, user identity.Identity) error {
+	_, err := m.PutIdentity(ctx, user, false)
 	return err
 }
 
-// Backup is one that is open.
+// Backup is an in-memory backup that implements both admin.Archive and admin.BackupReader.
 type Backup struct {
 	Documents []realm.Document
 	Users     []identity.Identity
 }
 
 // OpenBackup implements admin.Archive.
-func (b *Backup) OpenBackup(context.Context, io.Reader) (admin.OpenBackup, error) { return b, nil }
+func (b *Backup) OpenBackup(context.Context, io.Reader) (admin.BackupReader, error) { return b, nil }
 
-// Made implements admin.OpenBackup.
+// CreatedAt implements admin.BackupReader.
 func (*Backup) CreatedAt() time.Time { return time.Time{} }
 
-// Close implements admin.OpenBackup.
+// Close implements admin.BackupReader.
 func (*Backup) Close() {}
 
-// Each implements admin.OpenBackup.
+// Each implements admin.BackupReader.
 func (b *Backup) Each(document func(realm.Document) error, user func(identity.Identity) error) error {
 	for _, d := range b.Documents {
 		if err := document(d); err != nil {

@@ -10,95 +10,96 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Limits of an advice, beside the length of the parameter that carries it.
-const maxAdvices = 16 // pairs, and values of one pair
+// maxAdvices limits the number of pairs in a composite advice, and the number of values in each
+// pair.
+const maxAdvices = 16
 
-var errAdvice = api.BadRequest("The advices are not valid XML of the form " +
+var errInvalidAdvice = api.BadRequest("The advices are not valid XML of the form " +
 	"<Advices><AttributeValuePair><Attribute name=\"…\"/><Value>…</Value></AttributeValuePair></Advices>")
 
-// parseAdvice reads the XML of authIndexType=composite_advice (am-contract
-// section 1.2). Of several trees any one will do, and with a level one that
-// reaches it. A transaction's tree is decided already, whatever else is advised;
-// a realm alone wants the realm's default tree.
-func parseAdvice(text string) (index, error) {
-	pairs, err := adviceXML(text)
+// parseAdvice parses a composite advice, the XML with which a client sets conditions for a login
+// (authIndexType=composite_advice). If it lists several journeys, any of them that reaches the
+// required authentication level may run. A transaction overrides all other journey conditions, and
+// a realm by itself selects the realm's default journey.
+func parseAdvice(s string) (authIndex, error) {
+	pairs, err := parseAdviceXML(s)
 	if err != nil {
-		return index{}, err
+		return authIndex{}, err
 	}
-	var wanted index
+	var idx authIndex
 	for _, pair := range pairs {
 		for _, value := range pair.values {
-			if err := wanted.add(pair.name, strings.TrimSpace(value)); err != nil {
-				return index{}, err
+			if err := idx.addAdvice(pair.name, strings.TrimSpace(value)); err != nil {
+				return authIndex{}, err
 			}
 		}
 	}
-	if wanted.wanted == nil && wanted.realm == "" && wanted.transaction == "" {
-		return index{}, errAdvice
+	if idx.criteria == nil && idx.realm == "" && idx.transactionID == "" {
+		return authIndex{}, errInvalidAdvice
 	}
-	if w := wanted.wanted; w != nil && len(w.Trees) == 1 && !w.ByLevel {
-		wanted.tree, wanted.wanted = w.Trees[0], nil
+	if w := idx.criteria; w != nil && len(w.Trees) == 1 && !w.ByLevel {
+		idx.tree, idx.criteria = w.Trees[0], nil
 	}
-	return wanted, nil
+	return idx, nil
 }
 
-// add takes one advice over. A value may be qualified by its realm, as in
-// "/alpha:Login".
-func (i *index) add(name, value string) error {
-	var in string
+// addAdvice adds one login condition from a composite advice to idx. The value may have a realm
+// prefix, as in "/alpha:Login".
+func (idx *authIndex) addAdvice(name, value string) error {
+	var realmPath string
 	if strings.HasPrefix(value, "/") {
 		if path, rest, ok := strings.Cut(value, ":"); ok {
-			in, value = path, rest
+			realmPath, value = path, rest
 		}
 	}
 	switch name {
 	case "AuthenticateToServiceConditionAdvice", "AuthenticateToTreeConditionAdvice":
 		if value == "" {
-			return errAdvice
+			return errInvalidAdvice
 		}
-		i.want().Trees = append(i.want().Trees, value)
+		idx.ensureCriteria().Trees = append(idx.ensureCriteria().Trees, value)
 	case "AuthenticateToRealmConditionAdvice":
-		in = value
+		realmPath = value
 	case "AuthLevelConditionAdvice":
 		level, err := parseLevel(value)
 		if err != nil {
 			return err
 		}
-		if w := i.want(); !w.ByLevel || w.Level < level {
+		if w := idx.ensureCriteria(); !w.ByLevel || w.Level < level {
 			w.Level, w.ByLevel = level, true
 		}
 	case "TransactionConditionAdvice":
-		if i.transaction != "" && i.transaction != value || value == "" {
-			return errAdvice
+		if idx.transactionID != "" && idx.transactionID != value || value == "" {
+			return errInvalidAdvice
 		}
-		i.transaction = value
+		idx.transactionID = value
 	default:
 		return api.BadRequest("Unknown advice " + api.Shorten(name))
 	}
-	if in == "" {
+	if realmPath == "" {
 		return nil
 	}
-	parsed, err := realm.Parse(in)
-	if err != nil || (i.realm != "" && i.realm != parsed) {
-		return api.InvalidRealm(in)
+	parsed, err := realm.Parse(realmPath)
+	if err != nil || (idx.realm != "" && idx.realm != parsed) {
+		return api.InvalidRealm(realmPath)
 	}
-	i.realm = parsed
+	idx.realm = parsed
 	return nil
 }
 
-// advice is one AttributeValuePair.
-type advice struct {
+// advicePair is one AttributeValuePair element of a composite advice.
+type advicePair struct {
 	name   string
 	values []string
 }
 
-// adviceXML reads the pairs. Nothing but the four elements of the format, the
-// attribute "name" and white space is taken; in particular no document type,
-// so that no entity can be declared.
-func adviceXML(text string) ([]advice, error) {
-	d := xml.NewDecoder(strings.NewReader(text))
+// parseAdviceXML returns the AttributeValuePair elements of a composite advice. It accepts only the
+// format's four elements, the attribute "name" and white space. In particular it rejects DOCTYPE
+// declarations, which prevents XML entity attacks (XXE).
+func parseAdviceXML(s string) ([]advicePair, error) {
+	d := xml.NewDecoder(strings.NewReader(s))
 	var (
-		pairs []advice
+		pairs []advicePair
 		path  []string
 		value strings.Builder
 	)
@@ -108,12 +109,12 @@ func adviceXML(text string) ([]advice, error) {
 			return pairs, nil
 		}
 		if err != nil {
-			return nil, errAdvice
+			return nil, errInvalidAdvice
 		}
 		switch t := token.(type) {
 		case xml.StartElement:
 			path = append(path, t.Name.Local)
-			if pairs, err = openAdvice(pairs, path, t); err != nil {
+			if pairs, err = handleAdviceElement(pairs, path, t); err != nil {
 				return nil, err
 			}
 			value.Reset()
@@ -121,7 +122,7 @@ func adviceXML(text string) ([]advice, error) {
 			if last := len(pairs) - 1; path[len(path)-1] == "Value" {
 				pairs[last].values = append(pairs[last].values, value.String())
 				if len(pairs[last].values) > maxAdvices {
-					return nil, errAdvice
+					return nil, errInvalidAdvice
 				}
 			}
 			path = path[:len(path)-1]
@@ -129,43 +130,44 @@ func adviceXML(text string) ([]advice, error) {
 			if len(path) == 3 && path[2] == "Value" {
 				value.Write(t)
 			} else if strings.TrimSpace(string(t)) != "" {
-				return nil, errAdvice
+				return nil, errInvalidAdvice
 			}
 		case xml.Comment, xml.ProcInst, xml.Directive:
-			return nil, errAdvice
+			return nil, errInvalidAdvice
 		}
 	}
 }
 
-// openAdvice judges an element by its place and takes a pair's name.
-func openAdvice(pairs []advice, path []string, e xml.StartElement) ([]advice, error) {
+// handleAdviceElement checks that an XML start element is allowed at the given path, and returns
+// pairs updated with the new pair or pair name that the element introduces.
+func handleAdviceElement(pairs []advicePair, path []string, e xml.StartElement) ([]advicePair, error) {
 	if e.Name.Space != "" {
-		return nil, errAdvice
+		return nil, errInvalidAdvice
 	}
-	at := strings.Join(path, "/")
-	if at == "Advices/AttributeValuePair/Attribute" {
+	elementPath := strings.Join(path, "/")
+	if elementPath == "Advices/AttributeValuePair/Attribute" {
 		if len(e.Attr) != 1 || e.Attr[0].Name.Space != "" || e.Attr[0].Name.Local != "name" || pairs[len(pairs)-1].name != "" {
-			return nil, errAdvice
+			return nil, errInvalidAdvice
 		}
 		pairs[len(pairs)-1].name = e.Attr[0].Value
 		return pairs, nil
 	}
 	if len(e.Attr) > 0 {
-		return nil, errAdvice
+		return nil, errInvalidAdvice
 	}
-	switch at {
+	switch elementPath {
 	case "Advices":
 		if pairs != nil {
-			return nil, errAdvice
+			return nil, errInvalidAdvice
 		}
-		return []advice{}, nil
+		return []advicePair{}, nil
 	case "Advices/AttributeValuePair":
 		if len(pairs) == maxAdvices {
-			return nil, errAdvice
+			return nil, errInvalidAdvice
 		}
-		return append(pairs, advice{}), nil
+		return append(pairs, advicePair{}), nil
 	case "Advices/AttributeValuePair/Value":
 		return pairs, nil
 	}
-	return nil, errAdvice
+	return nil, errInvalidAdvice
 }

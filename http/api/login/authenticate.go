@@ -13,55 +13,57 @@ import (
 	"sojourn/internal/realm"
 )
 
-// authenticate starts a journey, or goes on with the one that the body's
-// authId names (am-contract section 1).
+// authenticate serves the authenticate endpoint. It starts a login, or continues the login
+// identified by the authId in the body or by the suspendedId parameter.
 func (h *handler) authenticate(r *api.Request) error {
 	if len(r.Path) > 0 {
-		return h.backChannel(r)
+		return h.serveBackChannel(r)
 	}
 	if r.HTTP.Method != http.MethodPost {
-		return notPost(r)
+		return methodNotAllowed(r)
 	}
 	body, err := r.Body()
 	if err != nil {
 		return err
 	}
-	in, err := wire.DecodeContinuation(body)
+	continuation, err := wire.DecodeContinuation(body)
 	if err != nil {
 		return api.BadRequest(err.Error())
 	}
 	if !r.Settings.Enabled {
 		return journey.ErrNoRealm
 	}
-	// Callbacks without an authId answer the first page of a journey that begins with
-	// this request: a login in one step.
-	inOneStep := in.AuthID == "" && len(in.Answers) > 0 && r.Query.Get("suspendedId") == ""
-	if !in.Empty && !inOneStep {
-		return h.resume(r, in)
+	// Callbacks without an authId are a one-step login: the request starts a journey and also
+	// answers its first step.
+	inOneStep := continuation.AuthID == "" && len(continuation.Answers) > 0 && r.Query.Get("suspendedId") == ""
+	if !continuation.Empty && !inOneStep {
+		return h.resume(r, continuation)
 	}
-	// Anybody can make up the id of a suspended journey, and what opens nothing costs
-	// a fresh read of the store: it has no better claim to a place than a start.
-	if !h.Begins(r.Context()) {
-		return api.Error{Status: http.StatusServiceUnavailable, Message: "Too many requests in progress: try again later", RetryAfter: api.RetryAfter}
+	// Apply admission control to new logins and to emailed links alike, because a suspendedId is
+	// easy to forge and verifying it costs a read from the store.
+	if !h.AdmitLogin(r.Context()) {
+		return api.Error{Status: http.StatusServiceUnavailable, Message: "Too many requests in progress: try again later", RetryAfter: api.DefaultRetryAfter}
 	}
 	if id := r.Query.Get("suspendedId"); id != "" {
 		return h.resumeSuspended(r, journey.SuspendedID(id))
 	}
-	return h.start(r, in.Answers)
+	return h.start(r, continuation.Answers)
 }
 
-func notPost(r *api.Request) error {
+func methodNotAllowed(r *api.Request) error {
 	r.Writer.Header()["Allow"] = []string{http.MethodPost}
 	return api.ErrMethod
 }
 
+// start begins a new login with the journey that the request selects. The first step is filled in
+// from answers or from credentials in the request headers, if present.
 func (h *handler) start(r *api.Request, answers []callback.Answer) error {
-	wanted, err := readIndex(r)
+	idx, err := parseAuthIndex(r)
 	if err != nil {
 		return err
 	}
-	if wanted.realm != "" && wanted.realm != r.Realm {
-		if err := move(r, wanted.realm); err != nil {
+	if idx.realm != "" && idx.realm != r.Realm {
+		if err := switchRealm(r, idx.realm); err != nil {
 			return err
 		}
 	}
@@ -69,28 +71,28 @@ func (h *handler) start(r *api.Request, answers []callback.Answer) error {
 	if err != nil {
 		return err
 	}
-	authorises, err := h.beginTransaction(r, &wanted, current)
+	txn, err := h.beginTransaction(r, &idx, current)
 	if err != nil {
 		return err
 	}
-	username, password, err := zeroPage(r.HTTP.Header)
+	username, password, err := parseCredentialHeaders(r.HTTP.Header)
 	if err != nil {
 		return err
 	}
 	if !r.Settings.ZeroPage.Allows(r.HTTP.Header.Get("Referer")) {
-		username, password = nil, nil // the login page asks for them
+		username, password = nil, nil // ignore credentials from a disallowed Referer, so the journey prompts for them
 	}
 	reply, err := h.Journeys.Start(r.Context(), journey.StartRequest{
 		Realm:       r.Realm,
-		Tree:        wanted.tree,
-		Wanted:      wanted.wanted,
-		Transaction: authorises,
-		IndexType:   wanted.kind,
-		IndexValue:  wanted.value,
-		Request:     nodeRequest(r, current, api.FilterOptions{Session: token}),
+		Tree:        idx.tree,
+		Wanted:      idx.criteria,
+		Transaction: txn,
+		IndexType:   idx.kind,
+		IndexValue:  idx.value,
+		Request:     buildNodeRequest(r, current, api.FilterOptions{Session: token}),
 		Session:     current,
 		NoSession:   r.Query.Get("noSession") == "true",
-		ForceAuth:   wanted.force || r.Query.Get("ForceAuth") == "true",
+		ForceAuth:   idx.force || r.Query.Get("ForceAuth") == "true",
 		Username:    username,
 		Password:    password,
 		Answers:     answers,
@@ -98,11 +100,11 @@ func (h *handler) start(r *api.Request, answers []callback.Answer) error {
 	if err != nil {
 		return err
 	}
-	return h.answer(r, reply, token)
+	return h.writeReply(r, reply, token)
 }
 
-// resumeSuspended goes on with a suspended journey. What else the link names, the
-// journey knows.
+// resumeSuspended continues a suspended login from an emailed link. The link's authIndex parameters
+// are ignored, because the stored login already identifies the journey.
 func (h *handler) resumeSuspended(r *api.Request, id journey.SuspendedID) error {
 	current, token, err := currentSession(r)
 	if err != nil {
@@ -110,19 +112,20 @@ func (h *handler) resumeSuspended(r *api.Request, id journey.SuspendedID) error 
 	}
 	reply, err := h.Journeys.ResumeSuspended(r.Context(), journey.ResumeSuspendedRequest{
 		Realm: r.Realm, ID: id, Session: current,
-		Request: nodeRequest(r, current, api.FilterOptions{Session: token, ResumeCookie: id.CookieName()}),
+		Request: buildNodeRequest(r, current, api.FilterOptions{Session: token, ResumeCookie: id.CookieName()}),
 	})
 	if err != nil {
 		return err
 	}
-	return h.answer(r, reply, token)
+	return h.writeReply(r, reply, token)
 }
 
-// move takes the request into another realm, as an advice may demand.
-func move(r *api.Request, to realm.Name) error {
-	settings, err := r.SettingsOf(to)
+// switchRealm changes the request's realm to the realm that a composite advice specifies. It fails
+// if that realm is unknown or disabled.
+func switchRealm(r *api.Request, realmName realm.Name) error {
+	settings, err := r.RealmSettings(realmName)
 	if errors.Is(err, journey.ErrNoRealm) {
-		return api.InvalidRealm(string(to))
+		return api.InvalidRealm(string(realmName))
 	}
 	if err != nil {
 		return err
@@ -130,30 +133,32 @@ func move(r *api.Request, to realm.Name) error {
 	if !settings.Enabled {
 		return journey.ErrNoRealm
 	}
-	r.Realm, r.Settings = to, settings
+	r.Realm, r.Settings = realmName, settings
 	return nil
 }
 
+// resume verifies the authId of a login in progress and passes the submitted answers to its
+// journey.
 func (h *handler) resume(r *api.Request, in wire.Continuation) error {
 	if in.AuthID == "" {
 		return api.BadRequest(wire.ErrNotJWT.Error() + ", the body has no authId")
 	}
-	id, err := h.verify(r, in.AuthID)
+	id, err := h.verifyAuthID(r, in.AuthID)
 	if err != nil {
 		return err
 	}
 	if in := realm.Name(id.Realm); in != r.Realm {
-		// AM signs with a key of each realm: another realm's authId is forged, unless
-		// the advice that moved the start is still in the URL.
-		wanted, err := readIndex(r)
-		if err != nil || wanted.realm != in {
+		// PingAM has a signing key per realm, so treat an authId from another realm as forged,
+		// unless the URL still has the composite advice that selected that realm.
+		idx, err := parseAuthIndex(r)
+		if err != nil || idx.realm != in {
 			return wire.ErrSignature
 		}
-		if err := move(r, in); err != nil {
+		if err := switchRealm(r, in); err != nil {
 			return err
 		}
 	}
-	ref, err := h.reference(r, id)
+	ref, err := h.resolveRef(r, id)
 	if err != nil {
 		return err
 	}
@@ -165,19 +170,18 @@ func (h *handler) resume(r *api.Request, in wire.Continuation) error {
 	reply, err := h.Journeys.Resume(r.Context(), journey.ResumeRequest{
 		Ref:     ref,
 		Answers: in.Answers,
-		Request: nodeRequest(r, current, api.FilterOptions{Session: token}),
+		Request: buildNodeRequest(r, current, api.FilterOptions{Session: token}),
 		Session: current,
 	})
 	if err != nil {
 		return err
 	}
-	return h.answer(r, reply, token)
+	return h.writeReply(r, reply, token)
 }
 
-// currentSession returns the valid session that the request carries and its
-// token, nil when it carries none: a dead cookie is no obstacle to a login. A
-// session of another realm says nothing about this one and counts as none. An
-// upgrade token, which old clients send as a parameter, must be valid.
+// currentSession returns the request's valid session in this realm and its token, or nil if there
+// is none. An expired session or a session of another realm is ignored and does not prevent a
+// login. However, a token in the legacy sessionUpgradeSSOTokenId parameter must be valid.
 func currentSession(r *api.Request) (*session.Session, session.TokenID, error) {
 	token, _ := r.Token()
 	upgrade := session.TokenID(r.Query.Get("sessionUpgradeSSOTokenId"))
@@ -201,35 +205,37 @@ func currentSession(r *api.Request) (*session.Session, session.TokenID, error) {
 	return &found, token, nil
 }
 
-// nodeRequest returns what nodes may know of the request. It is their only source of headers,
-// cookies and parameters, and has no credentials of other realms.
-func nodeRequest(r *api.Request, current *session.Session, filter api.FilterOptions) node.Request {
+// buildNodeRequest returns the view of the HTTP request that journey nodes get. It is their only
+// source of headers, cookies and parameters, and contains no credentials of other realms.
+func buildNodeRequest(r *api.Request, current *session.Session, filter api.FilterOptions) node.Request {
 	r.HTTP.Header[node.TransactionHeader] = []string{r.TransactionID()}
-	// With ForceAuth a signed-in user must authenticate again, which a remember-me cookie does not do.
+	// ForceAuth requires a signed-in user to authenticate again, so a remember-me cookie must not
+	// count.
 	filter.HidePersistentCookies = current != nil && r.Query.Get("ForceAuth") == "true"
-	told := node.Request{Locales: r.Locales(), ClientIP: r.ClientIP()}
-	told.Headers, told.Parameters = r.FilterForRealm(r.HTTP.Header, parameters(r), filter)
-	// The realm's language comes last. AM's default is what every text falls back to anyway.
-	if own := r.Settings.Locale; own != "en_US" {
-		told.Locales = append(told.Locales, own)
+	req := node.Request{Locales: r.Locales(), ClientIP: r.ClientIP()}
+	req.Headers, req.Parameters = r.FilterForRealm(r.HTTP.Header, nodeParameters(r), filter)
+	// Add the realm's language as the last choice. PingAM's default, en_US, is omitted because all
+	// messages fall back to it anyway.
+	if locale := r.Settings.Locale; locale != "en_US" {
+		req.Locales = append(req.Locales, locale)
 	}
 	if current != nil {
-		told.Session = current.AllProperties()
+		req.Session = current.AllProperties()
 	}
-	return told
+	return req
 }
 
-// parameters are the query parameters that nodes see: those that the protocol
-// does not use up, and goto and gotoOnFail if they may be followed. One that
-// may not is dropped in silence, as AM does.
-func parameters(r *api.Request) map[string][]string {
-	all := r.Query.All(usedUp)
+// nodeParameters returns the query parameters that journey nodes can read. It omits protocol
+// parameters. Like PingAM, it also drops goto and gotoOnFail without an error if they are not
+// allowed redirect targets.
+func nodeParameters(r *api.Request) map[string][]string {
+	all := r.Query.All(isProtocolParameter)
 	for _, name := range [...]string{"goto", "gotoOnFail"} {
 		values, ok := all[name]
 		if !ok {
 			continue
 		}
-		if values[0] != "" && r.MayGoTo(values[0]) {
+		if values[0] != "" && r.AllowsRedirect(values[0]) {
 			all[name] = values[:1]
 		} else {
 			delete(all, name)
@@ -241,8 +247,9 @@ func parameters(r *api.Request) map[string][]string {
 	return all
 }
 
-// usedUp says which parameters nodes never see.
-func usedUp(name string) bool {
+// isProtocolParameter reports whether a query parameter belongs to the authenticate protocol and is
+// therefore hidden from journey nodes.
+func isProtocolParameter(name string) bool {
 	switch name {
 	case "authIndexType", "authIndexValue", "realm", "noSession", "ForceAuth",
 		"locale", "suspendedId", "sessionUpgradeSSOTokenId":

@@ -117,7 +117,7 @@ func TestSuccessAnswer(t *testing.T) {
 		{
 			name: "cookies with every mark, for two domains",
 			set: func(s *stand) {
-				s.api.Process.Cookies = realm.Cookies{
+				s.api.ProcessSettings.Cookies = realm.Cookies{
 					Name: "sid", Secure: true, HTTPOnly: true, SameSite: "none",
 					Domains: []string{"a.example", "b.example"}, LBName: "lb", LBValue: "02",
 				}
@@ -165,7 +165,7 @@ func TestExistingSessionShortCut(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := newStand(t)
-			s.api.Process.Cookies.HTTPOnly = c.mark
+			s.api.ProcessSettings.Cookies.HTTPOnly = c.mark
 			s.realms["/alpha"].HidesTokenID = c.hides
 			token := s.login("/alpha", "bjensen")
 			s.journeys.start = func(_ context.Context, r journey.StartRequest) (journey.Reply, error) {
@@ -408,7 +408,7 @@ func TestAdviceOfAnotherRealmGoesOn(t *testing.T) {
 // credentials or a session, and those that are begun go on.
 func TestBusy(t *testing.T) {
 	s := newStand(t)
-	s.room.Begins = func(context.Context) bool { return false }
+	s.room.AdmitLogin = func(context.Context) bool { return false }
 	s.replies(step(), nil)
 	begun := 0
 	s.journeys.start = func(context.Context, journey.StartRequest) (journey.Reply, error) {

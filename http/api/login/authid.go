@@ -13,158 +13,163 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// signer signs and verifies authIds with the keys of one moment.
+// signer signs and verifies authIds with one snapshot of the keys.
 type signer struct {
 	*wire.AuthIDs
 
 	keys *wire.AuthIDKeys
 }
 
-// signer returns one with the keys of now, for this request alone: whoever takes it
-// puts it back into h.signers. Its hashes are dear to make.
-func (h *handler) signer() *signer {
-	keys := h.AuthIDs()
+// acquireSigner returns a signer with the current keys, for exclusive use by one request. The
+// caller should return it to h.signers afterwards, because its HMAC state is expensive to create.
+func (h *handler) acquireSigner() *signer {
+	keys := h.AuthIDKeys()
 	if s, ok := h.signers.Get().(*signer); ok && s.keys == keys {
 		return s
 	}
-	made, err := wire.NewAuthIDs(*keys)
+	authIDs, err := wire.NewAuthIDs(*keys)
 	if err != nil {
-		panic(err) // they are derived
+		panic(err) // cannot happen, because derived keys always have a valid length
 	}
-	return &signer{made, keys}
+	return &signer{authIDs, keys}
 }
 
-// verify reads an authId. A member that is cut off from the others may not know
-// of the key that signed it, and says so instead of calling it forged.
-func (h *handler) verify(r *api.Request, text wire.SignedAuthID) (wire.AuthID, error) {
-	s := h.signer()
+// verifyAuthID checks the signature and expiry of an authId and returns its claims. A member that
+// is cut off from the cluster may lack the newest key, so it reports an outage instead of an
+// invalid signature.
+func (h *handler) verifyAuthID(r *api.Request, signed wire.SignedAuthID) (wire.AuthID, error) {
+	s := h.acquireSigner()
 	defer h.signers.Put(s)
-	id, err := s.Verify(text, r.Now)
+	id, err := s.Verify(signed, r.Now)
 	if !errors.Is(err, wire.ErrSignature) {
 		return id, err
 	}
-	if err := h.Current(r.Context()); err != nil {
+	if err := h.EnsureKeysCurrent(r.Context()); err != nil {
 		return wire.AuthID{}, err
 	}
-	if h.AuthIDs() != s.keys {
-		return h.signer().Verify(text, r.Now)
+	if h.AuthIDKeys() != s.keys {
+		return h.acquireSigner().Verify(signed, r.Now)
 	}
 	return wire.AuthID{}, err
 }
 
 var (
-	errNoSealer = &unavailable.Error{Reason: "this member cannot encrypt journey state", RetryAfter: api.RetryAfter}
-	// errTooMuch is the answer of a journey that has come to hold more than a
-	// client can carry. AM has no such limit and so no text; a client can do no
-	// more about it than about any other failure.
-	errTooMuch = api.Error{Status: http.StatusUnauthorized, Message: "The journey has become too large for client-side storage"}
+	errNoSealer = &unavailable.Error{Reason: "this member cannot encrypt journey state", RetryAfter: api.DefaultRetryAfter}
+	// errStateTooLarge is returned when a login's state no longer fits in a client-side authId.
+	// PingAM has no such limit. The status is 401 because clients can only treat it like any other
+	// failed login.
+	errStateTooLarge = api.Error{Status: http.StatusUnauthorized, Message: "The journey has become too large for client-side storage"}
 )
 
-// sign makes the authId of a reference. What a client carries of its journey is
-// sealed as the realm's client-side sessions are.
-func (h *handler) sign(r *api.Request, ref journey.Ref) (wire.SignedAuthID, error) {
-	a := authIDOf(ref)
+// signAuthID returns the signed authId for a login step. If the login's state is stored on the
+// client, the authId includes the state, encrypted with the realm's settings for client-side
+// sessions.
+func (h *handler) signAuthID(r *api.Request, ref journey.Ref) (wire.SignedAuthID, error) {
+	id := authIDFromRef(ref)
 	if len(ref.State) > 0 {
 		if h.Sealer == nil {
 			return "", errNoSealer
 		}
-		text, err := h.Sealer.Seal(clientside.Journey, r.Settings.ClientSide, clientside.Content{
+		sealed, err := h.Sealer.Seal(clientside.Journey, r.Settings.ClientSide, clientside.Content{
 			ID: ref.Journey, Realm: string(ref.Realm), Issued: ref.Started, Expires: ref.Expires, Body: ref.State,
 		})
 		if missing, ok := errors.AsType[*clientside.MissingKeyError](err); ok {
-			return "", &unavailable.Error{Reason: missing.Error(), RetryAfter: api.RetryAfter}
+			return "", &unavailable.Error{Reason: missing.Error(), RetryAfter: api.DefaultRetryAfter}
 		}
 		if err != nil {
-			return "", tooMuch(r, ref, fmt.Errorf("encrypt journey state: %w", err))
+			return "", mapStateSizeError(r, ref, fmt.Errorf("encrypt journey state: %w", err))
 		}
-		a.Sealed = wire.Sealed(text)
+		id.Sealed = wire.Sealed(sealed)
 	}
-	signer := h.signer()
+	signer := h.acquireSigner()
 	defer h.signers.Put(signer)
-	signed, err := signer.Sign(a)
-	if err != nil && a.Sealed != "" {
-		return "", tooMuch(r, ref, err)
+	signed, err := signer.Sign(id)
+	if err != nil && id.Sealed != "" {
+		return "", mapStateSizeError(r, ref, err)
 	}
 	return signed, err
 }
 
-// tooMuch tells the operator of a journey that a client cannot carry.
-func tooMuch(r *api.Request, ref journey.Ref, err error) error {
+// mapStateSizeError logs a warning and returns errStateTooLarge if err means that a login's state
+// is too large for the authId. It returns other errors unchanged.
+func mapStateSizeError(r *api.Request, ref journey.Ref, err error) error {
 	if !errors.Is(err, clientside.ErrTooLarge) && !errors.Is(err, wire.ErrAuthIDSize) {
 		return err
 	}
 	r.Logger().Log(r.Context(), r.WarnLevel(), "journey state is too large for client-side storage: enable compression, or use the CTS store",
 		"tree", ref.IndexValue, "journey", ref.Journey.String(), "bytes", len(ref.State))
-	return errTooMuch
+	return errStateTooLarge
 }
 
-// reference reads what an authId means.
-func (h *handler) reference(r *api.Request, a wire.AuthID) (journey.Ref, error) {
-	ref := refOf(a)
-	if a.Sealed == "" {
+// resolveRef converts a verified authId to a reference to the login, and decrypts any client-side
+// state that the authId contains.
+func (h *handler) resolveRef(r *api.Request, id wire.AuthID) (journey.Ref, error) {
+	ref := refFromAuthID(id)
+	if id.Sealed == "" {
 		return ref, nil
 	}
 	if h.Sealer == nil {
 		return ref, errNoSealer
 	}
-	content, err := h.open(r, string(a.Sealed))
+	content, err := h.decryptState(r, string(id.Sealed))
 	switch newer, ok := errors.AsType[*clientside.NewerKeyError](err); {
-	case ok: // what is around it was signed by a key of this cluster
-		return ref, &unavailable.Error{Reason: newer.Error(), RetryAfter: api.RetryAfter}
-	case errors.Is(err, clientside.ErrInvalidToken): // as above, so its key has gone since
+	case ok: // the authId's signature was valid, so this member only lacks the newer key
+		return ref, &unavailable.Error{Reason: newer.Error(), RetryAfter: api.DefaultRetryAfter}
+	case errors.Is(err, clientside.ErrInvalidToken): // the authId's signature was valid, so the encryption key must have been retired
 		return ref, journey.ErrGone
 	case err != nil:
 		return ref, err
-	case content.ID != a.Journey || content.Realm != a.Realm:
+	case content.ID != id.Journey || content.Realm != id.Realm:
 		return ref, wire.ErrSignature
 	}
 	ref.State = content.Body
 	return ref, nil
 }
 
-// open reads a sealed journey, if need be with keys that this member has yet to
-// learn of.
-func (h *handler) open(r *api.Request, text string) (clientside.Content, error) {
-	content, err := h.Sealer.Open(clientside.Journey, text)
+// decryptState decrypts the client-side state of a login. If the state was encrypted with a newer
+// key, it waits for this member's keys to be up to date and tries again.
+func (h *handler) decryptState(r *api.Request, sealed string) (clientside.Content, error) {
+	content, err := h.Sealer.Open(clientside.Journey, sealed)
 	if _, newer := errors.AsType[*clientside.NewerKeyError](err); !newer {
 		return content, err
 	}
-	if err := h.Current(r.Context()); err != nil {
+	if err := h.EnsureKeysCurrent(r.Context()); err != nil {
 		return content, err
 	}
-	return h.Sealer.Open(clientside.Journey, text)
+	return h.Sealer.Open(clientside.Journey, sealed)
 }
 
-// refOf and authIDOf turn what actors call a journey's Ref into what travels,
-// and back. Times travel as whole seconds.
-func refOf(a wire.AuthID) journey.Ref {
+// refFromAuthID converts the claims of an authId to a journey.Ref. Times in an authId have a
+// precision of one second.
+func refFromAuthID(id wire.AuthID) journey.Ref {
 	return journey.Ref{
-		Journey:    a.Journey,
-		Step:       a.Step,
-		Realm:      realm.Name(a.Realm),
-		IndexType:  a.IndexType,
-		IndexValue: a.IndexValue,
-		Started:    a.Issued,
-		Expires:    a.Expires,
-		Trace:      a.Trace,
-		Store:      realm.JourneyStore(a.Store),
-		Index:      a.Index,
-		Allowlist:  a.Allowlist,
+		Journey:    id.Journey,
+		Step:       id.Step,
+		Realm:      realm.Name(id.Realm),
+		IndexType:  id.IndexType,
+		IndexValue: id.IndexValue,
+		Started:    id.Issued,
+		Expires:    id.Expires,
+		Trace:      id.Trace,
+		Store:      realm.JourneyStore(id.Store),
+		Index:      id.Index,
+		Allowlist:  id.Allowlist,
 	}
 }
 
-func authIDOf(r journey.Ref) wire.AuthID {
+// authIDFromRef converts a journey.Ref to the claims of an authId, without the client-side state.
+func authIDFromRef(ref journey.Ref) wire.AuthID {
 	return wire.AuthID{
-		Journey:    r.Journey,
-		Step:       r.Step,
-		Realm:      string(r.Realm),
-		IndexType:  r.IndexType,
-		IndexValue: r.IndexValue,
-		Issued:     r.Started,
-		Expires:    r.Expires,
-		Trace:      r.Trace,
-		Store:      wire.JourneyStore(r.Store),
-		Index:      r.Index,
-		Allowlist:  r.Allowlist,
+		Journey:    ref.Journey,
+		Step:       ref.Step,
+		Realm:      string(ref.Realm),
+		IndexType:  ref.IndexType,
+		IndexValue: ref.IndexValue,
+		Issued:     ref.Started,
+		Expires:    ref.Expires,
+		Trace:      ref.Trace,
+		Store:      wire.JourneyStore(ref.Store),
+		Index:      ref.Index,
+		Allowlist:  ref.Allowlist,
 	}
 }

@@ -14,17 +14,18 @@ import (
 	"sojourn/http/wire"
 )
 
-// The back channel of transactions (am-contract section 1.8). With AM its caller
-// has an OAuth 2.0 token of a certain scope; here, where there is no OAuth 2.0,
-// it is an administrator or the operator.
+// This file implements PingAM's back channel, with which an application creates a transaction for a
+// user to approve and polls its result. PingAM requires an OAuth 2.0 token with a specific scope;
+// Sojourn requires an administrator's session or the operator token.
 
 // listBackChannelCalls returns the handlers below authenticate/backchannel, by name.
 func (h *handler) listBackChannelCalls() map[string]func(*api.Request, []byte) error {
-	return map[string]func(*api.Request, []byte) error{"initialize": h.initiate, "info": h.transactionInfo}
+	return map[string]func(*api.Request, []byte) error{"initialize": h.initiateTransaction, "info": h.getTransactionInfo}
 }
 
-// backChannel serves authenticate/backchannel/initialize and /info.
-func (h *handler) backChannel(r *api.Request) error {
+// serveBackChannel serves authenticate/backchannel/initialize and /info, with which administrators
+// create a transaction for a user to approve and query its result.
+func (h *handler) serveBackChannel(r *api.Request) error {
 	if len(r.Path) != 2 || r.Path[0] != "backchannel" || h.Transactions == nil {
 		return api.NotFound(r.Path[0])
 	}
@@ -33,9 +34,9 @@ func (h *handler) backChannel(r *api.Request) error {
 		return api.NotFound(r.Path[1])
 	}
 	if r.HTTP.Method != http.MethodPost {
-		return notPost(r)
+		return methodNotAllowed(r)
 	}
-	if err := r.Admit(api.Admin); err != nil {
+	if err := r.Authorize(api.Admin); err != nil {
 		return err
 	}
 	body, err := r.Body()
@@ -45,7 +46,7 @@ func (h *handler) backChannel(r *api.Request) error {
 	return run(r, body)
 }
 
-// subject is a user as the back channel names one.
+// subject identifies a user in back-channel requests and responses.
 type subject struct {
 	Type string `json:"type"`
 	Name string `json:"name"`
@@ -55,10 +56,11 @@ func badTransaction(format string, args ...any) api.Error {
 	return api.BadRequest(fmt.Sprintf(format, args...))
 }
 
-// initiate notes a transaction. Beside AM's members the body may have
-// "session", the handle of the session that it has to be authorised in.
-func (h *handler) initiate(r *api.Request, body []byte) error {
-	var in struct {
+// initiateTransaction creates a transaction for a user to approve, and responds with its ID and
+// login URL. In addition to PingAM's fields, the body may have "session", the handle of the session
+// in which the user must approve.
+func (h *handler) initiateTransaction(r *api.Request, body []byte) error {
+	var req struct {
 		Type       string          `json:"type"`
 		Value      string          `json:"value"`
 		Subject    *subject        `json:"subject"`
@@ -67,48 +69,49 @@ func (h *handler) initiate(r *api.Request, body []byte) error {
 		TrackingID string          `json:"trackingId"`
 		Session    session.Handle  `json:"session"`
 	}
-	if err := json.Unmarshal(body, &in); err != nil {
+	if err := json.Unmarshal(body, &req); err != nil {
 		return api.ErrNotJSON
 	}
-	q := transaction.Request{Tree: in.Value, Session: in.Session, Data: in.Data, Retry: in.AllowRetry, TrackingID: in.TrackingID}
-	if in.Type != "service" {
+	txnReq := transaction.Request{Tree: req.Value, Session: req.Session, Data: req.Data, Retry: req.AllowRetry, TrackingID: req.TrackingID}
+	if req.Type != "service" {
 		return badTransaction("type: must be service")
 	}
-	if in.Subject != nil {
-		if in.Subject.Name == "" || cmp.Or(in.Subject.Type, "user") != "user" {
+	if req.Subject != nil {
+		if req.Subject.Name == "" || cmp.Or(req.Subject.Type, "user") != "user" {
 			return badTransaction("subject: must have the type user and a name")
 		}
-		q.Subject = in.Subject.Name
+		txnReq.Subject = req.Subject.Name
 	}
-	if err := q.Validate(); err != nil {
+	if err := txnReq.Validate(); err != nil {
 		return badTransaction("%v", err)
 	}
-	id, err := h.Transactions.Initiate(r.Context(), r.Realm, q)
+	id, err := h.Transactions.Initiate(r.Context(), r.Realm, txnReq)
 	if err != nil {
 		return err
 	}
-	where, err := url.Parse(cmp.Or(r.Settings.LoginPage, r.Base+"/XUI/"))
+	loginURL, err := url.Parse(cmp.Or(r.Settings.LoginPage, r.Base+"/XUI/"))
 	if err != nil {
 		return fmt.Errorf("the login page of realm %s: %w", r.Realm, err)
 	}
-	asks := where.Query()
-	asks.Set("realm", string(r.Realm))
-	asks.Set("authIndexType", "transaction")
-	asks.Set("authIndexValue", id.String())
-	where.RawQuery = asks.Encode()
-	out := struct {
+	query := loginURL.Query()
+	query.Set("realm", string(r.Realm))
+	query.Set("authIndexType", "transaction")
+	query.Set("authIndexValue", id.String())
+	loginURL.RawQuery = query.Encode()
+	resp := struct {
 		Transaction string `json:"transaction"`
 		RedirectURI string `json:"redirectUri"`
-	}{id.String(), where.String()}
-	return api.AnswerJSON(r, out)
+	}{id.String(), loginURL.String()}
+	return api.WriteJSON(r, resp)
 }
 
-func (h *handler) transactionInfo(r *api.Request, body []byte) error {
-	text, err := wire.Member(body, "transaction")
+// getTransactionInfo responds with the state and result of the transaction whose ID is in the body.
+func (h *handler) getTransactionInfo(r *api.Request, body []byte) error {
+	rawID, err := wire.Member(body, "transaction")
 	if err != nil {
 		return err
 	}
-	id, err := transaction.ParseID(text)
+	id, err := transaction.ParseID(rawID)
 	if err != nil {
 		return err
 	}
@@ -116,7 +119,7 @@ func (h *handler) transactionInfo(r *api.Request, body []byte) error {
 	if err != nil {
 		return err
 	}
-	out := struct {
+	resp := struct {
 		State      transaction.State  `json:"state"`
 		Result     transaction.Result `json:"result"`
 		Tracking   []string           `json:"auditTrackingIds"`
@@ -125,35 +128,35 @@ func (h *handler) transactionInfo(r *api.Request, body []byte) error {
 		Subject    *subject           `json:"subject,omitempty"`
 		Properties map[string]string  `json:"sessionProperties"`
 	}{
-		State: found.State, Result: found.Result, Tracking: []string{cmp.Or(found.Request.TrackingID, text)},
+		State: found.State, Result: found.Result, Tracking: []string{cmp.Or(found.Request.TrackingID, rawID)},
 		Type: "service", Value: found.Request.Tree, Properties: found.Properties,
 	}
 	if found.Request.Subject != "" {
-		out.Subject = &subject{"user", found.Request.Subject}
+		resp.Subject = &subject{"user", found.Request.Subject}
 	}
-	if out.Properties == nil {
-		out.Properties = map[string]string{}
+	if resp.Properties == nil {
+		resp.Properties = map[string]string{}
 	}
-	return api.AnswerJSON(r, out)
+	return api.WriteJSON(r, resp)
 }
 
-// beginTransaction turns what is wanted into the journey that authorises the
-// transaction of that id; nil when none is wanted.
-func (h *handler) beginTransaction(r *api.Request, wanted *index, current *session.Session) (*journey.Transaction, error) {
-	if wanted.transaction == "" {
-		return nil, nil //nolint:nilnil // none is wanted
+// beginTransaction starts the approval of the transaction that idx names, and changes idx to select
+// that transaction's journey. It returns nil if idx names no transaction.
+func (h *handler) beginTransaction(r *api.Request, idx *authIndex, current *session.Session) (*journey.Transaction, error) {
+	if idx.transactionID == "" {
+		return nil, nil //nolint:nilnil // nil means that the login is not for a transaction
 	}
 	if h.Transactions == nil {
 		return nil, errIndexDenied
 	}
-	id, err := transaction.ParseID(wanted.transaction)
+	id, err := transaction.ParseID(idx.transactionID)
 	if err != nil {
 		return nil, err
 	}
-	tree, t, err := h.Transactions.Begin(r.Context(), r.Realm, id, current)
+	tree, txn, err := h.Transactions.Begin(r.Context(), r.Realm, id, current)
 	if err != nil {
 		return nil, err
 	}
-	wanted.tree, wanted.wanted = tree, nil
-	return &t, nil
+	idx.tree, idx.criteria = tree, nil
+	return &txn, nil
 }

@@ -69,8 +69,8 @@ func TestBackChannel(t *testing.T) {
 	)
 	user, _ := r.Login("/alpha", "demo")
 	admin, _ := r.Login("/", "admin", apitest.AsAdmin)
-	ask := func(name, body string, token session.TokenID) apitest.Asked {
-		return apitest.Asked{Path: base + name, Cookie: token, Body: body}
+	ask := func(name, body string, token session.TokenID) apitest.Request {
+		return apitest.Request{Path: base + name, Cookie: token, Body: body}
 	}
 	const wanted = `{"type":"service","value":"Pay","subject":{"type":"user","name":"demo"},"data":{"amount":5},"trackingId":"order-7"}`
 	for name, token := range map[string]session.TokenID{"a stranger": "", "a user": user} {
@@ -79,64 +79,64 @@ func TestBackChannel(t *testing.T) {
 			want = 403
 		}
 		for _, what := range []string{"initialize", "info"} {
-			if w := r.Ask(ask(what, wanted, token)); w.Code != want {
+			if w := r.Do(ask(what, wanted, token)); w.Code != want {
 				t.Errorf("%s, %s: %d %s", name, what, w.Code, w.Body)
 			}
 		}
 	}
-	r.Want("initialize", ask("initialize", wanted, admin), 200, `{"transaction":"`+id+`",`+
+	r.Expect("initialize", ask("initialize", wanted, admin), 200, `{"transaction":"`+id+`",`+
 		`"redirectUri":"/am/XUI/?authIndexType=transaction&authIndexValue=`+id+`&realm=%2Falpha"}`)
 	info := func(state, result string) string {
 		return `{"state":"` + state + `","result":"` + result + `","auditTrackingIds":["order-7"],"type":"service","value":"Pay",` +
 			`"subject":{"type":"user","name":"demo"},"sessionProperties":{}}`
 	}
 	asks := `{"transaction":"` + id + `"}`
-	r.Want("info", ask("info", asks, admin), 200, info("CREATED", "UNKNOWN"))
+	r.Expect("info", ask("info", asks, admin), 200, info("CREATED", "UNKNOWN"))
 	for name, body := range map[string]string{
 		"no type": `{"value":"Pay"}`, "no tree": `{"type":"service"}`, "no name": `{"type":"service","value":"Pay","subject":{"type":"user"}}`,
 		"another subject": `{"type":"service","value":"Pay","subject":{"type":"group","name":"x"}}`,
 		"a session":       `{"type":"service","value":"Pay","session":"x"}`, "data": `{"type":"service","value":"Pay","data":[]}`,
 		"a record's name": `{"type":"service","value":"Pay","trackingId":"a b"}`, "not JSON": `{`,
 	} {
-		if w := r.Ask(ask("initialize", body, admin)); w.Code != 400 {
+		if w := r.Do(ask("initialize", body, admin)); w.Code != 400 {
 			t.Errorf("%s: %d %s", name, w.Code, w.Body)
 		}
 	}
-	for name, a := range map[string]apitest.Asked{
+	for name, a := range map[string]apitest.Request{
 		"nothing of that name": ask("other", wanted, admin), "nothing below": {Path: "/authenticate/other", Body: wanted, Cookie: admin},
 	} {
-		if w := r.Ask(a); w.Code != 404 {
+		if w := r.Do(a); w.Code != 404 {
 			t.Errorf("%s: %d %s", name, w.Code, w.Body)
 		}
 	}
-	if w := r.Ask(ask("info", `{"transaction":"`+strings.Replace(id, "1", "2", 1)+`"}`, admin)); w.Code != 400 {
+	if w := r.Do(ask("info", `{"transaction":"`+strings.Replace(id, "1", "2", 1)+`"}`, admin)); w.Code != 400 {
 		t.Errorf("an unknown one: %d %s", w.Code, w.Body)
 	}
 
 	const authenticate = "/realms/root/realms/alpha/authenticate"
 	begin := authenticate + "?authIndexType=transaction&authIndexValue=" + id
-	w := r.Ask(apitest.Asked{Path: begin, Cookie: user})
+	w := r.Do(apitest.Request{Path: begin, Cookie: user})
 	if got := runs.started; w.Code != 200 || got.Tree != "Pay" || got.Transaction == nil || got.Transaction.User != "demo" || !got.Transaction.Known || !got.ForceAuth {
 		t.Fatalf("begun: %d %s, %+v", w.Code, w.Body, got)
 	}
 	authID, _, _ := strings.Cut(strings.TrimPrefix(w.Body.String(), `{"authId":"`), `"`)
 	answer := `{"authId":"` + authID + `","callbacks":[{"type":"NameCallback","input":[{"name":"IDToken1","value":"x"}]}]}`
-	r.Want("approved: the session stays", apitest.Asked{Path: authenticate, Cookie: user, Body: answer}, 200,
+	r.Expect("approved: the session stays", apitest.Request{Path: authenticate, Cookie: user, Body: answer}, 200,
 		`{"tokenId":"`+string(user)+`","successUrl":"/paid","realm":"/alpha"}`)
-	r.Want("approved without a session", apitest.Asked{Path: authenticate, Body: answer}, 200, `{"successUrl":"/paid","realm":"/alpha"}`)
+	r.Expect("approved without a session", apitest.Request{Path: authenticate, Body: answer}, 200, `{"successUrl":"/paid","realm":"/alpha"}`)
 
 	advised := authenticate + "?authIndexType=composite_advice&authIndexValue=%3CAdvices%3E%3CAttributeValuePair%3E%3CAttribute%20name%3D%22TransactionConditionAdvice%22%2F%3E%3CValue%3E" +
 		id + "%3C%2FValue%3E%3C%2FAttributeValuePair%3E%3C%2FAdvices%3E"
 	runs.started = journey.StartRequest{}
-	if w := r.Ask(apitest.Asked{Path: advised, Cookie: user}); w.Code != 200 || runs.started.Transaction == nil {
+	if w := r.Do(apitest.Request{Path: advised, Cookie: user}); w.Code != 200 || runs.started.Transaction == nil {
 		t.Errorf("by advice: %d %s", w.Code, w.Body)
 	}
 	other, _ := r.Login("/alpha", "other")
-	r.Want("as another user", apitest.Asked{Path: begin, Cookie: other}, 401, `{"code":401,"reason":"Unauthorized","message":"the transaction is for another session"}`)
+	r.Expect("as another user", apitest.Request{Path: begin, Cookie: other}, 401, `{"code":401,"reason":"Unauthorized","message":"the transaction is for another session"}`)
 	one.has, _ = one.has.Complete(true, map[string]string{"a": "b"}, "x")
-	r.Want("over", apitest.Asked{Path: begin, Cookie: user}, http.StatusBadRequest, `{"code":400,"reason":"Bad Request","message":"the transaction is unknown or has ended"}`)
-	r.Want("info of it", ask("info", asks, admin), 200, strings.Replace(info("COMPLETED", "APPROVED"), `{}`, `{"a":"b"}`, 1))
+	r.Expect("over", apitest.Request{Path: begin, Cookie: user}, http.StatusBadRequest, `{"code":400,"reason":"Bad Request","message":"the transaction is unknown or has ended"}`)
+	r.Expect("info of it", ask("info", asks, admin), 200, strings.Replace(info("COMPLETED", "APPROVED"), `{}`, `{"a":"b"}`, 1))
 
 	off := apitest.New(t)
-	off.Want("where there are none", apitest.Asked{Path: begin}, 400, `{"code":400,"reason":"Bad Request","message":"Authentication Type Denied"}`)
+	off.Expect("where there are none", apitest.Request{Path: begin}, 400, `{"code":400,"reason":"Bad Request","message":"Authentication Type Denied"}`)
 }

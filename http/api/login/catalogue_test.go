@@ -237,7 +237,7 @@ func TestErrorCatalogue(t *testing.T) {
 		},
 		{
 			name: "no version while one is demanded", edit: header("Accept-API-Version"), status: 400,
-			set:  func(s *stand) { s.api.Process.DefaultVersion = realm.VersionNone },
+			set:  func(s *stand) { s.api.ProcessSettings.DefaultVersion = realm.VersionNone },
 			want: `{"code":400,"reason":"Bad Request","message":"No requested version specified and behavior set to NONE."}`,
 		},
 		{

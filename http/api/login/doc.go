@@ -1,8 +1,8 @@
-// Package login is how clients log in: authenticate, which starts a journey or
-// goes on with one, step by step, until it answers with a session.
+// Package login implements the authenticate endpoint, with which clients start a login and continue
+// it step by step until it creates a session.
 //
-// A request says which tree it wants by an index (index.go), or which
-// journey it goes on with by an authId, the signed string of the step before
-// (authid.go). Users authorise transactions in the same way, which others
-// initiate over the back channel.
+// The first request selects a journey with the authIndexType and authIndexValue parameters
+// (index.go). Later requests identify the login by the signed authId from the previous step
+// (authid.go). Users approve transactions in the same way, after an application has created them
+// over the back channel (backchannel.go).
 package login

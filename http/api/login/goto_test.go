@@ -34,7 +34,7 @@ func TestGotoOwnSite(t *testing.T) {
 		"a host made up beside a site":   {"https://login.example.com", "evil.example", "https://evil.example/", false},
 		"the host of an alias, the same": {"https://login.example.com", "alias.example.com", "https://alias.example.com/", true},
 	} {
-		s.api.Process.PublicOrigin, s.api.Alias = c.site, ours
+		s.api.ProcessSettings.PublicOrigin, s.api.Alias = c.site, ours
 		s.do(s.request(start+"?goto="+c.target, "", func(r *http.Request) {
 			r.Host = c.host
 			r.Header.Set("X-Forwarded-Host", "evil.example")

@@ -9,41 +9,41 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// maxCredential bounds a zero-page header, in bytes as sent.
-const maxCredential = 4 << 10
+// maxCredentialBytes limits the encoded length of a username or password header.
+const maxCredentialBytes = 4 << 10
 
-// zeroPage reads the headers that fill the first name and password callbacks
-// (am-contract section 1.3); nil for one that is absent. A header that stands
-// twice is refused: two readers could take different ones.
-func zeroPage(h http.Header) (*string, *identity.Secret, error) {
-	username, err := credential(h["X-Openam-Username"], "X-OpenAM-Username")
+// parseCredentialHeaders returns the username and password from the X-OpenAM-Username and
+// X-OpenAM-Password headers (PingAM's "zero-page login"), or nil for an absent header. A repeated
+// header is rejected, because a proxy and the server could read different values.
+func parseCredentialHeaders(h http.Header) (*string, *identity.Secret, error) {
+	username, err := decodeCredentialHeader(h["X-Openam-Username"], "X-OpenAM-Username")
 	if err != nil {
 		return nil, nil, err
 	}
-	text, err := credential(h["X-Openam-Password"], "X-OpenAM-Password")
-	if err != nil || text == nil {
+	value, err := decodeCredentialHeader(h["X-Openam-Password"], "X-OpenAM-Password")
+	if err != nil || value == nil {
 		return username, nil, err
 	}
-	password := identity.Secret(*text)
+	password := identity.Secret(*value)
 	return username, &password, nil
 }
 
-// credential decodes one header: plain UTF-8, or RFC 2047 for what a header
-// cannot hold.
-func credential(values []string, name string) (*string, error) {
+// decodeCredentialHeader decodes a header value that is plain UTF-8 or an RFC 2047 encoded word. It
+// returns nil if the header is absent. The name is used only in error messages.
+func decodeCredentialHeader(values []string, name string) (*string, error) {
 	if len(values) == 0 {
-		return nil, nil //nolint:nilnil // absent is an answer here
+		return nil, nil //nolint:nilnil // nil means that the header is absent
 	}
 	if len(values) > 1 {
 		return nil, api.BadRequest(name + " must be sent only once")
 	}
-	if len(values[0]) > maxCredential {
+	if len(values[0]) > maxCredentialBytes {
 		return nil, api.BadRequest(name + " is too long")
 	}
-	var words mime.WordDecoder
-	text, err := words.DecodeHeader(values[0])
-	if err != nil || !utf8.ValidString(text) {
+	var decoder mime.WordDecoder
+	value, err := decoder.DecodeHeader(values[0])
+	if err != nil || !utf8.ValidString(value) {
 		return nil, api.BadRequest(name + " is neither UTF-8 nor an RFC 2047 encoded word")
 	}
-	return &text, nil
+	return &value, nil
 }

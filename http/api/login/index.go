@@ -10,78 +10,81 @@ import (
 	"sojourn/internal/realm"
 )
 
-type index struct {
-	// kind and value are authIndexType and authIndexValue as the client asked.
+// authIndex is the parsed form of the authIndexType and authIndexValue parameters, which select the
+// journey for a login.
+type authIndex struct {
+	// kind and value are the request's authIndexType, in lowercase, and authIndexValue.
 	kind, value string
-	// tree is empty for the realm's default; wanted, when not nil, stands in its
-	// place. realm is set when an advice names one.
-	tree   string
-	wanted *journey.Goal
-	realm  realm.Name
-	// transaction is the id of the one to authorise, empty for none.
-	transaction string
-	// force runs the tree though a session would satisfy it.
+	// tree names the journey to run; empty means the realm's default. If criteria is not nil, it
+	// selects the journey instead. realm is set if a composite advice names a realm.
+	tree     string
+	criteria *journey.Goal
+	realm    realm.Name
+	// transactionID identifies the transaction that the user must approve, if any.
+	transactionID string
+	// force runs the journey even if the caller's existing session would be sufficient.
 	force bool
 }
 
-// maxIndexValue bounds authIndexValue in bytes. It travels inside authId.
-const maxIndexValue = 1 << 10
+// maxIndexValueBytes limits the length of authIndexValue, because every authId includes the value.
+const maxIndexValueBytes = 1 << 10
 
-// AM's words for an index type that it knows but does not serve here.
+// Errors for unsupported or invalid authIndex parameters. The messages follow PingAM where it has
+// one.
 var (
-	errIndexUnknown = api.BadRequest("Unknown Authentication Index Type")
-	errIndexDenied  = api.BadRequest("Authentication Type Denied")
-	errModuleDenied = api.Error{Status: http.StatusUnauthorized, Message: "Module Based Authentication is not allowed."}
-	errLevelDenied  = api.BadRequest(journey.ErrLevel.Error())
-	errIndexValue   = api.BadRequest("The authIndexValue is too long")
+	errIndexUnknown      = api.BadRequest("Unknown Authentication Index Type")
+	errIndexDenied       = api.BadRequest("Authentication Type Denied")
+	errModuleDenied      = api.Error{Status: http.StatusUnauthorized, Message: "Module Based Authentication is not allowed."}
+	errLevelDenied       = api.BadRequest(journey.ErrLevel.Error())
+	errIndexValueTooLong = api.BadRequest("The authIndexValue is too long")
 )
 
-// readIndex reads authIndexType and authIndexValue. Types are compared without
-// case, as in AM.
-func readIndex(r *api.Request) (index, error) {
+// parseAuthIndex parses the authIndexType and authIndexValue parameters, which select the journey
+// to run. The type is case-insensitive, as in PingAM.
+func parseAuthIndex(r *api.Request) (authIndex, error) {
 	kind, value := r.Query.Get("authIndexType"), r.Query.Get("authIndexValue")
-	if len(value) > maxIndexValue {
-		return index{}, errIndexValue
+	if len(value) > maxIndexValueBytes {
+		return authIndex{}, errIndexValueTooLong
 	}
 	switch lower := strings.ToLower(kind); lower {
 	case "":
-		return index{}, nil
+		return authIndex{}, nil
 	case "service":
-		return index{kind: lower, value: value, tree: value}, nil
+		return authIndex{kind: lower, value: value, tree: value}, nil
 	case "composite_advice":
-		wanted, err := parseAdvice(value)
-		wanted.kind, wanted.value, wanted.force = lower, value, true
-		return wanted, err
+		idx, err := parseAdvice(value)
+		idx.kind, idx.value, idx.force = lower, value, true
+		return idx, err
 	case "module":
-		return index{}, errModuleDenied
+		return authIndex{}, errModuleDenied
 	case "level":
 		level, err := parseLevel(value)
 		if err != nil {
-			return index{}, err
+			return authIndex{}, err
 		}
-		return index{kind: lower, value: value, wanted: &journey.Goal{Level: level, ByLevel: true}}, nil
+		return authIndex{kind: lower, value: value, criteria: &journey.Goal{Level: level, ByLevel: true}}, nil
 	case "transaction":
-		return index{kind: lower, value: value, transaction: value, force: true}, nil
+		return authIndex{kind: lower, value: value, transactionID: value, force: true}, nil
 	case "resource", "user", "role":
-		return index{}, errIndexDenied
+		return authIndex{}, errIndexDenied
 	}
-	return index{}, errIndexUnknown
+	return authIndex{}, errIndexUnknown
 }
 
-// parseLevel reads the level that a session is to reach. Below 1 every tree would do,
-// and the question which one is a list of them all.
-func parseLevel(text string) (int, error) {
-	level, err := strconv.Atoi(text)
+// parseLevel parses a required authentication level. It rejects levels below 1, because they match
+// every journey and the list of choices would reveal all journey names.
+func parseLevel(s string) (int, error) {
+	level, err := strconv.Atoi(s)
 	if err != nil || level < 1 {
 		return 0, errLevelDenied
 	}
 	return level, nil
 }
 
-// want is what the advice wants of a tree.
-func (i *index) want() *journey.Goal {
-	if i.wanted == nil {
-		i.wanted = &journey.Goal{}
+// ensureCriteria returns the criteria for selecting a journey, and allocates them on first use.
+func (idx *authIndex) ensureCriteria() *journey.Goal {
+	if idx.criteria == nil {
+		idx.criteria = &journey.Goal{}
 	}
-	return i.wanted
+	return idx.criteria
 }

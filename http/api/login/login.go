@@ -16,107 +16,105 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Journeys runs journeys. A failed login is a Reply, not an error; errors are
-// those of package journey, or what explain knows. The methods may be called
-// concurrently and end early when ctx does.
+// Journeys runs logins. A failed login is reported as a Reply, not as an error; mapError lists the
+// expected errors. The methods are safe for concurrent use and return early if ctx is canceled.
 type Journeys interface {
 	Start(ctx context.Context, r journey.StartRequest) (journey.Reply, error)
 	Resume(ctx context.Context, r journey.ResumeRequest) (journey.Reply, error)
-	// ResumeSuspended goes on with a suspended journey, once. It is
-	// journey.ErrSuspended for an id that is not known, was used or has expired.
+	// ResumeSuspended continues a suspended login. Each ID works only once; an unknown, used or
+	// expired ID results in journey.ErrCannotResume.
 	ResumeSuspended(ctx context.Context, r journey.ResumeSuspendedRequest) (journey.Reply, error)
 }
 
-// Transactions are what users authorise by journeys. Its errors are those of
-// package transaction, or mean that nothing is known.
+// Transactions stores the transactions that users approve by completing a journey. Any error that
+// package transaction does not define means that the store could not be reached.
 type Transactions interface {
-	Initiate(ctx context.Context, r realm.Name, q transaction.Request) (transaction.ID, error)
+	Initiate(ctx context.Context, r realm.Name, req transaction.Request) (transaction.ID, error)
 	Get(ctx context.Context, r realm.Name, id transaction.ID) (transaction.Transaction, error)
-	// Begin says which tree a transaction wants run for somebody with a session,
-	// nil for none.
-	Begin(ctx context.Context, r realm.Name, id transaction.ID, x *session.Session) (tree string, t journey.Transaction, err error)
+	// Begin starts the approval of a transaction and returns the journey to run. sess is the user's
+	// current session, or nil if there is none.
+	Begin(ctx context.Context, r realm.Name, id transaction.ID, sess *session.Session) (tree string, t journey.Transaction, err error)
 }
 
-// Sealer seals what clients carry of their journeys, and opens it again; its
-// errors are those of clientside.Codec.
+// Sealer encrypts and decrypts login state that is stored on the client. It returns the errors of
+// clientside.Codec.
 type Sealer interface {
-	Seal(p clientside.Purpose, how realm.ClientSide, c clientside.Content) (string, error)
-	Open(p clientside.Purpose, text string) (clientside.Content, error)
+	Seal(p clientside.Purpose, settings realm.ClientSide, c clientside.Content) (string, error)
+	Open(p clientside.Purpose, sealed string) (clientside.Content, error)
 }
 
-// Config is what logins need.
+// Config holds the dependencies of the login endpoints.
 type Config struct {
 	Journeys Journeys
-	// Transactions may be nil: then there are none.
+	// Transactions is optional. If it is nil, transactional authorization is disabled.
 	Transactions Transactions
-	// Phones answer what journeys ask them.
+	// Phones processes the responses of phones to push authentication messages.
 	Phones Phones
-	// AuthIDs are the keys that sign and verify the authId. It is asked for each
-	// request that has one: the same pointer means the same keys. One that is
-	// too short makes a request panic.
-	AuthIDs func() *wire.AuthIDKeys
-	// Current is nil when this member is not cut off from the others, and may
-	// say of an authId that no key has signed it.
-	Current func(context.Context) error
-	// Sealer seals the journeys of realms whose clients carry them. Without one
-	// they are answered as unavailable.
+	// AuthIDKeys returns the current keys for signing and verifying authIds. It is called for each
+	// request and must return the same pointer while the keys are unchanged. A key that is too
+	// short causes a panic.
+	AuthIDKeys func() *wire.AuthIDKeys
+	// EnsureKeysCurrent returns an error if this member is cut off from the cluster and may lack
+	// new keys. It is called before an authId is rejected as forged.
+	EnsureKeysCurrent func(context.Context) error
+	// Sealer encrypts login state for realms that store it on the client. If Sealer is nil, logins
+	// in those realms get 503.
 	Sealer Sealer
-	// Begins says whether a request may begin a journey, or be answered 503: it is
-	// asked before anything is done for it. Journeys that are begun are not asked
-	// about.
-	Begins func(context.Context) bool
+	// AdmitLogin is the admission control for new logins: if it returns false, the request gets 503
+	// before any work is done. It is not called for logins in progress.
+	AdmitLogin func(context.Context) bool
 }
 
 type handler struct {
 	Config
 
-	signers sync.Pool // of *signer
+	signers sync.Pool // holds *signer values
 }
 
-// Mount serves authenticate, and push.
-func (c Config) Mount() (api.Table, error) {
-	if c.Journeys == nil || c.Phones == nil || c.AuthIDs == nil || c.Current == nil || c.Begins == nil {
-		return api.Table{}, errors.New("login: Journeys, Phones, AuthIDs, Current and Begins are required")
+// Mount implements api.Module. It returns the authenticate and push endpoints.
+func (c Config) Mount() (api.RouteTable, error) {
+	if c.Journeys == nil || c.Phones == nil || c.AuthIDKeys == nil || c.EnsureKeysCurrent == nil || c.AdmitLogin == nil {
+		return api.RouteTable{}, errors.New("login: Journeys, Phones, AuthIDs, Current and Begins are required")
 	}
 	h := &handler{Config: c}
 	routes := []api.Operation{{Method: http.MethodPost, Access: api.Anyone}}
 	for name := range h.listBackChannelCalls() {
 		routes = append(routes, api.Operation{Method: http.MethodPost, Path: "backchannel/" + name, Access: api.Admin})
 	}
-	return api.Table{
+	return api.RouteTable{
 		Endpoints: []api.Endpoint{
-			{Name: "authenticate", Versions: []string{"1.2", "2.1"}, Form: api.Login, Serve: h.authenticate, Operations: routes},
-			h.push(),
+			{Name: "authenticate", Versions: []string{"1.2", "2.1"}, Style: api.LoginStyle, Serve: h.authenticate, Operations: routes},
+			h.pushEndpoint(),
 		},
-		Explain: explain,
+		MapError: mapError,
 	}, nil
 }
 
-// suspendedGone is AM's answer to an id of a suspended journey that is unknown,
-// used or expired: clients look for the class name.
-const suspendedGone = "org.forgerock.openam.auth.nodes.framework.token.SuspendedAuthSessionException: " +
+// suspendedNotFoundMessage is PingAM's message for an unknown, used or expired suspendedId. Clients
+// match the Java class name in it.
+const suspendedNotFoundMessage = "org.forgerock.openam.auth.nodes.framework.token.SuspendedAuthSessionException: " +
 	"Token not found. It may have expired."
 
-// explain says what clients are told of the errors of journeys, authIds and
-// transactions (am-contract section 1.7).
-func explain(err error) (api.Error, bool) {
+// mapError converts errors from journeys, authIds and transactions to the HTTP errors that PingAM
+// returns. It returns false for any other error.
+func mapError(err error) (api.Error, bool) {
 	var value *callback.ValueError
-	for _, plain := range [...]error{
+	for _, sentinel := range [...]error{
 		journey.ErrNoTree, journey.ErrLevel, journey.ErrOtherUser, callback.ErrCount, callback.ErrType, wire.ErrSignature, transaction.ErrUnknown,
 	} {
-		if errors.Is(err, plain) {
-			return api.BadRequest(plain.Error()), true
+		if errors.Is(err, sentinel) {
+			return api.BadRequest(sentinel.Error()), true
 		}
 	}
 	switch {
 	case errors.Is(err, journey.ErrGone), errors.Is(err, wire.ErrExpired):
-		// AM's error 110, on which clients start the journey again. The number
-		// travels as a string.
+		// PingAM's error code 110 makes clients restart the login. The code is sent as a JSON
+		// string.
 		timedOut := api.Error{Status: http.StatusUnauthorized, Message: journey.ErrGone.Error()}
 		timedOut.Detail = []callback.Entry{{Name: "errorCode", Value: "110"}}
 		return timedOut, true
 	case errors.Is(err, journey.ErrCannotResume):
-		return api.Error{Status: http.StatusUnauthorized, Message: suspendedGone}, true
+		return api.Error{Status: http.StatusUnauthorized, Message: suspendedNotFoundMessage}, true
 	case errors.Is(err, callback.ErrInput):
 		return api.Error{Status: http.StatusInternalServerError, Message: callback.ErrInput.Error()}, true
 	case errors.As(err, &value):
@@ -124,7 +122,7 @@ func explain(err error) (api.Error, bool) {
 	case errors.Is(err, wire.ErrNotJWT):
 		return api.BadRequest(err.Error()), true
 	case errors.Is(err, wire.ErrAuthIDSize):
-		return errIndexValue, true
+		return errIndexValueTooLong, true
 	case errors.Is(err, transaction.ErrWrongSession):
 		return api.Error{Status: http.StatusUnauthorized, Message: transaction.ErrWrongSession.Error()}, true
 	}

@@ -40,7 +40,7 @@ func TestLoginInOneStep(t *testing.T) {
 		t.Errorf("with a suspended journey: %d %s", w.Code, w.Body)
 	}
 	got = journey.StartRequest{}
-	s.room.Begins = func(context.Context) bool { return false }
+	s.room.AdmitLogin = func(context.Context) bool { return false }
 	if w := s.do(s.request(start, `{`+callbacks+`}`)); w.Code != 503 || got.Answers != nil {
 		t.Errorf("when nothing may begin: %d, %+v", w.Code, got)
 	}

@@ -25,47 +25,47 @@ func advices(pairs ...string) string {
 func TestAdvice(t *testing.T) {
 	for _, c := range []struct {
 		name, text string
-		want       index
+		want       authIndex
 		fault      string
 	}{
-		{"service", advices(service, "Login"), index{tree: "Login"}, ""},
-		{"tree", advices("AuthenticateToTreeConditionAdvice", "Login"), index{tree: "Login"}, ""},
-		{"service of a realm", advices(service, "/alpha:Login"), index{tree: "Login", realm: "/alpha"}, ""},
-		{"realm alone", advices("AuthenticateToRealmConditionAdvice", "/alpha"), index{realm: "/alpha"}, ""},
-		{"both", advices("AuthenticateToRealmConditionAdvice", "/alpha", service, "Login"), index{tree: "Login", realm: "/alpha"}, ""},
-		{"several", advices(service, "B", service, "A"), index{wanted: &journey.Goal{Trees: []string{"B", "A"}}}, ""},
+		{"service", advices(service, "Login"), authIndex{tree: "Login"}, ""},
+		{"tree", advices("AuthenticateToTreeConditionAdvice", "Login"), authIndex{tree: "Login"}, ""},
+		{"service of a realm", advices(service, "/alpha:Login"), authIndex{tree: "Login", realm: "/alpha"}, ""},
+		{"realm alone", advices("AuthenticateToRealmConditionAdvice", "/alpha"), authIndex{realm: "/alpha"}, ""},
+		{"both", advices("AuthenticateToRealmConditionAdvice", "/alpha", service, "Login"), authIndex{tree: "Login", realm: "/alpha"}, ""},
+		{"several", advices(service, "B", service, "A"), authIndex{criteria: &journey.Goal{Trees: []string{"B", "A"}}}, ""},
 		{"white space and entities", " <Advices>\n<AttributeValuePair> <Attribute name='" + service + "'></Attribute>" +
-			"<Value> A&amp;B\n</Value></AttributeValuePair></Advices>\n", index{tree: "A&B"}, ""},
-		{"realms that disagree", advices("AuthenticateToRealmConditionAdvice", "/alpha", service, "/beta:A"), index{}, "Invalid realm"},
-		{"realm that is none", advices("AuthenticateToRealmConditionAdvice", "/a b"), index{}, "Invalid realm"},
-		{"level", advices("AuthLevelConditionAdvice", "5"), index{wanted: &journey.Goal{Level: 5, ByLevel: true}}, ""},
-		{"level of a realm", advices("AuthLevelConditionAdvice", "/alpha:5"), index{realm: "/alpha", wanted: &journey.Goal{Level: 5, ByLevel: true}}, ""},
-		{"the higher of two levels", advices("AuthLevelConditionAdvice", "7", "AuthLevelConditionAdvice", "5"), index{wanted: &journey.Goal{Level: 7, ByLevel: true}}, ""},
-		{"a tree that reaches a level", advices(service, "A", "AuthLevelConditionAdvice", "5"), index{wanted: &journey.Goal{Trees: []string{"A"}, Level: 5, ByLevel: true}}, ""},
-		{"level that is none", advices("AuthLevelConditionAdvice", "high"), index{}, "Invalid Auth Level."},
-		{"level that every tree reaches", advices("AuthLevelConditionAdvice", "0"), index{}, "Invalid Auth Level."},
-		{"transaction", advices("TransactionConditionAdvice", "x"), index{transaction: "x"}, ""},
-		{"two transactions", advices("TransactionConditionAdvice", "x", "TransactionConditionAdvice", "y"), index{}, "not valid XML"},
-		{"another", advices("SessionConditionAdvice", "deny"), index{}, "Unknown advice SessionConditionAdvice"},
-		{"empty", "", index{}, "not valid XML"},
-		{"no pair", "<Advices/>", index{}, "not valid XML"},
-		{"no value", "<Advices><AttributeValuePair><Attribute name=\"" + service + "\"/></AttributeValuePair></Advices>", index{}, "not valid XML"},
-		{"empty value", advices(service, ""), index{}, "not valid XML"},
-		{"text", "Login", index{}, "not valid XML"},
-		{"cut off", strings.TrimSuffix(advices(service, "A"), ">"), index{}, "not valid XML"},
-		{"two roots", advices(service, "A") + advices(service, "B"), index{}, "not valid XML"},
-		{"another root", "<Advice/>", index{}, "not valid XML"},
-		{"another element", strings.Replace(advices(service, "A"), "<Value>", "<Value><b/>", 1), index{}, "not valid XML"},
-		{"an attribute too many", strings.Replace(advices(service, "A"), "<Value>", "<Value x='1'>", 1), index{}, "not valid XML"},
-		{"a namespace", strings.Replace(advices(service, "A"), "<Advices>", "<Advices xmlns='x'>", 1), index{}, "not valid XML"},
-		{"a document type", "<!DOCTYPE a [<!ENTITY b \"c\">]>" + advices(service, "&b;"), index{}, "not valid XML"},
-		{"an unknown entity", advices(service, "&b;"), index{}, "not valid XML"},
-		{"a comment", "<!-- x -->" + advices(service, "A"), index{}, "not valid XML"},
-		{"an instruction", "<?xml version='1.0' encoding='utf-7'?>" + advices(service, "A"), index{}, "not valid XML"},
-		{"two names", strings.Replace(advices(service, "A"), "<Value>", "<Attribute name='x'/><Value>", 1), index{}, "not valid XML"},
-		{"too many pairs", advices(many(2*(maxAdvices+1), service)...), index{}, "not valid XML"},
+			"<Value> A&amp;B\n</Value></AttributeValuePair></Advices>\n", authIndex{tree: "A&B"}, ""},
+		{"realms that disagree", advices("AuthenticateToRealmConditionAdvice", "/alpha", service, "/beta:A"), authIndex{}, "Invalid realm"},
+		{"realm that is none", advices("AuthenticateToRealmConditionAdvice", "/a b"), authIndex{}, "Invalid realm"},
+		{"level", advices("AuthLevelConditionAdvice", "5"), authIndex{criteria: &journey.Goal{Level: 5, ByLevel: true}}, ""},
+		{"level of a realm", advices("AuthLevelConditionAdvice", "/alpha:5"), authIndex{realm: "/alpha", criteria: &journey.Goal{Level: 5, ByLevel: true}}, ""},
+		{"the higher of two levels", advices("AuthLevelConditionAdvice", "7", "AuthLevelConditionAdvice", "5"), authIndex{criteria: &journey.Goal{Level: 7, ByLevel: true}}, ""},
+		{"a tree that reaches a level", advices(service, "A", "AuthLevelConditionAdvice", "5"), authIndex{criteria: &journey.Goal{Trees: []string{"A"}, Level: 5, ByLevel: true}}, ""},
+		{"level that is none", advices("AuthLevelConditionAdvice", "high"), authIndex{}, "Invalid Auth Level."},
+		{"level that every tree reaches", advices("AuthLevelConditionAdvice", "0"), authIndex{}, "Invalid Auth Level."},
+		{"transaction", advices("TransactionConditionAdvice", "x"), authIndex{transactionID: "x"}, ""},
+		{"two transactions", advices("TransactionConditionAdvice", "x", "TransactionConditionAdvice", "y"), authIndex{}, "not valid XML"},
+		{"another", advices("SessionConditionAdvice", "deny"), authIndex{}, "Unknown advice SessionConditionAdvice"},
+		{"empty", "", authIndex{}, "not valid XML"},
+		{"no pair", "<Advices/>", authIndex{}, "not valid XML"},
+		{"no value", "<Advices><AttributeValuePair><Attribute name=\"" + service + "\"/></AttributeValuePair></Advices>", authIndex{}, "not valid XML"},
+		{"empty value", advices(service, ""), authIndex{}, "not valid XML"},
+		{"text", "Login", authIndex{}, "not valid XML"},
+		{"cut off", strings.TrimSuffix(advices(service, "A"), ">"), authIndex{}, "not valid XML"},
+		{"two roots", advices(service, "A") + advices(service, "B"), authIndex{}, "not valid XML"},
+		{"another root", "<Advice/>", authIndex{}, "not valid XML"},
+		{"another element", strings.Replace(advices(service, "A"), "<Value>", "<Value><b/>", 1), authIndex{}, "not valid XML"},
+		{"an attribute too many", strings.Replace(advices(service, "A"), "<Value>", "<Value x='1'>", 1), authIndex{}, "not valid XML"},
+		{"a namespace", strings.Replace(advices(service, "A"), "<Advices>", "<Advices xmlns='x'>", 1), authIndex{}, "not valid XML"},
+		{"a document type", "<!DOCTYPE a [<!ENTITY b \"c\">]>" + advices(service, "&b;"), authIndex{}, "not valid XML"},
+		{"an unknown entity", advices(service, "&b;"), authIndex{}, "not valid XML"},
+		{"a comment", "<!-- x -->" + advices(service, "A"), authIndex{}, "not valid XML"},
+		{"an instruction", "<?xml version='1.0' encoding='utf-7'?>" + advices(service, "A"), authIndex{}, "not valid XML"},
+		{"two names", strings.Replace(advices(service, "A"), "<Value>", "<Attribute name='x'/><Value>", 1), authIndex{}, "not valid XML"},
+		{"too many pairs", advices(many(2*(maxAdvices+1), service)...), authIndex{}, "not valid XML"},
 		{"too many values", "<Advices><AttributeValuePair><Attribute name='" + service + "'/>" +
-			strings.Repeat("<Value>A</Value>", maxAdvices+1) + "</AttributeValuePair></Advices>", index{}, "not valid XML"},
+			strings.Repeat("<Value>A</Value>", maxAdvices+1) + "</AttributeValuePair></Advices>", authIndex{}, "not valid XML"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			got, err := parseAdvice(c.text)
@@ -121,16 +121,16 @@ func TestCredential(t *testing.T) {
 		{"bad base64 stays as it is", "=?UTF-8?B?!?=", "=?UTF-8?B?!?=", false},
 		{"unknown charset", "=?utf-7?B?SsO8?=", "", true},
 		{"raw Latin 1", "J\xfcrgen", "", true},
-		{"too long", strings.Repeat("x", maxCredential+1), "", true},
+		{"too long", strings.Repeat("x", maxCredentialBytes+1), "", true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			got, err := credential([]string{c.in}, "X-OpenAM-Username")
+			got, err := decodeCredentialHeader([]string{c.in}, "X-OpenAM-Username")
 			if (err != nil) != c.refused || (err == nil && *got != c.want) {
 				t.Errorf("got %v, %v", got, err)
 			}
 		})
 	}
-	if got, err := credential(nil, "x"); got != nil || err != nil {
+	if got, err := decodeCredentialHeader(nil, "x"); got != nil || err != nil {
 		t.Errorf("absent: %v, %v", got, err)
 	}
 }
@@ -138,7 +138,7 @@ func TestCredential(t *testing.T) {
 func FuzzCredential(f *testing.F) {
 	f.Add("=?UTF-8?B?SsO8cmdlbg==?= x =?ISO-8859-1?Q?=FC?=")
 	f.Fuzz(func(t *testing.T, text string) {
-		got, err := credential([]string{text}, "X-OpenAM-Username")
+		got, err := decodeCredentialHeader([]string{text}, "X-OpenAM-Username")
 		if err == nil && (got == nil || !utf8.ValidString(*got)) {
 			t.Fatalf("%q is %v", text, got)
 		}

@@ -10,51 +10,56 @@ import (
 	"sojourn/internal/users/factor"
 )
 
-// Phones takes what phones say. factor.ErrNotAsked and factor.ErrNumber refuse it; with any other error nothing is known.
+// Phones processes the messages that phones send for push authentication. The errors
+// factor.ErrNoPendingPush and factor.ErrWrongNumber reject a message; any other error means that
+// the outcome is unknown.
 type Phones interface {
-	HandleResponse(ctx context.Context, r realm.Name, registers bool, messageID, token string) error
+	HandleResponse(ctx context.Context, r realm.Name, isRegistration bool, messageID, token string) error
 	UpdateDeviceToken(ctx context.Context, r realm.Name, user, mechanism, token string) error
 }
 
-// phoneCall is what a phone sends. It has no session: its token says who it is.
-type phoneCall struct {
+// pushMessage is the request body that a phone sends. The phone has no session and authenticates
+// with the JWT in Token.
+type pushMessage struct {
 	MessageID string `json:"messageId"`
 	User      string `json:"username"`
 	Mechanism string `json:"mechanismUid"`
 	Token     string `json:"jwt"`
 }
 
-// push is where phones answer. Its path names Amazon's service, as in AM: phones that come from there have it.
-func (h *handler) push() api.Endpoint {
-	on := func(action string, do func(*api.Request, phoneCall) error) api.Operation {
+// pushEndpoint returns the endpoint at which phones register and respond to push notifications. Its
+// path, push/sns/message, refers to Amazon SNS because phones enrolled with PingAM have stored that
+// path.
+func (h *handler) pushEndpoint() api.Endpoint {
+	newOperation := func(action string, handle func(*api.Request, pushMessage) error) api.Operation {
 		return api.Operation{Method: "POST", Path: "sns/message", Action: action, Access: api.Anyone, Run: func(r *api.Request) error {
 			body, err := r.Body()
 			if err != nil {
 				return err
 			}
-			var call phoneCall
-			if json.Unmarshal(body, &call) != nil {
+			var msg pushMessage
+			if json.Unmarshal(body, &msg) != nil {
 				return api.ErrNotJSON
 			}
-			switch err := do(r, call); {
+			switch err := handle(r, msg); {
 			case errors.Is(err, factor.ErrNoPendingPush), errors.Is(err, factor.ErrWrongNumber):
 				return api.BadRequest(err.Error())
 			case err != nil:
 				return err
 			}
-			return r.Answer(append(r.Buf[:0], `{}`...))
+			return r.WriteOK(append(r.Buf[:0], `{}`...))
 		}}
 	}
-	answers := func(registers bool) func(*api.Request, phoneCall) error {
-		return func(r *api.Request, call phoneCall) error {
-			return h.Phones.HandleResponse(r.Context(), r.Realm, registers, call.MessageID, call.Token)
+	responseHandler := func(isRegistration bool) func(*api.Request, pushMessage) error {
+		return func(r *api.Request, msg pushMessage) error {
+			return h.Phones.HandleResponse(r.Context(), r.Realm, isRegistration, msg.MessageID, msg.Token)
 		}
 	}
-	return api.Endpoint{Name: "push", Versions: []string{"1.0"}, Form: api.Calls, MaxBody: 2 * factor.MaxTokenBytes, Operations: []api.Operation{
-		on("register", answers(true)),
-		on("authenticate", answers(false)),
-		on("refresh", func(r *api.Request, call phoneCall) error {
-			return h.Phones.UpdateDeviceToken(r.Context(), r.Realm, call.User, call.Mechanism, call.Token)
+	return api.Endpoint{Name: "push", Versions: []string{"1.0"}, Style: api.ActionStyle, MaxBody: 2 * factor.MaxTokenBytes, Operations: []api.Operation{
+		newOperation("register", responseHandler(true)),
+		newOperation("authenticate", responseHandler(false)),
+		newOperation("refresh", func(r *api.Request, msg pushMessage) error {
+			return h.Phones.UpdateDeviceToken(r.Context(), r.Realm, msg.User, msg.Mechanism, msg.Token)
 		}),
 	}}
 }

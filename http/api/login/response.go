@@ -22,36 +22,37 @@ import (
 
 var errEmptyReply = errors.New("a journey's reply has neither Ask nor Done")
 
-// answer writes what a journey replied. presented is the token of the session
-// that the request carried.
-func (h *handler) answer(r *api.Request, reply journey.Reply, presented session.TokenID) error {
+// writeReply converts a journey's reply to the HTTP response: the next callbacks, a success or a
+// failure. presented is the session token that the request carried, if any.
+func (h *handler) writeReply(r *api.Request, reply journey.Reply, presented session.TokenID) error {
 	if done := reply.Done; done != nil && done.Success {
-		r.By = done.Session.Principal.UniversalID
+		r.CallerID = done.Session.Principal.UniversalID
 	}
 	if r.Journey == (journey.ID{}) {
 		r.Journey = reply.Ref.Journey
 	}
 	switch {
 	case reply.Ask != nil:
-		return h.askAnswer(r, reply)
+		return h.writeCallbacks(r, reply)
 	case reply.Done == nil:
 		return errEmptyReply
 	case reply.Done.Success:
-		return success(r, reply, presented)
+		return writeSuccess(r, reply, presented)
 	}
-	tell(r, reply.Done.Because)
-	return failure(reply.Done)
+	setReasonHeader(r, reply.Done.Because)
+	return failureError(reply.Done)
 }
 
-func (h *handler) askAnswer(r *api.Request, reply journey.Reply) error {
-	signed, err := h.sign(r, reply.Ref)
+// writeCallbacks sends the next step of a login: its callbacks and a newly signed authId.
+func (h *handler) writeCallbacks(r *api.Request, reply journey.Reply) error {
+	signed, err := h.signAuthID(r, reply.Ref)
 	if err != nil {
 		return fmt.Errorf("sign authId: %w", err)
 	}
 	r.SetCookies("")
-	tell(r, reply.Ask.Because)
-	setCookies(r, reply.Ask.Cookies)
-	return r.Answer(wire.AppendStep(r.Buf[:0], wire.Step{
+	setReasonHeader(r, reply.Ask.Because)
+	addJourneyCookies(r, reply.Ask.Cookies)
+	return r.WriteOK(wire.AppendStep(r.Buf[:0], wire.Step{
 		AuthID:      signed,
 		Callbacks:   reply.Ask.Callbacks,
 		Stage:       reply.Ask.Stage,
@@ -60,37 +61,40 @@ func (h *handler) askAnswer(r *api.Request, reply journey.Reply) error {
 	}))
 }
 
-func success(r *api.Request, reply journey.Reply, presented session.TokenID) error {
+// writeSuccess sends the response to a successful login, and sets the session cookie if the login
+// created a session. presented is the session token that the request carried, if any.
+func writeSuccess(r *api.Request, reply journey.Reply, presented session.TokenID) error {
 	done := reply.Done
-	out := wire.Success{
+	resp := wire.Success{
 		TokenID:    wire.TokenID(reply.Token),
 		NoSession:  done.NoSession,
 		SuccessURL: done.URL,
 		Realm:      string(reply.Realm),
-		Details:    details(done),
+		Details:    detailEntries(done),
 	}
-	var fresh session.TokenID
+	var newToken session.TokenID
 	switch {
 	case reply.Existing:
-		// Nothing was run: the caller goes on with the token it has.
-		out.TokenID = wire.TokenID(presented)
+		// The caller's existing session made the journey unnecessary, so return the same token.
+		resp.TokenID = wire.TokenID(presented)
 		if r.Settings.HidesTokenID && r.Settings.Deployment.Cookies.HTTPOnly {
-			out.TokenID = ""
+			resp.TokenID = ""
 		}
 		r.Touch(done.Session)
 	case done.Transaction && presented != "":
-		// The session stays as it is, and so does its token.
-		out.TokenID, out.NoSession = wire.TokenID(presented), false
+		// Approving a transaction changes neither the session nor its token.
+		resp.TokenID, resp.NoSession = wire.TokenID(presented), false
 	case !done.NoSession:
-		fresh = reply.Token
+		newToken = reply.Token
 	}
-	r.SetCookies(fresh)
-	setCookies(r, done.Cookies)
-	return r.Answer(wire.AppendSuccess(r.Buf[:0], out))
+	r.SetCookies(newToken)
+	addJourneyCookies(r, done.Cookies)
+	return r.WriteOK(wire.AppendSuccess(r.Buf[:0], resp))
 }
 
-// details are the configured members of an answer, by name.
-func details(done *journey.Done) []callback.Entry {
+// detailEntries returns the extra fields that a journey adds to its success or failure response,
+// sorted by name.
+func detailEntries(done *journey.Done) []callback.Entry {
 	all := done.ResponseDetails()
 	if len(all) == 0 {
 		return nil
@@ -102,103 +106,104 @@ func details(done *journey.Done) []callback.Entry {
 	return entries
 }
 
-// loginFailure is what a client reads of most failed logins; the widget looks
-// for exactly this text.
-const loginFailure = "Login failure"
+// loginFailureMessage is the default message for a failed login. Ping's login widget matches this
+// exact string.
+const loginFailureMessage = "Login failure"
 
-// failure is the answer to a journey that ended in Failure. A failed login sets
-// no cookie and ends no session.
-func failure(done *journey.Done) error {
-	f := api.Error{Status: http.StatusUnauthorized, Message: cmp.Or(done.Message, loginFailure)}
+// failureError returns the 401 error for a login that ended in failure. A failed login sets no
+// cookie and revokes no session.
+func failureError(done *journey.Done) error {
+	apiErr := api.Error{Status: http.StatusUnauthorized, Message: cmp.Or(done.Message, loginFailureMessage)}
 	const url = "failureUrl"
 	switch {
 	case done.Lockout:
-		f.Detail = append(f.Detail, callback.Entry{Name: url, Value: ""})
+		apiErr.Detail = append(apiErr.Detail, callback.Entry{Name: url, Value: ""})
 	case done.URL != "":
-		f.Detail = append(f.Detail, callback.Entry{Name: url, Value: done.URL})
+		apiErr.Detail = append(apiErr.Detail, callback.Entry{Name: url, Value: done.URL})
 	}
-	for _, d := range details(done) {
-		if d.Name == url && len(f.Detail) > 0 {
+	for _, d := range detailEntries(done) {
+		if d.Name == url && len(apiErr.Detail) > 0 {
 			continue
 		}
-		f.Detail = append(f.Detail, d)
+		apiErr.Detail = append(apiErr.Detail, d)
 	}
-	return f
+	return apiErr
 }
 
-// tell says why answers did not lead on.
-func tell(r *api.Request, reason node.Reason) {
+// setReasonHeader sets the Sojourn-Reason header, which explains why a login failed or a step must
+// be repeated.
+func setReasonHeader(r *api.Request, reason node.Reason) {
 	if reason != "" {
 		r.Writer.Header()[wire.ReasonHeader] = []string{string(reason)}
 	}
 }
 
-// setCookies adds what a journey wants its client to keep to the cookies of the
-// answer. None can stand for a cookie of the server's own, and what could not stand
-// in a header is left out: the operator is told, the client is not.
-func setCookies(r *api.Request, wanted []node.Cookie) {
-	if len(wanted) == 0 {
+// addJourneyCookies adds the cookies that journey nodes set to the response. It skips and logs
+// cookies that are invalid or that use the name of one of the server's own cookies.
+func addJourneyCookies(r *api.Request, cookies []node.Cookie) {
+	if len(cookies) == 0 {
 		return
 	}
-	ours := r.Settings.Deployment.Cookies
-	set := r.Writer.Header()["Set-Cookie"]
-	for _, w := range wanted {
-		err := w.Check()
-		own := strings.EqualFold(w.Name, ours.Name) || strings.EqualFold(w.Name, ours.LBName) || strings.HasPrefix(w.Name, wire.ReturnCookiePrefix)
-		if err != nil || own {
-			r.Logger().Warn("cannot set a cookie that a journey requested: check its name and value", "cookie", w.Name, "reserved", own, "err", err)
+	serverCookies := r.Settings.Deployment.Cookies
+	lines := r.Writer.Header()["Set-Cookie"]
+	for _, cookie := range cookies {
+		err := cookie.Check()
+		reserved := strings.EqualFold(cookie.Name, serverCookies.Name) || strings.EqualFold(cookie.Name, serverCookies.LBName) || strings.HasPrefix(cookie.Name, wire.ReturnCookiePrefix)
+		if err != nil || reserved {
+			r.Logger().Warn("cannot set a cookie that a journey requested: check its name and value", "cookie", cookie.Name, "reserved", reserved, "err", err)
 			continue
 		}
-		w, hostOnly := keepable(w)
-		domains := ours.Domains
-		if w.Domain != "" || len(domains) == 0 || hostOnly {
-			domains = []string{w.Domain}
+		cookie, hostOnly := withRequiredAttributes(cookie)
+		domains := serverCookies.Domains
+		if cookie.Domain != "" || len(domains) == 0 || hostOnly {
+			domains = []string{cookie.Domain}
 		}
 		for _, domain := range domains {
-			set = append(set, line(w, domain, ours.SameSite))
+			lines = append(lines, formatSetCookie(cookie, domain, serverCookies.SameSite))
 		}
 	}
-	r.Writer.Header()["Set-Cookie"] = set
+	r.Writer.Header()["Set-Cookie"] = lines
 }
 
-// keepable is a cookie with the marks without which browsers would drop it, as its
-// name or its SameSite wants them; hostOnly says that it must have no domain.
-func keepable(w node.Cookie) (kept node.Cookie, hostOnly bool) {
-	promise := realm.CookiePrefixRequirements(w.Name)
-	w.Secure = w.Secure || promise.Secure || w.SameSite == "none"
-	w.HTTPOnly = w.HTTPOnly || promise.HTTPOnly
-	if promise.HostOnly {
-		w.Domain, w.Path = "", "/"
+// withRequiredAttributes adds the attributes that browsers require for the cookie's name prefix
+// (such as __Host-) or for SameSite=None. hostOnly reports that the cookie must not have a Domain
+// attribute.
+func withRequiredAttributes(cookie node.Cookie) (adjusted node.Cookie, hostOnly bool) {
+	required := realm.CookiePrefixRequirements(cookie.Name)
+	cookie.Secure = cookie.Secure || required.Secure || cookie.SameSite == "none"
+	cookie.HTTPOnly = cookie.HTTPOnly || required.HTTPOnly
+	if required.HostOnly {
+		cookie.Domain, cookie.Path = "", "/"
 	}
-	return w, promise.HostOnly
+	return cookie, required.HostOnly
 }
 
-// line is the header of one cookie in one domain. Unless it says otherwise, it goes
-// to the same sites as the server's own.
-func line(w node.Cookie, domain string, sameSite realm.SameSite) string {
+// formatSetCookie returns the Set-Cookie header value for a cookie in one domain. sameSite is the
+// default for a cookie that has no SameSite attribute.
+func formatSetCookie(cookie node.Cookie, domain string, sameSite realm.SameSite) string {
 	var b strings.Builder
-	b.WriteString(w.Name + "=" + w.Value + "; Path=" + cmp.Or(w.Path, "/"))
+	b.WriteString(cookie.Name + "=" + cookie.Value + "; Path=" + cmp.Or(cookie.Path, "/"))
 	if domain != "" {
 		b.WriteString("; Domain=" + domain)
 	}
 	switch {
-	case w.MaxAge < 0:
+	case cookie.MaxAge < 0:
 		b.WriteString("; Max-Age=0; Expires=Thu, 01 Jan 1970 00:00:10 GMT")
-	case w.MaxAge > 0:
-		b.WriteString("; Max-Age=" + strconv.FormatInt(int64(max(w.MaxAge, time.Second)/time.Second), 10))
+	case cookie.MaxAge > 0:
+		b.WriteString("; Max-Age=" + strconv.FormatInt(int64(max(cookie.MaxAge, time.Second)/time.Second), 10))
 	}
-	if w.Secure {
+	if cookie.Secure {
 		b.WriteString("; Secure")
 	}
-	if w.HTTPOnly {
+	if cookie.HTTPOnly {
 		b.WriteString("; HttpOnly")
 	}
-	site := w.SameSite
+	site := cookie.SameSite
 	if site == "" && sameSite != realm.SameSiteOff {
 		site = string(sameSite)
 	}
-	if site != "" && (site != "none" || w.Secure) {
-		b.WriteString("; SameSite=" + site) // the server's "none" is for secure cookies alone
+	if site != "" && (site != "none" || cookie.Secure) {
+		b.WriteString("; SameSite=" + site) // browsers accept SameSite=None only on Secure cookies
 	}
 	return b.String()
 }

@@ -13,11 +13,11 @@ import (
 // an order that suits who knows cookies by their name alone.
 func TestNewSessionTakesOldCookiesAway(t *testing.T) {
 	s := newStand(t)
-	s.api.Process.Cookies.Domains = []string{"old.example", "example.com"}
+	s.api.ProcessSettings.Cookies.Domains = []string{"old.example", "example.com"}
 	s.replies(done(journey.Done{Success: true}), nil)
 	set := func(cookies string) []string {
 		for _, settings := range s.realms {
-			settings.Deployment = s.api.Process
+			settings.Deployment = s.api.ProcessSettings
 			settings.Deployment.Cookies.Domains = []string{"example.com"}
 		}
 		h, err := api.New(s.api, s.room)

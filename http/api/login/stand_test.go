@@ -105,21 +105,21 @@ func newStand(tb testing.TB) *stand {
 		s.realms[name] = &settings
 	}
 	s.api = api.Config{
-		Path:          "/am",
-		Sessions:      s.sessions,
-		Realms:        s.realms,
-		Process:       realm.DefaultDeployment(),
-		TransactionID: func(context.Context) string { return "tx-1" },
-		ClientIP:      func(r *http.Request) string { return strings.TrimSuffix(r.RemoteAddr, ":1234") },
-		Log:           slog.New(slog.NewTextHandler(s.log, nil)),
-		Now:           func() time.Time { return at },
+		Path:            "/am",
+		Sessions:        s.sessions,
+		Realms:          s.realms,
+		ProcessSettings: realm.DefaultDeployment(),
+		TransactionID:   func(context.Context) string { return "tx-1" },
+		ClientIP:        func(r *http.Request) string { return strings.TrimSuffix(r.RemoteAddr, ":1234") },
+		Log:             slog.New(slog.NewTextHandler(s.log, nil)),
+		Now:             func() time.Time { return at },
 	}
 	s.room = login.Config{
-		Journeys: s.journeys,
-		Phones:   &s.phones,
-		AuthIDs:  func() *wire.AuthIDKeys { return &authIDs },
-		Current:  func(context.Context) error { return nil },
-		Begins:   func(context.Context) bool { return true },
+		Journeys:          s.journeys,
+		Phones:            &s.phones,
+		AuthIDKeys:        func() *wire.AuthIDKeys { return &authIDs },
+		EnsureKeysCurrent: func(context.Context) error { return nil },
+		AdmitLogin:        func(context.Context) bool { return true },
 	}
 	return s
 }
@@ -150,7 +150,7 @@ func (s *stand) request(path, body string, edits ...func(*http.Request)) *http.R
 func (s *stand) do(r *http.Request) *httptest.ResponseRecorder {
 	s.tb.Helper()
 	for _, settings := range s.realms {
-		settings.Deployment = s.api.Process
+		settings.Deployment = s.api.ProcessSettings
 	}
 	h, err := api.New(s.api, s.room)
 	if err != nil {

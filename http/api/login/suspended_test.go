@@ -59,7 +59,7 @@ func TestSuspendedID(t *testing.T) {
 // up costs as much as a start. The link stays good.
 func TestSuspendedIDBusy(t *testing.T) {
 	s := newStand(t)
-	s.room.Begins = func(context.Context) bool { return false }
+	s.room.AdmitLogin = func(context.Context) bool { return false }
 	calls := 0
 	s.journeys.back = func(context.Context, journey.ResumeSuspendedRequest) (journey.Reply, error) {
 		calls++

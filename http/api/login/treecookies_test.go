@@ -55,7 +55,7 @@ func TestCookiesOfTrees(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			s := newStand(t)
-			s.api.Process.Cookies = tt.server
+			s.api.ProcessSettings.Cookies = tt.server
 			for name, reply := range map[string]journey.Reply{
 				"step":    {Ref: ref(), Ask: &journey.Ask{Callbacks: step().Ask.Callbacks, Cookies: []node.Cookie{tt.cookie}}, Realm: "/alpha"},
 				"success": done(journey.Done{Success: true, URL: "/", Cookies: []node.Cookie{tt.cookie}}),

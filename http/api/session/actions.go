@@ -11,17 +11,19 @@ import (
 	"sojourn/internal/realm"
 )
 
-// errNoToken is AM's answer to a session call without any token.
+// errNoToken is PingAM's error for a session request that has no token.
 var errNoToken = api.BadRequest("iPlanetDirectoryCookie not set on request")
 
-// errNotRefreshed is of a session that nobody but its holder keeps.
-var errNotRefreshed = api.BadRequest("A client-side session cannot be refreshed")
+// errClientSideRefresh rejects a refresh of a client-side session, whose idle time the server does
+// not track.
+var errClientSideRefresh = api.BadRequest("A client-side session cannot be refreshed")
 
-// errOtherGone says that an administrator asked about a token, not its own,
-// that opens nothing. Each call has its own answer to that.
-var errOtherGone = errors.New("the named session is gone")
+// errTargetNotFound means that an administrator or agent requested another session that does not
+// exist. Each action maps it to a different response.
+var errTargetNotFound = errors.New("the named session is gone")
 
-func readNamed(r *api.Request) (session.TokenID, error) {
+// readBodyToken returns the tokenId field of the request body, or "" if there is none.
+func readBodyToken(r *api.Request) (session.TokenID, error) {
 	body, err := r.Body()
 	if err != nil {
 		return "", err
@@ -30,113 +32,115 @@ func readNamed(r *api.Request) (session.TokenID, error) {
 	return session.TokenID(token), err
 }
 
-// asked is the subject of a call whose body may name a token and nothing else.
-func asked(r *api.Request) (session.Session, error) {
-	named, err := readNamed(r)
+// targetSession returns the session that the request is about, after checking that the caller may
+// access it. It is for actions whose body contains at most a tokenId.
+func targetSession(r *api.Request) (session.Session, error) {
+	bodyToken, err := readBodyToken(r)
 	if err != nil {
 		return session.Session{}, err
 	}
-	return subject(r, named)
+	return authorizeTarget(r, bodyToken)
 }
 
-// means completes the token that a body names (empty for none): from the path,
-// the tokenId parameter, or the caller's own.
-func means(r *api.Request, named session.TokenID) (token session.TokenID, own bool, err error) {
-	if named == "" && len(r.Path) > 0 {
-		named = session.TokenID(r.Path[0])
+// resolveTargetToken returns the token of the session that the request is about. It uses bodyToken
+// if not empty, then the path, the tokenId parameter and the caller's own token. isOwn is true
+// unless the caller authenticates with a different token.
+func resolveTargetToken(r *api.Request, bodyToken session.TokenID) (token session.TokenID, isOwn bool, err error) {
+	if bodyToken == "" && len(r.Path) > 0 {
+		bodyToken = session.TokenID(r.Path[0])
 	}
-	if named == "" {
-		named = session.TokenID(r.Query.Get("tokenId"))
+	if bodyToken == "" {
+		bodyToken = session.TokenID(r.Query.Get("tokenId"))
 	}
-	carried, from := r.Token()
+	callerToken, source := r.Token()
 	switch {
-	case named == "" && from == api.Nowhere:
+	case bodyToken == "" && source == api.NoToken:
 		return "", false, errNoToken
-	case named == "":
-		return carried, true, nil
+	case bodyToken == "":
+		return callerToken, true, nil
 	}
-	return named, from == api.Nowhere || carried == named || from == api.InCookie && slices.Contains(r.CookieTokens(), named), nil
+	return bodyToken, source == api.NoToken || callerToken == bodyToken || source == api.InCookie && slices.Contains(r.CookieTokens(), bodyToken), nil
 }
 
-// subject finds the session that a call is about and checks that the caller
-// may use it: its own, any for an administrator. A token that is presented
-// without a valid session beside it is its own credential, and so is one that an agent
-// presents: it asks for those who have logged in at its applications. The other roles give nothing
-// here: they know sessions by their handles, and a token would let them be its user.
+// authorizeTarget returns the session that the request is about, after checking that the caller may
+// access it. Users may access their own sessions, and the operator, administrators and agents may
+// access others. A token sent without a valid caller session serves as its own credential. The
+// reader and support roles grant nothing here, because they work with session handles; a token
+// would let them impersonate the user.
 //
-// The error is session.ErrNotFound when the caller's own session is gone,
-// errOtherGone when it is another's.
-func subject(r *api.Request, named session.TokenID) (session.Session, error) {
-	token, own, err := means(r, named)
+// The error is session.ErrNotFound if the caller's own session does not exist, and
+// errTargetNotFound if a privileged caller names another session that does not exist.
+func authorizeTarget(r *api.Request, bodyToken session.TokenID) (session.Session, error) {
+	token, isOwn, err := resolveTargetToken(r, bodyToken)
 	if err != nil {
 		return session.Session{}, err
 	}
 	found, err := r.Session(token)
-	if err != nil && !absent(err) {
+	if err != nil && !isNotFound(err) {
 		return session.Session{}, err
 	}
-	gone := err != nil
-	operator, err := r.Operator()
+	notFound := err != nil
+	operator, err := r.IsOperator()
 	if err != nil {
 		return session.Session{}, err
 	}
-	if own && !operator {
-		if gone {
+	if isOwn && !operator {
+		if notFound {
 			return session.Session{}, session.ErrNotFound
 		}
-		r.By = found.Principal.UniversalID
+		r.CallerID = found.Principal.UniversalID
 		return found, nil
 	}
-	r.By = api.ByOperator
-	admin := operator
+	r.CallerID = api.OperatorID
+	privileged := operator
 	var caller session.Session
 	if !operator {
-		caller, err = r.Caller()
+		caller, err = r.CallerSession()
 		switch {
-		case absent(err) && gone:
+		case isNotFound(err) && notFound:
 			return session.Session{}, session.ErrNotFound
-		case absent(err):
-			r.By = found.Principal.UniversalID
+		case isNotFound(err):
+			r.CallerID = found.Principal.UniversalID
 			return found, nil
 		case err != nil:
 			return session.Session{}, err
 		}
-		about := found.Principal.Realm
-		if gone {
-			about = r.Realm
+		targetRealm := found.Principal.Realm
+		if notFound {
+			targetRealm = r.Realm
 		}
-		if admin, err = r.Holds(caller, realm.Administrator, about); err != nil {
+		if privileged, err = r.HasRole(caller, realm.Administrator, targetRealm); err != nil {
 			return session.Session{}, err
 		}
-		admin = admin || caller.Property(session.PropertyAgent) != ""
-		r.By = caller.Principal.UniversalID
+		privileged = privileged || caller.Property(session.PropertyAgent) != ""
+		r.CallerID = caller.Principal.UniversalID
 	}
 	switch {
-	case admin && gone:
-		return session.Session{}, errOtherGone
-	case gone:
+	case privileged && notFound:
+		return session.Session{}, errTargetNotFound
+	case notFound:
 		return session.Session{}, api.ErrForbidden
-	case admin, realm.IsSameUser(caller.Principal.UniversalID, found.Principal.UniversalID):
+	case privileged, realm.IsSameUser(caller.Principal.UniversalID, found.Principal.UniversalID):
 		return found, nil
 	}
 	return session.Session{}, api.ErrForbidden
 }
 
-// validate is the call that everything behind the login makes for each of its
-// own requests: one look-up and one answer, nothing else.
-func validate(r *api.Request) error {
-	named, err := readNamed(r)
+// validateSession responds with whether a session token is valid. Protected applications call it
+// for each of their requests, so it does only one lookup.
+func validateSession(r *api.Request) error {
+	bodyToken, err := readBodyToken(r)
 	if err != nil {
 		return err
 	}
-	token, _, err := means(r, named)
+	token, _, err := resolveTargetToken(r, bodyToken)
 	if err != nil {
 		return err
 	}
 	found, err := r.Session(token)
 	switch {
-	case absent(err):
-		return r.Answer(wire.AppendValidation(r.Buf[:0], wire.Validation{}))
+	case isNotFound(err):
+		return r.WriteOK(wire.AppendValidation(r.Buf[:0], wire.Validation{}))
 	case err != nil:
 		return err
 	}
@@ -147,48 +151,49 @@ func validate(r *api.Request) error {
 	if r.Major != 1 {
 		v.SessionUID = found.Property(session.PropertyContextID)
 	}
-	return r.Answer(wire.AppendValidation(r.Buf[:0], v))
+	return r.WriteOK(wire.AppendValidation(r.Buf[:0], v))
 }
 
-func invalid(r *api.Request) error { return r.Answer(append(r.Buf[:0], wire.Invalid...)) }
+func writeInvalid(r *api.Request) error { return r.WriteOK(append(r.Buf[:0], wire.Invalid...)) }
 
-// info tells what a session says, and touches it first if it is to.
-func info(touch bool) func(*api.Request) error {
+// sessionInfoHandler returns a handler that responds with a session's details. If touch is set, the
+// handler first resets the session's idle timeout.
+func sessionInfoHandler(touch bool) func(*api.Request) error {
 	return func(r *api.Request) error {
-		found, err := asked(r)
+		found, err := targetSession(r)
 		switch {
-		case errors.Is(err, errOtherGone):
-			return invalid(r)
+		case errors.Is(err, errTargetNotFound):
+			return writeInvalid(r)
 		case err != nil:
 			return err
 		}
-		if touch && !found.ClientSide { // nobody notes its accesses
+		if touch && !found.ClientSide { // the server does not track the idle time of client-side sessions
 			found = found.WithLastAccess(r.Now)
 			r.Touch(found)
 		}
-		shown, err := describe(r, found)
+		resp, err := versionedSessionInfo(r, found)
 		if err != nil {
 			return err
 		}
-		return r.Answer(wire.AppendSessionInfo(r.Buf[:0], shown))
+		return r.WriteOK(wire.AppendSessionInfo(r.Buf[:0], resp))
 	}
 }
 
-// describe shows a session as the version asked for does: with properties from
-// 4.0 on, with its handle before.
-func describe(r *api.Request, s session.Session) (wire.SessionInfo, error) {
-	info := summary(s)
+// versionedSessionInfo returns a session's details for the negotiated API version. Versions from
+// 4.0 include the session's properties, and older versions include its handle.
+func versionedSessionInfo(r *api.Request, s session.Session) (wire.SessionInfo, error) {
+	info := baseSessionInfo(s)
 	if r.Major < 4 {
 		info.Handle = string(s.Handle())
 		return info, nil
 	}
 	var err error
-	info.Properties, err = listed(r, s)
+	info.Properties, err = visibleProperties(r, s)
 	return info, err
 }
 
-// summary is what every version shows of a session.
-func summary(s session.Session) wire.SessionInfo {
+// baseSessionInfo returns the session details that all API versions include.
+func baseSessionInfo(s session.Session) wire.SessionInfo {
 	return wire.SessionInfo{
 		Username:                 s.Principal.Username,
 		UniversalID:              s.Principal.UniversalID,
@@ -199,84 +204,91 @@ func summary(s session.Session) wire.SessionInfo {
 	}
 }
 
-func refresh(r *api.Request) error {
-	found, err := asked(r)
+// refreshSession resets a session's idle timeout and responds with its remaining lifetime. It
+// returns 400 for a client-side session.
+func refreshSession(r *api.Request) error {
+	found, err := targetSession(r)
 	switch {
-	case errors.Is(err, errOtherGone), absent(err):
-		return invalid(r)
+	case errors.Is(err, errTargetNotFound), isNotFound(err):
+		return writeInvalid(r)
 	case err != nil:
 		return err
 	}
 	if found.ClientSide {
-		return errNotRefreshed
+		return errClientSideRefresh
 	}
 	found = found.WithLastAccess(r.Now)
 	r.Touch(found)
-	return api.AnswerJSON(r, wire.Refreshed{
+	return api.WriteJSON(r, wire.Refreshed{
 		UID:            found.Principal.Username,
 		Realm:          string(found.Principal.Realm),
-		IdleTime:       idle(found, r.Now),
-		MaxIdleTime:    maxIdle(found, r.Now),
-		MaxSessionTime: maxSession(found, r.Now),
-		MaxTime:        left(found, r.Now),
+		IdleTime:       idleSeconds(found, r.Now),
+		MaxIdleTime:    maxIdleMinutes(found, r.Now),
+		MaxSessionTime: maxSessionMinutes(found, r.Now),
+		MaxTime:        remainingSeconds(found, r.Now),
 	})
 }
 
-// isActive reports whether a session lives; refresh=true also resets its idle
-// time.
-func isActive(r *api.Request) error {
-	found, err := asked(r)
+// checkActive responds with whether a session is valid. With refresh=true, it also resets the
+// session's idle timeout.
+func checkActive(r *api.Request) error {
+	found, err := targetSession(r)
 	switch {
-	case absent(err), errors.Is(err, errOtherGone):
-		return r.Answer(append(r.Buf[:0], `{"active":false}`...))
+	case isNotFound(err), errors.Is(err, errTargetNotFound):
+		return r.WriteOK(append(r.Buf[:0], `{"active":false}`...))
 	case err != nil:
 		return err
 	}
 	if r.Query.Get("refresh") == "true" {
 		r.Touch(found)
 	}
-	return r.Answer(append(r.Buf[:0], `{"active":true}`...))
+	return r.WriteOK(append(r.Buf[:0], `{"active":true}`...))
 }
 
-// number tells a number of a session, and -1 of a token that opens nothing.
-func number(key string, of func(session.Session, time.Time) int64) func(*api.Request) error {
+// numericHandler returns a handler that responds with one number computed from a session, as the
+// JSON field key. The number is -1 if the session does not exist.
+func numericHandler(key string, valueOf func(session.Session, time.Time) int64) func(*api.Request) error {
 	return func(r *api.Request) error {
 		n := int64(-1)
-		found, err := asked(r)
+		found, err := targetSession(r)
 		switch {
 		case err == nil:
-			n = of(found, r.Now)
-		case !absent(err) && !errors.Is(err, errOtherGone):
+			n = valueOf(found, r.Now)
+		case !isNotFound(err) && !errors.Is(err, errTargetNotFound):
 			return err
 		}
-		return r.Answer(append(wire.AppendValue(append(r.Buf[:0], `{"`+key+`":`...), float64(n)), '}'))
+		return r.WriteOK(append(wire.AppendValue(append(r.Buf[:0], `{"`+key+`":`...), float64(n)), '}'))
 	}
 }
 
-// The numbers of a session: how many seconds it was idle and can still live, and
-// how many minutes it may be idle and live at all.
+// idleSeconds returns the number of seconds since the session was last used.
 
-func idle(s session.Session, now time.Time) int64     { return seconds(now.Sub(s.LastAccess)) }
-func maxIdle(s session.Session, _ time.Time) int64    { return minutes(s.Policy.MaxIdle) }
-func maxSession(s session.Session, _ time.Time) int64 { return minutes(s.Policy.MaxSession) }
+func idleSeconds(s session.Session, now time.Time) int64  { return wholeSeconds(now.Sub(s.LastAccess)) }
+func maxIdleMinutes(s session.Session, _ time.Time) int64 { return limitMinutes(s.Policy.MaxIdle) }
+func maxSessionMinutes(s session.Session, _ time.Time) int64 {
+	return limitMinutes(s.Policy.MaxSession)
+}
 
-func left(s session.Session, now time.Time) int64 {
+// remainingSeconds returns the number of seconds until the session reaches its maximum lifetime, or
+// noLimit if it has none.
+func remainingSeconds(s session.Session, now time.Time) int64 {
 	end := s.MaxExpires()
 	if end.IsZero() {
 		return noLimit
 	}
-	return seconds(end.Sub(now))
+	return wholeSeconds(end.Sub(now))
 }
 
-func seconds(d time.Duration) int64 { return int64(max(d, 0) / time.Second) }
+func wholeSeconds(d time.Duration) int64 { return int64(max(d, 0) / time.Second) }
 
-// minutes rounds up, as AM counts whole ones.
-func minutes(d time.Duration) int64 {
+// limitMinutes converts a timeout to whole minutes as PingAM reports them, rounding up. It returns
+// noLimit for a zero or unlimited timeout.
+func limitMinutes(d time.Duration) int64 {
 	if d == 0 || d >= realm.Forever {
 		return noLimit
 	}
 	return int64((d + time.Minute - 1) / time.Minute)
 }
 
-// noLimit stands for a limit that does not exist: the largest of AM's integers.
+// noLimit represents an unlimited timeout. It is the largest Java int, the type that PingAM uses.
 const noLimit = 1<<31 - 1

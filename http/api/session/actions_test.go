@@ -28,7 +28,7 @@ func TestSessionCalls(t *testing.T) {
 	other, _ := r.Login("/alpha", "scarter")
 	admin, _ := r.Login("/", "amadmin", apitest.AsAdmin)
 	agent, _ := r.Login("/", "gateway", func(s *session.Session) { s.Properties[session.PropertyAgent] = "WebAgent" })
-	dead := r.Gone()
+	dead := r.EndedToken()
 	oldInfo := strings.Replace(info, `"latestAccessTime"`, `"sessionHandle":"`+handle+`","latestAccessTime"`, 1)
 	oldInfo = oldInfo[:strings.Index(oldInfo, `,"properties"`)] + "}"
 	valid := `{"valid":true,"sessionUid":"ctx-bjensen","uid":"bjensen","realm":"/alpha"}`
@@ -126,16 +126,16 @@ func TestSessionCalls(t *testing.T) {
 			`{"code":404,"reason":"Not Found","message":"Accept-API-Version: Requested version \"9.0\" does not match any routes."}`,
 		},
 
-		{"logoutByHandle of somebody else", path + "logoutByHandle", "3.1", `{"sessionHandles":["` + handle + `"]}`, other, nil, 403, apitest.Lacks("support", "in the realm /alpha")},
-		{"logoutByHandle of a session that its holder keeps", path + "logoutByHandle", "3.1", `{"sessionHandles":["` + string(held.Handle()) + `"]}`, other, nil, 403, apitest.Lacks("administrator", "in the top-level realm")},
+		{"logoutByHandle of somebody else", path + "logoutByHandle", "3.1", `{"sessionHandles":["` + handle + `"]}`, other, nil, 403, apitest.MissingRoleBody("support", "in the realm /alpha")},
+		{"logoutByHandle of a session that its holder keeps", path + "logoutByHandle", "3.1", `{"sessionHandles":["` + string(held.Handle()) + `"]}`, other, nil, 403, apitest.MissingRoleBody("administrator", "in the top-level realm")},
 		{"logoutByHandle of one's own", path + "logoutByHandle", "3.1", `{"sessionHandles":["` + mine + `"]}`, second, nil, 200, `{"result":{"` + mine + `":true}}`},
 		{"logoutByHandle by a stranger", path + "logoutByHandle", "3.1", `{"sessionHandles":[]}`, "", nil, 401, apitest.AccessDenied},
 		{"logoutByHandle without a list", path + "logoutByHandle", "3.1", `{}`, admin, nil, 400, `{"code":400,"reason":"Bad Request","message":"The sessionHandles array is missing"}`},
 		{"logoutByHandle", path + "logoutByHandle", "3.1", `{"sessionHandles":["` + handle + `","shandle:none","` + handle + `"]}`, admin, nil, 200, `{"result":{"` + handle + `":true,"shandle:none":true}}`},
 		{"ended by its handle", path + "validate", "3.0", "", own, nil, 200, `{"valid":false}`},
 
-		{"logoutByUser of somebody else", path + "logoutByUser", "5.1", `{"username":"bjensen"}`, other, nil, 403, apitest.Lacks("support", "in the realm /alpha")},
-		{"logoutByUser through another realm", "/realms/root/sessions?_action=logoutByUser", "5.1", `{"username":"bjensen"}`, second, nil, 403, apitest.Lacks("support", "in the top-level realm")},
+		{"logoutByUser of somebody else", path + "logoutByUser", "5.1", `{"username":"bjensen"}`, other, nil, 403, apitest.MissingRoleBody("support", "in the realm /alpha")},
+		{"logoutByUser through another realm", "/realms/root/sessions?_action=logoutByUser", "5.1", `{"username":"bjensen"}`, second, nil, 403, apitest.MissingRoleBody("support", "in the top-level realm")},
 		{"logoutByUser by a stranger", path + "logoutByUser", "5.1", `{"username":"bjensen"}`, "", nil, 401, apitest.AccessDenied},
 		{"logoutByUser of nobody", path + "logoutByUser", "5.1", `{}`, admin, nil, 400, `{"code":400,"reason":"Bad Request","message":"The username is missing"}`},
 		{"logoutByUser of oneself", path + "logoutByUser", "5.1", `{"username":"BJensen"}`, second, nil, 200, `{"result":true}`},
@@ -149,7 +149,7 @@ func TestSessionCalls(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			r.T = t
-			r.Want(tt.name, apitest.Asked{Path: tt.path, Version: tt.version, Body: tt.body, Cookie: tt.cookie, Header: tt.header}, tt.status, tt.want)
+			r.Expect(tt.name, apitest.Request{Path: tt.path, Version: tt.version, Body: tt.body, Cookie: tt.cookie, Header: tt.header}, tt.status, tt.want)
 		})
 	}
 }
@@ -160,7 +160,7 @@ func TestLogoutOfWhatLooksIdle(t *testing.T) {
 	r := apitest.New(t)
 	token, s := r.Login("/alpha", "bjensen")
 	r.Now = s.IdleExpires()
-	r.Want("logout", apitest.Asked{Path: "/realms/root/realms/alpha/sessions/?_action=logout", Version: "3.1", Cookie: token}, 200, `{"result":"Token has expired"}`)
+	r.Expect("logout", apitest.Request{Path: "/realms/root/realms/alpha/sessions/?_action=logout", Version: "3.1", Cookie: token}, 200, `{"result":"Token has expired"}`)
 	if _, there := r.Store.All[s.ID]; there {
 		t.Error("it is still there")
 	}
@@ -187,7 +187,7 @@ func TestWhatTouchesASession(t *testing.T) {
 			r := apitest.New(t)
 			token, s := r.Login("/", "demo")
 			r.Now = apitest.Noon.Add(10 * time.Minute)
-			if w := r.Ask(apitest.Asked{Path: "/sessions?_action=" + tt.query, Version: tt.version, Cookie: token}); w.Code != 200 {
+			if w := r.Do(apitest.Request{Path: "/sessions?_action=" + tt.query, Version: tt.version, Cookie: token}); w.Code != 200 {
 				t.Fatalf("%d %s", w.Code, w.Body)
 			}
 			if got := r.Store.All[s.ID].LastAccess.Equal(r.Now); got != tt.touches {
@@ -208,20 +208,20 @@ func TestUnavailableIsNeverUnauthorised(t *testing.T) {
 	} {
 		t.Run(path, func(t *testing.T) {
 			r.T = t
-			a := apitest.Asked{Path: "/sessions?_action=" + path, Body: `{"username":"x","sessionHandles":[]}`, Cookie: token}
+			a := apitest.Request{Path: "/sessions?_action=" + path, Body: `{"username":"x","sessionHandles":[]}`, Cookie: token}
 			if path == "updateSessionProperties" {
 				a.Body = `{"AMCtxId":"x"}`
 			}
-			r.Want(path, a, 503, apitest.Unavailable)
-			if w := r.Ask(a); w.Header().Get("Retry-After") != "2" || len(w.Header()["Set-Cookie"]) > 0 {
+			r.Expect(path, a, 503, apitest.Unavailable)
+			if w := r.Do(a); w.Header().Get("Retry-After") != "2" || len(w.Header()["Set-Cookie"]) > 0 {
 				t.Errorf("header %v", w.Header())
 			}
 		})
 	}
 	r.T = t
-	r.Want("query", apitest.Asked{Method: "GET", Path: "/sessions?_queryFilter=username+eq+%22x%22", Cookie: token}, 503, apitest.Unavailable)
+	r.Expect("query", apitest.Request{Method: "GET", Path: "/sessions?_queryFilter=username+eq+%22x%22", Cookie: token}, 503, apitest.Unavailable)
 	// A token that was never ours needs no store to be refused.
-	r.Want("nonsense", apitest.Asked{Path: "/sessions?_action=validate", Body: `{"tokenId":"x"}`}, 200, `{"valid":false}`)
+	r.Expect("nonsense", apitest.Request{Path: "/sessions?_action=validate", Body: `{"tokenId":"x"}`}, 200, `{"valid":false}`)
 }
 
 // A session that has run out is gone, though the store still has it.
@@ -229,19 +229,19 @@ func TestExpiredSession(t *testing.T) {
 	r := apitest.New(t)
 	token, _ := r.Login("/", "demo")
 	r.Now = apitest.Noon.Add(30 * time.Minute)
-	r.Want("idle", apitest.Asked{Path: "/sessions?_action=validate", Cookie: token}, 200, `{"valid":false}`)
+	r.Expect("idle", apitest.Request{Path: "/sessions?_action=validate", Cookie: token}, 200, `{"valid":false}`)
 	r.Now = apitest.Noon.Add(30*time.Minute - time.Second)
-	r.Want("just before", apitest.Asked{Path: "/sessions?_action=validate", Cookie: token}, 200, `{"valid":true,"sessionUid":"ctx-demo","uid":"demo","realm":"/"}`)
-	r.Want("times", apitest.Asked{Path: "/sessions?_action=getTimeLeft", Version: "1.2", Cookie: token}, 200, `{"maxtime":5401}`)
+	r.Expect("just before", apitest.Request{Path: "/sessions?_action=validate", Cookie: token}, 200, `{"valid":true,"sessionUid":"ctx-demo","uid":"demo","realm":"/"}`)
+	r.Expect("times", apitest.Request{Path: "/sessions?_action=getTimeLeft", Version: "1.2", Cookie: token}, 200, `{"maxtime":5401}`)
 }
 
 func TestSessionWithoutLimits(t *testing.T) {
 	r := apitest.New(t)
 	token, _ := r.Login("/", "demo", func(s *session.Session) { s.Policy = session.Policy{} })
-	r.Want("info", apitest.Asked{Path: "/sessions?_action=getSessionInfo", Cookie: token}, 200,
+	r.Expect("info", apitest.Request{Path: "/sessions?_action=getSessionInfo", Cookie: token}, 200,
 		`{"username":"demo","universalId":"id=demo,ou=user,dc=example","realm":"/","latestAccessTime":"2026-03-01T12:00:00Z",`+
 			`"maxIdleExpirationTime":"9999-12-31T23:59:59Z","maxSessionExpirationTime":"9999-12-31T23:59:59Z","properties":{"AMCtxId":"ctx-demo"}}`)
-	r.Want("refresh", apitest.Asked{Path: "/sessions?_action=refresh", Cookie: token}, 200,
+	r.Expect("refresh", apitest.Request{Path: "/sessions?_action=refresh", Cookie: token}, 200,
 		`{"uid":"demo","realm":"/","idletime":0,"maxidletime":2147483647,"maxsessiontime":2147483647,"maxtime":2147483647}`)
 }
 
@@ -249,11 +249,11 @@ func TestLogoutHeaders(t *testing.T) {
 	r := apitest.New(t)
 	own, _ := r.Login("/", "demo")
 	other, _ := r.Login("/", "other")
-	w := r.Ask(apitest.Asked{Path: "/sessions/?_action=logout", Version: "2.0", Body: bodyOf(other), Cookie: own})
+	w := r.Do(apitest.Request{Path: "/sessions/?_action=logout", Version: "2.0", Body: bodyOf(other), Cookie: own})
 	if w.Code != 200 || len(w.Header()["Set-Cookie"]) != 0 || w.Header().Get("Clear-Site-Data") != "" {
 		t.Errorf("logging out another took one's own cookie: %v", w.Header())
 	}
-	w = r.Ask(apitest.Asked{Path: "/sessions/?_action=logout", Version: "2.0", Cookie: own})
+	w = r.Do(apitest.Request{Path: "/sessions/?_action=logout", Version: "2.0", Cookie: own})
 	for name, want := range map[string]string{
 		"Set-Cookie":          "iPlanetDirectoryPro=LOGOUT; Expires=Thu, 01 Jan 1970 00:00:10 GMT; Path=/; HttpOnly",
 		"Clear-Site-Data":     `"cache", "storage", "executionContexts"`,
@@ -272,7 +272,7 @@ func TestLogoutForgetsTheBrowser(t *testing.T) {
 	token, _ := r.Login("/", "demo")
 	remembers := base64.RawURLEncoding.EncodeToString([]byte(`{"typ":"JWT","kid":"cookie.1.HS256","alg":"HS256"}`)) + ".e30.x"
 	for _, own := range []string{"iPlanetDirectoryPro=" + string(token) + "; ", ""} {
-		w := r.Ask(apitest.Asked{Path: "/sessions?_action=logout", Version: "2.0", Header: map[string]string{
+		w := r.Do(apitest.Request{Path: "/sessions?_action=logout", Version: "2.0", Header: map[string]string{
 			"Cookie": own + "cart=3; session-jwt=" + remembers + `; stay="` + remembers + `"; lang=en`,
 		}})
 		var names []string
@@ -285,10 +285,10 @@ func TestLogoutForgetsTheBrowser(t *testing.T) {
 		if want := []string{"iPlanetDirectoryPro", "session-jwt", "stay"}; w.Code != 200 || !slices.Equal(names, want) {
 			t.Errorf("%d, %v are taken away, want %v", w.Code, names, want)
 		}
-		if want := []string{remembers, remembers}; !slices.Equal(r.Store.Forgotten, want) {
-			t.Errorf("%q have ended, want %q", r.Store.Forgotten, want)
+		if want := []string{remembers, remembers}; !slices.Equal(r.Store.RevokedCookies, want) {
+			t.Errorf("%q have ended, want %q", r.Store.RevokedCookies, want)
 		}
-		r.Store.Forgotten = nil
+		r.Store.RevokedCookies = nil
 	}
 }
 
@@ -298,12 +298,12 @@ func TestLogoutByHandleTellsOfEach(t *testing.T) {
 	r := apitest.New(t)
 	_, first := r.Login("/", "demo")
 	_, second := r.Login("/", "demo")
-	a := apitest.Asked{
+	a := apitest.Request{
 		Path: "/sessions?_action=logoutByHandle", Header: apitest.Bearer(apitest.OperatorToken),
 		Body: fmt.Sprintf(`{"sessionHandles":[%q,%q]}`, first.ID.Handle(), second.ID.Handle()),
 	}
 	r.Store.Stuck = second.ID
-	r.Want("one is stuck", a, 200, fmt.Sprintf(`{"result":{%q:true,%q:false}}`, first.ID.Handle(), second.ID.Handle()))
+	r.Expect("one is stuck", a, 200, fmt.Sprintf(`{"result":{%q:true,%q:false}}`, first.ID.Handle(), second.ID.Handle()))
 	a.Body = fmt.Sprintf(`{"sessionHandles":[%q]}`, second.ID.Handle())
-	r.Want("nothing but it", a, 503, strings.Replace(apitest.Unavailable, `"message":"Service Unavailable"`, `"message":"stuck"`, 1))
+	r.Expect("nothing but it", a, 503, strings.Replace(apitest.Unavailable, `"message":"Service Unavailable"`, `"message":"stuck"`, 1))
 }

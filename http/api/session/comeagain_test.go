@@ -17,7 +17,7 @@ func TestBrowsersComeAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		full := errors.New("too many")
 		r, _ := changesRig(t, 3, func(c *apitest.Config) {
-			c.Session.Stream = func(context.Context, bool) (context.Context, error) { return nil, full }
+			c.Session.BeginStream = func(context.Context, bool) (context.Context, error) { return nil, full }
 		})
 		token, _ := r.Login("/alpha", "bjensen")
 		browser := map[string]string{"Accept": "text/event-stream", "Cookie": "iPlanetDirectoryPro=" + string(token)}

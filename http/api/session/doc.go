@@ -1,4 +1,3 @@
-// Package session is what can be asked about sessions that exist: whether a
-// token is valid, what its session says, its end, lists for administrators, and
-// a stream of those that end.
+// Package session implements the sessions endpoint: token validation, session details and
+// properties, logout, session lists, and a stream of session events.
 package session

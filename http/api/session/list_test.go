@@ -33,7 +33,7 @@ func TestSessionListTime(t *testing.T) {
 			c.Session.Store = slowList{}
 		})
 		began := time.Now()
-		w := r.Ask(apitest.Asked{
+		w := r.Do(apitest.Request{
 			Method: http.MethodGet, Path: "/realms/root/realms/alpha/sessions?_queryFilter=username%20eq%20%22demo%22",
 			Header: apitest.Bearer(apitest.OperatorToken),
 		})

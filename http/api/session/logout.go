@@ -12,64 +12,65 @@ import (
 	"sojourn/internal/realm"
 )
 
-// clearSiteData is what browsers are told at a logout (addClearSiteDataHeader). AM names
-// "cookies" as well, which would take those of all applications in the domain.
+// clearSiteData is the Clear-Site-Data header sent at logout if addClearSiteDataHeader is enabled.
+// PingAM also lists "cookies", which is omitted because it would delete the cookies of all
+// applications in the domain.
 const clearSiteData = `"cache", "storage", "executionContexts"`
 
-// expired is the answer to a logout that finds no session.
-const expired = `{"result":"Token has expired"}`
+// tokenExpiredBody is the response to a logout that finds no session.
+const tokenExpiredBody = `{"result":"Token has expired"}`
 
-// logout ends the session that the request names, and where that is the client's own,
-// those of all its cookies: a browser may hold several of one name. To end one that is
-// gone already is no error: the client wanted it gone.
+// logout ends the session that the request names. If that is the caller's own session, it also ends
+// the sessions of all other session cookies in the request, since a browser can hold several.
+// Logging out of a session that has already ended is not an error.
 func (h *handler) logout(r *api.Request) error {
-	named, err := readNamed(r)
+	bodyToken, err := readBodyToken(r)
 	if err != nil {
 		return err
 	}
-	token, own, err := means(r, named)
-	if token == "" && r.Remembered() { // the session is over, and is not to begin again by itself
-		if err := h.forget(r); err != nil {
+	token, isOwn, err := resolveTargetToken(r, bodyToken)
+	if token == "" && r.HasPersistentCookie() { // no session, but a remember-me cookie could log the user in again
+		if err := h.revokeAndClearCookies(r); err != nil {
 			return err
 		}
-		return r.Answer(append(r.Buf[:0], expired...))
+		return r.WriteOK(append(r.Buf[:0], tokenExpiredBody...))
 	}
 	if err != nil {
 		return err
 	}
-	was, err := h.endOf(r, token)
-	if _, from := r.Token(); own && from == api.InCookie {
+	existed, err := h.endSession(r, token)
+	if _, source := r.Token(); isOwn && source == api.InCookie {
 		for _, other := range r.CookieTokens() {
 			if other == token {
 				continue
 			}
-			alive, fault := h.endOf(r, other)
-			was, err = was || alive, errors.Join(err, fault)
+			otherExisted, otherErr := h.endSession(r, other)
+			existed, err = existed || otherExisted, errors.Join(err, otherErr)
 		}
 	}
 	if err != nil {
 		return err
 	}
-	result := expired
-	if was {
+	result := tokenExpiredBody
+	if existed {
 		result = `{"result":"Successfully logged out"}`
 	}
-	if own {
-		if err := h.forget(r); err != nil {
+	if isOwn {
+		if err := h.revokeAndClearCookies(r); err != nil {
 			return err
 		}
 		if r.Settings.ClearsSiteData {
 			r.Writer.Header()["Clear-Site-Data"] = []string{clearSiteData}
 		}
 	}
-	return r.Answer(append(r.Buf[:0], result...))
+	return r.WriteOK(append(r.Buf[:0], result...))
 }
 
-// forget takes the browser's cookies away. Those by which it would be let in again end as
-// well: somebody may have copied them.
-func (h *handler) forget(r *api.Request) error {
-	for _, text := range r.PersistentCookies() {
-		if err := h.Store.RevokePersistentCookie(r.Acting(r.Context()), text); err != nil {
+// revokeAndClearCookies deletes the browser's session and remember-me cookies. It also revokes the
+// remember-me cookies on the server, in case they have been copied.
+func (h *handler) revokeAndClearCookies(r *api.Request) error {
+	for _, cookie := range r.PersistentCookies() {
+		if err := h.Store.RevokePersistentCookie(r.AuditContext(r.Context()), cookie); err != nil {
 			return err
 		}
 	}
@@ -77,24 +78,24 @@ func (h *handler) forget(r *api.Request) error {
 	return nil
 }
 
-// endOf ends the session that a token opens, and reports whether it was there.
-func (h *handler) endOf(r *api.Request, token session.TokenID) (was bool, err error) {
+// endSession ends the session of a token and reports whether the session was still valid.
+func (h *handler) endSession(r *api.Request, token session.TokenID) (existed bool, err error) {
 	found, err := r.Session(token)
 	switch {
 	case err == nil:
-		r.By = found.Principal.UniversalID // whoever holds a token may end its session
-		_, err = h.Store.End(r.Acting(r.Context()), cause(r, session.Logout), found)
+		r.CallerID = found.Principal.UniversalID // holding a token is enough to end its session
+		_, err = h.Store.End(r.AuditContext(r.Context()), newCause(r, session.Logout), found)
 		return true, err
-	case absent(err):
-		return false, h.Store.EndByToken(r.Acting(r.Context()), cause(r, session.Logout), token)
+	case isNotFound(err):
+		return false, h.Store.EndByToken(r.AuditContext(r.Context()), newCause(r, session.Logout), token)
 	}
 	return false, err
 }
 
 const maxHandles = 500
 
-// logoutByHandle ends sessions by their handles and tells of each whether it
-// names no session any more. When nothing is known of any, that is the answer.
+// logoutByHandle ends the sessions with the given handles, and reports for each handle whether its
+// session is now gone. It returns a store error only if no session is known to be gone.
 func (h *handler) logoutByHandle(r *api.Request) error {
 	body, err := r.Body()
 	if err != nil {
@@ -109,67 +110,69 @@ func (h *handler) logoutByHandle(r *api.Request) error {
 	case len(handles) > maxHandles:
 		return api.BadRequest("Too many session handles: split them into several requests")
 	}
-	named := make([]session.Handle, len(handles))
+	targets := make([]session.Handle, len(handles))
 	for i, handle := range handles {
-		named[i] = session.Handle(handle)
+		targets[i] = session.Handle(handle)
 	}
-	reason, err := h.mayEnd(r, named)
+	reason, err := h.authorizeLogout(r, targets)
 	if err != nil {
 		return err
 	}
-	gone, err := h.Store.EndByHandle(r.Acting(r.Context()), cause(r, reason), named...)
-	if err != nil && !slices.Contains(gone, true) {
+	ended, err := h.Store.EndByHandle(r.AuditContext(r.Context()), newCause(r, reason), targets...)
+	if err != nil && !slices.Contains(ended, true) {
 		return err
 	}
 	b := append(r.Buf[:0], `{"result":{`...)
-	told := make(map[string]struct{}, len(handles))
+	seen := make(map[string]struct{}, len(handles))
 	for i, handle := range handles {
-		if _, twice := told[handle]; twice {
+		if _, duplicate := seen[handle]; duplicate {
 			continue
 		}
-		if len(told) > 0 {
+		if len(seen) > 0 {
 			b = append(b, ',')
 		}
-		told[handle] = struct{}{}
-		b = strconv.AppendBool(append(wire.AppendString(b, handle), ':'), gone[i])
+		seen[handle] = struct{}{}
+		b = strconv.AppendBool(append(wire.AppendString(b, handle), ':'), ended[i])
 	}
-	return r.Answer(append(b, `}}`...))
+	return r.WriteOK(append(b, `}}`...))
 }
 
-// mayEnd lets administrators end all sessions, support those of users without a role, and everybody
-// else their own. One that is not there any more is nobody's; one that its holder keeps only the
-// holder knows, so only administrators of all realms end it.
-func (h *handler) mayEnd(r *api.Request, named []session.Handle) (session.EndReason, error) {
-	operator, err := r.Operator()
+// authorizeLogout checks that the caller may end the sessions with the given handles, and returns
+// the reason to record. Administrators may end any session, support staff those of users without a
+// role, and other users only their own. Unknown handles are ignored. The handle of a client-side
+// session does not reveal its owner, so only that session itself or a top-level administrator may
+// end it.
+func (h *handler) authorizeLogout(r *api.Request, handles []session.Handle) (session.EndReason, error) {
+	operator, err := r.IsOperator()
 	if operator || err != nil {
 		return session.Destroyed, err
 	}
-	caller, err := r.Caller()
+	caller, err := r.CallerSession()
 	if err != nil {
 		return 0, err
 	}
-	all, unknown := r.Holds(caller, realm.Administrator, realm.Root) // which nobody needs for the own ones
-	if all {
+	isRootAdmin, roleErr := r.HasRole(caller, realm.Administrator, realm.Root) // roleErr matters only for other client-side sessions
+	if isRootAdmin {
 		return session.Destroyed, nil
 	}
 	reason := session.Logout
-	for _, handle := range named {
+	for _, handle := range handles {
 		if handle == caller.Handle() {
 			continue
 		}
-		if _, holders := handle.Revocation(); holders {
-			if unknown != nil {
-				return 0, unknown
+		if _, isClientSide := handle.Revocation(); isClientSide {
+			if roleErr != nil {
+				return 0, roleErr
 			}
-			return 0, api.Lacks(realm.Administrator, realm.Root)
+			return 0, api.MissingRole(realm.Administrator, realm.Root)
 		}
 		found, err := h.Store.ByHandle(r.Context(), handle)
 		switch {
-		case absent(err):
+		case isNotFound(err):
 		case err != nil:
 			return 0, err
 		case !realm.IsSameUser(caller.Principal.UniversalID, found.Principal.UniversalID):
-			if _, err := r.As(found.Principal, realm.Support); err != nil {
+			if _, err := r.AuthorizeOnUser(found.Principal, realm.Support); err != nil {
 				return 0, err
 			}
 			reason = session.Destroyed
@@ -178,8 +181,8 @@ func (h *handler) mayEnd(r *api.Request, named []session.Handle) (session.EndRea
 	return reason, nil
 }
 
-// logoutByUser ends all sessions of a user of the realm: of oneself for everybody, else of whom the
-// caller may help.
+// logoutByUser ends all sessions of a user in the request's realm. Users may log themselves out;
+// logging out another user requires at least the support role.
 func (h *handler) logoutByUser(r *api.Request) error {
 	body, err := r.Body()
 	if err != nil {
@@ -192,20 +195,20 @@ func (h *handler) logoutByUser(r *api.Request) error {
 	if username == "" {
 		return api.BadRequest("The username is missing")
 	}
-	if username, err = api.UserCalled(r.Context(), h.Users, r.Realm, username); err != nil {
+	if username, err = api.ResolveUsername(r.Context(), h.Users, r.Realm, username); err != nil {
 		return err
 	}
-	who := session.Principal{Realm: r.Realm, Username: username}
+	user := session.Principal{Realm: r.Realm, Username: username}
 	reason := session.Logout
-	if !own(r, who) {
-		if _, err := r.As(who, realm.Support); err != nil {
+	if !isCaller(r, user) {
+		if _, err := r.AuthorizeOnUser(user, realm.Support); err != nil {
 			return err
 		}
 		reason = session.Destroyed
 	}
-	by := account.Actor{Cause: cause(r, reason), Transaction: r.TransactionID()}
-	if err := h.RevokeAll(r.Acting(r.Context()), r.Realm, username, by); err != nil {
+	actor := account.Actor{Cause: newCause(r, reason), Transaction: r.TransactionID()}
+	if err := h.RevokeAll(r.AuditContext(r.Context()), r.Realm, username, actor); err != nil {
 		return err
 	}
-	return r.Answer(append(r.Buf[:0], `{"result":true}`...))
+	return r.WriteOK(append(r.Buf[:0], `{"result":true}`...))
 }

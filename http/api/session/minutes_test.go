@@ -13,7 +13,7 @@ func TestMinutes(t *testing.T) {
 		0: noLimit, 1: 1, time.Minute: 1, time.Minute + 1: 2, realm.Forever - time.Minute: int64(realm.Forever/time.Minute) - 1,
 		realm.Forever: noLimit, math.MaxInt64 / time.Minute * time.Minute: noLimit, math.MaxInt64: noLimit,
 	} {
-		if got := minutes(d); got != want {
+		if got := limitMinutes(d); got != want {
 			t.Errorf("%s are %d minutes, want %d", d, got, want)
 		}
 	}

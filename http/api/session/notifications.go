@@ -15,239 +15,241 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Limits of a stream of notifications.
+// Timeouts and limits of session event streams.
 const (
-	// beat is how often a quiet stream says that it is there, and how often it is
-	// looked at whether its client may still have it.
-	beat = 15 * time.Second
-	// sendTime is how long a client may take for what it is sent.
-	sendTime = 10 * time.Second
-	// leastReturn is the shortest time after which a browser comes again whose stream
-	// has ended.
-	leastReturn = 2 * time.Second
-	// trust is how long a client hears of others' sessions before it is looked at again whether
-	// it may.
-	trust = time.Second
-	// ownStreams is how many streams one session may have at a member.
-	ownStreams = 4
+	// keepaliveInterval is how often an idle stream sends a keepalive and checks that its client is
+	// still authorized.
+	keepaliveInterval = 15 * time.Second
+	// sendTimeout is the write deadline for sending one event to a client.
+	sendTimeout = 10 * time.Second
+	// minReconnectDelay is the shortest delay after which a browser reconnects to a closed stream.
+	minReconnectDelay = 2 * time.Second
+	// recheckInterval is how long an authorization check stays valid for sending events about other
+	// users' sessions.
+	recheckInterval = time.Second
+	// maxStreamsPerSession limits the open streams of one session on one member.
+	maxStreamsPerSession = 4
 )
 
-var errStreams = api.Error{Status: http.StatusServiceUnavailable, Message: "Too many notification streams: try again later", RetryAfter: 10 * time.Second}
+var errTooManyStreams = api.Error{Status: http.StatusServiceUnavailable, Message: "Too many notification streams: try again later", RetryAfter: 10 * time.Second}
 
-var errOwnStreams = api.Error{Status: http.StatusServiceUnavailable, Message: "Too many notification streams for this session: close one first", RetryAfter: 10 * time.Second}
+var errTooManySessionStreams = api.Error{Status: http.StatusServiceUnavailable, Message: "Too many notification streams for this session: close one first", RetryAfter: 10 * time.Second}
 
-// listeners counts the streams of each session that has some. It is safe for
-// concurrent use.
-type listeners struct {
-	mu  sync.Mutex
-	all map[session.ID]int
+// streamLimiter limits the number of open event streams per session. It is safe for concurrent use.
+type streamLimiter struct {
+	mu     sync.Mutex
+	counts map[session.ID]int
 }
 
-// join counts one more, unless the session has as many as it may.
-func (l *listeners) join(id session.ID) bool {
+// acquire takes a slot for a new event stream of a session. It returns false if the session already
+// has maxStreamsPerSession streams.
+func (l *streamLimiter) acquire(id session.ID) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.all == nil {
-		l.all = map[session.ID]int{}
+	if l.counts == nil {
+		l.counts = map[session.ID]int{}
 	}
-	if l.all[id] >= ownStreams {
+	if l.counts[id] >= maxStreamsPerSession {
 		return false
 	}
-	l.all[id]++
+	l.counts[id]++
 	return true
 }
 
-func (l *listeners) leave(id session.ID) {
+// release frees the slot that acquire took for one of a session's streams.
+func (l *streamLimiter) release(id session.ID) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.all[id]--; l.all[id] == 0 {
-		delete(l.all, id)
+	if l.counts[id]--; l.counts[id] == 0 {
+		delete(l.counts, id)
 	}
 }
 
-type stream struct {
-	h        *handler
-	r        *api.Request
-	out      *http.ResponseController
-	listener *sessions.Listener
-	// token is the listener's own session, own its id and handle what it is told as;
-	// empty for the operator.
-	token  session.TokenID
-	own    session.ID
-	handle session.Handle
-	all    bool      // hears of everybody's sessions
-	looked time.Time // when it was last looked at whether the client may listen
+// eventStream is the state of one client's stream of server-sent session events.
+type eventStream struct {
+	h          *handler
+	r          *api.Request
+	controller *http.ResponseController
+	listener   *sessions.Listener
+	// token, sessionID and handle identify the subscriber's own session. They are empty if the
+	// subscriber is the operator.
+	token       session.TokenID
+	sessionID   session.ID
+	handle      session.Handle
+	allSessions bool      // the subscriber receives events for all sessions in the realm
+	lastCheck   time.Time // time of the last authorization check
 }
 
-// notifications is a stream of server-sent events that tells of the sessions of
-// the realm as they end, at whatever member, and of changes of the properties that
-// the realm's settings list. Who has a role there hears of all of them, as it lists them,
-// everybody else of the session that the request carries. Last-Event-ID, at this member or any
-// other, resumes a stream.
-func (h *handler) notifications(r *api.Request) error {
-	s := &stream{h: h, r: r, all: true, out: http.NewResponseController(r.Writer)}
-	if operator, err := r.Operator(); err != nil {
+// streamNotifications sends server-sent events when sessions of the realm end on any member, or
+// when their properties change and the realm's settings enable that event. The operator and users
+// with an administrative role receive events for all sessions, and other users only for their
+// current session. A client can resume the stream on any member with Last-Event-ID.
+func (h *handler) streamNotifications(r *api.Request) error {
+	s := &eventStream{h: h, r: r, allSessions: true, controller: http.NewResponseController(r.Writer)}
+	if operator, err := r.IsOperator(); err != nil {
 		return err
 	} else if !operator {
-		found, err := r.Caller()
+		found, err := r.CallerSession()
 		if err != nil {
 			return err
 		}
 		s.token, _ = r.Token()
-		if s.all, err = r.Holds(found, realm.Reader, r.Realm); err != nil {
+		if s.allSessions, err = r.HasRole(found, realm.Reader, r.Realm); err != nil {
 			return err
 		}
-		s.own, s.handle = found.ID, found.Handle()
-		if !h.listeners.join(s.own) {
-			return errOwnStreams
+		s.sessionID, s.handle = found.ID, found.Handle()
+		if !h.streamLimiter.acquire(s.sessionID) {
+			return errTooManySessionStreams
 		}
-		defer h.listeners.leave(s.own)
+		defer h.streamLimiter.release(s.sessionID)
 	}
-	ctx, err := h.Stream(r.Context(), s.all)
+	ctx, err := h.BeginStream(r.Context(), s.allSessions)
 	if err != nil {
-		return errStreams
+		return errTooManyStreams
 	}
 	r.HTTP = r.HTTP.WithContext(ctx)
-	missed := s.listen()
-	api.BeginEvents(r)
+	missed := s.subscribe()
+	api.BeginEventStream(r)
 	if r.HTTP.Method == http.MethodHead {
 		return nil
 	}
-	if s.text(": sojourn\nretry: 2000\n\n") && (!missed || s.send(wire.SessionChange{Kind: wire.ChangeMissed})) {
+	if s.sendRaw(": sojourn\nretry: 2000\n\n") && (!missed || s.send(wire.SessionChange{Kind: wire.ChangeMissed})) {
 		s.run()
 	}
 	return nil
 }
 
-// listen begins where the client left off, or with the next change; missed says
-// that there may have been some in between.
-func (s *stream) listen() (missed bool) {
+// subscribe subscribes to session changes, starting after the request's Last-Event-ID or else at
+// the next change. It reports whether the client may have missed events.
+func (s *eventStream) subscribe() (missed bool) {
 	changes := s.h.Changes
 	last := s.r.HTTP.Header.Get("Last-Event-ID")
 	if last == "" {
 		s.listener = changes.Listen()
 		return false
 	}
-	place, ok := sessions.ParsePosition(last)
+	position, ok := sessions.ParsePosition(last)
 	if !ok {
 		s.listener = changes.Listen()
 		return true
 	}
 	var err error
-	s.listener, err = changes.Resume(place)
+	s.listener, err = changes.Resume(position)
 	return err != nil
 }
 
-// run sends until the client leaves, may listen no more, or is too slow.
-func (s *stream) run() {
-	for s.looked = time.Now(); ; {
-		wait, stop := context.WithDeadline(s.r.Context(), s.looked.Add(beat))
-		change, err := s.listener.Next(wait)
-		stop()
+// run sends events and keepalives until the client disconnects, loses its authorization or falls
+// too far behind.
+func (s *eventStream) run() {
+	for s.lastCheck = time.Now(); ; {
+		waitCtx, cancel := context.WithDeadline(s.r.Context(), s.lastCheck.Add(keepaliveInterval))
+		change, err := s.listener.Next(waitCtx)
+		cancel()
 		switch {
 		case err == nil:
-			if !s.tell(change) {
+			if !s.deliver(change) {
 				return
 			}
-		case errors.Is(err, sessions.ErrMissed): // the client was slower than the cluster
+		case errors.Is(err, sessions.ErrMissed): // the client fell behind, and older events were overwritten
 			s.send(wire.SessionChange{Kind: wire.ChangeMissed})
-			s.over("the client is too slow")
+			s.sendClose("the client is too slow")
 			return
 		case s.r.Context().Err() != nil || errors.Is(err, sessions.ErrClosed):
-			s.over("the member stops")
+			s.sendClose("the member stops")
 			return
 		}
-		if time.Since(s.looked) < beat {
+		if time.Since(s.lastCheck) < keepaliveInterval {
 			continue
 		}
-		if !s.may() {
+		if !s.recheckAccess() {
 			return
 		}
-		if err != nil && !s.text(": still here\n\n") {
+		if err != nil && !s.sendRaw(": still here\n\n") {
 			return
 		}
 	}
 }
 
-// may reports whether the client may go on listening, and tells it why not.
-func (s *stream) may() bool {
-	s.looked = time.Now()
-	why := s.refused()
-	if why != "" {
-		s.over(why)
+// recheckAccess reports whether the stream may stay open. If not, it sends the client a final event
+// with the reason.
+func (s *eventStream) recheckAccess() bool {
+	s.lastCheck = time.Now()
+	reason := s.closeReason()
+	if reason != "" {
+		s.sendClose(reason)
 	}
-	return why == ""
+	return reason == ""
 }
 
-// refused says why the client may listen no more; empty when it may. A member
-// that may not know of what happens says so.
-func (s *stream) refused() string {
+// closeReason returns why the stream must close, or "" if it may stay open. A stream closes if the
+// subscriber's session or role is gone, or if this member may be missing events.
+func (s *eventStream) closeReason() string {
 	if s.h.Ready() != nil {
 		return "the member is unavailable"
 	}
 	if s.token == "" {
 		return ""
 	}
-	ctx, cancel := context.WithTimeout(s.r.Context(), sendTime)
+	ctx, cancel := context.WithTimeout(s.r.Context(), sendTimeout)
 	defer cancel()
 	found, err := s.h.Store.Session(ctx, s.token)
 	switch {
-	case absent(err), err == nil && !found.Valid(time.Now()):
-		return overEnded
+	case isNotFound(err), err == nil && !found.Valid(time.Now()):
+		return reasonSessionEnded
 	case err != nil:
 		return "the member is unavailable"
-	case !s.all:
+	case !s.allSessions:
 		return ""
 	}
-	may, err := s.r.Holds(found, realm.Reader, s.r.Realm)
+	allowed, err := s.r.HasRole(found, realm.Reader, s.r.Realm)
 	switch {
 	case err != nil:
 		return "the member is unavailable"
-	case !may:
+	case !allowed:
 		return "the role that this takes is gone"
 	}
 	return ""
 }
 
-// overEnded ends the stream of a client whose session has ended.
-const overEnded = "the session has ended"
+// reasonSessionEnded is the reason for closing a stream whose subscriber's session has ended.
+const reasonSessionEnded = "the session has ended"
 
-// tell sends a change, if it is one for this client, and reports whether to go on.
-func (s *stream) tell(e sessions.FeedEvent) bool {
-	mine := s.token != "" && e.Session.ID == s.own
-	if s.concerns(e, mine) {
-		if !mine && time.Since(s.looked) >= trust && !s.may() {
+// deliver sends a session change to the client if the client may see it, and reports whether the
+// stream should stay open.
+func (s *eventStream) deliver(e sessions.FeedEvent) bool {
+	isOwnSession := s.token != "" && e.Session.ID == s.sessionID
+	if s.shouldDeliver(e, isOwnSession) {
+		if !isOwnSession && time.Since(s.lastCheck) >= recheckInterval && !s.recheckAccess() {
 			return false
 		}
-		shown := shownChange(e)
-		if mine {
-			shown.Handle = string(s.handle)
+		event := toWireChange(e)
+		if isOwnSession {
+			event.Handle = string(s.handle)
 		}
-		if !s.send(shown) {
+		if !s.send(event) {
 			return false
 		}
 	}
-	if mine && e.Kind == session.EventEnded {
-		s.over(overEnded)
+	if isOwnSession && e.Kind == session.EventEnded {
+		s.sendClose(reasonSessionEnded)
 		return false
 	}
 	return true
 }
 
-// concerns reports whether a client is to be told of a change. The realm of a
-// session that its holder kept is not known: administrators of every realm hear
-// that it ended.
-func (s *stream) concerns(e sessions.FeedEvent, mine bool) bool {
-	where := e.Session.Principal.Realm
+// shouldDeliver reports whether the client should receive a session change. The realm of a revoked
+// client-side session is unknown, so administrative users of every realm receive that event.
+func (s *eventStream) shouldDeliver(e sessions.FeedEvent, isOwnSession bool) bool {
+	realmName := e.Session.Principal.Realm
 	switch {
-	case !mine && !s.all, !mine && where != "" && where != s.r.Realm:
+	case !isOwnSession && !s.allSessions, !isOwnSession && realmName != "" && realmName != s.r.Realm:
 		return false
 	case e.Kind == session.EventEnded:
 		return true
-	case e.Kind != session.EventChanged || where == "":
+	case e.Kind != session.EventChanged || realmName == "":
 		return false
 	}
-	settings, err := s.r.SettingsOf(where)
+	settings, err := s.r.RealmSettings(realmName)
 	if err != nil || !settings.NotifiesProperties {
 		return false
 	}
@@ -255,17 +257,17 @@ func (s *stream) concerns(e sessions.FeedEvent, mine bool) bool {
 	return len(listed) == 0 || slices.ContainsFunc(e.Changed, func(name string) bool { return slices.Contains(listed, name) })
 }
 
-// shownChange is a change as everybody is told of it. The handle of a session that
-// its holder kept says its end as well, which a denial does not know: what is told
-// is the id alone, whose first 21 characters behind the prefix are those of the
-// session's handle.
-func shownChange(e sessions.FeedEvent) wire.SessionChange {
-	who := e.Session.Principal
+// toWireChange converts a session change to the event that clients receive. The full handle of a
+// client-side session includes its expiry, which a revocation does not record. The event then has a
+// handle built from only the session ID, whose first 21 characters after the prefix match the full
+// handle.
+func toWireChange(e sessions.FeedEvent) wire.SessionChange {
+	user := e.Session.Principal
 	at := e.At.UTC()
 	c := wire.SessionChange{
 		Kind: wire.ChangeEnded, Place: e.Position.String(), Reason: e.Reason.String(), Time: &at,
 		Handle: string(e.Session.ID.Handle()), TrackingID: e.Session.Property(session.PropertyContextID),
-		Realm: string(who.Realm), Username: who.Username, UniversalID: who.UniversalID,
+		Realm: string(user.Realm), Username: user.Username, UniversalID: user.UniversalID,
 	}
 	if e.Kind == session.EventChanged {
 		c.Kind, c.Properties = wire.ChangeChanged, e.Changed
@@ -273,30 +275,33 @@ func shownChange(e sessions.FeedEvent) wire.SessionChange {
 	return c
 }
 
-// over says why the stream ends, and when a client may have another one.
-func (s *stream) over(why string) {
-	if why != overEnded {
-		s.text(string(wire.AppendRetry(nil, s.r.Now, leastReturn)))
+// sendClose sends the stream's final event with the reason for closing. Unless the subscriber's
+// session has ended, it also sends a reconnection delay.
+func (s *eventStream) sendClose(reason string) {
+	if reason != reasonSessionEnded {
+		s.sendRaw(string(wire.AppendRetry(nil, s.r.Now, minReconnectDelay)))
 	}
-	s.send(wire.SessionChange{Kind: wire.ChangeOver, Reason: why})
+	s.send(wire.SessionChange{Kind: wire.ChangeOver, Reason: reason})
 }
 
-func (s *stream) send(change wire.SessionChange) bool {
+// send writes one event to the client and reports whether that succeeded.
+func (s *eventStream) send(change wire.SessionChange) bool {
 	var err error
 	s.r.Buf, err = wire.AppendSessionChange(s.r.Buf[:0], change)
 	return err == nil && s.flush()
 }
 
-func (s *stream) text(line string) bool {
+func (s *eventStream) sendRaw(line string) bool {
 	s.r.Buf = append(s.r.Buf[:0], line...)
 	return s.flush()
 }
 
-// flush sends what the buffer has, and reports whether the client took it in time.
-func (s *stream) flush() bool {
-	_ = s.out.SetWriteDeadline(time.Now().Add(sendTime)) // a recorder of tests has none
+// flush writes the request's buffer to the client and reports whether that succeeded within
+// sendTimeout.
+func (s *eventStream) flush() bool {
+	_ = s.controller.SetWriteDeadline(time.Now().Add(sendTimeout)) // fails only in tests, whose response recorder has no deadlines
 	if _, err := s.r.Writer.Write(s.r.Buf); err != nil {
 		return false
 	}
-	return s.out.Flush() == nil
+	return s.controller.Flush() == nil
 }

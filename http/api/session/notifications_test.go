@@ -115,7 +115,7 @@ func changesRig(t *testing.T, kept int, edits ...func(*apitest.Config)) (*apites
 	f := sessions.NewFeed(kept)
 	r := apitest.New(t, append([]func(*apitest.Config){func(c *apitest.Config) {
 		c.Session.Changes, c.API.Now = f, time.Now
-		c.Session.Stream = func(ctx context.Context, _ bool) (context.Context, error) { return ctx, nil }
+		c.Session.BeginStream = func(ctx context.Context, _ bool) (context.Context, error) { return ctx, nil }
 	}}, edits...)...)
 	r.Now = time.Now()
 	return r, f
@@ -221,7 +221,7 @@ func TestNotificationsEndWithTheirReason(t *testing.T) {
 			r.Store.FailWith(&unavailable.Error{Reason: "no lease"})
 		}, "the member is unavailable"},
 		"the member is ill": {func(r *apitest.Rig, _ session.Session) {
-			r.Ill.Store(true)
+			r.NotReady.Store(true)
 		}, "the member is unavailable"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -322,7 +322,7 @@ func TestNotificationsResume(t *testing.T) {
 func TestNotificationsAreLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, _ := changesRig(t, 3, func(c *apitest.Config) {
-			c.Session.Stream = func(context.Context, bool) (context.Context, error) { return nil, errors.New("too many") }
+			c.Session.BeginStream = func(context.Context, bool) (context.Context, error) { return nil, errors.New("too many") }
 		})
 		l := listen(t, r, "", apitest.Bearer(apitest.OperatorToken))
 		if l.status != 503 || l.header.Get("Retry-After") == "" {
@@ -337,7 +337,7 @@ func TestNotificationsOfOneSessionAreLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var preferred []bool
 		r, _ := changesRig(t, 3, func(c *apitest.Config) {
-			c.Session.Stream = func(ctx context.Context, first bool) (context.Context, error) {
+			c.Session.BeginStream = func(ctx context.Context, first bool) (context.Context, error) {
 				preferred = append(preferred, first)
 				return ctx, nil
 			}

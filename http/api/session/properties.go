@@ -11,13 +11,13 @@ import (
 	"sojourn/http/wire"
 )
 
-// maxPropertyValue bounds the value of a session property, in bytes.
-const maxPropertyValue = 4 << 10
+// maxPropertyValueBytes limits the length of a session property's value.
+const maxPropertyValueBytes = 4 << 10
 
-// listed are the properties of a session that clients may see, in the order of
-// the realm's list.
-func listed(r *api.Request, s session.Session) (wire.Properties, error) {
-	names, err := readable(r, s)
+// visibleProperties returns the session properties that clients may read, in the order of the
+// realm's allowlist.
+func visibleProperties(r *api.Request, s session.Session) (wire.Properties, error) {
+	names, err := visiblePropertyNames(r, s)
 	if err != nil {
 		return nil, err
 	}
@@ -28,13 +28,13 @@ func listed(r *api.Request, s session.Session) (wire.Properties, error) {
 	return p, nil
 }
 
-// readable names the properties that clients may see: the list of the
-// session's own realm, none when that realm is gone.
-func readable(r *api.Request, s session.Session) ([]string, error) {
+// visiblePropertyNames returns the allowlist of session properties from the session's own realm. It
+// returns nil if that realm has been deleted.
+func visiblePropertyNames(r *api.Request, s session.Session) ([]string, error) {
 	if s.Principal.Realm == r.Realm {
 		return r.Settings.SessionProperties, nil
 	}
-	settings, err := r.SettingsOf(s.Principal.Realm)
+	settings, err := r.RealmSettings(s.Principal.Realm)
 	switch {
 	case errors.Is(err, journey.ErrNoRealm):
 		return nil, nil
@@ -44,113 +44,120 @@ func readable(r *api.Request, s session.Session) ([]string, error) {
 	return settings.SessionProperties, nil
 }
 
-// ofProperties has the answer that calls on properties give about another's dead
-// session.
-func ofProperties(found session.Session, err error) (session.Session, error) {
-	if errors.Is(err, errOtherGone) {
+// mapTargetNotFound passes on the result of a session lookup, but replaces errTargetNotFound with
+// the 400 error that property actions return.
+func mapTargetNotFound(sess session.Session, err error) (session.Session, error) {
+	if errors.Is(err, errTargetNotFound) {
 		err = api.Error{Status: http.StatusBadRequest}
 	}
-	return found, err
+	return sess, err
 }
 
-// answerProperties answers with the named properties of those that the realm lists;
-// with all of them when none is named.
-func answerProperties(r *api.Request, s session.Session, names ...string) error {
-	all, err := listed(r, s)
+// writeProperties responds with the session properties in the realm's allowlist. If names are
+// given, it includes only those properties.
+func writeProperties(r *api.Request, s session.Session, names ...string) error {
+	all, err := visibleProperties(r, s)
 	if err != nil {
 		return err
 	}
 	if len(names) > 0 {
 		all = slices.DeleteFunc(all, func(p wire.Property) bool { return !slices.Contains(names, p.Name) })
 	}
-	return r.Answer(wire.AppendProperties(r.Buf[:0], all))
+	return r.WriteOK(wire.AppendProperties(r.Buf[:0], all))
 }
 
-func properties(r *api.Request) error {
-	found, err := ofProperties(asked(r))
+func getProperties(r *api.Request) error {
+	sess, err := mapTargetNotFound(targetSession(r))
 	if err != nil {
 		return err
 	}
-	return answerProperties(r, found)
+	return writeProperties(r, sess)
 }
 
-func namedProperties(r *api.Request) error {
-	found, names, err := readNames(r)
+func getNamedProperties(r *api.Request) error {
+	sess, names, err := parsePropertyNamesRequest(r)
 	if err != nil {
 		return err
 	}
-	return answerProperties(r, found, names...)
+	return writeProperties(r, sess, names...)
 }
 
-// readNames reads a body that names properties, and finds their session.
-func readNames(r *api.Request) (session.Session, []string, error) {
+// parsePropertyNamesRequest parses a request body that lists property names. It returns the target
+// session, after authorizing the caller, and the names.
+func parsePropertyNamesRequest(r *api.Request) (session.Session, []string, error) {
 	body, err := r.Body()
 	if err != nil {
 		return session.Session{}, nil, err
 	}
-	named, names, err := wire.PropertyNames(body)
+	bodyToken, names, err := wire.PropertyNames(body)
 	if err != nil {
 		return session.Session{}, nil, err
 	}
-	found, err := ofProperties(subject(r, session.TokenID(named)))
-	return found, names, err
+	sess, err := mapTargetNotFound(authorizeTarget(r, session.TokenID(bodyToken)))
+	return sess, names, err
 }
 
-func propertyNames(r *api.Request) error {
-	found, err := ofProperties(asked(r))
+// getPropertyNames responds with the names of the session properties that clients may read.
+func getPropertyNames(r *api.Request) error {
+	sess, err := mapTargetNotFound(targetSession(r))
 	if err != nil {
 		return err
 	}
-	names, err := readable(r, found)
+	names, err := visiblePropertyNames(r, sess)
 	if err != nil {
 		return err
 	}
 	b := append(r.Buf[:0], `{"properties":`...)
-	return r.Answer(append(wire.AppendValue(b, names), '}'))
+	return r.WriteOK(append(wire.AppendValue(b, names), '}'))
 }
 
-// updateProperties changes the properties that the body names and answers with all
-// that the realm lists.
+// updateProperties sets the session properties in the request body, and responds with all
+// properties in the realm's allowlist.
 func (h *handler) updateProperties(r *api.Request) error {
-	found, err := h.changeProperties(r)
+	sess, err := h.changeProperties(r)
 	if err != nil {
 		return err
 	}
-	return answerProperties(r, found)
+	return writeProperties(r, sess)
 }
 
+// setProperties sets the session properties in the request body and responds with {"success":true},
+// as API version 1 does.
 func (h *handler) setProperties(r *api.Request) error {
 	if _, err := h.changeProperties(r); err != nil {
 		return err
 	}
-	return api.Success(r)
+	return api.WriteSuccess(r)
 }
 
+// changeProperties authorizes the caller, stores the session properties in the request body, and
+// returns the updated session.
 func (h *handler) changeProperties(r *api.Request) (session.Session, error) {
 	body, err := r.Body()
 	if err != nil {
 		return session.Session{}, err
 	}
-	named, properties, err := wire.SessionProperties(body)
+	bodyToken, properties, err := wire.SessionProperties(body)
 	if err != nil {
 		return session.Session{}, err
 	}
-	found, err := ofProperties(subject(r, session.TokenID(named)))
+	sess, err := mapTargetNotFound(authorizeTarget(r, session.TokenID(bodyToken)))
 	if err != nil {
 		return session.Session{}, err
 	}
 	changes := make(map[string]string, len(properties))
 	for _, p := range properties {
-		if len(p.Value) > maxPropertyValue {
+		if len(p.Value) > maxPropertyValueBytes {
 			return session.Session{}, api.BadRequest("The value of " + api.Shorten(p.Name) + " is too long")
 		}
 		changes[p.Name] = p.Value
 	}
-	return h.applyProperties(r, found, changes)
+	return h.applyProperties(r, sess, changes)
 }
 
+// deleteProperties removes the session properties that the request body names.
 func (h *handler) deleteProperties(r *api.Request) error {
-	found, names, err := readNames(r)
+	sess, names, err := parsePropertyNamesRequest(r)
 	if err != nil {
 		return err
 	}
@@ -158,19 +165,19 @@ func (h *handler) deleteProperties(r *api.Request) error {
 	for _, name := range names {
 		changes[name] = ""
 	}
-	if _, err := h.applyProperties(r, found, changes); err != nil {
+	if _, err := h.applyProperties(r, sess, changes); err != nil {
 		return err
 	}
-	return api.Success(r)
+	return api.WriteSuccess(r)
 }
 
-// applyProperties stores changes to the properties of a session: only those
-// that the realm lists, none that the server sets itself.
-func (h *handler) applyProperties(r *api.Request, found session.Session, changes map[string]string) (session.Session, error) {
+// applyProperties stores changes to a session's properties. It returns 403 if a property is not in
+// the realm's allowlist or is one that only the server may set.
+func (h *handler) applyProperties(r *api.Request, sess session.Session, changes map[string]string) (session.Session, error) {
 	if len(changes) == 0 {
 		return session.Session{}, api.BadRequest("The body must contain at least one session property")
 	}
-	names, err := readable(r, found)
+	names, err := visiblePropertyNames(r, sess)
 	if err != nil {
 		return session.Session{}, err
 	}
@@ -179,5 +186,5 @@ func (h *handler) applyProperties(r *api.Request, found session.Session, changes
 			return session.Session{}, api.ErrForbidden
 		}
 	}
-	return h.Store.SetProperties(r.Acting(r.Context()), found, changes, r.By)
+	return h.Store.SetProperties(r.AuditContext(r.Context()), sess, changes, r.CallerID)
 }

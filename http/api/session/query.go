@@ -10,28 +10,27 @@ import (
 	"sojourn/internal/realm"
 )
 
-// wanted says which sessions a query is for.
-type wanted struct {
-	of     session.Principal // without a name for all of the realm
-	handle session.Handle    // empty for any
+// sessionFilter selects the sessions that a query returns.
+type sessionFilter struct {
+	user   session.Principal // an empty username matches all users of the realm
+	handle session.Handle    // an empty handle matches any session
 }
 
-// query lists sessions, a page at a time and in no order that means
-// anything: those of a user, _queryFilter=username eq "bjensen" and realm eq
-// "/alpha", all of a realm, or the one of a sessionHandle. AM has the first of
-// these alone. A session that is there all the while is on one page, whatever
-// comes and goes meanwhile.
-func (h *handler) query(r *api.Request) error {
-	w, err := h.readWanted(r)
+// listSessions responds with one page of the sessions that match _queryFilter: those of a user
+// (username eq "bjensen" and realm eq "/alpha"), those of a realm, or the session with a
+// sessionHandle. PingAM supports only the first form. Pages are ordered by session ID, so
+// concurrent logins and logouts do not shift them.
+func (h *handler) listSessions(r *api.Request) error {
+	criteria, err := h.parseSessionFilter(r)
 	if err != nil {
 		return err
 	}
-	if !own(r, w.of) {
-		if _, err := r.As(w.of, realm.Reader); err != nil {
+	if !isCaller(r, criteria.user) {
+		if _, err := r.AuthorizeOnUser(criteria.user, realm.Reader); err != nil {
 			return err
 		}
 	}
-	size, last, err := api.ReadPage(r, r.Settings.MaxSessionList)
+	size, last, err := api.ParsePaging(r, r.Settings.MaxSessionList)
 	if err != nil {
 		return err
 	}
@@ -46,7 +45,7 @@ func (h *handler) query(r *api.Request) error {
 		ctx, cancel = context.WithTimeout(ctx, d)
 		defer cancel()
 	}
-	found, err := h.find(ctx, w, after, size+1)
+	found, err := h.findSessions(ctx, criteria, after, size+1)
 	if err != nil {
 		return err
 	}
@@ -55,27 +54,29 @@ func (h *handler) query(r *api.Request) error {
 		found = found[:size]
 		cookie = api.PageCookie(found[size-1].ID[:])
 	}
-	return r.Answer(wire.AppendPage(r.Buf[:0], len(found), cookie, func(b []byte, i int) []byte {
-		shown := summary(found[i])
-		shown.Handle = string(found[i].Handle())
-		shown.Created, shown.Address = found[i].Created, found[i].Properties[session.PropertyHost]
-		shown.Device = found[i].Properties[session.PropertyDevice]
-		return wire.AppendSessionInfo(b, shown)
+	return r.WriteOK(wire.AppendPage(r.Buf[:0], len(found), cookie, func(b []byte, i int) []byte {
+		info := baseSessionInfo(found[i])
+		info.Handle = string(found[i].Handle())
+		info.Created, info.Address = found[i].Created, found[i].Properties[session.PropertyHost]
+		info.Device = found[i].Properties[session.PropertyDevice]
+		return wire.AppendSessionInfo(b, info)
 	}))
 }
 
-// own reports whether a request is about the sessions of who makes it. That takes no role, and so works
-// also while a directory is away that knows of roles.
-func own(r *api.Request, of session.Principal) bool {
-	caller, err := r.Caller()
-	return r.By != api.ByOperator && err == nil && api.IsOf(caller, of)
+// isCaller reports whether user is the user who sent the request. It does not look up roles, so
+// users can manage their own sessions even while the LDAP directory is unavailable.
+func isCaller(r *api.Request, user session.Principal) bool {
+	caller, err := r.CallerSession()
+	return r.CallerID != api.OperatorID && err == nil && api.IsSessionOf(caller, user)
 }
 
-func (h *handler) readWanted(r *api.Request) (wanted, error) {
-	w := wanted{of: session.Principal{Realm: r.Realm}}
-	f, err := api.ReadFilter(r)
+// parseSessionFilter parses the _queryFilter of a session query. It accepts only "eq" comparisons
+// of username, realm and sessionHandle, joined by "and".
+func (h *handler) parseSessionFilter(r *api.Request) (sessionFilter, error) {
+	criteria := sessionFilter{user: session.Principal{Realm: r.Realm}}
+	f, err := api.ParseQueryFilter(r)
 	if err != nil {
-		return w, err
+		return criteria, err
 	}
 	terms, ok := f.(filter.AllOf)
 	if !ok && f != filter.Constant(true) {
@@ -85,45 +86,47 @@ func (h *handler) readWanted(r *api.Request) (wanted, error) {
 		term, ok := part.(*filter.Comparison)
 		switch {
 		case !ok:
-			return w, api.BadRequest("Only the operators 'eq' and 'and' are supported in query filter")
+			return criteria, api.BadRequest("Only the operators 'eq' and 'and' are supported in query filter")
 		case term.Attribute != "username" && term.Attribute != "realm" && term.Attribute != "sessionHandle":
-			return w, api.BadRequest(api.Shorten(term.Attribute) + " is not supported in query filter")
+			return criteria, api.BadRequest(api.Shorten(term.Attribute) + " is not supported in query filter")
 		case term.Op != "eq":
-			return w, api.BadRequest("Only eq is supported in query filter")
+			return criteria, api.BadRequest("Only eq is supported in query filter")
 		case term.Value == "":
-			return w, api.BadRequest("The " + term.Attribute + " in the query filter must not be empty")
+			return criteria, api.BadRequest("The " + term.Attribute + " in the query filter must not be empty")
 		case term.Attribute == "username":
-			if w.of.Username, err = api.UserCalled(r.Context(), h.Users, r.Realm, term.Value); err != nil {
-				return w, err
+			if criteria.user.Username, err = api.ResolveUsername(r.Context(), h.Users, r.Realm, term.Value); err != nil {
+				return criteria, err
 			}
 		case term.Attribute == "sessionHandle":
-			w.handle = session.Handle(term.Value)
+			criteria.handle = session.Handle(term.Value)
 		default:
-			if w.of.Realm, err = realm.Parse(term.Value); err != nil {
-				return w, api.InvalidRealm(term.Value)
+			if criteria.user.Realm, err = realm.Parse(term.Value); err != nil {
+				return criteria, api.InvalidRealm(term.Value)
 			}
-			if w.of.Realm, err = r.StoredRealm(w.of.Realm); err != nil {
-				return w, err
+			if criteria.user.Realm, err = r.CanonicalRealm(criteria.user.Realm); err != nil {
+				return criteria, err
 			}
 		}
 	}
-	return w, nil
+	return criteria, nil
 }
 
-func (h *handler) find(ctx context.Context, w wanted, after session.ID, limit int) ([]session.Session, error) {
-	all := h.Store
+// findSessions returns up to limit sessions that match the criteria, starting after the given
+// session ID.
+func (h *handler) findSessions(ctx context.Context, criteria sessionFilter, after session.ID, limit int) ([]session.Session, error) {
+	store := h.Store
 	switch {
-	case w.handle != "":
-		one, err := all.ByHandle(ctx, w.handle)
+	case criteria.handle != "":
+		sess, err := store.ByHandle(ctx, criteria.handle)
 		switch {
-		case err != nil && !absent(err):
+		case err != nil && !isNotFound(err):
 			return nil, err
-		case err != nil, one.Principal.Realm != w.of.Realm, w.of.Username != "" && !api.IsOf(one, w.of):
+		case err != nil, sess.Principal.Realm != criteria.user.Realm, criteria.user.Username != "" && !api.IsSessionOf(sess, criteria.user):
 			return nil, nil
 		}
-		return []session.Session{one}, nil
-	case w.of.Username != "":
-		return all.ListByUser(ctx, w.of.Realm, w.of.Username, after, limit)
+		return []session.Session{sess}, nil
+	case criteria.user.Username != "":
+		return store.ListByUser(ctx, criteria.user.Realm, criteria.user.Username, after, limit)
 	}
-	return all.ListByRealm(ctx, w.of.Realm, after, limit)
+	return store.ListByRealm(ctx, criteria.user.Realm, after, limit)
 }

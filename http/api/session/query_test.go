@@ -58,14 +58,14 @@ func TestQuerySessions(t *testing.T) {
 		{"no filter", ``, admin, 400, bad("The _queryFilter parameter is missing: use _queryFilter=true to list everything")},
 		{"nonsense", `_queryFilter=username+eq`, admin, 400, bad("The _queryFilter is invalid: username eq (at byte 11: expected a value: a quoted string, a number, true or false)")},
 		{"a user asks", `_queryFilter=username+eq+"bjensen"+and+realm+eq+"/alpha"`, user, 200, `{"result":[` + one + `],"resultCount":1` + envelope},
-		{"a user asks for the namesake", `_queryFilter=username+eq+"bjensen"`, user, 403, apitest.Lacks("reader", "in the top-level realm")},
-		{"a user asks for somebody else", `_queryFilter=username+eq+"amadmin"`, user, 403, apitest.Lacks("reader", "in the top-level realm")},
-		{"a user asks for all", `_queryFilter=realm+eq+"/alpha"`, user, 403, apitest.Lacks("reader", "in the realm /alpha")},
+		{"a user asks for the namesake", `_queryFilter=username+eq+"bjensen"`, user, 403, apitest.MissingRoleBody("reader", "in the top-level realm")},
+		{"a user asks for somebody else", `_queryFilter=username+eq+"amadmin"`, user, 403, apitest.MissingRoleBody("reader", "in the top-level realm")},
+		{"a user asks for all", `_queryFilter=realm+eq+"/alpha"`, user, 403, apitest.MissingRoleBody("reader", "in the realm /alpha")},
 		{"a stranger asks", `_queryFilter=username+eq+"bjensen"`, "", 401, apitest.AccessDenied},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			r.T = t
-			r.Want(tt.name, apitest.Asked{Method: "GET", Path: "/sessions?" + tt.query, Version: "3.1", Cookie: tt.cookie}, tt.status, tt.want)
+			r.Expect(tt.name, apitest.Request{Method: "GET", Path: "/sessions?" + tt.query, Version: "3.1", Cookie: tt.cookie}, tt.status, tt.want)
 		})
 	}
 }
@@ -96,7 +96,7 @@ func TestPagesOfSessions(t *testing.T) {
 			if cookie != "" {
 				query.Set("_pagedResultsCookie", cookie)
 			}
-			w := r.Ask(apitest.Asked{Method: "GET", Path: "/realms/root/realms/alpha/sessions?" + query.Encode(), Header: apitest.Bearer(apitest.OperatorToken)})
+			w := r.Do(apitest.Request{Method: "GET", Path: "/realms/root/realms/alpha/sessions?" + query.Encode(), Header: apitest.Bearer(apitest.OperatorToken)})
 			var page struct {
 				Result []struct {
 					Handle string `json:"sessionHandle"`
@@ -139,7 +139,7 @@ func TestQueryOfSessionsUnavailable(t *testing.T) {
 	r.Store.Fail = &unavailable.Error{Reason: "no lease"}
 	want := strings.Replace(apitest.Unavailable, `"message":"Service Unavailable"`, `"message":"no lease"`, 1) // operators are told why
 	for _, filter := range []string{"true", `username eq "x"`, `sessionHandle eq "shandle:AAAAAAAAAAAAAAAAAAAAAA"`} {
-		r.Want(filter, apitest.Asked{Method: "GET", Path: "/sessions?_queryFilter=" + url.QueryEscape(filter), Header: apitest.Bearer(apitest.OperatorToken)}, 503, want)
+		r.Expect(filter, apitest.Request{Method: "GET", Path: "/sessions?_queryFilter=" + url.QueryEscape(filter), Header: apitest.Bearer(apitest.OperatorToken)}, 503, want)
 	}
 }
 
@@ -164,13 +164,13 @@ func TestOwnSessionsWithoutTheDirectory(t *testing.T) {
 		name   string
 		status int
 	}{{"somebody", 503}, {"demo", 200}} {
-		for _, a := range []apitest.Asked{
+		for _, a := range []apitest.Request{
 			{Method: "GET", Path: "/sessions?_queryFilter=username+eq+%22" + of.name + "%22"},
 			{Path: "/sessions?_action=logoutByHandle", Body: `{"sessionHandles":["` + string(handles[of.name]) + `"]}`},
 			{Path: "/sessions?_action=logoutByUser", Body: `{"username":"` + of.name + `"}`},
 		} {
 			a.Cookie = token
-			if w := r.Ask(a); w.Code != of.status {
+			if w := r.Do(a); w.Code != of.status {
 				t.Errorf("%s of %s: %d %s", a.Path, of.name, w.Code, w.Body)
 			}
 		}
@@ -212,12 +212,12 @@ func TestClientSideSession(t *testing.T) {
 		{"setProperty", "1.1", `{"am.x":"1"}`, 400, bad("A client-side session cannot be changed")},
 		{"getTimeLeft", "1.1", "{}", 200, `{"maxtime":1800}`},
 	} {
-		r.Want(tt.action, apitest.Asked{Path: path + tt.action, Version: tt.version, Body: tt.body, Cookie: token}, tt.status, tt.want)
+		r.Expect(tt.action, apitest.Request{Path: path + tt.action, Version: tt.version, Body: tt.body, Cookie: token}, tt.status, tt.want)
 	}
-	r.Want("idFromSession", apitest.Asked{Path: "/realms/root/realms/alpha/users?_action=idFromSession", Cookie: token}, 200,
+	r.Expect("idFromSession", apitest.Request{Path: "/realms/root/realms/alpha/users?_action=idFromSession", Cookie: token}, 200,
 		`{"id":"bjensen","realm":"/alpha","dn":"id=bjensen,ou=user,o=alpha,ou=services,dc=example","successURL":"/am/console","fullLoginURL":"/am/XUI/?realm=%2Falpha"}`)
-	r.Want("logout", apitest.Asked{Path: path + "logout", Version: "3.1", Cookie: token}, 200, `{"result":"Successfully logged out"}`)
-	r.Want("after it", apitest.Asked{Path: path + "validate", Version: "4.0", Cookie: token}, 200, `{"valid":false}`)
+	r.Expect("logout", apitest.Request{Path: path + "logout", Version: "3.1", Cookie: token}, 200, `{"result":"Successfully logged out"}`)
+	r.Expect("after it", apitest.Request{Path: path + "validate", Version: "4.0", Cookie: token}, 200, `{"valid":false}`)
 }
 
 // An account that is closed has no sessions; one that is only changed keeps them.
@@ -226,27 +226,27 @@ func TestClosedAccountsLoseSessions(t *testing.T) {
 	operator := apitest.Bearer(apitest.OperatorToken)
 	path := "/realms/root/realms/alpha/users"
 	for _, name := range []string{"demo", "gone", "kept", "again"} {
-		w := r.Ask(apitest.Asked{Path: path + "?_action=create", Header: operator, Body: fmt.Sprintf(`{"username":%q,"userpassword":"Ch4ng31t"}`, name)})
+		w := r.Do(apitest.Request{Path: path + "?_action=create", Header: operator, Body: fmt.Sprintf(`{"username":%q,"userpassword":"Ch4ng31t"}`, name)})
 		if w.Code != 201 {
 			t.Fatalf("%d %s", w.Code, w.Body)
 		}
 	}
 	r.Store.Fail = errors.New("sessions are not asked about")
-	r.Ask(apitest.Asked{Method: "PUT", Path: path + "/kept", Header: operator, Body: `{"mail":"kept@example.com","inetUserStatus":"Active"}`})
-	if w := r.Ask(apitest.Asked{Method: "PUT", Path: path + "/demo", Header: operator, Body: `{"inetUserStatus":"Inactive"}`}); w.Code != 500 {
+	r.Do(apitest.Request{Method: "PUT", Path: path + "/kept", Header: operator, Body: `{"mail":"kept@example.com","inetUserStatus":"Active"}`})
+	if w := r.Do(apitest.Request{Method: "PUT", Path: path + "/demo", Header: operator, Body: `{"inetUserStatus":"Inactive"}`}); w.Code != 500 {
 		t.Errorf("an account was closed and its sessions were not: %d %s", w.Code, w.Body)
 	}
 	r.Store.Fail = nil
-	if w := r.Ask(apitest.Asked{Method: "PUT", Path: path + "/demo", Header: operator, Body: `{"inetUserStatus":"Inactive"}`}); w.Code != 200 {
+	if w := r.Do(apitest.Request{Method: "PUT", Path: path + "/demo", Header: operator, Body: `{"inetUserStatus":"Inactive"}`}); w.Code != 200 {
 		t.Errorf("closed again: %d %s", w.Code, w.Body)
 	}
-	if w := r.Ask(apitest.Asked{Method: "DELETE", Path: path + "/gone", Header: operator}); w.Code != 200 {
+	if w := r.Do(apitest.Request{Method: "DELETE", Path: path + "/gone", Header: operator}); w.Code != 200 {
 		t.Errorf("deleted: %d %s", w.Code, w.Body)
 	}
 	lines := `{"username":"again","inetUserStatus":["Inactive"]}` + "\n" + `{"username":"new","inetUserStatus":["Inactive"]}` + "\n"
 	header := apitest.Bearer(apitest.OperatorToken)
 	header["Content-Type"] = "application/x-ndjson"
-	if w := r.Ask(apitest.Asked{Path: path + "?_action=import&overwrite=true", Header: header, Body: lines}); w.Code != 200 {
+	if w := r.Do(apitest.Request{Path: path + "?_action=import&overwrite=true", Header: header, Body: lines}); w.Code != 200 {
 		t.Errorf("imported: %d %s", w.Code, w.Body)
 	}
 	want := []string{"demo by operator", "demo by operator", "gone by operator", "again by operator"}

@@ -11,117 +11,118 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Store ends, changes and lists sessions. As everywhere, session.ErrNotFound is
-// certain absence and *unavailable.Error means that nothing is known. What
-// ends sessions returns when no member calls any of them valid any more.
+// Store ends, updates and lists sessions. The error session.ErrNotFound means that a session
+// definitely does not exist, and *unavailable.Error that the outcome is unknown. Methods that end
+// sessions return only after no member accepts those sessions anymore.
 type Store interface {
-	// Session is that of api.Sessions.
+	// Session returns the valid session for a token (see api.Sessions).
 	Session(ctx context.Context, token session.TokenID) (session.Session, error)
-	// End ends sessions and tells which of them were there.
-	End(ctx context.Context, why session.Cause, all ...session.Session) ([]bool, error)
-	// EndByHandle tells of each handle whether it names no valid session any
-	// more; a text that is no handle names none. After an error some may have
-	// ended.
-	EndByHandle(ctx context.Context, why session.Cause, handles ...session.Handle) ([]bool, error)
-	// EndByToken ends the session of a token that is over as far as this member
-	// knows: another may know better.
-	EndByToken(ctx context.Context, why session.Cause, token session.TokenID) error
-	// Forget ends the persistent cookie that a text is, if it is one.
-	RevokePersistentCookie(ctx context.Context, text string) error
-	// SetProperties changes the named properties, an empty value removes one,
-	// and returns the session as it is then. by is the Cause's.
-	SetProperties(ctx context.Context, x session.Session, changes map[string]string, by string) (session.Session, error)
-	// SessionsOf lists at most limit sessions of a user, Sessions of a realm, in
-	// the order of their ids and from the first one after after. Client-side
-	// sessions are not in it, and ByHandle finds none.
+	// End ends the given sessions and reports for each whether it existed.
+	End(ctx context.Context, cause session.Cause, sessions ...session.Session) ([]bool, error)
+	// EndByHandle ends sessions by handle and reports for each handle whether its session is now
+	// gone. A malformed handle counts as gone. After an error, some sessions may have ended.
+	EndByHandle(ctx context.Context, cause session.Cause, handles ...session.Handle) ([]bool, error)
+	// EndByToken ends the session of a token that this member already considers invalid, because
+	// another member may still consider it valid.
+	EndByToken(ctx context.Context, cause session.Cause, token session.TokenID) error
+	// RevokePersistentCookie revokes a remember-me cookie. It ignores values that are not
+	// remember-me cookies.
+	RevokePersistentCookie(ctx context.Context, cookie string) error
+	// SetProperties updates the given properties and returns the updated session. An empty value
+	// removes a property. callerID identifies the caller in the audit log.
+	SetProperties(ctx context.Context, sess session.Session, changes map[string]string, callerID string) (session.Session, error)
+	// ListByUser lists up to limit sessions of a user, ordered by ID and starting after the given
+	// ID. ListByRealm does the same for a whole realm. Client-side sessions are never listed, and
+	// ByHandle does not find them.
 	ListByUser(ctx context.Context, r realm.Name, username string, after session.ID, limit int) ([]session.Session, error)
 	ListByRealm(ctx context.Context, r realm.Name, after session.ID, limit int) ([]session.Session, error)
 	ByHandle(ctx context.Context, handle session.Handle) (session.Session, error)
 }
 
-// Config is what calls on sessions need. Every field is required.
+// Config holds the dependencies of the sessions endpoint. All fields are required.
 type Config struct {
 	Store Store
 	Users api.Users
-	// RevokeAll ends all sessions of a user, and revokes the rest: see account.Editor.
+	// RevokeAll ends all sessions of a user and revokes the user's other tokens (see
+	// account.Editor).
 	RevokeAll func(ctx context.Context, r realm.Name, name string, by account.Actor) error
-	// Changes tells of sessions that end or change.
+	// Changes is the feed of events for sessions that end or change.
 	Changes *sessions.Feed
-	// Ready is nil as long as this member may know of what happens.
+	// Ready returns an error if this member may be missing session events.
 	Ready func() error
-	// Stream makes the answer to a request one that lasts: it returns the context
-	// of that answer, which ends when the client leaves or the server stops, or an
-	// error when too many last; preferred are the operator and who has a role.
-	Stream func(ctx context.Context, preferred bool) (context.Context, error)
+	// BeginStream turns a request into a long-lived stream. The returned context ends when the
+	// client disconnects or the server stops. It fails if too many streams are open; preferred
+	// callers (the operator and users with a role) can use reserved slots.
+	BeginStream func(ctx context.Context, preferred bool) (context.Context, error)
 }
 
 type handler struct {
 	Config
 
-	listeners listeners
+	streamLimiter streamLimiter
 }
 
-// maxBody bounds the body of a session call, in bytes.
-const maxBody = 64 << 10
+// maxBodyBytes limits the body size of requests to the sessions endpoint.
+const maxBodyBytes = 64 << 10
 
-// Mount serves sessions (am-contract section 4.1). The token that a call is about
-// may stand in the body, the tokenId parameter, the path, or be the caller's own.
-func (c Config) Mount() (api.Table, error) {
-	if c.Store == nil || c.Users == nil || c.RevokeAll == nil || c.Changes == nil || c.Ready == nil || c.Stream == nil {
-		return api.Table{}, errors.New("session: every field is required")
+// Mount implements api.Module. It returns the sessions endpoint, whose actions take the session
+// token from the body, the path, the tokenId parameter or the caller's own credentials.
+func (c Config) Mount() (api.RouteTable, error) {
+	if c.Store == nil || c.Users == nil || c.RevokeAll == nil || c.Changes == nil || c.Ready == nil || c.BeginStream == nil {
+		return api.RouteTable{}, errors.New("session: every field is required")
 	}
 	h := &handler{Config: c}
 	operations := []api.Operation{
-		{Method: "POST", Action: "validate", Access: api.Holder, Run: validate},
-		{Method: "POST", Action: "getSessionInfo", Access: api.Holder, Run: info(false)},
-		{Method: "POST", Action: "getSessionInfoAndResetIdleTime", Access: api.Holder, Run: info(true)},
-		{Method: "POST", Action: "refresh", Access: api.Holder, Run: refresh},
-		{Method: "POST", Action: "logout", Access: api.Holder, Run: h.logout},
-		{Method: "POST", Action: "logoutByHandle", Access: api.Caller, Run: h.logoutByHandle},
-		{Method: "POST", Action: "logoutByUser", Access: api.Caller, Run: h.logoutByUser},
-		{Method: "POST", Action: "getSessionProperties", Access: api.Holder, Run: properties},
-		{Method: "POST", Action: "updateSessionProperties", Access: api.Holder, Run: h.updateProperties},
-		{Method: "GET", Access: api.Caller, Run: h.query},
-		{Method: "GET", Path: "notifications", Access: api.Caller, Run: h.notifications},
+		{Method: "POST", Action: "validate", Access: api.TokenHolder, Run: validateSession},
+		{Method: "POST", Action: "getSessionInfo", Access: api.TokenHolder, Run: sessionInfoHandler(false)},
+		{Method: "POST", Action: "getSessionInfoAndResetIdleTime", Access: api.TokenHolder, Run: sessionInfoHandler(true)},
+		{Method: "POST", Action: "refresh", Access: api.TokenHolder, Run: refreshSession},
+		{Method: "POST", Action: "logout", Access: api.TokenHolder, Run: h.logout},
+		{Method: "POST", Action: "logoutByHandle", Access: api.AnySession, Run: h.logoutByHandle},
+		{Method: "POST", Action: "logoutByUser", Access: api.AnySession, Run: h.logoutByUser},
+		{Method: "POST", Action: "getSessionProperties", Access: api.TokenHolder, Run: getProperties},
+		{Method: "POST", Action: "updateSessionProperties", Access: api.TokenHolder, Run: h.updateProperties},
+		{Method: "GET", Access: api.AnySession, Run: h.listSessions},
+		{Method: "GET", Path: "notifications", Access: api.AnySession, Run: h.streamNotifications},
 	}
-	// Version 1 has calls of its own, and may name the token in the path.
+	// These actions exist only in API version 1.
 	for _, o := range []api.Operation{
-		{Action: "isActive", Run: isActive},
-		{Action: "getIdle", Run: number("idletime", idle)},
-		{Action: "getMaxIdle", Run: number("maxidletime", maxIdle)},
-		{Action: "getMaxSessionTime", Run: number("maxsessiontime", maxSession)},
-		{Action: "getTimeLeft", Run: number("maxtime", left)},
-		{Action: "getMaxTime", Run: number("maxtime", left)},
-		{Action: "getProperty", Run: namedProperties},
+		{Action: "isActive", Run: checkActive},
+		{Action: "getIdle", Run: numericHandler("idletime", idleSeconds)},
+		{Action: "getMaxIdle", Run: numericHandler("maxidletime", maxIdleMinutes)},
+		{Action: "getMaxSessionTime", Run: numericHandler("maxsessiontime", maxSessionMinutes)},
+		{Action: "getTimeLeft", Run: numericHandler("maxtime", remainingSeconds)},
+		{Action: "getMaxTime", Run: numericHandler("maxtime", remainingSeconds)},
+		{Action: "getProperty", Run: getNamedProperties},
 		{Action: "setProperty", Run: h.setProperties},
 		{Action: "deleteProperty", Run: h.deleteProperties},
-		{Action: "getPropertyNames", Run: propertyNames},
+		{Action: "getPropertyNames", Run: getPropertyNames},
 	} {
-		o.Method, o.Access, o.Major = "POST", api.Holder, 1
+		o.Method, o.Access, o.Major = "POST", api.TokenHolder, 1
 		operations = append(operations, o)
 	}
 	for _, o := range operations {
-		if o.Access == api.Holder {
+		if o.Access == api.TokenHolder {
 			o.Path = "{tokenId}"
 			operations = append(operations, o)
 		}
 	}
-	return api.Table{
+	return api.RouteTable{
 		Endpoints: []api.Endpoint{{
-			Name: "sessions", Versions: []string{"1.2", "2.1", "3.1", "4.0", "5.1"}, MaxBody: maxBody, Form: api.Calls, Operations: operations,
+			Name: "sessions", Versions: []string{"1.2", "2.1", "3.1", "4.0", "5.1"}, MaxBody: maxBodyBytes, Style: api.ActionStyle, Operations: operations,
 		}},
-		Explain: explain,
+		MapError: mapError,
 	}, nil
 }
 
-func explain(err error) (api.Error, bool) {
+func mapError(err error) (api.Error, bool) {
 	return api.BadRequest("A client-side session cannot be changed"), errors.Is(err, session.ErrClientSide)
 }
 
-// cause is why a session ends, by whom was let in.
-func cause(r *api.Request, why session.EndReason) session.Cause {
-	return session.Cause{Reason: why, By: r.By}
+// newCause returns the audit information for ending a session: the reason and the request's caller.
+func newCause(r *api.Request, reason session.EndReason) session.Cause {
+	return session.Cause{Reason: reason, By: r.CallerID}
 }
 
-// absent reports whether err says for certain that there is no such session.
-func absent(err error) bool { return errors.Is(err, session.ErrNotFound) }
+// isNotFound reports whether err means that the session definitely does not exist.
+func isNotFound(err error) bool { return errors.Is(err, session.ErrNotFound) }

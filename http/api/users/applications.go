@@ -102,7 +102,7 @@ func (c Config) listApplications(r *api.Request) error {
 			return err
 		}
 	}
-	return api.AnswerList(r, bodies)
+	return api.WriteList(r, bodies)
 }
 
 // endApplication takes back all that a user has let an application have.
@@ -122,5 +122,5 @@ func (c Config) endApplication(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	return api.Show(r, body, rev)
+	return api.WriteResource(r, body, rev)
 }

@@ -30,7 +30,7 @@ func TestApplications(t *testing.T) {
 		stale.Binding = b
 		r.Grants.All = append(r.Grants.All, stale)
 	}
-	r.Grants.Known = map[string]*realm.Client{"plans": {ID: "plans", StableID: "plans-1", Name: map[string]string{"en": "Plans", "de": "Pläne"}}}
+	r.Grants.Clients = map[string]*realm.Client{"plans": {ID: "plans", StableID: "plans-1", Name: map[string]string{"en": "Plans", "de": "Pläne"}}}
 	const (
 		path  = "/realms/root/realms/alpha/users/bjensen/oauth2/applications"
 		plans = `{"_id":"plans","_rev":"#","expiryDateTime":null,"givenDateTime":"2026-03-01T12:00:00Z","name":"Pläne","scopes":{"email":"email","openid":"openid","profile":"Ihr Name"}}`
@@ -45,13 +45,13 @@ func TestApplications(t *testing.T) {
 		want               string
 	}{
 		{"all", "GET", "?_queryFilter=true", owner, 200, listOf(plans, gone)},
-		{"another's", "GET", "?_queryFilter=true", other, 403, apitest.Lacks("administrator", "in the realm /alpha")},
-		{"take back another's", "DELETE", "/plans", other, 403, apitest.Lacks("administrator", "in the realm /alpha")},
+		{"another's", "GET", "?_queryFilter=true", other, 403, apitest.MissingRoleBody("administrator", "in the realm /alpha")},
+		{"take back another's", "DELETE", "/plans", other, 403, apitest.MissingRoleBody("administrator", "in the realm /alpha")},
 		{"take back", "DELETE", "/plans", owner, 200, plans},
-		{"take back again", "DELETE", "/plans", owner, 404, apitest.Missing},
+		{"take back again", "DELETE", "/plans", owner, 404, apitest.NotFound},
 		{"what is left", "GET", "?_queryFilter=true", owner, 200, listOf(gone)},
 	} {
-		r.Want(s.name, apitest.Asked{Method: s.method, Path: path + s.path, Cookie: s.as, Header: map[string]string{"Accept-Language": "de"}}, s.status, s.want)
+		r.Expect(s.name, apitest.Request{Method: s.method, Path: path + s.path, Cookie: s.as, Header: map[string]string{"Accept-Language": "de"}}, s.status, s.want)
 	}
 	if len(r.Grants.All) != 4 {
 		t.Errorf("left are %v", r.Grants.All)

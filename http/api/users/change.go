@@ -76,7 +76,7 @@ func (c Config) hashOf(ctx context.Context, r *api.Request, name string, u wire.
 }
 
 func (c Config) newIdentity(ctx context.Context, r *api.Request, u wire.User) (identity.Identity, error) {
-	name, err := api.UserCalled(ctx, c.Store, r.Realm, u.Name)
+	name, err := api.ResolveUsername(ctx, c.Store, r.Realm, u.Name)
 	if err != nil {
 		return identity.Identity{}, err
 	}
@@ -139,7 +139,7 @@ func (c Config) put(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	p, err := api.Precondition(r)
+	p, err := api.ParsePrecondition(r)
 	switch {
 	case err != nil || fault != nil:
 		return cmp.Or(err, fault)
@@ -166,7 +166,7 @@ func (c Config) put(r *api.Request) error {
 		return c.answerCreated(r, i.Name, "")
 	case err != nil:
 		return err
-	case !api.Matches(p, showUser(r, found).Rev):
+	case !api.MatchesRevision(p, showUser(r, found).Rev):
 		return realm.ErrConflict
 	}
 	if found, err = c.change(r, found, u, p.IfMatch != "" && p.IfMatch != "*"); err != nil {
@@ -210,7 +210,7 @@ func (c Config) change(r *api.Request, found identity.Identity, u wire.User, exa
 	if edit.Password == "" && len(edit.Change.Changes()) == 0 && edit.Change.Admin == nil && !demoted {
 		return found, nil
 	}
-	if found, err = c.Editor.Apply(r.Acting(r.Context()), r.Realm, found.Name, edit, by); err != nil {
+	if found, err = c.Editor.Apply(r.AuditContext(r.Context()), r.Realm, found.Name, edit, by); err != nil {
 		return found, err
 	}
 	if (edit.Password != "" || edit.Change.Hash != "") && !by.KeepSessions && !demoted && found.Status != identity.Inactive {
@@ -263,11 +263,11 @@ func (c Config) remove(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	p, err := api.Precondition(r)
+	p, err := api.ParsePrecondition(r)
 	if err != nil {
 		return err
 	}
-	if !api.Matches(p, showUser(r, found).Rev) {
+	if !api.MatchesRevision(p, showUser(r, found).Rev) {
 		return realm.ErrConflict
 	}
 	if p.IfMatch != "" && p.IfMatch != "*" {
@@ -290,14 +290,14 @@ func (c Config) remove(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	return r.Answer(append(r.Buf[:0], answer...))
+	return r.WriteOK(append(r.Buf[:0], answer...))
 }
 
 func cause(r *api.Request) session.Cause {
-	return session.Cause{Reason: session.Destroyed, By: r.By}
+	return session.Cause{Reason: session.Destroyed, By: r.CallerID}
 }
 
 // expel ends the sessions of a user whose account is gone.
 func (c Config) expel(ctx context.Context, r *api.Request, name string) error {
-	return c.Sessions.EndForDeletedAccounts(r.Acting(ctx), cause(r), r.Realm, name)
+	return c.Sessions.EndForDeletedAccounts(r.AuditContext(ctx), cause(r), r.Realm, name)
 }

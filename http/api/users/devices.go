@@ -109,7 +109,7 @@ func (c Config) listDevices(r *api.Request) error {
 			bodies = append(bodies, body)
 		}
 	}
-	return api.AnswerList(r, bodies)
+	return api.WriteList(r, bodies)
 }
 
 func (c Config) readDevice(r *api.Request) error {
@@ -125,7 +125,7 @@ func (c Config) readDevice(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	return api.Show(r, body, rev)
+	return api.WriteResource(r, body, rev)
 }
 
 // find is where a device stands among those of who, -1 for nowhere.
@@ -160,7 +160,7 @@ func (c Config) owner(r *api.Request, needs realm.Role) (devices, identity.Ident
 // findRequested returns the device that a request names, its position, and its form in responses. It
 // checks the request's precondition.
 func (d devices) findRequested(r *api.Request, who identity.Identity) (at int, one device, body json.RawMessage, err error) {
-	wanted, err := api.Precondition(r)
+	wanted, err := api.ParsePrecondition(r)
 	if err != nil {
 		return 0, nil, nil, err
 	}
@@ -168,7 +168,7 @@ func (d devices) findRequested(r *api.Request, who identity.Identity) (at int, o
 		return 0, nil, nil, identity.ErrNotFound
 	}
 	body, rev, err := d.show(one, api.ResourceName(r))
-	if err == nil && !api.Matches(wanted, rev) {
+	if err == nil && !api.MatchesRevision(wanted, rev) {
 		err = realm.ErrConflict
 	}
 	return at, one, body, err
@@ -203,7 +203,7 @@ func (c Config) changeDevice(r *api.Request, needs realm.Role, change func(one d
 	if err != nil {
 		return err
 	}
-	return r.Answer(append(r.Buf[:0], answer...))
+	return r.WriteOK(append(r.Buf[:0], answer...))
 }
 
 // without are the attributes of a user who has left some devices: as in AM, who opted out is
@@ -274,7 +274,7 @@ func (c Config) recoveryCodes(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	return api.AnswerJSON(r, wire.RecoveryCodes{Codes: codes})
+	return api.WriteJSON(r, wire.RecoveryCodes{Codes: codes})
 }
 
 // checkOptOut tells whether the user does without such a device.
@@ -283,7 +283,7 @@ func (c Config) checkOptOut(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	return r.Answer(fmt.Appendf(r.Buf[:0], `{"result":%t}`, slices.Contains(who.Attributes[d.kind.ChoiceAttribute()], factor.Declined)))
+	return r.WriteOK(fmt.Appendf(r.Buf[:0], `{"result":%t}`, slices.Contains(who.Attributes[d.kind.ChoiceAttribute()], factor.Declined)))
 }
 
 // optOut has a user do without such a device, or not.
@@ -316,7 +316,7 @@ func (c Config) optOut(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	return r.Answer(append(r.Buf[:0], `{}`...))
+	return r.WriteOK(append(r.Buf[:0], `{}`...))
 }
 
 // resetDevices removes all devices of a kind.
@@ -332,5 +332,5 @@ func (c Config) resetDevices(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	return r.Answer(append(r.Buf[:0], `{"result":true}`...))
+	return r.WriteOK(append(r.Buf[:0], `{"result":true}`...))
 }

@@ -67,7 +67,7 @@ func TestDevices(t *testing.T) {
 		{"bound devices", "GET", "2fa/binding?_queryFilter=true", "", 200, listOf(tablet)},
 		{"remembered devices", "GET", "profile?_queryFilter=true", "", 200, listOf(laptop)},
 		{"one", "GET", "2fa/webauthn/w1", "", 200, phone},
-		{"nobody's", "GET", "2fa/webauthn/w3", "", 404, apitest.Missing},
+		{"nobody's", "GET", "2fa/webauthn/w3", "", 404, apitest.NotFound},
 		{"a kind that is none", "GET", "2fa/pager?_queryFilter=true", "", 404, `{"code":404,"reason":"Not Found","message":"Resource 'bjensen/devices/2fa/pager' not found"}`},
 		{"rename", "PUT", "2fa/webauthn/w1", `{"deviceName":" Old\n phone ","key":null,"uuid":"w9","recoveryCodes":["mine"]}`, 200, strings.Replace(phone, "Phone", "Old phone", 1)},
 		{"rename a profile", "PUT", "profile/p1", `{"alias":"Work"}`, 200, strings.Replace(laptop, "Laptop", "Work", 1)},
@@ -81,23 +81,23 @@ func TestDevices(t *testing.T) {
 		{"opt out of bound devices", "POST", "2fa/binding?_action=skip", `{"value":true}`, 501, `{"code":501,"reason":"Not Implemented","message":"Users cannot opt out of this type of device"}`},
 		{"codes for a bound device", "POST", "2fa/binding/b1?_action=recoveryCodes", "", 501, `{"code":501,"reason":"Not Implemented","message":"These devices have no recovery codes"}`},
 		{"remove", "DELETE", "2fa/webauthn/w2", "{}", 200, key},
-		{"again", "DELETE", "2fa/webauthn/w2", "", 404, apitest.Missing},
+		{"again", "DELETE", "2fa/webauthn/w2", "", 404, apitest.NotFound},
 		{"one is left", "GET", "2fa/webauthn?_queryFilter=true", "", 200, listOf(strings.Replace(phone, "Phone", "Old phone", 1))},
 		{"remove all", "POST", "2fa/oath?_action=reset", "{}", 200, `{"result":true}`},
 		{"all gone", "GET", "2fa/oath?_queryFilter=true", "", 200, listOf()},
 		{"and in again", "POST", "2fa/oath?_action=check", "", 200, `{"result":false}`},
 		{"forget a device", "DELETE", "profile/p1", "", 200, strings.Replace(laptop, "Laptop", "Work", 1)},
 	} {
-		r.Want(s.name, apitest.Asked{Method: s.method, Path: devicesPath + s.path, Body: s.body, Version: "1.0", Cookie: token}, s.status, s.want)
+		r.Expect(s.name, apitest.Request{Method: s.method, Path: devicesPath + s.path, Body: s.body, Version: "1.0", Cookie: token}, s.status, s.want)
 	}
 	const kept = `{"createdDate":1000,"credentialId":"AQ","deviceName":"Old phone","key":{"kty":"EC","alg":"ES256","x":"secret"},"later":[1],"recoveryCodes":["hash1","used hash2","code hash3"],"signCount":3,"uuid":"w1"}`
 	if got := r.Users.All["/alpha"]["bjensen"].Attributes["webauthnDeviceProfiles"]; len(got) != 2 || got[0] != "sealed by AM" || got[1] != kept {
 		t.Errorf("stored are %q", got)
 	}
 	other, _ := r.Login("/alpha", "scarter")
-	r.Want("somebody else's", apitest.Asked{Method: "GET", Path: devicesPath + "2fa/webauthn?_queryFilter=true", Cookie: other}, 403, apitest.Lacks("reader", "in the realm /alpha"))
-	r.Want("a stranger", apitest.Asked{Method: "DELETE", Path: devicesPath + "2fa/webauthn/w1"}, 401, apitest.AccessDenied)
-	if w := r.Ask(apitest.Asked{Method: "DELETE", Path: devicesPath + "2fa/webauthn/w1", Header: apitest.Bearer(apitest.OperatorToken)}); w.Code != 200 || w.Header().Get("Cache-Control") != "no-store" {
+	r.Expect("somebody else's", apitest.Request{Method: "GET", Path: devicesPath + "2fa/webauthn?_queryFilter=true", Cookie: other}, 403, apitest.MissingRoleBody("reader", "in the realm /alpha"))
+	r.Expect("a stranger", apitest.Request{Method: "DELETE", Path: devicesPath + "2fa/webauthn/w1"}, 401, apitest.AccessDenied)
+	if w := r.Do(apitest.Request{Method: "DELETE", Path: devicesPath + "2fa/webauthn/w1", Header: apitest.Bearer(apitest.OperatorToken)}); w.Code != 200 || w.Header().Get("Cache-Control") != "no-store" {
 		t.Errorf("by the operator: %d %s", w.Code, w.Header())
 	}
 }
@@ -106,7 +106,7 @@ func TestDevices(t *testing.T) {
 func TestRecoveryCodes(t *testing.T) {
 	r := withDevices(t)
 	token, _ := r.Login("/alpha", "bjensen", apitest.WithSecondFactor)
-	w := r.Ask(apitest.Asked{Path: devicesPath + "2fa/webauthn/w1?_action=recoveryCodes", Cookie: token})
+	w := r.Do(apitest.Request{Path: devicesPath + "2fa/webauthn/w1?_action=recoveryCodes", Cookie: token})
 	var answer wire.RecoveryCodes
 	if err := json.Unmarshal(w.Body.Bytes(), &answer); err != nil || w.Code != 200 || len(answer.Codes) != 10 {
 		t.Fatalf("%d %s", w.Code, w.Body)
@@ -128,7 +128,7 @@ func TestRecoveryCodes(t *testing.T) {
 	if _, err := r.Users.UpdateIdentity(t.Context(), "/alpha", "bjensen", change); err != nil {
 		t.Fatal(err)
 	}
-	w = r.Ask(apitest.Asked{Method: "GET", Path: devicesPath + "2fa/webauthn/w1", Cookie: token})
+	w = r.Do(apitest.Request{Method: "GET", Path: devicesPath + "2fa/webauthn/w1", Cookie: token})
 	if !strings.Contains(w.Body.String(), `"recoveryCodesLeft":9`) || strings.Contains(w.Body.String(), answer.Codes[4]) {
 		t.Errorf("after one was used: %s", w.Body)
 	}
@@ -165,7 +165,7 @@ func TestDevicesAtOnce(t *testing.T) {
 	}
 	store.first = []identity.Change{added, identity.SetAttributes{Attributes: map[string][]string{"sn": {"J"}}}}
 	token, _ := r.Login("/alpha", "bjensen", apitest.WithSecondFactor)
-	if w := r.Ask(apitest.Asked{Method: "DELETE", Path: devicesPath + "2fa/webauthn/w1", Cookie: token}); w.Code != 200 {
+	if w := r.Do(apitest.Request{Method: "DELETE", Path: devicesPath + "2fa/webauthn/w1", Cookie: token}); w.Code != 200 {
 		t.Fatalf("%d %s", w.Code, w.Body)
 	}
 	who := r.Users.All["/alpha"]["bjensen"]
@@ -191,7 +191,7 @@ func TestFreshLogin(t *testing.T) {
 	remembered, _ := r.Login("/alpha", "bjensen", byCookie)
 	byPassword, _ := r.Login("/alpha", "bjensen", apitest.WithPassword)
 	unrecorded, _ := r.Login("/alpha", "bjensen")
-	matters := []apitest.Asked{
+	matters := []apitest.Request{
 		{Path: devicesPath + "2fa/webauthn/w1?_action=recoveryCodes"},
 		{Path: devicesPath + "2fa/oath?_action=skip", Body: `{"value":true}`},
 		{Method: "DELETE", Path: devicesPath + "2fa/webauthn/w1"},
@@ -201,7 +201,7 @@ func TestFreshLogin(t *testing.T) {
 		t.Helper()
 		for _, a := range matters {
 			a.Cookie = with
-			if w := r.Ask(a); w.Code != status || body != "" && w.Body.String() != body {
+			if w := r.Do(a); w.Code != status || body != "" && w.Body.String() != body {
 				t.Errorf("%s, %s %s: %d %s", name, a.Method, a.Path, w.Code, w.Body)
 			}
 		}
@@ -211,7 +211,7 @@ func TestFreshLogin(t *testing.T) {
 	ask("in a session of release 0.3.0", unrecorded, http.StatusForbidden, weakLogin)
 	r.Now = own.Created.Add(15 * time.Minute)
 	ask("a quarter of an hour later", token, http.StatusForbidden, weakLogin)
-	r.Want("a new name", apitest.Asked{Method: "PUT", Path: devicesPath + "2fa/webauthn/w1", Body: `{"deviceName":"Phone"}`, Cookie: token}, 200,
+	r.Expect("a new name", apitest.Request{Method: "PUT", Path: devicesPath + "2fa/webauthn/w1", Body: `{"deviceName":"Phone"}`, Cookie: token}, 200,
 		`{"_id":"w1","_rev":"#","createdDate":1000,"credentialId":"AQ","deviceName":"Phone","lastAccessDate":0,"recoveryCodesLeft":1,"uuid":"w1"}`)
 	r.Now = own.Created.Add(15*time.Minute - time.Second)
 	ask("in time", token, http.StatusOK, "")
@@ -244,7 +244,7 @@ func TestSecretsOfAppsAreKept(t *testing.T) {
 	r := withDevices(t)
 	ask := func(method, path, body string) string {
 		t.Helper()
-		w := r.Ask(apitest.Asked{Method: method, Path: "/realms/root/realms/alpha/users" + path, Body: body, Version: "4.0", Header: apitest.Bearer(apitest.OperatorToken)})
+		w := r.Do(apitest.Request{Method: method, Path: "/realms/root/realms/alpha/users" + path, Body: body, Version: "4.0", Header: apitest.Bearer(apitest.OperatorToken)})
 		if w.Code != http.StatusOK {
 			t.Fatalf("%s %s: %d %s", method, path, w.Code, w.Body)
 		}
@@ -271,14 +271,14 @@ func TestChangesInAMixedCluster(t *testing.T) {
 	mixed := true
 	r := withDevices(t, func(c *apitest.Config) { c.API.MixedCluster = func() bool { return mixed } })
 	token, own := r.Login("/alpha", "bjensen")
-	remove := func(id string) apitest.Asked {
-		return apitest.Asked{Method: "DELETE", Path: devicesPath + "2fa/webauthn/" + id, Cookie: token}
+	remove := func(id string) apitest.Request {
+		return apitest.Request{Method: "DELETE", Path: devicesPath + "2fa/webauthn/" + id, Cookie: token}
 	}
-	if w := r.Ask(remove("w2")); w.Code != http.StatusOK {
+	if w := r.Do(remove("w2")); w.Code != http.StatusOK {
 		t.Errorf("during the upgrade: %d %s", w.Code, w.Body)
 	}
 	mixed = false
-	r.Want("after the upgrade", remove("w1"), http.StatusForbidden, weakLogin)
+	r.Expect("after the upgrade", remove("w1"), http.StatusForbidden, weakLogin)
 	mixed, r.Now = true, own.Created.Add(15*time.Minute)
-	r.Want("with an old login", remove("w1"), http.StatusForbidden, staleLogin)
+	r.Expect("with an old login", remove("w1"), http.StatusForbidden, staleLogin)
 }

@@ -37,8 +37,8 @@ func (c Config) exportAll(r *api.Request) error {
 	if err != nil {
 		return api.Error{Status: http.StatusServiceUnavailable, Message: "Too many streaming responses in progress: try again later", RetryAfter: 10 * time.Second}
 	}
-	c.Exported(r.By, r.TransactionID(), r.Realm, secrets)
-	api.BeginLines(r)
+	c.Exported(r.CallerID, r.TransactionID(), r.Realm, secrets)
+	api.BeginNDJSON(r)
 	out := http.NewResponseController(r.Writer)
 	lines, size := []byte(nil), exportPage
 	for {

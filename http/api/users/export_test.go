@@ -34,12 +34,12 @@ func TestExportIsImported(t *testing.T) {
 	}
 	r.Users.All[realm.Root] = was
 	operator := apitest.Bearer(apitest.OperatorToken)
-	w := r.Ask(apitest.Asked{Path: "/users?_action=export", Header: operator})
+	w := r.Do(apitest.Request{Path: "/users?_action=export", Header: operator})
 	lines := strings.Split(strings.TrimSuffix(w.Body.String(), "\n"), "\n")
 	if w.Code != 200 || w.Header().Get("Content-Type") != "application/x-ndjson" || len(lines) != len(was) || !strings.Contains(lines[2499], "User2499") {
 		t.Fatalf("%d %v: %d lines, the last %s", w.Code, w.Header(), len(lines), lines[len(lines)-1])
 	}
-	r.Ask(apitest.Asked{Path: "/realms/root/realms/alpha/users?_action=import", Body: w.Body.String(), Header: operator})
+	r.Do(apitest.Request{Path: "/realms/root/realms/alpha/users?_action=import", Body: w.Body.String(), Header: operator})
 	for key, want := range was {
 		got := r.Users.All["/alpha"][key]
 		if want.Admin {
@@ -52,7 +52,7 @@ func TestExportIsImported(t *testing.T) {
 		}
 	}
 
-	plain := r.Ask(apitest.Asked{Path: "/users?_action=export&secrets=false", Header: operator}).Body.String()
+	plain := r.Do(apitest.Request{Path: "/users?_action=export&secrets=false", Header: operator}).Body.String()
 	if strings.Contains(plain, "_hash") || strings.Contains(plain, "sharedSecret") || strings.Contains(plain, "Rex") || strings.Count(plain, "\n") != len(was) {
 		t.Errorf("without secrets: %.300s", plain)
 	}
@@ -73,13 +73,13 @@ func TestExportRefusesAndNames(t *testing.T) {
 	const path = "/realms/root/realms/alpha/users?_action=export"
 	for _, role := range []string{"", "reader", "support"} {
 		who["bjensen"] = identity.Identity{Realm: "/alpha", Name: "bjensen", Attributes: map[string][]string{"sojournRole": {role}}}
-		if w := r.Ask(apitest.Asked{Path: path, Cookie: token}); w.Code != 403 || len(r.Users.Exports) > 0 {
+		if w := r.Do(apitest.Request{Path: path, Cookie: token}); w.Code != 403 || len(r.Users.Exports) > 0 {
 			t.Errorf("role %q: %d %s", role, w.Code, w.Body)
 		}
 	}
 	who["bjensen"] = identity.Identity{Realm: "/alpha", Name: "bjensen", RealmAdmin: true, Attributes: map[string][]string{"objectClass": {"x"}, "_x": {"y"}}}
-	r.Want("an administrator", apitest.Asked{Path: path, Cookie: token}, 200, `{"_admin":true,"_left":["_x","objectClass"],"entryUUID":["d5c7d9be-9ce8-5a03-a8f0-ba0a2c9761e6"],"inetUserStatus":"Active","username":"bjensen"}`+"\n")
-	if w := r.Ask(apitest.Asked{Path: "/users?_action=export", Cookie: token}); w.Code != 403 {
+	r.Expect("an administrator", apitest.Request{Path: path, Cookie: token}, 200, `{"_admin":true,"_left":["_x","objectClass"],"entryUUID":["d5c7d9be-9ce8-5a03-a8f0-ba0a2c9761e6"],"inetUserStatus":"Active","username":"bjensen"}`+"\n")
+	if w := r.Do(apitest.Request{Path: "/users?_action=export", Cookie: token}); w.Code != 403 {
 		t.Errorf("the realm above: %d", w.Code)
 	}
 }

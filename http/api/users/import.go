@@ -62,7 +62,7 @@ func (c Config) importAll(r *api.Request) error {
 		return api.BodyError(err)
 	}
 	slices.SortFunc(in.report.Errors, func(a, b wire.ImportError) int { return a.Line - b.Line })
-	return api.AnswerJSON(r, in.report)
+	return api.WriteJSON(r, in.report)
 }
 
 type importer struct {
@@ -108,8 +108,8 @@ func (in *importer) reason(err error) string {
 	if syntax, ok := errors.AsType[*wire.SyntaxError](err); ok {
 		return syntax.Error()
 	}
-	told, _ := in.r.Explain(err)
-	return cmp.Or(told.Message, api.Reason(told.Status))
+	told, _ := in.r.ToAPIError(err)
+	return cmp.Or(told.Message, api.ReasonPhrase(told.Status))
 }
 
 func (in *importer) store(ctx context.Context, line []byte) (created bool, err error) {
@@ -217,7 +217,7 @@ func (in *importer) change(ctx context.Context, found identity.Identity, u wire.
 	}
 	switch {
 	case edit.Status == identity.Inactive:
-		return in.Sessions.EndForDisabledAccount(in.r.Acting(ctx), cause(in.r), in.r.Realm, found.Name)
+		return in.Sessions.EndForDisabledAccount(in.r.AuditContext(ctx), cause(in.r), in.r.Realm, found.Name)
 	case edit.Hash != "", edit.Admin != nil && !*edit.Admin:
 		return in.expel(ctx, in.r, found.Name)
 	}

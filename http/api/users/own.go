@@ -67,7 +67,7 @@ func (c Config) read(r *api.Request) error {
 	}
 	u := showUser(r, own(r, found))
 	u.NoPassword = !found.HasPassword()
-	return api.Written(r, api.AppendSelected(r, nil, wire.AppendUser(nil, u)), u.Rev, false, "")
+	return api.WriteSaved(r, api.AppendSelectedFields(r, nil, wire.AppendUser(nil, u)), u.Rev, false, "")
 }
 
 // own is a user as that one sees the own profile: a session that was stolen must not tell by
@@ -87,14 +87,14 @@ const (
 // changeOwn changes the own profile, as far as the realm lets its users do that. Clients send a
 // whole profile back, so what is as it was is no change.
 func (c Config) changeOwn(r *api.Request, wanted func(now identity.Identity) (wire.User, error)) error {
-	p, err := api.Precondition(r)
+	p, err := api.ParsePrecondition(r)
 	if err != nil {
 		return err
 	}
 	var after identity.Identity
 	err = c.edit(r, realm.Administrator, func(who identity.Identity) (map[string][]string, error) {
 		after = own(r, who)
-		if !api.Matches(p, showUser(r, after).Rev) {
+		if !api.MatchesRevision(p, showUser(r, after).Rev) {
 			return nil, realm.ErrConflict
 		}
 		u, err := wanted(after)
@@ -122,7 +122,7 @@ func mayChange(r *api.Request, now identity.Identity, u wire.User, changed map[s
 	case u.Password != "" || u.Hash != "":
 		return api.Error{Status: http.StatusForbidden, Message: "Use _action=changePassword to change your own password"}
 	case u.Status != "" && u.Status != shown.Status, u.Admin != nil && *u.Admin != *shown.Admin:
-		return api.Lacks(realm.Administrator, r.Realm)
+		return api.MissingRole(realm.Administrator, r.Realm)
 	}
 	for _, name := range slices.Sorted(maps.Keys(changed)) {
 		if !r.Settings.Account.AllowsEdit(name) {

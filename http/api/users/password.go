@@ -70,9 +70,9 @@ func (c Config) changePassword(r *api.Request) error {
 // answerToken tells the holder of a session of the token that takes the place of the old one, if any.
 func answerToken(r *api.Request, token session.TokenID) error {
 	if token == "" {
-		return r.Answer(append(r.Buf[:0], `{}`...))
+		return r.WriteOK(append(r.Buf[:0], `{}`...))
 	}
-	return r.Answer(append(wire.AppendString(append(r.Buf[:0], `{"tokenId":`...), string(token)), '}'))
+	return r.WriteOK(append(wire.AppendString(append(r.Buf[:0], `{"tokenId":`...), string(token)), '}'))
 }
 
 // replace stores the new password of who knows the old one. A wrong one is a guess, and
@@ -104,7 +104,7 @@ func (c Config) logoutOthers(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	if name, err = api.UserCalled(r.Context(), c.Store, r.Realm, name); err != nil {
+	if name, err = api.ResolveUsername(r.Context(), c.Store, r.Realm, name); err != nil {
 		return err
 	}
 	own, err := callerSession(r)
@@ -115,7 +115,7 @@ func (c Config) logoutOthers(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	if err := c.Editor.RevokeAll(r.Acting(r.Context()), r.Realm, name, by); err != nil {
+	if err := c.Editor.RevokeAll(r.AuditContext(r.Context()), r.Realm, name, by); err != nil {
 		return err
 	}
 	token, err := c.renewSession(r, own, name)
@@ -127,16 +127,16 @@ func (c Config) logoutOthers(r *api.Request) error {
 
 // callerSession returns the request's session, or the zero Session for the operator's token.
 func callerSession(r *api.Request) (session.Session, error) {
-	if r.By == api.ByOperator {
+	if r.CallerID == api.OperatorID {
 		return session.Session{}, nil
 	}
-	return r.Caller()
+	return r.CallerSession()
 }
 
 // renewSession issues a new token for the caller's client-side session, if it has just ended with the
 // named user's others. It returns an empty token otherwise.
 func (c Config) renewSession(r *api.Request, own session.Session, name string) (token session.TokenID, err error) {
-	if !own.ClientSide || !api.IsOf(own, session.Principal{Realm: r.Realm, Username: name}) {
+	if !own.ClientSide || !api.IsSessionOf(own, session.Principal{Realm: r.Realm, Username: name}) {
 		return "", nil
 	}
 	if token, err = c.Sessions.ReissueToken(r.Context(), own); err != nil {

@@ -16,7 +16,7 @@ import (
 // patch changes what a list of operations names. When somebody was faster it is done again, on
 // what is stored then.
 func (c Config) patch(r *api.Request) error {
-	p, err := api.Precondition(r)
+	p, err := api.ParsePrecondition(r)
 	if err != nil {
 		return err
 	}
@@ -40,7 +40,7 @@ func (c Config) patch(r *api.Request) error {
 		if err != nil {
 			return err
 		}
-		if !api.Matches(p, showUser(r, found).Rev) {
+		if !api.MatchesRevision(p, showUser(r, found).Rev) {
 			return realm.ErrConflict
 		}
 		u, err := patchedUser(operations, found)

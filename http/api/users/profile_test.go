@@ -41,13 +41,13 @@ func TestOwnProfile(t *testing.T) {
 	elsewhere, _ := r.Login("/", "bjensen")
 	admin, _ := r.Login("/", "amadmin", apitest.AsAdmin)
 	const own = `{"_id":"bjensen","_rev":"#","realm":"/alpha","username":"bjensen","mail":["bjensen@example.com"],"inetUserStatus":["Active"]}`
-	r.Want("the own", apitest.Asked{Method: "GET", Path: path + "bjensen", Cookie: token}, 200, own)
-	r.Want("in other letters", apitest.Asked{Method: "GET", Path: path + "BJensen", Cookie: token}, 200, own)
-	r.Want("another's", apitest.Asked{Method: "GET", Path: path + "scarter", Cookie: token}, 403, apitest.Lacks("reader", "in the realm /alpha"))
-	r.Want("nobody's", apitest.Asked{Method: "GET", Path: path + "nobody", Cookie: token}, 403, apitest.Lacks("reader", "in the realm /alpha"))
-	r.Want("of the same name in another realm", apitest.Asked{Method: "GET", Path: path + "bjensen", Cookie: elsewhere}, 403, apitest.Lacks("reader", "in the realm /alpha"))
-	r.Want("by a stranger", apitest.Asked{Method: "GET", Path: path + "bjensen"}, 401, apitest.AccessDenied)
-	if w := r.Ask(apitest.Asked{Method: "GET", Path: path + "scarter", Cookie: admin}); w.Code != 200 {
+	r.Expect("the own", apitest.Request{Method: "GET", Path: path + "bjensen", Cookie: token}, 200, own)
+	r.Expect("in other letters", apitest.Request{Method: "GET", Path: path + "BJensen", Cookie: token}, 200, own)
+	r.Expect("another's", apitest.Request{Method: "GET", Path: path + "scarter", Cookie: token}, 403, apitest.MissingRoleBody("reader", "in the realm /alpha"))
+	r.Expect("nobody's", apitest.Request{Method: "GET", Path: path + "nobody", Cookie: token}, 403, apitest.MissingRoleBody("reader", "in the realm /alpha"))
+	r.Expect("of the same name in another realm", apitest.Request{Method: "GET", Path: path + "bjensen", Cookie: elsewhere}, 403, apitest.MissingRoleBody("reader", "in the realm /alpha"))
+	r.Expect("by a stranger", apitest.Request{Method: "GET", Path: path + "bjensen"}, 401, apitest.AccessDenied)
+	if w := r.Do(apitest.Request{Method: "GET", Path: path + "scarter", Cookie: admin}); w.Code != 200 {
 		t.Errorf("by an administrator: %d", w.Code)
 	}
 	r = apitest.New(t, func(c *apitest.Config) {
@@ -57,10 +57,10 @@ func TestOwnProfile(t *testing.T) {
 		}}
 	})
 	token, _ = r.Login("/alpha", "bjensen")
-	r.Want("in a directory", apitest.Asked{Method: "GET", Path: path + "bjensen", Cookie: token}, 200,
+	r.Expect("in a directory", apitest.Request{Method: "GET", Path: path + "bjensen", Cookie: token}, 200,
 		`{"_id":"bjensen","_rev":"#","realm":"/alpha","username":"bjensen","cn":["B"],"inetUserStatus":["Active"]}`)
 	token, _ = r.Login("/alpha", "dora")
-	r.Want("without a password", apitest.Asked{Method: "GET", Path: path + "dora", Cookie: token}, 200,
+	r.Expect("without a password", apitest.Request{Method: "GET", Path: path + "dora", Cookie: token}, 200,
 		`{"_id":"dora","_rev":"#","realm":"/alpha","username":"dora","_noPassword":true,"inetUserStatus":["Active"]}`)
 }
 
@@ -94,8 +94,8 @@ func TestChangeOwnProfile(t *testing.T) {
 		},
 		{"nothing", "PUT", `{}`, nil, 200, shown(`"givenName":["Barbara"],"mail":["b@example.com"],"sn":["Jensen"]`)},
 		{"what is not theirs", "PUT", `{"sn":"X","mail":"x@example.com"}`, nil, 403, refused("Only an administrator can change mail")},
-		{"the status", "PUT", `{"inetUserStatus":"Inactive"}`, nil, 403, apitest.Lacks("administrator", "in the realm /alpha")},
-		{"the right to administer", "PUT", `{"_admin":true}`, nil, 403, apitest.Lacks("administrator", "in the realm /alpha")},
+		{"the status", "PUT", `{"inetUserStatus":"Inactive"}`, nil, 403, apitest.MissingRoleBody("administrator", "in the realm /alpha")},
+		{"the right to administer", "PUT", `{"_admin":true}`, nil, 403, apitest.MissingRoleBody("administrator", "in the realm /alpha")},
 		{"the password", "PUT", `{"userpassword":"Correct-Horse-7"}`, nil, 403, refused("Use _action=changePassword to change your own password")},
 		{"a hash", "PUT", `{"_hash":"x"}`, nil, 403, refused("Use _action=changePassword to change your own password")},
 		{"by what one logs in", "PUT", `{"kbaInfo":"x"}`, nil, 403, refused("Only an administrator can change kbaInfo")},
@@ -107,19 +107,19 @@ func TestChangeOwnProfile(t *testing.T) {
 		},
 		{"a patch of what is not theirs", "PATCH", `[{"operation":"replace","field":"/mail","value":"x"}]`, nil, 403, refused("Only an administrator can change mail")},
 	} {
-		r.Want(s.name, apitest.Asked{Method: s.method, Path: path, Body: s.body, Header: s.header, Cookie: token}, s.status, s.want)
+		r.Expect(s.name, apitest.Request{Method: s.method, Path: path, Body: s.body, Header: s.header, Cookie: token}, s.status, s.want)
 		role := "administrator"
 		if s.body == "{}" {
 			role = "support"
 		}
-		r.Want(s.name+", by another", apitest.Asked{Method: s.method, Path: path, Body: s.body, Header: s.header, Cookie: other}, 403, apitest.Lacks(role, "in the realm /alpha"))
+		r.Expect(s.name+", by another", apitest.Request{Method: s.method, Path: path, Body: s.body, Header: s.header, Cookie: other}, 403, apitest.MissingRoleBody(role, "in the realm /alpha"))
 	}
 	if now := r.Users.All["/alpha"]["bjensen"]; now.Hash != who.Hash || now.Attributes["kbaInfo"][0] != "secret" {
 		t.Errorf("stored is %+v", now)
 	}
 	r.Now = r.Now.Add(20 * time.Minute)
-	r.Want("a phone, long after the login", apitest.Asked{Method: "PUT", Path: path, Body: `{"telephoneNumber":"3"}`, Cookie: token}, 403, staleLogin)
-	r.Want("a name, long after the login", apitest.Asked{Method: "PUT", Path: path, Body: `{"sn":"Jensen"}`, Cookie: token}, 200,
+	r.Expect("a phone, long after the login", apitest.Request{Method: "PUT", Path: path, Body: `{"telephoneNumber":"3"}`, Cookie: token}, 403, staleLogin)
+	r.Expect("a name, long after the login", apitest.Request{Method: "PUT", Path: path, Body: `{"sn":"Jensen"}`, Cookie: token}, 200,
 		shown(`"mail":["b@example.com"],"sn":["Jensen"],"telephoneNumber":["1","2"]`))
 }
 
@@ -141,25 +141,25 @@ func TestPatch(t *testing.T) {
 		{"nested", `{"operation":"replace","field":"/preferences/updates","value":true}`, `"mail":["y","z"],"preferences/updates":["true"],"sn":["C"]`},
 		{"replace by nothing", `{"operation":"replace","field":"/preferences/updates","value":null}`, `"mail":["y","z"],"sn":["C"]`},
 	} {
-		r.Want(s.name, apitest.Asked{Method: "PATCH", Path: "/users/bob", Body: "[" + s.patch + "]", Header: apitest.Bearer(apitest.OperatorToken)}, 200,
+		r.Expect(s.name, apitest.Request{Method: "PATCH", Path: "/users/bob", Body: "[" + s.patch + "]", Header: apitest.Bearer(apitest.OperatorToken)}, 200,
 			`{"_id":"bob","_rev":"#","realm":"/","username":"bob",`+s.want+`,"inetUserStatus":["Active"]}`)
 	}
 	for _, patch := range []string{
 		`{"operation":"replace","field":"/sn","value":"X"}`, `[{"operation":"increment","field":"/sn","value":1}]`, `[{"op":"remove","path":"/mail/7"}]`,
 		`[{"op":"replace","path":"","value":"x"}]`, `[{"op":"replace","path":"/sn","value":{"a":1}}]`, `[{"op":"test","path":"/sn","value":"C"}]`, ``,
 	} {
-		if w := r.Ask(apitest.Asked{Method: "PATCH", Path: "/users/bob", Body: patch, Header: apitest.Bearer(apitest.OperatorToken)}); w.Code != 400 {
+		if w := r.Do(apitest.Request{Method: "PATCH", Path: "/users/bob", Body: patch, Header: apitest.Bearer(apitest.OperatorToken)}); w.Code != 400 {
 			t.Errorf("%s: %d %s", patch, w.Code, w.Body)
 		}
 	}
-	w := r.Ask(apitest.Asked{
+	w := r.Do(apitest.Request{
 		Method: "PATCH", Path: "/users/bob", Header: apitest.Bearer(apitest.OperatorToken),
 		Body: `[{"operation":"replace","field":"/password","value":"Ch4ng31t"},{"operation":"replace","field":"/inetUserStatus","value":"Inactive"}]`,
 	})
 	if now := r.Users.All["/"]["bob"]; w.Code != 200 || string(now.Hash) != "hash of Ch4ng31t" || now.Status != identity.Inactive || len(now.Attributes["password"]) > 0 {
 		t.Errorf("%d %s, stored is %+v", w.Code, w.Body, now)
 	}
-	r.Want("nobody", apitest.Asked{Method: "PATCH", Path: "/users/eve", Body: `[]`, Header: apitest.Bearer(apitest.OperatorToken)}, 404, apitest.Missing)
+	r.Expect("nobody", apitest.Request{Method: "PATCH", Path: "/users/eve", Body: `[]`, Header: apitest.Bearer(apitest.OperatorToken)}, 404, apitest.NotFound)
 }
 
 // Where the realm lets them, people delete their accounts, and nobody is signed in then.
@@ -170,13 +170,13 @@ func TestDeleteOwnAccount(t *testing.T) {
 		t.Fatal(err)
 	}
 	token, _ := r.Login("/alpha", "bjensen")
-	remove := apitest.Asked{Method: "DELETE", Path: "/realms/root/realms/alpha/users/bjensen", Cookie: token}
-	r.Want("by default", remove, 403, `{"code":403,"reason":"Forbidden","message":"Only an administrator can delete this account"}`)
+	remove := apitest.Request{Method: "DELETE", Path: "/realms/root/realms/alpha/users/bjensen", Cookie: token}
+	r.Expect("by default", remove, 403, `{"code":403,"reason":"Forbidden","message":"Only an administrator can delete this account"}`)
 	settings.Account.Deletable = true
 	r.Now = r.Now.Add(20 * time.Minute)
-	r.Want("long after the login", remove, 403, staleLogin)
+	r.Expect("long after the login", remove, 403, staleLogin)
 	r.Now = apitest.Noon
-	w := r.Ask(remove)
+	w := r.Do(remove)
 	if _, there := r.Users.All["/alpha"]["bjensen"]; w.Code != 200 || there || len(r.Store.All) != 0 || !strings.Contains(w.Header().Get("Set-Cookie"), "iPlanetDirectoryPro=LOGOUT") {
 		t.Errorf("%d %s %v, it is there: %t", w.Code, w.Body, w.Header(), there)
 	}

@@ -31,7 +31,7 @@ func (c Config) listProviders(r *api.Request) error {
 			bodies = append(bodies, body)
 		}
 	}
-	return api.AnswerList(r, bodies)
+	return api.WriteList(r, bodies)
 }
 
 // unlinkProvider has nobody at a provider be a user any more.
@@ -62,5 +62,5 @@ func (c Config) unlinkProvider(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	return r.Answer(body)
+	return r.WriteOK(body)
 }

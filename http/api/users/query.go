@@ -36,7 +36,7 @@ func showUser(r *api.Request, i identity.Identity) wire.User {
 
 func answerUser(r *api.Request, i identity.Identity, made bool, id string) error {
 	u := showUser(r, i)
-	return api.Written(r, api.AppendSelected(r, nil, wire.AppendUser(nil, u)), u.Rev, made, id)
+	return api.WriteSaved(r, api.AppendSelectedFields(r, nil, wire.AppendUser(nil, u)), u.Rev, made, id)
 }
 
 // answerUserWithLocks responds with a user and the locks of the user's one-time codes. The locks are
@@ -51,12 +51,12 @@ func (c Config) answerUserWithLocks(r *api.Request, who identity.Identity) error
 	for authenticator, until := range locks {
 		u.CodeLocks[string(authenticator)] = until.UTC().Format(time.RFC3339)
 	}
-	return api.Show(r, api.AppendSelected(r, nil, wire.AppendUser(nil, u)), u.Rev)
+	return api.WriteResource(r, api.AppendSelectedFields(r, nil, wire.AppendUser(nil, u)), u.Rev)
 }
 
 // query lists users in order of their names, a page at a time.
 func (c Config) query(r *api.Request) error {
-	wanted, err := api.ReadFilter(r)
+	wanted, err := api.ParseQueryFilter(r)
 	if err != nil {
 		return err
 	}
@@ -65,11 +65,11 @@ func (c Config) query(r *api.Request) error {
 			c.Value = identity.Key(identity.StripInvisible(c.Value))
 		}
 	})
-	as, err := r.As(session.Principal{Realm: r.Realm}, realm.Reader)
+	as, err := r.AuthorizeOnUser(session.Principal{Realm: r.Realm}, realm.Reader)
 	if err != nil {
 		return err
 	}
-	size, last, err := api.ReadPage(r, maxUserPage)
+	size, last, err := api.ParsePaging(r, maxUserPage)
 	if err != nil {
 		return err
 	}
@@ -95,8 +95,8 @@ func (c Config) query(r *api.Request) error {
 			break
 		}
 	}
-	return r.Answer(wire.AppendPage(r.Buf[:0], len(found), cookie, func(b []byte, i int) []byte {
-		return api.AppendSelected(r, b, wire.AppendUser(nil, showUser(r, found[i])))
+	return r.WriteOK(wire.AppendPage(r.Buf[:0], len(found), cookie, func(b []byte, i int) []byte {
+		return api.AppendSelectedFields(r, b, wire.AppendUser(nil, showUser(r, found[i])))
 	}))
 }
 

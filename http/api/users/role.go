@@ -17,11 +17,11 @@ import (
 
 // subject is the user whom a request names, and the role by which the caller does what needs one.
 func subject(r *api.Request, needs realm.Role) (name string, as realm.Role, err error) {
-	as, err = r.As(session.Principal{Realm: r.Realm, Username: r.Path[0]}, needs)
+	as, err = r.AuthorizeOnUser(session.Principal{Realm: r.Realm, Username: r.Path[0]}, needs)
 	if err != nil || as != realm.User {
 		return r.Path[0], as, err
 	}
-	own, err := r.Caller()
+	own, err := r.CallerSession()
 	return own.Principal.Username, as, err
 }
 
@@ -69,7 +69,7 @@ func (c Config) help(r *api.Request, name string, u wire.User, p realm.Precondit
 		if err := mayHelp(r, found, u); err != nil {
 			return err
 		}
-		if !api.Matches(p, showUser(r, seen(found, realm.Support)).Rev) {
+		if !api.MatchesRevision(p, showUser(r, seen(found, realm.Support)).Rev) {
 			return realm.ErrConflict
 		}
 		if u.Password != "" {
@@ -97,13 +97,13 @@ func (c Config) help(r *api.Request, name string, u wire.User, p realm.Precondit
 func mayHelp(r *api.Request, who identity.Identity, u wire.User) error {
 	switch {
 	case who.Role(r.Settings.Roles) > realm.User:
-		return api.NotHelped(r.Realm)
+		return api.SupportNotAllowed(r.Realm)
 	case len(who.Attributes[identity.AttributeAgent]) > 0:
-		e := api.Lacks(realm.Administrator, r.Realm)
+		e := api.MissingRole(realm.Administrator, r.Realm)
 		e.Message = "This account belongs to an application. " + e.Message
 		return e
 	case u.Status != "" && who.Status == identity.Inactive && !who.LockedOut(r.Settings.Lockout):
-		e := api.Lacks(realm.Administrator, r.Realm)
+		e := api.MissingRole(realm.Administrator, r.Realm)
 		e.Message = "This account is disabled, not locked. " + e.Message
 		return e
 	}

@@ -56,7 +56,7 @@ func TestWhatSupportChanges(t *testing.T) {
 	} {
 		r, token := desk(t, identity.Identity{Hash: "hash of old", Attributes: map[string][]string{"mail": {"ann@example.com"}, "sn": {"A"}}})
 		theirs, _ := r.Login("/alpha", "ann")
-		a := r.Ask(apitest.Asked{Method: "PUT", Path: alpha + "ann", Body: body, Cookie: token, Header: map[string]string{"If-Match": "*"}})
+		a := r.Do(apitest.Request{Method: "PUT", Path: alpha + "ann", Body: body, Cookie: token, Header: map[string]string{"If-Match": "*"}})
 		if a.Code != want {
 			t.Errorf("%s: %d %s", body, a.Code, a.Body)
 		}
@@ -73,7 +73,7 @@ func TestWhatSupportChanges(t *testing.T) {
 // An agent is no person who cannot log in: applications stand behind it.
 func TestSupportLeavesAgentsAlone(t *testing.T) {
 	r, token := desk(t, identity.Identity{Hash: "hash of old", Attributes: map[string][]string{"agentType": {"WebAgent"}}})
-	a := r.Ask(apitest.Asked{Method: "PUT", Path: alpha + "ann", Body: `{"userpassword":"Spring-Horse-8","pwdReset":"TRUE"}`, Cookie: token})
+	a := r.Do(apitest.Request{Method: "PUT", Path: alpha + "ann", Body: `{"userpassword":"Spring-Horse-8","pwdReset":"TRUE"}`, Cookie: token})
 	if now := r.Users.All["/alpha"]["ann"]; a.Code != 403 || now.Hash != "hash of old" || now.MustChangePassword() {
 		t.Errorf("%d %s leaves %+v", a.Code, a.Body, now)
 	}
@@ -84,9 +84,9 @@ func TestSessionsAfterSupport(t *testing.T) {
 	const body = `{"userpassword":"Spring-Horse-8","pwdReset":"TRUE"}`
 	r, token := desk(t, identity.Identity{})
 	theirs, _ := r.Login("/alpha", "ann")
-	r.Want("asked to keep them", apitest.Asked{Method: "PUT", Path: alpha + "ann?keepSessions=true", Body: body, Cookie: token}, 403, apitest.Lacks("administrator", "in the realm /alpha"))
+	r.Expect("asked to keep them", apitest.Request{Method: "PUT", Path: alpha + "ann?keepSessions=true", Body: body, Cookie: token}, 403, apitest.MissingRoleBody("administrator", "in the realm /alpha"))
 	r.Realms["/alpha"].Passwords.KeepSessions = true
-	if w := r.Ask(apitest.Asked{Method: "PUT", Path: alpha + "ann", Body: body, Cookie: token}); w.Code != 200 {
+	if w := r.Do(apitest.Request{Method: "PUT", Path: alpha + "ann", Body: body, Cookie: token}); w.Code != 200 {
 		t.Errorf("%d %s", w.Code, w.Body)
 	}
 	if _, err := r.Store.Session(t.Context(), theirs); err != nil {
@@ -106,16 +106,16 @@ func TestSupportEndsLocks(t *testing.T) {
 		"one who has a role": {identity.Identity{Attributes: map[string][]string{identity.AttributeRole: {"reader"}}}, 403},
 	} {
 		r, token := desk(t, tt.ann)
-		w := r.Ask(apitest.Asked{Method: "PUT", Path: alpha + "ann", Body: `{"inetUserStatus":"Active"}`, Cookie: token})
+		w := r.Do(apitest.Request{Method: "PUT", Path: alpha + "ann", Body: `{"inetUserStatus":"Active"}`, Cookie: token})
 		if now := r.Users.All["/alpha"]["ann"]; w.Code != tt.want || now.Locked(r.Now) != (tt.want == 403 && tt.ann.Locked(r.Now)) {
 			t.Errorf("%s: %d %s, and left %+v", name, w.Code, w.Body, now)
 		}
 	}
 	r, token := desk(t, identity.Identity{Status: identity.Inactive, Failures: identity.Failures{Count: 5, Locks: 1}})
-	if w := r.Ask(apitest.Asked{Method: "PUT", Path: alpha + "ann", Body: `{"inetUserStatus":"Inactive"}`, Header: apitest.Bearer(apitest.OperatorToken)}); w.Code != 200 {
+	if w := r.Do(apitest.Request{Method: "PUT", Path: alpha + "ann", Body: `{"inetUserStatus":"Inactive"}`, Header: apitest.Bearer(apitest.OperatorToken)}); w.Code != 200 {
 		t.Fatalf("%d %s", w.Code, w.Body)
 	}
-	if w := r.Ask(apitest.Asked{Method: "PUT", Path: alpha + "ann", Body: `{"inetUserStatus":"Active"}`, Cookie: token}); w.Code != 403 || !strings.Contains(w.Body.String(), "disabled, not locked") {
+	if w := r.Do(apitest.Request{Method: "PUT", Path: alpha + "ann", Body: `{"inetUserStatus":"Active"}`, Cookie: token}); w.Code != 403 || !strings.Contains(w.Body.String(), "disabled, not locked") {
 		t.Errorf("locked, and then disabled: %d %s", w.Code, w.Body)
 	}
 }
@@ -129,10 +129,10 @@ func TestWhatReadersSee(t *testing.T) {
 		"deviceProfiles":     {`{"identifier":"d","alias":"Phone","location":{"latitude":51},"metadata":{"platform":{"locale":"en"}},"lastSelectedDate":1}`},
 	}}
 	r, support := desk(t, ann)
-	r.Want("a user", apitest.Asked{Method: "GET", Path: alpha + "ann", Cookie: support}, 200,
+	r.Expect("a user", apitest.Request{Method: "GET", Path: alpha + "ann", Cookie: support}, 200,
 		`{"_id":"ann","_rev":"#","realm":"/alpha","username":"ann","mail":["ann@example.com"],"inetUserStatus":["Active"]}`)
 	find := func(filter string) string {
-		return r.Ask(apitest.Asked{Method: "GET", Path: strings.TrimSuffix(alpha, "/") + "?_queryFilter=" + filter, Cookie: support}).Body.String()
+		return r.Do(apitest.Request{Method: "GET", Path: strings.TrimSuffix(alpha, "/") + "?_queryFilter=" + filter, Cookie: support}).Body.String()
 	}
 	if got := find("mail+sw+%22ann%22"); !strings.Contains(got, "ann@example.com") || strings.Contains(got, "tok-1") || strings.Contains(got, "DeviceProfiles") {
 		t.Errorf("listed: %s", got)
@@ -142,7 +142,7 @@ func TestWhatReadersSee(t *testing.T) {
 			t.Errorf("found by %s: %s", filter, got)
 		}
 	}
-	r.Want("where a device was", apitest.Asked{Method: "GET", Path: alpha + "ann/devices/profile/d", Cookie: support}, 200,
+	r.Expect("where a device was", apitest.Request{Method: "GET", Path: alpha + "ann/devices/profile/d", Cookie: support}, 200,
 		`{"_id":"d","_rev":"#","alias":"Phone","identifier":"d","lastSelectedDate":1}`)
 }
 
@@ -150,7 +150,7 @@ func TestWhatReadersSee(t *testing.T) {
 func TestRoleThatNobodyKnows(t *testing.T) {
 	r, token := desk(t, identity.Identity{})
 	r.Users.Fail = identity.ErrUnavailable
-	for _, a := range []apitest.Asked{
+	for _, a := range []apitest.Request{
 		{Method: "GET", Path: alpha + "ann"},
 		{Method: "PUT", Path: alpha + "ann", Body: `{"inetUserStatus":"Active"}`},
 		{Method: "GET", Path: strings.TrimSuffix(alpha, "/") + "?_queryFilter=true"},
@@ -158,6 +158,6 @@ func TestRoleThatNobodyKnows(t *testing.T) {
 		{Path: "/realms/root/realms/alpha/sessions?_action=logoutByUser", Body: `{"username":"ann"}`},
 	} {
 		a.Cookie = token
-		r.Want(a.Path, a, 503, apitest.Unavailable)
+		r.Expect(a.Path, a, 503, apitest.Unavailable)
 	}
 }

@@ -20,7 +20,7 @@ func (c Config) apply(r *api.Request, name string, edit account.Edit) (identity.
 			return r.RequireLogin(who, account.Requirement{Enrolled: r.ChangeRequirement().Strongest})
 		}
 	}
-	return c.Editor.Apply(r.Acting(r.Context()), r.Realm, name, edit, by)
+	return c.Editor.Apply(r.AuditContext(r.Context()), r.Realm, name, edit, by)
 }
 
 // requireStrongestLogin refuses callers who manage their own account without a recent login with its

@@ -45,7 +45,7 @@ func TestIDsAndLinksStayUnique(t *testing.T) {
 		{"PATCH", "/ann", `[{"operation":"remove","field":"/entryUUID"}]`, 200},
 	} {
 		r := rigWithIDs(t)
-		w := r.Ask(apitest.Asked{Method: tt.method, Path: "/users" + tt.path, Body: tt.body, Header: apitest.Bearer(apitest.OperatorToken)})
+		w := r.Do(apitest.Request{Method: tt.method, Path: "/users" + tt.path, Body: tt.body, Header: apitest.Bearer(apitest.OperatorToken)})
 		all := r.Users.All[realm.Root]
 		if _, created := all["eve"]; w.Code != tt.status || created != (tt.status == 201) || all["ann"].StableID() != "id-ann" || all["old"].StableID() != derived {
 			t.Errorf("%s %s %s: %d %s; the users are %v", tt.method, tt.path, tt.body, w.Code, w.Body, all)
@@ -54,7 +54,7 @@ func TestIDsAndLinksStayUnique(t *testing.T) {
 }
 
 func importLines(r *apitest.Rig, lines ...string) string {
-	return r.Ask(apitest.Asked{Path: "/users?_action=import&overwrite=true", Body: strings.Join(lines, "\n"), Header: apitest.Bearer(apitest.OperatorToken)}).Body.String()
+	return r.Do(apitest.Request{Path: "/users?_action=import&overwrite=true", Body: strings.Join(lines, "\n"), Header: apitest.Bearer(apitest.OperatorToken)}).Body.String()
 }
 
 func TestImportGivesAValueToOneUser(t *testing.T) {

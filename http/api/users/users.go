@@ -83,48 +83,48 @@ type Config struct {
 }
 
 // Mount serves users (am-contract section 4.2).
-func (c Config) Mount() (api.Table, error) {
+func (c Config) Mount() (api.RouteTable, error) {
 	if c.Store == nil || c.Editor == nil || c.Sessions == nil || c.Grants == nil || c.Client == nil || c.Rand == nil || c.Stream == nil || c.Exported == nil {
-		return api.Table{}, errors.New("users: every field is required")
+		return api.RouteTable{}, errors.New("users: every field is required")
 	}
-	return api.Table{
+	return api.RouteTable{
 		Endpoints: []api.Endpoint{{Name: "users", Versions: []string{"1.2", "2.1", "3.0", "4.0"}, Operations: []api.Operation{
-			{Method: "POST", Action: "idFromSession", Access: api.Caller, Run: idFromSession},
-			{Method: "POST", Action: "validateGoto", Access: api.Caller, Run: validateGoto},
-			{Method: "POST", Path: "{id}", Action: "changePassword", Access: api.Caller, Run: c.changePassword},
-			{Method: "POST", Path: "{id}", Action: "logoutOthers", Access: api.Caller, Run: c.logoutOthers},
+			{Method: "POST", Action: "idFromSession", Access: api.AnySession, Run: idFromSession},
+			{Method: "POST", Action: "validateGoto", Access: api.AnySession, Run: validateGoto},
+			{Method: "POST", Path: "{id}", Action: "changePassword", Access: api.AnySession, Run: c.changePassword},
+			{Method: "POST", Path: "{id}", Action: "logoutOthers", Access: api.AnySession, Run: c.logoutOthers},
 			{Method: "GET", Access: api.Reader, Run: c.query},
 			{Method: "POST", Action: "create", Access: api.Admin, Run: c.create},
 			{Method: "POST", Action: "import", Access: api.Admin, Run: c.importAll},
 			{Method: "POST", Action: "export", Access: api.Admin, Run: c.exportAll},
-			{Method: "GET", Path: "{id}", Access: api.Caller, Run: c.read},
-			{Method: "PUT", Path: "{id}", Access: api.Caller, Run: c.put},
-			{Method: "PATCH", Path: "{id}", Access: api.Caller, Run: c.patch},
-			{Method: "DELETE", Path: "{id}", Access: api.Caller, Run: c.remove},
-			{Method: "GET", Path: "{id}/oauth2/applications", Access: api.Caller, Run: c.listApplications},
-			{Method: "DELETE", Path: "{id}/oauth2/applications/{client}", Access: api.Caller, Run: c.endApplication},
-			{Method: "GET", Path: "{id}/providers", Access: api.Caller, Run: c.listProviders},
-			{Method: "DELETE", Path: "{id}/providers/{name}", Access: api.Caller, Run: c.unlinkProvider},
-			{Method: "GET", Path: "{id}/devices/2fa/{kind}", Access: api.Caller, Run: c.listDevices},
-			{Method: "POST", Path: "{id}/devices/2fa/{kind}", Action: "check", Access: api.Caller, Run: c.checkOptOut},
-			{Method: "POST", Path: "{id}/devices/2fa/{kind}", Action: "skip", Access: api.Caller, Run: c.optOut},
-			{Method: "POST", Path: "{id}/devices/2fa/{kind}", Action: "reset", Access: api.Caller, Run: c.resetDevices},
-			{Method: "GET", Path: "{id}/devices/2fa/{kind}/{uuid}", Access: api.Caller, Run: c.readDevice},
-			{Method: "PUT", Path: "{id}/devices/2fa/{kind}/{uuid}", Access: api.Caller, Run: c.renameDevice},
-			{Method: "DELETE", Path: "{id}/devices/2fa/{kind}/{uuid}", Access: api.Caller, Run: c.removeDevice},
-			{Method: "POST", Path: "{id}/devices/2fa/{kind}/{uuid}", Action: "recoveryCodes", Access: api.Caller, Run: c.recoveryCodes},
-			{Method: "GET", Path: "{id}/devices/profile", Access: api.Caller, Run: c.listDevices},
-			{Method: "GET", Path: "{id}/devices/profile/{identifier}", Access: api.Caller, Run: c.readDevice},
-			{Method: "PUT", Path: "{id}/devices/profile/{identifier}", Access: api.Caller, Run: c.renameDevice},
-			{Method: "DELETE", Path: "{id}/devices/profile/{identifier}", Access: api.Caller, Run: c.removeDevice},
+			{Method: "GET", Path: "{id}", Access: api.AnySession, Run: c.read},
+			{Method: "PUT", Path: "{id}", Access: api.AnySession, Run: c.put},
+			{Method: "PATCH", Path: "{id}", Access: api.AnySession, Run: c.patch},
+			{Method: "DELETE", Path: "{id}", Access: api.AnySession, Run: c.remove},
+			{Method: "GET", Path: "{id}/oauth2/applications", Access: api.AnySession, Run: c.listApplications},
+			{Method: "DELETE", Path: "{id}/oauth2/applications/{client}", Access: api.AnySession, Run: c.endApplication},
+			{Method: "GET", Path: "{id}/providers", Access: api.AnySession, Run: c.listProviders},
+			{Method: "DELETE", Path: "{id}/providers/{name}", Access: api.AnySession, Run: c.unlinkProvider},
+			{Method: "GET", Path: "{id}/devices/2fa/{kind}", Access: api.AnySession, Run: c.listDevices},
+			{Method: "POST", Path: "{id}/devices/2fa/{kind}", Action: "check", Access: api.AnySession, Run: c.checkOptOut},
+			{Method: "POST", Path: "{id}/devices/2fa/{kind}", Action: "skip", Access: api.AnySession, Run: c.optOut},
+			{Method: "POST", Path: "{id}/devices/2fa/{kind}", Action: "reset", Access: api.AnySession, Run: c.resetDevices},
+			{Method: "GET", Path: "{id}/devices/2fa/{kind}/{uuid}", Access: api.AnySession, Run: c.readDevice},
+			{Method: "PUT", Path: "{id}/devices/2fa/{kind}/{uuid}", Access: api.AnySession, Run: c.renameDevice},
+			{Method: "DELETE", Path: "{id}/devices/2fa/{kind}/{uuid}", Access: api.AnySession, Run: c.removeDevice},
+			{Method: "POST", Path: "{id}/devices/2fa/{kind}/{uuid}", Action: "recoveryCodes", Access: api.AnySession, Run: c.recoveryCodes},
+			{Method: "GET", Path: "{id}/devices/profile", Access: api.AnySession, Run: c.listDevices},
+			{Method: "GET", Path: "{id}/devices/profile/{identifier}", Access: api.AnySession, Run: c.readDevice},
+			{Method: "PUT", Path: "{id}/devices/profile/{identifier}", Access: api.AnySession, Run: c.renameDevice},
+			{Method: "DELETE", Path: "{id}/devices/profile/{identifier}", Access: api.AnySession, Run: c.removeDevice},
 		}}},
-		Explain: api.ExplainStored,
+		MapError: api.MapStoreError,
 	}, nil
 }
 
 // idFromSession says what a session knows of its user.
 func idFromSession(r *api.Request) error {
-	s, err := r.Caller()
+	s, err := r.CallerSession()
 	if err != nil {
 		return err
 	}
@@ -136,7 +136,7 @@ func idFromSession(r *api.Request) error {
 		FullLoginURL: s.Property("FullLoginURL"),
 	}
 	if user.SuccessURL == "" {
-		settings, err := r.SettingsOf(s.Principal.Realm)
+		settings, err := r.RealmSettings(s.Principal.Realm)
 		if err != nil {
 			return err
 		}
@@ -145,7 +145,7 @@ func idFromSession(r *api.Request) error {
 	if user.FullLoginURL == "" {
 		user.FullLoginURL = r.Base + "/XUI/?realm=" + url.QueryEscape(user.Realm)
 	}
-	return api.AnswerJSON(r, user)
+	return api.WriteJSON(r, user)
 }
 
 // validateGoto answers where a goto parameter leads: to itself when the realm
@@ -159,8 +159,8 @@ func validateGoto(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	if target == "" || !r.MayGoTo(target) {
+	if target == "" || !r.AllowsRedirect(target) {
 		target = cmp.Or(r.Settings.SuccessURL, r.Settings.Deployment.ConsolePath)
 	}
-	return r.Answer(append(wire.AppendString(append(r.Buf[:0], `{"successURL":`...), target), '}'))
+	return r.WriteOK(append(wire.AppendString(append(r.Buf[:0], `{"successURL":`...), target), '}'))
 }

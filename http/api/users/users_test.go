@@ -19,13 +19,13 @@ import (
 func TestIDFromSession(t *testing.T) {
 	r := apitest.New(t)
 	token, _ := r.Login("/alpha", "bjensen")
-	r.Want("by cookie", apitest.Asked{Path: "/realms/root/users?_action=idFromSession", Version: "3.0", Cookie: token}, 200,
+	r.Expect("by cookie", apitest.Request{Path: "/realms/root/users?_action=idFromSession", Version: "3.0", Cookie: token}, 200,
 		`{"id":"bjensen","realm":"/alpha","dn":"id=bjensen,ou=user,o=alpha,ou=services,dc=example","successURL":"/am/console","fullLoginURL":"/am/XUI/?realm=%2Falpha"}`)
-	r.Want("no session", apitest.Asked{Path: "/users?_action=idFromSession"}, 401, apitest.AccessDenied)
+	r.Expect("no session", apitest.Request{Path: "/users?_action=idFromSession"}, 401, apitest.AccessDenied)
 	for target, want := range map[string]string{
 		"https://app.example.com/": "https://app.example.com/", "https://evil.example/": "/am/console", "": "/am/console",
 	} {
-		r.Want("goto "+target, apitest.Asked{Path: "/users?_action=validateGoto", Cookie: token, Body: `{"goto":"` + target + `"}`}, 200, `{"successURL":"`+want+`"}`)
+		r.Expect("goto "+target, apitest.Request{Path: "/users?_action=validateGoto", Cookie: token, Body: `{"goto":"` + target + `"}`}, 200, `{"successURL":"`+want+`"}`)
 	}
 }
 
@@ -37,7 +37,7 @@ func TestGotoPassedOver(t *testing.T) {
 	for _, target := range []string{
 		"https://app.example.org/x", "https://APP.example.org/y?z=1", "/x", "https://app.example.com/", "//app.example.org/", "javascript:alert(1)", "https://a@app.example.org/",
 	} {
-		r.Ask(apitest.Asked{Path: "/users?_action=validateGoto", Cookie: token, Body: `{"goto":"` + target + `"}`})
+		r.Do(apitest.Request{Path: "/users?_action=validateGoto", Cookie: token, Body: `{"goto":"` + target + `"}`})
 	}
 	if said := log.String(); strings.Count(said, "\n") != 1 || !strings.Contains(said, "add it to the realm's validGotoDestinations") || !strings.Contains(said, "goto=https://app.example.org\n") {
 		t.Errorf("the log says %q", said)
@@ -48,8 +48,8 @@ func TestGotoPassedOver(t *testing.T) {
 func TestRemoveAgain(t *testing.T) {
 	r := apitest.New(t)
 	r.Login("/alpha", "bjensen")
-	again := apitest.Asked{Method: "DELETE", Path: "/realms/root/realms/alpha/users/bjensen", Header: apitest.Bearer(apitest.OperatorToken)}
-	if r.Want("again", again, 404, apitest.Missing); len(r.Store.All) > 0 {
+	again := apitest.Request{Method: "DELETE", Path: "/realms/root/realms/alpha/users/bjensen", Header: apitest.Bearer(apitest.OperatorToken)}
+	if r.Expect("again", again, 404, apitest.NotFound); len(r.Store.All) > 0 {
 		t.Error("a session of an account that is gone is valid")
 	}
 }
@@ -60,8 +60,8 @@ func TestUsers(t *testing.T) {
 		return `{"_id":"Bob","_rev":"` + rev + `","realm":"/alpha","username":"Bob",` + rest + `}`
 	}
 	r := apitest.New(t)
-	r.Steps(t, []apitest.Step{
-		{Name: "none", Method: "GET", Path: path + "/bob", Status: 404, Want: apitest.Missing},
+	r.RunSteps(t, []apitest.Step{
+		{Name: "none", Method: "GET", Path: path + "/bob", Status: 404, Want: apitest.NotFound},
 		{
 			Name: "create", Method: "POST", Path: path + "?_action=create", Body: `{"username":"Bob","userpassword":"Ch4ng31t","mail":"b@example.com","cn":["B"],"sn":null,"o":[]}`, Status: 201,
 			Location: "/am/json" + path + "/Bob", Want: shown("#", `"cn":["B"],"mail":["b@example.com"],"inetUserStatus":["Active"]`),
@@ -89,7 +89,7 @@ func TestUsers(t *testing.T) {
 		{Name: "an old revision", Method: "PUT", Path: path + "/bob", Body: `{}`, Header: map[string]string{"If-Match": `"1"`}, Status: 412},
 		{Name: "replace what is not there", Method: "PUT", Path: path + "/eve", Body: `{}`, Header: map[string]string{"If-Match": "*"}, Status: 404},
 		{Name: "delete", Method: "DELETE", Path: path + "/bob", Status: 200, Want: `{"_id":"Bob","_rev":"#","success":"true"}`},
-		{Name: "delete again", Method: "DELETE", Path: path + "/bob", Status: 404, Want: apitest.Missing},
+		{Name: "delete again", Method: "DELETE", Path: path + "/bob", Status: 404, Want: apitest.NotFound},
 	})
 }
 
@@ -97,7 +97,7 @@ func TestUsers(t *testing.T) {
 func TestNobodyKeepsProfiles(t *testing.T) {
 	r := apitest.New(t)
 	token, _ := r.Login("/", "bjensen")
-	for _, a := range []apitest.Asked{
+	for _, a := range []apitest.Request{
 		{Path: "/users?_action=create", Body: `{"username":"bjensen","userpassword":"Ch4ng31t"}`, Header: apitest.Bearer(apitest.OperatorToken)},
 		{Method: "GET", Path: "/users/bjensen", Cookie: token},
 		{Path: "/users?_action=idFromSession", Cookie: token},
@@ -105,7 +105,7 @@ func TestNobodyKeepsProfiles(t *testing.T) {
 		{Path: "/sessions?_action=getSessionInfo", Cookie: token},
 		{Method: "GET", Path: "/sessions?_queryFilter=true", Cookie: token},
 	} {
-		if w := r.Ask(a); w.Header().Get("Cache-Control") != "no-store" {
+		if w := r.Do(a); w.Header().Get("Cache-Control") != "no-store" {
 			t.Errorf("%s %s: %d, Cache-Control: %q", a.Method, a.Path, w.Code, w.Header().Get("Cache-Control"))
 		}
 	}
@@ -116,7 +116,7 @@ func TestHashesStayInside(t *testing.T) {
 	r := apitest.New(t)
 	const hash = "$2b$04$abcdefghijklmnopqrstuuV6b1k1iRTRjnJvOeEfr8dtTPKfy2nOO"
 	var told strings.Builder
-	for _, a := range []apitest.Asked{
+	for _, a := range []apitest.Request{
 		{Path: "/users?_action=create", Body: `{"username":"a","userpassword":"Ch4ng31t"}`},
 		{Path: "/users?_action=create", Body: `{"username":"b","_hash":"` + hash + `"}`},
 		{Method: "GET", Path: "/users/a"},
@@ -126,7 +126,7 @@ func TestHashesStayInside(t *testing.T) {
 		{Method: "DELETE", Path: "/users/b"},
 	} {
 		a.Header = apitest.Bearer(apitest.OperatorToken)
-		w := r.Ask(a)
+		w := r.Do(a)
 		if w.Code >= 300 {
 			t.Errorf("%s %s: %d %s", a.Method, a.Path, w.Code, w.Body)
 		}
@@ -178,7 +178,7 @@ func TestUserPages(t *testing.T) {
 		var pages []string
 		cookie := ""
 		for {
-			w := r.Ask(apitest.Asked{Method: "GET", Path: "/users?" + tt.query + "&_pagedResultsCookie=" + cookie, Header: apitest.Bearer(apitest.OperatorToken)})
+			w := r.Do(apitest.Request{Method: "GET", Path: "/users?" + tt.query + "&_pagedResultsCookie=" + cookie, Header: apitest.Bearer(apitest.OperatorToken)})
 			var page wire.Page
 			if err := json.Unmarshal(w.Body.Bytes(), &page); err != nil {
 				t.Fatalf("%s: %v", w.Body, err)
@@ -202,7 +202,7 @@ func TestUserPages(t *testing.T) {
 		}
 	}
 	for _, query := range []string{"_queryFilter=true&_pageSize=0", "_queryFilter=true&_pagedResultsCookie=!", ""} {
-		if w := r.Ask(apitest.Asked{Method: "GET", Path: "/users?" + query, Header: apitest.Bearer(apitest.OperatorToken)}); w.Code != 400 {
+		if w := r.Do(apitest.Request{Method: "GET", Path: "/users?" + query, Header: apitest.Bearer(apitest.OperatorToken)}); w.Code != 400 {
 			t.Errorf("%s: %d", query, w.Code)
 		}
 	}
@@ -221,7 +221,7 @@ func TestImport(t *testing.T) {
 	}
 	ask := func(query string) wire.ImportReport {
 		t.Helper()
-		w := r.Ask(apitest.Asked{Path: "/users?_action=import" + query, Body: strings.Join(lines, "\n"), Header: apitest.Bearer(apitest.OperatorToken)})
+		w := r.Do(apitest.Request{Path: "/users?_action=import" + query, Body: strings.Join(lines, "\n"), Header: apitest.Bearer(apitest.OperatorToken)})
 		var report wire.ImportReport
 		if err := json.Unmarshal(w.Body.Bytes(), &report); err != nil || w.Code != 200 {
 			t.Fatalf("%d %s", w.Code, w.Body)
@@ -254,10 +254,10 @@ func TestImport(t *testing.T) {
 		t.Errorf("a part of %+v was imported, and left %+v", before, got)
 	}
 	r.Users.Fail = &unavailable.Error{Reason: "no leader"}
-	r.Want("unavailable", apitest.Asked{Path: "/users?_action=import", Body: lines[0], Header: apitest.Bearer(apitest.OperatorToken)}, 503,
+	r.Expect("unavailable", apitest.Request{Path: "/users?_action=import", Body: lines[0], Header: apitest.Bearer(apitest.OperatorToken)}, 503,
 		`{"code":503,"reason":"Service Unavailable","message":"no leader"}`)
 	r.Users.Fail = nil
-	if w := r.Ask(apitest.Asked{Path: "/users?_action=import", Body: `{"username":"` + strings.Repeat("x", (256<<10)) + `"}`, Header: apitest.Bearer(apitest.OperatorToken)}); w.Code != 413 {
+	if w := r.Do(apitest.Request{Path: "/users?_action=import", Body: `{"username":"` + strings.Repeat("x", (256<<10)) + `"}`, Header: apitest.Bearer(apitest.OperatorToken)}); w.Code != 413 {
 		t.Errorf("a line too long: %d %s", w.Code, w.Body)
 	}
 }
@@ -269,9 +269,9 @@ func TestDeleteEndsSessions(t *testing.T) {
 	if _, err := r.Users.PutIdentity(t.Context(), identity.Identity{Realm: "/", Name: "Bob", Failures: identity.Failures{Until: apitest.Noon.Add(time.Hour)}}, true); err != nil {
 		t.Fatal(err)
 	}
-	if w := r.Ask(apitest.Asked{Method: "GET", Path: "/users/bob", Header: apitest.Bearer(apitest.OperatorToken)}); !strings.Contains(w.Body.String(), `"_lockedUntil":"2026-03-01T13:00:00Z"`) {
+	if w := r.Do(apitest.Request{Method: "GET", Path: "/users/bob", Header: apitest.Bearer(apitest.OperatorToken)}); !strings.Contains(w.Body.String(), `"_lockedUntil":"2026-03-01T13:00:00Z"`) {
 		t.Errorf("a locked user: %s", w.Body)
 	}
-	r.Ask(apitest.Asked{Method: "DELETE", Path: "/users/bob", Header: apitest.Bearer(apitest.OperatorToken)})
-	r.Want("session", apitest.Asked{Path: "/sessions?_action=validate", Cookie: token}, 200, `{"valid":false}`)
+	r.Do(apitest.Request{Method: "DELETE", Path: "/users/bob", Header: apitest.Bearer(apitest.OperatorToken)})
+	r.Expect("session", apitest.Request{Path: "/sessions?_action=validate", Cookie: token}, 200, `{"valid":false}`)
 }

@@ -36,7 +36,7 @@ func (v *view) help(in realm.Name, one person) int {
 	}
 	fields := v.r.HTTP.PostForm
 	user := within(in, "users/"+url.PathEscape(one.Name))
-	var out *api.Reply
+	var out *api.InternalResponse
 	do := fields.Get("do")
 	switch do {
 	case "unlock":
@@ -77,14 +77,14 @@ func (v *view) help(in realm.Name, one person) int {
 
 // newPassword gives a user one that has to be changed at the next login, and ends all that was begun
 // with the old one.
-func (v *view) newPassword(in realm.Name, one person) (string, *api.Reply) {
-	settings, err := v.r.SettingsOf(in)
+func (v *view) newPassword(in realm.Name, one person) (string, *api.InternalResponse) {
+	settings, err := v.r.RealmSettings(in)
 	if err != nil {
-		return "", &api.Reply{Status: http.StatusServiceUnavailable}
+		return "", &api.InternalResponse{Status: http.StatusServiceUnavailable}
 	}
 	text, err := readable(v.chance, settings.Passwords.MinLength)
 	if err != nil {
-		return "", &api.Reply{Status: http.StatusInternalServerError}
+		return "", &api.InternalResponse{Status: http.StatusInternalServerError}
 	}
 	out := v.ask(http.MethodPut, within(in, "users/"+url.PathEscape(one.Name)), nil, map[string]string{"userpassword": text, "pwdReset": "TRUE"})
 	if out.Status == http.StatusOK {
@@ -93,6 +93,6 @@ func (v *view) newPassword(in realm.Name, one person) (string, *api.Reply) {
 	return text, out
 }
 
-func (v *view) endSessions(in realm.Name, one person) *api.Reply {
+func (v *view) endSessions(in realm.Name, one person) *api.InternalResponse {
 	return v.ask(http.MethodPost, within(in, "sessions"), url.Values{"_action": {"logoutByUser"}}, map[string]string{"username": one.Name})
 }

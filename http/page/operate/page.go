@@ -130,9 +130,9 @@ func (p *Page) Serve(r *api.Request, fault error) {
 		return
 	}
 	if r.HTTP.Header.Get(refresh) != "" && !post {
-		v.idle = api.Untold
+		v.idle = api.UnauditedRefresh
 		if query := r.HTTP.URL.Query(); query.Get("user") != "" || query.Get("login") != "" || wanted(query) { // about somebody
-			v.idle = api.Told
+			v.idle = api.AutoRefresh
 		}
 	}
 	if fault == nil {

@@ -162,8 +162,8 @@ func (v *view) person(query url.Values, post bool) int {
 		return http.StatusServiceUnavailable
 	}
 	who := session.Principal{Realm: in, Username: one.Name}
-	_, refused := v.r.As(who, realm.Support)
-	one.Self = api.IsOf(v.self, who)
+	_, refused := v.r.AuthorizeOnUser(who, realm.Support)
+	one.Self = api.IsSessionOf(v.self, who)
 	one.Help = !one.Self && refused == nil
 	switch {
 	case post && one.Self:

@@ -43,7 +43,7 @@ func newStage(t testing.TB) *stage {
 	t.Helper()
 	s := &stage{t: t}
 	s.rig = apitest.New(t, func(c *apitest.Config) {
-		c.API.Now, c.API.Watch, c.Ops.Logins = time.Now, s, s
+		c.API.Now, c.API.Observer, c.Ops.Logins = time.Now, s, s
 		c.API.ClientIP = func(r *http.Request) string { return strings.Split(r.RemoteAddr, ":")[0] }
 	})
 	s.rig.Now = time.Now()
@@ -53,15 +53,15 @@ func newStage(t testing.TB) *stage {
 	}
 	mux := http.NewServeMux()
 	mux.Handle("/am/json/", s.rig.Handler)
-	mux.Handle("/am/operate", s.rig.Beside(api.AllRealms, page.Serve))
+	mux.Handle("/am/operate", s.rig.MountPage(api.AllRealms, page.Serve))
 	s.http = mux
 	return s
 }
 
-// Asked implements api.Watch, as does Answered.
-func (s *stage) Asked(*api.Request) { s.told.Add(1) }
+// OnRequest implements api.Observer, as does Answered.
+func (s *stage) OnRequest(*api.Request) { s.told.Add(1) }
 
-func (s *stage) Answered(*api.Request, int) {}
+func (s *stage) OnResponse(*api.Request, int) {}
 
 // Logins implements admin.Logins, as do Count and Figures.
 func (s *stage) Logins(_ context.Context, q logbook.Query) ([]logbook.Login, error) {

@@ -17,7 +17,7 @@ import (
 type visitor struct {
 	r      *api.Request
 	api    http.Handler
-	idle   api.Idle
+	idle   api.Trigger
 	self   session.Session
 	silent atomic.Bool // the API could not tell of something
 }
@@ -26,16 +26,16 @@ var errNoRole = errors.New("no role")
 
 // enter lets in who has a role. used says that a person has asked, and not the page by itself.
 func (v *visitor) enter(used bool) (err error) {
-	if v.self, err = v.r.Caller(); err != nil {
+	if v.self, err = v.r.CallerSession(); err != nil {
 		return err
 	}
-	switch may, err := v.r.Holds(v.self, realm.Reader, v.Home()); {
+	switch may, err := v.r.HasRole(v.self, realm.Reader, v.Home()); {
 	case err != nil:
 		return err
 	case !may:
 		return errNoRole
 	}
-	v.r.By = v.self.Principal.UniversalID
+	v.r.CallerID = v.self.Principal.UniversalID
 	if used {
 		v.r.Touch(v.self)
 	}
@@ -52,15 +52,15 @@ func (v *visitor) Everything() bool { return v.Home() == realm.Root }
 func (v *visitor) Who() string { return v.self.Principal.Username }
 
 // ask asks the API in the visitor's name.
-func (v *visitor) ask(method, path string, query url.Values, body any) *api.Reply {
-	q := api.Question{Method: method, Path: path, Query: query.Encode(), Version: "protocol=1.0", Idle: v.idle}
+func (v *visitor) ask(method, path string, query url.Values, body any) *api.InternalResponse {
+	q := api.InternalRequest{Method: method, Path: path, Query: query.Encode(), Version: "protocol=1.0", Trigger: v.idle}
 	if body != nil {
 		var err error
 		if q.Body, err = json.Marshal(body); err != nil {
 			panic(err) // texts
 		}
 	}
-	return v.r.Ask(v.api, q)
+	return v.r.CallAPI(v.api, q)
 }
 
 // read asks for what into points at, and returns the status of the answer.
@@ -93,7 +93,7 @@ func list[T any](v *visitor, path string, query url.Values) []T {
 }
 
 // why is what the API says of a request that came to nothing.
-func why(out *api.Reply) string {
+func why(out *api.InternalResponse) string {
 	var told struct {
 		Message string `json:"message"`
 	}

@@ -12,22 +12,22 @@ import (
 )
 
 // Asked tells of a request before it is done.
-func (t *Trail) Asked(r *api.Request) {
+func (t *Trail) OnRequest(r *api.Request) {
 	e := accessOf(r)
 	e.Name = "AM-ACCESS-ATTEMPT"
 	t.tell(e)
 }
 
 // Answered tells of a request and of what came of it.
-func (t *Trail) Answered(r *api.Request, status int) {
+func (t *Trail) OnResponse(r *api.Request, status int) {
 	e := accessOf(r)
-	e.Name, e.User = "AM-ACCESS-OUTCOME", r.By
+	e.Name, e.User = "AM-ACCESS-OUTCOME", r.CallerID
 	if r.Journey != (journey.ID{}) {
 		e.Tracking = []string{r.Journey.AuditID()}
 	}
 	e.Response = &Response{Status: successful, Code: strconv.Itoa(status), Elapsed: t.now().Sub(r.Now).Milliseconds(), Units: "MILLISECONDS"}
 	if status >= http.StatusBadRequest {
-		e.Response.Status, e.Response.Detail = failed, map[string]string{"reason": api.Reason(status)}
+		e.Response.Status, e.Response.Detail = failed, map[string]string{"reason": api.ReasonPhrase(status)}
 	}
 	t.tell(e)
 }
@@ -123,4 +123,4 @@ func component(r *api.Request) string {
 	return "Server"
 }
 
-var _ api.Watch = (*Trail)(nil)
+var _ api.Observer = (*Trail)(nil)

@@ -75,7 +75,7 @@ func (t *Tracer) Close() error {
 }
 
 // Asked begins the span of a request.
-func (t *Tracer) Asked(r *api.Request) {
+func (t *Tracer) OnRequest(r *api.Request) {
 	header := propagation.HeaderCarrier(r.HTTP.Header)
 	ctx := t.context.Extract(r.Context(), header)
 	ctx, _ = t.tracer.Start(ctx, r.HTTP.Method+" "+r.Endpoint(), trace.WithSpanKind(trace.SpanKindServer), trace.WithTimestamp(r.Now), trace.WithAttributes(
@@ -87,11 +87,11 @@ func (t *Tracer) Asked(r *api.Request) {
 }
 
 // Answered ends it.
-func (*Tracer) Answered(r *api.Request, status int) {
+func (*Tracer) OnResponse(r *api.Request, status int) {
 	span := trace.SpanFromContext(r.Context())
 	span.SetAttributes(attribute.Int("http.response.status_code", status))
 	if status >= http.StatusInternalServerError {
-		span.SetStatus(codes.Error, api.Reason(status))
+		span.SetStatus(codes.Error, api.ReasonPhrase(status))
 	}
 	span.End()
 }
