@@ -1,13 +1,14 @@
-// Package forwardauth tells reverse proxies whether a request may pass to an application
-// that knows nothing of sessions, and whose it is.
+// Package forwardauth implements forward auth: a reverse proxy asks whether a request may reach an
+// application, and receives the user's identity in response headers.
 //
-// The path says which headers name the visitor's request, since proxies pass on what they
-// do not set themselves:
+// The path determines which headers describe the original request. The headers cannot be detected
+// automatically, because proxies pass on client headers that they do not set themselves:
 //
 //	/forward-auth            X-Forwarded-Method, -Proto, -Host, -Uri: Traefik, Caddy, HAProxy, Apache
 //	/forward-auth/nginx      X-Original-URL and -Method
 //	/forward-auth/envoy/...  the request's own method, host and rest of the path
 //
-// What the proxy wants of a session stands in the query, "?realm=/&acr=2", or before the
-// visitor's path, whose query is the application's: "/forward-auth/envoy;realm=root;acr=2/...".
+// The proxy states its requirements for the session in the query, as in "?realm=/&acr=2". Envoy
+// forwards the application's query, so its requirements precede the original path instead:
+// "/forward-auth/envoy;realm=root;acr=2/...".
 package forwardauth

@@ -20,223 +20,231 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Header values that never change; net/http only reads them.
+// Constant header values that all responses share. This is safe because net/http only reads them.
 //
 //nolint:gochecknoglobals // built once, never changed
 var (
-	noStore = []string{"no-store"}
-	cookie  = []string{`Cookie realm="sojourn"`}
+	noStore         = []string{"no-store"}
+	cookieChallenge = []string{`Cookie realm="sojourn"`}
 )
 
-// Guard answers proxies. Its exported fields are required.
+// Guard serves forward auth requests from reverse proxies. Its exported fields are required.
 type Guard struct {
 	// User finds a user by name, and returns identity.ErrNotFound if there is none.
 	User func(ctx context.Context, r realm.Name, name string) (identity.Identity, error)
-	// Mixed reports whether the cluster has members of release 0.3.0.
+	// Mixed reports whether any cluster member still runs release 0.3.0.
 	Mixed func() bool
 
-	realm atomic.Pointer[realm.Name] // of the first user whom a proxy of no realm let in
+	firstRealm atomic.Pointer[realm.Name] // realm of the first user allowed by a request without a realm parameter
 }
 
-// Serve answers a proxy. What cannot be judged is 503 and never a redirect: a login would
-// not help.
-func (g *Guard) Serve(r *api.Request, fault error) {
+// Serve handles a forward auth request. routeErr is the API router's error for the request, or nil.
+// If an outage prevents checking the session, the response is 503 and not a login redirect, because
+// logging in would not help.
+func (g *Guard) Serve(r *api.Request, routeErr error) {
 	h := r.Writer.Header()
 	h["Cache-Control"] = noStore
-	v, ok := read(r.HTTP, r.Query)
+	orig, ok := parseOriginalRequest(r.HTTP, r.Query)
 	if !ok {
 		r.WriteError(api.NotFound(r.HTTP.URL.Path))
 		return
 	}
-	if fault != nil && !v.envoy {
-		r.WriteError(fault)
+	if routeErr != nil && !orig.envoy {
+		r.WriteError(routeErr)
 		return
 	}
-	x, err := r.CallerSession()
+	sess, err := r.CallerSession()
 	switch {
-	case errors.Is(err, session.ErrNotFound), err == nil && !v.satisfied(x):
-		turnAway(r, v, v.loginParameters())
+	case errors.Is(err, session.ErrNotFound), err == nil && !orig.isSatisfiedBy(sess):
+		requireLogin(r, orig, orig.loginParameters())
 	case err != nil:
 		r.WriteError(err)
 	default:
-		if err := g.admit(r, v, x); err != nil {
+		if err := g.allowOrStepUp(r, orig, sess); err != nil {
 			r.WriteError(err)
 		}
 	}
 }
 
-// admit accepts a session that the proxy wants, unless the session is below its realm's MFA policy.
-func (g *Guard) admit(r *api.Request, v visit, x session.Session) error {
-	settings, err := r.RealmSettings(x.Principal.Realm)
+// allowOrStepUp responds with 200 and the user's identity headers. If the session does not meet its
+// realm's MFA policy, it requires step-up authentication instead.
+func (g *Guard) allowOrStepUp(r *api.Request, orig originalRequest, sess session.Session) error {
+	settings, err := r.RealmSettings(sess.Principal.Realm)
 	if err != nil {
 		return err
 	}
-	stepUp, err := g.stepUpParameters(r, x, settings)
+	stepUp, err := g.stepUpParameters(r, sess, settings)
 	if err != nil {
 		return err
 	}
 	if stepUp != nil {
-		turnAway(r, v, stepUp)
+		requireLogin(r, orig, stepUp)
 		return nil
 	}
-	identify(r, x, settings)
-	if v.realm == "" && g.mixes(x.Principal.Realm) {
+	setIdentityHeaders(r, sess, settings)
+	if orig.realm == "" && g.mixesRealms(sess.Principal.Realm) {
 		r.WarnOnce("forward auth of all realms", "forward auth accepts users of all realms, so applications may confuse users with the same name: add ?realm=/ or another realm to the URL in the proxy's configuration")
 	}
-	r.Touch(x)
+	r.Touch(sess)
 	r.Writer.WriteHeader(http.StatusOK)
 	return nil
 }
 
-// loginParameters returns the parameters of a login that satisfies the proxy.
-func (v visit) loginParameters() url.Values {
+// loginParameters returns the login page's query parameters for the realm and acr that the proxy
+// requires.
+func (orig originalRequest) loginParameters() url.Values {
 	parameters := url.Values{}
-	if v.realm != "" {
-		parameters.Set("realm", v.realm)
+	if orig.realm != "" {
+		parameters.Set("realm", orig.realm)
 	}
-	if v.acr != "" {
+	if orig.acr != "" {
 		parameters.Set("authIndexType", "composite_advice")
-		parameters.Set("authIndexValue", advice(v.acr))
+		parameters.Set("authIndexValue", compositeAdvice(orig.acr))
 	}
 	return parameters
 }
 
-// mixes reports whether users of different realms have been let in.
-func (g *Guard) mixes(of realm.Name) bool {
-	g.realm.CompareAndSwap(nil, &of)
-	return *g.realm.Load() != of
+// mixesRealms reports whether userRealm differs from the realm passed in the first call, which
+// means that users of several realms are being allowed.
+func (g *Guard) mixesRealms(userRealm realm.Name) bool {
+	g.firstRealm.CompareAndSwap(nil, &userRealm)
+	return *g.firstRealm.Load() != userRealm
 }
 
-// satisfied reports whether a session is what the proxy wants.
-func (v visit) satisfied(x session.Session) bool {
-	if v.realm != "" {
-		if name, err := realm.Parse(v.realm); err != nil || name.Key() != x.Principal.Realm.Key() {
+// isSatisfiedBy reports whether sess has the realm and the authentication level or journey that the
+// proxy requires.
+func (orig originalRequest) isSatisfiedBy(sess session.Session) bool {
+	if orig.realm != "" {
+		if name, err := realm.Parse(orig.realm); err != nil || name.Key() != sess.Principal.Realm.Key() {
 			return false
 		}
 	}
-	if level, err := strconv.Atoi(v.acr); err == nil {
-		return x.AuthLevel >= level
+	if level, err := strconv.Atoi(orig.acr); err == nil {
+		return sess.AuthLevel >= level
 	}
-	return v.acr == "" || slices.Contains(x.Trees, v.acr)
+	return orig.acr == "" || slices.Contains(sess.Trees, orig.acr)
 }
 
-// identify names the user, and what else the user's realm tells applications, and has the
-// visitor's cookies as applications may see them. A header without a value is sent all the
-// same: some proxies would else pass on the visitor's own.
-func identify(r *api.Request, x session.Session, settings *realm.Settings) {
+// setIdentityHeaders sets the response headers that the proxy passes to the application: the
+// username, the realm, the realm's custom headers, and the request's cookies without Sojourn's own.
+// Empty headers are sent too, because some proxies would otherwise pass on a value forged by the
+// client.
+func setIdentityHeaders(r *api.Request, sess session.Session, settings *realm.Settings) {
 	h := r.Writer.Header()
-	h["Remote-User"] = []string{plain(x.Principal.Username)}
-	h["Remote-Realm"] = []string{plain(string(x.Principal.Realm))}
+	h["Remote-User"] = []string{escapeHeaderValue(sess.Principal.Username)}
+	h["Remote-Realm"] = []string{escapeHeaderValue(string(sess.Principal.Realm))}
 	h["Cookie"] = []string{r.CookiesWithoutCredentials()}
 	for _, m := range settings.ForwardHeaders {
-		value := x.Property(m.Attribute)
+		value := sess.Property(m.Attribute)
 		if value == "" {
-			value = x.Properties[session.PropertyForwardPrefix+m.Property]
+			value = sess.Properties[session.PropertyForwardPrefix+m.Property]
 		}
-		h[http.CanonicalHeaderKey(m.Property)] = []string{plain(value)}
+		h[http.CanonicalHeaderKey(m.Property)] = []string{escapeHeaderValue(value)}
 	}
 }
 
-// plain is a text as a header takes it everywhere: what is not printable ASCII is
-// percent-encoded, and so is the percent sign.
-func plain(text string) string {
-	ordinary := func(c byte) bool { return c >= ' ' && c < 0x7f && c != '%' }
-	for i := range len(text) {
-		if !ordinary(text[i]) {
+// escapeHeaderValue percent-encodes '%' and all bytes that are not printable ASCII, so that s is
+// safe in any HTTP header.
+func escapeHeaderValue(s string) string {
+	isSafe := func(c byte) bool { return c >= ' ' && c < 0x7f && c != '%' }
+	for i := range len(s) {
+		if !isSafe(s[i]) {
 			var b strings.Builder
-			for j := range len(text) {
-				if ordinary(text[j]) {
-					b.WriteByte(text[j])
+			for j := range len(s) {
+				if isSafe(s[j]) {
+					b.WriteByte(s[j])
 				} else {
-					b.WriteString("%" + strings.ToUpper(strconv.FormatUint(uint64(text[j])|0x100, 16)[1:]))
+					b.WriteString("%" + strings.ToUpper(strconv.FormatUint(uint64(s[j])|0x100, 16)[1:]))
 				}
 			}
 			return b.String()
 		}
 	}
-	return text
+	return s
 }
 
-// turnAway sends people to the login page, and tells programs where it is.
-func turnAway(r *api.Request, v visit, parameters url.Values) {
+// requireLogin redirects browser navigations to the login page. Other requests, and all requests
+// from nginx, get 401 with the login URL in the Location header. A navigation gets 403 if the
+// session cookie could never reach the application's host.
+func requireLogin(r *api.Request, orig originalRequest, parameters url.Values) {
 	settings, err := r.RealmSettings(realm.Root)
 	if err != nil {
 		r.WriteError(err)
 		return
 	}
-	where, err := loginPage(r, settings)
+	loginURL, err := loginPageURL(r, settings)
 	if err != nil {
 		r.WriteError(err)
 		return
 	}
-	page := v.opensPage(r.HTTP.Header)
-	if page && !reached(settings.Deployment.Cookies.Domains, where.Hostname(), v.host()) {
+	isNavigation := orig.isPageNavigation(r.HTTP.Header)
+	if isNavigation && !cookieCoversHost(settings.Deployment.Cookies.Domains, loginURL.Hostname(), orig.host()) {
 		r.Logger().LogAttrs(r.Context(), r.WarnLevel(), "forward auth denied a request, because the session cookie does not cover the application's host: add a parent domain to cookie.domains",
-			slog.String("application", v.host()), slog.String("login", where.Hostname()), slog.String("cookieDomains", strings.Join(settings.Deployment.Cookies.Domains, " ")))
+			slog.String("application", orig.host()), slog.String("login", loginURL.Hostname()), slog.String("cookieDomains", strings.Join(settings.Deployment.Cookies.Domains, " ")))
 		r.Writer.WriteHeader(http.StatusForbidden)
 		return
 	}
-	query := where.Query()
-	if v.url != "" {
-		query.Set("goto", v.url)
-		if page && !leadsBack(r, v, settings) {
-			r.Logger().LogAttrs(r.Context(), r.WarnLevel(), "users cannot return to this application after login: add it to the realm's validGotoDestinations", slog.String("application", v.host()))
+	query := loginURL.Query()
+	if orig.url != "" {
+		query.Set("goto", orig.url)
+		if isNavigation && !canReturnAfterLogin(r, orig, settings) {
+			r.Logger().LogAttrs(r.Context(), r.WarnLevel(), "users cannot return to this application after login: add it to the realm's validGotoDestinations", slog.String("application", orig.host()))
 		}
 	}
 	maps.Copy(query, parameters)
-	where.RawQuery = query.Encode()
+	loginURL.RawQuery = query.Encode()
 	h := r.Writer.Header()
-	h["Location"] = []string{where.String()}
-	if page && !v.nginx {
+	h["Location"] = []string{loginURL.String()}
+	if isNavigation && !orig.nginx {
 		r.Writer.WriteHeader(http.StatusFound)
 		return
 	}
-	h["Www-Authenticate"] = cookie
+	h["Www-Authenticate"] = cookieChallenge
 	r.Writer.WriteHeader(http.StatusUnauthorized)
 }
 
-// leadsBack reports whether the realm that people log in to lets them return.
-func leadsBack(r *api.Request, v visit, root *realm.Settings) bool {
-	if name, err := realm.Parse(v.realm); err == nil && name != realm.Root {
-		if own, err := r.RealmSettings(name); err == nil {
-			return own.AllowsGoto(v.url)
+// canReturnAfterLogin reports whether the realm that the user will log in to allows a redirect back
+// to the original URL.
+func canReturnAfterLogin(r *api.Request, orig originalRequest, root *realm.Settings) bool {
+	if name, err := realm.Parse(orig.realm); err == nil && name != realm.Root {
+		if settings, err := r.RealmSettings(name); err == nil {
+			return settings.AllowsGoto(orig.url)
 		}
 	}
-	return root.AllowsGoto(v.url)
+	return root.AllowsGoto(orig.url)
 }
 
-// loginPage is where people log in: the realm's page of somebody else, else ours, at the
-// address that the configuration has or that the proxy uses.
-func loginPage(r *api.Request, settings *realm.Settings) (*url.URL, error) {
-	text := settings.LoginPage
-	if text == "" {
+// loginPageURL returns the realm's custom login page if it has one. Otherwise it returns the
+// built-in login page at the public URL, or at the request's host if no public URL is configured.
+func loginPageURL(r *api.Request, settings *realm.Settings) (*url.URL, error) {
+	rawURL := settings.LoginPage
+	if rawURL == "" {
 		site := settings.Deployment.PublicOrigin
 		if site == "" {
 			site = "http://" + r.HTTP.Host
 			if r.HTTP.TLS != nil {
 				site = "https://" + r.HTTP.Host
 			}
-			if u, err := url.Parse(site); err == nil && !loopback(u.Hostname()) {
+			if u, err := url.Parse(site); err == nil && !isLoopbackHost(u.Hostname()) {
 				r.WarnOnce("forward auth at "+site, "forward auth redirects to the host name that the proxy uses, which browsers may not reach: set http.publicURL", slog.String("login", site))
 			}
 		}
-		text = site + r.Base + "/XUI/"
+		rawURL = site + r.Base + "/XUI/"
 	}
-	return url.Parse(text)
+	return url.Parse(rawURL)
 }
 
-// loopback reports whether a host is this machine, where proxies and visitors have the
-// same names for it.
-func loopback(host string) bool {
-	at, err := netip.ParseAddr(host)
-	return host == "localhost" || err == nil && at.IsLoopback()
+// isLoopbackHost reports whether host is "localhost" or a loopback IP address.
+func isLoopbackHost(host string) bool {
+	addr, err := netip.ParseAddr(host)
+	return host == "localhost" || err == nil && addr.IsLoopback()
 }
 
-// reached reports whether the session cookie reaches a host, which it does in its domains,
-// or without any on the host alone that has set it.
-func reached(domains []string, login, host string) bool {
+// cookieCoversHost reports whether a browser sends the session cookie to host. If no cookie domains
+// are configured, the cookie is sent only to loginHost, which set it.
+func cookieCoversHost(domains []string, loginHost, host string) bool {
 	if len(domains) == 0 {
-		return host == login
+		return host == loginHost
 	}
 	return slices.ContainsFunc(domains, func(domain string) bool {
 		domain = strings.ToLower(strings.TrimPrefix(domain, "."))
@@ -244,8 +252,9 @@ func reached(domains []string, login, host string) bool {
 	})
 }
 
-// advice asks for a level or a tree, as AM's agents do.
-func advice(acr string) string {
+// compositeAdvice returns the XML with which PingAM's agents request a login. A numeric acr
+// requests an authentication level, and any other value requests the journey of that name.
+func compositeAdvice(acr string) string {
 	name := "AuthenticateToServiceConditionAdvice"
 	if _, err := strconv.Atoi(acr); err == nil {
 		name = "AuthLevelConditionAdvice"

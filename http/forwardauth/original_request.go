@@ -9,72 +9,75 @@ import (
 	"sojourn/http/api"
 )
 
-// Path is where proxies ask, below the context path.
+// Path is the path of the forward auth endpoint, relative to the context path.
 const Path = "/forward-auth"
 
-// visit is what a visitor has asked an application for, and what the proxy wants of the
-// visitor's session: its realm, and its level or a tree.
-type visit struct {
+// originalRequest is the application request that a proxy wants authorized, together with the realm
+// and acr (authentication level or journey name) that the proxy requires of the session.
+type originalRequest struct {
 	realm, acr string
 
 	method string
-	url    string // absolute
-	nginx  bool   // it takes no redirect
-	envoy  bool   // the query is the visitor's
+	url    string // absolute URL, or empty if the proxy sent none
+	nginx  bool   // nginx's auth_request cannot pass on redirects
+	envoy  bool   // with Envoy, the query string belongs to the application
 }
 
-// read finds the visitor's request in that of a proxy. The result is false for a path
-// that is none of ours.
-func read(in *http.Request, q api.Query) (visit, bool) {
-	h := in.Header
-	_, path, _ := strings.Cut(in.URL.EscapedPath(), Path)
-	kind, rest, below := strings.Cut(strings.TrimPrefix(path, "/"), "/")
-	kind, wants, _ := strings.Cut(kind, ";")
-	v := visit{realm: q.Get("realm"), acr: q.Get("acr")}
-	switch kind {
+// parseOriginalRequest reconstructs the original request from a proxy's forward auth request. It
+// returns false if the path is not a valid forward auth path.
+func parseOriginalRequest(r *http.Request, q api.Query) (originalRequest, bool) {
+	h := r.Header
+	_, path, _ := strings.Cut(r.URL.EscapedPath(), Path)
+	proxyType, rest, hasPath := strings.Cut(strings.TrimPrefix(path, "/"), "/")
+	proxyType, requirements, _ := strings.Cut(proxyType, ";")
+	orig := originalRequest{realm: q.Get("realm"), acr: q.Get("acr")}
+	switch proxyType {
 	case "":
-		v.method = cmp.Or(h.Get("X-Forwarded-Method"), http.MethodGet)
-		v.url = absolute(h.Get("X-Forwarded-Proto"), h.Get("X-Forwarded-Host"), h.Get("X-Forwarded-Uri"))
-		return v, wants == ""
+		orig.method = cmp.Or(h.Get("X-Forwarded-Method"), http.MethodGet)
+		orig.url = absoluteURL(h.Get("X-Forwarded-Proto"), h.Get("X-Forwarded-Host"), h.Get("X-Forwarded-Uri"))
+		return orig, requirements == ""
 	case "nginx":
-		v.method, v.url, v.nginx = cmp.Or(h.Get("X-Original-Method"), http.MethodGet), h.Get("X-Original-Url"), true
-		return v, wants == "" && rest == ""
+		orig.method, orig.url, orig.nginx = cmp.Or(h.Get("X-Original-Method"), http.MethodGet), h.Get("X-Original-Url"), true
+		return orig, requirements == "" && rest == ""
 	case "envoy":
-		said, err := url.ParseQuery(strings.ReplaceAll(wants, ";", "&"))
+		params, err := url.ParseQuery(strings.ReplaceAll(requirements, ";", "&"))
 		uri := ""
-		if below {
+		if hasPath {
 			uri = "/" + rest
 		}
-		if in.URL.RawQuery != "" {
-			uri += "?" + in.URL.RawQuery
+		if r.URL.RawQuery != "" {
+			uri += "?" + r.URL.RawQuery
 		}
-		return visit{realm: said.Get("realm"), acr: said.Get("acr"), method: in.Method, url: absolute(h.Get("X-Forwarded-Proto"), in.Host, uri), envoy: true}, err == nil
+		return originalRequest{realm: params.Get("realm"), acr: params.Get("acr"), method: r.Method, url: absoluteURL(h.Get("X-Forwarded-Proto"), r.Host, uri), envoy: true}, err == nil
 	}
-	return visit{}, false
+	return originalRequest{}, false
 }
 
-func absolute(scheme, host, uri string) string {
-	if host = first(host); host == "" {
+// absoluteURL builds a URL from forwarded header values, or returns "" if host is empty.
+func absoluteURL(scheme, host, uri string) string {
+	if host = firstListElement(host); host == "" {
 		return ""
 	}
-	return cmp.Or(first(scheme), "http") + "://" + host + cmp.Or(uri, "/")
+	return cmp.Or(firstListElement(scheme), "http") + "://" + host + cmp.Or(uri, "/")
 }
 
-// first is what the first of several proxies has written, which knows the visitor's.
-func first(list string) string {
-	one, _, _ := strings.Cut(strings.TrimLeft(list, ", \t"), ",")
-	return strings.TrimSpace(one)
+// firstListElement returns the first value of a comma-separated header. In a chain of proxies, this
+// is the value from the proxy closest to the client.
+func firstListElement(list string) string {
+	element, _, _ := strings.Cut(strings.TrimLeft(list, ", \t"), ",")
+	return strings.TrimSpace(element)
 }
 
-// opensPage reports whether a person is waiting for a page, whom a redirect helps.
-func (v visit) opensPage(h http.Header) bool {
-	return (v.method == http.MethodGet || v.method == http.MethodHead) && strings.Contains(h.Get("Accept"), "text/html") &&
+// isPageNavigation reports whether the request is a browser loading an HTML page, which can be
+// redirected to the login page.
+func (orig originalRequest) isPageNavigation(h http.Header) bool {
+	return (orig.method == http.MethodGet || orig.method == http.MethodHead) && strings.Contains(h.Get("Accept"), "text/html") &&
 		h.Get("X-Requested-With") != "XMLHttpRequest"
 }
 
-// host is the name that the visitor's browser sends cookies to.
-func (v visit) host() string {
-	u, err := url.Parse(v.url)
+// host returns the lowercase host name of the original URL, or "" if the URL is invalid.
+func (orig originalRequest) host() string {
+	u, err := url.Parse(orig.url)
 	if err != nil {
 		return ""
 	}

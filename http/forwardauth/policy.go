@@ -13,32 +13,33 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// stepUpParameters returns the parameters of the login that brings a session up to its realm's MFA
-// policy, or nil if it meets the policy. It reads the user only if the realm has a policy and the session
-// has less than two factors.
-func (g *Guard) stepUpParameters(r *api.Request, x session.Session, settings *realm.Settings) (url.Values, error) {
+// stepUpParameters returns the login parameters that bring a session up to its realm's MFA policy,
+// or nil if it already meets the policy. It loads the user only if the realm has a policy and the
+// session has fewer than two factors.
+func (g *Guard) stepUpParameters(r *api.Request, sess session.Session, settings *realm.Settings) (url.Values, error) {
 	if !settings.MFA.IsRequiredForAnyUser() && settings.MFA.Mode != realm.MFAEnrolled {
 		return nil, nil
 	}
-	proof := account.SessionProof(x)
+	proof := account.SessionProof(sess)
 	if slices.Contains(proof.Methods.AMR(), "mfa") {
 		return nil, nil
 	}
-	who, err := g.User(r.Context(), x.Principal.Realm, x.Principal.Username)
+	user, err := g.User(r.Context(), sess.Principal.Realm, sess.Principal.Username)
 	if err != nil && !errors.Is(err, identity.ErrNotFound) {
 		return nil, err
 	}
 	mixed := g.Mixed()
-	need := account.SessionRequirement(settings, who, mixed)
-	if account.Check(who, proof, need) == account.Satisfied {
+	need := account.SessionRequirement(settings, user, mixed)
+	if account.Check(user, proof, need) == account.Satisfied {
 		return nil, nil
 	}
 	root, err := r.RealmSettings(realm.Root)
 	if err != nil {
 		return nil, err
 	}
-	parameters := url.Values{"realm": {string(x.Principal.Realm)}, journey.ParameterRequireMFA: {journey.RequireMFAValue(need)}}
-	// A custom login page or a 0.3.0 member may ignore requireMfa, and would send the user straight back.
+	parameters := url.Values{"realm": {string(sess.Principal.Realm)}, journey.ParameterRequireMFA: {journey.RequireMFAValue(need)}}
+	// A custom login page or a member on release 0.3.0 may ignore requireMfa and send the user
+	// straight back, so force a new login.
 	if mixed || root.LoginPage != "" || settings.LoginPage != "" {
 		parameters.Set("ForceAuth", "true")
 	}

@@ -8,11 +8,11 @@ import (
 	"time"
 )
 
-// By is what logins are counted by.
+// By selects the property by which logins are grouped for counting.
 type By string
 
-// What they can be counted by. ByClient is the address that they came from, ByMember who did
-// their last step, ByMinute when they ended.
+// The properties by which logins can be grouped. ByClient is the client IP address, ByMember is the
+// member that ran the last step, and ByMinute is the minute in which the login ended.
 const (
 	ByJourney By = "journey"
 	ByReason  By = "reason"
@@ -23,76 +23,81 @@ const (
 	ByMinute  By = "minute"
 )
 
-// Kinds are the values of By.
+// Kinds returns all valid values of By, as strings.
 func Kinds() []string {
 	return []string{string(ByJourney), string(ByReason), string(ByUser), string(ByClient), string(ByMember), string(ByRealm), string(ByMinute)}
 }
 
-// ParseBy reads what a request wants to have counted.
-func ParseBy(text string) (By, error) {
-	if !slices.Contains(Kinds(), text) {
-		return "", fmt.Errorf("logins can be counted by %s, not by %q", strings.Join(Kinds(), ", "), text)
+// ParseBy converts s to a By, or returns an error that lists the valid values.
+func ParseBy(s string) (By, error) {
+	if !slices.Contains(Kinds(), s) {
+		return "", fmt.Errorf("logins can be counted by %s, not by %q", strings.Join(Kinds(), ", "), s)
 	}
-	return By(text), nil
+	return By(s), nil
 }
 
-// MaxKinds bounds what a member tells apart when it counts.
+// MaxKinds limits the number of distinct groups in a count of logins.
 const MaxKinds = 100_000
 
-// Count is how many logins of one kind have succeeded and failed. An abandoned login is neither,
-// but each wrong password or code in it counts as failed.
+// Count holds the numbers of successful and failed logins in one group. An abandoned login is
+// neither, but each wrong password or code in it counts as a failure.
 type Count struct {
-	// Realm is that of a journey or a user, empty for all else.
+	// Realm is set only if the logins are grouped by journey or by user.
 	Realm     string `json:"realm,omitempty"`
 	Name      string `json:"name"`
 	Succeeded int    `json:"succeeded"`
 	Failed    int    `json:"failed"`
 }
 
-// kind is what a Count is about.
-type kind struct{ realm, name string }
+// groupKey identifies the group of logins that a Count describes.
+type groupKey struct{ realm, name string }
 
-// Counts are how many logins there were of each kind. The zero value has none.
+// Counts accumulates the numbers of successful and failed logins per group. The zero value is
+// empty.
 type Counts struct {
-	// Most bounds the kinds that are told apart: the rest are counted as Other.
+	// Most is the maximum number of distinct groups. Logins in further groups are counted under the
+	// name Other.
 	Most int
 	By   By
 
-	of map[kind]Minute
+	groups map[groupKey]Minute
 }
 
-// Add counts further logins of a kind.
-func (c *Counts) Add(n Count) {
-	if c.of == nil {
-		c.of = map[kind]Minute{}
+// Add adds count to the totals of its group, or to the group Other if the limit on groups has been
+// reached.
+func (c *Counts) Add(count Count) {
+	if c.groups == nil {
+		c.groups = map[groupKey]Minute{}
 	}
-	at := kind{n.Realm, n.Name}
-	sum, known := c.of[at]
-	if !known && len(c.of) >= c.Most {
-		at = kind{"", Other}
-		sum = c.of[at]
+	key := groupKey{count.Realm, count.Name}
+	sum, known := c.groups[key]
+	if !known && len(c.groups) >= c.Most {
+		key = groupKey{"", Other}
+		sum = c.groups[key]
 	}
-	sum.add(Minute{n.Succeeded, n.Failed})
-	c.of[at] = sum
+	sum.add(Minute{count.Succeeded, count.Failed})
+	c.groups[key] = sum
 }
 
-// List has those of which most failed first, and minutes from the latest on, at most n.
-func (c *Counts) List(n int) []Count {
-	all := make([]Count, 0, len(c.of))
-	for k, m := range c.of {
-		all = append(all, Count{k.realm, k.name, m.Succeeded, m.Failed})
+// List returns up to limit groups, starting with the group that has the most failures. Groups by
+// minute are instead sorted newest first.
+func (c *Counts) List(limit int) []Count {
+	counts := make([]Count, 0, len(c.groups))
+	for k, m := range c.groups {
+		counts = append(counts, Count{k.realm, k.name, m.Succeeded, m.Failed})
 	}
-	slices.SortFunc(all, func(a, b Count) int {
+	slices.SortFunc(counts, func(a, b Count) int {
 		if c.By == ByMinute {
 			return cmp.Compare(b.Name, a.Name)
 		}
 		return cmp.Or(cmp.Compare(b.Failed, a.Failed), cmp.Compare(b.Succeeded, a.Succeeded), cmp.Compare(a.Realm, b.Realm), cmp.Compare(a.Name, b.Name))
 	})
-	return all[:min(n, len(all))]
+	return counts[:min(limit, len(counts))]
 }
 
-// Kind is the login as one of those that are counted, and false for one that has neither succeeded
-// nor failed. Who did its last step is known to its member alone.
+// Kind returns the login as a Count of one success or one failure, in its group for the property
+// by. It returns false if the login has neither succeeded nor failed. For ByMember, the caller must
+// fill in the group's name.
 func (l *Login) Kind(by By) (Count, bool) {
 	var c Count
 	switch l.Outcome {

@@ -6,50 +6,52 @@ import (
 	"time"
 )
 
-// Hour is how many minutes Figures tell of.
+// Hour is the number of one-minute buckets in Figures.
 const Hour = 60
 
-// Figures say how logins went in the last hour.
+// Figures summarizes the logins of the last hour.
 type Figures struct {
-	// Minutes are the last ones, the latest last.
+	// Minutes holds the totals for each minute of the last hour, oldest first.
 	Minutes [Hour]Minute `json:"minutes"`
-	// Reasons are why logins failed, with how many did so.
-	Reasons reasons `json:"reasons"`
-	// Journeys are those that ended, the one that failed most first. Members of earlier releases
-	// tell of none.
+	// Reasons maps each failure reason to the number of logins that failed for it.
+	Reasons reasonCounts `json:"reasons"`
+	// Journeys holds the totals per journey, with the most failures first. Members that run older
+	// releases do not report it.
 	Journeys []Count `json:"journeys,omitempty"`
-	// Waiting are the logins that wait for their users now.
+	// Waiting is the number of logins that are currently waiting for user input.
 	Waiting int `json:"waiting"`
 }
 
-// Minute is what happened in one.
+// Minute holds the numbers of logins that succeeded and failed, usually within one minute.
 type Minute struct {
 	Succeeded int `json:"succeeded"`
 	Failed    int `json:"failed"`
 }
 
-func (m *Minute) add(n Minute) {
-	m.Succeeded += n.Succeeded
-	m.Failed += n.Failed
+func (m *Minute) add(other Minute) {
+	m.Succeeded += other.Succeeded
+	m.Failed += other.Failed
 }
 
-// MaxReasons bounds the reasons that are told apart, MaxJourneys the journeys: the rest are
-// counted as Other.
+// MaxReasons and MaxJourneys limit the distinct failure reasons and journeys in Figures. The rest
+// are counted under the name Other.
 const (
 	MaxReasons  = 100
 	MaxJourneys = 1000
 	Other       = "for other reasons"
 )
 
-// reasons count how often something failed for each.
-type reasons map[string]int
+// reasonCounts maps a failure reason to its number of occurrences.
+type reasonCounts map[string]int
 
-func (r *reasons) count(reason string, times int) {
+// add increases the count of reason by times. Once there are MaxReasons distinct reasons, new ones
+// are counted as Other.
+func (r *reasonCounts) add(reason string, times int) {
 	if *r == nil {
-		*r = reasons{}
+		*r = reasonCounts{}
 	}
 	distinct := len(*r)
-	if _, others := (*r)[Other]; others {
+	if _, hasOther := (*r)[Other]; hasOther {
 		distinct--
 	}
 	if _, known := (*r)[reason]; !known && distinct >= MaxReasons {
@@ -58,85 +60,86 @@ func (r *reasons) count(reason string, times int) {
 	(*r)[reason] += times
 }
 
-// Add takes another member's figures to these.
-func (f *Figures) Add(g Figures) {
-	for i, m := range g.Minutes {
+// Add merges another member's figures into f.
+func (f *Figures) Add(other Figures) {
+	for i, m := range other.Minutes {
 		f.Minutes[i].add(m)
 	}
-	f.Waiting += g.Waiting
-	for reason, times := range g.Reasons {
-		f.Reasons.count(reason, times)
+	f.Waiting += other.Waiting
+	for reason, times := range other.Reasons {
+		f.Reasons.add(reason, times)
 	}
 	journeys := Counts{Most: MaxJourneys}
-	for _, j := range slices.Concat(f.Journeys, g.Journeys) {
+	for _, j := range slices.Concat(f.Journeys, other.Journeys) {
 		journeys.Add(j)
 	}
 	f.Journeys = journeys.List(MaxJourneys + 1)
 }
 
-// Most are the most frequent reasons, at most n.
-func (f *Figures) Most(n int) []Count {
-	all := Counts{Most: len(f.Reasons)}
+// Most returns up to limit failure reasons with their counts, most frequent first.
+func (f *Figures) Most(limit int) []Count {
+	counts := Counts{Most: len(f.Reasons)}
 	for reason, times := range f.Reasons {
-		all.Add(Count{Name: reason, Failed: times})
+		counts.Add(Count{Name: reason, Failed: times})
 	}
-	return all.List(n)
+	return counts.List(limit)
 }
 
-// Total is the whole hour.
+// Total returns the numbers of successful and failed logins for the whole hour.
 func (f *Figures) Total() Minute {
-	var all Minute
+	var total Minute
 	for _, m := range f.Minutes {
-		all.add(m)
+		total.add(m)
 	}
-	return all
+	return total
 }
 
-// Tally counts logins by the minute in which they ended.
+// Tally counts finished logins over the last hour, in a ring buffer of one-minute buckets.
 type Tally struct {
-	minutes [Hour]counted
+	minutes [Hour]minuteBucket
 }
 
-type counted struct {
-	minute   int64 // since 1970
-	journeys map[kind]*ended
+type minuteBucket struct {
+	minute   int64 // minutes since the Unix epoch
+	journeys map[groupKey]*journeyTotals
 }
 
-type ended struct {
+type journeyTotals struct {
 	Minute
 
-	reasons reasons
+	reasons reasonCounts
 }
 
-// of is the place of a journey in the minute of a time, emptied of the hour before.
-func (t *Tally) of(now time.Time, journey kind) *ended {
+// totalsFor returns a journey's counters in the bucket for now, first resetting the bucket if it
+// holds an earlier minute. Journeys beyond MaxJourneys share the counters of Other.
+func (t *Tally) totalsFor(now time.Time, journey groupKey) *journeyTotals {
 	minute := now.Unix() / 60
 	c := &t.minutes[minute%Hour]
 	if c.minute != minute {
-		*c = counted{minute: minute, journeys: map[kind]*ended{}}
+		*c = minuteBucket{minute: minute, journeys: map[groupKey]*journeyTotals{}}
 	}
 	if c.journeys[journey] == nil {
 		if len(c.journeys) >= MaxJourneys {
-			journey = kind{name: Other}
+			journey = groupKey{name: Other}
 		}
-		c.journeys[journey] = cmp.Or(c.journeys[journey], &ended{})
+		c.journeys[journey] = cmp.Or(c.journeys[journey], &journeyTotals{})
 	}
 	return c.journeys[journey]
 }
 
-// Ended counts a login that has succeeded or failed.
+// Ended counts a login that has succeeded or failed, in the minute of its last activity.
 func (t *Tally) Ended(l *Login) {
-	c := t.of(l.Latest, kind{l.Realm, l.Tree})
+	c := t.totalsFor(l.Latest, groupKey{l.Realm, l.Tree})
 	if l.Outcome == Succeeded {
 		c.Succeeded++
 		return
 	}
 	c.Failed++
-	c.reasons.count(l.Reason, 1)
+	c.reasons.add(l.Reason, 1)
 }
 
-// Figures are those of the hour before now, in a realm and those below it.
-func (t *Tally) Figures(now time.Time, within string) Figures {
+// Figures summarizes the hour before now for the given realm and its subrealms.
+func (t *Tally) Figures(now time.Time, realmPath string) Figures {
 	var f Figures
 	last := now.Unix() / 60
 	journeys := Counts{Most: MaxJourneys}
@@ -145,14 +148,14 @@ func (t *Tally) Figures(now time.Time, within string) Figures {
 		if age < 0 || age >= Hour {
 			continue
 		}
-		for of, e := range c.journeys {
-			if !inside(of.realm, within) {
+		for key, e := range c.journeys {
+			if !isWithinRealm(key.realm, realmPath) {
 				continue
 			}
 			f.Minutes[Hour-1-age].add(e.Minute)
-			journeys.Add(Count{of.realm, of.name, e.Succeeded, e.Failed})
+			journeys.Add(Count{key.realm, key.name, e.Succeeded, e.Failed})
 			for reason, times := range e.reasons {
-				f.Reasons.count(reason, times)
+				f.Reasons.add(reason, times)
 			}
 		}
 	}

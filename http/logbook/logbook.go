@@ -1,8 +1,8 @@
-// Package logbook is what operators are told of logins: who, when, over which nodes, and why
-// it failed. No password, token or answer is in it.
+// Package logbook defines the login history that operators see: who logged in, when, through which
+// nodes, and why a login failed. It contains no passwords, tokens or callback answers.
 //
-// Each member notes what it has done itself, so one login may stand at several: [Merge] makes
-// one of them.
+// Each member records only the steps that it ran, so the records of one login can be spread over
+// several members. [Merge] combines them.
 package logbook
 
 import (
@@ -11,46 +11,49 @@ import (
 	"time"
 )
 
-// Login is one run of a tree, from its first answer on. A wrong password or code after which the
-// run continues is also reported as a separate failed Login, with one step.
+// Login is the history of one execution of a journey, from the user's first answer onward. A wrong
+// password or code after which the login continues is also reported as a separate failed Login with
+// one step.
 type Login struct {
-	// ID is the journey's or, where no journey began, the request's transaction id. A failed
-	// attempt has a separate ID.
+	// ID is the journey ID, or the request's transaction ID if no journey was started. A failed
+	// attempt within a login has a separate ID.
 	ID    string `json:"_id"`
 	Realm string `json:"realm"`
 	Tree  string `json:"tree"`
-	// User is who logs in as far as that is known: a name that somebody typed.
+	// User is the username as it was entered, if any. It may not belong to an existing account.
 	User string `json:"user"`
-	// Client is the address of the latest request, Device the program and the system that it named.
+	// Client is the IP address of the latest request. Device is the browser and operating system
+	// that the request reported.
 	Client string `json:"client"`
 	Device string `json:"device,omitempty"`
-	// Began is when the journey began, Latest when it came to where it is.
+	// Began is when the login started, and Latest is when it reached its current Outcome.
 	Began  time.Time `json:"began"`
 	Latest time.Time `json:"latest"`
-	// Expires is when one that waits ends by itself.
+	// Expires is when an unfinished login times out.
 	Expires time.Time `json:"expires,omitzero"`
 	Outcome Outcome   `json:"outcome"`
-	// Reason says in plain words why it did not succeed; empty for one that may yet, or has.
+	// Reason explains in plain language why the login did not succeed. It is empty if the login has
+	// succeeded or still can.
 	Reason string `json:"reason"`
-	// Steps are the requests that were answered, the oldest first.
+	// Steps lists the requests of this login, oldest first.
 	Steps []Step `json:"steps"`
 }
 
-// Step is what one request has done to a login.
+// Step records the effect of one HTTP request on a login.
 type Step struct {
 	At time.Time `json:"at"`
-	// Member is the name of the member that did it, Request the transaction id by which logs
-	// and audit name the request.
+	// Member is the name of the member that ran the step. Request is the request's transaction ID,
+	// which also appears in logs and audit events.
 	Member  string  `json:"member"`
 	Request string  `json:"request"`
 	Client  string  `json:"client"`
 	Outcome Outcome `json:"outcome"`
 	Reason  string  `json:"reason"`
-	// Nodes are those that the journey has left by it.
+	// Nodes lists the journey nodes that finished during this step.
 	Nodes []Node `json:"nodes"`
 }
 
-// Node is a node that a journey has left.
+// Node records a journey node that has finished, and its outcome.
 type Node struct {
 	At      time.Time `json:"at"`
 	Tree    string    `json:"tree"`
@@ -58,16 +61,16 @@ type Node struct {
 	Type    string    `json:"type"`
 	Name    string    `json:"name"`
 	Outcome string    `json:"outcome"`
-	// Reason is what was in the way, empty for nothing.
+	// Reason describes the problem that the node encountered, if any.
 	Reason string `json:"reason"`
 }
 
-// Outcome is where a login is.
+// Outcome is the state of a login after a step.
 type Outcome string
 
-// What can be said of a login. One that waits for its user, or was suspended until somebody
-// comes back to it, may succeed yet; so may one that was Refused: a request came to nothing,
-// and may be sent again.
+// The states of a login. Waits (for user input), Suspended (until an emailed link is opened) and
+// Refused (a request was rejected and can be retried) can still lead to success. The other states
+// are final.
 const (
 	Waits     Outcome = "waits"
 	Suspended Outcome = "suspended"
@@ -77,11 +80,11 @@ const (
 	TimedOut  Outcome = "timed out"
 )
 
-// Ended reports whether the login is over.
+// Ended reports whether o is final: Succeeded, Failed or TimedOut.
 func (o Outcome) Ended() bool { return o == Succeeded || o == Failed || o == TimedOut }
 
-// Settle makes the login what its latest step says. One that is over stays so: somebody who
-// sends an answer twice changes nothing.
+// Settle updates the login's time, outcome, reason and client IP address from its latest step s. A
+// refused step does not change a finished login, so that a duplicate submission has no effect.
 func (l *Login) Settle(s Step) {
 	if l.Outcome.Ended() && s.Outcome == Refused {
 		return
@@ -89,7 +92,8 @@ func (l *Login) Settle(s Step) {
 	l.Latest, l.Outcome, l.Reason, l.Client = s.At, s.Outcome, s.Reason, cmp.Or(s.Client, l.Client)
 }
 
-// At is the login as it stands at a time: nobody says so when one times out.
+// At returns the login's state at now. Timeouts produce no event, so an unfinished login past its
+// expiry is reported as TimedOut.
 func (l Login) At(now time.Time) Login {
 	if !l.Outcome.Ended() && !l.Expires.IsZero() && now.After(l.Expires) {
 		if l.Reason == "" {
@@ -100,27 +104,28 @@ func (l Login) At(now time.Time) Login {
 	return l
 }
 
-// Merge makes one list of those of several members, the latest login first. What two of them
-// know of one login is put together.
+// Merge combines the login lists of several members into one list, newest first. Records with the
+// same ID are merged into one Login.
 func Merge(lists ...[]Login) []Login {
-	known := map[string]int{}
-	all := []Login{}
+	indexByID := map[string]int{}
+	merged := []Login{}
 	for _, list := range lists {
 		for _, l := range list {
-			at, there := known[l.ID]
-			if !there {
-				known[l.ID] = len(all)
-				all = append(all, l)
+			idx, ok := indexByID[l.ID]
+			if !ok {
+				indexByID[l.ID] = len(merged)
+				merged = append(merged, l)
 				continue
 			}
-			all[at] = joined(all[at], l)
+			merged[idx] = mergeLogin(merged[idx], l)
 		}
 	}
-	slices.SortStableFunc(all, func(a, b Login) int { return cmp.Or(b.Latest.Compare(a.Latest), cmp.Compare(a.ID, b.ID)) })
-	return all
+	slices.SortStableFunc(merged, func(a, b Login) int { return cmp.Or(b.Latest.Compare(a.Latest), cmp.Compare(a.ID, b.ID)) })
+	return merged
 }
 
-func joined(a, b Login) Login {
+// mergeLogin combines two records of the same login, and recomputes its outcome from their steps.
+func mergeLogin(a, b Login) Login {
 	if b.Latest.After(a.Latest) {
 		a, b = b, a
 	}
@@ -133,7 +138,7 @@ func joined(a, b Login) Login {
 	a.User, a.Tree, a.Device = cmp.Or(a.User, b.User), cmp.Or(a.Tree, b.Tree), cmp.Or(a.Device, b.Device)
 	a.Steps = slices.Concat(a.Steps, b.Steps)
 	slices.SortStableFunc(a.Steps, func(x, y Step) int { return cmp.Or(x.At.Compare(y.At), cmp.Compare(x.Member, y.Member)) })
-	a.Steps = slices.CompactFunc(a.Steps, func(x, y Step) bool { // a member may tell of a step twice
+	a.Steps = slices.CompactFunc(a.Steps, func(x, y Step) bool { // drop duplicates, because a member can report the same step twice
 		return x.At.Equal(y.At) && x.Member == y.Member && x.Request == y.Request && x.Outcome == y.Outcome
 	})
 	a.Outcome = ""

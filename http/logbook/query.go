@@ -9,34 +9,33 @@ import (
 	"time"
 )
 
-// Query says which logins are wanted. What is empty does not matter.
+// Query filters the login history. Fields with zero values match all logins.
 type Query struct {
-	// ID is a login's, or its beginning.
+	// ID matches the logins whose ID starts with this value.
 	ID          string
 	Realm, Tree string
-	// User is a name, whatever its case. Text is part of a name, or all of the id of a login, a
-	// request or a session (AM's tracking id), or of a client's address.
+	// User matches a username, ignoring case. Text matches part of a username, or a complete login
+	// ID, transaction ID, session tracking ID or client IP address.
 	User, Text string
-	// Failed leaves out what has succeeded, and what may yet.
+	// Failed selects only logins that have failed, timed out or been refused.
 	Failed bool
-	// Within is the realm that all are of, or of one below it; empty for any. A request says it by
-	// its path. From is the network of the latest client.
+	// Within restricts the results to a realm and its subrealms, and is set from the request's URL
+	// path. From restricts them to logins whose latest client IP address is in this network.
 	Within string
 	From   netip.Prefix
-	// Since leaves out logins of which nothing was heard since, Until those that were heard of
-	// later.
+	// Since and Until are inclusive bounds on the time of a login's latest activity.
 	Since, Until time.Time
-	// Limit is how many are wanted, the latest; zero means DefaultLimit.
+	// Limit is the maximum number of logins to return, newest first. Zero means DefaultLimit.
 	Limit int
 }
 
-// Bounds of Query.Limit.
+// The default and maximum values of Query.Limit.
 const (
 	DefaultLimit = 50
 	MaxLimit     = 1000
 )
 
-// Values are the query as the parameters of a request.
+// Values encodes the query as URL parameters. It omits Within, which is part of the URL path.
 func (q Query) Values() url.Values {
 	v := url.Values{}
 	for name, value := range map[string]string{"id": q.ID, "realm": q.Realm, "tree": q.Tree, "user": q.User, "text": q.Text} {
@@ -61,80 +60,83 @@ func (q Query) Values() url.Values {
 	return v
 }
 
-// ParseQuery reads what Values wrote.
+// ParseQuery decodes and validates URL parameters in the format of Query.Values.
 func ParseQuery(v url.Values) (Query, error) {
 	q := Query{ID: v.Get("id"), Realm: v.Get("realm"), Tree: v.Get("tree"), User: v.Get("user"), Text: v.Get("text"), Limit: DefaultLimit}
 	var err error
-	if text := v.Get("failed"); text != "" {
-		if q.Failed, err = strconv.ParseBool(text); err != nil {
-			return q, fmt.Errorf("failed must be true or false, not %q", text)
+	if s := v.Get("failed"); s != "" {
+		if q.Failed, err = strconv.ParseBool(s); err != nil {
+			return q, fmt.Errorf("failed must be true or false, not %q", s)
 		}
 	}
-	if text := v.Get("from"); text != "" {
-		if q.From, err = ParseNetwork(text); err != nil {
+	if s := v.Get("from"); s != "" {
+		if q.From, err = ParseNetwork(s); err != nil {
 			return q, err
 		}
 	}
 	for name, at := range map[string]*time.Time{"since": &q.Since, "until": &q.Until} {
-		if text := v.Get(name); text != "" {
-			if *at, err = time.Parse(time.RFC3339Nano, text); err != nil {
-				return q, fmt.Errorf("%s must be a time such as 2026-03-01T12:00:00Z, not %q", name, text)
+		if s := v.Get(name); s != "" {
+			if *at, err = time.Parse(time.RFC3339Nano, s); err != nil {
+				return q, fmt.Errorf("%s must be a time such as 2026-03-01T12:00:00Z, not %q", name, s)
 			}
 		}
 	}
-	if text := v.Get("limit"); text != "" {
-		if q.Limit, err = strconv.Atoi(text); err != nil || q.Limit < 1 || q.Limit > MaxLimit {
-			return q, fmt.Errorf("limit must be a number from 1 to %d, not %q", MaxLimit, text)
+	if s := v.Get("limit"); s != "" {
+		if q.Limit, err = strconv.Atoi(s); err != nil || q.Limit < 1 || q.Limit > MaxLimit {
+			return q, fmt.Errorf("limit must be a number from 1 to %d, not %q", MaxLimit, s)
 		}
 	}
 	return q, nil
 }
 
-// ParseNetwork reads an address, or a network such as 10.1.0.0/16.
-func ParseNetwork(text string) (netip.Prefix, error) {
-	if at, err := netip.ParseAddr(text); err == nil {
-		at = at.Unmap().WithZone("")
-		return netip.PrefixFrom(at, at.BitLen()), nil
+// ParseNetwork parses a CIDR prefix such as 10.1.0.0/16, or a single IP address.
+func ParseNetwork(s string) (netip.Prefix, error) {
+	if addr, err := netip.ParseAddr(s); err == nil {
+		addr = addr.Unmap().WithZone("")
+		return netip.PrefixFrom(addr, addr.BitLen()), nil
 	}
-	network, err := netip.ParsePrefix(text)
+	network, err := netip.ParsePrefix(s)
 	if err != nil {
-		return network, fmt.Errorf("%q is neither an IP address nor a network such as 10.1.0.0/16", text)
+		return network, fmt.Errorf("%q is neither an IP address nor a network such as 10.1.0.0/16", s)
 	}
 	return network.Masked(), nil
 }
 
-// Matches reports whether a login is wanted.
+// Matches reports whether l satisfies all filters of the query.
 func (q Query) Matches(l *Login) bool {
-	return inside(l.Realm, q.Within) && (!q.From.IsValid() || from(l.Client, q.From)) && (q.Until.IsZero() || !l.Latest.After(q.Until)) &&
+	return isWithinRealm(l.Realm, q.Within) && (!q.From.IsValid() || isInNetwork(l.Client, q.From)) && (q.Until.IsZero() || !l.Latest.After(q.Until)) &&
 		strings.HasPrefix(l.ID, q.ID) && (q.Realm == "" || q.Realm == l.Realm) && (q.Tree == "" || q.Tree == l.Tree) &&
-		(q.User == "" || named(l, q.User)) && (q.Text == "" || mentions(l, q.Text)) &&
+		(q.User == "" || matchesUser(l, q.User)) && (q.Text == "" || matchesText(l, q.Text)) &&
 		(!q.Failed || l.Outcome == Failed || l.Outcome == TimedOut || l.Outcome == Refused) && !l.Latest.Before(q.Since)
 }
 
-// inside reports whether a realm is another one, or below it.
-func inside(realm, other string) bool {
-	return other == "" || other == "/" || realm == other || strings.HasPrefix(realm, other+"/")
+// isWithinRealm reports whether realm is ancestor or one of its subrealms. An empty ancestor
+// matches all realms.
+func isWithinRealm(realm, ancestor string) bool {
+	return ancestor == "" || ancestor == "/" || realm == ancestor || strings.HasPrefix(realm, ancestor+"/")
 }
 
-func from(client string, network netip.Prefix) bool {
-	at, err := netip.ParseAddr(client)
-	return err == nil && network.Contains(at.Unmap().WithZone(""))
+func isInNetwork(clientIP string, network netip.Prefix) bool {
+	addr, err := netip.ParseAddr(clientIP)
+	return err == nil && network.Contains(addr.Unmap().WithZone(""))
 }
 
-// named reports whether somebody logs in by a name, or by one that nobody has and that begins
-// like it: no more than its beginning is kept.
-func named(l *Login, name string) bool {
-	begin, cut := strings.CutSuffix(l.User, "…")
-	return strings.EqualFold(name, l.User) || cut && strings.HasPrefix(strings.ToLower(name), strings.ToLower(begin))
+// matchesUser reports whether the login's username equals name, ignoring case. The history
+// truncates unknown usernames with "…", so those are compared by prefix.
+func matchesUser(l *Login, name string) bool {
+	prefix, truncated := strings.CutSuffix(l.User, "…")
+	return strings.EqualFold(name, l.User) || truncated && strings.HasPrefix(strings.ToLower(name), strings.ToLower(prefix))
 }
 
-// Journey is the id of the login that AM's tracking id names.
-func Journey(tracking string) string {
-	return strings.ReplaceAll(strings.TrimSuffix(tracking, "-0"), "-", "")
+// Journey converts a PingAM tracking ID to the ID of the login that it refers to.
+func Journey(trackingID string) string {
+	return strings.ReplaceAll(strings.TrimSuffix(trackingID, "-0"), "-", "")
 }
 
-func mentions(l *Login, text string) bool {
-	if l.ID == text || l.ID == Journey(text) || l.Client == text || named(l, text) || strings.Contains(strings.ToLower(l.User), strings.ToLower(text)) {
+// matchesText reports whether text is part of the login's username, or equals its ID, its tracking
+// ID, or the transaction ID or client IP address of one of its steps.
+func matchesText(l *Login, text string) bool {
+	if l.ID == text || l.ID == Journey(text) || l.Client == text || matchesUser(l, text) || strings.Contains(strings.ToLower(l.User), strings.ToLower(text)) {
 		return true
 	}
 	for i := range l.Steps {

@@ -15,13 +15,15 @@ import (
 	"sojourn/internal/realm"
 )
 
-// seesAll is the scope of clients that may ask about the tokens of others, as in AM.
-const seesAll = "am-introspect-all-tokens"
+// scopeIntrospectAll is PingAM's scope that lets a client introspect tokens issued to other
+// clients.
+const scopeIntrospectAll = "am-introspect-all-tokens"
 
-// living opens an access token that is good in the realm of a request, and finds its client: what
-// that was given ends with it. It sends no request to another member or to an LDAP directory.
-func (s *Server) living(r *api.Request, text string) (t grant.Token, c *realm.Client, err error) {
-	t, err = s.config.Grants.Open(r.Context(), grant.Access, text)
+// verifyAccessToken decrypts an access token, checks that it is valid in the request's realm, and
+// returns it with its client. Deleting or deactivating the client invalidates its tokens. The check
+// sends no request to another member or to an LDAP directory.
+func (s *Server) verifyAccessToken(r *api.Request, rawToken string) (t grant.Token, c *realm.Client, err error) {
+	t, err = s.config.Grants.Open(r.Context(), grant.Access, rawToken)
 	if err == nil && t.Realm != r.Realm {
 		err = grant.ErrInvalidToken
 	}
@@ -38,133 +40,140 @@ func (s *Server) living(r *api.Request, text string) (t grant.Token, c *realm.Cl
 	return t, c, err
 }
 
+// userinfo serves the OpenID Connect UserInfo endpoint, which returns the claims about the access
+// token's user.
 func (s *Server) userinfo(r *api.Request) error {
-	text, err := bearer(r)
+	rawToken, err := bearerToken(r)
 	if err != nil {
 		return err
 	}
-	t, c, err := s.living(r, text)
-	if err == nil && !slices.Contains(t.Scopes, openID) {
-		return refusal{http.StatusForbidden, "insufficient_scope", "The access token lacks the scope openid: request that scope at the authorization endpoint"}
+	t, c, err := s.verifyAccessToken(r, rawToken)
+	if err == nil && !slices.Contains(t.Scopes, scopeOpenID) {
+		return oauthError{http.StatusForbidden, "insufficient_scope", "The access token lacks the scope openid: request that scope at the authorization endpoint"}
 	}
 	if err != nil {
-		return ofBearer(err)
+		return toBearerError(err)
 	}
-	u, err := s.userOf(r, t.Grant)
+	u, err := s.grantUser(r, t.Grant)
 	if err != nil {
-		return ofBearer(err)
+		return toBearerError(err)
 	}
-	claims, err := s.told(r, c, t.Grant, u)
+	claims, err := s.userClaims(r, c, t.Grant, u)
 	if err != nil {
 		return err
 	}
-	return answer(r, claims)
+	return writeJSON(r, claims)
 }
 
-// ofBearer says of an access token that it is no good.
-func ofBearer(err error) error {
+// toBearerError converts grant.ErrInvalidToken to the OAuth error invalid_token, and returns other
+// errors unchanged.
+func toBearerError(err error) error {
 	if errors.Is(err, grant.ErrInvalidToken) {
-		return errBearer
+		return errInvalidToken
 	}
 	return err
 }
 
-// introspect tells a client of a token of its own. Of others it says that they are none.
+// introspect serves the token introspection endpoint (RFC 7662). It reports tokens of other clients
+// as inactive unless the caller has scopeIntrospectAll.
 func (s *Server) introspect(r *api.Request) error {
-	f, c, err := s.asked(r, "token")
+	params, c, err := s.parseClientRequest(r, "token")
 	if err != nil {
 		return err
 	}
-	if c.Public { // anybody could be it
-		return errClient
+	if c.Public { // public clients cannot authenticate, so they may not introspect
+		return errInvalidClient
 	}
-	t, _, err := s.living(r, f.get("token", maxToken))
-	if err == nil && t.Client != c.ID && !slices.Contains(c.Scopes, seesAll) {
+	t, _, err := s.verifyAccessToken(r, params.get("token", maxTokenBytes))
+	if err == nil && t.Client != c.ID && !slices.Contains(c.Scopes, scopeIntrospectAll) {
 		err = grant.ErrInvalidToken
 	}
-	if err == nil && t.Username != "" && t.UserID == "" && r.Settings.Provider.StableSubject { // a token of release 0.3.0
+	if err == nil && t.Username != "" && t.UserID == "" && r.Settings.Provider.StableSubject { // tokens issued by release 0.3.0 lack the user ID
 		var u user
-		u, err = s.userOf(r, t.Grant)
+		u, err = s.grantUser(r, t.Grant)
 		t.UserID = u.id
 	}
 	switch {
-	case f.fault != nil:
-		return f.fault
+	case params.err != nil:
+		return params.err
 	case err == nil:
-		return r.WriteOK(s.appendToken(r.Buf[:0], r, t))
+		return r.WriteOK(s.appendIntrospection(r.Buf[:0], r, t))
 	case !errors.Is(err, grant.ErrInvalidToken):
 		return err
 	}
 	return r.WriteOK(append(r.Buf[:0], `{"active":false}`...))
 }
 
-func (s *Server) appendToken(b []byte, r *api.Request, t grant.Token) []byte {
-	text := func(name, value string) {
+// appendIntrospection appends the JSON introspection response for the active token t to b.
+func (s *Server) appendIntrospection(b []byte, r *api.Request, t grant.Token) []byte {
+	addString := func(name, value string) {
 		b = append(append(append(b, `,"`...), name...), `":`...)
 		b = wire.AppendString(b, value)
 	}
-	number := func(name string, value int64) {
+	addInt := func(name string, value int64) {
 		b = strconv.AppendInt(append(append(append(b, `,"`...), name...), `":`...), value, 10)
 	}
 	b = append(b, `{"active":true`...)
-	text("scope", strings.Join(t.Scopes, " "))
-	text("realm", string(t.Realm))
-	text("client_id", t.Client)
+	addString("scope", strings.Join(t.Scopes, " "))
+	addString("realm", string(t.Realm))
+	addString("client_id", t.Client)
 	if t.Username != "" {
-		text("user_id", t.Username)
-		text("username", t.Username)
+		addString("user_id", t.Username)
+		addString("username", t.Username)
 	}
-	text("token_type", "Bearer")
-	number("exp", t.Expires.Unix())
-	text("sub", cmp.Or(subject(r.Settings.Provider, t.Username, t.UserID), t.Client))
+	addString("token_type", "Bearer")
+	addInt("exp", t.Expires.Unix())
+	addString("sub", cmp.Or(subjectClaim(r.Settings.Provider, t.Username, t.UserID), t.Client))
 	if r.Settings.Provider.IncludeSubname {
-		text("subname", cmp.Or(t.Username, t.Client))
+		addString("subname", cmp.Or(t.Username, t.Client))
 	}
-	text("iss", s.issuer(r))
-	number("iat", t.Issued.Unix())
-	number("auth_level", int64(t.AuthLevel))
-	text("authGrantId", hex.EncodeToString(t.ID[:]))
-	number("expires_in", int64(t.Expires.Sub(r.Now).Seconds()))
+	addString("iss", s.issuer(r))
+	addInt("iat", t.Issued.Unix())
+	addInt("auth_level", int64(t.AuthLevel))
+	addString("authGrantId", hex.EncodeToString(t.ID[:]))
+	addInt("expires_in", int64(t.Expires.Sub(r.Now).Seconds()))
 	return append(b, '}')
 }
 
-// tokeninfo is what AM had before introspection: who has a token may ask what it is.
+// tokeninfo serves PingAM's legacy endpoint that describes an access token to its holder. Unlike
+// introspection, it requires no client authentication.
 func (s *Server) tokeninfo(r *api.Request) error {
-	f := fields{Query: r.Query}
-	text := f.get("access_token", maxToken)
-	if f.fault != nil {
-		return f.fault
+	params := paramReader{Query: r.Query}
+	rawToken := params.get("access_token", maxTokenBytes)
+	if params.err != nil {
+		return params.err
 	}
-	if text == "" {
+	if rawToken == "" {
 		var err error
-		if text, err = bearer(r); err != nil {
+		if rawToken, err = bearerToken(r); err != nil {
 			return err
 		}
 	}
-	t, _, err := s.living(r, text)
+	t, _, err := s.verifyAccessToken(r, rawToken)
 	if err != nil {
-		return ofBearer(err)
+		return toBearerError(err)
 	}
-	all := map[string]any{
-		"access_token": text, "token_type": "Bearer", "realm": t.Realm, "client_id": t.Client, "scope": t.Scopes,
+	info := map[string]any{
+		"access_token": rawToken, "token_type": "Bearer", "realm": t.Realm, "client_id": t.Client, "scope": t.Scopes,
 		"auth_level": t.AuthLevel, "expires_in": int64(t.Expires.Sub(r.Now).Seconds()),
 	}
-	return answer(r, all)
+	return writeJSON(r, info)
 }
 
-// revoke takes a token back: an access token alone, and a refresh token with its grant. Whatever
-// else it is shown it has taken back as well.
+// revoke serves the token revocation endpoint (RFC 7009). Revoking an access token affects only
+// that token, while revoking a refresh token revokes its whole grant. Invalid tokens and tokens of
+// other clients are ignored with a success response.
 func (s *Server) revoke(r *api.Request) error {
-	f, c, err := s.asked(r, "token")
+	params, c, err := s.parseClientRequest(r, "token")
 	if err != nil {
 		return err
 	}
-	text := f.get("token", maxToken)
-	if f.fault != nil {
-		return f.fault
+	rawToken := params.get("token", maxTokenBytes)
+	if params.err != nil {
+		return params.err
 	}
 	for _, kind := range [...]grant.Kind{grant.Access, grant.Refresh} {
-		t, err := s.config.Grants.Open(r.Context(), kind, text)
+		t, err := s.config.Grants.Open(r.Context(), kind, rawToken)
 		switch {
 		case errors.Is(err, grant.ErrInvalidToken):
 			continue

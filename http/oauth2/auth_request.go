@@ -11,272 +11,292 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Values of parameters that are served.
+// Supported values of the authorization endpoint's parameters.
 const (
-	responseCode = "code"
-	modeQuery    = "query"
-	modeForm     = "form_post"
-	methodS256   = "S256"
-	allowed      = "allow"
+	responseTypeCode     = "code"
+	responseModeQuery    = "query"
+	responseModeFormPost = "form_post"
+	pkceMethodS256       = "S256"
+	decisionAllow        = "allow"
 )
 
-// Parameters that other code than readAsk names too.
+// Names of authorization parameters that are also used outside parseAuthRequest.
 const (
-	paramCSRF     = "csrf"
-	paramDecision = "decision"
-	paramHint     = "id_token_hint"
-	// paramMark is ours: see the package comment.
-	paramMark = "login_mark"
+	paramCSRF        = "csrf"
+	paramDecision    = "decision"
+	paramIDTokenHint = "id_token_hint"
+	// paramLoginMarker is a Sojourn extension that carries an encrypted loginMarker through the
+	// login page and back.
+	paramLoginMarker = "login_mark"
 )
 
-// ask is what an application asks for by its user's browser, as it was sent.
-type ask struct {
-	client, redirect, response, mode, scope, state, nonce string
-	challenge, method                                     string
-	prompt, maxAge, acr, service, hint, mark              string
-	locales, oldLocale, login                             string
-	object, objectURI                                     string
-	csrf, decision                                        string
+// authRequest holds the raw, unvalidated parameters of an authorization request (RFC 6749 section
+// 4.1.1).
+type authRequest struct {
+	clientID, redirectURI, responseType, responseMode, scope, state, nonce string
+	codeChallenge, codeChallengeMethod                                     string
+	prompt, maxAge, acrValues, service, idTokenHint, loginMarker           string
+	uiLocales, legacyLocale, loginHint                                     string
+	requestObject, requestURI                                              string
+	csrf, decision                                                         string
 }
 
-// readAsk reads the parameters of authorize. What it refuses no application is told: who has sent
-// that is not known.
-func readAsk(q api.Query) (a ask, err error) {
-	f := fields{Query: q}
+// parseAuthRequest reads the parameters of an authorization request. Its errors must not be sent to
+// the redirect URI, because the client has not been identified yet.
+func parseAuthRequest(q api.Query) (req authRequest, err error) {
+	params := paramReader{Query: q}
 	for _, p := range []struct {
 		name string
 		most int
 		to   *string
 	}{
-		{"client_id", maxField, &a.client},
-		{"redirect_uri", maxField, &a.redirect},
-		{"response_type", maxField, &a.response},
-		{"response_mode", maxField, &a.mode},
-		{"scope", maxField, &a.scope},
-		{"state", maxState, &a.state},
-		{"nonce", maxNonce, &a.nonce},
-		{"code_challenge", maxField, &a.challenge},
-		{"code_challenge_method", maxField, &a.method},
-		{"prompt", maxField, &a.prompt},
-		{"max_age", maxField, &a.maxAge},
-		{"acr_values", maxField, &a.acr},
-		{"service", maxField, &a.service},
-		{paramHint, maxHint, &a.hint},
-		{paramMark, maxToken, &a.mark},
-		{"ui_locales", maxField, &a.locales},
-		{"locale", maxField, &a.oldLocale},
-		{"login_hint", maxField, &a.login},
-		{"request", len(q), &a.object},
-		{"request_uri", len(q), &a.objectURI},
-		{paramCSRF, maxToken, &a.csrf},
-		{paramDecision, maxField, &a.decision},
+		{"client_id", maxParamBytes, &req.clientID},
+		{"redirect_uri", maxParamBytes, &req.redirectURI},
+		{"response_type", maxParamBytes, &req.responseType},
+		{"response_mode", maxParamBytes, &req.responseMode},
+		{"scope", maxParamBytes, &req.scope},
+		{"state", maxStateBytes, &req.state},
+		{"nonce", maxNonceBytes, &req.nonce},
+		{"code_challenge", maxParamBytes, &req.codeChallenge},
+		{"code_challenge_method", maxParamBytes, &req.codeChallengeMethod},
+		{"prompt", maxParamBytes, &req.prompt},
+		{"max_age", maxParamBytes, &req.maxAge},
+		{"acr_values", maxParamBytes, &req.acrValues},
+		{"service", maxParamBytes, &req.service},
+		{paramIDTokenHint, maxIDTokenBytes, &req.idTokenHint},
+		{paramLoginMarker, maxTokenBytes, &req.loginMarker},
+		{"ui_locales", maxParamBytes, &req.uiLocales},
+		{"locale", maxParamBytes, &req.legacyLocale},
+		{"login_hint", maxParamBytes, &req.loginHint},
+		{"request", len(q), &req.requestObject},
+		{"request_uri", len(q), &req.requestURI},
+		{paramCSRF, maxTokenBytes, &req.csrf},
+		{paramDecision, maxParamBytes, &req.decision},
 	} {
-		*p.to = f.get(p.name, p.most)
+		*p.to = params.get(p.name, p.most)
 	}
-	return a, f.fault
+	return req, params.err
 }
 
-// own is what no other request has: its client makes at least one of these anew each time.
-func (a ask) own() string {
-	return halfHash(strings.Join([]string{a.state, a.nonce, a.challenge}, "\x00"))
+// fingerprint returns a hash of state, nonce and the PKCE challenge. It identifies the request,
+// because clients generate at least one of these values for each request.
+func (req authRequest) fingerprint() string {
+	return halfHash(strings.Join([]string{req.state, req.nonce, req.codeChallenge}, "\x00"))
 }
 
-// redirectOf is where the answer goes. It may be left out where there is one place alone, and no
-// login is asked for.
-func (a ask) redirectOf(c *realm.Client) (string, bool) {
-	if a.redirect == "" && len(c.RedirectURIs) == 1 && !slices.Contains(strings.Fields(a.scope), openID) {
-		return c.RedirectURIs[0], true
+// resolveRedirectURI returns the request's redirect URI and reports whether it is registered for
+// the client. The request may omit the URI if the client has exactly one and the openid scope is
+// not requested.
+func (req authRequest) resolveRedirectURI(client *realm.Client) (string, bool) {
+	if req.redirectURI == "" && len(client.RedirectURIs) == 1 && !slices.Contains(strings.Fields(req.scope), scopeOpenID) {
+		return client.RedirectURIs[0], true
 	}
-	return a.redirect, c.AllowsRedirectURI(a.redirect)
+	return req.redirectURI, client.AllowsRedirectURI(req.redirectURI)
 }
 
-// wish is what a request asks for, once it is known that its client may.
-type wish struct {
+// validatedRequest is an authorization request that has been checked against the client's
+// registration, with defaults applied.
+type validatedRequest struct {
 	scopes []string
-	// silent forbids to ask the user anything, login asks who they are in any case, and consent
-	// what they allow.
-	silent, login, consent bool
-	// maxAge is how long ago the user may have shown who they are; negative: it does not matter.
+	// These flags come from the prompt parameter. promptNone forbids showing any page, promptLogin
+	// forces reauthentication, and promptConsent forces the consent page.
+	promptNone, promptLogin, promptConsent bool
+	// maxAge is the maximum time since the user last authenticated. A negative value means no
+	// limit.
 	maxAge time.Duration
-	// acr is the value that journey stands for, "0" when none of those asked for has one, and
-	// empty when the client has asked for none.
+	// acr is the acr value that maps to the required journey. It is "0" if none of the requested
+	// values maps to a journey, and empty if no value was requested and no default applies.
 	acr string
-	// journey is the one that the user must have come by, empty for any. suggested is the one
-	// that a login is by otherwise.
-	journey, suggested string
-	// clientJourney is the client's own journey, if acr stands for another one. Both are required then.
+	// journey is the journey that the session must have completed, or empty for any.
+	// suggestedJourney is used for a new login if no journey is required.
+	journey, suggestedJourney string
+	// clientJourney is the journey configured for the client, if acr_values selects a different
+	// journey. The session must then have completed both.
 	clientJourney string
 }
 
-// unmapped is the acr of a login that answers to none of the values asked for.
-const unmapped = "0"
+// acrUnmapped is the acr claim returned when none of the requested acr_values maps to a journey.
+const acrUnmapped = "0"
 
-// judge says what a client's request comes to, or why it is refused. Its application is told.
-func judge(a ask, c *realm.Client, p *realm.Provider) (w wish, err error) {
+// validateAuthRequest checks an authorization request against the client and provider settings, and
+// resolves its scopes, prompt, max_age and acr_values. Its errors are sent to the client's redirect
+// URI.
+func validateAuthRequest(req authRequest, client *realm.Client, provider *realm.Provider) (vr validatedRequest, err error) {
 	switch {
-	case a.object != "":
-		return w, refused("request_not_supported", "The parameter request is not supported")
-	case a.objectURI != "":
-		return w, refused("request_uri_not_supported", "The parameter request_uri is not supported")
-	case a.response == "":
-		return w, invalid("Missing parameters: response_type")
-	case a.response != responseCode:
-		return w, refused("unsupported_response_type", "The response type is not supported: use response_type=code")
-	case a.mode != "" && a.mode != modeQuery && a.mode != modeForm:
-		return w, invalid("The response mode is not supported: see response_modes_supported in the discovery document")
-	case !slices.Contains(c.GrantTypes, grantCode):
-		return w, refused("unauthorized_client", "The client may not use the grant type authorization_code: add it to the client's grantTypes")
+	case req.requestObject != "":
+		return vr, newOAuthError("request_not_supported", "The parameter request is not supported")
+	case req.requestURI != "":
+		return vr, newOAuthError("request_uri_not_supported", "The parameter request_uri is not supported")
+	case req.responseType == "":
+		return vr, invalidRequest("Missing parameters: response_type")
+	case req.responseType != responseTypeCode:
+		return vr, newOAuthError("unsupported_response_type", "The response type is not supported: use response_type=code")
+	case req.responseMode != "" && req.responseMode != responseModeQuery && req.responseMode != responseModeFormPost:
+		return vr, invalidRequest("The response mode is not supported: see response_modes_supported in the discovery document")
+	case !slices.Contains(client.GrantTypes, grantTypeCode):
+		return vr, newOAuthError("unauthorized_client", "The client may not use the grant type authorization_code: add it to the client's grantTypes")
 	}
-	if err := judgeChallenge(a, c, p); err != nil {
-		return w, err
+	if err := validatePKCEChallenge(req, client, provider); err != nil {
+		return vr, err
 	}
-	if w.scopes, err = scopesOf(a.scope, c, p); err != nil {
-		return w, err
+	if vr.scopes, err = resolveScopes(req.scope, client, provider); err != nil {
+		return vr, err
 	}
-	if err := w.read(a.prompt); err != nil {
-		return w, err
+	if err := vr.parsePrompt(req.prompt); err != nil {
+		return vr, err
 	}
-	w.maxAge = -1
-	if c.MaxAge > 0 {
-		w.maxAge = c.MaxAge
+	vr.maxAge = -1
+	if client.MaxAge > 0 {
+		vr.maxAge = client.MaxAge
 	}
-	if a.maxAge != "" {
-		seconds, err := strconv.ParseUint(a.maxAge, 10, 32)
+	if req.maxAge != "" {
+		seconds, err := strconv.ParseUint(req.maxAge, 10, 32)
 		if err != nil {
-			return w, invalid("The parameter max_age must be a number of seconds")
+			return vr, invalidRequest("The parameter max_age must be a number of seconds")
 		}
-		w.maxAge = time.Duration(seconds) * time.Second //nolint:gosec // 32 bits
+		vr.maxAge = time.Duration(seconds) * time.Second //nolint:gosec // seconds was parsed as a 32-bit number, so this cannot overflow
 	}
-	w.login = w.login || w.maxAge == 0
-	w.suggested, w.journey = a.service, c.Journey
-	values := strings.Fields(a.acr)
+	vr.promptLogin = vr.promptLogin || vr.maxAge == 0
+	vr.suggestedJourney, vr.journey = req.service, client.Journey
+	values := strings.Fields(req.acrValues)
 	switch {
 	case len(values) > 0:
-		w.acr = unmapped
-	case len(c.DefaultACR) > 0:
-		values = c.DefaultACR
+		vr.acr = acrUnmapped
+	case len(client.DefaultACR) > 0:
+		values = client.DefaultACR
 	default:
-		values = p.DefaultACR
+		values = provider.DefaultACR
 	}
 	for _, value := range values {
-		if journey := p.ACRJourneys[value]; journey != "" {
-			w.acr, w.journey = value, journey
+		if journey := provider.ACRJourneys[value]; journey != "" {
+			vr.acr, vr.journey = value, journey
 			break
 		}
 	}
-	if c.Journey != w.journey {
-		w.clientJourney = c.Journey
+	if client.Journey != vr.journey {
+		vr.clientJourney = client.Journey
 	}
-	return w, nil
+	return vr, nil
 }
 
-// scopesOf are those of a request, each once: the client's own list says which it may have.
-func scopesOf(text string, c *realm.Client, p *realm.Provider) ([]string, error) {
-	var all []string
-	for scope := range strings.FieldsSeq(text) {
-		if !slices.Contains(c.Scopes, scope) {
-			return nil, refused("invalid_scope", "Unknown/invalid scope(s): "+api.Shorten(scope))
+// resolveScopes returns the distinct scopes in the space-separated list requested, or the default
+// scopes if the list is empty. It returns invalid_scope for a requested scope that the client is
+// not registered for.
+func resolveScopes(requested string, client *realm.Client, provider *realm.Provider) ([]string, error) {
+	var scopes []string
+	for scope := range strings.FieldsSeq(requested) {
+		if !slices.Contains(client.Scopes, scope) {
+			return nil, newOAuthError("invalid_scope", "Unknown/invalid scope(s): "+api.Shorten(scope))
 		}
-		if !slices.Contains(all, scope) {
-			all = append(all, scope)
+		if !slices.Contains(scopes, scope) {
+			scopes = append(scopes, scope)
 		}
 	}
-	if len(all) > 0 {
-		return all, nil
+	if len(scopes) > 0 {
+		return scopes, nil
 	}
-	defaults := c.DefaultScopes
+	defaults := client.DefaultScopes
 	if len(defaults) == 0 {
-		defaults = p.DefaultScopes
+		defaults = provider.DefaultScopes
 	}
-	return slices.DeleteFunc(slices.Clone(defaults), func(scope string) bool { return !slices.Contains(c.Scopes, scope) }), nil
+	return slices.DeleteFunc(slices.Clone(defaults), func(scope string) bool { return !slices.Contains(client.Scopes, scope) }), nil
 }
 
-// read takes the values of prompt. Clients may send some that they know of another provider: these
-// ask for nothing here.
-func (w *wish) read(prompt string) error {
+// parsePrompt sets the prompt flags from the OpenID Connect prompt parameter. It ignores unknown
+// values, because clients may send values that are specific to other providers.
+func (vr *validatedRequest) parsePrompt(prompt string) error {
 	for value := range strings.FieldsSeq(prompt) {
 		switch value {
 		case "none":
-			w.silent = true
-		case "login", "select_account": // another account is one more login
-			w.login = true
+			vr.promptNone = true
+		case "login", "select_account": // selecting another account requires a new login
+			vr.promptLogin = true
 		case "consent":
-			w.consent = true
+			vr.promptConsent = true
 		}
 	}
-	if w.silent && (w.login || w.consent) {
-		return invalid("The parameter prompt cannot combine none with another value")
+	if vr.promptNone && (vr.promptLogin || vr.promptConsent) {
+		return invalidRequest("The parameter prompt cannot combine none with another value")
 	}
 	return nil
 }
 
-// mark is what somebody brings back from the login page: which session did not do, and when.
-type mark struct {
+// loginMarker records which session was insufficient for an authorization request, and when. The
+// browser carries it to the login page and back, so that the server can detect whether the user has
+// reauthenticated.
+type loginMarker struct {
 	session  session.ID
-	at       time.Time
-	progress progress
+	issuedAt time.Time
+	progress loginProgress
 }
 
-// progress records the steps of a request that needs several logins.
-type progress uint64
+// loginProgress is a set of flags that records the completed steps of an authorization request that
+// needs several logins.
+type loginProgress uint64
 
 const (
-	// passedClientJourney means that the user has repeated the client's journey for prompt=login.
-	passedClientJourney progress = 1 << iota
-	// askedForMFA means that the login was only to add the missing factor.
+	// passedClientJourney means that the user has already repeated the client's journey, as
+	// prompt=login requires.
+	passedClientJourney loginProgress = 1 << iota
+	// askedForMFA means that the user was sent to the login page only to add a missing second
+	// factor.
 	askedForMFA
 )
 
-func (m *mark) has(p progress) bool { return m != nil && m.progress&p != 0 }
+func (m *loginMarker) has(p loginProgress) bool { return m != nil && m.progress&p != 0 }
 
-// slack is how far the clocks of members may be from each other.
-const slack = time.Minute
+// maxClockSkew is the largest tolerated difference between the clocks of cluster members.
+const maxClockSkew = time.Minute
 
-// lack is what a session lacks.
-type lack byte
+// reauthNeed is the kind of login, if any, that a session still needs to satisfy an authorization
+// request.
+type reauthNeed byte
 
 const (
-	nothing      lack = iota
-	anotherLogin      // by the journey of the wish
-	freshLogin        // its user has to show who they are
-	hopeless          // the login that was asked for has not asked that
+	reauthNone    reauthNeed = iota
+	reauthJourney            // the session has not completed the required journey
+	reauthFresh              // the user must authenticate again despite the session
+	reauthFailed             // the forced login did not reauthenticate the user, so retrying would loop
 )
 
-// lacks says what a session lacks for a wish. m is nil for who does not come from the login page.
-func (w wish) lacks(x session.Session, m *mark, now time.Time) lack {
-	old := w.login || w.maxAge >= 0 && now.Sub(x.AuthTime()) > w.maxAge+time.Second // clocks differ
+// reauthNeeded returns the kind of login that sess still needs to satisfy prompt, max_age and the
+// required journey. marker is nil unless the user has returned from the login page with a login
+// marker.
+func (vr validatedRequest) reauthNeeded(sess session.Session, marker *loginMarker, now time.Time) reauthNeed {
+	tooOld := vr.promptLogin || vr.maxAge >= 0 && now.Sub(sess.AuthTime()) > vr.maxAge+time.Second // one extra second allows for clock skew
 	switch {
-	case old && (m == nil || m.session == x.ID):
-		return freshLogin
-	case old && x.AuthTime().Before(m.at.Add(-slack)):
-		if m.session == (session.ID{}) { // a cookie has let them in before they were asked
-			return freshLogin
+	case tooOld && (marker == nil || marker.session == sess.ID):
+		return reauthFresh
+	case tooOld && sess.AuthTime().Before(marker.issuedAt.Add(-maxClockSkew)):
+		if marker.session == (session.ID{}) { // a persistent cookie logged the user in without a prompt
+			return reauthFresh
 		}
-		return hopeless
-	case w.journey != "" && !slices.Contains(x.Trees, w.journey):
-		return anotherLogin
-	case w.journey != "" && (w.login || w.maxAge >= 0 && w.acr != "") && x.Trees[len(x.Trees)-1] != w.journey:
-		return freshLogin // the application is told acr and auth_time, which would be of two logins
+		return reauthFailed
+	case vr.journey != "" && !slices.Contains(sess.Trees, vr.journey):
+		return reauthJourney
+	case vr.journey != "" && (vr.promptLogin || vr.maxAge >= 0 && vr.acr != "") && sess.Trees[len(sess.Trees)-1] != vr.journey:
+		return reauthFresh // otherwise acr and auth_time would describe different logins
 	}
-	return nothing
+	return reauthNone
 }
 
-// nextJourney returns what a session lacks, the journey that supplies it, and the progress so far. The
-// client's journey comes first, so that acr and auth_time describe the same, last login.
-func (w wish) nextJourney(x session.Session, m *mark, now time.Time) (lack, string, progress) {
-	if w.clientJourney == "" {
-		return w.lacks(x, m, now), w.journey, 0
+// nextJourney returns the kind of login that sess still needs, the journey to run for it, and the
+// progress so far. The client's journey runs before the journey for acr_values, so that acr and
+// auth_time both describe the last login.
+func (vr validatedRequest) nextJourney(sess session.Session, marker *loginMarker, now time.Time) (reauthNeed, string, loginProgress) {
+	if vr.clientJourney == "" {
+		return vr.reauthNeeded(sess, marker, now), vr.journey, 0
 	}
-	if m.has(passedClientJourney) && slices.Contains(x.Trees, w.clientJourney) {
-		return w.lacks(x, m, now), w.journey, passedClientJourney
+	if marker.has(passedClientJourney) && slices.Contains(sess.Trees, vr.clientJourney) {
+		return vr.reauthNeeded(sess, marker, now), vr.journey, passedClientJourney
 	}
-	first := w
-	first.journey, first.acr = w.clientJourney, ""
-	switch missing := first.lacks(x, m, now); {
-	case missing != nothing:
-		return missing, w.clientJourney, 0
-	case w.login:
-		return freshLogin, w.journey, passedClientJourney
+	first := vr
+	first.journey, first.acr = vr.clientJourney, ""
+	switch missing := first.reauthNeeded(sess, marker, now); {
+	case missing != reauthNone:
+		return missing, vr.clientJourney, 0
+	case vr.promptLogin:
+		return reauthFresh, vr.journey, passedClientJourney
 	}
-	return w.lacks(x, m, now), w.journey, 0
+	return vr.reauthNeeded(sess, marker, now), vr.journey, 0
 }

@@ -27,12 +27,12 @@ func FuzzReadAsk(f *testing.F) {
 		if err != nil { // the frame has refused it
 			return
 		}
-		a, err := readAsk(api.Query(query))
+		a, err := parseAuthRequest(api.Query(query))
 		if err != nil {
 			return
 		}
-		for name, got := range map[string]string{"client_id": a.client, "redirect_uri": a.redirect, "scope": a.scope, "state": a.state, "csrf": a.csrf} {
-			if got != all.Get(name) || len(all[name]) > 1 || strings.ContainsFunc(got, unreadable) {
+		for name, got := range map[string]string{"client_id": a.clientID, "redirect_uri": a.redirectURI, "scope": a.scope, "state": a.state, "csrf": a.csrf} {
+			if got != all.Get(name) || len(all[name]) > 1 || strings.ContainsFunc(got, isInvalidParamRune) {
 				t.Fatalf("%q: %s is %q of %q", query, name, got, all[name])
 			}
 		}
@@ -47,31 +47,31 @@ func some(t *rapid.T, name string, from ...string) []string {
 func TestJudgeKeepsToTheClient(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := &realm.Client{
-			Public: rapid.Bool().Draw(t, "public"), Scopes: some(t, "scopes", "openid", "email", "admin"), GrantTypes: some(t, "grants", grantCode, grantRefresh), Journey: rapid.SampledFrom([]string{"", "Own"}).Draw(t, "journey"),
+			Public: rapid.Bool().Draw(t, "public"), Scopes: some(t, "scopes", "openid", "email", "admin"), GrantTypes: some(t, "grants", grantTypeCode, grantTypeRefresh), Journey: rapid.SampledFrom([]string{"", "Own"}).Draw(t, "journey"),
 		}
 		c.DefaultScopes = some(t, "own defaults", "openid", "admin")
 		p := &realm.Provider{DefaultScopes: some(t, "defaults", "openid", "admin"), PKCE: rapid.SampledFrom([]realm.PKCEPolicy{realm.PKCEPublicClients, realm.PKCEAllClients}).Draw(t, "pkce"), ACRJourneys: map[string]string{"mfa": "Second"}}
-		a := ask{
-			response: rapid.SampledFrom([]string{"code", "code", "code", "token", "", "code id_token"}).Draw(t, "response"),
-			scope:    strings.Join(some(t, "scope", "openid", "email", "admin"), " "), acr: strings.Join(some(t, "acr", "mfa", "x"), " "),
-			challenge: rapid.SampledFrom([]string{"", strings.Repeat("x", challengeLen), "short"}).Draw(t, "challenge"), method: rapid.SampledFrom([]string{"", "S256", "plain"}).Draw(t, "method"),
+		a := authRequest{
+			responseType: rapid.SampledFrom([]string{"code", "code", "code", "token", "", "code id_token"}).Draw(t, "response"),
+			scope:        strings.Join(some(t, "scope", "openid", "email", "admin"), " "), acrValues: strings.Join(some(t, "acr", "mfa", "x"), " "),
+			codeChallenge: rapid.SampledFrom([]string{"", strings.Repeat("x", challengeLen), "short"}).Draw(t, "challenge"), codeChallengeMethod: rapid.SampledFrom([]string{"", "S256", "plain"}).Draw(t, "method"),
 			prompt: strings.Join(some(t, "prompt", "none", "login", "consent"), " "),
 		}
-		w, err := judge(a, c, p)
+		w, err := validateAuthRequest(a, c, p)
 		if err != nil {
 			return
 		}
 		switch {
-		case a.response != "code" || !slices.Contains(c.GrantTypes, grantCode):
+		case a.responseType != "code" || !slices.Contains(c.GrantTypes, grantTypeCode):
 			t.Fatal("a code for who may have none")
-		case (c.Public || p.PKCE == realm.PKCEAllClients) && a.challenge == "", a.challenge != "" && (a.method != "S256" || len(a.challenge) != challengeLen):
-			t.Fatalf("the challenge %q by %q did", a.challenge, a.method)
+		case (c.Public || p.PKCE == realm.PKCEAllClients) && a.codeChallenge == "", a.codeChallenge != "" && (a.codeChallengeMethod != "S256" || len(a.codeChallenge) != challengeLen):
+			t.Fatalf("the challenge %q by %q did", a.codeChallenge, a.codeChallengeMethod)
 		case slices.ContainsFunc(w.scopes, func(scope string) bool { return !slices.Contains(c.Scopes, scope) }):
 			t.Fatalf("scopes %q", w.scopes)
-		case w.silent && (w.login || w.consent):
+		case w.promptNone && (w.promptLogin || w.promptConsent):
 			t.Fatal("the user is to be asked and not to be asked")
-		case strings.Contains(a.acr, "mfa") != (w.acr == "mfa") || w.acr == "mfa" && w.journey != "Second":
-			t.Fatalf("%q comes to %q by %q", a.acr, w.acr, w.journey)
+		case strings.Contains(a.acrValues, "mfa") != (w.acr == "mfa") || w.acr == "mfa" && w.journey != "Second":
+			t.Fatalf("%q comes to %q by %q", a.acrValues, w.acr, w.journey)
 		}
 	})
 }
@@ -83,17 +83,17 @@ func TestLoginLeadsOn(t *testing.T) {
 		within := func(name string, from, to time.Duration) time.Duration {
 			return time.Duration(rapid.Int64Range(int64(from), int64(to)).Draw(t, name))
 		}
-		w := wish{
-			login: rapid.Bool().Draw(t, "login"), maxAge: within("age", -time.Second, time.Hour), journey: rapid.SampledFrom([]string{"", "Second"}).Draw(t, "journey"),
+		w := validatedRequest{
+			promptLogin: rapid.Bool().Draw(t, "login"), maxAge: within("age", -time.Second, time.Hour), journey: rapid.SampledFrom([]string{"", "Second"}).Draw(t, "journey"),
 		}
 		old := session.Session{ID: session.ID{1}, Created: asked.Add(-within("before", 0, 24*time.Hour)), Trees: []string{"Login"}}
-		lack := w.lacks(old, nil, asked)
-		m := &mark{session: old.ID, at: asked}
-		if again := w.lacks(old, m, asked); again != lack {
+		lack := w.reauthNeeded(old, nil, asked)
+		m := &loginMarker{session: old.ID, issuedAt: asked}
+		if again := w.reauthNeeded(old, m, asked); again != lack {
 			t.Fatalf("the old session lacks %d, and %d with its mark", lack, again)
 		}
-		fresh := session.Session{ID: session.ID{2}, Created: asked.Add(within("login takes", -slack, time.Hour)), Trees: []string{"Login", "Second"}}
-		if lack := w.lacks(fresh, m, fresh.Created.Add(within("comes back", 0, time.Hour))); lack != nothing {
+		fresh := session.Session{ID: session.ID{2}, Created: asked.Add(within("login takes", -maxClockSkew, time.Hour)), Trees: []string{"Login", "Second"}}
+		if lack := w.reauthNeeded(fresh, m, fresh.Created.Add(within("comes back", 0, time.Hour))); lack != reauthNone {
 			t.Fatalf("a new login lacks %d", lack)
 		}
 	})
@@ -104,10 +104,10 @@ func TestVerifies(t *testing.T) {
 		verifier := rapid.StringMatching(`[A-Za-z0-9._~-]{0,140}`).Draw(t, "verifier")
 		sum := sha256.Sum256([]byte(verifier))
 		challenge := base64.RawURLEncoding.EncodeToString(sum[:])
-		if want := len(verifier) >= 43 && len(verifier) <= 128; verifies(verifier, challenge) != want {
+		if want := len(verifier) >= 43 && len(verifier) <= 128; verifyPKCE(verifier, challenge) != want {
 			t.Fatalf("a verifier of %d characters: %t", len(verifier), !want)
 		}
-		if verifies(verifier+"x", challenge) || verifies("", challenge) || verifies(verifier, "") != (verifier == "") {
+		if verifyPKCE(verifier+"x", challenge) || verifyPKCE("", challenge) || verifyPKCE(verifier, "") != (verifier == "") {
 			t.Fatal("another verifier does")
 		}
 	})

@@ -17,277 +17,291 @@ import (
 	"sojourn/internal/realm"
 )
 
-// The texts by which Ping's JavaScript SDK knows that it may ask its user.
+// Errors of the authorization endpoint. Ping's JavaScript SDK matches on these descriptions to
+// detect that it should prompt the user.
 var (
-	errInteraction = refused("interaction_required", "The request requires some interaction that is not allowed.")
-	errConsent     = refused("consent_required", "The request requires consent.")
-	errDeclined    = refused("access_denied", "Resource Owner did not authorize the request")
-	errLogin       = refused("login_required", "The login did not meet the requirements of the request: check acr_values, max_age and the client's journey")
-	errOther       = refused("login_required", "Another user is logged in: log out first")
-	errMFA         = refused("access_denied", "The login did not use the required second factor")
-	errAccount     = refused("access_denied", "The user's account is inactive or was deleted")
+	errInteractionRequired = newOAuthError("interaction_required", "The request requires some interaction that is not allowed.")
+	errConsentRequired     = newOAuthError("consent_required", "The request requires consent.")
+	errConsentDenied       = newOAuthError("access_denied", "Resource Owner did not authorize the request")
+	errLoginRequired       = newOAuthError("login_required", "The login did not meet the requirements of the request: check acr_values, max_age and the client's journey")
+	errDifferentUser       = newOAuthError("login_required", "Another user is logged in: log out first")
+	errMFARequired         = newOAuthError("access_denied", "The login did not use the required second factor")
+	errAccountInactive     = newOAuthError("access_denied", "The user's account is inactive or was deleted")
 )
 
-// visit is one request to authorize.
-type visit struct {
+// authorizeFlow holds the state of one request to the authorization endpoint.
+type authorizeFlow struct {
 	*Server
-	r      *api.Request
-	sent   api.Query // all parameters, of address and body
-	ask    ask
-	client *realm.Client
-	to     string // the client's address that gets the answer
-	wish   wish
-	p      realm.Provider
-	// mark is nil unless the user returns from the login page with one.
-	mark *mark
-	// expectedName and expectedID identify the user of id_token_hint. Each is empty if not known.
+	r           *api.Request
+	params      api.Query // all parameters from the query string and the form body
+	req         authRequest
+	client      *realm.Client
+	redirectURI string // verified redirect URI that receives the response
+	validated   validatedRequest
+	provider    realm.Provider
+	// marker is nil unless the user has returned from the login page with a valid login marker.
+	marker *loginMarker
+	// expectedName and expectedID identify the user named by id_token_hint. Each is empty if
+	// unknown.
 	expectedName, expectedID string
 }
 
+// authorize serves the authorization endpoint (RFC 6749 section 3.1). An invalid client ID or
+// redirect URI produces an error page, and later errors are sent to the client's redirect URI.
 func (s *Server) authorize(r *api.Request) error {
-	sent, err := sentWith(r)
-	v := &visit{Server: s, r: r, sent: sent}
+	params, err := requestParams(r)
+	f := &authorizeFlow{Server: s, r: r, params: params}
 	if err == nil {
-		err = v.begin()
+		err = f.resolveClientAndRedirect()
 	}
 	if err != nil {
-		if told, ok := errors.AsType[refusal](err); ok {
-			v.warn(told)
+		if oauthErr, ok := errors.AsType[oauthError](err); ok {
+			f.logRejection(oauthErr)
 		}
-		s.show(r, err, v.fields())
+		s.showErrorPage(r, err, f.resubmitParams())
 		return nil
 	}
-	// From here on the client is known, and is told.
-	code, err := v.answer()
+	// The client and redirect URI are now verified, so errors can be sent to the redirect URI.
+	code, err := f.run()
 	switch {
-	case err == nil && code == "": // somebody has been shown a page
+	case err == nil && code == "": // a login redirect or a page has already been written
 	case err == nil:
-		v.sendBack(url.Values{"code": {code}, "client_id": {v.client.ID}})
+		f.sendResponse(url.Values{"code": {code}, "client_id": {f.client.ID}})
 	default:
-		told, ok := errors.AsType[refusal](err)
-		if !ok && !v.wish.silent {
-			s.config.Pages.Busy(r, err, v.fields())
+		oauthErr, ok := errors.AsType[oauthError](err)
+		if !ok && !f.validated.promptNone {
+			s.config.Pages.Busy(r, err, f.resubmitParams())
 			return nil
 		}
-		if !ok { // nobody sees a page
-			told = explain(r, err)
+		if !ok { // prompt=none forbids an error page, so send the error to the client
+			oauthErr = toOAuthError(r, err)
 		}
-		v.sendBack(url.Values{"error": {told.code}, "error_description": {told.about}})
+		f.sendResponse(url.Values{"error": {oauthErr.code}, "error_description": {oauthErr.description}})
 	}
 	return nil
 }
 
-// warn has the operator know why the client gets no login.
-func (v *visit) warn(why refusal) {
-	warn(v.r, why, v.sent.Get("client_id"), slog.String("redirect", api.Shorten(v.sent.Get("redirect_uri"))))
+// logRejection logs why the authorization request was rejected, with its client ID and redirect
+// URI.
+func (f *authorizeFlow) logRejection(oauthErr oauthError) {
+	logClientError(f.r, oauthErr, f.params.Get("client_id"), slog.String("redirect", api.Shorten(f.params.Get("redirect_uri"))))
 }
 
-func (v *visit) fields() url.Values { return parameters(v.sent) }
+func (f *authorizeFlow) resubmitParams() url.Values { return paramsForResubmit(f.params) }
 
-// begin finds the client, and where its users may be sent back to.
-func (v *visit) begin() (err error) {
-	if err := v.provides(v.r); err != nil {
+// resolveClientAndRedirect parses the request, looks up the client and verifies the redirect URI.
+func (f *authorizeFlow) resolveClientAndRedirect() (err error) {
+	if err := f.checkProviderEnabled(f.r); err != nil {
 		return err
 	}
-	if v.ask, err = readAsk(v.sent); err != nil {
+	if f.req, err = parseAuthRequest(f.params); err != nil {
 		return err
 	}
-	v.client, err = v.config.Clients.Client(v.r.Context(), v.r.Realm, v.ask.client)
+	f.client, err = f.config.Clients.Client(f.r.Context(), f.r.Realm, f.req.clientID)
 	if errors.Is(err, realm.ErrNoClient) {
-		return refused(errClient.code, fmt.Sprintf("There is no client %q in realm %s: check client_id, or register it with sojourn clients add", api.Shorten(v.ask.client), v.r.Realm))
+		return newOAuthError(errInvalidClient.code, fmt.Sprintf("There is no client %q in realm %s: check client_id, or register it with sojourn clients add", api.Shorten(f.req.clientID), f.r.Realm))
 	}
 	if err != nil {
 		return err
 	}
-	var known bool
-	if v.to, known = v.ask.redirectOf(v.client); !known {
-		return refused("redirect_uri_mismatch", "The redirection URI provided does not match a pre-registered value.")
+	var registered bool
+	if f.redirectURI, registered = f.req.resolveRedirectURI(f.client); !registered {
+		return newOAuthError("redirect_uri_mismatch", "The redirection URI provided does not match a pre-registered value.")
 	}
-	v.p = v.r.Settings.Provider.ForClient(v.client)
+	f.provider = f.r.Settings.Provider.ForClient(f.client)
 	return nil
 }
 
-// answer is a code, or a page that the user has been shown, or why the client gets neither.
-func (v *visit) answer() (code string, err error) {
-	if v.wish, err = judge(v.ask, v.client, &v.p); err != nil {
-		v.warn(explain(v.r, err))
+// run validates the request, checks the user's session and consent, and returns an authorization
+// code. It returns an empty code and no error if it has written a page or a login redirect instead.
+func (f *authorizeFlow) run() (code string, err error) {
+	if f.validated, err = validateAuthRequest(f.req, f.client, &f.provider); err != nil {
+		f.logRejection(toOAuthError(f.r, err))
 		return "", err
 	}
-	if v.r.HTTP.Method == http.MethodGet && v.ask.decision != "" && v.ask.decision != allowed { // the login page's "Cancel": who refuses proves nothing
-		return "", errDeclined
+	if f.r.HTTP.Method == http.MethodGet && f.req.decision != "" && f.req.decision != decisionAllow { // "Cancel" on the login page; a denial needs no CSRF token
+		return "", errConsentDenied
 	}
-	if err := v.readMark(); err != nil {
+	if err := f.readLoginMarkerOrHint(); err != nil {
 		return "", err
 	}
-	x, err := v.r.CallerSession()
+	sess, err := f.r.CallerSession()
 	switch {
-	case errors.Is(err, session.ErrNotFound), err == nil && x.Principal.Realm != v.r.Realm:
-		return "", v.redirectToLogin(v.firstLogin())
+	case errors.Is(err, session.ErrNotFound), err == nil && sess.Principal.Realm != f.r.Realm:
+		return "", f.redirectToLogin(f.firstLogin())
 	case err != nil:
 		return "", err
 	}
-	u, err := v.sessionUser(x)
+	u, err := f.sessionUser(sess)
 	if err != nil {
 		return "", err
 	}
-	next, err := v.missingLogin(x, u)
+	next, err := f.missingLogin(sess, u)
 	if err != nil {
 		return "", err
 	}
 	if next != nil {
-		return "", v.redirectToLogin(*next)
+		return "", f.redirectToLogin(*next)
 	}
-	if ask, err := v.consent(x, u); err != nil || ask {
+	if pageShown, err := f.checkConsent(sess, u); err != nil || pageShown {
 		return "", err
 	}
-	return v.give(x, u)
+	return f.issueCode(sess, u)
 }
 
-// sessionUser returns the account of a session, which must be the one that the application expects.
-func (v *visit) sessionUser(x session.Session) (user, error) {
-	if v.expectedName != "" && !strings.EqualFold(v.expectedName, x.Principal.Username) {
-		return user{}, errOther
+// sessionUser returns the account that owns sess. It returns an error if the account is inactive,
+// deleted or replaced, or is not the user named by id_token_hint.
+func (f *authorizeFlow) sessionUser(sess session.Session) (user, error) {
+	if f.expectedName != "" && !strings.EqualFold(f.expectedName, sess.Principal.Username) {
+		return user{}, errDifferentUser
 	}
-	u, err := v.findUser(v.r, x.Principal.Username)
+	u, err := f.findUser(f.r, sess.Principal.Username)
 	switch {
 	case errors.Is(err, grant.ErrInvalidToken):
-		return u, errAccount
-	case err == nil && v.expectedID != "" && u.id != "" && v.expectedID != u.id, err == nil && account.ReplacedSince(u.Identity, x):
-		return u, errOther
+		return u, errAccountInactive
+	case err == nil && f.expectedID != "" && u.id != "" && f.expectedID != u.id, err == nil && account.ReplacedSince(u.Identity, sess):
+		return u, errDifferentUser
 	}
 	return u, err
 }
 
-// redirect sends a browser on. After a form 303 says that the form stays here.
-func redirect(r *api.Request, to string) {
+// redirect redirects the browser to target. After a POST it uses status 303, so that the browser
+// does not send the form to target.
+func redirect(r *api.Request, target string) {
 	status := http.StatusFound
 	if r.HTTP.Method == http.MethodPost {
 		status = http.StatusSeeOther
 	}
-	r.Writer.Header()["Location"] = []string{to}
+	r.Writer.Header()["Location"] = []string{target}
 	r.Write(status, nil)
 }
 
-// consent finds out whether the user lets the client have what it wants. It is true when a page
-// asks them.
-func (v *visit) consent(x session.Session, u user) (asks bool, err error) {
-	decided := v.r.HTTP.Method == http.MethodPost && (v.ask.decision != "" || v.ask.csrf != "")
+// checkConsent checks that the user has consented to the requested scopes, and returns an error if
+// the user declined. It returns true if it has written the consent page or an error page, in which
+// case no code may be issued.
+func (f *authorizeFlow) checkConsent(sess session.Session, u user) (pageShown bool, err error) {
+	decided := f.r.HTTP.Method == http.MethodPost && (f.req.decision != "" || f.req.csrf != "")
 	if decided {
-		if genuine, err := v.genuine(x); err != nil || !genuine {
+		if valid, err := f.verifyConsentCSRF(sess); err != nil || !valid {
 			return err == nil, err
 		}
-		if v.ask.decision != allowed {
-			return false, errDeclined
+		if f.req.decision != decisionAllow {
+			return false, errConsentDenied
 		}
 		return false, nil
 	}
-	if v.p.AllowSkipConsent && v.client.ImpliedConsent {
+	if f.provider.AllowSkipConsent && f.client.ImpliedConsent {
 		return false, nil
 	}
-	if !v.wish.consent && !v.anyProgram() {
-		given, err := v.config.Grants.ListByUser(v.r.Context(), v.r.Realm, x.Principal.Username)
+	if !f.validated.promptConsent && !f.isImpersonableNativeClient() {
+		grants, err := f.config.Grants.ListByUser(f.r.Context(), f.r.Realm, sess.Principal.Username)
 		if err != nil {
 			return false, err
 		}
-		if covered(given, v.client, u, v.wish.scopes) {
+		if hasPriorConsent(grants, f.client, u, f.validated.scopes) {
 			return false, nil
 		}
 	}
-	if v.wish.silent {
-		return false, errConsent
+	if f.validated.promptNone {
+		return false, errConsentRequired
 	}
-	fields := v.fields()
-	fields.Set(paramCSRF, v.config.Grants.Seal(grant.Token{
-		Kind: grant.AuthRequest, Grant: grant.Grant{Realm: v.r.Realm, Client: v.client.ID, Session: x.ID}, RedirectURI: v.to,
-	}, markLife))
-	v.config.Pages.Consent(v.r, v.client, v.wish.scopes, fields)
+	params := f.resubmitParams()
+	params.Set(paramCSRF, f.config.Grants.Seal(grant.Token{
+		Kind: grant.AuthRequest, Grant: grant.Grant{Realm: f.r.Realm, Client: f.client.ID, Session: sess.ID}, RedirectURI: f.redirectURI,
+	}, loginMarkerLifetime))
+	f.config.Pages.Consent(f.r, f.client, f.validated.scopes, params)
 	return true, nil
 }
 
-// anyProgram reports whether each program on the user's device can get the answer, and so say that it
-// is this client: what the user has allowed one may not do for another (RFC 8252 section 8.6).
-func (v *visit) anyProgram() bool {
-	return v.client.Public && !strings.HasPrefix(v.to, "https://") && (v.client.AnyLoopbackPort || !strings.HasPrefix(v.to, "http://"))
+// isImpersonableNativeClient reports whether any app on the user's device could receive the
+// redirect and so impersonate this public client. Earlier consent must not be reused for such
+// clients (RFC 8252 section 8.6).
+func (f *authorizeFlow) isImpersonableNativeClient() bool {
+	return f.client.Public && !strings.HasPrefix(f.redirectURI, "https://") && (f.client.AnyLoopbackPort || !strings.HasPrefix(f.redirectURI, "http://"))
 }
 
-// covered reports whether a user has let a client have all scopes in one of its grants.
-func covered(given []grant.Grant, c *realm.Client, u user, scopes []string) bool {
-	return slices.ContainsFunc(given, func(g grant.Grant) bool {
-		return g.IssuedTo(c) && !u.revokes(g) && !slices.ContainsFunc(scopes, func(scope string) bool { return !slices.Contains(g.Scopes, scope) })
+// hasPriorConsent reports whether one of the user's unrevoked grants already gives client c all of
+// the scopes.
+func hasPriorConsent(grants []grant.Grant, c *realm.Client, u user, scopes []string) bool {
+	return slices.ContainsFunc(grants, func(g grant.Grant) bool {
+		return g.IssuedTo(c) && !u.hasRevoked(g) && !slices.ContainsFunc(scopes, func(scope string) bool { return !slices.Contains(g.Scopes, scope) })
 	})
 }
 
-// genuine reports whether a decision is the user's own. csrf is the session's token, as programs
-// of AM's send it, or what our page was given. Otherwise the user is told.
-func (v *visit) genuine(x session.Session) (bool, error) {
-	token, _ := v.r.Token()
-	if subtle.ConstantTimeCompare([]byte(v.ask.csrf), []byte(token)) == 1 {
+// verifyConsentCSRF reports whether a consent decision has a valid CSRF token, and writes an error
+// page if not. It accepts the encrypted token from the consent page, or the session token, which
+// PingAM's clients send.
+func (f *authorizeFlow) verifyConsentCSRF(sess session.Session) (bool, error) {
+	token, _ := f.r.Token()
+	if subtle.ConstantTimeCompare([]byte(f.req.csrf), []byte(token)) == 1 {
 		return true, nil
 	}
-	t, err := v.config.Grants.Open(v.r.Context(), grant.AuthRequest, v.ask.csrf)
+	t, err := f.config.Grants.Open(f.r.Context(), grant.AuthRequest, f.req.csrf)
 	switch {
-	case err == nil && t.Session == x.ID && t.Client == v.client.ID && t.RedirectURI == v.to: // which a mark has not
+	case err == nil && t.Session == sess.ID && t.Client == f.client.ID && t.RedirectURI == f.redirectURI: // a login marker has no redirect URI, so it cannot pass as a CSRF token
 		return true, nil
 	case err != nil && !errors.Is(err, grant.ErrInvalidToken):
 		return false, err
 	}
-	v.config.Pages.Fault(v.r, "The consent decision did not come from the consent page: start the login again")
+	f.config.Pages.Fault(f.r, "The consent decision did not come from the consent page: start the login again")
 	return false, nil
 }
 
-// give makes a code. It is not stored: its use will be.
-func (v *visit) give(x session.Session, u user) (string, error) {
-	root, gives := x.OIDCSessionID()
-	g, err := v.grant(x, u, root, gives)
-	if errors.Is(err, grant.ErrInvalidToken) && root != x.ID && !x.ClientSide { // another session with this root has been logged out
-		g, err = v.grant(x, u, x.ID, false)
+// issueCode creates an authorization code for the session's user. The code is a self-contained
+// encrypted token, and the store records only its redemption.
+func (f *authorizeFlow) issueCode(sess session.Session, u user) (string, error) {
+	sid, sidStored := sess.OIDCSessionID()
+	g, err := f.beginGrant(sess, u, sid, sidStored)
+	if errors.Is(err, grant.ErrInvalidToken) && sid != sess.ID && !sess.ClientSide { // another session with the same OIDC session ID has logged out
+		g, err = f.beginGrant(sess, u, sess.ID, false)
 	}
 	switch {
-	case errors.Is(err, session.ErrNotFound), errors.Is(err, grant.ErrInvalidToken): // the session ends at this moment, or lives on without a root
-		next := v.firstLogin()
-		next.after, next.fresh = x.ID, true
-		return "", v.redirectToLogin(next)
+	case errors.Is(err, session.ErrNotFound), errors.Is(err, grant.ErrInvalidToken): // the session has just ended or its OIDC session ID is revoked: force a new login
+		next := f.firstLogin()
+		next.previousSession, next.forceAuth = sess.ID, true
+		return "", f.redirectToLogin(next)
 	case err != nil:
 		return "", err
 	}
-	v.r.Touch(x)
-	v.r.CallerID = x.Principal.UniversalID // for the audit: of others no client is told
-	return v.config.Grants.Seal(grant.Token{Grant: g, Kind: grant.Code, RedirectURI: v.ask.redirect, CodeChallenge: v.ask.challenge}, v.p.CodeLifetime), nil
+	f.r.Touch(sess)
+	f.r.CallerID = sess.Principal.UniversalID // records the authorizing user for the audit log
+	return f.config.Grants.Seal(grant.Token{Grant: g, Kind: grant.Code, RedirectURI: f.req.redirectURI, CodeChallenge: f.req.codeChallenge}, f.provider.CodeLifetime), nil
 }
 
-// grant begins what the client is given in a session with a root. Unless the session has that, it
-// gets it first: its logout has to take back what is given from now on.
-func (v *visit) grant(x session.Session, u user, root session.ID, has bool) (grant.Grant, error) {
-	if !has {
-		if _, err := v.config.Sessions.SetProperties(v.r.Context(), x, map[string]string{session.PropertyOIDCSessionID: root.String()}, x.Principal.UniversalID); err != nil {
+// beginGrant creates a grant that is tied to the OIDC session ID sid. Unless sidStored is true, it
+// first saves sid in the session, so that logging out revokes the tokens issued from now on.
+func (f *authorizeFlow) beginGrant(sess session.Session, u user, sid session.ID, sidStored bool) (grant.Grant, error) {
+	if !sidStored {
+		if _, err := f.config.Sessions.SetProperties(f.r.Context(), sess, map[string]string{session.PropertyOIDCSessionID: sid.String()}, sess.Principal.UniversalID); err != nil {
 			return grant.Grant{}, err
 		}
 	}
-	return v.config.Grants.NewGrant(v.r.Context(), grant.Grant{
-		Realm: v.r.Realm, Client: v.client.ID, Username: x.Principal.Username, Scopes: v.wish.scopes,
-		Session: root, AuthTime: x.AuthTime(), AuthLevel: x.AuthLevel, ACR: v.wish.acr, Nonce: v.ask.nonce,
-		Binding: bind(v.client, u, account.SessionProof(x).Methods),
+	return f.config.Grants.NewGrant(f.r.Context(), grant.Grant{
+		Realm: f.r.Realm, Client: f.client.ID, Username: sess.Principal.Username, Scopes: f.validated.scopes,
+		Session: sid, AuthTime: sess.AuthTime(), AuthLevel: sess.AuthLevel, ACR: f.validated.acr, Nonce: f.req.nonce,
+		Binding: newBinding(f.client, u, account.SessionProof(sess).Methods),
 	})
 }
 
-// sendBack answers the client by its user's browser.
-func (v *visit) sendBack(fields url.Values) {
-	fields.Set("iss", v.issuer(v.r))
-	if v.ask.state != "" {
-		fields.Set("state", v.ask.state)
+// sendResponse sends the authorization response to the client's redirect URI, as a redirect or a
+// form post. It adds the iss and state parameters.
+func (f *authorizeFlow) sendResponse(params url.Values) {
+	params.Set("iss", f.issuer(f.r))
+	if f.req.state != "" {
+		params.Set("state", f.req.state)
 	}
-	if v.ask.mode == modeForm {
-		v.config.Pages.Post(v.r, v.to, fields)
+	if f.req.responseMode == responseModeFormPost {
+		f.config.Pages.Post(f.r, f.redirectURI, params)
 		return
 	}
-	redirect(v.r, extended(v.to, fields))
+	redirect(f.r, appendQuery(f.redirectURI, params))
 }
 
-// extended is an address with further parameters.
-func extended(to string, fields url.Values) string {
-	mark := "?"
-	if strings.Contains(to, "?") {
-		mark = "&"
+// appendQuery returns the URL target with params added to its query string.
+func appendQuery(target string, params url.Values) string {
+	separator := "?"
+	if strings.Contains(target, "?") {
+		separator = "&"
 	}
-	return to + mark + fields.Encode()
+	return target + separator + params.Encode()
 }

@@ -19,158 +19,160 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// told is all that a client is told of a user: what userinfo answers, and what an ID token may
-// have.
-func (s *Server) told(r *api.Request, c *realm.Client, g grant.Grant, u user) (map[string]json.RawMessage, error) {
+// userClaims returns the claims about a user for the userinfo response and the ID token. It runs
+// the realm's claims script if there is one, and otherwise uses the standard claims for the grant's
+// scopes.
+func (s *Server) userClaims(r *api.Request, c *realm.Client, g grant.Grant, u user) (map[string]json.RawMessage, error) {
 	p := r.Settings.Provider.ForClient(c)
-	own := map[string]any{"sub": subject(&p, g.Username, u.id)}
+	defaults := map[string]any{"sub": subjectClaim(&p, g.Username, u.id)}
 	if p.IncludeSubname {
-		own["subname"] = g.Username
+		defaults["subname"] = g.Username
 	}
-	var made map[string]json.RawMessage
-	known := false
+	var scriptClaims map[string]json.RawMessage
+	scriptFound := false
 	if s.config.Claims != nil && p.ClaimsScript != "" {
-		headers, parameters, err := visible(r)
+		headers, parameters, err := scriptVisibleRequest(r)
 		if err != nil {
 			return nil, err
 		}
-		made, known, err = s.config.Claims(r.Context(), r.Realm, p.ClaimsScript, script.ClaimsInput{
-			User: u.Name, BaseClaims: own, Scopes: g.Scopes, RequestPath: r.HTTP.URL.Path, Headers: headers, Parameters: parameters,
+		scriptClaims, scriptFound, err = s.config.Claims(r.Context(), r.Realm, p.ClaimsScript, script.ClaimsInput{
+			User: u.Name, BaseClaims: defaults, Scopes: g.Scopes, RequestPath: r.HTTP.URL.Path, Headers: headers, Parameters: parameters,
 			Client: script.OAuthClient{ID: c.ID, GrantTypes: c.GrantTypes, Scopes: c.Scopes, RedirectURIs: c.RedirectURIs, Properties: c.Properties},
-		}, func(ctx context.Context) (map[string]string, error) { return s.givenIn(ctx, g) })
-		if err != nil { // as in AM: nobody knows what the application would make of other claims
+		}, func(ctx context.Context) (map[string]string, error) { return s.grantSessionProperties(ctx, g) })
+		if err != nil { // fail as PingAM does: falling back to the standard claims could mislead the client
 			return nil, fmt.Errorf("build claims: %w", err)
 		}
 	}
-	if !known {
-		maps.Copy(own, aboutUser(g, u.Identity))
+	if !scriptFound {
+		maps.Copy(defaults, standardClaims(g, u.Identity))
 	}
-	all := map[string]json.RawMessage{}
-	for name, value := range own {
+	claims := map[string]json.RawMessage{}
+	for name, value := range defaults {
 		raw, err := json.Marshal(value)
 		if err != nil {
 			return nil, fmt.Errorf("write the claim %s: %w", name, err)
 		}
-		all[name] = raw
+		claims[name] = raw
 	}
-	for name, value := range made {
+	for name, value := range scriptClaims {
 		if string(value) != "null" {
-			all[name] = value
+			claims[name] = value
 		}
 	}
-	if _, decided := made[claimEmailVerified]; !decided {
-		addEmailVerified(all, u.Identity)
+	if _, decided := scriptClaims[claimEmailVerified]; !decided {
+		addEmailVerified(claims, u.Identity)
 	}
-	var who string
-	if json.Unmarshal(all["sub"], &who) != nil || who == "" {
-		return nil, fmt.Errorf("build claims: a script set sub to %s, but sub must be a string", all["sub"])
+	var sub string
+	if json.Unmarshal(claims["sub"], &sub) != nil || sub == "" {
+		return nil, fmt.Errorf("build claims: a script set sub to %s, but sub must be a string", claims["sub"])
 	}
-	return all, nil
+	return claims, nil
 }
 
 const claimEmailVerified = "email_verified"
 
-// addEmailVerified adds the claim email_verified if the claim email is one of the user's addresses. The
-// server knows nothing about another address that a script has chosen.
-func addEmailVerified(claims map[string]json.RawMessage, who identity.Identity) {
-	var address string
-	if json.Unmarshal(claims["email"], &address) == nil && slices.ContainsFunc(who.Values(identity.AttributeEmail), func(own string) bool { return strings.EqualFold(own, address) }) {
-		claims[claimEmailVerified] = strconv.AppendBool(nil, who.EmailVerified(address))
+// addEmailVerified adds the email_verified claim if the email claim is one of the user's own
+// addresses. It adds nothing if a script has chosen another address, whose status is unknown.
+func addEmailVerified(claims map[string]json.RawMessage, ident identity.Identity) {
+	var email string
+	if json.Unmarshal(claims["email"], &email) == nil && slices.ContainsFunc(ident.Values(identity.AttributeEmail), func(candidate string) bool { return strings.EqualFold(candidate, email) }) {
+		claims[claimEmailVerified] = strconv.AppendBool(nil, ident.EmailVerified(email))
 	}
 }
 
-// visible are the headers and parameters of a request that a script may know: applications log what
-// it makes of them.
-func visible(r *api.Request) (headers http.Header, parameters map[string][]string, err error) {
+// scriptVisibleRequest returns the request's headers and parameters without credentials, for use by
+// a claims script. Scripts can copy these values into claims, which applications often log.
+func scriptVisibleRequest(r *api.Request) (headers http.Header, parameters map[string][]string, err error) {
 	headers = r.HTTP.Header.Clone()
 	for _, name := range []string{"Authorization", "Cookie", r.Settings.Deployment.Cookies.Name, "X-OpenAM-Password"} {
-		headers.Del(name) // the third has a session's token
+		headers.Del(name) // the header named like the session cookie can carry a session token
 	}
-	sent, err := sentWith(r)
-	parameters = sent.All(func(name string) bool {
-		return slices.Contains([]string{"access_token", "client_assertion", "client_secret", "code", "code_verifier", paramHint, "password", "refresh_token"}, name)
+	params, err := requestParams(r)
+	parameters = params.All(func(name string) bool {
+		return slices.Contains([]string{"access_token", "client_assertion", "client_secret", "code", "code_verifier", paramIDTokenHint, "password", "refresh_token"}, name)
 	})
 	headers, parameters = r.FilterForRealm(headers, parameters, api.FilterOptions{})
 	return headers, parameters, err
 }
 
-// givenIn are the properties of the session in which a grant was given.
-func (s *Server) givenIn(ctx context.Context, g grant.Grant) (map[string]string, error) {
-	for x, err := range s.sessionsOf(ctx, g.Realm, g.Username) {
+// grantSessionProperties returns the properties of the session in which g was issued, or nil if
+// that session is no longer in the store.
+func (s *Server) grantSessionProperties(ctx context.Context, g grant.Grant) (map[string]string, error) {
+	for sess, err := range s.userSessions(ctx, g.Realm, g.Username) {
 		if err != nil {
 			return nil, err
 		}
-		if root, _ := x.OIDCSessionID(); root == g.Session {
-			return x.AllProperties(), nil
+		if sid, _ := sess.OIDCSessionID(); sid == g.Session {
+			return sess.AllProperties(), nil
 		}
 	}
 	return nil, nil
 }
 
-// page is how many sessions of a user are read together.
-const page = 100
+// sessionPageSize is the number of sessions that userSessions reads from the store at a time.
+const sessionPageSize = 100
 
-// sessionsOf are all of a user that the token store keeps.
-func (s *Server) sessionsOf(ctx context.Context, r realm.Name, username string) iter.Seq2[session.Session, error] {
+// userSessions iterates over all server-side sessions of a user.
+func (s *Server) userSessions(ctx context.Context, realmName realm.Name, username string) iter.Seq2[session.Session, error] {
 	return func(yield func(session.Session, error) bool) {
 		var after session.ID
 		for {
-			some, err := s.config.Sessions.ListByUser(ctx, r, username, after, page)
+			page, err := s.config.Sessions.ListByUser(ctx, realmName, username, after, sessionPageSize)
 			if err != nil {
 				yield(session.Session{}, err)
 				return
 			}
-			for _, x := range some {
-				if !yield(x, nil) {
+			for _, sess := range page {
+				if !yield(sess, nil) {
 					return
 				}
 			}
-			if len(some) < page {
+			if len(page) < sessionPageSize {
 				return
 			}
-			after = some[len(some)-1].ID
+			after = page[len(page)-1].ID
 		}
 	}
 }
 
-// aboutUser are the claims about a user for the scopes of a grant, as AM makes them of the
-// attributes of its users. One that nobody has filled in gives no claim.
-func aboutUser(g grant.Grant, who identity.Identity) map[string]any {
-	p := profile(who.Profile())
-	all := map[string]any{}
+// standardClaims maps the user's attributes to OpenID Connect claims for the grant's scopes, as
+// PingAM does. Claims whose attributes are empty are omitted.
+func standardClaims(g grant.Grant, ident identity.Identity) map[string]any {
+	p := userProfile(ident.Profile())
+	claims := map[string]any{}
 	for _, scope := range g.Scopes {
 		switch scope {
 		case "profile":
-			maps.Copy(all, map[string]any{
-				"name":               p.name(),
-				"given_name":         p.text("givenName"),
-				"family_name":        p.text("sn"),
-				"preferred_username": who.Name,
-				"zoneinfo":           p.text("preferredTimezone"),
-				"locale":             p.text("preferredLocale", "preferredLanguage"),
+			maps.Copy(claims, map[string]any{
+				"name":               p.fullName(),
+				"given_name":         p.firstValue("givenName"),
+				"family_name":        p.firstValue("sn"),
+				"preferred_username": ident.Name,
+				"zoneinfo":           p.firstValue("preferredTimezone"),
+				"locale":             p.firstValue("preferredLocale", "preferredLanguage"),
 			})
 		case "email":
-			all["email"] = p.text("mail")
+			claims["email"] = p.firstValue("mail")
 		case "phone":
-			all["phone_number"] = p.text("telephoneNumber")
+			claims["phone_number"] = p.firstValue("telephoneNumber")
 		case "address":
-			all["address"] = filled(map[string]any{
-				"formatted":   p.text("postalAddress"),
-				"locality":    p.text("city", "l"),
-				"region":      p.text("stateProvince", "st"),
-				"postal_code": p.text("postalCode"),
-				"country":     p.text("country", "co"),
+			claims["address"] = removeEmpty(map[string]any{
+				"formatted":   p.firstValue("postalAddress"),
+				"locality":    p.firstValue("city", "l"),
+				"region":      p.firstValue("stateProvince", "st"),
+				"postal_code": p.firstValue("postalCode"),
+				"country":     p.firstValue("country", "co"),
 			})
 		case "groups":
-			all["groups"] = p.groups()
+			claims["groups"] = p.groups()
 		}
 	}
-	return filled(all)
+	return removeEmpty(claims)
 }
 
-// filled is a map without what is empty.
-func filled(all map[string]any) map[string]any {
-	maps.DeleteFunc(all, func(_ string, value any) bool {
+// removeEmpty deletes the empty strings, lists and objects from claims, and returns the same map.
+func removeEmpty(claims map[string]any) map[string]any {
+	maps.DeleteFunc(claims, func(_ string, value any) bool {
 		switch value := value.(type) {
 		case string:
 			return value == ""
@@ -181,14 +183,14 @@ func filled(all map[string]any) map[string]any {
 		}
 		return false
 	})
-	return all
+	return claims
 }
 
-// profile are the attributes of a user. Their names compare without case.
-type profile map[string][]string
+// userProfile holds a user's attributes. Its methods match attribute names case-insensitively.
+type userProfile map[string][]string
 
-// text is the first value of the first attribute that has one.
-func (p profile) text(names ...string) string {
+// firstValue returns the first non-empty value among the named attributes, or "" if there is none.
+func (p userProfile) firstValue(names ...string) string {
 	for _, name := range names {
 		for _, value := range p.values(name) {
 			if value != "" {
@@ -199,8 +201,10 @@ func (p profile) text(names ...string) string {
 	return ""
 }
 
-func (p profile) values(name string) []string {
-	if values, there := p[name]; there {
+// values returns the values of the named attribute, preferring an exact match of the name to a
+// case-insensitive one.
+func (p userProfile) values(name string) []string {
+	if values, ok := p[name]; ok {
 		return values
 	}
 	for _, other := range slices.Sorted(maps.Keys(p)) {
@@ -211,18 +215,19 @@ func (p profile) values(name string) []string {
 	return nil
 }
 
-// name is what people call the user.
-func (p profile) name() string {
-	if name := p.text("cn", "displayName"); name != "" {
+// fullName returns the user's common name or display name, falling back to the given name and
+// surname.
+func (p userProfile) fullName() string {
+	if name := p.firstValue("cn", "displayName"); name != "" {
 		return name
 	}
-	return strings.TrimSpace(p.text("givenName") + " " + p.text("sn"))
+	return strings.TrimSpace(p.firstValue("givenName") + " " + p.firstValue("sn"))
 }
 
-// groups are as the store of users names them, each once: in a directory by their distinguished
-// names.
-func (p profile) groups() []string {
-	all := slices.Concat(p.values("isMemberOf"), p.values("memberOf"))
-	slices.Sort(all)
-	return slices.Compact(all)
+// groups returns the user's groups, sorted and without duplicates. The groups of an LDAP user are
+// distinguished names.
+func (p userProfile) groups() []string {
+	groups := slices.Concat(p.values("isMemberOf"), p.values("memberOf"))
+	slices.Sort(groups)
+	return slices.Compact(groups)
 }

@@ -37,7 +37,7 @@ func tell(t *testing.T, c Config, who identity.Identity, p realm.Provider, scope
 	}
 	c.Sessions = annsSessions{}
 	s := &Server{config: c}
-	all, err := s.told(r, &realm.Client{ID: "app"}, grant.Grant{Username: who.Name, Scopes: scopes, Session: session.ID{1, page + 5}}, user{Identity: who})
+	all, err := s.userClaims(r, &realm.Client{ID: "app"}, grant.Grant{Username: who.Name, Scopes: scopes, Session: session.ID{1, sessionPageSize + 5}}, user{Identity: who})
 	if err != nil {
 		return "", err
 	}

@@ -17,74 +17,80 @@ import (
 	"sojourn/internal/realm"
 )
 
-// assertionType is the value of client_assertion_type.
+// assertionType is the client_assertion_type of a JWT client assertion (RFC 7523).
 const assertionType = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer"
 
 const (
-	maxAssertion = 8 << 10 // bytes
-	// maxAssertionLife is how far ahead an assertion may end: until then it is remembered.
-	maxAssertionLife = 24 * time.Hour
+	maxAssertionBytes = 8 << 10
+	// maxAssertionLifetime limits how far in the future a client assertion may expire, because its
+	// ID is stored until then to prevent replay.
+	maxAssertionLifetime = 24 * time.Hour
 )
 
-// asserted is who has signed the assertion of a form for one of our addresses (private_key_jwt,
-// RFC 7523). It counts once.
-func (s *Server) asserted(ctx context.Context, r realm.Name, form api.Query, ours []string, now time.Time) (*realm.Client, error) {
-	text, id := form.Get("client_assertion"), form.Get("client_id")
-	if len(text) > maxAssertion || form.Get("client_assertion_type") != assertionType {
-		return nil, errClient
+// verifyClientAssertion authenticates a client by the signed JWT in form (private_key_jwt, RFC
+// 7523) and returns the client. The JWT must be addressed to one of audiences and can be used only
+// once.
+func (s *Server) verifyClientAssertion(ctx context.Context, realmName realm.Name, form api.Query, audiences []string, now time.Time) (*realm.Client, error) {
+	rawJWT, clientID := form.Get("client_assertion"), form.Get("client_id")
+	if len(rawJWT) > maxAssertionBytes || form.Get("client_assertion_type") != assertionType {
+		return nil, errInvalidClient
 	}
-	signed, err := jwt.ParseSigned(text, algorithms())
-	var said jwt.Claims
-	if err != nil || signed.UnsafeClaimsWithoutVerification(&said) != nil || said.Subject == "" || id != "" && id != said.Subject {
-		return nil, errClient
+	signed, err := jwt.ParseSigned(rawJWT, signingAlgorithms())
+	var claims jwt.Claims
+	if err != nil || signed.UnsafeClaimsWithoutVerification(&claims) != nil || claims.Subject == "" || clientID != "" && clientID != claims.Subject {
+		return nil, errInvalidClient
 	}
-	c, err := s.config.Clients.Client(ctx, r, said.Subject)
+	c, err := s.config.Clients.Client(ctx, realmName, claims.Subject)
 	switch {
 	case errors.Is(err, realm.ErrNoClient):
-		return nil, errClient
+		return nil, errInvalidClient
 	case err != nil:
 		return nil, err
 	}
 	header := signed.Headers[0]
-	keys, err := s.published.of(ctx, c, header.KeyID, now)
+	keys, err := s.clientJWKS.clientKeys(ctx, c, header.KeyID, now)
 	if err != nil {
 		return nil, err
 	}
-	if !slices.ContainsFunc(keys, func(key jose.JSONWebKey) bool { return fits(key, header) && signed.Claims(key.Key) == nil }) || !means(said, c.ID, ours, now) {
-		return nil, errClient
+	if !slices.ContainsFunc(keys, func(key jose.JSONWebKey) bool { return keyMatchesHeader(key, header) && signed.Claims(key.Key) == nil }) || !validAssertionClaims(claims, c.ID, audiences, now) {
+		return nil, errInvalidClient
 	}
-	// Without a name of its own an assertion is what it says.
-	name := cmp.Or(said.ID, strings.Split(text, ".")[1])
-	err = s.config.Grants.ConsumeJTI(ctx, r, c.ID, name, said.Expiry.Time().Add(2*jwt.DefaultLeeway))
+	// Replay protection identifies an assertion by its jti claim, or by its payload if it has no
+	// jti.
+	jti := cmp.Or(claims.ID, strings.Split(rawJWT, ".")[1])
+	err = s.config.Grants.ConsumeJTI(ctx, realmName, c.ID, jti, claims.Expiry.Time().Add(2*jwt.DefaultLeeway))
 	if errors.Is(err, grant.ErrAlreadyUsed) {
-		return nil, errClient
+		return nil, errInvalidClient
 	}
 	return c, err
 }
 
-// means reports whether a client says with an assertion that it is here now.
-func means(said jwt.Claims, client string, ours []string, now time.Time) bool {
-	return said.Expiry != nil && said.Expiry.Time().Before(now.Add(maxAssertionLife)) &&
-		said.Validate(jwt.Expected{Issuer: client, Subject: client, AnyAudience: ours, Time: now}) == nil
+// validAssertionClaims reports whether a client assertion names the client as issuer and subject,
+// is addressed to one of audiences, is valid at now and expires within maxAssertionLifetime.
+func validAssertionClaims(claims jwt.Claims, clientID string, audiences []string, now time.Time) bool {
+	return claims.Expiry != nil && claims.Expiry.Time().Before(now.Add(maxAssertionLifetime)) &&
+		claims.Validate(jwt.Expected{Issuer: clientID, Subject: clientID, AnyAudience: audiences, Time: now}) == nil
 }
 
-// fits reports whether a key may have signed something with such a header.
-func fits(key jose.JSONWebKey, header jose.Header) bool {
+// keyMatchesHeader reports whether the ID, algorithm and use of key allow it to verify a JWT with
+// the given header.
+func keyMatchesHeader(key jose.JSONWebKey, header jose.Header) bool {
 	return (key.KeyID == header.KeyID || key.KeyID == "" || header.KeyID == "") && (key.Algorithm == "" || key.Algorithm == header.Algorithm) && key.Use != "enc"
 }
 
-// addresses are those that an assertion may be for: the provider and its token endpoint, in each
-// form that a realm's address has. base is that of the top level, "https://sso.example.com/am/oauth2",
-// and place how the request names the realm.
-func addresses(base string, r realm.Name, place string) []string {
+// assertionAudiences returns the accepted aud values of a client assertion: the issuer and the
+// token endpoint, in every URL form of the realm. base is the root realm's issuer, such as
+// "https://sso.example.com/am/oauth2", and realmPath is the realm as it appears in the request's
+// path.
+func assertionAudiences(base string, realmName realm.Name, realmPath string) []string {
 	long, short := "/realms/root", ""
-	for _, part := range r.Segments() {
+	for _, part := range realmName.Segments() {
 		long += "/realms/" + url.PathEscape(part)
 		short += "/" + url.PathEscape(part)
 	}
-	var all []string
-	for _, form := range []string{place, long, short, strings.TrimPrefix(long, "/realms/root")} {
-		all = append(all, base+form, base+form+"/access_token")
+	var audiences []string
+	for _, path := range []string{realmPath, long, short, strings.TrimPrefix(long, "/realms/root")} {
+		audiences = append(audiences, base+path, base+path+"/access_token")
 	}
-	return all
+	return audiences
 }

@@ -99,14 +99,14 @@ func text(t testing.TB, keys *jose.JSONWebKeySet) string {
 	return string(raw)
 }
 
-func asserting(c Config) *Server { return &Server{config: c, published: newPublished(c.Call)} }
+func asserting(c Config) *Server { return &Server{config: c, clientJWKS: newJWKSCache(c.Call)} }
 
 func TestAssertion(t *testing.T) {
 	sign, keys := signing(t, "1")
 	forge, _ := signing(t, "1")
 	clients := known{"app": {ID: "app", KeySet: text(t, keys)}, "secret": {ID: "secret"}}
 	a := asserting(Config{Clients: clients, Grants: grants(t)})
-	ours := addresses("https://sso.example.com/am/oauth2", "/alpha", "/alpha")
+	ours := assertionAudiences("https://sso.example.com/am/oauth2", "/alpha", "/alpha")
 	for i, tt := range []struct {
 		name    string
 		changes map[string]any
@@ -126,24 +126,24 @@ func TestAssertion(t *testing.T) {
 		{"without a name", map[string]any{"jti": nil}, true},
 	} {
 		signed := sign(assertion(fmt.Sprint(i), tt.changes))
-		c, err := a.asserted(t.Context(), "/alpha", sent(signed), ours, noon())
-		if tt.ok && (err != nil || c.ID != "app") || !tt.ok && !errors.Is(err, errClient) {
+		c, err := a.verifyClientAssertion(t.Context(), "/alpha", sent(signed), ours, noon())
+		if tt.ok && (err != nil || c.ID != "app") || !tt.ok && !errors.Is(err, errInvalidClient) {
 			t.Errorf("%s: %v, %v", tt.name, c, err)
 		}
-		if _, err := a.asserted(t.Context(), "/alpha", sent(signed), ours, noon()); !errors.Is(err, errClient) {
+		if _, err := a.verifyClientAssertion(t.Context(), "/alpha", sent(signed), ours, noon()); !errors.Is(err, errInvalidClient) {
 			t.Errorf("%s, once more: %v", tt.name, err)
 		}
 	}
 	for name, more := range map[string]string{"another kind": "client_assertion_type=other&", "another client": "client_id=other&"} {
-		if _, err := a.asserted(t.Context(), "/alpha", api.Query(more)+sent(sign(assertion(name, nil))), ours, noon()); !errors.Is(err, errClient) {
+		if _, err := a.verifyClientAssertion(t.Context(), "/alpha", api.Query(more)+sent(sign(assertion(name, nil))), ours, noon()); !errors.Is(err, errInvalidClient) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
 	for name, forged := range map[string]string{
-		"another's key": forge(assertion("x", nil)), "no JWT": "a.b.c", "nothing": "", "too long": sign(assertion(strings.Repeat("x", maxAssertion), nil)),
+		"another's key": forge(assertion("x", nil)), "no JWT": "a.b.c", "nothing": "", "too long": sign(assertion(strings.Repeat("x", maxAssertionBytes), nil)),
 		"no algorithm": "eyJhbGciOiJub25lIn0." + strings.Split(sign(assertion("x", nil)), ".")[1] + ".",
 	} {
-		if _, err := a.asserted(t.Context(), "/alpha", sent(forged), ours, noon()); !errors.Is(err, errClient) {
+		if _, err := a.verifyClientAssertion(t.Context(), "/alpha", sent(forged), ours, noon()); !errors.Is(err, errInvalidClient) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -159,7 +159,7 @@ func TestPublishedKeys(t *testing.T) {
 	n := 0
 	try := func(sign func(string) string, after time.Duration) error {
 		n++
-		_, err := a.asserted(t.Context(), "/", sent(sign(assertion(fmt.Sprint(n), map[string]any{"exp": noon().Add(after + time.Minute).Unix()}))), []string{tokenURL}, noon().Add(after))
+		_, err := a.verifyClientAssertion(t.Context(), "/", sent(sign(assertion(fmt.Sprint(n), map[string]any{"exp": noon().Add(after + time.Minute).Unix()}))), []string{tokenURL}, noon().Add(after))
 		return err
 	}
 	for i, step := range []struct {
@@ -219,7 +219,7 @@ func TestKeysIn(t *testing.T) {
 		"a secret and new kinds": {`{"keys":[{"kty":"oct","k":"c2VjcmV0"},{"kty":"new"},7]}`, 0, false},
 		"no set":                 {`[]`, 0, true},
 	} {
-		keys, err := keysIn(tt.text)
+		keys, err := parsePublicKeys(tt.text)
 		if len(keys) != tt.want || (err != nil) != tt.bad {
 			t.Errorf("%s: %d keys, %v", name, len(keys), err)
 		}
@@ -255,9 +255,9 @@ func FuzzAssertion(f *testing.F) {
 	f.Add("..", "-----BEGIN CERTIFICATE-----\n-----END CERTIFICATE-----")
 	service := grants(f)
 	f.Fuzz(func(t *testing.T, signed, set string) {
-		_, _ = keysIn(set)
+		_, _ = parsePublicKeys(set)
 		a := asserting(Config{Clients: known{"app": {ID: "app", KeySet: keys}}, Grants: service})
-		if _, err := a.asserted(t.Context(), "/", sent(signed), []string{tokenURL}, noon()); err == nil && strings.Split(signed, ".")[1] != strings.Split(own, ".")[1] {
+		if _, err := a.verifyClientAssertion(t.Context(), "/", sent(signed), []string{tokenURL}, noon()); err == nil && strings.Split(signed, ".")[1] != strings.Split(own, ".")[1] {
 			t.Errorf("taken: %s", signed)
 		}
 	})

@@ -9,87 +9,90 @@ import (
 	"sojourn/internal/realm"
 )
 
-// caller is the client that a request shows itself to be of.
-func (s *Server) caller(r *api.Request, f *fields) (*realm.Client, error) {
-	c, id, err := s.shown(r, f)
-	if told, ok := errors.AsType[refusal](err); ok {
-		warn(r, told, id)
+// requireClient authenticates the request's client and records it as the caller for auditing. It
+// logs failed authentication.
+func (s *Server) requireClient(r *api.Request, params *paramReader) (*realm.Client, error) {
+	c, clientID, err := s.authenticateClient(r, params)
+	if oauthErr, ok := errors.AsType[oauthError](err); ok {
+		logClientError(r, oauthErr, clientID)
 	}
 	if err == nil {
-		r.CallerID = "id=" + c.ID + ",ou=agent" // as AM calls clients, and never as a user or an operator
+		r.CallerID = "id=" + c.ID + ",ou=agent" // PingAM's name for a client, which cannot be mistaken for a user or the operator
 	}
 	return c, err
 }
 
-// shown finds the client, and the id by which it has called itself. Its secret may be in the header
-// or in the body, whatever its configuration says, and never in two places.
-func (s *Server) shown(r *api.Request, f *fields) (c *realm.Client, id string, err error) {
-	id, secret := f.get("client_id", maxField), f.get("client_secret", maxField)
-	asSent := secret
-	if f.fault != nil {
-		return nil, id, f.fault
+// authenticateClient verifies the client's secret or JWT assertion and returns the client. It
+// returns the claimed client ID even on failure, for logging. A secret is accepted in the Basic
+// header or in the form, regardless of the client's configured method, but not in both.
+func (s *Server) authenticateClient(r *api.Request, params *paramReader) (c *realm.Client, clientID string, err error) {
+	clientID, secret := params.get("client_id", maxParamBytes), params.get("client_secret", maxParamBytes)
+	rawSecret := secret
+	if params.err != nil {
+		return nil, clientID, params.err
 	}
-	if f.Get("client_assertion") != "" {
+	if params.Get("client_assertion") != "" {
 		if secret != "" || len(r.HTTP.Header["Authorization"]) > 0 {
-			return nil, id, errTwoWays
+			return nil, clientID, errMultipleAuthMethods
 		}
-		c, err = s.asserted(r.Context(), r.Realm, f.Query, addresses(s.base(r), r.Realm, r.RealmPath()), r.Now)
-		return c, id, err
+		c, err = s.verifyClientAssertion(r.Context(), r.Realm, params.Query, assertionAudiences(s.rootIssuer(r), r.Realm, r.RealmPath()), r.Now)
+		return c, clientID, err
 	}
-	if sent := r.HTTP.Header["Authorization"]; len(sent) > 0 {
+	if authHeaders := r.HTTP.Header["Authorization"]; len(authHeaders) > 0 {
 		name, password, ok := r.HTTP.BasicAuth()
-		asSent, name, password = password, decoded(name), decoded(password)
+		rawSecret, name, password = password, decodeBasicCredential(name), decodeBasicCredential(password)
 		switch {
-		case !ok || len(sent) > 1:
-			return nil, id, errClient
-		case secret != "" || id != "" && id != name:
-			return nil, id, errTwoWays
+		case !ok || len(authHeaders) > 1:
+			return nil, clientID, errInvalidClient
+		case secret != "" || clientID != "" && clientID != name:
+			return nil, clientID, errMultipleAuthMethods
 		}
-		id, secret = name, password
+		clientID, secret = name, password
 	}
-	if id == "" {
-		return nil, id, errClient
+	if clientID == "" {
+		return nil, clientID, errInvalidClient
 	}
-	c, err = s.config.Clients.Client(r.Context(), r.Realm, id)
+	c, err = s.config.Clients.Client(r.Context(), r.Realm, clientID)
 	switch {
 	case errors.Is(err, realm.ErrNoClient):
-		return nil, id, errClient
+		return nil, clientID, errInvalidClient
 	case err != nil:
-		return nil, id, err
-	case c.Public: // and can keep no secret
-		return c, id, nil
+		return nil, clientID, err
+	case c.Public: // public clients have no secret to verify
+		return c, clientID, nil
 	}
-	proved, err := s.guesses.proves(c, secret, r.Now)
-	if err == nil && !proved && secret != asSent {
-		proved, err = s.guesses.proves(c, asSent, r.Now)
+	valid, err := s.secretLimiter.verifySecret(c, secret, r.Now)
+	if err == nil && !valid && secret != rawSecret {
+		valid, err = s.secretLimiter.verifySecret(c, rawSecret, r.Now)
 	}
 	switch {
 	case err != nil:
-		return nil, id, err
-	case !proved:
-		return nil, id, errClient
+		return nil, clientID, err
+	case !valid:
+		return nil, clientID, errInvalidClient
 	}
-	return c, id, nil
+	return c, clientID, nil
 }
 
-var errTwoWays = invalid("The client must use only one authentication method")
+var errMultipleAuthMethods = invalidRequest("The client must use only one authentication method")
 
-// decoded is a part of the header, which is encoded as in a form (RFC 6749 section 2.3.1). Some
-// clients leave that out.
-func decoded(text string) string {
-	plain, err := url.QueryUnescape(text)
+// decodeBasicCredential URL-decodes a client ID or secret from a Basic header (RFC 6749 section
+// 2.3.1). It returns s unchanged if decoding fails, because some clients skip the encoding.
+func decodeBasicCredential(s string) string {
+	decoded, err := url.QueryUnescape(s)
 	if err != nil {
-		return text
+		return s
 	}
-	return plain
+	return decoded
 }
 
-// bearer is the access token that a request shows, in its header or its body.
-func bearer(r *api.Request) (string, error) {
-	if sent := r.HTTP.Header["Authorization"]; len(sent) > 0 {
-		scheme, token, _ := strings.Cut(sent[0], " ")
-		if len(sent) > 1 || !strings.EqualFold(scheme, "Bearer") || token == "" {
-			return "", errBearer
+// bearerToken returns the access token from the request's Authorization header or form body (RFC
+// 6750).
+func bearerToken(r *api.Request) (string, error) {
+	if authHeaders := r.HTTP.Header["Authorization"]; len(authHeaders) > 0 {
+		scheme, token, _ := strings.Cut(authHeaders[0], " ")
+		if len(authHeaders) > 1 || !strings.EqualFold(scheme, "Bearer") || token == "" {
+			return "", errInvalidToken
 		}
 		return strings.TrimSpace(token), nil
 	}
@@ -97,10 +100,10 @@ func bearer(r *api.Request) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	f := fields{Query: body}
-	token := f.get("access_token", maxToken)
-	if f.fault == nil && token == "" {
-		return "", errBearer
+	params := paramReader{Query: body}
+	token := params.get("access_token", maxTokenBytes)
+	if params.err == nil && token == "" {
+		return "", errInvalidToken
 	}
-	return token, f.fault
+	return token, params.err
 }

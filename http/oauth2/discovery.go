@@ -9,11 +9,12 @@ import (
 	"sojourn/internal/realm"
 )
 
-// openID is the scope that makes a request one for a login.
-const openID = "openid"
+// scopeOpenID is the scope that makes an OAuth request an OpenID Connect request.
+const scopeOpenID = "openid"
 
-// metadata says what a provider serves, and nothing that it does not.
-type metadata struct {
+// providerMetadata is the OpenID Connect discovery document. It lists only the features that are
+// implemented.
+type providerMetadata struct {
 	Issuer        string `json:"issuer"`
 	Authorization string `json:"authorization_endpoint"`
 	Token         string `json:"token_endpoint"`
@@ -41,59 +42,61 @@ type metadata struct {
 	NamesIssuer        bool   `json:"authorization_response_iss_parameter_supported"`
 	ClaimsParameter    bool   `json:"claims_parameter_supported"`
 	RequestParameter   bool   `json:"request_parameter_supported"`
-	RequestByReference bool   `json:"request_uri_parameter_supported"` // true when it is left out
+	RequestByReference bool   `json:"request_uri_parameter_supported"` // never omitted, because the specification's default is true
 	Version            string `json:"version"`
 }
 
-func describe(issuer string, p *realm.Provider) metadata {
-	scopes := slices.Sorted(maps.Keys(p.Scopes))
-	if !slices.Contains(scopes, openID) {
-		scopes = append([]string{openID}, scopes...)
+// buildMetadata returns the discovery document for the given issuer and provider settings.
+func buildMetadata(issuer string, provider *realm.Provider) providerMetadata {
+	scopes := slices.Sorted(maps.Keys(provider.Scopes))
+	if !slices.Contains(scopes, scopeOpenID) {
+		scopes = append([]string{scopeOpenID}, scopes...)
 	}
-	claims := slices.Clone(p.Claims)
+	claims := slices.Clone(provider.Claims)
 	if !slices.Contains(claims, "amr") {
 		claims = append(claims, "amr")
 	}
-	signing := make([]string, 0, len(algorithms()))
-	for _, a := range algorithms() {
+	signing := make([]string, 0, len(signingAlgorithms()))
+	for _, a := range signingAlgorithms() {
 		signing = append(signing, string(a))
 	}
-	known := []string{"client_secret_basic", "client_secret_post", "private_key_jwt"}
-	anybody := append(slices.Clone(known), "none")
-	return metadata{
+	confidentialMethods := []string{"client_secret_basic", "client_secret_post", "private_key_jwt"}
+	allMethods := append(slices.Clone(confidentialMethods), "none")
+	return providerMetadata{
 		Issuer:        issuer,
-		Authorization: issuer + "/" + atAuthorize,
-		Token:         issuer + "/" + atToken,
-		Userinfo:      issuer + "/" + atUserinfo,
-		Introspection: issuer + "/" + atIntrospect,
-		Revocation:    issuer + "/" + atRevoke,
-		EndSession:    issuer + "/" + atEndSession,
-		Keys:          issuer + "/" + atKeys,
+		Authorization: issuer + "/" + pathAuthorize,
+		Token:         issuer + "/" + pathToken,
+		Userinfo:      issuer + "/" + pathUserinfo,
+		Introspection: issuer + "/" + pathIntrospect,
+		Revocation:    issuer + "/" + pathRevoke,
+		EndSession:    issuer + "/" + pathEndSession,
+		Keys:          issuer + "/" + pathJWKS,
 
-		Scopes: scopes, Claims: claims, ACR: slices.Sorted(maps.Keys(p.ACRJourneys)),
-		ResponseTypes: []string{responseCode}, ResponseModes: []string{modeQuery, modeForm},
-		GrantTypes:   []string{grantCode, grantRefresh, grantClient},
-		SubjectTypes: []string{"public"}, Challenges: []string{methodS256}, Signing: signing,
-		ClientAuth: anybody, ClientSigning: signing, RevocationAuth: anybody, IntrospectionAuth: known,
+		Scopes: scopes, Claims: claims, ACR: slices.Sorted(maps.Keys(provider.ACRJourneys)),
+		ResponseTypes: []string{responseTypeCode}, ResponseModes: []string{responseModeQuery, responseModeFormPost},
+		GrantTypes:   []string{grantTypeCode, grantTypeRefresh, grantTypeClientCredentials},
+		SubjectTypes: []string{"public"}, Challenges: []string{pkceMethodS256}, Signing: signing,
+		ClientAuth: allMethods, ClientSigning: signing, RevocationAuth: allMethods, IntrospectionAuth: confidentialMethods,
 		NamesIssuer: true, Version: "3.0",
 	}
 }
 
 func (s *Server) discovery(r *api.Request) error {
-	return answer(r, describe(s.issuer(r), r.Settings.Provider))
+	return writeJSON(r, buildMetadata(s.issuer(r), r.Settings.Provider))
 }
 
-func (s *Server) keys(r *api.Request) error {
+// jwks serves the JSON Web Key Set with the public keys that verify ID tokens.
+func (s *Server) jwks(r *api.Request) error {
 	set, err := s.config.Signer.Public(r.Context())
 	if err != nil {
 		return err
 	}
-	r.Writer.Header()["Cache-Control"] = []string{"max-age=900"} // well within the hour for which a new key is only announced
-	return answer(r, set)
+	r.Writer.Header()["Cache-Control"] = []string{"max-age=900"} // a new key is published an hour before its first use, so caches see it in time
+	return writeJSON(r, set)
 }
 
-// answer writes a value as JSON.
-func answer(r *api.Request, v any) error {
+// writeJSON writes v as a JSON response with status 200.
+func writeJSON(r *api.Request, v any) error {
 	body, err := amjson.Marshal(v)
 	if err != nil {
 		return err

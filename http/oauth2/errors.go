@@ -12,95 +12,102 @@ import (
 	"sojourn/http/wire"
 )
 
-// refusal is an answer that is no success, in the words of OAuth 2.0 (RFC 6749 section 5.2).
-type refusal struct {
-	status      int
-	code, about string
+// oauthError is an OAuth 2.0 error response (RFC 6749 section 5.2).
+type oauthError struct {
+	status            int
+	code, description string
 }
 
-func (f refusal) Error() string { return f.about }
+func (e oauthError) Error() string { return e.description }
 
-// hintedError adds the next step to a refusal whose description is AM's and must not change.
-// The response has the hint in the field error_hint.
+// hintedError adds advice to an oauthError whose description must match PingAM's. The advice is
+// returned in the error_hint field.
 type hintedError struct {
-	cause refusal
+	cause oauthError
 	hint  string
 }
 
-func (e hintedError) Error() string { return e.cause.about }
+func (e hintedError) Error() string { return e.cause.description }
 func (e hintedError) Unwrap() error { return e.cause }
 
-// Refusals that more than one endpoint gives. The texts are AM's.
+// Errors that several endpoints return. The descriptions match PingAM's.
 var (
-	errClient = refusal{http.StatusUnauthorized, "invalid_client", "Client authentication failed"}
-	errGrant  = refused("invalid_grant", "The provided access grant is invalid, expired, or revoked.")
-	errBearer = refusal{http.StatusUnauthorized, "invalid_token", "The access token provided is expired, revoked, malformed, or invalid for other reasons."}
+	errInvalidClient = oauthError{http.StatusUnauthorized, "invalid_client", "Client authentication failed"}
+	errInvalidGrant  = newOAuthError("invalid_grant", "The provided access grant is invalid, expired, or revoked.")
+	errInvalidToken  = oauthError{http.StatusUnauthorized, "invalid_token", "The access token provided is expired, revoked, malformed, or invalid for other reasons."}
 )
 
-func refused(code, about string) refusal { return refusal{http.StatusBadRequest, code, about} }
+func newOAuthError(code, description string) oauthError {
+	return oauthError{http.StatusBadRequest, code, description}
+}
 
-func invalid(about string) refusal { return refused("invalid_request", about) }
+func invalidRequest(description string) oauthError {
+	return newOAuthError("invalid_request", description)
+}
 
-// explain puts an error into the words of OAuth 2.0.
-func explain(r *api.Request, err error) refusal {
-	if own, ok := errors.AsType[refusal](err); ok {
-		return own
+// toOAuthError converts any error to an OAuth 2.0 error code, description and HTTP status.
+func toOAuthError(r *api.Request, err error) oauthError {
+	if known, ok := errors.AsType[oauthError](err); ok {
+		return known
 	}
 	if errors.Is(err, grant.ErrInvalidToken) || errors.Is(err, grant.ErrAlreadyUsed) {
-		return errGrant
+		return errInvalidGrant
 	}
-	e := r.PrepareError(err)
-	f := refusal{e.Status, "invalid_request", cmp.Or(e.Message, api.ReasonPhrase(e.Status))}
+	apiErr := r.PrepareError(err)
+	oauthErr := oauthError{apiErr.Status, "invalid_request", cmp.Or(apiErr.Message, api.ReasonPhrase(apiErr.Status))}
 	switch {
-	case e.Status == http.StatusServiceUnavailable:
-		f.code = "temporarily_unavailable"
-	case e.Status >= http.StatusInternalServerError:
-		f.code = "server_error"
-	case e.Status == http.StatusNotFound:
-		f.code = "not_found"
+	case apiErr.Status == http.StatusServiceUnavailable:
+		oauthErr.code = "temporarily_unavailable"
+	case apiErr.Status >= http.StatusInternalServerError:
+		oauthErr.code = "server_error"
+	case apiErr.Status == http.StatusNotFound:
+		oauthErr.code = "not_found"
 	}
-	return f
+	return oauthErr
 }
 
-// warn has the operator know why a client gets nowhere: whoever sets an application up has to find
-// that. Anybody may ask so, and no more than one line a second is a warning.
-func warn(r *api.Request, f refusal, client string, more ...slog.Attr) {
-	more = append(more, slog.String("application", api.Shorten(client)), slog.String("why", f.about))
-	r.Logger().LogAttrs(r.Context(), r.WarnLevel(), "refused a request from an OAuth client", more...)
+// logClientError logs a rejected client request, to help operators who are setting up an
+// application. Anonymous callers can trigger it, so at most one entry per second is logged at
+// warning level.
+func logClientError(r *api.Request, oauthErr oauthError, clientID string, attrs ...slog.Attr) {
+	attrs = append(attrs, slog.String("application", api.Shorten(clientID)), slog.String("why", oauthErr.description))
+	r.Logger().LogAttrs(r.Context(), r.WarnLevel(), "refused a request from an OAuth client", attrs...)
 }
 
-// refuse tells an application of an error. Who has shown an Authorization header is told which
-// is wanted; some clients show their user that in the place of the body.
-func refuse(r *api.Request, err error) {
-	f := explain(r, err)
-	if f.status == http.StatusUnauthorized {
+// writeError writes err as an OAuth JSON error response. A 401 response gets a WWW-Authenticate
+// header only for an invalid bearer token or if the request had an Authorization header, because
+// some clients display that header instead of the body.
+func writeError(r *api.Request, err error) {
+	oauthErr := toOAuthError(r, err)
+	if oauthErr.status == http.StatusUnauthorized {
 		scheme := "Basic"
-		if f.code == errBearer.code {
+		if oauthErr.code == errInvalidToken.code {
 			scheme = "Bearer"
 		}
 		if scheme == "Bearer" || len(r.HTTP.Header["Authorization"]) > 0 {
-			r.Writer.Header()["Www-Authenticate"] = []string{scheme + ` realm="` + string(r.Realm) + `", error="` + f.code + `"`}
+			r.Writer.Header()["Www-Authenticate"] = []string{scheme + ` realm="` + string(r.Realm) + `", error="` + oauthErr.code + `"`}
 		}
 	}
-	r.Buf = append(wire.AppendString(append(r.Buf[:0], `{"error_description":`...), f.about), `,"error":"`...)
-	r.Buf = append(append(r.Buf, f.code...), '"')
+	r.Buf = append(wire.AppendString(append(r.Buf[:0], `{"error_description":`...), oauthErr.description), `,"error":"`...)
+	r.Buf = append(append(r.Buf, oauthErr.code...), '"')
 	if hinted, ok := errors.AsType[hintedError](err); ok {
 		r.Buf = wire.AppendString(append(r.Buf, `,"error_hint":`...), hinted.hint)
 	}
 	r.Buf = append(r.Buf, '}')
-	r.Write(f.status, r.Buf)
+	r.Write(oauthErr.status, r.Buf)
 }
 
-// show tells a person of an error, and sends them nowhere. sent are the request's parameters.
-func (s *Server) show(r *api.Request, err error, sent url.Values) {
-	told, own := errors.AsType[refusal](err)
-	if !own {
-		e, _ := r.ToAPIError(err)
-		told = refusal{status: e.Status, about: cmp.Or(e.Message, api.ReasonPhrase(e.Status))}
+// showErrorPage renders err as an HTML page instead of redirecting to the client. After a server
+// error, the page lets the user retry the request with params.
+func (s *Server) showErrorPage(r *api.Request, err error, params url.Values) {
+	oauthErr, ok := errors.AsType[oauthError](err)
+	if !ok {
+		apiErr, _ := r.ToAPIError(err)
+		oauthErr = oauthError{status: apiErr.Status, description: cmp.Or(apiErr.Message, api.ReasonPhrase(apiErr.Status))}
 	}
-	if told.status < http.StatusInternalServerError {
-		s.config.Pages.Fault(r, told.about)
+	if oauthErr.status < http.StatusInternalServerError {
+		s.config.Pages.Fault(r, oauthErr.description)
 		return
 	}
-	s.config.Pages.Busy(r, err, sent)
+	s.config.Pages.Busy(r, err, params)
 }

@@ -17,73 +17,76 @@ import (
 	"sojourn/internal/realm"
 )
 
-// idToken is what the application that has a grant is told of its user's login.
+// idToken holds the inputs for the claims of an OpenID Connect ID token.
 type idToken struct {
 	Grant grant.Grant
-	// Issuer is the provider, in the form of the address that was asked.
+	// Issuer is the iss claim, with the realm in the URL form that the request used.
 	Issuer string
 	Now    time.Time
-	// Access and Code are the tokens that it comes with and was asked for with, empty for none.
+	// Access and Code are the access token and authorization code, for the at_hash and c_hash
+	// claims. Either may be empty.
 	Access, Code string
-	// User is what told returns. None of it takes the place of a claim about the login.
+	// User holds the claims from userClaims. They never override protocol claims such as iss, aud
+	// or auth_time.
 	User map[string]json.RawMessage
 }
 
-// theKind is what AM calls an ID token, in the token itself.
-const theKind = "id_token"
+// idTokenName is the value of PingAM's tokenName claim in an ID token.
+const idTokenName = "id_token"
 
-// claims are those of an ID token by a provider, which has the client's lives. Where the standard
-// has no name for one, it is AM's.
-func (t idToken) claims(p realm.Provider) ([]byte, error) {
+// marshalClaims returns the ID token's payload as JSON. provider must already include the client's
+// token lifetimes. Nonstandard claims use PingAM's names.
+func (t idToken) marshalClaims(provider realm.Provider) ([]byte, error) {
 	g := t.Grant
-	// When the token returns as id_token_hint, subname finds the account and subid confirms it. A claims
-	// script may have replaced sub.
+	// A claims script may replace sub. When the token comes back as id_token_hint, subname
+	// therefore locates the account and subid confirms it.
 	subname, subid := "", ""
-	if p.IncludeSubname || p.StableSubject {
+	if provider.IncludeSubname || provider.StableSubject {
 		subname = g.Username
 	}
-	if p.StableSubject {
+	if provider.StableSubject {
 		subid = g.UserID
 	}
 	var amr any = ""
 	if values := account.ParseMethods(g.Methods).AMR(); len(values) > 0 {
 		amr = values
 	}
-	all := map[string]any{"sub": subject(&p, g.Username, g.UserID)}
+	claims := map[string]any{"sub": subjectClaim(&provider, g.Username, g.UserID)}
 	for name, value := range t.User {
-		if p.ClaimsInIDToken || name == "sub" { // which is the same in userinfo
-			all[name] = value
+		if provider.ClaimsInIDToken || name == "sub" { // sub is always included, because it must match the userinfo response
+			claims[name] = value
 		}
 	}
 	for name, value := range map[string]any{
 		"iss": t.Issuer, "subname": subname, "subid": subid, "aud": g.Client, "azp": g.Client,
-		"iat": t.Now.Unix(), "exp": t.Now.Add(p.IDTokenLifetime).Unix(), "auth_time": g.AuthTime.Unix(),
-		"nonce": g.Nonce, "acr": g.ACR, "amr": amr, "sid": sessionOf(g.Session, g.Client),
+		"iat": t.Now.Unix(), "exp": t.Now.Add(provider.IDTokenLifetime).Unix(), "auth_time": g.AuthTime.Unix(),
+		"nonce": g.Nonce, "acr": g.ACR, "amr": amr, "sid": pairwiseSessionID(g.Session, g.Client),
 		"at_hash": halfHash(t.Access), "c_hash": halfHash(t.Code),
-		"realm": g.Realm, "tokenName": theKind, "tokenType": "JWTToken",
+		"realm": g.Realm, "tokenName": idTokenName, "tokenType": "JWTToken",
 	} {
-		if all[name] = value; value == "" { // nor is it anybody else's to say
-			delete(all, name)
+		if claims[name] = value; value == "" { // omit an empty protocol claim, even if a script has set it
+			delete(claims, name)
 		}
 	}
-	raw, err := json.Marshal(all)
+	raw, err := json.Marshal(claims)
 	if err != nil {
 		return nil, fmt.Errorf("write an ID token: %w", err)
 	}
 	return raw, nil
 }
 
-// sessionOf is what a client knows a session by, from the session's root: two clients cannot tell
-// that they have the same.
-func sessionOf(root session.ID, client string) string {
-	if root == (session.ID{}) {
+// pairwiseSessionID derives the sid claim from an OIDC session ID. The value differs for each
+// client, so that clients cannot correlate sessions.
+func pairwiseSessionID(sid session.ID, clientID string) string {
+	if sid == (session.ID{}) {
 		return ""
 	}
-	sum := sha256.Sum256(append(root[:], client...))
+	sum := sha256.Sum256(append(sid[:], clientID...))
 	return base64.RawURLEncoding.EncodeToString(sum[:16])
 }
 
-// halfHash ties an ID token to another one. All algorithms that sign here have this hash.
+// halfHash returns the base64url-encoded left half of the token's SHA-256 hash, as used in at_hash
+// and c_hash, or "" for an empty token. All supported signing algorithms use SHA-256.
 func halfHash(token string) string {
 	if token == "" {
 		return ""
@@ -92,52 +95,57 @@ func halfHash(token string) string {
 	return base64.RawURLEncoding.EncodeToString(sum[:len(sum)/2])
 }
 
-// algorithms are those that ID tokens are signed with.
-func algorithms() []jose.SignatureAlgorithm {
+// signingAlgorithms returns the supported algorithms for ID tokens and client assertions. The first
+// is the default.
+func signingAlgorithms() []jose.SignatureAlgorithm {
 	return []jose.SignatureAlgorithm{jose.RS256, jose.PS256, jose.ES256}
 }
 
-// hint is what an ID token says that an application shows again.
-type hint struct {
-	// Subject is the user's name, also where a script has an ID token call them otherwise: the
-	// provider puts it in beside that.
+// idTokenHint holds the claims of an ID token that a client sends back, for example as
+// id_token_hint.
+type idTokenHint struct {
+	// Subject is the username. parseIDTokenHint takes it from the subname claim if present, because
+	// sub may be an ID or a value from a script.
 	Subject string `json:"sub"`
 	Subname string `json:"subname"`
-	// UserID is the user's stable ID, if the provider used it as the subject.
+	// UserID is the user's stable ID. It is present only if the provider uses stable IDs as
+	// subjects.
 	UserID string `json:"subid"`
 	Client string `json:"aud"`
-	// Session is what sessionOf returns of the session in which it was given.
+	// Session is the pairwiseSessionID of the session in which the token was issued.
 	Session string `json:"sid"`
 
 	Realm   realm.Name `json:"realm"`
 	Name    string     `json:"tokenName"`
 	Expires int64      `json:"exp"`
 
-	said []byte // all of it
+	payload []byte // the token's complete JSON payload
 }
 
-// means reports whether it was given in the session with a root.
-func (h hint) means(root session.ID) bool {
-	return h.Session != "" && sessionOf(root, h.Client) == h.Session
+// matchesSession reports whether the ID token was issued in the session with the given OIDC session
+// ID.
+func (h idTokenHint) matchesSession(sid session.ID) bool {
+	return h.Session != "" && pairwiseSessionID(sid, h.Client) == h.Session
 }
 
-// errHint says that a text is no ID token that was given in a realm.
-var errHint = invalid("The token is not an ID token issued by this realm")
+// errInvalidIDToken reports a token that is malformed, has a bad signature, or is not an ID token
+// of this realm.
+var errInvalidIDToken = invalidRequest("The token is not an ID token issued by this realm")
 
-// maxHint bounds an ID token that is read, in bytes.
-const maxHint = 16 << 10
+// maxIDTokenBytes limits the size of an ID token in a request.
+const maxIDTokenBytes = 16 << 10
 
-// readHint reads an ID token that was signed for a realm, whenever that was and whichever of the
-// realm's addresses it names.
-func readHint(text string, keys *jose.JSONWebKeySet, r realm.Name) (hint, error) {
-	if len(text) > maxHint {
-		return hint{}, errHint
+// parseIDTokenHint verifies the signature of an ID token, checks that it belongs to the realm, and
+// returns its claims. It accepts expired tokens and any URL form of the issuer.
+func parseIDTokenHint(rawJWT string, keys *jose.JSONWebKeySet, realmName realm.Name) (idTokenHint, error) {
+	if len(rawJWT) > maxIDTokenBytes {
+		return idTokenHint{}, errInvalidIDToken
 	}
-	signed, err := jose.ParseSignedCompact(text, algorithms())
+	signed, err := jose.ParseSignedCompact(rawJWT, signingAlgorithms())
 	if err != nil {
-		return hint{}, errHint
+		return idTokenHint{}, errInvalidIDToken
 	}
-	// The key that a header names is one of the set, which also says what it signs with.
+	// Use only keys from our own key set, and only with the algorithm that the key declares.
 	for _, key := range keys.Key(signed.Signatures[0].Header.KeyID) {
 		if key.Algorithm != "" && key.Algorithm != signed.Signatures[0].Header.Algorithm {
 			continue
@@ -146,49 +154,51 @@ func readHint(text string, keys *jose.JSONWebKeySet, r realm.Name) (hint, error)
 		if err != nil {
 			continue
 		}
-		var h hint
-		if json.Unmarshal(raw, &h) == nil && h.Name == theKind && h.Realm == r {
-			h.Subject, h.said = cmp.Or(h.Subname, h.Subject), raw
+		var h idTokenHint
+		if json.Unmarshal(raw, &h) == nil && h.Name == idTokenName && h.Realm == realmName {
+			h.Subject, h.payload = cmp.Or(h.Subname, h.Subject), raw
 			return h, nil
 		}
 	}
-	return hint{}, errHint
+	return idTokenHint{}, errInvalidIDToken
 }
 
-// hinted reads an ID token that is shown again.
-func (s *Server) hinted(r *api.Request, text string) (hint, error) {
+// verifyIDTokenHint verifies an ID token against the provider's public keys and returns its claims.
+// If the token was issued in the caller's session, Subject is set to that session's username.
+func (s *Server) verifyIDTokenHint(r *api.Request, rawJWT string) (idTokenHint, error) {
 	keys, err := s.config.Signer.Public(r.Context())
 	if err != nil {
-		return hint{}, err
+		return idTokenHint{}, err
 	}
-	h, err := readHint(text, keys, r.Realm)
+	h, err := parseIDTokenHint(rawJWT, keys, r.Realm)
 	if err != nil {
-		return hint{}, err
+		return idTokenHint{}, err
 	}
-	if own, err := r.CallerSession(); err == nil {
-		if root, _ := own.OIDCSessionID(); h.means(root) { // a script may have it call the user otherwise
-			h.Subject = own.Principal.Username
+	if sess, err := r.CallerSession(); err == nil {
+		if sid, _ := sess.OIDCSessionID(); h.matchesSession(sid) { // a claims script may have replaced sub, so use the session's username
+			h.Subject = sess.Principal.Username
 		}
 	}
 	return h, nil
 }
 
-// idTokenInfo has an ID token of a client's checked for it, and returns what it says.
+// idTokenInfo serves PingAM's idtokeninfo endpoint. It checks that an ID token is unexpired and was
+// issued to the calling client, and returns its claims.
 func (s *Server) idTokenInfo(r *api.Request) error {
-	f, c, err := s.asked(r, "id_token")
+	params, c, err := s.parseClientRequest(r, "id_token")
 	if err != nil {
 		return err
 	}
-	text := f.get("id_token", maxHint)
-	if f.fault != nil {
-		return f.fault
+	rawJWT := params.get("id_token", maxIDTokenBytes)
+	if params.err != nil {
+		return params.err
 	}
-	h, err := s.hinted(r, text)
+	h, err := s.verifyIDTokenHint(r, rawJWT)
 	if err != nil {
 		return err
 	}
 	if h.Client != c.ID || r.Now.Unix() >= h.Expires {
-		return invalid("The ID token has expired, or was issued to another client")
+		return invalidRequest("The ID token has expired, or was issued to another client")
 	}
-	return r.WriteOK(append(r.Buf[:0], h.said...))
+	return r.WriteOK(append(r.Buf[:0], h.payload...))
 }

@@ -57,7 +57,7 @@ func annsLogin() idToken {
 func TestIDToken(t *testing.T) {
 	token := annsLogin()
 	token.User = map[string]json.RawMessage{"email": []byte(`"ann@example.com"`), "sub": []byte(`"7"`), "aud": []byte(`"x"`), "c_hash": []byte(`"x"`)}
-	raw, err := token.claims(realm.Provider{IDTokenLifetime: time.Hour, IncludeSubname: true, ClaimsInIDToken: true})
+	raw, err := token.marshalClaims(realm.Provider{IDTokenLifetime: time.Hour, IncludeSubname: true, ClaimsInIDToken: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -65,10 +65,10 @@ func TestIDToken(t *testing.T) {
 	const want = `{"acr":"mfa","at_hash":"77QmUPtjPfzWtF2AnpK9RQ","aud":"app","auth_time":1772366340,"azp":"app","email":"ann@example.com","exp":1772370000,` +
 		`"iat":1772366400,"iss":"https://sso.example.com/am/oauth2/alpha","nonce":"n-1","realm":"/alpha","sid":"SID","sub":"7","subname":"ann",` +
 		`"tokenName":"id_token","tokenType":"JWTToken"}`
-	if got := strings.Replace(string(raw), sessionOf(session.ID{1}, "app"), "SID", 1); got != want {
+	if got := strings.Replace(string(raw), pairwiseSessionID(session.ID{1}, "app"), "SID", 1); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
-	if sessionOf(session.ID{1}, "app") == sessionOf(session.ID{1}, "other") {
+	if pairwiseSessionID(session.ID{1}, "app") == pairwiseSessionID(session.ID{1}, "other") {
 		t.Error("two clients can tell that they have the same session")
 	}
 }
@@ -78,7 +78,7 @@ func TestIDToken(t *testing.T) {
 func TestIDTokenWithoutProfile(t *testing.T) {
 	token := annsLogin()
 	token.User = map[string]json.RawMessage{"email": []byte(`"ann@example.com"`), "sub": []byte(`"7"`)}
-	raw, err := token.claims(realm.Provider{})
+	raw, err := token.marshalClaims(realm.Provider{})
 	if err != nil || strings.Contains(string(raw), "email") || !strings.Contains(string(raw), `"sub":"7"`) {
 		t.Errorf("%s, %v", raw, err)
 	}
@@ -86,7 +86,7 @@ func TestIDTokenWithoutProfile(t *testing.T) {
 
 // What is not known is left out: a client would compare it.
 func TestIDTokenLeavesOut(t *testing.T) {
-	raw, err := idToken{Grant: grant.Grant{Realm: "/", Client: "app", Username: "ann"}, Issuer: "https://sso.example.com"}.claims(realm.Provider{})
+	raw, err := idToken{Grant: grant.Grant{Realm: "/", Client: "app", Username: "ann"}, Issuer: "https://sso.example.com"}.marshalClaims(realm.Provider{})
 	var all map[string]any
 	if err != nil || json.Unmarshal(raw, &all) != nil {
 		t.Fatal(err)
@@ -101,7 +101,7 @@ func TestReadHint(t *testing.T) {
 	sign, keys := signing(t, "1")
 	forge, _ := signing(t, "1")
 	unknown, _ := signing(t, "2")
-	raw, err := annsLogin().claims(realm.Provider{IDTokenLifetime: time.Second}) // over for long
+	raw, err := annsLogin().marshalClaims(realm.Provider{IDTokenLifetime: time.Second}) // over for long
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -122,13 +122,13 @@ func TestReadHint(t *testing.T) {
 		"no ID token":               {sign(strings.Replace(own, `"id_token"`, `"other"`, 1)), "/alpha", false},
 		"no object":                 {sign(`[]`), "/alpha", false},
 		"nothing":                   {"", "/alpha", false},
-		"too long":                  {sign(own + strings.Repeat(" ", maxHint)), "/alpha", false},
+		"too long":                  {sign(own + strings.Repeat(" ", maxIDTokenBytes)), "/alpha", false},
 	} {
-		h, err := readHint(tt.text, keys, tt.in)
-		if tt.ok && (err != nil || h.Subject != "ann" || h.Client != "app" || h.Session != sessionOf(session.ID{1}, "app")) {
+		h, err := parseIDTokenHint(tt.text, keys, tt.in)
+		if tt.ok && (err != nil || h.Subject != "ann" || h.Client != "app" || h.Session != pairwiseSessionID(session.ID{1}, "app")) {
 			t.Errorf("%s: %+v, %v", name, h, err)
 		}
-		if !tt.ok && !errors.Is(err, errHint) {
+		if !tt.ok && !errors.Is(err, errInvalidIDToken) {
 			t.Errorf("%s: %+v, %v", name, h, err)
 		}
 	}

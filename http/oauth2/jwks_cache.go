@@ -19,120 +19,125 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// published are the keys of clients that publish them. Each address is asked again when its keys
-// are old, and when one is missing; never more than once in a while.
-type published struct {
-	call func(context.Context, script.Request) (script.Response, error) // that of Config
+// jwksCache caches the public keys that clients publish at their JWKS URIs. A key set is fetched
+// again when it is stale or lacks a requested key, but at most once per jwksMinFetchInterval.
+type jwksCache struct {
+	call func(context.Context, script.Request) (script.Response, error) // Config.Call, which makes the HTTP requests
 
-	mu   sync.Mutex
-	sets map[string]*keySet // by address
+	mu      sync.Mutex
+	entries map[string]*jwksEntry // keyed by JWKS URI
 }
 
-func newPublished(call func(context.Context, script.Request) (script.Response, error)) *published {
-	return &published{call: call, sets: map[string]*keySet{}}
+func newJWKSCache(call func(context.Context, script.Request) (script.Response, error)) *jwksCache {
+	return &jwksCache{call: call, entries: map[string]*jwksEntry{}}
 }
 
-// keySet is what an address has published. Who has its turn may use the rest.
-type keySet struct {
-	turn  chan struct{}
-	keys  []jose.JSONWebKey
-	err   error     // of the latest question
-	read  time.Time // when keys came
-	asked time.Time
+// jwksEntry holds the cached keys of one JWKS URI. The channel lock is a mutex that guards the
+// other fields and can be awaited with a context.
+type jwksEntry struct {
+	lock        chan struct{}
+	keys        []jose.JSONWebKey
+	err         error     // error from the latest fetch, or nil
+	fetchedAt   time.Time // time of the last successful fetch
+	attemptedAt time.Time
 }
 
 const (
-	maxSets    = 1000
-	maxKeys    = 100
-	keysFresh  = time.Hour      // keys are asked for again after that
-	keysGood   = 24 * time.Hour // without an answer they count for so long
-	askedAgain = time.Minute    // at the earliest
+	maxJWKSEntries       = 1000
+	maxKeysPerSet        = 100
+	jwksRefreshInterval  = time.Hour      // cached keys are fetched again at this age
+	jwksMaxAge           = 24 * time.Hour // how long cached keys stay usable while fetches fail
+	jwksMinFetchInterval = time.Minute    // minimum time between fetches of one JWKS URI
 )
 
-// of are a client's keys: those of its configuration, or those that it publishes. id is that of the
-// key that is looked for.
-func (p *published) of(ctx context.Context, c *realm.Client, id string, now time.Time) ([]jose.JSONWebKey, error) {
-	if c.JWKSURL == "" {
-		return keysIn(c.KeySet)
+// clientKeys returns a client's public keys, from its JWKS URI if it has one and otherwise from its
+// configuration. If keyID is not empty and not in the cache, the key set is fetched again, subject
+// to jwksMinFetchInterval.
+func (cache *jwksCache) clientKeys(ctx context.Context, client *realm.Client, keyID string, now time.Time) ([]jose.JSONWebKey, error) {
+	if client.JWKSURL == "" {
+		return parsePublicKeys(client.KeySet)
 	}
-	set := p.set(c.JWKSURL)
+	entry := cache.entryFor(client.JWKSURL)
 	select {
-	case set.turn <- struct{}{}:
-		defer func() { <-set.turn }()
+	case entry.lock <- struct{}{}:
+		defer func() { <-entry.lock }()
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	missing := id != "" && !has(set.keys, id)
-	if (missing || now.Sub(set.read) >= keysFresh) && now.Sub(set.asked) >= askedAgain {
-		set.asked = now
-		// Who asks may give up, and others want to know as well.
-		keys, err := p.ask(context.WithoutCancel(ctx), c.JWKSURL)
-		if set.err = err; err == nil {
-			set.keys, set.read = keys, now
+	missing := keyID != "" && !hasKeyID(entry.keys, keyID)
+	if (missing || now.Sub(entry.fetchedAt) >= jwksRefreshInterval) && now.Sub(entry.attemptedAt) >= jwksMinFetchInterval {
+		entry.attemptedAt = now
+		// Finish the fetch even if this request is canceled, because other requests share the
+		// result.
+		keys, err := cache.fetch(context.WithoutCancel(ctx), client.JWKSURL)
+		if entry.err = err; err == nil {
+			entry.keys, entry.fetchedAt = keys, now
 		}
 	}
-	if set.err != nil && id != "" && !has(set.keys, id) { // it may be there now
-		return nil, set.err
+	if entry.err != nil && keyID != "" && !hasKeyID(entry.keys, keyID) { // the fetch failed, so the key may exist: report the outage
+		return nil, entry.err
 	}
-	if now.Sub(set.read) >= keysGood {
-		return nil, cmp.Or(set.err, error(errClient))
+	if now.Sub(entry.fetchedAt) >= jwksMaxAge {
+		return nil, cmp.Or(entry.err, error(errInvalidClient))
 	}
-	return set.keys, nil
+	return entry.keys, nil
 }
 
-func has(keys []jose.JSONWebKey, id string) bool {
+func hasKeyID(keys []jose.JSONWebKey, keyID string) bool {
 	for _, key := range keys {
-		if key.KeyID == id {
+		if key.KeyID == keyID {
 			return true
 		}
 	}
 	return false
 }
 
-// set is the one of an address. When there are too many one is forgotten.
-func (p *published) set(address string) *keySet {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	set := p.sets[address]
-	if set == nil {
-		for other := range p.sets {
-			if len(p.sets) < maxSets {
+// entryFor returns the cache entry for jwksURI, creating it if necessary. If the cache is full, an
+// arbitrary entry is evicted.
+func (cache *jwksCache) entryFor(jwksURI string) *jwksEntry {
+	cache.mu.Lock()
+	defer cache.mu.Unlock()
+	entry := cache.entries[jwksURI]
+	if entry == nil {
+		for other := range cache.entries {
+			if len(cache.entries) < maxJWKSEntries {
 				break
 			}
-			delete(p.sets, other)
+			delete(cache.entries, other)
 		}
-		set = &keySet{turn: make(chan struct{}, 1)}
-		p.sets[address] = set
+		entry = &jwksEntry{lock: make(chan struct{}, 1)}
+		cache.entries[jwksURI] = entry
 	}
-	return set
+	return entry
 }
 
-// ask reads the keys at an address. Why that fails is no fault of who asks: a *unavailable.Error.
-func (p *published) ask(ctx context.Context, address string) ([]jose.JSONWebKey, error) {
-	if p.call == nil {
-		return nil, errClient
+// fetch downloads and parses the key set at jwksURI. A failed download returns *unavailable.Error,
+// because it does not prove that the client's credentials are wrong.
+func (cache *jwksCache) fetch(ctx context.Context, jwksURI string) ([]jose.JSONWebKey, error) {
+	if cache.call == nil {
+		return nil, errInvalidClient
 	}
-	answer, err := p.call(ctx, script.Request{Method: http.MethodGet, URL: address, Headers: map[string][]string{"Accept": {"application/json"}}})
-	if err == nil && answer.Status != http.StatusOK {
-		err = fmt.Errorf("status %d", answer.Status)
+	resp, err := cache.call(ctx, script.Request{Method: http.MethodGet, URL: jwksURI, Headers: map[string][]string{"Accept": {"application/json"}}})
+	if err == nil && resp.Status != http.StatusOK {
+		err = fmt.Errorf("status %d", resp.Status)
 	}
 	var keys []jose.JSONWebKey
 	if err == nil {
-		keys, err = keysIn(answer.Body)
+		keys, err = parsePublicKeys(resp.Body)
 	}
 	if err != nil {
-		return nil, &unavailable.Error{Reason: fmt.Sprintf("cannot fetch the client's JWKS from %s: %v", address, err), RetryAfter: askedAgain}
+		return nil, &unavailable.Error{Reason: fmt.Sprintf("cannot fetch the client's JWKS from %s: %v", jwksURI, err), RetryAfter: jwksMinFetchInterval}
 	}
 	return keys, nil
 }
 
-// keysIn reads the public keys of a JWK set, or that of a certificate in PEM. Keys of kinds that
-// are not known are passed over.
-func keysIn(text string) ([]jose.JSONWebKey, error) {
-	if strings.HasPrefix(strings.TrimSpace(text), "-----BEGIN") {
-		block, _ := pem.Decode([]byte(strings.TrimSpace(text)))
+// parsePublicKeys returns the public keys in a JWK set or in a PEM certificate. It skips keys of
+// unknown types.
+func parsePublicKeys(data string) ([]jose.JSONWebKey, error) {
+	if strings.HasPrefix(strings.TrimSpace(data), "-----BEGIN") {
+		block, _ := pem.Decode([]byte(strings.TrimSpace(data)))
 		if block == nil {
-			return nil, errClient
+			return nil, errInvalidClient
 		}
 		certificate, err := x509.ParseCertificate(block.Bytes)
 		if err != nil {
@@ -140,22 +145,22 @@ func keysIn(text string) ([]jose.JSONWebKey, error) {
 		}
 		return []jose.JSONWebKey{{Key: certificate.PublicKey}}, nil
 	}
-	if text == "" {
+	if data == "" {
 		return nil, nil
 	}
 	var set struct {
 		Keys []json.RawMessage `json:"keys"`
 	}
-	if err := json.Unmarshal([]byte(text), &set); err != nil {
+	if err := json.Unmarshal([]byte(data), &set); err != nil {
 		return nil, fmt.Errorf("read a client's keys: %w", err)
 	}
 	var keys []jose.JSONWebKey
-	for _, raw := range set.Keys[:min(len(set.Keys), maxKeys)] {
+	for _, raw := range set.Keys[:min(len(set.Keys), maxKeysPerSet)] {
 		var key jose.JSONWebKey
 		if key.UnmarshalJSON(raw) != nil {
 			continue
 		}
-		if public := key.Public(); public.Valid() { // a shared secret has none
+		if public := key.Public(); public.Valid() { // skips symmetric keys, which have no public part
 			keys = append(keys, public)
 		}
 	}

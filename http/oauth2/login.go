@@ -14,105 +14,108 @@ import (
 	"sojourn/internal/realm"
 )
 
-// markLife is how long a user may take to log in.
-const markLife = time.Hour
+// loginMarkerLifetime is how long a login marker or consent CSRF token stays valid, and so how long
+// the user has to respond.
+const loginMarkerLifetime = time.Hour
 
-// readMark reads what the request says about an earlier redirect to the login page, and about the user
-// whom the application expects.
-func (v *visit) readMark() error {
-	if v.ask.mark != "" {
-		t, err := v.config.Grants.Open(v.r.Context(), grant.AuthRequest, v.ask.mark)
+// readLoginMarkerOrHint reads the request's login marker, or its id_token_hint if there is no valid
+// marker. Either can identify the user that the client expects.
+func (f *authorizeFlow) readLoginMarkerOrHint() error {
+	if f.req.loginMarker != "" {
+		t, err := f.config.Grants.Open(f.r.Context(), grant.AuthRequest, f.req.loginMarker)
 		switch {
-		case err == nil && t.Realm == v.r.Realm && t.Client == v.client.ID && t.Nonce == v.ask.own():
-			v.mark, v.expectedName, v.expectedID = &mark{t.Session, t.Issued, progress(t.Seq)}, t.Username, t.UserID
+		case err == nil && t.Realm == f.r.Realm && t.Client == f.client.ID && t.Nonce == f.req.fingerprint():
+			f.marker, f.expectedName, f.expectedID = &loginMarker{t.Session, t.Issued, loginProgress(t.Seq)}, t.Username, t.UserID
 			return nil
 		case err != nil && !errors.Is(err, grant.ErrInvalidToken):
 			return err
 		}
 	}
-	if v.ask.hint == "" {
+	if f.req.idTokenHint == "" {
 		return nil
 	}
-	h, err := v.hinted(v.r, v.ask.hint)
-	v.expectedName, v.expectedID = h.Subject, h.UserID
+	h, err := f.verifyIDTokenHint(f.r, f.req.idTokenHint)
+	f.expectedName, f.expectedID = h.Subject, h.UserID
 	return err
 }
 
-// nextLogin describes a redirect to the login page.
-type nextLogin struct {
-	// after is the session that was not sufficient, zero if there was none.
-	after   session.ID
-	journey string
-	// fresh makes the user authenticate although there is a session.
-	fresh    bool
-	need     account.Requirement
-	progress progress
+// loginRedirect describes the login that the user is redirected to.
+type loginRedirect struct {
+	// previousSession is the session that was insufficient, or zero if the user had no session.
+	previousSession session.ID
+	journey         string
+	// forceAuth makes the user authenticate even if a valid session exists.
+	forceAuth   bool
+	requirement account.Requirement
+	progress    loginProgress
 }
 
-// missingLogin returns the login that a session still needs, or nil if it is sufficient.
-func (v *visit) missingLogin(x session.Session, u user) (*nextLogin, error) {
-	next := &nextLogin{after: x.ID}
-	need := account.SessionRequirement(v.r.Settings, u.Identity, v.config.Mixed())
-	need.MFA = need.MFA || v.client.RequireMFA
-	weak := account.Check(u.Identity, account.SessionProof(x), need) != account.Satisfied
-	if weak {
-		if v.mark.has(askedForMFA) { // the login page has ignored the parameter: another redirect would loop
-			return nil, errMFA
+// missingLogin returns the login that sess still needs to satisfy the authorization request and the
+// MFA policy, or nil if sess is sufficient.
+func (f *authorizeFlow) missingLogin(sess session.Session, u user) (*loginRedirect, error) {
+	next := &loginRedirect{previousSession: sess.ID}
+	need := account.SessionRequirement(f.r.Settings, u.Identity, f.config.Mixed())
+	need.MFA = need.MFA || f.client.RequireMFA
+	needsMFA := account.Check(u.Identity, account.SessionProof(sess), need) != account.Satisfied
+	if needsMFA {
+		if f.marker.has(askedForMFA) { // the login page ignored the MFA parameter, so another redirect would loop
+			return nil, errMFARequired
 		}
-		next.need = need
+		next.requirement = need
 	}
-	var missing lack
-	missing, next.journey, next.progress = v.wish.nextJourney(x, v.mark, v.r.Now)
+	var missing reauthNeed
+	missing, next.journey, next.progress = f.validated.nextJourney(sess, f.marker, f.r.Now)
 	switch {
-	case missing == hopeless:
-		return nil, errLogin
-	case missing != nothing:
-		next.journey, next.fresh = cmp.Or(next.journey, v.wish.suggested), missing == freshLogin
-	case weak:
+	case missing == reauthFailed:
+		return nil, errLoginRequired
+	case missing != reauthNone:
+		next.journey, next.forceAuth = cmp.Or(next.journey, f.validated.suggestedJourney), missing == reauthFresh
+	case needsMFA:
 		next.progress |= askedForMFA
 	default:
-		return nil, nil //nolint:nilnil // no login is missing
+		return nil, nil //nolint:nilnil // nil means that no login is needed
 	}
 	return next, nil
 }
 
 // firstLogin returns the login for a request without a usable session. The login applies the realm's
 // MFA policy by itself, so only the client's requirement is passed on.
-func (v *visit) firstLogin() nextLogin {
-	return nextLogin{journey: cmp.Or(v.wish.clientJourney, v.wish.journey, v.wish.suggested), need: account.Requirement{MFA: v.client.RequireMFA}}
+func (f *authorizeFlow) firstLogin() loginRedirect {
+	return loginRedirect{journey: cmp.Or(f.validated.clientJourney, f.validated.journey, f.validated.suggestedJourney), requirement: account.Requirement{MFA: f.client.RequireMFA}}
 }
 
-// redirectToLogin sends the user to the login page, which leads back here. It stores nothing.
-func (v *visit) redirectToLogin(next nextLogin) error {
-	if v.wish.silent {
-		return errInteraction
+// redirectToLogin redirects the user to the login page, which returns to this authorization request
+// afterwards. All state travels in the URL, and nothing is stored.
+func (f *authorizeFlow) redirectToLogin(next loginRedirect) error {
+	if f.validated.promptNone {
+		return errInteractionRequired
 	}
-	back := v.fields()
-	back.Del("realm") // the path says it
-	back.Del(paramMark)
-	if v.wish.login || next.fresh || v.expectedName != "" || next.progress != 0 {
-		back.Del(paramHint) // the mark names the user
-		back.Set(paramMark, v.config.Grants.Seal(grant.Token{Kind: grant.AuthRequest, Seq: uint64(next.progress), Grant: grant.Grant{
-			Realm: v.r.Realm, Client: v.client.ID, Nonce: v.ask.own(), Session: next.after, Username: v.expectedName, Binding: grant.Binding{UserID: v.expectedID},
-		}}, markLife))
+	resumeParams := f.resubmitParams()
+	resumeParams.Del("realm") // the realm is already in the URL path
+	resumeParams.Del(paramLoginMarker)
+	if f.validated.promptLogin || next.forceAuth || f.expectedName != "" || next.progress != 0 {
+		resumeParams.Del(paramIDTokenHint) // the login marker carries the expected user instead
+		resumeParams.Set(paramLoginMarker, f.config.Grants.Seal(grant.Token{Kind: grant.AuthRequest, Seq: uint64(next.progress), Grant: grant.Grant{
+			Realm: f.r.Realm, Client: f.client.ID, Nonce: f.req.fingerprint(), Session: next.previousSession, Username: f.expectedName, Binding: grant.Binding{UserID: f.expectedID},
+		}}, loginMarkerLifetime))
 	}
-	address := v.r.Base + strings.TrimSuffix(Path, "/") + v.r.RealmPath() + "/" + atAuthorize + "?" + strings.ReplaceAll(back.Encode(), "%2F", "/") // it is encoded once more
-	if !realm.IsAuthorizeURL(address) {
-		return invalid("The authorization request is too long to resume after login: shorten its parameters, such as state")
+	resumeURL := f.r.Base + strings.TrimSuffix(Path, "/") + f.r.RealmPath() + "/" + pathAuthorize + "?" + strings.ReplaceAll(resumeParams.Encode(), "%2F", "/") // leave slashes unescaped, because this URL is escaped again as goto
+	if !realm.IsAuthorizeURL(resumeURL) {
+		return invalidRequest("The authorization request is too long to resume after login: shorten its parameters, such as state")
 	}
-	to := url.Values{"realm": {string(v.r.Realm)}, "goto": {address}}
-	if next.fresh {
-		to.Set("ForceAuth", "true") // or the live session would do
+	loginParams := url.Values{"realm": {string(f.r.Realm)}, "goto": {resumeURL}}
+	if next.forceAuth {
+		loginParams.Set("ForceAuth", "true") // otherwise the login page would accept the existing session
 	}
-	locale, _, _ := strings.Cut(strings.TrimSpace(v.ask.locales), " ")
+	locale, _, _ := strings.Cut(strings.TrimSpace(f.req.uiLocales), " ")
 	for name, value := range map[string]string{
-		"service": next.journey, "locale": cmp.Or(locale, v.ask.oldLocale), "login_hint": cmp.Or(v.ask.login, v.expectedName),
-		journey.ParameterRequireMFA: journey.RequireMFAValue(next.need),
+		"service": next.journey, "locale": cmp.Or(locale, f.req.legacyLocale), "login_hint": cmp.Or(f.req.loginHint, f.expectedName),
+		journey.ParameterRequireMFA: journey.RequireMFAValue(next.requirement),
 	} {
 		if value != "" {
-			to.Set(name, value)
+			loginParams.Set(name, value)
 		}
 	}
-	redirect(v.r, v.r.Base+"/XUI/?"+to.Encode())
+	redirect(f.r, f.r.Base+"/XUI/?"+loginParams.Encode())
 	return nil
 }

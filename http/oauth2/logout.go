@@ -12,126 +12,129 @@ import (
 	"sojourn/internal/realm"
 )
 
-// endSession ends the session that an ID token was given in, with or without its cookie (OpenID
-// Connect RP-Initiated Logout). People are shown pages, and programs the plain answer.
+// endSession serves the OpenID Connect RP-Initiated Logout endpoint. It ends the session in which
+// the id_token_hint was issued, even if the request has no session cookie. Browsers get pages, and
+// other callers get a status code or JSON error.
 func (s *Server) endSession(r *api.Request) error {
-	sent, err := sentWith(r)
+	params, err := requestParams(r)
 	if err != nil {
 		return err
 	}
-	person := strings.Contains(r.HTTP.Header.Get("Accept"), "text/html")
-	if person && sent.Get(paramHint) == "" {
-		logoutPage(r)
+	isBrowser := strings.Contains(r.HTTP.Header.Get("Accept"), "text/html")
+	if isBrowser && params.Get(paramIDTokenHint) == "" {
+		redirectToLogoutPage(r)
 		return nil
 	}
-	to, err := s.logout(r, sent)
+	redirectURI, err := s.logout(r, params)
 	switch {
-	case err != nil && person:
-		s.show(r, err, parameters(sent))
+	case err != nil && isBrowser:
+		s.showErrorPage(r, err, paramsForResubmit(params))
 		return nil
 	case err != nil:
 		return err
-	case to != "":
-		redirect(r, to)
-	case person:
-		logoutPage(r)
+	case redirectURI != "":
+		redirect(r, redirectURI)
+	case isBrowser:
+		redirectToLogoutPage(r)
 	default:
 		r.Write(http.StatusNoContent, nil)
 	}
 	return nil
 }
 
-// logoutPage sends somebody to the page that asks whoever is still logged in whether they mean it.
-func logoutPage(r *api.Request) {
+// redirectToLogoutPage redirects to the logout page, which asks a user who is still logged in to
+// confirm the logout.
+func redirectToLogoutPage(r *api.Request) {
 	redirect(r, r.Base+"/XUI/logout?"+url.Values{"ask": {"1"}, "realm": {string(r.Realm)}}.Encode())
 }
 
-// logout ends a session, and returns where its user goes then. What is asked for wrongly ends
-// nothing.
-func (s *Server) logout(r *api.Request, sent api.Query) (to string, err error) {
-	f := fields{Query: sent}
-	shown, client, state := f.get(paramHint, maxHint), f.get("client_id", maxField), f.get("state", maxState)
-	to = f.get("post_logout_redirect_uri", maxField)
-	if f.fault != nil {
-		return "", f.fault
+// logout ends the session identified by id_token_hint and returns the post-logout redirect URI, if
+// any. It validates all parameters first, so an invalid request ends no session.
+func (s *Server) logout(r *api.Request, params api.Query) (redirectURI string, err error) {
+	reader := paramReader{Query: params}
+	rawHint, clientID, state := reader.get(paramIDTokenHint, maxIDTokenBytes), reader.get("client_id", maxParamBytes), reader.get("state", maxStateBytes)
+	redirectURI = reader.get("post_logout_redirect_uri", maxParamBytes)
+	if reader.err != nil {
+		return "", reader.err
 	}
-	if shown == "" {
-		return "", invalid("Missing parameters: " + paramHint)
+	if rawHint == "" {
+		return "", invalidRequest("Missing parameters: " + paramIDTokenHint)
 	}
-	h, err := s.hinted(r, shown)
+	hint, err := s.verifyIDTokenHint(r, rawHint)
 	if err != nil {
 		return "", err
 	}
-	if client != "" && client != h.Client {
-		return "", invalid("The ID token was not issued to the client in client_id")
+	if clientID != "" && clientID != hint.Client {
+		return "", invalidRequest("The ID token was not issued to the client in client_id")
 	}
-	if err := s.leadsTo(r, h.Client, to); err != nil {
+	if err := s.checkPostLogoutRedirect(r, hint.Client, redirectURI); err != nil {
 		return "", err
 	}
-	if err := s.end(r, h); err != nil {
+	if err := s.endHintedSession(r, hint); err != nil {
 		return "", err
 	}
-	if to != "" && state != "" {
-		to = extended(to, url.Values{"state": {state}})
+	if redirectURI != "" && state != "" {
+		redirectURI = appendQuery(redirectURI, url.Values{"state": {state}})
 	}
-	return to, nil
+	return redirectURI, nil
 }
 
-// leadsTo is nil when a client's users may be sent to an address after their logout.
-func (s *Server) leadsTo(r *api.Request, client, to string) error {
-	if to == "" {
+// checkPostLogoutRedirect returns an error unless redirectURI is empty or is a registered
+// post-logout redirect URI of the client.
+func (s *Server) checkPostLogoutRedirect(r *api.Request, clientID, redirectURI string) error {
+	if redirectURI == "" {
 		return nil
 	}
-	c, err := s.config.Clients.Client(r.Context(), r.Realm, client)
+	c, err := s.config.Clients.Client(r.Context(), r.Realm, clientID)
 	if err != nil && !errors.Is(err, realm.ErrNoClient) {
 		return err
 	}
-	if err != nil || !slices.Contains(c.PostLogoutRedirectURIs, to) {
-		return refused("redirect_uri_mismatch", "The post logout redirection URI provided does not match a pre-registered value.")
+	if err != nil || !slices.Contains(c.PostLogoutRedirectURIs, redirectURI) {
+		return newOAuthError("redirect_uri_mismatch", "The post logout redirection URI provided does not match a pre-registered value.")
 	}
 	return nil
 }
 
-// end ends the session that a hint means, and takes its cookie away. One that is over already may
-// have left tokens that are still good: they end as if it had lived.
-func (s *Server) end(r *api.Request, h hint) error {
+// endHintedSession ends the session that hint identifies, and clears the session cookie if it is
+// the caller's session. The session's tokens are revoked even if the session has already expired.
+func (s *Server) endHintedSession(r *api.Request, hint idTokenHint) error {
 	var found []session.Session
-	for x, err := range s.sessionsOf(r.Context(), r.Realm, h.Subject) {
+	for sess, err := range s.userSessions(r.Context(), r.Realm, hint.Subject) {
 		if err != nil {
 			return err
 		}
-		if root, _ := x.OIDCSessionID(); h.means(root) {
-			found = append(found, x)
+		if sid, _ := sess.OIDCSessionID(); hint.matchesSession(sid) {
+			found = append(found, sess)
 		}
 	}
-	own, err := r.CallerSession()
+	callerSession, err := r.CallerSession()
 	if err != nil && !errors.Is(err, session.ErrNotFound) {
 		return err
 	}
-	root, _ := own.OIDCSessionID()
-	holds := err == nil && h.means(root)
-	if holds && own.ClientSide { // which the token store does not list
-		found = append(found, own)
+	sid, _ := callerSession.OIDCSessionID()
+	callerMatches := err == nil && hint.matchesSession(sid)
+	if callerMatches && callerSession.ClientSide { // client-side sessions are not in the store, so the search above missed this one
+		found = append(found, callerSession)
 	}
 	if len(found) > 0 {
 		if _, err := s.config.Sessions.End(r.Context(), session.Cause{Reason: session.Logout, By: found[0].Principal.UniversalID}, found...); err != nil {
 			return err
 		}
 	}
-	given, err := s.config.Grants.ListByUser(r.Context(), r.Realm, h.Subject)
+	grants, err := s.config.Grants.ListByUser(r.Context(), r.Realm, hint.Subject)
 	if err != nil {
 		return err
 	}
-	for _, g := range given {
-		if !h.means(g.Session) {
+	for _, g := range grants {
+		if !hint.matchesSession(g.Session) {
 			continue
 		}
 		if err := s.config.Grants.RevokeSession(r.Context(), g.Realm, g.Username, g.Session); err != nil {
 			return err
 		}
-		break // all of one session
+		break // one call revokes all grants of the session
 	}
-	if holds {
+	if callerMatches {
 		r.ClearCookies()
 	}
 	return nil

@@ -1,37 +1,39 @@
-// Package oauth2 serves applications that do not know AM: OAuth 2.0 and OpenID Connect, at AM's
-// addresses.
+// Package oauth2 implements the OAuth 2.0 and OpenID Connect provider, at the same paths as PingAM.
 //
-//	route           api.Below has found realm and endpoint
-//	  discovery     what there is, and where
-//	  authorize     a browser brings what its application asks for
-//	    readAsk     what was asked; a fault here is told to the user, who is sent nowhere
-//	    judge       may this client ask so? From here on the application is told
-//	    missingLogin  is the session sufficient? If not, the login page leads back here
-//	    give        a code
-//	  token         a code, or a refresh token, becomes tokens
+//	route                  the API router has resolved the realm and endpoint
+//	  discovery            provider metadata
+//	  authorize            the authorization endpoint
+//	    parseAuthRequest     errors produce a page, never a redirect
+//	    validateAuthRequest  from here on, errors go to the redirect URI
+//	    missingLogin         redirect to the login page if the session is insufficient
+//	    issueCode            create the authorization code
+//	  token                exchange a code or refresh token for tokens
 //	  userinfo, introspect, revoke, endSession
 //
-// # Rules and their reasons
+// # Design rules
 //
-// The issuer is the configured address with the realm in the form of the request, since strict
-// clients compare it with the address that they were given. Nothing is made of the Host header.
+// The issuer is the configured public URL plus the realm path in the form that the request used,
+// because strict clients compare it with the URL they were configured with. The Host header is
+// never used.
 //
-// Before a user has logged in nothing is stored: what the login page has to lead back to is in
-// its address. Nor is anything for a code: it says everything itself, and only its use is written.
+// Nothing is stored before a user has logged in: the authorization request travels in the login
+// page's URL. Authorization codes are not stored either. They are self-contained, and only their
+// redemption is written.
 //
-// Who has to log in again is sent with a sealed mark of the session that did not do. Another one
-// does, if its user has shown who they are since then; so neither a loop nor a link that is used
-// again asks twice. The old session lives on until the new one takes its place: a foreign page
-// that names this address logs nobody out.
+// A user who must reauthenticate is redirected with an encrypted login marker that names the
+// insufficient session. A different session is accepted if the user has authenticated since the
+// marker was issued, which prevents redirect loops and repeated prompts when a link is reused. The
+// old session stays valid until the new one replaces it, so another site cannot log users out by
+// linking to the authorization endpoint.
 //
-// A request can add to what a client and its realm require, and can never remove anything. Every grant
+// A request can add to the requirements of its client and realm, but cannot remove any. Every grant
 // is bound to the stable IDs of its client and its user, and to the user's revocation marker.
 //
-// A client shows who it is before its code is looked at, and a code is used up after everything
-// else was judged and made: who cannot be answered keeps it.
+// A client is authenticated before its code is examined. The code is redeemed only after all checks
+// have passed and the tokens are built, so a request that fails earlier does not consume it.
 //
-// What this member cannot know is 503, and never invalid_grant, at which applications forget
-// their user.
+// If this member cannot verify a grant because of an outage, it returns 503. It never returns
+// invalid_grant in that case, because applications respond to that error by logging the user out.
 package oauth2
 
 import (
@@ -53,128 +55,134 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Path is where all this is, below the context path.
+// Path is the prefix of all OAuth endpoints, relative to the context path.
 const Path = "/oauth2/"
 
-// Clients are the applications that realms know.
+// Clients looks up the OAuth clients that are registered in a realm.
 type Clients interface {
-	// Client returns realm.ErrNoClient for certain absence, and for a client that is inactive. What
-	// it returns is shared.
+	// Client returns the client with the given ID. It returns realm.ErrNoClient only if the client
+	// is inactive or definitely does not exist. The result is shared and must not be modified.
 	Client(ctx context.Context, r realm.Name, id string) (*realm.Client, error)
-	// HasOrigin reports whether a client of the realm lists an origin.
+	// AllowsClientOrigin reports whether any client in the realm lists origin as an allowed CORS
+	// origin.
 	AllowsClientOrigin(ctx context.Context, r realm.Name, origin string) (bool, error)
 }
 
-// Signer signs what applications can check by themselves.
+// Signer signs ID tokens and publishes the keys that verify them.
 type Signer interface {
-	// Sign makes a JWT, with the present key of an algorithm: RS256, PS256 or ES256.
+	// Sign returns claims as a JWT, signed with the active key for algorithm (RS256, PS256 or
+	// ES256).
 	Sign(ctx context.Context, algorithm string, claims []byte) (string, error)
-	// Public are the keys that have signed what may still be shown, and those that will soon.
+	// Public returns the public keys for all tokens that may still be presented, and the keys that
+	// will soon become active.
 	Public(ctx context.Context) (*jose.JSONWebKeySet, error)
 }
 
-// Sessions are those of users.
+// Sessions gives the provider access to user sessions.
 type Sessions interface {
-	// SetProperties changes the named properties, and returns the session as it is then.
-	SetProperties(ctx context.Context, x session.Session, changes map[string]string, by string) (session.Session, error)
-	// SessionsOf lists the sessions of a user that the token store keeps, from the first one
-	// after after.
+	// SetProperties changes the named session properties and returns the updated session.
+	SetProperties(ctx context.Context, sess session.Session, changes map[string]string, by string) (session.Session, error)
+	// ListByUser returns up to limit of a user's server-side sessions, starting after the session
+	// ID after.
 	ListByUser(ctx context.Context, r realm.Name, username string, after session.ID, limit int) ([]session.Session, error)
-	// End returns when no member calls any of the sessions valid, nor what was given in them.
-	End(ctx context.Context, why session.Cause, all ...session.Session) ([]bool, error)
+	// End ends the sessions and revokes the tokens issued in them. It returns once no member
+	// accepts any of them.
+	End(ctx context.Context, cause session.Cause, sessions ...session.Session) ([]bool, error)
 }
 
-// Pages show people what an application wants, and what went wrong with it.
+// Pages renders the HTML pages of the authorization and logout endpoints.
 type Pages interface {
-	// Consent asks whether a client may have scopes. fields are the request's: they are posted to
-	// its address again, with decision=allow or decision=deny.
+	// ShowConsent renders a page that asks the user to grant scopes to the client. The page posts
+	// the request parameters in fields back to the same URL, with decision=allow or decision=deny.
 	Consent(r *api.Request, c *realm.Client, scopes []string, fields url.Values)
-	// Fault tells that an application has sent its user in a way that cannot be, with status 400:
-	// nobody is sent back to it.
-	Fault(r *api.Request, why string)
-	// Busy tells that the request cannot be answered now, with status 503. fields are the
-	// request's, to try again.
+	// ShowAuthorizeError renders an error page with status 400 for an invalid request. The user is
+	// not redirected to the client.
+	Fault(r *api.Request, message string)
+	// ShowUnavailable renders an error page with status 503. fields holds the request's parameters,
+	// so that the user can retry.
 	Busy(r *api.Request, err error, fields url.Values)
-	// Post has the browser post fields to an address of the client's.
-	Post(r *api.Request, to string, fields url.Values)
+	// ShowFormPost renders a page that makes the browser post fields to the client's redirect URI
+	// (response_mode=form_post).
+	Post(r *api.Request, target string, fields url.Values)
 }
 
-// Config is what a Server needs.
+// Config holds the dependencies of a Server.
 type Config struct {
-	// Site is where clients reach this cluster, as configured: "https://login.example.com". It is
-	// empty where the members of a cluster would each name another.
+	// Site is the cluster's configured public URL, such as "https://login.example.com". It is empty
+	// if the members have no URL in common, which disables the provider.
 	Site     string
 	Clients  Clients
 	Grants   *grant.Service
 	Signer   Signer
 	Sessions Sessions
 	Pages    Pages
-	// User finds a user by name, identity.ErrNotFound when there is none.
+	// User looks up a user by name, and returns identity.ErrNotFound if there is none.
 	User func(ctx context.Context, r realm.Name, name string) (identity.Identity, error)
-	// Revocation returns a user's stored ID and revocation marker without a request to an LDAP directory:
-	// see userstore.ByRealm.
+	// Revocation returns a user's stored ID and revocation marker, without sending a request to an
+	// LDAP directory.
 	Revocation func(ctx context.Context, r realm.Name, name string) (id string, marker identity.Revocation, err error)
-	// Mixed reports whether the cluster has members of release 0.3.0.
+	// Mixed reports whether any cluster member still runs release 0.3.0.
 	Mixed func() bool
-	// Claims runs a realm's own script that says what applications are told of a user; nil: there
-	// are none. There may be none of that id, and known is false then. session finds the properties
-	// of the user's session, nil when that is over.
-	Claims func(ctx context.Context, r realm.Name, id string, about script.ClaimsInput, session func(context.Context) (map[string]string, error)) (
-		told map[string]json.RawMessage, known bool, err error)
-	// Call asks other servers for the keys that clients publish, those servers alone that the
-	// operator lists; nil: clients cannot publish any.
+	// Claims runs the realm's claims script with the given ID, and sets found to false if the
+	// script does not exist. The session callback returns the properties of the user's session, or
+	// nil if it has ended. If Claims is nil, claims scripts are disabled.
+	Claims func(ctx context.Context, r realm.Name, id string, input script.ClaimsInput, session func(context.Context) (map[string]string, error)) (
+		claims map[string]json.RawMessage, found bool, err error)
+	// Call fetches a client's JWKS URI, and only contacts hosts that the operator allows. If Call
+	// is nil, JWKS URIs are not supported.
 	Call func(ctx context.Context, r script.Request) (script.Response, error)
 }
 
-// Server answers applications. It is safe for concurrent use.
+// Server serves the OAuth 2.0 and OpenID Connect endpoints. It is safe for concurrent use.
 type Server struct {
-	config    Config
-	published *published
-	guesses   *guesses
-	endpoints map[string]endpoint
+	config        Config
+	clientJWKS    *jwksCache
+	secretLimiter *clientSecretRateLimiter
+	endpoints     map[string]endpoint
 }
 
-// New returns a Server.
+// New returns a Server, or an error if c lacks a required dependency.
 func New(c Config) (*Server, error) {
 	if c.Clients == nil || c.Grants == nil || c.Signer == nil || c.User == nil || c.Revocation == nil || c.Mixed == nil || c.Sessions == nil || c.Pages == nil {
 		return nil, errors.New("oauth2: Clients, Grants, Signer, Sessions, Pages, User, Revocation and Mixed are required")
 	}
 	c.Site = strings.TrimSuffix(c.Site, "/")
-	return &Server{c, newPublished(c.Call), newGuesses(), endpoints()}, nil
+	return &Server{c, newJWKSCache(c.Call), newClientSecretRateLimiter(), endpoints()}, nil
 }
 
-// Paths below the realm, as AM has them.
+// Endpoint paths, relative to the realm's issuer URL. They are the same as in PingAM.
 const (
-	atDiscovery  = ".well-known/openid-configuration"
-	atAuthorize  = "authorize"
-	atToken      = "access_token"
-	atUserinfo   = "userinfo"
-	atIntrospect = "introspect"
-	atRevoke     = "token/revoke"
-	atKeys       = "connect/jwk_uri"
-	atEndSession = "connect/endSession"
-	atTokeninfo  = "tokeninfo"
-	atIDToken    = "idtokeninfo"
+	pathDiscovery   = ".well-known/openid-configuration"
+	pathAuthorize   = "authorize"
+	pathToken       = "access_token"
+	pathUserinfo    = "userinfo"
+	pathIntrospect  = "introspect"
+	pathRevoke      = "token/revoke"
+	pathJWKS        = "connect/jwk_uri"
+	pathEndSession  = "connect/endSession"
+	pathTokeninfo   = "tokeninfo"
+	pathIDTokenInfo = "idtokeninfo"
 )
 
-// endpoint is what serves a path.
+// endpoint is a handler with its comma-separated list of allowed HTTP methods.
 type endpoint struct {
 	methods string
 	serve   func(*Server, *api.Request) error
 }
 
+// endpoints returns all OAuth endpoints, keyed by their path relative to the issuer URL.
 func endpoints() map[string]endpoint {
 	return map[string]endpoint{
-		atDiscovery:  {"GET, HEAD", (*Server).discovery},
-		atAuthorize:  {"GET, POST", (*Server).authorize},
-		atToken:      {"POST", (*Server).token},
-		atUserinfo:   {"GET, POST", (*Server).userinfo},
-		atIntrospect: {"POST", (*Server).introspect},
-		atRevoke:     {"POST", (*Server).revoke},
-		atKeys:       {"GET, HEAD", (*Server).keys},
-		atEndSession: {"GET, POST", (*Server).endSession},
-		atTokeninfo:  {"GET", (*Server).tokeninfo},
-		atIDToken:    {"POST", (*Server).idTokenInfo},
+		pathDiscovery:   {"GET, HEAD", (*Server).discovery},
+		pathAuthorize:   {"GET, POST", (*Server).authorize},
+		pathToken:       {"POST", (*Server).token},
+		pathUserinfo:    {"GET, POST", (*Server).userinfo},
+		pathIntrospect:  {"POST", (*Server).introspect},
+		pathRevoke:      {"POST", (*Server).revoke},
+		pathJWKS:        {"GET, HEAD", (*Server).jwks},
+		pathEndSession:  {"GET, POST", (*Server).endSession},
+		pathTokeninfo:   {"GET", (*Server).tokeninfo},
+		pathIDTokenInfo: {"POST", (*Server).idTokenInfo},
 	}
 }
 
@@ -189,77 +197,83 @@ func Routes() []api.Route {
 	return routes
 }
 
-// Handler serves requests below Path, which the frame of the API has read.
-func (s *Server) Handler(frame *api.Handler) http.Handler {
-	var names []string // of which some are there twice
+// Handler returns the HTTP handler for all URLs under Path. It uses the API router to parse each
+// request and resolve its realm.
+func (s *Server) Handler(router *api.Handler) http.Handler {
+	var names []string // first path segments of the endpoints; duplicates are harmless
 	for path := range s.endpoints {
 		name, _, _ := strings.Cut(path, "/")
 		names = append(names, name)
 	}
-	return frame.MountPrefix(Path, names, s.route)
+	return router.MountPrefix(Path, names, s.route)
 }
 
-// route answers one request, with the reason when it names no realm or endpoint that there is.
-func (s *Server) route(r *api.Request, fault error) {
-	if fault != nil && strings.HasSuffix(r.HTTP.URL.Path, "/"+atAuthorize) { // whose answer a person sees
-		s.show(r, fault, parameters(r.Query))
+// route handles CORS for a request, dispatches it to its endpoint and writes any error. routeErr is
+// the API router's error, for example for an unknown realm, or nil.
+func (s *Server) route(r *api.Request, routeErr error) {
+	if routeErr != nil && strings.HasSuffix(r.HTTP.URL.Path, "/"+pathAuthorize) { // users see the authorization endpoint in a browser, so render a page
+		s.showErrorPage(r, routeErr, paramsForResubmit(r.Query))
 		return
 	}
 	path := r.Endpoint()
 	if len(r.Path) > 0 {
 		path += "/" + strings.Join(r.Path, "/")
 	}
-	if fault == nil && strings.HasSuffix(r.HTTP.URL.Path, "/") {
-		fault = api.NotFound(path)
+	if routeErr == nil && strings.HasSuffix(r.HTTP.URL.Path, "/") {
+		routeErr = api.NotFound(path)
 	}
-	if path != atAuthorize && r.HandleCORS(func(origin string) bool { // of all but what no page of another site may read
+	if path != pathAuthorize && r.HandleCORS(func(origin string) bool { // all endpoints except authorize support CORS
 		listed, err := s.config.Clients.AllowsClientOrigin(r.Context(), r.Realm, origin)
 		return err == nil && listed
 	}) {
 		return
 	}
-	if err := s.serve(r, path, fault); err != nil {
-		refuse(r, err)
+	if err := s.dispatch(r, path, routeErr); err != nil {
+		writeError(r, err)
 	}
 }
 
-func (s *Server) serve(r *api.Request, path string, fault error) error {
-	e, there := s.endpoints[path]
+// dispatch calls the endpoint at path, after checking routeErr, the HTTP method and that the realm
+// has a provider.
+func (s *Server) dispatch(r *api.Request, path string, routeErr error) error {
+	e, ok := s.endpoints[path]
 	switch {
-	case fault != nil:
-		return fault
-	case !there:
+	case routeErr != nil:
+		return routeErr
+	case !ok:
 		return api.NotFound(path)
 	case !slices.Contains(strings.Split(e.methods, ", "), r.HTTP.Method):
 		r.Writer.Header()["Allow"] = []string{e.methods}
 		return api.ErrMethod
-	case path == atAuthorize: // which shows a page where the realm provides nothing
+	case path == pathAuthorize: // authorize checks for a provider itself, so that it can render an error page
 		return e.serve(s, r)
 	}
-	if err := s.provides(r); err != nil {
+	if err := s.checkProviderEnabled(r); err != nil {
 		return err
 	}
 	return e.serve(s, r)
 }
 
-// provides says why a realm gives applications nothing.
-func (s *Server) provides(r *api.Request) error {
+// checkProviderEnabled returns a 404 error if the realm has no OpenID provider settings or no
+// public URL is configured.
+func (s *Server) checkProviderEnabled(r *api.Request) error {
 	switch {
 	case r.Settings.Provider == nil:
 		return hintedError{
-			refusal{http.StatusNotFound, "not_found", "No OpenID Connect provider for realm " + string(r.Realm)},
+			oauthError{http.StatusNotFound, "not_found", "No OpenID Connect provider for realm " + string(r.Realm)},
 			"Register the first application with sojourn clients add, which enables OpenID Connect for the realm",
 		}
 	case s.config.Site == "":
-		return refusal{http.StatusNotFound, "not_found", "OpenID Connect requires a public URL: set http.publicURL in the configuration file"}
+		return oauthError{http.StatusNotFound, "not_found", "OpenID Connect requires a public URL: set http.publicURL in the configuration file"}
 	}
 	return nil
 }
 
-// base is the address of the top level's provider.
-func (s *Server) base(r *api.Request) string {
+// rootIssuer returns the issuer URL of the root realm.
+func (s *Server) rootIssuer(r *api.Request) string {
 	return s.config.Site + r.Base + strings.TrimSuffix(Path, "/")
 }
 
-// issuer names the provider, in the form of the request.
-func (s *Server) issuer(r *api.Request) string { return s.base(r) + r.RealmPath() }
+// issuer returns the issuer URL of the request's realm, with the realm path in the form that the
+// request used.
+func (s *Server) issuer(r *api.Request) string { return s.rootIssuer(r) + r.RealmPath() }

@@ -10,56 +10,60 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Limits of parameters, in bytes.
+// Size limits for request parameters.
 const (
-	maxField = 2 << 10 // of most
-	maxState = 4 << 10 // of what the client gets back: some put the address in it that their user wanted
-	maxNonce = 1 << 10
-	maxToken = 8 << 10
+	maxParamBytes = 2 << 10 // applies to parameters without a specific limit
+	maxStateBytes = 4 << 10 // larger, because some clients put a return URL in state
+	maxNonceBytes = 1 << 10
+	maxTokenBytes = 8 << 10
 )
 
-// fields are the parameters of a request, none of which may be there twice (RFC 6749 section 3.1).
-type fields struct {
+// paramReader reads and validates request parameters, which must not be repeated (RFC 6749 section
+// 3.1).
+type paramReader struct {
 	api.Query
-	// fault is the first that was found in any that was read.
-	fault error
+	// err is the first validation error among the parameters read so far.
+	err error
 }
 
-// get reads a parameter of at most so many bytes.
-func (f *fields) get(name string, most int) string {
-	value, once := f.GetUnique(name)
+// get returns the named parameter. It sets p.err if the parameter is repeated, is longer than
+// maxBytes or contains invalid characters.
+func (p *paramReader) get(name string, maxBytes int) string {
+	value, once := p.GetUnique(name)
 	switch {
-	case f.fault != nil:
+	case p.err != nil:
 	case !once:
-		f.fault = invalid("The parameter " + name + " must be sent only once")
-	case len(value) > most:
-		f.fault = invalid("The parameter " + name + " is too long")
-	case strings.ContainsFunc(value, unreadable):
-		f.fault = invalid("The parameter " + name + " contains invalid characters")
+		p.err = invalidRequest("The parameter " + name + " must be sent only once")
+	case len(value) > maxBytes:
+		p.err = invalidRequest("The parameter " + name + " is too long")
+	case strings.ContainsFunc(value, isInvalidParamRune):
+		p.err = invalidRequest("The parameter " + name + " contains invalid characters")
 	}
 	return value
 }
 
-// unreadable characters mean another thing to each reader.
-func unreadable(c rune) bool { return c == unicode.ReplacementChar || unicode.IsControl(c) }
+// isInvalidParamRune reports whether c is a control character or the result of invalid UTF-8. Such
+// characters are rejected because parsers interpret them differently.
+func isInvalidParamRune(c rune) bool { return c == unicode.ReplacementChar || unicode.IsControl(c) }
 
-// asked reads a request that a client makes itself: its form, which has to have the field wanted, and
-// whose it is.
-func (s *Server) asked(r *api.Request, wanted string) (*fields, *realm.Client, error) {
+// parseClientRequest reads the form of a back-channel request, checks that it contains
+// requiredParam, and authenticates the client.
+func (s *Server) parseClientRequest(r *api.Request, requiredParam string) (*paramReader, *realm.Client, error) {
 	form, err := r.Form()
 	if err != nil {
 		return nil, nil, err
 	}
-	if form.Get(wanted) == "" {
-		return nil, nil, invalid("Missing parameters: " + wanted)
+	if form.Get(requiredParam) == "" {
+		return nil, nil, invalidRequest("Missing parameters: " + requiredParam)
 	}
-	f := &fields{Query: form}
-	c, err := s.caller(r, f)
-	return f, c, err
+	params := &paramReader{Query: form}
+	c, err := s.requireClient(r, params)
+	return params, c, err
 }
 
-// sentWith are the parameters of a request, in its address and in the form that it may have.
-func sentWith(r *api.Request) (api.Query, error) {
+// requestParams returns the request's query parameters, combined with its form body if it is a
+// POST.
+func requestParams(r *api.Request) (api.Query, error) {
 	if r.HTTP.Method != http.MethodPost {
 		return r.Query, nil
 	}
@@ -67,11 +71,12 @@ func sentWith(r *api.Request) (api.Query, error) {
 	return r.Query + "&" + form, err
 }
 
-// parameters are those of a request as pages send them again.
-func parameters(sent api.Query) url.Values {
-	all := url.Values(sent.All(func(name string) bool { return name == paramCSRF || name == paramDecision }))
-	if all == nil {
+// paramsForResubmit returns the parameters that a page needs to repeat the request: all except the
+// CSRF token and the consent decision.
+func paramsForResubmit(params api.Query) url.Values {
+	values := url.Values(params.All(func(name string) bool { return name == paramCSRF || name == paramDecision }))
+	if values == nil {
 		return url.Values{}
 	}
-	return all
+	return values
 }

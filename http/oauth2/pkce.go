@@ -8,35 +8,36 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Lengths of RFC 7636: of the SHA-256 that is a challenge, and of verifiers.
+// Lengths in characters of an S256 code challenge and of a code verifier (PKCE, RFC 7636).
 const (
-	challengeLen  = 43
-	leastVerifier = 43
-	mostVerifier  = 128
+	challengeLen   = 43
+	minVerifierLen = 43
+	maxVerifierLen = 128
 )
 
-// judgeChallenge says what is wrong with the challenge of a client's request.
-func judgeChallenge(a ask, c *realm.Client, p *realm.Provider) error {
+// validatePKCEChallenge returns an error if the request's code challenge is malformed, does not use
+// S256, or is missing although the client must use PKCE.
+func validatePKCEChallenge(req authRequest, client *realm.Client, provider *realm.Provider) error {
 	switch {
-	case a.challenge == "" && a.method != "":
-		return invalid("Missing parameters: code_challenge")
-	case a.challenge == "" && (c.Public || p.PKCE == realm.PKCEAllClients):
-		return invalid("Missing parameters: code_challenge. This client must use PKCE")
-	case a.challenge != "" && a.method != methodS256:
-		return invalid("The parameter code_challenge_method must be S256")
-	case a.challenge != "" && len(a.challenge) != challengeLen:
-		return invalid("The parameter code_challenge must be a base64url-encoded SHA-256 hash")
+	case req.codeChallenge == "" && req.codeChallengeMethod != "":
+		return invalidRequest("Missing parameters: code_challenge")
+	case req.codeChallenge == "" && (client.Public || provider.PKCE == realm.PKCEAllClients):
+		return invalidRequest("Missing parameters: code_challenge. This client must use PKCE")
+	case req.codeChallenge != "" && req.codeChallengeMethod != pkceMethodS256:
+		return invalidRequest("The parameter code_challenge_method must be S256")
+	case req.codeChallenge != "" && len(req.codeChallenge) != challengeLen:
+		return invalidRequest("The parameter code_challenge must be a base64url-encoded SHA-256 hash")
 	}
 	return nil
 }
 
-// verifies reports whether a verifier is that of a challenge. Where there was no challenge, there
-// is no verifier either: somebody has taken one out of the request (RFC 9700 section 4.8).
-func verifies(verifier, challenge string) bool {
+// verifyPKCE reports whether the code verifier matches the S256 code challenge, or both are empty.
+// A verifier without a challenge is rejected as a PKCE downgrade attack (RFC 9700 section 4.8).
+func verifyPKCE(verifier, challenge string) bool {
 	if challenge == "" || verifier == "" {
 		return challenge == verifier
 	}
 	sum := sha256.Sum256([]byte(verifier))
-	own := base64.RawURLEncoding.EncodeToString(sum[:])
-	return len(verifier) >= leastVerifier && len(verifier) <= mostVerifier && subtle.ConstantTimeCompare([]byte(own), []byte(challenge)) == 1
+	computed := base64.RawURLEncoding.EncodeToString(sum[:])
+	return len(verifier) >= minVerifierLen && len(verifier) <= maxVerifierLen && subtle.ConstantTimeCompare([]byte(computed), []byte(challenge)) == 1
 }

@@ -10,73 +10,80 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// guesses bounds how often the secret of a client is tried at this member (RFC 6749 section
-// 2.3.1). It is asked about those alone that people may have thought of: nobody finds the others.
-type guesses struct {
-	mu  sync.Mutex
-	all map[realm.SecretHash]*tries // with another secret a client begins anew
+// clientSecretRateLimiter is a fixed-window rate limit that protects client secrets against brute
+// force (RFC 6749 section 2.3.1). Each member counts separately. Only secrets that a person may
+// have chosen are limited, because generated secrets cannot be guessed.
+type clientSecretRateLimiter struct {
+	mu      sync.Mutex
+	windows map[realm.SecretHash]*attemptWindow // keyed by secret hash, so changing the secret resets the count
 }
 
-// tries are those of the latest while.
-type tries struct {
-	since time.Time
+// attemptWindow counts the failed and pending attempts at one client secret in the current time
+// window.
+type attemptWindow struct {
+	start time.Time
 	count int
-	// right is of the secret, once it was shown: whoever knows it is not kept waiting by those who
-	// do not.
-	right [sha256.Size]byte
+	// verifiedDigest is a digest of the correct secret, set once a caller has presented it. That
+	// secret then bypasses the rate limit, so attackers cannot lock out the real client.
+	verifiedDigest [sha256.Size]byte
 }
 
 const (
-	maxTries   = 10
-	triesPause = time.Minute
-	maxTried   = 1000 // clients that are remembered
+	maxSecretAttempts   = 10
+	secretAttemptWindow = time.Minute
+	maxTrackedClients   = 1000 // all counters are reset when this limit is reached
 )
 
-func newGuesses() *guesses { return &guesses{all: map[realm.SecretHash]*tries{}} }
+func newClientSecretRateLimiter() *clientSecretRateLimiter {
+	return &clientSecretRateLimiter{windows: map[realm.SecretHash]*attemptWindow{}}
+}
 
-// proves is realm.Client.Proves, or a *unavailable.Error when there were too many tries.
-func (g *guesses) proves(c *realm.Client, secret string, now time.Time) (bool, error) {
+// verifySecret reports whether secret is valid for client c. It returns *unavailable.Error if the
+// client has exceeded the rate limit for wrong secrets.
+func (l *clientSecretRateLimiter) verifySecret(c *realm.Client, secret string, now time.Time) (bool, error) {
 	if !c.HasGuessableSecret() {
 		return c.VerifySecret(secret, now), nil
 	}
-	shown := sha256.Sum256([]byte(string(c.Secret) + secret))
-	t, known, err := g.begin(c.Secret, shown, now)
-	if known || err != nil {
-		return known, err
+	digest := sha256.Sum256([]byte(string(c.Secret) + secret))
+	window, alreadyVerified, err := l.reserveAttempt(c.Secret, digest, now)
+	if alreadyVerified || err != nil {
+		return alreadyVerified, err
 	}
 	if !c.VerifySecret(secret, now) {
 		return false, nil
 	}
-	current := c.Secret.Verify(secret) // the one before is good for a while only
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	t.count--
-	if current {
-		t.right = shown
+	isCurrent := c.Secret.Verify(secret) // the previous secret expires, so only the current one may be cached
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	window.count--
+	if isCurrent {
+		window.verifiedDigest = digest
 	}
 	return true, nil
 }
 
-// begin counts a try before anybody knows what comes of it: many may be under way.
-func (g *guesses) begin(h realm.SecretHash, shown [sha256.Size]byte, now time.Time) (t *tries, known bool, err error) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if t = g.all[h]; t == nil {
-		if len(g.all) >= maxTried {
-			clear(g.all)
+// reserveAttempt counts an attempt before the secret is checked, so that concurrent requests cannot
+// exceed the limit. If digest matches the secret that was verified earlier, it counts nothing and
+// sets alreadyVerified.
+func (l *clientSecretRateLimiter) reserveAttempt(secretHash realm.SecretHash, digest [sha256.Size]byte, now time.Time) (window *attemptWindow, alreadyVerified bool, err error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if window = l.windows[secretHash]; window == nil {
+		if len(l.windows) >= maxTrackedClients {
+			clear(l.windows)
 		}
-		t = &tries{}
-		g.all[h] = t
+		window = &attemptWindow{}
+		l.windows[secretHash] = window
 	}
-	if now.Sub(t.since) >= triesPause {
-		t.since, t.count = now, 0
+	if now.Sub(window.start) >= secretAttemptWindow {
+		window.start, window.count = now, 0
 	}
 	switch {
-	case subtle.ConstantTimeCompare(t.right[:], shown[:]) == 1:
-		return t, true, nil
-	case t.count >= maxTries:
-		return t, false, &unavailable.Error{Reason: "too many wrong secrets for a client: give the client a longer secret", RetryAfter: t.since.Add(triesPause).Sub(now)}
+	case subtle.ConstantTimeCompare(window.verifiedDigest[:], digest[:]) == 1:
+		return window, true, nil
+	case window.count >= maxSecretAttempts:
+		return window, false, &unavailable.Error{Reason: "too many wrong secrets for a client: give the client a longer secret", RetryAfter: window.start.Add(secretAttemptWindow).Sub(now)}
 	}
-	t.count++
-	return t, false, nil
+	window.count++
+	return window, false, nil
 }

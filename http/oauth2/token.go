@@ -12,15 +12,15 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Values of grant_type.
+// Supported values of the grant_type parameter.
 const (
-	grantCode    = "authorization_code"
-	grantRefresh = "refresh_token"
-	grantClient  = "client_credentials"
+	grantTypeCode              = "authorization_code"
+	grantTypeRefresh           = "refresh_token"
+	grantTypeClientCredentials = "client_credentials"
 )
 
-// given is what a client gets.
-type given struct {
+// tokenResponse is a successful response of the token endpoint (RFC 6749 section 5.1).
+type tokenResponse struct {
 	Access  string `json:"access_token"`
 	Refresh string `json:"refresh_token,omitempty"`
 	Scope   string `json:"scope"`
@@ -29,194 +29,203 @@ type given struct {
 	Expires int64  `json:"expires_in"`
 }
 
-// exchange is one request for tokens, once it is known whose.
-type exchange struct {
+// tokenRequest holds the state of one request to the token endpoint, after the client has been
+// authenticated.
+type tokenRequest struct {
 	*Server
-	r      *api.Request
-	client *realm.Client
-	p      realm.Provider
+	r        *api.Request
+	client   *realm.Client
+	provider realm.Provider
 }
 
+// token serves the token endpoint (RFC 6749 section 3.2). It authenticates the client and
+// dispatches on grant_type.
 func (s *Server) token(r *api.Request) error {
-	f, c, err := s.asked(r, "grant_type")
+	params, c, err := s.parseClientRequest(r, "grant_type")
 	if err != nil {
 		return err
 	}
-	e := exchange{s, r, c, r.Settings.Provider.ForClient(c)}
-	kind := f.get("grant_type", maxField)
-	exchanges := map[string]func(*fields) (given, error){grantCode: e.code, grantRefresh: e.refresh, grantClient: e.credentials}
-	serve := exchanges[kind]
+	tr := tokenRequest{s, r, c, r.Settings.Provider.ForClient(c)}
+	grantType := params.get("grant_type", maxParamBytes)
+	handlers := map[string]func(*paramReader) (tokenResponse, error){grantTypeCode: tr.redeemCode, grantTypeRefresh: tr.redeemRefreshToken, grantTypeClientCredentials: tr.issueClientToken}
+	handler := handlers[grantType]
 	switch {
-	case serve == nil:
-		return refused("unsupported_grant_type", "Grant type is not supported: "+api.Shorten(kind))
-	case !slices.Contains(c.GrantTypes, kind):
-		return refused("unauthorized_client", "The client may not use the grant type "+kind+": add it to the client's grantTypes")
+	case handler == nil:
+		return newOAuthError("unsupported_grant_type", "Grant type is not supported: "+api.Shorten(grantType))
+	case !slices.Contains(c.GrantTypes, grantType):
+		return newOAuthError("unauthorized_client", "The client may not use the grant type "+grantType+": add it to the client's grantTypes")
 	}
-	made, err := serve(f)
+	resp, err := handler(params)
 	if err != nil {
 		return err
 	}
-	return answer(r, made)
+	return writeJSON(r, resp)
 }
 
-// code exchanges a code. Nothing is written before it is certain that the client gets an answer:
-// until then the code stays good.
-func (e exchange) code(f *fields) (given, error) {
-	text, redirect, verifier := f.get("code", maxToken), f.get("redirect_uri", maxField), f.get("code_verifier", maxField)
-	if f.fault != nil {
-		return given{}, f.fault
+// redeemCode exchanges an authorization code for tokens. The code is marked as used only after the
+// response has been built, so it stays valid if an earlier step fails.
+func (tr tokenRequest) redeemCode(params *paramReader) (tokenResponse, error) {
+	rawToken, redirect, verifier := params.get("code", maxTokenBytes), params.get("redirect_uri", maxParamBytes), params.get("code_verifier", maxParamBytes)
+	if params.err != nil {
+		return tokenResponse{}, params.err
 	}
-	if text == "" {
-		return given{}, invalid("Missing parameters: code")
+	if rawToken == "" {
+		return tokenResponse{}, invalidRequest("Missing parameters: code")
 	}
-	code, err := e.open(grant.Code, text)
+	code, err := tr.openToken(grant.Code, rawToken)
 	if err != nil {
-		return given{}, err
+		return tokenResponse{}, err
 	}
-	if code.RedirectURI != redirect && (code.RedirectURI != "" || !e.client.AllowsRedirectURI(redirect)) || !verifies(verifier, code.CodeChallenge) {
-		return given{}, errGrant
+	if code.RedirectURI != redirect && (code.RedirectURI != "" || !tr.client.AllowsRedirectURI(redirect)) || !verifyPKCE(verifier, code.CodeChallenge) {
+		return tokenResponse{}, errInvalidGrant
 	}
-	u, err := e.authorizeUser(&code.Grant)
+	u, err := tr.authorizeUser(&code.Grant)
 	if err != nil {
-		return given{}, err
+		return tokenResponse{}, err
 	}
-	made, err := e.make(code.Grant, code.Grant, u, text, e.refreshes(), 1)
+	resp, err := tr.issueTokens(code.Grant, code.Grant, u, rawToken, tr.allowsRefresh(), 1)
 	if err != nil {
-		return given{}, err
+		return tokenResponse{}, err
 	}
-	return made, e.config.Grants.RedeemCode(e.r.Context(), code, e.longest())
+	return resp, tr.config.Grants.RedeemCode(tr.r.Context(), code, tr.maxTokenLifetime())
 }
 
-// refresh exchanges a refresh token, for which there is another one then.
-func (e exchange) refresh(f *fields) (given, error) {
-	text, scope := f.get("refresh_token", maxToken), f.get("scope", maxField)
-	if f.fault != nil {
-		return given{}, f.fault
+// redeemRefreshToken exchanges a refresh token for new tokens. It applies refresh token rotation if
+// the provider settings require it or the client is public.
+func (tr tokenRequest) redeemRefreshToken(params *paramReader) (tokenResponse, error) {
+	rawToken, scope := params.get("refresh_token", maxTokenBytes), params.get("scope", maxParamBytes)
+	if params.err != nil {
+		return tokenResponse{}, params.err
 	}
-	if text == "" {
-		return given{}, invalid("Missing parameters: refresh_token")
+	if rawToken == "" {
+		return tokenResponse{}, invalidRequest("Missing parameters: refresh_token")
 	}
-	t, err := e.open(grant.Refresh, text)
+	t, err := tr.openToken(grant.Refresh, rawToken)
 	if err != nil {
-		return given{}, err
+		return tokenResponse{}, err
 	}
-	if !e.refreshes() {
-		return given{}, errGrant
+	if !tr.allowsRefresh() {
+		return tokenResponse{}, errInvalidGrant
 	}
-	u, err := e.authorizeUser(&t.Grant)
+	u, err := tr.authorizeUser(&t.Grant)
 	if err != nil {
-		return given{}, err
+		return tokenResponse{}, err
 	}
-	fewer := t.Grant
-	if asked := strings.Fields(scope); len(asked) > 0 {
-		fewer.Scopes = slices.Compact(slices.Sorted(slices.Values(asked)))
-		if slices.ContainsFunc(asked, func(one string) bool { return !slices.Contains(t.Scopes, one) }) {
-			return given{}, refused("invalid_scope", "The requested scopes exceed those of the refresh token")
+	narrowed := t.Grant
+	if requested := strings.Fields(scope); len(requested) > 0 {
+		narrowed.Scopes = slices.Compact(slices.Sorted(slices.Values(requested)))
+		if slices.ContainsFunc(requested, func(name string) bool { return !slices.Contains(t.Scopes, name) }) {
+			return tokenResponse{}, newOAuthError("invalid_scope", "The requested scopes exceed those of the refresh token")
 		}
 	}
-	renews := e.p.RotateRefreshTokens || e.client.Public // of whom a stolen token would be good for ever
-	made, err := e.make(t.Grant, fewer, u, "", renews, t.Seq+1)
-	if err != nil || !renews {
-		return made, err
+	rotate := tr.provider.RotateRefreshTokens || tr.client.Public // without rotation, a public client's stolen refresh token would stay usable
+	resp, err := tr.issueTokens(t.Grant, narrowed, u, "", rotate, t.Seq+1)
+	if err != nil || !rotate {
+		return resp, err
 	}
-	return made, e.config.Grants.RotateRefreshToken(e.r.Context(), t, e.longest(), e.p.RefreshGracePeriod)
+	return resp, tr.config.Grants.RotateRefreshToken(tr.r.Context(), t, tr.maxTokenLifetime(), tr.provider.RefreshGracePeriod)
 }
 
-// credentials gives a client a token for itself.
-func (e exchange) credentials(f *fields) (given, error) {
-	if e.client.Public {
-		return given{}, refused("unauthorized_client", "A public client cannot use the grant type client_credentials: use a confidential client")
+// issueClientToken implements the client credentials grant: it issues an access token that
+// represents the client and no user.
+func (tr tokenRequest) issueClientToken(params *paramReader) (tokenResponse, error) {
+	if tr.client.Public {
+		return tokenResponse{}, newOAuthError("unauthorized_client", "A public client cannot use the grant type client_credentials: use a confidential client")
 	}
-	scopes, err := scopesOf(f.get("scope", maxField), e.client, &e.p)
-	if f.fault != nil {
-		err = f.fault
+	scopes, err := resolveScopes(params.get("scope", maxParamBytes), tr.client, &tr.provider)
+	if params.err != nil {
+		err = params.err
 	}
 	if err != nil {
-		return given{}, err
+		return tokenResponse{}, err
 	}
-	g, err := e.config.Grants.NewGrant(e.r.Context(), grant.Grant{
-		Realm: e.r.Realm, Client: e.client.ID, Scopes: slices.DeleteFunc(slices.Clone(scopes), func(scope string) bool { return scope == openID }),
-		Binding: bind(e.client, user{}, account.Methods{}),
+	g, err := tr.config.Grants.NewGrant(tr.r.Context(), grant.Grant{
+		Realm: tr.r.Realm, Client: tr.client.ID, Scopes: slices.DeleteFunc(slices.Clone(scopes), func(scope string) bool { return scope == scopeOpenID }),
+		Binding: newBinding(tr.client, user{}, account.Methods{}),
 	})
 	if err != nil {
-		return given{}, err
+		return tokenResponse{}, err
 	}
-	return e.make(g, g, user{}, "", false, 0)
+	return tr.issueTokens(g, g, user{}, "", false, 0)
 }
 
-// open reads a code or refresh token of this client, without the scopes that it may not have any
-// more.
-func (e exchange) open(k grant.Kind, text string) (grant.Token, error) {
-	t, err := e.config.Grants.Open(e.r.Context(), k, text)
+// openToken decrypts an authorization code or refresh token and checks that it was issued to this
+// client. It removes scopes that the client is no longer registered for, and fails if that removes
+// all of them.
+func (tr tokenRequest) openToken(kind grant.Kind, rawToken string) (grant.Token, error) {
+	t, err := tr.config.Grants.Open(tr.r.Context(), kind, rawToken)
 	if err != nil {
 		return t, err
 	}
-	if t.Realm != e.r.Realm || !t.IssuedTo(e.client) {
-		return t, errGrant
+	if t.Realm != tr.r.Realm || !t.IssuedTo(tr.client) {
+		return t, errInvalidGrant
 	}
-	left := slices.DeleteFunc(slices.Clone(t.Scopes), func(scope string) bool { return !slices.Contains(e.client.Scopes, scope) })
-	if len(left) == 0 && len(t.Scopes) > 0 {
-		return t, errGrant
+	allowedScopes := slices.DeleteFunc(slices.Clone(t.Scopes), func(scope string) bool { return !slices.Contains(tr.client.Scopes, scope) })
+	if len(allowedScopes) == 0 && len(t.Scopes) > 0 {
+		return t, errInvalidGrant
 	}
-	t.Scopes = left
+	t.Scopes = allowedScopes
 	return t, nil
 }
 
-// refreshes reports whether the client gets refresh tokens.
-func (e exchange) refreshes() bool {
-	return e.p.IssueRefreshTokens && slices.Contains(e.client.GrantTypes, grantRefresh)
+// allowsRefresh reports whether both the provider and the client have refresh tokens enabled.
+func (tr tokenRequest) allowsRefresh() bool {
+	return tr.provider.IssueRefreshTokens && slices.Contains(tr.client.GrantTypes, grantTypeRefresh)
 }
 
-// longest is for how long something of a grant may be good that is continued now.
-func (e exchange) longest() time.Duration {
-	if e.refreshes() {
-		return max(e.p.RefreshTokenLifetime, e.p.AccessTokenLifetime)
+// maxTokenLifetime returns the longest lifetime of any token that this request can issue.
+func (tr tokenRequest) maxTokenLifetime() time.Duration {
+	if tr.allowsRefresh() {
+		return max(tr.provider.RefreshTokenLifetime, tr.provider.AccessTokenLifetime)
 	}
-	return e.p.AccessTokenLifetime
+	return tr.provider.AccessTokenLifetime
 }
 
-// make makes tokens of a grant, with an access token that may have fewer scopes. It writes nothing.
-func (e exchange) make(whole, g grant.Grant, u user, code string, refreshes bool, turn uint64) (given, error) {
+// issueTokens creates an access token for g, an ID token if g has the openid scope, and a refresh
+// token for fullGrant if withRefresh is set. g may have fewer scopes than fullGrant, and rotation
+// is the refresh token's sequence number. Nothing is written to the store.
+func (tr tokenRequest) issueTokens(fullGrant, g grant.Grant, u user, code string, withRefresh bool, rotation uint64) (tokenResponse, error) {
 	access := grant.Token{Grant: g, Kind: grant.Access}
-	access.Nonce, access.Methods = "", "" // only ID tokens need them, and this token is sent with every API request
-	made := given{
-		Access: e.config.Grants.Seal(access, e.p.AccessTokenLifetime),
-		Scope:  strings.Join(g.Scopes, " "), Type: "Bearer", Expires: int64(e.p.AccessTokenLifetime/time.Second) - 1, // as AM says it
+	access.Nonce, access.Methods = "", "" // only ID tokens need these fields, so keep the access token small
+	resp := tokenResponse{
+		Access: tr.config.Grants.Seal(access, tr.provider.AccessTokenLifetime),
+		Scope:  strings.Join(g.Scopes, " "), Type: "Bearer", Expires: int64(tr.provider.AccessTokenLifetime/time.Second) - 1, // PingAM also reports one second less than the lifetime
 	}
-	if refreshes {
-		made.Refresh = e.config.Grants.Seal(grant.Token{Grant: whole, Kind: grant.Refresh, Seq: turn}, e.p.RefreshTokenLifetime)
+	if withRefresh {
+		resp.Refresh = tr.config.Grants.Seal(grant.Token{Grant: fullGrant, Kind: grant.Refresh, Seq: rotation}, tr.provider.RefreshTokenLifetime)
 	}
-	if !slices.Contains(g.Scopes, openID) {
-		return made, nil
+	if !slices.Contains(g.Scopes, scopeOpenID) {
+		return resp, nil
 	}
 	var err error
-	token := idToken{Grant: g, Issuer: e.issuer(e.r), Now: e.r.Now, Access: made.Access, Code: code}
-	if token.User, err = e.told(e.r, e.client, g, u); err != nil {
-		return made, err
+	token := idToken{Grant: g, Issuer: tr.issuer(tr.r), Now: tr.r.Now, Access: resp.Access, Code: code}
+	if token.User, err = tr.userClaims(tr.r, tr.client, g, u); err != nil {
+		return resp, err
 	}
-	claims, err := token.claims(e.p)
+	claims, err := token.marshalClaims(tr.provider)
 	if err != nil {
-		return made, err
+		return resp, err
 	}
-	made.IDToken, err = e.config.Signer.Sign(e.r.Context(), cmp.Or(e.client.IDTokenAlg, string(algorithms()[0])), claims)
-	return made, err
+	resp.IDToken, err = tr.config.Signer.Sign(tr.r.Context(), cmp.Or(tr.client.IDTokenAlg, string(signingAlgorithms()[0])), claims)
+	return resp, err
 }
 
-// authorizeUser returns the user of a grant that may still get tokens. It completes the grant's binding,
-// which a grant of release 0.3.0 lacks.
-func (e exchange) authorizeUser(g *grant.Grant) (user, error) {
-	u, err := e.userOf(e.r, *g)
+// authorizeUser returns the grant's user after checking that the account is still valid and that
+// the original login meets the current MFA policy. It also fills in g.Binding, which grants from
+// release 0.3.0 lack.
+func (tr tokenRequest) authorizeUser(g *grant.Grant) (user, error) {
+	u, err := tr.grantUser(tr.r, *g)
 	if err != nil {
 		return u, err
 	}
 	methods := account.ParseMethods(g.Methods)
-	need := account.Requirement{MFA: e.client.RequireMFA || account.PolicyRequiresMFA(e.r.Settings, u.Identity)}
+	need := account.Requirement{MFA: tr.client.RequireMFA || account.PolicyRequiresMFA(tr.r.Settings, u.Identity)}
 	if account.Check(u.Identity, account.Proof{Methods: methods}, need) != account.Satisfied {
-		warn(e.r, errWeakGrant, e.client.ID)
-		return u, errWeakGrant
+		logClientError(tr.r, errGrantLacksMFA, tr.client.ID)
+		return u, errGrantLacksMFA
 	}
-	g.Binding = bind(e.client, u, methods)
+	g.Binding = newBinding(tr.client, u, methods)
 	return u, nil
 }
 
-var errWeakGrant = refused(errGrant.code, "The grant is from a login without the required second factor: the user must log in again")
+var errGrantLacksMFA = newOAuthError(errInvalidGrant.code, "The grant is from a login without the required second factor: the user must log in again")

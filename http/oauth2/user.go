@@ -17,13 +17,14 @@ import (
 // user is the account behind a session or a grant.
 type user struct {
 	identity.Identity
-	// id is the stable ID. It is empty for an LDAP user whose ID is not visible.
+	// id is the user's stable ID. It is empty for an LDAP user whose ID attribute cannot be read.
 	id string
 }
 
-// missingID logs that a user's ID is not visible, and returns an error for status 503. Any other subject
-// could differ from the user's usual one.
-func missingID(r *api.Request, name string) error {
+// missingIDError logs that a user's stable ID cannot be read, and returns an error that maps to
+// status 503. Tokens cannot be issued, because a substitute sub claim could differ from the user's
+// usual one.
+func missingIDError(r *api.Request, name string) error {
 	r.Logger().LogAttrs(r.Context(), r.WarnLevel(),
 		"cannot issue tokens without the user's ID: let the LDAP service account read entryUUID or objectGUID, and upgrade all members to release 0.4.0",
 		slog.String("user", name))
@@ -32,45 +33,47 @@ func missingID(r *api.Request, name string) error {
 
 // findUser returns the account with a name, or grant.ErrToken if it is missing or inactive.
 func (s *Server) findUser(r *api.Request, name string) (user, error) {
-	who, err := s.config.User(r.Context(), r.Realm, name)
+	ident, err := s.config.User(r.Context(), r.Realm, name)
 	switch {
 	case errors.Is(err, identity.ErrNotFound) && !r.Settings.ProfileRequired:
-		// A user without a profile has only a name. The ID must differ from that of any account.
+		// A user without a profile has only a name, so derive an ID that cannot collide with a real
+		// account's.
 		id := uuid.NewSHA1(uuid.NameSpaceURL, []byte("sojourn:no-profile:"+string(r.Realm.Key())+"\x00"+identity.Key(name)))
 		return user{identity.Identity{Realm: r.Realm, Name: name}, id.String()}, nil
-	case errors.Is(err, identity.ErrNotFound), err == nil && who.Status == identity.Inactive:
+	case errors.Is(err, identity.ErrNotFound), err == nil && ident.Status == identity.Inactive:
 		return user{}, grant.ErrInvalidToken
 	case err != nil:
 		return user{}, err
-	case who.StableID() == "" && r.Settings.Provider.StableSubject:
-		return user{}, missingID(r, name)
+	case ident.StableID() == "" && r.Settings.Provider.StableSubject:
+		return user{}, missingIDError(r, name)
 	}
-	return user{who, who.StableID()}, nil
+	return user{ident, ident.StableID()}, nil
 }
 
-// userOf returns the account that a grant was issued for, or grant.ErrToken if that account is gone or
-// has revoked the grant.
-func (s *Server) userOf(r *api.Request, g grant.Grant) (user, error) {
+// grantUser returns the account that g was issued for, or grant.ErrInvalidToken if that account is
+// gone or has revoked the grant.
+func (s *Server) grantUser(r *api.Request, g grant.Grant) (user, error) {
 	u, err := s.findUser(r, g.Username)
 	switch {
 	case err != nil:
 		return u, err
-	case u.revokes(g):
+	case u.hasRevoked(g):
 		return u, grant.ErrInvalidToken
 	case g.UserID != "" && u.id == "":
-		return u, missingID(r, g.Username)
+		return u, missingIDError(r, g.Username)
 	}
 	return u, nil
 }
 
-// revokes reports whether a grant for the user's name is from an earlier account, or predates this
-// account's revocation marker.
-func (u user) revokes(g grant.Grant) bool {
+// hasRevoked reports whether g is no longer valid for u, because it was issued to an earlier
+// account with the same name or before u's grants were last revoked.
+func (u user) hasRevoked(g grant.Grant) bool {
 	return g.RevokedBy(u.id, u.Revocation()) || g.UserID == "" && !u.MatchesAccountRef("", g.GrantedAt)
 }
 
-// checkRevocation returns grant.ErrToken if the account has revoked a grant. Unlike userOf, it sends no
-// request to an LDAP directory, so it does not notice changes that were made there.
+// checkRevocation returns grant.ErrInvalidToken if the grant's user has been deleted or has revoked
+// it. Unlike grantUser, it sends no request to an LDAP directory, so it does not notice changes
+// made there.
 func (s *Server) checkRevocation(r *api.Request, g grant.Grant) error {
 	if g.Username == "" {
 		return nil
@@ -85,16 +88,18 @@ func (s *Server) checkRevocation(r *api.Request, g grant.Grant) error {
 	return err
 }
 
-// bind returns the binding of a grant to a client and to the present state of an account.
-func bind(c *realm.Client, u user, methods account.Methods) grant.Binding {
+// newBinding returns the values that tie a grant to client c, to the current state of account u and
+// to the authentication methods used.
+func newBinding(c *realm.Client, u user, methods account.Methods) grant.Binding {
 	return grant.Binding{
 		ClientID: c.StableID, ClientCreated: c.Created,
 		UserID: u.id, RevocationMarker: u.Revocation().Logins, Methods: methods.WithoutTimes().String(),
 	}
 }
 
-// subject returns the sub claim for the user with this name and stable ID.
-func subject(p *realm.Provider, name, id string) string {
+// subjectClaim returns the sub claim for a user: the stable ID if the provider is configured to use
+// it, and otherwise the username.
+func subjectClaim(p *realm.Provider, name, id string) string {
 	if p.StableSubject {
 		return id
 	}

@@ -16,16 +16,17 @@ import (
 	"sojourn/actors/script"
 )
 
-// Limits of a call for a script.
+// Limits on the requests that a Client makes.
 const (
-	callTime  = 10 * time.Second // from the connection to the end of the answer
-	maxAnswer = 1 << 20          // bytes of its body
-	maxHeader = 64 << 10
-	idleTime  = 30 * time.Second
-	idle      = 16 // connections kept for one host
+	requestTimeout      = 10 * time.Second // from connecting until the response has been read
+	maxResponseBytes    = 1 << 20          // applies to the response body
+	maxHeaderBytes      = 64 << 10
+	idleConnTimeout     = 30 * time.Second
+	maxIdleConnsPerHost = 16
 )
 
-// Client asks other servers for scripts and nodes: those alone that the operator lists.
+// Client makes outbound requests for scripts and nodes. Its HTTP requests are restricted to an
+// operator's allowlist, and its connections have SSRF protection.
 type Client struct {
 	hosts Hosts
 	dial  func(ctx context.Context, network, address string) (net.Conn, error)
@@ -34,88 +35,93 @@ type Client struct {
 	client    *http.Client
 }
 
-// NewClient makes a Client. Redirects are not followed, and no proxy of the environment is
-// used. known says whom to trust; nil trusts the system's authorities.
-func NewClient(hosts Hosts, dial Dial, known *tls.Config) *Client {
-	guarded := hosts.guarded(dial)
+// NewClient returns a Client that may call the given hosts. It does not follow redirects and
+// ignores proxy environment variables. If tlsConfig is nil, the system's CA certificates are
+// trusted.
+func NewClient(hosts Hosts, dial Dial, tlsConfig *tls.Config) *Client {
+	guardedDial := hosts.ssrfGuardedDial(dial)
 	transport := &http.Transport{
-		DialContext: guarded, TLSClientConfig: known, TLSHandshakeTimeout: callTime, MaxIdleConnsPerHost: idle,
-		IdleConnTimeout: idleTime, MaxResponseHeaderBytes: maxHeader, ForceAttemptHTTP2: true,
+		DialContext: guardedDial, TLSClientConfig: tlsConfig, TLSHandshakeTimeout: requestTimeout, MaxIdleConnsPerHost: maxIdleConnsPerHost,
+		IdleConnTimeout: idleConnTimeout, MaxResponseHeaderBytes: maxHeaderBytes, ForceAttemptHTTP2: true,
 	}
-	return &Client{hosts, guarded, transport, &http.Client{
-		Timeout:       callTime,
+	return &Client{hosts, guardedDial, transport, &http.Client{
+		Timeout:       requestTimeout,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		Transport:     transport,
 	}}
 }
 
-// Close ends the connections that wait for further calls.
+// Close closes the client's idle connections.
 func (c *Client) Close() { c.client.CloseIdleConnections() }
 
-// Covers reports whether the operator lists a host.
-func (c *Client) Covers(host, port string) bool { return c.hosts.covers(host, port) }
+// AllowsHost reports whether the allowlist contains the host, by name or through a wildcard.
+func (c *Client) AllowsHost(host, port string) bool { return c.hosts.allows(host, port) }
 
-// Names reports whether the operator lists a host by its own name.
-func (c *Client) Names(host, port string) bool { return c.hosts.names(host, port) }
+// ListsHostByName reports whether the allowlist contains the host by its exact name rather than
+// through a wildcard.
+func (c *Client) ListsHostByName(host, port string) bool { return c.hosts.listsByName(host, port) }
 
-// DialContext connects to a host that is listed, for what is not HTTP.
+// DialContext opens a connection with SSRF protection, for protocols other than HTTP. It does not
+// enforce the allowlist, so call AllowsHost first.
 func (c *Client) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
 	return c.dial(ctx, network, address)
 }
 
-// Call asks a server. A *script.Error is a request that is not made.
+// Call sends an HTTP request to an allowed host and returns the response. It returns a
+// *script.Error if the request is invalid or not allowed, or if the response is too large.
 func (c *Client) Call(ctx context.Context, r script.Request) (script.Response, error) {
-	at, err := url.Parse(r.URL)
-	if err != nil || at.Host == "" || at.Scheme != "http" && at.Scheme != "https" {
+	target, err := url.Parse(r.URL)
+	if err != nil || target.Host == "" || target.Scheme != "http" && target.Scheme != "https" {
 		return script.Response{}, &script.Error{Text: fmt.Sprintf("%.200q is not a valid HTTP or HTTPS URL", r.URL)}
 	}
-	if !c.hosts.covers(at.Hostname(), portOf(at)) {
-		return script.Response{}, &script.Error{Text: fmt.Sprintf("it calls %.200s, which is not allowed: add the host to scripts.hosts", at.Host)}
+	if !c.hosts.allows(target.Hostname(), portOrDefault(target)) {
+		return script.Response{}, &script.Error{Text: fmt.Sprintf("it calls %.200s, which is not allowed: add the host to scripts.hosts", target.Host)}
 	}
-	q, err := http.NewRequestWithContext(ctx, r.Method, r.URL, strings.NewReader(r.Body))
+	req, err := http.NewRequestWithContext(ctx, r.Method, r.URL, strings.NewReader(r.Body))
 	if err != nil {
 		return script.Response{}, &script.Error{Text: "its HTTP request is invalid: " + err.Error()}
 	}
 	for name, values := range r.Headers {
 		for _, value := range values {
-			q.Header.Add(name, value)
+			req.Header.Add(name, value)
 		}
 	}
-	q.Header.Del("Accept-Encoding") // what the connection asks for itself, it also unpacks
-	if host := q.Header.Get("Host"); host != "" {
-		if other := (&url.URL{Host: host}); !c.hosts.covers(other.Hostname(), cmp.Or(other.Port(), portOf(at))) {
+	req.Header.Del("Accept-Encoding") // the transport decompresses the response only if it sets this header itself
+	if host := req.Header.Get("Host"); host != "" {
+		if other := (&url.URL{Host: host}); !c.hosts.allows(other.Hostname(), cmp.Or(other.Port(), portOrDefault(target))) {
 			return script.Response{}, &script.Error{Text: fmt.Sprintf("its Host header is %.200s, which is not allowed: add the host to scripts.hosts", host)}
 		}
-		q.Host = host
+		req.Host = host
 	}
-	client, err := c.showing(r.Certificate)
+	client, err := c.clientWithCertificate(r.Certificate)
 	if err != nil {
 		return script.Response{}, &script.Error{Text: "its client certificate or key is invalid: " + err.Error()}
 	}
-	got, err := client.Do(q)
-	if errors.Is(err, errInternal) {
-		return script.Response{}, &script.Error{Text: fmt.Sprintf("it calls %.200s: %v", at.Host, errInternal)}
+	resp, err := client.Do(req)
+	if errors.Is(err, errBlockedAddress) {
+		return script.Response{}, &script.Error{Text: fmt.Sprintf("it calls %.200s: %v", target.Host, errBlockedAddress)}
 	}
 	if err != nil {
-		return script.Response{}, withoutAddress(err)
+		return script.Response{}, stripURL(err)
 	}
-	defer got.Body.Close() //nolint:errcheck // it was read
-	body, err := io.ReadAll(io.LimitReader(got.Body, maxAnswer+1))
+	defer resp.Body.Close() //nolint:errcheck // a close error does not matter once the body is read
+	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponseBytes+1))
 	if err != nil {
-		return script.Response{}, fmt.Errorf("read the response from %s: %w", at.Host, err)
+		return script.Response{}, fmt.Errorf("read the response from %s: %w", target.Host, err)
 	}
-	if len(body) > maxAnswer {
-		return script.Response{}, &script.Error{Text: fmt.Sprintf("the response from %.200s is larger than %d bytes", at.Host, maxAnswer)}
+	if len(body) > maxResponseBytes {
+		return script.Response{}, &script.Error{Text: fmt.Sprintf("the response from %.200s is larger than %d bytes", target.Host, maxResponseBytes)}
 	}
-	return script.Response{Status: got.StatusCode, Reason: http.StatusText(got.StatusCode), Headers: got.Header, Body: string(body)}, nil
+	return script.Response{Status: resp.StatusCode, Reason: http.StatusText(resp.StatusCode), Headers: resp.Header, Body: string(body)}, nil
 }
 
-// showing is a client that shows a certificate, over a connection of its own.
-func (c *Client) showing(certificate string) (*http.Client, error) {
-	if certificate == "" {
+// clientWithCertificate returns an HTTP client that presents the given TLS client certificate and
+// does not reuse connections. It returns the shared client if certAndKeyPEM is empty.
+func (c *Client) clientWithCertificate(certAndKeyPEM string) (*http.Client, error) {
+	if certAndKeyPEM == "" {
 		return c.client, nil
 	}
-	pair, err := tls.X509KeyPair([]byte(certificate), []byte(certificate))
+	pair, err := tls.X509KeyPair([]byte(certAndKeyPEM), []byte(certAndKeyPEM))
 	if err != nil {
 		return nil, err
 	}
@@ -128,16 +134,16 @@ func (c *Client) showing(certificate string) (*http.Client, error) {
 	return &client, nil
 }
 
-// withoutAddress is an error without the URL, which may hold secrets.
-func withoutAddress(err error) error {
-	if full, ok := errors.AsType[*url.Error](err); ok {
-		return full.Err
+// stripURL unwraps a *url.Error, whose message includes the URL and so may contain secrets.
+func stripURL(err error) error {
+	if urlErr, ok := errors.AsType[*url.Error](err); ok {
+		return urlErr.Err
 	}
 	return err
 }
 
-// portOf is the port of a URL, which it may leave out.
-func portOf(u *url.URL) string {
+// portOrDefault returns the URL's port, or the default port for its scheme.
+func portOrDefault(u *url.URL) string {
 	switch {
 	case u.Port() != "":
 		return u.Port()

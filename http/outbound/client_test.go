@@ -26,7 +26,7 @@ func TestInternal(t *testing.T) {
 		"::ffff:169.254.169.254": true, "64:ff9b::a9fe:a9fe": true, "2002:7f00:1::": true, "fe80::1%eth0": true,
 		"10.0.0.1": false, "192.0.2.1": false, "2001:db8::1": false, "fd00:ec3::1": false, "64:ff9b::a00:1": false, "2002:a00:1::": false,
 	} {
-		if got := internal(netip.MustParseAddr(text)); got != want {
+		if got := isInternalAddr(netip.MustParseAddr(text)); got != want {
 			t.Errorf("%s is internal: %t, want %t", text, got, want)
 		}
 	}
@@ -39,11 +39,11 @@ func TestOwnAddresses(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, a := range all {
-		if err := public("tcp", net.JoinHostPort(a.(*net.IPNet).IP.String(), "443"), nil); !errors.Is(err, errInternal) {
+		if err := rejectInternalAddress("tcp", net.JoinHostPort(a.(*net.IPNet).IP.String(), "443"), nil); !errors.Is(err, errBlockedAddress) {
 			t.Errorf("%s: %v", a, err)
 		}
 	}
-	if err := public("tcp", "192.0.2.1:443", nil); err != nil {
+	if err := rejectInternalAddress("tcp", "192.0.2.1:443", nil); err != nil {
 		t.Error(err)
 	}
 }
@@ -56,7 +56,7 @@ func TestCall(t *testing.T) {
 		body, _ := io.ReadAll(r.Body)
 		switch r.URL.Path {
 		case "/large":
-			io.WriteString(w, strings.Repeat("x", maxAnswer+1))
+			io.WriteString(w, strings.Repeat("x", maxResponseBytes+1))
 		case "/host":
 			io.WriteString(w, r.Host)
 		case "/away":
@@ -80,14 +80,14 @@ func TestCall(t *testing.T) {
 		"listed with its port": {[]string{at.Host}, server.URL, "hello", false},
 		"listed by name":       {[]string{"127.0.0.1"}, server.URL, "hello", false},
 		"nobody listed":        {nil, server.URL, at.Host + ", which is not allowed: add the host to scripts.hosts", true},
-		"all listed":           {[]string{"*"}, server.URL, errInternal.Error(), true},
-		"all of a name":        {[]string{"*.0.0.1"}, server.URL, errInternal.Error(), true},
+		"all listed":           {[]string{"*"}, server.URL, errBlockedAddress.Error(), true},
+		"all of a name":        {[]string{"*.0.0.1"}, server.URL, errBlockedAddress.Error(), true},
 		"another is listed":    {[]string{"*.example.com", "example.com"}, server.URL, "add the host to scripts.hosts", true},
 		"no address":           {[]string{"*"}, "file:///etc/hostname", "is not a valid HTTP or HTTPS URL", true},
 		"a large answer":       {[]string{at.Host}, server.URL + "/large", "larger than 1048576 bytes", true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := NewClient(NewHosts(tt.hosts), System(time.Second), nil)
+			c := NewClient(NewHosts(tt.hosts), SystemDial(time.Second), nil)
 			defer c.Close()
 			before := calls
 			got, err := c.Call(t.Context(), script.Request{Method: "POST", URL: tt.url, Headers: map[string][]string{"X-Own": {"1"}}, Body: "hello"})
@@ -102,7 +102,7 @@ func TestCall(t *testing.T) {
 			}
 		})
 	}
-	c := NewClient(NewHosts([]string{at.Host}), System(time.Second), nil)
+	c := NewClient(NewHosts([]string{at.Host}), SystemDial(time.Second), nil)
 	if got, err := c.Call(t.Context(), script.Request{Method: "GET", URL: server.URL + "/away"}); err != nil || got.Status != http.StatusFound {
 		t.Errorf("a redirect: %+v, %v", got, err)
 	}
@@ -128,7 +128,7 @@ func TestOwnCertificate(t *testing.T) {
 	server.TLS = &tls.Config{ClientAuth: tls.RequestClientCert, MinVersion: tls.VersionTLS12}
 	server.StartTLS()
 	t.Cleanup(server.Close)
-	c := NewClient(NewHosts([]string{"127.0.0.1"}), System(time.Second), nil)
+	c := NewClient(NewHosts([]string{"127.0.0.1"}), SystemDial(time.Second), nil)
 	t.Cleanup(c.Close)
 	c.transport.TLSClientConfig = server.Client().Transport.(*http.Transport).TLSClientConfig.Clone()
 	key, err := x509.MarshalPKCS8PrivateKey(server.TLS.Certificates[0].PrivateKey)

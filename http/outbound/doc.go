@@ -1,12 +1,14 @@
-// Package outbound calls servers that administrators of realms name, where a name may have
-// been made with what users typed. Only the operator of a member can have it reach that
-// machine, its link, or the place where a cloud tells machines their secrets.
+// Package outbound makes outbound HTTP requests with protection against server-side request forgery
+// (SSRF). Realm administrators choose the URLs, which may also contain user input. Only the
+// operator can allow requests to the member's own machine, link-local addresses or cloud metadata
+// services.
 //
-// Scripts ask by a [Client], and wait for what is answered. [Webhooks] tell others that a
-// session has ended (am-contract section 7.7). Their calls are best effort, as in AM: they wait
-// in a queue of bounded length, are tried a few times, and are given up. Who is called is an
-// administrator's word, and what is sent is partly a user's, so a call is built defensively:
-// the host is never made of a session's properties; what is put into URL, body and header lines
-// is escaped for its place; redirects are not followed, no proxy of the environment is used, and
-// answers are not read. Without being listed by the operator no host is called without TLS.
+// Scripts make synchronous requests through a [Client]. [Webhooks] notify other systems when a
+// session ends. As in PingAM, webhook delivery is best effort: calls wait in a bounded queue, are
+// retried a few times, and are then dropped.
+//
+// Webhook calls are built defensively. The host never contains session properties, and values
+// substituted into the URL, body and headers are escaped for their context. Redirects are not
+// followed, proxy environment variables are ignored, and response bodies are not read. TLS is
+// required unless the operator lists the host.
 package outbound

@@ -11,106 +11,111 @@ import (
 	"sojourn/internal/realm"
 )
 
-// maxCall bounds a call's URL, header and body together once their variables are
-// replaced, in bytes.
-const maxCall = 256 << 10
+// maxRenderedBytes limits the combined size of a webhook's URL, headers and body after variable
+// substitution.
+const maxRenderedBytes = 256 << 10
 
-// errLarge says that a call is larger than any may be.
-var errLarge = errors.New("larger than 256 KiB after substituting variables")
+// errRenderedTooLarge reports a webhook request that exceeds maxRenderedBytes.
+var errRenderedTooLarge = errors.New("larger than 256 KiB after substituting variables")
 
-type call struct {
+// renderedRequest is a webhook's HTTP request after variable substitution.
+type renderedRequest struct {
 	url    string
 	header http.Header
 	body   string
 }
 
-// render puts values into a webhook. A name that has none stays as it stands.
-func render(w realm.Webhook, values map[string]string) (call, error) {
-	out := call{url: expand(w.URL, values, inURL), header: http.Header{}}
+// renderWebhook substitutes values for the variables in a webhook's URL, headers and body, with the
+// escaping that each part needs. Unknown variables are left unchanged.
+func renderWebhook(w realm.Webhook, values map[string]string) (renderedRequest, error) {
+	out := renderedRequest{url: expand(w.URL, values, escapeURL), header: http.Header{}}
 	size := len(out.url)
 	for name, value := range w.Headers {
-		value = expand(value, values, inHeader)
+		value = expand(value, values, escapeHeader)
 		out.header.Set(name, value)
 		size += len(name) + len(value)
 	}
-	declared := out.header.Get("Content-Type")
-	if declared == "" {
-		out.header.Set("Content-Type", guess(w.Body))
+	contentType := out.header.Get("Content-Type")
+	if contentType == "" {
+		out.header.Set("Content-Type", inferContentType(w.Body))
 	}
-	out.body = formOf(declared, w.Body).fill(w.Body, values)
-	if size+len(out.body) > maxCall {
-		return call{}, errLarge
+	out.body = detectBodyFormat(contentType, w.Body).expandBody(w.Body, values)
+	if size+len(out.body) > maxRenderedBytes {
+		return renderedRequest{}, errRenderedTooLarge
 	}
 	return out, nil
 }
 
-// guess is the type of a body whose webhook does not say it.
-func guess(body string) string {
-	if formOf("", body) == asJSON {
+// inferContentType returns the Content-Type for a webhook that does not declare one, based on its
+// body.
+func inferContentType(body string) string {
+	if detectBodyFormat("", body) == formatJSON {
 		return "application/json"
 	}
 	return "text/plain; charset=utf-8"
 }
 
-// form is the language of a body, in which a value stays one value.
-type form int
+// bodyFormat is the syntax of a webhook body, which determines how substituted values are escaped.
+type bodyFormat int
 
 const (
-	asText form = iota
-	asJSON
-	asXML // HTML as well
-	asQuery
+	formatText bodyFormat = iota
+	formatJSON
+	formatXML // also used for HTML
+	formatURLEncoded
 )
 
-// formOf goes by the type that a webhook declares. Where that is none, or says
-// nothing of a language, the body shows it.
-func formOf(declared, body string) form {
-	kind, _, _ := strings.Cut(strings.ToLower(declared), ";")
-	switch kind = strings.TrimSpace(kind); {
-	case kind == "application/x-www-form-urlencoded":
-		return asQuery
-	case strings.Contains(kind, "json"):
-		return asJSON
-	case strings.Contains(kind, "xml"), strings.Contains(kind, "html"):
-		return asXML
-	case kind == "text/plain":
-		return asText
+// detectBodyFormat returns the format for contentType. If the content type is missing or unknown,
+// it infers the format from the start of body.
+func detectBodyFormat(contentType, body string) bodyFormat {
+	mediaType, _, _ := strings.Cut(strings.ToLower(contentType), ";")
+	switch mediaType = strings.TrimSpace(mediaType); {
+	case mediaType == "application/x-www-form-urlencoded":
+		return formatURLEncoded
+	case strings.Contains(mediaType, "json"):
+		return formatJSON
+	case strings.Contains(mediaType, "xml"), strings.Contains(mediaType, "html"):
+		return formatXML
+	case mediaType == "text/plain":
+		return formatText
 	}
 	switch body = strings.TrimLeft(body, "\ufeff \t\r\n"); {
 	case strings.HasPrefix(body, "{"), strings.HasPrefix(body, "["):
-		return asJSON
+		return formatJSON
 	case strings.HasPrefix(body, "<"):
-		return asXML
+		return formatXML
 	}
-	return asText
+	return formatText
 }
 
-func (f form) fill(body string, values map[string]string) string {
+// expandBody substitutes values for the variables in body, escaping them for format f.
+func (f bodyFormat) expandBody(body string, values map[string]string) string {
 	switch f {
-	case asJSON:
-		return expand(body, values, inJSON)
-	case asXML:
-		return fillXML(body, values)
-	case asQuery:
-		return expand(body, values, inURL)
+	case formatJSON:
+		return expand(body, values, escapeJSON)
+	case formatXML:
+		return expandXML(body, values)
+	case formatURLEncoded:
+		return expand(body, values, escapeURL)
 	default:
 		return expand(body, values, func(value string) string { return value })
 	}
 }
 
-// fillXML minds that nothing is escaped inside "<![CDATA[...]]>".
-func fillXML(body string, values map[string]string) string {
+// expandXML substitutes values for the variables in an XML body. Inside CDATA sections, where XML
+// escapes do not apply, it splits the section wherever a value contains "]]>".
+func expandXML(body string, values map[string]string) string {
 	const begin, end = "<![CDATA[", "]]>"
 	var b strings.Builder
 	for {
 		before, rest, found := strings.Cut(body, begin)
-		b.WriteString(expand(before, values, inXML))
+		b.WriteString(expand(before, values, escapeXML))
 		if !found {
 			return b.String()
 		}
 		verbatim, after, closed := strings.Cut(rest, end)
 		b.WriteString(begin + expand(verbatim, values, func(value string) string {
-			return strings.ReplaceAll(legal(value), end, "]]"+end+begin+">")
+			return strings.ReplaceAll(replaceInvalidXMLChars(value), end, "]]"+end+begin+">")
 		}))
 		if closed {
 			b.WriteString(end)
@@ -119,7 +124,8 @@ func fillXML(body string, values map[string]string) string {
 	}
 }
 
-// expand replaces "${name}" by the value of that name, escaped.
+// expand replaces each "${name}" in template with escape(values[name]). Unknown names are left
+// unchanged.
 func expand(template string, values map[string]string, escape func(string) string) string {
 	var b strings.Builder
 	for {
@@ -140,12 +146,12 @@ func expand(template string, values map[string]string, escape func(string) strin
 	}
 }
 
-// inURL escapes all but what is never special, so that a value may stand in a
-// path as well as in a query.
-func inURL(value string) string { return strings.ReplaceAll(url.QueryEscape(value), "+", "%20") }
+// escapeURL percent-encodes all but unreserved characters, so that value is safe in both a URL path
+// and a query.
+func escapeURL(value string) string { return strings.ReplaceAll(url.QueryEscape(value), "+", "%20") }
 
-// inHeader makes a value one line.
-func inHeader(value string) string {
+// escapeHeader replaces control characters with spaces, to prevent header injection.
+func escapeHeader(value string) string {
 	return strings.Map(func(c rune) rune {
 		if c < ' ' || c == 0x7f {
 			return ' '
@@ -154,8 +160,8 @@ func inHeader(value string) string {
 	}, value)
 }
 
-// inJSON escapes a value for the inside of a JSON string.
-func inJSON(value string) string {
+// escapeJSON escapes value for use inside a JSON string.
+func escapeJSON(value string) string {
 	raw, err := json.Marshal(value)
 	if err != nil {
 		panic("a string does not encode: " + err.Error())
@@ -163,15 +169,15 @@ func inJSON(value string) string {
 	return string(raw[1 : len(raw)-1])
 }
 
-// inXML escapes a value for an element's text and for an attribute in quotes.
-func inXML(value string) string {
+// escapeXML escapes value for use in element text or in a quoted attribute.
+func escapeXML(value string) string {
 	var b strings.Builder
-	_ = xml.EscapeText(&b, []byte(value)) // a Builder takes all
+	_ = xml.EscapeText(&b, []byte(value)) // writing to a strings.Builder cannot fail
 	return b.String()
 }
 
-// legal is a value without the characters that XML cannot hold.
-func legal(value string) string {
+// replaceInvalidXMLChars replaces the characters that XML forbids with U+FFFD.
+func replaceInvalidXMLChars(value string) string {
 	return strings.Map(func(c rune) rune {
 		if c < ' ' && c != '\t' && c != '\n' && c != '\r' || c == 0xfffe || c == 0xffff {
 			return '\ufffd'

@@ -22,7 +22,7 @@ func aSession(properties map[string]string) session.Session {
 }
 
 func of(x session.Session, r session.EndReason) map[string]string {
-	return (&ended{session: x, reason: r}).values()
+	return (&logoutEvent{session: x, reason: r}).templateValues()
 }
 
 func TestRender(t *testing.T) {
@@ -30,66 +30,66 @@ func TestRender(t *testing.T) {
 	for _, tt := range []struct {
 		name    string
 		webhook realm.Webhook
-		want    call
+		want    renderedRequest
 	}{
 		{
 			"nothing to replace",
 			realm.Webhook{URL: "https://h/p", Body: "ended"},
-			call{url: "https://h/p", body: "ended"},
+			renderedRequest{url: "https://h/p", body: "ended"},
 		},
 		{
 			"properties, stored and derived, and the reason",
 			realm.Webhook{URL: "https://h/p", Body: "${AMCtxId} ${UserId} ${AuthLevel} ${WebhookEventType}"},
-			call{url: "https://h/p", body: "ctx-1 bjensen 5 LOGOUT"},
+			renderedRequest{url: "https://h/p", body: "ctx-1 bjensen 5 LOGOUT"},
 		},
 		{
 			"what is unknown stays",
 			realm.Webhook{URL: "https://h/p", Body: "${nothing} ${ ${AMCtxId} $${AMCtxId} ${AMCtxId"},
-			call{url: "https://h/p", body: "${nothing} ${ ctx-1 $ctx-1 ${AMCtxId"},
+			renderedRequest{url: "https://h/p", body: "${nothing} ${ ctx-1 $ctx-1 ${AMCtxId"},
 		},
 		{
 			"a value in a path and a query",
 			realm.Webhook{URL: "https://h/${path}?q=${path}&r=${evil}"},
-			call{url: "https://h/a%2Fb%3Fc%3Dd%26e?q=a%2Fb%3Fc%3Dd%26e&r=x%0D%0AHost%3A%20other"},
+			renderedRequest{url: "https://h/a%2Fb%3Fc%3Dd%26e?q=a%2Fb%3Fc%3Dd%26e&r=x%0D%0AHost%3A%20other"},
 		},
 		{
 			"a value in JSON",
 			realm.Webhook{URL: "https://h/p", Body: `{"q":"${quote}","l":${AuthLevel}}`},
-			call{url: "https://h/p", body: `{"q":"\"},{\"","l":5}`},
+			renderedRequest{url: "https://h/p", body: `{"q":"\"},{\"","l":5}`},
 		},
 		{
 			"a value in a form",
 			realm.Webhook{URL: "https://h/p", Body: "q=${path}", Headers: map[string]string{"content-type": "application/x-www-form-urlencoded"}},
-			call{url: "https://h/p", body: "q=a%2Fb%3Fc%3Dd%26e"},
+			renderedRequest{url: "https://h/p", body: "q=a%2Fb%3Fc%3Dd%26e"},
 		},
 		{
 			"a value in XML that is declared",
 			realm.Webhook{URL: "https://h/p", Body: `<?xml version="1.0"?><e a="${path}">${quote}</e>`, Headers: map[string]string{"content-type": "Application/SOAP+XML; charset"}},
-			call{url: "https://h/p", body: `<?xml version="1.0"?><e a="a/b?c=d&amp;e">&#34;},{&#34;</e>`},
+			renderedRequest{url: "https://h/p", body: `<?xml version="1.0"?><e a="a/b?c=d&amp;e">&#34;},{&#34;</e>`},
 		},
 		{
 			"a value in XML that nobody declares",
 			realm.Webhook{URL: "https://h/p", Body: "\n<e>${path}</e>"},
-			call{url: "https://h/p", body: "\n<e>a/b?c=d&amp;e</e>"},
+			renderedRequest{url: "https://h/p", body: "\n<e>a/b?c=d&amp;e</e>"},
 		},
 		{
 			"a value in text that looks like XML",
 			realm.Webhook{URL: "https://h/p", Body: "<${path}>", Headers: map[string]string{"Content-Type": "text/plain"}},
-			call{url: "https://h/p", body: "<a/b?c=d&e>"},
+			renderedRequest{url: "https://h/p", body: "<a/b?c=d&e>"},
 		},
 		{
 			"a value in JSON whose type is written badly",
 			realm.Webhook{URL: "https://h/p", Body: `{"q":"${quote}"}`, Headers: map[string]string{"Content-Type": "application/json; charset"}},
-			call{url: "https://h/p", body: `{"q":"\"},{\""}`},
+			renderedRequest{url: "https://h/p", body: `{"q":"\"},{\""}`},
 		},
 		{
 			"a value in a header",
 			realm.Webhook{URL: "https://h/p", Headers: map[string]string{"X-Who": "${evil}"}},
-			call{url: "https://h/p", header: map[string][]string{"X-Who": {"x  Host: other"}}},
+			renderedRequest{url: "https://h/p", header: map[string][]string{"X-Who": {"x  Host: other"}}},
 		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			got, err := render(tt.webhook, of(x, session.Logout))
+			got, err := renderWebhook(tt.webhook, of(x, session.Logout))
 			if err != nil || got.url != tt.want.url || got.body != tt.want.body {
 				t.Errorf("rendered %+v, %v; want %+v", got, err, tt.want)
 			}
@@ -101,7 +101,7 @@ func TestRender(t *testing.T) {
 		})
 	}
 	large := realm.Webhook{URL: "https://h/p", Body: strings.Repeat("${long}", 100)}
-	if _, err := render(large, of(aSession(map[string]string{"long": strings.Repeat("x", 4<<10)}), session.Logout)); err == nil {
+	if _, err := renderWebhook(large, of(aSession(map[string]string{"long": strings.Repeat("x", 4<<10)}), session.Logout)); err == nil {
 		t.Error("a call of 400 KiB is made")
 	}
 }
@@ -110,7 +110,7 @@ func TestContentType(t *testing.T) {
 	for body, want := range map[string]string{
 		` {"a":1}`: "application/json", "[1]": "application/json", "": "text/plain; charset=utf-8", "a=b": "text/plain; charset=utf-8",
 	} {
-		c, err := render(realm.Webhook{URL: "https://h/", Body: body}, of(aSession(nil), session.Logout))
+		c, err := renderWebhook(realm.Webhook{URL: "https://h/", Body: body}, of(aSession(nil), session.Logout))
 		if err != nil || c.header.Get("Content-Type") != want {
 			t.Errorf("%q is sent as %q, %v", body, c.header.Get("Content-Type"), err)
 		}
@@ -124,7 +124,7 @@ func TestValuesStayValues(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		value := rapid.String().Draw(rt, "value")
 		x := aSession(map[string]string{"p": value})
-		c, err := render(realm.Webhook{
+		c, err := renderWebhook(realm.Webhook{
 			URL: "https://host.example/a/${p}/b?q=${p}&r=1", Body: `{"p":"${p}","n":1}`, Headers: map[string]string{"X-P": "${p}"},
 		}, of(x, session.Destroyed))
 		if err != nil {
@@ -149,7 +149,7 @@ func TestValuesStayValues(t *testing.T) {
 func TestValuesStayTextInXML(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		value := rapid.OneOf(rapid.String(), rapid.StringOf(rapid.SampledFrom([]rune("]]>]]><![CDATA[&;'\"ü\x01")))).Draw(rt, "value")
-		c, err := render(realm.Webhook{
+		c, err := renderWebhook(realm.Webhook{
 			URL: "https://h/", Body: `<e a="${p}" b='${p}'><t>${p}</t><c><![CDATA[${p}]]></c></e>`, Headers: map[string]string{"Content-Type": "text/xml"},
 		}, of(aSession(map[string]string{"p": value}), session.Destroyed))
 		if err != nil {
@@ -164,7 +164,7 @@ func TestValuesStayTextInXML(t *testing.T) {
 		if err := xml.Unmarshal([]byte(c.body), &got); err != nil {
 			rt.Fatalf("the body is %q, %v", c.body, err)
 		}
-		want := legal(strings.ToValidUTF8(value, "\ufffd"))
+		want := replaceInvalidXMLChars(strings.ToValidUTF8(value, "\ufffd"))
 		lines := strings.NewReplacer("\r\n", "\n", "\r", "\n") // XML reads them so where they are not escaped
 		if got.A != want || got.B != want || got.T != want || got.C != lines.Replace(want) {
 			rt.Fatalf("%q became %+q", value, got)

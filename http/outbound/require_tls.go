@@ -7,20 +7,22 @@ import (
 	"sojourn/internal/realm"
 )
 
-// errPlain keeps a webhook from being called.
-var errPlain = errors.New("the URL does not use TLS: use https, or list the host in webhooks.hosts")
+// errTLSRequired reports a webhook URL that uses plain HTTP with a host that the operator has not
+// listed.
+var errTLSRequired = errors.New("the URL does not use TLS: use https, or list the host in webhooks.hosts")
 
-// check says why a URL is not called: without TLS it needs to be listed.
-func check(hosts Hosts, text string) error {
-	u, err := url.Parse(text)
+// checkURLScheme returns an error unless rawURL uses https or its host is listed by name in hosts.
+func checkURLScheme(hosts Hosts, rawURL string) error {
+	u, err := url.Parse(rawURL)
 	if err != nil {
 		return errors.New("not a URL")
 	}
-	if u.Scheme != "https" && !hosts.names(u.Hostname(), portOf(u)) {
-		return errPlain
+	if u.Scheme != "https" && !hosts.listsByName(u.Hostname(), portOrDefault(u)) {
+		return errTLSRequired
 	}
 	return nil
 }
 
-// Check says why a webhook would not be called.
-func (s *Webhooks) Check(w realm.Webhook) error { return check(s.hosts, w.URL) }
+// CheckURL returns an error if the webhook's URL is invalid, or uses plain HTTP with a host that
+// the operator has not listed.
+func (wh *Webhooks) CheckURL(w realm.Webhook) error { return checkURLScheme(wh.hosts, w.URL) }

@@ -20,301 +20,310 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Limits of the calls of webhooks.
+// Limits on webhook delivery.
 const (
-	queued      = 4096            // calls that wait
-	workers     = 16              // calls that are under way
-	abreast     = 4               // of them for one webhook of a realm
-	attempts    = 3               // for one call
-	attemptTime = 5 * time.Second // for one attempt, from the connection to the answer
-	closeTime   = 2 * time.Second // that Close waits for what is queued
+	maxQueuedCalls     = 4096            // calls waiting to start, across all webhooks
+	webhookWorkers     = 16              // concurrent calls, across all webhooks
+	maxCallsPerWebhook = 4               // concurrent calls to one webhook of a realm
+	maxAttempts        = 3               // delivery attempts per call
+	attemptTimeout     = 5 * time.Second // from connecting until the response arrives
+	closeTimeout       = 2 * time.Second // how long Close waits for queued calls
 )
 
-// Documents finds webhooks. realm.ErrNoDocument is certain absence.
+// Documents loads webhook definitions. It returns realm.ErrNoDocument only if the webhook
+// definitely does not exist.
 type Documents interface {
 	Document(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error)
 }
 
-// WebhooksConfig is what Webhooks need.
+// WebhooksConfig holds the settings and dependencies of Webhooks. Documents and Log are required.
 type WebhooksConfig struct {
 	Documents Documents
-	// Resolve puts what operators set in the place of placeholders in a webhook; nil: nothing.
+	// Resolve replaces placeholders in a webhook definition with the operator's configured values.
+	// It may be nil.
 	Resolve func(json.RawMessage) json.RawMessage
-	// Hosts may be called without TLS and at internal addresses: "host" or
-	// "host:port" each.
+	// Hosts lists the hosts, as "host" or "host:port", that webhooks may call without TLS and at
+	// addresses that SSRF protection would block.
 	Hosts []string
-	// Dial connects to an address; nil is the system's way.
+	// Dial opens the connections. If it is nil, SystemDial is used.
 	Dial Dial
-	// TLS says whom to trust; nil trusts the system's authorities.
+	// TLS configures HTTPS connections. If it is nil, the system's CA certificates are trusted.
 	TLS *tls.Config
-	// Pause is the time before the second attempt at a call; before the third it
-	// is four times as long. Zero is a second.
-	Pause time.Duration
-	Log   *slog.Logger
+	// RetryDelay is the wait before the second delivery attempt. The wait before the third attempt
+	// is four times as long. The default is one second.
+	RetryDelay time.Duration
+	Log        *slog.Logger
 }
 
-// Webhooks calls webhooks. It is safe for concurrent use.
+// Webhooks delivers logout notifications and messages to the webhooks that realms define. It is
+// safe for concurrent use.
 type Webhooks struct {
 	config WebhooksConfig
 	hosts  Hosts
 	client *http.Client
 
-	stop    context.CancelFunc // ends the calls that are under way
-	work    sync.WaitGroup
-	mu      sync.Mutex // guards the next four
+	stop    context.CancelFunc // cancels the calls in progress
+	wg      sync.WaitGroup
+	mu      sync.Mutex // guards closed, waiting, queue and slots
 	closed  bool
-	waiting int // calls, those behind others among them
-	queue   chan *ended
-	lanes   map[lane]*traffic // of webhooks that are being called
+	waiting int // calls not started yet, in the queue or in a webhook's backlog
+	queue   chan *logoutEvent
+	slots   map[webhookKey]*webhookSlots // has entries only for webhooks with calls in progress
 	dropped atomic.Int64
 	failed  atomic.Int64
 	sent    atomic.Int64
 }
 
-// ended is one webhook to be told of one session.
-type ended struct {
-	name    string
+// logoutEvent is a pending notification to one webhook that one session has ended.
+type logoutEvent struct {
+	webhook string
 	session session.Session
 	reason  session.EndReason
 }
 
-// lane is where calls of one webhook go.
-type lane struct {
+// webhookKey identifies a webhook by its realm and name.
+type webhookKey struct {
 	realm realm.Name
 	name  string
 }
 
-func (e *ended) lane() lane { return lane{e.session.Principal.Realm, e.name} }
+func (e *logoutEvent) key() webhookKey { return webhookKey{e.session.Principal.Realm, e.webhook} }
 
-// traffic is what goes on in a lane. Calls that find it full wait behind it, not in
-// the queue: a receiver that hangs holds up its own calls alone.
-type traffic struct {
-	busy   int // calls under way
-	behind []*ended
+// webhookSlots limits the concurrent calls to one webhook (a bulkhead). Excess calls wait in
+// backlog without occupying a worker, so a receiver that hangs delays only its own calls.
+type webhookSlots struct {
+	active  int // number of calls in progress
+	backlog []*logoutEvent
 }
 
-// NewWebhooks returns them at work.
+// NewWebhooks returns a Webhooks and starts its workers. Call Close to stop them.
 func NewWebhooks(c WebhooksConfig) (*Webhooks, error) {
 	if c.Documents == nil || c.Log == nil {
 		return nil, errors.New("webhook: documents and a logger are required")
 	}
 	if c.Dial == nil {
-		c.Dial = System(attemptTime)
+		c.Dial = SystemDial(attemptTimeout)
 	}
-	c.Pause = cmp.Or(c.Pause, time.Second)
-	s := &Webhooks{config: c, hosts: NewHosts(c.Hosts), queue: make(chan *ended, queued), lanes: map[lane]*traffic{}}
-	s.client = &http.Client{
-		Timeout:       attemptTime,
+	c.RetryDelay = cmp.Or(c.RetryDelay, time.Second)
+	wh := &Webhooks{config: c, hosts: NewHosts(c.Hosts), queue: make(chan *logoutEvent, maxQueuedCalls), slots: map[webhookKey]*webhookSlots{}}
+	wh.client = &http.Client{
+		Timeout:       attemptTimeout,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		Transport: &http.Transport{
-			DialContext: s.hosts.guarded(c.Dial), TLSClientConfig: c.TLS, TLSHandshakeTimeout: attemptTime,
-			MaxIdleConnsPerHost: workers, IdleConnTimeout: idleTime, MaxResponseHeaderBytes: 64 << 10, DisableCompression: true,
+			DialContext: wh.hosts.ssrfGuardedDial(c.Dial), TLSClientConfig: c.TLS, TLSHandshakeTimeout: attemptTimeout,
+			MaxIdleConnsPerHost: webhookWorkers, IdleConnTimeout: idleConnTimeout, MaxResponseHeaderBytes: 64 << 10, DisableCompression: true,
 		},
 	}
 	var ctx context.Context
-	ctx, s.stop = context.WithCancel(context.Background())
-	for range workers {
-		s.work.Go(func() {
-			for e := range s.queue {
-				for ok := s.enter(e); ok; e, ok = s.leave(e.lane()) {
-					s.tell(ctx, *e)
+	ctx, wh.stop = context.WithCancel(context.Background())
+	for range webhookWorkers {
+		wh.wg.Go(func() {
+			for e := range wh.queue {
+				for ok := wh.acquireSlot(e); ok; e, ok = wh.releaseSlot(e.key()) {
+					wh.deliverWithRetry(ctx, *e)
 				}
 			}
 		})
 	}
-	return s, nil
+	return wh, nil
 }
 
-// Ended has the webhooks of a session told that it ended. It does not block: when
-// too many calls wait, these are dropped.
-func (s *Webhooks) Ended(x session.Session, r session.EndReason) {
-	names := x.Webhooks()
+// Ended queues a call to each logout webhook of a session that has ended. It never blocks, and
+// drops the calls if the queue is full.
+func (wh *Webhooks) Ended(sess session.Session, reason session.EndReason) {
+	names := sess.Webhooks()
 	if len(names) == 0 {
 		return
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
+	wh.mu.Lock()
+	defer wh.mu.Unlock()
 	for _, name := range names {
-		if s.closed {
-			s.dropped.Add(1)
+		if wh.closed {
+			wh.dropped.Add(1)
 			continue
 		}
-		if s.waiting < queued {
-			s.waiting++
-			s.queue <- &ended{name, x, r} // there is room for all that may wait
+		if wh.waiting < maxQueuedCalls {
+			wh.waiting++
+			wh.queue <- &logoutEvent{name, sess, reason} // cannot block, because the channel has capacity maxQueuedCalls
 			continue
 		}
-		if n := s.dropped.Add(1); n&(n-1) == 0 { // at each power of two: a flood is not one of lines
-			s.config.Log.Warn("dropped logout webhooks because the queue is full: check that their receivers respond", "dropped", n)
+		if n := wh.dropped.Add(1); n&(n-1) == 0 { // log only at powers of two, to avoid flooding the log
+			wh.config.Log.Warn("dropped logout webhooks because the queue is full: check that their receivers respond", "dropped", n)
 		}
 	}
 }
 
-// enter reports whether a call may be made now. If not, whoever leaves its lane
-// makes it.
-func (s *Webhooks) enter(e *ended) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	t := s.lanes[e.lane()]
-	if t == nil {
-		t = &traffic{}
-		s.lanes[e.lane()] = t
+// acquireSlot reports whether the call for e may start now. If its webhook has no free slot, e
+// joins the webhook's backlog, and the next worker to release a slot makes the call.
+func (wh *Webhooks) acquireSlot(e *logoutEvent) bool {
+	wh.mu.Lock()
+	defer wh.mu.Unlock()
+	slots := wh.slots[e.key()]
+	if slots == nil {
+		slots = &webhookSlots{}
+		wh.slots[e.key()] = slots
 	}
-	if t.busy == abreast {
-		t.behind = append(t.behind, e)
+	if slots.active == maxCallsPerWebhook {
+		slots.backlog = append(slots.backlog, e)
 		return false
 	}
-	t.busy++
-	s.waiting--
+	slots.active++
+	wh.waiting--
 	return true
 }
 
-// leave ends a call and returns one that waited behind it, if any.
-func (s *Webhooks) leave(l lane) (*ended, bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	t := s.lanes[l]
-	if len(t.behind) > 0 {
-		next := t.behind[0]
-		t.behind[0], t.behind = nil, t.behind[1:]
-		s.waiting--
+// releaseSlot frees a slot of the webhook after a call. If the webhook has a backlog, it instead
+// returns the next event, which the caller must deliver in the same slot.
+func (wh *Webhooks) releaseSlot(key webhookKey) (*logoutEvent, bool) {
+	wh.mu.Lock()
+	defer wh.mu.Unlock()
+	slots := wh.slots[key]
+	if len(slots.backlog) > 0 {
+		next := slots.backlog[0]
+		slots.backlog[0], slots.backlog = nil, slots.backlog[1:]
+		wh.waiting--
 		return next, true
 	}
-	if t.busy--; t.busy == 0 {
-		delete(s.lanes, l)
+	if slots.active--; slots.active == 0 {
+		delete(wh.slots, key)
 	}
 	return nil, false
 }
 
-// Close waits a moment for what is queued, drops the rest, and ends.
-func (s *Webhooks) Close() {
-	s.mu.Lock()
-	was := s.closed
-	s.closed = true
-	s.mu.Unlock()
-	if !was {
-		close(s.queue)
+// Close stops accepting events, waits up to closeTimeout for queued calls, cancels the rest and
+// stops the workers.
+func (wh *Webhooks) Close() {
+	wh.mu.Lock()
+	alreadyClosed := wh.closed
+	wh.closed = true
+	wh.mu.Unlock()
+	if !alreadyClosed {
+		close(wh.queue)
 	}
-	late := time.AfterFunc(closeTime, s.stop)
-	s.work.Wait()
-	late.Stop()
-	s.stop()
-	s.client.CloseIdleConnections()
+	timer := time.AfterFunc(closeTimeout, wh.stop)
+	wh.wg.Wait()
+	timer.Stop()
+	wh.stop()
+	wh.client.CloseIdleConnections()
 }
 
-// WebhookMetrics are their counters since its start, and a gauge.
+// WebhookMetrics holds the logout webhook counters since startup, and the current queue length.
 type WebhookMetrics struct {
-	// Sent calls were answered with a status of success; Failed were given up
-	// after the last attempt; Dropped were never tried.
+	// Sent counts calls that got a success status, Failed counts calls that were given up after an
+	// error, and Dropped counts calls that were never attempted.
 	Sent, Failed, Dropped int64
-	// Waiting calls were not begun yet.
+	// Waiting is the number of queued calls that have not started yet.
 	Waiting int
 }
 
-// Metrics returns the current figures.
-func (s *Webhooks) Metrics() WebhookMetrics {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return WebhookMetrics{Sent: s.sent.Load(), Failed: s.failed.Load(), Dropped: s.dropped.Load(), Waiting: s.waiting}
+// Metrics returns a snapshot of the webhook metrics.
+func (wh *Webhooks) Metrics() WebhookMetrics {
+	wh.mu.Lock()
+	defer wh.mu.Unlock()
+	return WebhookMetrics{Sent: wh.sent.Load(), Failed: wh.failed.Load(), Dropped: wh.dropped.Load(), Waiting: wh.waiting}
 }
 
-// finalError is one that another attempt does not mend.
-type finalError struct{ error }
+// permanentError wraps a webhook error that a retry cannot fix.
+type permanentError struct{ error }
 
-func (e finalError) Unwrap() error { return e.error }
+func (e permanentError) Unwrap() error { return e.error }
 
-// lostError is one of a call that may have been carried out.
-type lostError struct{ error }
+// unknownOutcomeError wraps a network error after which the receiver may have processed the call.
+type unknownOutcomeError struct{ error }
 
-func (e lostError) Unwrap() error { return e.error }
+func (e unknownOutcomeError) Unwrap() error { return e.error }
 
-// tell makes one call, attempt by attempt.
-func (s *Webhooks) tell(ctx context.Context, e ended) {
-	pause := s.config.Pause
+// deliverWithRetry calls the webhook for e, retrying temporary failures with exponential backoff up
+// to maxAttempts. It counts the result and logs a failure.
+func (wh *Webhooks) deliverWithRetry(ctx context.Context, e logoutEvent) {
+	delay := wh.config.RetryDelay
 	var err error
-	for n := range attempts {
+	for n := range maxAttempts {
 		if n > 0 {
-			if !wait(ctx, pause) {
+			if !sleep(ctx, delay) {
 				break
 			}
-			pause *= 4
+			delay *= 4
 		}
-		err = s.Call(ctx, e.session.Principal.Realm, e.name, e.values())
-		if _, final := errors.AsType[finalError](err); err == nil || final || ctx.Err() != nil {
+		err = wh.Call(ctx, e.session.Principal.Realm, e.webhook, e.templateValues())
+		if _, permanent := errors.AsType[permanentError](err); err == nil || permanent || ctx.Err() != nil {
 			break
 		}
 	}
 	if err == nil {
-		s.sent.Add(1)
+		wh.sent.Add(1)
 		return
 	}
-	s.failed.Add(1)
-	s.config.Log.Warn("cannot deliver a logout webhook: check its URL and its receiver", "realm", string(e.session.Principal.Realm), "webhook", e.name,
+	wh.failed.Add(1)
+	wh.config.Log.Warn("cannot deliver a logout webhook: check its URL and its receiver", "realm", string(e.session.Principal.Realm), "webhook", e.webhook,
 		"event", e.reason.String(), "err", err)
 }
 
-// values are what a webhook may say of a session that has ended.
-func (e *ended) values() map[string]string {
+// templateValues returns the variables for a logout webhook: the session's properties and
+// WebhookEventType.
+func (e *logoutEvent) templateValues() map[string]string {
 	values := e.session.AllProperties()
 	values["WebhookEventType"] = e.reason.String()
 	return values
 }
 
-// Deliver has a webhook pass on a message. A *mail.UnsentError is one that is not to be sent
-// again, also since it may have been taken.
-func (s *Webhooks) Deliver(ctx context.Context, m mail.Message) error {
-	err := s.Call(ctx, realm.Name(m.Realm), m.Webhook, map[string]string{"id": m.ID, "to": m.To, "subject": m.Subject, "text": m.Body})
-	_, final := errors.AsType[finalError](err)
-	if _, lost := errors.AsType[lostError](err); final || lost {
+// Deliver sends a message, such as an SMS, through the webhook that m names. A *mail.PermanentError
+// means that the message must not be retried, because the failure is permanent or the receiver may
+// already have it.
+func (wh *Webhooks) Deliver(ctx context.Context, m mail.Message) error {
+	err := wh.Call(ctx, realm.Name(m.Realm), m.Webhook, map[string]string{"id": m.ID, "to": m.To, "subject": m.Subject, "text": m.Body})
+	_, permanent := errors.AsType[permanentError](err)
+	if _, maybeDelivered := errors.AsType[unknownOutcomeError](err); permanent || maybeDelivered {
 		return &mail.PermanentError{Reason: err.Error()}
 	}
 	return err
 }
 
-// Call calls a webhook once; realm.ErrNoDocument where there is none. The definition is read each time: an
-// administrator may mend it meanwhile.
-func (s *Webhooks) Call(ctx context.Context, r realm.Name, name string, values map[string]string) error {
-	ctx, cancel := context.WithTimeout(ctx, attemptTime)
+// Call makes one attempt to call the named webhook with the given template values. The error wraps
+// realm.ErrNoDocument if the webhook does not exist. The definition is loaded on each call, so that
+// retries pick up an administrator's fixes.
+func (wh *Webhooks) Call(ctx context.Context, realmName realm.Name, name string, values map[string]string) error {
+	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
-	d, err := s.config.Documents.Document(ctx, realm.KindWebhook, r, name)
+	doc, err := wh.config.Documents.Document(ctx, realm.KindWebhook, realmName, name)
 	if errors.Is(err, realm.ErrNoDocument) {
-		return finalError{err}
+		return permanentError{err}
 	}
 	if err != nil {
 		return fmt.Errorf("read the webhook: %w", err)
 	}
-	if s.config.Resolve != nil {
-		d.Body = s.config.Resolve(d.Body)
+	if wh.config.Resolve != nil {
+		doc.Body = wh.config.Resolve(doc.Body)
 	}
-	w, err := realm.DecodeWebhook(d.Body)
+	w, err := realm.DecodeWebhook(doc.Body)
 	if err != nil {
-		return finalError{err}
+		return permanentError{err}
 	}
-	if err := s.Check(w); err != nil {
-		return finalError{err}
+	if err := wh.CheckURL(w); err != nil {
+		return permanentError{err}
 	}
-	c, err := render(w, values)
+	rendered, err := renderWebhook(w, values)
 	if err != nil {
-		return finalError{err}
+		return permanentError{err}
 	}
-	q, err := http.NewRequestWithContext(ctx, w.Method, c.url, strings.NewReader(c.body))
+	req, err := http.NewRequestWithContext(ctx, w.Method, rendered.url, strings.NewReader(rendered.body))
 	if err != nil {
-		return finalError{errors.New("the URL is invalid after substituting variables")}
+		return permanentError{errors.New("the URL is invalid after substituting variables")}
 	}
-	q.Header = c.header
-	if q.Header.Get("User-Agent") == "" {
-		q.Header.Set("User-Agent", "sojourn")
+	req.Header = rendered.header
+	if req.Header.Get("User-Agent") == "" {
+		req.Header.Set("User-Agent", "sojourn")
 	}
-	resp, err := s.client.Do(q)
+	resp, err := wh.client.Do(req)
 	switch {
-	case errors.Is(err, errInternal):
-		return finalError{withoutAddress(err)}
+	case errors.Is(err, errBlockedAddress):
+		return permanentError{stripURL(err)}
 	case err != nil:
-		err = withoutAddress(err)
-		if connecting, ok := errors.AsType[*net.OpError](err); ok && connecting.Op == "dial" {
+		err = stripURL(err)
+		if opErr, ok := errors.AsType[*net.OpError](err); ok && opErr.Op == "dial" {
 			return err
 		}
-		return lostError{err}
+		return unknownOutcomeError{err}
 	}
 	if err := resp.Body.Close(); err != nil {
 		return err
@@ -325,11 +334,11 @@ func (s *Webhooks) Call(ctx context.Context, r realm.Name, name string, values m
 	case resp.StatusCode >= 500, resp.StatusCode == http.StatusTooManyRequests, resp.StatusCode == http.StatusRequestTimeout:
 		return fmt.Errorf("responded with status %d", resp.StatusCode)
 	}
-	return finalError{fmt.Errorf("responded with status %d", resp.StatusCode)}
+	return permanentError{fmt.Errorf("responded with status %d", resp.StatusCode)}
 }
 
-// wait reports whether ctx lasted so long.
-func wait(ctx context.Context, d time.Duration) bool {
+// sleep waits for d, and returns false if ctx is done first.
+func sleep(ctx context.Context, d time.Duration) bool {
 	t := time.NewTimer(d)
 	defer t.Stop()
 	select {

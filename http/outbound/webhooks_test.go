@@ -92,7 +92,7 @@ func (s stored) Document(_ context.Context, kind realm.DocumentKind, r realm.Nam
 func newSender(t *testing.T, c WebhooksConfig) *Webhooks {
 	t.Helper()
 	c.Log = slog.New(slog.NewTextHandler(t.Output(), nil))
-	c.Pause = time.Millisecond
+	c.RetryDelay = time.Millisecond
 	s, err := NewWebhooks(c)
 	if err != nil {
 		t.Fatal(err)
@@ -155,7 +155,7 @@ func TestAttempts(t *testing.T) {
 		want   WebhookMetrics
 	}{
 		"well at the third":   {func(n int, w http.ResponseWriter) { w.WriteHeader(map[bool]int{true: 503, false: 204}[n < 3]) }, 3, WebhookMetrics{Sent: 1}},
-		"never well":          {func(_ int, w http.ResponseWriter) { w.WriteHeader(500) }, attempts, WebhookMetrics{Failed: 1}},
+		"never well":          {func(_ int, w http.ResponseWriter) { w.WriteHeader(500) }, maxAttempts, WebhookMetrics{Failed: 1}},
 		"too many requests":   {func(n int, w http.ResponseWriter) { w.WriteHeader(map[bool]int{true: 429, false: 200}[n < 2]) }, 2, WebhookMetrics{Sent: 1}},
 		"refused":             {func(_ int, w http.ResponseWriter) { w.WriteHeader(401) }, 1, WebhookMetrics{Failed: 1}},
 		"redirected":          {func(_ int, w http.ResponseWriter) { w.Header().Set("Location", "/there"); w.WriteHeader(307) }, 1, WebhookMetrics{Failed: 1}},
@@ -245,21 +245,21 @@ func TestOneThatHangs(t *testing.T) {
 				}
 				return nil, errors.New("nobody is there")
 			}
-			return System(attemptTime)(ctx, network, address, control)
+			return SystemDial(attemptTimeout)(ctx, network, address, control)
 		},
 	})
-	const all = 3 * workers
+	const all = 3 * webhookWorkers
 	begun := time.Now()
 	for range all {
 		s.Ended(with("one"), session.Logout)
 	}
 	s.Ended(with("two"), session.Logout)
 	r.await(t, 1)
-	if took := time.Since(begun); took > attemptTime/2 {
+	if took := time.Since(begun); took > attemptTimeout/2 {
 		t.Errorf("the other was called after %v", took)
 	}
-	if n := hanging.Load(); n > abreast {
-		t.Errorf("%d calls of one webhook are under way, want %d", n, abreast)
+	if n := hanging.Load(); n > maxCallsPerWebhook {
+		t.Errorf("%d calls of one webhook are under way, want %d", n, maxCallsPerWebhook)
 	}
 	close(release)
 	if m := settled(t, s, all+1); m != (WebhookMetrics{Sent: 1, Failed: all}) {
@@ -281,16 +281,16 @@ func TestBounded(t *testing.T) {
 			return nil, errors.New("nobody is there")
 		},
 	})
-	const all = queued + workers + 100
+	const all = maxQueuedCalls + webhookWorkers + 100
 	begun := time.Now()
 	for range all {
 		s.Ended(with("one"), session.Logout)
 	}
-	if took := time.Since(begun); took > attemptTime/2 {
+	if took := time.Since(begun); took > attemptTimeout/2 {
 		t.Errorf("%d sessions took %v to end", all, took)
 	}
 	m := s.Metrics()
-	if m.Dropped < 100 || m.Dropped > 100+workers {
+	if m.Dropped < 100 || m.Dropped > 100+webhookWorkers {
 		t.Errorf("%d of %d calls were dropped, want about 100", m.Dropped, all)
 	}
 	close(release)
@@ -325,7 +325,7 @@ func TestDeliver(t *testing.T) {
 			if address == "away:80" {
 				return nil, &net.OpError{Op: "dial", Err: errors.New("nobody is there")}
 			}
-			return System(attemptTime)(ctx, network, address, control)
+			return SystemDial(attemptTimeout)(ctx, network, address, control)
 		},
 		Resolve: func(raw json.RawMessage) json.RawMessage {
 			return bytes.ReplaceAll(raw, []byte("&{key}"), []byte("s3cret"))

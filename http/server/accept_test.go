@@ -36,13 +36,13 @@ func (b *busy) Accept() (net.Conn, error) {
 func TestRefusedConnectionsAreLogged(t *testing.T) {
 	var said bytes.Buffer
 	log := slog.New(slog.NewTextHandler(&said, nil))
-	none := &limitedListener{Listener: exhausted{}, conns: newConnections(1, true), log: log}
+	none := &limitedListener{Listener: exhausted{}, conns: newConnTracker(1, true), log: log}
 	for range 3 {
 		if _, err := none.Accept(); !errors.Is(err, syscall.EMFILE) {
 			t.Fatal(err)
 		}
 	}
-	one := &limitedListener{Listener: &busy{}, conns: newConnections(1, true), log: log}
+	one := &limitedListener{Listener: &busy{}, conns: newConnTracker(1, true), log: log}
 	for range 2 { // the second is refused, and then the listener is closed: nobody needs to know
 		_, _ = one.Accept()
 	}

@@ -8,49 +8,48 @@ import (
 	"sojourn/http/wire"
 )
 
-// Begins reports whether the request of ctx may begin something new: it may not
-// while so many requests are in flight that the places that are left are reserved
-// for those that go on with what was begun before. A handler asks once it knows
-// which of the two its request is, and before it does anything for it; who is told
-// no is to be answered 503 with Retry-After. Outside of a request it reports true.
-func Begins(ctx context.Context) bool {
+// AdmitNewWork implements admission control for requests that start new work, such as a login. It
+// returns false if the only free request slots are those in Limits.Reserved, and the handler must
+// then respond with 503 and Retry-After. Handlers should call it before doing any of the work. It
+// returns true if ctx does not belong to a request.
+func AdmitNewWork(ctx context.Context) bool {
 	c, ok := ctx.Value(requestKey{}).(*requestContext)
 	if !ok {
 		return true
 	}
-	f := c.door
-	if f.inFlight.Load() <= int64(f.cfg.Limits.InFlight-f.cfg.Limits.Reserved) {
+	mw := c.middleware
+	if mw.inFlight.Load() <= int64(mw.cfg.Limits.InFlight-mw.cfg.Limits.Reserved) {
 		return true
 	}
-	f.begins.Add(1)
+	mw.refusedNewWork.Add(1)
 	return false
 }
 
-// Metrics are a server's counters since its start, and a gauge.
+// Metrics holds a server's current load and its rejection counters since startup.
 type Metrics struct {
-	// InFlight is how many requests handlers work on now, those to essential
-	// mounts not counted.
+	// InFlight is the number of requests being handled, excluding requests to Essential mounts.
 	InFlight int64
-	// Refused counts requests, and streams, that found no place, RefusedBegins those that Begins
-	// said no to.
-	Refused, RefusedBegins int64
-	// Streams are the answers that last now.
+	// Refused counts the requests and streams rejected for lack of a free slot. RefusedNewWork
+	// counts the requests that AdmitNewWork rejected.
+	Refused, RefusedNewWork int64
+	// Streams is the number of open streaming responses.
 	Streams int64
 }
 
-// Metrics returns the current figures.
+// Metrics returns a snapshot of the server's metrics.
 func (s *Server) Metrics() Metrics {
 	return Metrics{
-		InFlight:      s.front.inFlight.Load(),
-		Refused:       s.front.refused.Load(),
-		RefusedBegins: s.front.begins.Load(),
-		Streams:       s.front.streams.Load(),
+		InFlight:       s.middleware.inFlight.Load(),
+		Refused:        s.middleware.refused.Load(),
+		RefusedNewWork: s.middleware.refusedNewWork.Load(),
+		Streams:        s.middleware.streams.Load(),
 	}
 }
 
-// comeAgain answers a browser's request for a stream of events that finds no place, and
-// reports whether it is one.
-func comeAgain(w http.ResponseWriter, r *http.Request, now time.Time) bool {
+// writeEventStreamRetry responds to a browser's EventSource request with an empty event stream and
+// a retry delay, because a 503 would make it give up. For any other request, it writes nothing and
+// returns false.
+func writeEventStreamRetry(w http.ResponseWriter, r *http.Request, now time.Time) bool {
 	if !wire.Listens(r.Method, r.Header) {
 		return false
 	}

@@ -15,7 +15,7 @@ func TestReservedPlaces(t *testing.T) {
 		c.Limits.InFlight, c.Limits.Reserved = 3, 1
 		c.Mounts = []server.Mount{
 			{Path: "/json/begin", Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-				if !server.Begins(r.Context()) {
+				if !server.AdmitNewWork(r.Context()) {
 					w.WriteHeader(http.StatusServiceUnavailable)
 					return
 				}
@@ -41,7 +41,7 @@ func TestReservedPlaces(t *testing.T) {
 	if resp, _ := answer(t, ask("/json/go-on")); resp.StatusCode != 200 {
 		t.Errorf("one that goes on: %d", resp.StatusCode)
 	}
-	if m := r.server.Metrics(); m.InFlight != 2 || m.RefusedBegins != 1 || m.Refused != 0 {
+	if m := r.server.Metrics(); m.InFlight != 2 || m.RefusedNewWork != 1 || m.Refused != 0 {
 		t.Errorf("%+v", m)
 	}
 	close(release)
@@ -50,7 +50,7 @@ func TestReservedPlaces(t *testing.T) {
 			t.Errorf("one that began: %d", resp.StatusCode)
 		}
 	}
-	if !server.Begins(t.Context()) {
+	if !server.AdmitNewWork(t.Context()) {
 		t.Error("outside of a request nothing is full")
 	}
 }

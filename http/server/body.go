@@ -7,50 +7,52 @@ import (
 	"time"
 )
 
-// body gives a request's bytes to its handler: no more than the limit
-// (*http.MaxBytesError), and no later than the time allowed (a timeout error,
-// os.ErrDeadlineExceeded). While it waits for the client its request is not
-// counted as in flight, so that slow senders take no places; how many wait is
-// bounded by the cap on connections.
-type body struct {
+// requestBody wraps a request body to enforce its size limit (*http.MaxBytesError) and its read
+// deadline (os.ErrDeadlineExceeded). A request does not count as in flight while it is blocked in
+// Read, so slow clients cannot exhaust the request slots. The connection limit bounds the number of
+// blocked requests.
+type requestBody struct {
 	io.ReadCloser
 	exchange *exchange
-	counted  *atomic.Int64 // nil when the request is not counted
-	// each: the time is for each read, not for all of them together.
-	each         bool
-	begun, ended bool
+	inFlight *atomic.Int64 // the server's in-flight counter; nil if this request is exempt
+	// deadlinePerRead applies Limits.BodyTime to each read instead of to the whole body.
+	deadlinePerRead bool
+	started, ended  bool
 }
 
-func (b *body) Read(p []byte) (int, error) {
-	if !b.ended && (b.each || !b.begun) {
-		b.begun = true
-		// net/http takes the deadline away when it has seen the body's end.
-		b.exchange.hurry()
+// Read reads from the body under the read deadline, and releases the request's in-flight slot while
+// it waits for the client.
+func (b *requestBody) Read(p []byte) (int, error) {
+	if !b.ended && (b.deadlinePerRead || !b.started) {
+		b.started = true
+		// The deadline needs no reset, because net/http clears it at the end of the body.
+		b.exchange.setBodyDeadline()
 	}
-	if b.counted != nil {
-		b.counted.Add(-1)
+	if b.inFlight != nil {
+		b.inFlight.Add(-1)
 	}
 	n, err := b.ReadCloser.Read(p)
-	if b.counted != nil {
-		b.counted.Add(1)
+	if b.inFlight != nil {
+		b.inFlight.Add(1)
 	}
-	b.ended = b.ended || err != nil // who was late is not waited for again
+	b.ended = b.ended || err != nil // after a timeout or EOF, the deadline is not extended again
 	return n, err
 }
 
-// hurry gives the client a body's time from now on to send what is to be read.
-func (e *exchange) hurry() {
-	allowed := e.ctx.door.cfg.Limits.BodyTime
-	_ = http.NewResponseController(e.ResponseWriter).SetReadDeadline(time.Now().Add(allowed))
+// setBodyDeadline sets the connection's read deadline to Limits.BodyTime from now.
+func (e *exchange) setBodyDeadline() {
+	timeout := e.ctx.middleware.cfg.Limits.BodyTime
+	_ = http.NewResponseController(e.ResponseWriter).SetReadDeadline(time.Now().Add(timeout))
 }
 
-// answers is called before an answer goes out: net/http first reads what its
-// handler has left of the body, and sets no limit to that.
-func (e *exchange) answers() {
-	if e.ctx.door.retiring.Load() {
+// beforeResponse must be called before the response header is written. It sets "Connection: close"
+// if the server is about to stop. It also sets a deadline for any unread request body, which
+// net/http would otherwise drain without a time limit.
+func (e *exchange) beforeResponse() {
+	if e.ctx.middleware.keepAlivesDisabled.Load() {
 		e.Header().Set("Connection", "close")
 	}
 	if e.hasBody && !e.body.ended {
-		e.hurry()
+		e.setBodyDeadline()
 	}
 }

@@ -11,63 +11,67 @@ import (
 	"time"
 )
 
-// keyPair is a certificate that follows its files.
-type keyPair struct {
+// certReloader provides the server's TLS certificate, and reloads it when the certificate or key
+// file changes.
+type certReloader struct {
 	files TLS
 	log   *slog.Logger
 	now   func() time.Time
 
-	mu      sync.Mutex
-	current *tls.Certificate
-	stamp   [2]stamp
-	looked  time.Time
+	mu        sync.Mutex
+	current   *tls.Certificate
+	versions  [2]fileVersion
+	checkedAt time.Time
 }
 
-// stamp tells one version of a file from another.
-type stamp struct {
-	size int64
-	time time.Time
+// fileVersion detects changes to a file by its size and modification time.
+type fileVersion struct {
+	size    int64
+	modTime time.Time
 }
 
-func newKeyPair(files TLS, log *slog.Logger, now func() time.Time) (*keyPair, error) {
-	p := &keyPair{files: files, log: log, now: now}
-	if err := p.load(); err != nil {
+func newCertReloader(files TLS, log *slog.Logger, now func() time.Time) (*certReloader, error) {
+	cr := &certReloader{files: files, log: log, now: now}
+	if err := cr.reloadIfChanged(); err != nil {
 		return nil, err
 	}
-	p.looked = now()
-	return p, nil
+	cr.checkedAt = now()
+	return cr, nil
 }
 
-func (p *keyPair) certificate(*tls.ClientHelloInfo) (*tls.Certificate, error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if now := p.now(); now.Sub(p.looked) >= ReloadInterval {
-		p.looked = now
-		if err := p.load(); err != nil {
-			p.log.Error("cannot load the new certificate, so the old one stays in use: check the certificate and key files", "err", err)
+// getCertificate implements tls.Config.GetCertificate. It checks the files for changes at most once
+// per ReloadInterval, and keeps the old certificate if the new one cannot be loaded.
+func (cr *certReloader) getCertificate(*tls.ClientHelloInfo) (*tls.Certificate, error) {
+	cr.mu.Lock()
+	defer cr.mu.Unlock()
+	if now := cr.now(); now.Sub(cr.checkedAt) >= ReloadInterval {
+		cr.checkedAt = now
+		if err := cr.reloadIfChanged(); err != nil {
+			cr.log.Error("cannot load the new certificate, so the old one stays in use: check the certificate and key files", "err", err)
 		}
 	}
-	return p.current, nil
+	return cr.current, nil
 }
 
-// load reads the files unless they are the ones in use.
-func (p *keyPair) load() error {
-	now, err := p.stamps()
+// reloadIfChanged loads the certificate and key if either file has changed since the last
+// successful load.
+func (cr *certReloader) reloadIfChanged() error {
+	versions, err := cr.statFiles()
 	if err != nil {
 		return fmt.Errorf("certificate: %w", err)
 	}
-	if now == p.stamp {
+	if versions == cr.versions {
 		return nil
 	}
-	pair, err := p.files.Load()
+	pair, err := cr.files.Load()
 	if err != nil {
 		return err
 	}
-	p.current, p.stamp = &pair, now
+	cr.current, cr.versions = &pair, versions
 	return nil
 }
 
-// Load reads the certificate and its key. They must fit together.
+// Load reads the certificate chain and private key, and returns an error if they do not match.
 func (t TLS) Load() (tls.Certificate, error) {
 	read := t.ReadFile
 	if read == nil {
@@ -88,14 +92,15 @@ func (t TLS) Load() (tls.Certificate, error) {
 	return pair, nil
 }
 
-func (p *keyPair) stamps() ([2]stamp, error) {
-	var out [2]stamp
-	for i, name := range [2]string{p.files.CertFile, p.files.KeyFile} {
+// statFiles returns the current versions of the certificate file and the key file.
+func (cr *certReloader) statFiles() ([2]fileVersion, error) {
+	var out [2]fileVersion
+	for i, name := range [2]string{cr.files.CertFile, cr.files.KeyFile} {
 		info, err := os.Stat(name)
 		if err != nil {
 			return out, err
 		}
-		out[i] = stamp{info.Size(), info.ModTime()}
+		out[i] = fileVersion{info.Size(), info.ModTime()}
 	}
 	return out, nil
 }

@@ -12,43 +12,41 @@ import (
 	"sojourn/internal/telemetry"
 )
 
-// ClientIP returns the function that says where a request comes from: the
-// peer, or what the nearest proxies of ours say in X-Forwarded-For or, where that
-// is absent, in Forwarded (RFC 7239). The header is read from the right, past the
-// proxies we know; what stands further left could have been written by anybody. A
-// hop that is not told, such as "unknown" or a name made up to hide it, leaves the
-// proxy that says so.
+// ClientIP returns a function that determines a request's client IP address. If the peer is one of
+// the trusted proxies, the function reads X-Forwarded-For, or Forwarded (RFC 7239) if that is
+// absent. It reads from right to left and stops at the first untrusted address, because entries
+// further left could be forged. If an entry is not an IP address, such as "unknown", the result is
+// the proxy that wrote it.
 //
-// A request may bring both headers, one of them by its client's hand. Of these
-// X-Forwarded-For counts, which nearly every proxy writes: one that writes Forwarded
-// alone has to take the other out.
+// X-Forwarded-For takes precedence because nearly every proxy sets it. A proxy that sets only
+// Forwarded must remove X-Forwarded-For, or clients can spoof their address.
 //
-// The log names each peer once that says where a request comes from and is not
-// believed: all clients of a proxy that nobody has listed have its address.
+// The function logs a warning once for each untrusted peer that sends either header, because all
+// clients of an unlisted proxy share its IP address.
 func ClientIP(proxies []string, log *slog.Logger) (func(*http.Request) string, error) {
-	ours, err := parseNetworks(proxies)
+	trusted, err := parseNetworks(proxies)
 	if err != nil {
 		return nil, err
 	}
-	var told telemetry.LogOnce
+	var warned telemetry.LogOnce
 	return func(r *http.Request) string {
 		peer, err := netip.ParseAddrPort(r.RemoteAddr)
 		if err != nil {
 			return r.RemoteAddr
 		}
 		client := peer.Addr().Unmap()
-		if !ours.have(client) {
-			if said := r.Header; (len(said["X-Forwarded-For"]) > 0 || len(said["Forwarded"]) > 0) && told.ShouldLog(client.String()) {
+		if !trusted.contains(client) {
+			if h := r.Header; (len(h["X-Forwarded-For"]) > 0 || len(h["Forwarded"]) > 0) && warned.ShouldLog(client.String()) {
 				log.WarnContext(r.Context(), "ignoring forwarded client IPs from an untrusted proxy, so all its clients share one IP address: add the proxy to http.proxies", "proxy", client)
 			}
 			return client.String()
 		}
-		for hop := range hops(r.Header) {
+		for hop := range forwardedHops(r.Header) {
 			next, ok := parseHop(hop)
 			if !ok {
 				break
 			}
-			if client = next; !ours.have(client) {
+			if client = next; !trusted.contains(client) {
 				break
 			}
 		}
@@ -56,39 +54,40 @@ func ClientIP(proxies []string, log *slog.Logger) (func(*http.Request) string, e
 	}, nil
 }
 
-// networks are addresses that belong together.
+// networks is a set of IP address ranges.
 type networks []netip.Prefix
 
-func parseNetworks(texts []string) (networks, error) {
-	all := make(networks, 0, len(texts))
-	for _, text := range texts {
-		prefix, err := netip.ParsePrefix(text)
+// parseNetworks parses a list of IP addresses and CIDR prefixes.
+func parseNetworks(entries []string) (networks, error) {
+	prefixes := make(networks, 0, len(entries))
+	for _, s := range entries {
+		prefix, err := netip.ParsePrefix(s)
 		if err != nil {
-			addr, addrErr := netip.ParseAddr(text)
+			addr, addrErr := netip.ParseAddr(s)
 			if addrErr != nil {
-				return nil, fmt.Errorf("proxy %q is neither an IP address nor a network", text)
+				return nil, fmt.Errorf("proxy %q is neither an IP address nor a network", s)
 			}
 			addr = addr.Unmap().WithZone("")
 			prefix = netip.PrefixFrom(addr, addr.BitLen())
 		}
-		all = append(all, prefix)
+		prefixes = append(prefixes, prefix)
 	}
-	return all, nil
+	return prefixes, nil
 }
 
-func (n networks) have(addr netip.Addr) bool {
-	addr = addr.WithZone("") // no network has one
+func (n networks) contains(addr netip.Addr) bool {
+	addr = addr.WithZone("") // a prefix never contains an address that has an IPv6 zone
 	return slices.ContainsFunc(n, func(p netip.Prefix) bool { return p.Contains(addr) })
 }
 
-// hops are what the headers of a request say of where it came by, the nearest
-// first.
-func hops(h http.Header) iter.Seq[string] {
+// forwardedHops iterates over the addresses in X-Forwarded-For, or in Forwarded if that is absent,
+// starting with the hop nearest to this server.
+func forwardedHops(h http.Header) iter.Seq[string] {
 	if values := h["X-Forwarded-For"]; strings.Trim(strings.Join(values, ""), ", \t") != "" {
-		return fromRight(values)
+		return listElementsReversed(values)
 	}
 	return func(yield func(string) bool) {
-		for element := range fromRight(h["Forwarded"]) {
+		for element := range listElementsReversed(h["Forwarded"]) {
 			if !yield(forwardedFor(element)) {
 				return
 			}
@@ -96,17 +95,17 @@ func hops(h http.Header) iter.Seq[string] {
 	}
 }
 
-// fromRight are the elements of a header's lists, the last one first. A comma in a
-// quoted text separates nothing. It is read from the right as well: an open
-// quotation mark that a client has sent does not reach what proxies add behind it.
-func fromRight(values []string) iter.Seq[string] {
+// listElementsReversed iterates over the comma-separated elements of a header from last to first,
+// ignoring commas in quoted strings. Quotes are also matched from the right, so that an unclosed
+// quote from a client cannot hide the entries that proxies append.
+func listElementsReversed(values []string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for _, line := range slices.Backward(values) {
 			for rest, more := line, true; more; {
-				at := lastOutside(rest, ',')
-				element := strings.Trim(rest[at+1:], " \t")
-				if more = at >= 0; more {
-					rest = rest[:at]
+				idx := lastUnquotedIndex(rest, ',')
+				element := strings.Trim(rest[idx+1:], " \t")
+				if more = idx >= 0; more {
+					rest = rest[:idx]
 				}
 				if element != "" && !yield(element) {
 					return
@@ -116,13 +115,14 @@ func fromRight(values []string) iter.Seq[string] {
 	}
 }
 
-// lastOutside finds the last separator that is in no quoted text, -1 for none.
-func lastOutside(text string, separator byte) int {
+// lastUnquotedIndex returns the index of the last separator in s that is outside a quoted string,
+// or -1 if there is none.
+func lastUnquotedIndex(s string, separator byte) int {
 	quoted := false
-	for i := len(text) - 1; i >= 0; i-- {
-		switch text[i] {
+	for i := len(s) - 1; i >= 0; i-- {
+		switch s[i] {
 		case '"':
-			before := strings.TrimRight(text[:i], `\`)
+			before := strings.TrimRight(s[:i], `\`)
 			if escaped := (i-len(before))%2 == 1; !quoted || !escaped {
 				quoted = !quoted
 			}
@@ -135,15 +135,15 @@ func lastOutside(text string, separator byte) int {
 	return -1
 }
 
-// forwardedFor is the "for" of an element such as for="[2001:db8::1]:4711";proto=https,
-// empty when it has none, or more than one.
+// forwardedFor returns the "for" value of a Forwarded element such as
+// for="[2001:db8::1]:4711";proto=https. It returns "" if the value is missing or repeated.
 func forwardedFor(element string) string {
 	var found string
 	for rest, more := element, true; more; {
-		at := lastOutside(rest, ';')
-		name, value, _ := strings.Cut(strings.Trim(rest[at+1:], " \t"), "=")
-		if more = at >= 0; more {
-			rest = rest[:at]
+		idx := lastUnquotedIndex(rest, ';')
+		name, value, _ := strings.Cut(strings.Trim(rest[idx+1:], " \t"), "=")
+		if more = idx >= 0; more {
+			rest = rest[:idx]
 		}
 		if !strings.EqualFold(name, "for") {
 			continue
@@ -156,17 +156,17 @@ func forwardedFor(element string) string {
 	return found
 }
 
-// parseHop reads an address as proxies write it: with or without a port, IPv6 with
-// or without brackets.
-func parseHop(text string) (netip.Addr, bool) {
-	host := text
-	if inner, ok := strings.CutPrefix(text, "["); ok {
+// parseHop parses an IP address from a forwarding header. The port, and the brackets around an IPv6
+// address, are optional.
+func parseHop(s string) (netip.Addr, bool) {
+	host := s
+	if inner, ok := strings.CutPrefix(s, "["); ok {
 		var port string
 		if host, port, ok = strings.Cut(inner, "]"); !ok || port != "" && port[0] != ':' {
 			return netip.Addr{}, false
 		}
-	} else if strings.Count(text, ":") == 1 {
-		host, _, _ = strings.Cut(text, ":")
+	} else if strings.Count(s, ":") == 1 {
+		host, _, _ = strings.Cut(s, ":")
 	}
 	addr, err := netip.ParseAddr(host)
 	return addr.Unmap(), err == nil

@@ -12,108 +12,104 @@ import (
 	"time"
 )
 
-// Config says what to serve and how.
+// Config configures a Server.
 type Config struct {
-	// Address to listen on, "host:port". Port 0 lets the kernel choose.
+	// Address is the "host:port" to listen on. Port 0 lets the kernel choose a port.
 	Address string
-	// Listener takes the place of Address. The server closes it, but not when
-	// Listen fails. May be nil.
+	// Listener, if not nil, is used instead of Address. The server closes it, unless Listen fails.
 	Listener net.Listener
-	// TLS, when set, makes the listener speak TLS 1.2 or newer and nothing
-	// else.
+	// TLS, if not nil, makes the server accept only HTTPS, with TLS 1.2 or newer.
 	TLS *TLS
-	// ContextPath is what all mounts lie below, such as "/am"; empty for none.
-	// Handlers see whole paths.
+	// ContextPath is the URL prefix of all mounts, such as "/am", or empty for none. Handlers
+	// receive the full path, including this prefix.
 	ContextPath string
-	// Mounts are the handlers. At least one is required.
+	// Mounts lists the handlers and their paths. At least one is required.
 	Mounts []Mount
-	// Routes are the names that handlers may give Route.
+	// Routes lists the route labels for request metrics that handlers may pass to SetRoute.
 	Routes []string
-	// Root answers for the address without any path, where people begin who know
-	// only the host. It may be nil.
+	// Root handles requests for "/" when ContextPath is set, for users who enter only the host
+	// name. It may be nil.
 	Root http.Handler
-	// HSTS is for how long browsers are to come to this host by TLS alone, which each
-	// answer says; zero says nothing.
+	// HSTS is the max-age of the Strict-Transport-Security response header. Zero omits the header.
 	HSTS time.Duration
-	// Limits that are zero take the values of DefaultLimits.
+	// Limits holds the server's resource limits. Zero fields use the values of DefaultLimits.
 	Limits Limits
-	// TrustTransactionID says whether a request's transaction id is taken from its
-	// X-ForgeRock-TransactionId header, when it has a sound one (AM's
-	// org.forgerock.http.TrustTransactionHeader). It is asked for such requests
-	// alone, before any limit counts them, and must not take long. Nil: never, for
-	// whoever can send a request can send the header.
+	// TrustTransactionID reports whether to use the ID in a request's X-ForgeRock-TransactionId
+	// header, like PingAM's org.forgerock.http.TrustTransactionHeader. It is called only for
+	// requests with a valid header, before admission control, so it must be fast. If it is nil, the
+	// header is ignored, because any client can set it.
 	TrustTransactionID func(context.Context) bool
-	// Log is told of panics and of trouble with connections. Required.
+	// Log receives handler panics and connection errors. It is required.
 	Log *slog.Logger
-	// AccessLog gets one record for each request. Nil keeps none.
+	// AccessLog receives one record per request. Nil disables the access log.
 	AccessLog *slog.Logger
 }
 
-// TLS names the files of a certificate chain and its key, in PEM. They are
-// read again when they change, within ReloadInterval, at the next handshake; a
-// pair that cannot be read is reported and the old one stays in use.
+// TLS names the PEM files of a certificate chain and its private key. Changed files are reloaded
+// during a handshake, at most once per ReloadInterval. If the new files cannot be loaded, the error
+// is logged and the old certificate stays in use.
 type TLS struct {
 	CertFile, KeyFile string
-	// ReadFile reads them; nil is os.ReadFile.
+	// ReadFile reads the certificate and key files. If it is nil, os.ReadFile is used.
 	ReadFile func(name string) ([]byte, error)
 }
 
-// Mount is a handler and what it serves.
+// Mount attaches a handler to a URL path.
 type Mount struct {
-	// Path is a prefix below the context path, "/json/" or "/". One without a
-	// trailing slash matches itself alone.
+	// Path is a URL prefix relative to the context path, such as "/json/" or "/". A path without a
+	// trailing slash must match exactly.
 	Path    string
 	Handler http.Handler
-	// Route is what its requests are counted as. Empty, its handler says that of each,
-	// by Route.
+	// Route is the route label for this mount in request metrics. If it is empty, the handler
+	// labels each request with SetRoute.
 	Route string
-	// Essential requests are served even when too many are in flight: what an
-	// orchestrator asks before it kills the process.
+	// Essential exempts the mount from the in-flight limit, so that health checks succeed under
+	// overload and an orchestrator does not kill the process.
 	Essential bool
-	// Relayed answers reach browsers by way of other hosts, for which none of ours
-	// speaks: they have no HSTS.
-	Relayed bool
-	// Streaming requests carry bodies of any size for any time, and so do their
-	// answers, as long as they go on: each read of a body has BodyTime, and each 64
-	// KiB of an answer WriteTime. Their handlers must guard them.
+	// OmitHSTS suppresses the Strict-Transport-Security header. Set it if proxies relay the
+	// responses to browsers under other host names, to which our HSTS policy must not apply.
+	OmitHSTS bool
+	// Streaming removes the limits on body size and total request time. Instead, each body read
+	// must finish within Limits.BodyTime, and each 64 KiB of the response within Limits.WriteTime.
+	// The handler must prevent abuse itself.
 	Streaming bool
 }
 
-// Limits bound what clients can make the server do.
+// Limits bounds the resources that clients can consume.
 type Limits struct {
-	// Header bounds a request's line and header fields, in bytes. net/http
-	// reads up to 4 KiB more before it refuses with 431.
+	// Header is the maximum size of the request line and headers, in bytes. net/http reads up to 4
+	// KiB more before it responds with 431.
 	Header int
-	// Body bounds a request's body, in bytes.
+	// Body is the maximum size of a request body, in bytes.
 	Body int64
-	// Connections that are open at a time.
+	// Connections is the maximum number of open connections.
 	Connections int
-	// InFlight requests that handlers work on at a time. Reserved of these
-	// places are for requests that go on with what was begun before: one that
-	// asks Begins is told no while only they are left. Smaller than InFlight.
+	// InFlight is the maximum number of requests handled concurrently. Reserved is how many of
+	// these slots are kept for existing sessions and logins in progress (see AdmitNewWork), and
+	// must be less than InFlight.
 	InFlight, Reserved int
-	// Streams are answers that last, which Stream makes of requests; a quarter of
-	// them, rounded down, is for those who are preferred.
+	// Streams is the maximum number of long-lived responses opened with Stream. A quarter of them,
+	// rounded down, is reserved for preferred callers.
 	Streams int
 
-	// HeaderTime is how long a request's header, or a TLS handshake, may take.
+	// HeaderTime is the timeout for reading the request headers, and for a TLS handshake.
 	HeaderTime time.Duration
-	// BodyTime is how long a request's body may take, from its first read. What its
-	// handler leaves of it may take as long again before the answer goes out.
+	// BodyTime is the timeout for reading a request body, measured from the first read. The same
+	// timeout applies again to draining any unread body before the response is sent.
 	BodyTime time.Duration
-	// RequestTime is what a handler has; its context ends then.
+	// RequestTime is the time after which a request's context expires.
 	RequestTime time.Duration
-	// WriteTime is how long header, body, handler and answer may take together
-	// before the connection is cut.
+	// WriteTime is the total time allowed for reading a request, handling it and writing the
+	// response. After that, the connection is closed.
 	WriteTime time.Duration
-	// IdleTime is how long a connection is kept for its next request.
+	// IdleTime is how long a keep-alive connection may wait for its next request.
 	IdleTime time.Duration
-	// DrainTime is how long requests in flight have when the server stops.
+	// DrainTime is how long in-flight requests may continue during graceful shutdown.
 	DrainTime time.Duration
 }
 
-// DefaultLimits is the one table of limits. An idle connection costs about
-// 20 KiB, so its largest number costs 200 MiB.
+// DefaultLimits returns the default resource limits. An idle connection uses about 20 KiB, so the
+// default connection limit corresponds to 200 MiB.
 func DefaultLimits() Limits {
 	return Limits{
 		Header:      16 << 10,
@@ -131,7 +127,7 @@ func DefaultLimits() Limits {
 	}
 }
 
-// ReloadInterval is how often at most certificate files are looked at.
+// ReloadInterval is the minimum time between checks for changed certificate files.
 const ReloadInterval = 5 * time.Second
 
 func (l Limits) withDefaults() Limits {
@@ -164,31 +160,31 @@ func (l Limits) validate() error {
 }
 
 func (c Config) validate() error {
-	faults := []error{c.Limits.validate()}
+	errs := []error{c.Limits.validate()}
 	if c.Log == nil {
-		faults = append(faults, errors.New("no logger"))
+		errs = append(errs, errors.New("no logger"))
 	}
 	if c.ContextPath != "" && (!strings.HasPrefix(c.ContextPath, "/") || strings.HasSuffix(c.ContextPath, "/")) {
-		faults = append(faults, fmt.Errorf("context path %q must start with a slash and not end with one", c.ContextPath))
+		errs = append(errs, fmt.Errorf("context path %q must start with a slash and not end with one", c.ContextPath))
 	}
 	if len(c.Mounts) == 0 {
-		faults = append(faults, errors.New("nothing is mounted"))
+		errs = append(errs, errors.New("nothing is mounted"))
 	}
 	for i, m := range c.Mounts {
 		if !strings.HasPrefix(m.Path, "/") {
-			faults = append(faults, fmt.Errorf("mount path %q must start with a slash", m.Path))
+			errs = append(errs, fmt.Errorf("mount path %q must start with a slash", m.Path))
 		}
 		if m.Handler == nil {
-			faults = append(faults, fmt.Errorf("mount %s has no handler", m.Path))
+			errs = append(errs, fmt.Errorf("mount %s has no handler", m.Path))
 		}
 		for _, other := range c.Mounts[:i] {
 			if other.Path == m.Path {
-				faults = append(faults, fmt.Errorf("mount %s is defined twice", m.Path))
+				errs = append(errs, fmt.Errorf("mount %s is defined twice", m.Path))
 			}
 		}
 	}
 	if c.TLS != nil && (c.TLS.CertFile == "" || c.TLS.KeyFile == "") {
-		faults = append(faults, errors.New("TLS needs a certificate file and a key file"))
+		errs = append(errs, errors.New("TLS needs a certificate file and a key file"))
 	}
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }

@@ -9,8 +9,8 @@ import (
 // Which connection goes is decided by when each became idle, not by when it was
 // opened; one that is at work never goes.
 func TestIdlestGoes(t *testing.T) {
-	all := newConnections(3, true)
-	open := func() *conn {
+	all := newConnTracker(3, true)
+	open := func() *trackedConn {
 		t.Helper()
 		here, there := net.Pipe()
 		t.Cleanup(func() { there.Close() })
@@ -19,24 +19,24 @@ func TestIdlestGoes(t *testing.T) {
 			t.Fatal("not admitted")
 		}
 		t.Cleanup(func() { c.Close() })
-		all.note(c, http.StateNew)
+		all.onStateChange(c, http.StateNew)
 		return c
 	}
 	first, second, third := open(), open(), open()
-	for _, c := range []*conn{first, second, third} {
-		all.note(c, http.StateActive)
+	for _, c := range []*trackedConn{first, second, third} {
+		all.onStateChange(c, http.StateActive)
 	}
 	if _, ok := all.admit(nil); ok {
 		t.Fatal("one more than the limit, and all are at work")
 	}
-	for _, c := range []*conn{second, third} {
-		all.note(c, http.StateIdle)
+	for _, c := range []*trackedConn{second, third} {
+		all.onStateChange(c, http.StateIdle)
 	}
-	all.note(second, http.StateActive)
-	all.note(second, http.StateIdle)
-	for i, victim := range []*conn{third, second} {
+	all.onStateChange(second, http.StateActive)
+	all.onStateChange(second, http.StateIdle)
+	for i, victim := range []*trackedConn{third, second} {
 		fresh := open()
-		all.note(fresh, http.StateActive)
+		all.onStateChange(fresh, http.StateActive)
 		if !victim.closed || first.closed || i == 0 && second.closed {
 			t.Fatalf("%d: first %t, second %t, third %t", i, first.closed, second.closed, third.closed)
 		}

@@ -16,140 +16,145 @@ import (
 	"sojourn/internal/redact"
 )
 
-// frontDoor is the one handler that net/http knows. It is what every request
-// passes before its own handler.
-type frontDoor struct {
-	cfg      Config
-	ids      *transactionIDs
-	inFlight atomic.Int64
-	refused  atomic.Int64
-	begins   atomic.Int64 // that were told no
-	streams  atomic.Int64
-	retiring atomic.Bool // answers end their connections
-	// multiplexed are requests of HTTP/2 that have come and are not answered: as many as
-	// there could be of HTTP/1.1.
-	multiplexed atomic.Int64
-	routes      *routes
-	hsts        []string // the header's value, nil for none
-	// stopping ends when the server begins to stop.
+// middleware is the server's root http.Handler. It applies routing, admission control, limits,
+// panic recovery, metrics and access logging around the mounted handlers.
+type middleware struct {
+	cfg                Config
+	ids                *transactionIDGenerator
+	inFlight           atomic.Int64
+	refused            atomic.Int64
+	refusedNewWork     atomic.Int64 // number of requests that AdmitNewWork rejected
+	streams            atomic.Int64
+	keepAlivesDisabled atomic.Bool // when set, every response closes its connection
+	// http2Requests counts the open HTTP/2 requests. It is capped at Limits.Connections, the most
+	// requests that HTTP/1.1 clients could have open.
+	http2Requests atomic.Int64
+	routes        *routeTable
+	hsts          []string // value of the Strict-Transport-Security header, or nil to omit it
+	// stopping is canceled when the server begins to shut down.
 	stopping context.Context
 	stop     context.CancelFunc
 }
 
-func newFrontDoor(cfg Config) (*frontDoor, error) {
-	ids, err := newTransactionIDs()
+func newMiddleware(cfg Config) (*middleware, error) {
+	ids, err := newTransactionIDGenerator()
 	if err != nil {
 		return nil, err
 	}
-	f := &frontDoor{cfg: cfg, ids: ids, routes: newRoutes(cfg)}
+	mw := &middleware{cfg: cfg, ids: ids, routes: newRouteTable(cfg)}
 	if cfg.HSTS > 0 {
-		f.hsts = []string{"max-age=" + strconv.FormatInt(int64(cfg.HSTS/time.Second), 10)}
+		mw.hsts = []string{"max-age=" + strconv.FormatInt(int64(cfg.HSTS/time.Second), 10)}
 	}
-	f.stopping, f.stop = context.WithCancel(context.Background())
-	return f, nil
+	mw.stopping, mw.stop = context.WithCancel(context.Background())
+	return mw, nil
 }
 
-// exchange is one request and its answer. It lives as long as the request's
-// context may be held, so it is never reused.
+// exchange holds the state of one request and wraps its http.ResponseWriter. It is never pooled,
+// because a handler may retain the request context that it contains.
 type exchange struct {
 	http.ResponseWriter
-	ctx     requestContext
-	body    body
-	started time.Time
-	status  int
-	written int64
-	counted bool   // among the requests in flight
-	release func() // of a stream
-	hasBody bool
-	// route is what the request is counted as; nil, it is not.
-	route *route
+	ctx           requestContext
+	body          requestBody
+	started       time.Time
+	status        int
+	written       int64
+	counted       bool   // true while the request holds an in-flight slot
+	releaseStream func() // frees the stream slot; nil unless Stream was called
+	hasBody       bool
+	// route receives this request's metrics. It is nil for requests that are not measured, such as
+	// streams.
+	route *routeMetrics
 }
 
-func (f *frontDoor) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	e := &exchange{ResponseWriter: w, started: time.Now(), hasBody: r.ContentLength != 0, route: &f.routes.other}
-	e.ctx.Context, e.ctx.door, e.ctx.exchange, e.ctx.txid = r.Context(), f, e, f.ids.of(r, f.cfg.TrustTransactionID)
-	defer f.finish(e, r)
+// ServeHTTP finds the mount for a request, applies admission control and the size and time limits,
+// and calls the mount's handler.
+func (mw *middleware) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	e := &exchange{ResponseWriter: w, started: time.Now(), hasBody: r.ContentLength != 0, route: &mw.routes.other}
+	e.ctx.Context, e.ctx.middleware, e.ctx.exchange, e.ctx.txid = r.Context(), mw, e, mw.ids.forRequest(r, mw.cfg.TrustTransactionID)
+	defer mw.finishRequest(e, r)
 	if r.ProtoMajor > 1 {
-		defer f.multiplexed.Add(-1)
-		if f.multiplexed.Add(1) > int64(f.cfg.Limits.Connections) {
-			f.refused.Add(1)
+		defer mw.http2Requests.Add(-1)
+		if mw.http2Requests.Add(1) > int64(mw.cfg.Limits.Connections) {
+			mw.refused.Add(1)
 			e.Header().Set("Retry-After", "1")
-			refuse(e, http.StatusServiceUnavailable, "Too many requests in flight: try again later")
+			writeError(e, http.StatusServiceUnavailable, "Too many requests in flight: try again later")
 			return
 		}
 	}
 
-	mount := f.find(r.URL.Path)
-	if f.hsts != nil && (mount == nil || !mount.Relayed) {
-		w.Header()["Strict-Transport-Security"] = f.hsts
+	mount := mw.findMount(r.URL.Path)
+	if mw.hsts != nil && (mount == nil || !mount.OmitHSTS) {
+		w.Header()["Strict-Transport-Security"] = mw.hsts
 	}
 	if mount == nil {
-		refuse(e, http.StatusNotFound, "Resource '"+r.URL.Path+"' not found")
+		writeError(e, http.StatusNotFound, "Resource '"+r.URL.Path+"' not found")
 		return
 	}
-	e.route = f.routes.of(mount)
+	e.route = mw.routes.forMount(mount)
 	if !mount.Essential {
-		if f.inFlight.Add(1) > int64(f.cfg.Limits.InFlight) {
-			f.inFlight.Add(-1)
-			f.refused.Add(1)
-			if comeAgain(e, r, e.started) {
+		if mw.inFlight.Add(1) > int64(mw.cfg.Limits.InFlight) {
+			mw.inFlight.Add(-1)
+			mw.refused.Add(1)
+			if writeEventStreamRetry(e, r, e.started) {
 				return
 			}
 			e.Header().Set("Retry-After", "1")
-			refuse(e, http.StatusServiceUnavailable, "Too many requests in flight: try again later")
+			writeError(e, http.StatusServiceUnavailable, "Too many requests in flight: try again later")
 			return
 		}
 		e.counted = true
 	}
-	defer e.finished()
+	defer e.releaseSlots()
 	if mount.Streaming {
-		f.lift(e)
-		e.ResponseWriter = pieces{w, f.cfg.Limits.WriteTime}
-		defer allow(w, f.cfg.Limits.WriteTime) // the end of the answer
+		mw.clearDeadlines(e)
+		e.ResponseWriter = deadlineWriter{w, mw.cfg.Limits.WriteTime}
+		defer extendWriteDeadline(w, mw.cfg.Limits.WriteTime) // give the final flush of the response a fresh deadline
 	} else {
-		if r.ContentLength > f.cfg.Limits.Body {
+		if r.ContentLength > mw.cfg.Limits.Body {
 			e.Header().Set("Connection", "close")
-			refuse(e, http.StatusRequestEntityTooLarge, "The request body is larger than "+strconv.FormatInt(f.cfg.Limits.Body, 10)+" bytes")
+			writeError(e, http.StatusRequestEntityTooLarge, "The request body is larger than "+strconv.FormatInt(mw.cfg.Limits.Body, 10)+" bytes")
 			return
 		}
-		e.ctx.deadline = e.started.Add(f.cfg.Limits.RequestTime)
+		e.ctx.deadline = e.started.Add(mw.cfg.Limits.RequestTime)
 	}
-	defer e.ctx.end()
-	mount.Handler.ServeHTTP(e, f.inner(e, r, mount)) //nolint:contextcheck // e.ctx wraps the context of r
+	defer e.ctx.release()
+	mount.Handler.ServeHTTP(e, mw.wrapRequest(e, r, mount)) //nolint:contextcheck // e.ctx wraps the context of r
 }
 
-// inner is the request as its handler sees it: with a context and a body of
-// ours.
-func (f *frontDoor) inner(e *exchange, r *http.Request, mount *Mount) *http.Request {
-	inner := r.WithContext(&e.ctx)
+// wrapRequest returns the request to pass to the mount's handler, with the exchange's context and a
+// body that enforces the size and time limits.
+func (mw *middleware) wrapRequest(e *exchange, r *http.Request, mount *Mount) *http.Request {
+	wrapped := r.WithContext(&e.ctx)
 	if r.ContentLength == 0 {
-		return inner
+		return wrapped
 	}
-	e.body = body{ReadCloser: r.Body, exchange: e, each: mount.Streaming}
+	e.body = requestBody{ReadCloser: r.Body, exchange: e, deadlinePerRead: mount.Streaming}
 	if !mount.Streaming {
-		e.body.ReadCloser = http.MaxBytesReader(e.ResponseWriter, r.Body, f.cfg.Limits.Body)
+		e.body.ReadCloser = http.MaxBytesReader(e.ResponseWriter, r.Body, mw.cfg.Limits.Body)
 	}
 	if !mount.Essential {
-		e.body.counted = &f.inFlight
+		e.body.inFlight = &mw.inFlight
 	}
-	inner.Body = &e.body
-	return inner
+	wrapped.Body = &e.body
+	return wrapped
 }
 
-func (f *frontDoor) find(path string) *Mount {
-	below, ok := strings.CutPrefix(path, f.cfg.ContextPath)
+// findMount returns the mount with the longest path that matches the URL path, or nil if none
+// matches.
+func (mw *middleware) findMount(path string) *Mount {
+	relPath, ok := strings.CutPrefix(path, mw.cfg.ContextPath)
 	switch {
-	case path == "/" && f.cfg.ContextPath != "" && f.cfg.Root != nil:
-		return &Mount{Path: path, Handler: f.cfg.Root}
+	case path == "/" && mw.cfg.ContextPath != "" && mw.cfg.Root != nil:
+		return &Mount{Path: path, Handler: mw.cfg.Root}
 	case !ok:
 		return nil
-	case below == "":
-		below = "/"
+	case relPath == "":
+		relPath = "/"
 	}
 	var best *Mount
-	for i := range f.cfg.Mounts {
-		m := &f.cfg.Mounts[i]
-		if below != m.Path && (!strings.HasSuffix(m.Path, "/") || !strings.HasPrefix(below, m.Path)) {
+	for i := range mw.cfg.Mounts {
+		m := &mw.cfg.Mounts[i]
+		if relPath != m.Path && (!strings.HasSuffix(m.Path, "/") || !strings.HasPrefix(relPath, m.Path)) {
 			continue
 		}
 		if best == nil || len(m.Path) > len(best.Path) {
@@ -159,39 +164,40 @@ func (f *frontDoor) find(path string) *Mount {
 	return best
 }
 
-// finish is deferred around a request: it answers a panic and writes the
-// access log.
-func (f *frontDoor) finish(e *exchange, r *http.Request) {
-	trouble := recover()
-	if trouble != nil && trouble != http.ErrAbortHandler { //nolint:errorlint // net/http compares it so
-		f.cfg.Log.LogAttrs(r.Context(), slog.LevelError, "a handler panicked",
+// finishRequest must be deferred for each request. It recovers from a handler panic, records the
+// request's metrics and writes the access log.
+func (mw *middleware) finishRequest(e *exchange, r *http.Request) {
+	panicValue := recover()
+	if panicValue != nil && panicValue != http.ErrAbortHandler { //nolint:errorlint // net/http also compares this value with ==
+		mw.cfg.Log.LogAttrs(r.Context(), slog.LevelError, "a handler panicked",
 			slog.String("txid", e.ctx.txid), slog.String("method", r.Method), slog.String("path", RedactPath(r.URL.Path)),
-			slog.Any("err", trouble), slog.String("stack", string(debug.Stack())))
+			slog.Any("err", panicValue), slog.String("stack", string(debug.Stack())))
 		if e.status == 0 {
-			refuse(e, http.StatusInternalServerError, "Internal Server Error")
-			trouble = nil
+			writeError(e, http.StatusInternalServerError, "Internal Server Error")
+			panicValue = nil
 		}
 	}
 	if e.status == 0 {
-		e.answers()
+		e.beforeResponse()
 	}
 	if e.route != nil {
-		e.route.count(e.status, time.Since(e.started))
+		e.route.observe(e.status, time.Since(e.started))
 	}
-	if f.cfg.AccessLog != nil {
-		f.record(e, r)
+	if mw.cfg.AccessLog != nil {
+		mw.logAccess(e, r)
 	}
-	if trouble != nil {
-		// Half an answer is out: only cutting the connection tells the client.
+	if panicValue != nil {
+		// The response cannot be completed, so abort the connection to signal the failure to the
+		// client.
 		panic(http.ErrAbortHandler)
 	}
 }
 
-// record writes one line about a request: never its query, body, header fields
-// or what looks like a token in its path.
-func (f *frontDoor) record(e *exchange, r *http.Request) {
+// logAccess writes the access log record for a request. It never logs the query, body or headers,
+// and redacts possible tokens in the path.
+func (mw *middleware) logAccess(e *exchange, r *http.Request) {
 	peer, _, _ := net.SplitHostPort(r.RemoteAddr)
-	f.cfg.AccessLog.LogAttrs(r.Context(), slog.LevelInfo, "request",
+	mw.cfg.AccessLog.LogAttrs(r.Context(), slog.LevelInfo, "request",
 		slog.String("txid", e.ctx.txid),
 		slog.String("method", r.Method),
 		slog.String("path", RedactPath(r.URL.Path)),
@@ -201,30 +207,31 @@ func (f *frontDoor) record(e *exchange, r *http.Request) {
 		slog.String("peer", peer))
 }
 
-// longestName is the longest path segment that the access log shows: longer
-// than a UUID, shorter than any token.
-const longestName = 64
+// maxLoggedSegmentLen is the length of the longest path segment that is logged unredacted. It is
+// longer than a UUID and shorter than any token.
+const maxLoggedSegmentLen = 64
 
-// RedactPath is a path as it may be written down: without what looks like a token.
+// RedactPath returns path in a form that is safe to log, by masking segments that are long enough
+// to be tokens.
 func RedactPath(path string) string {
-	if len(path) <= longestName {
+	if len(path) <= maxLoggedSegmentLen {
 		return path
 	}
 	parts := strings.Split(path, "/")
 	for i, part := range parts {
-		if len(part) > longestName {
+		if len(part) > maxLoggedSegmentLen {
 			parts[i] = redact.Mark
 		}
 	}
 	return strings.Join(parts, "/")
 }
 
-// WriteHeader notes the status. An answer that says the server failed carries
-// the transaction id that the log has.
+// WriteHeader records the status and writes the response header. It adds the transaction ID to 5xx
+// responses, so that they can be matched with the log.
 func (e *exchange) WriteHeader(status int) {
 	if e.status == 0 && status >= http.StatusOK {
 		e.status = status
-		e.answers()
+		e.beforeResponse()
 	}
 	if status >= http.StatusInternalServerError {
 		e.Header().Set(transactionHeader, e.ctx.txid)
@@ -232,32 +239,33 @@ func (e *exchange) WriteHeader(status int) {
 	e.ResponseWriter.WriteHeader(status)
 }
 
+// Write writes to the response body and counts the bytes for the access log.
 func (e *exchange) Write(p []byte) (int, error) {
 	if e.status == 0 {
 		e.status = http.StatusOK
-		e.answers()
+		e.beforeResponse()
 	}
 	n, err := e.ResponseWriter.Write(p)
 	e.written += int64(n)
 	return n, err
 }
 
-// Unwrap serves http.ResponseController.
+// Unwrap returns the underlying writer, for use by http.ResponseController.
 func (e *exchange) Unwrap() http.ResponseWriter { return e.ResponseWriter }
 
-// refuse answers in the shape of AM's errors.
-func refuse(w http.ResponseWriter, status int, message string) {
+// writeError writes a JSON error response in PingAM's format.
+func writeError(w http.ResponseWriter, status int, message string) {
 	h := w.Header()
 	h.Set("Content-Type", "application/json")
 	h.Set("Cache-Control", "no-store")
 	h.Set("X-Content-Type-Options", "nosniff")
 	w.WriteHeader(status)
-	_, _ = w.Write(refusalBody(status, message)) //nolint:gosec // escaped JSON, and nosniff says that it is
+	_, _ = w.Write(errorBody(status, message)) //nolint:gosec // no XSS: the body is escaped JSON and is sent with nosniff
 }
 
-// refusalBody is AM's error object. What a stranger has asked for stands in it, so unlike the
-// API's it is escaped for HTML.
-func refusalBody(status int, message string) []byte {
+// errorBody returns PingAM's JSON error object. Unlike the API's errors, it is HTML-escaped,
+// because message can contain the request path.
+func errorBody(status int, message string) []byte {
 	raw, err := json.Marshal(struct {
 		Code    int    `json:"code"`
 		Reason  string `json:"reason"`

@@ -26,12 +26,12 @@ func TestCertificateFollowsItsFiles(t *testing.T) {
 	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	var log bytes.Buffer
 	install(one, now)
-	p, err := newKeyPair(files, slog.New(slog.NewTextHandler(&log, nil)), func() time.Time { return now })
+	p, err := newCertReloader(files, slog.New(slog.NewTextHandler(&log, nil)), func() time.Time { return now })
 	if err != nil {
 		t.Fatal(err)
 	}
 	name := func() string {
-		c, err := p.certificate(nil)
+		c, err := p.getCertificate(nil)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -14,18 +14,17 @@ import (
 
 type requestKey struct{}
 
-// requestContext is a request's context: with its transaction id, and with a
-// deadline whose timer is only started when somebody waits for it. Most
-// requests are answered before anybody does.
+// requestContext is a request's context, with its transaction ID and deadline. The deadline's timer
+// is started lazily, because most requests finish without ever using it.
 type requestContext struct {
-	context.Context // net/http's; it ends when the client leaves
-	door            *frontDoor
+	context.Context // the context from net/http, canceled when the client disconnects
+	middleware      *middleware
 	exchange        *exchange
 	txid            string
-	deadline        time.Time // zero is none
+	deadline        time.Time // zero means no deadline
 
 	once   sync.Once
-	timed  context.Context // set by once
+	timed  context.Context // the context with the deadline, created lazily under once
 	cancel context.CancelFunc
 }
 
@@ -44,6 +43,7 @@ func (c *requestContext) Done() <-chan struct{} { return c.withTimer().Done() }
 
 func (c *requestContext) Err() error { return c.withTimer().Err() }
 
+// withTimer returns the context that enforces the deadline, and starts its timer on first use.
 func (c *requestContext) withTimer() context.Context {
 	c.once.Do(func() {
 		c.timed, c.cancel = c.Context, func() {}
@@ -54,25 +54,25 @@ func (c *requestContext) withTimer() context.Context {
 	return c.timed
 }
 
-// end releases the timer, if there is one. A context that never had one ends
-// with net/http's, as soon as its handler has returned.
-func (c *requestContext) end() {
+// release stops the deadline timer, if it was started. Otherwise, the context is canceled by
+// net/http when the handler returns.
+func (c *requestContext) release() {
 	c.once.Do(func() { c.timed, c.cancel = c.Context, func() {} })
 	c.cancel()
 }
 
-// transactionHeader carries a transaction id, as AM names it; transactionKey is the
-// name under which net/http has it.
+// transactionHeader is PingAM's header for transaction IDs. transactionHeaderKey is its canonical
+// form, for direct lookups in an http.Header.
 const (
-	transactionHeader = "X-ForgeRock-TransactionId"
-	transactionKey    = "X-Forgerock-Transactionid"
+	transactionHeader    = "X-ForgeRock-TransactionId"
+	transactionHeaderKey = "X-Forgerock-Transactionid"
 )
 
-// maxTransactionID bounds an id that a client may give, in bytes.
-const maxTransactionID = 128
+// maxTransactionIDBytes limits the length of a transaction ID that a client supplies.
+const maxTransactionIDBytes = 128
 
-// TransactionID is the id of the request that ctx belongs to, empty outside
-// one. It ties log records of one request together and is no secret.
+// TransactionID returns the ID of the request that ctx belongs to, or "" outside a request. The ID
+// correlates log records and is not secret.
 func TransactionID(ctx context.Context) string {
 	c, ok := ctx.Value(requestKey{}).(*requestContext)
 	if !ok {
@@ -81,32 +81,34 @@ func TransactionID(ctx context.Context) string {
 	return c.txid
 }
 
-// transactionIDs makes ids: unique across processes by a random prefix, within
-// one by a number.
-type transactionIDs struct {
+// transactionIDGenerator creates unique transaction IDs from a random per-process prefix and a
+// counter.
+type transactionIDGenerator struct {
 	prefix string
 	last   atomic.Uint64
 }
 
-func newTransactionIDs() (*transactionIDs, error) {
+func newTransactionIDGenerator() (*transactionIDGenerator, error) {
 	var random [8]byte
 	if _, err := rand.Read(random[:]); err != nil {
 		return nil, fmt.Errorf("transaction ids: %w", err)
 	}
-	return &transactionIDs{prefix: hex.EncodeToString(random[:]) + "-"}, nil
+	return &transactionIDGenerator{prefix: hex.EncodeToString(random[:]) + "-"}, nil
 }
 
-func (t *transactionIDs) of(r *http.Request, trust func(context.Context) bool) string {
-	if given := r.Header[transactionKey]; trust != nil && len(given) > 0 && sound(given[0]) && trust(r.Context()) {
-		return given[0]
+// forRequest returns the transaction ID from the request's header if it is valid and trust allows
+// it, and otherwise a new ID.
+func (g *transactionIDGenerator) forRequest(r *http.Request, trust func(context.Context) bool) string {
+	if values := r.Header[transactionHeaderKey]; trust != nil && len(values) > 0 && isValidTransactionID(values[0]) && trust(r.Context()) {
+		return values[0]
 	}
-	return t.prefix + strconv.FormatUint(t.last.Add(1), 10)
+	return g.prefix + strconv.FormatUint(g.last.Add(1), 10)
 }
 
-// sound reports whether an id may stand in a log: printable ASCII without
-// spaces, of bounded length.
-func sound(id string) bool {
-	if id == "" || len(id) > maxTransactionID {
+// isValidTransactionID reports whether id is safe to log: non-empty printable ASCII without spaces,
+// and at most maxTransactionIDBytes long.
+func isValidTransactionID(id string) bool {
+	if id == "" || len(id) > maxTransactionIDBytes {
 		return false
 	}
 	for i := range len(id) {

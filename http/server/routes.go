@@ -11,86 +11,88 @@ import (
 	"sojourn/internal/telemetry"
 )
 
-// otherRoute is what requests are counted as of which nobody says more.
+// otherRoute is the metrics label for requests that have no specific route.
 const otherRoute = "other"
 
-// routes count requests. Which there are is decided at the start, so that no request can
-// make one more.
-type routes struct {
-	named map[string]*route
-	other route
+// routeTable holds the request metrics for each route label. The labels are fixed at startup, so
+// that requests cannot increase metric cardinality.
+type routeTable struct {
+	named map[string]*routeMetrics
+	other routeMetrics
 }
 
-// route counts by the first digit of the status, from 2 to 5.
-type route struct {
-	fixed  bool // by its mount
+// routeMetrics holds the latency histograms of one route, one for each status class from 2xx to
+// 5xx.
+type routeMetrics struct {
+	fixed  bool // the label comes from Mount.Route, so SetRoute cannot override it
 	counts [4]telemetry.Histogram
 }
 
-func newRoutes(cfg Config) *routes {
-	all := &routes{named: map[string]*route{}}
+// newRouteTable creates empty metrics for each label in cfg.Routes and in the mounts.
+func newRouteTable(cfg Config) *routeTable {
+	table := &routeTable{named: map[string]*routeMetrics{}}
 	for _, name := range cfg.Routes {
-		all.named[name] = &route{}
+		table.named[name] = &routeMetrics{}
 	}
 	for _, m := range cfg.Mounts {
 		if m.Route != "" {
-			all.named[m.Route] = &route{fixed: true}
+			table.named[m.Route] = &routeMetrics{fixed: true}
 		}
 	}
-	return all
+	return table
 }
 
-// of is what a request to a mount is counted as until its handler says more. One that
-// lasts as long as its client likes says nothing of this member and is not counted.
-func (a *routes) of(m *Mount) *route {
+// forMount returns the initial route metrics for a request to m. It returns nil for streaming
+// mounts, whose request durations depend on the client rather than on the server.
+func (table *routeTable) forMount(m *Mount) *routeMetrics {
 	if m.Streaming {
 		return nil
 	}
-	if named := a.named[m.Route]; named != nil {
+	if named := table.named[m.Route]; named != nil {
 		return named
 	}
-	return &a.other
+	return &table.other
 }
 
-func (r *route) count(status int, took time.Duration) {
+func (r *routeMetrics) observe(status int, duration time.Duration) {
 	class := min(max(cmp.Or(status, http.StatusOK)/100, 2), 5)
-	r.counts[class-2].Observe(took)
+	r.counts[class-2].Observe(duration)
 }
 
-// Route says what the request of ctx is counted as: one of Config.Routes. Where the
-// request's mount has a Route, that one holds.
-func Route(ctx context.Context, name string) {
+// SetRoute sets the route label under which the request of ctx is counted in metrics. It has no
+// effect if name is not a configured label or the request's mount has a fixed Route.
+func SetRoute(ctx context.Context, name string) {
 	c, ok := ctx.Value(requestKey{}).(*requestContext)
 	if !ok || c.exchange.route == nil || c.exchange.route.fixed {
 		return
 	}
-	if named := c.door.routes.named[name]; named != nil {
+	if named := c.middleware.routes.named[name]; named != nil {
 		c.exchange.route = named
 	}
 }
 
-// Requests are those of one route that were answered, by the first digit of the status:
-// 2xx, 3xx, 4xx and 5xx.
-type Requests struct {
+// RouteStats holds the latency histograms of one route's completed requests, by status class: 2xx,
+// 3xx, 4xx and 5xx.
+type RouteStats struct {
 	Route   string
 	ByClass [4]telemetry.Snapshot
 }
 
-// Requests returns the counts of all routes, in the order of their names. Answers that
-// last, such as streams, are not among them.
-func (s *Server) Requests() []Requests {
-	a := s.front.routes
-	all := make([]Requests, 0, len(a.named)+1)
-	for _, name := range slices.Sorted(maps.Keys(a.named)) {
-		all = append(all, a.named[name].requests(name))
+// RouteStats returns the request metrics of all routes, sorted by name and followed by the route
+// "other". Streaming responses are not included.
+func (s *Server) RouteStats() []RouteStats {
+	table := s.middleware.routes
+	stats := make([]RouteStats, 0, len(table.named)+1)
+	for _, name := range slices.Sorted(maps.Keys(table.named)) {
+		stats = append(stats, table.named[name].snapshot(name))
 	}
-	return append(all, a.other.requests(otherRoute))
+	return append(stats, table.other.snapshot(otherRoute))
 }
 
-func (r *route) requests(name string) Requests {
-	all := Requests{Route: name}
+func (r *routeMetrics) snapshot(name string) RouteStats {
+	stats := RouteStats{Route: name}
 	for i := range r.counts {
-		all.ByClass[i] = r.counts[i].Snapshot()
+		stats.ByClass[i] = r.counts[i].Snapshot()
 	}
-	return all
+	return stats
 }

@@ -16,7 +16,7 @@ func TestRoutes(t *testing.T) {
 		c.Routes = []string{"sessions", "users"}
 		handler := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			_, name, _ := strings.Cut(r.URL.Path[1:], "/x/")
-			server.Route(r.Context(), name)
+			server.SetRoute(r.Context(), name)
 			switch name {
 			case "sessions":
 				w.WriteHeader(http.StatusUnauthorized)
@@ -37,7 +37,7 @@ func TestRoutes(t *testing.T) {
 	send(t, c, "GET /elsewhere HTTP/1.1\r\nHost: a\r\n\r\n")
 	answer(t, in)
 	got := map[string][4]uint64{}
-	for _, one := range r.server.Requests() {
+	for _, one := range r.server.RouteStats() {
 		var counts [4]uint64
 		for i := range one.ByClass {
 			counts[i] = one.ByClass[i].Count()

@@ -11,41 +11,41 @@ import (
 	"time"
 )
 
-// ErrServerClosed is the cause with which the contexts of requests end that
-// are still in flight when the drain time is over.
+// ErrServerClosed is the cancellation cause for requests that are still in flight when
+// Limits.DrainTime expires, and for streams as soon as shutdown begins.
 var ErrServerClosed = errors.New("server closed")
 
-// Server is a listener that is open, and what it will serve.
+// Server is an HTTP server with an open listener. Create it with Listen, and start it with Run.
 type Server struct {
-	cfg      Config
-	listener net.Listener
-	conns    *connections
-	front    *frontDoor
-	http     *http.Server
-	cancel   context.CancelCauseFunc
+	cfg        Config
+	listener   net.Listener
+	conns      *connTracker
+	middleware *middleware
+	http       *http.Server
+	cancel     context.CancelCauseFunc
 }
 
 // Mounts returns the paths that the server serves, with their handlers.
 func (s *Server) Mounts() []Mount { return s.cfg.Mounts }
 
-// Listen opens the listener of a configuration. Connections wait in the
-// kernel's queue until Run.
+// Listen validates cfg and opens the listener. Connections wait in the kernel's accept queue until
+// Run is called.
 func Listen(cfg Config) (*Server, error) {
 	if err := cfg.validate(); err != nil {
 		return nil, fmt.Errorf("server: %w", err)
 	}
 	cfg.Limits = cfg.Limits.withDefaults()
-	front, err := newFrontDoor(cfg)
+	mw, err := newMiddleware(cfg)
 	if err != nil {
 		return nil, fmt.Errorf("server: %w", err)
 	}
 	var tlsConfig *tls.Config
 	if cfg.TLS != nil {
-		pair, err := newKeyPair(*cfg.TLS, cfg.Log, time.Now)
+		reloader, err := newCertReloader(*cfg.TLS, cfg.Log, time.Now)
 		if err != nil {
 			return nil, fmt.Errorf("server: %w", err)
 		}
-		tlsConfig = &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: pair.certificate}
+		tlsConfig = &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: reloader.getCertificate}
 	}
 	listener := cfg.Listener
 	if listener == nil {
@@ -55,77 +55,76 @@ func Listen(cfg Config) (*Server, error) {
 		}
 	}
 	base, cancel := context.WithCancelCause(context.Background())
-	conns := newConnections(cfg.Limits.Connections, cfg.TLS == nil)
+	conns := newConnTracker(cfg.Limits.Connections, cfg.TLS == nil)
 	return &Server{
-		cfg:      cfg,
-		listener: listener,
-		conns:    conns,
-		front:    front,
-		cancel:   cancel,
+		cfg:        cfg,
+		listener:   listener,
+		conns:      conns,
+		middleware: mw,
+		cancel:     cancel,
 		http: &http.Server{
-			Handler:           front,
+			Handler:           mw,
 			TLSConfig:         tlsConfig,
 			ReadHeaderTimeout: cfg.Limits.HeaderTime,
 			WriteTimeout:      cfg.Limits.WriteTime,
 			IdleTimeout:       cfg.Limits.IdleTime,
 			MaxHeaderBytes:    cfg.Limits.Header,
-			Protocols:         protocols(cfg.TLS != nil),
-			HTTP2:             &http.HTTP2Config{MaxConcurrentStreams: maxStreams},
+			Protocols:         enabledProtocols(cfg.TLS != nil),
+			HTTP2:             &http.HTTP2Config{MaxConcurrentStreams: maxHTTP2Streams},
 			BaseContext:       func(net.Listener) context.Context { return base },
-			ConnState:         conns.note,
+			ConnState:         conns.onStateChange,
 			ErrorLog:          slog.NewLogLogger(cfg.Log.Handler(), slog.LevelDebug),
 		},
 	}, nil
 }
 
-// maxStreams bounds the requests that one connection of HTTP/2 sends at a time. The
-// front door counts those of all connections.
-const maxStreams = 32
+// maxHTTP2Streams limits the concurrent requests on one HTTP/2 connection. The middleware limits
+// the total across all connections.
+const maxHTTP2Streams = 32
 
-// protocols are HTTP/1.1, where a connection has one request at a time, so that the cap on
-// connections bounds everything else, and with TLS of our own HTTP/2, as browsers like it.
-func protocols(tls bool) *http.Protocols {
+// enabledProtocols returns HTTP/1.1, plus HTTP/2 for browsers if the server terminates TLS itself.
+// HTTP/1.1 has one request per connection, so the connection limit also bounds its requests.
+func enabledProtocols(useTLS bool) *http.Protocols {
 	var p http.Protocols
 	p.SetHTTP1(true)
-	p.SetHTTP2(tls)
+	p.SetHTTP2(useTLS)
 	return &p
 }
 
-// Addr is the address that the listener has.
+// Addr returns the address that the server listens on.
 func (s *Server) Addr() net.Addr { return s.listener.Addr() }
 
-// Close gives up a server that was never Run.
+// Close releases the listener of a server on which Run was never called.
 func (s *Server) Close() error {
-	s.front.stop()
+	s.middleware.stop()
 	s.cancel(ErrServerClosed)
 	return s.listener.Close()
 }
 
-// Run serves until ctx ends, then stops as the package comment tells. It
-// returns nil after an orderly stop within the drain time, an error when the
-// listener failed or requests had to be cut. It may be called once.
+// Run serves requests until ctx is done, and then shuts down gracefully. It returns an error if the
+// listener fails or if requests had to be aborted after Limits.DrainTime. Call it only once.
 func (s *Server) Run(ctx context.Context) error {
-	failed := make(chan error, 1)
-	go func() { failed <- s.serve() }()
+	serveErr := make(chan error, 1)
+	go func() { serveErr <- s.serve() }()
 	select {
-	case err := <-failed:
-		s.front.stop()
+	case err := <-serveErr:
+		s.middleware.stop()
 		s.cancel(ErrServerClosed)
 		_ = s.http.Close()
 		return fmt.Errorf("serve on %s: %w", s.Addr(), err)
 	case <-ctx.Done():
 	}
 	err := s.drain(ctx)
-	if ended := <-failed; err == nil && !errors.Is(ended, http.ErrServerClosed) {
-		return fmt.Errorf("serve on %s: %w", s.Addr(), ended)
+	if runErr := <-serveErr; err == nil && !errors.Is(runErr, http.ErrServerClosed) {
+		return fmt.Errorf("serve on %s: %w", s.Addr(), runErr)
 	}
 	return err
 }
 
-// Retire makes every answer from now on the last one of its connection, so that few
-// are left to be closed when the server stops, and no client is about to use them then.
-// New connections are still accepted.
-func (s *Server) Retire() { s.front.retiring.Store(true) }
+// DisableKeepAlives makes every later response close its connection. Call it before shutdown, so
+// that clients are not about to reuse an idle connection when it is closed. New connections are
+// still accepted.
+func (s *Server) DisableKeepAlives() { s.middleware.keepAlivesDisabled.Store(true) }
 
 func (s *Server) serve() error {
 	l := &limitedListener{Listener: s.listener, conns: s.conns, log: s.cfg.Log}
@@ -135,20 +134,23 @@ func (s *Server) serve() error {
 	return s.http.Serve(l)
 }
 
-// freshTime is how long a connection that has just been accepted may take to send its
-// request when the server stops.
-const freshTime = 100 * time.Millisecond
+// freshConnGracePeriod is how long a newly accepted connection has to send its first request during
+// shutdown.
+const freshConnGracePeriod = 100 * time.Millisecond
 
+// drain shuts the server down gracefully. It waits up to Limits.DrainTime for in-flight requests,
+// then aborts any that remain and returns an error.
 func (s *Server) drain(ctx context.Context) error {
-	// The end of ctx is why we are here: the drain has a time of its own.
-	ctx, done := context.WithTimeout(context.WithoutCancel(ctx), s.cfg.Limits.DrainTime)
-	defer done()
-	s.front.stop()
+	// ctx is already canceled, so the drain needs a separate timeout.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.cfg.Limits.DrainTime)
+	defer cancel()
+	s.middleware.stop()
 	stopped := make(chan error, 1)
 	go func() { stopped <- s.http.Shutdown(ctx) }()
-	// Shutdown waits seconds for connections that never sent a byte.
-	silent := time.AfterFunc(freshTime, s.conns.closeFresh)
-	defer silent.Stop()
+	// http.Server.Shutdown waits several seconds for connections that have sent nothing, so close
+	// them sooner.
+	freshTimer := time.AfterFunc(freshConnGracePeriod, s.conns.closeFresh)
+	defer freshTimer.Stop()
 	err := <-stopped
 	s.cancel(ErrServerClosed)
 	if err == nil {

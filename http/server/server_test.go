@@ -134,7 +134,7 @@ func post(body string) string {
 
 func TestWhatMatchesNothing(t *testing.T) {
 	r := start(t, func(c *server.Config) {
-		c.Mounts = append(c.Mounts, server.Mount{Path: "/isAlive.jsp", Handler: http.HandlerFunc(echo)}, server.Mount{Path: "/relayed", Handler: http.HandlerFunc(echo), Relayed: true})
+		c.Mounts = append(c.Mounts, server.Mount{Path: "/isAlive.jsp", Handler: http.HandlerFunc(echo)}, server.Mount{Path: "/relayed", Handler: http.HandlerFunc(echo), OmitHSTS: true})
 		c.HSTS = time.Minute
 	})
 	for _, tt := range []struct {

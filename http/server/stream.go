@@ -7,97 +7,101 @@ import (
 	"time"
 )
 
-// pieceBytes is how much of a streaming answer its client has to take within
-// WriteTime.
-const pieceBytes = 64 << 10
+// streamChunkBytes is the amount of a streaming response that the client must receive within
+// Limits.WriteTime.
+const streamChunkBytes = 64 << 10
 
-// pieces writes an answer that may take any time, as long as the client goes on
-// taking it.
-type pieces struct {
+// deadlineWriter writes a response in chunks and extends the write deadline before each one. The
+// response can therefore take any time, as long as the client keeps reading.
+type deadlineWriter struct {
 	http.ResponseWriter
-	allowed time.Duration
+	timeout time.Duration
 }
 
-func (w pieces) Write(p []byte) (n int, err error) {
+// Write writes p in chunks of at most streamChunkBytes, each with a fresh write deadline.
+func (w deadlineWriter) Write(p []byte) (n int, err error) {
 	for first := true; err == nil && (first || len(p) > 0); first = false {
-		allow(w.ResponseWriter, w.allowed)
-		piece := p[:min(len(p), pieceBytes)]
-		p = p[len(piece):]
+		extendWriteDeadline(w.ResponseWriter, w.timeout)
+		chunk := p[:min(len(p), streamChunkBytes)]
+		p = p[len(chunk):]
 		var sent int
-		sent, err = w.ResponseWriter.Write(piece)
+		sent, err = w.ResponseWriter.Write(chunk)
 		n += sent
 	}
 	return n, err
 }
 
-// Unwrap serves http.ResponseController.
-func (w pieces) Unwrap() http.ResponseWriter { return w.ResponseWriter }
+// Unwrap returns the underlying writer, for use by http.ResponseController.
+func (w deadlineWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
-// allow gives the client so much time to take what is written next.
-func allow(w http.ResponseWriter, d time.Duration) {
+// extendWriteDeadline sets the connection's write deadline to d from now.
+func extendWriteDeadline(w http.ResponseWriter, d time.Duration) {
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(d))
 }
 
-// lift takes the connection's deadlines away from an exchange that may last.
-func (f *frontDoor) lift(e *exchange) {
+// clearDeadlines removes the connection's read and write deadlines for a long-lived request.
+func (mw *middleware) clearDeadlines(e *exchange) {
 	c := http.NewResponseController(e.ResponseWriter)
 	_ = c.SetReadDeadline(time.Time{})
 	_ = c.SetWriteDeadline(time.Time{})
 }
 
-// ErrTooManyStreams says that as many answers last as may; who is told so is to be
-// answered 503 with Retry-After.
+// ErrTooManyStreams reports that Limits.Streams has been reached. The handler should respond with
+// 503 and Retry-After.
 var ErrTooManyStreams = errors.New("too many streams are open")
 
-// Stream makes the answer to the request of ctx one that lasts. A quarter of
-// Limits.Streams is kept for those who are preferred. It returns the
-// context of that answer, which has no deadline and ends when the client leaves, or
-// with the cause ErrServerClosed as soon as the server begins to stop: the handler
-// is to return then. The answer counts among Limits.Streams from now on and no
-// more among the requests in flight, and its connection has no time limits but
-// those that the handler sets. Outside of a request ctx itself is returned.
+// Stream turns the request of ctx into a long-lived streaming response. The request then counts
+// toward Limits.Streams instead of Limits.InFlight, and its connection has no deadlines except
+// those that the handler sets. A quarter of the stream slots is reserved for calls with preferred
+// set.
+//
+// The returned context has no deadline. It is canceled when the client disconnects, or with the
+// cause ErrServerClosed when shutdown begins, and the handler must then return. Outside a request,
+// Stream returns ctx itself.
 func Stream(ctx context.Context, preferred bool) (context.Context, error) {
 	c, ok := ctx.Value(requestKey{}).(*requestContext)
 	if !ok {
 		return ctx, nil
 	}
-	return c.exchange.stream(preferred)
+	return c.exchange.startStream(preferred)
 }
 
-func (e *exchange) stream(preferred bool) (context.Context, error) {
-	f := e.ctx.door
-	places := f.cfg.Limits.Streams
+// startStream implements Stream: it moves the request from its in-flight slot to a stream slot, or
+// returns ErrTooManyStreams.
+func (e *exchange) startStream(preferred bool) (context.Context, error) {
+	mw := e.ctx.middleware
+	limit := mw.cfg.Limits.Streams
 	if !preferred {
-		places -= places / 4
+		limit -= limit / 4
 	}
-	if f.streams.Add(1) > int64(places) {
-		f.streams.Add(-1)
-		f.refused.Add(1)
+	if mw.streams.Add(1) > int64(limit) {
+		mw.streams.Add(-1)
+		mw.refused.Add(1)
 		return nil, ErrTooManyStreams
 	}
-	f.lift(e)
+	mw.clearDeadlines(e)
 	e.route = nil
 	if e.counted {
 		e.counted = false
-		f.inFlight.Add(-1)
+		mw.inFlight.Add(-1)
 	}
-	ctx, end := context.WithCancelCause(context.WithValue(e.ctx.Context, requestKey{}, &e.ctx))
-	stop := context.AfterFunc(f.stopping, func() { end(ErrServerClosed) })
-	e.release = func() {
+	ctx, cancel := context.WithCancelCause(context.WithValue(e.ctx.Context, requestKey{}, &e.ctx))
+	stop := context.AfterFunc(mw.stopping, func() { cancel(ErrServerClosed) })
+	e.releaseStream = func() {
 		stop()
-		end(context.Canceled)
-		f.streams.Add(-1)
+		cancel(context.Canceled)
+		mw.streams.Add(-1)
 	}
 	return ctx, nil
 }
 
-// finished ends what the request was counted among.
-func (e *exchange) finished() {
+// releaseSlots frees the request's in-flight slot or stream slot after its handler has returned.
+func (e *exchange) releaseSlots() {
 	if e.counted {
-		e.ctx.door.inFlight.Add(-1)
+		e.ctx.middleware.inFlight.Add(-1)
 	}
-	if e.release != nil {
-		e.release()
-		allow(e.ResponseWriter, e.ctx.door.cfg.Limits.WriteTime) // the end of the answer
+	if e.releaseStream != nil {
+		e.releaseStream()
+		extendWriteDeadline(e.ResponseWriter, e.ctx.middleware.cfg.Limits.WriteTime) // give the final flush of the response a fresh deadline
 	}
 }

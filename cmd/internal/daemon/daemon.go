@@ -111,7 +111,7 @@ const dialTime = 5 * time.Second
 // for a second at most. The member does not answer before Await has returned and Run
 // was called. After an error nothing is left open.
 func New(ctx context.Context, c Config) (_ *Daemon, err error) {
-	dial := outbound.System(dialTime)
+	dial := outbound.SystemDial(dialTime)
 	if c.Net == nil {
 		c.Net = systemNet{}
 	} else { // whose addresses say nothing

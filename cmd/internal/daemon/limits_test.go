@@ -220,7 +220,7 @@ var limitTests = map[string]struct {
 			if counts[http.StatusUnauthorized] == 0 || counts[http.StatusServiceUnavailable] == 0 || len(counts) != 2 {
 				t.Errorf("statuses: %v", counts)
 			}
-			if got := m.server.Metrics(); got.RefusedBegins != int64(counts[http.StatusServiceUnavailable]) || got.Refused > 0 {
+			if got := m.server.Metrics(); got.RefusedNewWork != int64(counts[http.StatusServiceUnavailable]) || got.Refused > 0 {
 				t.Errorf("%+v, statuses: %v", got, counts)
 			}
 		},

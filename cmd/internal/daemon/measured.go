@@ -44,7 +44,7 @@ func (d *Daemon) sample() metrics.Sample {
 		Store: d.store.Metrics(), Work: d.store.WorkStats(), Sessions: d.sessions.Metrics(), Grants: d.grants.Metrics(),
 		Journeys: d.journeys.Metrics(), Logins: d.measured.logins.Counts(), ByJourney: d.logins.Book.Journeys(),
 		Hashing: d.hashing.Metrics(), Checks: d.passwords.Metrics(),
-		Server: d.measured.server.Metrics(), Requests: d.measured.server.Requests(), Webhooks: d.webhooks.Metrics(), Mail: d.measured.countEmails(),
+		Server: d.measured.server.Metrics(), Requests: d.measured.server.RouteStats(), Webhooks: d.webhooks.Metrics(), Mail: d.measured.countEmails(),
 		Directories: map[string]ldap.Metrics{}, Certificates: certificateEnds(d.config.Config),
 	}
 	s.Median, _ = d.measured.pace.Medians()

@@ -61,7 +61,7 @@ func (d *Daemon) run(ctx context.Context, store condition) error {
 // journeys, for as long as it still answers requests.
 func (d *Daemon) leave(listening context.Context) {
 	d.leaving.Store(true)
-	d.server.Retire()
+	d.server.DisableKeepAlives()
 	notice := time.NewTimer(d.config.Limits.NoticeTime)
 	defer notice.Stop()
 	d.links.Announce(func(m *placement.Member) { m.Draining = true })

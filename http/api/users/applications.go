@@ -16,41 +16,44 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Grants are what users have let applications have.
+// Grants lists and revokes the OAuth grants that users have given to clients.
 type Grants interface {
-	// Of lists what a user has given and is still good, the latest first.
+	// ListByUser returns a user's valid grants, newest first.
 	ListByUser(ctx context.Context, r realm.Name, username string) ([]grant.Grant, error)
-	// End takes some of one user's back. It returns when no member calls a token of them good.
+	// Revoke revokes grants that all belong to one user. It returns once no member accepts their
+	// tokens.
 	Revoke(ctx context.Context, all ...grant.Grant) error
 }
 
-// application is what the API tells of a client, and the grants by which it has what it has.
+// application is an OAuth client as the API presents it, together with one user's grants to that
+// client.
 type application struct {
 	wire.Application
 
 	grants []grant.Grant
 }
 
-// applications are those that a user lets have something, the latest first.
-func (c Config) applications(r *api.Request) ([]*application, error) {
-	name, _, err := subject(r, realm.Administrator)
+// authorizedApplications returns the OAuth clients that hold a valid grant from the user in the
+// request path, most recent first.
+func (c Config) authorizedApplications(r *api.Request) ([]*application, error) {
+	name, _, err := authorizeTargetUser(r, realm.Administrator)
 	if err != nil {
 		return nil, err
 	}
-	given, err := c.Grants.ListByUser(r.Context(), r.Realm, name)
+	grants, err := c.Grants.ListByUser(r.Context(), r.Realm, name)
 	if err != nil {
 		return nil, err
 	}
-	who, err := c.Store.Identity(r.Context(), r.Realm, name)
+	user, err := c.Store.Identity(r.Context(), r.Realm, name)
 	if err != nil && !errors.Is(err, identity.ErrNotFound) {
 		return nil, err
 	}
 	if err == nil {
-		given = slices.DeleteFunc(given, func(g grant.Grant) bool { return g.RevokedBy(who.StableID(), who.Revocation()) })
+		grants = slices.DeleteFunc(grants, func(g grant.Grant) bool { return g.RevokedBy(user.StableID(), user.Revocation()) })
 	}
-	var all []*application
-	for _, g := range given {
-		title := g.Client // also of a client that is inactive or gone
+	var apps []*application
+	for _, g := range grants {
+		title := g.Client // fall back to the client ID if the client is inactive or deleted
 		switch client, err := c.Client(r.Context(), r.Realm, g.Client); {
 		case errors.Is(err, realm.ErrNoClient):
 		case err != nil:
@@ -60,29 +63,30 @@ func (c Config) applications(r *api.Request) ([]*application, error) {
 		default:
 			title = cmp.Or(node.Localize(client.Name, r.Locales(), ""), title)
 		}
-		at := slices.IndexFunc(all, func(a *application) bool { return a.ID == g.Client })
-		if at < 0 {
-			at, all = len(all), append(all, &application{Application: wire.Application{ID: g.Client, Name: title, Scopes: map[string]string{}}})
+		idx := slices.IndexFunc(apps, func(a *application) bool { return a.ID == g.Client })
+		if idx < 0 {
+			idx, apps = len(apps), append(apps, &application{Application: wire.Application{ID: g.Client, Name: title, Scopes: map[string]string{}}})
 		}
-		a := all[at]
+		a := apps[idx]
 		a.grants, a.Given = append(a.grants, g), g.GrantedAt.Truncate(time.Second)
 		for _, scope := range g.Scopes {
-			a.Scopes[scope] = described(r, scope)
+			a.Scopes[scope] = scopeDescription(r, scope)
 		}
 	}
-	return all, nil
+	return apps, nil
 }
 
-// described is what a scope means by the realm's provider, or its name.
-func described(r *api.Request, scope string) string {
+// scopeDescription returns the localized description of scope from the realm's OpenID provider
+// settings, or scope itself if there is none.
+func scopeDescription(r *api.Request, scope string) string {
 	if r.Settings.Provider == nil {
 		return scope
 	}
 	return cmp.Or(node.Localize(r.Settings.Provider.Scopes[scope], r.Locales(), ""), scope)
 }
 
-// show is an application as a resource.
-func (a *application) show() (body []byte, rev string, err error) {
+// toResource returns the application's JSON representation in the REST API, and its revision.
+func (a *application) toResource() (body []byte, rev string, err error) {
 	if body, err = amjson.Marshal(a.Application); err != nil {
 		return nil, "", err
 	}
@@ -91,34 +95,36 @@ func (a *application) show() (body []byte, rev string, err error) {
 	return body, rev, err
 }
 
+// listApplications responds with the OAuth clients that the user has authorized.
 func (c Config) listApplications(r *api.Request) error {
-	all, err := c.applications(r)
+	apps, err := c.authorizedApplications(r)
 	if err != nil {
 		return err
 	}
-	bodies := make([][]byte, len(all))
-	for i, a := range all {
-		if bodies[i], _, err = a.show(); err != nil {
+	bodies := make([][]byte, len(apps))
+	for i, a := range apps {
+		if bodies[i], _, err = a.toResource(); err != nil {
 			return err
 		}
 	}
 	return api.WriteList(r, bodies)
 }
 
-// endApplication takes back all that a user has let an application have.
-func (c Config) endApplication(r *api.Request) error {
-	all, err := c.applications(r)
+// revokeApplication revokes all grants that the user has given to the OAuth client in the request
+// path.
+func (c Config) revokeApplication(r *api.Request) error {
+	apps, err := c.authorizedApplications(r)
 	if err != nil {
 		return err
 	}
-	at := slices.IndexFunc(all, func(a *application) bool { return a.ID == api.ResourceName(r) })
-	if at < 0 {
+	idx := slices.IndexFunc(apps, func(a *application) bool { return a.ID == api.ResourceName(r) })
+	if idx < 0 {
 		return identity.ErrNotFound
 	}
-	if err := c.Grants.Revoke(r.Context(), all[at].grants...); err != nil {
+	if err := c.Grants.Revoke(r.Context(), apps[idx].grants...); err != nil {
 		return err
 	}
-	body, rev, err := all[at].show()
+	body, rev, err := apps[idx].toResource()
 	if err != nil {
 		return err
 	}

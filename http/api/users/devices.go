@@ -17,75 +17,81 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// devices are what the API knows of a kind of devices.
-type devices struct {
+// deviceType describes how the API stores and presents one kind of device, such as passkeys or
+// authenticator apps.
+type deviceType struct {
 	kind factor.Kind
-	// id and name are the members by which a device is found, and called by its user.
-	id, name string
-	// shown are the members that are told, with what stands for one that is missing; nothing
-	// stands for an empty text. Keys and secrets are not among them.
-	shown map[string]string
+	// idField and nameField are the JSON fields that hold a device's ID and its user-chosen name.
+	idField, nameField string
+	// visibleFields maps each field that responses include to its default JSON value. If the
+	// default is "", a missing field is omitted. Keys and secrets are never listed here.
+	visibleFields map[string]string
 }
 
-// devicesAt are the devices that a path below a user means.
-func devicesAt(path []string) (devices, error) {
-	const nothing, never = `""`, `0`
-	second := func(kind factor.Kind, more ...string) devices {
-		d := devices{kind, "uuid", "deviceName", map[string]string{"uuid": "", "deviceName": nothing, "createdDate": never, "lastAccessDate": never}}
-		for _, member := range more {
-			d.shown[member] = nothing
+// deviceTypeForPath returns the device type for a request path such as {id}/devices/2fa/webauthn,
+// or a 404 error.
+func deviceTypeForPath(path []string) (deviceType, error) {
+	const emptyString, zeroTime = `""`, `0`
+	secondFactor := func(kind factor.Kind, extraFields ...string) deviceType {
+		d := deviceType{kind, "uuid", "deviceName", map[string]string{"uuid": "", "deviceName": emptyString, "createdDate": zeroTime, "lastAccessDate": zeroTime}}
+		for _, field := range extraFields {
+			d.visibleFields[field] = emptyString
 		}
 		return d
 	}
 	switch strings.Join(path[1:min(len(path), 4)], "/") {
 	case wire.Passkey.Path():
-		return second(factor.WebAuthn, "credentialId"), nil
+		return secondFactor(factor.WebAuthn, "credentialId"), nil
 	case wire.AuthenticatorApp.Path():
-		return second(factor.OATH), nil
+		return secondFactor(factor.OATH), nil
 	case wire.PushPhone.Path():
-		return second(factor.Push), nil
+		return secondFactor(factor.Push), nil
 	case wire.BoundApp.Path():
-		return second(factor.Bound, "deviceId"), nil
+		return secondFactor(factor.Bound, "deviceId"), nil
 	}
 	if path[2] == string(wire.RememberedDevice) {
-		return devices{factor.Profiles, factor.ProfileID, factor.ProfileName, map[string]string{
-			factor.ProfileID: "", factor.ProfileName: nothing, factor.ProfileMetadata: `{}`, factor.ProfileLocation: "", factor.ProfileLastUsed: never,
+		return deviceType{factor.Profiles, factor.ProfileID, factor.ProfileName, map[string]string{
+			factor.ProfileID: "", factor.ProfileName: emptyString, factor.ProfileMetadata: `{}`, factor.ProfileLocation: "", factor.ProfileLastUsed: zeroTime,
 		}}, nil
 	}
-	return devices{}, api.NotFound(strings.Join(path, "/"))
+	return deviceType{}, api.NotFound(strings.Join(path, "/"))
 }
 
-// of are the texts of somebody's devices.
-func (d devices) of(who identity.Identity) []string { return who.Attributes[string(d.kind)] }
+// storedDevices returns the user's devices of this type, each as a JSON string.
+func (d deviceType) storedDevices(user identity.Identity) []string {
+	return user.Attributes[string(d.kind)]
+}
 
-// device is one as it is kept.
+// device is the decoded JSON object of one stored device.
 type device map[string]json.RawMessage
 
-// read is a device as it is kept, and its id; false for a text that is none.
-func (d devices) read(text string) (one device, id string, ok bool) {
-	if json.Unmarshal([]byte(text), &one) != nil || json.Unmarshal(one[d.id], &id) != nil || id == "" {
+// parse decodes a stored device and returns it with its ID. ok is false if raw is not a JSON object
+// with an ID.
+func (d deviceType) parse(raw string) (dev device, id string, ok bool) {
+	if json.Unmarshal([]byte(raw), &dev) != nil || json.Unmarshal(dev[d.idField], &id) != nil || id == "" {
 		return nil, "", false
 	}
-	return one, id, true
+	return dev, id, true
 }
 
-// show is a device as the API tells of it.
-func (d devices) show(one device, id string) (body json.RawMessage, rev string, err error) {
-	told := device{}
-	for name, missing := range d.shown {
-		if value, there := one[name]; there && string(value) != "null" {
-			told[name] = value
-		} else if missing != "" {
-			told[name] = json.RawMessage(missing)
+// toResource returns the device's JSON representation in the REST API, and its revision. It
+// includes only visibleFields and the number of unused recovery codes.
+func (d deviceType) toResource(dev device, id string) (body json.RawMessage, rev string, err error) {
+	visible := device{}
+	for name, fallback := range d.visibleFields {
+		if value, ok := dev[name]; ok && string(value) != "null" {
+			visible[name] = value
+		} else if fallback != "" {
+			visible[name] = json.RawMessage(fallback)
 		}
 	}
 	if d.kind.HasRecoveryCodes() {
 		var codes []string
-		_ = json.Unmarshal(one["recoveryCodes"], &codes)
-		codes = slices.DeleteFunc(codes, func(code string) bool { return strings.Contains(code, " ") }) // the receipt of one that was used
-		told["recoveryCodesLeft"] = fmt.Append(nil, len(codes))
+		_ = json.Unmarshal(dev["recoveryCodes"], &codes)
+		codes = slices.DeleteFunc(codes, func(code string) bool { return strings.Contains(code, " ") }) // an entry with a space records a code that was already used
+		visible["recoveryCodesLeft"] = fmt.Append(nil, len(codes))
 	}
-	if body, err = amjson.Marshal(told); err != nil {
+	if body, err = amjson.Marshal(visible); err != nil {
 		return nil, "", err
 	}
 	rev = wire.Rev(body)
@@ -93,16 +99,16 @@ func (d devices) show(one device, id string) (body json.RawMessage, rev string, 
 	return body, rev, err
 }
 
-// listDevices answers with the devices that can be read.
+// listDevices responds with the user's devices of the requested type, skipping malformed entries.
 func (c Config) listDevices(r *api.Request) error {
-	d, who, err := c.owner(r, realm.Reader)
+	d, user, err := c.loadDeviceOwner(r, realm.Reader)
 	if err != nil {
 		return err
 	}
 	bodies := [][]byte{}
-	for _, text := range d.of(who) {
-		if one, id, ok := d.read(text); ok {
-			body, _, err := d.show(one, id)
+	for _, raw := range d.storedDevices(user) {
+		if dev, id, ok := d.parse(raw); ok {
+			body, _, err := d.toResource(dev, id)
 			if err != nil {
 				return err
 			}
@@ -112,116 +118,120 @@ func (c Config) listDevices(r *api.Request) error {
 	return api.WriteList(r, bodies)
 }
 
+// readDevice responds with the device whose ID is in the request path.
 func (c Config) readDevice(r *api.Request) error {
-	d, who, err := c.owner(r, realm.Reader)
+	d, user, err := c.loadDeviceOwner(r, realm.Reader)
 	if err != nil {
 		return err
 	}
-	at, one := d.find(who, api.ResourceName(r))
-	if at < 0 {
+	idx, dev := d.find(user, api.ResourceName(r))
+	if idx < 0 {
 		return identity.ErrNotFound
 	}
-	body, rev, err := d.show(one, api.ResourceName(r))
+	body, rev, err := d.toResource(dev, api.ResourceName(r))
 	if err != nil {
 		return err
 	}
 	return api.WriteResource(r, body, rev)
 }
 
-// find is where a device stands among those of who, -1 for nowhere.
-func (d devices) find(who identity.Identity, id string) (at int, found device) {
-	for i, text := range d.of(who) {
-		if one, own, ok := d.read(text); ok && own == id {
-			return i, one
+// find returns the user's device with the given ID and its index in storedDevices, or -1 if there
+// is none.
+func (d deviceType) find(user identity.Identity, id string) (idx int, found device) {
+	for i, raw := range d.storedDevices(user) {
+		if dev, devID, ok := d.parse(raw); ok && devID == id {
+			return i, dev
 		}
 	}
 	return -1, nil
 }
 
-// owner finds out whose devices a request is about, and which. Where they were is for the owner and
-// administrators alone.
-func (c Config) owner(r *api.Request, needs realm.Role) (devices, identity.Identity, error) {
-	d, err := devicesAt(r.Path)
+// loadDeviceOwner authorizes the caller, and returns the device type and user in the request path.
+// Device locations and metadata are hidden from all callers except the owner and administrators.
+func (c Config) loadDeviceOwner(r *api.Request, required realm.Role) (deviceType, identity.Identity, error) {
+	d, err := deviceTypeForPath(r.Path)
 	if err != nil {
 		return d, identity.Identity{}, err
 	}
-	name, as, err := subject(r, needs)
+	name, role, err := authorizeTargetUser(r, required)
 	if err != nil {
 		return d, identity.Identity{}, err
 	}
-	if as != realm.User && as != realm.Administrator {
-		delete(d.shown, factor.ProfileMetadata)
-		delete(d.shown, factor.ProfileLocation)
+	if role != realm.User && role != realm.Administrator {
+		delete(d.visibleFields, factor.ProfileMetadata)
+		delete(d.visibleFields, factor.ProfileLocation)
 	}
-	who, err := c.Store.Identity(r.Context(), r.Realm, name)
-	return d, who, err
+	user, err := c.Store.Identity(r.Context(), r.Realm, name)
+	return d, user, err
 }
 
-// findRequested returns the device that a request names, its position, and its form in responses. It
-// checks the request's precondition.
-func (d devices) findRequested(r *api.Request, who identity.Identity) (at int, one device, body json.RawMessage, err error) {
-	wanted, err := api.ParsePrecondition(r)
+// findRequested returns the device in the request path, with its index and its JSON representation.
+// It returns realm.ErrConflict if the request's precondition does not match the device's revision.
+func (d deviceType) findRequested(r *api.Request, user identity.Identity) (idx int, dev device, body json.RawMessage, err error) {
+	precondition, err := api.ParsePrecondition(r)
 	if err != nil {
 		return 0, nil, nil, err
 	}
-	if at, one = d.find(who, api.ResourceName(r)); at < 0 {
+	if idx, dev = d.find(user, api.ResourceName(r)); idx < 0 {
 		return 0, nil, nil, identity.ErrNotFound
 	}
-	body, rev, err := d.show(one, api.ResourceName(r))
-	if err == nil && !api.MatchesRevision(wanted, rev) {
+	body, rev, err := d.toResource(dev, api.ResourceName(r))
+	if err == nil && !api.MatchesRevision(precondition, rev) {
 		err = realm.ErrConflict
 	}
-	return at, one, body, err
+	return idx, dev, body, err
 }
 
-// changeDevice changes a device, or removes it if change returns nil, and responds with the device.
-func (c Config) changeDevice(r *api.Request, needs realm.Role, change func(one device) device) error {
-	d, err := devicesAt(r.Path)
+// changeDevice replaces the device in the request path with the result of change, or removes it if
+// change returns nil, and responds with the device.
+func (c Config) changeDevice(r *api.Request, required realm.Role, change func(dev device) device) error {
+	d, err := deviceTypeForPath(r.Path)
 	if err != nil {
 		return err
 	}
-	var answer json.RawMessage
-	err = c.edit(r, needs, func(who identity.Identity) (map[string][]string, error) {
-		at, one, body, err := d.findRequested(r, who)
+	var resp json.RawMessage
+	err = c.editAttributes(r, required, func(user identity.Identity) (map[string][]string, error) {
+		idx, dev, body, err := d.findRequested(r, user)
 		if err != nil {
 			return nil, err
 		}
-		next := change(maps.Clone(one))
-		all := slices.Clone(d.of(who))
+		next := change(maps.Clone(dev))
+		encoded := slices.Clone(d.storedDevices(user))
 		if next == nil {
-			answer = body
-			return d.without(who, slices.Delete(all, at, at+1)), nil
+			resp = body
+			return d.attributesAfterRemoval(user, slices.Delete(encoded, idx, idx+1)), nil
 		}
-		text, err := amjson.Marshal(next)
+		raw, err := amjson.Marshal(next)
 		if err != nil {
 			return nil, err
 		}
-		all[at] = string(text)
-		answer, _, err = d.show(next, api.ResourceName(r))
-		return map[string][]string{string(d.kind): all}, err
+		encoded[idx] = string(raw)
+		resp, _, err = d.toResource(next, api.ResourceName(r))
+		return map[string][]string{string(d.kind): encoded}, err
 	})
 	if err != nil {
 		return err
 	}
-	return r.WriteOK(append(r.Buf[:0], answer...))
+	return r.WriteOK(append(r.Buf[:0], resp...))
 }
 
-// without are the attributes of a user who has left some devices: as in AM, who opted out is
-// asked again.
-func (d devices) without(who identity.Identity, left []string) map[string][]string {
+// attributesAfterRemoval returns the attribute changes that leave the user with only the remaining
+// devices. As in PingAM, it also clears the user's opt-out choice, so that the user is asked again.
+func (d deviceType) attributesAfterRemoval(user identity.Identity, remaining []string) map[string][]string {
 	changed := map[string][]string{}
-	if len(left) < len(d.of(who)) {
-		changed[string(d.kind)] = left
+	if len(remaining) < len(d.storedDevices(user)) {
+		changed[string(d.kind)] = remaining
 	}
-	if choice := d.kind.ChoiceAttribute(); d.kind.HasRecoveryCodes() && len(who.Attributes[choice]) > 0 {
+	if choice := d.kind.ChoiceAttribute(); d.kind.HasRecoveryCodes() && len(user.Attributes[choice]) > 0 {
 		changed[choice] = nil
 	}
 	return changed
 }
 
-// renameDevice takes the name of a device, and leaves all else that clients send with it.
+// renameDevice sets a device's name from the request body, and ignores all other fields in the
+// body.
 func (c Config) renameDevice(r *api.Request) error {
-	d, err := devicesAt(r.Path)
+	d, err := deviceTypeForPath(r.Path)
 	if err != nil {
 		return err
 	}
@@ -229,20 +239,20 @@ func (c Config) renameDevice(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	text, err := wire.Member(body, d.name)
+	newName, err := wire.Member(body, d.nameField)
 	if err != nil {
 		return err
 	}
-	if strings.TrimSpace(text) == "" {
-		return api.BadRequest(d.name + " is required")
+	if strings.TrimSpace(newName) == "" {
+		return api.BadRequest(d.nameField + " is required")
 	}
-	name, err := amjson.Marshal(factor.NormalizeName(text))
+	name, err := amjson.Marshal(factor.NormalizeName(newName))
 	if err != nil {
 		return err
 	}
-	return c.changeDevice(r, realm.Administrator, func(one device) device {
-		one[d.name] = name
-		return one
+	return c.changeDevice(r, realm.Administrator, func(dev device) device {
+		dev[d.nameField] = name
+		return dev
 	})
 }
 
@@ -253,22 +263,22 @@ func (c Config) removeDevice(r *api.Request) error {
 	return c.changeDevice(r, realm.Support, func(device) device { return nil })
 }
 
-// recoveryCodes replaces the account's recovery codes, whichever of its devices the request names. The
-// response is the only place where the new codes are shown.
-func (c Config) recoveryCodes(r *api.Request) error {
+// regenerateRecoveryCodes replaces the account's recovery codes, regardless of which device the
+// request names. The new codes are shown only in this response.
+func (c Config) regenerateRecoveryCodes(r *api.Request) error {
 	if err := c.requireStrongestLogin(r, realm.Administrator); err != nil {
 		return err
 	}
-	d, err := devicesAt(r.Path)
+	d, err := deviceTypeForPath(r.Path)
 	if err != nil || !d.kind.HasRecoveryCodes() {
 		return cmp.Or(err, error(api.Error{Status: http.StatusNotImplemented, Message: "These devices have no recovery codes"}))
 	}
 	var codes []string
-	err = c.edit(r, realm.Administrator, func(who identity.Identity) (changed map[string][]string, err error) {
-		if _, _, _, err := d.findRequested(r, who); err != nil {
+	err = c.editAttributes(r, realm.Administrator, func(user identity.Identity) (changed map[string][]string, err error) {
+		if _, _, _, err := d.findRequested(r, user); err != nil {
 			return nil, err
 		}
-		codes, changed, err = factor.ReplaceRecoveryCodes(who, c.Rand)
+		codes, changed, err = factor.ReplaceRecoveryCodes(user, c.Rand)
 		return changed, err
 	})
 	if err != nil {
@@ -277,21 +287,21 @@ func (c Config) recoveryCodes(r *api.Request) error {
 	return api.WriteJSON(r, wire.RecoveryCodes{Codes: codes})
 }
 
-// checkOptOut tells whether the user does without such a device.
+// checkOptOut responds with whether the user has opted out of this type of second factor.
 func (c Config) checkOptOut(r *api.Request) error {
-	d, who, err := c.owner(r, realm.Administrator)
+	d, user, err := c.loadDeviceOwner(r, realm.Administrator)
 	if err != nil {
 		return err
 	}
-	return r.WriteOK(fmt.Appendf(r.Buf[:0], `{"result":%t}`, slices.Contains(who.Attributes[d.kind.ChoiceAttribute()], factor.Declined)))
+	return r.WriteOK(fmt.Appendf(r.Buf[:0], `{"result":%t}`, slices.Contains(user.Attributes[d.kind.ChoiceAttribute()], factor.Declined)))
 }
 
-// optOut has a user do without such a device, or not.
-func (c Config) optOut(r *api.Request) error {
+// setOptOut records whether the user opts out of this type of second factor.
+func (c Config) setOptOut(r *api.Request) error {
 	if err := c.requireStrongestLogin(r, realm.Administrator); err != nil {
 		return err
 	}
-	d, err := devicesAt(r.Path)
+	d, err := deviceTypeForPath(r.Path)
 	if err != nil {
 		return err
 	}
@@ -299,18 +309,18 @@ func (c Config) optOut(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	var wanted struct{ Value *bool }
-	if json.Unmarshal(body, &wanted) != nil || wanted.Value == nil {
+	var req struct{ Value *bool }
+	if json.Unmarshal(body, &req) != nil || req.Value == nil {
 		return api.BadRequest(`The body must be {"value":true} or {"value":false}`)
 	}
 	if !d.kind.HasRecoveryCodes() {
 		return api.Error{Status: http.StatusNotImplemented, Message: "Users cannot opt out of this type of device"}
 	}
 	value := factor.Chosen
-	if *wanted.Value {
+	if *req.Value {
 		value = factor.Declined
 	}
-	err = c.edit(r, realm.Administrator, func(identity.Identity) (map[string][]string, error) {
+	err = c.editAttributes(r, realm.Administrator, func(identity.Identity) (map[string][]string, error) {
 		return map[string][]string{d.kind.ChoiceAttribute(): {value}}, nil
 	})
 	if err != nil {
@@ -319,16 +329,18 @@ func (c Config) optOut(r *api.Request) error {
 	return r.WriteOK(append(r.Buf[:0], `{}`...))
 }
 
-// resetDevices removes all devices of a kind.
+// resetDevices removes all of the user's devices of the requested type.
 func (c Config) resetDevices(r *api.Request) error {
 	if err := c.requireStrongestLogin(r, realm.Administrator); err != nil {
 		return err
 	}
-	d, err := devicesAt(r.Path)
+	d, err := deviceTypeForPath(r.Path)
 	if err != nil {
 		return err
 	}
-	err = c.edit(r, realm.Administrator, func(who identity.Identity) (map[string][]string, error) { return d.without(who, nil), nil })
+	err = c.editAttributes(r, realm.Administrator, func(user identity.Identity) (map[string][]string, error) {
+		return d.attributesAfterRemoval(user, nil), nil
+	})
 	if err != nil {
 		return err
 	}

@@ -1,7 +1,7 @@
-// Package users is who may log in: users that administrators make, change, import
-// and remove, and what people may do with their own account.
+// Package users implements the REST endpoints for user administration (create, update, import,
+// export and delete) and for self-service.
 //
-// users.go has the table of operations. query.go shows users and change.go changes them, own.go
-// does both for who is signed in, and fresh.go asks these for a login first. devices.go, password.go,
-// patch.go and import.go each have an operation or some.
+// users.go lists the operations. query.go reads users and write.go changes them. profile.go handles
+// the caller's own profile, and selfservice.go requires a recent login for sensitive changes. The
+// other files each implement one group of operations.
 package users

@@ -15,21 +15,23 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// An export reads some users at a time: the first page, and then as many as have about exportBytes,
-// within bounds. A directory reads all that it has for each page.
+// An export reads users in pages. It starts with minExportPageSize users, then sizes each page to
+// about exportPageBytes, up to maxExportPageSize users. Large pages matter because each page makes
+// an LDAP directory scan all its users.
 const (
-	exportPage    = 100
-	maxExportPage = 2000
-	exportBytes   = 1 << 20
-	exportTime    = 30 * time.Second // which a client has to take a page
+	minExportPageSize  = 100
+	maxExportPageSize  = 2000
+	exportPageBytes    = 1 << 20
+	exportWriteTimeout = 30 * time.Second // time the client has to receive one page
 )
 
-// exportAll answers with all users of the realm in order of their names, each a line that importAll
-// takes: with all by which they log in, unless secrets=false. An answer that breaks off is not whole.
-func (c Config) exportAll(r *api.Request) error {
-	secrets := r.Query.Get("secrets") != "false"
-	everybody := filter.Constant(true)
-	some, err := c.Store.Candidates(r.Context(), r.Realm, everybody, "", exportPage)
+// exportUsers streams all users of the realm in name order, as JSON lines that importUsers accepts.
+// Credentials are included unless the request has secrets=false. An error midway aborts the
+// connection, so that the client can detect an incomplete export.
+func (c Config) exportUsers(r *api.Request) error {
+	withSecrets := r.Query.Get("secrets") != "false"
+	matchAll := filter.Constant(true)
+	page, err := c.Store.Candidates(r.Context(), r.Realm, matchAll, "", minExportPageSize)
 	if err != nil {
 		return err
 	}
@@ -37,51 +39,54 @@ func (c Config) exportAll(r *api.Request) error {
 	if err != nil {
 		return api.Error{Status: http.StatusServiceUnavailable, Message: "Too many streaming responses in progress: try again later", RetryAfter: 10 * time.Second}
 	}
-	c.Exported(r.CallerID, r.TransactionID(), r.Realm, secrets)
+	c.Exported(r.CallerID, r.TransactionID(), r.Realm, withSecrets)
 	api.BeginNDJSON(r)
-	out := http.NewResponseController(r.Writer)
-	lines, size := []byte(nil), exportPage
+	controller := http.NewResponseController(r.Writer)
+	lines, size := []byte(nil), minExportPageSize
 	for {
 		lines = lines[:0]
-		for _, i := range some {
-			line, err := exported(i, secrets).MarshalJSON()
+		for _, user := range page {
+			line, err := toExportedUser(user, withSecrets).MarshalJSON()
 			if err != nil {
-				return cutShort(r, err)
+				return abortExport(r, err)
 			}
 			lines = append(append(lines, line...), '\n')
 		}
-		_ = out.SetWriteDeadline(time.Now().Add(exportTime)) // a recorder of tests has none
+		_ = controller.SetWriteDeadline(time.Now().Add(exportWriteTimeout)) // fails only for test recorders, which do not support deadlines
 		if _, err := r.Writer.Write(lines); err != nil {
-			return cutShort(r, err)
+			return abortExport(r, err)
 		}
-		_ = out.SetWriteDeadline(time.Time{})
-		if len(some) < size {
+		_ = controller.SetWriteDeadline(time.Time{})
+		if len(page) < size {
 			return nil
 		}
-		size = min(max(exportPage, exportBytes*len(some)/len(lines)), maxExportPage)
-		if some, err = c.Store.Candidates(ctx, r.Realm, everybody, some[len(some)-1].Name, size); err != nil {
-			return cutShort(r, err)
+		size = min(max(minExportPageSize, exportPageBytes*len(page)/len(lines)), maxExportPageSize)
+		if page, err = c.Store.Candidates(ctx, r.Realm, matchAll, page[len(page)-1].Name, size); err != nil {
+			return abortExport(r, err)
 		}
 	}
 }
 
-// cutShort ends an answer that has begun: only a connection that breaks tells its client.
-func cutShort(r *api.Request, err error) error {
+// abortExport logs err and aborts the connection by panicking with http.ErrAbortHandler. Once the
+// response has started, that is the only way to signal a failure to the client.
+func abortExport(r *api.Request, err error) error {
 	r.Logger().Error("user export was interrupted: run it again", "realm", r.Realm, "err", err)
 	panic(http.ErrAbortHandler)
 }
 
-// exported is a user as an import takes one.
-func exported(i identity.Identity, secrets bool) wire.User {
-	u := wire.User{Name: i.Name, Attributes: maps.Clone(i.Profile()), Status: string(cmp.Or(i.Status, identity.Active))}
-	if i.IsAdmin() {
+// toExportedUser converts a user to the import format, with the password hash and other credentials
+// only if withSecrets is true. Attributes that the format cannot represent are omitted and listed
+// by name.
+func toExportedUser(user identity.Identity, withSecrets bool) wire.User {
+	u := wire.User{Name: user.Name, Attributes: maps.Clone(user.Profile()), Status: string(cmp.Or(user.Status, identity.Active))}
+	if user.IsAdmin() {
 		u.Admin = new(true)
 	}
-	if secrets {
-		u.Hash = wire.Password(i.Hash)
+	if withSecrets {
+		u.Hash = wire.Password(user.Hash)
 	}
 	maps.DeleteFunc(u.Attributes, func(name string, _ []string) bool {
-		if !secrets && (factor.IsDeviceAttribute(name) || realm.IsCredentialAttribute(name)) {
+		if !withSecrets && (factor.IsDeviceAttribute(name) || realm.IsCredentialAttribute(name)) {
 			return true
 		}
 		if !wire.IsAttribute(name) {
@@ -90,7 +95,7 @@ func exported(i identity.Identity, secrets bool) wire.User {
 		return !wire.IsAttribute(name)
 	})
 	slices.Sort(u.Left)
-	if id := i.StableID(); id != "" {
+	if id := user.StableID(); id != "" {
 		if u.Attributes == nil {
 			u.Attributes = map[string][]string{}
 		}

@@ -21,28 +21,29 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Limits of an import.
+// Limits for user imports.
 const (
-	importers       = 32 // users being stored at a time: writes share flushes
-	maxImportErrors = 20 // lines whose error is told
+	importConcurrency = 32 // users stored in parallel, so that their writes share disk flushes
+	maxImportErrors   = 20 // failed lines that the response describes in detail
 )
 
-// importAll stores users from JSON lines, each a wire.User. A line that cannot
-// be taken is counted and does not keep the others from coming in; a store that
-// is not available ends the import, which may then simply be repeated. Users
-// that exist stay as they are; with overwrite=true they get what their line names, and
-// keep the rest, unless their line has another ID: then the account is replaced.
-func (c Config) importAll(r *api.Request) error {
-	in := &importer{Config: c, r: r, unique: c.newUniqueness(r), overwrite: r.Query.Get("overwrite") == "true"}
-	in.actor = account.Actor{Cause: cause(r), Transaction: r.TransactionID(), Bulk: true}
-	in.report.Errors = []wire.ImportError{}
+// importUsers creates users from a request body of JSON lines, one wire.User per line. An invalid
+// line is counted and skipped. A store outage aborts the import, which is safe to repeat.
+//
+// Existing users are left unchanged unless the request has overwrite=true. In that case, the fields
+// in the line are updated and the others are kept. If the line has a different user ID, the account
+// is replaced.
+func (c Config) importUsers(r *api.Request) error {
+	im := &importer{Config: c, r: r, unique: c.newUniquenessChecker(r), overwrite: r.Query.Get("overwrite") == "true"}
+	im.actor = account.Actor{Cause: sessionEndCause(r), Transaction: r.TransactionID(), Bulk: true}
+	im.report.Errors = []wire.ImportError{}
 	group, ctx := errgroup.WithContext(r.Context())
-	group.SetLimit(importers)
+	group.SetLimit(importConcurrency)
 	lines := bufio.NewScanner(r.HTTP.Body)
-	lines.Buffer(make([]byte, 0, 4<<10), maxUserLine)
-	for n := 1; lines.Scan() && ctx.Err() == nil; n++ {
+	lines.Buffer(make([]byte, 0, 4<<10), maxImportLineBytes)
+	for lineNum := 1; lines.Scan() && ctx.Err() == nil; lineNum++ {
 		line := lines.Bytes()
-		if n == 1 {
+		if lineNum == 1 {
 			line = bytes.TrimPrefix(line, []byte("\ufeff"))
 		}
 		line = bytes.TrimSpace(line)
@@ -50,7 +51,7 @@ func (c Config) importAll(r *api.Request) error {
 			continue
 		}
 		line = bytes.Clone(line)
-		group.Go(func() error { return in.line(ctx, n, line) })
+		group.Go(func() error { return im.importLine(ctx, lineNum, line) })
 	}
 	if err := group.Wait(); err != nil {
 		return err
@@ -61,90 +62,95 @@ func (c Config) importAll(r *api.Request) error {
 	case err != nil:
 		return api.BodyError(err)
 	}
-	slices.SortFunc(in.report.Errors, func(a, b wire.ImportError) int { return a.Line - b.Line })
-	return api.WriteJSON(r, in.report)
+	slices.SortFunc(im.report.Errors, func(a, b wire.ImportError) int { return a.Line - b.Line })
+	return api.WriteJSON(r, im.report)
 }
 
+// importer holds the state of one import request.
 type importer struct {
 	Config
 
 	r         *api.Request
 	actor     account.Actor
-	unique    *uniqueness
+	unique    *uniquenessChecker
 	overwrite bool
 
 	mu     sync.Mutex
 	report wire.ImportReport
 }
 
-func (in *importer) line(ctx context.Context, n int, line []byte) error {
-	created, err := in.store(ctx, line)
+// importLine imports one line and records the result in the report. It returns an error only if the
+// whole import must stop, because of an outage, overload or cancellation.
+func (im *importer) importLine(ctx context.Context, lineNum int, line []byte) error {
+	created, err := im.storeLine(ctx, line)
 	var outage *unavailable.Error
 	if errors.As(err, &outage) || errors.Is(err, identity.ErrUnavailable) ||
 		errors.Is(err, identity.ErrOverloaded) || ctx.Err() != nil {
 		return err
 	}
-	in.mu.Lock()
-	defer in.mu.Unlock()
+	im.mu.Lock()
+	defer im.mu.Unlock()
 	switch {
 	case err != nil:
-		in.report.Failed++
-		if len(in.report.Errors) < maxImportErrors {
-			in.report.Errors = append(in.report.Errors, wire.ImportError{Line: n, Message: in.reason(err)})
+		im.report.Failed++
+		if len(im.report.Errors) < maxImportErrors {
+			im.report.Errors = append(im.report.Errors, wire.ImportError{Line: lineNum, Message: im.errorMessage(err)})
 		}
 	case created:
-		in.report.Created++
-	case in.overwrite:
-		in.report.Replaced++
+		im.report.Created++
+	case im.overwrite:
+		im.report.Replaced++
 	default:
-		in.report.Existing++
+		im.report.Existing++
 	}
 	return nil
 }
 
-// reason is the text of an error that the table of errors has, nothing of any
-// other.
-func (in *importer) reason(err error) string {
+// errorMessage returns the message to report for a failed line. Errors that have no API mapping get
+// a generic message, so that internal details do not leak.
+func (im *importer) errorMessage(err error) string {
 	if syntax, ok := errors.AsType[*wire.SyntaxError](err); ok {
 		return syntax.Error()
 	}
-	told, _ := in.r.ToAPIError(err)
-	return cmp.Or(told.Message, api.ReasonPhrase(told.Status))
+	apiErr, _ := im.r.ToAPIError(err)
+	return cmp.Or(apiErr.Message, api.ReasonPhrase(apiErr.Status))
 }
 
-func (in *importer) store(ctx context.Context, line []byte) (created bool, err error) {
+// storeLine parses one import line and creates the user, or updates an existing user if overwriting
+// is enabled. It retries after concurrent changes.
+func (im *importer) storeLine(ctx context.Context, line []byte) (created bool, err error) {
 	var u wire.User
 	if err := u.UnmarshalJSON(line); err != nil {
 		return false, err
 	}
-	if err := checkUser(u); err != nil {
+	if err := validateUser(u); err != nil {
 		return false, err
 	}
 	if err := identity.CheckName(identity.StripInvisible(u.Name)); err != nil {
 		return false, err
 	}
-	id, err := takeID(&u)
+	id, err := extractID(&u)
 	if err != nil {
 		return false, err
 	}
-	for range maxImportTries {
-		found, err := in.Store.Identity(ctx, in.r.Realm, u.Name)
+	for range maxImportAttempts {
+		stored, err := im.Store.Identity(ctx, im.r.Realm, u.Name)
 		switch {
 		case errors.Is(err, identity.ErrNotFound):
-			i, err := in.newIdentity(ctx, in.r, withID(u, cmp.Or(id, u.StableID)))
+			user, err := im.newIdentity(ctx, im.r, withID(u, cmp.Or(id, u.StableID)))
 			if err != nil {
 				return false, err
 			}
-			if created, err := in.unique.create(ctx, i); created || err != nil {
+			if created, err := im.unique.create(ctx, user); created || err != nil {
 				return created, err
 			}
-		case err != nil || !in.overwrite:
+		case err != nil || !im.overwrite:
 			return false, err
 		default:
-			if id == "" || found.InDirectory || strings.EqualFold(id, found.StableID()) {
-				err = in.change(ctx, found, u)
+			if id == "" || stored.InDirectory || strings.EqualFold(id, stored.StableID()) {
+				err = im.overwriteUser(ctx, stored, u)
 			} else {
-				err = in.replace(ctx, found, withID(u, id))
+				err = im.replaceUser(ctx, stored, withID(u, id))
 			}
 			if !errors.Is(err, realm.ErrConflict) {
 				return false, err
@@ -154,7 +160,7 @@ func (in *importer) store(ctx context.Context, line []byte) (created bool, err e
 	return false, realm.ErrConflict
 }
 
-// withID returns a user with the attribute for an ID, unless that is empty.
+// withID returns u with its ID attribute set to id, or u unchanged if id is empty.
 func withID(u wire.User, id string) wire.User {
 	if id != "" {
 		attributes := map[string][]string{identity.AttributeID: {id}}
@@ -164,62 +170,65 @@ func withID(u wire.User, id string) wire.User {
 	return u
 }
 
-// replace deletes an account and creates another with its name, which inherits nothing. The old account
-// is disabled first and deleted last, so that an interrupted import leaves it no sessions.
-func (in *importer) replace(ctx context.Context, old identity.Identity, u wire.User) error {
-	next, err := in.newIdentity(ctx, in.r, u)
+// replaceUser deletes the old account and creates a new one with the same name, which inherits
+// nothing. The old account is disabled and its sessions are ended before the deletion, so that an
+// interrupted import leaves no sessions behind.
+func (im *importer) replaceUser(ctx context.Context, old identity.Identity, u wire.User) error {
+	next, err := im.newIdentity(ctx, im.r, u)
 	if err != nil {
 		return err
 	}
-	if err := in.unique.checkNew(ctx, next); err != nil {
+	if err := im.unique.checkNew(ctx, next); err != nil {
 		return err
 	}
-	disable := identity.CompareAndSet{Seen: old.Fingerprint(in.r.Now), At: in.r.Now, Status: identity.Inactive}
-	if _, err := in.Editor.Apply(ctx, old.Realm, old.Name, account.Edit{Change: disable}, in.actor); err != nil {
+	disable := identity.CompareAndSet{Seen: old.Fingerprint(im.r.Now), At: im.r.Now, Status: identity.Inactive}
+	if _, err := im.Editor.Apply(ctx, old.Realm, old.Name, account.Edit{Change: disable}, im.actor); err != nil {
 		return err
 	}
-	if err := in.expel(ctx, in.r, old.Name); err != nil {
+	if err := im.endDeletedUserSessions(ctx, im.r, old.Name); err != nil {
 		return err
 	}
-	if err := in.Store.DeleteIdentity(ctx, old.Realm, old.Name); err != nil {
+	if err := im.Store.DeleteIdentity(ctx, old.Realm, old.Name); err != nil {
 		return err
 	}
-	created, err := in.unique.create(ctx, next)
+	created, err := im.unique.create(ctx, next)
 	if err == nil && !created {
 		err = realm.ErrConflict
 	}
 	return err
 }
 
-// maxImportTries is how often a line is tried whose user others change meanwhile.
-const maxImportTries = 5
+// maxImportAttempts limits the attempts to import one line while its user is being changed
+// concurrently.
+const maxImportAttempts = 5
 
-// change gives a user what a line names. Lists of users are imported again and again: what
-// is as it was changes nothing, so that a running lock goes on. The account keeps its ID.
-func (in *importer) change(ctx context.Context, found identity.Identity, u wire.User) error {
-	edit, err := in.changesTo(ctx, in.r, in.unique, found, u)
+// overwriteUser updates an existing user from an import line, keeping the user's ID. Unchanged
+// values are not written, so that importing the same file again does not end sessions or clear a
+// temporary lockout.
+func (im *importer) overwriteUser(ctx context.Context, stored identity.Identity, u wire.User) error {
+	edit, err := im.buildChange(ctx, im.r, im.unique, stored, u)
 	if err != nil {
 		return err
 	}
-	if edit.Hash != "" && in.Store.Has(found, edit.Hash) {
+	if edit.Hash != "" && im.Store.Has(stored, edit.Hash) {
 		edit.Hash = ""
 	}
-	if edit.Status == cmp.Or(found.Status, identity.Active) && !found.LockedOut(in.r.Settings.Lockout) {
+	if edit.Status == cmp.Or(stored.Status, identity.Active) && !stored.LockedOut(im.r.Settings.Lockout) {
 		edit.Status = ""
 	}
-	maps.DeleteFunc(edit.Attributes, func(name string, values []string) bool { return slices.Equal(values, found.Attributes[name]) })
+	maps.DeleteFunc(edit.Attributes, func(name string, values []string) bool { return slices.Equal(values, stored.Attributes[name]) })
 	if len(edit.Changes()) == 0 && edit.Admin == nil {
 		return nil
 	}
-	edit.Seen, edit.At = found.Fingerprint(in.r.Now), in.r.Now
-	if _, err := in.Editor.Apply(ctx, found.Realm, found.Name, account.Edit{Change: edit}, in.actor); err != nil {
+	edit.Seen, edit.At = stored.Fingerprint(im.r.Now), im.r.Now
+	if _, err := im.Editor.Apply(ctx, stored.Realm, stored.Name, account.Edit{Change: edit}, im.actor); err != nil {
 		return err
 	}
 	switch {
 	case edit.Status == identity.Inactive:
-		return in.Sessions.EndForDisabledAccount(in.r.AuditContext(ctx), cause(in.r), in.r.Realm, found.Name)
+		return im.Sessions.EndForDisabledAccount(im.r.AuditContext(ctx), sessionEndCause(im.r), im.r.Realm, stored.Name)
 	case edit.Hash != "", edit.Admin != nil && !*edit.Admin:
-		return in.expel(ctx, in.r, found.Name)
+		return im.endDeletedUserSessions(ctx, im.r, stored.Name)
 	}
 	return nil
 }

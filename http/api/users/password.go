@@ -16,19 +16,20 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// What somebody is told who changes the own password.
+// Errors of the changePassword action.
 var (
 	errWrongPassword = api.Error{Status: http.StatusForbidden, Message: "The current password is wrong"}
-	errNoPassword    = api.Error{Status: http.StatusForbidden, Message: "The account is locked or inactive: contact an administrator"}
+	errAccountLocked = api.Error{Status: http.StatusForbidden, Message: "The account is locked or inactive: contact an administrator"}
 )
 
-// guessTime is how long a guess at a password may be asked for again.
-const guessTime = time.Minute
+// passwordAttemptTTL is how long the check of a current password may be retried as the same lockout
+// attempt.
+const passwordAttemptTTL = time.Minute
 
-// changePassword gives somebody who knows the old password another one, as AM does: the
-// caller, or anybody for an administrator.
+// changePassword implements PingAM's changePassword action, which requires the current password.
+// Users can change their own password, and administrators can change any user's.
 func (c Config) changePassword(r *api.Request) error {
-	name, _, err := subject(r, realm.Administrator)
+	name, _, err := authorizeTargetUser(r, realm.Administrator)
 	if err != nil {
 		return err
 	}
@@ -36,96 +37,99 @@ func (c Config) changePassword(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	old, err := wire.Member(body, "currentpassword")
+	oldPassword, err := wire.Member(body, "currentpassword")
 	if err != nil {
 		return err
 	}
-	next, err := wire.Member(body, "userpassword")
+	newPassword, err := wire.Member(body, "userpassword")
 	switch {
 	case err != nil:
 		return err
-	case old == "" || next == "":
+	case oldPassword == "" || newPassword == "":
 		return api.BadRequest("currentpassword and userpassword are required")
 	}
-	if err := identity.CheckNewPassword(identity.Secret(next), name, r.Settings.Passwords); err != nil {
+	if err := identity.CheckNewPassword(identity.Secret(newPassword), name, r.Settings.Passwords); err != nil {
 		return err
 	}
-	own, err := callerSession(r)
+	callerSess, err := callerSession(r)
 	if err != nil {
 		return err
 	}
-	if err := c.replace(r, name, identity.Secret(old), identity.Secret(next)); err != nil {
+	if err := c.replacePassword(r, name, identity.Secret(oldPassword), identity.Secret(newPassword)); err != nil {
 		return err
 	}
 	if r.KeepsSessions() {
-		return answerToken(r, "")
+		return writeSessionToken(r, "")
 	}
-	token, err := c.renewSession(r, own, name)
+	token, err := c.renewSession(r, callerSess, name)
 	if err != nil {
 		return err
 	}
-	return answerToken(r, token)
+	return writeSessionToken(r, token)
 }
 
-// answerToken tells the holder of a session of the token that takes the place of the old one, if any.
-func answerToken(r *api.Request, token session.TokenID) error {
+// writeSessionToken responds with the caller's replacement session token, or with an empty JSON
+// object if token is empty.
+func writeSessionToken(r *api.Request, token session.TokenID) error {
 	if token == "" {
 		return r.WriteOK(append(r.Buf[:0], `{}`...))
 	}
 	return r.WriteOK(append(wire.AppendString(append(r.Buf[:0], `{"tokenId":`...), string(token)), '}'))
 }
 
-// replace stores the new password of who knows the old one. A wrong one is a guess, and
-// counts as a login that failed.
-func (c Config) replace(r *api.Request, name string, old, next identity.Secret) error {
-	guess := identity.Guess{Policy: r.Settings.Lockout, Until: r.Now.Add(guessTime), ClientAddress: identity.RateLimitKey(r.ClientIP())}
+// replacePassword verifies oldPassword and stores newPassword. A wrong password counts toward
+// account lockout, like a failed login.
+func (c Config) replacePassword(r *api.Request, name string, oldPassword, newPassword identity.Secret) error {
+	guess := identity.Guess{Policy: r.Settings.Lockout, Until: r.Now.Add(passwordAttemptTTL), ClientAddress: identity.RateLimitKey(r.ClientIP())}
 	for _, mark := range []*identity.Digest{&guess.Journey, &guess.Key} {
 		if _, err := io.ReadFull(c.Rand, mark[:]); err != nil {
 			return fmt.Errorf("generate an ID for the password attempt: %w", err)
 		}
 	}
-	_, err := c.apply(r, name, account.Edit{Password: next, Current: &account.CurrentPassword{Password: old, Guess: guess}})
-	wrong, refused := errors.AsType[*account.PasswordError](err)
+	_, err := c.applyEdit(r, name, account.Edit{Password: newPassword, Current: &account.CurrentPassword{Password: oldPassword, Guess: guess}})
+	passwordErr, isPasswordErr := errors.AsType[*account.PasswordError](err)
 	switch {
 	case errors.Is(err, identity.ErrNotFound):
 		return errWrongPassword
-	case !refused:
+	case !isPasswordErr:
 		return err
-	case wrong.Verdict == identity.Locked, wrong.Verdict == identity.MatchButLocked:
+	case passwordErr.Verdict == identity.Locked, passwordErr.Verdict == identity.MatchButLocked:
 		r.Writer.Header()[wire.ReasonHeader] = []string{string(node.AccountLocked)}
-		return errNoPassword
+		return errAccountLocked
 	}
 	return errWrongPassword
 }
 
-// logoutOthers ends all that lets a user in without a password, but for the session that asks.
+// logoutOthers revokes all of a user's sessions, persistent cookies and grants, but keeps the
+// caller logged in.
 func (c Config) logoutOthers(r *api.Request) error {
-	name, _, err := subject(r, realm.Administrator)
+	name, _, err := authorizeTargetUser(r, realm.Administrator)
 	if err != nil {
 		return err
 	}
 	if name, err = api.ResolveUsername(r.Context(), c.Store, r.Realm, name); err != nil {
 		return err
 	}
-	own, err := callerSession(r)
+	callerSess, err := callerSession(r)
 	if err != nil {
 		return err
 	}
-	by, err := r.Actor(name)
+	actor, err := r.Actor(name)
 	if err != nil {
 		return err
 	}
-	if err := c.Editor.RevokeAll(r.AuditContext(r.Context()), r.Realm, name, by); err != nil {
+	if err := c.Editor.RevokeAll(r.AuditContext(r.Context()), r.Realm, name, actor); err != nil {
 		return err
 	}
-	token, err := c.renewSession(r, own, name)
+	token, err := c.renewSession(r, callerSess, name)
 	if err != nil {
 		return err
 	}
-	return answerToken(r, token)
+	return writeSessionToken(r, token)
 }
 
-// callerSession returns the request's session, or the zero Session for the operator's token.
+// callerSession returns the request's session, or the zero Session if the caller uses the
+// operator's token.
 func callerSession(r *api.Request) (session.Session, error) {
 	if r.CallerID == api.OperatorID {
 		return session.Session{}, nil
@@ -133,16 +137,17 @@ func callerSession(r *api.Request) (session.Session, error) {
 	return r.CallerSession()
 }
 
-// renewSession issues a new token for the caller's client-side session, if it has just ended with the
-// named user's others. It returns an empty token otherwise.
-func (c Config) renewSession(r *api.Request, own session.Session, name string) (token session.TokenID, err error) {
-	if !own.ClientSide || !api.IsSessionOf(own, session.Principal{Realm: r.Realm, Username: name}) {
+// renewSession issues a new token for the caller's client-side session after all sessions of the
+// named user were revoked. It returns an empty token if the caller's session is server-side or
+// belongs to another user.
+func (c Config) renewSession(r *api.Request, callerSess session.Session, name string) (token session.TokenID, err error) {
+	if !callerSess.ClientSide || !api.IsSessionOf(callerSess, session.Principal{Realm: r.Realm, Username: name}) {
 		return "", nil
 	}
-	if token, err = c.Sessions.ReissueToken(r.Context(), own); err != nil {
+	if token, err = c.Sessions.ReissueToken(r.Context(), callerSess); err != nil {
 		return "", err
 	}
-	if _, from := r.Token(); from == api.InCookie {
+	if _, source := r.Token(); source == api.InCookie {
 		r.SetCookies(token)
 	}
 	return token, nil

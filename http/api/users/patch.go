@@ -13,10 +13,10 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// patch changes what a list of operations names. When somebody was faster it is done again, on
-// what is stored then.
-func (c Config) patch(r *api.Request) error {
-	p, err := api.ParsePrecondition(r)
+// patchUser handles PATCH of a user. After a concurrent change, it applies the operations again to
+// the newly stored user.
+func (c Config) patchUser(r *api.Request) error {
+	precondition, err := api.ParsePrecondition(r)
 	if err != nil {
 		return err
 	}
@@ -28,27 +28,27 @@ func (c Config) patch(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	name, as, err := subject(r, realm.Administrator)
+	name, role, err := authorizeTargetUser(r, realm.Administrator)
 	if err != nil {
 		return err
 	}
-	if as == realm.User {
-		return c.changeOwn(r, func(now identity.Identity) (wire.User, error) { return patchedUser(operations, now) })
+	if role == realm.User {
+		return c.updateOwnProfile(r, func(current identity.Identity) (wire.User, error) { return patchToUpdate(operations, current) })
 	}
-	for range maxTries {
-		found, err := c.Store.Identity(r.Context(), r.Realm, name)
+	for range maxUpdateAttempts {
+		stored, err := c.Store.Identity(r.Context(), r.Realm, name)
 		if err != nil {
 			return err
 		}
-		if !api.MatchesRevision(p, showUser(r, found).Rev) {
+		if !api.MatchesRevision(precondition, toWireUser(r, stored).Rev) {
 			return realm.ErrConflict
 		}
-		u, err := patchedUser(operations, found)
+		u, err := patchToUpdate(operations, stored)
 		if err != nil {
 			return err
 		}
-		if found, err = c.change(r, found, u, true); err == nil {
-			return answerUser(r, found, false, "")
+		if stored, err = c.updateUser(r, stored, u, true); err == nil {
+			return writeUser(r, stored, false, "")
 		}
 		if !errors.Is(err, realm.ErrConflict) {
 			return err
@@ -57,73 +57,75 @@ func (c Config) patch(r *api.Request) error {
 	return realm.ErrConflict
 }
 
-// patchedUser is what a patch changes of a user, as a client would send it.
-func patchedUser(patch []wire.PatchOperation, now identity.Identity) (u wire.User, err error) {
-	changed, err := patched(patch, func(attribute string) []string { return filterable(now).Values(attribute) })
+// patchToUpdate applies patch to the current user and returns the changed fields in the form of a
+// PUT body.
+func patchToUpdate(patch []wire.PatchOperation, current identity.Identity) (u wire.User, err error) {
+	changed, err := applyPatch(patch, func(attribute string) []string { return filterRecord(current).Values(attribute) })
 	if err != nil {
 		return u, err
 	}
-	text, err := amjson.Marshal(changed)
+	data, err := amjson.Marshal(changed)
 	if err != nil {
 		return u, err
 	}
-	if err := u.UnmarshalJSON(text); err != nil {
+	if err := u.UnmarshalJSON(data); err != nil {
 		return u, err
 	}
-	return u, checkUser(u)
+	return u, validateUser(u)
 }
 
-// patched is what a patch makes of the attributes that it names; now are the values that one has.
-// Nested attributes stand under their path.
-func patched(patch []wire.PatchOperation, now func(attribute string) []string) (map[string][]string, error) {
+// applyPatch returns the new values of the attributes that patch changes, starting from
+// currentValues. Nested attributes are keyed by their path.
+func applyPatch(patch []wire.PatchOperation, currentValues func(attribute string) []string) (map[string][]string, error) {
 	if len(patch) > maxAttributes {
 		return nil, api.BadRequest("Too many operations: split the patch into several requests")
 	}
 	changed := map[string][]string{}
-	for _, p := range patch {
-		attribute, at := pointed(p.Field)
+	for _, op := range patch {
+		attribute, index := parseJSONPointer(op.Field)
 		values, known := changed[attribute]
 		if !known {
-			values = now(attribute)
+			values = currentValues(attribute)
 		}
-		values, ok := applied(p, at, slices.Clone(values))
+		values, ok := applyOperation(op, index, slices.Clone(values))
 		if attribute == "" || !ok {
-			return nil, api.BadRequest("The operation " + api.Shorten(p.Operation) + " is not supported for " + api.Shorten(p.Field))
+			return nil, api.BadRequest("The operation " + api.Shorten(op.Operation) + " is not supported for " + api.Shorten(op.Field))
 		}
 		changed[attribute] = values
 	}
 	return changed, nil
 }
 
-// pointed reads a JSON pointer: the attribute, and which of its values is meant, "" for all
-// and "-" for a new one.
-func pointed(pointer string) (attribute, at string) {
+// parseJSONPointer splits a JSON pointer (RFC 6901) into an attribute name and an array index. The
+// index is "" for the whole attribute and "-" for appending a value.
+func parseJSONPointer(pointer string) (attribute, index string) {
 	attribute = strings.TrimPrefix(pointer, "/")
 	if i := strings.LastIndexByte(attribute, '/'); i >= 0 {
 		if last := attribute[i+1:]; last == "-" || last != "" && strings.Trim(last, "0123456789") == "" {
-			attribute, at = attribute[:i], last
+			attribute, index = attribute[:i], last
 		}
 	}
-	return strings.NewReplacer("~1", "/", "~0", "~").Replace(attribute), at
+	return strings.NewReplacer("~1", "/", "~0", "~").Replace(attribute), index
 }
 
-// applied are the values of an attribute after an operation; false where that cannot be.
-func applied(p wire.PatchOperation, at string, values []string) (after []string, ok bool) {
-	n, err := strconv.Atoi(at)
-	one := err == nil && n < len(values)
-	added := slices.DeleteFunc(slices.Clone(p.Values), func(value string) bool { return slices.Contains(values, value) })
+// applyOperation returns an attribute's values after one patch operation. ok is false if the
+// operation is unsupported or the index is out of range.
+func applyOperation(op wire.PatchOperation, index string, values []string) (after []string, ok bool) {
+	n, err := strconv.Atoi(index)
+	validIndex := err == nil && n < len(values)
+	added := slices.DeleteFunc(slices.Clone(op.Values), func(value string) bool { return slices.Contains(values, value) })
 	switch {
-	case p.Operation == "add" && (at == "-" || at == "" && !p.OneText):
+	case op.Operation == "add" && (index == "-" || index == "" && !op.OneText):
 		return append(values, added...), true
-	case at == "" && (p.Operation == "add" || p.Operation == "replace"):
-		return p.Values, true
-	case p.Operation == "replace" && one:
-		return slices.Replace(values, n, n+1, p.Values...), true
-	case p.Operation == "remove" && one:
+	case index == "" && (op.Operation == "add" || op.Operation == "replace"):
+		return op.Values, true
+	case op.Operation == "replace" && validIndex:
+		return slices.Replace(values, n, n+1, op.Values...), true
+	case op.Operation == "remove" && validIndex:
 		return slices.Delete(values, n, n+1), true
-	case p.Operation == "remove" && at == "" && len(p.Values) > 0:
-		return slices.DeleteFunc(values, func(value string) bool { return slices.Contains(p.Values, value) }), true
-	case p.Operation == "remove" && at == "":
+	case op.Operation == "remove" && index == "" && len(op.Values) > 0:
+		return slices.DeleteFunc(values, func(value string) bool { return slices.Contains(op.Values, value) }), true
+	case op.Operation == "remove" && index == "":
 		return nil, true
 	}
 	return nil, false

@@ -15,95 +15,97 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// maxTries is how often a change is tried while others change the same user.
-const maxTries = 50
+// maxUpdateAttempts limits the compare-and-set attempts when a user is being changed concurrently.
+const maxUpdateAttempts = 50
 
-// edit changes attributes of the user whom a request names, to what change makes of what is
-// stored: of another one than the caller, for who has a role. When somebody was faster it looks
-// again, so that the changes of both are kept.
-func (c Config) edit(r *api.Request, needs realm.Role, change func(identity.Identity) (map[string][]string, error)) error {
-	name, as, err := subject(r, needs)
+// editAttributes updates the user in the request path with the attributes that change computes from
+// the stored user. Editing another user needs the required role. The write is a compare-and-set
+// that is retried on conflict, so concurrent changes are not lost.
+func (c Config) editAttributes(r *api.Request, required realm.Role, change func(identity.Identity) (map[string][]string, error)) error {
+	name, role, err := authorizeTargetUser(r, required)
 	if err != nil {
 		return err
 	}
-	for range maxTries {
-		who, err := c.Store.Identity(r.Context(), r.Realm, name)
+	for range maxUpdateAttempts {
+		user, err := c.Store.Identity(r.Context(), r.Realm, name)
 		if err != nil {
 			return err
 		}
-		if as == realm.Support {
-			if err := mayHelp(r, who, wire.User{}); err != nil {
+		if role == realm.Support {
+			if err := authorizeSupportChange(r, user, wire.User{}); err != nil {
 				return err
 			}
 		}
-		attributes, err := change(who)
+		attributes, err := change(user)
 		if err != nil || len(attributes) == 0 {
 			return err
 		}
-		_, err = c.apply(r, who.Name, account.Edit{Change: identity.CompareAndSet{Seen: who.Fingerprint(r.Now), At: r.Now, Attributes: attributes}})
+		_, err = c.applyEdit(r, user.Name, account.Edit{Change: identity.CompareAndSet{Seen: user.Fingerprint(r.Now), At: r.Now, Attributes: attributes}})
 		if !errors.Is(err, realm.ErrConflict) {
-			return told(err, as)
+			return redactConflict(err, role)
 		}
 	}
 	return realm.ErrConflict
 }
 
-// read shows a user to who has a role, and everybody the own profile.
-func (c Config) read(r *api.Request) error {
-	name, as, err := subject(r, realm.Reader)
+// readUser responds with the user in the request path, redacted for the caller's role. Callers
+// without a role can read only their own profile.
+func (c Config) readUser(r *api.Request) error {
+	name, role, err := authorizeTargetUser(r, realm.Reader)
 	if err != nil {
 		return err
 	}
-	if as > realm.User {
-		found, err := c.Store.Identity(r.Context(), r.Realm, name)
+	if role > realm.User {
+		stored, err := c.Store.Identity(r.Context(), r.Realm, name)
 		if err != nil {
 			return err
 		}
-		return c.answerUserWithLocks(r, seen(found, as))
+		return c.writeUserWithLocks(r, redactForRole(stored, role))
 	}
-	found, err := c.Store.Identity(r.Context(), r.Realm, name)
+	stored, err := c.Store.Identity(r.Context(), r.Realm, name)
 	if err != nil {
 		return err
 	}
-	u := showUser(r, own(r, found))
-	u.NoPassword = !found.HasPassword()
+	u := toWireUser(r, redactOwnProfile(r, stored))
+	u.NoPassword = !stored.HasPassword()
 	return api.WriteSaved(r, api.AppendSelectedFields(r, nil, wire.AppendUser(nil, u)), u.Rev, false, "")
 }
 
-// own is a user as that one sees the own profile: a session that was stolen must not tell by
-// what its user logs in.
-func own(r *api.Request, who identity.Identity) identity.Identity {
-	who.Realm, who.Attributes = r.Realm, maps.Clone(who.Attributes)
-	maps.DeleteFunc(who.Attributes, func(name string, _ []string) bool { return realm.IsCredentialAttribute(name) })
-	return who
+// redactOwnProfile returns a copy of user without credential attributes, so that a stolen session
+// does not reveal the user's credentials.
+func redactOwnProfile(r *api.Request, user identity.Identity) identity.Identity {
+	user.Realm, user.Attributes = r.Realm, maps.Clone(user.Attributes)
+	maps.DeleteFunc(user.Attributes, func(name string, _ []string) bool { return realm.IsCredentialAttribute(name) })
+	return user
 }
 
-// Limits of what people write into their own profiles.
+// Limits on the attributes that users change through self-service.
 const (
-	maxOwnValues = 20   // of an attribute
-	maxOwnValue  = 4000 // characters of one
+	maxProfileValues     = 20   // values per attribute
+	maxProfileValueChars = 4000 // characters per value
 )
 
-// changeOwn changes the own profile, as far as the realm lets its users do that. Clients send a
-// whole profile back, so what is as it was is no change.
-func (c Config) changeOwn(r *api.Request, wanted func(now identity.Identity) (wire.User, error)) error {
-	p, err := api.ParsePrecondition(r)
+// updateOwnProfile applies the update that buildUpdate returns to the caller's own profile, if the
+// realm's self-service settings allow it. Clients send the whole profile back, so unchanged
+// attributes are ignored.
+func (c Config) updateOwnProfile(r *api.Request, buildUpdate func(current identity.Identity) (wire.User, error)) error {
+	precondition, err := api.ParsePrecondition(r)
 	if err != nil {
 		return err
 	}
 	var after identity.Identity
-	err = c.edit(r, realm.Administrator, func(who identity.Identity) (map[string][]string, error) {
-		after = own(r, who)
-		if !api.MatchesRevision(p, showUser(r, after).Rev) {
+	err = c.editAttributes(r, realm.Administrator, func(user identity.Identity) (map[string][]string, error) {
+		after = redactOwnProfile(r, user)
+		if !api.MatchesRevision(precondition, toWireUser(r, after).Rev) {
 			return nil, realm.ErrConflict
 		}
-		u, err := wanted(after)
+		u, err := buildUpdate(after)
 		if err != nil {
 			return nil, err
 		}
 		changed := maps.Clone(u.Attributes)
 		maps.DeleteFunc(changed, func(name string, values []string) bool { return slices.Equal(values, after.Attributes[name]) })
-		if err := mayChange(r, after, u, changed); err != nil {
+		if err := authorizeProfileChange(r, after, u, changed); err != nil {
 			return nil, err
 		}
 		after = identity.Apply(after, identity.SetAttributes{Attributes: changed})
@@ -112,12 +114,13 @@ func (c Config) changeOwn(r *api.Request, wanted func(now identity.Identity) (wi
 	if err != nil {
 		return err
 	}
-	return answerUser(r, after, false, "")
+	return writeUser(r, after, false, "")
 }
 
-// mayChange judges what somebody wants to be of the own account.
-func mayChange(r *api.Request, now identity.Identity, u wire.User, changed map[string][]string) error {
-	shown := showUser(r, now)
+// authorizeProfileChange returns an error unless users may make these changes to their own profile.
+// Changing an address that receives codes or links also requires a recent login.
+func authorizeProfileChange(r *api.Request, current identity.Identity, u wire.User, changed map[string][]string) error {
+	shown := toWireUser(r, current)
 	switch {
 	case u.Password != "" || u.Hash != "":
 		return api.Error{Status: http.StatusForbidden, Message: "Use _action=changePassword to change your own password"}
@@ -128,8 +131,8 @@ func mayChange(r *api.Request, now identity.Identity, u wire.User, changed map[s
 		if !r.Settings.Account.AllowsEdit(name) {
 			return api.Error{Status: http.StatusForbidden, Message: "Only an administrator can change " + api.Shorten(name)}
 		}
-		if len(changed[name]) > maxOwnValues || slices.ContainsFunc(changed[name], func(value string) bool { return utf8.RuneCountInString(value) > maxOwnValue }) {
-			return api.InvalidAttribute(name, fmt.Sprintf("at most %d values of %d characters are allowed", maxOwnValues, maxOwnValue))
+		if len(changed[name]) > maxProfileValues || slices.ContainsFunc(changed[name], func(value string) bool { return utf8.RuneCountInString(value) > maxProfileValueChars }) {
+			return api.InvalidAttribute(name, fmt.Sprintf("at most %d values of %d characters are allowed", maxProfileValues, maxProfileValueChars))
 		}
 		if realm.IsContactAttribute(name) {
 			if err := requireRecentLogin(r); err != nil {
@@ -140,10 +143,10 @@ func mayChange(r *api.Request, now identity.Identity, u wire.User, changed map[s
 	return nil
 }
 
-// told is an error as the owner of an account is told of it: administrators alone learn in which
-// directory their users stand.
-func told(err error, as realm.Role) error {
-	if _, names := errors.AsType[*api.ConflictError](err); names && as < realm.Administrator {
+// redactConflict replaces an *api.ConflictError with identity.ErrReadOnly unless role is
+// administrator, because the message can name the user's LDAP directory.
+func redactConflict(err error, role realm.Role) error {
+	if _, isConflict := errors.AsType[*api.ConflictError](err); isConflict && role < realm.Administrator {
 		return identity.ErrReadOnly
 	}
 	return err

@@ -10,20 +10,20 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// listProviders tells at which of the realm's identity providers a user may sign in.
+// listProviders responds with the realm's identity providers to which the user's account is linked.
 func (c Config) listProviders(r *api.Request) error {
-	name, _, err := subject(r, realm.Reader)
+	name, _, err := authorizeTargetUser(r, realm.Reader)
 	if err != nil {
 		return err
 	}
-	who, err := c.Store.Identity(r.Context(), r.Realm, name)
+	user, err := c.Store.Identity(r.Context(), r.Realm, name)
 	if err != nil {
 		return err
 	}
 	var bodies [][]byte
-	all, links := r.Settings.IdentityProviders, who.Links()
-	for _, p := range all {
-		if slices.ContainsFunc(links, func(link string) bool { return all.FindByLink(link) == p }) {
+	providers, links := r.Settings.IdentityProviders, user.Links()
+	for _, p := range providers {
+		if slices.ContainsFunc(links, func(link string) bool { return providers.FindByLink(link) == p }) {
 			body, err := amjson.Marshal(wire.LinkedProvider{ID: p.Name, Name: p.DisplayName()})
 			if err != nil {
 				return err
@@ -34,19 +34,19 @@ func (c Config) listProviders(r *api.Request) error {
 	return api.WriteList(r, bodies)
 }
 
-// unlinkProvider has nobody at a provider be a user any more.
+// unlinkProvider removes all links between the user and the identity provider in the request path.
 func (c Config) unlinkProvider(r *api.Request) error {
 	if err := c.requireStrongestLogin(r, realm.Support); err != nil {
 		return err
 	}
-	var gone *realm.IdentityProvider
-	err := c.edit(r, realm.Support, func(who identity.Identity) (map[string][]string, error) {
+	var unlinked *realm.IdentityProvider
+	err := c.editAttributes(r, realm.Support, func(user identity.Identity) (map[string][]string, error) {
 		changed := map[string][]string{}
-		for attribute, links := range who.Attributes {
+		for attribute, links := range user.Attributes {
 			for _, link := range links {
 				if p := r.Settings.IdentityProviders.FindByLink(link); identity.IsLinkAttribute(attribute) && p != nil && p.Name == api.ResourceName(r) {
-					gone = p
-					changed[attribute] = slices.DeleteFunc(slices.Clone(links), func(one string) bool { return r.Settings.IdentityProviders.FindByLink(one) == p })
+					unlinked = p
+					changed[attribute] = slices.DeleteFunc(slices.Clone(links), func(other string) bool { return r.Settings.IdentityProviders.FindByLink(other) == p })
 				}
 			}
 		}
@@ -58,7 +58,7 @@ func (c Config) unlinkProvider(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	body, err := amjson.Marshal(wire.LinkedProvider{ID: gone.Name, Name: gone.DisplayName()})
+	body, err := amjson.Marshal(wire.LinkedProvider{ID: unlinked.Name, Name: unlinked.DisplayName()})
 	if err != nil {
 		return err
 	}

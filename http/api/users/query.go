@@ -15,38 +15,39 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// showUser is a user as the API shows it: never its hash.
-func showUser(r *api.Request, i identity.Identity) wire.User {
-	admin, attributes := i.IsAdmin(), maps.Clone(i.Profile())
+// toWireUser converts a user to its REST API representation and computes its revision. The password
+// hash and device secrets are never included.
+func toWireUser(r *api.Request, user identity.Identity) wire.User {
+	admin, attributes := user.IsAdmin(), maps.Clone(user.Profile())
 	maps.DeleteFunc(attributes, func(name string, _ []string) bool { return factor.HoldsSharedSecrets(name) })
-	u := wire.User{Name: i.Name, Realm: string(i.Realm), Attributes: attributes, Status: string(i.Status), Admin: &admin}
+	u := wire.User{Name: user.Name, Realm: string(user.Realm), Attributes: attributes, Status: string(user.Status), Admin: &admin}
 	u.Status = cmp.Or(u.Status, string(identity.Active))
-	if role := i.Role(r.Settings.Roles); role > realm.User {
+	if role := user.Role(r.Settings.Roles); role > realm.User {
 		u.Role = role.String()
 	}
-	if r.Now.Before(i.Failures.Until) {
-		u.LockedUntil = i.Failures.Until.UTC().Format("2006-01-02T15:04:05Z")
+	if r.Now.Before(user.Failures.Until) {
+		u.LockedUntil = user.Failures.Until.UTC().Format("2006-01-02T15:04:05Z")
 	}
 	u.Rev = wire.Rev(wire.AppendUser(nil, u))
-	if strings.Contains(r.Query.Get("_fields"), wire.FieldStableID) { // the revision does not depend on _fields
-		u.StableID = i.StableID()
+	if strings.Contains(r.Query.Get("_fields"), wire.FieldStableID) { // set after hashing, so that the revision does not depend on _fields
+		u.StableID = user.StableID()
 	}
 	return u
 }
 
-func answerUser(r *api.Request, i identity.Identity, made bool, id string) error {
-	u := showUser(r, i)
-	return api.WriteSaved(r, api.AppendSelectedFields(r, nil, wire.AppendUser(nil, u)), u.Rev, made, id)
+func writeUser(r *api.Request, user identity.Identity, created bool, id string) error {
+	u := toWireUser(r, user)
+	return api.WriteSaved(r, api.AppendSelectedFields(r, nil, wire.AppendUser(nil, u)), u.Rev, created, id)
 }
 
-// answerUserWithLocks responds with a user and the locks of the user's one-time codes. The locks are
-// stored apart from the user, and are not part of the revision.
-func (c Config) answerUserWithLocks(r *api.Request, who identity.Identity) error {
-	locks, err := c.Store.CodeLocks(r.Context(), r.Realm, who.Name, r.Now)
+// writeUserWithLocks responds with a user and the lockouts of the user's one-time codes. These
+// lockouts are stored separately from the user and are not part of the revision.
+func (c Config) writeUserWithLocks(r *api.Request, user identity.Identity) error {
+	locks, err := c.Store.CodeLocks(r.Context(), r.Realm, user.Name, r.Now)
 	if err != nil {
 		return err
 	}
-	u := showUser(r, who)
+	u := toWireUser(r, user)
 	u.CodeLocks = make(map[string]string, len(locks))
 	for authenticator, until := range locks {
 		u.CodeLocks[string(authenticator)] = until.UTC().Format(time.RFC3339)
@@ -54,36 +55,36 @@ func (c Config) answerUserWithLocks(r *api.Request, who identity.Identity) error
 	return api.WriteResource(r, api.AppendSelectedFields(r, nil, wire.AppendUser(nil, u)), u.Rev)
 }
 
-// query lists users in order of their names, a page at a time.
-func (c Config) query(r *api.Request) error {
-	wanted, err := api.ParseQueryFilter(r)
+// queryUsers responds with one page of the users that match the request's filter, in name order.
+func (c Config) queryUsers(r *api.Request) error {
+	queryFilter, err := api.ParseQueryFilter(r)
 	if err != nil {
 		return err
 	}
-	filter.Walk(wanted, func(part filter.Filter) {
-		if c, ok := part.(*filter.Comparison); ok && c.Op == "eq" && isUserName(c.Attribute) {
+	filter.Walk(queryFilter, func(part filter.Filter) {
+		if c, ok := part.(*filter.Comparison); ok && c.Op == "eq" && isUsernameField(c.Attribute) {
 			c.Value = identity.Key(identity.StripInvisible(c.Value))
 		}
 	})
-	as, err := r.AuthorizeOnUser(session.Principal{Realm: r.Realm}, realm.Reader)
+	role, err := r.AuthorizeOnUser(session.Principal{Realm: r.Realm}, realm.Reader)
 	if err != nil {
 		return err
 	}
-	size, last, err := api.ParsePaging(r, maxUserPage)
+	size, last, err := api.ParsePaging(r, maxUserPageSize)
 	if err != nil {
 		return err
 	}
 	var found []identity.Identity
 	after, cookie := string(last), ""
 	for len(found) < size {
-		some, err := c.Store.Candidates(r.Context(), r.Realm, wanted, after, size)
+		candidates, err := c.Store.Candidates(r.Context(), r.Realm, queryFilter, after, size)
 		if err != nil {
 			return err
 		}
-		for _, i := range some {
+		for _, i := range candidates {
 			after = i.Name
-			i = seen(i, as) // nor does a filter tell what is hidden
-			if wanted.Matches(filterable(i)) {
+			i = redactForRole(i, role) // redact before filtering, so that filters cannot probe hidden attributes
+			if queryFilter.Matches(filterRecord(i)) {
 				found = append(found, i)
 			}
 			if len(found) == size {
@@ -91,34 +92,38 @@ func (c Config) query(r *api.Request) error {
 				break
 			}
 		}
-		if len(some) < size {
+		if len(candidates) < size {
 			break
 		}
 	}
 	return r.WriteOK(wire.AppendPage(r.Buf[:0], len(found), cookie, func(b []byte, i int) []byte {
-		return api.AppendSelectedFields(r, b, wire.AppendUser(nil, showUser(r, found[i])))
+		return api.AppendSelectedFields(r, b, wire.AppendUser(nil, toWireUser(r, found[i])))
 	}))
 }
 
-func isUserName(field string) bool { return field == "_id" || field == "username" || field == "uid" }
+func isUsernameField(field string) bool {
+	return field == "_id" || field == "username" || field == "uid"
+}
 
-// filterable is a user as filters see one.
-type filterable identity.Identity
+// filterRecord adapts a user to filter.Record, for evaluating query filters.
+type filterRecord identity.Identity
 
 // Values implements filter.Record.
-func (a filterable) Values(field string) []string {
+func (rec filterRecord) Values(field string) []string {
 	switch {
-	case isUserName(field):
-		return []string{a.Name, identity.Key(a.Name), identity.Key(identity.StripInvisible(a.Name))}
-	case field == identity.AttributeID && !a.InDirectory:
-		return []string{identity.Identity(a).StableID()}
+	case isUsernameField(field):
+		return []string{rec.Name, identity.Key(rec.Name), identity.Key(identity.StripInvisible(rec.Name))}
+	case field == identity.AttributeID && !rec.InDirectory:
+		return []string{identity.Identity(rec).StableID()}
 	case factor.HoldsSharedSecrets(field):
 		return nil
 	case field != "inetUserStatus":
-		return a.Attributes[field]
+		return rec.Attributes[field]
 	}
-	return []string{string(cmp.Or(a.Status, identity.Active))}
+	return []string{string(cmp.Or(rec.Status, identity.Active))}
 }
 
 // Has implements filter.Record.
-func (a filterable) Has(field string) bool { return len(a.Values(field))+len(a.Attributes[field]) > 0 }
+func (rec filterRecord) Has(field string) bool {
+	return len(rec.Values(field))+len(rec.Attributes[field]) > 0
+}

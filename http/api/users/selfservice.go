@@ -7,38 +7,40 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// apply edits a user on behalf of the request. The editor checks the caller's login for each change to
-// the caller's own account: see api.Request.Actor.
-func (c Config) apply(r *api.Request, name string, edit account.Edit) (identity.Identity, error) {
-	by, err := r.Actor(name)
+// applyEdit applies edit to the named user on behalf of the caller. For changes to the caller's own
+// account, the editor checks that the login is recent and strong enough (see api.Request.Actor).
+func (c Config) applyEdit(r *api.Request, name string, edit account.Edit) (identity.Identity, error) {
+	actor, err := r.Actor(name)
 	if err != nil {
 		return identity.Identity{}, err
 	}
-	by.SelfService = by.Authorize != nil
-	if edit.Current != nil && by.Authorize != nil { // the current password is as good as a recent login
-		by.Authorize = func(who identity.Identity, _ account.Changes) error {
-			return r.RequireLogin(who, account.Requirement{Enrolled: r.ChangeRequirement().Strongest})
+	actor.SelfService = actor.Authorize != nil
+	if edit.Current != nil && actor.Authorize != nil { // knowing the current password substitutes for a recent login
+		actor.Authorize = func(user identity.Identity, _ account.Changes) error {
+			return r.RequireLogin(user, account.Requirement{Enrolled: r.ChangeRequirement().Strongest})
 		}
 	}
-	return c.Editor.Apply(r.AuditContext(r.Context()), r.Realm, name, edit, by)
+	return c.Editor.Apply(r.AuditContext(r.Context()), r.Realm, name, edit, actor)
 }
 
-// requireStrongestLogin refuses callers who manage their own account without a recent login with its
-// strongest authenticator. It covers what the editor does not see as a change: deleting the account,
-// and removing a remembered device. Callers who manage another account need the role needs.
-func (c Config) requireStrongestLogin(r *api.Request, needs realm.Role) error {
-	name, as, err := subject(r, needs)
-	if err != nil || as > realm.User {
+// requireStrongestLogin returns an error if callers manage their own account without a recent login
+// with its strongest authenticator. It protects actions that the editor does not check, such as
+// deleting the account or removing a remembered device. Callers who manage another account need the
+// required role instead.
+func (c Config) requireStrongestLogin(r *api.Request, required realm.Role) error {
+	name, role, err := authorizeTargetUser(r, required)
+	if err != nil || role > realm.User {
 		return err
 	}
-	who, err := c.Store.Identity(r.Context(), r.Realm, name)
+	user, err := c.Store.Identity(r.Context(), r.Realm, name)
 	if err != nil {
 		return err
 	}
-	return r.RequireLogin(who, r.ChangeRequirement())
+	return r.RequireLogin(user, r.ChangeRequirement())
 }
 
-// requireRecentLogin refuses a caller who has not logged in recently, with any authenticator.
+// requireRecentLogin returns an error unless the caller has logged in recently, with any
+// authenticator.
 func requireRecentLogin(r *api.Request) error {
 	return r.RequireLogin(identity.Identity{}, account.Requirement{Since: r.ChangeRequirement().Since})
 }

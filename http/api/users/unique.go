@@ -16,8 +16,9 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// takeID removes the system attributes from a request's user, and returns the ID among them, if any.
-func takeID(u *wire.User) (string, error) {
+// extractID removes the system attributes from u and returns the user ID among them, or "" if there
+// is none.
+func extractID(u *wire.User) (string, error) {
 	var ids []string
 	u.Attributes = maps.Clone(u.Attributes)
 	for name, values := range u.Attributes {
@@ -39,47 +40,52 @@ func takeID(u *wire.User) (string, error) {
 
 var errIDChange = api.InvalidAttribute(identity.AttributeID, "a user's ID cannot be changed")
 
-// uniqueness keeps one request from giving two users of a realm the same ID or the same identity
-// provider link. It is safe for concurrent use.
-type uniqueness struct {
+// uniquenessChecker prevents a request from giving two users of a realm the same ID or the same
+// identity provider link. It is safe for concurrent use.
+type uniquenessChecker struct {
 	store Store
 	realm realm.Name
-	// derived maps the derived IDs of the realm's users to their names. It reads the realm at most once.
-	derived func() (map[string]string, error)
+	// derivedIDs returns the cached result of readDerivedIDs, so that a request scans the realm at
+	// most once.
+	derivedIDs func() (map[string]string, error)
 
 	mu sync.Mutex
-	// claimed maps a kind and a value to the user who gets it in this request, who may not be stored yet.
+	// claimed maps each {kind, value} pair that this request assigns to the name of its user, who
+	// may not be stored yet.
 	claimed map[[2]string]string
 }
 
-func (c Config) newUniqueness(r *api.Request) *uniqueness {
-	return &uniqueness{
+func (c Config) newUniquenessChecker(r *api.Request) *uniquenessChecker {
+	return &uniquenessChecker{
 		store: c.Store, realm: r.Realm, claimed: map[[2]string]string{},
-		derived: sync.OnceValues(func() (map[string]string, error) { return readDerivedIDs(r.Context(), c.Store, r.Realm) }),
+		derivedIDs: sync.OnceValues(func() (map[string]string, error) { return readDerivedIDs(r.Context(), c.Store, r.Realm) }),
 	}
 }
 
+// readDerivedIDs scans the realm for users whose ID is derived rather than stored, and returns a
+// map from ID to username.
 func readDerivedIDs(ctx context.Context, store Store, r realm.Name) (map[string]string, error) {
 	names := map[string]string{}
 	for after := ""; ; {
-		page, err := store.Candidates(ctx, r, filter.Constant(true), after, maxExportPage)
+		page, err := store.Candidates(ctx, r, filter.Constant(true), after, maxExportPageSize)
 		if err != nil || len(page) == 0 {
 			return names, err
 		}
-		for _, who := range page {
-			if who.AccountID() == "" {
-				names[who.StableID()] = who.Name
+		for _, user := range page {
+			if user.AccountID() == "" {
+				names[user.StableID()] = user.Name
 			}
 		}
 		after = page[len(page)-1].Name
 	}
 }
 
-// checkNew returns a conflict if another user has the ID or a link of a new account.
-func (q *uniqueness) checkNew(ctx context.Context, who identity.Identity) error {
-	id := strings.ToLower(who.AccountID())
-	if identity.MayBeDerived(id) && id != who.DerivedID() { // a search does not find an ID that is not stored
-		names, err := q.derived()
+// checkNew returns a conflict error if the ID or an identity provider link of a new user already
+// belongs to another user.
+func (uc *uniquenessChecker) checkNew(ctx context.Context, user identity.Identity) error {
+	id := strings.ToLower(user.AccountID())
+	if identity.MayBeDerived(id) && id != user.DerivedID() { // derived IDs are not stored, so an attribute search would miss them
+		names, err := uc.derivedIDs()
 		if err != nil {
 			return err
 		}
@@ -87,37 +93,40 @@ func (q *uniqueness) checkNew(ctx context.Context, who identity.Identity) error 
 			return errTaken("ID", id, "user "+names[id])
 		}
 	}
-	if err := q.checkID(ctx, who); err != nil {
+	if err := uc.checkID(ctx, user); err != nil {
 		return err
 	}
-	return q.checkLinks(ctx, identity.Identity{Name: who.Name}, who.Attributes)
+	return uc.checkLinks(ctx, identity.Identity{Name: user.Name}, user.Attributes)
 }
 
-func (q *uniqueness) checkID(ctx context.Context, who identity.Identity) error {
-	if who.AccountID() == "" { // the store generates one
+// checkID returns a conflict error if the user's explicit ID already belongs to another user.
+func (uc *uniquenessChecker) checkID(ctx context.Context, user identity.Identity) error {
+	if user.AccountID() == "" { // the store will generate a unique ID
 		return nil
 	}
-	return q.claim(ctx, who.Name, "ID", who.AccountID(), identity.AttributeID)
+	return uc.claim(ctx, user.Name, "ID", user.AccountID(), identity.AttributeID)
 }
 
-// checkLinks returns a conflict if attributes add a link to a user that another user has.
-func (q *uniqueness) checkLinks(ctx context.Context, who identity.Identity, attributes map[string][]string) error {
-	had := who.Links()
+// checkLinks returns a conflict error if attributes would give user an identity provider link that
+// belongs to another user.
+func (uc *uniquenessChecker) checkLinks(ctx context.Context, user identity.Identity, attributes map[string][]string) error {
+	existing := user.Links()
 	for _, link := range (identity.Identity{Attributes: attributes}).Links() {
-		if slices.Contains(had, link) {
+		if slices.Contains(existing, link) {
 			continue
 		}
-		if err := q.claim(ctx, who.Name, "identity provider link", link, identity.LinkAttributes()...); err != nil {
+		if err := uc.claim(ctx, user.Name, "identity provider link", link, identity.LinkAttributes()...); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// claim reserves a value for the named user, unless another user has it in one of the attributes.
-func (q *uniqueness) claim(ctx context.Context, name, kind, value string, attributes ...string) error {
+// claim reserves value for the named user. It returns a conflict error if another user has the
+// value in one of the attributes, or has claimed it in this request.
+func (uc *uniquenessChecker) claim(ctx context.Context, name, kind, value string, attributes ...string) error {
 	for _, attribute := range attributes {
-		other, err := q.store.Search(ctx, q.realm, attribute, value)
+		other, err := uc.store.Search(ctx, uc.realm, attribute, value)
 		switch {
 		case errors.Is(err, identity.ErrAmbiguous):
 			return errTaken(kind, value, "another user")
@@ -127,13 +136,13 @@ func (q *uniqueness) claim(ctx context.Context, name, kind, value string, attrib
 			return err
 		}
 	}
-	q.mu.Lock()
-	defer q.mu.Unlock()
+	uc.mu.Lock()
+	defer uc.mu.Unlock()
 	key := [2]string{kind, identity.Key(value)}
-	if other, taken := q.claimed[key]; taken && !identity.SameName(other, name) {
+	if other, taken := uc.claimed[key]; taken && !identity.SameName(other, name) {
 		return errTaken(kind, value, "user "+other)
 	}
-	q.claimed[key] = name
+	uc.claimed[key] = name
 	return nil
 }
 
@@ -141,18 +150,19 @@ func errTaken(kind, value, holder string) error {
 	return &api.ConflictError{Reason: fmt.Sprintf("The %s %s already belongs to %s", kind, api.Shorten(value), holder)}
 }
 
-// create stores a new account, and reports false if its name is taken. An account that brings its ID is
-// checked again when all members can read it: of two concurrent requests, at least one sees the other.
-func (q *uniqueness) create(ctx context.Context, who identity.Identity) (bool, error) {
-	if err := q.checkNew(ctx, who); err != nil {
+// create stores a new user, and returns false if the name is taken. An explicit ID is checked again
+// after the write is visible on all members, so that at least one of two concurrent requests
+// detects the duplicate and rolls back.
+func (uc *uniquenessChecker) create(ctx context.Context, user identity.Identity) (bool, error) {
+	if err := uc.checkNew(ctx, user); err != nil {
 		return false, err
 	}
-	created, err := q.store.PutIdentity(ctx, who, true)
+	created, err := uc.store.PutIdentity(ctx, user, true)
 	if err != nil || !created {
 		return false, err
 	}
-	if err := q.checkID(ctx, who); err != nil {
-		return false, errors.Join(err, q.store.DeleteIdentity(context.WithoutCancel(ctx), who.Realm, who.Name))
+	if err := uc.checkID(ctx, user); err != nil {
+		return false, errors.Join(err, uc.store.DeleteIdentity(context.WithoutCancel(ctx), user.Realm, user.Name))
 	}
 	return true, nil
 }

@@ -17,34 +17,37 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Limits on users.
+// Limits on user requests.
 const (
-	maxUserLine   = 256 << 10 // bytes of one user in an import
-	maxUserPage   = 500       // users in one page
-	maxAttributes = 200
+	maxImportLineBytes = 256 << 10 // size of one user's JSON line in an import
+	maxUserPageSize    = 500       // users per page of query results
+	maxAttributes      = 200
 )
 
-// Store has the users of all realms, wherever they stand. Names compare as
-// identity.Key does; identity.ErrNotFound is certain absence.
+// Store gives access to the users of all realms, whether they are stored locally or in an LDAP
+// directory. Names are compared by identity.Key. Methods return identity.ErrNotFound only if the
+// user definitely does not exist.
 type Store interface {
 	api.Users
-	// Candidates lists at most limit users in order of their keys, from the
-	// first after the user named after; empty starts at the beginning. All whom f
-	// fits are among them, and perhaps others.
+	// Candidates returns up to limit users in key order, starting after the user named after, or at
+	// the beginning if after is empty. It skips no user that matches f, but may include users that
+	// do not match.
 	Candidates(ctx context.Context, r realm.Name, f filter.Filter, after string, limit int) ([]identity.Identity, error)
-	// Search finds the one user whose attribute has a value, as identity.Repository does.
+	// Search returns the only user whose attribute has the given value, or identity.ErrAmbiguous if
+	// there are several.
 	Search(ctx context.Context, r realm.Name, attribute, value string) (identity.Identity, error)
-	// PutIdentity stores a user as a whole and tells whether it was new. With
-	// createOnly one that exists stays as it is.
+	// PutIdentity stores a complete user and reports whether it was newly created. If createOnly is
+	// true, an existing user is left unchanged.
 	PutIdentity(ctx context.Context, i identity.Identity, createOnly bool) (bool, error)
 	DeleteIdentity(ctx context.Context, r realm.Name, name string) error
-	// CodeLocks returns the authenticators of a user that are locked at now, each with the end of its lock.
+	// CodeLocks returns the user's authenticators that are locked out at now, each with the time
+	// when its lockout ends.
 	CodeLocks(ctx context.Context, r realm.Name, name string, now time.Time) (map[identity.Authenticator]time.Time, error)
-	// Has reports whether a hash is the one of a user, or that by which the user was
-	// imported: lists are imported again and again, and passwords changed here stay.
-	Has(who identity.Identity, h identity.Hash) bool
-	// Hash makes the hash of a password; identity.ErrOverloaded means that it
-	// was refused before any work.
+	// HasPasswordHash reports whether h is the user's current password hash or the hash that the
+	// user was imported with. This keeps a repeated import from undoing later password changes.
+	Has(user identity.Identity, h identity.Hash) bool
+	// Hash hashes a password. It returns identity.ErrOverloaded, without doing any work, if the
+	// server is too busy.
 	Hash(ctx context.Context, password identity.Secret) (identity.Hash, error)
 }
 
@@ -54,35 +57,38 @@ type Editor interface {
 	RevokeAll(ctx context.Context, r realm.Name, name string, by account.Actor) error
 }
 
-// Sessions ends what lets users in without a password: sessions, and persistent cookies.
+// Sessions revokes users' sessions and persistent cookies, and renews client-side sessions.
 type Sessions interface {
-	// Close ends all of a user who may not log in any more, Expel those of users whose
-	// accounts are gone.
-	EndForDisabledAccount(ctx context.Context, why session.Cause, r realm.Name, username string) error
-	EndForDeletedAccounts(ctx context.Context, why session.Cause, r realm.Name, usernames ...string) error
-	// Renew is another token for a session that its holder keeps, and that EndAllOf has
-	// ended with the others.
-	ReissueToken(ctx context.Context, x session.Session) (session.TokenID, error)
+	// EndForDisabledAccount ends all sessions of a user whose account has been disabled. Expel does
+	// the same for users whose accounts have been deleted.
+	EndForDisabledAccount(ctx context.Context, cause session.Cause, r realm.Name, username string) error
+	EndForDeletedAccounts(ctx context.Context, cause session.Cause, r realm.Name, usernames ...string) error
+	// ReissueToken issues a new token for a client-side session that was revoked together with all
+	// other sessions of its user.
+	ReissueToken(ctx context.Context, sess session.Session) (session.TokenID, error)
 }
 
-// Config is what the users need. Every field is required.
+// Config holds the dependencies of the users API module. Every field is required.
 type Config struct {
 	Store    Store
 	Editor   Editor
 	Sessions Sessions
 	Grants   Grants
-	// Client finds an application; realm.ErrNoClient is certain absence.
+	// Client looks up an OAuth client. It returns realm.ErrNoClient if the client is inactive or
+	// does not exist.
 	Client func(ctx context.Context, r realm.Name, id string) (*realm.Client, error)
-	// Rand numbers the guesses at passwords. It must allow concurrent use.
+	// Rand is the random source for password attempt IDs and recovery codes. It must be safe for
+	// concurrent use.
 	Rand io.Reader
-	// Stream makes the answer to a request one that lasts; it is server.Stream.
+	// Stream turns the current request into a long-lived streaming response, as server.Stream does.
 	Stream func(ctx context.Context, preferred bool) (context.Context, error)
-	// Exported notes who has begun to export the users of a realm. With secrets, their hashes
-	// and second factors went along.
-	Exported func(by, transaction string, in realm.Name, secrets bool)
+	// Exported records that a caller has started to export a realm's users. secrets is true if the
+	// export includes password hashes and second factors.
+	Exported func(by, transaction string, realmName realm.Name, secrets bool)
 }
 
-// Mount serves users (am-contract section 4.2).
+// Mount returns the operations of the PingAM-compatible users endpoint, or an error if a Config
+// field is missing.
 func (c Config) Mount() (api.RouteTable, error) {
 	if c.Store == nil || c.Editor == nil || c.Sessions == nil || c.Grants == nil || c.Client == nil || c.Rand == nil || c.Stream == nil || c.Exported == nil {
 		return api.RouteTable{}, errors.New("users: every field is required")
@@ -93,26 +99,26 @@ func (c Config) Mount() (api.RouteTable, error) {
 			{Method: "POST", Action: "validateGoto", Access: api.AnySession, Run: validateGoto},
 			{Method: "POST", Path: "{id}", Action: "changePassword", Access: api.AnySession, Run: c.changePassword},
 			{Method: "POST", Path: "{id}", Action: "logoutOthers", Access: api.AnySession, Run: c.logoutOthers},
-			{Method: "GET", Access: api.Reader, Run: c.query},
-			{Method: "POST", Action: "create", Access: api.Admin, Run: c.create},
-			{Method: "POST", Action: "import", Access: api.Admin, Run: c.importAll},
-			{Method: "POST", Action: "export", Access: api.Admin, Run: c.exportAll},
-			{Method: "GET", Path: "{id}", Access: api.AnySession, Run: c.read},
-			{Method: "PUT", Path: "{id}", Access: api.AnySession, Run: c.put},
-			{Method: "PATCH", Path: "{id}", Access: api.AnySession, Run: c.patch},
-			{Method: "DELETE", Path: "{id}", Access: api.AnySession, Run: c.remove},
+			{Method: "GET", Access: api.Reader, Run: c.queryUsers},
+			{Method: "POST", Action: "create", Access: api.Admin, Run: c.createUser},
+			{Method: "POST", Action: "import", Access: api.Admin, Run: c.importUsers},
+			{Method: "POST", Action: "export", Access: api.Admin, Run: c.exportUsers},
+			{Method: "GET", Path: "{id}", Access: api.AnySession, Run: c.readUser},
+			{Method: "PUT", Path: "{id}", Access: api.AnySession, Run: c.putUser},
+			{Method: "PATCH", Path: "{id}", Access: api.AnySession, Run: c.patchUser},
+			{Method: "DELETE", Path: "{id}", Access: api.AnySession, Run: c.deleteUser},
 			{Method: "GET", Path: "{id}/oauth2/applications", Access: api.AnySession, Run: c.listApplications},
-			{Method: "DELETE", Path: "{id}/oauth2/applications/{client}", Access: api.AnySession, Run: c.endApplication},
+			{Method: "DELETE", Path: "{id}/oauth2/applications/{client}", Access: api.AnySession, Run: c.revokeApplication},
 			{Method: "GET", Path: "{id}/providers", Access: api.AnySession, Run: c.listProviders},
 			{Method: "DELETE", Path: "{id}/providers/{name}", Access: api.AnySession, Run: c.unlinkProvider},
 			{Method: "GET", Path: "{id}/devices/2fa/{kind}", Access: api.AnySession, Run: c.listDevices},
 			{Method: "POST", Path: "{id}/devices/2fa/{kind}", Action: "check", Access: api.AnySession, Run: c.checkOptOut},
-			{Method: "POST", Path: "{id}/devices/2fa/{kind}", Action: "skip", Access: api.AnySession, Run: c.optOut},
+			{Method: "POST", Path: "{id}/devices/2fa/{kind}", Action: "skip", Access: api.AnySession, Run: c.setOptOut},
 			{Method: "POST", Path: "{id}/devices/2fa/{kind}", Action: "reset", Access: api.AnySession, Run: c.resetDevices},
 			{Method: "GET", Path: "{id}/devices/2fa/{kind}/{uuid}", Access: api.AnySession, Run: c.readDevice},
 			{Method: "PUT", Path: "{id}/devices/2fa/{kind}/{uuid}", Access: api.AnySession, Run: c.renameDevice},
 			{Method: "DELETE", Path: "{id}/devices/2fa/{kind}/{uuid}", Access: api.AnySession, Run: c.removeDevice},
-			{Method: "POST", Path: "{id}/devices/2fa/{kind}/{uuid}", Action: "recoveryCodes", Access: api.AnySession, Run: c.recoveryCodes},
+			{Method: "POST", Path: "{id}/devices/2fa/{kind}/{uuid}", Action: "recoveryCodes", Access: api.AnySession, Run: c.regenerateRecoveryCodes},
 			{Method: "GET", Path: "{id}/devices/profile", Access: api.AnySession, Run: c.listDevices},
 			{Method: "GET", Path: "{id}/devices/profile/{identifier}", Access: api.AnySession, Run: c.readDevice},
 			{Method: "PUT", Path: "{id}/devices/profile/{identifier}", Access: api.AnySession, Run: c.renameDevice},
@@ -122,7 +128,8 @@ func (c Config) Mount() (api.RouteTable, error) {
 	}, nil
 }
 
-// idFromSession says what a session knows of its user.
+// idFromSession implements PingAM's idFromSession action, which returns the username, realm and
+// login URLs of the caller's session.
 func idFromSession(r *api.Request) error {
 	s, err := r.CallerSession()
 	if err != nil {
@@ -148,8 +155,8 @@ func idFromSession(r *api.Request) error {
 	return api.WriteJSON(r, user)
 }
 
-// validateGoto answers where a goto parameter leads: to itself when the realm
-// allows it, else to the default.
+// validateGoto implements PingAM's validateGoto action. It responds with the submitted goto URL if
+// the realm allows redirects to it, and otherwise with the default success URL.
 func validateGoto(r *api.Request) error {
 	body, err := r.Body()
 	if err != nil {

@@ -19,6 +19,7 @@ import (
 	"sojourn/internal/users/password"
 )
 
+// readUserBody decodes and validates the user in the request body.
 func readUserBody(r *api.Request) (wire.User, error) {
 	body, err := r.Body()
 	if err != nil {
@@ -28,11 +29,12 @@ func readUserBody(r *api.Request) (wire.User, error) {
 	if err := u.UnmarshalJSON(body); err != nil {
 		return u, err
 	}
-	return u, checkUser(u)
+	return u, validateUser(u)
 }
 
-// checkUser judges everything about a user but its name and password.
-func checkUser(u wire.User) error {
+// validateUser checks the status, attributes and field combinations of a submitted user. It does
+// not check the username or the password policy.
+func validateUser(u wire.User) error {
 	switch {
 	case u.Password != "" && u.Hash != "":
 		return api.BadRequest("Send either userpassword or _hash, not both")
@@ -41,28 +43,28 @@ func checkUser(u wire.User) error {
 	case len(u.Attributes) > maxAttributes:
 		return api.BadRequest("Too many attributes")
 	}
-	for _, own := range [...]struct {
+	for _, rule := range [...]struct {
 		name   string
 		values []string
 	}{{identity.AttributeReset, []string{"TRUE", "FALSE"}}, {identity.AttributeRole, []string{realm.Support.String(), realm.Reader.String()}}} {
 		for name, values := range u.Attributes {
-			if !strings.EqualFold(name, own.name) {
+			if !strings.EqualFold(name, rule.name) {
 				continue
 			}
 			known := func(value string) bool {
-				return slices.ContainsFunc(own.values, func(one string) bool { return strings.EqualFold(one, value) })
+				return slices.ContainsFunc(rule.values, func(candidate string) bool { return strings.EqualFold(candidate, value) })
 			}
-			if name != own.name || len(values) > 1 || len(values) == 1 && !known(values[0]) {
-				return api.InvalidAttribute(own.name, "must be "+strings.Join(own.values, " or ")+", and the attribute name is case-sensitive")
+			if name != rule.name || len(values) > 1 || len(values) == 1 && !known(values[0]) {
+				return api.InvalidAttribute(rule.name, "must be "+strings.Join(rule.values, " or ")+", and the attribute name is case-sensitive")
 			}
 		}
 	}
 	return nil
 }
 
-// hashOf is what is stored for the password or hash that u brings, empty for
-// neither. The rules of the realm are for passwords: of a hash nobody can tell.
-func (c Config) hashOf(ctx context.Context, r *api.Request, name string, u wire.User) (identity.Hash, error) {
+// passwordHash returns the hash to store for the password or precomputed hash in u, or "" if u has
+// neither. The realm's password policy can be enforced only for a plaintext password.
+func (c Config) passwordHash(ctx context.Context, r *api.Request, name string, u wire.User) (identity.Hash, error) {
 	if u.Hash != "" {
 		return password.Canonical(identity.Hash(u.Hash))
 	}
@@ -75,6 +77,8 @@ func (c Config) hashOf(ctx context.Context, r *api.Request, name string, u wire.
 	return c.Store.Hash(ctx, identity.Secret(u.Password))
 }
 
+// newIdentity validates a submitted user and builds the identity to store, with its password
+// hashed.
 func (c Config) newIdentity(ctx context.Context, r *api.Request, u wire.User) (identity.Identity, error) {
 	name, err := api.ResolveUsername(ctx, c.Store, r.Realm, u.Name)
 	if err != nil {
@@ -83,170 +87,174 @@ func (c Config) newIdentity(ctx context.Context, r *api.Request, u wire.User) (i
 	if err := identity.CheckName(name); err != nil {
 		return identity.Identity{}, err
 	}
-	hash, err := c.hashOf(ctx, r, name, u)
+	hash, err := c.passwordHash(ctx, r, name, u)
 	if err != nil {
 		return identity.Identity{}, err
 	}
-	id, err := takeID(&u)
+	id, err := extractID(&u)
 	if err != nil {
 		return identity.Identity{}, err
 	}
-	maps.DeleteFunc(u.Attributes, func(_ string, values []string) bool { return len(values) == 0 }) // as for one that is there
-	i := identity.Identity{Realm: r.Realm, Name: name, Attributes: u.Attributes, Hash: hash, Status: identity.Status(u.Status)}
-	i.Status = cmp.Or(i.Status, identity.Active)
+	maps.DeleteFunc(u.Attributes, func(_ string, values []string) bool { return len(values) == 0 }) // an empty list means "no such attribute", as it does in an update
+	user := identity.Identity{Realm: r.Realm, Name: name, Attributes: u.Attributes, Hash: hash, Status: identity.Status(u.Status)}
+	user.Status = cmp.Or(user.Status, identity.Active)
 	if id != "" {
 		if err := identity.CheckID(id); err != nil {
 			return identity.Identity{}, api.InvalidAttribute(identity.AttributeID, err.Error())
 		}
-		i = i.WithID(id, r.Now)
+		user = user.WithID(id, r.Now)
 	}
-	return i.WithAdmin(u.Admin != nil && *u.Admin), nil
+	return user.WithAdmin(u.Admin != nil && *u.Admin), nil
 }
 
-func (c Config) create(r *api.Request) error {
+// createUser creates the user in the request body, and returns 409 if the name is taken.
+func (c Config) createUser(r *api.Request) error {
 	u, err := readUserBody(r)
 	if err != nil {
 		return err
 	}
-	i, err := c.newIdentity(r.Context(), r, u)
+	user, err := c.newIdentity(r.Context(), r, u)
 	if err != nil {
 		return err
 	}
-	created, err := c.newUniqueness(r).create(r.Context(), i)
+	created, err := c.newUniquenessChecker(r).create(r.Context(), user)
 	switch {
 	case err != nil:
 		return err
 	case !created:
 		return api.Error{Status: http.StatusConflict, Message: "Identity " + u.Name + " already exists"}
 	}
-	return c.answerCreated(r, i.Name, u.Name)
+	return c.writeCreatedUser(r, user.Name, u.Name)
 }
 
-// answerCreated responds with a new user as stored, which includes its generated ID.
-func (c Config) answerCreated(r *api.Request, name, location string) error {
+// writeCreatedUser responds with a new user as read back from the store, which includes its
+// generated ID.
+func (c Config) writeCreatedUser(r *api.Request, name, location string) error {
 	stored, err := c.Store.Identity(r.Context(), r.Realm, name)
 	if err != nil {
 		return err
 	}
-	return answerUser(r, stored, true, location)
+	return writeUser(r, stored, true, location)
 }
 
-// put creates a user that is not there, but for a request with If-Match; of
-// one that is, it changes what the body names and nothing else.
-func (c Config) put(r *api.Request) error {
-	u, fault := readUserBody(r)
-	name, as, err := subject(r, takes(r, u))
+// putUser handles PUT of a user. For an existing user, it changes only the fields in the body. A
+// missing user is created unless the request has If-Match.
+func (c Config) putUser(r *api.Request) error {
+	u, bodyErr := readUserBody(r)
+	name, role, err := authorizeTargetUser(r, roleRequiredForUpdate(r, u))
 	if err != nil {
 		return err
 	}
-	p, err := api.ParsePrecondition(r)
+	precondition, err := api.ParsePrecondition(r)
 	switch {
-	case err != nil || fault != nil:
-		return cmp.Or(err, fault)
-	case as == realm.User:
-		return c.changeOwn(r, func(identity.Identity) (wire.User, error) { return u, nil })
-	case as == realm.Support:
-		return c.help(r, name, u, p)
+	case err != nil || bodyErr != nil:
+		return cmp.Or(err, bodyErr)
+	case role == realm.User:
+		return c.updateOwnProfile(r, func(identity.Identity) (wire.User, error) { return u, nil })
+	case role == realm.Support:
+		return c.updateAsSupport(r, name, u, precondition)
 	}
-	found, err := c.Store.Identity(r.Context(), r.Realm, api.ResourceName(r))
+	stored, err := c.Store.Identity(r.Context(), r.Realm, api.ResourceName(r))
 	switch {
-	case errors.Is(err, identity.ErrNotFound) && p.IfMatch == "":
+	case errors.Is(err, identity.ErrNotFound) && precondition.IfMatch == "":
 		u.Name = api.ResourceName(r)
-		i, err := c.newIdentity(r.Context(), r, u)
+		user, err := c.newIdentity(r.Context(), r, u)
 		if err != nil {
 			return err
 		}
-		created, err := c.newUniqueness(r).create(r.Context(), i)
+		created, err := c.newUniquenessChecker(r).create(r.Context(), user)
 		if err != nil {
 			return err
 		}
 		if !created {
 			return realm.ErrConflict
 		}
-		return c.answerCreated(r, i.Name, "")
+		return c.writeCreatedUser(r, user.Name, "")
 	case err != nil:
 		return err
-	case !api.MatchesRevision(p, showUser(r, found).Rev):
+	case !api.MatchesRevision(precondition, toWireUser(r, stored).Rev):
 		return realm.ErrConflict
 	}
-	if found, err = c.change(r, found, u, p.IfMatch != "" && p.IfMatch != "*"); err != nil {
+	if stored, err = c.updateUser(r, stored, u, precondition.IfMatch != "" && precondition.IfMatch != "*"); err != nil {
 		return err
 	}
-	return answerUser(r, found, false, "")
+	return writeUser(r, stored, false, "")
 }
 
-// change makes of a user what u names, and returns what is stored then; exact says that this must
-// still be the one that was found when it is written.
-func (c Config) change(r *api.Request, found identity.Identity, u wire.User, exact bool) (identity.Identity, error) {
+// updateUser applies the fields set in u to the stored user and returns the result. If conditional
+// is true, the write fails with realm.ErrConflict if the user has changed since stored was read.
+func (c Config) updateUser(r *api.Request, stored identity.Identity, u wire.User, conditional bool) (identity.Identity, error) {
 	var edit account.Edit
 	if u.Password != "" {
-		if err := identity.CheckNewPassword(identity.Secret(u.Password), found.Name, r.Settings.Passwords); err != nil {
-			return found, err
+		if err := identity.CheckNewPassword(identity.Secret(u.Password), stored.Name, r.Settings.Passwords); err != nil {
+			return stored, err
 		}
 		edit.Password, u.Password = identity.Secret(u.Password), ""
 	}
 	var err error
-	if edit.Change, err = c.changesTo(r.Context(), r, c.newUniqueness(r), found, u); err != nil {
-		return found, err
+	if edit.Change, err = c.buildChange(r.Context(), r, c.newUniquenessChecker(r), stored, u); err != nil {
+		return stored, err
 	}
-	if edit.Change.Admin != nil && found.InDirectory {
-		return found, api.InvalidAttribute("_admin", "LDAP users become administrators through a group; set roles.administrators")
+	if edit.Change.Admin != nil && stored.InDirectory {
+		return stored, api.InvalidAttribute("_admin", "LDAP users become administrators through a group; set roles.administrators")
 	}
-	if edit.Change.Admin != nil || exact {
-		edit.Change.Seen, edit.Change.At = found.Fingerprint(r.Now), r.Now
+	if edit.Change.Admin != nil || conditional {
+		edit.Change.Seen, edit.Change.At = stored.Fingerprint(r.Now), r.Now
 	}
-	own, err := callerSession(r)
+	callerSess, err := callerSession(r)
 	if err != nil {
-		return found, err
+		return stored, err
 	}
-	by, err := r.Actor(found.Name)
+	actor, err := r.Actor(stored.Name)
 	if err != nil {
-		return found, err
+		return stored, err
 	}
-	demoted := u.Admin != nil && !*u.Admin // a session records whether its user is an administrator
+	demoted := u.Admin != nil && !*u.Admin // sessions record administrator status, so a demotion must revoke them
 	if demoted {
-		edit.Revoke, by.Session = true, session.ID{}
+		edit.Revoke, actor.Session = true, session.ID{}
 	}
 	if edit.Password == "" && len(edit.Change.Changes()) == 0 && edit.Change.Admin == nil && !demoted {
-		return found, nil
+		return stored, nil
 	}
-	if found, err = c.Editor.Apply(r.AuditContext(r.Context()), r.Realm, found.Name, edit, by); err != nil {
-		return found, err
+	if stored, err = c.Editor.Apply(r.AuditContext(r.Context()), r.Realm, stored.Name, edit, actor); err != nil {
+		return stored, err
 	}
-	if (edit.Password != "" || edit.Change.Hash != "") && !by.KeepSessions && !demoted && found.Status != identity.Inactive {
-		_, err = c.renewSession(r, own, found.Name)
+	if (edit.Password != "" || edit.Change.Hash != "") && !actor.KeepSessions && !demoted && stored.Status != identity.Inactive {
+		_, err = c.renewSession(r, callerSess, stored.Name)
 	}
-	return found, err
+	return stored, err
 }
 
-// changesTo is the edit that u asks for.
-func (c Config) changesTo(ctx context.Context, r *api.Request, unique *uniqueness, found identity.Identity, u wire.User) (edit identity.CompareAndSet, err error) {
-	id, err := takeID(&u)
+// buildChange converts the submitted user u to a change of the stored user. It rejects a different
+// user ID, and identity provider links that belong to another user.
+func (c Config) buildChange(ctx context.Context, r *api.Request, unique *uniquenessChecker, stored identity.Identity, u wire.User) (edit identity.CompareAndSet, err error) {
+	id, err := extractID(&u)
 	if err != nil {
 		return edit, err
 	}
-	if id != "" && !strings.EqualFold(id, found.StableID()) {
+	if id != "" && !strings.EqualFold(id, stored.StableID()) {
 		return edit, errIDChange
 	}
-	if err := unique.checkLinks(ctx, found, u.Attributes); err != nil {
+	if err := unique.checkLinks(ctx, stored, u.Attributes); err != nil {
 		return edit, err
 	}
-	hash, err := c.hashOf(ctx, r, found.Name, u)
+	hash, err := c.passwordHash(ctx, r, stored.Name, u)
 	edit = identity.CompareAndSet{Hash: hash, Attributes: u.Attributes, Status: identity.Status(u.Status)}
-	if u.Admin != nil && *u.Admin != found.IsAdmin() {
+	if u.Admin != nil && *u.Admin != stored.IsAdmin() {
 		edit.Admin = u.Admin
 	}
 	return edit, err
 }
 
-// remove closes an account before it removes it, where only a certain revision of
-// it may go: a change that comes in between is refused.
-func (c Config) remove(r *api.Request) error {
-	name, as, err := subject(r, realm.Administrator)
+// deleteUser deletes a user and ends the user's sessions. If the request requires a specific
+// revision, the account is first disabled with a conditional write, so that a concurrent change
+// causes a conflict.
+func (c Config) deleteUser(r *api.Request) error {
+	name, role, err := authorizeTargetUser(r, realm.Administrator)
 	if err != nil {
 		return err
 	}
-	if as == realm.User {
+	if role == realm.User {
 		if !r.Settings.Account.Deletable {
 			return api.Error{Status: http.StatusForbidden, Message: "Only an administrator can delete this account"}
 		}
@@ -254,50 +262,50 @@ func (c Config) remove(r *api.Request) error {
 			return err
 		}
 	}
-	found, err := c.Store.Identity(r.Context(), r.Realm, name)
-	if errors.Is(err, identity.ErrNotFound) { // an earlier request may have come no further than that
-		if err := c.expel(r.Context(), r, name); err != nil {
+	stored, err := c.Store.Identity(r.Context(), r.Realm, name)
+	if errors.Is(err, identity.ErrNotFound) { // an earlier request may have deleted the user but failed to end the sessions
+		if err := c.endDeletedUserSessions(r.Context(), r, name); err != nil {
 			return err
 		}
 	}
 	if err != nil {
 		return err
 	}
-	p, err := api.ParsePrecondition(r)
+	precondition, err := api.ParsePrecondition(r)
 	if err != nil {
 		return err
 	}
-	if !api.MatchesRevision(p, showUser(r, found).Rev) {
+	if !api.MatchesRevision(precondition, toWireUser(r, stored).Rev) {
 		return realm.ErrConflict
 	}
-	if p.IfMatch != "" && p.IfMatch != "*" {
-		closed := identity.CompareAndSet{Seen: found.Fingerprint(r.Now), At: r.Now, Status: identity.Inactive}
-		by := account.Actor{Cause: cause(r), Transaction: r.TransactionID(), Bulk: true} // the sessions end below
-		if _, err := c.Editor.Apply(r.Context(), r.Realm, found.Name, account.Edit{Change: closed}, by); err != nil {
+	if precondition.IfMatch != "" && precondition.IfMatch != "*" {
+		disable := identity.CompareAndSet{Seen: stored.Fingerprint(r.Now), At: r.Now, Status: identity.Inactive}
+		actor := account.Actor{Cause: sessionEndCause(r), Transaction: r.TransactionID(), Bulk: true} // Bulk leaves the sessions alone, because they are ended after the deletion
+		if _, err := c.Editor.Apply(r.Context(), r.Realm, stored.Name, account.Edit{Change: disable}, actor); err != nil {
 			return err
 		}
 	}
-	if err := c.Store.DeleteIdentity(r.Context(), r.Realm, found.Name); err != nil {
-		return told(err, as)
+	if err := c.Store.DeleteIdentity(r.Context(), r.Realm, stored.Name); err != nil {
+		return redactConflict(err, role)
 	}
-	if err := c.expel(r.Context(), r, found.Name); err != nil {
+	if err := c.endDeletedUserSessions(r.Context(), r, stored.Name); err != nil {
 		return err
 	}
-	if _, from := r.Token(); as == realm.User && from == api.InCookie {
+	if _, source := r.Token(); role == realm.User && source == api.InCookie {
 		r.ClearCookies()
 	}
-	answer, err := api.WithMeta(json.RawMessage(`{"success":"true"}`), found.Name, showUser(r, found).Rev, nil)
+	resp, err := api.WithMeta(json.RawMessage(`{"success":"true"}`), stored.Name, toWireUser(r, stored).Rev, nil)
 	if err != nil {
 		return err
 	}
-	return r.WriteOK(append(r.Buf[:0], answer...))
+	return r.WriteOK(append(r.Buf[:0], resp...))
 }
 
-func cause(r *api.Request) session.Cause {
+func sessionEndCause(r *api.Request) session.Cause {
 	return session.Cause{Reason: session.Destroyed, By: r.CallerID}
 }
 
-// expel ends the sessions of a user whose account is gone.
-func (c Config) expel(ctx context.Context, r *api.Request, name string) error {
-	return c.Sessions.EndForDeletedAccounts(r.AuditContext(ctx), cause(r), r.Realm, name)
+// endDeletedUserSessions ends all sessions of a user whose account has been deleted.
+func (c Config) endDeletedUserSessions(ctx context.Context, r *api.Request, name string) error {
+	return c.Sessions.EndForDeletedAccounts(r.AuditContext(ctx), sessionEndCause(r), r.Realm, name)
 }

@@ -22,7 +22,7 @@ type listed struct {
 	address string
 }
 
-func (l listed) Covers(host, port string) bool { return l.address == net.JoinHostPort(host, port) }
+func (l listed) AllowsHost(host, port string) bool { return l.address == net.JoinHostPort(host, port) }
 
 func (l listed) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
 	return l.dial(ctx, network, address)

@@ -72,7 +72,7 @@ type Gateway interface {
 // allowlist includes them. The allowlist prevents SSRF.
 type AllowlistDialer interface {
 	// AllowsHost reports whether the operator's allowlist includes the host and port.
-	Covers(host, port string) bool
+	AllowsHost(host, port string) bool
 	DialContext(ctx context.Context, network, address string) (net.Conn, error)
 }
 
@@ -225,7 +225,7 @@ func (s *Sender) serverFor(requested mail.Server) (*server, error) {
 	srv, err := newServer(Config{
 		Host: requested.Host, Port: requested.Port, User: requested.User, Password: Password(requested.Password), TLS: TLSMode(requested.TLS), From: requested.From, HeloName: s.config.HeloName, RootCAs: s.config.JourneyRootCAs,
 	})
-	if err == nil && (s.config.JourneyDialer == nil || !s.config.JourneyDialer.Covers(requested.Host, srv.port())) {
+	if err == nil && (s.config.JourneyDialer == nil || !s.config.JourneyDialer.AllowsHost(requested.Host, srv.port())) {
 		err = fmt.Errorf("%.200s is not listed in scripts.hosts", srv.address)
 	}
 	switch {

@@ -44,10 +44,10 @@ type DirectoriesConfig struct {
 // server-side request forgery (SSRF).
 type HostAllowlist interface {
 	// AllowsHost reports whether the allowlist matches a host, possibly by a pattern.
-	Covers(host, port string) bool
+	AllowsHost(host, port string) bool
 	// ListsHostByName reports whether the allowlist contains the exact host name, and not only a
 	// matching pattern.
-	Names(host, port string) bool
+	ListsHostByName(host, port string) bool
 	DialContext(ctx context.Context, network, address string) (net.Conn, error)
 }
 
@@ -188,9 +188,9 @@ func (d *Directories) buildConfig(directory identity.Directory) (Config, error) 
 		switch {
 		case err != nil:
 			return reject("%v", err)
-		case !d.config.Allowlist.Covers(host, port):
+		case !d.config.Allowlist.AllowsHost(host, port):
 			return reject("%.200s is not allowed: add it to scripts.hosts", hostPort)
-		case !encrypted && !directory.StartTLS && !d.config.Allowlist.Names(host, port):
+		case !encrypted && !directory.StartTLS && !d.config.Allowlist.ListsHostByName(host, port):
 			return reject("%.200s would receive passwords unencrypted: use LDAPS or START_TLS, or add its exact host name to scripts.hosts", hostPort)
 		}
 	}

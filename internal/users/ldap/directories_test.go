@@ -17,11 +17,11 @@ import (
 // listed are the servers that an operator lets trees name. Those behind a "~" are covered by a pattern.
 type listed []string
 
-func (l listed) Covers(host, port string) bool {
-	return l.Names(host, port) || slices.Contains(l, "~"+net.JoinHostPort(host, port))
+func (l listed) AllowsHost(host, port string) bool {
+	return l.ListsHostByName(host, port) || slices.Contains(l, "~"+net.JoinHostPort(host, port))
 }
 
-func (l listed) Names(host, port string) bool {
+func (l listed) ListsHostByName(host, port string) bool {
 	return slices.Contains(l, net.JoinHostPort(host, port))
 }
 

@@ -43,7 +43,7 @@ func ofClients() []family {
 			[]string{"kind"},
 			func(r *rows, now, _ *Sample) {
 				r.total(whole(now.Server.Refused), "any")
-				r.total(whole(now.Server.RefusedBegins), "begin")
+				r.total(whole(now.Server.RefusedNewWork), "begin")
 			},
 		},
 		{

@@ -35,7 +35,7 @@ type Sample struct {
 	Hashing   userstore.HashPoolMetrics
 	Checks    userstore.EmbeddedMetrics
 	Server    server.Metrics
-	Requests  []server.Requests
+	Requests  []server.RouteStats
 	Webhooks  outbound.WebhookMetrics
 	Mail      smtp.Metrics
 	// AuditLost counts lines of the audit that nobody wrote down; nil where there is none.

@@ -31,7 +31,7 @@ func fullSample(routes ...string) Sample {
 		s.Work.Operations = append(s.Work.Operations, cts.OperationStats{Token: kind, Operation: "read", Completed: counts, Unavailable: counts})
 	}
 	for _, name := range routes {
-		s.Requests = append(s.Requests, server.Requests{Route: name, ByClass: [4]telemetry.Snapshot{counts, {}, counts, {}}})
+		s.Requests = append(s.Requests, server.RouteStats{Route: name, ByClass: [4]telemetry.Snapshot{counts, {}, counts, {}}})
 	}
 	return s
 }
