@@ -1,10 +1,9 @@
-// Package client speaks the PingAM-compatible API: journeys, sessions, and the
-// administration of users, trees and realms. It is what the command line, the
-// benchmark, the chaos runs and the tests of the server use, so that nothing
-// is tested by a path that no client takes.
+// Package client is a Go client for the PingAM-compatible REST API: logins, sessions, and the
+// administration of users, journeys and realms. The command line, the benchmark, the chaos tests
+// and the server's tests all use it, so they exercise the same paths as real clients.
 //
-// A refusal of the server is an *Error. Every other error means that it is not
-// known whether the request was carried out.
+// An error response from the server is returned as an *Error. After any other error, it is unknown
+// whether the server carried out the request.
 package client
 
 import (
@@ -29,42 +28,40 @@ import (
 	"sojourn/internal/redact"
 )
 
-// Config says where the server is and who asks.
+// Config specifies the server's address and the client's credentials.
 type Config struct {
-	// Base is the server's URL with its context path,
-	// "http://localhost:8080/am".
+	// Base is the server's URL including the context path, such as "http://localhost:8080/am".
 	Base string
-	// Operator is the operator token; empty for a client that only logs in.
-	// With it, calls of administration need no session.
+	// Operator is the operator token, which authorizes administrative calls without a session.
+	// Leave it empty for a client that only logs users in.
 	Operator OperatorToken
-	// Session, when set, is an administrator's token that is sent with calls of
-	// administration instead of Operator.
+	// Session is an administrator's session token. If set, it is sent with administrative calls
+	// instead of Operator.
 	Session wire.TokenID
-	// Cookie names the session cookie, and the header that stands for it;
-	// "iPlanetDirectoryPro" when empty.
+	// Cookie is the name of the session cookie, and of the header that can carry the session token
+	// instead. The default is "iPlanetDirectoryPro".
 	Cookie string
-	// Agent is the User-Agent, by which people recognise their sessions; Go's own when empty.
+	// Agent is the User-Agent header, which helps users recognize their sessions in a list. If it
+	// is empty, Go's default is used.
 	Agent string
-	// Timeout bounds a call whose context has no deadline; 30 s when zero.
-	// Backup, Restore and ImportUsers are bound by their context alone.
+	// Timeout limits a call whose context has no deadline. The default is 30 seconds. Streaming
+	// calls (Backup, Restore, RestoreRealm, ExportUsers and Changes) are not subject to it.
 	Timeout time.Duration
-	// TLS is used for https; nil means the system's roots.
+	// TLS configures HTTPS connections. If it is nil, the system's root certificates are trusted.
 	TLS *tls.Config
-	// Transport carries the requests; nil makes one that keeps connections
-	// and uses no proxy. TLS is for that one.
+	// Transport sends the requests. If it is nil, the client creates a transport that reuses
+	// connections and uses no proxy. The TLS field applies only to that default transport.
 	Transport http.RoundTripper
 }
 
-// OperatorToken is the secret of who runs the cluster. It prints as
-// [redacted].
+// OperatorToken is the secret bearer token of the cluster's operator. It prints as [redacted].
 type OperatorToken string
 
 func (OperatorToken) String() string       { return redact.Mark }
 func (OperatorToken) GoString() string     { return redact.Mark }
 func (OperatorToken) LogValue() slog.Value { return slog.StringValue(redact.Mark) }
 
-// Client is safe for concurrent use and keeps its connections for the next
-// call.
+// Client calls the REST API of one server. It is safe for concurrent use and reuses connections.
 type Client struct {
 	cfg  Config
 	base string
@@ -73,13 +70,15 @@ type Client struct {
 
 const (
 	defaultTimeout = 30 * time.Second
-	// idlePerHost is how many connections are kept for a server.
-	idlePerHost = 256
-	// maxAnswer bounds an answer that is read as a whole, in bytes.
-	maxAnswer = 64 << 20
+	// maxIdleConnsPerHost is the number of idle connections that are kept open to a server for
+	// reuse.
+	maxIdleConnsPerHost = 256
+	// maxResponseBytes limits the size of a response body that is read into memory.
+	maxResponseBytes = 64 << 20
 )
 
-// New returns a client of one server.
+// New returns a client for the server at cfg.Base. It returns an error if that is not an http or
+// https URL.
 func New(cfg Config) (*Client, error) {
 	base, err := url.Parse(cfg.Base)
 	if err != nil || (base.Scheme != "http" && base.Scheme != "https") || base.Host == "" {
@@ -89,7 +88,7 @@ func New(cfg Config) (*Client, error) {
 	cfg.Timeout = cmp.Or(cfg.Timeout, defaultTimeout)
 	if cfg.Transport == nil {
 		cfg.Transport = &http.Transport{
-			MaxIdleConnsPerHost: idlePerHost,
+			MaxIdleConnsPerHost: maxIdleConnsPerHost,
 			IdleConnTimeout:     time.Minute,
 			TLSClientConfig:     cfg.TLS,
 			DisableCompression:  true,
@@ -105,196 +104,210 @@ func New(cfg Config) (*Client, error) {
 	}, nil
 }
 
-// Close closes the connections that are kept.
+// Close closes the client's idle connections.
 func (c *Client) Close() { c.http.CloseIdleConnections() }
 
-// Error is a refusal: what the server answered instead of what was asked for.
+// Error is an error response from the server.
 type Error struct {
-	// Status is the HTTP status. The failure is AM's error object; where the
-	// body was none, its Message is the start of the body.
+	// Status is the HTTP status code. The embedded Failure is PingAM's error object. If the body
+	// was not such an object, Message holds the start of the body.
 	Status int
 	wire.Failure
-	// RetryAfter is set when the server said when to come back.
+	// RetryAfter is the value of the Retry-After header, or zero if the response had none.
 	RetryAfter time.Duration
 }
 
 func (e *Error) Error() string {
-	text := strconv.Itoa(e.Status) + " " + http.StatusText(e.Status)
+	msg := strconv.Itoa(e.Status) + " " + http.StatusText(e.Status)
 	if e.Message != "" && e.Message != http.StatusText(e.Status) {
-		text += ": " + e.Message
+		msg += ": " + e.Message
 	}
-	return text
+	return msg
 }
 
-// IsStatus reports whether err is a refusal with this HTTP status.
+// IsStatus reports whether err is or wraps an *Error with the given HTTP status.
 func IsStatus(err error, status int) bool {
 	e, ok := errors.AsType[*Error](err)
 	return ok && e.Status == status
 }
 
+// request describes one API call.
 type request struct {
 	method, path string
 	query        url.Values
-	version      string // of the resource; 1.0 when empty
+	version      string // resource version for Accept-API-Version; the default is 1.0
 	body         []byte
-	stream       io.Reader // instead of body, without a limit in time
-	contentType  string    // of body or stream; JSON when empty
+	stream       io.Reader // streamed request body, used instead of body; Config.Timeout does not apply
+	contentType  string    // Content-Type of the request body; the default is JSON
 	token        wire.TokenID
 	admin        bool
 	header       map[string]string
 }
 
-// protocol is the CREST protocol version that every request names.
-const protocol = "protocol=1.0"
+// protocolVersion is the CREST protocol version that every request sends in Accept-API-Version.
+const protocolVersion = "protocol=1.0"
 
-func (c *Client) build(ctx context.Context, r request) (*http.Request, error) {
-	target := c.base + r.path
-	if len(r.query) > 0 {
-		target += "?" + r.query.Encode()
+// newHTTPRequest converts req to an HTTP request with the API's standard headers and the client's
+// credentials.
+func (c *Client) newHTTPRequest(ctx context.Context, req request) (*http.Request, error) {
+	target := c.base + req.path
+	if len(req.query) > 0 {
+		target += "?" + req.query.Encode()
 	}
 	var body io.Reader
 	switch {
-	case r.stream != nil:
-		body = r.stream
-	case r.body != nil:
-		body = bytes.NewReader(r.body)
+	case req.stream != nil:
+		body = req.stream
+	case req.body != nil:
+		body = bytes.NewReader(req.body)
 	}
-	q, err := http.NewRequestWithContext(ctx, r.method, target, body)
+	httpReq, err := http.NewRequestWithContext(ctx, req.method, target, body)
 	if err != nil {
 		return nil, fmt.Errorf("client: %w", err)
 	}
-	h := q.Header
+	h := httpReq.Header
 	h.Set("Accept", "application/json")
-	h.Set("Accept-API-Version", protocol+",resource="+cmp.Or(r.version, "1.0"))
+	h.Set("Accept-API-Version", protocolVersion+",resource="+cmp.Or(req.version, "1.0"))
 	h.Set("X-Requested-With", "sojourn")
 	if c.cfg.Agent != "" {
 		h.Set("User-Agent", c.cfg.Agent)
 	}
-	if body != nil || r.contentType != "" {
-		h.Set("Content-Type", cmp.Or(r.contentType, "application/json"))
+	if body != nil || req.contentType != "" {
+		h.Set("Content-Type", cmp.Or(req.contentType, "application/json"))
 	}
-	if r.admin && r.token == "" {
-		r.token = c.cfg.Session
+	if req.admin && req.token == "" {
+		req.token = c.cfg.Session
 	}
-	if r.token != "" {
-		h.Set(c.cfg.Cookie, string(r.token))
+	if req.token != "" {
+		h.Set(c.cfg.Cookie, string(req.token))
 	}
-	if r.admin && c.cfg.Session == "" && c.cfg.Operator != "" {
+	if req.admin && c.cfg.Session == "" && c.cfg.Operator != "" {
 		h.Set("Authorization", "Bearer "+string(c.cfg.Operator))
 	}
-	for name, value := range r.header {
+	for name, value := range req.header {
 		h.Set(name, value)
 	}
-	return q, nil
+	return httpReq, nil
 }
 
-type answer struct {
+// response is an HTTP response whose body has been read completely.
+type response struct {
 	status int
 	header http.Header
 	body   []byte
 }
 
-func (c *Client) send(ctx context.Context, r request) (*http.Response, error) {
-	q, err := c.build(ctx, r)
+// send performs req and returns the HTTP response, whatever its status. The caller must close the
+// body.
+func (c *Client) send(ctx context.Context, req request) (*http.Response, error) {
+	httpReq, err := c.newHTTPRequest(ctx, req)
 	if err != nil {
 		return nil, err
 	}
-	resp, err := c.http.Do(q)
+	resp, err := c.http.Do(httpReq)
 	if err != nil {
-		return nil, fmt.Errorf("client: %w", plain(err))
+		return nil, fmt.Errorf("client: %w", stripURL(err))
 	}
 	return resp, nil
 }
 
-func whole(r *http.Response) (answer, error) {
-	defer func() { _ = r.Body.Close() }()
-	body, err := io.ReadAll(io.LimitReader(r.Body, maxAnswer+1))
+// readResponse reads and closes the body of resp. It returns an error if the body exceeds
+// maxResponseBytes.
+func readResponse(resp *http.Response) (response, error) {
+	defer func() { _ = resp.Body.Close() }()
+	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponseBytes+1))
 	switch {
 	case err != nil:
-		return answer{}, fmt.Errorf("client: read the response to %s %s: %w", r.Request.Method, r.Request.URL.Path, err)
-	case len(body) > maxAnswer:
-		return answer{}, fmt.Errorf("client: the response to %s %s is larger than %d bytes", r.Request.Method, r.Request.URL.Path, maxAnswer)
+		return response{}, fmt.Errorf("client: read the response to %s %s: %w", resp.Request.Method, resp.Request.URL.Path, err)
+	case len(body) > maxResponseBytes:
+		return response{}, fmt.Errorf("client: the response to %s %s is larger than %d bytes", resp.Request.Method, resp.Request.URL.Path, maxResponseBytes)
 	}
-	return answer{r.StatusCode, r.Header, body}, nil
+	return response{resp.StatusCode, resp.Header, body}, nil
 }
 
-// do makes a call and reads its answer, whatever the status.
-func (c *Client) do(ctx context.Context, r request) (answer, error) {
-	if _, ok := ctx.Deadline(); !ok && r.stream == nil {
+// do performs req and reads the whole response. An HTTP error status is not treated as an error.
+// Config.Timeout applies unless ctx has a deadline or the request body is a stream.
+func (c *Client) do(ctx context.Context, req request) (response, error) {
+	if _, ok := ctx.Deadline(); !ok && req.stream == nil {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, c.cfg.Timeout)
 		defer cancel()
 	}
-	resp, err := c.send(ctx, r) //nolint:bodyclose // whole closes it
+	resp, err := c.send(ctx, req) //nolint:bodyclose // readResponse closes the body
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
-	return whole(resp)
+	return readResponse(resp)
 }
 
-// open makes a call whose answer is read as it comes.
-func (c *Client) open(ctx context.Context, r request) (io.ReadCloser, error) {
-	resp, err := c.send(ctx, r)
+// openStream performs req and returns the response body for streaming. The caller must close it.
+// Any status other than 200 is returned as an *Error.
+func (c *Client) openStream(ctx context.Context, req request) (io.ReadCloser, error) {
+	resp, err := c.send(ctx, req)
 	if err != nil {
 		return nil, err
 	}
 	if resp.StatusCode == http.StatusOK {
 		return resp.Body, nil
 	}
-	a, err := whole(resp)
+	errResp, err := readResponse(resp)
 	if err != nil {
 		return nil, err
 	}
-	return nil, refusal(a)
+	return nil, errorFromResponse(errResp)
 }
 
-// plain drops the URL that net/http puts into its errors: a query may hold a
-// token.
-func plain(err error) error {
+// stripURL removes the request URL that net/http adds to its errors, because the query string may
+// contain a token.
+func stripURL(err error) error {
 	if e, ok := errors.AsType[*url.Error](err); ok {
 		return e.Err
 	}
 	return err
 }
 
-func (c *Client) must(ctx context.Context, r request) (answer, error) {
-	a, err := c.do(ctx, r)
-	if err == nil && a.status >= http.StatusBadRequest {
-		err = refusal(a)
+// doChecked performs req and reads the whole response. It returns an *Error if the status is 400 or
+// higher.
+func (c *Client) doChecked(ctx context.Context, req request) (response, error) {
+	resp, err := c.do(ctx, req)
+	if err == nil && resp.status >= http.StatusBadRequest {
+		err = errorFromResponse(resp)
 	}
-	return a, err
+	return resp, err
 }
 
-// call is must, and decodes the answer.
-func call[T any](ctx context.Context, c *Client, r request) (out T, err error) {
-	a, err := c.must(ctx, r)
+// doJSON performs req and decodes the JSON response into a T. It returns an *Error if the status is
+// 400 or higher.
+func doJSON[T any](ctx context.Context, c *Client, req request) (out T, err error) {
+	resp, err := c.doChecked(ctx, req)
 	if err != nil {
 		return out, err
 	}
-	if err := json.Unmarshal(a.body, &out); err != nil {
-		return out, fmt.Errorf("client: decode the response to %s %s: %w", r.method, r.path, err)
+	if err := json.Unmarshal(resp.body, &out); err != nil {
+		return out, fmt.Errorf("client: decode the response to %s %s: %w", req.method, req.path, err)
 	}
 	return out, nil
 }
 
-// pages yields the results of a query, page after page. An error ends the sequence.
-func pages[T any](ctx context.Context, c *Client, r request) iter.Seq2[T, error] {
-	r.method, r.admin = http.MethodGet, true
+// queryPages yields all results of a paginated query, and fetches further pages as needed. An error
+// ends the sequence.
+func queryPages[T any](ctx context.Context, c *Client, req request) iter.Seq2[T, error] {
+	req.method, req.admin = http.MethodGet, true
 	return func(yield func(T, error) bool) {
 		for cookie := ""; ; {
-			if r.query = maps.Clone(r.query); cookie != "" {
-				r.query.Set("_pagedResultsCookie", cookie)
+			if req.query = maps.Clone(req.query); cookie != "" {
+				req.query.Set("_pagedResultsCookie", cookie)
 			}
-			page, err := call[struct {
+			page, err := doJSON[struct {
 				Result []T    `json:"result"`
 				Cookie string `json:"pagedResultsCookie"`
-			}](ctx, c, r)
+			}](ctx, c, req)
 			if err != nil {
 				yield(*new(T), err)
 				return
 			}
-			for _, one := range page.Result {
-				if !yield(one, nil) {
+			for _, result := range page.Result {
+				if !yield(result, nil) {
 					return
 				}
 			}
@@ -305,42 +318,46 @@ func pages[T any](ctx context.Context, c *Client, r request) iter.Seq2[T, error]
 	}
 }
 
-// everything is the query that all results match.
-func everything() url.Values { return url.Values{"_queryFilter": {"true"}} }
+// matchAllQuery returns the query parameters for a filter that matches every resource.
+func matchAllQuery() url.Values { return url.Values{"_queryFilter": {"true"}} }
 
-func results[T any](ctx context.Context, c *Client, r request) ([]T, error) {
-	r.admin = true
-	page, err := call[struct {
+// fetchResults performs req with administrative credentials and returns the "result" array of the
+// response. It does not fetch further pages.
+func fetchResults[T any](ctx context.Context, c *Client, req request) ([]T, error) {
+	req.admin = true
+	page, err := doJSON[struct {
 		Result []T `json:"result"`
-	}](ctx, c, r)
+	}](ctx, c, req)
 	return page.Result, err
 }
 
-// list are all things at a path.
-func list[T any](ctx context.Context, c *Client, path string) ([]T, error) {
-	return results[T](ctx, c, request{method: http.MethodGet, path: path, query: everything()})
+// listAll returns all resources in the collection at path, with a single request.
+func listAll[T any](ctx context.Context, c *Client, path string) ([]T, error) {
+	return fetchResults[T](ctx, c, request{method: http.MethodGet, path: path, query: matchAllQuery()})
 }
 
-func refusal(a answer) error {
-	e := &Error{Status: a.status}
-	if reply, err := wire.DecodeReply(a.body); err == nil && reply.Failure != nil {
+// errorFromResponse converts an error response to an *Error. It understands PingAM's error object
+// and OAuth's error_description, and otherwise uses the first 200 bytes of the body as the message.
+func errorFromResponse(resp response) error {
+	e := &Error{Status: resp.status}
+	if reply, err := wire.DecodeReply(resp.body); err == nil && reply.Failure != nil {
 		e.Failure = *reply.Failure
 	} else {
-		e.Code, e.Message = a.status, strings.ToValidUTF8(string(a.body[:min(len(a.body), 200)]), "")
+		e.Code, e.Message = resp.status, strings.ToValidUTF8(string(resp.body[:min(len(resp.body), 200)]), "")
 	}
-	var ofOAuth struct {
+	var oauthErr struct {
 		Description string `json:"error_description"`
 	}
-	if json.Unmarshal(a.body, &ofOAuth) == nil && ofOAuth.Description != "" {
-		e.Message = ofOAuth.Description
+	if json.Unmarshal(resp.body, &oauthErr) == nil && oauthErr.Description != "" {
+		e.Message = oauthErr.Description
 	}
-	if seconds, err := strconv.Atoi(a.header.Get("Retry-After")); err == nil {
+	if seconds, err := strconv.Atoi(resp.header.Get("Retry-After")); err == nil {
 		e.RetryAfter = time.Duration(seconds) * time.Second
 	}
 	return e
 }
 
-// realmPath is the long form of a realm's path: "/alpha/eu" is
+// realmPath returns the API path of a realm. For example, "/alpha/eu" becomes
 // "/json/realms/root/realms/alpha/realms/eu".
 func realmPath(realm string) string {
 	var b strings.Builder

@@ -13,25 +13,26 @@ import (
 
 const membersPath = "/json/global-config/sojourn/members"
 
-// Members lists the members of the cluster by name, as the member that is asked
-// knows them.
+// Members lists the cluster's members, sorted by name, as seen by the member that serves the
+// request.
 func (c *Client) Members(ctx context.Context) ([]wire.ClusterMember, error) {
-	return list[wire.ClusterMember](ctx, c, membersPath)
+	return listAll[wire.ClusterMember](ctx, c, membersPath)
 }
 
-// RemoveMember takes a member out of the cluster for good. An *Error of status
-// 404 says that none has this id, one of 409 why it must not be done.
+// RemoveMember permanently removes a member from the cluster. It returns an *Error with status 404
+// if no member has this ID, or with status 409 and an explanation if the removal is not allowed.
 func (c *Client) RemoveMember(ctx context.Context, id string) error {
-	return c.memberAction(ctx, id, "remove")
+	return c.postMemberAction(ctx, id, "remove")
 }
 
-// PromoteMember gives a member a vote; its errors are those of RemoveMember.
+// PromoteMember makes a member a raft voter. It returns an *Error with status 404 if no member has
+// this ID, or with status 409 if the promotion is not allowed.
 func (c *Client) PromoteMember(ctx context.Context, id string) error {
-	return c.memberAction(ctx, id, "promote")
+	return c.postMemberAction(ctx, id, "promote")
 }
 
-func (c *Client) memberAction(ctx context.Context, id, action string) error {
-	_, err := c.must(ctx, request{
+func (c *Client) postMemberAction(ctx context.Context, id, action string) error {
+	_, err := c.doChecked(ctx, request{
 		method: http.MethodPost, path: membersPath + "/" + url.PathEscape(id), query: url.Values{"_action": {action}}, admin: true, body: []byte("{}"),
 	})
 	return err
@@ -39,35 +40,37 @@ func (c *Client) memberAction(ctx context.Context, id, action string) error {
 
 const keysPath = "/json/global-config/sojourn/keys"
 
-// Keys lists the keys that the cluster signs and encrypts with, by purpose.
+// Keys lists the cluster's signing and encryption keys, grouped by purpose.
 func (c *Client) Keys(ctx context.Context) ([]wire.KeyRing, error) {
-	return list[wire.KeyRing](ctx, c, keysPath)
+	return listAll[wire.KeyRing](ctx, c, keysPath)
 }
 
-// RotateKeys begins new generations and returns the rings of the purposes. An
-// *Error of status 409 says why that must not be done.
-func (c *Client) RotateKeys(ctx context.Context, in wire.KeyRotation) ([]wire.KeyRing, error) {
-	body, err := json.Marshal(in)
+// RotateKeys creates a new generation of keys for the requested purposes and returns their key
+// rings. It returns an *Error with status 409 and an explanation if the rotation is not allowed.
+func (c *Client) RotateKeys(ctx context.Context, rotation wire.KeyRotation) ([]wire.KeyRing, error) {
+	body, err := json.Marshal(rotation)
 	if err != nil {
 		return nil, fmt.Errorf("client: %w", err)
 	}
-	return results[wire.KeyRing](ctx, c, request{method: http.MethodPost, path: keysPath, query: url.Values{"_action": {"rotate"}}, body: body})
+	return fetchResults[wire.KeyRing](ctx, c, request{method: http.MethodPost, path: keysPath, query: url.Values{"_action": {"rotate"}}, body: body})
 }
 
-// Logins lists how the latest logins went, at all members, the latest first. With Query.Within a
-// role in that realm is enough to ask.
+// Logins returns the recent logins that match q, from all members, newest first. If q.Within names
+// a realm, the caller needs only a role in that realm.
 func (c *Client) Logins(ctx context.Context, q logbook.Query) ([]logbook.Login, error) {
-	return results[logbook.Login](ctx, c, request{method: http.MethodGet, path: loginsPath(q), query: q.Values()})
+	return fetchResults[logbook.Login](ctx, c, request{method: http.MethodGet, path: loginsPath(q), query: q.Values()})
 }
 
-// CountLogins says how many of the logins that are wanted have succeeded and failed, of each
-// kind. Those of which most failed come first.
+// CountLogins counts the successful and failed logins that match q, grouped by the field that by
+// names. The groups with the most failures come first.
 func (c *Client) CountLogins(ctx context.Context, q logbook.Query, by logbook.By) ([]logbook.Count, error) {
 	query := q.Values()
 	query.Set("count", string(by))
-	return results[logbook.Count](ctx, c, request{method: http.MethodGet, path: loginsPath(q), query: query})
+	return fetchResults[logbook.Count](ctx, c, request{method: http.MethodGet, path: loginsPath(q), query: query})
 }
 
+// loginsPath returns the API path of the login history: that of the realm q.Within if it is set,
+// and otherwise that of the whole cluster.
 func loginsPath(q logbook.Query) string {
 	if q.Within == "" {
 		return "/json/global-config/sojourn/logins"

@@ -12,30 +12,31 @@ import (
 	"sojourn/http/wire"
 )
 
-// Journey says which journey to begin, and how.
+// Journey specifies which journey to run for a login, and with which options.
 type Journey struct {
-	// Realm is a slash path; empty is the top level. Tree is the tree's name;
-	// empty is the realm's default.
+	// Realm is a realm path such as "/alpha"; empty means the top-level realm. Tree is the
+	// journey's name; empty means the realm's default journey.
 	Realm, Tree string
-	// Username and Password, when Username is set, fill the first callbacks of
-	// their kind without being asked (zero-page login).
+	// If Username is set, Username and Password are sent in headers and answer the journey's first
+	// name and password callbacks (zero-page login).
 	Username string
 	Password wire.Password
-	// NoSession and ForceAuth are AM's parameters of these names.
+	// NoSession and ForceAuth set PingAM's query parameters of the same names. NoSession logs in
+	// without creating a session, and ForceAuth runs the journey even if a session exists.
 	NoSession, ForceAuth bool
-	// Query holds further parameters, such as goto or locale.
+	// Query holds additional query parameters, such as goto or locale.
 	Query url.Values
-	// Session is an existing session that goes along.
+	// Session is the token of an existing session to send with the login requests.
 	Session wire.TokenID
 }
 
-const maxSteps = 100
+const maxLoginSteps = 100
 
-// ErrTooLong says that a journey asked more often than any should.
+// ErrTooLong means that a login did not finish within 100 steps.
 var ErrTooLong = errors.New("client: the journey does not end")
 
-// Start begins a journey. The reply is a step to be answered or a success;
-// failure is an *Error.
+// Start begins a login. The reply is either a step to answer or a success. A failed login is
+// returned as an *Error.
 func (c *Client) Start(ctx context.Context, j Journey) (wire.Reply, error) {
 	query := url.Values{}
 	maps.Copy(query, j.Query)
@@ -57,48 +58,50 @@ func (c *Client) Start(ctx context.Context, j Journey) (wire.Reply, error) {
 	return c.authenticate(ctx, request{path: realmPath(j.Realm) + "/authenticate", query: query, token: j.Session, header: header})
 }
 
-// Next answers a step: its callbacks with their inputs filled in.
+// Next continues a login by submitting step, whose callback inputs the caller has filled in.
 func (c *Client) Next(ctx context.Context, realm string, step wire.Step) (wire.Reply, error) {
 	return c.Answer(ctx, Journey{Realm: realm}, step)
 }
 
-// Answer is Next for a journey that an existing session goes along with: as a
-// cookie would, it is sent with every request. Of j only Realm and Session
-// matter; everything else was said when the journey began.
+// Answer continues a login by submitting step, like Next, but also sends the existing session
+// j.Session, as a browser's cookie would. Only j.Realm and j.Session are used, because the other
+// options were sent when the login started.
 func (c *Client) Answer(ctx context.Context, j Journey, step wire.Step) (wire.Reply, error) {
 	return c.authenticate(ctx, request{path: realmPath(j.Realm) + "/authenticate", token: j.Session, body: wire.AppendStep(nil, step)})
 }
 
-func (c *Client) authenticate(ctx context.Context, r request) (wire.Reply, error) {
-	r.method, r.version, r.contentType = http.MethodPost, "2.1", "application/json"
-	a, err := c.do(ctx, r)
+// authenticate posts req to the authenticate endpoint and decodes the reply. A failed login is
+// returned as an *Error.
+func (c *Client) authenticate(ctx context.Context, req request) (wire.Reply, error) {
+	req.method, req.version, req.contentType = http.MethodPost, "2.1", "application/json"
+	resp, err := c.do(ctx, req)
 	if err != nil {
 		return wire.Reply{}, err
 	}
-	reply, err := wire.DecodeReply(a.body)
+	reply, err := wire.DecodeReply(resp.body)
 	switch {
-	case a.status >= http.StatusBadRequest && (err != nil || reply.Step == nil):
-		return wire.Reply{}, refusal(a)
+	case resp.status >= http.StatusBadRequest && (err != nil || reply.Step == nil):
+		return wire.Reply{}, errorFromResponse(resp)
 	case err != nil:
 		return wire.Reply{}, fmt.Errorf("client: decode the response to authenticate: %w", err)
 	case reply.Failure != nil:
-		return wire.Reply{}, refusal(a)
+		return wire.Reply{}, errorFromResponse(resp)
 	}
 	return reply, nil
 }
 
-// Login runs a journey from start to end. answer fills in the inputs of each
-// step; an error of it ends the login and is returned.
-func (c *Client) Login(ctx context.Context, j Journey, answer func(*wire.Step) error) (wire.Success, error) {
+// Login runs a journey from start to finish and calls fillInputs to answer each step. If fillInputs
+// returns an error, Login stops and returns that error.
+func (c *Client) Login(ctx context.Context, j Journey, fillInputs func(*wire.Step) error) (wire.Success, error) {
 	reply, err := c.Start(ctx, j)
-	for range maxSteps {
+	for range maxLoginSteps {
 		if err != nil {
 			return wire.Success{}, err
 		}
 		if reply.Success != nil {
 			return *reply.Success, nil
 		}
-		if err := answer(reply.Step); err != nil {
+		if err := fillInputs(reply.Step); err != nil {
 			return wire.Success{}, err
 		}
 		reply, err = c.Answer(ctx, j, *reply.Step)
@@ -106,8 +109,8 @@ func (c *Client) Login(ctx context.Context, j Journey, answer func(*wire.Step) e
 	return wire.Success{}, ErrTooLong
 }
 
-// Credentials answers name and password callbacks, and leaves all others as
-// they came.
+// Credentials returns a function for Client.Login that fills in the username and password callbacks
+// of a step and leaves all other callbacks unchanged.
 func Credentials(username string, password wire.Password) func(*wire.Step) error {
 	return func(step *wire.Step) error {
 		for i := range step.Callbacks {

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// Applications that get tokens by OAuth 2.0 are called OAuth clients here, as this package has a
-// Client of its own.
+// Names in this file say "OAuthClient" in full, to distinguish a registered OAuth 2.0 client from
+// this package's Client.
 
 func oauthClientsPath(realm string) string {
 	return realmPath(realm) + "/realm-config/agents/OAuth2Client"
@@ -21,47 +21,48 @@ func oauthClientPath(realm, id string) string {
 	return oauthClientsPath(realm) + "/" + url.PathEscape(id)
 }
 
-// OAuthClients lists the applications that a realm gives tokens.
+// OAuthClients lists the OAuth clients that are registered in a realm.
 func (c *Client) OAuthClients(ctx context.Context, realm string) ([]json.RawMessage, error) {
-	return list[json.RawMessage](ctx, c, oauthClientsPath(realm))
+	return listAll[json.RawMessage](ctx, c, oauthClientsPath(realm))
 }
 
-// OAuthClient reads an application, with each value wrapped as AM does it.
+// OAuthClient returns the configuration of an OAuth client in PingAM's JSON format, which wraps
+// each value in an object.
 func (c *Client) OAuthClient(ctx context.Context, realm, id string) (json.RawMessage, error) {
-	return c.read(ctx, oauthClientPath(realm, id))
+	return c.getDocument(ctx, oauthClientPath(realm, id))
 }
 
-// CreateOAuthClient makes an application of a body with its _id. One that is there is an Error of
-// status 409.
+// CreateOAuthClient registers an OAuth client. The _id field of body is the client ID. It returns
+// an *Error with status 409 if the client already exists.
 func (c *Client) CreateOAuthClient(ctx context.Context, realm string, body []byte) error {
-	_, err := c.must(ctx, request{method: http.MethodPost, path: oauthClientsPath(realm), query: url.Values{"_action": {"create"}}, admin: true, body: body})
+	_, err := c.doChecked(ctx, request{method: http.MethodPost, path: oauthClientsPath(realm), query: url.Values{"_action": {"create"}}, admin: true, body: body})
 	return err
 }
 
-// ChangeOAuthClient lays a merge patch (RFC 7396) over an application. A secret that it replaces
-// is taken for so much longer beside the new one.
-func (c *Client) ChangeOAuthClient(ctx context.Context, realm, id string, patch []byte, oldSecret time.Duration) error {
-	r := request{method: http.MethodPatch, path: oauthClientPath(realm, id), admin: true, body: patch}
-	if oldSecret > 0 {
-		r.query = url.Values{"oldSecretFor": {strconv.FormatInt(int64(oldSecret/time.Second), 10)}}
+// ChangeOAuthClient applies a JSON merge patch (RFC 7396) to an OAuth client. If the patch replaces
+// the client secret, the old secret remains valid for oldSecretGrace.
+func (c *Client) ChangeOAuthClient(ctx context.Context, realm, id string, patch []byte, oldSecretGrace time.Duration) error {
+	req := request{method: http.MethodPatch, path: oauthClientPath(realm, id), admin: true, body: patch}
+	if oldSecretGrace > 0 {
+		req.query = url.Values{"oldSecretFor": {strconv.FormatInt(int64(oldSecretGrace/time.Second), 10)}}
 	}
-	_, err := c.must(ctx, r)
+	_, err := c.doChecked(ctx, req)
 	return err
 }
 
-// DeleteOAuthClient removes an application.
+// DeleteOAuthClient deletes an OAuth client from a realm.
 func (c *Client) DeleteOAuthClient(ctx context.Context, realm, id string) error {
-	return c.remove(ctx, oauthClientPath(realm, id))
+	return c.deleteDocument(ctx, oauthClientPath(realm, id))
 }
 
-// CreateSettings makes a settings document that a realm is without, such as "oauth-oidc". One that
-// is there is an Error of status 409.
+// CreateSettings creates a settings document that the realm does not have yet, such as
+// "oauth-oidc". It returns an *Error with status 409 if the document already exists.
 func (c *Client) CreateSettings(ctx context.Context, realm, id string, settings []byte) error {
-	_, err := c.must(ctx, request{method: http.MethodPost, path: settingsPath(realm, id), query: url.Values{"_action": {"create"}}, admin: true, body: settings})
+	_, err := c.doChecked(ctx, request{method: http.MethodPost, path: settingsPath(realm, id), query: url.Values{"_action": {"create"}}, admin: true, body: settings})
 	return err
 }
 
-// Discovery is what applications are told of a realm that gives tokens.
+// Discovery holds the main fields of a realm's OpenID Connect discovery document.
 type Discovery struct {
 	Issuer        string `json:"issuer"`
 	Authorization string `json:"authorization_endpoint"`
@@ -70,8 +71,9 @@ type Discovery struct {
 	EndSession    string `json:"end_session_endpoint"`
 }
 
-// Discovery reads it. A realm without a provider is an Error of status 404.
+// Discovery fetches a realm's OpenID Connect discovery document. It returns an *Error with status
+// 404 if the realm has no OpenID provider settings.
 func (c *Client) Discovery(ctx context.Context, realm string) (Discovery, error) {
 	path := "/oauth2" + strings.TrimSuffix((&url.URL{Path: realm}).EscapedPath(), "/") + "/.well-known/openid-configuration"
-	return call[Discovery](ctx, c, request{method: http.MethodGet, path: path})
+	return doJSON[Discovery](ctx, c, request{method: http.MethodGet, path: path})
 }

@@ -15,47 +15,49 @@ import (
 	"sojourn/http/wire"
 )
 
-// quietTime is how long a stream may be silent: the server says every 15 s that it
-// is there.
-const quietTime = time.Minute
+// streamIdleTimeout is how long an event stream may be silent before the client gives up. The
+// server sends a keep-alive every 15 seconds.
+const streamIdleTimeout = time.Minute
 
-// maxEvent bounds a line of a stream, in bytes.
-const maxEvent = 256 << 10
+// maxEventBytes limits the size of a line, and of an event's data, in an event stream.
+const maxEventBytes = 256 << 10
 
-// ErrQuiet says that a stream was silent for longer than a server that is there.
+// ErrQuiet means that an event stream delivered nothing, not even a keep-alive, for a minute.
 var ErrQuiet = errors.New("client: the stream is silent")
 
-// Changes yields a change of kind wire.ChangeOpen when the stream is open, and then
-// the sessions of a realm that end, or whose properties change, as they do: all of them for the operator and for administrators, and else the one
-// of Config.Session. after is the Place of the last change that is known, at
-// whatever member; empty begins with the next. The sequence ends with an error,
-// which is io.EOF when the server ended it: the change before, of kind
-// wire.ChangeOver, says why.
-func (c *Client) Changes(ctx context.Context, realm, after string) iter.Seq2[wire.SessionChange, error] {
+// Changes subscribes to a realm's session notifications. It yields a wire.ChangeOpen change once
+// the stream is open, and then a change whenever a session ends or its properties change. Operators
+// and administrators see all sessions; other users see only the session in Config.Session.
+//
+// lastEventID is the Place of the last change that was received, from any member. If it is empty,
+// the stream starts with the next change. The sequence always ends with an error. The error is
+// io.EOF if the server closed the stream, and the preceding wire.ChangeOver change then gives the
+// reason.
+func (c *Client) Changes(ctx context.Context, realm, lastEventID string) iter.Seq2[wire.SessionChange, error] {
 	return func(yield func(wire.SessionChange, error) bool) {
 		ctx, stop := context.WithCancelCause(ctx)
 		defer stop(nil)
-		quiet := time.AfterFunc(quietTime, func() { stop(ErrQuiet) })
-		defer quiet.Stop()
+		idleTimer := time.AfterFunc(streamIdleTimeout, func() { stop(ErrQuiet) })
+		defer idleTimer.Stop()
 		r := request{
 			method: http.MethodGet, path: realmPath(realm) + "/sessions/notifications", version: "5.1", admin: true,
 			header: map[string]string{"Accept": "text/event-stream"},
 		}
-		if after != "" {
-			r.header["Last-Event-ID"] = after
+		if lastEventID != "" {
+			r.header["Last-Event-ID"] = lastEventID
 		}
-		body, err := c.open(ctx, r)
+		body, err := c.openStream(ctx, r)
 		if err != nil {
-			yield(wire.SessionChange{}, reason(ctx, err))
+			yield(wire.SessionChange{}, causeOrErr(ctx, err))
 			return
 		}
 		defer func() { _ = body.Close() }()
 		if !yield(wire.SessionChange{Kind: wire.ChangeOpen}, nil) {
 			return
 		}
-		for change, err := range events(body, func() { quiet.Reset(quietTime) }) {
+		for change, err := range readEvents(body, func() { idleTimer.Reset(streamIdleTimeout) }) {
 			if err != nil {
-				err = reason(ctx, err)
+				err = causeOrErr(ctx, err)
 			}
 			if !yield(change, err) {
 				return
@@ -64,35 +66,36 @@ func (c *Client) Changes(ctx context.Context, realm, after string) iter.Seq2[wir
 	}
 }
 
-// reason is why a stream ended: what ended its context, or else err.
-func reason(ctx context.Context, err error) error { return cmp.Or(context.Cause(ctx), err) }
+// causeOrErr returns the cause of the context's cancellation, or err if ctx has not been canceled.
+func causeOrErr(ctx context.Context, err error) error { return cmp.Or(context.Cause(ctx), err) }
 
-// events reads a text/event-stream. alive is called for each line. What is no
-// event of ours is passed over; an error is the last.
-func events(from io.Reader, alive func()) iter.Seq2[wire.SessionChange, error] {
+// readEvents parses server-sent events from r and yields them as session changes, skipping
+// malformed events. It calls onLine for every line, including keep-alives. The sequence ends with
+// an error, which is io.EOF at the end of the input.
+func readEvents(r io.Reader, onLine func()) iter.Seq2[wire.SessionChange, error] {
 	return func(yield func(wire.SessionChange, error) bool) {
-		lines := bufio.NewScanner(from)
-		lines.Buffer(nil, maxEvent)
-		var kind, place, data string
+		lines := bufio.NewScanner(r)
+		lines.Buffer(nil, maxEventBytes)
+		var kind, eventID, data string
 		for lines.Scan() {
-			alive()
+			onLine()
 			field, value, _ := strings.Cut(lines.Text(), ":")
 			value = strings.TrimPrefix(value, " ")
 			switch {
 			case lines.Text() == "":
-				change := wire.SessionChange{Kind: kind, Place: place}
+				change := wire.SessionChange{Kind: kind, Place: eventID}
 				if data != "" && json.Unmarshal([]byte(data), &change) == nil && kind != "" && !yield(change, nil) {
 					return
 				}
-				kind, place, data = "", "", ""
+				kind, eventID, data = "", "", ""
 			case field == "event":
 				kind = value
 			case field == "id":
-				place = value
+				eventID = value
 			case field == "data":
 				data += value
 			}
-			if len(data) > maxEvent {
+			if len(data) > maxEventBytes {
 				yield(wire.SessionChange{}, bufio.ErrTooLong)
 				return
 			}

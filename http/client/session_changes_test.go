@@ -89,7 +89,7 @@ func FuzzEvents(f *testing.F) {
 	f.Add(": c\n\nevent:x\ndata: {\ndata: }\n\ndata:\n")
 	f.Fuzz(func(t *testing.T, text string) {
 		ends := 0
-		for change, err := range events(strings.NewReader(text), func() {}) {
+		for change, err := range readEvents(strings.NewReader(text), func() {}) {
 			switch {
 			case err != nil:
 				ends++

@@ -21,52 +21,52 @@ const usersVersion = "4.0"
 
 func userPath(realm, name string) string { return realmPath(realm) + "/users/" + url.PathEscape(name) }
 
-// Users yields the users of a realm in order of their names. An error ends the
-// sequence.
+// Users yields the users of a realm, sorted by name. An error ends the sequence.
 func (c *Client) Users(ctx context.Context, realm string) iter.Seq2[wire.User, error] {
-	return pages[wire.User](ctx, c, request{path: realmPath(realm) + "/users", query: everything(), version: usersVersion})
+	return queryPages[wire.User](ctx, c, request{path: realmPath(realm) + "/users", query: matchAllQuery(), version: usersVersion})
 }
 
-// User reads one user; 404 is an *Error.
+// User returns one user. It returns an *Error with status 404 if the user does not exist.
 func (c *Client) User(ctx context.Context, realm, name string) (wire.User, error) {
-	return call[wire.User](ctx, c, request{method: http.MethodGet, path: userPath(realm, name), version: usersVersion, admin: true})
+	return doJSON[wire.User](ctx, c, request{method: http.MethodGet, path: userPath(realm, name), version: usersVersion, admin: true})
 }
 
 // UserID returns a user's stable ID. It is empty if the member or the LDAP directory provides none.
 func (c *Client) UserID(ctx context.Context, realm, name string) (string, error) {
-	u, err := call[wire.User](ctx, c, request{
+	u, err := doJSON[wire.User](ctx, c, request{
 		method: http.MethodGet, path: userPath(realm, name), query: url.Values{"_fields": {wire.FieldStableID}}, version: usersVersion, admin: true,
 	})
 	return u.StableID, err
 }
 
-// CreateUser stores a new user; one that exists is an *Error of status 409.
+// CreateUser creates a user. It returns an *Error with status 409 if the user already exists.
 func (c *Client) CreateUser(ctx context.Context, realm string, u wire.User) error {
 	body, err := u.MarshalJSON()
 	if err != nil {
 		return err
 	}
-	_, err = c.must(ctx, request{
+	_, err = c.doChecked(ctx, request{
 		method: http.MethodPost, path: realmPath(realm) + "/users", query: url.Values{"_action": {"create"}},
 		version: usersVersion, admin: true, body: body,
 	})
 	return err
 }
 
-// UpdateUser changes what u names about a user that exists: attributes (an
-// empty list removes one), status, password. One that does not is an *Error of
-// status 404.
+// UpdateUser changes the fields that are set in u on an existing user: attributes (an empty list
+// removes an attribute), status and password. It returns an *Error with status 404 if the user does
+// not exist.
 func (c *Client) UpdateUser(ctx context.Context, realm string, u wire.User) (wire.User, error) {
 	return c.updateUser(ctx, realm, u, nil)
 }
 
-// SetPassword gives a user another password. The user's sessions end, unless they are
-// kept or the realm keeps them.
+// SetPassword sets a user's password. The user's sessions end, unless keepSessions is true or the
+// realm is configured to keep them.
 func (c *Client) SetPassword(ctx context.Context, realm, name string, password wire.Password, keepSessions bool) error {
 	return c.setPassword(ctx, realm, wire.User{Name: name, Password: password}, keepSessions)
 }
 
-// SetTemporaryPassword is SetPassword for one that the user has to change at the next login.
+// SetTemporaryPassword is like SetPassword, but the user must change the password at the next
+// login.
 func (c *Client) SetTemporaryPassword(ctx context.Context, realm, name string, password wire.Password, keepSessions bool) error {
 	return c.setPassword(ctx, realm, wire.User{Name: name, Password: password, Attributes: map[string][]string{"pwdReset": {"TRUE"}}}, keepSessions)
 }
@@ -80,23 +80,25 @@ func (c *Client) setPassword(ctx context.Context, realm string, u wire.User, kee
 	return err
 }
 
-// PatchUser changes single attributes of a user, on what is stored at that moment.
+// PatchUser applies patch operations to individual attributes of the user as currently stored, and
+// returns the updated user.
 func (c *Client) PatchUser(ctx context.Context, realm, name string, patch ...wire.PatchOperation) (wire.User, error) {
 	body, err := amjson.Marshal(patch)
 	if err != nil {
 		return wire.User{}, err
 	}
-	return call[wire.User](ctx, c, request{method: http.MethodPatch, path: userPath(realm, name), version: usersVersion, admin: true, body: body})
+	return doJSON[wire.User](ctx, c, request{method: http.MethodPatch, path: userPath(realm, name), version: usersVersion, admin: true, body: body})
 }
 
-// Devices lists a user's devices of a kind.
+// Devices lists a user's registered devices of one kind, such as passkeys.
 func (c *Client) Devices(ctx context.Context, realm, name string, kind wire.DeviceKind) ([]wire.Device, error) {
-	return results[wire.Device](ctx, c, request{method: http.MethodGet, path: userPath(realm, name) + "/" + kind.Path(), query: everything(), version: usersVersion})
+	return fetchResults[wire.Device](ctx, c, request{method: http.MethodGet, path: userPath(realm, name) + "/" + kind.Path(), query: matchAllQuery(), version: usersVersion})
 }
 
-// RemoveDevice takes a device from a user. One that is not there is an *Error of status 404.
+// RemoveDevice deletes one of a user's devices. It returns an *Error with status 404 if the device
+// does not exist.
 func (c *Client) RemoveDevice(ctx context.Context, realm, name string, kind wire.DeviceKind, id string) error {
-	_, err := c.must(ctx, request{
+	_, err := c.doChecked(ctx, request{
 		method: http.MethodDelete, path: userPath(realm, name) + "/" + kind.Path() + "/" + url.PathEscape(id), version: usersVersion, admin: true,
 	})
 	return err
@@ -107,104 +109,102 @@ func (c *Client) updateUser(ctx context.Context, realm string, u wire.User, quer
 	if err != nil {
 		return wire.User{}, err
 	}
-	return call[wire.User](ctx, c, request{
+	return doJSON[wire.User](ctx, c, request{
 		method: http.MethodPut, path: userPath(realm, u.Name), version: usersVersion, admin: true, body: body,
 		query: query, header: map[string]string{"If-Match": "*"},
 	})
 }
 
-// DeleteUser removes a user and ends its sessions.
+// DeleteUser deletes a user and ends the user's sessions.
 func (c *Client) DeleteUser(ctx context.Context, realm, name string) error {
-	_, err := c.must(ctx, request{method: http.MethodDelete, path: userPath(realm, name), version: usersVersion, admin: true})
+	_, err := c.doChecked(ctx, request{method: http.MethodDelete, path: userPath(realm, name), version: usersVersion, admin: true})
 	return err
 }
 
-// Limits of one request of an import, so that it ends within the server's time
-// for a request. A password that the server must hash takes as long as many
-// hashes that are brought along.
+// Limits on one batch of a user import, so that each request finishes within the server's request
+// timeout. A password that the server must hash takes far longer to import than an existing hash.
 const (
-	importBytes  = 512 << 10
-	importWork   = 2000 // lines, those with something to hash counted more often
-	passwordWork = 40   // how often
+	maxBatchBytes   = 512 << 10
+	maxBatchCost    = 2000 // total cost of a batch, where an ordinary line costs 1
+	hashingLineCost = 40   // cost of a line that makes the server compute a password hash
 )
 
-// hashes reports whether the server may have to hash what stands in a line: a password, by
-// either name, or a hash of a kind that is often weak.
-func hashes(line []byte) bool {
+// mayNeedHashing reports whether importing line may make the server compute a password hash. That
+// is the case if the line has a plaintext password, or a hash in a format that is often weak.
+func mayNeedHashing(line []byte) bool {
 	line = bytes.ToLower(line)
 	return slices.ContainsFunc([]string{`password"`, `"_hash":"{`, `"_hash":"$pbkdf2`}, func(part string) bool {
 		return bytes.Contains(line, []byte(part))
 	})
 }
 
-// MaxImportLine is how long a line of an import may be, in bytes, its end
-// included.
+// MaxImportLine is the maximum length of one line of a user import in bytes, including the newline.
 const MaxImportLine = 256 << 10
 
-// ErrLine says that a line of an import is longer than any user.
+// ErrLine means that a line of a user import exceeds MaxImportLine.
 var ErrLine = errors.New("client: a line is too long for a user")
 
-// ImportUsers stores users from JSON lines, each a wire.User, in requests of
-// bounded size, and adds up what became of them. Empty lines are passed over, and
-// counted as lines. progress, when not nil, is
-// told the report so far after each request. After an error the report is that
-// of the requests before; the import may be repeated as a whole, for users that
-// are there already stay as they are unless overwrite is set.
-func (c *Client) ImportUsers(ctx context.Context, realm string, from io.Reader, overwrite bool, progress func(wire.ImportReport)) (wire.ImportReport, error) {
+// ImportUsers imports users from r, which has one JSON-encoded wire.User per line. It sends them in
+// batches of limited size and returns the combined report. Empty lines are skipped but count toward
+// line numbers. If progress is not nil, it is called with the running totals after each batch.
+//
+// After an error, the report covers the batches that completed. The whole import can safely be
+// repeated, because existing users are left unchanged unless overwrite is set.
+func (c *Client) ImportUsers(ctx context.Context, realm string, r io.Reader, overwrite bool, progress func(wire.ImportReport)) (wire.ImportReport, error) {
 	var total wire.ImportReport
 	var batch bytes.Buffer
-	first, inBatch, work := 1, 0, 0
+	firstLine, batchLines, batchCost := 1, 0, 0
 	flush := func() error {
-		if inBatch == 0 {
+		if batchLines == 0 {
 			return nil
 		}
 		report, err := c.importBatch(ctx, realm, batch.Bytes(), overwrite)
 		if err != nil {
 			return err
 		}
-		add(&total, report, first)
+		mergeImportReport(&total, report, firstLine)
 		if progress != nil {
 			progress(total)
 		}
-		first += inBatch
-		inBatch, work = 0, 0
+		firstLine += batchLines
+		batchLines, batchCost = 0, 0
 		batch.Reset()
 		return nil
 	}
-	lines := bufio.NewScanner(from)
+	lines := bufio.NewScanner(r)
 	lines.Buffer(nil, MaxImportLine)
 	for lines.Scan() {
 		cost := 1
-		if hashes(lines.Bytes()) {
-			cost = passwordWork
+		if mayNeedHashing(lines.Bytes()) {
+			cost = hashingLineCost
 		}
-		if work+cost > importWork || batch.Len()+len(lines.Bytes()) > importBytes {
+		if batchCost+cost > maxBatchCost || batch.Len()+len(lines.Bytes()) > maxBatchBytes {
 			if err := flush(); err != nil {
 				return total, err
 			}
 		}
 		batch.Write(lines.Bytes())
 		batch.WriteByte('\n')
-		inBatch++
-		work += cost
+		batchLines++
+		batchCost += cost
 	}
 	switch err := lines.Err(); {
 	case errors.Is(err, bufio.ErrTooLong):
-		return total, fmt.Errorf("%w: line %d", ErrLine, first+inBatch)
+		return total, fmt.Errorf("%w: line %d", ErrLine, firstLine+batchLines)
 	case err != nil:
 		return total, fmt.Errorf("client: read users: %w", err)
 	}
 	return total, flush()
 }
 
-// ExportUsers yields the users of a realm in order of their names, as ImportUsers takes them: with
-// hashes and devices if secrets is set. An error ends the sequence, and then it is not whole. An
-// earlier release of the server answers with an Error of status 501.
-func (c *Client) ExportUsers(ctx context.Context, realm string, secrets bool) iter.Seq2[wire.User, error] {
+// ExportUsers yields the users of a realm, sorted by name, in the form that ImportUsers accepts. If
+// includeSecrets is set, it includes password hashes and devices. An error ends the sequence and
+// means that the export is incomplete. Older servers respond with an *Error with status 501.
+func (c *Client) ExportUsers(ctx context.Context, realm string, includeSecrets bool) iter.Seq2[wire.User, error] {
 	return func(yield func(wire.User, error) bool) {
-		body, err := c.open(ctx, request{
+		body, err := c.openStream(ctx, request{
 			method: http.MethodPost, path: realmPath(realm) + "/users", version: usersVersion, admin: true,
-			query: url.Values{"_action": {"export"}, "secrets": {strconv.FormatBool(secrets)}},
+			query: url.Values{"_action": {"export"}, "secrets": {strconv.FormatBool(includeSecrets)}},
 		})
 		if err != nil {
 			yield(wire.User{}, err)
@@ -212,7 +212,7 @@ func (c *Client) ExportUsers(ctx context.Context, realm string, secrets bool) it
 		}
 		defer func() { _ = body.Close() }()
 		lines := bufio.NewScanner(body)
-		lines.Buffer(nil, maxAnswer)
+		lines.Buffer(nil, maxResponseBytes)
 		for lines.Scan() {
 			var u wire.User
 			if err := u.UnmarshalJSON(lines.Bytes()); err != nil {
@@ -234,23 +234,24 @@ func (c *Client) importBatch(ctx context.Context, realm string, lines []byte, ov
 	if overwrite {
 		query.Set("overwrite", "true")
 	}
-	return call[wire.ImportReport](ctx, c, request{
+	return doJSON[wire.ImportReport](ctx, c, request{
 		method: http.MethodPost, path: realmPath(realm) + "/users", query: query, version: usersVersion, admin: true,
 		body: lines, contentType: "application/x-ndjson",
 	})
 }
 
-const maxErrors = 100
+const maxImportErrors = 100
 
-// add adds the report of a batch whose first line is line number first.
-func add(total *wire.ImportReport, batch wire.ImportReport, first int) {
+// mergeImportReport adds the report of one batch to total. firstLine is the batch's first line
+// number in the whole input, and is used to adjust the line numbers of errors.
+func mergeImportReport(total *wire.ImportReport, batch wire.ImportReport, firstLine int) {
 	total.Created += batch.Created
 	total.Replaced += batch.Replaced
 	total.Existing += batch.Existing
 	total.Failed += batch.Failed
 	for _, e := range batch.Errors {
-		if len(total.Errors) < maxErrors {
-			e.Line += first - 1
+		if len(total.Errors) < maxImportErrors {
+			e.Line += firstLine - 1
 			total.Errors = append(total.Errors, e)
 		}
 	}

@@ -70,7 +70,7 @@ func (s *Server) authorize(r *api.Request) error {
 	default:
 		oauthErr, ok := errors.AsType[oauthError](err)
 		if !ok && !f.validated.promptNone {
-			s.config.Pages.Busy(r, err, f.resubmitParams())
+			s.config.Pages.ShowUnavailable(r, err, f.resubmitParams())
 			return nil
 		}
 		if !ok { // prompt=none forbids an error page, so send the error to the client
@@ -209,7 +209,7 @@ func (f *authorizeFlow) checkConsent(sess session.Session, u user) (pageShown bo
 	params.Set(paramCSRF, f.config.Grants.Seal(grant.Token{
 		Kind: grant.AuthRequest, Grant: grant.Grant{Realm: f.r.Realm, Client: f.client.ID, Session: sess.ID}, RedirectURI: f.redirectURI,
 	}, loginMarkerLifetime))
-	f.config.Pages.Consent(f.r, f.client, f.validated.scopes, params)
+	f.config.Pages.ShowConsent(f.r, f.client, f.validated.scopes, params)
 	return true, nil
 }
 
@@ -243,7 +243,7 @@ func (f *authorizeFlow) verifyConsentCSRF(sess session.Session) (bool, error) {
 	case err != nil && !errors.Is(err, grant.ErrInvalidToken):
 		return false, err
 	}
-	f.config.Pages.Fault(f.r, "The consent decision did not come from the consent page: start the login again")
+	f.config.Pages.ShowAuthorizeError(f.r, "The consent decision did not come from the consent page: start the login again")
 	return false, nil
 }
 
@@ -291,7 +291,7 @@ func (f *authorizeFlow) sendResponse(params url.Values) {
 		params.Set("state", f.req.state)
 	}
 	if f.req.responseMode == responseModeFormPost {
-		f.config.Pages.Post(f.r, f.redirectURI, params)
+		f.config.Pages.ShowFormPost(f.r, f.redirectURI, params)
 		return
 	}
 	redirect(f.r, appendQuery(f.redirectURI, params))

@@ -106,8 +106,8 @@ func (s *Server) showErrorPage(r *api.Request, err error, params url.Values) {
 		oauthErr = oauthError{status: apiErr.Status, description: cmp.Or(apiErr.Message, api.ReasonPhrase(apiErr.Status))}
 	}
 	if oauthErr.status < http.StatusInternalServerError {
-		s.config.Pages.Fault(r, oauthErr.description)
+		s.config.Pages.ShowAuthorizeError(r, oauthErr.description)
 		return
 	}
-	s.config.Pages.Busy(r, err, params)
+	s.config.Pages.ShowUnavailable(r, err, params)
 }

@@ -94,16 +94,16 @@ type Sessions interface {
 type Pages interface {
 	// ShowConsent renders a page that asks the user to grant scopes to the client. The page posts
 	// the request parameters in fields back to the same URL, with decision=allow or decision=deny.
-	Consent(r *api.Request, c *realm.Client, scopes []string, fields url.Values)
+	ShowConsent(r *api.Request, c *realm.Client, scopes []string, fields url.Values)
 	// ShowAuthorizeError renders an error page with status 400 for an invalid request. The user is
 	// not redirected to the client.
-	Fault(r *api.Request, message string)
+	ShowAuthorizeError(r *api.Request, message string)
 	// ShowUnavailable renders an error page with status 503. fields holds the request's parameters,
 	// so that the user can retry.
-	Busy(r *api.Request, err error, fields url.Values)
+	ShowUnavailable(r *api.Request, err error, fields url.Values)
 	// ShowFormPost renders a page that makes the browser post fields to the client's redirect URI
 	// (response_mode=form_post).
-	Post(r *api.Request, target string, fields url.Values)
+	ShowFormPost(r *api.Request, target string, fields url.Values)
 }
 
 // Config holds the dependencies of a Server.

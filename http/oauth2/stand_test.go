@@ -205,15 +205,17 @@ type pages struct{}
 
 func show(r *api.Request, status int, text string) { r.Write(status, []byte(text)) }
 
-func (pages) Consent(r *api.Request, _ *realm.Client, scopes []string, fields url.Values) {
+func (pages) ShowConsent(r *api.Request, _ *realm.Client, scopes []string, fields url.Values) {
 	show(r, http.StatusOK, "consent "+strings.Join(scopes, " ")+"\n"+fields.Encode())
 }
-func (pages) Fault(r *api.Request, why string) { show(r, http.StatusBadRequest, "fault: "+why) }
-func (pages) Busy(r *api.Request, err error, _ url.Values) {
+func (pages) ShowAuthorizeError(r *api.Request, why string) {
+	show(r, http.StatusBadRequest, "fault: "+why)
+}
+func (pages) ShowUnavailable(r *api.Request, err error, _ url.Values) {
 	show(r, r.PrepareError(err).Status, "busy")
 }
 
-func (pages) Post(r *api.Request, to string, fields url.Values) {
+func (pages) ShowFormPost(r *api.Request, to string, fields url.Values) {
 	show(r, http.StatusOK, "post to "+to+"\n"+fields.Encode())
 }
 

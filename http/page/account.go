@@ -13,229 +13,237 @@ import (
 	"sojourn/internal/realm"
 )
 
-// accountPath is where people look after their own account. What they change there goes by the
-// same API that applications use.
+// accountPath is the path of the self-service account page. The page makes its changes through the
+// same REST API that applications use.
 const accountPath = "/XUI/account"
 
-// paramSaved marks the address after a change. Its value is savedRemoval if an authenticator was removed.
+// paramSaved is the query parameter that makes the account page confirm a change. Its value is
+// savedRemoval if an authenticator was removed.
 const (
 	paramSaved   = "saved"
 	savedRemoval = "removed"
 )
 
-// signedIn is who is signed in, and has the page be one of that user's realm. Whoever is not
-// signed in is sent to do that, and comes back.
-func (p *Pages) signedIn(v *view) (wire.SessionInfo, bool) {
-	info, status := p.session(v)
+// requireSession returns the user's session and switches v to the session's realm. If there is no
+// usable session, it writes a redirect to the login page or an error page, and returns false.
+func (p *Pages) requireSession(v *view) (wire.SessionInfo, bool) {
+	info, status := p.fetchSession(v)
 	switch {
 	case info.Username != "":
-		if own := realm.Name(info.Realm); own != v.r.Realm {
-			settings, err := v.r.RealmSettings(own)
+		if userRealm := realm.Name(info.Realm); userRealm != v.r.Realm {
+			settings, err := v.r.RealmSettings(userRealm)
 			if err != nil {
-				p.outage(v, err)
+				p.renderRequestError(v, err)
 				return info, false
 			}
-			v.r.Realm, v.r.Settings = own, settings
-			*v = *p.view(v.r)
+			v.r.Realm, v.r.Settings = userRealm, settings
+			*v = *p.newView(v.r)
 		}
 		return info, true
 	case status == http.StatusServiceUnavailable:
-		p.busy(v, "")
+		p.renderUnavailable(v, "")
 	default:
-		v.redirect(v.signIn(string(v.r.Realm), false))
+		v.redirect(v.signInURL(string(v.r.Realm), false))
 	}
 	return info, false
 }
 
-// visit is who is signed in, and the form that has come, nil for none. It is false when the
-// visitor has been answered.
-func (p *Pages) visit(v *view) (who wire.SessionInfo, fields url.Values, ok bool) {
-	if who, ok = p.signedIn(v); !ok || v.r.HTTP.Method != http.MethodPost {
-		return who, nil, ok
+// requireSessionAndForm returns the user's session and, for a POST request, the submitted form
+// fields. If ok is false, it has already written a redirect or an error page.
+func (p *Pages) requireSessionAndForm(v *view) (user wire.SessionInfo, fields url.Values, ok bool) {
+	if user, ok = p.requireSession(v); !ok || v.r.HTTP.Method != http.MethodPost {
+		return user, nil, ok
 	}
-	fields, err := p.fields(v)
+	fields, err := p.readForm(v)
 	if err != nil {
-		v.notice(http.StatusBadRequest, bad(v.Say.NoPage), link(v.Say.Account, v.Base+accountPath))
-		return who, nil, false
+		v.renderNotice(http.StatusBadRequest, errorAlert(v.Say.NoPage), linkAction(v.Say.Account, v.Base+accountPath))
+		return user, nil, false
 	}
-	return who, fields, true
+	return user, fields, true
 }
 
-// signIn is where to sign in to come back to this page: with again also for who is signed in.
-func (v *view) signIn(realm string, again bool) string {
+// signInURL returns the URL of a login page that redirects back to the current page. With
+// forceAuth, a user who is already signed in must authenticate again, including any enrolled second
+// factor.
+func (v *view) signInURL(realm string, forceAuth bool) string {
 	query := v.r.HTTP.URL.Query()
 	for name := range query {
 		if name != paramKind && name != paramID {
 			query.Del(name)
 		}
 	}
-	query = url.Values{"goto": {v.r.HTTP.URL.Path + question(query.Encode())}, "realm": {realm}}
-	if again {
+	query = url.Values{"goto": {v.r.HTTP.URL.Path + querySuffix(query.Encode())}, "realm": {realm}}
+	if forceAuth {
 		query.Set("ForceAuth", "true")
 		query.Set(journey.ParameterRequireMFA, journey.RequireEnrolled)
 	}
 	return v.Base + "/XUI/?" + query.Encode()
 }
 
-// own asks the API about the account of who is signed in, or has it changed. It is nil when it
-// has answered the visitor: nothing is known now, or a login of the last minutes is needed.
-func (p *Pages) own(v *view, who wire.SessionInfo, method, path string, query url.Values, body any) *api.InternalResponse {
+// callUserAPI calls the REST API at path, relative to the signed-in user's resource. If the API is
+// unavailable or requires a new login, it writes an error page or a redirect and returns nil.
+func (p *Pages) callUserAPI(v *view, user wire.SessionInfo, method, path string, query url.Values, body any) *api.InternalResponse {
 	var raw []byte
 	if body != nil {
 		var err error
 		if raw, err = json.Marshal(body); err != nil {
-			panic(err) // texts
+			panic(err) // the body contains only strings, so encoding cannot fail
 		}
 	}
 	if query == nil {
 		query = url.Values{}
 	}
-	query.Set("realm", who.Realm)
-	out := p.ask(v, method, "users/"+url.PathEscape(who.Username)+path, query.Encode(), version, raw)
+	query.Set("realm", user.Realm)
+	resp := p.callAPI(v, method, "users/"+url.PathEscape(user.Username)+path, query.Encode(), apiVersion, raw)
 	switch {
-	case out.Status >= http.StatusInternalServerError:
-		p.busy(v, out.Header().Get("Retry-After"))
+	case resp.Status >= http.StatusInternalServerError:
+		p.renderUnavailable(v, resp.Header().Get("Retry-After"))
 		return nil
-	case out.Status == http.StatusUnauthorized:
-		v.redirect(v.signIn(who.Realm, false))
+	case resp.Status == http.StatusUnauthorized:
+		v.redirect(v.signInURL(user.Realm, false))
 		return nil
-	case out.Status == http.StatusForbidden && tooOld(out):
-		v.redirect(v.signIn(who.Realm, true))
+	case resp.Status == http.StatusForbidden && requiresFreshLogin(resp):
+		v.redirect(v.signInURL(user.Realm, true))
 		return nil
 	}
-	return out
+	return resp
 }
 
-// known reads what the API tells of the account into what into points at, which stays as it is
-// where nothing is there. It is false when the visitor has been answered.
-func (p *Pages) known(v *view, who wire.SessionInfo, path string, query url.Values, into any) bool {
-	out := p.own(v, who, http.MethodGet, path, query, nil)
-	if out != nil && out.Status == http.StatusOK {
-		_ = json.Unmarshal(out.Body.Bytes(), into) // then it is not there
+// getUserResource fetches path, relative to the signed-in user's API resource, and decodes the JSON
+// into dst. dst is unchanged if the resource does not exist. It returns false if it has already
+// written an error page or a redirect.
+func (p *Pages) getUserResource(v *view, user wire.SessionInfo, path string, query url.Values, dst any) bool {
+	resp := p.callUserAPI(v, user, http.MethodGet, path, query, nil)
+	if resp != nil && resp.Status == http.StatusOK {
+		_ = json.Unmarshal(resp.Body.Bytes(), dst) // a response that cannot be decoded counts as missing
 	}
-	return out != nil
+	return resp != nil
 }
 
-// account shows what is known of who is signed in, and leads to where it is changed. Its own form
-// revokes an application's access, unlinks an identity provider, or ends the user's other sessions.
-func (p *Pages) account(v *view) {
-	who, fields, ok := p.visit(v)
+// serveAccount serves the account page, which shows the user's profile, authenticators and
+// applications, with links to change them. A POST revokes an application's access, unlinks an
+// identity provider, or ends the user's other sessions.
+func (p *Pages) serveAccount(v *view) {
+	user, fields, ok := p.requireSessionAndForm(v)
 	if !ok {
 		return
 	}
 	if fields != nil {
-		if !fields.Has(fieldOthers) {
-			p.takeBack(v, who, fields)
-		} else if p.endOtherSessions(v, who) {
-			v.changed()
+		if !fields.Has(fieldEndOtherSessions) {
+			p.revokeAccessOrUnlink(v, user, fields)
+		} else if p.endOtherSessions(v, user) {
+			v.redirectSaved()
 		}
 		return
 	}
-	about, ok := p.about(v, who)
+	profile, ok := p.fetchProfile(v, user)
 	if !ok {
 		return
 	}
-	at := v.Base + accountPath
+	accountURL := v.Base + accountPath
 	v.Sections = []section{
 		{Rows: []row{
-			{What: v.Say.FullName, Facts: []fact{{Text: about.fullName()}}, Do: link(v.Say.Change, at+"/profile")},
-			{What: v.Say.TranslatePrompt("Email Address"), Facts: []fact{{Text: about.text("mail")}}},
+			{What: v.Say.FullName, Facts: []rowDetail{{Text: profile.fullName()}}, Do: linkAction(v.Say.Change, accountURL+"/profile")},
+			{What: v.Say.TranslatePrompt("Email Address"), Facts: []rowDetail{{Text: profile.attribute("mail")}}},
 		}},
 		{Title: v.Say.HowYouSignIn},
 		{Title: v.Say.Remembered},
 	}
-	if !about.noPassword {
-		v.Sections[1].Rows = []row{{What: v.Say.TranslatePrompt("Password"), Do: link(v.Say.Change, at+"/password")}}
+	if !profile.noPassword {
+		v.Sections[1].Rows = []row{{What: v.Say.TranslatePrompt("Password"), Do: linkAction(v.Say.Change, accountURL+"/password")}}
 	}
 	saved, justAdded := v.r.Query.Get(paramSaved), false
 	for _, kind := range wire.DeviceKinds() {
-		devices, ok := p.devices(v, who, kind)
+		devices, ok := p.listDevices(v, user, kind)
 		if !ok {
 			return
 		}
-		in := &v.Sections[1]
+		sec := &v.Sections[1]
 		if kind == wire.RememberedDevice {
-			in = &v.Sections[2]
+			sec = &v.Sections[2]
 		}
 		for _, d := range devices {
 			justAdded = justAdded || isNewAuthenticator(kind, d, v.r.Now)
-			manage := link(v.Say.Change, at+"/device?"+url.Values{paramKind: {string(kind)}, paramID: {d.ID}}.Encode())
-			in.Rows = append(in.Rows, row{What: v.called(kind, d), Facts: v.facts(kind, d), Do: manage})
+			manage := linkAction(v.Say.Change, accountURL+"/device?"+url.Values{paramKind: {string(kind)}, paramID: {d.ID}}.Encode())
+			sec.Rows = append(sec.Rows, row{What: v.deviceName(kind, d), Facts: v.deviceDetails(kind, d), Do: manage})
 		}
 	}
-	applications, ok := p.applications(v, who)
+	applications, ok := p.applicationRows(v, user)
 	if !ok {
 		return
 	}
-	linked, others, ok := p.providers(v, who)
+	linked, unlinked, ok := p.linkedProviderRows(v, user)
 	if !ok {
 		return
 	}
 	v.Sections = slices.Insert(v.Sections, 2, section{Title: v.Say.Linked, Rows: linked, About: v.Say.RemoveAbout})
 	v.Sections = append(v.Sections, section{Title: v.Say.Applications, Rows: applications})
-	v.Sections[1].Rows = append(v.Sections[1].Rows, row{What: v.Say.Sessions, Do: link(v.Say.Show, v.Base+"/XUI/sessions")})
+	v.Sections[1].Rows = append(v.Sections[1].Rows, row{What: v.Say.Sessions, Do: linkAction(v.Say.Show, v.Base+"/XUI/sessions")})
 	v.Sections = slices.DeleteFunc(v.Sections, func(s section) bool { return len(s.Rows) == 0 })
 	if saved == savedRemoval || saved == "" && justAdded {
 		v.Sections = slices.Insert(v.Sections, 0, section{Text: v.Say.EndOthersAbout, Do: v.endOthersButton()})
 	}
 	if saved != "" {
-		v.Alert, v.Address = good(v.Say.Saved), at // once
+		v.Alert, v.Address = infoAlert(v.Say.Saved), accountURL // drop the parameter from the address bar, so that a reload does not confirm again
 	}
 	if links := p.TreeLinks(v.r.Context(), v.r.Realm); links != nil {
-		v.Next = v.to(links.Account, url.Values{"realm": {who.Realm}, "goto": {at}}, others)
+		v.Next = v.journeyLinks(links.Account, url.Values{"realm": {user.Realm}, "goto": {accountURL}}, unlinked)
 	}
 	if v.r.Settings.Account.Deletable {
-		v.Next = append(v.Next, link(v.Say.DeleteAccount, at+"/delete"))
+		v.Next = append(v.Next, linkAction(v.Say.DeleteAccount, accountURL+"/delete"))
 	}
-	v.Next = append(v.Next, step{Text: v.Say.SignOut, URL: v.Base + "/XUI/logout", Post: true})
-	v.Title, v.Who = v.Say.Account, who.Username
-	v.write(http.StatusOK, "sections")
+	v.Next = append(v.Next, action{Text: v.Say.SignOut, URL: v.Base + "/XUI/logout", Post: true})
+	v.Title, v.Who = v.Say.Account, user.Username
+	v.render(http.StatusOK, "sections")
 }
 
-// takeBack ends what an application has of a user, or the link to a provider. What is not there any more is as well.
-func (p *Pages) takeBack(v *view, who wire.SessionInfo, fields url.Values) {
-	from, name := "/oauth2/applications/", fields.Get(fieldApplication)
+// revokeAccessOrUnlink revokes an OAuth client's access to the user's account, or unlinks an
+// identity provider, as the form specifies. It also succeeds if the access or link is already gone.
+func (p *Pages) revokeAccessOrUnlink(v *view, user wire.SessionInfo, fields url.Values) {
+	collection, name := "/oauth2/applications/", fields.Get(fieldApplication)
 	if fields.Has(paramProvider) {
-		from, name = "/providers/", fields.Get(paramProvider)
+		collection, name = "/providers/", fields.Get(paramProvider)
 	}
-	out := p.own(v, who, http.MethodDelete, from+url.PathEscape(name), nil, nil)
+	resp := p.callUserAPI(v, user, http.MethodDelete, collection+url.PathEscape(name), nil, nil)
 	switch {
-	case out == nil:
-	case name != "" && (out.Status == http.StatusOK || out.Status == http.StatusNotFound):
-		v.changed()
+	case resp == nil:
+	case name != "" && (resp.Status == http.StatusOK || resp.Status == http.StatusNotFound):
+		v.redirectSaved()
 	default:
-		v.notice(http.StatusBadRequest, bad(v.Say.NotSaved), link(v.Say.Account, v.Base+accountPath))
+		v.renderNotice(http.StatusBadRequest, errorAlert(v.Say.NotSaved), linkAction(v.Say.Account, v.Base+accountPath))
 	}
 }
 
-// entries shows a form of the account's, and what is wrong with what was sent.
-func (v *view) entries(who wire.SessionInfo, title, submit string, a *alert, fields ...form.Field) {
-	v.Title, v.Who, v.Alert = title, who.Username, a
-	v.Form = &form.Form{Fields: fields, Submit: submit}
-	v.Next = append(v.Next, link(v.Say.Account, v.Base+accountPath))
-	v.write(http.StatusOK, "entries")
+// renderAccountForm renders one of the account page's forms. msg is an optional error message about
+// the previous submission.
+func (v *view) renderAccountForm(user wire.SessionInfo, title, submitLabel string, msg *alert, fields ...form.Field) {
+	v.Title, v.Who, v.Alert = title, user.Username, msg
+	v.Form = &form.Form{Fields: fields, Submit: submitLabel}
+	v.Next = append(v.Next, linkAction(v.Say.Account, v.Base+accountPath))
+	v.render(http.StatusOK, "entries")
 }
 
-// changed leads back to the account.
-func (v *view) changed() { v.redirect(v.Base + accountPath + "?" + paramSaved + "=1") }
+// redirectSaved redirects to the account page, which then confirms that the change was saved.
+func (v *view) redirectSaved() { v.redirect(v.Base + accountPath + "?" + paramSaved + "=1") }
 
-// askAgain asks for a login before what matters, when the last one is too long ago for that. It
-// reports whether it has.
-func (v *view) askAgain(who wire.SessionInfo) bool {
-	x, err := v.r.CallerSession()
-	if err != nil || !v.r.Settings.Account.NeedsReauth(x.AuthTime(), v.r.Now) {
+// redirectIfLoginStale redirects to re-authentication if the user's last login is too old for a
+// sensitive change. It reports whether it redirected.
+func (v *view) redirectIfLoginStale(user wire.SessionInfo) bool {
+	sess, err := v.r.CallerSession()
+	if err != nil || !v.r.Settings.Account.NeedsReauth(sess.AuthTime(), v.r.Now) {
 		return false
 	}
-	v.redirect(v.signIn(who.Realm, true))
+	v.redirect(v.signInURL(user.Realm, true))
 	return true
 }
 
-// tooOld reports whether the API refuses a change because the visitor's last login is too long ago.
-func tooOld(out *api.InternalResponse) bool {
-	var refused struct {
+// requiresFreshLogin reports whether the API refused a change because the user's last login is too
+// old.
+func requiresFreshLogin(resp *api.InternalResponse) bool {
+	var errBody struct {
 		Detail struct {
 			Fresh bool `json:"freshLogin"`
 		} `json:"detail"`
 	}
-	return json.Unmarshal(out.Body.Bytes(), &refused) == nil && refused.Detail.Fresh
+	return json.Unmarshal(resp.Body.Bytes(), &errBody) == nil && errBody.Detail.Fresh
 }

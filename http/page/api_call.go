@@ -8,34 +8,38 @@ import (
 	"sojourn/http/wire"
 )
 
-// version is what pages understand of the API.
-const version = "protocol=1.0,resource=2.1"
+// apiVersion is the Accept-API-Version value that the pages send by default.
+const apiVersion = "protocol=1.0,resource=2.1"
 
-// post asks the API in the visitor's name, at a path that is escaped. Cookies that it sets go to the visitor.
-func (p *Pages) post(v *view, path, query, version string, body []byte) *api.InternalResponse {
-	return p.ask(v, http.MethodPost, path, query, version, body)
+// postAPI sends a POST request to the REST API with the browser's credentials. path must be
+// URL-escaped. Cookies that the API sets are passed on to the browser.
+func (p *Pages) postAPI(v *view, path, query, version string, body []byte) *api.InternalResponse {
+	return p.callAPI(v, http.MethodPost, path, query, version, body)
 }
 
-func (p *Pages) ask(v *view, method, path, query, version string, body []byte) *api.InternalResponse {
-	out := v.r.CallAPI(p.API, api.InternalRequest{
-		Method: method, Path: path, Query: query, Version: version, Language: languages(v.r.HTTP), Body: body,
+// callAPI calls the REST API in-process with the browser's credentials and language. path must be
+// URL-escaped. Cookies that the API sets are passed on to the browser.
+func (p *Pages) callAPI(v *view, method, path, query, version string, body []byte) *api.InternalResponse {
+	resp := v.r.CallAPI(p.API, api.InternalRequest{
+		Method: method, Path: path, Query: query, Version: version, Language: preferredLanguages(v.r.HTTP), Body: body,
 	})
-	v.cookies = slices.Concat(v.cookies, out.Header()["Set-Cookie"])
-	return out
+	v.cookies = slices.Concat(v.cookies, resp.Header()["Set-Cookie"])
+	return resp
 }
 
-// journey sends answers to a journey, or begins one without any.
-func (p *Pages) journey(v *view, body []byte) (wire.Reply, *api.InternalResponse) {
-	out := p.post(v, "authenticate", v.query(), version, body)
-	return read(out), out
+// authenticate submits body to the authenticate endpoint, or starts a new login if body is nil. It
+// returns the decoded reply and the raw response.
+func (p *Pages) authenticate(v *view, body []byte) (wire.Reply, *api.InternalResponse) {
+	resp := p.postAPI(v, "authenticate", v.apiQuery(), apiVersion, body)
+	return decodeAuthReply(resp), resp
 }
 
-// read is what the API has answered to a journey. Whatever is no answer of a journey's is
-// a failure with its status.
-func read(out *api.InternalResponse) wire.Reply {
-	answer, err := wire.DecodeReply(out.Body.Bytes())
-	if err != nil || out.Status != http.StatusOK && answer.Failure == nil {
-		return wire.Reply{Failure: &wire.Failure{Code: out.Status}}
+// decodeAuthReply decodes a response of the authenticate endpoint. An unexpected response becomes a
+// failure that has only the HTTP status.
+func decodeAuthReply(resp *api.InternalResponse) wire.Reply {
+	reply, err := wire.DecodeReply(resp.Body.Bytes())
+	if err != nil || resp.Status != http.StatusOK && reply.Failure == nil {
+		return wire.Reply{Failure: &wire.Failure{Code: resp.Status}}
 	}
-	return answer
+	return reply
 }

@@ -8,27 +8,29 @@ import (
 	"sojourn/http/wire"
 )
 
-// fieldApplication names the application from which somebody takes back what it has.
+// fieldApplication is the form field that identifies the OAuth client whose access the user
+// revokes.
 const fieldApplication = "application"
 
-// applications are those that a user lets have something.
-func (p *Pages) applications(v *view, who wire.SessionInfo) (rows []row, ok bool) {
+// applicationRows returns the account page's rows for the OAuth clients to which the user has
+// granted access. If ok is false, an error page or a redirect has already been written.
+func (p *Pages) applicationRows(v *view, user wire.SessionInfo) (rows []row, ok bool) {
 	if v.r.Settings.Provider == nil {
 		return nil, true
 	}
 	var page struct {
 		Result []wire.Application `json:"result"`
 	}
-	ok = p.known(v, who, "/oauth2/applications", url.Values{"_queryFilter": {"true"}}, &page)
-	for _, a := range page.Result {
-		has := row{What: a.Name, Do: step{Text: v.Say.TakeBack, Post: true, Fields: map[string]string{fieldApplication: a.ID}}}
-		for _, scope := range slices.Sorted(maps.Keys(a.Scopes)) {
-			if text := v.scope(scope); text != "" {
-				has.Facts = append(has.Facts, fact{Text: text})
+	ok = p.getUserResource(v, user, "/oauth2/applications", url.Values{"_queryFilter": {"true"}}, &page)
+	for _, app := range page.Result {
+		appRow := row{What: app.Name, Do: action{Text: v.Say.TakeBack, Post: true, Fields: map[string]string{fieldApplication: app.ID}}}
+		for _, scope := range slices.Sorted(maps.Keys(app.Scopes)) {
+			if description := v.scopeDescription(scope); description != "" {
+				appRow.Facts = append(appRow.Facts, rowDetail{Text: description})
 			}
 		}
-		has.Facts = append(has.Facts, fact{v.Say.Since, a.Given})
-		rows = append(rows, has)
+		appRow.Facts = append(appRow.Facts, rowDetail{v.Say.Since, app.Given})
+		rows = append(rows, appRow)
 	}
 	return rows, ok
 }

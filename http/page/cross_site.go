@@ -9,16 +9,17 @@ import (
 	"sojourn/http/api"
 )
 
-// What other sites may have a visitor's browser do here: show pages, and nothing else. A
-// link of theirs signs nobody out, and their forms are refused.
+// This file is part of the CSRF protection. Other sites may link to these pages, but cannot trigger
+// actions: their links do not sign the user out, and their forms are rejected.
 
-// paramAsk has the logout page wait for its visitor, whoever has led there.
-const paramAsk = "ask"
+// paramConfirmLogout is the query parameter that makes the logout page wait for a button press,
+// even after a same-site navigation.
+const paramConfirmLogout = "ask"
 
-// foreignLink reports whether a page of another site has led here. A browser says so; over plain
-// http it only names the page, where that allows it. Applications that are given our session
-// cookie are no strangers.
-func (p *Pages) foreignLink(r *api.Request) bool {
+// isCrossSiteNavigation reports whether a page of another site led the browser here. It uses
+// Sec-Fetch-Site, and falls back to Referer because browsers omit that header over plain HTTP. In
+// the fallback, hosts within the session cookie's domains count as the same site.
+func (p *Pages) isCrossSiteNavigation(r *api.Request) bool {
 	switch r.HTTP.Header.Get("Sec-Fetch-Site") {
 	case "":
 	case "cross-site":
@@ -26,13 +27,13 @@ func (p *Pages) foreignLink(r *api.Request) bool {
 	default:
 		return false
 	}
-	from, err := url.Parse(r.HTTP.Referer())
-	if err != nil || from.Host == "" || from.Host == r.HTTP.Host || from.Scheme+"://"+from.Host == p.Site {
+	referer, err := url.Parse(r.HTTP.Referer())
+	if err != nil || referer.Host == "" || referer.Host == r.HTTP.Host || referer.Scheme+"://"+referer.Host == p.Site {
 		return false
 	}
 	if r.Settings != nil {
 		for _, domain := range r.Settings.Deployment.Cookies.Domains {
-			if strings.HasSuffix("."+from.Hostname(), "."+strings.TrimPrefix(domain, ".")) {
+			if strings.HasSuffix("."+referer.Hostname(), "."+strings.TrimPrefix(domain, ".")) {
 				return false
 			}
 		}
@@ -40,25 +41,29 @@ func (p *Pages) foreignLink(r *api.Request) bool {
 	return true
 }
 
-// Foreign is what the script is told of that: it obeys what stands behind "#".
-func (v *view) Foreign() bool { return v.p.foreignLink(v.r) }
+// Foreign reports whether the browser came from another site. The page's script needs to know,
+// because it acts on parameters in the URL fragment and must not let a cross-site link sign the
+// user out.
+func (v *view) Foreign() bool { return v.p.isCrossSiteNavigation(v.r) }
 
-// What an operator is told of a refused form. A browser that does not say where it comes
-// from is judged by names, which a proxy may change.
+// Reasons that are logged for a rejected form. Without Sec-Fetch-Site, the CSRF check compares
+// Origin with the Host header, which a proxy may have rewritten.
 var (
-	errForeign = errors.New("the form was sent by a page of another site")
-	errRenamed = errors.New("the form's origin does not match the Host header: " +
+	errCrossSiteForm  = errors.New("the form was sent by a page of another site")
+	errOriginMismatch = errors.New("the form's origin does not match the Host header: " +
 		"make the proxy forward the Host header, or set http.publicURL to the URL that browsers use")
 )
 
-func (p *Pages) tellForeign(r *api.Request) {
-	why, origin := errForeign, r.HTTP.Header.Get("Origin")
+// reportCrossOriginForm logs a form submission that the CSRF check rejected, and passes it to
+// Config.OnFormRejected.
+func (p *Pages) reportCrossOriginForm(r *api.Request) {
+	cause, origin := errCrossSiteForm, r.HTTP.Header.Get("Origin")
 	if r.HTTP.Header.Get("Sec-Fetch-Site") == "" {
-		why = errRenamed
+		cause = errOriginMismatch
 	}
-	r.WarnOnce("form "+origin+" "+r.HTTP.Host, "refused a cross-origin form submission", slog.Any("err", why),
+	r.WarnOnce("form "+origin+" "+r.HTTP.Host, "refused a cross-origin form submission", slog.Any("err", cause),
 		slog.String("path", r.HTTP.URL.Path), slog.String("origin", origin), slog.String("host", r.HTTP.Host), slog.String("site", p.Site))
-	if p.Refused != nil {
-		p.Refused(r, why)
+	if p.OnFormRejected != nil {
+		p.OnFormRejected(r, cause)
 	}
 }

@@ -16,18 +16,19 @@ import (
 	"sojourn/internal/language"
 )
 
-// Parameters that name a device.
+// Query parameters that identify a device.
 const (
 	paramKind = "kind"
 	paramID   = "id"
 )
 
-// devices are those of a kind that somebody has.
-func (p *Pages) devices(v *view, who wire.SessionInfo, kind wire.DeviceKind) ([]wire.Device, bool) {
+// listDevices returns the user's registered devices of one kind. It returns false if an error page
+// or a redirect has already been written.
+func (p *Pages) listDevices(v *view, user wire.SessionInfo, kind wire.DeviceKind) ([]wire.Device, bool) {
 	var page struct {
 		Result []wire.Device `json:"result"`
 	}
-	ok := p.known(v, who, "/"+kind.Path(), url.Values{"_queryFilter": {"true"}}, &page)
+	ok := p.getUserResource(v, user, "/"+kind.Path(), url.Values{"_queryFilter": {"true"}}, &page)
 	return page.Result, ok
 }
 
@@ -39,12 +40,13 @@ func isNewAuthenticator(kind wire.DeviceKind, d wire.Device, now time.Time) bool
 	return kind != wire.RememberedDevice && now.Sub(time.UnixMilli(d.Created)) < newAuthenticatorAge
 }
 
-// called is the name of a device, or that of its kind.
-func (v *view) called(kind wire.DeviceKind, d wire.Device) string {
-	return cmp.Or(d.Called(), v.kindOf(kind))
+// deviceName returns the device's name, or the label of its kind if it has no name.
+func (v *view) deviceName(kind wire.DeviceKind, d wire.Device) string {
+	return cmp.Or(d.Called(), v.deviceKindLabel(kind))
 }
 
-func (v *view) kindOf(kind wire.DeviceKind) string {
+// deviceKindLabel returns the localized label of a device kind, such as "Passkey".
+func (v *view) deviceKindLabel(kind wire.DeviceKind) string {
 	switch kind {
 	case wire.Passkey:
 		return v.Say.PasskeyDevice
@@ -55,74 +57,76 @@ func (v *view) kindOf(kind wire.DeviceKind) string {
 	return v.Say.OtherDevice
 }
 
-// facts are what people want to know of a device.
-func (v *view) facts(kind wire.DeviceKind, d wire.Device) []fact {
-	var all []fact
-	if v.called(kind, d) != v.kindOf(kind) && kind != wire.RememberedDevice {
-		all = append(all, fact{Text: v.kindOf(kind)})
+// deviceDetails returns the details that are displayed for a device: its kind, when it was added
+// and last used, and the number of recovery codes left.
+func (v *view) deviceDetails(kind wire.DeviceKind, d wire.Device) []rowDetail {
+	var details []rowDetail
+	if v.deviceName(kind, d) != v.deviceKindLabel(kind) && kind != wire.RememberedDevice {
+		details = append(details, rowDetail{Text: v.deviceKindLabel(kind)})
 	}
 	if d.Created > 0 {
-		all = append(all, fact{v.Say.Since, time.UnixMilli(d.Created)})
+		details = append(details, rowDetail{v.Say.Since, time.UnixMilli(d.Created)})
 	}
 	if used := d.Used(); !used.IsZero() {
-		all = append(all, fact{v.Say.LastUsed, used})
+		details = append(details, rowDetail{v.Say.LastUsed, used})
 	}
 	if d.RecoveryCodesLeft != nil {
-		all = append(all, fact{Text: language.Interpolate(v.Say.CodesLeft, "n", strconv.Itoa(*d.RecoveryCodesLeft))})
+		details = append(details, rowDetail{Text: language.Interpolate(v.Say.CodesLeft, "n", strconv.Itoa(*d.RecoveryCodesLeft))})
 	}
-	return all
+	return details
 }
 
-// device names a device of the visitor's anew, makes recovery codes for it, or removes it.
-func (p *Pages) device(v *view) {
-	who, fields, ok := p.visit(v)
-	if !ok || fields == nil && v.askAgain(who) {
+// serveDevice serves the page for one of the user's devices. A POST renames the device, generates
+// new recovery codes for it, or removes it.
+func (p *Pages) serveDevice(v *view) {
+	user, fields, ok := p.requireSessionAndForm(v)
+	if !ok || fields == nil && v.redirectIfLoginStale(user) {
 		return
 	}
 	kind, id := wire.DeviceKind(v.r.Query.Get(paramKind)), v.r.Query.Get(paramID)
 	if !slices.Contains(wire.DeviceKinds(), kind) {
-		v.gone()
+		v.redirectToAccount()
 		return
 	}
-	all, ok := p.devices(v, who, kind)
+	devices, ok := p.listDevices(v, user, kind)
 	if !ok {
 		return
 	}
-	at := slices.IndexFunc(all, func(d wire.Device) bool { return d.ID == id })
+	i := slices.IndexFunc(devices, func(d wire.Device) bool { return d.ID == id })
 	switch {
-	case at < 0 && fields.Has("remove"): // the form was sent twice
+	case i < 0 && fields.Has("remove"): // the device is already removed, because the form was submitted twice
 		v.confirmRemoval(kind)
 		return
-	case at < 0:
-		v.gone()
+	case i < 0:
+		v.redirectToAccount()
 		return
 	}
 	path := "/" + kind.Path() + "/" + url.PathEscape(id)
-	var out *api.InternalResponse
+	var resp *api.InternalResponse
 	switch {
 	case fields == nil:
-		p.showDevice(v, who, kind, all[at], nil)
+		p.renderDevice(v, user, kind, devices[i], nil)
 		return
 	case fields.Has("remove"):
-		out = p.own(v, who, http.MethodDelete, path, nil, nil)
+		resp = p.callUserAPI(v, user, http.MethodDelete, path, nil, nil)
 	case fields.Has("codes"):
-		p.newCodes(v, who, path)
+		p.regenerateRecoveryCodes(v, user, path)
 		return
 	default:
 		name := "deviceName"
 		if kind == wire.RememberedDevice {
 			name = "alias"
 		}
-		out = p.own(v, who, http.MethodPut, path, nil, map[string]string{name: fields.Get("name")})
+		resp = p.callUserAPI(v, user, http.MethodPut, path, nil, map[string]string{name: fields.Get("name")})
 	}
 	switch {
-	case out == nil:
-	case out.Status == http.StatusOK && fields.Has("remove"):
+	case resp == nil:
+	case resp.Status == http.StatusOK && fields.Has("remove"):
 		v.confirmRemoval(kind)
-	case out.Status == http.StatusOK, out.Status == http.StatusNotFound:
-		v.changed()
+	case resp.Status == http.StatusOK, resp.Status == http.StatusNotFound:
+		v.redirectSaved()
 	default:
-		p.showDevice(v, who, kind, all[at], bad(v.Say.NotSaved))
+		p.renderDevice(v, user, kind, devices[i], errorAlert(v.Say.NotSaved))
 	}
 }
 
@@ -130,43 +134,47 @@ func (p *Pages) device(v *view) {
 // device was an authenticator.
 func (v *view) confirmRemoval(kind wire.DeviceKind) {
 	if kind == wire.RememberedDevice {
-		v.changed()
+		v.redirectSaved()
 		return
 	}
 	v.redirect(v.Base + accountPath + "?" + paramSaved + "=" + savedRemoval)
 }
 
-func (p *Pages) showDevice(v *view, who wire.SessionInfo, kind wire.DeviceKind, d wire.Device, a *alert) {
-	v.Facts = v.facts(kind, d)
+// renderDevice renders the form for renaming or removing a device. msg is an optional error
+// message.
+func (p *Pages) renderDevice(v *view, user wire.SessionInfo, kind wire.DeviceKind, d wire.Device, msg *alert) {
+	v.Facts = v.deviceDetails(kind, d)
 	if d.RecoveryCodesLeft != nil {
-		v.Next = append(v.Next, step{Text: v.Say.NewCodes, Post: true, Fields: map[string]string{"codes": "1"}})
+		v.Next = append(v.Next, action{Text: v.Say.NewCodes, Post: true, Fields: map[string]string{"codes": "1"}})
 	}
-	remove := step{Text: v.Say.Remove, Post: true, Fields: map[string]string{"remove": "1"}}
+	remove := action{Text: v.Say.Remove, Post: true, Fields: map[string]string{"remove": "1"}}
 	if kind != wire.RememberedDevice {
 		remove.About = v.Say.RemoveAbout
 	}
 	v.Next = append(v.Next, remove)
-	v.entries(who, v.called(kind, d), v.Say.Save, a, form.Field{
+	v.renderAccountForm(user, v.deviceName(kind, d), v.Say.Save, msg, form.Field{
 		As: "text", ID: "name", Name: "name", Label: v.Say.FullName, Value: d.Called(), Required: true, Max: 100,
 	})
 }
 
-// newCodes shows new recovery codes, once.
-func (p *Pages) newCodes(v *view, who wire.SessionInfo, path string) {
-	out := p.own(v, who, http.MethodPost, path, url.Values{"_action": {"recoveryCodes"}}, nil)
-	if out == nil {
+// regenerateRecoveryCodes replaces a device's recovery codes and displays the new codes, which
+// cannot be viewed again.
+func (p *Pages) regenerateRecoveryCodes(v *view, user wire.SessionInfo, devicePath string) {
+	resp := p.callUserAPI(v, user, http.MethodPost, devicePath, url.Values{"_action": {"recoveryCodes"}}, nil)
+	if resp == nil {
 		return
 	}
-	var made wire.RecoveryCodes
-	if out.Status != http.StatusOK || json.Unmarshal(out.Body.Bytes(), &made) != nil || len(made.Codes) == 0 {
-		v.gone()
+	var generated wire.RecoveryCodes
+	if resp.Status != http.StatusOK || json.Unmarshal(resp.Body.Bytes(), &generated) != nil || len(generated.Codes) == 0 {
+		v.redirectToAccount()
 		return
 	}
-	v.Title, v.Sub, v.Who = v.Say.TranslatePrompt("Your recovery codes"), v.Say.KeepCodes, who.Username
-	v.Form = &form.Form{Fields: []form.Field{{As: "codes", Value: strings.Join(made.Codes, "\n")}}}
-	v.Next = []step{link(v.Say.Account, v.Base+accountPath)}
-	v.write(http.StatusOK, "entries")
+	v.Title, v.Sub, v.Who = v.Say.TranslatePrompt("Your recovery codes"), v.Say.KeepCodes, user.Username
+	v.Form = &form.Form{Fields: []form.Field{{As: "codes", Value: strings.Join(generated.Codes, "\n")}}}
+	v.Next = []action{linkAction(v.Say.Account, v.Base+accountPath)}
+	v.render(http.StatusOK, "entries")
 }
 
-// gone leads back to the account from what is not there any more.
-func (v *view) gone() { v.redirect(v.Base + accountPath) }
+// redirectToAccount redirects to the account page, for use when the requested item no longer
+// exists.
+func (v *view) redirectToAccount() { v.redirect(v.Base + accountPath) }

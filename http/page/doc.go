@@ -1,46 +1,49 @@
-// Package page serves people: pages to log in and out at, and to look after their own account.
-// The pages are a client of the API like any other and know nothing of journeys but what its
-// answers say. Plain forms do everything that a form can; one script adds the rest.
+// Package page serves the login, logout and self-service account pages. The pages are an ordinary
+// client of the REST API and know nothing about journeys except what the API returns. They use
+// plain HTML forms wherever possible, and one script adds the rest.
 //
-//	Serve         api.Beside has found the realm
-//	  login       GET begins a journey, POST goes on with it
-//	    post      the page asks the API in the visitor's name: cookies go both ways
-//	    question  a step becomes a form (form.New), whose answers come back (form.Read)
-//	    refused   a failure becomes words, and a way on
-//	  comesBack   from an identity provider: a cookie has the authId, and the page that was left
-//	  account     what is known of the visitor; visit reads the form of a page that changes it
-//	    own       the page asks the API about the visitor, who may have to log in again first
+//	Serve                   entry point; package api has already resolved the realm
+//	  serveLogin            GET starts a login, POST continues it
+//	    postAPI             calls the API for the browser and passes cookies both ways
+//	    renderStep          turns a step into a form (form.New); form.ParseAnswers reads it back
+//	    renderFailure       turns a failure into a message and a next action
+//	  resumeAfterRedirect   return from an identity provider; a cookie has the authId and the query
+//	  serveAccount          the account page; requireSessionAndForm reads the forms that change it
+//	    callUserAPI         calls the API for the user, who may have to log in again first
 //
-// [Pages.Consent], [Pages.Post], [Pages.Fault] and [Pages.Busy] are shown by who serves
-// applications (package oauth2), at that one's address. The login page leads back to it.
+// Package oauth2 calls [Pages.ShowConsent], [Pages.ShowFormPost], [Pages.ShowAuthorizeError] and
+// [Pages.ShowUnavailable] to render pages at its own URLs. The login page redirects back to those
+// URLs.
 //
-// Package operate has the page for those who run the cluster and help its users.
+// Package operate serves the web console for operators and the help desk.
 //
-// # Rules and their reasons
+// # Design rules
 //
-// A form has the authId, the kinds of its callbacks and the fields, and nothing that is
-// trusted: realm, tree and goto come from the address and, signed, from the authId.
+// A form contains the authId, the types of its callbacks and the input fields, and none of it is
+// trusted. The realm, journey and goto URL come from the page's URL and from the signed authId.
 //
-// What follows a form and leads elsewhere is a page with a refresh, not a redirect.
-// Browsers hold a redirect that answers a form, and all that follow it, to form-action,
-// and stop there without a word.
+// After a form submission, the browser is sent to another site by a page with a meta refresh, not
+// by a redirect. Browsers apply the form-action directive of the Content-Security-Policy to every
+// redirect that follows a form submission, and block violations silently.
 //
-// Judging a value while somebody types is no answer: the form is sent whatever becomes of it.
+// Live validation while the user types is only advisory: the form can be submitted whatever its
+// result.
 //
-// Where the answer to a form may lead on to any site, the page has no form-action at all.
+// If the response to a form may redirect to any site, the page's policy has no form-action
+// directive.
 //
-// What begins by itself, as a passkey does, begins once. Where that leads back to the same
-// page, or somebody comes back to it, a button waits.
+// An action that starts automatically, such as a passkey prompt, starts only once. If it leads back
+// to the same page, or the user returns to the page, a button is shown instead.
 //
-// A link of another site is followed with the visitor's cookies, so it may show a page and
-// change nothing: what it asks for beyond that waits for a button too.
+// A cross-site link is followed with the user's cookies, so it may display a page but must not
+// change anything. Any change that it requests waits for a button press.
 //
-// The stylesheet is in the page, and named by its hash in the policy, so that the first
-// answer can be painted.
+// The stylesheet is inlined and allowed by its hash in the Content-Security-Policy, so that the
+// browser can paint the first response.
 //
-// Answers that have to be sent again may have a password among them. They stand in the
-// page sealed, under a key that all members have, for five minutes.
+// Form data that must be resubmitted after an outage may contain a password. It is embedded in the
+// page encrypted, with a key that all members share, and expires after five minutes.
 //
-// A form is refused by what browsers say of where it comes from. The authId is no guard:
-// whoever wants to log somebody in as himself can get one.
+// CSRF protection relies on the Sec-Fetch-Site and Origin headers. The authId does not prevent
+// login CSRF, because an attacker can obtain a valid one.
 package page

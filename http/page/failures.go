@@ -19,18 +19,21 @@ import (
 	"sojourn/internal/language"
 )
 
-// What a failure means to a person, by what the API says of it.
+// This file translates failures of the REST API into messages and error pages for users.
 
-// expired recognises AM's error 110: the step is over.
-func expired(f *wire.Failure) bool { return code(f) == "110" }
+// isStepExpired reports whether failure has PingAM's error code 110, which means that the login
+// step has timed out or is no longer current.
+func isStepExpired(failure *wire.Failure) bool { return errorCode(failure) == "110" }
 
-func code(f *wire.Failure) string {
-	text, _ := detail(f, "errorCode").(string)
-	return text
+func errorCode(failure *wire.Failure) string {
+	code, _ := failureDetail(failure, "errorCode").(string)
+	return code
 }
 
-func detail(f *wire.Failure, name string) any {
-	for _, d := range f.Detail {
+// failureDetail returns the value of the named entry in the failure's "detail" object, or nil if
+// there is none.
+func failureDetail(failure *wire.Failure, name string) any {
+	for _, d := range failure.Detail {
 		if d.Name == name {
 			return d.Value
 		}
@@ -38,80 +41,85 @@ func detail(f *wire.Failure, name string) any {
 	return nil
 }
 
-// lastTries is AM's warning before an account is locked.
-var lastTries = regexp.MustCompile(`locked out after (\d+) more`) //nolint:gochecknoglobals // compiled once
+// lockoutWarningPattern matches PingAM's warning about the number of attempts left before an
+// account is locked.
+var lockoutWarningPattern = regexp.MustCompile(`locked out after (\d+) more`) //nolint:gochecknoglobals // compiled once
 
-// refused answers for a journey that has failed, or that there is none.
-func (p *Pages) refused(v *view, f *wire.Failure, out *api.InternalResponse, given form.Answers) {
-	if to, _ := detail(f, "failureUrl").(string); to != "" && form.Leads(to) {
-		v.leave(to)
+// renderFailure responds to a login that failed or could not start. Depending on the failure, it
+// redirects to the failure URL, renders an error page, or starts a new login with an error message.
+func (p *Pages) renderFailure(v *view, failure *wire.Failure, resp *api.InternalResponse, previous form.Answers) {
+	if target, _ := failureDetail(failure, "failureUrl").(string); target != "" && form.IsSafeLink(target) {
+		v.navigateTo(target)
 		return
 	}
-	texts := v.Say
-	again := link(texts.TryAgain, v.login())
-	a := v.failed(f.Message)
+	lang := v.Say
+	retry := linkAction(lang.TryAgain, v.restartURL())
+	msg := v.failureAlert(failure.Message)
 	switch {
-	case f.Code == http.StatusServiceUnavailable || f.Code == http.StatusRequestTimeout:
-		p.busy(v, out.Header().Get("Retry-After"))
-	case f.Code >= http.StatusInternalServerError:
-		v.notice(http.StatusInternalServerError, bad(texts.Broken), v.startAgain())
-	case f.Message == journey.ErrOtherUser.Error():
-		p.otherUser(v)
-	case f.Code != http.StatusUnauthorized:
-		v.noPage(f.Message, link(texts.PageLink, v.address("authIndexType", "authIndexValue", "service", "suspendedId", "authlevel", "module")))
-	case v.why == node.LoginRequired && v.namesOtherJourney():
-		v.redirect(v.signInFirst())
-	case strings.Contains(f.Message, "SuspendedAuthSessionException"), v.why == node.Revoked && v.r.Query.Get("suspendedId") != "":
-		v.notice(http.StatusOK, bad(texts.LinkUsed), v.startAgain())
-	case f.Message == session.ErrQuotaExceeded.Error(), code(f) == "115":
-		v.notice(http.StatusOK, bad(texts.TooManyDevices), again)
-	case f.Message == "User Locked Out.", code(f) == "112", code(f) == "104":
-		v.notice(http.StatusOK, bad(v.locked()), link(texts.UseOther, v.login()))
-	case v.r.Query.Get(paramProvider) != "" && len(v.r.Settings.IdentityProviders) > 0: // to begin again would be to go there again
-		v.notice(http.StatusOK, a, link(texts.OtherWay, v.address("authIndexType", "authIndexValue", "service", paramProvider)), again)
-	case v.r.HTTP.Method != http.MethodPost || v.back: // nothing was answered that could be wrong
-		v.notice(http.StatusOK, a, again)
+	case failure.Code == http.StatusServiceUnavailable || failure.Code == http.StatusRequestTimeout:
+		p.renderUnavailable(v, resp.Header().Get("Retry-After"))
+	case failure.Code >= http.StatusInternalServerError:
+		v.renderNotice(http.StatusInternalServerError, errorAlert(lang.Broken), v.restartAction())
+	case failure.Message == journey.ErrOtherUser.Error():
+		p.renderUserConflict(v)
+	case failure.Code != http.StatusUnauthorized:
+		v.renderBadLink(failure.Message, linkAction(lang.PageLink, v.loginURLWithout("authIndexType", "authIndexValue", "service", "suspendedId", "authlevel", "module")))
+	case v.failureReason == node.LoginRequired && v.isNonDefaultJourney():
+		v.redirect(v.defaultLoginURL())
+	case strings.Contains(failure.Message, "SuspendedAuthSessionException"), v.failureReason == node.Revoked && v.r.Query.Get("suspendedId") != "":
+		v.renderNotice(http.StatusOK, errorAlert(lang.LinkUsed), v.restartAction())
+	case failure.Message == session.ErrQuotaExceeded.Error(), errorCode(failure) == "115":
+		v.renderNotice(http.StatusOK, errorAlert(lang.TooManyDevices), retry)
+	case failure.Message == "User Locked Out.", errorCode(failure) == "112", errorCode(failure) == "104":
+		v.renderNotice(http.StatusOK, errorAlert(v.lockoutNotice()), linkAction(lang.UseOther, v.restartURL()))
+	case v.r.Query.Get(paramProvider) != "" && len(v.r.Settings.IdentityProviders) > 0: // an automatic restart would redirect to the same identity provider again
+		v.renderNotice(http.StatusOK, msg, linkAction(lang.OtherWay, v.loginURLWithout("authIndexType", "authIndexValue", "service", paramProvider)), retry)
+	case v.r.HTTP.Method != http.MethodPost || v.fromProvider: // the user submitted no input that a new form would let them correct
+		v.renderNotice(http.StatusOK, msg, retry)
 	default:
-		p.begin(v, a, given)
+		p.startLogin(v, msg, previous)
 	}
 }
 
-// namesOtherJourney reports whether the page runs another journey than the realm's default.
-func (v *view) namesOtherJourney() bool {
+// isNonDefaultJourney reports whether the page's URL selects a journey other than the realm's
+// default.
+func (v *view) isNonDefaultJourney() bool {
 	name := cmp.Or(v.r.Query.Get("service"), v.r.Query.Get("authIndexValue"))
 	return name != "" && name != v.r.Settings.DefaultTree
 }
 
-// signInFirst returns the URL of the realm's default login, which leads back to this page's journey.
-func (v *view) signInFirst() string {
-	query := url.Values{"realm": {string(v.r.Realm)}, "goto": {v.login()}}
+// defaultLoginURL returns the URL of the realm's default login, which redirects back to this page's
+// journey afterwards.
+func (v *view) defaultLoginURL() string {
+	query := url.Values{"realm": {string(v.r.Realm)}, "goto": {v.restartURL()}}
 	if len(v.r.CookieTokens()) > 0 {
 		query.Set("ForceAuth", "true")
 	}
 	return v.Base + "/XUI/?" + query.Encode()
 }
 
-// failed is what to say of a failure with a message: AM's own in our words, others as they
-// are.
-func (v *view) failed(message string) *alert {
-	if found := lastTries.FindStringSubmatch(message); found != nil {
-		return bad(v.Say.LastTries.Interpolate("n", found[1]))
+// failureAlert returns the alert for the message of a failed login. PingAM's standard messages are
+// replaced with localized ones, and custom messages are shown unchanged.
+func (v *view) failureAlert(message string) *alert {
+	if match := lockoutWarningPattern.FindStringSubmatch(message); match != nil {
+		return errorAlert(v.Say.LastTries.Interpolate("n", match[1]))
 	}
-	usual := []string{"", "Login failure", "Invalid Password!!", "User name/password combination is invalid.", "Authentication Failed", "Authentication Failed!!"}
+	genericMessages := []string{"", "Login failure", "Invalid Password!!", "User name/password combination is invalid.", "Authentication Failed", "Authentication Failed!!"}
 	switch {
 	case message == "User Requires Profile to Login":
-		return bad(v.Say.NoAccess)
-	case message == "The session is too large.", v.why == node.InternalError && slices.Contains(usual, message):
+		return errorAlert(v.Say.NoAccess)
+	case message == "The session is too large.", v.failureReason == node.InternalError && slices.Contains(genericMessages, message):
 		return &alert{Notice: v.Say.Broken, Bad: true, ID: v.r.TransactionID()}
-	case slices.Contains(usual, message), strings.Contains(message, "org.forgerock."), strings.Contains(message, "Exception"):
-		return bad(v.because())
+	case slices.Contains(genericMessages, message), strings.Contains(message, "org.forgerock."), strings.Contains(message, "Exception"):
+		return errorAlert(v.reasonNotice())
 	}
-	return bad(language.Notice{What: message})
+	return errorAlert(language.Notice{What: message})
 }
 
-// because is the notice for the reason that the API has given. Without one it is the usual.
-func (v *view) because() language.Notice {
-	switch v.why {
+// reasonNotice returns the localized message for the failure reason in the API's Sojourn-Reason
+// header. The default is the message for a wrong username or password.
+func (v *view) reasonNotice() language.Notice {
+	switch v.failureReason {
 	case node.WrongCode:
 		return v.Say.WrongCode
 	case node.WrongAnswer:
@@ -133,7 +141,7 @@ func (v *view) because() language.Notice {
 	case node.PasswordRejected:
 		return v.Say.UnfitPassword
 	case node.AccountLocked, node.AccountInactive:
-		return v.locked()
+		return v.lockoutNotice()
 	case node.NoSuchUser, node.Repeated:
 		return v.Say.WrongEntry
 	case node.TooManyAttempts:
@@ -149,87 +157,95 @@ func (v *view) because() language.Notice {
 	return v.Say.Mismatch
 }
 
-// fitting is what a form has to say first: a, or why it has come again, unless the step
-// explains itself. Nobody is asked to check what the form does not ask for.
-func (v *view) fitting(a *alert, f *form.Form) *alert {
-	if a == nil && v.why != "" && !f.Explains && (f.Typed || v.why != node.Repeated) {
-		if v.why == node.NoPasskey && f.Passkey == "" || v.why == node.PasswordExpired && f.Chooses || v.why == node.NotLinked && !signsIn(f) {
-			return nil // the journey goes on in another way, asks for the new one, or makes an account
+// alertForForm returns the alert to show above form f, or nil. That is msg if it is set, and
+// otherwise the reason why the step is repeated, unless the step explains that itself. The wording
+// is adapted so that it never mentions an input that f does not have.
+func (v *view) alertForForm(msg *alert, f *form.Form) *alert {
+	if msg == nil && v.failureReason != "" && !f.HasExplanation && (f.HasTextInput || v.failureReason != node.Repeated) {
+		if v.failureReason == node.NoPasskey && f.Passkey == "" || v.failureReason == node.PasswordExpired && f.Chooses || v.failureReason == node.NotLinked && !isSignInForm(f) {
+			return nil // no alert: the journey offers another method, asks for a new password or creates an account
 		}
-		a = bad(v.because())
+		msg = errorAlert(v.reasonNotice())
 	}
 	switch {
-	case a == nil:
-	case a.Notice == v.Say.NoPasskey && f.Passkey == "":
-		return bad(language.Notice{What: a.What})
-	case a.Notice != v.Say.Mismatch || f.Names:
+	case msg == nil:
+	case msg.Notice == v.Say.NoPasskey && f.Passkey == "":
+		return errorAlert(language.Notice{What: msg.What})
+	case msg.Notice != v.Say.Mismatch || f.Names:
 	case f.Password:
-		return bad(v.Say.WrongPassword)
+		return errorAlert(v.Say.WrongPassword)
 	default:
-		return bad(v.Say.WrongEntry)
+		return errorAlert(v.Say.WrongEntry)
 	}
-	return a
+	return msg
 }
 
-// signsIn reports whether a form is one at which people begin: it offers identity providers, or asks for name and password.
-func signsIn(f *form.Form) bool {
-	return f.Names && f.Password && !f.Chooses || slices.ContainsFunc(slices.Concat(f.Fields, f.Beside), func(one form.Field) bool { return one.As == form.AsProviders })
+// isSignInForm reports whether f is an initial sign-in form, which offers identity providers or
+// asks for a username and an existing password.
+func isSignInForm(f *form.Form) bool {
+	return f.Names && f.Password && !f.Chooses || slices.ContainsFunc(slices.Concat(f.Fields, f.Beside), func(field form.Field) bool { return field.As == form.AsProviders })
 }
 
-// locked says for how long an account is. One that is inactive stays so.
-func (v *view) locked() language.Notice {
-	if d := v.r.Settings.Lockout.Duration; d > 0 && v.why != node.AccountInactive {
+// lockoutNotice returns the message for a locked account. It includes the lockout duration in
+// minutes, unless the lockout is indefinite or the account is disabled.
+func (v *view) lockoutNotice() language.Notice {
+	if d := v.r.Settings.Lockout.Duration; d > 0 && v.failureReason != node.AccountInactive {
 		return v.Say.LockedFor.Interpolate("n", strconv.Itoa(int((d+time.Minute-1)/time.Minute)))
 	}
 	return v.Say.Locked
 }
 
-// noPage says that there is no such page, and tells the operator why, who is asked about the
-// request by its number.
-func (v *view) noPage(why string, next step) {
-	v.r.Logger().Log(v.r.Context(), v.r.WarnLevel(), "the requested login page does not exist: check the realm and journey in the link", "why", why)
-	v.notice(http.StatusBadRequest, bad(v.Say.NoPage), next)
+// renderBadLink renders a 400 page for a link to a login page that does not exist, and logs reason.
+// The page shows the request ID, with which an operator can find the log entry.
+func (v *view) renderBadLink(reason string, next action) {
+	v.r.Logger().Log(v.r.Context(), v.r.WarnLevel(), "the requested login page does not exist: check the realm and journey in the link", "why", reason)
+	v.renderNotice(http.StatusBadRequest, errorAlert(v.Say.NoPage), next)
 }
 
-// busy says that nothing is known now. What was answered is kept, sealed, and sent again.
-func (p *Pages) busy(v *view, after string) {
-	again := step{Text: v.Say.TryAgain, Post: true}
-	if v.sent != nil {
-		again.Fields = map[string]string{fieldAgain: p.sealed(v.sent, v.r.Now)}
+// renderUnavailable renders a 503 page with a retry button. The submitted form data is embedded in
+// encrypted form, so that the retry sends it again. retryAfter is the API's Retry-After header, if
+// any.
+func (p *Pages) renderUnavailable(v *view, retryAfter string) {
+	retry := action{Text: v.Say.TryAgain, Post: true}
+	if v.rawForm != nil {
+		retry.Fields = map[string]string{fieldResubmit: p.sealFormData(v.rawForm, v.r.Now)}
 	}
-	v.later(after, again)
+	v.renderRetry(retryAfter, retry)
 }
 
-// later has the visitor try again after so many seconds.
-func (v *view) later(after string, again step) {
-	seconds, err := strconv.Atoi(after)
+// renderRetry renders a 503 page whose retry action becomes due after retryAfter seconds (at least
+// 1).
+func (v *view) renderRetry(retryAfter string, retry action) {
+	seconds, err := strconv.Atoi(retryAfter)
 	if err != nil || seconds < 1 {
 		seconds = 1
 	}
 	v.Retry = int64(seconds) * time.Second.Milliseconds()
 	v.r.Writer.Header().Set("Retry-After", strconv.Itoa(seconds))
-	v.notice(http.StatusServiceUnavailable, bad(v.Say.Busy), again)
+	v.renderNotice(http.StatusServiceUnavailable, errorAlert(v.Say.Busy), retry)
 }
 
-// otherUser says that somebody else is signed in than who has just answered.
-func (p *Pages) otherUser(v *view) {
-	name := p.who(v).Username
+// renderUserConflict renders the page for a login as one user while the browser has a session of
+// another user. It offers to continue as the current user or to sign out.
+func (p *Pages) renderUserConflict(v *view) {
+	name := p.currentSession(v).Username
 	n := v.Say.SignedInOther.Interpolate("name", name)
-	v.notice(http.StatusOK, bad(n),
-		link(language.Interpolate(v.Say.GoOnAs, "name", name), v.login()),
-		step{Text: v.Say.SignOutAndUse, URL: v.Base + "/XUI/logout", Post: true, Fields: map[string]string{"goto": v.login()}})
+	v.renderNotice(http.StatusOK, errorAlert(n),
+		linkAction(language.Interpolate(v.Say.GoOnAs, "name", name), v.restartURL()),
+		action{Text: v.Say.SignOutAndUse, URL: v.Base + "/XUI/logout", Post: true, Fields: map[string]string{"goto": v.restartURL()}})
 }
 
-// outage answers for a request that could not even be read.
-func (p *Pages) outage(v *view, fault error) {
-	e, known := v.r.ToAPIError(fault)
+// renderRequestError renders the error page for a request whose realm or settings could not be
+// resolved.
+func (p *Pages) renderRequestError(v *view, err error) {
+	e, known := v.r.ToAPIError(err)
 	switch {
 	case e.Status == http.StatusServiceUnavailable:
-		p.busy(v, "")
+		p.renderUnavailable(v, "")
 	case known:
-		v.noPage(e.Message, link(v.Say.PageLink, v.Base+"/XUI/"))
+		v.renderBadLink(e.Message, linkAction(v.Say.PageLink, v.Base+"/XUI/"))
 	default:
-		v.r.Logger().Error("cannot render a page", "err", fault)
-		v.notice(http.StatusInternalServerError, bad(v.Say.Broken), v.startAgain())
+		v.r.Logger().Error("cannot render a page", "err", err)
+		v.renderNotice(http.StatusInternalServerError, errorAlert(v.Say.Broken), v.restartAction())
 	}
 }

@@ -8,32 +8,36 @@ import (
 	"strings"
 )
 
-// Texts of journeys and themes may have links of AM, whose page and parameters stand behind
-// "#": "#/service/Registration". No server sees them, so they are written out here. The
-// script does the same for one that somebody types.
+// Text in journeys and themes may contain PingAM-style links, which put the route and parameters in
+// the URL fragment: "#/service/Registration". Browsers do not send fragments to the server, so this
+// file rewrites such links to ordinary URLs. The page's script does the same for a URL that the
+// user types.
 
-// hashed finds such links in a page. Text cannot look like one: its quotes are escaped.
-var hashed = regexp.MustCompile(`href="([^"#]*)#([^"]+)"`) //nolint:gochecknoglobals // compiled once
+// fragmentLinkPattern matches an href attribute that has a fragment. It cannot match text content,
+// because quotes in text are escaped.
+var fragmentLinkPattern = regexp.MustCompile(`href="([^"#]*)#([^"]+)"`) //nolint:gochecknoglobals // compiled once
 
-// routed is a page whose links lead to where they would in AM.
-func (v *view) routed(page []byte) []byte {
+// rewriteFragmentLinks replaces PingAM-style links such as "#/service/Registration" in a rendered
+// HTML page with the equivalent ordinary URLs.
+func (v *view) rewriteFragmentLinks(page []byte) []byte {
 	if !bytes.Contains(page, []byte(`#`)) {
 		return page
 	}
-	return hashed.ReplaceAllFunc(page, func(link []byte) []byte {
-		found := hashed.FindSubmatch(link)
-		to, ok := v.route(html.UnescapeString(string(found[1])), html.UnescapeString(string(found[2])))
+	return fragmentLinkPattern.ReplaceAllFunc(page, func(link []byte) []byte {
+		match := fragmentLinkPattern.FindSubmatch(link)
+		target, ok := v.resolveFragmentLink(html.UnescapeString(string(match[1])), html.UnescapeString(string(match[2])))
 		if !ok {
 			return link
 		}
-		return []byte(`href="` + html.EscapeString(to) + `"`)
+		return []byte(`href="` + html.EscapeString(target) + `"`)
 	})
 }
 
-// route is the address of a link to a page and what stands behind "#" in it. It is false for
-// one that leads to another page than the one to log in at, or to a place in a page.
-func (v *view) route(page, behind string) (string, bool) {
-	u, err := url.Parse(page)
+// resolveFragmentLink converts a PingAM-style link, given as the parts before and after "#", to an
+// ordinary login or logout URL. It returns false if baseURL is not the login page or if fragment is
+// a normal anchor.
+func (v *view) resolveFragmentLink(baseURL, fragment string) (string, bool) {
+	u, err := url.Parse(baseURL)
 	if err != nil || u.Host != "" && u.Host != v.r.HTTP.Host {
 		return "", false
 	}
@@ -42,27 +46,27 @@ func (v *view) route(page, behind string) (string, bool) {
 	default:
 		return "", false
 	}
-	where, rest, _ := strings.Cut(strings.Replace(strings.TrimPrefix(behind, "/"), "?", "&", 1), "&")
-	service, names := strings.CutPrefix(where, "service/")
-	to := v.Base + "/XUI/"
-	switch where = strings.TrimSuffix(where, "/"); {
-	case names:
-	case where == "logout":
-		to += "logout"
-	case where != "" && where != "login" && where != "failedLogin" && where != "sessionExpired" && where != "switchRealm":
+	route, rest, _ := strings.Cut(strings.Replace(strings.TrimPrefix(fragment, "/"), "?", "&", 1), "&")
+	service, isService := strings.CutPrefix(route, "service/")
+	target := v.Base + "/XUI/"
+	switch route = strings.TrimSuffix(route, "/"); {
+	case isService:
+	case route == "logout":
+		target += "logout"
+	case route != "" && route != "login" && route != "failedLogin" && route != "sessionExpired" && route != "switchRealm":
 		return "", false
 	}
 	query := u.Query()
-	if page == "" {
-		query = v.here()
+	if baseURL == "" {
+		query = v.reusableQuery()
 	}
 	added, err := url.ParseQuery(rest)
 	if err != nil {
 		return "", false
 	}
-	if names {
-		if plain, err := url.PathUnescape(strings.TrimSuffix(service, "/")); err == nil {
-			service = plain
+	if isService {
+		if unescaped, err := url.PathUnescape(strings.TrimSuffix(service, "/")); err == nil {
+			service = unescaped
 		}
 		added.Set("service", service)
 	}
@@ -74,16 +78,17 @@ func (v *view) route(page, behind string) (string, bool) {
 	for name := range added {
 		query.Set(name, added.Get(name))
 	}
-	return to + question(query.Encode()), true
+	return target + querySuffix(query.Encode()), true
 }
 
-// here are the parameters of the page that hold for another journey as well.
-func (v *view) here() url.Values {
+// reusableQuery returns the page's query parameters without those that apply only to the current
+// login, for use in a link to another journey.
+func (v *view) reusableQuery() url.Values {
 	query := v.r.HTTP.URL.Query()
 	if u, err := url.Parse(v.Action); err == nil && v.Action != "" {
 		query = u.Query()
 	}
-	for _, name := range [...]string{"suspendedId", "arg", "ForceAuth", paramAsk, paramSignedIn} {
+	for _, name := range [...]string{"suspendedId", "arg", "ForceAuth", paramConfirmLogout, paramSignedIn} {
 		query.Del(name)
 	}
 	return query

@@ -72,7 +72,7 @@ func newGallery(t testing.TB, edit ...func(*apitest.Config)) *gallery {
 	if err != nil {
 		t.Fatal(err)
 	}
-	pages, err := page.New(page.Config{API: g.rig.Handler, Seal: seal, Client: g.rig.Grants.Client, TreeLinks: func(context.Context, realm.Name) *realm.TreeLinks { return g.links }})
+	pages, err := page.New(page.Config{API: g.rig.Handler, FormCipher: seal, Client: g.rig.Grants.Client, TreeLinks: func(context.Context, realm.Name) *realm.TreeLinks { return g.links }})
 	if err != nil {
 		t.Fatal(err)
 	}

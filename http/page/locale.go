@@ -2,33 +2,36 @@ package page
 
 import "net/http"
 
-// localeCookie keeps the language that somebody has chosen, until the browser ends.
+// localeCookie is the name of the cookie that stores the user's chosen language until the browser
+// closes.
 const localeCookie = "locale"
 
-// chosen is the language that somebody has chosen before, empty for none.
-func chosen(in *http.Request) string {
-	kept, err := in.Cookie(localeCookie)
+// localeFromCookie returns the language that the user chose earlier, or "" if there is none.
+func localeFromCookie(r *http.Request) string {
+	cookie, err := r.Cookie(localeCookie)
 	if err != nil {
 		return ""
 	}
-	return kept.Value
+	return cookie.Value
 }
 
-// keepLanguage has the pages that follow speak the language that this one was asked for.
-func (v *view) keepLanguage() {
-	if v.r.Query.Get("locale") == "" || chosen(v.r.HTTP) == v.Say.Tag {
+// setLocaleCookie stores the page's language in a cookie if the request has a locale parameter, so
+// that later pages use the same language.
+func (v *view) setLocaleCookie() {
+	if v.r.Query.Get("locale") == "" || localeFromCookie(v.r.HTTP) == v.Say.Tag {
 		return
 	}
-	c := http.Cookie{Name: localeCookie, Value: v.Say.Tag, Path: v.Base + "/", HttpOnly: true, SameSite: http.SameSiteLaxMode} //nolint:gosec // nothing secret
+	c := http.Cookie{Name: localeCookie, Value: v.Say.Tag, Path: v.Base + "/", HttpOnly: true, SameSite: http.SameSiteLaxMode} //nolint:gosec // the cookie holds no secret
 	c.Secure = v.r.Settings != nil && v.r.Settings.Deployment.Cookies.Secure
 	v.cookies = append(v.cookies, c.String())
 }
 
-// languages are those that a visitor reads, as a header: the chosen one comes first.
-func languages(in *http.Request) string {
-	sent := in.Header.Get("Accept-Language")
-	if first := chosen(in); first != "" {
-		return first + "," + sent
+// preferredLanguages returns the request's Accept-Language value, preceded by the language from the
+// locale cookie if there is one.
+func preferredLanguages(r *http.Request) string {
+	header := r.Header.Get("Accept-Language")
+	if locale := localeFromCookie(r); locale != "" {
+		return locale + "," + header
 	}
-	return sent
+	return header
 }

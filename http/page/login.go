@@ -15,170 +15,176 @@ import (
 	"sojourn/internal/realm"
 )
 
-// login is the page to log in at: it begins a journey, or goes on with one.
-func (p *Pages) login(v *view) {
+// serveLogin serves the login page. A GET starts a login, and a POST submits the answers to the
+// current step.
+func (p *Pages) serveLogin(v *view) {
 	if v.r.HTTP.Method == http.MethodPost {
-		fields, err := p.fields(v)
+		fields, err := p.readForm(v)
 		if err != nil {
-			v.notice(http.StatusBadRequest, bad(v.Say.NoPage), v.startAgain())
+			v.renderNotice(http.StatusBadRequest, errorAlert(v.Say.NoPage), v.restartAction())
 			return
 		}
-		answers, err := form.Read(fields)
+		answers, err := form.ParseAnswers(fields)
 		if err != nil {
-			v.notice(http.StatusBadRequest, bad(v.Say.NoPage), v.startAgain())
+			v.renderNotice(http.StatusBadRequest, errorAlert(v.Say.NoPage), v.restartAction())
 			return
 		}
-		if answers.Differ {
-			if again, err := p.opened(fields.Get(fieldStep), v.r.Now); err == nil {
-				if asked, err := wire.DecodeReply(again); err == nil && asked.Step != nil {
-					for i, c := range asked.Step.Callbacks {
-						asked.Step.Callbacks[i] = c.Faultless()
+		if answers.PasswordMismatch {
+			if stepJSON, err := p.openFormData(fields.Get(fieldStep), v.r.Now); err == nil {
+				if stored, err := wire.DecodeReply(stepJSON); err == nil && stored.Step != nil {
+					for i, c := range stored.Step.Callbacks {
+						stored.Step.Callbacks[i] = c.Faultless()
 					}
-					p.question(v, asked.Step, nil, answers)
+					p.renderStep(v, stored.Step, nil, answers)
 					return
 				}
 			}
 		}
-		if answers.Step() && fields.Has(form.FieldLive) {
-			p.judge(v, answers)
+		if answers.HasStep() && fields.Has(form.FieldLive) {
+			p.validateLive(v, answers)
 			return
 		}
-		if answers.Step() {
-			p.goOn(v, answers)
+		if answers.HasStep() {
+			p.submitAnswers(v, answers)
 			return
 		}
-		p.begin(v, nil, form.Answers{})
+		p.startLogin(v, nil, form.Answers{})
 		return
 	}
 	switch {
-	case strings.Contains(v.r.HTTP.Header.Get("Cookie"), wire.ReturnCookiePrefix) && p.comesBack(v, v.r.HTTP.URL.Query()):
+	case strings.Contains(v.r.HTTP.Header.Get("Cookie"), wire.ReturnCookiePrefix) && p.resumeAfterRedirect(v, v.r.HTTP.URL.Query()):
 		return
-	case v.r.Query.Get("arg") == "newsession" && p.foreignLink(v.r):
-		v.redirect(v.Base + "/XUI/logout?" + url.Values{"goto": {v.address("arg")}, paramAsk: {"1"}}.Encode())
+	case v.r.Query.Get("arg") == "newsession" && p.isCrossSiteNavigation(v.r):
+		v.redirect(v.Base + "/XUI/logout?" + url.Values{"goto": {v.loginURLWithout("arg")}, paramConfirmLogout: {"1"}}.Encode())
 		return
-	case v.r.Query.Get("arg") == "newsession" && visited(v.r.HTTP):
-		if out := p.endSession(v); out.Status == http.StatusOK {
-			v.redirect(v.address("arg"))
+	case v.r.Query.Get("arg") == "newsession" && mayBeDocumentNavigation(v.r.HTTP):
+		if resp := p.endCurrentSession(v); resp.Status == http.StatusOK {
+			v.redirect(v.loginURLWithout("arg"))
 			return
 		}
-		v.notice(http.StatusServiceUnavailable, bad(v.Say.Busy), link(v.Say.TryAgain, v.address()))
+		v.renderNotice(http.StatusServiceUnavailable, errorAlert(v.Say.Busy), linkAction(v.Say.TryAgain, v.loginURLWithout()))
 		return
-	case v.r.Query.Get("suspendedId") != "" && !navigated(v.r.HTTP):
-		// Programs that look at mails open their links as well, and this one is good
-		// once.
+	case v.r.Query.Get("suspendedId") != "" && !isDocumentNavigation(v.r.HTTP):
+		// Email scanners also open links, and a resume link works only once. Show a confirmation
+		// page unless the request is a real browser navigation.
 		v.Title, v.Main = v.Say.Resume.What, "press"
 		v.Sub = v.Say.Resume.Do
-		v.Next = []step{{Text: v.Say.Continue, URL: v.address(), Post: true}}
-		v.write(http.StatusOK, "press")
+		v.Next = []action{{Text: v.Say.Continue, URL: v.loginURLWithout(), Post: true}}
+		v.render(http.StatusOK, "press")
 		return
 	}
-	var a *alert
+	var msg *alert
 	if len(v.r.CookieTokens()) > 0 {
 		if _, err := v.r.CallerSession(); errors.Is(err, session.ErrNotFound) {
-			a = good(v.Say.Idle)
+			msg = infoAlert(v.Say.Idle)
 		}
 	}
-	p.begin(v, a, form.Answers{})
+	p.startLogin(v, msg, form.Answers{})
 }
 
-// navigated reports whether a person follows a link, as browsers say of it.
-func navigated(in *http.Request) bool { return in.Header.Get("Sec-Fetch-Dest") == "document" }
+// isDocumentNavigation reports whether the Sec-Fetch-Dest header says that a browser is loading the
+// URL as a page.
+func isDocumentNavigation(r *http.Request) bool { return r.Header.Get("Sec-Fetch-Dest") == "document" }
 
-// visited is false when the browser says that the address is no page to it, such as that
-// of a picture in a page of somebody else.
-func visited(in *http.Request) bool {
-	dest := in.Header.Get("Sec-Fetch-Dest")
+// mayBeDocumentNavigation reports whether the request could be a page load. It is false if
+// Sec-Fetch-Dest names another use, such as an image embedded in another site.
+func mayBeDocumentNavigation(r *http.Request) bool {
+	dest := r.Header.Get("Sec-Fetch-Dest")
 	return dest == "" || dest == "document"
 }
 
-// begin starts a journey and shows its first step, with what has happened before. given
-// are answers that need not be typed again.
-func (p *Pages) begin(v *view, a *alert, given form.Answers) {
-	v.First = v.r.Query.Get("suspendedId") == "" // what leads to other journeys would leave this one, whose link is used up
-	out := p.post(v, "authenticate", v.query(), version, nil)
-	if out.Status == http.StatusOK {
+// startLogin starts a new login and renders its first step. msg is an optional message about an
+// earlier attempt, and previous holds answers to prefill.
+func (p *Pages) startLogin(v *view, msg *alert, previous form.Answers) {
+	v.First = v.r.Query.Get("suspendedId") == "" // a login resumed from a single-use email link shows no links to other journeys
+	resp := p.postAPI(v, "authenticate", v.apiQuery(), apiVersion, nil)
+	if resp.Status == http.StatusOK {
 		v.links = p.TreeLinks(v.r.Context(), v.r.Realm)
 	}
-	if a == nil && !given.Step() && v.r.HTTP.Method == http.MethodGet && len(v.r.CookieTokens()) == 0 &&
-		!realm.IsAuthorizeURL(v.r.Query.Get("goto")) { // such an address is another one each time
-		if o, authID, ok := v.asks(out); ok {
-			if p.copies.again(v, o, authID) {
+	if msg == nil && !previous.HasStep() && v.r.HTTP.Method == http.MethodGet && len(v.r.CookieTokens()) == 0 &&
+		!realm.IsAuthorizeURL(v.r.Query.Get("goto")) { // OAuth authorization URLs are unique, so caching their pages is useless
+		if key, authID, ok := v.firstStepCacheKey(resp); ok {
+			if p.firstPages.serve(v, key, authID) {
 				return
 			}
-			v.original = &o
+			v.cacheKey = &key
 		}
 	}
-	answer := read(out)
-	if answer.Failure != nil && a != nil && out.Status == http.StatusUnauthorized {
-		// The journey fails by itself: its first failure is the one that matters.
-		v.notice(http.StatusOK, a, link(v.Say.TryAgain, v.login()))
+	reply := decodeAuthReply(resp)
+	if reply.Failure != nil && msg != nil && resp.Status == http.StatusUnauthorized {
+		// The new login failed before any input. Show the message of the original failure, which is
+		// more useful.
+		v.renderNotice(http.StatusOK, msg, linkAction(v.Say.TryAgain, v.restartURL()))
 		return
 	}
-	p.show(v, answer, out, a, given)
+	p.renderReply(v, reply, resp, msg, previous)
 }
 
-// judge has values judged while somebody types. Whatever becomes of that, the form can still
-// be sent.
-func (p *Pages) judge(v *view, answers form.Answers) {
-	answer, out := p.journey(v, answers.Body())
-	if answer.Failure != nil {
-		v.headers()
+// validateLive submits answers for validation only, while the user types, and renders the resulting
+// step. On failure it responds with 204, so that the user can still submit the form.
+func (p *Pages) validateLive(v *view, answers form.Answers) {
+	reply, resp := p.authenticate(v, answers.RequestBody())
+	if reply.Failure != nil {
+		v.setCommonHeaders()
 		v.r.Writer.WriteHeader(http.StatusNoContent)
 		return
 	}
-	p.show(v, answer, out, nil, answers)
+	p.renderReply(v, reply, resp, nil, answers)
 }
 
-// goOn sends answers to their journey.
-func (p *Pages) goOn(v *view, answers form.Answers) {
-	answer, out := p.journey(v, answers.Body())
-	if answer.Failure == nil || !expired(answer.Failure) {
-		p.show(v, answer, out, nil, answers)
+// submitAnswers sends the user's answers to the login and renders the result. If the step has
+// expired, it starts a new login and tries to replay the answers.
+func (p *Pages) submitAnswers(v *view, answers form.Answers) {
+	reply, resp := p.authenticate(v, answers.RequestBody())
+	if reply.Failure == nil || !isStepExpired(reply.Failure) {
+		p.renderReply(v, reply, resp, nil, answers)
 		return
 	}
-	// The step is over: it took too long, or somebody went back to correct an answer. A
-	// new journey that asks the same gets the answers at once.
-	answer, out = p.journey(v, nil)
-	if answer.Step != nil {
-		if named, asked := answers.Named(answer.Step); asked {
-			answer, out = p.journey(v, named.Body())
+	// The step has expired: the user took too long, or went back to correct an answer. Start a new
+	// login, and resubmit the answers if it asks the same questions.
+	reply, resp = p.authenticate(v, nil)
+	if reply.Step != nil {
+		if usernameAnswers, ok := answers.AnswerUsernameStep(reply.Step); ok {
+			reply, resp = p.authenticate(v, usernameAnswers.RequestBody())
 		}
 	}
-	if answer.Step != nil {
-		if again, same := answers.For(answer.Step); same {
-			answer, out = p.journey(v, again.Body())
-			if answer.Failure == nil || !expired(answer.Failure) {
-				p.show(v, answer, out, nil, answers)
+	if reply.Step != nil {
+		if rebound, ok := answers.RebindTo(reply.Step); ok {
+			reply, resp = p.authenticate(v, rebound.RequestBody())
+			if reply.Failure == nil || !isStepExpired(reply.Failure) {
+				p.renderReply(v, reply, resp, nil, answers)
 				return
 			}
-			answer, out = p.journey(v, nil)
+			reply, resp = p.authenticate(v, nil)
 		}
 	}
 	v.First = true
-	p.show(v, answer, out, bad(v.Say.TooLong), answers)
+	p.renderReply(v, reply, resp, errorAlert(v.Say.TooLong), answers)
 }
 
-// show answers with what a journey has replied.
-func (p *Pages) show(v *view, answer wire.Reply, out *api.InternalResponse, a *alert, given form.Answers) {
-	v.why = node.Reason(out.Header().Get(wire.ReasonHeader))
+// renderReply responds to a reply of the authenticate endpoint with the next step's form, the
+// redirect after a success, or a failure page.
+func (p *Pages) renderReply(v *view, reply wire.Reply, resp *api.InternalResponse, msg *alert, previous form.Answers) {
+	v.failureReason = node.Reason(resp.Header().Get(wire.ReasonHeader))
 	switch {
-	case answer.Step != nil:
-		p.question(v, answer.Step, a, given)
-	case answer.Success != nil:
-		p.welcome(v, answer.Success)
+	case reply.Step != nil:
+		p.renderStep(v, reply.Step, msg, previous)
+	case reply.Success != nil:
+		p.redirectAfterLogin(v, reply.Success)
 	default:
-		p.refused(v, answer.Failure, out, given)
+		p.renderFailure(v, reply.Failure, resp, previous)
 	}
 }
 
-// question shows a step.
-func (p *Pages) question(v *view, s *wire.Step, a *alert, given form.Answers) {
-	f := form.New(s, v.Say, given.Expecting(v.r.Query.Get("login_hint")))
-	v.Form, v.Alert = &f, v.fitting(a, &f)
-	if len(f.Unknown) > 0 {
-		v.r.Logger().Warn("the login page does not support a callback type: change the journey, or use an SDK", "types", f.Unknown)
+// renderStep renders a login step as an HTML form. msg is an optional message above the form, and
+// previous holds answers to prefill.
+func (p *Pages) renderStep(v *view, step *wire.Step, msg *alert, previous form.Answers) {
+	f := form.New(step, v.Say, previous.WithLoginHint(v.r.Query.Get("login_hint")))
+	v.Form, v.Alert = &f, v.alertForForm(msg, &f)
+	if len(f.UnsupportedTypes) > 0 {
+		v.r.Logger().Warn("the login page does not support a callback type: change the journey, or use an SDK", "types", f.UnsupportedTypes)
 		if f.Texts {
-			v.notice(http.StatusBadRequest, bad(v.Say.NoPage), v.startAgain())
+			v.renderNotice(http.StatusBadRequest, errorAlert(v.Say.NoPage), v.restartAction())
 			return
 		}
 	}
@@ -199,55 +205,57 @@ func (p *Pages) question(v *view, s *wire.Step, a *alert, given form.Answers) {
 	}
 	v.Title = cmp.Or(f.Title, v.Title)
 	if !f.Names {
-		v.Named = given.Name()
+		v.Named = previous.Username()
 		if v.Who = v.Named; v.Who == "" && f.Password {
-			// A realm's custom CSS can read the field that holds this name.
-			if info := p.who(v); info.Realm == string(v.r.Realm) {
+			// Prefill the signed-in user's name only within the same realm, because a realm's
+			// custom CSS can read the field.
+			if info := p.currentSession(v); info.Realm == string(v.r.Realm) {
 				v.Who = info.Username
 			}
 		}
 	}
-	to := v.host()
-	if name := p.asking(v); name != "" {
-		to, v.Cancel = name, v.r.Query.Get("goto")+"&decision=deny"
+	destination := v.gotoHost()
+	if name := p.requestingClientName(v); name != "" {
+		destination, v.Cancel = name, v.r.Query.Get("goto")+"&decision=deny"
 	}
-	if to != "" {
-		v.Sub = strings.ReplaceAll(v.Say.To, "{host}", to)
+	if destination != "" {
+		v.Sub = strings.ReplaceAll(v.Say.To, "{host}", destination)
 	}
 	if v.r.Query.Get("suspendedId") != "" {
-		v.Action = v.address("suspendedId")
+		v.Action = v.loginURLWithout("suspendedId")
 		v.Address = v.Action
 	}
 	if f.Repeats {
-		v.Step = p.sealed(wire.AppendStep(nil, *s), v.r.Now)
+		v.Step = p.sealFormData(wire.AppendStep(nil, *step), v.r.Now)
 	}
 	if f.Repeats || f.Redirect != nil {
-		v.original = nil // there is more in it that is new each time
+		v.cacheKey = nil // do not cache the page: the authId is not its only per-login content
 	}
 	if f.Redirect != nil {
-		v.remember(s, f.Redirect)
-		v.leadsAway()
-		if !f.Redirect.Post && v.Alert == nil && len(f.Fields) == 0 && !v.back { // there is nothing to read, and it is no circle
+		v.setReturnCookie(step, f.Redirect)
+		v.allowExternalFormAction()
+		if !f.Redirect.Post && v.Alert == nil && len(f.Fields) == 0 && !v.fromProvider { // redirect automatically if there is nothing to read and no risk of a redirect loop
 			v.Leave = f.Redirect.URL
 		}
 	}
-	v.write(http.StatusOK, "form")
+	v.render(http.StatusOK, "form")
 }
 
-// welcome goes where a login leads.
-func (p *Pages) welcome(v *view, s *wire.Success) {
-	to := s.SuccessURL
-	if to == "" || to == v.r.Settings.Deployment.ConsolePath {
-		if s.NoSession {
-			v.notice(http.StatusOK, good(v.Say.Done), link(v.Say.SignIn, v.login()))
+// redirectAfterLogin sends the browser to the success URL of a completed login, or to the default
+// landing page if there is none.
+func (p *Pages) redirectAfterLogin(v *view, success *wire.Success) {
+	target := success.SuccessURL
+	if target == "" || target == v.r.Settings.Deployment.ConsolePath {
+		if success.NoSession {
+			v.renderNotice(http.StatusOK, infoAlert(v.Say.Done), linkAction(v.Say.SignIn, v.restartURL()))
 			return
 		}
 		v.redirect(v.Base + "/console?" + paramSignedIn + "=1")
 		return
 	}
-	if !form.Leads(to) {
-		v.r.Logger().Warn("the redirect URL after a login is invalid: check the journey's success and failure URLs", "url", to)
-		to = v.Base + "/console"
+	if !form.IsSafeLink(target) {
+		v.r.Logger().Warn("the redirect URL after a login is invalid: check the journey's success and failure URLs", "url", target)
+		target = v.Base + "/console"
 	}
-	v.leave(to)
+	v.navigateTo(target)
 }

@@ -14,149 +14,160 @@ import (
 	"sojourn/internal/realm"
 )
 
-// What people see between an application that asks for them and its answer. Whoever serves the
-// application decides what is shown, and reads what comes back.
+// This file has the pages of the OAuth authorization flow. Package oauth2 decides which page to
+// show, and handles the submitted forms.
 
-// wish is what an application asks somebody for.
-type wish struct {
-	About string   // the application
-	Gets  []string // what the scopes mean
-	Host  string   // where the answer goes, empty for a program on the same device
+// consentRequest holds what the consent page shows about an OAuth client's request.
+type consentRequest struct {
+	About string   // description of the OAuth client
+	Gets  []string // descriptions of the requested scopes
+	Host  string   // host of the redirect URI; empty for a native app with a custom scheme
 }
 
-// Consent asks whether a client may have scopes. Each answer is a form that is posted to the
-// request's own address, with the realm alone as its query: fields, and decision=allow or
-// decision=deny.
-func (p *Pages) Consent(r *api.Request, c *realm.Client, scopes []string, fields url.Values) {
-	v := p.view(r)
-	v.Who = p.who(v).Username
-	v.Title = language.Interpolate(v.Say.AsksAccess, "name", isolated(v.application(c)))
-	v.Wish = &wish{About: v.localised(c.Description, "")}
+// ShowConsent renders the page that asks the user to grant scopes to an OAuth client. Each button
+// posts fields, plus decision=allow or decision=deny, to the request's own path with only the realm
+// in the query.
+func (p *Pages) ShowConsent(r *api.Request, client *realm.Client, scopes []string, fields url.Values) {
+	v := p.newView(r)
+	v.Who = p.currentSession(v).Username
+	v.Title = language.Interpolate(v.Say.AsksAccess, "name", bidiIsolate(v.clientName(client)))
+	v.Wish = &consentRequest{About: v.localize(client.Description, "")}
 	for _, scope := range scopes {
-		if text := v.scope(scope); text != "" {
+		if text := v.scopeDescription(scope); text != "" {
 			v.Wish.Gets = append(v.Wish.Gets, text)
 		}
 	}
-	if back, err := url.Parse(fields.Get("redirect_uri")); err == nil && (back.Scheme == "https" || back.Scheme == "http") {
-		v.Wish.Host = back.Hostname()
+	if redirectURI, err := url.Parse(fields.Get("redirect_uri")); err == nil && (redirectURI.Scheme == "https" || redirectURI.Scheme == "http") {
+		v.Wish.Host = redirectURI.Hostname()
 	}
-	again := r.HTTP.URL.EscapedPath() + question(asked(r, fields).Encode())
-	v.Other = v.Base + "/XUI/logout?" + url.Values{"realm": {string(r.Realm)}, "goto": {again}}.Encode()
-	to := r.HTTP.URL.EscapedPath()
-	if in := r.Query.Get("realm"); in != "" {
-		to += question(url.Values{"realm": {in}}.Encode())
+	authorizeURL := r.HTTP.URL.EscapedPath() + querySuffix(authorizeParams(r, fields).Encode())
+	v.Other = v.Base + "/XUI/logout?" + url.Values{"realm": {string(r.Realm)}, "goto": {authorizeURL}}.Encode()
+	target := r.HTTP.URL.EscapedPath()
+	if realmName := r.Query.Get("realm"); realmName != "" {
+		target += querySuffix(url.Values{"realm": {realmName}}.Encode())
 	}
-	for _, answer := range [...]struct{ text, decision string }{{v.Say.Allow, "allow"}, {v.Say.Deny, "deny"}} {
-		sent := flat(fields)
-		sent["decision"] = answer.decision
-		delete(sent, "realm")
-		v.Next = append(v.Next, step{Text: answer.text, URL: to, Post: true, Fields: sent})
+	for _, button := range [...]struct{ text, decision string }{{v.Say.Allow, "allow"}, {v.Say.Deny, "deny"}} {
+		formFields := firstValues(fields)
+		formFields["decision"] = button.decision
+		delete(formFields, "realm")
+		v.Next = append(v.Next, action{Text: button.text, URL: target, Post: true, Fields: formFields})
 	}
-	v.leadsAway()
-	v.write(http.StatusOK, "consent")
+	v.allowExternalFormAction()
+	v.render(http.StatusOK, "consent")
 }
 
-// Fault tells that an application has sent its user in a way that cannot be. why is for those who
-// have made it, in English.
-func (p *Pages) Fault(r *api.Request, why string) {
-	v := p.view(r)
+// ShowAuthorizeError renders a 400 error page for an invalid OAuth request that cannot be
+// redirected back to the client. reason is an English explanation for the client's developers.
+func (p *Pages) ShowAuthorizeError(r *api.Request, reason string) {
+	v := p.newView(r)
 	v.Title = v.Say.SignIn
-	v.Alert = &alert{Notice: v.Say.BadApplication, Bad: true, Why: why, ID: r.TransactionID()}
-	v.write(http.StatusBadRequest, "notice")
+	v.Alert = &alert{Notice: v.Say.BadApplication, Bad: true, Why: reason, ID: r.TransactionID()}
+	v.render(http.StatusBadRequest, "notice")
 }
 
-// Busy says that nothing is known now, or that the server is at fault. fields are the parameters
-// of the request, which can be made again.
-func (p *Pages) Busy(r *api.Request, err error, fields url.Values) {
-	v := p.view(r)
-	v.leadsAway()
-	again := step{Text: v.Say.TryAgain, URL: r.HTTP.URL.EscapedPath(), Get: true, Fields: flat(asked(r, fields))}
+// ShowUnavailable renders an error page for an OAuth request that failed because of an outage (503)
+// or an internal error (500). The page has a button that retries the request with the parameters in
+// fields.
+func (p *Pages) ShowUnavailable(r *api.Request, err error, fields url.Values) {
+	v := p.newView(r)
+	v.allowExternalFormAction()
+	retry := action{Text: v.Say.TryAgain, URL: r.HTTP.URL.EscapedPath(), Get: true, Fields: firstValues(authorizeParams(r, fields))}
 	if e, _ := r.ToAPIError(err); e.Status == http.StatusServiceUnavailable {
-		v.later("", again)
+		v.renderRetry("", retry)
 		return
 	}
 	r.Logger().Error("cannot process an OAuth request from a browser", "err", err)
-	v.notice(http.StatusInternalServerError, bad(v.Say.Broken), again)
+	v.renderNotice(http.StatusInternalServerError, errorAlert(v.Say.Broken), retry)
 }
 
-// answerPause is how soon the next answer to an application may go by itself: one that cannot take
-// its answers asks again at once, for ever.
-const answerPause = 30 * time.Second
+// autoSubmitPause is the minimum interval between automatic form posts to an OAuth client. It
+// breaks the endless loop of a client that rejects each response and immediately requests
+// authorization again.
+const autoSubmitPause = 30 * time.Second
 
-// Post has the browser post fields to an address of a client's: by itself where there is script.
-func (p *Pages) Post(r *api.Request, to string, fields url.Values) {
-	v := p.view(r)
-	if v.refusePostToSelf(to) {
+// ShowFormPost renders a page that posts fields to the OAuth client's URL target, as in
+// response_mode=form_post. The form submits itself if JavaScript is enabled.
+func (p *Pages) ShowFormPost(r *api.Request, target string, fields url.Values) {
+	v := p.newView(r)
+	if v.refusePostToSelf(target) {
 		return
 	}
 	v.Title, v.Sub = v.Say.SignedInAs, v.Say.OnYourWay
 	if fields.Has("error") {
 		v.Title, v.Sub = v.Say.Moment, ""
 	}
-	v.Next = []step{{Text: v.Say.Continue, URL: to, Post: true, Fields: flat(fields)}}
-	v.Pause = answerPause.Milliseconds()
-	v.leadsAway()
-	v.write(http.StatusOK, "press")
+	v.Next = []action{{Text: v.Say.Continue, URL: target, Post: true, Fields: firstValues(fields)}}
+	v.Pause = autoSubmitPause.Milliseconds()
+	v.allowExternalFormAction()
+	v.render(http.StatusOK, "press")
 }
 
-// leadsAway lets a form lead to another site: browsers hold what follows it to form-action as
-// well, and an application may send its user on to anywhere.
-func (v *view) leadsAway() { v.policy = strings.Replace(v.policy, "form-action 'self'; ", "", 1) }
+// allowExternalFormAction removes form-action from the page's Content-Security-Policy. Browsers
+// also apply that directive to redirects after a form submission, and an application may redirect
+// the user anywhere.
+func (v *view) allowExternalFormAction() {
+	v.csp = strings.Replace(v.csp, "form-action 'self'; ", "", 1)
+}
 
-// asking is what people call the application that they sign in for, empty where they do not, or
-// where it does not get its answers at the address that it names.
-func (p *Pages) asking(v *view) string {
-	to := v.r.Query.Get("goto")
-	if !realm.IsAuthorizeURL(to) {
+// requestingClientName returns the display name of the OAuth client whose authorization request is
+// in the goto parameter. It returns "" if goto is not such a request, the client is unknown, or the
+// redirect URI is not registered.
+func (p *Pages) requestingClientName(v *view) string {
+	target := v.r.Query.Get("goto")
+	if !realm.IsAuthorizeURL(target) {
 		return ""
 	}
-	_, raw, _ := strings.Cut(to, "?")
+	_, raw, _ := strings.Cut(target, "?")
 	query, err := url.ParseQuery(raw)
 	if err != nil {
 		return ""
 	}
-	c, err := p.Client(v.r.Context(), v.r.Realm, query.Get("client_id"))
-	if err != nil || !c.AllowsRedirectURI(query.Get("redirect_uri")) {
+	client, err := p.Client(v.r.Context(), v.r.Realm, query.Get("client_id"))
+	if err != nil || !client.AllowsRedirectURI(query.Get("redirect_uri")) {
 		return ""
 	}
-	return isolated(v.application(c))
+	return bidiIsolate(v.clientName(client))
 }
 
-// application is what people call a client.
-func (v *view) application(c *realm.Client) string { return v.localised(c.Name, c.ID) }
+// clientName returns the OAuth client's localized display name, or its client ID if it has no name.
+func (v *view) clientName(client *realm.Client) string { return v.localize(client.Name, client.ID) }
 
-// isolated keeps the direction in which a name is written from what stands around it.
-func isolated(name string) string { return "\u2068" + name + "\u2069" }
+// bidiIsolate wraps name in Unicode isolate characters, so that its writing direction does not
+// affect the surrounding text.
+func bidiIsolate(name string) string { return "\u2068" + name + "\u2069" }
 
-// scope is what a scope means to people. It is empty for one that its provider does not show.
-func (v *view) scope(name string) string {
-	if own := v.r.Settings.Provider.Scopes[name]; len(own) > 0 {
-		return v.localised(own, "")
+// scopeDescription returns the localized description of an OAuth scope. It returns "" for a scope
+// that the OpenID provider settings hide.
+func (v *view) scopeDescription(name string) string {
+	if custom := v.r.Settings.Provider.Scopes[name]; len(custom) > 0 {
+		return v.localize(custom, "")
 	}
 	return cmp.Or(v.Say.Scopes[name], name)
 }
 
-// localised is one of texts by locale, in the language of the page where there is one.
-func (v *view) localised(texts map[string]string, otherwise string) string {
-	return cmp.Or(node.Localize(texts, []string{v.Say.Tag}, ""), otherwise)
+// localize picks the entry of translations that best matches the page's language, or fallback if
+// there is none.
+func (v *view) localize(translations map[string]string, fallback string) string {
+	return cmp.Or(node.Localize(translations, []string{v.Say.Tag}, ""), fallback)
 }
 
-// asked are the parameters that ask the same again, without those of an answer to Consent.
-func asked(r *api.Request, fields url.Values) url.Values {
-	all := maps.Clone(fields)
-	all.Del("csrf")
-	all.Del("decision")
-	if in := r.Query.Get("realm"); in != "" {
-		all.Set("realm", in)
+// authorizeParams returns the parameters that repeat the authorization request: fields without the
+// consent form's csrf and decision, plus the realm.
+func authorizeParams(r *api.Request, fields url.Values) url.Values {
+	params := maps.Clone(fields)
+	params.Del("csrf")
+	params.Del("decision")
+	if realmName := r.Query.Get("realm"); realmName != "" {
+		params.Set("realm", realmName)
 	}
-	return all
+	return params
 }
 
-// flat are fields that are there once each.
-func flat(fields url.Values) map[string]string {
-	all := make(map[string]string, len(fields)+1)
+// firstValues converts fields to a map that holds the first value of each key.
+func firstValues(fields url.Values) map[string]string {
+	result := make(map[string]string, len(fields)+1)
 	for name := range fields {
-		all[name] = fields.Get(name)
+		result[name] = fields.Get(name)
 	}
-	return all
+	return result
 }

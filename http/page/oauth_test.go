@@ -49,15 +49,15 @@ func application(pages *page.Pages) func(*api.Request, error) {
 			http.Redirect(r.Writer, r.HTTP, to+"&"+url.Values{"decision": {fields.Get("decision")}, "csrf": {fields.Get("csrf")}}.Encode(), http.StatusFound)
 		case fields.Get("state") == "consent":
 			fields.Set("csrf", "a secret")
-			pages.Consent(r, client, []string{"openid", "profile", "phone", "rota", "x:y"}, fields)
+			pages.ShowConsent(r, client, []string{"openid", "profile", "phone", "rota", "x:y"}, fields)
 		case fields.Get("state") == "post":
-			pages.Post(r, to, url.Values{"code": {`a"b`}, "state": {"post"}})
+			pages.ShowFormPost(r, to, url.Values{"code": {`a"b`}, "state": {"post"}})
 		case fields.Get("state") == "busy":
-			pages.Busy(r, &unavailable.Error{Reason: "a test", RetryAfter: time.Second}, fields)
+			pages.ShowUnavailable(r, &unavailable.Error{Reason: "a test", RetryAfter: time.Second}, fields)
 		case fields.Get("state") == "broken":
-			pages.Busy(r, errors.New("explained nowhere"), fields)
+			pages.ShowUnavailable(r, errors.New("explained nowhere"), fields)
 		default:
-			pages.Fault(r, `redirect_uri "<x>" is not registered`)
+			pages.ShowAuthorizeError(r, `redirect_uri "<x>" is not registered`)
 		}
 	}
 }

@@ -21,90 +21,91 @@ import (
 //go:embed assets/page.css assets/page.js assets/mark.svg templates/*.html
 var files embed.FS
 
-// Config is what pages need.
+// Config holds the dependencies of Pages.
 type Config struct {
-	// API answers them as it answers clients.
+	// API is the REST API handler, which the pages call in-process like any other client.
 	API http.Handler
-	// Seal hides answers that a page sends again, from whoever reads the page. All
-	// members have the same.
-	Seal cipher.AEAD
-	// Site is the origin at which clients reach this server, empty when the
-	// configuration does not say.
+	// FormCipher encrypts form data that is embedded in a page for resubmission. All members must
+	// use the same key.
+	FormCipher cipher.AEAD
+	// Site is the server's public origin, or empty if no public URL is configured.
 	Site string
-	// TreeLinks lead from the pages of a realm to its journeys, nil for none. They are the same
-	// as long as no journey changes.
+	// TreeLinks returns the links to journeys that a realm's pages offer, or nil if there are none.
+	// It returns the same pointer until a journey changes.
 	TreeLinks func(ctx context.Context, r realm.Name) *realm.TreeLinks
-	// Client finds an application: any error means that the pages need not know it.
+	// Client looks up an OAuth client, so that the login page can show its name. On any error the
+	// page omits the name.
 	Client func(ctx context.Context, r realm.Name, id string) (*realm.Client, error)
-	// Refused is told of forms that reached no journey, and why; nil: nobody is.
-	Refused func(r *api.Request, why error)
+	// OnFormRejected, if not nil, is called with the reason when a form is rejected before it
+	// reaches a journey.
+	OnFormRejected func(r *api.Request, reason error)
 }
 
-// Pages answers browsers.
+// Pages serves the login, logout, consent and account pages.
 type Pages struct {
 	Config
 
-	languages *language.Languages
-	template  *template.Template
-	looks     looks
-	copies    copies
-	assets    map[string]asset
-	script    string // the name of the script, which changes with it
-	foreign   *http.CrossOriginProtection
+	languages  *language.Languages
+	template   *template.Template
+	themes     themeCache
+	firstPages pageCache
+	assets     map[string]asset
+	scriptName string // the script's file name with a content hash for cache busting
+	csrf       *http.CrossOriginProtection
 }
 
-// pair is what the template of a field is given.
-type pair struct {
+// fieldTemplateData is the argument of the "field" template.
+type fieldTemplateData struct {
 	Page  *view
 	Field form.Field
 }
 
-// asset is a file that browsers keep.
+// asset is a static file that browsers may cache.
 type asset struct {
-	kind string
-	body []byte
+	contentType string
+	body        []byte
 }
 
-// New makes pages.
-func New(c Config) (*Pages, error) {
-	if c.API == nil || c.Seal == nil || c.TreeLinks == nil || c.Client == nil {
+// New loads the embedded templates, translations and static files, and returns the page handler.
+func New(cfg Config) (*Pages, error) {
+	if cfg.API == nil || cfg.FormCipher == nil || cfg.TreeLinks == nil || cfg.Client == nil {
 		return nil, errors.New("page: API, Seal, TreeLinks and Client are required")
 	}
 	languages, err := language.Load()
 	if err != nil {
 		return nil, err
 	}
-	parsed, err := template.New("").Funcs(template.FuncMap{"fill": language.Interpolate, "pair": func(v *view, f form.Field) pair { return pair{v, f} }}).ParseFS(files, "templates/*.html")
+	parsed, err := template.New("").Funcs(template.FuncMap{"fill": language.Interpolate, "pair": func(v *view, f form.Field) fieldTemplateData { return fieldTemplateData{v, f} }}).ParseFS(files, "templates/*.html")
 	if err != nil {
 		return nil, fmt.Errorf("page: %w", err)
 	}
-	p := &Pages{Config: c, languages: languages, template: parsed, assets: map[string]asset{}, foreign: http.NewCrossOriginProtection()}
-	if c.Site != "" {
-		if err := p.foreign.AddTrustedOrigin(c.Site); err != nil {
+	p := &Pages{Config: cfg, languages: languages, template: parsed, assets: map[string]asset{}, csrf: http.NewCrossOriginProtection()}
+	if cfg.Site != "" {
+		if err := p.csrf.AddTrustedOrigin(cfg.Site); err != nil {
 			return nil, fmt.Errorf("page: %w", err)
 		}
 	}
-	for name, kind := range map[string]string{"page.js": "text/javascript; charset=utf-8", "mark.svg": "image/svg+xml"} {
+	for name, contentType := range map[string]string{"page.js": "text/javascript; charset=utf-8", "mark.svg": "image/svg+xml"} {
 		body, err := files.ReadFile("assets/" + name)
 		if err != nil {
 			return nil, fmt.Errorf("page: %w", err)
 		}
-		p.assets[name] = asset{kind, body}
+		p.assets[name] = asset{contentType, body}
 	}
 	sum := fnv.New32a()
 	_, _ = sum.Write(p.assets["page.js"].body)
-	p.script = "page.js?" + strconv.FormatUint(uint64(sum.Sum32()), 36)
+	p.scriptName = "page.js?" + strconv.FormatUint(uint64(sum.Sum32()), 36)
 	style, err := files.ReadFile("assets/page.css")
 	if err != nil {
 		return nil, fmt.Errorf("page: %w", err)
 	}
-	p.looks.style = compact(string(style))
+	p.themes.baseCSS = minifyCSS(string(style))
 	return p, nil
 }
 
-// compact takes comments and the space at the beginnings of lines out of a stylesheet: it
-// is sent with every page.
-func compact(style string) string {
+// minifyCSS removes comment lines, indentation and line breaks from a stylesheet, because the
+// stylesheet is inlined in every page.
+func minifyCSS(style string) string {
 	var b strings.Builder
 	for line := range strings.Lines(style) {
 		line = strings.TrimSpace(line)
@@ -116,29 +117,30 @@ func compact(style string) string {
 	return b.String()
 }
 
-// Serve answers one request, with the reason when it names no realm that there is.
-func (p *Pages) Serve(r *api.Request, fault error) {
+// Serve handles a request for a page or a static file, and rejects cross-origin form submissions.
+// realmErr is non-nil if the request's realm could not be resolved.
+func (p *Pages) Serve(r *api.Request, realmErr error) {
 	path := strings.TrimPrefix(r.HTTP.URL.Path, r.Base)
 	if a, ok := p.assets[strings.TrimPrefix(path, "/XUI/")]; ok {
 		a.serve(r)
 		return
 	}
-	serve := p.at(path)
+	serve := p.handlerFor(path)
 	if serve == nil {
-		p.lost(r)
+		p.serveNotFound(r)
 		return
 	}
-	v := p.view(r)
-	if fault != nil {
-		p.outage(v, fault)
+	v := p.newView(r)
+	if realmErr != nil {
+		p.renderRequestError(v, realmErr)
 		return
 	}
 	switch r.HTTP.Method {
 	case http.MethodGet, http.MethodHead:
 	case http.MethodPost:
-		if path != ReturnPath && p.foreign.Check(r.HTTP) != nil {
-			p.tellForeign(r)
-			v.notice(http.StatusForbidden, bad(v.Say.Elsewhere), v.startAgain())
+		if path != ReturnPath && p.csrf.Check(r.HTTP) != nil {
+			p.reportCrossOriginForm(r)
+			v.renderNotice(http.StatusForbidden, errorAlert(v.Say.Elsewhere), v.restartAction())
 			return
 		}
 	default:
@@ -149,63 +151,68 @@ func (p *Pages) Serve(r *api.Request, fault error) {
 	serve(v)
 }
 
-// ReturnPath is where identity providers send people back to, below the context path.
+// ReturnPath is the path, relative to the context path, to which identity providers redirect users
+// after they sign in.
 const ReturnPath = "/XUI/return"
 
-// at is what is served at a path below the context path.
-func (p *Pages) at(path string) func(*view) {
+// handlerFor returns the handler for a path relative to the context path, or nil if there is no
+// such page.
+func (p *Pages) handlerFor(path string) func(*view) {
 	switch strings.TrimSuffix(path, "/") {
 	case "/XUI", "/XUI/index.html":
-		return p.login
+		return p.serveLogin
 	case "/XUI/logout":
-		return p.logout
+		return p.serveLogout
 	case "/XUI/sessions":
-		return p.sessions
+		return p.serveSessions
 	case accountPath:
-		return p.account
+		return p.serveAccount
 	case accountPath + "/profile":
-		return p.profile
+		return p.serveProfile
 	case accountPath + "/password":
-		return p.password
+		return p.serveChangePassword
 	case accountPath + "/device":
-		return p.device
+		return p.serveDevice
 	case accountPath + "/delete":
-		return p.removeAccount
+		return p.serveDeleteAccount
 	case ReturnPath:
-		return p.back
+		return p.serveReturn
 	case "/console":
-		return p.console
+		return p.serveLanding
 	case "", "/UI/Login":
-		return func(v *view) { p.old(v, "/XUI/") }
+		return func(v *view) { p.redirectLegacyURL(v, "/XUI/") }
 	case "/UI/Logout":
-		return func(v *view) { p.old(v, "/XUI/logout") }
+		return func(v *view) { p.redirectLegacyURL(v, "/XUI/logout") }
 	}
 	return nil
 }
 
-// old leads from an address of earlier releases of AM to today's, whose names for the
-// realm it knows.
-func (p *Pages) old(v *view, to string) {
+// redirectLegacyURL redirects a URL of older PingAM releases, such as /UI/Login, to target. It
+// converts the legacy parameters org and domain to realm.
+func (p *Pages) redirectLegacyURL(v *view, target string) {
 	query := v.r.HTTP.URL.Query()
 	for _, name := range [...]string{"org", "domain"} {
-		if in := query.Get(name); in != "" && !query.Has("realm") {
-			query.Set("realm", in)
+		if realmName := query.Get(name); realmName != "" && !query.Has("realm") {
+			query.Set("realm", realmName)
 		}
 		query.Del(name)
 	}
-	v.redirect(v.Base + to + question(query.Encode()))
+	v.redirect(v.Base + target + querySuffix(query.Encode()))
 }
 
-func question(query string) string {
+// querySuffix returns query with a leading "?", or "" if query is empty.
+func querySuffix(query string) string {
 	if query == "" {
 		return ""
 	}
 	return "?" + query
 }
 
+// serve writes the static file. A URL with a query string contains a content hash and is cached for
+// a year; other URLs are cached for an hour.
 func (a asset) serve(r *api.Request) {
 	h := r.Writer.Header()
-	h.Set("Content-Type", a.kind)
+	h.Set("Content-Type", a.contentType)
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Cross-Origin-Resource-Policy", "same-origin")
 	if r.HTTP.URL.RawQuery == "" {
@@ -219,12 +226,13 @@ func (a asset) serve(r *api.Request) {
 	}
 }
 
-// lost answers for what is not there: programs as the API does, people with a page.
-func (p *Pages) lost(r *api.Request) {
+// serveNotFound responds with 404: an HTML page if the client accepts HTML, and otherwise the API's
+// JSON error.
+func (p *Pages) serveNotFound(r *api.Request) {
 	if !strings.Contains(r.HTTP.Header.Get("Accept"), "text/html") {
 		r.WriteError(api.NotFound(r.HTTP.URL.Path))
 		return
 	}
-	v := p.view(r)
-	v.notice(http.StatusNotFound, bad(v.Say.NoPage), link(v.Say.PageLink, v.Base+"/XUI/"))
+	v := p.newView(r)
+	v.renderNotice(http.StatusNotFound, errorAlert(v.Say.NoPage), linkAction(v.Say.PageLink, v.Base+"/XUI/"))
 }

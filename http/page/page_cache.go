@@ -10,65 +10,67 @@ import (
 	"sojourn/internal/realm"
 )
 
-// copies are pages that begin a journey, as they were last sent. Two that ask the same
-// differ by their authId alone, and making one takes three times as long as beginning the
-// journey.
-type copies struct {
-	mu  sync.RWMutex
-	all map[original][2][]byte
+// pageCache caches the rendered first page of a login, split around its authId. Pages for identical
+// requests differ only in the authId, and rendering a page takes three times as long as starting
+// the login.
+type pageCache struct {
+	mu    sync.RWMutex
+	pages map[pageCacheKey][2][]byte
 }
 
-// original is all that such a page depends on.
-type original struct {
-	look                 *look
+// pageCacheKey holds everything that the first page of a login depends on, except for the authId.
+type pageCacheKey struct {
+	theme                *compiledTheme
 	links                *realm.TreeLinks
 	language, host, path string
 	query, step          string
-	foreign              bool
+	crossSite            bool
 }
 
-// maxCopies bounds them: a page has some 8 KiB, and its query 16 at most.
-const maxCopies = 64
+// maxCachedPages limits the size of the pageCache, which is cleared when full. A page takes about 8
+// KiB, and its query string at most 16 KiB.
+const maxCachedPages = 64
 
-// the beginning of a step, and what follows its authId.
+// These constants locate and validate the authId in the JSON of a step without parsing the JSON.
 const (
-	stepBegins  = `{"authId":"`
-	stepGoesOn  = `","callbacks":`
-	authIdChars = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_."
+	stepPrefix  = `{"authId":"`
+	afterAuthID = `","callbacks":`
+	authIDChars = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_."
 )
 
-// asks is what makes a copy of the page that shows a reply, with the authId that is
-// new in it. It is false for a reply that is no step.
-func (v *view) asks(out *api.InternalResponse) (o original, authID string, ok bool) {
-	text, ok := strings.CutPrefix(out.Body.String(), stepBegins)
-	if !ok || out.Status != http.StatusOK {
-		return o, "", false
+// firstStepCacheKey returns the cache key for the page that displays the API response resp, and the
+// authId in that response. ok is false if resp is not a login step.
+func (v *view) firstStepCacheKey(resp *api.InternalResponse) (key pageCacheKey, authID string, ok bool) {
+	body, ok := strings.CutPrefix(resp.Body.String(), stepPrefix)
+	if !ok || resp.Status != http.StatusOK {
+		return key, "", false
 	}
-	authID, step, ok := strings.Cut(text, stepGoesOn)
-	return original{v.look, v.links, v.Say.Tag, v.r.HTTP.Host, v.r.HTTP.URL.Path, v.r.HTTP.URL.RawQuery, step, v.Foreign()}, authID, ok && strings.Trim(authID, authIdChars) == ""
+	authID, step, ok := strings.Cut(body, afterAuthID)
+	return pageCacheKey{v.compiledTheme, v.links, v.Say.Tag, v.r.HTTP.Host, v.r.HTTP.URL.Path, v.r.HTTP.URL.RawQuery, step, v.Foreign()}, authID, ok && strings.Trim(authID, authIDChars) == ""
 }
 
-// again sends a copy, if there is one.
-func (c *copies) again(v *view, o original, authID string) bool {
+// serve writes the cached page for key with authID inserted. It returns false on a cache miss.
+func (c *pageCache) serve(v *view, key pageCacheKey, authID string) bool {
 	c.mu.RLock()
-	parts, ok := c.all[o]
+	parts, ok := c.pages[key]
 	c.mu.RUnlock()
 	if ok {
-		v.send(http.StatusOK, parts[0], []byte(authID), parts[1])
+		v.writeHTML(http.StatusOK, parts[0], []byte(authID), parts[1])
 	}
 	return ok
 }
 
-// keep remembers a page that has just been made.
-func (c *copies) keep(o original, authID string, page []byte) {
-	before, after, once := bytes.Cut(page, []byte(authID))
-	if !once || bytes.Contains(after, []byte(authID)) {
+// store caches a rendered page under key, with authID cut out. It skips a page that does not
+// contain authID exactly once.
+func (c *pageCache) store(key pageCacheKey, authID string, page []byte) {
+	before, after, found := bytes.Cut(page, []byte(authID))
+	if !found || bytes.Contains(after, []byte(authID)) {
 		return
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.all == nil || len(c.all) >= maxCopies {
-		c.all = map[original][2][]byte{}
+	if c.pages == nil || len(c.pages) >= maxCachedPages {
+		c.pages = map[pageCacheKey][2][]byte{}
 	}
-	c.all[o] = [2][]byte{bytes.Clone(before), bytes.Clone(after)}
+	c.pages[key] = [2][]byte{bytes.Clone(before), bytes.Clone(after)}
 }

@@ -12,50 +12,51 @@ import (
 	"sojourn/http/wire"
 )
 
-// owner is what the API tells people of themselves.
-type owner struct {
+// userProfile is the signed-in user's own profile, as the API returns it.
+type userProfile struct {
 	attributes map[string][]string
 	noPassword bool
 }
 
-// UnmarshalJSON leaves out attributes that are no lists of texts.
-func (o *owner) UnmarshalJSON(raw []byte) error {
+// UnmarshalJSON decodes a user from the API and skips all values that are not lists of strings.
+func (u *userProfile) UnmarshalJSON(raw []byte) error {
 	var all map[string]json.RawMessage
 	if err := json.Unmarshal(raw, &all); err != nil {
 		return err
 	}
-	*o = owner{attributes: map[string][]string{}, noPassword: all["_noPassword"] != nil}
+	*u = userProfile{attributes: map[string][]string{}, noPassword: all["_noPassword"] != nil}
 	for name, value := range all {
-		var texts []string
-		if json.Unmarshal(value, &texts) == nil {
-			o.attributes[name] = texts
+		var values []string
+		if json.Unmarshal(value, &values) == nil {
+			u.attributes[name] = values
 		}
 	}
 	return nil
 }
 
-func (o *owner) text(name string) string { return strings.Join(o.attributes[name], ", ") }
+func (u *userProfile) attribute(name string) string { return strings.Join(u.attributes[name], ", ") }
 
-// fullName is what somebody is called.
-func (o *owner) fullName() string {
-	if name := strings.TrimSpace(o.text("givenName") + " " + o.text("sn")); name != "" {
+// fullName returns the user's given name and surname, or the cn attribute if both are empty.
+func (u *userProfile) fullName() string {
+	if name := strings.TrimSpace(u.attribute("givenName") + " " + u.attribute("sn")); name != "" {
 		return name
 	}
-	return o.text("cn")
+	return u.attribute("cn")
 }
 
-// about is the profile of who is signed in: none for somebody who has none.
-func (p *Pages) about(v *view, who wire.SessionInfo) (all owner, ok bool) {
-	ok = p.known(v, who, "", nil, &all)
-	return all, ok
+// fetchProfile fetches the signed-in user's profile, which is empty if the user has none. If ok is
+// false, an error page or a redirect has already been written.
+func (p *Pages) fetchProfile(v *view, user wire.SessionInfo) (profile userProfile, ok bool) {
+	ok = p.getUserResource(v, user, "", nil, &profile)
+	return profile, ok
 }
 
-// entry is an attribute of a profile as people see it.
-type entry struct{ name, prompt, complete string }
+// profileField describes the form field for one profile attribute.
+type profileField struct{ name, prompt, autocomplete string }
 
-// profileEntries are those that pages know how to ask for, in order. A realm says which of them their
-// owners may change.
-var profileEntries = []entry{ //nolint:gochecknoglobals // a list
+// profileFields lists the attributes that the profile page can edit, in display order. The realm's
+// settings determine which of them users may change.
+var profileFields = []profileField{ //nolint:gochecknoglobals // a constant list
 	{"givenName", "First Name", "given-name"},
 	{"sn", "Last Name", "family-name"},
 	{"mail", "Email Address", "email"},
@@ -66,118 +67,121 @@ var profileEntries = []entry{ //nolint:gochecknoglobals // a list
 	{"country", "Country", "country-name"},
 }
 
-// profile changes what is known of the visitor.
-func (p *Pages) profile(v *view) {
-	who, fields, ok := p.visit(v)
+// serveProfile serves the form in which users edit their own profile attributes, and saves the
+// changes on POST.
+func (p *Pages) serveProfile(v *view) {
+	user, fields, ok := p.requireSessionAndForm(v)
 	if !ok {
 		return
 	}
-	about, ok := p.about(v, who)
+	profile, ok := p.fetchProfile(v, user)
 	if !ok {
 		return
 	}
-	var a *alert
+	var msg *alert
 	if fields != nil {
 		changes := map[string][]string{}
-		for _, e := range profileEntries {
-			if text := fields.Get(e.name); fields.Has(e.name) && text != about.text(e.name) {
-				changes[e.name] = slices.DeleteFunc([]string{text}, func(text string) bool { return text == "" })
+		for _, field := range profileFields {
+			if value := fields.Get(field.name); fields.Has(field.name) && value != profile.attribute(field.name) {
+				changes[field.name] = slices.DeleteFunc([]string{value}, func(value string) bool { return value == "" })
 			}
 		}
-		out := p.own(v, who, http.MethodPut, "", nil, changes)
-		if out == nil {
+		resp := p.callUserAPI(v, user, http.MethodPut, "", nil, changes)
+		if resp == nil {
 			return
 		}
-		if out.Status == http.StatusOK {
-			v.changed()
+		if resp.Status == http.StatusOK {
+			v.redirectSaved()
 			return
 		}
-		a = bad(v.Say.NotSaved)
+		msg = errorAlert(v.Say.NotSaved)
 	}
-	var shown []form.Field
-	for _, e := range profileEntries {
-		if !v.r.Settings.Account.AllowsEdit(e.name) {
+	var formFields []form.Field
+	for _, field := range profileFields {
+		if !v.r.Settings.Account.AllowsEdit(field.name) {
 			continue
 		}
-		value := about.text(e.name)
-		if fields.Has(e.name) {
-			value = fields.Get(e.name)
+		value := profile.attribute(field.name)
+		if fields.Has(field.name) {
+			value = fields.Get(field.name)
 		}
-		shown = append(shown, form.Field{As: "text", ID: e.name, Name: e.name, Label: v.Say.TranslatePrompt(e.prompt), Complete: e.complete, Value: value})
+		formFields = append(formFields, form.Field{As: "text", ID: field.name, Name: field.name, Label: v.Say.TranslatePrompt(field.prompt), Complete: field.autocomplete, Value: value})
 	}
-	v.entries(who, v.Say.FullName, v.Say.Save, a, shown...)
+	v.renderAccountForm(user, v.Say.FullName, v.Say.Save, msg, formFields...)
 }
 
-// password gives who knows the old one another.
-func (p *Pages) password(v *view) {
-	who, fields, ok := p.visit(v)
+// serveChangePassword serves the form in which users change their password. It requires the current
+// password.
+func (p *Pages) serveChangePassword(v *view) {
+	user, fields, ok := p.requireSessionAndForm(v)
 	if !ok {
 		return
 	}
-	var a *alert
+	var msg *alert
 	switch {
 	case fields == nil:
 	case fields.Get("repeat") != fields.Get("new"):
-		a = bad(v.Say.NotSaved)
+		msg = errorAlert(v.Say.NotSaved)
 	default:
-		out := p.own(v, who, http.MethodPost, "", url.Values{"_action": {"changePassword"}}, map[string]string{
+		resp := p.callUserAPI(v, user, http.MethodPost, "", url.Values{"_action": {"changePassword"}}, map[string]string{
 			"currentpassword": fields.Get("old"), "userpassword": fields.Get("new"),
 		})
 		switch {
-		case out == nil:
+		case resp == nil:
 			return
-		case out.Status == http.StatusOK:
-			v.changed()
+		case resp.Status == http.StatusOK:
+			v.redirectSaved()
 			return
-		case out.Header().Get(wire.ReasonHeader) == string(node.AccountLocked):
-			a = bad(v.locked())
-		case out.Status == http.StatusForbidden:
-			a = bad(v.Say.WrongPassword)
+		case resp.Header().Get(wire.ReasonHeader) == string(node.AccountLocked):
+			msg = errorAlert(v.lockoutNotice())
+		case resp.Status == http.StatusForbidden:
+			msg = errorAlert(v.Say.WrongPassword)
 		default:
-			a = bad(v.Say.UnfitPassword)
+			msg = errorAlert(v.Say.UnfitPassword)
 		}
 	}
 	rules := v.r.Settings.Passwords
-	chosen := form.Field{As: "secret", ID: "new", Name: "new", Label: v.Say.TranslatePrompt("New Password"), Complete: "new-password", Required: true, Min: rules.MinLength}
+	newPassword := form.Field{As: "secret", ID: "new", Name: "new", Label: v.Say.TranslatePrompt("New Password"), Complete: "new-password", Required: true, Min: rules.MinLength}
 	if rules.MinLength > 0 {
-		chosen.Rules = append(chosen.Rules, v.Say.DescribeRule("MIN_LENGTH", map[string]any{"minLength": float64(rules.MinLength)}))
+		newPassword.Rules = append(newPassword.Rules, v.Say.DescribeRule("MIN_LENGTH", map[string]any{"minLength": float64(rules.MinLength)}))
 	}
 	if rules.RejectCommon {
-		chosen.Rules = append(chosen.Rules, v.Say.DescribeRule("COMMON_PASSWORD", nil))
+		newPassword.Rules = append(newPassword.Rules, v.Say.DescribeRule("COMMON_PASSWORD", nil))
 	}
-	v.entries(who, v.Say.TranslatePrompt("Password"), v.Say.Save, a,
+	v.renderAccountForm(user, v.Say.TranslatePrompt("Password"), v.Say.Save, msg,
 		form.Field{As: "secret", ID: "old", Name: "old", Label: v.Say.TranslatePrompt("Old Password"), Complete: "current-password", Required: true, Focus: true},
-		chosen,
+		newPassword,
 		form.Field{As: "secret", ID: "repeat", Name: "repeat", Label: v.Say.Repeat, Complete: "new-password", Required: true, Repeats: "new"},
 	)
 }
 
-// removeAccount deletes the account of who is signed in, who types the own name to say so.
-func (p *Pages) removeAccount(v *view) {
-	who, fields, ok := p.visit(v)
-	if !ok || fields == nil && v.askAgain(who) {
+// serveDeleteAccount serves the page on which users delete their own account. They confirm by
+// typing their username.
+func (p *Pages) serveDeleteAccount(v *view) {
+	user, fields, ok := p.requireSessionAndForm(v)
+	if !ok || fields == nil && v.redirectIfLoginStale(user) {
 		return
 	}
-	var a *alert
+	var msg *alert
 	switch {
 	case fields == nil:
-	case fields.Get("name") != who.Username:
-		a = bad(v.Say.WrongEntry)
+	case fields.Get("name") != user.Username:
+		msg = errorAlert(v.Say.WrongEntry)
 	default:
-		out := p.own(v, who, http.MethodDelete, "", nil, nil)
+		resp := p.callUserAPI(v, user, http.MethodDelete, "", nil, nil)
 		switch {
-		case out == nil:
+		case resp == nil:
 			return
-		case out.Status == http.StatusOK:
-			p.endSession(v)
+		case resp.Status == http.StatusOK:
+			p.endCurrentSession(v)
 			v.Title = v.Say.DeleteAccount
-			v.notice(http.StatusOK, good(v.Say.Deleted))
+			v.renderNotice(http.StatusOK, infoAlert(v.Say.Deleted))
 			return
 		}
-		a = bad(v.Say.NotSaved)
+		msg = errorAlert(v.Say.NotSaved)
 	}
 	v.Sub = v.Say.DeleteAbout
-	v.entries(who, v.Say.DeleteAccount, v.Say.DeleteAccount, a, form.Field{
+	v.renderAccountForm(user, v.Say.DeleteAccount, v.Say.DeleteAccount, msg, form.Field{
 		As: "text", ID: "name", Name: "name", Label: v.Say.TranslatePrompt("User Name"), Complete: "off", Exact: true, Required: true,
 	})
 }

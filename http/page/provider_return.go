@@ -13,99 +13,103 @@ import (
 	"sojourn/http/wire"
 )
 
-// Some journeys send their visitor to an identity provider, who sends them back to the
-// login page. The page has to know the authId then: a cookie keeps it, one for each
-// journey, so that two tabs do not meet.
+// Some journeys redirect the user to an identity provider, which redirects back to the login page.
+// A cookie stores the authId in the meantime. Each login has its own cookie, so that logins in
+// different tabs do not interfere.
 
-// maxReturn bounds such a cookie, in bytes: browsers drop larger ones. Only journeys that
-// their clients carry come near.
-const maxReturn = 3800
+// maxReturnCookieBytes limits the value of a return cookie, because browsers drop larger cookies.
+// Only logins whose state is stored on the client come close.
+const maxReturnCookieBytes = 3800
 
-// returnTime is for how long somebody may be away, in seconds.
-const returnTime = 10 * 60
+// returnCookieMaxAge is how long the user may stay at the identity provider, in seconds.
+const returnCookieMaxAge = 10 * 60
 
-// returnsTo names the cookie of a journey by what its provider sends back unchanged.
-func returnsTo(query url.Values) string {
+// returnCookieName derives the name of a login's return cookie from the state or RelayState
+// parameter, which the identity provider sends back unchanged.
+func returnCookieName(query url.Values) string {
 	state := query.Get("state") + query.Get("RelayState")
 	sum := sha256.Sum256([]byte(state))
 	return wire.ReturnCookiePrefix + base64.RawURLEncoding.EncodeToString(sum[:9])
 }
 
-// remember keeps the authId of a journey whose visitor goes elsewhere, and its address.
-func (v *view) remember(s *wire.Step, to *form.Redirect) {
-	u, err := url.Parse(to.URL)
-	kept := string(s.AuthID) + "~" + base64.RawURLEncoding.EncodeToString([]byte(v.query()))
-	if err != nil || len(kept) > maxReturn {
-		v.r.Logger().Warn("cannot store the login's state before an external redirect", "bytes", len(kept), "err", err)
+// setReturnCookie stores the login's authId and the page's query in a cookie before a redirect to
+// an identity provider, so that the login can be resumed afterwards.
+func (v *view) setReturnCookie(step *wire.Step, redirect *form.Redirect) {
+	u, err := url.Parse(redirect.URL)
+	value := string(step.AuthID) + "~" + base64.RawURLEncoding.EncodeToString([]byte(v.apiQuery()))
+	if err != nil || len(value) > maxReturnCookieBytes {
+		v.r.Logger().Warn("cannot store the login's state before an external redirect", "bytes", len(value), "err", err)
 		return
 	}
 	query := u.Query()
-	for _, field := range to.Data {
+	for _, field := range redirect.Data {
 		query.Set(field.Label, field.Value)
 	}
-	c := http.Cookie{Name: returnsTo(query), Value: kept, Path: v.Base + "/XUI", MaxAge: returnTime, HttpOnly: true, SameSite: http.SameSiteLaxMode} //nolint:gosec // Secure follows, where the realm is
-	if v.r.Settings.Deployment.Cookies.Secure {                                                                                                      // some come back by a form of the provider's
+	c := http.Cookie{Name: returnCookieName(query), Value: value, Path: v.Base + "/XUI", MaxAge: returnCookieMaxAge, HttpOnly: true, SameSite: http.SameSiteLaxMode} //nolint:gosec // Secure is set below if the realm uses secure cookies
+	if v.r.Settings.Deployment.Cookies.Secure {                                                                                                                      // some providers return with a cross-site POST, which needs SameSite=None
 		c.Secure, c.SameSite = true, http.SameSiteNoneMode
 	}
 	v.cookies = append(v.cookies, c.String())
 }
 
-// comesBack goes on with the journey of somebody who was elsewhere, as the page that they have left: in its realm and
-// language, and with links that have nothing of what the provider has sent. It is false for everybody else.
-func (p *Pages) comesBack(v *view, sent url.Values) bool {
-	name := returnsTo(sent)
-	kept, err := v.r.HTTP.Cookie(name)
-	if err != nil || !sent.Has("state") && !sent.Has("RelayState") && !sent.Has("code") && !sent.Has("error") {
+// resumeAfterRedirect continues a login when the user returns from an identity provider with
+// params. It restores the original page's query from the return cookie, so the realm and language
+// are preserved and the page's links contain none of the provider's parameters. It returns false,
+// without writing a response, if the request is not such a return.
+func (p *Pages) resumeAfterRedirect(v *view, params url.Values) bool {
+	name := returnCookieName(params)
+	cookie, err := v.r.HTTP.Cookie(name)
+	if err != nil || !params.Has("state") && !params.Has("RelayState") && !params.Has("code") && !params.Has("error") {
 		return false
 	}
-	authID, was, _ := strings.Cut(kept.Value, "~")
-	raw, err := base64.RawURLEncoding.DecodeString(was)
+	authID, encodedQuery, _ := strings.Cut(cookie.Value, "~")
+	raw, err := base64.RawURLEncoding.DecodeString(encodedQuery)
 	query, queryErr := url.ParseQuery(string(raw))
 	if err != nil || queryErr != nil {
 		return false
 	}
-	v.sent = []byte(sent.Encode())
+	v.rawForm = []byte(params.Encode())
 	if err := v.r.ReplaceQuery(query.Encode()); err != nil {
-		p.outage(v, err)
+		p.renderRequestError(v, err)
 		return true
 	}
-	*v = *p.view(v.r)
-	v.back, v.Action = true, v.address()
-	for _, name := range [...]string{"realm", "authIndexType", "authIndexValue"} { // which no provider chooses
-		sent.Del(name)
+	*v = *p.newView(v.r)
+	v.fromProvider, v.Action = true, v.loginURLWithout()
+	for _, name := range [...]string{"realm", "authIndexType", "authIndexValue"} { // the identity provider must not override the realm or the journey
+		params.Del(name)
 	}
-	maps.Copy(query, sent)
-	out := p.post(v, "authenticate", query.Encode(), version, append(wire.AppendString([]byte(`{"authId":`), authID), '}'))
-	answer := read(out)
-	if out.Status == http.StatusServiceUnavailable {
-		fields := map[string]string{fieldAgain: p.sealed([]byte(sent.Encode()), v.r.Now)}
-		v.later(out.Header().Get("Retry-After"), step{Text: v.Say.TryAgain, URL: v.Base + ReturnPath, Post: true, Fields: fields})
+	maps.Copy(query, params)
+	resp := p.postAPI(v, "authenticate", query.Encode(), apiVersion, append(wire.AppendString([]byte(`{"authId":`), authID), '}'))
+	reply := decodeAuthReply(resp)
+	if resp.Status == http.StatusServiceUnavailable {
+		fields := map[string]string{fieldResubmit: p.sealFormData([]byte(params.Encode()), v.r.Now)}
+		v.renderRetry(resp.Header().Get("Retry-After"), action{Text: v.Say.TryAgain, URL: v.Base + ReturnPath, Post: true, Fields: fields})
 		return true
 	}
 	v.Address = v.Action
-	v.cookies = append(v.cookies, (&http.Cookie{Name: name, Path: v.Base + "/XUI", MaxAge: -1}).String()) //nolint:gosec // it takes the cookie away
-	if answer.Failure != nil && expired(answer.Failure) {
-		p.begin(v, bad(v.Say.TooLong), form.Answers{})
+	v.cookies = append(v.cookies, (&http.Cookie{Name: name, Path: v.Base + "/XUI", MaxAge: -1}).String()) //nolint:gosec // this only deletes the cookie
+	if reply.Failure != nil && isStepExpired(reply.Failure) {
+		p.startLogin(v, errorAlert(v.Say.TooLong), form.Answers{})
 		return true
 	}
-	p.show(v, answer, out, nil, form.Answers{})
+	p.renderReply(v, reply, resp, nil, form.Answers{})
 	return true
 }
 
-// back is where identity providers send people to: the one page that takes posts of other sites, and only from
-// browsers that it has sent there.
-func (p *Pages) back(v *view) {
-	sent := v.r.HTTP.URL.Query()
+// serveReturn handles the redirect back from an identity provider. It is the only page that accepts
+// cross-site POST requests, and only from browsers that have a matching return cookie.
+func (p *Pages) serveReturn(v *view) {
+	params := v.r.HTTP.URL.Query()
 	if v.r.HTTP.Method == http.MethodPost {
-		sent, _ = p.fields(v) // what cannot be read names no journey
+		params, _ = p.readForm(v) // an unreadable form yields no parameters and so matches no login
 	}
-	if p.comesBack(v, sent) {
+	if p.resumeAfterRedirect(v, params) {
 		return
 	}
 	if host, port, err := net.SplitHostPort(v.r.HTTP.Host); err == nil && host == "localhost" && p.Site == "" && v.r.HTTP.Method == http.MethodGet {
-		v.redirect("//127.0.0.1:" + port + v.r.HTTP.URL.RequestURI()) // who tries a server out may have left from its other name
+		v.redirect("//127.0.0.1:" + port + v.r.HTTP.URL.RequestURI()) // in local testing, the login may have started at 127.0.0.1, which then has the cookie
 		return
 	}
 	v.Address = v.Base + "/XUI/"
-	v.notice(http.StatusForbidden, bad(v.Say.Elsewhere), link(v.Say.StartAgain, v.Address))
+	v.renderNotice(http.StatusForbidden, errorAlert(v.Say.Elsewhere), linkAction(v.Say.StartAgain, v.Address))
 }

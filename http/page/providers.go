@@ -8,23 +8,25 @@ import (
 	"sojourn/internal/realm"
 )
 
-// paramProvider names an identity provider: to a journey that a link leads to, and in the form that removes it from an
-// account.
+// paramProvider is the parameter that names an identity provider, both in links to a journey and in
+// the form that unlinks the provider from an account.
 const paramProvider = "provider"
 
-// providers are the identity providers that an account is linked to, and the others.
-func (p *Pages) providers(v *view, who wire.SessionInfo) (linked []row, others realm.IdentityProviders, ok bool) {
-	others = slices.Clone(v.r.Settings.IdentityProviders)
-	if len(others) == 0 {
+// linkedProviderRows returns the account page's rows for the user's linked identity providers, and
+// the realm's providers that are not linked. If ok is false, an error page or a redirect has
+// already been written.
+func (p *Pages) linkedProviderRows(v *view, user wire.SessionInfo) (linked []row, unlinked realm.IdentityProviders, ok bool) {
+	unlinked = slices.Clone(v.r.Settings.IdentityProviders)
+	if len(unlinked) == 0 {
 		return nil, nil, true
 	}
 	var page struct {
 		Result []wire.LinkedProvider `json:"result"`
 	}
-	ok = p.known(v, who, "/providers", url.Values{"_queryFilter": {"true"}}, &page)
-	for _, one := range page.Result {
-		linked = append(linked, row{What: one.Name, Do: step{Text: v.Say.Remove, Post: true, Fields: map[string]string{paramProvider: one.ID}}})
-		others = slices.DeleteFunc(others, func(p *realm.IdentityProvider) bool { return p.Name == one.ID })
+	ok = p.getUserResource(v, user, "/providers", url.Values{"_queryFilter": {"true"}}, &page)
+	for _, provider := range page.Result {
+		linked = append(linked, row{What: provider.Name, Do: action{Text: v.Say.Remove, Post: true, Fields: map[string]string{paramProvider: provider.ID}}})
+		unlinked = slices.DeleteFunc(unlinked, func(p *realm.IdentityProvider) bool { return p.Name == provider.ID })
 	}
-	return linked, others, ok
+	return linked, unlinked, ok
 }

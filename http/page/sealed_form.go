@@ -10,26 +10,28 @@ import (
 	"time"
 )
 
-// fieldAgain has the answers that are sent again. There may be a password among them, so
-// they are sealed: whoever reads the page later finds none.
-const fieldAgain = "again"
+// fieldResubmit is the hidden field that holds form data to resubmit after an outage. The data is
+// encrypted, because it may contain a password that must not be readable in the page.
+const fieldResubmit = "again"
 
-// fieldStep has the step of a form that the server may have to show again by itself.
+// fieldStep is the hidden field that holds the encrypted login step, so that the server can show
+// the form again without calling the journey.
 const fieldStep = "step"
 
-// sealTime is how long sealed answers are good: as long as most journeys wait for them.
-const sealTime = 5 * time.Minute
+// sealedFormTTL is how long encrypted form data stays valid. It matches the timeout of most logins.
+const sealedFormTTL = 5 * time.Minute
 
-// maxForm bounds a form's body, in bytes. A journey that its client carries is a part of
-// it.
-const maxForm = 256 << 10
+// maxFormBytes limits the body of a form submission, which may include the state of a login that is
+// stored on the client.
+const maxFormBytes = 256 << 10
 
-var errSealed = errors.New("the encrypted form data is invalid or has expired")
+var errInvalidSealedForm = errors.New("the encrypted form data is invalid or has expired")
 
-// fields reads a form. Those that were sealed are taken in its place.
-func (p *Pages) fields(v *view) (url.Values, error) {
-	in := v.r.HTTP
-	raw, err := io.ReadAll(http.MaxBytesReader(v.r.Writer, in.Body, maxForm))
+// readForm parses the submitted form. If the form carries the encrypted data of an earlier
+// submission, it returns the fields of that submission instead.
+func (p *Pages) readForm(v *view) (url.Values, error) {
+	req := v.r.HTTP
+	raw, err := io.ReadAll(http.MaxBytesReader(v.r.Writer, req.Body, maxFormBytes))
 	if err != nil {
 		return nil, err
 	}
@@ -37,31 +39,35 @@ func (p *Pages) fields(v *view) (url.Values, error) {
 	if err != nil {
 		return nil, err
 	}
-	if again := fields.Get(fieldAgain); again != "" {
-		if raw, err = p.opened(again, v.r.Now); err != nil {
+	if sealed := fields.Get(fieldResubmit); sealed != "" {
+		if raw, err = p.openFormData(sealed, v.r.Now); err != nil {
 			return nil, err
 		}
 		if fields, err = url.ParseQuery(string(raw)); err != nil {
 			return nil, err
 		}
 	}
-	v.sent = raw
+	v.rawForm = raw
 	return fields, nil
 }
 
-func (p *Pages) sealed(form []byte, now time.Time) string {
-	plain := binary.BigEndian.AppendUint64(nil, uint64(now.Add(sealTime).Unix()))                   //nolint:gosec // read back the same way
-	return base64.RawURLEncoding.EncodeToString(p.Seal.Seal(nil, nil, append(plain, form...), nil)) //nolint:gosec // it draws its nonce itself
+// sealFormData encrypts data together with an expiry time, and returns it in base64url for use in a
+// hidden field.
+func (p *Pages) sealFormData(data []byte, now time.Time) string {
+	plaintext := binary.BigEndian.AppendUint64(nil, uint64(now.Add(sealedFormTTL).Unix()))                    //nolint:gosec // openFormData reverses the conversion
+	return base64.RawURLEncoding.EncodeToString(p.FormCipher.Seal(nil, nil, append(plaintext, data...), nil)) //nolint:gosec // the cipher generates its own random nonce
 }
 
-func (p *Pages) opened(text string, now time.Time) ([]byte, error) {
-	raw, err := base64.RawURLEncoding.DecodeString(text)
+// openFormData decrypts the output of sealFormData. It returns errInvalidSealedForm if the value is
+// invalid or has expired.
+func (p *Pages) openFormData(sealed string, now time.Time) ([]byte, error) {
+	raw, err := base64.RawURLEncoding.DecodeString(sealed)
 	if err != nil {
-		return nil, errSealed
+		return nil, errInvalidSealedForm
 	}
-	plain, err := p.Seal.Open(nil, nil, raw, nil)
-	if err != nil || len(plain) < 8 || now.Unix() > int64(binary.BigEndian.Uint64(plain)) { //nolint:gosec // as above
-		return nil, errSealed
+	plaintext, err := p.FormCipher.Open(nil, nil, raw, nil)
+	if err != nil || len(plaintext) < 8 || now.Unix() > int64(binary.BigEndian.Uint64(plaintext)) { //nolint:gosec // reverses the conversion in sealFormData
+		return nil, errInvalidSealedForm
 	}
-	return plain[8:], nil
+	return plaintext[8:], nil
 }

@@ -23,8 +23,8 @@ func (v *view) refusePostToSelf(target string) bool {
 	address, _, _ := strings.Cut(target, "?")
 	v.r.Logger().LogAttrs(v.r.Context(), v.r.WarnLevel(), "refused a POST redirect to this server, because it would act with the visitor's session: "+
 		"use GET, or the absolute URL of another application", slog.String("realm", string(v.r.Realm)), slog.String("url", address))
-	v.original = nil
-	v.notice(http.StatusBadRequest, bad(v.Say.NoPage), link(v.Say.PageLink, v.Base+"/XUI/"))
+	v.cacheKey = nil
+	v.renderNotice(http.StatusBadRequest, errorAlert(v.Say.NoPage), linkAction(v.Say.PageLink, v.Base+"/XUI/"))
 	return true
 }
 
@@ -42,7 +42,7 @@ func postsToSelf(target, base string, ownHosts ...string) bool {
 		return true
 	}
 	if u.Host == "" && (u.Scheme != "" || !strings.HasPrefix(target, "/") || strings.HasPrefix(target, "//")) {
-		return true // relative to the page, or a form such as "https:host"
+		return true // the URL is relative to the page, or is malformed like "https:host"
 	}
 	if u.Host != "" && isOtherHost(u, ownHosts) {
 		return false
@@ -51,7 +51,7 @@ func postsToSelf(target, base string, ownHosts ...string) bool {
 	if strings.Contains(u.Path, "..") {
 		return true
 	}
-	if u.Path == base+ReturnPath { // accepts forms from any site
+	if u.Path == base+ReturnPath { // the return page accepts forms from any site anyway
 		return false
 	}
 	rest, ok := strings.CutPrefix(path.Clean("/"+u.Path)+"/", base+"/")

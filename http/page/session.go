@@ -8,106 +8,114 @@ import (
 	"sojourn/http/wire"
 )
 
-// paramSignedIn marks the address after a login: a visitor without a session there has a browser
-// that keeps no cookie of ours.
+// paramSignedIn is the query parameter that marks the redirect after a successful login. If that
+// request has no session, the browser did not store the session cookie.
 const paramSignedIn = "signed-in"
 
-// Versions of the sessions endpoint: the older shows the session's handle, the newer its
-// properties.
+// API versions of the sessions endpoint. The older version returns the session's handle, and the
+// newer one its properties.
 const (
-	withHandle     = "protocol=1.0,resource=3.1"
-	withProperties = "protocol=1.0,resource=4.0"
+	sessionsVersionWithHandle     = "protocol=1.0,resource=3.1"
+	sessionsVersionWithProperties = "protocol=1.0,resource=4.0"
 )
 
-// who is the session that the visitor has; without a name there is none.
-func (p *Pages) who(v *view) wire.SessionInfo {
-	info, _ := p.session(v)
+// currentSession returns the browser's session. Its Username is empty if there is no session or the
+// lookup failed.
+func (p *Pages) currentSession(v *view) wire.SessionInfo {
+	info, _ := p.fetchSession(v)
 	return info
 }
 
-func (p *Pages) session(v *view) (wire.SessionInfo, int) {
+// fetchSession looks up the session in the browser's cookie through the API, and returns it with
+// the HTTP status of the lookup.
+func (p *Pages) fetchSession(v *view) (wire.SessionInfo, int) {
 	var info wire.SessionInfo
 	if len(v.r.CookieTokens()) == 0 {
 		return info, http.StatusUnauthorized
 	}
-	out := p.post(v, "sessions", "_action=getSessionInfo", withHandle, nil)
-	if out.Status == http.StatusOK && json.Unmarshal(out.Body.Bytes(), &info) != nil {
+	resp := p.postAPI(v, "sessions", "_action=getSessionInfo", sessionsVersionWithHandle, nil)
+	if resp.Status == http.StatusOK && json.Unmarshal(resp.Body.Bytes(), &info) != nil {
 		return info, http.StatusInternalServerError
 	}
-	return info, out.Status
+	return info, resp.Status
 }
 
-// console says that somebody is signed in: where a login leads when nobody has said where.
-func (p *Pages) console(v *view) {
-	info, status := p.session(v)
+// serveLanding serves the "you are signed in" page at /console, which is the default destination
+// after a login.
+func (p *Pages) serveLanding(v *view) {
+	info, status := p.fetchSession(v)
 	switch {
 	case status == http.StatusServiceUnavailable:
-		p.busy(v, "")
+		p.renderUnavailable(v, "")
 	case info.Username != "":
 		v.Title, v.Who = v.Say.SignedInAs, info.Username
-		v.Next = []step{
-			link(v.Say.Account, v.Base+accountPath),
+		v.Next = []action{
+			linkAction(v.Say.Account, v.Base+accountPath),
 			{Text: v.Say.SignOut, URL: v.Base + "/XUI/logout", Post: true},
 		}
-		v.write(http.StatusOK, "notice")
+		v.render(http.StatusOK, "notice")
 	case v.r.Query.Get(paramSignedIn) != "":
-		v.notice(http.StatusOK, bad(v.Say.NotKept), v.startAgain())
+		v.renderNotice(http.StatusOK, errorAlert(v.Say.NotKept), v.restartAction())
 	default:
 		v.redirect(v.Base + "/XUI/")
 	}
 }
 
-// logout asks first, since any picture in a page could name its address; a form logs out.
-func (p *Pages) logout(v *view) {
-	to := v.r.Query.Get("goto")
+// serveLogout serves the logout page. A GET only shows a confirmation form, because any site could
+// trigger a GET with an image tag. A POST ends the session.
+func (p *Pages) serveLogout(v *view) {
+	gotoURL := v.r.Query.Get("goto")
 	if v.r.HTTP.Method != http.MethodPost {
-		info, status := p.session(v)
+		info, status := p.fetchSession(v)
 		if info.Username != "" || status == http.StatusServiceUnavailable || v.r.HasPersistentCookie() {
 			v.Title, v.Who = v.Say.SignOutAsk, info.Username
-			v.Next = []step{{Text: v.Say.SignOut, Post: true}}
-			if v.r.Query.Get(paramAsk) != "" || p.foreignLink(v.r) {
-				v.write(http.StatusOK, "notice")
+			v.Next = []action{{Text: v.Say.SignOut, Post: true}}
+			if v.r.Query.Get(paramConfirmLogout) != "" || p.isCrossSiteNavigation(v.r) {
+				v.render(http.StatusOK, "notice")
 				return
 			}
-			v.write(http.StatusOK, "press") // by itself, where there is script
+			v.render(http.StatusOK, "press") // this template submits its form automatically if JavaScript is enabled
 			return
 		}
-		p.loggedOut(v, to)
+		p.renderLoggedOut(v, gotoURL)
 		return
 	}
-	fields, err := p.fields(v)
+	fields, err := p.readForm(v)
 	if err != nil {
-		v.notice(http.StatusBadRequest, bad(v.Say.NoPage), v.startAgain())
+		v.renderNotice(http.StatusBadRequest, errorAlert(v.Say.NoPage), v.restartAction())
 		return
 	}
-	if named := fields.Get("goto"); named != "" {
-		to = named
+	if formGoto := fields.Get("goto"); formGoto != "" {
+		gotoURL = formGoto
 	}
-	if out := p.endSession(v); out.Status >= http.StatusInternalServerError {
-		p.busy(v, out.Header().Get("Retry-After"))
+	if resp := p.endCurrentSession(v); resp.Status >= http.StatusInternalServerError {
+		p.renderUnavailable(v, resp.Header().Get("Retry-After"))
 		return
 	}
-	p.loggedOut(v, to)
+	p.renderLoggedOut(v, gotoURL)
 }
 
-func (p *Pages) loggedOut(v *view, to string) {
+// renderLoggedOut sends the browser to gotoURL after a logout if the realm allows that URL, and
+// otherwise shows a confirmation page.
+func (p *Pages) renderLoggedOut(v *view, gotoURL string) {
 	v.Title = v.Say.SignOut
-	if to != "" && v.r.AllowsRedirect(to) {
+	if gotoURL != "" && v.r.AllowsRedirect(gotoURL) {
 		v.Sub = v.Say.SignedOut.What
-		v.leave(to)
+		v.navigateTo(gotoURL)
 		return
 	}
-	v.notice(http.StatusOK, good(v.Say.SignedOut), link(v.Say.SignInAgain, v.login()))
+	v.renderNotice(http.StatusOK, infoAlert(v.Say.SignedOut), linkAction(v.Say.SignInAgain, v.restartURL()))
 }
 
-// endSession logs the visitor out. Without a cookie of ours there is nothing to end.
-func (p *Pages) endSession(v *view) *api.InternalResponse {
+// endCurrentSession logs the browser out through the API. It reports success without a call if the
+// browser has neither a session cookie nor a remember-me cookie.
+func (p *Pages) endCurrentSession(v *view) *api.InternalResponse {
 	if len(v.r.CookieTokens()) == 0 && !v.r.HasPersistentCookie() {
 		return &api.InternalResponse{Status: http.StatusOK}
 	}
-	out := p.post(v, "sessions", "_action=logout", withProperties, nil)
-	if told := out.Header()["Clear-Site-Data"]; len(told) > 0 {
-		v.r.Writer.Header()["Clear-Site-Data"] = told
+	resp := p.postAPI(v, "sessions", "_action=logout", sessionsVersionWithProperties, nil)
+	if values := resp.Header()["Clear-Site-Data"]; len(values) > 0 {
+		v.r.Writer.Header()["Clear-Site-Data"] = values
 	}
-	return out
+	return resp
 }

@@ -10,23 +10,24 @@ import (
 	"sojourn/http/wire"
 )
 
-// sessions lists where the visitor is signed in, and ends one of these or all others.
-func (p *Pages) sessions(v *view) {
-	info, ok := p.signedIn(v)
+// serveSessions serves the list of the user's sessions. A POST ends one session, or all except the
+// current one.
+func (p *Pages) serveSessions(v *view) {
+	info, ok := p.requireSession(v)
 	if !ok {
 		return
 	}
-	in := "&realm=" + url.QueryEscape(info.Realm)
+	realmQuery := "&realm=" + url.QueryEscape(info.Realm)
 	if v.r.HTTP.Method == http.MethodPost {
-		p.endSome(v, in, info)
+		p.endSelectedSessions(v, realmQuery, info)
 		return
 	}
-	all, more, status := p.mine(v, in, info)
+	sessions, more, status := p.listUserSessions(v, realmQuery, info)
 	if status != http.StatusOK {
-		p.busy(v, "")
+		p.renderUnavailable(v, "")
 		return
 	}
-	slices.SortFunc(all, func(a, b wire.SessionInfo) int { // this one, then the newest
+	slices.SortFunc(sessions, func(a, b wire.SessionInfo) int { // current session first, then by most recent use
 		switch info.Handle {
 		case a.Handle:
 			return -1
@@ -35,9 +36,9 @@ func (p *Pages) sessions(v *view) {
 		}
 		return b.LatestAccessTime.Compare(a.LatestAccessTime)
 	})
-	rows := make([]row, len(all))
-	for i, one := range all {
-		rows[i] = v.sessionRow(one, one.Handle == info.Handle)
+	rows := make([]row, len(sessions))
+	for i, sess := range sessions {
+		rows[i] = v.sessionRow(sess, sess.Handle == info.Handle)
 	}
 	v.Title, v.Sub, v.Sections = v.Say.Sessions, v.Say.SessionsAbout, []section{{Rows: rows}}
 	if more {
@@ -45,81 +46,84 @@ func (p *Pages) sessions(v *view) {
 	}
 	v.Next = append(v.Next,
 		v.endOthersButton(),
-		link(v.Say.Account, v.Base+accountPath),
+		linkAction(v.Say.Account, v.Base+accountPath),
 	)
-	v.write(http.StatusOK, "sections")
+	v.render(http.StatusOK, "sections")
 }
 
-// sessionRow is a session of the visitor as a page shows it.
-func (v *view) sessionRow(one wire.SessionInfo, here bool) row {
-	shown := row{What: cmp.Or(one.Device, v.Say.UnknownPlace)}
-	if here {
-		shown.Facts = append(shown.Facts, fact{Text: v.Say.ThisSession})
+// sessionRow returns the row for one session in the session list. Every session except the current
+// one gets a button to end it.
+func (v *view) sessionRow(sess wire.SessionInfo, isCurrent bool) row {
+	r := row{What: cmp.Or(sess.Device, v.Say.UnknownPlace)}
+	if isCurrent {
+		r.Facts = append(r.Facts, rowDetail{Text: v.Say.ThisSession})
 	}
-	if one.Address != "" {
-		shown.Facts = append(shown.Facts, fact{Text: one.Address})
+	if sess.Address != "" {
+		r.Facts = append(r.Facts, rowDetail{Text: sess.Address})
 	}
-	shown.Facts = append(shown.Facts, fact{v.Say.Since, one.Created}, fact{v.Say.LastUsed, one.LatestAccessTime})
-	if !here {
-		shown.Do = step{Text: v.Say.End, Post: true, Fields: map[string]string{"handle": one.Handle}}
+	r.Facts = append(r.Facts, rowDetail{v.Say.Since, sess.Created}, rowDetail{v.Say.LastUsed, sess.LatestAccessTime})
+	if !isCurrent {
+		r.Do = action{Text: v.Say.End, Post: true, Fields: map[string]string{"handle": sess.Handle}}
 	}
-	return shown
+	return r
 }
 
-// fieldOthers marks the form that signs the user out everywhere else.
-const fieldOthers = "others"
+// fieldEndOtherSessions marks the form that signs the user out everywhere else.
+const fieldEndOtherSessions = "others"
 
-func (v *view) endOthersButton() step {
-	return step{Text: v.Say.EndOthers, Post: true, Fields: map[string]string{fieldOthers: "1"}}
+func (v *view) endOthersButton() action {
+	return action{Text: v.Say.EndOthers, Post: true, Fields: map[string]string{fieldEndOtherSessions: "1"}}
 }
 
 // endOtherSessions ends the user's other sessions, and the remembered logins that could create new ones.
 // If it fails, it writes the response and returns false.
-func (p *Pages) endOtherSessions(v *view, who wire.SessionInfo) bool {
-	out := p.own(v, who, http.MethodPost, "", url.Values{"_action": {"logoutOthers"}}, struct{}{})
-	if out == nil {
+func (p *Pages) endOtherSessions(v *view, user wire.SessionInfo) bool {
+	resp := p.callUserAPI(v, user, http.MethodPost, "", url.Values{"_action": {"logoutOthers"}}, struct{}{})
+	if resp == nil {
 		return false
 	}
-	if out.Status != http.StatusOK {
-		p.busy(v, "")
+	if resp.Status != http.StatusOK {
+		p.renderUnavailable(v, "")
 	}
-	return out.Status == http.StatusOK
+	return resp.Status == http.StatusOK
 }
 
-// endSome ends the sessions that a form names, or all others.
-func (p *Pages) endSome(v *view, in string, info wire.SessionInfo) {
-	fields, err := p.fields(v)
+// endSelectedSessions handles the session list's form: it ends the sessions with the submitted
+// handles, or all other sessions. realmQuery is the "&realm=…" suffix for the API call.
+func (p *Pages) endSelectedSessions(v *view, realmQuery string, user wire.SessionInfo) {
+	fields, err := p.readForm(v)
 	if err != nil {
-		v.notice(http.StatusBadRequest, bad(v.Say.NoPage), link(v.Say.Sessions, v.Base+"/XUI/sessions"))
+		v.renderNotice(http.StatusBadRequest, errorAlert(v.Say.NoPage), linkAction(v.Say.Sessions, v.Base+"/XUI/sessions"))
 		return
 	}
-	if fields.Get(fieldOthers) != "" && !p.endOtherSessions(v, info) {
+	if fields.Get(fieldEndOtherSessions) != "" && !p.endOtherSessions(v, user) {
 		return
 	}
 	if handles := fields["handle"]; len(handles) > 0 {
 		body, err := json.Marshal(map[string]any{"sessionHandles": handles})
 		if err != nil {
-			panic(err) // texts
+			panic(err) // the body contains only strings, so encoding cannot fail
 		}
-		if out := p.post(v, "sessions", "_action=logoutByHandle"+in, withHandle, body); out.Status != http.StatusOK {
-			p.busy(v, out.Header().Get("Retry-After"))
+		if resp := p.postAPI(v, "sessions", "_action=logoutByHandle"+realmQuery, sessionsVersionWithHandle, body); resp.Status != http.StatusOK {
+			p.renderUnavailable(v, resp.Header().Get("Retry-After"))
 			return
 		}
 	}
 	v.redirect(v.Base + "/XUI/sessions")
 }
 
-// mine are the sessions of a user, as the user may ask for them.
-func (p *Pages) mine(v *view, in string, who wire.SessionInfo) (all []wire.SessionInfo, more bool, status int) {
-	filter := wire.AppendString([]byte("username eq "), who.Username)
-	filter = wire.AppendString(append(filter, " and realm eq "...), who.Realm)
-	out := p.ask(v, http.MethodGet, "sessions", "_queryFilter="+url.QueryEscape(string(filter))+in, withHandle, nil)
+// listUserSessions fetches the first page of the user's own sessions from the API. more reports
+// whether further pages exist. realmQuery is the "&realm=…" suffix for the API call.
+func (p *Pages) listUserSessions(v *view, realmQuery string, user wire.SessionInfo) (sessions []wire.SessionInfo, more bool, status int) {
+	filter := wire.AppendString([]byte("username eq "), user.Username)
+	filter = wire.AppendString(append(filter, " and realm eq "...), user.Realm)
+	resp := p.callAPI(v, http.MethodGet, "sessions", "_queryFilter="+url.QueryEscape(string(filter))+realmQuery, sessionsVersionWithHandle, nil)
 	var page struct {
 		Result []wire.SessionInfo `json:"result"`
 		Cookie *string            `json:"pagedResultsCookie"`
 	}
-	if out.Status == http.StatusOK && json.Unmarshal(out.Body.Bytes(), &page) != nil {
+	if resp.Status == http.StatusOK && json.Unmarshal(resp.Body.Bytes(), &page) != nil {
 		return nil, false, http.StatusInternalServerError
 	}
-	return page.Result, page.Cookie != nil, out.Status
+	return page.Result, page.Cookie != nil, resp.Status
 }

@@ -11,82 +11,89 @@ import (
 	"sojourn/internal/realm"
 )
 
-// ourAccent is the colour of pages without a theme.
-const ourAccent = "#17604f"
+// defaultAccent is the accent color for realms whose theme sets none.
+const defaultAccent = "#17604f"
 
-// look is what a realm's theme makes of its pages.
-type look struct {
-	settings *realm.Settings // whose theme it is
+// compiledTheme is a realm's theme prepared for rendering: its stylesheet, Content-Security-Policy
+// and customized messages.
+type compiledTheme struct {
+	settings *realm.Settings // the realm settings from which the theme was compiled
 	Theme    realm.Theme
 	Style    template.CSS
-	policy   string
+	csp      string
 
-	mu     sync.Mutex
-	spoken map[string]*language.Language // with the theme's texts
+	mu           sync.Mutex
+	translations map[string]*language.Language // by language tag, with the theme's custom messages applied
 }
 
-// maxLooks bounds the looks that are kept ready.
-const maxLooks = 1000
+// maxCachedThemes limits the size of the themeCache, which is cleared when full.
+const maxCachedThemes = 1000
 
-// looks are those of all realms, made when a realm's settings have changed.
-type looks struct {
-	style string // of every page
-	mu    sync.RWMutex
-	made  map[*realm.Settings]*look
+// themeCache caches the compiled themes of all realms. It is keyed by the settings pointer, so a
+// theme is recompiled when a realm's settings change.
+type themeCache struct {
+	baseCSS string // the built-in stylesheet that all themes share
+	mu      sync.RWMutex
+	themes  map[*realm.Settings]*compiledTheme
 }
 
-func (l *looks) of(settings *realm.Settings) *look {
-	l.mu.RLock()
-	made := l.made[settings]
-	l.mu.RUnlock()
-	if made != nil {
-		return made
+// get returns the compiled theme for a realm's settings, and compiles it on a cache miss. settings
+// may be nil.
+func (c *themeCache) get(settings *realm.Settings) *compiledTheme {
+	c.mu.RLock()
+	theme := c.themes[settings]
+	c.mu.RUnlock()
+	if theme != nil {
+		return theme
 	}
-	made = l.make(settings)
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.made == nil || len(l.made) >= maxLooks {
-		l.made = map[*realm.Settings]*look{}
+	theme = c.compile(settings)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.themes == nil || len(c.themes) >= maxCachedThemes {
+		c.themes = map[*realm.Settings]*compiledTheme{}
 	}
-	l.made[settings] = made
-	return made
+	c.themes[settings] = theme
+	return theme
 }
 
-func (l *looks) make(settings *realm.Settings) *look {
-	made := &look{settings: settings, spoken: map[string]*language.Language{}}
+// compile builds the stylesheet for a realm's theme, and a Content-Security-Policy that allows the
+// stylesheet by its hash.
+func (c *themeCache) compile(settings *realm.Settings) *compiledTheme {
+	theme := &compiledTheme{settings: settings, translations: map[string]*language.Language{}}
 	if settings != nil {
-		made.Theme = settings.Theme
+		theme.Theme = settings.Theme
 	}
-	colour, err := realm.ParseColor(made.Theme.Accent)
-	if err != nil { // none is set
-		colour, _ = realm.ParseColor(ourAccent)
+	color, err := realm.ParseColor(theme.Theme.Accent)
+	if err != nil { // the theme has no accent color
+		color, _ = realm.ParseColor(defaultAccent)
 	}
-	light, dark := colour.Accents()
-	style := variables(light) + "@media(prefers-color-scheme:dark){" + variables(dark) + "}" + l.style + made.Theme.Style
+	light, dark := color.Accents()
+	style := accentCSS(light) + "@media(prefers-color-scheme:dark){" + accentCSS(dark) + "}" + c.baseCSS + theme.Theme.Style
 	sum := sha256.Sum256([]byte(style))
-	made.Style = template.CSS(style) //nolint:gosec // ours, and the administrator's, who may write it
-	made.policy = policy("sha256-" + base64.StdEncoding.EncodeToString(sum[:]))
-	return made
+	theme.Style = template.CSS(style) //nolint:gosec // built-in CSS plus custom CSS from the realm's administrator, who is trusted to write it
+	theme.csp = contentSecurityPolicy("sha256-" + base64.StdEncoding.EncodeToString(sum[:]))
+	return theme
 }
 
-func variables(a realm.Accent) string {
-	return fmt.Sprintf(":root{--accent:%s;--accent-over:%s;--on-accent:%s}", a.Color, a.Hover, a.Text)
+func accentCSS(accent realm.Accent) string {
+	return fmt.Sprintf(":root{--accent:%s;--accent-over:%s;--on-accent:%s}", accent.Color, accent.Hover, accent.Text)
 }
 
-// speak is a language with the theme's own texts.
-func (k *look) speak(l *language.Language) *language.Language {
-	texts := k.Theme.Texts[l.Tag]
-	if len(texts) == 0 {
-		return l
+// withCustomMessages returns lang with the theme's custom messages applied. The result is cached
+// for each language.
+func (t *compiledTheme) withCustomMessages(lang *language.Language) *language.Language {
+	overrides := t.Theme.Texts[lang.Tag]
+	if len(overrides) == 0 {
+		return lang
 	}
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	if k.spoken[l.Tag] == nil {
-		own, err := l.WithOverrides(texts)
-		if err != nil { // they were judged when they were stored
-			own = l
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.translations[lang.Tag] == nil {
+		custom, err := lang.WithOverrides(overrides)
+		if err != nil { // not expected: custom messages are validated when the theme is stored
+			custom = lang
 		}
-		k.spoken[l.Tag] = own
+		t.translations[lang.Tag] = custom
 	}
-	return k.spoken[l.Tag]
+	return t.translations[lang.Tag]
 }

@@ -21,121 +21,124 @@ import (
 	"sojourn/internal/realm"
 )
 
-// view is one page in the making: what its template is filled with.
+// view holds the state of one page request, and is the data that the page's template renders.
 type view struct {
-	*look
+	*compiledTheme
 
 	p   *Pages
 	r   *api.Request
 	Say *language.Language
 
-	Base  string // the context path
-	Main  string // which template fills the page
+	Base  string // the server's context path, such as "/am"
+	Main  string // name of the template that renders the page's content
 	Title string
-	Sub   string // under the title
+	Sub   string // subtitle below the title
 	Alert *alert
 	Form  *form.Form
-	// Action is where the form goes, empty for the page's own address.
+	// Action is the URL to which the form is posted. If empty, the form is posted to the page's own
+	// URL.
 	Action string
-	// Address is what the browser is to show in place of the page's own.
+	// Address is the URL that the script puts in the browser's address bar instead of the request's
+	// URL.
 	Address  string
-	Next     []step
-	Who      string // is signed in, or about to be
-	Named    string // who was named on a page before
-	Leave    string // where the page goes on to by itself
+	Next     []action
+	Who      string // name of the user who is signed in or signing in
+	Named    string // username that was entered on an earlier page of this login
+	Leave    string // URL to which the page redirects automatically
 	Sections []section
-	Facts    []fact // of what the page is about
-	Wish     *wish
-	Other    string // where somebody else signs in than Who
-	Cancel   string // where who does not sign in goes back to
-	Pause    int64  // for how many milliseconds a form that has sent itself does not again
-	First    bool   // of a journey
-	Step     string // sealed, where the form may have to be shown again
-	Retry    int64  // after how many milliseconds to try again
+	Facts    []rowDetail // details of the item that the page shows, such as a device
+	Wish     *consentRequest
+	Other    string // URL of the consent page's link for signing in as a different user
+	Cancel   string // URL of the Cancel link, which denies the OAuth request
+	Pause    int64  // minimum time between automatic submissions of the form, in milliseconds
+	First    bool   // the page shows the first step of a login
+	Step     string // the encrypted login step, set if the form may have to be shown again
+	Retry    int64  // delay before an automatic retry, in milliseconds
 
-	links    *realm.TreeLinks
-	why      node.Reason // the last answers did not lead on
-	policy   string
-	original *original // where a copy of the page may be sent again
-	cookies  []string
-	sent     []byte // the form that came
-	back     bool   // from an identity provider: nothing was answered here
+	links         *realm.TreeLinks
+	failureReason node.Reason // why the API rejected the last answers
+	csp           string
+	cacheKey      *pageCacheKey // if set, the rendered page is cached under this key
+	cookies       []string
+	rawForm       []byte // body of the submitted form, kept for a retry
+	fromProvider  bool   // the user returned from an identity provider and submitted no form here
 }
 
-// alert says what has happened.
+// alert is an error or status message at the top of a page.
 type alert struct {
 	language.Notice
 
 	Bad bool
-	Why string // for developers, in English
-	ID  string // of the request, for an administrator
+	Why string // technical explanation for developers, in English
+	ID  string // request ID, with which an administrator can search the log
 }
 
-func bad(n language.Notice) *alert  { return &alert{Notice: n, Bad: true} }
-func good(n language.Notice) *alert { return &alert{Notice: n} }
+func errorAlert(notice language.Notice) *alert { return &alert{Notice: notice, Bad: true} }
+func infoAlert(notice language.Notice) *alert  { return &alert{Notice: notice} }
 
-// step is something that a page offers to do: a link, or a button that sends a form.
-type step struct {
+// action is a link, or a button that submits a form.
+type action struct {
 	Text, URL string
-	About     string // of what the text speaks, where that stands beside it
-	Post, Get bool   // a form of that method
+	About     string // explanatory text shown next to the button
+	Post, Get bool   // render a form with this HTTP method instead of a link
 	Fields    map[string]string
 	Lang      string
 }
 
-func link(text, to string) step { return step{Text: text, URL: to} }
+func linkAction(text, target string) action { return action{Text: text, URL: target} }
 
-// section is a part of a page that lists things.
+// section is a titled list of rows on a page.
 type section struct {
 	Title string
 	// Text and Do make a section without rows: an explanation and the button that it explains.
 	Text  string
-	Do    step
+	Do    action
 	Rows  []row
-	About string // under them
+	About string // note shown below the rows
 }
 
-// row is one of them: what it is, what is known of it, and what can be done with it.
+// row is one item in a section: its name, its details and an optional action.
 type row struct {
 	What  string
-	Facts []fact
-	Do    step
+	Facts []rowDetail
+	Do    action
 }
 
-// fact is something that is known, and since when or of which moment.
-type fact struct {
+// rowDetail is one piece of information about an item: a label and an optional timestamp, such as
+// "Last used" and a date.
+type rowDetail struct {
 	Text string
 	At   time.Time
 }
 
-// view begins a page in the visitor's language and the realm's look.
-func (p *Pages) view(r *api.Request) *view {
+// newView creates the view for a request, with the user's preferred language and the realm's theme.
+func (p *Pages) newView(r *api.Request) *view {
 	v := &view{p: p, r: r, Base: r.Base}
-	wanted := []string{r.Query.Get("locale"), strings.ReplaceAll(r.Query.Get("ui_locales"), " ", ","), languages(r.HTTP)}
+	preferences := []string{r.Query.Get("locale"), strings.ReplaceAll(r.Query.Get("ui_locales"), " ", ","), preferredLanguages(r.HTTP)}
 	if r.Settings != nil {
-		wanted = append(wanted, r.Settings.Locale)
+		preferences = append(preferences, r.Settings.Locale)
 	}
-	l := p.languages.Negotiate(wanted...)
-	v.look = p.looks.of(r.Settings)
-	v.Say = v.speak(l)
-	v.policy = v.look.policy
-	v.keepLanguage()
+	l := p.languages.Negotiate(preferences...)
+	v.compiledTheme = p.themes.get(r.Settings)
+	v.Say = v.withCustomMessages(l)
+	v.csp = v.compiledTheme.csp
+	v.setLocaleCookie()
 	return v
 }
 
-// URLs of pages.
+// isPageOnlyParam reports whether the query parameter name is meant only for the login page and
+// must not be passed to the API.
+func isPageOnlyParam(name string) bool { return name == "arg" || name == "service" }
 
-// ours are parameters that mean something to the page alone.
-func ours(name string) bool { return name == "arg" || name == "service" }
-
-// query is the page's query as the API takes it: AM's short forms are written out.
-func (v *view) query() string {
+// apiQuery returns the page's query string for the authenticate endpoint. It expands PingAM's
+// shorthand parameters, such as service=X, to authIndexType and authIndexValue.
+func (v *view) apiQuery() string {
 	raw := v.r.HTTP.URL.RawQuery
-	short := false
+	hasShorthand := false
 	for _, name := range [...]string{"arg=", "service=", "authlevel=", "module=", "user=", "resource"} {
-		short = short || strings.Contains(raw, name)
+		hasShorthand = hasShorthand || strings.Contains(raw, name)
 	}
-	if !short {
+	if !hasShorthand {
 		return raw
 	}
 	query := v.r.HTTP.URL.Query()
@@ -158,46 +161,49 @@ func (v *view) query() string {
 		query.Set("authIndexValue", value)
 	}
 	for name := range query {
-		if ours(name) {
+		if isPageOnlyParam(name) {
 			query.Del(name)
 		}
 	}
 	return query.Encode()
 }
 
-// address is the login page with the page's query, but without some parameters.
-func (v *view) address(without ...string) string {
+// loginURLWithout returns the URL of the login page with the current query, minus the parameters in
+// omit.
+func (v *view) loginURLWithout(omit ...string) string {
 	query := v.r.HTTP.URL.Query()
-	for _, name := range without {
+	for _, name := range omit {
 		query.Del(name)
 	}
-	return v.Base + "/XUI/" + question(query.Encode())
+	return v.Base + "/XUI/" + querySuffix(query.Encode())
 }
 
-// Login is where somebody else can sign in.
-func (v *view) Login() string { return v.login() }
+// Login returns the URL that restarts the login, for the template's link to sign in as a different
+// user.
+func (v *view) Login() string { return v.restartURL() }
 
-// login is the login page of the realm and the journey that are asked for.
-func (v *view) login() string { return v.address("suspendedId", "arg", "ForceAuth", paramAsk) }
+// restartURL returns the URL that starts a new login with the current realm and journey.
+func (v *view) restartURL() string {
+	return v.loginURLWithout("suspendedId", "arg", "ForceAuth", paramConfirmLogout)
+}
 
-func (v *view) startAgain() step { return link(v.Say.StartAgain, v.login()) }
+func (v *view) restartAction() action { return linkAction(v.Say.StartAgain, v.restartURL()) }
 
-// Answers.
+// bufferPool provides buffers for rendering, so that a template error does not send a partial page.
+var bufferPool = sync.Pool{New: func() any { return new(bytes.Buffer) }} //nolint:gochecknoglobals // a shared pool
 
-// buffers hold pages until they are whole: a template that fails leaves no half of one.
-var buffers = sync.Pool{New: func() any { return new(bytes.Buffer) }} //nolint:gochecknoglobals // a pool
-
-// policy is what browsers allow a page: itself, and nothing from elsewhere. The style is
-// in the page, so that it is there with the first answer, and named by its hash.
-func policy(style string) string {
-	return "default-src 'none'; style-src 'self' '" + style + "'; script-src 'self'; img-src 'self' data:; connect-src 'self'; " +
+// contentSecurityPolicy returns the Content-Security-Policy header for a page, which allows only
+// same-origin resources. styleHash allows the inline stylesheet.
+func contentSecurityPolicy(styleHash string) string {
+	return "default-src 'none'; style-src 'self' '" + styleHash + "'; script-src 'self'; img-src 'self' data:; connect-src 'self'; " +
 		"form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 }
 
-// headers are those of every page.
-func (v *view) headers() http.Header {
+// setCommonHeaders sets the security headers and cookies that every page response has, and returns
+// the response's header map.
+func (v *view) setCommonHeaders() http.Header {
 	h := v.r.Writer.Header()
-	h["Content-Security-Policy"] = []string{v.policy}
+	h["Content-Security-Policy"] = []string{v.csp}
 	h["Cache-Control"] = []string{"no-store"}
 	h["Referrer-Policy"] = []string{"same-origin"}
 	h["X-Content-Type-Options"] = []string{"nosniff"}
@@ -208,35 +214,36 @@ func (v *view) headers() http.Header {
 	return h
 }
 
-func (v *view) redirect(to string) {
-	v.headers().Set("Location", to)
+func (v *view) redirect(target string) {
+	v.setCommonHeaders().Set("Location", target)
 	v.r.Writer.WriteHeader(http.StatusSeeOther)
 }
 
-// write sends the page.
-func (v *view) write(status int, main string) {
-	v.Main = main
-	out := buffers.Get().(*bytes.Buffer) //nolint:errcheck,forcetypeassert // nothing else is in it
-	defer buffers.Put(out)
-	out.Reset()
-	if err := v.p.template.ExecuteTemplate(out, "page", v); err != nil {
+// render executes the page template with templateName as its content and writes the response. It
+// also caches the page if v.cacheKey is set.
+func (v *view) render(status int, templateName string) {
+	v.Main = templateName
+	buf := bufferPool.Get().(*bytes.Buffer) //nolint:errcheck,forcetypeassert // the pool contains only buffers
+	defer bufferPool.Put(buf)
+	buf.Reset()
+	if err := v.p.template.ExecuteTemplate(buf, "page", v); err != nil {
 		v.r.WriteError(err)
 		return
 	}
-	page := v.routed(out.Bytes())
-	v.send(status, page)
-	if v.original != nil {
-		v.p.copies.keep(*v.original, v.Form.AuthID, page)
+	page := v.rewriteFragmentLinks(buf.Bytes())
+	v.writeHTML(status, page)
+	if v.cacheKey != nil {
+		v.p.firstPages.store(*v.cacheKey, v.Form.AuthID, page)
 	}
 }
 
-// send sends a page that is made.
-func (v *view) send(status int, parts ...[]byte) {
+// writeHTML writes an HTML response whose body is the concatenation of parts.
+func (v *view) writeHTML(status int, parts ...[]byte) {
 	size := 0
 	for _, part := range parts {
 		size += len(part)
 	}
-	h := v.headers()
+	h := v.setCommonHeaders()
 	h["Content-Type"] = []string{"text/html; charset=utf-8"}
 	h["Content-Language"] = []string{v.Say.Tag}
 	h["Content-Length"] = []string{strconv.Itoa(size)}
@@ -246,148 +253,158 @@ func (v *view) send(status int, parts ...[]byte) {
 	}
 	for _, part := range parts {
 		if _, err := v.r.Writer.Write(part); err != nil {
-			return // the visitor has gone
+			return // the client has disconnected
 		}
 	}
 }
 
-// notice is a page that says what has happened, and what can be done now.
-func (v *view) notice(status int, a *alert, next ...step) {
-	v.Alert, v.Next = a, append(v.Next, next...)
+// renderNotice renders a page with the message msg and the actions in next. For status 400 and
+// server errors, it adds the request ID to the message.
+func (v *view) renderNotice(status int, msg *alert, next ...action) {
+	v.Alert, v.Next = msg, append(v.Next, next...)
 	if status >= http.StatusInternalServerError || status == http.StatusBadRequest {
-		a.ID = v.r.TransactionID()
+		msg.ID = v.r.TransactionID()
 	}
 	if v.Title == "" {
 		v.Title = v.Say.SignIn
 	}
-	if v.r.HTTP.Method == http.MethodPost && v.Retry == 0 { // whoever comes back to it sends nothing again
-		v.Address = v.login()
+	if v.r.HTTP.Method == http.MethodPost && v.Retry == 0 { // replace the history entry, so that returning to the page does not resubmit the form
+		v.Address = v.restartURL()
 	}
-	v.write(status, "notice")
+	v.render(status, "notice")
 }
 
-// leave sends the visitor elsewhere after a form. A redirect would be no good: browsers
-// hold one that answers a form to the page's own origin, with all that follow it.
-func (v *view) leave(to string) {
+// navigateTo sends the browser to target. After a POST it renders a page with a meta refresh
+// instead of redirecting, because the form-action policy would block a cross-origin redirect.
+func (v *view) navigateTo(target string) {
 	if v.r.HTTP.Method != http.MethodPost {
-		v.redirect(to)
+		v.redirect(target)
 		return
 	}
-	v.Leave, v.Title, v.Sub = to, cmp.Or(v.Title, v.Say.SignedInAs), cmp.Or(v.Sub, v.Say.OnYourWay)
-	v.write(http.StatusOK, "leave")
+	v.Leave, v.Title, v.Sub = target, cmp.Or(v.Title, v.Say.SignedInAs), cmp.Or(v.Sub, v.Say.OnYourWay)
+	v.render(http.StatusOK, "leave")
 }
 
-// host is the name of the site that a goto leads to, empty for one on this site.
-func (v *view) host() string {
-	to := v.r.Query.Get("goto")
-	if !strings.Contains(to, "://") || !v.r.AllowsRedirect(to) {
+// gotoHost returns the host name in the goto parameter. It returns "" if goto points to this server
+// or is not an allowed redirect target.
+func (v *view) gotoHost() string {
+	target := v.r.Query.Get("goto")
+	if !strings.Contains(target, "://") || !v.r.AllowsRedirect(target) {
 		return ""
 	}
-	u, err := url.Parse(to)
+	u, err := url.Parse(target)
 	if err != nil || u.Host == v.r.HTTP.Host {
 		return ""
 	}
 	return u.Hostname()
 }
 
-// What templates ask for.
+// The templates call the exported methods below.
 
-// Failed says that the page tells of an error.
+// Failed reports whether the page shows an error message.
 func (v *view) Failed() bool { return v.Alert != nil && v.Alert.Bad }
 
-// Leads says that the page is there for what can be done next, and not for what stands above that.
+// Leads reports whether the first action in v.Next is the page's main action and is styled as the
+// primary button. That is not the case on account lists and forms.
 func (v *view) Leads() bool { return v.Main != "sections" && v.Main != "entries" }
 
-// Script is the address of the script, which changes with it.
-func (v *view) Script() string { return v.Base + "/XUI/" + v.p.script }
+// Script returns the URL of the page's script, which includes a content hash for cache busting.
+func (v *view) Script() string { return v.Base + "/XUI/" + v.p.scriptName }
 
-// Logo is the theme's picture.
-func (v *view) Logo() template.URL { return template.URL(v.Theme.Logo) } //nolint:gosec // realm.CheckLogo has judged it
+// Logo returns the URL of the theme's logo.
+func (v *view) Logo() template.URL { return template.URL(v.Theme.Logo) } //nolint:gosec // validated by realm.CheckLogo
 
-// Refresh sends the browser on.
+// Refresh returns the content attribute of a meta refresh tag that redirects to v.Leave
+// immediately.
 func (v *view) Refresh() template.HTMLAttr {
-	return template.HTMLAttr(`content="0;url=` + template.HTMLEscapeString(v.Leave) + `"`) //nolint:gosec // escaped
+	return template.HTMLAttr(`content="0;url=` + template.HTMLEscapeString(v.Leave) + `"`) //nolint:gosec // the URL is escaped
 }
 
-// Footer are the links under the page: ways out of it, then the realm's own.
-func (v *view) Footer() []step {
-	var all []step
+// Footer returns the links at the bottom of the page: Cancel, links to other journeys such as
+// registration, and the theme's custom links.
+func (v *view) Footer() []action {
+	var links []action
 	if v.Cancel != "" {
-		all = append(all, link(v.Say.TranslatePrompt("Cancel"), v.Cancel))
+		links = append(links, linkAction(v.Say.TranslatePrompt("Cancel"), v.Cancel))
 	}
 	if v.First && (v.Form == nil || !v.Form.Chooses) {
-		offered := []step{link(v.Say.Forgot, v.Theme.ForgotPasswordURL), link(v.Say.Register, v.Theme.RegistrationURL)}
+		offered := []action{linkAction(v.Say.Forgot, v.Theme.ForgotPasswordURL), linkAction(v.Say.Register, v.Theme.RegistrationURL)}
 		if v.links != nil {
-			query := v.here()
-			if v.r.Query.Get("ForceAuth") == "true" { // who is asked again may answer in any way
+			query := v.reusableQuery()
+			if v.r.Query.Get("ForceAuth") == "true" { // keep ForceAuth, so that the user can re-authenticate with any of the offered journeys
 				query.Set("ForceAuth", "true")
 			}
 			if required := v.r.Query.Get(journey.ParameterRequireMFA); required != "" {
 				query.Set(journey.ParameterRequireMFA, required)
 			}
-			offered = append(offered, v.to(v.links.Login, query, v.r.Settings.IdentityProviders)...)
+			offered = append(offered, v.journeyLinks(v.links.Login, query, v.r.Settings.IdentityProviders)...)
 		}
-		for _, way := range offered {
-			if way.URL != "" && !v.at(way.URL) && !slices.ContainsFunc(all, func(other step) bool { return sameWay(other.URL, way.URL) }) {
-				all = append(all, way)
+		for _, candidate := range offered {
+			if candidate.URL != "" && !v.isCurrentJourney(candidate.URL) && !slices.ContainsFunc(links, func(other action) bool { return isSameJourneyLink(other.URL, candidate.URL) }) {
+				links = append(links, candidate)
 			}
 		}
 	}
 	for _, l := range v.Theme.Links {
-		all = append(all, link(l.Text, l.URL))
+		links = append(links, linkAction(l.Text, l.URL))
 	}
-	return all
+	return links
 }
 
-// to are links to journeys, with parameters of the page. One whose text has {{provider}} is there for each of these.
-func (v *view) to(links []realm.TreeLink, query url.Values, providers realm.IdentityProviders) (all []step) {
+// journeyLinks converts links to actions that open each journey with the parameters in query. A
+// link whose text contains {{provider}} is repeated for each enabled identity provider.
+func (v *view) journeyLinks(links []realm.TreeLink, query url.Values, providers realm.IdentityProviders) (actions []action) {
 	query.Del("authIndexType")
 	query.Del("authIndexValue")
 	for _, l := range links {
 		query.Set("service", l.Tree)
 		text := l.Text(v.Say.Tag)
 		if !strings.Contains(text, "{{provider}}") {
-			all = append(all, link(text, v.Base+"/XUI/?"+query.Encode()))
+			actions = append(actions, linkAction(text, v.Base+"/XUI/?"+query.Encode()))
 			continue
 		}
-		each := maps.Clone(query)
+		providerQuery := maps.Clone(query)
 		for _, p := range providers {
-			if each.Set(paramProvider, p.Name); !p.Disabled {
-				all = append(all, link(strings.ReplaceAll(text, "{{provider}}", p.DisplayName()), v.Base+"/XUI/?"+each.Encode()))
+			if providerQuery.Set(paramProvider, p.Name); !p.Disabled {
+				actions = append(actions, linkAction(strings.ReplaceAll(text, "{{provider}}", p.DisplayName()), v.Base+"/XUI/?"+providerQuery.Encode()))
 			}
 		}
 	}
-	return all
+	return actions
 }
 
-// at reports whether a link leads to the journey that the page is about.
-func (v *view) at(to string) bool {
-	tree := treeOf(to)
+// isCurrentJourney reports whether the URL target links to the journey that the page is already
+// running.
+func (v *view) isCurrentJourney(target string) bool {
+	tree := journeyParam(target)
 	return tree != "" && (tree == v.r.Query.Get("service") || tree == v.r.Query.Get("authIndexValue"))
 }
 
-// sameWay reports whether two links lead to one journey, and to one provider in it.
-func sameWay(a, b string) bool {
-	return treeOf(a) != "" && treeOf(a) == treeOf(b) && parameterOf(a, paramProvider) == parameterOf(b, paramProvider)
+// isSameJourneyLink reports whether the URLs a and b select the same journey and the same identity
+// provider.
+func isSameJourneyLink(msg, b string) bool {
+	return journeyParam(msg) != "" && journeyParam(msg) == journeyParam(b) && queryParam(msg, paramProvider) == queryParam(b, paramProvider)
 }
 
-// treeOf is the journey that a link names, empty for none.
-func treeOf(to string) string { return parameterOf(to, "service") }
+// journeyParam returns the journey name in the "service" parameter of the URL target, or "" if
+// there is none.
+func journeyParam(target string) string { return queryParam(target, "service") }
 
-func parameterOf(to, name string) string {
-	u, err := url.Parse(to)
+func queryParam(target, name string) string {
+	u, err := url.Parse(target)
 	if err != nil {
 		return ""
 	}
 	return u.Query().Get(name)
 }
 
-// Languages are links to the same page in the others.
-func (v *view) Languages() []step {
+// Languages returns links to the same page in the other languages. It returns nil unless the page
+// shows the first step of a login.
+func (v *view) Languages() []action {
 	if !v.First {
 		return nil
 	}
-	var all []step
+	var links []action
 	for _, l := range v.p.languages.All {
 		if l.Tag == v.Say.Tag {
 			continue
@@ -395,7 +412,7 @@ func (v *view) Languages() []step {
 		query := v.r.HTTP.URL.Query()
 		query.Del("suspendedId")
 		query.Set("locale", l.Tag)
-		all = append(all, step{Text: l.Name, URL: v.Base + "/XUI/" + question(query.Encode()), Lang: l.Tag})
+		links = append(links, action{Text: l.Name, URL: v.Base + "/XUI/" + querySuffix(query.Encode()), Lang: l.Tag})
 	}
-	return all
+	return links
 }

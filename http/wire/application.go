@@ -2,19 +2,20 @@ package wire
 
 import "time"
 
-// Application is what the API tells of an application that a user has let have something.
+// Application is the API's representation of an OAuth client to which a user has granted access.
 type Application struct {
 	ID   string `json:"_id"`
 	Name string `json:"name"`
-	// Scopes are what it may have, with what people read of each.
+	// Scopes maps each granted scope to its human-readable description.
 	Scopes map[string]string `json:"scopes"`
-	// Given is since when it may.
+	// Given is the time at which the user granted access.
 	Given time.Time `json:"givenDateTime"`
-	// Expires is always null, as in AM where refresh tokens are renewed.
+	// Expires is always null, which is what PingAM returns when refresh tokens are renewed.
 	Expires *time.Time `json:"expiryDateTime"`
 }
 
-// LinkedProvider is an identity provider at which a user may sign in.
+// LinkedProvider is an external identity provider that is linked to a user's account, so that the
+// user can sign in with it.
 type LinkedProvider struct {
 	ID   string `json:"_id"`
 	Name string `json:"name"`

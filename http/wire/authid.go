@@ -16,8 +16,8 @@ import (
 	"sojourn/internal/redact"
 )
 
-// SignedAuthID is an authId as it travels: a compact JWS. Whoever holds it can
-// go on with the journey, so it prints as [redacted].
+// SignedAuthID is an authId, the token that identifies a login in progress, in its wire form: a
+// compact JWS. Anyone who holds the token can continue the login, so it prints as [redacted].
 type SignedAuthID string
 
 func (SignedAuthID) String() string       { return redact.Mark }
@@ -27,98 +27,106 @@ func (SignedAuthID) LogValue() slog.Value { return slog.StringValue(redact.Mark)
 // JourneyStore identifies where the state of a login is stored between requests.
 type JourneyStore = realm.JourneyStore
 
-// AuthID is what an authId says: which journey and step the next request
-// means. Its holder can read it (AM's own pages do), so it holds no secret that
-// is not sealed.
+// AuthID holds the claims of an authId, the token that identifies the login and step that the next
+// request continues. The client can read the claims (PingAM's own pages do), so any secret in them
+// must be encrypted.
 type AuthID struct {
 	Journey [16]byte
 	Step    uint32
 	Realm   string
-	// IndexType and IndexValue are as the client asked; empty ones are left
-	// out.
+	// IndexType and IndexValue are the authIndexType and authIndexValue parameters with which the
+	// client selected the journey. Empty values are omitted from the token.
 	IndexType, IndexValue string
-	// Issued and Expires count whole seconds on the wire: Issued is rounded
-	// down, Expires up.
+	// Issued and Expires are encoded in whole seconds: Issued is rounded down and Expires is
+	// rounded up.
 	Issued, Expires time.Time
-	// Trace is opaque here; left out when empty.
+	// Trace is data of package actors that this package does not interpret. It is omitted from the
+	// token when empty.
 	Trace []byte
-	// Store says where the journey waits; in the text it is the type in the
-	// extensions of sessionId, and one that is not known is read as InMemory. Index is of the CTS store alone, below
-	// 2^53 and left out when zero; Sealed of the JWT store, a compact JWT that
-	// holds the journey, empty as long as Trace does.
+	// Store specifies where the login's state is stored between requests. It is encoded as the
+	// "type" extension of the sessionId claim, and an unknown type is decoded as InMemory.
+	//
+	// Index is used only with the CTS store. It is below 2^53 and is omitted when zero. Sealed is
+	// used only with the JWT store. It is a compact JWT that contains the login's state, and it is
+	// empty while that state is carried in Trace.
 	Store  realm.JourneyStore
 	Index  uint64
 	Sealed Sealed
-	// Allowlist is AM's whitelist-state, new on every step; zero for a journey
-	// that is not allowlisted.
+	// Allowlist is PingAM's whitelist-state claim, which changes on every step. It is zero if the
+	// login does not use allowlisting.
 	Allowlist [16]byte
 }
 
-// Sealed is a journey that its client carries, a compact JWT. Not all
-// encryptions of it hide what it says, so it prints as [redacted].
+// Sealed is the state of a login that is stored on the client, as a compact JWT. Not every
+// encryption setting hides the contents, so it prints as [redacted].
 type Sealed string
 
 func (Sealed) String() string       { return redact.Mark }
 func (Sealed) GoString() string     { return redact.Mark }
 func (Sealed) LogValue() slog.Value { return slog.StringValue(redact.Mark) }
 
-// Limits on an authId, in bytes.
+// Size limits for an authId, in bytes.
 const (
-	MaxAuthID       = 8 << 10  // the signed text
-	MaxSealedAuthID = 64 << 10 // the same with Sealed
+	MaxAuthID       = 8 << 10  // maximum length of the signed token
+	MaxSealedAuthID = 64 << 10 // maximum length of a token that contains the login's state (AuthID.Sealed)
 	MaxTrace        = 3 << 10
 )
 
-// What can be wrong with an authId.
+// Errors from signing and verifying an authId.
 var (
-	// ErrNotJWT: the text is no JWT at all. AM's answer starts with it.
-	ErrNotJWT = errors.New("Failed to parse JWT") //nolint:revive,staticcheck // AM's text, sent as it stands
-	// ErrSignature: a JWT, but not one that these keys have signed as it is.
-	ErrSignature = errors.New("AuthId JWT Signature not valid") //nolint:revive,staticcheck // AM's text, sent as it stands
-	// ErrExpired: signed by these keys, but the journey's time is over.
+	// ErrNotJWT means that the authId cannot be parsed as a JWT. PingAM's error message starts with
+	// the same words.
+	ErrNotJWT = errors.New("Failed to parse JWT") //nolint:revive,staticcheck // PingAM's message, sent verbatim
+	// ErrSignature means that the authId is a JWT, but its signature does not match any configured
+	// key.
+	ErrSignature = errors.New("AuthId JWT Signature not valid") //nolint:revive,staticcheck // PingAM's message, sent verbatim
+	// ErrExpired means that the authId has a valid signature, but the login has timed out.
 	ErrExpired = errors.New("the authId has expired")
-	// ErrAuthIDSize: what should be signed does not fit into MaxAuthID, or with
-	// Sealed into MaxSealedAuthID.
+	// ErrAuthIDSize means that the signed token would exceed MaxAuthID, or MaxSealedAuthID if it
+	// contains the login's state.
 	ErrAuthIDSize = errors.New("the authId would be too long")
 )
 
-// AuthIDKeys are what authIds are signed with. Rotation: the new key becomes
-// Active, the old one moves to Older for as long as a journey may last.
+// AuthIDKeys holds the HMAC keys that sign and verify authId tokens. During key rotation, the new
+// key becomes Active, and the old key stays in Older for the maximum duration of a login.
 type AuthIDKeys struct {
-	// Active signs and verifies; at least MinKey bytes.
+	// Active is the key that signs new tokens and also verifies. It must have at least MinKey
+	// bytes.
 	Active []byte
-	// Older only verify.
+	// Older holds previous keys, which are used only for verification.
 	Older [][]byte
 }
 
-// MinKey is the least length of a signing key, in bytes.
+// MinKey is the minimum length of a signing key, in bytes.
 const MinKey = 32
 
-var errShortKey = errors.New("a signing key is too short")
+var errKeyTooShort = errors.New("a signing key is too short")
 
-// AuthIDs sign and verify authIds with HMAC-SHA256. Setting up a hash costs as
-// much as signing an authId, so it is kept and used again: AuthIDs are for one
-// goroutine at a time.
+// AuthIDs signs and verifies authId tokens with HMAC-SHA256. It reuses its HMAC state, because
+// initializing an HMAC costs as much as signing a token. It is therefore not safe for concurrent
+// use.
 type AuthIDs struct {
 	active *signer
 	older  []*signer
 }
 
-// NewAuthIDs refuses a key that is missing or too short.
-func NewAuthIDs(k AuthIDKeys) (*AuthIDs, error) {
-	if len(k.Active) < MinKey {
-		return nil, fmt.Errorf("%w: the active one has %d bytes of %d", errShortKey, len(k.Active), MinKey)
+// NewAuthIDs returns a signer and verifier for authId tokens. It returns an error if the active key
+// is missing or any key is shorter than MinKey.
+func NewAuthIDs(keys AuthIDKeys) (*AuthIDs, error) {
+	if len(keys.Active) < MinKey {
+		return nil, fmt.Errorf("%w: the active one has %d bytes of %d", errKeyTooShort, len(keys.Active), MinKey)
 	}
-	ids := &AuthIDs{active: newSigner(k.Active)}
-	for i, old := range k.Older {
+	ids := &AuthIDs{active: newSigner(keys.Active)}
+	for i, old := range keys.Older {
 		if len(old) < MinKey {
-			return nil, fmt.Errorf("%w: older key %d has %d bytes of %d", errShortKey, i, len(old), MinKey)
+			return nil, fmt.Errorf("%w: older key %d has %d bytes of %d", errKeyTooShort, i, len(old), MinKey)
 		}
 		ids.older = append(ids.older, newSigner(old))
 	}
 	return ids, nil
 }
 
+// signer is a reusable HMAC-SHA256 state for one key.
 type signer struct {
 	hash hash.Hash
 	sum  [sha256.Size]byte
@@ -126,71 +134,73 @@ type signer struct {
 
 func newSigner(key []byte) *signer { return &signer{hash: hmac.New(sha256.New, key)} }
 
-// append appends the signature of content, as it travels.
-func (s *signer) append(b, content []byte) []byte {
+// appendSignature appends the base64url-encoded HMAC of content to b.
+func (s *signer) appendSignature(b, content []byte) []byte {
 	s.hash.Reset()
 	s.hash.Write(content)
 	return b64.AppendEncode(b, s.hash.Sum(s.sum[:0]))
 }
 
-// header is the one header that an authId has, {"typ":"JWT","alg":"HS256"},
-// encoded. A text with any other is not ours, whatever it claims.
-const header = "eyJ0eXAiOiJKV1QiLCJhbGciOiJIUzI1NiJ9."
+// jwsHeaderPrefix is the encoded header of every authId, {"typ":"JWT","alg":"HS256"}, followed by a
+// dot. A token with any other header is rejected, which prevents algorithm confusion.
+const jwsHeaderPrefix = "eyJ0eXAiOiJKV1QiLCJhbGciOiJIUzI1NiJ9."
 
-//nolint:gochecknoglobals // never changed
+//nolint:gochecknoglobals // never modified
 var (
 	b64 = base64.RawURLEncoding
-	// b32 spells AM's otk: 26 characters of 0-9a-v.
-	b32 = base32.NewEncoding("0123456789abcdefghijklmnopqrstuv").WithPadding(base32.NoPadding)
+	// otkEncoding encodes PingAM's otk (one-time key) claim as 26 characters from 0-9a-v.
+	otkEncoding = base32.NewEncoding("0123456789abcdefghijklmnopqrstuv").WithPadding(base32.NoPadding)
 )
 
-// Sign returns the authId that says a, under the active key. Claims stand in
-// AM's order; those that AM does not have, step, index and trace, follow
-// sessionId. It returns ErrAuthIDSize for claims that do not fit.
-func (k *AuthIDs) Sign(a AuthID) (SignedAuthID, error) {
-	most := a.most()
-	if len(a.Trace) > MaxTrace || len(a.Sealed) > most {
+// Sign encodes id as a JWS signed with the active key. The claims are in PingAM's order, and
+// Sojourn's additional claims (step, index and trace) follow sessionId. Sign returns ErrAuthIDSize
+// if the token would be too long.
+func (k *AuthIDs) Sign(id AuthID) (SignedAuthID, error) {
+	limit := id.maxSize()
+	if len(id.Trace) > MaxTrace || len(id.Sealed) > limit {
 		return "", ErrAuthIDSize
 	}
-	var space [1024]byte
-	claims := a.appendClaims(space[:0])
-	size := len(header) + b64.EncodedLen(len(claims)) + 1 + b64.EncodedLen(sha256.Size)
-	if size > most {
+	var buf [1024]byte
+	claims := id.appendClaims(buf[:0])
+	size := len(jwsHeaderPrefix) + b64.EncodedLen(len(claims)) + 1 + b64.EncodedLen(sha256.Size)
+	if size > limit {
 		return "", ErrAuthIDSize
 	}
-	out := append(make([]byte, 0, size), header...)
+	out := append(make([]byte, 0, size), jwsHeaderPrefix...)
 	out = b64.AppendEncode(out, claims)
 	content := out
 	out = append(out, '.')
-	out = k.active.append(out, content)
+	out = k.active.appendSignature(out, content)
 	return SignedAuthID(out), nil
 }
 
-func (a AuthID) most() int {
+// maxSize returns the maximum length of the signed token in bytes, which is larger if the token
+// contains the login's state.
+func (a AuthID) maxSize() int {
 	if a.Sealed != "" {
 		return MaxSealedAuthID
 	}
 	return MaxAuthID
 }
 
-// Verify reads an authId that must have been signed by one of the keys and not
-// be over at now. The algorithm is fixed, nothing is taken from the header. It
-// returns ErrNotJWT (wrapped, saying why), ErrSignature or ErrExpired.
-func (k *AuthIDs) Verify(text SignedAuthID, now time.Time) (AuthID, error) {
-	if len(text) > MaxSealedAuthID {
+// Verify checks that token was signed by one of the keys and has not expired at now, and returns
+// its claims. The algorithm is fixed and never read from the header. The error is ErrNotJWT
+// (wrapped with the cause), ErrSignature or ErrExpired.
+func (k *AuthIDs) Verify(token SignedAuthID, now time.Time) (AuthID, error) {
+	if len(token) > MaxSealedAuthID {
 		return AuthID{}, fmt.Errorf("%w, it is longer than %d bytes", ErrNotJWT, MaxSealedAuthID)
 	}
-	signed := strings.LastIndexByte(string(text), '.')
-	if !strings.HasPrefix(string(text), header) || signed < len(header) ||
-		strings.IndexByte(string(text[len(header):signed]), '.') >= 0 {
-		return AuthID{}, foreign(string(text))
+	lastDot := strings.LastIndexByte(string(token), '.')
+	if !strings.HasPrefix(string(token), jwsHeaderPrefix) || lastDot < len(jwsHeaderPrefix) ||
+		strings.IndexByte(string(token[len(jwsHeaderPrefix):lastDot]), '.') >= 0 {
+		return AuthID{}, classifyInvalidToken(string(token))
 	}
-	raw := []byte(text)
-	content, signature := raw[:signed], raw[signed+1:]
-	if !k.signed(content, signature) {
+	raw := []byte(token)
+	content, signature := raw[:lastDot], raw[lastDot+1:]
+	if !k.verifySignature(content, signature) {
 		return AuthID{}, ErrSignature
 	}
-	claims, err := b64.AppendDecode(nil, content[len(header):])
+	claims, err := b64.AppendDecode(nil, content[len(jwsHeaderPrefix):])
 	if err != nil {
 		return AuthID{}, fmt.Errorf("%w, its claims are not base64url", ErrNotJWT)
 	}
@@ -198,7 +208,7 @@ func (k *AuthIDs) Verify(text SignedAuthID, now time.Time) (AuthID, error) {
 	if err != nil {
 		return AuthID{}, fmt.Errorf("%w, %w", ErrNotJWT, err)
 	}
-	if len(text) > a.most() {
+	if len(token) > a.maxSize() {
 		return AuthID{}, fmt.Errorf("%w, it is longer than %d bytes", ErrNotJWT, MaxAuthID)
 	}
 	if !now.Before(a.Expires) {
@@ -207,28 +217,29 @@ func (k *AuthIDs) Verify(text SignedAuthID, now time.Time) (AuthID, error) {
 	return a, nil
 }
 
-// signed compares the signature as text, so that only its one canonical
-// spelling is taken.
-func (k *AuthIDs) signed(content, signature []byte) bool {
-	if k.active.signed(content, signature) {
+// verifySignature reports whether signature is the HMAC of content under the active key or an older
+// key. It compares the base64url form in constant time, so only the canonical encoding is accepted.
+func (k *AuthIDs) verifySignature(content, signature []byte) bool {
+	if k.active.verify(content, signature) {
 		return true
 	}
 	for _, old := range k.older {
-		if old.signed(content, signature) {
+		if old.verify(content, signature) {
 			return true
 		}
 	}
 	return false
 }
 
-func (s *signer) signed(content, signature []byte) bool {
-	var space [64]byte
-	return hmac.Equal(s.append(space[:0], content), signature)
+func (s *signer) verify(content, signature []byte) bool {
+	var buf [64]byte
+	return hmac.Equal(s.appendSignature(buf[:0], content), signature)
 }
 
-// foreign tells a JWT that is not ours from a text that is no JWT.
-func foreign(text string) error {
-	parts := strings.Split(text, ".")
+// classifyInvalidToken returns the error for a token that does not have the format of an authId:
+// ErrSignature if it is some other well-formed JWT, and otherwise an error that wraps ErrNotJWT.
+func classifyInvalidToken(token string) error {
+	parts := strings.Split(token, ".")
 	if len(parts) != 3 {
 		return fmt.Errorf("%w, it does not have three parts", ErrNotJWT)
 	}

@@ -10,34 +10,37 @@ import (
 	"sojourn/actors/realm"
 )
 
-// The sessionId claim is the journey's id in hex, then what AM's grammar wants
-// behind it (am-contract section 2.2): extensions in c66 encoding, between
-// stars. They are SI "01", SK "", type and S1 "01", where type is
-// "IN_MEMORY_AUTH" or "CTS_AUTH". Of type "JWT_AUTH" there is no SK; there the
-// sealed journey follows, and the part before the first star is empty. Then
-// nothing names the journey but otk.
+// The sessionId claim is the journey ID in hex, followed by the suffix that PingAM's syntax
+// requires: extensions in PingAM's c66 encoding, between asterisks. The extensions are SI "01", SK
+// "", type and S1 "01", where type is "IN_MEMORY_AUTH" or "CTS_AUTH".
+//
+// With type "JWT_AUTH" there is no SK extension, the login's state (AuthID.Sealed) follows the
+// suffix, and the part before the first asterisk is empty. In that case only the otk claim
+// identifies the login.
 const (
-	inMemoryTail = "*AAJTSQACMDEAAlNLAAAABHR5cGUADklOX01FTU9SWV9BVVRIAAJTMQACMDE.*"
-	ctsTail      = "*AAJTSQACMDEAAlNLAAAABHR5cGUACENUU19BVVRIAAJTMQACMDE.*"
-	jwtTail      = "*AAJTSQACMDEABHR5cGUACEpXVF9BVVRIAAJTMQACMDE.*"
+	inMemorySuffix = "*AAJTSQACMDEAAlNLAAAABHR5cGUADklOX01FTU9SWV9BVVRIAAJTMQACMDE.*"
+	ctsSuffix      = "*AAJTSQACMDEAAlNLAAAABHR5cGUACENUU19BVVRIAAJTMQACMDE.*"
+	jwtSuffix      = "*AAJTSQACMDEABHR5cGUACEpXVF9BVVRIAAJTMQACMDE.*"
 )
 
-// tailOf is what follows the journey's id in the sessionId of a store.
-func tailOf(s realm.JourneyStore) string {
-	switch s {
+// sessionIDSuffix returns the part of the sessionId claim that follows the journey ID and
+// identifies where the login's state is stored.
+func sessionIDSuffix(store realm.JourneyStore) string {
+	switch store {
 	case realm.CTS:
-		return ctsTail
+		return ctsSuffix
 	case realm.JWT:
-		return jwtTail
+		return jwtSuffix
 	case realm.InMemory:
 	}
-	return inMemoryTail
+	return inMemorySuffix
 }
 
+// appendClaims appends the JWT claims of the authId to b as a JSON object, in PingAM's key order.
 func (a AuthID) appendClaims(b []byte) []byte {
 	b = append(b, '{')
-	listed := a.Allowlist != [16]byte{}
-	if listed {
+	allowlisted := a.Allowlist != [16]byte{}
+	if allowlisted {
 		b = append(b, `"whitelist-state":"`...)
 		b = appendUUID(b, a.Allowlist)
 		b = append(b, `",`...)
@@ -49,9 +52,9 @@ func (a AuthID) appendClaims(b []byte) []byte {
 	}
 	b = append(b, `"otk":"`...)
 	otk := a.otk()
-	b = b32.AppendEncode(b, otk[:])
+	b = otkEncoding.AppendEncode(b, otk[:])
 	b = append(b, '"')
-	if listed {
+	if allowlisted {
 		b = append(b, `,"whitelist-lock-expiry":"0"`...)
 	}
 	if a.IndexType != "" {
@@ -64,7 +67,7 @@ func (a AuthID) appendClaims(b []byte) []byte {
 	if a.Store != realm.JWT || a.Sealed == "" {
 		b = hex.AppendEncode(b, a.Journey[:])
 	}
-	b = append(b, tailOf(a.Store)...)
+	b = append(b, sessionIDSuffix(a.Store)...)
 	if a.Store == realm.JWT {
 		b = appendEscaped(b, string(a.Sealed))
 	}
@@ -80,25 +83,26 @@ func (a AuthID) appendClaims(b []byte) []byte {
 		b = append(b, '"')
 	}
 	b = append(b, `,"exp":`...)
-	b = strconv.AppendInt(b, roundUp(a.Expires), 10)
+	b = strconv.AppendInt(b, ceilUnixSeconds(a.Expires), 10)
 	b = append(b, `,"iat":`...)
 	b = strconv.AppendInt(b, a.Issued.Unix(), 10)
 	return append(b, '}')
 }
 
-// otk is AM's one-time value: another one for each journey and step. It needs
-// no randomness of its own, as the signature is what protects an authId.
-func (a AuthID) otk() [16]byte { return stepped(a.Journey, a.Step) }
+// otk returns the value of PingAM's one-time key claim, which differs for each login and step. It
+// need not be random, because the signature protects the authId.
+func (a AuthID) otk() [16]byte { return xorStep(a.Journey, a.Step) }
 
-// stepped is the otk of a journey's step, and of that and the step the journey.
-func stepped(id [16]byte, step uint32) [16]byte {
+// xorStep XORs the step number into the last four bytes of id. It turns a journey ID into the
+// one-time key (otk) of that step, and the one-time key back into the journey ID.
+func xorStep(id [16]byte, step uint32) [16]byte {
 	for i := range 4 {
-		id[12+i] ^= byte(step >> (8 * i)) //nolint:gosec // one byte is meant
+		id[12+i] ^= byte(step >> (8 * i)) //nolint:gosec // truncation to one byte is intended
 	}
 	return id
 }
 
-// appendUUID appends 16 bytes as AM spells a UUID.
+// appendUUID appends id to b in the lowercase 8-4-4-4-12 UUID format that PingAM uses.
 func appendUUID(b []byte, id [16]byte) []byte {
 	b = hex.AppendEncode(b, id[:4])
 	for _, part := range [...][]byte{id[4:6], id[6:8], id[8:10], id[10:]} {
@@ -107,7 +111,8 @@ func appendUUID(b []byte, id [16]byte) []byte {
 	return b
 }
 
-func roundUp(t time.Time) int64 {
+// ceilUnixSeconds returns t as Unix time, rounded up to a whole second.
+func ceilUnixSeconds(t time.Time) int64 {
 	seconds := t.Unix()
 	if t.Nanosecond() > 0 {
 		seconds++
@@ -115,156 +120,164 @@ func roundUp(t time.Time) int64 {
 	return seconds
 }
 
-var errClaims = errors.New("its claims are not those of an authId")
+var errInvalidClaims = errors.New("its claims are not those of an authId")
 
+// decodeClaims parses the JSON claims of an authId. It ignores unknown claims and returns an error
+// if a required claim is missing.
 func decodeClaims(claims []byte) (AuthID, error) {
-	c := claimed{scanner: scanner{data: claims}}
-	err := c.object(func(name []byte) error { return c.claim(string(name)) })
+	c := claimsDecoder{scanner: scanner{data: claims}}
+	err := c.readObject(func(name []byte) error { return c.readClaim(string(name)) })
 	if err == nil {
-		err = c.end()
+		err = c.expectEOF()
 	}
 	sealed := c.Sealed != ""
-	if err == nil && (!c.journey || !c.exp || !c.iat || sealed && !c.named) {
-		err = errClaims
+	if err == nil && (!c.hasSessionID || !c.hasExp || !c.hasIat || sealed && !c.hasOTK) {
+		err = errInvalidClaims
 	}
 	if sealed {
-		c.Journey = stepped(c.otk, c.Step)
+		c.Journey = xorStep(c.otk, c.Step)
 	}
 	return c.AuthID, err
 }
 
-// claimed is an authId being read: which of the claims it must have were there,
-// and its otk.
-type claimed struct {
+// claimsDecoder holds the state of parsing an authId's claims: the values so far, which required
+// claims were present, and the otk claim.
+type claimsDecoder struct {
 	scanner
 	AuthID
 
-	journey, exp, iat, named bool
+	hasSessionID, hasExp, hasIat, hasOTK bool
 
 	otk [16]byte
 }
 
-func (c *claimed) claim(name string) (err error) {
+// readClaim reads the value of the named JWT claim into the AuthID. It skips unknown claims.
+func (c *claimsDecoder) readClaim(name string) (err error) {
 	switch name {
 	case "whitelist-state":
-		c.Allowlist, err = c.uuid()
+		c.Allowlist, err = c.readUUID()
 	case "authIndexValue":
-		c.IndexValue, err = c.text()
+		c.IndexValue, err = c.readString()
 	case "otk":
-		c.otk, c.named, err = c.oneTime()
+		c.otk, c.hasOTK, err = c.readOTK()
 	case "authIndexType":
-		c.IndexType, err = c.text()
+		c.IndexType, err = c.readString()
 	case "realm":
-		c.Realm, err = c.text()
+		c.Realm, err = c.readString()
 	case "sessionId":
-		c.journey = true
-		err = c.sessionID(&c.AuthID)
+		c.hasSessionID = true
+		err = c.readSessionID(&c.AuthID)
 	case "step":
 		var n int64
-		n, err = c.natural()
-		c.Step = uint32(n) //nolint:gosec // checked below
+		n, err = c.readNonNegativeInt()
+		c.Step = uint32(n) //nolint:gosec // overflow is checked on the next line
 		if int64(c.Step) != n {
-			err = errClaims
+			err = errInvalidClaims
 		}
 	case "index":
 		var n int64
-		n, err = c.natural()
-		c.Index = uint64(n) //nolint:gosec // not negative
+		n, err = c.readNonNegativeInt()
+		c.Index = uint64(n) //nolint:gosec // n is not negative
 	case "trace":
-		c.Trace, err = c.trace()
+		c.Trace, err = c.readTrace()
 	case "exp":
-		c.exp = true
-		c.Expires, err = c.time()
+		c.hasExp = true
+		c.Expires, err = c.readUnixTime()
 	case "iat":
-		c.iat = true
-		c.Issued, err = c.time()
+		c.hasIat = true
+		c.Issued, err = c.readUnixTime()
 	default:
-		err = c.skip()
+		err = c.skipValue()
 	}
 	return err
 }
 
-// sessionID reads which journey is meant and where it waits.
-func (s *scanner) sessionID(a *AuthID) error {
-	text, err := s.textBytes()
+// readSessionID parses the sessionId claim into a: the type of store, and either the journey ID or
+// the login's client-side state.
+func (s *scanner) readSessionID(a *AuthID) error {
+	value, err := s.readStringBytes()
 	if err != nil {
 		return err
 	}
-	hexed, rest, ok := bytes.Cut(text, []byte("*"))
+	hexID, rest, ok := bytes.Cut(value, []byte("*"))
 	if !ok {
-		return errClaims
+		return errInvalidClaims
 	}
-	switch tail := text[len(hexed):]; {
-	case bytes.HasPrefix(tail, []byte(jwtTail)):
-		a.Store, a.Sealed = realm.JWT, Sealed(rest[len(jwtTail)-1:])
+	switch suffix := value[len(hexID):]; {
+	case bytes.HasPrefix(suffix, []byte(jwtSuffix)):
+		a.Store, a.Sealed = realm.JWT, Sealed(rest[len(jwtSuffix)-1:])
 		if a.Sealed != "" {
-			if len(hexed) > 0 {
-				return errClaims
+			if len(hexID) > 0 {
+				return errInvalidClaims
 			}
 			return nil
 		}
-	case string(tail) == ctsTail:
+	case string(suffix) == ctsSuffix:
 		a.Store = realm.CTS
 	}
-	if len(hexed) != hex.EncodedLen(len(a.Journey)) {
-		return errClaims
+	if len(hexID) != hex.EncodedLen(len(a.Journey)) {
+		return errInvalidClaims
 	}
-	if _, err := hex.Decode(a.Journey[:], hexed); err != nil {
-		return errClaims
+	if _, err := hex.Decode(a.Journey[:], hexID); err != nil {
+		return errInvalidClaims
 	}
 	return nil
 }
 
-// oneTime reads an otk. One of another form is passed over: only a sealed
-// journey has its name there alone.
-func (s *scanner) oneTime() (otk [16]byte, ok bool, err error) {
-	text, err := s.textBytes()
-	if err != nil || len(text) != b32.EncodedLen(len(otk)) {
+// readOTK reads the otk (one-time key) claim. For a malformed value it returns ok == false instead
+// of an error, because only a login that is stored on the client needs the claim to recover its
+// journey ID.
+func (s *scanner) readOTK() (otk [16]byte, ok bool, err error) {
+	value, err := s.readStringBytes()
+	if err != nil || len(value) != otkEncoding.EncodedLen(len(otk)) {
 		return otk, false, err
 	}
-	_, fault := b32.Decode(otk[:], text)
-	return otk, fault == nil, nil
+	_, decodeErr := otkEncoding.Decode(otk[:], value)
+	return otk, decodeErr == nil, nil
 }
 
-func (s *scanner) uuid() (id [16]byte, err error) {
-	text, err := s.textBytes()
+// readUUID reads a JSON string that contains a UUID in canonical lowercase form.
+func (s *scanner) readUUID() (id [16]byte, err error) {
+	value, err := s.readStringBytes()
 	if err != nil {
 		return id, err
 	}
-	raw := bytes.ReplaceAll(text, []byte("-"), nil)
+	raw := bytes.ReplaceAll(value, []byte("-"), nil)
 	if len(raw) != hex.EncodedLen(len(id)) {
-		return id, errClaims
+		return id, errInvalidClaims
 	}
-	if _, err := hex.Decode(id[:], raw); err != nil || string(appendUUID(nil, id)) != string(text) {
-		return id, errClaims
+	if _, err := hex.Decode(id[:], raw); err != nil || string(appendUUID(nil, id)) != string(value) {
+		return id, errInvalidClaims
 	}
 	return id, nil
 }
 
-func (s *scanner) trace() ([]byte, error) {
-	text, err := s.textBytes()
+// readTrace reads the base64url-encoded trace claim, which may have at most MaxTrace bytes after
+// decoding.
+func (s *scanner) readTrace() ([]byte, error) {
+	value, err := s.readStringBytes()
 	if err != nil {
 		return nil, err
 	}
-	raw := make([]byte, b64.DecodedLen(len(text)))
-	n, err := b64.Decode(raw, text)
+	raw := make([]byte, b64.DecodedLen(len(value)))
+	n, err := b64.Decode(raw, value)
 	if err != nil || n > MaxTrace {
-		return nil, errClaims
+		return nil, errInvalidClaims
 	}
 	return raw[:n], nil
 }
 
-func (s *scanner) time() (time.Time, error) {
-	seconds, err := s.natural()
+func (s *scanner) readUnixTime() (time.Time, error) {
+	seconds, err := s.readNonNegativeInt()
 	return time.Unix(seconds, 0).UTC(), err
 }
 
-// natural reads a number that is whole and not negative, below 2^53.
-func (s *scanner) natural() (int64, error) {
+// readNonNegativeInt reads a JSON number that must be an integer in the range [0, 2^53).
+func (s *scanner) readNonNegativeInt() (int64, error) {
 	s.peek()
-	f, err := s.number()
+	f, err := s.readNumber()
 	if err == nil && (f < 0 || f >= 1<<53 || f != float64(int64(f))) {
-		err = errClaims
+		err = errInvalidClaims
 	}
 	return int64(f), err
 }

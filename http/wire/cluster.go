@@ -8,68 +8,71 @@ import (
 	"time"
 )
 
-// ClusterMember is a member of the cluster in the operator's listing.
+// ClusterMember describes one member (server process) in the operator's list of cluster members.
 type ClusterMember struct {
-	// ID names the member's data folder. Process names the run of the process
-	// that uses it, empty when none is known.
+	// ID identifies the member's data directory. Process identifies the incarnation (one start of
+	// the process) that uses the directory, and is empty if unknown.
 	ID      string `json:"_id"`
 	Process string `json:"member"`
 	Name    string `json:"name"`
-	// Address is where other members reach it, HTTP where clients do; HOST:PORT,
-	// empty when not known.
+	// Address is the HOST:PORT for cluster traffic, and HTTP is the HOST:PORT for clients. Each is
+	// empty if unknown.
 	Address string `json:"address"`
 	HTTP    string `json:"http"`
 	Voter   bool   `json:"voter"`
 	Leader  bool   `json:"leader"`
-	// Self is set for the member that answers.
+	// Self is true for the member that served this request.
 	Self bool `json:"self"`
-	// State is alive, left, dead or unknown.
+	// State is MemberAlive, MemberLeft, MemberDead or MemberUnknown.
 	State string `json:"state"`
-	// Disk is how much room there is on its disk: plenty, low, when nothing new is stored, or
-	// full, when nothing is written. Empty when not known.
+	// Disk is the level of free disk space: "plenty", "low" (no new data is stored) or "full" (all
+	// writes are refused). It is empty if unknown.
 	Disk string `json:"disk"`
-	// Lease is for how many more seconds the leader lets it answer reads, 0 when
-	// that is over; Lag is how many entries of the log it is behind the leader.
-	// Nil when not known.
+	// Lease is the number of seconds left on the member's read lease from the leader, or 0 if the
+	// lease has expired. Lag is the number of raft log entries by which the member is behind the
+	// leader. Each is nil if unknown.
 	Lease *float64 `json:"lease"`
 	Lag   *uint64  `json:"lag"`
-	// Waiting are the journeys that wait for their client in the member's
-	// memory, as replicas too; Outstanding those that it has still to give the
-	// replicas they ought to have. Nil when not known.
+	// Waiting is the number of logins in progress in the member's memory, including replicas.
+	// Outstanding is the number of logins that the member has not yet fully replicated. Each is nil
+	// if unknown.
 	Waiting     *int64 `json:"waiting"`
 	Outstanding *int64 `json:"outstanding"`
-	// LastSeen is when the member that answers heard of it last; nil for never.
+	// LastSeen is when the member that served this request last heard from the listed member, or
+	// nil if it never has.
 	LastSeen *time.Time `json:"lastSeen"`
-	// Sees are the names of the members that it calls alive.
+	// Sees lists the names of the members that this member considers alive.
 	Sees []string `json:"sees"`
-	// Protocol is the newest version of the protocol between members that it
-	// speaks, Version that of its program, empty when not known.
+	// Protocol is the newest version of the cluster protocol that the member supports. Version is
+	// the version of the member's binary, or empty if unknown.
 	Protocol int    `json:"protocol"`
 	Version  string `json:"version"`
-	// Median is how many seconds a login takes it: what half of the checks of a password took at
-	// most in the last minutes, and half of the sessions that were stored. Hashes that other
-	// systems made do not count, nor what differs from journey to journey. Nil when nobody has
-	// logged in, or it is not known.
+	// Median is the member's typical login latency in seconds: the median time to verify a password
+	// plus the median time to store a session, over the last few minutes. It excludes hashes
+	// imported from other systems and work that depends on the journey. It is nil if there were no
+	// logins or the value is unknown.
 	Median *float64 `json:"median,omitempty"`
-	// Flush is how many seconds half of the flushes of its disk took at most in the last minutes;
-	// nil when there were none, or it is not known.
+	// Flush is the median duration of a disk flush (fsync) over the last few minutes, in seconds.
+	// It is nil if there were no flushes or the value is unknown.
 	Flush *float64 `json:"flush,omitempty"`
-	// Mail says whether its journeys can send mails, which a member knows of itself alone.
+	// Mail reports whether the member's journeys can send email. It is set only for the member that
+	// served this request.
 	Mail *bool `json:"mail,omitempty"`
 }
 
 // Release returns Version for display. Releases before 0.4.0 report a Go pseudo-version, of which
 // Release returns only the commit.
 func (m *ClusterMember) Release() string {
-	if made, ok := strings.CutPrefix(m.Version, "v0.0.0-"); ok {
-		if _, commit, ok := strings.Cut(made, "-"); ok {
+	if pseudoVersion, ok := strings.CutPrefix(m.Version, "v0.0.0-"); ok {
+		if _, commit, ok := strings.Cut(pseudoVersion, "-"); ok {
 			return commit
 		}
 	}
 	return m.Version
 }
 
-// The states of a member. One that left said so; a dead one went silent.
+// Values of ClusterMember.State. A member is "left" if it announced its departure, and "dead" if it
+// stopped responding.
 const (
 	MemberAlive   = "alive"
 	MemberLeft    = "left"
@@ -77,20 +80,22 @@ const (
 	MemberUnknown = "unknown"
 )
 
-// The states of a member's disk.
+// Values of ClusterMember.Disk.
 const (
 	DiskPlenty = "plenty"
 	DiskLow    = "low"
 	DiskFull   = "full"
 )
 
-// Seconds is a duration as listings have it, to the millisecond: what is over is 0.
+// Seconds converts d to seconds for an API response, rounded to the millisecond. A negative
+// duration becomes 0.
 func Seconds(d time.Duration) *float64 {
 	seconds := math.Round(max(d.Seconds(), 0)*1000) / 1000
 	return &seconds
 }
 
-// Moment is a time as listings have it, to the millisecond; nil for the zero time.
+// Moment converts t to a timestamp for an API response: UTC, truncated to the millisecond. It
+// returns nil for the zero time.
 func Moment(t time.Time) *time.Time {
 	if t.IsZero() {
 		return nil
@@ -99,62 +104,64 @@ func Moment(t time.Time) *time.Time {
 	return &t
 }
 
-// KeyRing is the keys for one purpose in the operator's listing.
+// KeyRing describes all generations of the cluster's keys for one purpose, in the operator's list
+// of keys.
 type KeyRing struct {
-	// Purpose is what they are for, "authid".
+	// Purpose names what the keys are used for, such as "authid".
 	Purpose string `json:"_id"`
-	// Private names the algorithms that the active generation has private keys
-	// for.
+	// Private lists the algorithms for which the active key generation has private keys.
 	Private     []string        `json:"private"`
 	Generations []KeyGeneration `json:"generations"`
 }
 
-// KeyGeneration is one generation of keys.
+// KeyGeneration describes one generation of the keys in a KeyRing. Each rotation adds a generation.
 type KeyGeneration struct {
 	Number uint32 `json:"number"`
-	// State is announced (accepted, but not used yet), active or accepted.
+	// State is "announced" (accepted but not used yet), "active" (in use) or "accepted" (superseded
+	// but still valid).
 	State string `json:"state"`
-	// Since is when it was announced, nil for the first; Until is when it is not
-	// accepted any more, nil for no end.
+	// Since is when the key generation was announced, or nil for the first generation. Until is
+	// when its keys stop being accepted, or nil if no end is set.
 	Since *time.Time `json:"since"`
 	Until *time.Time `json:"until"`
 }
 
-// The states of a generation.
+// Values of KeyGeneration.State.
 const (
 	KeyAnnounced = "announced"
 	KeyActive    = "active"
 	KeyAccepted  = "accepted"
 )
 
-// KeyRotation asks for new generations.
+// KeyRotation is the body of a request to rotate the cluster's keys.
 type KeyRotation struct {
-	// Purposes to rotate; empty for all.
+	// Purposes lists the key purposes to rotate. An empty list means all purposes.
 	Purposes []string
-	// Keep is how long generations before are accepted, nil for as long as what
-	// they protect may live.
+	// Keep is how long the previous keys remain accepted. Nil means the maximum lifetime of the
+	// tokens that they protect.
 	Keep *time.Duration
 }
 
 var (
-	errPurposes = errors.New("purposes must be a list of strings")
-	errKeep     = errors.New(`keep must be a duration that is not negative, such as "24h"`)
+	errInvalidPurposes = errors.New("purposes must be a list of strings")
+	errInvalidKeep     = errors.New(`keep must be a duration that is not negative, such as "24h"`)
 )
 
-// MarshalJSON writes {"purposes":["authid"],"keep":"24h0m0s"}; what is empty is
-// left out.
+// MarshalJSON encodes k in the form {"purposes":["authid"],"keep":"24h0m0s"} and omits empty
+// fields.
 func (k KeyRotation) MarshalJSON() ([]byte, error) {
-	form := struct {
+	body := struct {
 		Purposes []string `json:"purposes,omitempty"`
 		Keep     string   `json:"keep,omitempty"`
 	}{Purposes: k.Purposes}
 	if k.Keep != nil {
-		form.Keep = k.Keep.String()
+		body.Keep = k.Keep.String()
 	}
-	return json.Marshal(form)
+	return json.Marshal(body)
 }
 
-// DecodeKeyRotation reads what MarshalJSON writes; an empty body asks for all.
+// DecodeKeyRotation parses the body of a key rotation request, as KeyRotation.MarshalJSON writes
+// it. An empty body requests the rotation of all keys.
 func DecodeKeyRotation(body []byte) (KeyRotation, error) {
 	var out KeyRotation
 	if len(body) == 0 {
@@ -164,14 +171,14 @@ func DecodeKeyRotation(body []byte) (KeyRotation, error) {
 		switch string(name) {
 		case "purposes":
 			if json.Unmarshal(value, &out.Purposes) != nil {
-				return errPurposes
+				return errInvalidPurposes
 			}
 		case "keep":
-			var text string
-			err := json.Unmarshal(value, &text)
-			keep, wrong := time.ParseDuration(text)
-			if err != nil || wrong != nil || keep < 0 {
-				return errKeep
+			var s string
+			err := json.Unmarshal(value, &s)
+			keep, parseErr := time.ParseDuration(s)
+			if err != nil || parseErr != nil || keep < 0 {
+				return errInvalidKeep
 			}
 			out.Keep = &keep
 		}

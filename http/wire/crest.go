@@ -6,22 +6,24 @@ import (
 	"strconv"
 )
 
-// Page is the envelope of every list that the API answers with.
+// Page is the envelope of every list response, as defined by CREST (PingAM's Common REST
+// conventions).
 type Page struct {
 	Result []json.RawMessage `json:"result"`
 	// ResultCount is the number of results in this page.
 	ResultCount int `json:"resultCount"`
-	// PagedResultsCookie asks for the next page; nil at the last one.
+	// PagedResultsCookie is the cursor with which a client requests the next page. It is nil on the
+	// last page.
 	PagedResultsCookie *string `json:"pagedResultsCookie"`
-	// TotalPagedResultsPolicy is "NONE" and both counts are -1: totals are not
-	// counted.
+	// TotalPagedResultsPolicy is always "NONE" and the two counts below are always -1, because the
+	// server does not count totals.
 	TotalPagedResultsPolicy string `json:"totalPagedResultsPolicy"`
 	TotalPagedResults       int    `json:"totalPagedResults"`
 	RemainingPagedResults   int    `json:"remainingPagedResults"`
 }
 
-// AppendPage appends the envelope around n results; appendResult appends one.
-// An empty cookie marks the last page.
+// AppendPage appends a JSON list response with n results to b, and calls appendResult for each
+// result. cookie is the cursor for the next page, and is empty on the last page.
 func AppendPage(b []byte, n int, cookie string, appendResult func(b []byte, i int) []byte) []byte {
 	b = append(b, `{"result":[`...)
 	for i := range n {
@@ -41,10 +43,10 @@ func AppendPage(b []byte, n int, cookie string, appendResult func(b []byte, i in
 	return append(b, `,"totalPagedResultsPolicy":"NONE","totalPagedResults":-1,"remainingPagedResults":-1}`...)
 }
 
-// Rev is the revision of something that has none of its own: a decimal number
-// made of its text, as AM shows it.
-func Rev(text []byte) string {
+// Rev computes the _rev (revision) of a resource that has no stored revision. The result is a hash
+// of content, formatted as a decimal number like PingAM's revisions.
+func Rev(content []byte) string {
 	h := fnv.New64a()
-	_, _ = h.Write(text)
+	_, _ = h.Write(content)
 	return strconv.FormatUint(h.Sum64()>>1, 10)
 }

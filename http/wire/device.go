@@ -5,24 +5,24 @@ import (
 	"time"
 )
 
-// DeviceKind is a sort of device that users have.
+// DeviceKind is a type of device that a user can register, such as a passkey.
 type DeviceKind string
 
-// The kinds of devices.
+// Values of DeviceKind.
 const (
 	Passkey          DeviceKind = "webauthn"
 	AuthenticatorApp DeviceKind = "oath"
 	PushPhone        DeviceKind = "push"
-	BoundApp         DeviceKind = "binding" // an application with a key of its own
-	RememberedDevice DeviceKind = "profile" // it is no second factor
+	BoundApp         DeviceKind = "binding" // a mobile app that holds a private key (device binding)
+	RememberedDevice DeviceKind = "profile" // a saved device profile, which is not a second factor
 )
 
-// DeviceKinds are all, in the order in which people see them.
+// DeviceKinds returns all device kinds in display order.
 func DeviceKinds() []DeviceKind {
 	return []DeviceKind{Passkey, AuthenticatorApp, PushPhone, BoundApp, RememberedDevice}
 }
 
-// Path is where a user's devices of the kind are, below the user.
+// Path returns the API path of a user's devices of this kind, relative to the user's resource.
 func (k DeviceKind) Path() string {
 	if k == RememberedDevice {
 		return "devices/profile"
@@ -30,8 +30,8 @@ func (k DeviceKind) Path() string {
 	return "devices/2fa/" + string(k)
 }
 
-// Device is what the API tells of a device of a user. A remembered one has Alias and Selected in
-// the place of Name and LastAccess. Times are milliseconds since 1970, 0 for never.
+// Device is the API's representation of a user's device. A remembered device has Alias and Selected
+// instead of Name and LastAccess. Times are Unix milliseconds, and 0 means never.
 type Device struct {
 	ID         string `json:"_id"`
 	Name       string `json:"deviceName"`
@@ -39,14 +39,16 @@ type Device struct {
 	Created    int64  `json:"createdDate"`
 	LastAccess int64  `json:"lastAccessDate"`
 	Selected   int64  `json:"lastSelectedDate"`
-	// RecoveryCodesLeft is nil for a device that has none.
+	// RecoveryCodesLeft is the number of unused recovery codes, or nil if the device has no
+	// recovery codes.
 	RecoveryCodesLeft *int `json:"recoveryCodesLeft"`
 }
 
-// Called is the name of the device, empty for none.
+// Called returns the device's display name, which is its Name or else its Alias. It is empty if the
+// device has neither.
 func (d Device) Called() string { return cmp.Or(d.Name, d.Alias) }
 
-// Used is when the device was last used, zero for never.
+// Used returns when the device was last used, or the zero time if it never was.
 func (d Device) Used() time.Time {
 	if at := max(d.LastAccess, d.Selected); at > 0 {
 		return time.UnixMilli(at)
@@ -54,7 +56,7 @@ func (d Device) Used() time.Time {
 	return time.Time{}
 }
 
-// RecoveryCodes answers who asks for new ones for a device.
+// RecoveryCodes is the response to a request to generate new recovery codes for a device.
 type RecoveryCodes struct {
 	Codes []string `json:"recoveryCodes"`
 }

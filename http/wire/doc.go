@@ -1,10 +1,9 @@
-// Package wire holds the JSON shapes of the PingAM authentication protocol, in
-// both directions: a server encodes what a client decodes and the other way
-// round. Source of every shape: am-contract sections 1 to 3.
+// Package wire defines the JSON messages of PingAM's authentication protocol and of the rest of the
+// REST API. Both the server and the client use it to encode and decode them.
 //
-// Encoding appends to a slice that the caller owns, in AM's key order.
-// Decoding is strict where a mistake could be read in two ways (duplicate keys,
-// invalid UTF-8, wrong types, size, depth) and lenient where AM's clients are
-// (unknown keys, key order). Web origins are read here as well, as browsers send them and
-// operators write them. The package is pure: no clock, no random source.
+// Encoders append to a slice that the caller owns, and write keys in PingAM's order. Decoders are
+// strict where input could be ambiguous or abusive (duplicate keys, invalid UTF-8, wrong types,
+// size, depth), and lenient where PingAM's clients vary (unknown keys, key order). The package also
+// parses web origins, both from browsers and from configuration. It is pure: it uses no clock and
+// no random source.
 package wire

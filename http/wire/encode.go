@@ -11,25 +11,27 @@ import (
 	"sojourn/actors/callback"
 )
 
-// Raw is a value that is JSON already; it is inserted as it stands.
+// Raw is a value that is already encoded as JSON. AppendValue inserts it verbatim.
 type Raw []byte
 
-// ReasonHeader says, beside a step, a failed login or a password that nobody may change now, why
-// what was sent did not lead on: the values are those of actors/node.Reason. AM has nothing of the kind, and its clients
-// pass over it.
+// ReasonHeader is the response header that explains why a step is repeated, a login failed or a
+// password cannot be changed now. Its values are those of actors/node.Reason. It is a Sojourn
+// extension that PingAM's clients ignore.
 const ReasonHeader = "Sojourn-Reason"
 
-// Failure is the body of every refusal: CREST's error object.
+// Failure is the body of every error response: the error object of CREST (PingAM's Common REST
+// conventions).
 type Failure struct {
-	// Code is the HTTP status, Reason its phrase.
+	// Code is the HTTP status code. Reason is its standard phrase, such as "Unauthorized".
 	Code            int
 	Reason, Message string
-	// Detail are the members of "detail" in order; nil leaves it out. Values
-	// are those that AppendValue takes.
+	// Detail holds the entries of the "detail" object in order, and nil omits the object. The
+	// values are encoded with AppendValue.
 	Detail []callback.Entry
 }
 
-// AppendFailure appends f as {"code","reason","message","detail"}.
+// AppendFailure appends f to b as a JSON error object with the keys code, reason, message and
+// detail.
 func AppendFailure(b []byte, f Failure) []byte {
 	b = append(b, `{"code":`...)
 	b = strconv.AppendInt(b, int64(f.Code), 10)
@@ -39,14 +41,14 @@ func AppendFailure(b []byte, f Failure) []byte {
 	b = AppendString(b, f.Message)
 	if f.Detail != nil {
 		b = append(b, `,"detail":{`...)
-		b = appendMembers(b, f.Detail)
+		b = appendObjectMembers(b, f.Detail)
 		b = append(b, '}')
 	}
 	return append(b, '}')
 }
 
-// AppendFailureV1 appends f in the shape of resource version 1:
-// {"errorMessage","failureUrl"}, the latter only when the detail has one.
+// AppendFailureV1 appends f to b in the error format of API resource version 1:
+// {"errorMessage","failureUrl"}. failureUrl is included only if f.Detail contains it.
 func AppendFailureV1(b []byte, f Failure) []byte {
 	b = append(b, `{"errorMessage":`...)
 	b = AppendString(b, f.Message)
@@ -59,8 +61,9 @@ func AppendFailureV1(b []byte, f Failure) []byte {
 	return append(b, '}')
 }
 
-// appendMembers appends "name":value pairs with commas between them.
-func appendMembers(b []byte, members []callback.Entry) []byte {
+// appendObjectMembers appends comma-separated "name":value pairs to b, without the enclosing
+// braces.
+func appendObjectMembers(b []byte, members []callback.Entry) []byte {
 	for i, m := range members {
 		if i > 0 {
 			b = append(b, ',')
@@ -72,10 +75,9 @@ func appendMembers(b []byte, members []callback.Entry) []byte {
 	return b
 }
 
-// AppendValue appends v as JSON: nil, strings, booleans, numbers, Raw, lists
-// and maps of these (maps in the order of their keys). A number that JSON
-// cannot say is null; any other type goes through encoding/json, and is null
-// when that refuses it.
+// AppendValue appends v to b as JSON. It directly encodes nil, strings, booleans, numbers, Raw, and
+// slices and maps of these, with map keys sorted. Other types are passed to encoding/json. NaN,
+// infinities and values that encoding/json rejects become null.
 func AppendValue(b []byte, v any) []byte {
 	switch v := v.(type) {
 	case nil:
@@ -100,20 +102,20 @@ func AppendValue(b []byte, v any) []byte {
 	case map[string]any:
 		return appendMap(b, v)
 	}
-	other, err := json.Marshal(v)
+	encoded, err := json.Marshal(v)
 	if err != nil {
 		return append(b, "null"...)
 	}
-	return append(b, other...)
+	return append(b, encoded...)
 }
 
-func appendList[T any](b []byte, list []T, one func([]byte, T) []byte) []byte {
+func appendList[T any](b []byte, list []T, appendElement func([]byte, T) []byte) []byte {
 	b = append(b, '[')
 	for i, v := range list {
 		if i > 0 {
 			b = append(b, ',')
 		}
-		b = one(b, v)
+		b = appendElement(b, v)
 	}
 	return append(b, ']')
 }
@@ -131,6 +133,8 @@ func appendMap(b []byte, m map[string]any) []byte {
 	return append(b, '}')
 }
 
+// appendFloat appends f to b as a JSON number. Whole numbers below 2^53 are written as integers,
+// and NaN and infinities as null.
 func appendFloat(b []byte, f float64) []byte {
 	if math.IsNaN(f) || math.IsInf(f, 0) {
 		return append(b, "null"...)
@@ -143,18 +147,17 @@ func appendFloat(b []byte, f float64) []byte {
 
 const hexDigits = "0123456789abcdef"
 
-// AppendString appends s as a JSON string. Control characters and the two line
-// separators that JavaScript dislikes are escaped; bytes that are no UTF-8
-// become U+FFFD.
+// AppendString appends s to b as a JSON string. It escapes control characters and also U+2028 and
+// U+2029, which older JavaScript does not allow in strings. Invalid UTF-8 becomes U+FFFD.
 func AppendString(b []byte, s string) []byte {
 	b = append(b, '"')
 	b = appendEscaped(b, s)
 	return append(b, '"')
 }
 
-// appendEscaped is AppendString without the quotes.
+// appendEscaped appends s to b with JSON string escaping, but without the enclosing quotes.
 func appendEscaped(b []byte, s string) []byte {
-	from := 0
+	start := 0
 	for i := 0; i < len(s); {
 		c := s[i]
 		if c >= 0x20 && c != '"' && c != '\\' && c < utf8.RuneSelf {
@@ -162,30 +165,31 @@ func appendEscaped(b []byte, s string) []byte {
 			continue
 		}
 		if c < utf8.RuneSelf {
-			b = append(b, s[from:i]...)
-			b = appendEscape(b, c)
+			b = append(b, s[start:i]...)
+			b = appendEscapedByte(b, c)
 			i++
-			from = i
+			start = i
 			continue
 		}
 		r, size := utf8.DecodeRuneInString(s[i:])
 		switch {
 		case r == utf8.RuneError && size == 1:
-			b = append(b, s[from:i]...)
+			b = append(b, s[start:i]...)
 			b = append(b, "\ufffd"...)
-			from = i + size
+			start = i + size
 		case r == '\u2028' || r == '\u2029':
-			b = append(b, s[from:i]...)
+			b = append(b, s[start:i]...)
 			b = append(b, `\u202`...)
 			b = append(b, hexDigits[r&0xf])
-			from = i + size
+			start = i + size
 		}
 		i += size
 	}
-	return append(b, s[from:]...)
+	return append(b, s[start:]...)
 }
 
-func appendEscape(b []byte, c byte) []byte {
+// appendEscapedByte appends the JSON escape sequence for the ASCII character c to b.
+func appendEscapedByte(b []byte, c byte) []byte {
 	switch c {
 	case '"', '\\':
 		return append(b, '\\', c)

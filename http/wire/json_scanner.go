@@ -9,19 +9,19 @@ import (
 	"unicode/utf8"
 )
 
-// Limits on every JSON text that is decoded here. Size is bounded by whoever
-// reads the bytes.
+// Limits on every JSON document that this package decodes. The caller that reads the bytes must
+// limit their total size.
 const (
-	MaxDepth  = 32     // nesting of objects and lists
-	MaxKeys   = 256    // members of one object
-	MaxValues = 20_000 // values in all
-	maxNumber = 64     // bytes of one number
+	MaxDepth       = 32     // maximum nesting of objects and arrays
+	MaxKeys        = 256    // maximum number of keys in one object
+	MaxValues      = 20_000 // maximum number of values in the whole document
+	maxNumberBytes = 64     // maximum length of a number literal
 )
 
-// SyntaxError says why a text is not the JSON that was expected. Its text is
-// for the sender: it tells the place and the fault, nothing of the content.
+// SyntaxError describes invalid or unexpected JSON. Its message is safe to return to the sender: it
+// gives the position and the problem, but none of the content.
 type SyntaxError struct {
-	Offset  int // bytes before the fault
+	Offset  int // byte offset of the error in the input
 	Problem string
 }
 
@@ -29,77 +29,78 @@ func (e *SyntaxError) Error() string {
 	return "Invalid JSON at byte " + strconv.Itoa(e.Offset) + ": " + e.Problem
 }
 
-// Members calls each for every member of the one object that text is, in
-// order. name is decoded, value is the member's JSON; both are valid only
-// during the call. The whole text is checked, at every level: a key that
-// stands twice in one object, bytes that are no UTF-8 and anything after the
-// object are a *SyntaxError.
-func Members(text []byte, each func(name, value []byte) error) error {
-	s := scanner{data: text}
-	err := s.object(func(name []byte) error {
-		value, err := s.raw()
+// Members parses data as one JSON object and calls fn for each key-value pair, in order. name is
+// the unescaped key and value is raw JSON; both are valid only during the call. The whole input is
+// validated at every level: duplicate keys, invalid UTF-8 and trailing data cause a *SyntaxError.
+func Members(data []byte, fn func(name, value []byte) error) error {
+	s := scanner{data: data}
+	err := s.readObject(func(name []byte) error {
+		value, err := s.readRaw()
 		if err != nil {
 			return err
 		}
-		return each(name, value)
+		return fn(name, value)
 	})
 	if err != nil {
 		return err
 	}
-	return s.end()
+	return s.expectEOF()
 }
 
-// Elements is Members for a list.
-func Elements(text []byte, each func(value []byte) error) error {
-	s := scanner{data: text}
-	err := s.list(func() error {
-		value, err := s.raw()
+// Elements parses data as one JSON array and calls fn with the raw JSON of each element. It
+// validates the input as strictly as Members does.
+func Elements(data []byte, fn func(value []byte) error) error {
+	s := scanner{data: data}
+	err := s.readArray(func() error {
+		value, err := s.readRaw()
 		if err != nil {
 			return err
 		}
-		return each(value)
+		return fn(value)
 	})
 	if err != nil {
 		return err
 	}
-	return s.end()
+	return s.expectEOF()
 }
 
-// Text decodes a JSON string.
+// Text decodes value, which must be a single JSON string.
 func Text(value []byte) (string, error) {
 	s := scanner{data: value}
-	text, err := s.text()
+	str, err := s.readString()
 	if err != nil {
 		return "", err
 	}
-	return text, s.end()
+	return str, s.expectEOF()
 }
 
-// JSONOrText is how AM inserts a configured detail into an answer: as Raw when
-// the text is JSON, else as the string that it is.
-func JSONOrText(text string) any {
-	s := scanner{data: []byte(text)}
-	if err := s.skip(); err != nil || s.end() != nil {
-		return text
+// JSONOrText returns value as Raw if it is valid JSON, and otherwise as a plain string. PingAM
+// inserts configured details into a response in the same way.
+func JSONOrText(value string) any {
+	s := scanner{data: []byte(value)}
+	if err := s.skipValue(); err != nil || s.expectEOF() != nil {
+		return value
 	}
 	return Raw(bytes.TrimSpace(s.data))
 }
 
-// scanner reads one JSON text once, from front to back.
+// scanner is a strict, single-pass JSON parser.
 type scanner struct {
-	data   []byte
-	pos    int
-	depth  int
-	values int
-	// keys are those of the objects that are open, outermost first.
-	keys [][]byte
+	data       []byte
+	pos        int
+	depth      int
+	valueCount int
+	// openKeys holds the keys seen so far in all unclosed objects, outermost first, to detect
+	// duplicate keys.
+	openKeys [][]byte
 }
 
-func (s *scanner) fail(problem string) error {
+func (s *scanner) syntaxError(problem string) error {
 	return &SyntaxError{Offset: s.pos, Problem: problem}
 }
 
-// peek skips white space and returns the next byte, 0 at the end.
+// peek skips white space and returns the next byte without consuming it. It returns 0 at the end of
+// the input.
 func (s *scanner) peek() byte {
 	for s.pos < len(s.data) {
 		switch c := s.data[s.pos]; c {
@@ -112,49 +113,53 @@ func (s *scanner) peek() byte {
 	return 0
 }
 
-func (s *scanner) end() error {
+// expectEOF returns an error if anything other than white space remains in the input.
+func (s *scanner) expectEOF() error {
 	if s.peek() != 0 || s.pos < len(s.data) {
-		return s.fail("unexpected data after the value")
+		return s.syntaxError("unexpected data after the value")
 	}
 	return nil
 }
 
-func (s *scanner) open(bracket byte, what string) error {
+// openContainer consumes the opening bracket of a JSON object or array and enforces MaxDepth.
+// expected names the container in the error message.
+func (s *scanner) openContainer(bracket byte, expected string) error {
 	if s.peek() != bracket {
-		return s.fail("expected " + what)
+		return s.syntaxError("expected " + expected)
 	}
 	if s.depth++; s.depth > MaxDepth {
-		return s.fail("nested too deep")
+		return s.syntaxError("nested too deep")
 	}
 	s.pos++
-	return s.count()
+	return s.countValue()
 }
 
-func (s *scanner) count() error {
-	if s.values++; s.values > MaxValues {
-		return s.fail("too many values")
+// countValue counts one more JSON value and returns an error once the document exceeds MaxValues.
+func (s *scanner) countValue() error {
+	if s.valueCount++; s.valueCount > MaxValues {
+		return s.syntaxError("too many values")
 	}
 	return nil
 }
 
-// object reads an object; member must consume the value of the key it is
-// given.
-func (s *scanner) object(member func(name []byte) error) error {
-	if err := s.open('{', "an object"); err != nil {
+// readObject reads a JSON object and calls readMember for each key. readMember must consume the
+// key's value.
+func (s *scanner) readObject(readMember func(name []byte) error) error {
+	if err := s.openContainer('{', "an object"); err != nil {
 		return err
 	}
-	base := len(s.keys)
+	base := len(s.openKeys)
 	if s.peek() == '}' {
 		s.pos++
 		s.depth--
 		return nil
 	}
 	for {
-		name, err := s.key(base)
+		name, err := s.readKey(base)
 		if err != nil {
 			return err
 		}
-		if err := member(name); err != nil {
+		if err := readMember(name); err != nil {
 			return err
 		}
 		switch s.peek() {
@@ -163,46 +168,47 @@ func (s *scanner) object(member func(name []byte) error) error {
 		case '}':
 			s.pos++
 			s.depth--
-			s.keys = s.keys[:base]
+			s.openKeys = s.openKeys[:base]
 			return nil
 		default:
-			return s.fail("expected a comma or the end of the object")
+			return s.syntaxError("expected a comma or the end of the object")
 		}
 	}
 }
 
-// key reads a member's name and its colon. It refuses a name that the object,
-// whose keys start at base, has already.
-func (s *scanner) key(base int) ([]byte, error) {
+// readKey reads an object key and the colon after it, and rejects duplicate keys. firstKey is the
+// index in s.openKeys at which the current object's keys start.
+func (s *scanner) readKey(firstKey int) ([]byte, error) {
 	if s.peek() != '"' {
-		return nil, s.fail("expected a key")
+		return nil, s.syntaxError("expected a key")
 	}
-	name, err := s.bytes()
+	name, err := s.decodeString()
 	if err != nil {
 		return nil, err
 	}
-	for _, earlier := range s.keys[base:] {
+	for _, earlier := range s.openKeys[firstKey:] {
 		if bytes.Equal(earlier, name) {
-			return nil, s.fail("duplicate key in an object")
+			return nil, s.syntaxError("duplicate key in an object")
 		}
 	}
-	if len(s.keys)-base >= MaxKeys {
-		return nil, s.fail("too many keys in one object")
+	if len(s.openKeys)-firstKey >= MaxKeys {
+		return nil, s.syntaxError("too many keys in one object")
 	}
-	if s.keys == nil {
-		s.keys = make([][]byte, 0, 16)
+	if s.openKeys == nil {
+		s.openKeys = make([][]byte, 0, 16)
 	}
-	s.keys = append(s.keys, name)
+	s.openKeys = append(s.openKeys, name)
 	if s.peek() != ':' {
-		return nil, s.fail("expected a colon")
+		return nil, s.syntaxError("expected a colon")
 	}
 	s.pos++
 	return name, nil
 }
 
-// list reads a list; element must consume each value.
-func (s *scanner) list(element func() error) error {
-	if err := s.open('[', "a list"); err != nil {
+// readArray reads a JSON array and calls readElement for each element. readElement must consume the
+// element.
+func (s *scanner) readArray(readElement func() error) error {
+	if err := s.openContainer('[', "a list"); err != nil {
 		return err
 	}
 	if s.peek() == ']' {
@@ -211,7 +217,7 @@ func (s *scanner) list(element func() error) error {
 		return nil
 	}
 	for {
-		if err := element(); err != nil {
+		if err := readElement(); err != nil {
 			return err
 		}
 		switch s.peek() {
@@ -222,196 +228,200 @@ func (s *scanner) list(element func() error) error {
 			s.depth--
 			return nil
 		default:
-			return s.fail("expected a comma or the end of the list")
+			return s.syntaxError("expected a comma or the end of the list")
 		}
 	}
 }
 
-// raw checks the next value and returns it as it stands.
-func (s *scanner) raw() ([]byte, error) {
+// readRaw validates the next JSON value and returns its undecoded bytes.
+func (s *scanner) readRaw() ([]byte, error) {
 	s.peek()
-	from := s.pos
-	if err := s.skip(); err != nil {
+	start := s.pos
+	if err := s.skipValue(); err != nil {
 		return nil, err
 	}
-	return s.data[from:s.pos:s.pos], nil
+	return s.data[start:s.pos:s.pos], nil
 }
 
-// skip checks the next value.
-func (s *scanner) skip() error {
+// skipValue validates and consumes the next JSON value without decoding it.
+func (s *scanner) skipValue() error {
 	switch s.peek() {
 	case '{':
-		return s.object(func([]byte) error { return s.skip() })
+		return s.readObject(func([]byte) error { return s.skipValue() })
 	case '[':
-		return s.list(s.skip)
+		return s.readArray(s.skipValue)
 	case '"':
-		if err := s.count(); err != nil {
+		if err := s.countValue(); err != nil {
 			return err
 		}
-		_, _, err := s.quoted()
+		_, _, err := s.scanString()
 		return err
 	case 'n', 't', 'f':
-		_, err := s.scalar()
+		_, err := s.readScalar()
 		return err
 	}
-	if err := s.count(); err != nil {
+	if err := s.countValue(); err != nil {
 		return err
 	}
-	_, err := s.number()
+	_, err := s.readNumber()
 	return err
 }
 
-// value decodes the next value.
-func (s *scanner) value() (any, error) {
+// readValue decodes the next JSON value into a map, slice, string, float64, bool or nil.
+func (s *scanner) readValue() (any, error) {
 	switch s.peek() {
 	case '{':
 		m := map[string]any{}
-		err := s.object(func(name []byte) error {
-			v, err := s.value()
+		err := s.readObject(func(name []byte) error {
+			v, err := s.readValue()
 			m[string(name)] = v
 			return err
 		})
 		return m, err
 	case '[':
 		list := []any{}
-		err := s.list(func() error {
-			v, err := s.value()
+		err := s.readArray(func() error {
+			v, err := s.readValue()
 			list = append(list, v)
 			return err
 		})
 		return list, err
 	case '"':
-		return s.text()
+		return s.readString()
 	}
-	return s.scalar()
+	return s.readScalar()
 }
 
-func (s *scanner) scalar() (any, error) {
-	if err := s.count(); err != nil {
+// readScalar decodes null, true, false or a number.
+func (s *scanner) readScalar() (any, error) {
+	if err := s.countValue(); err != nil {
 		return nil, err
 	}
 	rest := s.data[s.pos:]
 	switch {
 	case bytes.HasPrefix(rest, []byte("null")):
 		s.pos += len("null")
-		return nil, s.boundary()
+		return nil, s.expectTokenEnd()
 	case bytes.HasPrefix(rest, []byte("true")):
 		s.pos += len("true")
-		return true, s.boundary()
+		return true, s.expectTokenEnd()
 	case bytes.HasPrefix(rest, []byte("false")):
 		s.pos += len("false")
-		return false, s.boundary()
+		return false, s.expectTokenEnd()
 	}
-	return s.number()
+	return s.readNumber()
 }
 
-// boundary refuses a word that goes on.
-func (s *scanner) boundary() error {
+// expectTokenEnd returns an error if a letter or digit directly follows the literal that was just
+// read, as in "nullx".
+func (s *scanner) expectTokenEnd() error {
 	if s.pos < len(s.data) && (s.data[s.pos]|0x20 >= 'a' && s.data[s.pos]|0x20 <= 'z' || isDigit(s.data[s.pos])) {
-		return s.fail("expected a value")
+		return s.syntaxError("expected a value")
 	}
 	return nil
 }
 
 func isDigit(c byte) bool { return c >= '0' && c <= '9' }
 
-// number reads a number by JSON's grammar. One that float64 cannot hold is
-// refused.
-func (s *scanner) number() (float64, error) {
-	from := s.pos
-	if s.at('-') {
+// readNumber reads a JSON number. It rejects numbers that are out of range for float64.
+func (s *scanner) readNumber() (float64, error) {
+	start := s.pos
+	if s.nextIs('-') {
 		s.pos++
 	}
-	whole := s.digits()
-	if whole == 0 || (whole > 1 && s.data[s.pos-whole] == '0') {
-		s.pos = from
-		return 0, s.fail("expected a value")
+	intDigits := s.skipDigits()
+	if intDigits == 0 || (intDigits > 1 && s.data[s.pos-intDigits] == '0') {
+		s.pos = start
+		return 0, s.syntaxError("expected a value")
 	}
-	if s.at('.') {
+	if s.nextIs('.') {
 		s.pos++
-		if s.digits() == 0 {
-			return 0, s.fail("expected a digit")
+		if s.skipDigits() == 0 {
+			return 0, s.syntaxError("expected a digit")
 		}
 	}
-	if s.at('e') || s.at('E') {
+	if s.nextIs('e') || s.nextIs('E') {
 		s.pos++
-		if s.at('+') || s.at('-') {
+		if s.nextIs('+') || s.nextIs('-') {
 			s.pos++
 		}
-		if s.digits() == 0 {
-			return 0, s.fail("expected a digit")
+		if s.skipDigits() == 0 {
+			return 0, s.syntaxError("expected a digit")
 		}
 	}
-	text := s.data[from:s.pos]
-	if len(text) > maxNumber {
-		return 0, s.fail("a number is too long")
+	literal := s.data[start:s.pos]
+	if len(literal) > maxNumberBytes {
+		return 0, s.syntaxError("a number is too long")
 	}
-	f, err := strconv.ParseFloat(string(text), 64)
+	f, err := strconv.ParseFloat(string(literal), 64)
 	if err != nil {
-		return 0, s.fail("a number is out of range")
+		return 0, s.syntaxError("a number is out of range")
 	}
-	return f, s.boundary()
+	return f, s.expectTokenEnd()
 }
 
-func (s *scanner) at(c byte) bool { return s.pos < len(s.data) && s.data[s.pos] == c }
+func (s *scanner) nextIs(c byte) bool { return s.pos < len(s.data) && s.data[s.pos] == c }
 
-func (s *scanner) digits() int {
-	from := s.pos
+// skipDigits consumes consecutive decimal digits and returns how many there were.
+func (s *scanner) skipDigits() int {
+	start := s.pos
 	for s.pos < len(s.data) && isDigit(s.data[s.pos]) {
 		s.pos++
 	}
-	return s.pos - from
+	return s.pos - start
 }
 
-// text decodes the next value, which must be a string.
-func (s *scanner) text() (string, error) {
-	b, err := s.textBytes()
+// readString decodes the next JSON value, which must be a string.
+func (s *scanner) readString() (string, error) {
+	b, err := s.readStringBytes()
 	return string(b), err
 }
 
-// textBytes is text for a caller that keeps nothing of it.
-func (s *scanner) textBytes() ([]byte, error) {
+// readStringBytes decodes the next JSON value, which must be a string. The result may alias the
+// input, so the caller must not retain it.
+func (s *scanner) readStringBytes() ([]byte, error) {
 	if s.peek() != '"' {
-		return nil, s.fail("expected a string")
+		return nil, s.syntaxError("expected a string")
 	}
-	if err := s.count(); err != nil {
+	if err := s.countValue(); err != nil {
 		return nil, err
 	}
-	return s.bytes()
+	return s.decodeString()
 }
 
-// bytes decodes a string; without escapes the result is part of the input.
-func (s *scanner) bytes() ([]byte, error) {
-	inside, escaped, err := s.quoted()
+// decodeString decodes the JSON string that starts at the current position. If the string has no
+// escapes, the result aliases the input.
+func (s *scanner) decodeString() ([]byte, error) {
+	content, escaped, err := s.scanString()
 	if err != nil || !escaped {
-		return inside, err
+		return content, err
 	}
-	return unquote(inside), nil
+	return unquote(content), nil
 }
 
-// quoted checks a string and returns what stands between its quotes, and
-// whether that has escapes.
-func (s *scanner) quoted() (inside []byte, escaped bool, err error) {
+// scanString validates and consumes a JSON string. It returns the raw bytes between the quotes, and
+// whether they contain escape sequences.
+func (s *scanner) scanString() (content []byte, escaped bool, err error) {
 	s.pos++
-	from := s.pos
+	start := s.pos
 	ascii := true
 	for s.pos < len(s.data) {
 		c := s.data[s.pos]
 		switch {
 		case c == '"':
-			inside = s.data[from:s.pos:s.pos]
-			if !ascii && !utf8.Valid(inside) {
-				return nil, false, s.fail("a string is not UTF-8")
+			content = s.data[start:s.pos:s.pos]
+			if !ascii && !utf8.Valid(content) {
+				return nil, false, s.syntaxError("a string is not UTF-8")
 			}
 			s.pos++
-			return inside, escaped, nil
+			return content, escaped, nil
 		case c == '\\':
 			escaped = true
-			if err := s.escape(); err != nil {
+			if err := s.scanEscape(); err != nil {
 				return nil, false, err
 			}
 		case c < 0x20:
-			return nil, false, s.fail("a control character in a string")
+			return nil, false, s.syntaxError("a control character in a string")
 		default:
 			if c >= utf8.RuneSelf {
 				ascii = false
@@ -419,14 +429,15 @@ func (s *scanner) quoted() (inside []byte, escaped bool, err error) {
 			s.pos++
 		}
 	}
-	return nil, false, s.fail("unterminated string")
+	return nil, false, s.syntaxError("unterminated string")
 }
 
-// escape checks one escape; surrogates must come in pairs.
-func (s *scanner) escape() error {
+// scanEscape validates and consumes one escape sequence in a JSON string. UTF-16 surrogates must
+// come in pairs.
+func (s *scanner) scanEscape() error {
 	rest := s.data[s.pos:]
 	if len(rest) < 2 {
-		return s.fail("unterminated string")
+		return s.syntaxError("unterminated string")
 	}
 	switch rest[1] {
 	case '"', '\\', '/', 'b', 'f', 'n', 'r', 't':
@@ -434,26 +445,26 @@ func (s *scanner) escape() error {
 		return nil
 	case 'u':
 	default:
-		return s.fail("an unknown escape")
+		return s.syntaxError("an unknown escape")
 	}
-	unit, ok := hex4(rest)
+	unit, ok := parseUnicodeEscape(rest)
 	if !ok {
-		return s.fail("a malformed escape")
+		return s.syntaxError("a malformed escape")
 	}
 	s.pos += 6
 	if !utf16.IsSurrogate(unit) {
 		return nil
 	}
-	low, ok := hex4(rest[6:])
+	low, ok := parseUnicodeEscape(rest[6:])
 	if !ok || utf16.DecodeRune(unit, low) == utf8.RuneError {
-		return s.fail("unpaired surrogate")
+		return s.syntaxError("unpaired surrogate")
 	}
 	s.pos += 6
 	return nil
 }
 
-// hex4 reads \uXXXX at the start of b.
-func hex4(b []byte) (rune, bool) {
+// parseUnicodeEscape parses a \uXXXX escape sequence at the start of b.
+func parseUnicodeEscape(b []byte) (rune, bool) {
 	if len(b) < 6 || b[0] != '\\' || b[1] != 'u' {
 		return 0, false
 	}
@@ -461,11 +472,12 @@ func hex4(b []byte) (rune, bool) {
 	return rune(n), err == nil
 }
 
-// unquote decodes the escapes of a string that quoted has checked.
+// unquote decodes the escape sequences in the content of a JSON string that scanString has already
+// validated.
 func unquote(b []byte) []byte {
-	var text string
-	if err := json.Unmarshal(slices.Concat([]byte{'"'}, b, []byte{'"'}), &text); err != nil {
+	var s string
+	if err := json.Unmarshal(slices.Concat([]byte{'"'}, b, []byte{'"'}), &s); err != nil {
 		panic("a string that was checked cannot be read: " + err.Error())
 	}
-	return []byte(text)
+	return []byte(s)
 }

@@ -1,22 +1,23 @@
 package wire
 
-// PatchOperation changes one field of a resource. AM's clients write "operation" and "field",
-// others "op" and "path" (RFC 6902).
+// PatchOperation changes one field of a resource. PingAM's clients send the keys "operation" and
+// "field", and JSON Patch (RFC 6902) clients send "op" and "path".
 type PatchOperation struct {
-	// Operation is "add", "replace" or "remove", Field a JSON pointer whose first slash may be
-	// missing.
+	// Operation is "add", "replace" or "remove". Field is a JSON pointer, whose leading slash is
+	// optional.
 	Operation string `json:"operation"`
 	Field     string `json:"field"`
-	// Values are the value, as those of a user's attribute. OneText says that it was no list.
+	// Values is the operation's value as a list of strings, the form that user attributes have.
+	// OneText is true if the request had a single value instead of a list.
 	Values  []string `json:"value,omitempty"`
 	OneText bool     `json:"-"`
 }
 
-// DecodePatch reads a list of operations. A value that no attribute can have is an
-// *AttributeError.
-func DecodePatch(text []byte) ([]PatchOperation, error) {
-	var all []PatchOperation
-	err := Elements(text, func(element []byte) error {
+// DecodePatch parses a JSON list of patch operations. It returns an *AttributeError for a value
+// that a user attribute cannot hold, such as an object.
+func DecodePatch(data []byte) ([]PatchOperation, error) {
+	var ops []PatchOperation
+	err := Elements(data, func(element []byte) error {
 		var p PatchOperation
 		var value []byte
 		err := Members(element, func(name, member []byte) (err error) {
@@ -35,10 +36,10 @@ func DecodePatch(text []byte) ([]PatchOperation, error) {
 		}
 		if value != nil {
 			p.OneText = value[0] != '[' && string(value) != "null"
-			p.Values, err = texts(p.Field, value)
+			p.Values, err = parseValues(p.Field, value)
 		}
-		all = append(all, p)
+		ops = append(ops, p)
 		return err
 	})
-	return all, err
+	return ops, err
 }

@@ -8,8 +8,7 @@ import (
 	"sojourn/internal/redact"
 )
 
-// TokenID is the session token that a success carries. It prints as
-// [redacted].
+// TokenID is the session token that a successful login returns. It prints as [redacted].
 type TokenID string
 
 func (TokenID) String() string { return redact.Mark }
@@ -18,18 +17,20 @@ func (TokenID) GoString() string { return redact.Mark }
 
 func (TokenID) LogValue() slog.Value { return slog.StringValue(redact.Mark) }
 
-// Success is the answer that ends a journey well.
+// Success is the response of the authenticate endpoint to a successful login.
 type Success struct {
-	// TokenID is left out when NoSession is set; otherwise it may be empty.
+	// TokenID is omitted from the JSON if NoSession is set. Otherwise it is always written, even if
+	// empty.
 	TokenID           TokenID
 	NoSession         bool
 	SuccessURL, Realm string
-	// Details are further members of the answer. One that is named as a
-	// member above is dropped: a configured detail never replaces a token.
+	// Details holds additional keys of the response. A detail with a reserved name such as
+	// "tokenId" is dropped, so that configuration can never replace the token.
 	Details []callback.Entry
 }
 
-// AppendSuccess appends s as {"tokenId","successUrl","realm",details…}.
+// AppendSuccess appends s to b as a JSON object with the keys tokenId, successUrl and realm,
+// followed by the details.
 func AppendSuccess(b []byte, s Success) []byte {
 	b = append(b, '{')
 	if !s.NoSession {
@@ -42,18 +43,18 @@ func AppendSuccess(b []byte, s Success) []byte {
 	b = append(b, `,"realm":`...)
 	b = AppendString(b, s.Realm)
 	for i, d := range s.Details {
-		if reserved(d.Name) || slices.ContainsFunc(s.Details[:i], func(e callback.Entry) bool { return e.Name == d.Name }) {
+		if isReservedKey(d.Name) || slices.ContainsFunc(s.Details[:i], func(e callback.Entry) bool { return e.Name == d.Name }) {
 			continue
 		}
 		b = append(b, ',')
-		b = appendMembers(b, s.Details[i:i+1])
+		b = appendObjectMembers(b, s.Details[i:i+1])
 	}
 	return append(b, '}')
 }
 
-// reserved names mean something to a client that reads an answer: a detail
-// with such a name would make a success look like something else.
-func reserved(name string) bool {
+// isReservedKey reports whether clients give name a special meaning in a login response. A custom
+// detail with such a name could make a success look like a step or a failure.
+func isReservedKey(name string) bool {
 	switch name {
 	case "tokenId", "successUrl", "realm", "authId", "code":
 		return true
@@ -61,16 +62,16 @@ func reserved(name string) bool {
 	return false
 }
 
-// Reply is an authenticate answer as a client reads it: exactly one is set.
+// Reply is a decoded response of the authenticate endpoint. Exactly one field is set.
 type Reply struct {
 	Step    *Step
 	Success *Success
 	Failure *Failure
 }
 
-// DecodeReply reads the body of an authenticate answer as AM's clients do: with
-// an authId it is a step, with a code (or version 1's errorMessage) a failure,
-// else a success. Every error is a *SyntaxError.
+// DecodeReply parses a response of the authenticate endpoint as PingAM's clients do. A body with an
+// authId is a step, a body with a code (or version 1's errorMessage) is a failure, and any other
+// body is a success. Every error is a *SyntaxError.
 func DecodeReply(body []byte) (Reply, error) {
 	var (
 		step           Step
@@ -79,58 +80,58 @@ func DecodeReply(body []byte) (Reply, error) {
 		isStep, failed bool
 	)
 	s := scanner{data: body}
-	err := s.object(func(name []byte) error {
+	err := s.readObject(func(name []byte) error {
 		var err error
 		switch string(name) {
 		case "authId":
 			isStep = true
-			var text string
-			text, err = s.text()
-			step.AuthID = SignedAuthID(text)
+			var str string
+			str, err = s.readString()
+			step.AuthID = SignedAuthID(str)
 		case "callbacks":
-			err = s.list(func() error {
+			err = s.readArray(func() error {
 				if len(step.Callbacks) == MaxCallbacks {
-					return s.fail("too many callbacks")
+					return s.syntaxError("too many callbacks")
 				}
-				c, err := s.callback(len(step.Callbacks) + 1)
+				c, err := s.readCallback(len(step.Callbacks) + 1)
 				step.Callbacks = append(step.Callbacks, c)
 				return err
 			})
 		case "stage":
-			step.Stage, err = s.text()
+			step.Stage, err = s.readString()
 		case "header":
-			step.Header, err = s.text()
+			step.Header, err = s.readString()
 		case "description":
-			step.Description, err = s.text()
+			step.Description, err = s.readString()
 		case "tokenId":
 			success.NoSession = false
-			var text string
-			text, err = s.text()
-			success.TokenID = TokenID(text)
+			var str string
+			str, err = s.readString()
+			success.TokenID = TokenID(str)
 		case "successUrl":
-			success.SuccessURL, err = s.text()
+			success.SuccessURL, err = s.readString()
 		case "realm":
-			success.Realm, err = s.text()
+			success.Realm, err = s.readString()
 		case "code":
 			failed = true
-			failure.Code, err = s.whole()
+			failure.Code, err = s.readInt()
 		case "reason":
-			failure.Reason, err = s.text()
+			failure.Reason, err = s.readString()
 		case "message", "errorMessage":
 			failed = failed || string(name) == "errorMessage"
-			failure.Message, err = s.text()
+			failure.Message, err = s.readString()
 			success.Details = append(success.Details, callback.Entry{Name: "message", Value: failure.Message})
 		case "detail":
-			failure.Detail, err = s.members()
+			failure.Detail, err = s.readObjectEntries()
 		default:
 			var v any
-			v, err = s.value()
+			v, err = s.readValue()
 			success.Details = append(success.Details, callback.Entry{Name: string(name), Value: v})
 		}
 		return err
 	})
 	if err == nil {
-		err = s.end()
+		err = s.expectEOF()
 	}
 	switch {
 	case err != nil:
@@ -143,22 +144,24 @@ func DecodeReply(body []byte) (Reply, error) {
 	return Reply{Success: &success}, nil
 }
 
-func (s *scanner) whole() (int, error) {
+// readInt reads a JSON number that must be an integer that fits in 32 bits.
+func (s *scanner) readInt() (int, error) {
 	s.peek()
-	if err := s.count(); err != nil {
+	if err := s.countValue(); err != nil {
 		return 0, err
 	}
-	f, err := s.number()
+	f, err := s.readNumber()
 	if err == nil && f != float64(int32(f)) {
-		err = s.fail("expected a whole number")
+		err = s.syntaxError("expected a whole number")
 	}
 	return int(f), err
 }
 
-func (s *scanner) members() ([]callback.Entry, error) {
+// readObjectEntries reads a JSON object as a list of name-value pairs in their original order.
+func (s *scanner) readObjectEntries() ([]callback.Entry, error) {
 	entries := []callback.Entry{}
-	err := s.object(func(name []byte) error {
-		v, err := s.value()
+	err := s.readObject(func(name []byte) error {
+		v, err := s.readValue()
 		entries = append(entries, callback.Entry{Name: string(name), Value: v})
 		return err
 	})

@@ -2,20 +2,21 @@ package wire
 
 import "time"
 
-// RealmRestore says what the restore of a realm, or of one user, comes to.
+// RealmRestore reports the result of restoring a realm or a single user from a backup.
 type RealmRestore struct {
 	Realm string `json:"realm"`
 	User  string `json:"user,omitempty"`
-	// Made is when the backup was made, nil where that is not known.
+	// Made is when the backup was created, or nil if unknown.
 	Made *time.Time `json:"made,omitempty"`
-	// Done says that it was done, and not only looked at.
+	// Done is true if the restore was applied, and false for a dry run.
 	Done      bool     `json:"done"`
 	Realms    Restored `json:"realms"`
 	Users     Restored `json:"users"`
 	Documents Restored `json:"documents"`
 }
 
-// Restored counts what comes back, what becomes what it was, and what came since and goes.
+// Restored counts the objects that a restore recreates (Back), reverts to their backed-up state
+// (Changed), and deletes because they are newer than the backup (Gone).
 type Restored struct {
 	Back    int `json:"back"`
 	Changed int `json:"changed"`

@@ -2,7 +2,8 @@ package wire
 
 import "encoding/json"
 
-// ServerInfo answers serverinfo/*. Clients read CookieName first.
+// ServerInfo is the response of the serverinfo/* endpoint. Clients call it first, to learn
+// CookieName.
 type ServerInfo struct {
 	ID                      string         `json:"_id"`
 	Rev                     string         `json:"_rev,omitempty"`
@@ -25,15 +26,16 @@ type ServerInfo struct {
 	UserIDAttributes        []string       `json:"userIdAttributes"`
 }
 
-// ZeroPagePolicy says who may log in with headers alone.
+// ZeroPagePolicy holds a realm's settings for zero-page login, in which the client sends the
+// credentials in HTTP headers.
 type ZeroPagePolicy struct {
 	Enabled               bool     `json:"enabled"`
 	RefererWhitelist      []string `json:"refererWhitelist"`
 	AllowedWithoutReferer bool     `json:"allowedWithoutReferer"`
 }
 
-// ServerVersion answers serverinfo/version. Clients look for the first three
-// numbers with dots in Version.
+// ServerVersion is the response of the serverinfo/version endpoint. Clients parse the first x.y.z
+// number that they find in Version.
 type ServerVersion struct {
 	ID          string `json:"_id"`
 	Rev         string `json:"_rev,omitempty"`
@@ -43,14 +45,14 @@ type ServerVersion struct {
 	Date        string `json:"date"`
 }
 
-// CookieDomains answers serverinfo/cookieDomains.
+// CookieDomains is the response of the serverinfo/cookieDomains endpoint.
 type CookieDomains struct {
 	ID      string   `json:"_id"`
 	Rev     string   `json:"_rev,omitempty"`
 	Domains []string `json:"domains"`
 }
 
-// SessionUser answers users?_action=idFromSession.
+// SessionUser is the response of users?_action=idFromSession.
 type SessionUser struct {
 	ID           string `json:"id"`
 	Realm        string `json:"realm"`
@@ -59,9 +61,9 @@ type SessionUser struct {
 	FullLoginURL string `json:"fullLoginURL"`
 }
 
-// SettingInForce is a setting of a realm as it is now: by its document and its
-// dotted path in it, with the layer that it comes from ("default", "process",
-// "global" or "realm").
+// SettingInForce is the effective value of one realm setting. Document and the dotted path in
+// Setting identify it. Origin is the configuration layer that supplies the value: "default",
+// "process", "global" or "realm".
 type SettingInForce struct {
 	ID       string          `json:"_id"`
 	Document string          `json:"document"`

@@ -5,21 +5,21 @@ import (
 	"time"
 )
 
-// Validation answers validate: {"valid":true,"sessionUid","uid","realm"}, or
-// {"valid":false} alone.
+// Validation is the response of the sessions action "validate":
+// {"valid":true,"sessionUid","uid","realm"} for a valid session, and otherwise only
+// {"valid":false}.
 type Validation struct {
 	Valid bool `json:"valid"`
-	// SessionUID is the session's audit id; empty is left out, as version 1
-	// does.
+	// SessionUID is the session's audit ID. It is omitted when empty, as in version 1 of the API.
 	SessionUID string `json:"sessionUid"`
 	UID        string `json:"uid"`
 	Realm      string `json:"realm"`
 }
 
-// Invalid is what session calls answer about a token that opens nothing.
+// Invalid is the response body of session actions when the token matches no valid session.
 const Invalid = `{"valid":false}`
 
-// AppendValidation appends v.
+// AppendValidation appends v to b as the JSON response of the sessions action "validate".
 func AppendValidation(b []byte, v Validation) []byte {
 	if !v.Valid {
 		return append(b, Invalid...)
@@ -36,79 +36,84 @@ func AppendValidation(b []byte, v Validation) []byte {
 	return append(b, '}')
 }
 
-// SessionInfo answers getSessionInfo, and stands in lists of sessions. Times
-// travel in whole seconds, UTC; the zero time is "never" and travels as the
-// end of the year 9999.
+// SessionInfo is the response of the action getSessionInfo, and an entry in a session list. Times
+// are encoded in UTC with whole seconds. The zero time means "never" and is encoded as the end of
+// the year 9999.
 type SessionInfo struct {
 	Username    string `json:"username"`
 	UniversalID string `json:"universalId"`
 	Realm       string `json:"realm"`
-	// Handle is shown by versions before 4.0 and in lists; empty is left out.
+	// Handle is the session handle, which appears in session lists and in API versions before 4.0.
+	// It is omitted when empty.
 	Handle                   string    `json:"sessionHandle"`
 	LatestAccessTime         time.Time `json:"latestAccessTime"`
 	MaxIdleExpirationTime    time.Time `json:"maxIdleExpirationTime"`
 	MaxSessionExpirationTime time.Time `json:"maxSessionExpirationTime"`
-	// Properties are shown from 4.0 on, in order; nil leaves them out.
+	// Properties holds the session's properties, which appear in API version 4.0 and later. They
+	// are omitted when nil.
 	Properties Properties `json:"properties"`
-	// Created, Address and Device say since when and where from the user is logged in.
-	// They stand in lists; the zero time leaves them out.
+	// Created, Address and Device record when, from which IP address and on which device the user
+	// logged in. They appear in session lists, and all three are omitted if Created is zero.
 	Created time.Time `json:"creationTime"`
 	Address string    `json:"clientAddress"`
 	Device  string    `json:"device"`
 }
 
-// AppendSessionInfo appends s.
-func AppendSessionInfo(b []byte, s SessionInfo) []byte {
+// AppendSessionInfo appends info to b as a JSON object.
+func AppendSessionInfo(b []byte, info SessionInfo) []byte {
 	b = append(b, `{"username":`...)
-	b = AppendString(b, s.Username)
+	b = AppendString(b, info.Username)
 	b = append(b, `,"universalId":`...)
-	b = AppendString(b, s.UniversalID)
+	b = AppendString(b, info.UniversalID)
 	b = append(b, `,"realm":`...)
-	b = AppendString(b, s.Realm)
-	if s.Handle != "" {
+	b = AppendString(b, info.Realm)
+	if info.Handle != "" {
 		b = append(b, `,"sessionHandle":`...)
-		b = AppendString(b, s.Handle)
+		b = AppendString(b, info.Handle)
 	}
 	b = append(b, `,"latestAccessTime":`...)
-	b = appendTime(b, s.LatestAccessTime)
+	b = appendTime(b, info.LatestAccessTime)
 	b = append(b, `,"maxIdleExpirationTime":`...)
-	b = appendTime(b, s.MaxIdleExpirationTime)
+	b = appendTime(b, info.MaxIdleExpirationTime)
 	b = append(b, `,"maxSessionExpirationTime":`...)
-	b = appendTime(b, s.MaxSessionExpirationTime)
-	if s.Properties != nil {
+	b = appendTime(b, info.MaxSessionExpirationTime)
+	if info.Properties != nil {
 		b = append(b, `,"properties":`...)
-		b = AppendProperties(b, s.Properties)
+		b = AppendProperties(b, info.Properties)
 	}
-	if !s.Created.IsZero() {
+	if !info.Created.IsZero() {
 		b = append(b, `,"creationTime":`...)
-		b = appendTime(b, s.Created)
-		b = appendText(b, `,"clientAddress":`, s.Address)
-		b = appendText(b, `,"device":`, s.Device)
+		b = appendTime(b, info.Created)
+		b = appendOptionalString(b, `,"clientAddress":`, info.Address)
+		b = appendOptionalString(b, `,"device":`, info.Device)
 	}
 	return append(b, '}')
 }
 
-const never = `"9999-12-31T23:59:59Z"`
+const neverExpiresJSON = `"9999-12-31T23:59:59Z"`
 
+// appendTime appends t to b as a JSON string in UTC with whole seconds. The zero time means "never"
+// and is written as the end of the year 9999.
 func appendTime(b []byte, t time.Time) []byte {
 	if t.IsZero() {
-		return append(b, never...)
+		return append(b, neverExpiresJSON...)
 	}
 	b = append(b, '"')
 	b = t.UTC().AppendFormat(b, "2006-01-02T15:04:05Z")
 	return append(b, '"')
 }
 
-// Property is a session property.
+// Property is the name and value of one session property.
 type Property struct{ Name, Value string }
 
-// Properties are session properties in the order in which they are shown.
+// Properties is an ordered list of session properties. Its JSON form is an object with the keys in
+// that order.
 type Properties []Property
 
-// AppendProperties appends p as an object of strings.
-func AppendProperties(b []byte, p Properties) []byte {
+// AppendProperties appends props to b as a JSON object with string values.
+func AppendProperties(b []byte, props Properties) []byte {
 	b = append(b, '{')
-	for i, property := range p {
+	for i, property := range props {
 		if i > 0 {
 			b = append(b, ',')
 		}
@@ -119,70 +124,72 @@ func AppendProperties(b []byte, p Properties) []byte {
 	return append(b, '}')
 }
 
-// UnmarshalJSON reads an object of strings.
-func (p *Properties) UnmarshalJSON(object []byte) error {
+// UnmarshalJSON decodes a JSON object with string values and preserves the order of its keys.
+func (p *Properties) UnmarshalJSON(data []byte) error {
 	*p = Properties{}
-	return Members(object, func(name, value []byte) error {
-		text, err := Text(value)
-		*p = append(*p, Property{string(name), text})
+	return Members(data, func(name, value []byte) error {
+		str, err := Text(value)
+		*p = append(*p, Property{string(name), str})
 		return err
 	})
 }
 
-// Refreshed answers refresh.
+// Refreshed is the response of the sessions action "refresh".
 type Refreshed struct {
 	UID   string `json:"uid"`
 	Realm string `json:"realm"`
-	// IdleTime and MaxTime are seconds: since the latest access, and left.
-	// MaxIdleTime and MaxSessionTime are the session's limits in minutes.
+	// IdleTime is the number of seconds since the last access, and MaxTime is the session's
+	// remaining lifetime in seconds. MaxIdleTime and MaxSessionTime are the session's limits in
+	// minutes.
 	IdleTime       int64 `json:"idletime"`
 	MaxIdleTime    int64 `json:"maxidletime"`
 	MaxSessionTime int64 `json:"maxsessiontime"`
 	MaxTime        int64 `json:"maxtime"`
 }
 
-// NamedToken returns the tokenId of a session call's body, nil when it has none.
-// An empty body stands for an empty object. The result is part of body.
+// NamedToken returns the tokenId field from the JSON body of a session action, or nil if the field
+// is absent. An empty body counts as an empty object. The result may alias body.
 func NamedToken(body []byte) ([]byte, error) {
-	if token, ok := plainTokenID(body); ok {
+	if token, ok := parseTokenIDFast(body); ok {
 		return token, nil
 	}
 	var token []byte
-	err := eachMember(body, func(name, value []byte) error {
-		if string(name) != tokenKey || string(value) == "null" {
+	err := forEachBodyMember(body, func(name, value []byte) error {
+		if string(name) != tokenIDKey || string(value) == "null" {
 			return nil
 		}
-		text, err := Text(value)
-		token = []byte(text)
+		str, err := Text(value)
+		token = []byte(str)
 		return err
 	})
 	return token, err
 }
 
 const (
-	tokenKey = "tokenId"
-	space    = " \t\r\n" // as JSON means it
+	tokenIDKey     = "tokenId"
+	jsonWhitespace = " \t\r\n" // the white space characters that JSON allows
 )
 
-// plainTokenID reads the two bodies that clients send, {} and
-// {"tokenId":"…"} without escapes, in one pass. ok is false for every other.
-func plainTokenID(body []byte) (token []byte, ok bool) {
-	body = bytes.Trim(body, space)
+// parseTokenIDFast is the fast path for the two request bodies that clients normally send: {} and
+// {"tokenId":"…"} without escapes. For any other non-empty body, ok is false and the caller must
+// use the full parser.
+func parseTokenIDFast(body []byte) (token []byte, ok bool) {
+	body = bytes.Trim(body, jsonWhitespace)
 	if len(body) < 2 || body[0] != '{' || body[len(body)-1] != '}' {
 		return nil, len(body) == 0
 	}
-	inside := bytes.Trim(body[1:len(body)-1], space)
+	inside := bytes.Trim(body[1:len(body)-1], jsonWhitespace)
 	if len(inside) == 0 {
 		return nil, true
 	}
-	rest, ok := bytes.CutPrefix(inside, []byte(`"`+tokenKey+`"`))
+	rest, ok := bytes.CutPrefix(inside, []byte(`"`+tokenIDKey+`"`))
 	if !ok {
 		return nil, false
 	}
-	if rest, ok = bytes.CutPrefix(bytes.TrimLeft(rest, space), []byte(`:`)); !ok {
+	if rest, ok = bytes.CutPrefix(bytes.TrimLeft(rest, jsonWhitespace), []byte(`:`)); !ok {
 		return nil, false
 	}
-	rest = bytes.TrimLeft(rest, space)
+	rest = bytes.TrimLeft(rest, jsonWhitespace)
 	if len(rest) < 2 || rest[0] != '"' || rest[len(rest)-1] != '"' {
 		return nil, false
 	}
@@ -195,64 +202,67 @@ func plainTokenID(body []byte) (token []byte, ok bool) {
 	return token, true
 }
 
-// eachMember is Members for a body that may be empty.
-func eachMember(body []byte, each func(name, value []byte) error) error {
-	if isEmpty(body) {
+// forEachBodyMember calls fn for each key-value pair of the JSON object in body. Unlike Members, it
+// accepts an empty body.
+func forEachBodyMember(body []byte, fn func(name, value []byte) error) error {
+	if isEmptyBody(body) {
 		return nil
 	}
-	return Members(body, each)
+	return Members(body, fn)
 }
 
-// isEmpty reports whether a body says nothing. Clients in JavaScript write null where
-// they have none.
-func isEmpty(body []byte) bool {
-	body = bytes.Trim(body, space)
+// isEmptyBody reports whether a request body is blank or the JSON literal null, which JavaScript
+// clients send when they have no body.
+func isEmptyBody(body []byte) bool {
+	body = bytes.Trim(body, jsonWhitespace)
 	return len(body) == 0 || string(body) == "null"
 }
 
-// SessionProperties reads {"name":"value",…,"tokenId"?}: the body of
-// updateSessionProperties and setProperty. A value that is a number, true or false
-// becomes text, and null an empty one.
-func SessionProperties(body []byte) (token string, p Properties, err error) {
-	err = eachMember(body, func(name, value []byte) error {
-		text, _, err := oneText(string(name), value)
+// SessionProperties parses the body of the actions updateSessionProperties and setProperty:
+// {"name":"value",…} with an optional tokenId. Numbers and booleans are converted to strings, and
+// null to an empty string.
+func SessionProperties(body []byte) (token string, props Properties, err error) {
+	err = forEachBodyMember(body, func(name, value []byte) error {
+		str, _, err := parseSingleValue(string(name), value)
 		if err != nil {
 			return err
 		}
-		if string(name) == tokenKey {
-			token = text
+		if string(name) == tokenIDKey {
+			token = str
 			return nil
 		}
-		p = append(p, Property{string(name), text})
+		props = append(props, Property{string(name), str})
 		return nil
 	})
-	return token, p, err
+	return token, props, err
 }
 
-// PropertyNames reads {"properties":["name",…],"tokenId"?}: the body of
-// getProperty and deleteProperty.
+// PropertyNames parses the body of the actions getProperty and deleteProperty:
+// {"properties":["name",…]} with an optional tokenId.
 func PropertyNames(body []byte) (token string, names []string, err error) {
-	return tokenAndList(body, "properties")
+	return parseTokenAndList(body, "properties")
 }
 
-// SessionHandles reads {"sessionHandles":["shandle:…",…]}. A nil list means
-// that the body has none.
+// SessionHandles parses a request body of the form {"sessionHandles":["shandle:…",…]}. It
+// returns nil if the key is absent.
 func SessionHandles(body []byte) ([]string, error) {
-	_, handles, err := tokenAndList(body, "sessionHandles")
+	_, handles, err := parseTokenAndList(body, "sessionHandles")
 	return handles, err
 }
 
-func tokenAndList(body []byte, key string) (token string, list []string, err error) {
-	err = eachMember(body, func(name, value []byte) error {
+// parseTokenAndList returns the optional tokenId and the list of strings under key from a JSON
+// request body. The list is nil if key is absent.
+func parseTokenAndList(body []byte, key string) (token string, list []string, err error) {
+	err = forEachBodyMember(body, func(name, value []byte) error {
 		switch string(name) {
-		case tokenKey:
-			token, _, err = oneText(tokenKey, value)
+		case tokenIDKey:
+			token, _, err = parseSingleValue(tokenIDKey, value)
 			return err
 		case key:
 			list = []string{}
 			return Elements(value, func(element []byte) error {
-				text, err := Text(element)
-				list = append(list, text)
+				str, err := Text(element)
+				list = append(list, str)
 				return err
 			})
 		}
@@ -261,14 +271,14 @@ func tokenAndList(body []byte, key string) (token string, list []string, err err
 	return token, list, err
 }
 
-// Member reads one string member of a body, empty when it is missing.
-func Member(body []byte, key string) (text string, err error) {
-	err = eachMember(body, func(name, value []byte) error {
+// Member returns the string value of key in the JSON object body, or "" if the key is absent.
+func Member(body []byte, key string) (str string, err error) {
+	err = forEachBodyMember(body, func(name, value []byte) error {
 		if string(name) == key {
-			text, err = Text(value)
+			str, err = Text(value)
 			return err
 		}
 		return nil
 	})
-	return text, err
+	return str, err
 }

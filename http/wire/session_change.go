@@ -6,41 +6,42 @@ import (
 	"sojourn/internal/amjson"
 )
 
-// The kinds of SessionChange, as their event's name in a stream. ChangeOpen is no
-// event: it is how a client says that the stream is open.
+// Values of SessionChange.Kind, which are the event names in the server-sent event stream. The
+// server never sends ChangeOpen: the client yields it to report that the stream is open.
 const (
 	ChangeOpen    = "open"
 	ChangeEnded   = "ended"
 	ChangeChanged = "changed"
-	// ChangeMissed says that there were others that are not known: who needs to
-	// know has to ask for the sessions anew.
+	// ChangeMissed means that some events were lost. A subscriber that needs the current state must
+	// query the sessions again.
 	ChangeMissed = "missed"
-	// ChangeOver says that the stream ends, and Reason why.
+	// ChangeOver means that the server is closing the stream. SessionChange.Reason gives the cause.
 	ChangeOver = "over"
 )
 
-// SessionChange is one event of a stream of notifications. It says of which
-// session by what opens nothing: handle and audit id.
+// SessionChange is one event in a stream of session notifications. It identifies the session by its
+// handle and audit ID, neither of which can be used to authenticate.
 type SessionChange struct {
-	// Kind is the event's name and Place its id, by which a stream is resumed.
-	// Neither stands in the data.
+	// Kind is the name of the server-sent event. Place is the event's ID, which a client sends as
+	// Last-Event-ID to resume the stream. Neither is part of the JSON data.
 	Kind  string `json:"-"`
 	Place string `json:"-"`
-	// Reason is why a session ended, by AM's name (LOGOUT, ...), or why the
-	// stream is over.
+	// Reason is PingAM's name for why the session ended (such as LOGOUT), or the reason why the
+	// stream is closing.
 	Reason string `json:"reason,omitempty"`
-	// Handle is known of every session, the rest not of one that its holder kept.
+	// Handle is set for every session. The identifying fields below it are empty for a client-side
+	// session.
 	Handle      string `json:"sessionHandle,omitempty"`
 	TrackingID  string `json:"trackingId,omitempty"`
 	Realm       string `json:"realm,omitempty"`
 	Username    string `json:"username,omitempty"`
 	UniversalID string `json:"universalId,omitempty"`
-	// Properties are the names of those that have changed.
+	// Properties lists the names of the session properties that changed.
 	Properties []string   `json:"properties,omitempty"`
 	Time       *time.Time `json:"timestamp,omitempty"`
 }
 
-// AppendSessionChange appends c as an event of a text/event-stream.
+// AppendSessionChange appends c to b as a server-sent event (text/event-stream).
 func AppendSessionChange(b []byte, c SessionChange) ([]byte, error) {
 	data, err := amjson.Marshal(c)
 	if err != nil {
@@ -50,6 +51,6 @@ func AppendSessionChange(b []byte, c SessionChange) ([]byte, error) {
 	if c.Place != "" {
 		b = append(append(b, "\nid: "...), c.Place...)
 	}
-	b = append(append(b, "\ndata: "...), data...) // JSON has no line breaks
+	b = append(append(b, "\ndata: "...), data...) // compact JSON has no line breaks, so one data line is enough
 	return append(b, "\n\n"...), nil
 }

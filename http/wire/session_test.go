@@ -15,15 +15,15 @@ func FuzzNamedToken(f *testing.F) {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, body []byte) {
-		token, ok := plainTokenID(body)
+		token, ok := parseTokenIDFast(body)
 		if !ok {
 			return
 		}
 		var want string
-		if len(bytes.Trim(body, space)) > 0 {
+		if len(bytes.Trim(body, jsonWhitespace)) > 0 {
 			err := Members(body, func(name, value []byte) error {
 				var err error
-				if string(name) == tokenKey {
+				if string(name) == tokenIDKey {
 					want, err = Text(value)
 				}
 				return err

@@ -8,50 +8,53 @@ import (
 	"sojourn/actors/callback"
 )
 
-// MaxCallbacks and MaxEntries bound a step: callbacks, and inputs (or outputs)
-// of one of them.
+// MaxCallbacks limits the number of callbacks in a step. MaxEntries limits the number of inputs,
+// and of outputs, in one callback.
 const (
 	MaxCallbacks = 256
 	MaxEntries   = 64
 )
 
-// Step is the answer that asks for more, and also the request that answers it:
-// a client sends the step back with its inputs filled in.
+// Step is the response with which the authenticate endpoint asks for more input. The client
+// continues the login by sending the same step back with its inputs filled in.
 type Step struct {
 	AuthID    SignedAuthID
 	Callbacks []callback.Callback
-	// Empty texts are left out.
+	// Stage, Header and Description are omitted from the JSON when empty.
 	Stage, Header, Description string
 }
 
-// AppendStep appends s: authId, callbacks, then the texts that are set.
-func AppendStep(b []byte, s Step) []byte {
+// AppendStep appends step to b as JSON: the authId, the callbacks, and then the stage, header and
+// description if they are set.
+func AppendStep(b []byte, step Step) []byte {
 	b = append(b, `{"authId":`...)
-	b = AppendString(b, string(s.AuthID))
+	b = AppendString(b, string(step.AuthID))
 	b = append(b, `,"callbacks":[`...)
-	for i, c := range s.Callbacks {
+	for i, c := range step.Callbacks {
 		if i > 0 {
 			b = append(b, ',')
 		}
 		b = appendCallback(b, c, i+1)
 	}
 	b = append(b, ']')
-	b = appendText(b, `,"stage":`, s.Stage)
-	b = appendText(b, `,"header":`, s.Header)
-	b = appendText(b, `,"description":`, s.Description)
+	b = appendOptionalString(b, `,"stage":`, step.Stage)
+	b = appendOptionalString(b, `,"header":`, step.Header)
+	b = appendOptionalString(b, `,"description":`, step.Description)
 	return append(b, '}')
 }
 
-func appendText(b []byte, key, text string) []byte {
-	if text == "" {
+// appendOptionalString appends prefix (a comma and a JSON key) and the JSON string value to b. It
+// appends nothing if value is empty.
+func appendOptionalString(b []byte, prefix, value string) []byte {
+	if value == "" {
 		return b
 	}
-	return AppendString(append(b, key...), text)
+	return AppendString(append(b, prefix...), value)
 }
 
-// appendCallback appends the callback at position n, counted from 1. A
-// callback without inputs has no "input".
-func appendCallback(b []byte, c callback.Callback, n int) []byte {
+// appendCallback appends c to b as JSON. position is the callback's 1-based position in its step
+// and is part of the input names. The "input" key is omitted if c has no inputs.
+func appendCallback(b []byte, c callback.Callback, position int) []byte {
 	b = append(b, `{"type":`...)
 	b = AppendString(b, string(c.Type))
 	b = append(b, `,"output":[`...)
@@ -72,8 +75,8 @@ func appendCallback(b []byte, c callback.Callback, n int) []byte {
 			if i > 0 {
 				b = append(b, ',')
 			}
-			b = append(b, `{"name":"`+inputPrefix...)
-			b = strconv.AppendInt(b, int64(n), 10)
+			b = append(b, `{"name":"`+inputNamePrefix...)
+			b = strconv.AppendInt(b, int64(position), 10)
 			b = appendEscaped(b, e.Name)
 			b = append(b, `","value":`...)
 			b = AppendValue(b, e.Value)
@@ -88,59 +91,63 @@ func appendCallback(b []byte, c callback.Callback, n int) []byte {
 	return append(b, '}')
 }
 
-// inputPrefix starts the name of every input; the callback's position follows.
-const inputPrefix = "IDToken"
+// inputNamePrefix starts the name of every callback input. The callback's position follows it, as
+// in "IDToken1".
+const inputNamePrefix = "IDToken"
 
-// Continuation is a request that answers a step, as a server reads it.
+// Continuation is the decoded body of an authenticate request, in which a client submits its
+// answers to a step.
 type Continuation struct {
-	// AuthID is empty when the request has none.
+	// AuthID identifies the login to continue. It is empty if the request has no authId.
 	AuthID SignedAuthID
-	// Answers are nil when the request has no callbacks.
+	// Answers holds the submitted values of each callback. It is nil if the request has no
+	// callbacks.
 	Answers []callback.Answer
-	// Empty is set for no body at all and for {}: the request starts a journey.
+	// Empty is true if the body is missing or {}, which means that the request starts a new login.
 	Empty bool
 }
 
-// DecodeContinuation reads the body of an authenticate request. What a client
-// echoes beside authId, types and input values is checked to be JSON and
-// otherwise passed over. Every error is a *SyntaxError.
+// DecodeContinuation parses the body of an authenticate request. It extracts the authId, the
+// callback types and the input values. Everything else that the client echoes back must be valid
+// JSON but is ignored. Every error is a *SyntaxError.
 func DecodeContinuation(body []byte) (Continuation, error) {
-	if isEmpty(body) {
+	if isEmptyBody(body) {
 		return Continuation{Empty: true}, nil
 	}
 	s := scanner{data: body}
 	c := Continuation{Empty: true}
-	err := s.object(func(name []byte) error {
+	err := s.readObject(func(name []byte) error {
 		c.Empty = false
 		var err error
 		switch string(name) {
 		case "authId":
-			if s.null() {
+			if s.consumeNull() {
 				return nil
 			}
-			var text string
-			text, err = s.text()
-			c.AuthID = SignedAuthID(text)
+			var str string
+			str, err = s.readString()
+			c.AuthID = SignedAuthID(str)
 		case "callbacks":
-			if s.null() {
+			if s.consumeNull() {
 				return nil
 			}
-			c.Answers, err = s.answers()
+			c.Answers, err = s.readAnswers()
 		default:
-			err = s.skip()
+			err = s.skipValue()
 		}
 		return err
 	})
 	if err != nil {
 		return Continuation{}, err
 	}
-	if err := s.end(); err != nil {
+	if err := s.expectEOF(); err != nil {
 		return Continuation{}, err
 	}
 	return c, nil
 }
 
-func (s *scanner) null() bool {
+// consumeNull consumes the next JSON value if it is null, and reports whether it did.
+func (s *scanner) consumeNull() bool {
 	if s.peek() == 'n' && bytes.HasPrefix(s.data[s.pos:], []byte("null")) {
 		s.pos += len("null")
 		return true
@@ -148,48 +155,51 @@ func (s *scanner) null() bool {
 	return false
 }
 
-func (s *scanner) answers() ([]callback.Answer, error) {
+// readAnswers reads the "callbacks" array of an authenticate request, up to MaxCallbacks elements.
+func (s *scanner) readAnswers() ([]callback.Answer, error) {
 	answers := make([]callback.Answer, 0, 4)
-	err := s.list(func() error {
+	err := s.readArray(func() error {
 		if len(answers) == MaxCallbacks {
-			return s.fail("too many callbacks")
+			return s.syntaxError("too many callbacks")
 		}
-		a, err := s.answer()
+		a, err := s.readAnswer()
 		answers = append(answers, a)
 		return err
 	})
 	return answers, err
 }
 
-func (s *scanner) answer() (callback.Answer, error) {
+// readAnswer reads one callback that a client has submitted, and keeps only its type and input
+// values.
+func (s *scanner) readAnswer() (callback.Answer, error) {
 	var a callback.Answer
-	err := s.object(func(name []byte) error {
+	err := s.readObject(func(name []byte) error {
 		switch string(name) {
 		case "type":
-			text, err := s.textBytes()
-			a.Type = typeOf(text)
+			str, err := s.readStringBytes()
+			a.Type = internCallbackType(str)
 			return err
 		case "input":
-			if s.null() {
+			if s.consumeNull() {
 				return nil
 			}
-			return s.list(func() error {
+			return s.readArray(func() error {
 				if len(a.Values) == MaxEntries {
-					return s.fail("too many inputs")
+					return s.syntaxError("too many inputs")
 				}
-				value, err := s.input()
+				value, err := s.readInputValue()
 				a.Values = append(a.Values, value)
 				return err
 			})
 		}
-		return s.skip()
+		return s.skipValue()
 	})
 	return a, err
 }
 
-// typeOf is the type that a client names, without a copy of the two that every
-// login has.
-func typeOf(name []byte) callback.Type {
+// internCallbackType converts name to a callback.Type. It avoids an allocation for the name and
+// password callbacks, which nearly every login uses.
+func internCallbackType(name []byte) callback.Type {
 	switch string(name) {
 	case string(callback.Name):
 		return callback.Name
@@ -199,88 +209,90 @@ func typeOf(name []byte) callback.Type {
 	return callback.Type(name)
 }
 
-// input reads {"name","value"} for its value.
-func (s *scanner) input() (value any, err error) {
-	err = s.object(func(name []byte) error {
+// readInputValue reads a callback input of the form {"name","value"} and returns the value.
+func (s *scanner) readInputValue() (value any, err error) {
+	err = s.readObject(func(name []byte) error {
 		switch string(name) {
 		case "name":
-			_, err := s.textBytes()
+			_, err := s.readStringBytes()
 			return err
 		case "value":
 			var err error
-			value, err = s.value()
+			value, err = s.readValue()
 			return err
 		}
-		return s.skip()
+		return s.skipValue()
 	})
 	return value, err
 }
 
-func (s *scanner) entry() (callback.Entry, error) {
+// readEntry reads a callback input or output of the form {"name","value"}.
+func (s *scanner) readEntry() (callback.Entry, error) {
 	var e callback.Entry
-	err := s.object(func(name []byte) error {
+	err := s.readObject(func(name []byte) error {
 		var err error
 		switch string(name) {
 		case "name":
-			e.Name, err = s.text()
+			e.Name, err = s.readString()
 		case "value":
-			e.Value, err = s.value()
+			e.Value, err = s.readValue()
 		default:
-			err = s.skip()
+			err = s.skipValue()
 		}
 		return err
 	})
 	return e, err
 }
 
-// callback reads a callback as a client does, with everything it says. n is
-// its position, counted from 1.
-func (s *scanner) callback(n int) (callback.Callback, error) {
-	prefix := inputPrefix + strconv.Itoa(n)
+// readCallback reads a complete callback, including its outputs, from a server's response. position
+// is the callback's 1-based position in its step.
+func (s *scanner) readCallback(position int) (callback.Callback, error) {
+	prefix := inputNamePrefix + strconv.Itoa(position)
 	var c callback.Callback
-	err := s.object(func(name []byte) error {
+	err := s.readObject(func(name []byte) error {
 		var err error
 		switch string(name) {
 		case "type":
-			var text string
-			text, err = s.text()
-			c.Type = callback.Type(text)
+			var str string
+			str, err = s.readString()
+			c.Type = callback.Type(str)
 		case "output":
-			c.Output, err = s.entries()
+			c.Output, err = s.readEntries()
 		case "input":
-			if c.Input, err = s.entries(); err != nil {
+			if c.Input, err = s.readEntries(); err != nil {
 				return err
 			}
 			for i, e := range c.Input {
 				suffix, ok := bytes.CutPrefix([]byte(e.Name), []byte(prefix))
 				if !ok {
-					return s.fail("an input is not named " + prefix)
+					return s.syntaxError("an input is not named " + prefix)
 				}
 				c.Input[i].Name = string(suffix)
 			}
 		case "_id":
 			var v any
-			v, err = s.value()
+			v, err = s.readValue()
 			id, ok := v.(float64)
 			if err == nil && (!ok || id != float64(int(id))) {
-				return s.fail("an _id is not a whole number")
+				return s.syntaxError("an _id is not a whole number")
 			}
 			c.ID, c.Numbered = int(id), true
 		default:
-			err = s.skip()
+			err = s.skipValue()
 		}
 		return err
 	})
 	return c, err
 }
 
-func (s *scanner) entries() ([]callback.Entry, error) {
+// readEntries reads the "input" or "output" array of a callback, up to MaxEntries elements.
+func (s *scanner) readEntries() ([]callback.Entry, error) {
 	var entries []callback.Entry
-	err := s.list(func() error {
+	err := s.readArray(func() error {
 		if len(entries) == MaxEntries {
-			return s.fail("too many entries in one callback")
+			return s.syntaxError("too many entries in one callback")
 		}
-		e, err := s.entry()
+		e, err := s.readEntry()
 		entries = append(entries, e)
 		return err
 	})

@@ -13,64 +13,70 @@ import (
 	"sojourn/internal/redact"
 )
 
-// Password is a password, or the hash of one, on its way into the server. It
-// prints as [redacted].
+// Password is a password or password hash that a client sends to the server. It prints as
+// [redacted].
 type Password string
 
 func (Password) String() string       { return redact.Mark }
 func (Password) GoString() string     { return redact.Mark }
 func (Password) LogValue() slog.Value { return slog.StringValue(redact.Mark) }
 
-// User is a user as the API has it: flat, every attribute a list of texts.
-// Passwords and hashes travel inwards only.
+// User is the API's representation of a user: a flat object in which every attribute is a list of
+// strings. AppendUser never includes the password or its hash.
 type User struct {
-	// Name is username, or _id where that is missing. Rev and Realm come from
-	// the server and are passed over by it.
+	// Name is the "username" field, or "_id" if that is missing. The server sets Rev and Realm, and
+	// ignores them in requests.
 	Name, Rev, Realm string
-	// StableID (_stableId, our own) is the account's ID, which is never reused. A response has it only if
-	// _fields names it. An import gives it to a user who is new, and other requests ignore it.
+	// StableID (_stableId, a Sojourn extension) is the account's ID, which is never reused. A
+	// response includes it only if the _fields parameter names it. An import assigns it to a new
+	// user, and other requests ignore it.
 	StableID   string
 	Attributes map[string][]string
-	// Status is inetUserStatus, "Active" or "Inactive"; empty leaves it.
+	// Status is the inetUserStatus field: "Active" or "Inactive". In an update, an empty string
+	// leaves the status unchanged.
 	Status string
-	// Admin (_admin, our own) may administer every realm; nil leaves it.
+	// Admin (_admin, a Sojourn extension) is true if the user may administer every realm. In an
+	// update, nil leaves it unchanged.
 	Admin *bool
-	// Role (_role, our own) is the highest that the user has, alone or by a group, empty for none;
-	// outwards only.
+	// Role (_role, a Sojourn extension) is the highest role that the user has, directly or through
+	// a group, or empty if there is none. It appears only in responses.
 	Role string
-	// LockedUntil (_lockedUntil, our own) ends a running lock; outwards only.
+	// LockedUntil (_lockedUntil, a Sojourn extension) is when the current account lockout ends. It
+	// appears only in responses.
 	LockedUntil string
-	// CodeLocks (_codeLocks, our own) maps each authenticator that is locked after wrong codes, such as
-	// "totp", to the end of its lock. Only responses to reading a single user contain it.
+	// CodeLocks (_codeLocks, a Sojourn extension) maps each authenticator that is locked after
+	// wrong codes, such as "totp", to the end of its lockout. It appears only in the response for a
+	// single user.
 	CodeLocks map[string]string
-	// NoPassword (_noPassword, our own) tells people that they have none to change; outwards only.
+	// NoPassword (_noPassword, a Sojourn extension) is true if the user has no password to change.
+	// It appears only in responses.
 	NoPassword bool
-	// Left (_left, our own) names attributes that an export leaves out, since their names mean
-	// something else to the API; outwards only.
+	// Left (_left, a Sojourn extension) lists the attributes that an export omitted because the API
+	// reserves their names. It appears only in responses.
 	Left []string
-	// Password is userpassword, or password as other systems call it; Hash (_hash,
-	// our own) a password's hash in any form that the server verifies. At most one of
-	// them is set.
+	// Password is the "userpassword" field, or "password" as other systems call it. Hash (_hash, a
+	// Sojourn extension) is a password hash in any format that the server can verify. At most one
+	// of the two is set.
 	Password, Hash Password
 }
 
-// Members of a user that are none of its attributes.
+// JSON keys of a user that are not attributes.
 const (
-	userName        = "username"
-	userStatus      = "inetUserStatus"
-	userPassword    = "userpassword"
-	userAdmin       = "_admin"
-	userRole        = "_role"
-	userHash        = "_hash"
-	userLockedUntil = "_lockedUntil"
-	userCodeLocks   = "_codeLocks"
-	userLeft        = "_left"
+	keyUsername    = "username"
+	keyStatus      = "inetUserStatus"
+	keyPassword    = "userpassword"
+	keyAdmin       = "_admin"
+	keyRole        = "_role"
+	keyHash        = "_hash"
+	keyLockedUntil = "_lockedUntil"
+	keyCodeLocks   = "_codeLocks"
+	keyLeft        = "_left"
 )
 
-// FieldStableID is the name of User.StableID.
+// FieldStableID is the JSON key of User.StableID.
 const FieldStableID = "_stableId"
 
-// AppendUser appends u as a server shows it, without password and hash.
+// AppendUser appends u to b as JSON for a server response, without the password and its hash.
 func AppendUser(b []byte, u User) []byte {
 	b = AppendString(append(b, `{"_id":`...), u.Name)
 	b = AppendString(append(b, `,"_rev":`...), u.Rev)
@@ -92,11 +98,11 @@ func AppendUser(b []byte, u User) []byte {
 		b = AppendString(append(b, `,"_lockedUntil":`...), u.LockedUntil)
 	}
 	if len(u.CodeLocks) > 0 {
-		locks, _ := json.Marshal(u.CodeLocks) // a map of strings
+		locks, _ := json.Marshal(u.CodeLocks) // encoding a map of strings cannot fail
 		b = append(append(b, `,"_codeLocks":`...), locks...)
 	}
 	for _, name := range slices.Sorted(maps.Keys(u.Attributes)) {
-		if passwordName(name) { // of a user from a release that kept it as an attribute
+		if isPasswordKey(name) { // an earlier release may have stored a password as an attribute
 			continue
 		}
 		b = append(b, ',')
@@ -107,8 +113,8 @@ func AppendUser(b []byte, u User) []byte {
 	return append(b, `]}`...)
 }
 
-// MarshalJSON writes u as a client sends it, with password or hash. An attribute
-// whose name means something else to the API is an error.
+// MarshalJSON encodes u as a client sends it, including the password or hash. It returns an error
+// if an attribute has a name that the API reserves.
 func (u User) MarshalJSON() ([]byte, error) {
 	out := make(map[string]any, len(u.Attributes)+4)
 	for name, values := range u.Attributes {
@@ -117,51 +123,52 @@ func (u User) MarshalJSON() ([]byte, error) {
 		}
 		out[name] = values
 	}
-	out[userName] = u.Name
-	for name, text := range map[string]string{userStatus: u.Status, userPassword: string(u.Password), userHash: string(u.Hash), FieldStableID: u.StableID} {
-		if text != "" {
-			out[name] = text
+	out[keyUsername] = u.Name
+	for name, str := range map[string]string{keyStatus: u.Status, keyPassword: string(u.Password), keyHash: string(u.Hash), FieldStableID: u.StableID} {
+		if str != "" {
+			out[name] = str
 		}
 	}
 	if u.Admin != nil {
-		out[userAdmin] = *u.Admin
+		out[keyAdmin] = *u.Admin
 	}
 	if len(u.Left) > 0 {
-		out[userLeft] = u.Left
+		out[keyLeft] = u.Left
 	}
 	return amjson.Marshal(out)
 }
 
-// AttributeError says that the value of a member cannot be kept as text: an object, or
-// a list in a list.
+// AttributeError reports that the value of the named attribute cannot be stored as strings, because
+// it is an object or a nested list.
 type AttributeError struct{ Name string }
 
 func (e *AttributeError) Error() string {
 	return fmt.Sprintf("%q must be a string, a number, a boolean or a list of these", e.Name)
 }
 
-// UnmarshalJSON reads a user strictly: a text, a number, a truth value or a list of
-// these for every attribute, no key twice. Numbers are kept as they are written, null is
-// no value. What cannot be kept is an *AttributeError. Names of AM's own attributes
-// compare without case.
-func (u *User) UnmarshalJSON(text []byte) error {
+// UnmarshalJSON decodes a user strictly. Each attribute must be a string, number, boolean or a list
+// of these, or the error is an *AttributeError. Duplicate keys are rejected. Numbers keep their
+// original spelling, and null means no value. The names of PingAM's built-in attributes are
+// case-insensitive.
+func (u *User) UnmarshalJSON(data []byte) error {
 	*u = User{}
 	var id string
-	err := Members(text, func(name, value []byte) error {
-		return u.set(string(name), value, &id)
+	err := Members(data, func(name, value []byte) error {
+		return u.setField(string(name), value, &id)
 	})
 	u.Name = cmp.Or(u.Name, id)
 	return err
 }
 
-func passwordName(name string) bool {
-	return strings.EqualFold(name, userPassword) || strings.EqualFold(name, "password")
+func isPasswordKey(name string) bool {
+	return strings.EqualFold(name, keyPassword) || strings.EqualFold(name, "password")
 }
 
-// IsAttribute reports whether a member of this name is one of a user's attributes.
+// IsAttribute reports whether the JSON key name is an ordinary user attribute, as opposed to a key
+// that the API reserves, such as "username" or "_rev".
 func IsAttribute(name string) bool {
 	switch {
-	case strings.EqualFold(name, userName), strings.EqualFold(name, userStatus), passwordName(name):
+	case strings.EqualFold(name, keyUsername), strings.EqualFold(name, keyStatus), isPasswordKey(name):
 		return false
 	case name == "realm", name == "dn", name == "universalid", name == "objectClass":
 		return false
@@ -169,9 +176,10 @@ func IsAttribute(name string) bool {
 	return !strings.HasPrefix(name, "_")
 }
 
-// oneText is texts for a member that has one value, or none: null or an empty list.
-func oneText(name string, value []byte) (text string, given bool, err error) {
-	list, err := texts(name, value)
+// parseSingleValue decodes a JSON value that must hold at most one scalar, which may be wrapped in
+// a list. present is false for null and for an empty list. name is used in error messages.
+func parseSingleValue(name string, value []byte) (str string, present bool, err error) {
+	list, err := parseValues(name, value)
 	switch {
 	case err != nil || len(list) == 0:
 		return "", false, err
@@ -181,55 +189,57 @@ func oneText(name string, value []byte) (text string, given bool, err error) {
 	return list[0], true, nil
 }
 
-func (u *User) set(name string, value []byte, id *string) error {
-	one := func(to *string) error {
-		text, given, err := oneText(name, value)
-		if given {
-			*to = text
+// setField decodes one key-value pair of a user's JSON into u. The value of "_id" is stored in *id
+// instead.
+func (u *User) setField(name string, value []byte, id *string) error {
+	setString := func(dst *string) error {
+		str, present, err := parseSingleValue(name, value)
+		if present {
+			*dst = str
 		}
 		return err
 	}
 	switch {
 	case name == "_id":
-		return one(id)
+		return setString(id)
 	case name == "_rev":
-		return one(&u.Rev)
+		return setString(&u.Rev)
 	case name == "realm":
-		return one(&u.Realm)
-	case strings.EqualFold(name, userName):
-		return one(&u.Name)
-	case strings.EqualFold(name, userStatus):
-		return one(&u.Status)
-	case passwordName(name):
-		return one((*string)(&u.Password))
-	case name == userHash:
-		return one((*string)(&u.Hash))
+		return setString(&u.Realm)
+	case strings.EqualFold(name, keyUsername):
+		return setString(&u.Name)
+	case strings.EqualFold(name, keyStatus):
+		return setString(&u.Status)
+	case isPasswordKey(name):
+		return setString((*string)(&u.Password))
+	case name == keyHash:
+		return setString((*string)(&u.Hash))
 	case name == FieldStableID:
-		return one(&u.StableID)
-	case name == userRole:
-		return one(&u.Role)
-	case name == userLockedUntil:
-		return one(&u.LockedUntil)
-	case name == userCodeLocks:
+		return setString(&u.StableID)
+	case name == keyRole:
+		return setString(&u.Role)
+	case name == keyLockedUntil:
+		return setString(&u.LockedUntil)
+	case name == keyCodeLocks:
 		if json.Unmarshal(value, &u.CodeLocks) != nil {
 			return &SyntaxError{Problem: "expected an object of strings"}
 		}
 		return nil
-	case name == userAdmin:
+	case name == keyAdmin:
 		var admin bool
 		if err := json.Unmarshal(value, &admin); err != nil {
 			return &SyntaxError{Problem: "expected a boolean"}
 		}
 		u.Admin = &admin
 		return nil
-	case name == userLeft:
+	case name == keyLeft:
 		var err error
-		u.Left, err = texts(name, value)
+		u.Left, err = parseValues(name, value)
 		return err
 	case !IsAttribute(name):
 		return nil
 	}
-	list, err := texts(name, value)
+	list, err := parseValues(name, value)
 	if u.Attributes == nil {
 		u.Attributes = map[string][]string{}
 	}
@@ -237,32 +247,34 @@ func (u *User) set(name string, value []byte, id *string) error {
 	return err
 }
 
-// texts reads the values of a member: one, a list, or null for none.
-func texts(name string, value []byte) ([]string, error) {
+// parseValues decodes a JSON scalar or list of scalars into a list of strings. null yields no
+// values. name is used in error messages.
+func parseValues(name string, value []byte) ([]string, error) {
 	if len(value) == 0 || value[0] != '[' {
-		text, ok, err := scalarText(name, value)
+		str, ok, err := scalarToString(name, value)
 		if err != nil || !ok {
 			return nil, err
 		}
-		return []string{text}, nil
+		return []string{str}, nil
 	}
 	list := []string{}
 	err := Elements(value, func(element []byte) error {
-		text, ok, err := scalarText(name, element)
+		str, ok, err := scalarToString(name, element)
 		if ok {
-			list = append(list, text)
+			list = append(list, str)
 		}
 		return err
 	})
 	return list, err
 }
 
-// scalarText is the text of a value that is no list, and false for null.
-func scalarText(name string, value []byte) (text string, ok bool, err error) {
+// scalarToString converts a JSON string, number or boolean to a string. It returns ok == false for
+// null, and an *AttributeError for an object or list.
+func scalarToString(name string, value []byte) (str string, ok bool, err error) {
 	switch {
 	case len(value) > 0 && value[0] == '"':
-		text, err = Text(value)
-		return text, err == nil, err
+		str, err = Text(value)
+		return str, err == nil, err
 	case len(value) > 0 && (value[0] == '{' || value[0] == '['):
 		return "", false, &AttributeError{name}
 	case string(value) == "null":
@@ -271,19 +283,19 @@ func scalarText(name string, value []byte) (text string, ok bool, err error) {
 	return string(value), true, nil
 }
 
-// ImportReport answers an import of users.
+// ImportReport is the response to a bulk import of users.
 type ImportReport struct {
-	// Created users are new, Replaced ones were there and were written over,
-	// Existing ones were there and stayed as they are.
+	// Created counts new users, Replaced counts existing users that were overwritten, and Existing
+	// counts existing users that were left unchanged.
 	Created  int `json:"created"`
 	Replaced int `json:"replaced"`
 	Existing int `json:"existing"`
 	Failed   int `json:"failed"`
-	// Errors are those of the first lines that failed.
+	// Errors describes the first lines that failed to import.
 	Errors []ImportError `json:"errors"`
 }
 
-// ImportError says why a line was not imported. Lines are counted from 1.
+// ImportError explains why one line of a user import failed. Line numbers start at 1.
 type ImportError struct {
 	Line    int    `json:"line"`
 	Message string `json:"message"`

@@ -4,9 +4,9 @@ package wire
 // map[string]any.
 func Value(text []byte) (any, error) {
 	s := scanner{data: text}
-	v, err := s.value()
+	v, err := s.readValue()
 	if err != nil {
 		return nil, err
 	}
-	return v, s.end()
+	return v, s.expectEOF()
 }

@@ -35,10 +35,10 @@ func (v *visitor) answer(ctx context.Context, step *wire.Step) error {
 	if err != nil {
 		return err
 	}
-	v.given = v.given.Expecting(v.known)
+	v.given = v.given.WithLoginHint(v.known)
 	f := form.New(step, texts.Negotiate("en"), v.given)
-	v.say(form.Plain(f.Header))
-	v.say(form.Plain(f.Description))
+	v.say(form.PlainText(f.Header))
+	v.say(form.PlainText(f.Description))
 	if err := v.cannot(f); err != nil {
 		return err
 	}
@@ -53,13 +53,13 @@ func (v *visitor) answer(ctx context.Context, step *wire.Step) error {
 			return err
 		}
 	}
-	if v.given, err = form.Read(values); err != nil {
+	if v.given, err = form.ParseAnswers(values); err != nil {
 		return err
 	}
-	if v.given.Differ { // the form says so
+	if v.given.PasswordMismatch { // the form says so
 		return v.answer(ctx, step)
 	}
-	*step = v.given.Reply()
+	*step = v.given.FilledStep()
 	return nil
 }
 
@@ -109,11 +109,11 @@ func (v *visitor) cannot(f form.Form) error {
 		if u, err := url.Parse(f.Redirect.URL); err == nil && u.Host != "" { // all else of it is for a browser
 			v.lacks = "a page of " + command.Printable(u.Host)
 		}
-	case len(f.Unknown) > 0:
-		v.lacks = command.Printable(strings.Join(f.Unknown, ", "))
+	case len(f.UnsupportedTypes) > 0:
+		v.lacks = command.Printable(strings.Join(f.UnsupportedTypes, ", "))
 	case f.Texts:
 		for _, field := range f.Fields {
-			v.say(form.Plain(field.Text))
+			v.say(form.PlainText(field.Text))
 		}
 		return errors.New("log in: this journey continues outside the terminal: choose another one with --journey")
 	default:
@@ -138,18 +138,18 @@ func (v *visitor) fill(ctx context.Context, f form.Form, field form.Field, value
 	switch field.As {
 	case form.AsText:
 		value, err = v.text(ctx, field)
-	case form.AsSecret:
+	case form.AsPassword:
 		value, err = v.secret(ctx, f, field)
 	case form.AsRadio, form.AsSelect, form.AsButtons:
 		value, err = v.choose(ctx, field)
-	case form.AsCheck:
+	case form.AsCheckbox:
 		value, err = v.agree(ctx, field.Label, field.Checked)
 	case form.AsTerms:
-		v.say(form.Plain(field.Text))
+		v.say(form.PlainText(field.Text))
 		value, err = v.agree(ctx, "Do you agree?", false)
 	case form.AsConsent:
 		v.say(field.Label)
-		v.say(form.Plain(field.Text))
+		v.say(form.PlainText(field.Text))
 		for _, one := range field.Options {
 			v.say("  " + one.Label)
 		}
@@ -159,19 +159,19 @@ func (v *visitor) fill(ctx context.Context, f form.Form, field form.Field, value
 		field.Name = form.FieldConsent
 		value, err = v.agree(ctx, "Do you allow it?", false)
 	case form.AsNote:
-		v.say(form.Plain(field.Text))
+		v.say(form.PlainText(field.Text))
 		return nil
-	case form.AsCode:
+	case form.AsQRCode:
 		if field.Value == "" { // a phone for push needs more than a key
 			v.say("Open this URL on your phone: " + string(field.App))
 		} else {
 			v.say("Type this key into your authenticator app: " + strings.ReplaceAll(field.Value, "\n", " "))
 		}
 		return nil
-	case form.AsNumber:
+	case form.AsChallengeNumber:
 		v.say("The number is " + field.Value)
 		return nil
-	case form.AsCodes:
+	case form.AsRecoveryCodes:
 		for code := range strings.Lines(field.Value) {
 			v.say("  " + strings.TrimSpace(code))
 		}
@@ -248,7 +248,7 @@ func (v *visitor) secret(ctx context.Context, f form.Form, field form.Field) (st
 // for both at once.
 func secrets(f form.Form) (n int) {
 	for _, field := range f.Fields {
-		if field.As == form.AsSecret {
+		if field.As == form.AsPassword {
 			n++
 		}
 	}

@@ -102,7 +102,7 @@ func (d *Daemon) pages(handler *api.Handler, catalog *catalog.Catalog) (*page.Pa
 	if err != nil {
 		return nil, fmt.Errorf("derive login page key: %w", err)
 	}
-	return page.New(page.Config{API: handler, Seal: seal, Site: deployment(d.config.Config).PublicOrigin, TreeLinks: catalog.TreeLinks, Client: catalog.Client, Refused: func(r *api.Request, why error) {
+	return page.New(page.Config{API: handler, FormCipher: seal, Site: deployment(d.config.Config).PublicOrigin, TreeLinks: catalog.TreeLinks, Client: catalog.Client, OnFormRejected: func(r *api.Request, why error) {
 		told := node.Request{Headers: map[string][]string{node.TransactionHeader: {r.TransactionID()}}, ClientIP: r.ClientIP()}
 		d.logins.Book.Refused(logbook.Login{Realm: string(r.Realm)}, &told, why)
 	}})

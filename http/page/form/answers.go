@@ -10,152 +10,161 @@ import (
 	"sojourn/http/wire"
 )
 
-// Names of fields that are no callback's.
+// Names of the form fields that do not belong to an individual callback.
 const (
-	FieldAuthID  = "authId"
-	FieldKinds   = "t"
-	FieldConsent = "consent"
-	FieldLive    = "live" // the answers are only to be judged
-	FieldUser    = "user" // who was named on a page before
-	FieldSecret  = "own"  // sent by a form that asks for no more than that user's password
+	FieldAuthID       = "authId"
+	FieldKinds        = "t"
+	FieldConsent      = "consent"
+	FieldLive         = "live" // present if the answers should only be validated, while the user types
+	FieldUser         = "user" // the username that was entered on an earlier page
+	FieldPasswordOnly = "own"  // present if the form asks only for the password of the user in FieldUser
 )
 
-// Names of fields that belong to a callback's inputs, and are not sent to the journey.
+// Suffixes for the names of a callback's extra form fields, which are not callback inputs
+// themselves.
 const (
-	ownQuestion = "own"
-	repeated    = "again"
+	customQuestionSuffix = "own"
+	confirmSuffix        = "again"
 )
 
-// Answers are what somebody has made of a form.
+// Answers holds the values that a user submitted in a login form, converted to callback inputs.
 type Answers struct {
-	// Differ says that a password was not repeated as it was.
-	Differ bool
+	// PasswordMismatch is true if a password differs from its confirmation field.
+	PasswordMismatch bool
 
-	step  wire.Step
-	kinds string
-	user  string
-	hint  string // of who will answer
-	named bool   // by these answers
-	alone bool   // they are the password of who was named before
+	step             wire.Step
+	kinds            string
+	previousUsername string
+	loginHint        string // username to prefill if the user has entered none
+	suppliesUsername bool   // the username comes from this form's callbacks, not from an earlier page
+	passwordOnly     bool   // the form asked only for the password of previousUsername
 }
 
-// Read makes answers of a form's fields. A form without an authId answers nothing.
-func Read(fields url.Values) (Answers, error) {
+// ParseAnswers converts the fields of a submitted login form to callback inputs. A form without an
+// authId yields Answers without a step. It returns ErrInvalidForm if the fields are malformed.
+func ParseAnswers(fields url.Values) (Answers, error) {
 	for name, values := range fields {
 		if len(values) != 1 || !utf8.ValidString(name) || !utf8.ValidString(values[0]) {
-			return Answers{}, ErrForm
+			return Answers{}, ErrInvalidForm
 		}
 	}
-	a := Answers{kinds: fields.Get(FieldKinds), user: fields.Get(FieldUser), named: !fields.Has(FieldUser), alone: fields.Has(FieldSecret)}
+	a := Answers{kinds: fields.Get(FieldKinds), previousUsername: fields.Get(FieldUser), suppliesUsername: !fields.Has(FieldUser), passwordOnly: fields.Has(FieldPasswordOnly)}
 	a.step.AuthID = wire.SignedAuthID(fields.Get(FieldAuthID))
 	if a.step.AuthID == "" {
 		return a, nil
 	}
-	all, consents, err := parseKinds(a.kinds)
+	callbacks, consents, err := parseKinds(a.kinds)
 	if err != nil {
 		return Answers{}, err
 	}
-	for i, c := range all {
+	for i, c := range callbacks {
 		id := fieldID(i)
 		for j, in := range c.Input {
-			sent, there := fields[id+in.Name]
+			values, present := fields[id+in.Name]
 			if consents[i] {
-				sent, there = fields[FieldConsent]
+				values, present = fields[FieldConsent]
 			}
-			if there && sent[0] == "" && in.Name == "question" {
-				sent, there = fields[id+ownQuestion]
+			if present && values[0] == "" && in.Name == "question" {
+				values, present = fields[id+customQuestionSuffix]
 			}
-			if again, twice := fields[id+repeated]; twice && there && in.Name == "" {
-				a.Differ = a.Differ || again[0] != sent[0]
+			if confirmation, hasConfirmation := fields[id+confirmSuffix]; hasConfirmation && present && in.Name == "" {
+				a.PasswordMismatch = a.PasswordMismatch || confirmation[0] != values[0]
 			}
-			if there {
-				c.Input[j].Value = as(in.Value, sent[0])
+			if present {
+				c.Input[j].Value = parseFieldValue(in.Value, values[0])
 			}
 			if in.Name == "validateOnly" && fields.Has(FieldLive) {
 				c.Input[j].Value = true
 			}
 		}
 	}
-	a.step.Callbacks = all
+	a.step.Callbacks = callbacks
 	return a, nil
 }
 
-// as is a field's text as the kind of value that was there before.
-func as(was any, text string) any {
-	switch was.(type) {
+// parseFieldValue converts the submitted string s to the type of defaultValue: boolean, string or
+// number. A blank number field yields defaultValue.
+func parseFieldValue(defaultValue any, s string) any {
+	switch defaultValue.(type) {
 	case bool:
-		return text == "true"
+		return s == "true"
 	case string:
-		return text
+		return s
 	}
-	if strings.TrimSpace(text) == "" {
-		return was
+	if strings.TrimSpace(s) == "" {
+		return defaultValue
 	}
-	return number(text)
+	return parseLocalizedNumber(s)
 }
 
-// fieldID is the name of the field of the i-th callback, as clients name its input.
+// fieldID returns the form field name for the callback at index i, such as "IDToken1" for index 0.
+// API clients use the same name for the callback's input.
 func fieldID(i int) string { return "IDToken" + strconv.Itoa(i+1) }
 
-// Step reports whether anything is answered: a form may also only ask to go on.
-func (a Answers) Step() bool { return a.step.AuthID != "" }
+// HasStep reports whether the form answered a step of a login. It is false for a form without an
+// authId, such as a plain "Continue" button.
+func (a Answers) HasStep() bool { return a.step.AuthID != "" }
 
-// Reply is the step with these answers.
-func (a Answers) Reply() wire.Step { return a.step }
+// FilledStep returns the login step with the submitted values in its callback inputs.
+func (a Answers) FilledStep() wire.Step { return a.step }
 
-// Body is the request of a client that gives these answers.
-func (a Answers) Body() []byte { return wire.AppendStep(nil, a.step) }
+// RequestBody returns the JSON body that submits the answers to the authenticate endpoint.
+func (a Answers) RequestBody() []byte { return wire.AppendStep(nil, a.step) }
 
-// For takes the answers to another step that asks the same, as after going back. It is
-// false when the step asks anything else.
-func (a Answers) For(step *wire.Step) (Answers, bool) {
-	if a.kinds != kindsOf(step.Callbacks) {
+// RebindTo returns the same answers with the authId of step, so that they can be resubmitted to a
+// new login, for example after the user pressed Back. It returns false if step has different
+// callbacks.
+func (a Answers) RebindTo(step *wire.Step) (Answers, bool) {
+	if a.kinds != encodeKinds(step.Callbacks) {
 		return a, false
 	}
 	a.step.AuthID = step.AuthID
 	return a, true
 }
 
-// Named answers a step that asks for a name alone, for who has given a password under a name
-// that is known. It is false for everybody else.
-func (a Answers) Named(step *wire.Step) (Answers, bool) {
-	if !a.alone || a.user == "" || len(step.Callbacks) != 1 || step.Callbacks[0].Type != callback.Name {
+// AnswerUsernameStep answers a step that asks only for a username, using the username from an
+// earlier page. It returns false if step asks for anything else, or if a did not come from a
+// password-only form for a known user.
+func (a Answers) AnswerUsernameStep(step *wire.Step) (Answers, bool) {
+	if !a.passwordOnly || a.previousUsername == "" || len(step.Callbacks) != 1 || step.Callbacks[0].Type != callback.Name {
 		return a, false
 	}
-	asked := step.Callbacks[0]
-	asked.Input = []callback.Entry{{Value: a.user}}
-	a.step = wire.Step{AuthID: step.AuthID, Callbacks: []callback.Callback{asked}}
+	nameCallback := step.Callbacks[0]
+	nameCallback.Input = []callback.Entry{{Value: a.previousUsername}}
+	a.step = wire.Step{AuthID: step.AuthID, Callbacks: []callback.Callback{nameCallback}}
 	return a, true
 }
 
-// Expecting are the answers of somebody who goes perhaps by a name, which is then filled in
-// where none was given.
-func (a Answers) Expecting(name string) Answers {
-	a.hint = name
+// WithLoginHint returns a copy of a with a suggested username, which is prefilled if the user has
+// not entered one.
+func (a Answers) WithLoginHint(username string) Answers {
+	a.loginHint = username
 	return a
 }
 
-// Name is what was given as the user's name, here or on a page before; empty for none.
-func (a Answers) Name() string {
+// Username returns the username that was entered in this form or on an earlier page, or "" if there
+// is none.
+func (a Answers) Username() string {
 	for _, c := range a.step.Callbacks {
-		if !a.named || c.Type != callback.Name && c.Type != callback.CreateUsername || len(c.Input) == 0 {
+		if !a.suppliesUsername || c.Type != callback.Name && c.Type != callback.CreateUsername || len(c.Input) == 0 {
 			continue
 		}
 		if name, ok := c.Input[0].Value.(string); ok {
 			return name
 		}
 	}
-	return a.user
+	return a.previousUsername
 }
 
-// kept is what was given to the n-th callback of a type, unless that is a secret.
-func (a Answers) kept(kind callback.Type, n int) (any, bool) {
-	switch kind {
+// previousValue returns the value that was submitted for the n-th callback of type typ, so that the
+// form can be prefilled. It never returns secrets, such as passwords.
+func (a Answers) previousValue(typ callback.Type, n int) (any, bool) {
+	switch typ {
 	case callback.Password, callback.CreatePassword, callback.HiddenValue, "KbaCreateCallback", "":
 		return nil, false
 	}
 	for _, c := range a.step.Callbacks {
-		if c.Type != kind || len(c.Input) == 0 {
+		if c.Type != typ || len(c.Input) == 0 {
 			continue
 		}
 		if n == 0 {

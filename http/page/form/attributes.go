@@ -7,50 +7,54 @@ import (
 	"sojourn/actors/callback"
 )
 
-// attribute asks for one attribute of a profile, under its policies.
-func (b *builder) attribute(f Field, c callback.Callback) {
+// addAttribute adds the input field for a callback that asks for a profile attribute or a new
+// username, with the callback's validation policies.
+func (b *builder) addAttribute(f Field, c callback.Callback) {
 	f.As = AsText
 	f.Required, _ = c.Out("required").(bool)
-	f.Value = b.keptText(c)
+	f.Value = b.previousString(c)
 	if f.Value == "" {
-		f.Value = text(c, "value")
+		f.Value = outputString(c, "value")
 	}
 	if f.Value == "" {
-		f.Value = preset(c)
+		f.Value = defaultInput(c)
 	}
 	switch c.Type {
 	case callback.NumberAttribute:
 		f.Mode = "decimal"
 	case callback.BooleanAttribute:
-		f.As, f.Required = AsCheck, false
+		f.As, f.Required = AsCheckbox, false
 		f.Checked, _ = c.Out("value").(bool)
-		if kept, ok := b.given.kept(c.Type, b.seen[c.Type]); ok {
-			f.Checked, _ = kept.(bool)
+		if previous, ok := b.previous.previousValue(c.Type, b.typeCounts[c.Type]); ok {
+			f.Checked, _ = previous.(bool)
 		}
 		f.Value = "true"
 	case callback.CreateUsername:
 		f.Complete, f.Exact, b.Names = "username", true, true
 	default:
-		f.Complete = completes(text(c, "name"), c)
+		f.Complete = autocompleteFor(outputString(c, "name"), c)
 		f.Exact = slices.Contains([]string{"username", "email", "url"}, f.Complete)
 	}
-	b.show(b.judged(f, c))
+	b.addField(b.withPolicies(f, c))
 }
 
-func (b *builder) newPassword(f Field, c callback.Callback) {
-	f.As, f.Complete = AsSecret, newPassword
+// addNewPassword adds the input field for a callback that asks the user to choose a password, and a
+// confirmation field if the page is configured to have one.
+func (b *builder) addNewPassword(f Field, c callback.Callback) {
+	f.As, f.Complete = AsPassword, autocompleteNewPassword
 	if echo, _ := c.Out("echoOn").(bool); echo {
 		f.As = AsText
 	}
-	f = b.judged(f, c)
-	b.show(f)
-	b.repeat(f, callback.CreatePassword)
+	f = b.withPolicies(f, c)
+	b.addField(f)
+	b.addPasswordConfirmation(f, callback.CreatePassword)
 }
 
-// completes says what browsers and password managers may fill in.
-func completes(attribute string, c callback.Callback) string {
-	if told := list(c.Out("autocompleteValues")); len(told) > 0 {
-		return told[0]
+// autocompleteFor returns the HTML autocomplete token for a profile attribute, or "" if there is
+// none. A token that the callback specifies takes precedence.
+func autocompleteFor(attribute string, c callback.Callback) string {
+	if values := stringList(c.Out("autocompleteValues")); len(values) > 0 {
+		return values[0]
 	}
 	switch attribute {
 	case "givenName":
@@ -73,67 +77,71 @@ func completes(attribute string, c callback.Callback) string {
 	return ""
 }
 
-// rule is a policy as a step tells of it, and as a failure.
-type rule struct {
+// validationPolicy is the JSON form of a validation policy in a callback's "policies" or
+// "failedPolicies" output.
+type validationPolicy struct {
 	Requirement  string         `json:"policyRequirement"`
 	Requirements []string       `json:"policyRequirements"`
 	Params       map[string]any `json:"params"`
 }
 
-// judged adds a callback's policies: attributes where HTML has one, else sentences.
-func (b *builder) judged(f Field, c callback.Callback) Field {
-	for _, r := range rules(c) {
-		for _, name := range r.Requirements {
-			b.apply(&f, name, r.Params)
+// withPolicies returns f with the callback's validation policies applied, as HTML attributes where
+// possible and otherwise as help text. Failed policies become the field's error messages.
+func (b *builder) withPolicies(f Field, c callback.Callback) Field {
+	for _, policy := range parsePolicies(c) {
+		for _, name := range policy.Requirements {
+			b.applyRequirement(&f, name, policy.Params)
 		}
 	}
-	for _, failed := range list(c.Out("failedPolicies")) {
-		var r rule
-		if json.Unmarshal([]byte(failed), &r) != nil || r.Requirement == "" {
+	for _, failed := range stringList(c.Out("failedPolicies")) {
+		var policy validationPolicy
+		if json.Unmarshal([]byte(failed), &policy) != nil || policy.Requirement == "" {
 			continue
 		}
-		if said := b.lang.DescribeRule(r.Requirement, r.Params); !slices.Contains(f.Faults, said) {
-			f.Faults = append(f.Faults, said)
+		if msg := b.lang.DescribeRule(policy.Requirement, policy.Params); !slices.Contains(f.Faults, msg) {
+			f.Faults = append(f.Faults, msg)
 		}
 	}
-	f.Live = (f.Live || len(f.Rules) > 0) && f.As != AsCheck
+	f.Live = (f.Live || len(f.Rules) > 0) && f.As != AsCheckbox
 	return f
 }
 
-// rules are the policies of a callback. What stands only in the list of requirements has
-// no parameters.
-func rules(c callback.Callback) []rule {
+// parsePolicies returns the validation policies of a callback. A requirement that appears only in
+// the policyRequirements list is returned without parameters.
+func parsePolicies(c callback.Callback) []validationPolicy {
 	policies, _ := c.Out("policies").(map[string]any)
 	raw, err := json.Marshal(policies["policies"])
 	if err != nil {
 		return nil
 	}
-	var all []rule
-	if json.Unmarshal(raw, &all) != nil {
-		all = nil
+	var result []validationPolicy
+	if json.Unmarshal(raw, &result) != nil {
+		result = nil
 	}
-	for _, name := range list(policies["policyRequirements"]) {
-		if !slices.ContainsFunc(all, func(r rule) bool { return slices.Contains(r.Requirements, name) }) {
-			all = append(all, rule{Requirements: []string{name}})
+	for _, name := range stringList(policies["policyRequirements"]) {
+		if !slices.ContainsFunc(result, func(policy validationPolicy) bool { return slices.Contains(policy.Requirements, name) }) {
+			result = append(result, validationPolicy{Requirements: []string{name}})
 		}
 	}
-	return all
+	return result
 }
 
-func (b *builder) apply(f *Field, name string, params map[string]any) {
+// applyRequirement maps one policy requirement, such as "MIN_LENGTH", to the HTML attributes and
+// help text of f.
+func (b *builder) applyRequirement(f *Field, requirement string, params map[string]any) {
 	length := func(param string) int {
 		n, _ := params[param].(float64)
 		return int(n)
 	}
-	switch name {
+	switch requirement {
 	case "REQUIRED":
-		f.Required = f.As != AsCheck
+		f.Required = f.As != AsCheckbox
 		return
 	case "MIN_LENGTH":
 		f.Min = length("minLength")
 	case "MAX_LENGTH":
 		f.Max = length("maxLength")
-		return // nobody gets there
+		return // no help text, because users rarely reach the maximum length
 	case "VALID_EMAIL_ADDRESS_FORMAT":
 		f.Type, f.Complete, f.Exact = "email", "email", true
 		return
@@ -145,14 +153,14 @@ func (b *builder) apply(f *Field, name string, params map[string]any) {
 	case "VALID_INT", "IS_NUMBER", "VALID_NUMBER":
 		f.Mode = "decimal"
 	case "CANNOT_CONTAIN_CHARACTERS":
-		if f.As != AsSecret {
+		if f.As != AsPassword {
 			f.Live = true
-			return // nobody thinks of such a name
+			return // no help text, because users rarely pick a name with forbidden characters
 		}
 	case "VALID_TYPE", "VALID_USERNAME", "UNIQUE", "MATCH_REGEXP", "VALID_ARRAY_ITEMS":
-		return // said when it is broken
+		return // these requirements are shown only when they are violated
 	}
-	if _, known := b.lang.Rules[name]; known {
-		f.Rules = append(f.Rules, b.lang.DescribeRule(name, params))
+	if _, known := b.lang.Rules[requirement]; known {
+		f.Rules = append(f.Rules, b.lang.DescribeRule(requirement, params))
 	}
 }

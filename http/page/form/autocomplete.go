@@ -6,50 +6,53 @@ import (
 	"unicode"
 )
 
-// What password managers are told of a field.
+// HTML autocomplete tokens that tell password managers what a password field is for.
 const (
-	currentPassword = "current-password"
-	newPassword     = "new-password"
+	autocompleteCurrentPassword = "current-password"
+	autocompleteNewPassword     = "new-password"
 )
 
-// purpose says whether a password is the user's own or one that is chosen. A journey has one
-// type of callback for both: its other callbacks tell them apart, and the words of prompts.
-func (b *builder) purpose(prompt string) string {
-	n := b.seen["PasswordCallback"]
-	old := func(prompt string) bool { return speaksOf(prompt, oldWords()) }
+// passwordAutocomplete returns the HTML autocomplete token for a password field:
+// "current-password", "new-password" or "off". Journeys use one callback type for all of these, so
+// it guesses from the prompt's wording and the step's other callbacks.
+func (b *builder) passwordAutocomplete(prompt string) string {
+	n := b.typeCounts["PasswordCallback"]
+	asksForOld := func(prompt string) bool { return hasWordWithPrefix(prompt, oldPasswordWords()) }
 	switch {
-	case asks(prompt):
+	case isQuestion(prompt):
 		return "off"
-	case old(prompt):
-		return currentPassword
-	case b.stage.of("PasswordCallback", n).ConfirmPassword, speaksOf(prompt, newWords()), b.profile:
-		return newPassword
-	case len(b.secrets) > 2 && n == 0 && !slices.ContainsFunc(b.secrets, old):
-		return currentPassword // then the new one, and that again
-	case len(b.secrets) > 1:
-		return newPassword
+	case asksForOld(prompt):
+		return autocompleteCurrentPassword
+	case b.stage.displayFor("PasswordCallback", n).ConfirmPassword, hasWordWithPrefix(prompt, newPasswordWords()), b.collectsProfile:
+		return autocompleteNewPassword
+	case len(b.passwordPrompts) > 2 && n == 0 && !slices.ContainsFunc(b.passwordPrompts, asksForOld):
+		return autocompleteCurrentPassword // the first of three passwords; the new one and its confirmation follow
+	case len(b.passwordPrompts) > 1:
+		return autocompleteNewPassword
 	}
-	return currentPassword
+	return autocompleteCurrentPassword
 }
 
-// asks reports whether a prompt is a question, whose answer is no password.
-func asks(prompt string) bool {
+// isQuestion reports whether prompt ends in a question mark, which indicates a security question
+// rather than a password.
+func isQuestion(prompt string) bool {
 	prompt = strings.TrimSpace(prompt)
 	return strings.HasSuffix(prompt, "?") || strings.HasSuffix(prompt, "؟")
 }
 
-// speaksOf reports whether a word of a prompt begins with one of these.
-func speaksOf(prompt string, beginnings []string) bool {
+// hasWordWithPrefix reports whether any word of prompt starts with one of the lowercase prefixes,
+// ignoring case.
+func hasWordWithPrefix(prompt string, prefixes []string) bool {
 	words := strings.FieldsFunc(strings.ToLower(prompt), func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsMark(r) })
 	return slices.ContainsFunc(words, func(word string) bool {
-		return slices.ContainsFunc(beginnings, func(b string) bool { return strings.HasPrefix(word, b) })
+		return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(word, prefix) })
 	})
 }
 
-func oldWords() []string {
+func oldPasswordWords() []string {
 	return []string{"old", "current", "existing", "alt", "aktuell", "bisherig", "ancien", "actuel", "actual", "antigu", "الحالي", "القديم"}
 }
 
-func newWords() []string {
+func newPasswordWords() []string {
 	return []string{"new", "create", "choose", "neu", "wähl", "nouve", "choisi", "nuev", "elij", "cree", "جديد", "الجديد"}
 }

@@ -1,6 +1,6 @@
-// Package form makes a plain HTML form of a step of a journey, and a client's answers of
-// what the form sends. It is pure: what a field looks like is the template's business.
+// Package form converts a login step to the model of a plain HTML form, and converts the submitted
+// form back to callback answers. The package is pure, and rendering is left to the templates.
 //
-// A form has the authId, the kinds of its callbacks and the fields. Nothing else is
-// trusted or needed: the journey itself judges what comes back, as from any client.
+// A form contains only the authId, the types of its callbacks and the input fields. None of it
+// needs to be trusted, because the journey validates the answers as it does for any API client.
 package form

@@ -13,71 +13,79 @@ import (
 	"sojourn/actors/callback"
 )
 
-func (b *builder) name(f Field, c callback.Callback) {
-	f.As, f.Required, f.Exact, f.Complete, f.Value = AsText, true, true, "username", cmp.Or(b.keptText(c), preset(c))
-	if prompt := text(c, "prompt"); isCode(prompt) {
-		b.show(f.oneTime(prompt))
+// addUsername adds the input field for a NameCallback: a username field, or a one-time code field
+// if the prompt asks for a code.
+func (b *builder) addUsername(f Field, c callback.Callback) {
+	f.As, f.Required, f.Exact, f.Complete, f.Value = AsText, true, true, "username", cmp.Or(b.previousString(c), defaultInput(c))
+	if prompt := outputString(c, "prompt"); isOneTimeCodePrompt(prompt) {
+		b.addField(f.asOneTimeCode(prompt))
 		return
 	}
-	if !b.given.named { // the previous page had a one-time code in this position
-		f.Value = preset(c)
+	if !b.previous.suppliesUsername { // the previous page had a one-time code in this position
+		f.Value = defaultInput(c)
 	}
-	f.Value = cmp.Or(f.Value, b.given.Name(), b.given.hint)
+	f.Value = cmp.Or(f.Value, b.previous.Username(), b.previous.loginHint)
 	if b.Passkey != "" {
 		f.Complete += " webauthn"
 	}
 	b.Names = true
-	b.show(f)
+	b.addField(f)
 }
 
-func (b *builder) password(f Field, c callback.Callback) {
-	f.As, f.Required = AsSecret, true
-	if prompt := text(c, "prompt"); isCode(prompt) {
-		f = f.oneTime(prompt)
+// addPassword adds the input field for a PasswordCallback: a password field, or a one-time code
+// field if the prompt asks for a code.
+func (b *builder) addPassword(f Field, c callback.Callback) {
+	f.As, f.Required = AsPassword, true
+	if prompt := outputString(c, "prompt"); isOneTimeCodePrompt(prompt) {
+		f = f.asOneTimeCode(prompt)
 	} else {
-		f.Complete = b.purpose(prompt)
+		f.Complete = b.passwordAutocomplete(prompt)
 	}
-	b.show(f)
-	b.repeat(f, callback.Password)
+	b.addField(f)
+	b.addPasswordConfirmation(f, callback.Password)
 }
 
-// repeat asks for a password again, where the stage wants that.
-func (b *builder) repeat(f Field, kind callback.Type) {
-	if !b.stage.of(kind, b.seen[kind]).ConfirmPassword {
+// addPasswordConfirmation adds a "repeat password" field for f if the step's stage settings enable
+// confirmPassword.
+func (b *builder) addPasswordConfirmation(f Field, typ callback.Type) {
+	if !b.stage.displayFor(typ, b.typeCounts[typ]).ConfirmPassword {
 		return
 	}
 	b.Repeats = true
-	f.Repeats, f.ID, f.Name = f.ID, f.ID+repeated, f.Name+repeated
-	f.Label, f.Rules, f.Faults, f.Live, f.Complete = b.lang.Repeat, nil, nil, false, newPassword
-	if b.given.Differ {
+	f.Repeats, f.ID, f.Name = f.ID, f.ID+confirmSuffix, f.Name+confirmSuffix
+	f.Label, f.Rules, f.Faults, f.Live, f.Complete = b.lang.Repeat, nil, nil, false, autocompleteNewPassword
+	if b.previous.PasswordMismatch {
 		f.Faults = []string{b.lang.NotEqual}
 	}
-	b.show(f)
+	b.addField(f)
 }
 
-func (b *builder) hidden(f Field, c callback.Callback) {
-	id, value := text(c, "id"), text(c, "value")
-	f.As, f.Value, f.Type = AsHidden, preset(c), id
+// addHiddenValue adds the hidden input for a HiddenValueCallback. It also displays a QR code if the
+// value is an enrollment URI, or the number to match for a push challenge.
+func (b *builder) addHiddenValue(f Field, c callback.Callback) {
+	id, value := outputString(c, "id"), outputString(c, "value")
+	f.As, f.Value, f.Type = AsHidden, defaultInput(c), id
 	switch {
 	case id == "webAuthnOutcome":
-		f.Value = "unsupported" // the journey's own word for a browser that cannot
+		f.Value = "unsupported" // the value that tells the journey that the browser has no WebAuthn support
 	case strings.HasPrefix(value, "otpauth://"), strings.HasPrefix(value, "pushauth://"):
-		if path, size, err := draw(value); err == nil {
-			b.show(Field{
-				As: AsCode, Path: path, Max: size, App: template.URL(value), Value: keyOf(value), //nolint:gosec // of a scheme that only such applications have
+		if path, size, err := drawQRCode(value); err == nil {
+			b.addField(Field{
+				As: AsQRCode, Path: path, Max: size, App: template.URL(value), Value: formatSetupKey(value), //nolint:gosec // the scheme is otpauth or pushauth, which only authenticator apps handle
 				Explained: slices.ContainsFunc(b.Fields, func(f Field) bool { return f.As == AsNote }),
 			})
 		}
 	case id == "pushChallengeNumber":
-		b.show(Field{As: AsNumber, Value: value})
+		b.addField(Field{As: AsChallengeNumber, Value: value})
 	}
-	b.show(f)
+	b.addField(f)
 }
 
-// keyOf is the secret that an address has for an application, in groups that people can read,
-// and lines that a phone has room for; empty for none.
-func keyOf(address string) string {
-	u, err := url.Parse(address)
+// formatSetupKey returns the secret in an authenticator app's enrollment URI, formatted for manual
+// entry: groups of 4 characters, 16 per line to fit a phone screen. It returns "" if the URI has no
+// secret.
+func formatSetupKey(uri string) string {
+	u, err := url.Parse(uri)
 	if err != nil {
 		return ""
 	}
@@ -95,22 +103,25 @@ func keyOf(address string) string {
 	return b.String()
 }
 
-// fewChoices are as many as are shown side by side.
-const fewChoices = 7
+// maxRadioChoices is the largest number of choices that are shown as radio buttons by default.
+// Longer lists use a drop-down.
+const maxRadioChoices = 7
 
-func (b *builder) choice(f Field, c callback.Callback) {
+// addChoice adds radio buttons, a drop-down or buttons for a ChoiceCallback, depending on the
+// number of choices and the step's stage settings.
+func (b *builder) addChoice(f Field, c callback.Callback) {
 	chosen, _ := c.Out("defaultChoice").(float64)
-	if kept, ok := b.given.kept(c.Type, b.seen[c.Type]); ok {
-		chosen, _ = kept.(float64)
+	if previous, ok := b.previous.previousValue(c.Type, b.typeCounts[c.Type]); ok {
+		chosen, _ = previous.(float64)
 	}
-	for i, choice := range list(c.Out("choices")) {
+	for i, choice := range stringList(c.Out("choices")) {
 		f.Options = append(f.Options, Option{Value: strconv.Itoa(i), Label: b.lang.TranslatePrompt(choice), Chosen: i == int(chosen)})
 	}
 	f.As = AsSelect
-	if len(f.Options) <= fewChoices {
+	if len(f.Options) <= maxRadioChoices {
 		f.As = AsRadio
 	}
-	switch b.stage.of(c.Type, b.seen[c.Type]).DisplayType {
+	switch b.stage.displayFor(c.Type, b.typeCounts[c.Type]).DisplayType {
 	case "radio", "horizontalRadio":
 		f.As = AsRadio
 	case "select":
@@ -118,143 +129,157 @@ func (b *builder) choice(f Field, c callback.Callback) {
 	case "verticalButtons", "horizontalButtons":
 		f.As = AsButtons
 	}
-	b.show(f)
+	b.addField(f)
 }
 
-func (b *builder) confirmation(f Field, c callback.Callback) {
-	look := b.stage.of(c.Type, b.seen[c.Type])
-	f.As, f.Links = AsButtons, look.ShowButtonsAsLinks
-	preset, _ := c.Out("defaultOption").(float64)
+// addConfirmationButtons adds one button for each option of a ConfirmationCallback.
+func (b *builder) addConfirmationButtons(f Field, c callback.Callback) {
+	display := b.stage.displayFor(c.Type, b.typeCounts[c.Type])
+	f.As, f.Links = AsButtons, display.ShowButtonsAsLinks
+	defaultOption, _ := c.Out("defaultOption").(float64)
 	for i, option := range c.Options() {
-		if look.ShowOnlyPositiveAnswer && i > 0 {
+		if display.ShowOnlyPositiveAnswer && i > 0 {
 			break
 		}
-		f.DefaultLast = f.DefaultLast || i > 0 && option.Value == int(preset)
-		f.Options = append(f.Options, Option{Value: strconv.Itoa(option.Value), Label: b.lang.TranslatePrompt(option.Text), Chosen: option.Value == int(preset), Aside: i > 0})
+		f.DefaultLast = f.DefaultLast || i > 0 && option.Value == int(defaultOption)
+		f.Options = append(f.Options, Option{Value: strconv.Itoa(option.Value), Label: b.lang.TranslatePrompt(option.Text), Chosen: option.Value == int(defaultOption), Aside: i > 0})
 	}
-	if f.Beside = b.Wait > 0; f.Beside { // the wait has its own button
+	if f.Beside = b.Wait > 0; f.Beside { // a polling step has its own submit button, so these buttons are secondary
 		f.DefaultLast = false
 		b.Beside = append(b.Beside, f)
 		return
 	}
-	b.show(f)
+	b.addField(f)
 }
 
-func (b *builder) note(c callback.Callback) {
-	kind := map[string]string{"1": "warning", "2": "error"}[text(c, "messageType")]
-	message := text(c, "message")
-	if text(c, "messageType") == "4" { // a script of AM: it is not run
-		if codes := recoveryCodes(message); len(codes) > 0 {
-			b.show(Field{As: AsCodes, Value: strings.Join(codes, "\n")})
-			b.Description = Clean(b.lang.KeepCodes)
+// addMessage displays the message of a text output callback. If the message is one of PingAM's
+// scripts, it extracts the recovery codes or links that the script would display.
+func (b *builder) addMessage(c callback.Callback) {
+	kind := map[string]string{"1": "warning", "2": "error"}[outputString(c, "messageType")]
+	message := outputString(c, "message")
+	if outputString(c, "messageType") == "4" { // type 4 is JavaScript for PingAM's pages, which is never executed here
+		if codes := extractRecoveryCodes(message); len(codes) > 0 {
+			b.addField(Field{As: AsRecoveryCodes, Value: strings.Join(codes, "\n")})
+			b.Description = SanitizeHTML(b.lang.KeepCodes)
 		}
-		if links := b.links(message); links != "" {
-			b.show(Field{As: AsNote, Text: links})
+		if links := b.extractScriptHTML(message); links != "" {
+			b.addField(Field{As: AsNote, Text: links})
 		}
 		return
 	}
-	b.show(Field{As: AsNote, Kind: kind, Text: Clean(b.lang.TranslatePrompt(message))})
+	b.addField(Field{As: AsNote, Kind: kind, Text: SanitizeHTML(b.lang.TranslatePrompt(message))})
 }
 
-// showing is a script of AM that shows a text and does nothing else: where to get an app.
-var showing = regexp.MustCompile(`^\s*document\.getElementById\("callback_\d+"\)\.innerHTML\s*=\s*("[^\n]*");?\s*$`) //nolint:gochecknoglobals // compiled once
+// innerHTMLScriptPattern matches a PingAM script that only displays HTML, such as links to download
+// an authenticator app.
+var innerHTMLScriptPattern = regexp.MustCompile(`^\s*document\.getElementById\("callback_\d+"\)\.innerHTML\s*=\s*("[^\n]*");?\s*$`) //nolint:gochecknoglobals // compiled once
 
-// links is the text of such a script.
-func (b *builder) links(script string) template.HTML {
-	found := showing.FindStringSubmatch(script)
-	if found == nil {
+// extractScriptHTML returns the sanitized HTML that a PingAM script would assign to innerHTML, or
+// "" if script does anything else.
+func (b *builder) extractScriptHTML(script string) template.HTML {
+	match := innerHTMLScriptPattern.FindStringSubmatch(script)
+	if match == nil {
 		return ""
 	}
-	text := strings.Trim(found[1], `"`)
-	_ = json.Unmarshal([]byte(found[1]), &text) // AM's own is not always quoted well
-	text = strings.NewReplacer("<center>", "", "</center>", "").Replace(text)
-	if at := strings.Index(text, "<a"); at > 0 {
-		text = b.lang.TranslatePrompt(strings.TrimSpace(text[:at])) + " " + text[at:]
+	content := strings.Trim(match[1], `"`)
+	_ = json.Unmarshal([]byte(match[1]), &content) // PingAM's string is not always valid JSON; keep the raw content then
+	content = strings.NewReplacer("<center>", "", "</center>", "").Replace(content)
+	if i := strings.Index(content, "<a"); i > 0 {
+		content = b.lang.TranslatePrompt(strings.TrimSpace(content[:i])) + " " + content[i:]
 	}
-	return Clean(text)
+	return SanitizeHTML(content)
 }
 
-// recoveryCode is one of those that a script of AM shows.
-var recoveryCode = regexp.MustCompile(`"(\w{6,})\\n`) //nolint:gochecknoglobals // compiled once
+// recoveryCodePattern matches one recovery code in the PingAM script that displays the codes.
+var recoveryCodePattern = regexp.MustCompile(`"(\w{6,})\\n`) //nolint:gochecknoglobals // compiled once
 
-func recoveryCodes(script string) []string {
+// extractRecoveryCodes returns the codes embedded in PingAM's script for displaying recovery codes,
+// or nil for any other script.
+func extractRecoveryCodes(script string) []string {
 	if !strings.Contains(strings.ToLower(script), "recovery codes") {
 		return nil
 	}
 	var codes []string
-	for _, found := range recoveryCode.FindAllStringSubmatch(script, -1) {
-		codes = append(codes, found[1])
+	for _, match := range recoveryCodePattern.FindAllStringSubmatch(script, -1) {
+		codes = append(codes, match[1])
 	}
 	return codes
 }
 
-func (b *builder) redirect(c callback.Callback) {
-	where := text(c, "redirectUrl")
-	if !Leads(where) {
-		b.Unknown = append(b.Unknown, string(c.Type))
+// setRedirect sets the form's redirect from a RedirectCallback. A callback with an unsafe URL is
+// recorded as unsupported.
+func (b *builder) setRedirect(c callback.Callback) {
+	target := outputString(c, "redirectUrl")
+	if !IsSafeLink(target) {
+		b.UnsupportedTypes = append(b.UnsupportedTypes, string(c.Type))
 		return
 	}
-	b.Redirect = &Redirect{URL: where, Post: strings.EqualFold(text(c, "redirectMethod"), "POST")}
+	b.Redirect = &Redirect{URL: target, Post: strings.EqualFold(outputString(c, "redirectMethod"), "POST")}
 	if data, ok := c.Out("redirectData").(map[string]any); ok {
 		for name, value := range data {
-			written, ok := value.(string)
+			encoded, ok := value.(string)
 			if !ok {
 				raw, err := json.Marshal(value)
 				if err != nil {
 					continue
 				}
-				written = string(raw)
+				encoded = string(raw)
 			}
-			b.Redirect.Data = append(b.Redirect.Data, Option{Value: written, Label: name})
+			b.Redirect.Data = append(b.Redirect.Data, Option{Value: encoded, Label: name})
 		}
 	}
 }
 
-// consent shows what is asked for, and two buttons behind the last: one decision is for
-// all.
-func (b *builder) consent(f Field, c callback.Callback) {
-	f.As, f.Text, f.Label = AsConsent, Clean(text(c, "message")), text(c, "displayName")
-	for _, name := range list(c.Out("fields")) {
+// addConsent displays what a ConsentMappingCallback asks the user to share. The Allow and Deny
+// buttons follow the last consent callback, because one decision applies to all of them.
+func (b *builder) addConsent(f Field, c callback.Callback) {
+	f.As, f.Text, f.Label = AsConsent, SanitizeHTML(outputString(c, "message")), outputString(c, "displayName")
+	for _, name := range stringList(c.Out("fields")) {
 		f.Options = append(f.Options, Option{Label: name})
 	}
-	b.consents--
-	f.Last = b.consents == 0
-	b.show(f)
+	b.consentsLeft--
+	f.Last = b.consentsLeft == 0
+	b.addField(f)
 }
 
-func (b *builder) providers(f Field, c callback.Callback) {
+// addProviderButtons adds a sign-in button for each identity provider that the callback offers. If
+// local login is also offered, the buttons go below the submit button.
+func (b *builder) addProviderButtons(f Field, c callback.Callback) {
 	f.As = AsProviders
-	all, _ := c.Out("providers").([]any)
+	items, _ := c.Out("providers").([]any)
 	local := false
-	for _, one := range all {
-		provider, _ := one.(map[string]any)
+	for _, item := range items {
+		provider, _ := item.(map[string]any)
 		name, _ := provider["provider"].(string)
-		if name == localLogin {
+		if name == localLoginProvider {
 			local = true
 			continue
 		}
-		look, _ := provider["uiConfig"].(map[string]any)
-		shown, _ := look["buttonDisplayName"].(string)
-		if shown == "" {
-			shown = name
+		uiConfig, _ := provider["uiConfig"].(map[string]any)
+		label, _ := uiConfig["buttonDisplayName"].(string)
+		if label == "" {
+			label = name
 		}
-		f.Options = append(f.Options, Option{Value: name, Label: shown})
+		f.Options = append(f.Options, Option{Value: name, Label: label})
 	}
 	if f.Beside = local; local {
 		b.Beside = append(b.Beside, f)
 		return
 	}
-	b.show(f)
+	b.addField(f)
 }
 
-func (b *builder) language(f Field) {
+// addLanguageSelect answers a LanguageCallback with a drop-down whose only option is the page's
+// language.
+func (b *builder) addLanguageSelect(f Field) {
 	f.As, f.Name, f.Label = AsSelect, f.ID+"Language", b.lang.Language
 	f.Options = []Option{{Value: b.lang.Tag, Label: b.lang.Name, Chosen: true}}
-	b.show(f)
+	b.addField(f)
 }
 
-// wanted says what a device profile is to have.
-func wanted(c callback.Callback) string {
+// requestedProfileParts returns the data that a DeviceProfileCallback requests, as a
+// space-separated list of "metadata" and "location".
+func requestedProfileParts(c callback.Callback) string {
 	var parts []string
 	for _, part := range [...]string{"metadata", "location"} {
 		if on, _ := c.Out(part).(bool); on {
@@ -264,22 +289,23 @@ func wanted(c callback.Callback) string {
 	return strings.Join(parts, " ")
 }
 
-// list is an output that is a list of texts; of things that have a name it is their names.
-func list(value any) []string {
-	all, _ := value.([]any)
-	texts := make([]string, 0, len(all))
-	for _, one := range all {
-		switch v := one.(type) {
+// stringList converts a callback output that is a JSON array to strings. An object in the array is
+// represented by its display name, title, name or key.
+func stringList(value any) []string {
+	items, _ := value.([]any)
+	result := make([]string, 0, len(items))
+	for _, item := range items {
+		switch v := item.(type) {
 		case string:
-			texts = append(texts, v)
+			result = append(result, v)
 		case map[string]any:
 			for _, key := range [...]string{"displayName", "title", "name", "key"} {
 				if name, ok := v[key].(string); ok && name != "" {
-					texts = append(texts, name)
+					result = append(result, name)
 					break
 				}
 			}
 		}
 	}
-	return texts
+	return result
 }

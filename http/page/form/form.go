@@ -11,264 +11,275 @@ import (
 	"sojourn/internal/language"
 )
 
-// Form is a step as a page shows it.
+// Form is the view model of one login step, which a template renders as an HTML form.
 type Form struct {
 	AuthID string
 	Kinds  string
 	Fields []Field
-	// Beside are ways out of the form, under its own button.
+	// Beside holds secondary actions, such as Cancel, that are shown below the submit button.
 	Beside []Field
-	// Repeats says that a password is asked for twice.
+	// Repeats is true if the form has a password confirmation field.
 	Repeats bool
-	// Names says that a user name is asked for, Password that a password is, and Chooses
-	// that one is chosen.
+	// Names is true if the form asks for a username, Password if it asks for any password, and
+	// Chooses if it asks for a new password.
 	Names, Password, Chooses bool
-	// Typed says that there is something to type, Explains that the step says by itself
-	// what is the matter: at a field, or in a message of the journey's.
-	Typed, Explains bool
-	// Submit is the text of the form's own button, empty where a field has buttons.
+	// HasTextInput is true if the form has a text or password field. HasExplanation is true if the
+	// step itself explains what went wrong, in a field error or a message from the journey.
+	HasTextInput, HasExplanation bool
+	// Submit is the label of the submit button. It is empty if a field provides the buttons.
 	Submit string
-	// Header, Description and Footer are texts of the journey. Title is the header without
-	// its marks.
+	// Header, Description and Footer are sanitized HTML from the journey. Title is the header as
+	// plain text.
 	Header, Description, Footer template.HTML
 	Title                       string
-	// Texts is set when there is nothing to answer: the journey waits for something else.
+	// Texts is true if the page shows only messages and no inputs, for example because the login
+	// waits for an emailed link.
 	Texts bool
-	// Wait is after how many milliseconds the form is to be sent again, zero for never.
+	// Wait is the polling interval in milliseconds after which the form submits itself. Zero
+	// disables polling.
 	Wait int
-	// Passkey is what a browser needs to use or make one, as JSON.
+	// Passkey holds the WebAuthn options, as JSON, that the browser needs to use or register a
+	// passkey.
 	Passkey string
-	// Native says that only native applications have what is asked for: the journey is to
-	// hear that at once.
+	// Native is true if only a native app could answer the step. The form then submits itself
+	// immediately to report that the step is unsupported.
 	Native bool
-	// Redirect leads elsewhere before the journey goes on.
+	// Redirect is set if the browser must visit another URL, such as an identity provider, before
+	// the login continues.
 	Redirect *Redirect
-	// Unknown are types of callbacks that cannot be shown.
-	Unknown []string
+	// UnsupportedTypes lists the callback types in the step that the form cannot display.
+	UnsupportedTypes []string
 }
 
-// Redirect is where a step wants its client to go, by a link or by a form of its own.
+// Redirect is the target of a RedirectCallback. The browser follows it as a link, or posts Data to
+// it if Post is set.
 type Redirect struct {
 	URL  string
 	Post bool
 	Data []Option
 }
 
-// Field is what one callback, or a part of it, looks like. As says which template shows it.
+// Field is the view model of one form control, which represents a callback or a part of one. As
+// selects how the template renders it.
 type Field struct {
 	As          string
 	ID, Name    string
 	Label       string
 	Text        template.HTML
-	Path        template.HTMLAttr // of a drawn code, Max units wide
+	Path        template.HTMLAttr // SVG path of a QR code that is Max units wide
 	Value       string
-	Type        string // of an input
-	Complete    string // autocomplete
-	Mode        string // inputmode
-	Code        bool   // a one-time code
-	Exact       bool   // phones must write it as it is typed: a name to sign in with, an address
+	Type        string // HTML type attribute of the input
+	Complete    string // HTML autocomplete attribute
+	Mode        string // HTML inputmode attribute
+	Code        bool   // the field takes a one-time code
+	Exact       bool   // turn off auto-capitalization and spell checking, as for a username or email address
 	Required    bool
 	Min, Max    int
 	Rules       []string
 	Faults      []string
-	Live        bool   // rules that the server can judge while somebody types
-	Repeats     string // the ID of the field that this one repeats
+	Live        bool   // the server validates the value while the user types
+	Repeats     string // ID of the password field that this field confirms
 	Options     []Option
-	Links       bool // buttons that look like links
-	Beside      bool // buttons that are a way out
-	Last        bool // of several that have buttons in common
+	Links       bool // style the buttons as links
+	Beside      bool // the buttons are secondary actions below the submit button
+	Last        bool // this is the last consent field, which shows the shared Allow and Deny buttons
 	Focus       bool
-	Kind        string // of a note: info, warning, error
+	Kind        string // style of a message: "warning", "error", "wait" or empty
 	Checked     bool
-	DefaultLast bool         // Enter means another option than the first
-	App         template.URL // opens an application on the same device
-	Explained   bool         // by the journey
+	DefaultLast bool         // the Enter key activates a button other than the first
+	App         template.URL // link that opens the authenticator app on the same device
+	Explained   bool         // the journey supplies its own instructions for the QR code
 }
 
-// Option is one of several that a field offers.
+// Option is one choice of a drop-down, radio group or set of buttons.
 type Option struct {
 	Value, Label string
 	Image        string
 	Chosen       bool
-	Aside        bool // it leads another way, and needs nothing that is typed
+	Aside        bool // the button is an alternative action that skips the browser's form validation
 }
 
-// What a field may be shown as.
+// Values of Field.As, which select how a field is rendered.
 const (
-	AsText      = "text"
-	AsSecret    = "secret"
-	AsHidden    = "hidden"
-	AsRadio     = "radio"
-	AsSelect    = "select"
-	AsButtons   = "buttons"
-	AsCheck     = "check"
-	AsNote      = "note"
-	AsTerms     = "terms"
-	AsConsent   = "consent"
-	AsProviders = "providers"
-	AsCode      = "qr"
-	AsNumber    = "bignumber"
-	AsCodes     = "codes"
-	AsDevice    = "device"
+	AsText            = "text"
+	AsPassword        = "secret"
+	AsHidden          = "hidden"
+	AsRadio           = "radio"
+	AsSelect          = "select"
+	AsButtons         = "buttons"
+	AsCheckbox        = "check"
+	AsNote            = "note"
+	AsTerms           = "terms"
+	AsConsent         = "consent"
+	AsProviders       = "providers"
+	AsQRCode          = "qr"
+	AsChallengeNumber = "bignumber"
+	AsRecoveryCodes   = "codes"
+	AsDeviceProfile   = "device"
 )
 
-// localLogin is the provider that stands for a login with the fields of the same page.
-const localLogin = "localAuthentication"
+// localLoginProvider is the pseudo identity provider that means logging in with the username and
+// password fields on the same page.
+const localLoginProvider = "localAuthentication"
 
-// builder makes the form of one step.
+// builder builds the Form for one login step.
 type builder struct {
 	Form
-	step     *wire.Step
-	lang     *language.Language
-	stage    stage
-	given    Answers
-	seen     map[callback.Type]int // callbacks of each type so far
-	consents int                   // how many are still to come
-	again    bool                  // given are answers to the same question
-	secrets  []string              // prompts of the passwords
-	profile  bool                  // attributes of an account are asked for too
+	step            *wire.Step
+	lang            *language.Language
+	stage           stage
+	previous        Answers
+	typeCounts      map[callback.Type]int // number of callbacks of each type that were already added
+	consentsLeft    int                   // number of consent callbacks not yet added
+	isRetry         bool                  // the previous answers were for a step with the same callbacks
+	passwordPrompts []string              // prompts of the step's password callbacks
+	collectsProfile bool                  // the step also asks for profile data, as in a registration
 }
 
-// New is the form of a step. given are answers to an earlier one that somebody need not
-// type again.
-func New(step *wire.Step, lang *language.Language, given Answers) Form {
+// New builds the form for a login step in the given language. previous holds the answers to an
+// earlier step, which are prefilled so that the user need not retype them.
+func New(step *wire.Step, lang *language.Language, previous Answers) Form {
 	b := &builder{
-		Form:  Form{AuthID: string(step.AuthID), Kinds: kindsOf(step.Callbacks)},
-		step:  step,
-		lang:  lang,
-		stage: readStage(step.Stage, lang.Tag),
-		given: given,
-		seen:  map[callback.Type]int{},
+		Form:       Form{AuthID: string(step.AuthID), Kinds: encodeKinds(step.Callbacks)},
+		step:       step,
+		lang:       lang,
+		stage:      parseStage(step.Stage, lang.Tag),
+		previous:   previous,
+		typeCounts: map[callback.Type]int{},
 	}
-	b.again = given.Step() && given.kinds == b.Kinds
-	b.Header, b.Description, b.Footer = Clean(lang.TranslatePrompt(step.Header)), Clean(step.Description), Clean(b.stage.footer)
-	b.Title = Plain(b.Header)
-	b.Submit = cmp.Or(b.stage.submit, lang.Continue)
-	b.prepare()
+	b.isRetry = previous.HasStep() && previous.kinds == b.Kinds
+	b.Header, b.Description, b.Footer = SanitizeHTML(lang.TranslatePrompt(step.Header)), SanitizeHTML(step.Description), SanitizeHTML(b.stage.footer)
+	b.Title = PlainText(b.Header)
+	b.Submit = cmp.Or(b.stage.submitLabel, lang.Continue)
+	b.scanCallbacks()
 	for i, c := range step.Callbacks {
-		b.add(i, c)
-		b.seen[c.Type]++
+		b.addCallback(i, c)
+		b.typeCounts[c.Type]++
 	}
 	b.finish()
 	return b.Form
 }
 
-// prepare looks at what callbacks mean for each other.
-func (b *builder) prepare() {
-	name, password := false, false
+// scanCallbacks makes a first pass over the step to collect facts that affect several fields, such
+// as the number of passwords and whether a passkey is offered.
+func (b *builder) scanCallbacks() {
+	hasName, hasPassword := false, false
 	for _, c := range b.step.Callbacks {
 		switch c.Type {
 		case callback.Name, callback.CreateUsername:
-			name = true
+			hasName = true
 		case callback.Password:
-			if prompt := text(c, "prompt"); !isCode(prompt) && !asks(prompt) {
-				password, b.secrets = true, append(b.secrets, prompt)
+			if prompt := outputString(c, "prompt"); !isOneTimeCodePrompt(prompt) && !isQuestion(prompt) {
+				hasPassword, b.passwordPrompts = true, append(b.passwordPrompts, prompt)
 			}
 		case callback.StringAttribute, callback.NumberAttribute, callback.BooleanAttribute, "KbaCreateCallback", "TermsAndConditionsCallback":
-			b.profile = true
+			b.collectsProfile = true
 		case "ConsentMappingCallback":
-			b.consents++
+			b.consentsLeft++
 		}
-		if data := passkeyOf(c); data != "" {
+		if data := passkeyOptions(c); data != "" {
 			b.Passkey = data
 		}
 	}
-	if b.stage.submit == "" && password && !b.profile && (name || len(b.step.Callbacks) == 1) {
+	if b.stage.submitLabel == "" && hasPassword && !b.collectsProfile && (hasName || len(b.step.Callbacks) == 1) {
 		b.Submit = b.lang.SignIn
 	}
 }
 
-func (b *builder) show(f Field) { b.Fields = append(b.Fields, f) }
+func (b *builder) addField(f Field) { b.Fields = append(b.Fields, f) }
 
-// add shows the i-th callback.
-func (b *builder) add(i int, c callback.Callback) {
-	f := Field{ID: fieldID(i), Label: b.lang.TranslatePrompt(text(c, "prompt"))}
+// addCallback adds the form fields for callback c, which is at index i of the step.
+func (b *builder) addCallback(i int, c callback.Callback) {
+	f := Field{ID: fieldID(i), Label: b.lang.TranslatePrompt(outputString(c, "prompt"))}
 	f.Name = f.ID
 	switch c.Type {
 	case callback.Name:
-		b.name(f, c)
+		b.addUsername(f, c)
 	case callback.Password:
-		b.password(f, c)
+		b.addPassword(f, c)
 	case callback.TextInput:
-		f.As, f.Value = AsText, cmp.Or(b.keptText(c), text(c, "defaultText"), preset(c))
-		if prompt := text(c, "prompt"); isCode(prompt) {
-			f = f.oneTime(prompt)
+		f.As, f.Value = AsText, cmp.Or(b.previousString(c), outputString(c, "defaultText"), defaultInput(c))
+		if prompt := outputString(c, "prompt"); isOneTimeCodePrompt(prompt) {
+			f = f.asOneTimeCode(prompt)
 		}
-		b.show(f)
+		b.addField(f)
 	case callback.HiddenValue:
-		b.hidden(f, c)
+		b.addHiddenValue(f, c)
 	case callback.Choice:
-		b.choice(f, c)
+		b.addChoice(f, c)
 	case callback.Confirmation:
-		b.confirmation(f, c)
+		b.addConfirmationButtons(f, c)
 	case callback.TextOutput, callback.SuspendedText:
-		b.note(c)
+		b.addMessage(c)
 	case callback.PollingWait:
-		b.Wait, _ = strconv.Atoi(text(c, "waitTime"))
+		b.Wait, _ = strconv.Atoi(outputString(c, "waitTime"))
 		b.Wait = max(b.Wait, 1)
-		b.show(Field{As: AsNote, Kind: "wait", Text: Clean(b.lang.TranslatePrompt(text(c, "message")))})
+		b.addField(Field{As: AsNote, Kind: "wait", Text: SanitizeHTML(b.lang.TranslatePrompt(outputString(c, "message")))})
 		b.Submit = b.lang.Confirmed
 	case callback.Metadata:
 	case callback.Redirect:
-		b.redirect(c)
+		b.setRedirect(c)
 	default:
-		b.further(f, c)
+		b.addExtendedCallback(f, c)
 	}
 }
 
-// further shows the callbacks that take more than a name and a password.
-func (b *builder) further(f Field, c callback.Callback) {
+// addExtendedCallback adds the form fields for the less common callback types, such as profile
+// attributes, security questions and consent. An unknown type becomes a text field if it has a
+// prompt and an input.
+func (b *builder) addExtendedCallback(f Field, c callback.Callback) {
 	switch c.Type {
 	case callback.StringAttribute, callback.NumberAttribute, callback.BooleanAttribute, callback.CreateUsername:
-		b.attribute(f, c)
+		b.addAttribute(f, c)
 	case callback.CreatePassword:
-		b.newPassword(f, c)
+		b.addNewPassword(f, c)
 	case "KbaCreateCallback":
-		b.question(f, c)
+		b.addSecurityQuestion(f, c)
 	case "TermsAndConditionsCallback":
-		f.As, f.Text, f.Value = AsTerms, Clean(text(c, "terms")), "true"
+		f.As, f.Text, f.Value = AsTerms, SanitizeHTML(outputString(c, "terms")), "true"
 		b.Submit = b.lang.Agree
-		b.show(f)
+		b.addField(f)
 	case "ConsentMappingCallback":
-		b.consent(f, c)
+		b.addConsent(f, c)
 	case callback.ProviderChoice:
-		b.providers(f, c)
+		b.addProviderButtons(f, c)
 	case "DeviceProfileCallback":
-		f.As, f.Text, f.Value = AsDevice, Clean(text(c, "message")), wanted(c)
-		b.show(f)
+		f.As, f.Text, f.Value = AsDeviceProfile, SanitizeHTML(outputString(c, "message")), requestedProfileParts(c)
+		b.addField(f)
 	case "LanguageCallback":
-		b.language(f)
+		b.addLanguageSelect(f)
 	case "DeviceBindingCallback", "DeviceSigningVerifierCallback", "AppIntegrityCallback", "PingOneProtectInitializeCallback",
 		"PingOneProtectEvaluationCallback", callback.Provider, "ReCaptchaCallback", "ReCaptchaEnterpriseCallback", "NameValueOutputCallback":
-		// What they ask for only native applications and scripts of others have: the
-		// journey is told so, and has a way for it.
+		// Only native apps or third-party scripts can answer these callbacks. The form reports them
+		// as unsupported, and the journey has an outcome for that.
 		b.Native = true
 	default:
 		if f.Label == "" || len(c.Input) == 0 {
-			b.Unknown = append(b.Unknown, string(c.Type))
+			b.UnsupportedTypes = append(b.UnsupportedTypes, string(c.Type))
 			return
 		}
 		f.As, f.Name = AsText, f.ID+c.Input[0].Name
-		b.show(f)
+		b.addField(f)
 	}
 }
 
-// finish says where the cursor begins, and whether there is anything to answer.
+// finish completes the form after all fields are added. It chooses the field that gets the focus
+// and computes the summary flags, such as whether the form has any input.
 func (b *builder) finish() {
-	buttons, answerable, noted := false, false, false
+	hasButtons, answerable, hasNote := false, false, false
 	focus := -1
 	for i, f := range b.Fields {
-		b.Explains = b.Explains || len(f.Faults) > 0 || f.Kind == "warning" || f.Kind == "error"
-		b.Password = b.Password || f.Complete == currentPassword || f.Complete == newPassword
-		b.Chooses = b.Chooses || f.Complete == newPassword
-		b.Typed = b.Typed || f.As == AsText || f.As == AsSecret
+		b.HasExplanation = b.HasExplanation || len(f.Faults) > 0 || f.Kind == "warning" || f.Kind == "error"
+		b.Password = b.Password || f.Complete == autocompleteCurrentPassword || f.Complete == autocompleteNewPassword
+		b.Chooses = b.Chooses || f.Complete == autocompleteNewPassword
+		b.HasTextInput = b.HasTextInput || f.As == AsText || f.As == AsPassword
 		switch f.As {
 		case AsButtons, AsConsent, AsProviders:
-			buttons = true
+			hasButtons = true
 		case AsNote:
-			noted = true
+			hasNote = true
 			continue
-		case AsText, AsSecret, AsSelect:
+		case AsText, AsPassword, AsSelect:
 			if focus < 0 && (len(f.Faults) > 0 || f.Value == "") {
 				focus = i
 			}
@@ -276,7 +287,7 @@ func (b *builder) finish() {
 		answerable = true
 	}
 	for i, f := range b.Fields {
-		if len(f.Faults) > 0 && (f.As == AsText || f.As == AsSecret || f.As == AsSelect) {
+		if len(f.Faults) > 0 && (f.As == AsText || f.As == AsPassword || f.As == AsSelect) {
 			focus = i
 			break
 		}
@@ -284,24 +295,25 @@ func (b *builder) finish() {
 	if focus >= 0 {
 		b.Fields[focus].Focus = true
 	}
-	if buttons {
+	if hasButtons {
 		b.Submit = ""
 	}
-	b.Explains = b.Explains || noted && !b.Typed
-	b.weigh()
+	b.HasExplanation = b.HasExplanation || hasNote && !b.HasTextInput
+	b.choosePrimaryButton()
 	suspended := false
 	for _, c := range b.step.Callbacks {
 		suspended = suspended || c.Type == callback.SuspendedText
 	}
 	b.Native = b.Native && !answerable
-	b.Texts = suspended || b.Redirect != nil || !answerable && b.Wait == 0 && len(b.Unknown) > 0
+	b.Texts = suspended || b.Redirect != nil || !answerable && b.Wait == 0 && len(b.UnsupportedTypes) > 0
 }
 
-// weigh makes one of several buttons the strong one: that which Enter presses, and the first, which
-// agrees, where nothing is typed or a new password is. AM's own is often the one that refuses.
-func (b *builder) weigh() {
+// choosePrimaryButton makes the first button of each group the default if the form has no text
+// input or asks for a new password. The first button is the one that agrees, whereas PingAM's
+// default is often the one that declines. Other forms keep the callback's default.
+func (b *builder) choosePrimaryButton() {
 	for i, f := range b.Fields {
-		if f.As != AsButtons || b.Typed && !b.Chooses {
+		if f.As != AsButtons || b.HasTextInput && !b.Chooses {
 			continue
 		}
 		b.Fields[i].DefaultLast = false
@@ -311,10 +323,11 @@ func (b *builder) weigh() {
 	}
 }
 
-// keptText is what was given to this callback before.
-func (b *builder) keptText(c callback.Callback) string {
-	kept, _ := b.given.kept(c.Type, b.seen[c.Type])
-	switch v := kept.(type) {
+// previousString returns the value that the user previously submitted for callback c, as a string
+// for prefilling the field.
+func (b *builder) previousString(c callback.Callback) string {
+	value, _ := b.previous.previousValue(c.Type, b.typeCounts[c.Type])
+	switch v := value.(type) {
 	case string:
 		return v
 	case float64:
@@ -323,8 +336,9 @@ func (b *builder) keptText(c callback.Callback) string {
 	return ""
 }
 
-// text is an output that is a text or a number.
-func text(c callback.Callback, name string) string {
+// outputString returns the callback's output called name as a string. It returns "" unless the
+// output is a string or a number.
+func outputString(c callback.Callback, name string) string {
 	switch v := c.Out(name).(type) {
 	case string:
 		return v
@@ -334,8 +348,9 @@ func text(c callback.Callback, name string) string {
 	return ""
 }
 
-// preset is the text that the first input has already.
-func preset(c callback.Callback) string {
+// defaultInput returns the initial string value of the callback's first input, or "" if there is
+// none.
+func defaultInput(c callback.Callback) string {
 	if len(c.Input) == 0 {
 		return ""
 	}
@@ -343,8 +358,9 @@ func preset(c callback.Callback) string {
 	return value
 }
 
-// isCode recognises the prompt of a one-time code, which comes as a name or a password.
-func isCode(prompt string) bool {
+// isOneTimeCodePrompt guesses from keywords whether prompt asks for a one-time code. Journeys ask
+// for such codes with ordinary name or password callbacks.
+func isOneTimeCodePrompt(prompt string) bool {
 	lower := strings.ToLower(prompt)
 	for _, word := range [...]string{"one time", "one-time", "otp", "verification code", "passcode", "einmalcode", "usage unique", "un solo uso", "لمرة واحدة"} {
 		if strings.Contains(lower, word) {
@@ -354,10 +370,11 @@ func isCode(prompt string) bool {
 	return strings.HasSuffix(lower, "code") || strings.Contains(lower, "enter code")
 }
 
-// oneTime is a field for a code that is good once.
-func (f Field) oneTime(prompt string) Field {
+// asOneTimeCode returns f configured as an empty input for a one-time code, or for a recovery code
+// if the prompt mentions one.
+func (f Field) asOneTimeCode(prompt string) Field {
 	f.As, f.Code, f.Complete, f.Mode, f.Value = AsText, true, "one-time-code", "numeric", ""
-	if speaksOf(prompt, []string{"recovery", "backup"}) { // there are letters in it, and no message brings it
+	if hasWordWithPrefix(prompt, []string{"recovery", "backup"}) { // recovery codes contain letters and cannot be autofilled from a message
 		f.Complete, f.Mode, f.Exact = "off", "", true
 	}
 	return f

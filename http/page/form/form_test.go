@@ -29,7 +29,7 @@ func TestKinds(t *testing.T) {
 			kind := rapid.SampledFrom([]string{"NameCallback", "TextOutputCallback", "ChoiceCallback", "A+B,CCallback"}).Draw(t, "type")
 			return callback.Callback{Type: callback.Type(kind), Input: rapid.SliceOfN(entry, 0, 3).Draw(t, "inputs")}
 		}), 1, 4).Draw(rt, "callbacks")
-		text := kindsOf(all)
+		text := encodeKinds(all)
 		back, _, err := parseKinds(text)
 		if err != nil || len(back) != len(all) {
 			rt.Fatalf("%q: %v, %v", text, back, err)
@@ -70,9 +70,9 @@ func FuzzRead(f *testing.F) {
 		if err != nil {
 			return
 		}
-		answers, err := Read(fields)
-		if err == nil && answers.Step() && !json.Valid(answers.Body()) {
-			t.Errorf("%q becomes %s", body, answers.Body())
+		answers, err := ParseAnswers(fields)
+		if err == nil && answers.HasStep() && !json.Valid(answers.RequestBody()) {
+			t.Errorf("%q becomes %s", body, answers.RequestBody())
 		}
 	})
 }
@@ -105,7 +105,7 @@ func TestPurposes(t *testing.T) {
 		}
 		var got []string
 		for _, f := range New(&step, english(t), Answers{}).Fields {
-			if f.As == AsSecret {
+			if f.As == AsPassword {
 				got = append(got, f.Complete)
 			}
 		}
@@ -144,8 +144,8 @@ func TestQuestionsAgain(t *testing.T) {
 		}
 	}
 	step := wire.Step{AuthID: "x", Callbacks: []callback.Callback{question, question, question}}
-	given, err := Read(url.Values{
-		"authId": {"x"}, "t": {kindsOf(step.Callbacks)},
+	given, err := ParseAnswers(url.Values{
+		"authId": {"x"}, "t": {encodeKinds(step.Callbacks)},
 		"IDToken1question": {"Pet?"}, "IDToken1answer": {"Rex"}, "IDToken2question": {""}, "IDToken2own": {"pet"}, "IDToken2answer": {"Tom"}, "IDToken3question": {""}, "IDToken3answer": {" "},
 	})
 	if err != nil {
@@ -159,7 +159,7 @@ func TestQuestionsAgain(t *testing.T) {
 			t.Errorf("%s: %q, want %q", field.ID, got, want[field.ID])
 		}
 	}
-	if f.Fields[2].Value != "Rex" || !f.Fields[0].Options[1].Chosen || f.Fields[4].Value != "pet" || !f.Explains {
+	if f.Fields[2].Value != "Rex" || !f.Fields[0].Options[1].Chosen || f.Fields[4].Value != "pet" || !f.HasExplanation {
 		t.Errorf("what was given is not kept: %+v", f.Fields)
 	}
 }
@@ -181,7 +181,7 @@ func TestClean(t *testing.T) {
 		`<a href="javascript:alert(1)">go</a>`:                        `<a>go</a>`, "<ul><li>a<li>b</ul>": "<ul><li>a<li>b</li></li></ul>",
 		"<b onclick=x>c</b>": "<b>c</b>", "x <b": "x &lt;b",
 	} {
-		if got := string(Clean(text)); got != want {
+		if got := string(SanitizeHTML(text)); got != want {
 			t.Errorf("%s becomes %s, want %s", text, got, want)
 		}
 	}
@@ -193,7 +193,7 @@ func FuzzClean(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		root, err := html.Parse(strings.NewReader("<!doctype html><div id=x>" + string(Clean(text)) + "</div>"))
+		root, err := html.Parse(strings.NewReader("<!doctype html><div id=x>" + string(SanitizeHTML(text)) + "</div>"))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -201,11 +201,11 @@ func FuzzClean(f *testing.F) {
 			if n.Type != html.ElementNode || n.Data == "html" || n.Data == "head" || n.Data == "body" || n.Data == "div" || n.Data == "br" {
 				continue
 			}
-			if !allowed(n.Data) {
-				t.Fatalf("%q has <%s>: %s", text, n.Data, Clean(text))
+			if !isAllowedTag(n.Data) {
+				t.Fatalf("%q has <%s>: %s", text, n.Data, SanitizeHTML(text))
 			}
 			for _, a := range n.Attr {
-				if a.Key != "rel" && (a.Key != "href" || !Leads(a.Val)) {
+				if a.Key != "rel" && (a.Key != "href" || !IsSafeLink(a.Val)) {
 					t.Fatalf("%q has %s=%q", text, a.Key, a.Val)
 				}
 			}
@@ -217,7 +217,7 @@ func TestNumber(t *testing.T) {
 	for text, want := range map[string]any{
 		"12": 12.0, " 1 234,5": 1234.5, "٤٢": 42.0, "۴۲": 42.0, "": 0, "null": nil, "1e3": "1e3", "12a": "12a", "0x1F": "0x1F", "-3": -3.0, "1.2.3": "1.2.3", "01": "01",
 	} {
-		if got := number(text); !reflect.DeepEqual(got, want) {
+		if got := parseLocalizedNumber(text); !reflect.DeepEqual(got, want) {
 			t.Errorf("%q is %#v, want %#v", text, got, want)
 		}
 	}

@@ -10,82 +10,87 @@ import (
 	"sojourn/actors/callback"
 )
 
-// The hidden field "t" has the kinds of a step's callbacks, so that answers can be made
-// without the step:
+// The hidden form field "t" encodes the kinds of a step's callbacks, so that the server can rebuild
+// the answers without storing the step:
 //
 //	kinds  = kind *( "," kind )
-//	kind   = type [ ":" [ input *( "+" input ) ] ]   type without "Callback" at its end
+//	kind   = type [ ":" [ input *( "+" input ) ] ]   type without the suffix "Callback"
 //	input  = ( "s" / "n" / "b" / "c" ) suffix [ "=" value ]
 //
-// An input is a text, a number, a flag, or the common decision of all consents; value is
-// sent where the form has no such field. A type alone has one text, or nothing when it
-// only shows something.
+// An input is a string (s), a number (n), a boolean (b), or the decision that all consent callbacks
+// share (c). value is the default, used if the form has no field for the input. A type without an
+// input list has one string input, or none if it is output-only.
 
-// maxKinds bounds the field, in bytes, and so what is made of it.
-const maxKinds = 16 << 10
+// maxKindsBytes limits the size of the hidden field "t", and thereby the number of callbacks that
+// are decoded from it.
+const maxKindsBytes = 16 << 10
 
-// ErrForm says that what came is no form of ours.
-var ErrForm = errors.New("not a form of this server")
+// ErrInvalidForm means that the submitted fields cannot have come from a form that this package
+// generated.
+var ErrInvalidForm = errors.New("not a form of this server")
 
-// shows are the types that have no inputs.
-func shows(kind callback.Type) bool {
-	switch kind {
+// isOutputOnly reports whether callbacks of type typ have no inputs.
+func isOutputOnly(typ callback.Type) bool {
+	switch typ {
 	case callback.TextOutput, callback.SuspendedText, callback.PollingWait, callback.Metadata, callback.Redirect, "NameValueOutputCallback":
 		return true
 	}
 	return false
 }
 
-// kindsOf writes the kinds of callbacks.
-func kindsOf(all []callback.Callback) string {
+// encodeKinds encodes the types and inputs of callbacks as the value of the hidden form field "t".
+// parseKinds reverses it.
+func encodeKinds(callbacks []callback.Callback) string {
 	var b strings.Builder
-	for i, c := range all {
+	for i, c := range callbacks {
 		if i > 0 {
 			b.WriteByte(',')
 		}
-		b.WriteString(escape(strings.TrimSuffix(string(c.Type), "Callback")))
+		b.WriteString(escapeKindValue(strings.TrimSuffix(string(c.Type), "Callback")))
 		inputs := make([]string, len(c.Input))
 		for j, in := range c.Input {
-			mark, value := absent(c, in)
-			inputs[j] = mark + escape(in.Name)
+			typeCode, value := inputTypeAndDefault(c, in)
+			inputs[j] = typeCode + escapeKindValue(in.Name)
 			if value != "" {
-				inputs[j] += "=" + escape(value)
+				inputs[j] += "=" + escapeKindValue(value)
 			}
 		}
-		written, usual := strings.Join(inputs, "+"), "s"
-		if shows(c.Type) {
-			usual = ""
+		encoded, implied := strings.Join(inputs, "+"), "s"
+		if isOutputOnly(c.Type) {
+			implied = ""
 		}
-		if written != usual {
-			b.WriteString(":" + written)
+		if encoded != implied {
+			b.WriteString(":" + encoded)
 		}
 	}
 	return b.String()
 }
 
-// escape hides whatever the grammar or a form could take for its own.
-func escape(text string) string { return strings.ReplaceAll(url.QueryEscape(text), "+", "%20") }
+// escapeKindValue percent-encodes s so that it contains none of the separators of the hidden field
+// "t", including "+".
+func escapeKindValue(s string) string { return strings.ReplaceAll(url.QueryEscape(s), "+", "%20") }
 
-// absent is the kind of an input, and what is sent when the form has no field for it.
-func absent(c callback.Callback, in callback.Entry) (mark, value string) {
-	if in.Name == "clientError" { // of what native applications alone can do
+// inputTypeAndDefault returns the one-letter type code of a callback input ("s", "n", "b" or "c"),
+// and the value to submit if the form has no field for the input.
+func inputTypeAndDefault(c callback.Callback, input callback.Entry) (typeCode, defaultValue string) {
+	if input.Name == "clientError" { // this input reports that the browser lacks a feature of native apps
 		return "s", "Unsupported"
 	}
 	switch c.Type {
 	case "ConsentMappingCallback":
 		return "c", ""
 	case callback.ProviderChoice:
-		return "s", localLogin
+		return "s", localLoginProvider
 	case "DeviceProfileCallback", "ReCaptchaCallback":
 		return "s", ""
 	case callback.HiddenValue:
-		return "s", preset(c)
+		return "s", defaultInput(c)
 	}
-	switch v := in.Value.(type) {
+	switch v := input.Value.(type) {
 	case string:
 		return "s", v
 	case bool:
-		return "b", "" // a box that is not ticked
+		return "b", "" // browsers omit an unchecked checkbox, so the default is false
 	case float64:
 		if v == 0 {
 			return "n", ""
@@ -98,25 +103,25 @@ func absent(c callback.Callback, in callback.Entry) (mark, value string) {
 	return "s", ""
 }
 
-// parseKinds reads the field back: callbacks without outputs, whose inputs have the
-// values that are sent when no field says otherwise. The second result marks consents.
-func parseKinds(text string) (all []callback.Callback, consents []bool, err error) {
-	if text == "" || len(text) > maxKinds {
-		return nil, nil, ErrForm
+// parseKinds decodes the hidden form field "t" into callbacks that have no outputs and whose inputs
+// hold their default values. consents[i] is true if callback i takes the shared consent decision.
+func parseKinds(s string) (callbacks []callback.Callback, consents []bool, err error) {
+	if s == "" || len(s) > maxKindsBytes {
+		return nil, nil, ErrInvalidForm
 	}
-	for one := range strings.SplitSeq(text, ",") {
-		name, inputs, told := strings.Cut(one, ":")
+	for spec := range strings.SplitSeq(s, ",") {
+		name, inputs, hasInputs := strings.Cut(spec, ":")
 		if name, err = url.QueryUnescape(name); err != nil || name == "" {
-			return nil, nil, ErrForm
+			return nil, nil, ErrInvalidForm
 		}
 		c := callback.Callback{Type: callback.Type(name + "Callback")}
 		consent := false
 		switch {
-		case !told && !shows(c.Type):
+		case !hasInputs && !isOutputOnly(c.Type):
 			c.Input = []callback.Entry{{Value: ""}}
 		case inputs != "":
 			for in := range strings.SplitSeq(inputs, "+") {
-				entry, err := parseInput(in)
+				entry, err := parseInputSpec(in)
 				if err != nil {
 					return nil, nil, err
 				}
@@ -124,36 +129,39 @@ func parseKinds(text string) (all []callback.Callback, consents []bool, err erro
 				c.Input = append(c.Input, entry)
 			}
 		}
-		all, consents = append(all, c), append(consents, consent)
+		callbacks, consents = append(callbacks, c), append(consents, consent)
 	}
-	return all, consents, nil
+	return callbacks, consents, nil
 }
 
-func parseInput(text string) (callback.Entry, error) {
-	if text == "" {
-		return callback.Entry{}, ErrForm
+// parseInputSpec decodes one input of the hidden form field "t": a type code, the input's name
+// suffix and an optional default value.
+func parseInputSpec(s string) (callback.Entry, error) {
+	if s == "" {
+		return callback.Entry{}, ErrInvalidForm
 	}
-	suffix, value, _ := strings.Cut(text[1:], "=")
+	suffix, value, _ := strings.Cut(s[1:], "=")
 	suffix, errS := url.QueryUnescape(suffix)
 	value, errV := url.QueryUnescape(value)
 	if errS != nil || errV != nil {
-		return callback.Entry{}, ErrForm
+		return callback.Entry{}, ErrInvalidForm
 	}
-	switch text[0] {
+	switch s[0] {
 	case 's':
 		return callback.Entry{Name: suffix, Value: value}, nil
 	case 'n':
-		return callback.Entry{Name: suffix, Value: number(value)}, nil
+		return callback.Entry{Name: suffix, Value: parseLocalizedNumber(value)}, nil
 	case 'b', 'c':
 		return callback.Entry{Name: suffix, Value: value == "true"}, nil
 	}
-	return callback.Entry{}, ErrForm
+	return callback.Entry{}, ErrInvalidForm
 }
 
-// number is a number as people write one: with their own digits and either mark before
-// the fraction. What is none stays the text that it is, for the journey to refuse.
-func number(text string) any {
-	plain := strings.Map(func(r rune) rune {
+// parseLocalizedNumber parses a number as users type it, with Arabic or Persian digits, spaces, and
+// a decimal comma or point. If s is not a number, it is returned unchanged so that the journey can
+// reject it.
+func parseLocalizedNumber(s string) any {
+	normalized := strings.Map(func(r rune) rune {
 		switch {
 		case r >= '٠' && r <= '٩':
 			return '0' + r - '٠'
@@ -165,19 +173,19 @@ func number(text string) any {
 			return -1
 		}
 		return r
-	}, text)
-	switch plain {
+	}, s)
+	switch normalized {
 	case "":
 		return 0
 	case "null":
 		return nil
 	}
-	if !json.Valid([]byte(plain)) || strings.Trim(plain, "-0123456789.") != "" {
-		return text
+	if !json.Valid([]byte(normalized)) || strings.Trim(normalized, "-0123456789.") != "" {
+		return s
 	}
-	f, err := strconv.ParseFloat(plain, 64)
+	f, err := strconv.ParseFloat(normalized, 64)
 	if err != nil {
-		return text
+		return s
 	}
 	return f
 }

@@ -7,12 +7,12 @@ import (
 	"sojourn/actors/callback"
 )
 
-// scriptContext is what AM's scripts for passkeys begin with.
-var scriptContext = regexp.MustCompile(`(?m)^var scriptContext = (\{.*\});*$`) //nolint:gochecknoglobals // compiled once
+// scriptContextPattern matches the line of JSON options at the start of PingAM's WebAuthn scripts.
+var scriptContextPattern = regexp.MustCompile(`(?m)^var scriptContext = (\{.*\});*$`) //nolint:gochecknoglobals // compiled once
 
-// passkeyOf is what a callback says of a passkey to use or to make, as JSON; empty for
-// any other callback.
-func passkeyOf(c callback.Callback) string {
+// passkeyOptions returns the WebAuthn options in c as JSON, or "" if c is not a callback for using
+// or registering a passkey.
+func passkeyOptions(c callback.Callback) string {
 	switch c.Type {
 	case callback.Metadata:
 		data, _ := c.Out("data").(map[string]any)
@@ -25,8 +25,8 @@ func passkeyOf(c callback.Callback) string {
 		}
 		return string(raw)
 	case callback.TextOutput:
-		if found := scriptContext.FindStringSubmatch(text(c, "message")); found != nil && json.Valid([]byte(found[1])) {
-			return found[1]
+		if match := scriptContextPattern.FindStringSubmatch(outputString(c, "message")); match != nil && json.Valid([]byte(match[1])) {
+			return match[1]
 		}
 	}
 	return ""

@@ -8,12 +8,13 @@ import (
 	"rsc.io/qr"
 )
 
-// quiet is the empty border that a code needs, in modules.
-const quiet = 4
+// qrQuietZone is the width of the blank border that a QR code needs, in modules.
+const qrQuietZone = 4
 
-// draw makes a QR code of a text: the path of an SVG picture of so many units.
-func draw(text string) (path template.HTMLAttr, size int, err error) {
-	code, err := qr.Encode(text, qr.L)
+// drawQRCode encodes content as a QR code. It returns the "d" attribute of an SVG path, and the
+// width of the square image in SVG units.
+func drawQRCode(content string) (path template.HTMLAttr, size int, err error) {
+	code, err := qr.Encode(content, qr.L)
 	if err != nil {
 		return "", 0, fmt.Errorf("draw a QR code: %w", err)
 	}
@@ -21,15 +22,15 @@ func draw(text string) (path template.HTMLAttr, size int, err error) {
 	b.WriteString(`d="`)
 	for y := range code.Size {
 		for x := 0; x < code.Size; x++ {
-			from := x
+			start := x
 			for x < code.Size && code.Black(x, y) {
 				x++
 			}
-			if x > from {
-				fmt.Fprintf(&b, "M%d %dh%dv1h-%dz", from+quiet, y+quiet, x-from, x-from)
+			if x > start {
+				fmt.Fprintf(&b, "M%d %dh%dv1h-%dz", start+qrQuietZone, y+qrQuietZone, x-start, x-start)
 			}
 		}
 	}
 	b.WriteByte('"')
-	return template.HTMLAttr(b.String()), code.Size + 2*quiet, nil //nolint:gosec // numbers and letters of ours
+	return template.HTMLAttr(b.String()), code.Size + 2*qrQuietZone, nil //nolint:gosec // contains only generated numbers and path commands
 }

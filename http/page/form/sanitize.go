@@ -9,25 +9,25 @@ import (
 	"golang.org/x/net/html"
 )
 
-// Clean is a text of a journey as HTML: what emphasises, lists and links stays, all else
-// is text as it stands.
-func Clean(text string) template.HTML {
-	if !strings.ContainsAny(text, "<&") {
-		return template.HTML(html.EscapeString(text)) //nolint:gosec // escaped
+// SanitizeHTML converts text from a journey to safe HTML. It keeps the tags for emphasis,
+// paragraphs, lists and links, and escapes everything else.
+func SanitizeHTML(s string) template.HTML {
+	if !strings.ContainsAny(s, "<&") {
+		return template.HTML(html.EscapeString(s)) //nolint:gosec // the string is escaped
 	}
 	var (
-		b    strings.Builder
-		open []string
+		b        strings.Builder
+		openTags []string
 	)
-	tokens := html.NewTokenizer(strings.NewReader(text))
+	tokens := html.NewTokenizer(strings.NewReader(s))
 	for {
 		switch kind := tokens.Next(); kind {
 		case html.ErrorToken:
 			b.WriteString(html.EscapeString(string(tokens.Raw())))
-			for _, name := range slices.Backward(open) {
+			for _, name := range slices.Backward(openTags) {
 				b.WriteString("</" + name + ">")
 			}
-			return template.HTML(b.String()) //nolint:gosec // made of escaped text and the tags of allowed alone
+			return template.HTML(b.String()) //nolint:gosec // contains only escaped text and allowlisted tags
 		case html.TextToken:
 			b.WriteString(html.EscapeString(string(tokens.Text())))
 		case html.StartTagToken, html.EndTagToken, html.SelfClosingTagToken:
@@ -36,17 +36,17 @@ func Clean(text string) template.HTML {
 			switch {
 			case token.Data == "br":
 				b.WriteString("<br>")
-			case !allowed(token.Data):
+			case !isAllowedTag(token.Data):
 				b.WriteString(html.EscapeString(raw))
 			case kind == html.StartTagToken:
-				b.WriteString(start(token))
-				open = append(open, token.Data)
+				b.WriteString(sanitizeStartTag(token))
+				openTags = append(openTags, token.Data)
 			case kind == html.EndTagToken:
-				if at := slices.Index(open, token.Data); at >= 0 {
-					for _, name := range slices.Backward(open[at:]) {
+				if i := slices.Index(openTags, token.Data); i >= 0 {
+					for _, name := range slices.Backward(openTags[i:]) {
 						b.WriteString("</" + name + ">")
 					}
-					open = open[:at]
+					openTags = openTags[:i]
 				}
 			case kind == html.SelfClosingTagToken:
 			}
@@ -56,10 +56,10 @@ func Clean(text string) template.HTML {
 	}
 }
 
-// Plain is what Clean has made, without elements.
-func Plain(clean template.HTML) string {
+// PlainText strips the tags from the output of SanitizeHTML and collapses white space.
+func PlainText(sanitized template.HTML) string {
 	var b strings.Builder
-	tokens := html.NewTokenizer(strings.NewReader(string(clean)))
+	tokens := html.NewTokenizer(strings.NewReader(string(sanitized)))
 	for {
 		switch tokens.Next() {
 		case html.ErrorToken:
@@ -72,7 +72,7 @@ func Plain(clean template.HTML) string {
 	}
 }
 
-func allowed(name string) bool {
+func isAllowedTag(name string) bool {
 	switch name {
 	case "a", "b", "strong", "i", "em", "p", "ul", "ol", "li":
 		return true
@@ -80,20 +80,21 @@ func allowed(name string) bool {
 	return false
 }
 
-// start is an opening tag, of a link with the address that it has.
-func start(token html.Token) string {
+// sanitizeStartTag returns the opening tag for token without its attributes. Only a link's href is
+// kept, and only if the URL is safe.
+func sanitizeStartTag(token html.Token) string {
 	for _, attribute := range token.Attr {
-		if token.Data == "a" && attribute.Key == "href" && Leads(attribute.Val) {
+		if token.Data == "a" && attribute.Key == "href" && IsSafeLink(attribute.Val) {
 			return `<a href="` + html.EscapeString(attribute.Val) + `" rel="noopener">`
 		}
 	}
 	return "<" + token.Data + ">"
 }
 
-// Leads reports whether a link may lead to this address: of the web, of a mailbox, or of
-// this site.
-func Leads(address string) bool {
-	u, err := url.Parse(strings.TrimSpace(address))
+// IsSafeLink reports whether rawURL may be used as a link target: an http, https or mailto URL, or
+// a relative URL.
+func IsSafeLink(rawURL string) bool {
+	u, err := url.Parse(strings.TrimSpace(rawURL))
 	if err != nil {
 		return false
 	}

@@ -8,60 +8,62 @@ import (
 	"sojourn/actors/callback"
 )
 
-// question asks for a security question and its answer. A journey that cannot take them
-// asks the same again without a word: what is wrong is found here, and said at the field.
-func (b *builder) question(f Field, c callback.Callback) {
-	n := b.seen[c.Type]
-	chosen, answer := b.asked(n)
-	pick := f
-	pick.As, pick.ID, pick.Name = AsSelect, f.ID+"question", f.ID+"question"
-	pick.Label = b.lang.TranslatePrompt(pick.Label)
-	if pick.Label == "" {
-		pick.Label = b.lang.Question
+// addSecurityQuestion adds the fields for choosing a security question and answering it. A journey
+// that rejects them repeats the step without a message, so this function works out the error and
+// shows it at the field.
+func (b *builder) addSecurityQuestion(f Field, c callback.Callback) {
+	n := b.typeCounts[c.Type]
+	chosen, answer := b.previousQuestionAndAnswer(n)
+	questionField := f
+	questionField.As, questionField.ID, questionField.Name = AsSelect, f.ID+"question", f.ID+"question"
+	questionField.Label = b.lang.TranslatePrompt(questionField.Label)
+	if questionField.Label == "" {
+		questionField.Label = b.lang.Question
 	}
 	listed := false
-	for i, question := range list(c.Out("predefinedQuestions")) {
-		is := question == chosen
-		listed = listed || is
-		pick.Options = append(pick.Options, Option{Value: question, Label: question, Chosen: is || !b.again && i == n})
+	for i, question := range stringList(c.Out("predefinedQuestions")) {
+		isChosen := question == chosen
+		listed = listed || isChosen
+		questionField.Options = append(questionField.Options, Option{Value: question, Label: question, Chosen: isChosen || !b.isRetry && i == n})
 	}
-	own, told := c.Out("allowUserDefinedQuestions").(bool)
-	own = own || !told
-	if own {
-		for i := range pick.Options {
-			pick.Options[i].Chosen = pick.Options[i].Value == chosen
+	allowCustom, specified := c.Out("allowUserDefinedQuestions").(bool)
+	allowCustom = allowCustom || !specified
+	if allowCustom {
+		for i := range questionField.Options {
+			questionField.Options[i].Chosen = questionField.Options[i].Value == chosen
 		}
-		pick.Options = append([]Option{{Label: b.lang.Choose, Chosen: !listed}}, pick.Options...)
+		questionField.Options = append([]Option{{Label: b.lang.Choose, Chosen: !listed}}, questionField.Options...)
 	}
-	reply := Field{As: AsText, ID: f.ID + "answer", Name: f.ID + "answer", Label: b.lang.Answer, Value: answer, Required: true, Complete: "off"}
-	if b.again {
+	answerField := Field{As: AsText, ID: f.ID + "answer", Name: f.ID + "answer", Label: b.lang.Answer, Value: answer, Required: true, Complete: "off"}
+	if b.isRetry {
 		switch {
-		case alike(chosen) == "":
-			pick.Faults = []string{b.lang.Choose}
-		case slices.ContainsFunc(b.earlier(n), func(other string) bool { return alike(other) == alike(chosen) }):
-			pick.Faults = []string{b.lang.OtherQuestion}
+		case normalizeForComparison(chosen) == "":
+			questionField.Faults = []string{b.lang.Choose}
+		case slices.ContainsFunc(b.previousQuestionsBefore(n), func(other string) bool { return normalizeForComparison(other) == normalizeForComparison(chosen) }):
+			questionField.Faults = []string{b.lang.OtherQuestion}
 		}
-		if alike(answer) == "" {
-			reply.Faults = []string{b.lang.DescribeRule("REQUIRED", nil)}
+		if normalizeForComparison(answer) == "" {
+			answerField.Faults = []string{b.lang.DescribeRule("REQUIRED", nil)}
 		}
 	}
-	b.show(pick)
-	if own {
-		mine := Field{As: AsText, ID: f.ID + ownQuestion, Name: f.ID + ownQuestion, Label: b.lang.OwnQuestion}
+	b.addField(questionField)
+	if allowCustom {
+		customField := Field{As: AsText, ID: f.ID + customQuestionSuffix, Name: f.ID + customQuestionSuffix, Label: b.lang.OwnQuestion}
 		if !listed {
-			mine.Value = chosen
+			customField.Value = chosen
 		}
-		b.show(mine)
+		b.addField(customField)
 	}
-	b.show(reply)
+	b.addField(answerField)
 }
 
-// asked is what was given for the n-th question, when the same was asked before.
-func (b *builder) asked(n int) (question, answer string) {
-	if !b.again {
+// previousQuestionAndAnswer returns what the user submitted for the n-th security question. The
+// results are empty unless the same step is being shown again.
+func (b *builder) previousQuestionAndAnswer(n int) (question, answer string) {
+	if !b.isRetry {
 		return "", ""
 	}
-	for _, c := range b.given.step.Callbacks {
+	for _, c := range b.previous.step.Callbacks {
 		if c.Type != "KbaCreateCallback" || len(c.Input) < 2 {
 			continue
 		}
@@ -75,20 +77,23 @@ func (b *builder) asked(n int) (question, answer string) {
 	return "", ""
 }
 
-func (b *builder) earlier(n int) []string {
-	all := make([]string, n)
-	for i := range all {
-		all[i], _ = b.asked(i)
+// previousQuestionsBefore returns the first n security questions that the user chose in the
+// previous submission.
+func (b *builder) previousQuestionsBefore(n int) []string {
+	questions := make([]string, n)
+	for i := range questions {
+		questions[i], _ = b.previousQuestionAndAnswer(i)
 	}
-	return all
+	return questions
 }
 
-// alike is what two texts have in common that a journey takes for the same.
-func alike(text string) string {
+// normalizeForComparison lowercases s and removes everything but letters and digits. Journeys
+// compare security questions and answers in this form.
+func normalizeForComparison(s string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsLetter(r) || unicode.IsDigit(r) {
 			return unicode.ToLower(r)
 		}
 		return -1
-	}, text)
+	}, s)
 }

@@ -7,67 +7,72 @@ import (
 	"sojourn/actors/callback"
 )
 
-// stage is what an editor of journeys says of a page's look. Of a stage that is only a
-// name nothing is known: it chooses a page of an application's own.
+// stage holds the display settings that a journey editor stores as JSON in a step's "stage" field.
+// A stage that is only a name selects a page in a custom application, and has no settings.
 type stage struct {
-	submit, footer string
-	looks          map[callback.Type][]look
+	submitLabel, footer string
+	display             map[callback.Type][]displayOptions
 }
 
-// look is how one callback is to be shown. The n-th of a list is for the n-th callback
-// of its type.
-type look struct {
+// displayOptions specifies how one callback is displayed. In a stage, the n-th entry for a callback
+// type applies to the n-th callback of that type.
+type displayOptions struct {
 	ShowButtonsAsLinks     bool   `json:"showButtonsAsLinks"`
 	ShowOnlyPositiveAnswer bool   `json:"showOnlyPositiveAnswer"`
 	DisplayType            string `json:"displayType"`
 	ConfirmPassword        bool   `json:"confirmPassword"`
 }
 
-func (s stage) of(kind callback.Type, n int) look {
-	if all := s.looks[kind]; n < len(all) {
-		return all[n]
+// displayFor returns the display options for the n-th callback of type typ, or the zero value if
+// there are none.
+func (s stage) displayFor(typ callback.Type, n int) displayOptions {
+	if options := s.display[typ]; n < len(options) {
+		return options[n]
 	}
-	return look{}
+	return displayOptions{}
 }
 
-func readStage(text, language string) stage {
-	if !strings.HasPrefix(strings.TrimSpace(text), "{") {
+// parseStage parses the display settings in a step's "stage" field and picks the labels for lang.
+// It returns the zero value if raw is not a JSON object.
+func parseStage(raw, lang string) stage {
+	if !strings.HasPrefix(strings.TrimSpace(raw), "{") {
 		return stage{}
 	}
 	var members map[string]json.RawMessage
-	if json.Unmarshal([]byte(text), &members) != nil {
+	if json.Unmarshal([]byte(raw), &members) != nil {
 		return stage{}
 	}
-	s := stage{submit: localised(members["submitButtonText"], language), footer: localised(members["pageFooter"], language), looks: map[callback.Type][]look{}}
+	s := stage{submitLabel: localizedString(members["submitButtonText"], lang), footer: localizedString(members["pageFooter"], lang), display: map[callback.Type][]displayOptions{}}
 	for name, value := range members {
-		var all []look
-		if strings.HasSuffix(name, "Callback") && json.Unmarshal(value, &all) == nil {
-			s.looks[callback.Type(name)] = all
+		var options []displayOptions
+		if strings.HasSuffix(name, "Callback") && json.Unmarshal(value, &options) == nil {
+			s.display[callback.Type(name)] = options
 		}
 	}
 	return s
 }
 
-// localised is a text by locale: that of the language, else English, else any.
-func localised(raw json.RawMessage, language string) string {
-	var texts map[string]string
-	if json.Unmarshal(raw, &texts) != nil {
-		var one string
-		if json.Unmarshal(raw, &one) == nil {
-			return one
+// localizedString picks a translation from a JSON object keyed by locale. It prefers an exact match
+// of lang, then English, then any other entry. A plain JSON string is returned as is.
+func localizedString(raw json.RawMessage, lang string) string {
+	var translations map[string]string
+	if json.Unmarshal(raw, &translations) != nil {
+		var s string
+		if json.Unmarshal(raw, &s) == nil {
+			return s
 		}
 		return ""
 	}
-	found := ""
-	for _, wanted := range [...]string{language, "en"} {
-		for tag, text := range texts {
+	fallback := ""
+	for _, wanted := range [...]string{lang, "en"} {
+		for tag, translation := range translations {
 			if tag == wanted {
-				return text
+				return translation
 			}
-			if strings.HasPrefix(strings.ReplaceAll(tag, "_", "-"), wanted+"-") || found == "" {
-				found = text
+			if strings.HasPrefix(strings.ReplaceAll(tag, "_", "-"), wanted+"-") || fallback == "" {
+				fallback = translation
 			}
 		}
 	}
-	return found
+	return fallback
 }

@@ -1,14 +1,14 @@
-// Package operate serves the page of those who run the cluster and help its users: is it well, who
-// is away, how do logins go, why do they fail, and why can this person not log in.
+// Package operate serves the web console for operators and the help desk. It shows the cluster's
+// health, login statistics, the reasons for failed logins, and why a particular user cannot log in.
 //
-//	Serve         who visits, and with which role?
-//	  overview    how it stands now; the script fetches it again while it is on a screen
-//	  search      logins and people, by what somebody typed
-//	  login       one login, step by step
-//	  person      may they log in, and if not why; what helps them are buttons
-//	    help      a button was pressed
+//	Serve             authenticates the viewer and checks the role
+//	  showOverview    current status; the script refreshes it while it is visible
+//	  showSearch      searches logins and users
+//	  showLogin       one login, step by step
+//	  showUser        whether a user can log in and why not, with help desk buttons
+//	    runAction     handles a help desk button
 //
-// The page asks the API in its visitor's name and knows nothing else, so it shows and does what that
-// one may. It stays up to date by itself, which does not count as use of the visitor's session:
-// a screen that nobody touches is signed out like any other browser, and says so.
+// The console gets all its data from the REST API with the viewer's credentials, so it can show and
+// do only what the viewer's role allows. Automatic refreshes do not reset the session's idle time:
+// an unattended screen is signed out like any other browser, and displays a notice.
 package operate

@@ -10,57 +10,58 @@ import (
 	"sojourn/http/wire"
 )
 
-// level is how well it is.
-type level string
+// healthLevel is the overall state of the cluster, which selects the overview's icon and color.
+type healthLevel string
 
 const (
-	well level = "well"
-	look level = "look" // people can log in, and somebody has to look after something
-	down level = "down" // nobody can log in
+	levelOK      healthLevel = "well"
+	levelWarning healthLevel = "look" // logins work, but something needs an operator's attention
+	levelDown    healthLevel = "down" // logins are unavailable
 )
 
-// standing answers whether it is well.
-type standing struct {
-	Level level
-	Title string   // what matters most
-	Also  []string // what else there is to know
+// healthSummary is the status banner at the top of the overview.
+type healthSummary struct {
+	Level healthLevel
+	Title string   // the most important finding
+	Also  []string // further warnings and notes
 }
 
-// known is what a standing is judged by.
-type known struct {
+// healthInput holds the data from which assessHealth computes the cluster's health.
+type healthInput struct {
 	Now time.Time
-	// Down says why this member answers no logins, empty when it does.
-	Down string
-	// Members are those of the cluster, none for who does not see them.
+	// NotReadyReason is why this member cannot serve logins, or empty if it can.
+	NotReadyReason string
+	// Members lists the cluster's members. It is empty if the viewer may not see them.
 	Members []wire.ClusterMember
-	Minutes []logbook.Minute // whole ones, the latest last
+	Minutes []logbook.Minute // login counts for each complete minute, oldest first
 }
 
-// judge finds what an operator has to know first.
-func judge(k known) standing {
-	if k.Down != "" {
-		return standing{down, "Logins are unavailable on this member: " + k.Down + ".", nil}
+// assessHealth summarizes the cluster's health for the overview, with the most important problem as
+// the title.
+func assessHealth(input healthInput) healthSummary {
+	if input.NotReadyReason != "" {
+		return healthSummary{levelDown, "Logins are unavailable on this member: " + input.NotReadyReason + ".", nil}
 	}
-	if leaderless(k.Members) {
-		return standing{down, "Logins are unavailable: the cluster is electing a leader.", nil}
+	if isLeaderless(input.Members) {
+		return healthSummary{levelDown, "Logins are unavailable: the cluster is electing a leader.", nil}
 	}
-	worries := slices.Concat(failing(k.Minutes), absent(k.Members, k.Now), disks(k.Members))
-	s := standing{well, "Logins work.", nil}
-	switch there := alive(k.Members); {
-	case len(worries) > 0:
-		s = standing{look, "Logins work. " + worries[0], worries[1:]}
-		if len(failing(k.Minutes)) > 0 {
-			s.Title = worries[0]
+	warnings := slices.Concat(loginFailureWarnings(input.Minutes), unreachableWarnings(input.Members, input.Now), diskWarnings(input.Members))
+	s := healthSummary{levelOK, "Logins work.", nil}
+	switch aliveCount := countAlive(input.Members); {
+	case len(warnings) > 0:
+		s = healthSummary{levelWarning, "Logins work. " + warnings[0], warnings[1:]}
+		if len(loginFailureWarnings(input.Minutes)) > 0 {
+			s.Title = warnings[0]
 		}
-	case there > 1:
-		s.Title += fmt.Sprintf(" All %d members are up.", there)
+	case aliveCount > 1:
+		s.Title += fmt.Sprintf(" All %d members are up.", aliveCount)
 	}
-	s.Also = slices.Concat(s.Also, releases(k.Members))
+	s.Also = slices.Concat(s.Also, mixedReleaseNotes(input.Members))
 	return s
 }
 
-func alive(all []wire.ClusterMember) (n int) {
-	for _, m := range all {
+func countAlive(members []wire.ClusterMember) (n int) {
+	for _, m := range members {
 		if m.State == wire.MemberAlive {
 			n++
 		}
@@ -68,63 +69,68 @@ func alive(all []wire.ClusterMember) (n int) {
 	return n
 }
 
-// leaderless reports whether there are members and none leads them.
-func leaderless(all []wire.ClusterMember) bool {
-	return len(all) > 0 && !slices.ContainsFunc(all, func(m wire.ClusterMember) bool { return m.Leader })
+// isLeaderless reports whether members is not empty and none of them is the raft leader.
+func isLeaderless(members []wire.ClusterMember) bool {
+	return len(members) > 0 && !slices.ContainsFunc(members, func(m wire.ClusterMember) bool { return m.Leader })
 }
 
-// What makes failures a worry: all logins of some minutes, and more than a few.
+// The overview warns if no login succeeded in the last failureWindowMinutes minutes and at least
+// minFailuresToWarn failed.
 const (
-	failingMinutes = 5
-	failingLogins  = 10
+	failureWindowMinutes = 5
+	minFailuresToWarn    = 10
 )
 
-func failing(minutes []logbook.Minute) []string {
+// loginFailureWarnings returns a warning if all logins of the last few minutes failed and there
+// were at least minFailuresToWarn of them. Otherwise it returns nil.
+func loginFailureWarnings(minutes []logbook.Minute) []string {
 	failed := 0
-	for _, m := range minutes[max(0, len(minutes)-failingMinutes):] {
+	for _, m := range minutes[max(0, len(minutes)-failureWindowMinutes):] {
 		if m.Succeeded > 0 {
 			return nil
 		}
 		failed += m.Failed
 	}
-	if failed < failingLogins {
+	if failed < minFailuresToWarn {
 		return nil
 	}
-	return []string{fmt.Sprintf("All %s logins of the last %d minutes failed.", number(failed), failingMinutes)}
+	return []string{fmt.Sprintf("All %s logins of the last %d minutes failed.", formatNumber(failed), failureWindowMinutes)}
 }
 
-// absent tells who is away, and for how long.
-func absent(all []wire.ClusterMember, now time.Time) []string {
-	var gone []string
+// unreachableWarnings returns a warning that says which members are unreachable and when they were
+// last seen, or nil if all are reachable.
+func unreachableWarnings(members []wire.ClusterMember, now time.Time) []string {
+	var unreachable []string
 	var since time.Time
-	for _, m := range all {
-		if away(m) {
-			gone = append(gone, named(m))
+	for _, m := range members {
+		if isUnreachable(m) {
+			unreachable = append(unreachable, memberName(m))
 			if m.LastSeen != nil && (since.IsZero() || m.LastSeen.Before(since)) {
 				since = *m.LastSeen
 			}
 		}
 	}
-	var text string
-	switch len(gone) {
+	var msg string
+	switch len(unreachable) {
 	case 0:
 		return nil
 	case 1:
-		text = gone[0] + " is unreachable"
+		msg = unreachable[0] + " is unreachable"
 	default:
-		text = fmt.Sprintf("%d of %d members are unreachable", len(gone), alive(all)+len(gone))
+		msg = fmt.Sprintf("%d of %d members are unreachable", len(unreachable), countAlive(members)+len(unreachable))
 	}
 	if !since.IsZero() {
-		text += ", last seen " + ago(now.Sub(since))
+		msg += ", last seen " + formatAgo(now.Sub(since))
 	}
-	return []string{text + "."}
+	return []string{msg + "."}
 }
 
-func away(m wire.ClusterMember) bool {
+func isUnreachable(m wire.ClusterMember) bool {
 	return m.State == wire.MemberDead || m.State == wire.MemberUnknown
 }
 
-func ago(d time.Duration) string {
+// formatAgo formats an elapsed time approximately, such as "5 minutes ago".
+func formatAgo(d time.Duration) string {
 	const day = 24 * time.Hour
 	switch {
 	case d < 2*time.Minute:
@@ -137,32 +143,33 @@ func ago(d time.Duration) string {
 	return fmt.Sprintf("%d days ago", d/day)
 }
 
-// disks names those whose disk is short of room.
-func disks(all []wire.ClusterMember) (worries []string) {
-	for _, m := range all {
+// diskWarnings returns a warning for each member whose disk is full or nearly full.
+func diskWarnings(members []wire.ClusterMember) (warnings []string) {
+	for _, m := range members {
 		switch m.Disk {
 		case wire.DiskFull:
-			worries = append(worries, "The disk of "+named(m)+" is full.")
+			warnings = append(warnings, "The disk of "+memberName(m)+" is full.")
 		case wire.DiskLow:
-			worries = append(worries, "The disk of "+named(m)+" is nearly full.")
+			warnings = append(warnings, "The disk of "+memberName(m)+" is nearly full.")
 		}
 	}
-	return worries
+	return warnings
 }
 
-// releases says which members run what, while that is not the same everywhere.
-func releases(all []wire.ClusterMember) []string {
-	run := map[string][]string{}
+// mixedReleaseNotes returns a note that lists which live members run which release, or nil if they
+// all run the same release.
+func mixedReleaseNotes(members []wire.ClusterMember) []string {
+	membersByVersion := map[string][]string{}
 	var order []string
-	for _, m := range all {
+	for _, m := range members {
 		version := m.Release()
 		if m.State != wire.MemberAlive || version == "" {
 			continue
 		}
-		if run[version] == nil {
+		if membersByVersion[version] == nil {
 			order = append(order, version)
 		}
-		run[version] = append(run[version], named(m))
+		membersByVersion[version] = append(membersByVersion[version], memberName(m))
 	}
 	if len(order) < 2 {
 		return nil
@@ -170,25 +177,26 @@ func releases(all []wire.ClusterMember) []string {
 	parts := make([]string, len(order))
 	for i, version := range order {
 		verb := " runs "
-		if len(run[version]) > 1 {
+		if len(membersByVersion[version]) > 1 {
 			verb = " run "
 		}
-		parts[i] = enumerate(run[version]) + verb + version
+		parts[i] = joinWithAnd(membersByVersion[version]) + verb + version
 	}
 	return []string{fmt.Sprintf("%d releases are running: %s.", len(order), strings.Join(parts, "; "))}
 }
 
-// enumerate writes "a, b and c".
-func enumerate(names []string) string {
+// joinWithAnd joins names in the form "a, b and c". names must not be empty.
+func joinWithAnd(names []string) string {
 	if len(names) == 1 {
 		return names[0]
 	}
 	return strings.Join(names[:len(names)-1], ", ") + " and " + names[len(names)-1]
 }
 
-func named(m wire.ClusterMember) string {
+// memberName returns the member's name, or its abbreviated ID if it has no name.
+func memberName(m wire.ClusterMember) string {
 	if m.Name == "" {
-		return short(m.ID)
+		return shortID(m.ID)
 	}
 	return m.Name
 }

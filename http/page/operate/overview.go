@@ -14,72 +14,74 @@ import (
 	"sojourn/http/wire"
 )
 
-// overview is how things stand now.
+// overview is the view model of the console's start page: cluster health and login statistics.
 type overview struct {
-	standing
+	healthSummary
 
-	Members  []member
-	Enough   string // how many members it takes
+	Members  []memberRow
+	Enough   string // sentence that states the number of voters and the quorum
 	Figures  logbook.Figures
-	Share    string // of logins that failed
-	Reasons  []reason
+	Share    string // sentence that states how many of the last hour's logins failed
+	Reasons  []failureReason
 	Journeys []logbook.Count
 	Failures []logbook.Login
 }
 
-// reason is one of those why logins failed.
-type reason struct {
+// failureReason is one row in the table of reasons for failed logins.
+type failureReason struct {
 	logbook.Count
 
-	Percent int // of the most frequent one
+	Percent int // bar length, relative to the most frequent reason
 }
 
-// How much of each there is to see.
+// Maximum number of rows in each table of the overview.
 const (
-	mostReasons  = 6
-	mostJourneys = 6
-	mostFailures = 20
+	maxReasons  = 6
+	maxJourneys = 6
+	maxFailures = 20
 )
 
-// overview says how things stand. What has to be asked for is asked at once: a member that is
-// silent takes a second.
-func (v *view) overview() int {
+// showOverview fills v with the overview page and returns the HTTP status. It calls the API
+// concurrently, because an unresponsive member delays each call by a second.
+func (v *view) showOverview() int {
 	o := &overview{}
-	k := known{Now: v.r.Now}
-	var asking sync.WaitGroup
-	asking.Go(func() { k.Down = v.ready() })
+	input := healthInput{Now: v.r.Now}
+	var wg sync.WaitGroup
+	wg.Go(func() { input.NotReadyReason = v.notReadyReason() })
 	if v.Everything() {
-		asking.Go(func() { k.Members = list[wire.ClusterMember](v.visitor, "global-config/sojourn/members", nil) })
+		wg.Go(func() { input.Members = fetchList[wire.ClusterMember](v.viewer, "global-config/sojourn/members", nil) })
 	}
-	asking.Go(func() { v.read(within(v.Home(), "realm-config/sojourn/figures"), nil, &o.Figures) })
-	asking.Go(func() {
-		q := logbook.Query{Failed: true, Limit: mostFailures}
-		o.Failures = list[logbook.Login](v.visitor, within(v.Home(), "realm-config/sojourn/logins"), q.Values())
+	wg.Go(func() { v.getJSON(realmPath(v.Home(), "realm-config/sojourn/figures"), nil, &o.Figures) })
+	wg.Go(func() {
+		q := logbook.Query{Failed: true, Limit: maxFailures}
+		o.Failures = fetchList[logbook.Login](v.viewer, realmPath(v.Home(), "realm-config/sojourn/logins"), q.Values())
 	})
-	asking.Wait()
-	k.Minutes = o.whole()
-	o.standing = judge(k)
-	o.count(k.Members)
+	wg.Wait()
+	input.Minutes = o.completeMinutes()
+	o.healthSummary = assessHealth(input)
+	o.summarize(input.Members)
 	v.Main, v.Title, v.Live, v.Overview = "overview", o.Title, true, o
 	return http.StatusOK
 }
 
-// ready is why this member answers no logins, empty when it does.
-func (v *view) ready() string {
-	out := v.ask(http.MethodGet, "health/ready", nil, nil)
+// notReadyReason returns why this member's readiness check fails, or "" if the member can serve
+// logins.
+func (v *view) notReadyReason() string {
+	resp := v.callAPI(http.MethodGet, "health/ready", nil, nil)
 	switch {
-	case out.Status == http.StatusOK:
+	case resp.Status == http.StatusOK:
 		return ""
-	case out.Body.Len() == 0:
+	case resp.Body.Len() == 0:
 		return "see its log for the cause"
 	}
-	return strings.TrimSuffix(why(out), ".")
+	return strings.TrimSuffix(errorMessage(resp), ".")
 }
 
-func (o *overview) count(members []wire.ClusterMember) {
+// summarize fills in the overview's tables from the list of members and from o.Figures.
+func (o *overview) summarize(members []wire.ClusterMember) {
 	voters := 0
 	for _, m := range members {
-		o.Members = append(o.Members, shown(m))
+		o.Members = append(o.Members, newMemberRow(m))
 		if m.Voter {
 			voters++
 		}
@@ -87,34 +89,35 @@ func (o *overview) count(members []wire.ClusterMember) {
 	if voters > 1 {
 		o.Enough = fmt.Sprintf("%d voting members, quorum is %d", voters, voters/2+1)
 	}
-	all := o.Figures.Total()
+	total := o.Figures.Total()
 	o.Share = "None in the last hour"
-	if all.Failed > 0 {
-		o.Share = fmt.Sprintf("%s of %s in the last hour", number(all.Failed), number(all.Failed+all.Succeeded))
+	if total.Failed > 0 {
+		o.Share = fmt.Sprintf("%s of %s in the last hour", formatNumber(total.Failed), formatNumber(total.Failed+total.Succeeded))
 	}
-	for _, why := range o.Figures.Most(mostReasons) {
-		o.Reasons = append(o.Reasons, reason{Count: why})
+	for _, count := range o.Figures.Most(maxReasons) {
+		o.Reasons = append(o.Reasons, failureReason{Count: count})
 	}
 	for i := range o.Reasons {
 		o.Reasons[i].Percent = max(1, o.Reasons[i].Failed*100/o.Reasons[0].Failed)
 	}
 	o.Journeys = slices.DeleteFunc(o.Figures.Journeys, func(c logbook.Count) bool { return c.Failed == 0 })
-	o.Journeys = o.Journeys[:min(len(o.Journeys), mostJourneys)]
+	o.Journeys = o.Journeys[:min(len(o.Journeys), maxJourneys)]
 }
 
-// whole are the minutes that are over.
-func (o *overview) whole() []logbook.Minute { return o.Figures.Minutes[:logbook.Hour-1] }
+// completeMinutes returns the per-minute login counts without the current, incomplete minute.
+func (o *overview) completeMinutes() []logbook.Minute { return o.Figures.Minutes[:logbook.Hour-1] }
 
-// LastMinute is the latest of them.
+// LastMinute returns the login counts of the most recent complete minute.
 func (o *overview) LastMinute() logbook.Minute { return o.Figures.Minutes[logbook.Hour-2] }
 
-// Size of a curve.
+// Size of a sparkline, in SVG units.
 const (
-	curveWidth  = 116 // 2 for a minute
-	curveHeight = 28
+	sparklineWidth  = 116 // 2 units per minute
+	sparklineHeight = 28
 )
 
-// Line draws a figure of each minute as the points of a curve.
+// Line returns the points of an SVG polyline that plots the last hour's logins per minute: the
+// failed logins if failed is true, and otherwise the successful ones.
 func (o *overview) Line(failed bool) string {
 	value := func(m logbook.Minute) int {
 		if failed {
@@ -122,66 +125,69 @@ func (o *overview) Line(failed bool) string {
 		}
 		return m.Succeeded
 	}
-	most := 1
-	for _, m := range o.whole() {
-		most = max(most, value(m))
+	peak := 1
+	for _, m := range o.completeMinutes() {
+		peak = max(peak, value(m))
 	}
 	var b strings.Builder
-	for i, m := range o.whole() {
-		fmt.Fprintf(&b, "%d,%d ", i*curveWidth/(logbook.Hour-2), curveHeight-2-value(m)*(curveHeight-4)/most)
+	for i, m := range o.completeMinutes() {
+		fmt.Fprintf(&b, "%d,%d ", i*sparklineWidth/(logbook.Hour-2), sparklineHeight-2-value(m)*(sparklineHeight-4)/peak)
 	}
 	return strings.TrimSpace(b.String())
 }
 
-// FailuresOf leads to the failures of a journey.
+// FailuresOf returns the relative URL of a search for the failed logins of the journey that c
+// counts.
 func (o *overview) FailuresOf(c logbook.Count) string {
 	return "?" + url.Values{paramTree: {c.Name}, paramRealm: {c.Realm}, paramFailed: {"true"}}.Encode()
 }
 
-// member is one as the page shows it.
-type member struct {
+// memberRow is one row in the overview's table of cluster members.
+type memberRow struct {
 	Name, State, Version, Answers, Journeys string
 
-	Since *time.Time // when it went away
-	Worry string     // what somebody has to look after
+	Since *time.Time // when an unreachable member was last seen
+	Worry string     // problem that needs an operator's attention, such as "disk full"
 }
 
-func shown(m wire.ClusterMember) member {
-	out := member{Name: named(m), Version: cmp.Or(m.Release(), "–"), State: "non-voter", Answers: "–", Journeys: "–"}
+// newMemberRow formats a cluster member for the overview's table.
+func newMemberRow(m wire.ClusterMember) memberRow {
+	row := memberRow{Name: memberName(m), Version: cmp.Or(m.Release(), "–"), State: "non-voter", Answers: "–", Journeys: "–"}
 	if m.Median != nil {
-		out.Answers = milliseconds(*m.Median)
+		row.Answers = formatMilliseconds(*m.Median)
 	}
 	if m.Waiting != nil {
-		out.Journeys = number(int(*m.Waiting))
+		row.Journeys = formatNumber(int(*m.Waiting))
 	}
 	switch {
 	case m.State == wire.MemberLeft:
-		out.State = "left"
-	case away(m):
-		out.State, out.Worry, out.Since = "", "unreachable", m.LastSeen
+		row.State = "left"
+	case isUnreachable(m):
+		row.State, row.Worry, row.Since = "", "unreachable", m.LastSeen
 	case m.Leader:
-		out.State = "leader"
+		row.State = "leader"
 	case m.Voter:
-		out.State = "voter"
-	case m.Lag != nil && *m.Lag > joining:
-		out.State = "joining, " + number(int(*m.Lag)) + " entries behind" //nolint:gosec // of a log
+		row.State = "voter"
+	case m.Lag != nil && *m.Lag > joiningLagThreshold:
+		row.State = "joining, " + formatNumber(int(*m.Lag)) + " entries behind" //nolint:gosec // a raft log lag fits in an int
 	}
 	if m.Outstanding != nil && *m.Outstanding > 0 {
-		out.State += ", copies " + number(int(*m.Outstanding))
+		row.State += ", copies " + formatNumber(int(*m.Outstanding))
 	}
 	switch m.Disk {
 	case wire.DiskFull:
-		out.Worry = "disk full"
+		row.Worry = "disk full"
 	case wire.DiskLow:
-		out.Worry = "disk nearly full"
+		row.Worry = "disk nearly full"
 	}
-	return out
+	return row
 }
 
-// joining is how many entries of the log a member lacks that is still reading them.
-const joining = 1000
+// joiningLagThreshold is the raft log lag, in entries, above which a non-voter is shown as still
+// joining.
+const joiningLagThreshold = 1000
 
-func milliseconds(seconds float64) string {
+func formatMilliseconds(seconds float64) string {
 	if seconds < .01 {
 		return fmt.Sprintf("%.1f ms", seconds*1000)
 	}

@@ -20,40 +20,39 @@ import (
 	"sojourn/http/logbook"
 )
 
-// Path is where the page stands, below the context path.
+// Path is the console's URL path, relative to the context path.
 const Path = "/operate"
 
 //go:embed *.html operate.css operate.js
 var files embed.FS
 
-// Config is what the page needs.
+// Config holds the console's dependencies.
 type Config struct {
-	// API answers it as it answers clients.
+	// API is the REST API handler, which the console calls in-process like any other client.
 	API http.Handler
-	// Site is the origin at which browsers reach this server, empty when the configuration does
-	// not say.
+	// Site is the server's public origin, or empty if no public URL is configured.
 	Site string
-	// Rand makes passwords. It must allow concurrent use.
+	// Rand is the random source for temporary passwords. It must be safe for concurrent use.
 	Rand io.Reader
 }
 
-// Page answers browsers.
+// Page serves the operator console.
 type Page struct {
 	Config
 
 	template *template.Template
 	style    template.CSS
 	script   template.JS
-	policy   string
-	foreign  *http.CrossOriginProtection
+	csp      string
+	csrf     *http.CrossOriginProtection
 }
 
-// New makes the page.
-func New(c Config) (*Page, error) {
-	if c.API == nil || c.Rand == nil {
+// New loads the embedded templates, stylesheet and script, and returns the console's handler.
+func New(cfg Config) (*Page, error) {
+	if cfg.API == nil || cfg.Rand == nil {
 		return nil, errors.New("operate: API and Rand are required")
 	}
-	parsed, err := template.New("").Funcs(template.FuncMap{"moment": moment, "minute": minute, "number": number, "short": short}).ParseFS(files, "*.html")
+	parsed, err := template.New("").Funcs(template.FuncMap{"moment": formatDateTime, "minute": formatDateMinute, "number": formatNumber, "short": shortID}).ParseFS(files, "*.html")
 	if err != nil {
 		return nil, fmt.Errorf("operate: %w", err)
 	}
@@ -66,62 +65,64 @@ func New(c Config) (*Page, error) {
 		return nil, fmt.Errorf("operate: %w", err)
 	}
 	p := &Page{
-		Config: c, template: parsed, style: template.CSS(style), script: template.JS(script), foreign: http.NewCrossOriginProtection(), //nolint:gosec // ours
-		policy: "default-src 'none'; style-src '" + hash(style) + "'; script-src '" + hash(script) + "'; img-src 'self'; connect-src 'self'; " +
+		Config: cfg, template: parsed, style: template.CSS(style), script: template.JS(script), csrf: http.NewCrossOriginProtection(), //nolint:gosec // the stylesheet and script are embedded in the binary
+		csp: "default-src 'none'; style-src '" + cspHash(style) + "'; script-src '" + cspHash(script) + "'; img-src 'self'; connect-src 'self'; " +
 			"form-action 'self'; base-uri 'none'; frame-ancestors 'none'",
 	}
-	if c.Site != "" {
-		if err := p.foreign.AddTrustedOrigin(c.Site); err != nil {
+	if cfg.Site != "" {
+		if err := p.csrf.AddTrustedOrigin(cfg.Site); err != nil {
 			return nil, fmt.Errorf("operate: %w", err)
 		}
 	}
 	return p, nil
 }
 
-func hash(text []byte) string {
-	sum := sha256.Sum256(text)
+func cspHash(content []byte) string {
+	sum := sha256.Sum256(content)
 	return "sha256-" + base64.StdEncoding.EncodeToString(sum[:])
 }
 
-// view is one page in the making: what its template is filled with.
+// view holds the state of one console request, and is the data that the template renders.
 type view struct {
-	*visitor
+	*viewer
 
-	chance io.Reader
+	random io.Reader
 	Style  template.CSS
 	Script template.JS
 	Host   string
-	Main   string // which template fills the page
+	Main   string // name of the template that renders the page's content
 	Title  string
-	Sub    string // under the title
-	Live   bool   // it is fetched again
-	Alert  string // what went wrong
-	Done   string // what was done
+	Sub    string // subtitle below the title
+	Live   bool   // the script refreshes the page periodically
+	Alert  string // error message
+	Done   string // confirmation of a completed help desk action
 
 	Overview *overview
-	Search   *search
+	Search   *searchResults
 	Login    *logbook.Login
-	Person   *person
-	Password *password
+	Person   *userDetails
+	Password *temporaryPassword
 }
 
-// refresh is the header by which the script brings a page up to date: idle says that nobody has used
-// the screen since the last time.
+// refreshHeader marks the requests with which the script refreshes the page. The value refreshIdle
+// means that there was no user activity since the previous refresh.
 const (
-	refresh = "X-Refresh"
-	idle    = "idle"
+	refreshHeader = "X-Refresh"
+	refreshIdle   = "idle"
 )
 
-// Serve answers one request.
-func (p *Page) Serve(r *api.Request, fault error) {
-	v := &view{visitor: &visitor{r: r, api: p.API}, chance: p.Rand, Style: p.style, Script: p.script, Host: r.HTTP.Host, Main: "notice"}
-	post := false
+// Serve handles a console request. It rejects cross-origin forms, redirects to the login page if
+// there is no session, and requires a role. err is non-nil if the request's realm could not be
+// resolved.
+func (p *Page) Serve(r *api.Request, err error) {
+	v := &view{viewer: &viewer{r: r, api: p.API}, random: p.Rand, Style: p.style, Script: p.script, Host: r.HTTP.Host, Main: "notice"}
+	isPost := false
 	switch r.HTTP.Method {
 	case http.MethodGet, http.MethodHead:
 	case http.MethodPost:
-		if post = true; p.foreign.Check(r.HTTP) != nil {
+		if isPost = true; p.csrf.Check(r.HTTP) != nil {
 			v.Title, v.Sub = "This form was sent by another site.", "Nothing was changed. Reload the page and try again."
-			p.write(v, http.StatusForbidden)
+			p.render(v, http.StatusForbidden)
 			return
 		}
 	default:
@@ -129,82 +130,84 @@ func (p *Page) Serve(r *api.Request, fault error) {
 		r.Writer.WriteHeader(http.StatusMethodNotAllowed)
 		return
 	}
-	if r.HTTP.Header.Get(refresh) != "" && !post {
+	if r.HTTP.Header.Get(refreshHeader) != "" && !isPost {
 		v.idle = api.UnauditedRefresh
-		if query := r.HTTP.URL.Query(); query.Get("user") != "" || query.Get("login") != "" || wanted(query) { // about somebody
+		if query := r.HTTP.URL.Query(); query.Get("user") != "" || query.Get("login") != "" || isSearchQuery(query) { // the page shows data about specific users, so refreshes are still reported to the API's request observer
 			v.idle = api.AutoRefresh
 		}
 	}
-	if fault == nil {
-		fault = v.enter(r.HTTP.Header.Get(refresh) != idle)
+	if err == nil {
+		err = v.authorize(r.HTTP.Header.Get(refreshHeader) != refreshIdle)
 	}
 	switch {
-	case errors.Is(fault, session.ErrNotFound):
-		in := r.Query.Get("realm")
-		if r.Query.Get("user") != "" { // whose realm that is
-			in = ""
+	case errors.Is(err, session.ErrNotFound):
+		realmName := r.Query.Get("realm")
+		if r.Query.Get("user") != "" { // here the realm parameter belongs to the displayed user, not to the viewer
+			realmName = ""
 		}
-		r.Writer.Header().Set("Location", v.signIn(in, v.here(post)))
+		r.Writer.Header().Set("Location", v.signInURL(realmName, v.returnURL(isPost)))
 		r.Writer.WriteHeader(http.StatusFound)
-	case errors.Is(fault, errNoRole):
+	case errors.Is(err, errNoRole):
 		v.Title, v.Sub = "This page is for operators and support staff.", "Ask an administrator to assign you a role."
-		p.write(v, http.StatusForbidden)
-	case fault != nil:
+		p.render(v, http.StatusForbidden)
+	case err != nil:
 		v.Title = "This member cannot verify your session, because it cannot reach a quorum. Try another member."
-		p.write(v, http.StatusServiceUnavailable)
+		p.render(v, http.StatusServiceUnavailable)
 	default:
-		if status := v.fill(post); status != http.StatusSeeOther {
-			p.write(v, status)
+		if status := v.route(isPost); status != http.StatusSeeOther {
+			p.render(v, status)
 		}
 	}
 }
 
-// fill makes the page that is asked for, and returns its status. See Other says that the browser
-// has been sent elsewhere.
-func (v *view) fill(post bool) int {
+// route fills v with the page that the query selects and returns the HTTP status. Status 303 means
+// that a redirect has already been written.
+func (v *view) route(isPost bool) int {
 	query := v.r.HTTP.URL.Query()
 	switch {
 	case query.Get("user") != "":
-		return v.person(query, post)
-	case post:
+		return v.showUser(query, isPost)
+	case isPost:
 		v.Title = "This page is read-only."
 		return http.StatusBadRequest
 	case query.Get("login") != "":
-		return v.login(query.Get("login"))
-	case wanted(query):
-		return v.search(query)
+		return v.showLogin(query.Get("login"))
+	case isSearchQuery(query):
+		return v.showSearch(query)
 	}
-	return v.overview()
+	return v.showOverview()
 }
 
-// here is the address that was asked for, as who signs in comes back to it.
-func (v *view) here(post bool) string {
-	if query := v.r.HTTP.URL.RawQuery; query != "" && !post {
+// returnURL returns the console URL to come back to after a login. The query is dropped for a POST
+// request.
+func (v *view) returnURL(isPost bool) string {
+	if query := v.r.HTTP.URL.RawQuery; query != "" && !isPost {
 		return v.r.Base + Path + "?" + query
 	}
 	return v.r.Base + Path
 }
 
-// signIn is where people of a realm sign in to come back to an address.
-func (v *visitor) signIn(in, to string) string {
-	query := url.Values{"goto": {to}}
-	if in != "" {
-		query.Set("realm", in)
+// signInURL returns the URL of a realm's login page that redirects to gotoURL afterwards.
+func (v *viewer) signInURL(realmName, gotoURL string) string {
+	query := url.Values{"goto": {gotoURL}}
+	if realmName != "" {
+		query.Set("realm", realmName)
 	}
 	return v.r.Base + "/XUI/?" + query.Encode()
 }
 
-// SignIn is where the visitor does so once the session is over.
-func (v *view) SignIn() string { return v.signIn(string(v.Home()), v.here(false)) }
+// SignIn returns the URL at which the viewer can log in again after the session expires.
+func (v *view) SignIn() string { return v.signInURL(string(v.Home()), v.returnURL(false)) }
 
-// redirect sends the browser to another view of the page.
+// redirect writes a 303 redirect to the console page with the given query, and returns that status.
 func (v *view) redirect(query string) int {
 	v.r.Writer.Header().Set("Location", v.r.Base+Path+query)
 	v.r.Writer.WriteHeader(http.StatusSeeOther)
 	return http.StatusSeeOther
 }
 
-func (p *Page) write(v *view, status int) {
+// render executes the console's template for v and writes the response with security headers.
+func (p *Page) render(v *view, status int) {
 	var b bytes.Buffer
 	if err := p.template.ExecuteTemplate(&b, "page", v); err != nil {
 		v.r.Logger().Error("cannot render the operator page", "err", err)
@@ -213,7 +216,7 @@ func (p *Page) write(v *view, status int) {
 	}
 	h := v.r.Writer.Header()
 	h.Set("Content-Type", "text/html; charset=utf-8")
-	h.Set("Content-Security-Policy", p.policy)
+	h.Set("Content-Security-Policy", p.csp)
 	h.Set("Cache-Control", "no-store")
 	h.Set("Referrer-Policy", "same-origin")
 	h.Set("X-Content-Type-Options", "nosniff")
@@ -223,33 +226,33 @@ func (p *Page) write(v *view, status int) {
 	_, _ = v.r.Writer.Write(b.Bytes())
 }
 
-// What templates ask for.
+// The templates call the methods and functions below.
 
-// Base is the context path.
+// Base returns the server's context path, such as "/am".
 func (v *view) Base() string { return v.r.Base }
 
-// Now is when the page was made.
+// Now returns the time of the request, which the footer displays.
 func (v *view) Now() time.Time { return v.r.Now }
 
-// Query is what stands in the search.
+// Query returns the text for the search box.
 func (v *view) Query() string { return v.r.HTTP.URL.Query().Get("q") }
 
-// moment is a time as the page has it, minute one without its seconds. The script shows what the
-// reader's clock says.
-func moment(t time.Time) template.HTML { return shownTime(t, "2 Jan 2006 15:04:05") }
-func minute(t time.Time) template.HTML { return shownTime(t, "2 Jan 2006 15:04") }
+// formatDateTime renders t as an HTML time element in UTC, with seconds. The page's script converts
+// it to the viewer's time zone.
+func formatDateTime(t time.Time) template.HTML   { return timeElement(t, "2 Jan 2006 15:04:05") }
+func formatDateMinute(t time.Time) template.HTML { return timeElement(t, "2 Jan 2006 15:04") }
 
-func shownTime(t time.Time, form string) template.HTML {
+func timeElement(t time.Time, layout string) template.HTML {
 	t = t.UTC()
-	return template.HTML(`<time datetime="` + t.Format("2006-01-02T15:04:05Z") + `">` + t.Format(form) + ` UTC</time>`) //nolint:gosec // digits
+	return template.HTML(`<time datetime="` + t.Format("2006-01-02T15:04:05Z") + `">` + t.Format(layout) + ` UTC</time>`) //nolint:gosec // contains only formatted times
 }
 
-// number writes 12345 as 12,345.
-func number(n int) string {
-	text := strconv.Itoa(n)
+// formatNumber formats n with thousands separators, such as "12,345".
+func formatNumber(n int) string {
+	s := strconv.Itoa(n)
 	var b strings.Builder
-	for i, digit := range text {
-		if i > 0 && (len(text)-i)%3 == 0 && text[i-1] != '-' {
+	for i, digit := range s {
+		if i > 0 && (len(s)-i)%3 == 0 && s[i-1] != '-' {
 			b.WriteByte(',')
 		}
 		b.WriteRune(digit)
@@ -257,11 +260,11 @@ func number(n int) string {
 	return b.String()
 }
 
-// short is as much of an id as tells it from others.
-func short(id string) string {
-	const enough = 8
-	if len(id) <= enough {
+// shortID abbreviates id to its first 8 characters, which is enough to tell IDs apart.
+func shortID(id string) string {
+	const maxLen = 8
+	if len(id) <= maxLen {
 		return id
 	}
-	return id[:enough] + "…"
+	return id[:maxLen] + "…"
 }

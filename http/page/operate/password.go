@@ -8,31 +8,33 @@ import (
 	"strings"
 )
 
-// Letters that nobody takes for others on the phone: there is no c beside k, and no v beside w.
+// Alphabets for temporary passwords. They omit characters that are easily confused on the phone,
+// such as c (like k) and v (like w).
 const (
 	consonants = "bdfgklmnprstwz"
 	vowels     = "aeiou"
 	digits     = "23456789"
 )
 
-// readable makes a password that can be read out on the phone, such as Tumorika-Sadubone-47. Chance
-// has 55 bits in it, which is plenty for one that is good for a single login.
-func readable(chance io.Reader, atLeast int) (string, error) {
-	var form []string
-	for length := 0; len(form) < 2*wordLetters || length+2 < atLeast; length += wordLetters + 1 {
-		for range wordLetters / 2 {
-			form = append(form, consonants, vowels)
+// generatePronounceablePassword returns a random password of at least minLength characters that can
+// be read out on the phone, such as Tumorika-Sadubone-47. It has at least 55 bits of entropy, which
+// is enough for a password that is valid for one login.
+func generatePronounceablePassword(random io.Reader, minLength int) (string, error) {
+	var alphabets []string
+	for length := 0; len(alphabets) < 2*lettersPerWord || length+2 < minLength; length += lettersPerWord + 1 {
+		for range lettersPerWord / 2 {
+			alphabets = append(alphabets, consonants, vowels)
 		}
 	}
-	form = append(form, digits, digits)
+	alphabets = append(alphabets, digits, digits)
 	var b strings.Builder
-	for i, letters := range form {
-		at, err := rand.Int(chance, big.NewInt(int64(len(letters))))
+	for i, alphabet := range alphabets {
+		index, err := rand.Int(random, big.NewInt(int64(len(alphabet))))
 		if err != nil {
 			return "", fmt.Errorf("generate a password: %w", err)
 		}
-		letter := letters[at.Int64() : at.Int64()+1]
-		if i%wordLetters == 0 {
+		letter := alphabet[index.Int64() : index.Int64()+1]
+		if i%lettersPerWord == 0 {
 			if i > 0 {
 				b.WriteByte('-')
 			}
@@ -43,4 +45,4 @@ func readable(chance io.Reader, atLeast int) (string, error) {
 	return b.String(), nil
 }
 
-const wordLetters = 8
+const lettersPerWord = 8

@@ -14,14 +14,14 @@ func TestReadable(t *testing.T) {
 	seen := map[string]bool{}
 	for _, atLeast := range []int{0, 8, 20, 21, 64} {
 		for range 200 {
-			text, err := readable(chance, atLeast)
+			text, err := generatePronounceablePassword(chance, atLeast)
 			if err != nil || !fits.MatchString(text) || len(text) < atLeast || len(text) > max(atLeast, 20)+8 || seen[text] {
 				t.Fatalf("at least %d: %q %v", atLeast, text, err)
 			}
 			seen[text] = true
 		}
 	}
-	if text, err := readable(iotest.ErrReader(errors.New("no chance")), 8); err == nil {
+	if text, err := generatePronounceablePassword(iotest.ErrReader(errors.New("no chance")), 8); err == nil {
 		t.Errorf("without chance it is %q", text)
 	}
 }

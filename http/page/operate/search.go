@@ -12,123 +12,129 @@ import (
 	"sojourn/internal/realm"
 )
 
-// search is what was looked for, and what was found.
-type search struct {
-	Spans  []span
-	Hidden map[string]string // what the form for times has beside them
-	Since  string            // as the field has it
+// searchResults is the view model of the search page: the filters and the matching users and
+// logins.
+type searchResults struct {
+	Spans  []timeRangeLink
+	Hidden map[string]string // other search parameters, which the time range form keeps as hidden fields
+	Since  string            // start of the time range, formatted for a datetime-local input
 	Until  string
-	People []person
+	People []userDetails
 	Logins []logbook.Login
 }
 
-// span is a stretch of time that one click chooses.
-type span struct {
+// timeRangeLink is a link that repeats the search for a preset time range, such as "Last hour".
+type timeRangeLink struct {
 	Text, URL string
-	Night     bool // the script makes it that of the reader's clock
+	Night     bool // this is the "Last night" link, which the script adjusts to the viewer's time zone
 	Chosen    bool
 }
 
-// What an address may say of a search.
+// Query parameters of the search page.
 const (
 	paramText   = "q"
 	paramTree   = "tree"
-	paramRealm  = "in" // of the tree: each realm may have one of that name
+	paramRealm  = "in" // the realm of the journey in paramTree, since journey names are unique only per realm
 	paramFailed = "failed"
 	paramSince  = "since"
 	paramUntil  = "until"
-	paramAll    = "all" // also what a name alone does not lead to
+	paramAll    = "all" // list all results instead of redirecting to a user whose name matches exactly
 )
 
-// wanted reports whether an address asks for a search.
-func wanted(query url.Values) bool {
+// isSearchQuery reports whether query contains a search term or filter.
+func isSearchQuery(query url.Values) bool {
 	return slices.ContainsFunc([]string{paramText, paramTree, paramFailed, paramSince, paramUntil}, func(name string) bool {
 		return strings.TrimSpace(query.Get(name)) != ""
 	})
 }
 
-// Bounds of what a search shows.
+// Limits on the number of search results.
 const (
-	mostLogins = 200
-	mostPeople = 20
+	maxSearchLogins = 200
+	maxSearchUsers  = 20
 )
 
-// search finds logins and people. The name of a user leads to that one.
-func (v *view) search(query url.Values) int {
-	text := strings.TrimSpace(query.Get(paramText))
-	q := logbook.Query{Text: text, Tree: query.Get(paramTree), Realm: query.Get(paramRealm), Failed: query.Get(paramFailed) != "", Limit: mostLogins}
-	address := false
-	if network, err := logbook.ParseNetwork(text); err == nil {
-		q.Text, q.From, address = "", network, true
+// showSearch fills v with the logins and users that match query, and returns the HTTP status. If
+// the query is only a term that is exactly one user's name, it redirects to that user's page.
+func (v *view) showSearch(query url.Values) int {
+	term := strings.TrimSpace(query.Get(paramText))
+	q := logbook.Query{Text: term, Tree: query.Get(paramTree), Realm: query.Get(paramRealm), Failed: query.Get(paramFailed) != "", Limit: maxSearchLogins}
+	isNetwork := false
+	if network, err := logbook.ParseNetwork(term); err == nil {
+		q.Text, q.From, isNetwork = "", network, true
 	}
-	s := &search{Hidden: map[string]string{}}
+	s := &searchResults{Hidden: map[string]string{}}
 	v.Main, v.Search = "search", s
 	var err error
-	if q.Since, err = readTime(query.Get(paramSince), v.r.Now); err == nil {
-		q.Until, err = readTime(query.Get(paramUntil), v.r.Now)
+	if q.Since, err = parseTimeParam(query.Get(paramSince), v.r.Now); err == nil {
+		q.Until, err = parseTimeParam(query.Get(paramUntil), v.r.Now)
 	}
 	if err != nil {
 		v.Title, v.Alert = "Invalid time range", err.Error()
 		return http.StatusBadRequest
 	}
-	s.Logins = list[logbook.Login](v.visitor, within(v.Home(), "realm-config/sojourn/logins"), q.Values())
-	untold := v.Silent()
-	if text != "" && !address {
-		var called int
-		s.People, called = v.people(text, s.Logins)
-		plain := q.Since.IsZero() && q.Until.IsZero() && q.Tree == "" && !q.Failed
-		if called == 1 && plain && !query.Has(paramAll) {
+	s.Logins = fetchList[logbook.Login](v.viewer, realmPath(v.Home(), "realm-config/sojourn/logins"), q.Values())
+	unavailable := v.Silent()
+	if term != "" && !isNetwork {
+		var exactMatches int
+		s.People, exactMatches = v.searchUsers(term, s.Logins)
+		unfiltered := q.Since.IsZero() && q.Until.IsZero() && q.Tree == "" && !q.Failed
+		if exactMatches == 1 && unfiltered && !query.Has(paramAll) {
 			return v.redirect(s.People[0].URL())
 		}
 	}
-	if untold {
-		return v.untold()
+	if unavailable {
+		return v.showLoginsUnavailable()
 	}
-	s.times(query, q, v.r.Now)
-	v.Title = found(len(s.Logins), q, text)
+	s.fillTimeRanges(query, q, v.r.Now)
+	v.Title = searchTitle(len(s.Logins), q, term)
 	return http.StatusOK
 }
 
-// untold says that there may be what was looked for.
-func (v *view) untold() int {
+// showLoginsUnavailable fills v with a notice that the login history cannot be loaded, instead of
+// an empty result, and returns status 503.
+func (v *view) showLoginsUnavailable() int {
 	v.Main, v.Title, v.Sub = "notice", "Logins cannot be loaded right now.", "Try again in a moment."
 	return http.StatusServiceUnavailable
 }
 
-// fieldTime is how browsers send a time that somebody has chosen: without script it is meant in UTC.
-const fieldTime = "2006-01-02T15:04"
+// datetimeLocalLayout is the time format of an HTML datetime-local input. Without JavaScript, such
+// a time is interpreted as UTC.
+const datetimeLocalLayout = "2006-01-02T15:04"
 
-// readTime reads a time, or how long ago that was.
-func readTime(text string, now time.Time) (time.Time, error) {
-	if text == "" {
+// parseTimeParam parses s as an absolute time, or as a duration before now such as "1h". An empty
+// string yields the zero time.
+func parseTimeParam(s string, now time.Time) (time.Time, error) {
+	if s == "" {
 		return time.Time{}, nil
 	}
-	if ago, err := time.ParseDuration(text); err == nil {
+	if ago, err := time.ParseDuration(s); err == nil {
 		return now.Add(-ago), nil
 	}
-	for _, form := range []string{time.RFC3339, fieldTime} {
-		if at, err := time.Parse(form, text); err == nil {
+	for _, layout := range []string{time.RFC3339, datetimeLocalLayout} {
+		if at, err := time.Parse(layout, s); err == nil {
 			return at, nil
 		}
 	}
-	return time.Time{}, fmt.Errorf("%q is not a time such as 2026-03-01T12:00", text)
+	return time.Time{}, fmt.Errorf("%q is not a time such as 2026-03-01T12:00", s)
 }
 
-// times offers stretches of time for the same search.
-func (s *search) times(query url.Values, q logbook.Query, now time.Time) {
+// fillTimeRanges fills in the time range form, and the links that repeat the search for preset
+// ranges such as "Last hour".
+func (s *searchResults) fillTimeRanges(query url.Values, q logbook.Query, now time.Time) {
 	for _, name := range []string{paramText, paramTree, paramRealm, paramFailed, paramAll} {
 		if query.Get(name) != "" {
 			s.Hidden[name] = query.Get(name)
 		}
 	}
 	if !q.Since.IsZero() {
-		s.Since = q.Since.UTC().Format(fieldTime)
+		s.Since = q.Since.UTC().Format(datetimeLocalLayout)
 	}
 	if !q.Until.IsZero() {
-		s.Until = q.Until.UTC().Format(fieldTime)
+		s.Until = q.Until.UTC().Format(datetimeLocalLayout)
 	}
 	since, until := lastNight(now)
-	for _, one := range []struct {
+	for _, preset := range []struct {
 		text, since, until string
 		night              bool
 	}{
@@ -138,52 +144,53 @@ func (s *search) times(query url.Values, q logbook.Query, now time.Time) {
 		{text: "Last 7 days", since: "168h"},
 		{text: "Last 30 days", since: "720h"},
 	} {
-		to := url.Values{}
+		params := url.Values{}
 		for name, value := range s.Hidden {
-			to.Set(name, value)
+			params.Set(name, value)
 		}
-		if one.since != "" {
-			to.Set(paramSince, one.since)
+		if preset.since != "" {
+			params.Set(paramSince, preset.since)
 		}
-		if one.until != "" {
-			to.Set(paramUntil, one.until)
+		if preset.until != "" {
+			params.Set(paramUntil, preset.until)
 		}
-		s.Spans = append(s.Spans, span{one.text, "?" + to.Encode(), one.night, query.Get(paramSince) == one.since && query.Get(paramUntil) == one.until})
+		s.Spans = append(s.Spans, timeRangeLink{preset.text, "?" + params.Encode(), preset.night, query.Get(paramSince) == preset.since && query.Get(paramUntil) == preset.until})
 	}
 }
 
-// The night begins in the evening and ends in the morning.
+// Hours of the day at which the "Last night" range starts and ends.
 const (
-	evening = 18
-	morning = 8
+	nightStartHour = 18
+	nightEndHour   = 8
 )
 
-// lastNight is the latest that has begun.
+// lastNight returns the most recent night (18:00 to 08:00 UTC) that has started by now.
 func lastNight(now time.Time) (since, until time.Time) {
 	now = now.UTC()
-	since = time.Date(now.Year(), now.Month(), now.Day(), evening, 0, 0, 0, time.UTC)
+	since = time.Date(now.Year(), now.Month(), now.Day(), nightStartHour, 0, 0, 0, time.UTC)
 	if since.After(now) {
 		since = since.AddDate(0, 0, -1)
 	}
-	return since, since.Add((24 - evening + morning) * time.Hour)
+	return since, since.Add((24 - nightStartHour + nightEndHour) * time.Hour)
 }
 
-// found says how many logins there are.
-func found(n int, q logbook.Query, text string) string {
-	what := "login"
+// searchTitle returns the heading of a search that found total logins, such as "3 failed logins
+// with journey Login".
+func searchTitle(total int, q logbook.Query, term string) string {
+	noun := "login"
 	if q.Failed {
-		what = "failed login"
+		noun = "failed login"
 	}
 	var count string
-	switch n {
+	switch total {
 	case 0:
-		count = "No " + what + "s"
+		count = "No " + noun + "s"
 	case 1:
-		count = "One " + what
-	case mostLogins:
-		count = fmt.Sprintf("The latest %d %ss", n, what)
+		count = "One " + noun
+	case maxSearchLogins:
+		count = fmt.Sprintf("The latest %d %ss", total, noun)
 	default:
-		count = fmt.Sprintf("%d %ss", n, what)
+		count = fmt.Sprintf("%d %ss", total, noun)
 	}
 	if q.Tree != "" {
 		count += " with journey " + q.Tree
@@ -193,51 +200,55 @@ func found(n int, q logbook.Query, text string) string {
 	}
 	switch {
 	case q.From.IsValid():
-		count += " from " + text
-	case text != "":
-		count += " for “" + text + "”"
+		count += " from " + term
+	case term != "":
+		count += " for “" + term + "”"
 	}
 	return count
 }
 
-// people are the users whose name, full name or mail address has a text in it. Those who are called so
-// come first, from all realms where somebody has logged in by that name: called says how many.
-func (v *view) people(text string, seen []logbook.Login) (all []person, called int) {
+// searchUsers returns the users whose username, full name or email address contains term. Users
+// whose name is exactly term come first, from the viewer's realm and from every realm in which
+// logins shows that name. exactMatches is their number.
+func (v *view) searchUsers(term string, logins []logbook.Login) (users []userDetails, exactMatches int) {
 	realms := []realm.Name{v.Home()}
-	for _, l := range seen {
-		if in := realm.Name(l.Realm); strings.EqualFold(l.User, text) && !slices.Contains(realms, in) {
-			realms = append(realms, in)
+	for _, l := range logins {
+		if realmName := realm.Name(l.Realm); strings.EqualFold(l.User, term) && !slices.Contains(realms, realmName) {
+			realms = append(realms, realmName)
 		}
 	}
-	for _, in := range realms {
-		if one, status := v.user(in, text); status == http.StatusOK {
-			all = append(all, one)
+	for _, realmName := range realms {
+		if user, status := v.fetchUser(realmName, term); status == http.StatusOK {
+			users = append(users, user)
 		}
 	}
-	called = len(all)
-	for _, one := range v.similar(v.Home(), text) {
-		if !slices.ContainsFunc(all, func(other person) bool { return other.Name == one.Name && other.Realm == one.Realm }) {
-			all = append(all, one)
+	exactMatches = len(users)
+	for _, user := range v.findUsersContaining(v.Home(), term) {
+		if !slices.ContainsFunc(users, func(other userDetails) bool { return other.Name == user.Name && other.Realm == user.Realm }) {
+			users = append(users, user)
 		}
 	}
-	return all, called
+	return users, exactMatches
 }
 
-func (v *view) similar(in realm.Name, text string) []person {
-	quoted := `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(text) + `"`
+// findUsersContaining returns up to maxSearchUsers users of a realm whose username, full name or
+// email address contains term.
+func (v *view) findUsersContaining(realmName realm.Name, term string) []userDetails {
+	quoted := `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(term) + `"`
 	parts := []string{}
 	for _, name := range []string{"username", "cn", "mail"} {
 		parts = append(parts, name+" co "+quoted)
 	}
-	query := url.Values{"_queryFilter": {strings.Join(parts, " or ")}, "_pageSize": {fmt.Sprint(mostPeople)}}
-	return list[person](v.visitor, within(in, "users"), query)
+	query := url.Values{"_queryFilter": {strings.Join(parts, " or ")}, "_pageSize": {fmt.Sprint(maxSearchUsers)}}
+	return fetchList[userDetails](v.viewer, realmPath(realmName, "users"), query)
 }
 
-// login shows one login, step by step.
-func (v *view) login(id string) int {
-	found := list[logbook.Login](v.visitor, within(v.Home(), "realm-config/sojourn/logins"), logbook.Query{ID: id, Limit: 1}.Values())
+// showLogin fills v with the step-by-step history of the login with the given ID, and returns the
+// HTTP status.
+func (v *view) showLogin(id string) int {
+	found := fetchList[logbook.Login](v.viewer, realmPath(v.Home(), "realm-config/sojourn/logins"), logbook.Query{ID: id, Limit: 1}.Values())
 	if v.Silent() {
-		return v.untold()
+		return v.showLoginsUnavailable()
 	}
 	if len(found) == 0 {
 		v.Title = "No member has a record of this login."
@@ -256,13 +267,14 @@ func (v *view) login(id string) int {
 	return http.StatusOK
 }
 
-// logins are what a table shows of them.
-type logins struct {
+// loginTable is the argument of the template that renders a table of logins.
+type loginTable struct {
 	View   *view
-	Names  bool // they are of several users
+	Names  bool // show the user column, because the logins belong to different users
 	Logins []logbook.Login
 }
 
-// Listed are logins of anybody, ListedOf those of one user.
-func (v *view) Listed(all []logbook.Login) logins   { return logins{v, true, all} }
-func (v *view) ListedOf(all []logbook.Login) logins { return logins{v, false, all} }
+// Listed returns the template data for a table of logins with a user column. ListedOf does the same
+// without the column, for the logins of one user.
+func (v *view) Listed(logins []logbook.Login) loginTable   { return loginTable{v, true, logins} }
+func (v *view) ListedOf(logins []logbook.Login) loginTable { return loginTable{v, false, logins} }

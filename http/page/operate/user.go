@@ -15,8 +15,9 @@ import (
 	"sojourn/internal/realm"
 )
 
-// person is a user as the API tells of one, with what the page adds.
-type person struct {
+// userDetails is the view model of a user's page: the user as the API returns it, plus the user's
+// logins, sessions and devices.
+type userDetails struct {
 	Name     string    `json:"username"`
 	Realm    string    `json:"realm"`
 	Status   []string  `json:"inetUserStatus"`
@@ -25,54 +26,58 @@ type person struct {
 	Reset    []string  `json:"pwdReset"`
 	FullName []string  `json:"cn"`
 	Mail     []string  `json:"mail"`
-	// CodeLocks maps each authenticator that is locked after wrong codes to the end of its lock.
+	// CodeLocks maps each authenticator that is locked after wrong codes to the end of its lockout.
 	CodeLocks map[string]time.Time `json:"_codeLocks"`
 
 	Logins   []logbook.Login    `json:"-"`
 	Sessions []wire.SessionInfo `json:"-"`
-	More     bool               `json:"-"` // sessions than these
+	More     bool               `json:"-"` // the user has more sessions than are listed
 	Devices  []device           `json:"-"`
-	Help     bool               `json:"-"` // the visitor may help
-	Self     bool               `json:"-"` // it is the visitor
-	// Similar are called nearly like somebody who is not there.
-	Similar []person `json:"-"`
+	Help     bool               `json:"-"` // the viewer may perform help desk actions on this user
+	Self     bool               `json:"-"` // this user is the viewer
+	// Similar lists users with similar names if the requested user does not exist.
+	Similar []userDetails `json:"-"`
 }
 
-// device is one that a user has.
+// device is one of a user's registered devices, together with its kind.
 type device struct {
 	wire.Device
 
 	Kind wire.DeviceKind
 }
 
-const mostOfPerson = 20 // logins on the page of a person
+const maxLoginsPerUser = 20 // number of recent logins shown on a user's page
 
-func (p person) inactive() bool {
-	return len(p.Status) > 0 && strings.EqualFold(p.Status[0], "Inactive")
+func (u userDetails) isDisabled() bool {
+	return len(u.Status) > 0 && strings.EqualFold(u.Status[0], "Inactive")
 }
 
-// Barred says that the user cannot log in before somebody, or the clock, has ended that.
-func (p person) Barred() bool { return p.inactive() || !p.Locked.IsZero() }
+// Barred reports whether the account is disabled or locked out, so that the user cannot log in.
+func (u userDetails) Barred() bool { return u.isDisabled() || !u.Locked.IsZero() }
 
-func (p person) mustChange() bool { return len(p.Reset) > 0 && strings.EqualFold(p.Reset[0], "TRUE") }
+func (u userDetails) mustChangePassword() bool {
+	return len(u.Reset) > 0 && strings.EqualFold(u.Reset[0], "TRUE")
+}
 
-// May answers whether the user can log in.
-func (p person) May() string {
+// May returns a phrase that says whether the user can log in and, if not, why. The page's heading
+// shows it after the username.
+func (u userDetails) May() string {
 	switch {
-	case p.inactive():
+	case u.isDisabled():
 		return "cannot log in: the account is disabled"
-	case !p.Locked.IsZero():
+	case !u.Locked.IsZero():
 		return "cannot log in: the account is locked after wrong passwords"
-	case len(p.CodeLocks) > 0:
+	case len(u.CodeLocks) > 0:
 		return "may be unable to log in: an authenticator is locked"
-	case p.mustChange():
+	case u.mustChangePassword():
 		return "can log in, but must then choose a new password"
 	}
 	return "can log in"
 }
 
-// DescribeAttempts names the failed attempts that lock an authenticator.
-func (person) DescribeAttempts(authenticator string) string {
+// DescribeAttempts returns a phrase for the inputs whose failures lock the authenticator, such as
+// "recovery codes".
+func (userDetails) DescribeAttempts(authenticator string) string {
 	return cmp.Or(map[string]string{
 		"totp":         "authenticator app codes",
 		"recoveryCode": "recovery codes",
@@ -82,33 +87,34 @@ func (person) DescribeAttempts(authenticator string) string {
 	}[authenticator], "one-time codes")
 }
 
-// Failed is the latest login, if it came to nothing: its reason may lie elsewhere than in the account.
-func (p person) Failed() *logbook.Login {
-	if len(p.Logins) == 0 || p.Logins[0].Reason == "" {
+// Failed returns the user's most recent login if it failed, and otherwise nil. The page shows it
+// because the cause may be something other than the account's state.
+func (u userDetails) Failed() *logbook.Login {
+	if len(u.Logins) == 0 || u.Logins[0].Reason == "" {
 		return nil
 	}
-	return &p.Logins[0]
+	return &u.Logins[0]
 }
 
-// About is what else is known of who it is.
-func (p person) About() string {
-	return strings.Join(slices.DeleteFunc(slices.Concat(p.FullName, p.Mail), func(text string) bool { return text == "" }), ", ")
+// About returns the user's full name and email addresses, separated by commas.
+func (u userDetails) About() string {
+	return strings.Join(slices.DeleteFunc(slices.Concat(u.FullName, u.Mail), func(s string) bool { return s == "" }), ", ")
 }
 
-// URL leads to the page of a user.
-func (p person) URL() string { return personURL(p.Realm, p.Name) }
+// URL returns the relative URL of the user's page in the console.
+func (u userDetails) URL() string { return userURL(u.Realm, u.Name) }
 
-func personURL(in, name string) string {
-	return "?" + url.Values{"user": {name}, "realm": {cmp.Or(in, string(realm.Root))}}.Encode()
+func userURL(realmName, name string) string {
+	return "?" + url.Values{"user": {name}, "realm": {cmp.Or(realmName, string(realm.Root))}}.Encode()
 }
 
-// PersonOf leads to the user who a login names.
-func (v *view) PersonOf(l logbook.Login) string { return personURL(l.Realm, l.User) }
+// PersonOf returns the relative URL of the console page for the user of login l.
+func (v *view) PersonOf(l logbook.Login) string { return userURL(l.Realm, l.User) }
 
-// Called is what to call a device.
+// Called returns the device's name, or the label of its kind if it has no name.
 func (d device) Called() string { return cmp.Or(d.Device.Called(), d.Sort()) }
 
-// Sort says what a device is.
+// Sort returns the label of the device's kind, such as "Passkey".
 func (d device) Sort() string {
 	switch d.Kind {
 	case wire.Passkey:
@@ -124,7 +130,7 @@ func (d device) Sort() string {
 	return "Remembered device"
 }
 
-// Since is when it was added, zero for unknown.
+// Since returns when the device was registered, or the zero time if that is unknown.
 func (d device) Since() time.Time {
 	if d.Created == 0 {
 		return time.Time{}
@@ -132,27 +138,28 @@ func (d device) Since() time.Time {
 	return time.UnixMilli(d.Created)
 }
 
-// user asks for one.
-func (v *view) user(in realm.Name, name string) (one person, status int) {
-	status = v.read(within(in, "users/"+url.PathEscape(name)), nil, &one)
-	return one, status
+// fetchUser fetches a user from the API, and returns it with the HTTP status of the call.
+func (v *view) fetchUser(realmName realm.Name, name string) (user userDetails, status int) {
+	status = v.getJSON(realmPath(realmName, "users/"+url.PathEscape(name)), nil, &user)
+	return user, status
 }
 
-// person answers why somebody cannot log in, and does what helps when a button was pressed.
-func (v *view) person(query url.Values, post bool) int {
-	in, err := realm.Parse(cmp.Or(query.Get("realm"), string(v.Home())))
+// showUser fills v with the page of the user in query, which explains whether the user can log in.
+// For a POST it first runs the help desk action. It returns the HTTP status.
+func (v *view) showUser(query url.Values, isPost bool) int {
+	realmName, err := realm.Parse(cmp.Or(query.Get("realm"), string(v.Home())))
 	if err != nil {
 		v.Title = "The realm does not exist."
 		return http.StatusNotFound
 	}
 	name := query.Get("user")
-	one, status := v.user(in, name)
-	v.Main, v.Person = "person", &one
+	user, status := v.fetchUser(realmName, name)
+	v.Main, v.Person = "person", &user
 	switch status {
 	case http.StatusOK:
 	case http.StatusNotFound:
-		one.Realm = string(in)
-		v.nobody(in, name)
+		user.Realm = string(realmName)
+		v.showUserNotFound(realmName, name)
 		return status
 	case http.StatusForbidden:
 		v.Main, v.Title = "notice", "You can only view users of realm "+string(v.Home())+"."
@@ -161,48 +168,50 @@ func (v *view) person(query url.Values, post bool) int {
 		v.Main, v.Title = "notice", "The user cannot be loaded right now. Try again in a moment."
 		return http.StatusServiceUnavailable
 	}
-	who := session.Principal{Realm: in, Username: one.Name}
-	_, refused := v.r.AuthorizeOnUser(who, realm.Support)
-	one.Self = api.IsSessionOf(v.self, who)
-	one.Help = !one.Self && refused == nil
+	principal := session.Principal{Realm: realmName, Username: user.Name}
+	_, authErr := v.r.AuthorizeOnUser(principal, realm.Support)
+	user.Self = api.IsSessionOf(v.session, principal)
+	user.Help = !user.Self && authErr == nil
 	switch {
-	case post && one.Self:
+	case isPost && user.Self:
 		v.Alert = "Use your account page to change your own account."
-	case post:
-		if status := v.help(in, one); status != 0 {
+	case isPost:
+		if status := v.runAction(realmName, user); status != 0 {
 			return status
 		}
 	}
-	v.Title, v.Done, v.Live = one.Name+" "+one.May(), done[query.Get("done")], !post
-	one.Logins = v.loginsOf(in, one.Name)
-	v.signedIn(in, &one)
+	v.Title, v.Done, v.Live = user.Name+" "+user.May(), actionConfirmations[query.Get("done")], !isPost
+	user.Logins = v.fetchLogins(realmName, user.Name)
+	v.loadSessions(realmName, &user)
 	for _, kind := range wire.DeviceKinds() {
-		for _, d := range list[wire.Device](v.visitor, within(in, "users/"+url.PathEscape(one.Name)+"/"+kind.Path()), everything()) {
-			one.Devices = append(one.Devices, device{d, kind})
+		for _, d := range fetchList[wire.Device](v.viewer, realmPath(realmName, "users/"+url.PathEscape(user.Name)+"/"+kind.Path()), matchAllQuery()) {
+			user.Devices = append(user.Devices, device{d, kind})
 		}
 	}
 	return http.StatusOK
 }
 
-func everything() url.Values { return url.Values{"_queryFilter": {"true"}} }
+func matchAllQuery() url.Values { return url.Values{"_queryFilter": {"true"}} }
 
-// nobody says that no user has a name, and who is called nearly so. What somebody typed to log in may
-// have lost its end.
-func (v *view) nobody(in realm.Name, name string) {
+// showUserNotFound fills v with a "no such user" message, users with similar names, and the logins
+// attempted with that name. name may end in "…" if the login history truncated it.
+func (v *view) showUserNotFound(realmName realm.Name, name string) {
 	typed := strings.TrimSuffix(name, "…")
 	v.Title = "No user named “" + name + "”"
-	v.Sub = "The name is shown as it was entered. Realm " + string(in) + " has no user with this name."
-	v.Person.Similar = v.similar(in, typed)
-	const enough = 3
-	if letters := []rune(typed); len(v.Person.Similar) == 0 && len(letters) > enough {
-		v.Person.Similar = v.similar(in, string(letters[:enough]))
-		slices.SortStableFunc(v.Person.Similar, func(a, b person) int { return cmp.Compare(alike(b.Name, typed), alike(a.Name, typed)) })
+	v.Sub = "The name is shown as it was entered. Realm " + string(realmName) + " has no user with this name."
+	v.Person.Similar = v.findUsersContaining(realmName, typed)
+	const prefixLen = 3
+	if letters := []rune(typed); len(v.Person.Similar) == 0 && len(letters) > prefixLen {
+		v.Person.Similar = v.findUsersContaining(realmName, string(letters[:prefixLen]))
+		slices.SortStableFunc(v.Person.Similar, func(a, b userDetails) int {
+			return cmp.Compare(commonPrefixLen(b.Name, typed), commonPrefixLen(a.Name, typed))
+		})
 	}
-	v.Person.Logins = v.loginsOf(in, name)
+	v.Person.Logins = v.fetchLogins(realmName, name)
 }
 
-// alike is how many letters two names begin with in common.
-func alike(a, b string) (n int) {
+// commonPrefixLen returns the number of leading runes that a and b have in common, ignoring case.
+func commonPrefixLen(a, b string) (n int) {
 	x, y := []rune(strings.ToLower(a)), []rune(strings.ToLower(b))
 	for n < min(len(x), len(y)) && x[n] == y[n] {
 		n++
@@ -210,17 +219,17 @@ func alike(a, b string) (n int) {
 	return n
 }
 
-func (v *view) loginsOf(in realm.Name, name string) []logbook.Login {
-	q := logbook.Query{User: name, Limit: mostOfPerson}.Values()
-	return list[logbook.Login](v.visitor, within(in, "realm-config/sojourn/logins"), q)
+func (v *view) fetchLogins(realmName realm.Name, name string) []logbook.Login {
+	q := logbook.Query{User: name, Limit: maxLoginsPerUser}.Values()
+	return fetchList[logbook.Login](v.viewer, realmPath(realmName, "realm-config/sojourn/logins"), q)
 }
 
-// signedIn finds where a user is signed in, the latest first.
-func (v *view) signedIn(in realm.Name, one *person) {
-	filter := wire.AppendString([]byte("username eq "), one.Name)
-	filter = wire.AppendString(append(filter, " and realm eq "...), string(in))
-	var page listed[wire.SessionInfo]
-	v.read(within(in, "sessions"), url.Values{"_queryFilter": {string(filter)}}, &page)
-	one.Sessions, one.More = page.Result, page.Cookie != nil
-	slices.SortFunc(one.Sessions, func(a, b wire.SessionInfo) int { return b.LatestAccessTime.Compare(a.LatestAccessTime) })
+// loadSessions fetches the user's sessions into user.Sessions, most recently used first.
+func (v *view) loadSessions(realmName realm.Name, user *userDetails) {
+	filter := wire.AppendString([]byte("username eq "), user.Name)
+	filter = wire.AppendString(append(filter, " and realm eq "...), string(realmName))
+	var page resultPage[wire.SessionInfo]
+	v.getJSON(realmPath(realmName, "sessions"), url.Values{"_queryFilter": {string(filter)}}, &page)
+	user.Sessions, user.More = page.Result, page.Cookie != nil
+	slices.SortFunc(user.Sessions, func(a, b wire.SessionInfo) int { return b.LatestAccessTime.Compare(a.LatestAccessTime) })
 }

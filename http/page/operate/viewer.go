@@ -13,101 +13,110 @@ import (
 	"sojourn/internal/realm"
 )
 
-// visitor is who looks at the page. What that one may is for the API to say.
-type visitor struct {
-	r      *api.Request
-	api    http.Handler
-	idle   api.Trigger
-	self   session.Session
-	silent atomic.Bool // the API could not tell of something
+// viewer is the signed-in user of the console. The REST API enforces what the viewer may see and
+// do.
+type viewer struct {
+	r         *api.Request
+	api       http.Handler
+	idle      api.Trigger
+	session   session.Session
+	apiFailed atomic.Bool // an API call for this page failed with a server error
 }
 
 var errNoRole = errors.New("no role")
 
-// enter lets in who has a role. used says that a person has asked, and not the page by itself.
-func (v *visitor) enter(used bool) (err error) {
-	if v.self, err = v.r.CallerSession(); err != nil {
+// authorize loads the viewer's session and returns errNoRole unless the viewer has at least the
+// reader role. It resets the session's idle time only if userActive is true, so that automatic
+// refreshes do not keep the session alive.
+func (v *viewer) authorize(userActive bool) (err error) {
+	if v.session, err = v.r.CallerSession(); err != nil {
 		return err
 	}
-	switch may, err := v.r.HasRole(v.self, realm.Reader, v.Home()); {
+	switch allowed, err := v.r.HasRole(v.session, realm.Reader, v.Home()); {
 	case err != nil:
 		return err
-	case !may:
+	case !allowed:
 		return errNoRole
 	}
-	v.r.CallerID = v.self.Principal.UniversalID
-	if used {
-		v.r.Touch(v.self)
+	v.r.CallerID = v.session.Principal.UniversalID
+	if userActive {
+		v.r.Touch(v.session)
 	}
 	return nil
 }
 
-// Home is the realm in which the visitor has a role, as in all below it.
-func (v *visitor) Home() realm.Name { return v.self.Principal.Realm }
+// Home returns the viewer's realm. The viewer's role applies to that realm and its sub-realms.
+func (v *viewer) Home() realm.Name { return v.session.Principal.Realm }
 
-// Everything says that the visitor sees the whole cluster.
-func (v *visitor) Everything() bool { return v.Home() == realm.Root }
+// Everything reports whether the viewer belongs to the top-level realm and can therefore see the
+// whole cluster.
+func (v *viewer) Everything() bool { return v.Home() == realm.Root }
 
-// Who is the visitor's name.
-func (v *visitor) Who() string { return v.self.Principal.Username }
+// Who returns the viewer's username.
+func (v *viewer) Who() string { return v.session.Principal.Username }
 
-// ask asks the API in the visitor's name.
-func (v *visitor) ask(method, path string, query url.Values, body any) *api.InternalResponse {
+// callAPI calls the REST API in-process with the viewer's credentials. A non-nil body is sent as
+// JSON.
+func (v *viewer) callAPI(method, path string, query url.Values, body any) *api.InternalResponse {
 	q := api.InternalRequest{Method: method, Path: path, Query: query.Encode(), Version: "protocol=1.0", Trigger: v.idle}
 	if body != nil {
 		var err error
 		if q.Body, err = json.Marshal(body); err != nil {
-			panic(err) // texts
+			panic(err) // the body contains only strings, so encoding cannot fail
 		}
 	}
 	return v.r.CallAPI(v.api, q)
 }
 
-// read asks for what into points at, and returns the status of the answer.
-func (v *visitor) read(path string, query url.Values, into any) int {
-	out := v.ask(http.MethodGet, path, query, nil)
-	if out.Status >= http.StatusInternalServerError {
-		v.silent.Store(true)
+// getJSON fetches path from the REST API, decodes a successful response into dst, and returns the
+// HTTP status. A server error is recorded for Silent.
+func (v *viewer) getJSON(path string, query url.Values, dst any) int {
+	resp := v.callAPI(http.MethodGet, path, query, nil)
+	if resp.Status >= http.StatusInternalServerError {
+		v.apiFailed.Store(true)
 	}
-	if out.Status == http.StatusOK && json.Unmarshal(out.Body.Bytes(), into) != nil {
+	if resp.Status == http.StatusOK && json.Unmarshal(resp.Body.Bytes(), dst) != nil {
 		return http.StatusInternalServerError
 	}
-	return out.Status
+	return resp.Status
 }
 
-// listed is what the API answers who asks for a list.
-type listed[T any] struct {
+// resultPage is one page of a list response from the API.
+type resultPage[T any] struct {
 	Result []T     `json:"result"`
 	Cookie *string `json:"pagedResultsCookie"`
 }
 
-// Silent says that nobody could tell of something that was asked for.
-func (v *visitor) Silent() bool { return v.silent.Load() }
+// Silent reports whether an API call for this page failed with a server error, in which case the
+// displayed data may be incomplete.
+func (v *viewer) Silent() bool { return v.apiFailed.Load() }
 
-// list asks for a list. One that the visitor may not see is empty, and so is one that nobody can
-// tell of now: then the visitor is Silent.
-func list[T any](v *visitor, path string, query url.Values) []T {
-	var page listed[T]
-	v.read(path, query, &page)
+// fetchList returns the first page of results of an API query. The result is empty if the viewer
+// lacks permission or the API fails; v.Silent reports the latter case.
+func fetchList[T any](v *viewer, path string, query url.Values) []T {
+	var page resultPage[T]
+	v.getJSON(path, query, &page)
 	return page.Result
 }
 
-// why is what the API says of a request that came to nothing.
-func why(out *api.InternalResponse) string {
-	var told struct {
+// errorMessage returns the message in an API error response, or the HTTP status text if there is
+// none.
+func errorMessage(resp *api.InternalResponse) string {
+	var body struct {
 		Message string `json:"message"`
 	}
-	if json.Unmarshal(out.Body.Bytes(), &told) != nil || told.Message == "" {
-		return http.StatusText(out.Status)
+	if json.Unmarshal(resp.Body.Bytes(), &body) != nil || body.Message == "" {
+		return http.StatusText(resp.Status)
 	}
-	return told.Message
+	return body.Message
 }
 
-// within is where the API has what belongs to a realm.
-func within(in realm.Name, path string) string {
+// realmPath returns the API path of a resource in a realm, such as
+// "realms/root/realms/alpha/users".
+func realmPath(realmName realm.Name, path string) string {
 	var b strings.Builder
 	b.WriteString("realms/root")
-	for _, part := range in.Segments() {
+	for _, part := range realmName.Segments() {
 		b.WriteString("/realms/" + url.PathEscape(part))
 	}
 	return b.String() + "/" + path
