@@ -16,7 +16,7 @@ import (
 	"sojourn/http/client"
 )
 
-func backupCommand(env Env) *cobra.Command {
+func newBackupCommand(env Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "backup FILE", Short: "Back up the cluster while it is running",
 		Long: `Back up the cluster's users, journeys, settings and sessions to FILE ("-" for standard
@@ -30,42 +30,43 @@ that contains FILE needs enough free space for a copy of the data directory.`,
 		Args: command.Wants("FILE"),
 	}
 	member := command.AddMember(env, cmd)
-	data := cmd.PersistentFlags().String("data", "", "back up the data `directory` of a stopped member")
+	dataDir := cmd.PersistentFlags().String("data", "", "back up the data `directory` of a stopped member")
 	keyFile := cmd.PersistentFlags().String("encryption-key", "", "with --data: the member's encryption.keyFile `file`, if it uses one")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if *data == "" {
+		if *dataDir == "" {
 			if *keyFile != "" {
 				return command.Misuse("--encryption-key requires --data")
 			}
 			return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
-				return backup(ctx, env, args[0], c.Backup)
+				return writeBackup(ctx, env, args[0], c.Backup)
 			})
 		}
 		secret, err := member.Secret()
 		if err != nil {
 			return err
 		}
-		return backup(cmd.Context(), env, args[0], func(ctx context.Context, to io.Writer) error {
-			temp := ""
+		return writeBackup(cmd.Context(), env, args[0], func(ctx context.Context, w io.Writer) error {
+			tempDir := ""
 			if args[0] != "-" {
-				temp = filepath.Dir(args[0])
+				tempDir = filepath.Dir(args[0])
 			}
-			return daemon.BackupFolder(ctx, *data, secret, readVersion().Version, *keyFile, temp, to)
+			return daemon.BackupFolder(ctx, *dataDir, secret, readVersion().Version, *keyFile, tempDir, w)
 		})
 	}
-	cmd.AddCommand(backupCheck(env, member, cmd.RunE))
+	cmd.AddCommand(newBackupCheckCommand(env, member, cmd.RunE))
 	return cmd
 }
 
-// backup has take write a backup to a file, or to the standard output for "-".
-func backup(ctx context.Context, env Env, file string, take func(context.Context, io.Writer) error) error {
+// writeBackup calls write to produce a backup, and saves the backup in file. If file is "-", the
+// backup goes to standard output.
+func writeBackup(ctx context.Context, env Env, file string, write func(context.Context, io.Writer) error) error {
 	if file == "-" {
-		line := command.NewProgress(env)
-		defer line.Done()
-		return take(ctx, io.MultiWriter(env.Stdout, counting(line)))
+		progress := command.NewProgress(env)
+		defer progress.Done()
+		return write(ctx, io.MultiWriter(env.Stdout, newProgressCounter(progress)))
 	}
 	command.TellReplaced(env, file)
-	n, err := backupTo(ctx, env, take, file)
+	n, err := writeFileAtomically(ctx, env, write, file)
 	if err != nil {
 		return fmt.Errorf("back up: %w", err)
 	}
@@ -73,9 +74,10 @@ func backup(ctx context.Context, env Env, file string, take func(context.Context
 	return nil
 }
 
-// backupTo writes beside path and renames at the end: what has the name is
-// whole and on the disk.
-func backupTo(ctx context.Context, env Env, take func(context.Context, io.Writer) error, path string) (n int64, err error) {
+// writeFileAtomically calls write to fill a temporary file in the directory of path, syncs the file
+// and renames it to path, so path never holds partial content. It shows a progress line and returns
+// the number of bytes written.
+func writeFileAtomically(ctx context.Context, env Env, write func(context.Context, io.Writer) error, path string) (size int64, err error) {
 	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".part-")
 	if err != nil {
 		return 0, fmt.Errorf("create file: %w", err)
@@ -86,10 +88,10 @@ func backupTo(ctx context.Context, env Env, take func(context.Context, io.Writer
 			err = errors.Join(err, os.Remove(f.Name()))
 		}
 	}()
-	line := command.NewProgress(env)
-	count := counting(line)
-	err = take(ctx, io.MultiWriter(f, count))
-	line.Done()
+	progress := command.NewProgress(env)
+	counter := newProgressCounter(progress)
+	err = write(ctx, io.MultiWriter(f, counter))
+	progress.Done()
 	if err == nil {
 		err = f.Sync()
 	}
@@ -99,10 +101,11 @@ func backupTo(ctx context.Context, env Env, take func(context.Context, io.Writer
 	if err == nil {
 		err = os.Rename(f.Name(), path)
 	}
-	return count.N, err
+	return counter.N, err
 }
 
-// counting shows how much was written to it.
-func counting(line command.Progress) *command.Counter {
-	return &command.Counter{Tell: func(n int64) { line.Show("%s", config.Size(n>>20<<20)) }}
+// newProgressCounter returns a writer that counts bytes and shows the total, in whole MiB, on the
+// progress line.
+func newProgressCounter(progress command.Progress) *command.Counter {
+	return &command.Counter{Tell: func(n int64) { progress.Show("%s", config.Size(n>>20<<20)) }}
 }

@@ -12,9 +12,10 @@ import (
 	"sojourn/cmd/internal/daemon"
 )
 
-// backupCheck is a command below "backup". Without a file its name is that of a file, to
-// which take writes a backup.
-func backupCheck(env Env, member *command.Member, take func(*cobra.Command, []string) error) *cobra.Command {
+// newBackupCheckCommand returns the "backup check" command. Without a FILE argument, the word
+// "check" is treated as a file name, and the command calls runBackup to write a new backup to that
+// file.
+func newBackupCheckCommand(env Env, member *command.Member, runBackup func(*cobra.Command, []string) error) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "check FILE", Short: "Verify a backup and summarize its contents",
 		Long: `Verify that the backup in FILE ("-" for standard input) can be restored. A valid backup is
@@ -34,20 +35,20 @@ a new backup to that file.`,
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		switch {
 		case len(args) == 0 && !*asJSON && *maxAge == 0:
-			return take(cmd, []string{"check"})
+			return runBackup(cmd, []string{"check"})
 		case len(args) != 1:
 			return command.Misuse("pass exactly one FILE; usage: %s", cmd.UseLine())
 		case cmd.Flags().Changed("data") || cmd.Flags().Changed("encryption-key"):
 			return command.Misuse("--data and --encryption-key apply only to creating a backup: omit them")
 		}
-		found, err := checkBackup(env, member, args[0])
+		summary, err := verifyBackup(env, member, args[0])
 		if err != nil {
 			return fmt.Errorf("check %s: %w", command.InputName(args[0]), err)
 		}
-		if err := found.tell(env, *asJSON); err != nil {
+		if err := summary.print(env, *asJSON); err != nil {
 			return err
 		}
-		if at := found.notBefore(); *maxAge > 0 && time.Since(at) > *maxAge {
+		if at := summary.earliestCreationTime(); *maxAge > 0 && time.Since(at) > *maxAge {
 			return fmt.Errorf("check %s: the backup is valid but dates from %s, more than %s ago; check your backup schedule", command.InputName(args[0]), at.Format(time.DateTime+" MST"), *maxAge)
 		}
 		return nil
@@ -55,25 +56,27 @@ a new backup to that file.`,
 	return cmd
 }
 
-// checkedBackup is what is told of a backup.
-type checkedBackup struct {
+// backupSummary describes a valid backup. It is the output of "backup check".
+type backupSummary struct {
 	File  string `json:"file"`
 	Bytes int64  `json:"bytes"`
-	// Made and Release are missing where an earlier release made it. Latest is the time of the
-	// newest document or session in it.
+	// Made is the backup's creation time, and Release is the version that created it. Backups from
+	// earlier releases record neither. Latest is the time of the newest document or session in the
+	// backup.
 	Made    *time.Time `json:"made,omitempty"`
 	Release string     `json:"release,omitempty"`
 	Latest  time.Time  `json:"latest"`
 
-	Users    int           `json:"users"`
-	Journeys int           `json:"journeys"`
-	Clients  int           `json:"clients"`
-	Others   int           `json:"others"`
-	Sessions int           `json:"sessions"`
-	Realms   []backupRealm `json:"realms"`
+	Users    int                 `json:"users"`
+	Journeys int                 `json:"journeys"`
+	Clients  int                 `json:"clients"`
+	Others   int                 `json:"others"`
+	Sessions int                 `json:"sessions"`
+	Realms   []backupRealmCounts `json:"realms"`
 }
 
-type backupRealm struct {
+// backupRealmCounts counts the objects of one realm in a backup.
+type backupRealmCounts struct {
 	Realm    string `json:"realm"`
 	Users    int    `json:"users"`
 	Journeys int    `json:"journeys"`
@@ -82,55 +85,59 @@ type backupRealm struct {
 	Sessions int    `json:"sessions"`
 }
 
-func checkBackup(env Env, member *command.Member, file string) (checkedBackup, error) {
+// verifyBackup reads a whole backup file, verifies it with the cluster secret, and counts its
+// contents. It does not contact a server.
+func verifyBackup(env Env, member *command.Member, file string) (backupSummary, error) {
 	secret, err := member.Secret()
 	if err != nil {
-		return checkedBackup{}, err
+		return backupSummary{}, err
 	}
-	from, size, err := command.OpenInput(env, file)
+	input, size, err := command.OpenInput(env, file)
 	if err != nil {
-		return checkedBackup{}, err
+		return backupSummary{}, err
 	}
-	defer from.Close() //nolint:errcheck // nothing was written
-	line := command.NewProgress(env)
-	defer line.Done()
-	read := &command.Counter{Tell: func(n int64) {
+	defer input.Close() //nolint:errcheck // the file is only read, so a failed Close loses no data
+	progress := command.NewProgress(env)
+	defer progress.Done()
+	counter := &command.Counter{Tell: func(n int64) {
 		if size > 0 {
-			line.Show("%d %%", 100*n/size)
+			progress.Show("%d %%", 100*n/size)
 		}
 	}}
-	contents, err := daemon.CheckBackup(io.TeeReader(from, read), secret)
+	contents, err := daemon.CheckBackup(io.TeeReader(input, counter), secret)
 	if err != nil {
-		return checkedBackup{}, err
+		return backupSummary{}, err
 	}
-	found := checkedBackup{File: file, Bytes: read.N, Release: contents.Release, Latest: contents.LatestWrite, Realms: []backupRealm{}}
+	summary := backupSummary{File: file, Bytes: counter.N, Release: contents.Release, Latest: contents.LatestWrite, Realms: []backupRealmCounts{}}
 	if !contents.Created.IsZero() {
-		found.Made = &contents.Created
+		summary.Made = &contents.Created
 	}
 	for _, r := range contents.Realms {
-		found.Users += r.Users
-		found.Journeys += r.Journeys
-		found.Clients += r.Clients
-		found.Others += r.Others
-		found.Sessions += r.Sessions
-		found.Realms = append(found.Realms, backupRealm{string(r.Realm), r.Users, r.Journeys, r.Clients, r.Others, r.Sessions})
+		summary.Users += r.Users
+		summary.Journeys += r.Journeys
+		summary.Clients += r.Clients
+		summary.Others += r.Others
+		summary.Sessions += r.Sessions
+		summary.Realms = append(summary.Realms, backupRealmCounts{string(r.Realm), r.Users, r.Journeys, r.Clients, r.Others, r.Sessions})
 	}
-	return found, nil
+	return summary, nil
 }
 
-// notBefore is when the backup was made, or a time before.
-func (b checkedBackup) notBefore() time.Time {
+// earliestCreationTime returns the backup's creation time. If the backup does not record that time,
+// the time of its newest entry is returned as a lower bound.
+func (b backupSummary) earliestCreationTime() time.Time {
 	if b.Made != nil {
 		return *b.Made
 	}
 	return b.Latest
 }
 
-func (b checkedBackup) tell(env Env, asJSON bool) error {
+// print writes the backup summary to standard output, as JSON or as a table with one row per realm.
+func (b backupSummary) print(env Env, asJSON bool) error {
 	if asJSON {
 		return command.WriteJSON(env.Stdout, b)
 	}
-	if err := command.List(env, false, b.Realms, []string{"REALM", "USERS", "JOURNEYS", "CLIENTS", "OTHERS", "SESSIONS"}, func(r backupRealm) []string {
+	if err := command.List(env, false, b.Realms, []string{"REALM", "USERS", "JOURNEYS", "CLIENTS", "OTHERS", "SESSIONS"}, func(r backupRealmCounts) []string {
 		return []string{r.Realm, strconv.Itoa(r.Users), strconv.Itoa(r.Journeys), strconv.Itoa(r.Clients), strconv.Itoa(r.Others), strconv.Itoa(r.Sessions)}
 	}); err != nil {
 		return err

@@ -14,16 +14,16 @@ import (
 	"sojourn/cmd/internal/cli/command"
 )
 
-// Env is what a command sees of the world.
+// Env holds a command's standard streams and environment variables, so that tests can replace them.
 type Env = command.Env
 
-// Main runs one command line, without the program's name, and returns the exit
-// code. When ctx ends, a command stops in order.
+// Main runs one sojourn command and returns the process exit code. args is the command line without
+// the binary's name. Canceling ctx stops the command gracefully.
 func Main(ctx context.Context, env Env, args []string) int {
 	if slices.Equal(args, []string{workers.Subcommand}) {
 		return workers.Main()
 	}
-	root := rootCommand(env)
+	root := newRootCommand(env)
 	root.SetArgs(args)
 	cmd, err := command.CheckSubcommand(root, args)
 	if err == nil {
@@ -31,7 +31,7 @@ func Main(ctx context.Context, env Env, args []string) int {
 	}
 	code := command.ExitCode(err)
 	if err != nil {
-		fmt.Fprintf(env.Stderr, "sojourn: %s\n", printable(err))
+		fmt.Fprintf(env.Stderr, "sojourn: %s\n", sanitizeError(err))
 	}
 	if code == command.ExitMisuse {
 		fmt.Fprintf(env.Stderr, "See: %s --help\n", cmd.CommandPath())
@@ -39,8 +39,9 @@ func Main(ctx context.Context, env Env, args []string) int {
 	return code
 }
 
-// printable is what an error says, in its lines: a server may have said some of it.
-func printable(err error) string {
+// sanitizeError returns the message of err without control characters, except for line breaks.
+// Parts of the message may come from a server and must not be able to control the terminal.
+func sanitizeError(err error) string {
 	lines := strings.Split(err.Error(), "\n")
 	for i, line := range lines {
 		lines[i] = command.Printable(strings.ReplaceAll(line, "\t", " "))
@@ -48,7 +49,8 @@ func printable(err error) string {
 	return strings.Join(lines, "\n")
 }
 
-func rootCommand(env Env) *cobra.Command {
+// newRootCommand returns the top-level "sojourn" command with all subcommands attached.
+func newRootCommand(env Env) *cobra.Command {
 	root := command.Group(&cobra.Command{
 		Use:   "sojourn",
 		Short: "An identity provider for single sign-on, in one binary",
@@ -60,41 +62,42 @@ To try it, run "sojourn serve --dev". To set up a real server, run "sojourn init
 Administrative commands connect to a running server. On the server's machine, pass its
 configuration file with --config. Elsewhere, run "sojourn login --server URL" first.`,
 	},
-		initCommand(env), serveCommand(env), doctorCommand(env), loginCommand(env), logoutCommand(env), usersCommand(env), clientsCommand(env), mfaCommand(env), providersCommand(env), journeysCommand(env), scriptsCommand(env), sessionsCommand(env), realmsCommand(env), membersCommand(env), loginsCommand(env),
-		backupCommand(env), restoreCommand(env), keysCommand(env), configCommand(env, referenceCommand(env, rootCommand)), bench.Command(env), chaos.Command(env), completionCommand(env), versionCommand(env),
+		newInitCommand(env), newServeCommand(env), newDoctorCommand(env), newLoginCommand(env), newLogoutCommand(env), newUsersCommand(env), newClientsCommand(env), newMFACommand(env), newProvidersCommand(env), newJourneysCommand(env), newScriptsCommand(env), newSessionsCommand(env), newRealmsCommand(env), newMembersCommand(env), newLoginsCommand(env),
+		newBackupCommand(env), newRestoreCommand(env), newKeysCommand(env), newConfigCommand(env, newReferenceCommand(env, newRootCommand)), bench.Command(env), chaos.Command(env), newCompletionCommand(env), newVersionCommand(env),
 	)
 	root.SetIn(env.Stdin)
 	root.SetOut(env.Stdout)
 	root.SetErr(env.Stderr)
 	root.SilenceErrors, root.SilenceUsage = true, true
-	root.CompletionOptions.DisableDefaultCmd = true // there is one of our own
-	root.Version = "told"                           // turns the flag on; the template has the text
+	root.CompletionOptions.DisableDefaultCmd = true // newCompletionCommand replaces cobra's default
+	root.Version = "told"                           // any non-empty value enables --version; the version template supplies the output
 	root.Flags().Bool("version", false, "print the version")
-	root.SetVersionTemplate(versionLine())
-	root.SetHelpCommand(helpCommand())
+	root.SetVersionTemplate(formatVersionLine())
+	root.SetHelpCommand(newHelpCommand())
 	root.SetFlagErrorFunc(command.FlagError)
 	command.AddHint(root, `groups are values of a user attribute: see "sojourn users set --help"`, "group", "groups")
 	command.AddHint(root, `to check a running server, use "sojourn members"`, "status")
 	command.ApplyConventions(root)
 	addExamples(root)
-	completeValues(root)
+	registerCompletions(root)
 	return root
 }
 
-// helpCommand lets "sojourn help users add" be "sojourn users add --help".
-func helpCommand() *cobra.Command {
+// newHelpCommand returns the hidden "help" command, which makes "sojourn help users add" equivalent
+// to "sojourn users add --help".
+func newHelpCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "help [COMMAND...]", Short: "Show the help of a command", Hidden: true,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			of, rest, err := cmd.Root().Find(args)
+			target, rest, err := cmd.Root().Find(args)
 			if err != nil {
 				return err
 			}
-			if command.IsGroup(of) && len(rest) > 0 {
-				return of.RunE(of, rest)
+			if command.IsGroup(target) && len(rest) > 0 {
+				return target.RunE(target, rest)
 			}
-			of.InitDefaultHelpFlag()
-			return of.Help()
+			target.InitDefaultHelpFlag()
+			return target.Help()
 		},
 	}
 }

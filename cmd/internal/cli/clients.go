@@ -22,14 +22,14 @@ import (
 	"sojourn/internal/realm/settings"
 )
 
-func clientsCommand(env Env) *cobra.Command {
+func newClientsCommand(env Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "clients", Short: "Manage OAuth 2.0 and OpenID Connect clients (applications)"}
 	member := command.AddRealm(env, cmd)
-	return command.Group(cmd, clientsAdd(env, member), clientsList(env, member), clientsShow(env, member), clientsSet(env, member),
-		clientsRotate(env, member), clientsRemove(env, member))
+	return command.Group(cmd, newClientsAddCommand(env, member), newClientsListCommand(env, member), newClientsShowCommand(env, member), newClientsSetCommand(env, member),
+		newClientsRotateSecretCommand(env, member), newClientsRemoveCommand(env, member))
 }
 
-// oauthClient is what is shown of an application.
+// oauthClient is an OAuth client as the "clients" commands print it.
 type oauthClient struct {
 	ID              string   `json:"id"`
 	Realm           string   `json:"realm"`
@@ -50,7 +50,9 @@ type oauthClient struct {
 	LogoutURL       string   `json:"logoutURL,omitempty"`
 }
 
-func shownClient(in string, raw json.RawMessage) (oauthClient, error) {
+// decodeOAuthClient converts an OAuth client from the REST API's JSON to the form that the
+// "clients" commands print.
+func decodeOAuthClient(realmPath string, raw json.RawMessage) (oauthClient, error) {
 	var named struct {
 		ID string `json:"_id"`
 	}
@@ -61,120 +63,121 @@ func shownClient(in string, raw json.RawMessage) (oauthClient, error) {
 	if err != nil {
 		return oauthClient{}, err
 	}
-	list := func(texts []string) []string { return append([]string{}, texts...) } // no null for none
-	shown := oauthClient{
-		ID: c.ID, Realm: in, Public: c.Public, Status: active,
+	list := func(values []string) []string { return append([]string{}, values...) } // an empty list must encode as [] instead of null
+	app := oauthClient{
+		ID: c.ID, Realm: realmPath, Public: c.Public, Status: statusActive,
 		Redirects: list(c.RedirectURIs), LogoutRedirects: list(c.PostLogoutRedirectURIs), Origins: list(c.Origins), Scopes: list(c.Scopes), Journey: c.Journey,
 		RequireMFA: c.RequireMFA, StableID: c.StableID,
 	}
 	if c.Disabled {
-		shown.Status = inactive
+		app.Status = statusInactive
 	}
-	return shown, nil
+	return app, nil
 }
 
-func clientsList(env Env, member *command.Member) *cobra.Command {
+func newClientsListCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{Use: "list", Short: "List the OAuth clients of a realm", Args: command.Wants()}
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, in string) error {
-			all, err := listClients(ctx, c, in)
+		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+			all, err := listClients(ctx, c, realmPath)
 			if err != nil {
 				return err
 			}
-			return command.List(env, *asJSON, all, []string{"CLIENT", "TYPE", "STATUS", "REDIRECTS TO"}, func(one oauthClient) []string {
+			return command.List(env, *asJSON, all, []string{"CLIENT", "TYPE", "STATUS", "REDIRECTS TO"}, func(app oauthClient) []string {
 				kind := "confidential"
-				if one.Public {
+				if app.Public {
 					kind = "public"
 				}
-				return []string{one.ID, kind, one.Status, strings.Join(one.Redirects, " ")}
+				return []string{app.ID, kind, app.Status, strings.Join(app.Redirects, " ")}
 			})
 		})
 	}
 	return cmd
 }
 
-func listClients(ctx context.Context, c *client.Client, in string) ([]oauthClient, error) {
-	bodies, err := c.OAuthClients(ctx, in)
+func listClients(ctx context.Context, c *client.Client, realmPath string) ([]oauthClient, error) {
+	bodies, err := c.OAuthClients(ctx, realmPath)
 	all := make([]oauthClient, len(bodies))
 	for i, raw := range bodies {
 		if err == nil {
-			all[i], err = shownClient(in, raw)
+			all[i], err = decodeOAuthClient(realmPath, raw)
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("list the clients of realm %s: %w", in, err)
+		return nil, fmt.Errorf("list the clients of realm %s: %w", realmPath, err)
 	}
 	return all, nil
 }
 
-func clientsShow(env Env, member *command.Member) *cobra.Command {
+func newClientsShowCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{Use: "show ID", Short: "Show a client's settings and endpoint URLs, without its secret", Args: command.Wants("ID")}
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, in string) error {
-			found, err := readClient(ctx, c, in, args[0])
+		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+			app, err := fetchClient(ctx, c, realmPath, args[0])
 			if err != nil {
 				return err
 			}
-			return describeClient(ctx, env, c, found, *asJSON)
+			return printClient(ctx, env, c, app, *asJSON)
 		})
 	}
 	return cmd
 }
 
-func readClient(ctx context.Context, c *client.Client, in, id string) (oauthClient, error) {
-	raw, err := c.OAuthClient(ctx, in, id)
+func fetchClient(ctx context.Context, c *client.Client, realmPath, id string) (oauthClient, error) {
+	raw, err := c.OAuthClient(ctx, realmPath, id)
 	if err != nil {
-		return oauthClient{}, clientFault("read", in, id, err)
+		return oauthClient{}, wrapClientError("read", realmPath, id, err)
 	}
-	found, err := shownClient(in, raw)
-	return found, clientFault("read", in, id, err)
+	app, err := decodeOAuthClient(realmPath, raw)
+	return app, wrapClientError("read", realmPath, id, err)
 }
 
-// clientFault says what could not be done with an application, and nothing of no error.
-func clientFault(do, in, id string, err error) error {
+// wrapClientError adds the failed action, the OAuth client ID and the realm to err, and turns a 404
+// into a "no such client" message. It returns nil if err is nil.
+func wrapClientError(action, realmPath, id string, err error) error {
 	if client.IsStatus(err, http.StatusNotFound) {
-		return fmt.Errorf("there is no client %q in realm %s; \"sojourn clients list\" shows all", id, in)
+		return fmt.Errorf("there is no client %q in realm %s; \"sojourn clients list\" shows all", id, realmPath)
 	}
 	if err != nil {
-		return fmt.Errorf("%s client %s in realm %s: %w", do, id, in, err)
+		return fmt.Errorf("%s client %s in realm %s: %w", action, id, realmPath, err)
 	}
 	return nil
 }
 
-// describeClient prints an application with the addresses that it wants to know. A secret is told
-// apart: nobody can print it again.
-func describeClient(ctx context.Context, env Env, c *client.Client, one oauthClient, asJSON bool) error {
-	if urls, err := c.Discovery(ctx, one.Realm); err != nil {
+// printClient prints an OAuth client's settings together with the realm's issuer and endpoint URLs.
+// If app has a secret, printClient also warns that the secret cannot be shown again.
+func printClient(ctx context.Context, env Env, c *client.Client, app oauthClient, asJSON bool) error {
+	if urls, err := c.Discovery(ctx, app.Realm); err != nil {
 		fmt.Fprintf(env.Stderr, "warning: cannot read the issuer and endpoint URLs from the discovery document: %v\n", err)
 	} else {
-		one.Issuer, one.AuthorizeURL, one.TokenURL, one.UserInfoURL, one.LogoutURL = urls.Issuer, urls.Authorization, urls.Token, urls.UserInfo, urls.EndSession
+		app.Issuer, app.AuthorizeURL, app.TokenURL, app.UserInfoURL, app.LogoutURL = urls.Issuer, urls.Authorization, urls.Token, urls.UserInfo, urls.EndSession
 	}
-	if one.Secret != "" {
+	if app.Secret != "" {
 		fmt.Fprintln(env.Stderr, "copy the client secret now: it cannot be shown again")
 	}
 	if asJSON {
-		return command.WriteJSON(env.Stdout, one)
+		return command.WriteJSON(env.Stdout, app)
 	}
 	mfa := ""
-	if one.RequireMFA {
+	if app.RequireMFA {
 		mfa = "required"
 	}
 	t := tabwriter.NewWriter(env.Stdout, 0, 0, 2, ' ', 0)
 	for _, line := range [][2]string{
-		{"issuer", one.Issuer},
-		{"client ID", one.ID},
-		{"client secret", one.Secret},
-		{"authorize URL", one.AuthorizeURL},
-		{"token URL", one.TokenURL},
-		{"userinfo URL", one.UserInfoURL},
-		{"logout URL", one.LogoutURL},
-		{"redirects to", strings.Join(one.Redirects, " ")},
-		{"after a logout", strings.Join(one.LogoutRedirects, " ")},
-		{"pages at", strings.Join(one.Origins, " ")},
-		{"scopes", strings.Join(one.Scopes, " ")},
-		{"journey", one.Journey},
+		{"issuer", app.Issuer},
+		{"client ID", app.ID},
+		{"client secret", app.Secret},
+		{"authorize URL", app.AuthorizeURL},
+		{"token URL", app.TokenURL},
+		{"userinfo URL", app.UserInfoURL},
+		{"logout URL", app.LogoutURL},
+		{"redirects to", strings.Join(app.Redirects, " ")},
+		{"after a logout", strings.Join(app.LogoutRedirects, " ")},
+		{"pages at", strings.Join(app.Origins, " ")},
+		{"scopes", strings.Join(app.Scopes, " ")},
+		{"journey", app.Journey},
 		{"MFA", mfa},
 	} {
 		if line[1] != "" {
@@ -184,78 +187,81 @@ func describeClient(ctx context.Context, env Env, c *client.Client, one oauthCli
 	return t.Flush()
 }
 
-// wishes are what an application may be given by flags.
-type wishes struct {
-	redirects, logout, scopes *[]string
-	journey                   *string
-	// mfa returns the value of --require-mfa, and whether that flag was given.
+// clientFlags holds the values of the flags that "clients add" and "clients set" share.
+type clientFlags struct {
+	redirects, logoutRedirects, scopes *[]string
+	journey                            *string
+	// mfa returns the value of --require-mfa, and whether the user passed that flag.
 	mfa func() (required, given bool)
 }
 
-func addWishes(cmd *cobra.Command) wishes {
+// addClientFlags registers the flags that "clients add" and "clients set" share.
+func addClientFlags(cmd *cobra.Command) clientFlags {
 	fs := cmd.Flags()
 	required := fs.Bool("require-mfa", false, "require a login with two factors; --require-mfa=false removes the requirement")
-	return wishes{
-		mfa:       func() (bool, bool) { return *required, fs.Changed("require-mfa") },
-		redirects: fs.StringArray("redirect", nil, "redirect URI (callback `URL`); repeatable; http://127.0.0.1 without a port matches any port"),
-		logout:    fs.StringArray("logout-redirect", nil, "post-logout redirect `URL`; repeatable"),
-		scopes:    fs.StringSlice("scope", nil, "`scope` that the client may request; repeatable"),
-		journey:   fs.String("journey", "", "`name` of the journey for logins to this client (default: the realm's default journey)"),
+	return clientFlags{
+		mfa:             func() (bool, bool) { return *required, fs.Changed("require-mfa") },
+		redirects:       fs.StringArray("redirect", nil, "redirect URI (callback `URL`); repeatable; http://127.0.0.1 without a port matches any port"),
+		logoutRedirects: fs.StringArray("logout-redirect", nil, "post-logout redirect `URL`; repeatable"),
+		scopes:          fs.StringSlice("scope", nil, "`scope` that the client may request; repeatable"),
+		journey:         fs.String("journey", "", "`name` of the journey for logins to this client (default: the realm's default journey)"),
 	}
 }
 
-// patch is a client with these wishes alone, in AM's groups. Addresses are judged.
-func (w wishes) patch() (clientBody, error) {
-	body := clientBody{coreClient: {}, advancedClient: {}, openIDClient: {}}
-	for _, one := range []struct {
+// buildPatch returns the OAuth client attributes that the flags set, grouped as in PingAM's REST
+// API. It returns a usage error for an empty value or an invalid redirect URI.
+func (f clientFlags) buildPatch() (clientAttributes, error) {
+	body := clientAttributes{clientGroupCore: {}, clientGroupAdvanced: {}, clientGroupOIDC: {}}
+	for _, field := range []struct {
 		flag, group, name string
 		list              []string
 		check             func(string) error
 	}{
-		{"--redirect", coreClient, "redirectionUris", *w.redirects, realm.CheckRedirectURI},
-		{"--logout-redirect", openIDClient, "postLogoutRedirectUri", *w.logout, realm.CheckPostLogoutRedirectURI},
-		{"--scope", coreClient, "scopes", *w.scopes, func(string) error { return nil }},
+		{"--redirect", clientGroupCore, "redirectionUris", *f.redirects, realm.CheckRedirectURI},
+		{"--logout-redirect", clientGroupOIDC, "postLogoutRedirectUri", *f.logoutRedirects, realm.CheckPostLogoutRedirectURI},
+		{"--scope", clientGroupCore, "scopes", *f.scopes, func(string) error { return nil }},
 	} {
-		for _, text := range one.list {
-			err := one.check(text)
+		for _, value := range field.list {
+			err := field.check(value)
 			switch {
-			case text == "":
+			case value == "":
 				err = errors.New("the value is empty: pass a value, or omit the flag")
-			case err == nil && strings.Contains(text, "*") && one.flag != "--scope":
-				err = fmt.Errorf("%q: wildcards are not supported, because redirect URIs must match exactly: pass each URI separately", text)
+			case err == nil && strings.Contains(value, "*") && field.flag != "--scope":
+				err = fmt.Errorf("%q: wildcards are not supported, because redirect URIs must match exactly: pass each URI separately", value)
 			}
 			if err != nil {
-				return nil, command.Misuse("%s: %w", one.flag, err)
+				return nil, command.Misuse("%s: %w", field.flag, err)
 			}
 		}
-		if len(one.list) > 0 {
-			body[one.group][one.name] = one.list
+		if len(field.list) > 0 {
+			body[field.group][field.name] = field.list
 		}
 	}
-	if slices.ContainsFunc(*w.redirects, choosesPort) {
-		body[coreClient]["loopbackInterfaceRedirection"] = true
+	if slices.ContainsFunc(*f.redirects, isLoopbackWithoutPort) {
+		body[clientGroupCore]["loopbackInterfaceRedirection"] = true
 	}
-	if *w.journey != "" {
-		body[advancedClient]["treeName"] = *w.journey
+	if *f.journey != "" {
+		body[clientGroupAdvanced]["treeName"] = *f.journey
 	}
-	if required, given := w.mfa(); given {
-		body[ownClient] = map[string]any{requireMFA: required}
+	if required, given := f.mfa(); given {
+		body[clientGroupSojourn] = map[string]any{attributeRequireMFA: required}
 	}
 	return body, nil
 }
 
-// checkMember returns an error if the member would ignore --require-mfa.
-func (w wishes) checkMember(ctx context.Context, c *client.Client, in string) (err error) {
-	if required, _ := w.mfa(); required {
-		_, err = readMFAPolicy(ctx, c, in)
+// checkMFASupport returns an error if --require-mfa is set and the server runs a release that would
+// ignore the requirement.
+func (f clientFlags) checkMFASupport(ctx context.Context, c *client.Client, realmPath string) (err error) {
+	if required, _ := f.mfa(); required {
+		_, err = fetchMFAPolicy(ctx, c, realmPath)
 	}
 	return err
 }
 
-// choosesPort reports whether an address is one of a program on the user's machine, which listens
-// at another port each time (RFC 8252).
-func choosesPort(address string) bool {
-	u, err := url.Parse(address)
+// isLoopbackWithoutPort reports whether redirectURI is an http URL with a loopback IP address and
+// no port. Native apps register such a URI and listen on a different port each time (RFC 8252).
+func isLoopbackWithoutPort(redirectURI string) bool {
+	u, err := url.Parse(redirectURI)
 	if err != nil || u.Scheme != "http" || u.Port() != "" {
 		return false
 	}
@@ -263,49 +269,51 @@ func choosesPort(address string) bool {
 	return err == nil && host.IsLoopback()
 }
 
-// clientBody are the attributes of a client by their groups.
-type clientBody map[string]map[string]any
+// clientAttributes holds an OAuth client's attributes as the REST API expects them: by group name,
+// then by attribute name.
+type clientAttributes map[string]map[string]any
 
 const (
-	coreClient     = "coreOAuth2ClientConfig"
-	advancedClient = "advancedOAuth2ClientConfig"
-	openIDClient   = "coreOpenIDClientConfig"
-	// ownClient is the group of Sojourn's own attributes, such as requireMFA.
-	ownClient  = "sojournConfig"
-	requireMFA = "requireMfa"
+	clientGroupCore     = "coreOAuth2ClientConfig"
+	clientGroupAdvanced = "advancedOAuth2ClientConfig"
+	clientGroupOIDC     = "coreOpenIDClientConfig"
+	// clientGroupSojourn is the group of OAuth client attributes that PingAM does not have, such as
+	// requireMfa.
+	clientGroupSojourn  = "sojournConfig"
+	attributeRequireMFA = "requireMfa"
 )
 
-func clientsSet(env Env, member *command.Member) *cobra.Command {
+func newClientsSetCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "set ID", Short: "Change a client's redirect URIs, scopes, journey or MFA requirement", Args: command.Wants("ID"),
 		Long: "Change a client's redirect URIs, scopes, journey or MFA requirement. A flag such as\n" +
 			"--redirect replaces the client's whole stored list instead of adding to it.",
 	}
-	w := addWishes(cmd)
+	flags := addClientFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if _, mfa := w.mfa(); len(*w.redirects)+len(*w.logout)+len(*w.scopes)+len(*w.journey) == 0 && !mfa {
+		if _, mfa := flags.mfa(); len(*flags.redirects)+len(*flags.logoutRedirects)+len(*flags.scopes)+len(*flags.journey) == 0 && !mfa {
 			return command.Misuse("nothing to change: pass --redirect, --logout-redirect, --scope, --journey or --require-mfa")
 		}
-		patch, err := w.patch()
+		patch, err := flags.buildPatch()
 		if err != nil {
 			return err
 		}
-		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, in string) error {
-			found, err := readClient(ctx, c, in, args[0])
+		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+			app, err := fetchClient(ctx, c, realmPath, args[0])
 			if err != nil {
 				return err
 			}
-			if err := w.checkMember(ctx, c, in); err != nil {
+			if err := flags.checkMFASupport(ctx, c, realmPath); err != nil {
 				return err
 			}
-			if found.Public && len(*w.redirects) > 0 {
-				patch[advancedClient]["javascriptOrigins"] = origins(*w.redirects)
+			if app.Public && len(*flags.redirects) > 0 {
+				patch[clientGroupAdvanced]["javascriptOrigins"] = extractOrigins(*flags.redirects)
 			}
 			raw, err := json.Marshal(patch)
 			if err != nil {
 				return err
 			}
-			if err := clientFault("change", in, args[0], c.ChangeOAuthClient(ctx, in, args[0], raw, 0)); err != nil {
+			if err := wrapClientError("change", realmPath, args[0], c.ChangeOAuthClient(ctx, realmPath, args[0], raw, 0)); err != nil {
 				return err
 			}
 			fmt.Fprintf(env.Stderr, "changed client %s\n", command.Printable(args[0]))
@@ -315,7 +323,7 @@ func clientsSet(env Env, member *command.Member) *cobra.Command {
 	return cmd
 }
 
-func clientsRotate(env Env, member *command.Member) *cobra.Command {
+func newClientsRotateSecretCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "rotate-secret ID", Short: "Create a new client secret and print it", Args: command.Wants("ID"),
 		Long: `Create a new client secret and print it. The secret cannot be shown again.
@@ -323,46 +331,46 @@ func clientsRotate(env Env, member *command.Member) *cobra.Command {
 The old client secret stays valid for one day, which gives you time to update the
 application. To revoke the old client secret immediately, pass --keep-old 0.`,
 	}
-	keep := cmd.Flags().Duration("keep-old", 24*time.Hour, "`duration` for which the old secret stays valid, such as 1h or 7d")
+	keepOld := cmd.Flags().Duration("keep-old", 24*time.Hour, "`duration` for which the old secret stays valid, such as 1h or 7d")
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if *keep < 0 {
-			return command.Misuse("--keep-old: %s is negative: pass 0 to revoke the old secret immediately", *keep)
+		if *keepOld < 0 {
+			return command.Misuse("--keep-old: %s is negative: pass 0 to revoke the old secret immediately", *keepOld)
 		}
 		secret := rand.Text()
-		raw, err := json.Marshal(clientBody{coreClient: {"userpassword": secret}})
+		raw, err := json.Marshal(clientAttributes{clientGroupCore: {"userpassword": secret}})
 		if err != nil {
 			return err
 		}
-		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, in string) error {
-			found, err := readClient(ctx, c, in, args[0])
+		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+			app, err := fetchClient(ctx, c, realmPath, args[0])
 			if err != nil {
 				return err
 			}
-			if found.Public {
+			if app.Public {
 				return fmt.Errorf("client %s is public and has no secret; to get one, remove the client and add it without --public", args[0])
 			}
-			if err := clientFault("change", in, args[0], c.ChangeOAuthClient(ctx, in, args[0], raw, *keep)); err != nil {
+			if err := wrapClientError("change", realmPath, args[0], c.ChangeOAuthClient(ctx, realmPath, args[0], raw, *keepOld)); err != nil {
 				return err
 			}
-			if *keep >= time.Second {
-				fmt.Fprintf(env.Stderr, "the old secret stays valid for %s\n", keep.Truncate(time.Second))
+			if *keepOld >= time.Second {
+				fmt.Fprintf(env.Stderr, "the old secret stays valid for %s\n", keepOld.Truncate(time.Second))
 			} else {
 				fmt.Fprintln(env.Stderr, "the old secret is revoked")
 			}
-			found.Secret = secret
-			return describeClient(ctx, env, c, found, *asJSON)
+			app.Secret = secret
+			return printClient(ctx, env, c, app, *asJSON)
 		})
 	}
 	return cmd
 }
 
-func clientsRemove(env Env, member *command.Member) *cobra.Command {
+func newClientsRemoveCommand(env Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
 		Use: "remove ID", Short: "Remove an OAuth client", Args: command.Wants("ID"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, in string) error {
-				if err := clientFault("remove", in, args[0], c.DeleteOAuthClient(ctx, in, args[0])); err != nil {
+			return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+				if err := wrapClientError("remove", realmPath, args[0], c.DeleteOAuthClient(ctx, realmPath, args[0])); err != nil {
 					return err
 				}
 				fmt.Fprintf(env.Stderr, "removed client %s\n", command.Printable(args[0]))

@@ -12,7 +12,7 @@ import (
 	"sojourn/internal/realm/settings"
 )
 
-func completionCommand(env Env) *cobra.Command {
+func newCompletionCommand(env Env) *cobra.Command {
 	writers := map[string]func(root *cobra.Command) error{
 		"bash":       func(root *cobra.Command) error { return root.GenBashCompletionV2(env.Stdout, true) },
 		"zsh":        func(root *cobra.Command) error { return root.GenZshCompletion(env.Stdout) },
@@ -50,16 +50,17 @@ Bash requires the bash-completion package. For completion, Zsh requires the line
 	}
 }
 
-// completeValues says of cmd and all below it what arguments and flags can be. What a
-// value is follows from its name in the help text: a FILE, a DIR, a SERVICE of settings.
-func completeValues(cmd *cobra.Command) {
+// registerCompletions sets up shell completion for the arguments and flag values of cmd and all its
+// subcommands. The placeholder in the help text, such as FILE, DIR or SERVICE, determines what is
+// completed.
+func registerCompletions(cmd *cobra.Command) {
 	if cmd.ValidArgs == nil && cmd.ValidArgsFunction == nil {
-		names := argumentNames(cmd.Use)
-		cmd.ValidArgsFunction = func(cmd *cobra.Command, args []string, begun string) ([]cobra.Completion, cobra.ShellCompDirective) {
+		names := parseArgumentNames(cmd.Use)
+		cmd.ValidArgsFunction = func(cmd *cobra.Command, args []string, prefix string) ([]cobra.Completion, cobra.ShellCompDirective) {
 			if len(names) == 0 {
 				return nil, cobra.ShellCompDirectiveNoFileComp
 			}
-			return valuesOf(names[min(len(args), len(names)-1)])(cmd, args, begun)
+			return completionFuncFor(names[min(len(args), len(names)-1)])(cmd, args, prefix)
 		}
 	}
 	complete := func(f *pflag.Flag) {
@@ -67,20 +68,21 @@ func completeValues(cmd *cobra.Command) {
 		if f.Name == "set" {
 			kind = "KEY=VALUE"
 		}
-		_ = cmd.RegisterFlagCompletionFunc(f.Name, valuesOf(kind)) // fails where a flag has one already
+		_ = cmd.RegisterFlagCompletionFunc(f.Name, completionFuncFor(kind)) // fails only if the flag already has a completion function
 	}
 	cmd.Flags().VisitAll(complete)
 	cmd.PersistentFlags().VisitAll(complete)
 	for _, sub := range cmd.Commands() {
-		completeValues(sub)
+		registerCompletions(sub)
 	}
 }
 
-// argumentNames are the names of the arguments in a usage line, the last once more for each
-// further argument if it may be repeated, else followed by an empty one.
-func argumentNames(use string) []string {
+// parseArgumentNames returns the positional argument names in a cobra usage line. The last element
+// applies to all further arguments: it is the name of a repeatable argument such as NAME..., or ""
+// if there is none.
+func parseArgumentNames(usageLine string) []string {
 	var names []string
-	for _, word := range strings.Fields(use)[1:] {
+	for _, word := range strings.Fields(usageLine)[1:] {
 		if strings.ContainsAny(word, "|({") || strings.HasPrefix(strings.Trim(word, "["), "-") {
 			break
 		}
@@ -93,9 +95,10 @@ func argumentNames(use string) []string {
 	return append(names, "")
 }
 
-// valuesOf completes a value that is called so.
-func valuesOf(name string) cobra.CompletionFunc {
-	switch name {
+// completionFuncFor returns the shell completion function for a help text placeholder, such as FILE
+// or DIR.
+func completionFuncFor(placeholder string) cobra.CompletionFunc {
+	switch placeholder {
 	case "FILE", "file", "program":
 		return func(*cobra.Command, []string, string) ([]cobra.Completion, cobra.ShellCompDirective) {
 			return nil, cobra.ShellCompDirectiveDefault
@@ -107,25 +110,27 @@ func valuesOf(name string) cobra.CompletionFunc {
 	case "SERVICE":
 		return cobra.FixedCompletions(settings.GlobalDocumentIDs(), cobra.ShellCompDirectiveNoFileComp)
 	case "PURPOSE":
-		return cobra.FixedCompletions(purposes(), cobra.ShellCompDirectiveNoFileComp)
+		return cobra.FixedCompletions(listKeyPurposes(), cobra.ShellCompDirectiveNoFileComp)
 	case "KEY=VALUE":
-		return cobra.FixedCompletions(settingKeys(), cobra.ShellCompDirectiveNoFileComp|cobra.ShellCompDirectiveNoSpace)
+		return cobra.FixedCompletions(listConfigKeys(), cobra.ShellCompDirectiveNoFileComp|cobra.ShellCompDirectiveNoSpace)
 	}
 	return cobra.NoFileCompletions
 }
 
-// settingKeys are the keys that --set takes, each with its "=".
-func settingKeys() []string {
+// listConfigKeys returns the configuration keys that --set accepts, each followed by "=", for shell
+// completion.
+func listConfigKeys() []string {
 	var keys []string
 	for _, v := range (config.Loaded{Config: config.Default()}).Values() {
-		if v.Key != "secret" && v.Key != "dev" { // which no --set can give
+		if v.Key != "secret" && v.Key != "dev" { // --set does not accept these two keys
 			keys = append(keys, v.Key+"=")
 		}
 	}
 	return keys
 }
 
-func purposes() []string {
+// listKeyPurposes returns the key purposes that "keys rotate" accepts, such as session-signing.
+func listKeyPurposes() []string {
 	var names []string
 	for _, p := range clientside.RingIDs() {
 		names = append(names, string(p))

@@ -22,28 +22,29 @@ import (
 	"sojourn/cmd/internal/textfile"
 )
 
+// configFlags holds the flags that select and override the server's configuration.
 type configFlags struct {
 	file string
 	dev  bool
 	set  map[string]string
 	fs   *pflag.FlagSet
-	keys map[string]string // flag name to configuration key
+	keys map[string]string // maps the name of each shortcut flag to its configuration key
 }
 
-// addConfigFlags adds --config, --dev, --set and a short flag for the settings
-// that people and tests give most.
+// addConfigFlags adds the flags --config, --dev and --set to cmd, plus shortcut flags such as
+// --data for the most common configuration keys.
 func addConfigFlags(cmd *cobra.Command) *configFlags {
 	f := &configFlags{fs: cmd.Flags(), keys: map[string]string{}}
 	f.fs.StringVar(&f.file, "config", "", "YAML configuration `file` (or "+command.EnvConfig+"); see: sojourn config sample")
 	f.fs.BoolVar(&f.dev, "dev", false, "development mode: loopback only, with a temporary data directory, a demo user and sample journeys")
 	f.fs.StringToStringVar(&f.set, "set", nil, "set any configuration key, as `key=value`; repeatable")
-	for _, x := range shortcutFlags() {
-		if x.key == "secretShared" {
-			f.fs.Bool(x.name, false, x.usage)
+	for _, shortcut := range shortcutFlags() {
+		if shortcut.key == "secretShared" {
+			f.fs.Bool(shortcut.name, false, shortcut.usage)
 		} else {
-			f.fs.String(x.name, "", x.usage)
+			f.fs.String(shortcut.name, "", shortcut.usage)
 		}
-		f.keys[x.name] = x.key
+		f.keys[shortcut.name] = shortcut.key
 	}
 	return f
 }
@@ -67,58 +68,61 @@ func shortcutFlags() []shortcutFlag {
 	}
 }
 
+// load merges the server's configuration from the defaults, the configuration file, environment
+// variables and flags.
 func (f *configFlags) load(env command.Env) (config.Loaded, error) {
-	s := config.Sources{
+	sources := config.Sources{
 		Dev: f.dev, Env: env.Environ, EnvIgnored: []string{command.EnvConfig, command.EnvServer},
 		Flags: maps.Clone(f.set), FileName: f.file,
 	}
 	if _, err := os.Stat(env.Getenv(command.EnvSecretFile)); f.dev && errors.Is(err, fs.ErrNotExist) {
-		s.EnvIgnored = append(s.EnvIgnored, command.EnvSecretFile) // another server's, seen from its folder; --dev makes its own
+		sources.EnvIgnored = append(sources.EnvIgnored, command.EnvSecretFile) // the missing file is meant for another server; --dev creates a secret
 	}
-	if s.FileName == "" {
-		s.FileName = env.Getenv(command.EnvConfig)
+	if sources.FileName == "" {
+		sources.FileName = env.Getenv(command.EnvConfig)
 	}
-	if s.FileName != "" {
+	if sources.FileName != "" {
 		var err error
-		if s.File, err = command.ReadFile(s.FileName, config.MaxFile); err != nil {
+		if sources.File, err = command.ReadFile(sources.FileName, config.MaxFile); err != nil {
 			return config.Loaded{}, err
 		}
 	}
-	if s.Flags == nil {
-		s.Flags = map[string]string{}
+	if sources.Flags == nil {
+		sources.Flags = map[string]string{}
 	}
-	written := map[string]string{}
+	flagNames := map[string]string{}
 	f.fs.Visit(func(flag *pflag.Flag) {
 		if key, ok := f.keys[flag.Name]; ok {
-			s.Flags[key], written[key] = flag.Value.String(), "--"+flag.Name
+			sources.Flags[key], flagNames[key] = flag.Value.String(), "--"+flag.Name
 		}
 	})
-	s.FlagName = func(key string) string {
-		if name, ok := written[key]; ok {
+	sources.FlagName = func(key string) string {
+		if name, ok := flagNames[key]; ok {
 			return name
 		}
 		return "--set " + key
 	}
-	return config.Load(s)
+	return config.Load(sources)
 }
 
-// judged is load, with all that "serve" would refuse: "config check" asks for no
-// more and no less.
-func (f *configFlags) judged(env command.Env) (config.Loaded, error) {
+// loadAndValidate loads the configuration and also validates the cluster secret and the files that
+// the configuration names. Both "serve" and "config check" call it, so they accept the same
+// configurations.
+func (f *configFlags) loadAndValidate(env command.Env) (config.Loaded, error) {
 	loaded, err := f.load(env)
 	if _, invalid := errors.AsType[*config.InvalidError](err); err != nil && !invalid {
 		return loaded, err
 	}
-	if err := loaded.Check(daemon.Check, judgeSecret); err != nil {
-		return loaded, faulty(err)
+	if err := loaded.Check(daemon.Check, validateSecret); err != nil {
+		return loaded, formatConfigError(err)
 	}
 	return loaded, nil
 }
 
-// judgeSecret says what is wrong with the secret that a configuration names. One
-// that is not there is no fault: configurations are checked where no secret
-// belongs, and "serve --dev" makes one.
-func judgeSecret(c config.Config) []config.Fault {
+// validateSecret returns the problems with the cluster secret that c specifies. A missing secret
+// file is not a problem, because configurations are often checked on machines without the secret,
+// and "serve --dev" creates the file.
+func validateSecret(c config.Config) []config.Fault {
 	key, err := "secretFile", error(nil)
 	switch {
 	case c.Secret != "":
@@ -133,14 +137,14 @@ func judgeSecret(c config.Config) []config.Fault {
 	return []config.Fault{{Key: key, Message: err.Error()}}
 }
 
-// configCommand is the command "config"; reference is one of its commands, which tells of all
-// others as well.
-func configCommand(env command.Env, reference *cobra.Command) *cobra.Command {
+// newConfigCommand returns the "config" command group. The caller supplies the "config reference"
+// subcommand, because that subcommand needs access to the whole command tree.
+func newConfigCommand(env command.Env, reference *cobra.Command) *cobra.Command {
 	return command.Group(&cobra.Command{Use: "config", Short: "Validate and inspect the server's configuration"},
-		configCheck(env), configShow(env), configSample(env), reference)
+		newConfigCheckCommand(env), newConfigShowCommand(env), newConfigSampleCommand(env), reference)
 }
 
-func configCheck(env command.Env) *cobra.Command {
+func newConfigCheckCommand(env command.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "check [FILE]", Short: "Validate the configuration and report all errors",
 		Long: `Validate the configuration that "serve" would use with the same flags, environment and
@@ -152,16 +156,16 @@ configuration on a machine without the secret. The command warns about settings 
 send passwords or session tokens unencrypted.`,
 	}
 	flags := addConfigFlags(cmd)
-	cmd.Args = fileArgument(flags)
+	cmd.Args = acceptConfigFileArg(flags)
 	cmd.RunE = func(*cobra.Command, []string) error {
-		loaded, err := flags.judged(env)
+		loaded, err := flags.loadAndValidate(env)
 		if err != nil {
 			return err
 		}
 		if _, err := os.Stat(loaded.Config.SecretFile); loaded.Config.SecretFile != "" && err != nil {
 			fmt.Fprintf(env.Stderr, "not checked: secretFile: %v\n", err)
 		}
-		for _, f := range doubts(loaded.Config) {
+		for _, f := range findConfigWarnings(loaded.Config) {
 			if f.Verdict != doctor.OK {
 				fmt.Fprintf(env.Stderr, "%s: %s; %s\n", f.Verdict, f.Text, f.Remedy)
 			}
@@ -172,8 +176,9 @@ send passwords or session tokens unencrypted.`,
 	return cmd
 }
 
-// doubts are findings about a configuration that "serve" takes.
-func doubts(c config.Config) []doctor.Finding {
+// findConfigWarnings checks a valid configuration for risky settings, and checks its CA
+// certificates and its use of HTTPS. The result can include checks that passed.
+func findConfigWarnings(c config.Config) []doctor.Finding {
 	var all []doctor.Finding
 	for _, w := range daemon.Warnings(c) {
 		all = append(all, doctor.Doubt(w))
@@ -181,8 +186,9 @@ func doubts(c config.Config) []doctor.Finding {
 	return slices.Concat(all, doctor.Authorities(time.Now(), c), doctor.HTTPS(c))
 }
 
-// fileArgument lets the file be named without --config.
-func fileArgument(flags *configFlags) cobra.PositionalArgs {
+// acceptConfigFileArg returns a cobra argument validator that accepts the configuration file as a
+// positional argument, as an alternative to --config.
+func acceptConfigFileArg(flags *configFlags) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) == 1 && flags.file == "" {
 			flags.file = args[0]
@@ -192,20 +198,21 @@ func fileArgument(flags *configFlags) cobra.PositionalArgs {
 	}
 }
 
-// faulty puts the faults of a configuration on lines of their own.
-func faulty(err error) error {
+// formatConfigError returns an "invalid configuration" error that lists each problem in err on an
+// indented line.
+func formatConfigError(err error) error {
 	return fmt.Errorf("the configuration is invalid:\n  %s", strings.ReplaceAll(err.Error(), "\n", "\n  "))
 }
 
-func configShow(env command.Env) *cobra.Command {
+func newConfigShowCommand(env command.Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "show [FILE]", Short: "List all configuration values and their sources"}
 	flags := addConfigFlags(cmd)
-	cmd.Args = fileArgument(flags)
+	cmd.Args = acceptConfigFileArg(flags)
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(*cobra.Command, []string) error {
 		loaded, err := flags.load(env)
 		if err != nil {
-			return faulty(err)
+			return formatConfigError(err)
 		}
 		return command.List(env, *asJSON, loaded.Values(), []string{"KEY", "VALUE", "FROM"}, func(v config.Value) []string {
 			return []string{v.Key, v.Value, v.Origin}
@@ -214,7 +221,7 @@ func configShow(env command.Env) *cobra.Command {
 	return cmd
 }
 
-func configSample(env command.Env) *cobra.Command {
+func newConfigSampleCommand(env command.Env) *cobra.Command {
 	return &cobra.Command{
 		Use: "sample", Short: "Print a commented configuration file with all defaults", Args: command.Wants(),
 		RunE: func(*cobra.Command, []string) error {

@@ -40,7 +40,7 @@ func expectMisuse(t *testing.T, args ...string) string {
 
 func TestVerbsAreInterchangeable(t *testing.T) {
 	synonyms := map[string]string{"add": "create", "create": "add", "remove": "delete", "delete": "remove"}
-	visitCommands(rootCommand(Env{}), func(cmd *cobra.Command, _ []string) {
+	visitCommands(newRootCommand(Env{}), func(cmd *cobra.Command, _ []string) {
 		owners := map[string]*cobra.Command{}
 		for _, sub := range cmd.Commands() {
 			for _, name := range append([]string{sub.Name()}, sub.Aliases...) {
@@ -64,14 +64,14 @@ func TestGuessedCommands(t *testing.T) {
 		"sessions revoke": "sessions end", "mfa list": "mfa show", "keys create": "keys new", "config validate": "config check",
 		"realms show": "realms settings", "clients update": "clients set", "journeys update": "journeys update",
 	} {
-		if cmd, _, _ := rootCommand(Env{}).Find(strings.Fields(guess)); cmd.CommandPath() != "sojourn "+want {
+		if cmd, _, _ := newRootCommand(Env{}).Find(strings.Fields(guess)); cmd.CommandPath() != "sojourn "+want {
 			t.Errorf("%s runs %s, want %s", guess, cmd.CommandPath(), want)
 		}
 	}
 }
 
 func TestUnknownCommandIsReportedBeforeFlags(t *testing.T) {
-	visitCommands(rootCommand(Env{}), func(cmd *cobra.Command, path []string) {
+	visitCommands(newRootCommand(Env{}), func(cmd *cobra.Command, path []string) {
 		if !command.IsGroup(cmd) {
 			return
 		}
@@ -102,7 +102,7 @@ func TestSuggestions(t *testing.T) {
 
 func TestDurationFlagsAcceptDays(t *testing.T) {
 	count := 0
-	visitCommands(rootCommand(Env{}), func(cmd *cobra.Command, _ []string) {
+	visitCommands(newRootCommand(Env{}), func(cmd *cobra.Command, _ []string) {
 		cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
 			if f.Value.Type() != "duration" {
 				return
@@ -120,7 +120,7 @@ func TestDurationFlagsAcceptDays(t *testing.T) {
 }
 
 func TestAdministrativeCommandsAcceptConfig(t *testing.T) {
-	visitCommands(rootCommand(Env{}), func(cmd *cobra.Command, _ []string) {
+	visitCommands(newRootCommand(Env{}), func(cmd *cobra.Command, _ []string) {
 		if cmd.Flag("server") != nil && cmd.Flag("secret") != nil && cmd.Flag("config") == nil {
 			t.Errorf("%s has --server and --secret but no --config", cmd.CommandPath())
 		}

@@ -1,9 +1,9 @@
-// Package cli answers what an operator can tell sojourn to do: one file for each
-// subcommand, each of them an argument list read into values and one call that does
-// the work. cli.go has the list of them.
+// Package cli implements the subcommands of the sojourn binary. Each subcommand parses its
+// arguments and calls the package that does the work. Files are named after their subcommand, and
+// cli.go lists all subcommands.
 //
-//	init, serve, config, doctor   a member, from its configuration to its end
-//	reference                     what the program says of itself: settings, nodes, commands
-//	journeys, scripts             with a running cluster or without one: check, try, store
-//	all others                    a running cluster, over its API
+//   - init, serve, config and doctor set up, run and diagnose a server.
+//   - config reference generates the documentation of settings, nodes and commands.
+//   - journeys and scripts validate and test local files, or manage what a cluster stores.
+//   - Most other subcommands manage a running cluster through its REST API.
 package cli

@@ -28,11 +28,11 @@ import (
 	"sojourn/internal/realm"
 )
 
-// doctorPatience bounds one check: what does not answer in that time is as good as not there.
-const doctorPatience = 5 * time.Second
+// doctorCheckTimeout is the time limit for each check. A service that does not respond in this time
+// counts as unreachable.
+const doctorCheckTimeout = 5 * time.Second
 
-// doctorCommand is the command "doctor".
-func doctorCommand(env command.Env) *cobra.Command {
+func newDoctorCommand(env command.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "doctor", Short: "Diagnose problems with a server's setup",
 		Long: `Diagnose current and upcoming problems with a server's setup. The doctor command reads the
@@ -53,32 +53,32 @@ exit code is 1 if any check reports "fault".`,
 	cmd.Flags().StringVar(&member.Server, "server", "", "`URL` of the server, if it is running")
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		found, err := examine(cmd.Context(), env, flags, member)
+		findings, err := runDoctorChecks(cmd.Context(), env, flags, member)
 		if err != nil {
 			return err
 		}
 		if *asJSON {
-			err = command.WriteJSON(env.Stdout, found)
+			err = command.WriteJSON(env.Stdout, findings)
 		} else {
-			err = writeFindings(env, found)
+			err = printFindings(env, findings)
 		}
-		faults := 0
-		for _, f := range found {
+		failures := 0
+		for _, f := range findings {
 			if f.Verdict == doctor.Fault {
-				faults++
+				failures++
 			}
 		}
-		if err == nil && faults > 0 {
-			err = fmt.Errorf("faults: %d; see the lines marked \"fault\" for what to do", faults)
+		if err == nil && failures > 0 {
+			err = fmt.Errorf("faults: %d; see the lines marked \"fault\" for what to do", failures)
 		}
 		return err
 	}
 	return cmd
 }
 
-func writeFindings(env command.Env, found []doctor.Finding) error {
+func printFindings(env command.Env, findings []doctor.Finding) error {
 	t := tabwriter.NewWriter(env.Stdout, 0, 0, 2, ' ', 0)
-	for _, f := range found {
+	for _, f := range findings {
 		text := f.Text
 		if f.Remedy != "" {
 			text += "; " + f.Remedy
@@ -88,18 +88,19 @@ func writeFindings(env command.Env, found []doctor.Finding) error {
 	return t.Flush()
 }
 
-// examine makes all checks at once, and returns what they found in a fixed order.
-func examine(ctx context.Context, env command.Env, flags *configFlags, member command.Member) ([]doctor.Finding, error) {
+// runDoctorChecks runs all checks of "sojourn doctor" concurrently and returns their findings in a
+// fixed order.
+func runDoctorChecks(ctx context.Context, env command.Env, flags *configFlags, member command.Member) ([]doctor.Finding, error) {
 	loaded, err := flags.load(env)
 	if _, invalid := errors.AsType[*config.InvalidError](err); err != nil && !invalid {
 		return nil, err
 	}
 	if invalid, ok := errors.AsType[*config.InvalidError](loaded.Check(daemon.Check)); ok {
-		var found []doctor.Finding
+		var findings []doctor.Finding
 		for _, f := range invalid.Faults {
-			found = append(found, doctor.Configuration(f))
+			findings = append(findings, doctor.Configuration(f))
 		}
-		return found, nil // what else there is depends on the configuration
+		return findings, nil // the remaining checks need a valid configuration
 	}
 	c := loaded.Config
 	member.SecretFile, member.SecretShared = c.SecretFile, c.SecretShared
@@ -107,44 +108,47 @@ func examine(ctx context.Context, env command.Env, flags *configFlags, member co
 	if c.HTTP.TLSCert == "" || loaded.Origin("ca") == "--ca" {
 		member.CAFile = c.CA
 	}
-	checks := slices.Concat(ofMachine(c, member.Server != ""), ofNeighbours(c))
+	checks := slices.Concat(buildLocalChecks(c, member.Server != ""), buildConnectivityChecks(c))
 	if member.Server != "" {
-		forJourneys, forSubjects := member, member // the checks run concurrently
+		forJourneys, forSubjects := member, member // each concurrent check needs a separate copy
 		checks = append(checks,
-			func(ctx context.Context) []doctor.Finding { return ofCluster(ctx, &member) },
+			func(ctx context.Context) []doctor.Finding { return checkCluster(ctx, &member) },
 			func(ctx context.Context) []doctor.Finding { return checkBuiltInJourneys(ctx, forJourneys, c.RealmsDir) },
 			func(ctx context.Context) []doctor.Finding { return checkSubjects(ctx, forSubjects) })
 	} else {
 		fmt.Fprintln(env.Stderr, "skipped the checks of a running server: pass --server URL to include them")
 	}
-	found := make([][]doctor.Finding, len(checks))
-	var all sync.WaitGroup
+	findings := make([][]doctor.Finding, len(checks))
+	var wg sync.WaitGroup
 	for i, check := range checks {
-		all.Go(func() {
-			ctx, cancel := context.WithTimeout(ctx, doctorPatience)
+		wg.Go(func() {
+			ctx, cancel := context.WithTimeout(ctx, doctorCheckTimeout)
 			defer cancel()
-			found[i] = check(ctx)
+			findings[i] = check(ctx)
 		})
 	}
-	all.Wait()
-	return slices.Concat(found...), nil
+	wg.Wait()
+	return slices.Concat(findings...), nil
 }
 
+// doctorCheck is one diagnostic check of "sojourn doctor".
 type doctorCheck func(context.Context) []doctor.Finding
 
-func one(do func(ctx context.Context) doctor.Finding) doctorCheck {
-	return func(ctx context.Context) []doctor.Finding { return []doctor.Finding{do(ctx)} }
+// singleFindingCheck adapts a function that returns one finding to a doctorCheck.
+func singleFindingCheck(check func(ctx context.Context) doctor.Finding) doctorCheck {
+	return func(ctx context.Context) []doctor.Finding { return []doctor.Finding{check(ctx)} }
 }
 
-// ofMachine are the checks of what the member has on this machine. One that runs has its
-// ports already.
-func ofMachine(c config.Config, runs bool) []doctorCheck {
-	all := []doctorCheck{
-		func(context.Context) []doctor.Finding { return doubts(c) },
-		one(func(context.Context) doctor.Finding { return doctor.Applications(c) }),
+// buildLocalChecks returns the doctor checks for this machine: configuration, cluster secret, disk,
+// files, memory, ports and certificates. The port checks are skipped if serverRunning is true,
+// because the server has already bound its ports.
+func buildLocalChecks(c config.Config, serverRunning bool) []doctorCheck {
+	checks := []doctorCheck{
+		func(context.Context) []doctor.Finding { return findConfigWarnings(c) },
+		singleFindingCheck(func(context.Context) doctor.Finding { return doctor.Applications(c) }),
 	}
 	if c.SecretFile != "" {
-		all = append(all, one(func(context.Context) doctor.Finding {
+		checks = append(checks, singleFindingCheck(func(context.Context) doctor.Finding {
 			return doctor.Secret(c.SecretFile, func() (bool, error) {
 				s, err := command.ReadSecret(c.SecretFile, c.SecretShared)
 				if err != nil || c.Data == "" {
@@ -155,25 +159,25 @@ func ofMachine(c config.Config, runs bool) []doctorCheck {
 		}))
 	}
 	if c.Data != "" {
-		all = append(all, func(context.Context) []doctor.Finding { return doctor.Disk(c.Data, c.Limits.MinFreeDisk) })
+		checks = append(checks, func(context.Context) []doctor.Finding { return doctor.Disk(c.Data, c.Limits.MinFreeDisk) })
 	}
 	for _, root := range []string{c.Data, c.Audit.Folder, c.Audit.File} {
 		if root != "" {
-			all = append(all, one(func(context.Context) doctor.Finding { return doctor.Files(root, doctor.Writable) }))
+			checks = append(checks, singleFindingCheck(func(context.Context) doctor.Finding { return doctor.Files(root, doctor.Writable) }))
 		}
 	}
-	all = append(all, one(func(context.Context) doctor.Finding {
+	checks = append(checks, singleFindingCheck(func(context.Context) doctor.Finding {
 		return doctor.Memory(debug.SetMemoryLimit(-1), memlimit.FromCgroup)
 	}))
-	if !runs {
-		all = append(all, one(func(ctx context.Context) doctor.Finding { return doctor.Port(ctx, "http.addr", c.HTTP.Addr, false) }))
+	if !serverRunning {
+		checks = append(checks, singleFindingCheck(func(ctx context.Context) doctor.Finding { return doctor.Port(ctx, "http.addr", c.HTTP.Addr, false) }))
 		if c.Cluster.Addr != "" {
-			all = append(all, one(func(ctx context.Context) doctor.Finding {
+			checks = append(checks, singleFindingCheck(func(ctx context.Context) doctor.Finding {
 				return doctor.Port(ctx, "cluster.addr", c.Cluster.Addr, true)
 			}))
 		}
 		if c.Metrics.Addr != "" {
-			all = append(all, one(func(ctx context.Context) doctor.Finding {
+			checks = append(checks, singleFindingCheck(func(ctx context.Context) doctor.Finding {
 				return doctor.Port(ctx, "metrics.addr", c.Metrics.Addr, false)
 			}))
 		}
@@ -183,113 +187,116 @@ func ofMachine(c config.Config, runs bool) []doctorCheck {
 		if u, err := url.Parse(c.HTTP.PublicURL); err == nil {
 			host = u.Hostname()
 		}
-		all = append(all, one(func(context.Context) doctor.Finding {
-			return doctorCertificate("http.tlsCert", c.HTTP.TLSCert, host, textfile.KnownAuthorities, c.CA)
+		checks = append(checks, singleFindingCheck(func(context.Context) doctor.Finding {
+			return checkCertificate("http.tlsCert", c.HTTP.TLSCert, host, textfile.KnownAuthorities, c.CA)
 		}))
 	}
 	if c.Cluster.TLSCert != "" {
-		all = append(all, one(func(context.Context) doctor.Finding {
-			return doctorCertificate("cluster.tlsCert", c.Cluster.TLSCert, "", textfile.ReadAuthorities, c.Cluster.TLSCA)
+		checks = append(checks, singleFindingCheck(func(context.Context) doctor.Finding {
+			return checkCertificate("cluster.tlsCert", c.Cluster.TLSCert, "", textfile.ReadAuthorities, c.Cluster.TLSCA)
 		}))
 	}
-	return all
+	return checks
 }
 
-// doctorCertificate judges one that the configuration could be loaded with, by the authorities
-// that know reads.
-func doctorCertificate(key, file, host string, know func(path string) (*x509.CertPool, error), authorities string) doctor.Finding {
-	text, err := textfile.ReadArmour(file)
+// checkCertificate verifies the certificate in certFile for host, against the CA certificates that
+// loadRoots reads from caFile. configKey names the certificate's setting in the finding.
+func checkCertificate(configKey, certFile, host string, loadRoots func(path string) (*x509.CertPool, error), caFile string) doctor.Finding {
+	certPEM, err := textfile.ReadArmour(certFile)
 	if err != nil {
-		return doctor.Configuration(config.Fault{Key: key, Message: err.Error()})
+		return doctor.Configuration(config.Fault{Key: configKey, Message: err.Error()})
 	}
-	roots, err := know(authorities)
+	roots, err := loadRoots(caFile)
 	if err != nil {
-		return doctor.Configuration(config.Fault{Key: key, Message: err.Error()})
+		return doctor.Configuration(config.Fault{Key: configKey, Message: err.Error()})
 	}
-	return doctor.Certificate(time.Now(), key, text, host, roots)
+	return doctor.Certificate(time.Now(), configKey, certPEM, host, roots)
 }
 
-// ofNeighbours are the checks of the servers that the member needs.
-func ofNeighbours(c config.Config) []doctorCheck {
+// buildConnectivityChecks returns the doctor checks that connect to the other cluster members, the
+// SMTP server and the LDAP servers.
+func buildConnectivityChecks(c config.Config) []doctorCheck {
 	dial := (&net.Dialer{}).DialContext
-	var all []doctorCheck
+	var checks []doctorCheck
 	if c.Cluster.Addr != "" {
 		_, port, _ := net.SplitHostPort(c.Cluster.Addr)
 		for _, address := range c.Cluster.Join {
 			if address != c.Cluster.Addr && address != c.Cluster.Advertised(port) {
-				all = append(all, one(func(ctx context.Context) doctor.Finding { return doctor.Neighbour(ctx, dial, address) }))
+				checks = append(checks, singleFindingCheck(func(ctx context.Context) doctor.Finding { return doctor.Neighbour(ctx, dial, address) }))
 			}
 		}
 	}
 	if c.Mail.Host != "" {
-		all = append(all, one(func(ctx context.Context) doctor.Finding {
+		checks = append(checks, singleFindingCheck(func(ctx context.Context) doctor.Finding {
 			return doctor.Mail(ctx, c.Mail, func(ctx context.Context) error { return daemon.TryMail(ctx, c) })
 		}))
 	}
 	for _, directory := range c.LDAP {
 		for _, server := range directory.Servers {
-			all = append(all, func(ctx context.Context) []doctor.Finding { return checkDirectory(ctx, directory, server, c.CA) })
+			checks = append(checks, func(ctx context.Context) []doctor.Finding { return checkLDAPServer(ctx, directory, server, c.CA) })
 		}
 	}
-	return all
+	return checks
 }
 
-// checkDirectory checks one server of an LDAP directory, without failover to the others.
-func checkDirectory(ctx context.Context, directory config.LDAP, server, ca string) []doctor.Finding {
+// checkLDAPServer tests the connection and access rights on one server of an LDAP directory,
+// without failover to the directory's other servers.
+func checkLDAPServer(ctx context.Context, directory config.LDAP, server, caFile string) []doctor.Finding {
 	directory.Servers = []string{server}
-	access, err := daemon.TryDirectory(ctx, directory, ca)
-	found := []doctor.Finding{doctor.Directory(directory.Realm, server, err)}
+	access, err := daemon.TryDirectory(ctx, directory, caFile)
+	findings := []doctor.Finding{doctor.Directory(directory.Realm, server, err)}
 	if err != nil {
-		return found
+		return findings
 	}
-	return append(found, doctor.CheckDirectoryAccess(directory.Realm, server, access)...)
+	return append(findings, doctor.CheckDirectoryAccess(directory.Realm, server, access)...)
 }
 
-// ofCluster asks a running member for the others, and them for their clocks.
-func ofCluster(ctx context.Context, member *command.Member) []doctor.Finding {
-	var all []wire.ClusterMember
+// checkCluster fetches the member list from a running server, and checks the members' health, clock
+// skew and releases.
+func checkCluster(ctx context.Context, member *command.Member) []doctor.Finding {
+	var members []wire.ClusterMember
 	err := member.With(ctx, func(ctx context.Context, c *client.Client) (err error) {
-		all, err = c.Members(ctx)
+		members, err = c.Members(ctx)
 		return err
 	})
-	found := []doctor.Finding{doctor.SameSecret(member.URL(), err)}
+	findings := []doctor.Finding{doctor.SameSecret(member.URL(), err)}
 	if err != nil {
-		return found
+		return findings
 	}
-	found = append(found, doctor.Members(all)...)
-	encrypted, err := member.TLS()
+	findings = append(findings, doctor.Members(members)...)
+	tlsConfig, err := member.TLS()
 	if err != nil {
-		return found // which With would have said
+		return findings // member.With has already loaded the same TLS settings without error
 	}
-	transport := &http.Transport{TLSClientConfig: encrypted, DisableKeepAlives: true}
-	clocks := map[string]string{}
-	for _, m := range all {
+	transport := &http.Transport{TLSClientConfig: tlsConfig, DisableKeepAlives: true}
+	healthURLs := map[string]string{}
+	for _, m := range members {
 		other := member
 		if !m.Self {
-			address := clientsSide(m)
+			address := reachableHTTPAddr(m)
 			if address == "" {
 				continue
 			}
 			other = member.Beside(address)
 		}
-		clocks[m.Name] = other.URL() + "/json/health/live"
+		healthURLs[m.Name] = other.URL() + "/json/health/live"
 	}
-	return append(found, doctor.Clocks(ctx, time.Now, transport.RoundTrip, clocks), doctor.Versions(all), doctor.AccountSecurity(all))
+	return append(findings, doctor.Clocks(ctx, time.Now, transport.RoundTrip, healthURLs), doctor.Versions(members), doctor.AccountSecurity(members))
 }
 
-// checkSubjects checks the subject of each realm's OpenID provider. If it cannot list the realms, it
-// reports nothing: ofCluster explains why.
-func checkSubjects(ctx context.Context, member command.Member) (found []doctor.Finding) {
+// checkSubjects checks how each realm's OpenID provider sets the "sub" claim. It reports nothing if
+// the realms cannot be listed, because checkCluster reports connection errors.
+func checkSubjects(ctx context.Context, member command.Member) (findings []doctor.Finding) {
 	var realms []string
 	err := member.With(ctx, func(ctx context.Context, c *client.Client) (err error) {
 		if realms, err = c.Realms(ctx); err != nil {
 			return err
 		}
-		for _, in := range realms {
-			provider, err := c.Settings(ctx, in, realm.DocumentProvider)
+		for _, realmPath := range realms {
+			provider, err := c.Settings(ctx, realmPath, realm.DocumentProvider)
 			switch {
 			case err == nil:
-				found = append(found, doctor.Subject(in, provider))
+				findings = append(findings, doctor.Subject(realmPath, provider))
 			case !client.IsStatus(err, http.StatusNotFound):
 				return err
 			}
@@ -297,23 +304,24 @@ func checkSubjects(ctx context.Context, member command.Member) (found []doctor.F
 		return nil
 	})
 	if err != nil && len(realms) > 0 {
-		found = append(found, doctor.SubjectsUnknown(err))
+		findings = append(findings, doctor.SubjectsUnknown(err))
 	}
-	return found
+	return findings
 }
 
-// clientsSide is where others reach the clients' side of another member, if it is alive;
-// empty when none does, for it answers a proxy beside it alone.
-func clientsSide(m wire.ClusterMember) string {
+// reachableHTTPAddr returns the HOST:PORT at which other machines can reach the HTTP listener of
+// member m. It returns "" if m is not alive, or if m is remote and listens only on loopback, as it
+// would behind a local proxy.
+func reachableHTTPAddr(m wire.ClusterMember) string {
 	host, port, err := net.SplitHostPort(m.HTTP)
 	if err != nil || m.State != wire.MemberAlive {
 		return ""
 	}
-	near, _, _ := net.SplitHostPort(m.Address)
-	ip, nearIP := net.ParseIP(host), net.ParseIP(near)
+	clusterHost, _, _ := net.SplitHostPort(m.Address)
+	ip, clusterIP := net.ParseIP(host), net.ParseIP(clusterHost)
 	if ip.IsUnspecified() {
-		host = near
-	} else if ip.IsLoopback() && !nearIP.IsLoopback() {
+		host = clusterHost
+	} else if ip.IsLoopback() && !clusterIP.IsLoopback() {
 		return ""
 	}
 	return net.JoinHostPort(host, port)

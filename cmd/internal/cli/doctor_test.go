@@ -21,11 +21,11 @@ func TestClientsSide(t *testing.T) {
 		{"not known", wire.ClusterMember{Address: "10.0.0.2:7946"}, ""},
 	} {
 		tt.m.State = wire.MemberAlive
-		if got := clientsSide(tt.m); got != tt.want {
+		if got := reachableHTTPAddr(tt.m); got != tt.want {
 			t.Errorf("%s: %q, want %q", tt.name, got, tt.want)
 		}
 	}
-	if got := clientsSide(wire.ClusterMember{State: wire.MemberDead, HTTP: "10.0.0.2:8080"}); got != "" {
+	if got := reachableHTTPAddr(wire.ClusterMember{State: wire.MemberDead, HTTP: "10.0.0.2:8080"}); got != "" {
 		t.Errorf("one that is dead: %q", got)
 	}
 }

@@ -6,8 +6,9 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// examples shows how each command is called, by its path below "sojourn".
-func examples() map[string]string {
+// commandExamples returns the example command lines that --help shows. The map key is the command
+// path without "sojourn", such as "users add".
+func commandExamples() map[string]string {
 	return map[string]string{
 		"": `sojourn serve --dev
 sojourn init
@@ -143,13 +144,13 @@ sojourn users export people.csv --csv userName,mail,givenName,sn`,
 	}
 }
 
-// addExamples puts each example into the help of its command.
+// addExamples sets the Example help text of root and all its subcommands from commandExamples.
 func addExamples(root *cobra.Command) {
-	all := examples()
+	all := commandExamples()
 	var add func(cmd *cobra.Command)
 	add = func(cmd *cobra.Command) {
-		if text := all[strings.TrimPrefix(strings.TrimPrefix(cmd.CommandPath(), root.Name()), " ")]; text != "" {
-			cmd.Example = "  " + strings.ReplaceAll(text, "\n", "\n  ")
+		if example := all[strings.TrimPrefix(strings.TrimPrefix(cmd.CommandPath(), root.Name()), " ")]; example != "" {
+			cmd.Example = "  " + strings.ReplaceAll(example, "\n", "\n  ")
 		}
 		for _, sub := range cmd.Commands() {
 			add(sub)

@@ -11,7 +11,7 @@ import (
 
 // Every command has an example, which is a command line that it takes.
 func TestExamples(t *testing.T) {
-	left := examples()
+	left := commandExamples()
 	var look func(cmd *cobra.Command)
 	look = func(cmd *cobra.Command) {
 		if cmd.Hidden {
@@ -28,7 +28,7 @@ func TestExamples(t *testing.T) {
 			look(sub)
 		}
 	}
-	look(rootCommand(Env{}))
+	look(newRootCommand(Env{}))
 	for path := range left {
 		t.Errorf("there is an example of %q, and no such command", path)
 	}
@@ -40,7 +40,7 @@ func checkExample(t *testing.T, of *cobra.Command, line string) {
 	line, _, _ = strings.Cut(line, " | ")
 	line, _, _ = strings.Cut(line, " > ")
 	line, _, _ = strings.Cut(line, " < ")
-	cmd, args, err := rootCommand(Env{}).Find(words(line))
+	cmd, args, err := newRootCommand(Env{}).Find(words(line))
 	if err == nil {
 		err = cmd.ParseFlags(args)
 	}

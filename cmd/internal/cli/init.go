@@ -21,61 +21,64 @@ import (
 	"sojourn/cmd/internal/daemon"
 )
 
-// setup is a configuration on its way: what is known of it, by the keys of settings.
-type setup struct {
+// initWizard holds the state of "sojourn init": the path of the new configuration file, and the
+// values collected so far, by configuration key.
+type initWizard struct {
 	env    command.Env
 	file   string
 	values map[string]string
-	ask    *bufio.Reader // nil: nobody is asked
+	input  *bufio.Reader // reads the user's replies; nil with --yes, which disables prompts
 }
 
-// question is a value that a member cannot do without, or that most want to set.
-type question struct {
-	key, flag, usage, text string
-	// preset is the answer that an empty line means.
-	preset func(s *setup) string
-	// idle reports whether there is nothing to ask, after the answers before.
-	idle func(s *setup) bool
+// initQuestion is a required or commonly used configuration key that "sojourn init" takes from a
+// flag or a prompt.
+type initQuestion struct {
+	key, flag, usage, prompt string
+	// defaultValue returns the value to use if the user enters an empty line or passes --yes.
+	defaultValue func(w *initWizard) string
+	// skip reports whether the earlier values make this question unnecessary. A nil skip means that
+	// the question is always asked.
+	skip func(w *initWizard) bool
 }
 
-func questions() []question {
-	fixed := func(text string) func(*setup) string { return func(*setup) string { return text } }
-	alone := func(s *setup) bool { return s.values["cluster.join"] == "" }
-	return []question{
-		{key: "name", flag: "name", usage: "`name` of this member in listings and logs", text: "Name of this member", preset: func(*setup) string {
-			host, _ := os.Hostname() // without one it is asked for
+// initQuestions returns the questions of "sojourn init" in the order in which they are asked.
+func initQuestions() []initQuestion {
+	fixed := func(value string) func(*initWizard) string { return func(*initWizard) string { return value } }
+	isSingleServer := func(w *initWizard) bool { return w.values["cluster.join"] == "" }
+	return []initQuestion{
+		{key: "name", flag: "name", usage: "`name` of this member in listings and logs", prompt: "Name of this member", defaultValue: func(*initWizard) string {
+			host, _ := os.Hostname() // on error, the prompt has no default
 			return host
 		}},
-		{key: "data", flag: "data", usage: "data `directory`", text: "Data directory", preset: fixed("data")},
-		{key: "http.addr", flag: "http", usage: "HTTP listen `address`, as HOST:PORT", text: "HTTP listen address, as HOST:PORT", preset: fixed(config.Default().HTTP.Addr)},
+		{key: "data", flag: "data", usage: "data `directory`", prompt: "Data directory", defaultValue: fixed("data")},
+		{key: "http.addr", flag: "http", usage: "HTTP listen `address`, as HOST:PORT", prompt: "HTTP listen address, as HOST:PORT", defaultValue: fixed(config.Default().HTTP.Addr)},
 		{
 			key: "http.publicURL", flag: "public-url", usage: "public `URL` of the server, such as https://login.example.com",
-			text: "Public URL, such as https://login.example.com (leave empty to use the listen address)", preset: fixed(""),
+			prompt: "Public URL, such as https://login.example.com (leave empty to use the listen address)", defaultValue: fixed(""),
 		},
 		{
 			key: "cluster.join", flag: "join", usage: "comma-separated cluster `addresses` of all members",
-			text: "Cluster members, such as 10.0.0.1:7946,10.0.0.2:7946,10.0.0.3:7946 (leave empty for a single server)", preset: fixed(""),
+			prompt: "Cluster members, such as 10.0.0.1:7946,10.0.0.2:7946,10.0.0.3:7946 (leave empty for a single server)", defaultValue: fixed(""),
 		},
 		{
-			key: "cluster.addr", flag: "cluster", usage: "listen `address` for traffic between members", text: "Cluster address of this member, as HOST:PORT",
-			preset: func(s *setup) string { return ownAddress(strings.Split(s.values["cluster.join"], ",")) }, idle: alone,
+			key: "cluster.addr", flag: "cluster", usage: "listen `address` for traffic between members", prompt: "Cluster address of this member, as HOST:PORT",
+			defaultValue: func(w *initWizard) string { return guessClusterAddr(strings.Split(w.values["cluster.join"], ",")) }, skip: isSingleServer,
 		},
 		{
 			key: "cluster.expect", flag: "expect", usage: "`number` of members required to bootstrap a new cluster; 1 to join an existing cluster",
-			text: "Members required to bootstrap the cluster (1 to join an existing cluster)",
-			preset: func(s *setup) string {
-				return strconv.Itoa(len(strings.Split(s.values["cluster.join"], ","))/2 + 1)
-			}, idle: alone,
+			prompt: "Members required to bootstrap the cluster (1 to join an existing cluster)",
+			defaultValue: func(w *initWizard) string {
+				return strconv.Itoa(len(strings.Split(w.values["cluster.join"], ","))/2 + 1)
+			}, skip: isSingleServer,
 		},
 		{
 			key: "ca", flag: "ca", usage: "PEM `file` with additional CA certificates to trust",
-			idle: func(*setup) bool { return true }, // few have one
+			skip: func(*initWizard) bool { return true }, // custom CA certificates are rare, so only the flag sets them
 		},
 	}
 }
 
-// initCommand is the command "init".
-func initCommand(env command.Env) *cobra.Command {
+func newInitCommand(env command.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "init", Short: "Create the configuration file and cluster secret for a new server",
 		Long: `Create a configuration file and a cluster secret for a new server, and print the command
@@ -90,12 +93,12 @@ The generated configuration enables encryption at rest, unless the data director
 exists and is unencrypted.`,
 		Args: command.Wants(),
 	}
-	s := setup{env: env, values: map[string]string{}}
+	w := initWizard{env: env, values: map[string]string{}}
 	fs := cmd.Flags()
-	fs.StringVar(&s.file, "config", "sojourn.yaml", "configuration `file` to create")
+	fs.StringVar(&w.file, "config", "sojourn.yaml", "configuration `file` to create")
 	secretFile := fs.String("secret", "secret", "cluster secret `file`; created if it does not exist")
 	yes := fs.Bool("yes", false, "do not prompt; use the defaults")
-	for _, q := range questions() {
+	for _, q := range initQuestions() {
 		fs.String(q.flag, "", q.usage)
 	}
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -103,88 +106,91 @@ exists and is unencrypted.`,
 		switch {
 		case *yes:
 		case ok && term.IsTerminal(int(terminal.Fd())):
-			s.ask = bufio.NewReader(terminal)
+			w.input = bufio.NewReader(terminal)
 		default:
 			return command.Misuse("cannot prompt without a terminal: pass --yes, and use flags for values that differ from the defaults")
 		}
-		for _, q := range questions() {
+		for _, q := range initQuestions() {
 			if cmd.Flags().Changed(q.flag) {
-				s.values[q.key] = cmd.Flag(q.flag).Value.String()
+				w.values[q.key] = cmd.Flag(q.flag).Value.String()
 			}
 		}
-		return s.run(*secretFile)
+		return w.run(*secretFile)
 	}
 	return cmd
 }
 
-func (s *setup) run(secretFile string) error {
-	if _, err := os.Stat(s.file); err == nil {
-		return fmt.Errorf("%s already exists: start the server with \"sojourn serve --config %s\", or choose another file with --config", s.file, s.file)
+// run prompts for the missing values, validates the resulting configuration, and writes the
+// configuration file and the cluster secret. It fails if the configuration file already exists.
+func (w *initWizard) run(secretFile string) error {
+	if _, err := os.Stat(w.file); err == nil {
+		return fmt.Errorf("%s already exists: start the server with \"sojourn serve --config %s\", or choose another file with --config", w.file, w.file)
 	}
-	for _, q := range questions() {
-		if _, said := s.values[q.key]; said || q.idle != nil && q.idle(s) {
+	for _, q := range initQuestions() {
+		if _, isSet := w.values[q.key]; isSet || q.skip != nil && q.skip(w) {
 			continue
 		}
-		if err := s.answer(q); err != nil {
+		if err := w.askQuestion(q); err != nil {
 			return err
 		}
 	}
-	s.values["secretFile"] = secretFile
-	if strings.HasPrefix(s.values["http.publicURL"], "https://") {
-		s.values["cookie.secure"] = "true"
+	w.values["secretFile"] = secretFile
+	if strings.HasPrefix(w.values["http.publicURL"], "https://") {
+		w.values["cookie.secure"] = "true"
 	}
-	for _, key := range []string{"data", "secretFile", "ca"} { // a service starts elsewhere
-		if s.values[key] == "" {
+	for _, key := range []string{"data", "secretFile", "ca"} { // store absolute paths: a service has a different working directory
+		if w.values[key] == "" {
 			continue
 		}
-		path, err := filepath.Abs(s.values[key])
+		path, err := filepath.Abs(w.values[key])
 		if err != nil {
 			return fmt.Errorf("%s: %w", key, err)
 		}
-		s.values[key] = path
+		w.values[key] = path
 	}
-	s.values["audit.folder"] = s.values["data"] + "-audit" // the data folder takes no files of others
-	if !daemon.IsPlain(s.values["data"]) {
-		s.values["encryption.enabled"] = "true"
+	w.values["audit.folder"] = w.values["data"] + "-audit" // the data directory must not contain unrelated files
+	if !daemon.IsPlain(w.values["data"]) {
+		w.values["encryption.enabled"] = "true"
 	}
-	loaded := s.load()
-	if err := loaded.Check(daemon.Check, judgeSecret); err != nil {
-		return faulty(err)
+	loaded := w.loadConfig()
+	if err := loaded.Check(daemon.Check, validateSecret); err != nil {
+		return formatConfigError(err)
 	}
-	return s.write(loaded)
+	return w.writeFiles(loaded)
 }
 
-// answer takes the answer to a question, or the one that is preset when nobody is asked.
-// It asks again as long as the answer cannot be.
-func (s *setup) answer(q question) error {
-	preset := q.preset(s)
-	if s.ask == nil {
-		s.values[q.key] = preset
+// askQuestion prompts for the value of q until the user enters a valid one. If prompts are
+// disabled, it uses the default value.
+func (w *initWizard) askQuestion(q initQuestion) error {
+	defaultValue := q.defaultValue(w)
+	if w.input == nil {
+		w.values[q.key] = defaultValue
 		return nil
 	}
 	for {
-		fmt.Fprint(s.env.Stderr, q.text)
-		if preset != "" {
-			fmt.Fprintf(s.env.Stderr, " [%s]", preset)
+		fmt.Fprint(w.env.Stderr, q.prompt)
+		if defaultValue != "" {
+			fmt.Fprintf(w.env.Stderr, " [%s]", defaultValue)
 		}
-		fmt.Fprint(s.env.Stderr, ": ")
-		line, err := s.ask.ReadString('\n')
+		fmt.Fprint(w.env.Stderr, ": ")
+		line, err := w.input.ReadString('\n')
 		if err != nil {
-			fmt.Fprintln(s.env.Stderr)
+			fmt.Fprintln(w.env.Stderr)
 			return fmt.Errorf("nothing was written: %w", err)
 		}
-		s.values[q.key] = cmp.Or(strings.TrimSpace(line), preset)
-		fault := s.fault(q.key)
-		if fault == "" {
+		w.values[q.key] = cmp.Or(strings.TrimSpace(line), defaultValue)
+		problem := w.validateValue(q.key)
+		if problem == "" {
 			return nil
 		}
-		fmt.Fprintln(s.env.Stderr, command.Printable(fault))
+		fmt.Fprintln(w.env.Stderr, command.Printable(problem))
 	}
 }
 
-// fault is what is wrong with one value, empty for nothing.
-func (s *setup) fault(key string) string {
-	if invalid, ok := errors.AsType[*config.InvalidError](s.load().Check()); ok {
+// validateValue returns the validation message for the current value of a configuration key, or ""
+// if the value is valid.
+func (w *initWizard) validateValue(key string) string {
+	if invalid, ok := errors.AsType[*config.InvalidError](w.loadConfig().Check()); ok {
 		for _, f := range invalid.Faults {
 			if f.Key == key {
 				return f.Message
@@ -194,9 +200,11 @@ func (s *setup) fault(key string) string {
 	return ""
 }
 
-func (s *setup) load() config.Loaded {
-	loaded, _ := config.Load(config.Sources{Flags: s.values, FlagName: func(key string) string { // Check has its faults, too
-		for _, q := range questions() {
+// loadConfig builds a configuration from the defaults and the values collected so far. The caller
+// must call Check on the result to find errors.
+func (w *initWizard) loadConfig() config.Loaded {
+	loaded, _ := config.Load(config.Sources{Flags: w.values, FlagName: func(key string) string { // Loaded.Check reports the same errors later
+		for _, q := range initQuestions() {
 			if q.key == key {
 				return "--" + q.flag
 			}
@@ -206,38 +214,40 @@ func (s *setup) load() config.Loaded {
 	return loaded
 }
 
-// write makes the files, and says what to do with them.
-func (s *setup) write(c config.Loaded) error {
-	secretFile := s.values["secretFile"]
-	made := "created " + secretFile + ": keep a copy, because backups cannot be restored without it"
+// writeFiles creates the configuration file and, unless it exists, the cluster secret file. It then
+// prints the command that starts the server.
+func (w *initWizard) writeFiles(c config.Loaded) error {
+	secretFile := w.values["secretFile"]
+	secretNote := "created " + secretFile + ": keep a copy, because backups cannot be restored without it"
 	if err := command.WriteSecret(secretFile); errors.Is(err, fs.ErrExist) {
-		made = "using the existing secret " + secretFile
+		secretNote = "using the existing secret " + secretFile
 	} else if err != nil {
 		return err
 	}
-	f, err := os.OpenFile(s.file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644) //nolint:gosec // it has no secret
+	f, err := os.OpenFile(w.file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644) //nolint:gosec // the configuration file contains no secrets
 	if err != nil {
 		return fmt.Errorf("write the configuration: %w", err)
 	}
-	_, err = io.WriteString(f, s.yaml(c))
+	_, err = io.WriteString(f, w.formatYAML(c))
 	if err = errors.Join(err, f.Close()); err != nil {
 		return fmt.Errorf("write the configuration: %w", err)
 	}
-	fmt.Fprintf(s.env.Stderr, "created %s\n%s\n", s.file, made)
+	fmt.Fprintf(w.env.Stderr, "created %s\n%s\n", w.file, secretNote)
 	if len(c.Config.Cluster.Join) > 0 {
-		fmt.Fprintln(s.env.Stderr, "the other members need the same secret: copy the secret file to each machine before you run \"sojourn init\" there")
+		fmt.Fprintln(w.env.Stderr, "the other members need the same secret: copy the secret file to each machine before you run \"sojourn init\" there")
 	}
-	fmt.Fprintf(s.env.Stderr, "\nStart the server with:\n\n  sojourn serve --config %s\n", s.file)
+	fmt.Fprintf(w.env.Stderr, "\nStart the server with:\n\n  sojourn serve --config %s\n", w.file)
 	return nil
 }
 
-// yaml is the file: what was said, in the order of the sample.
-func (s *setup) yaml(c config.Loaded) string {
+// formatYAML returns the content of the new configuration file. The file contains only the
+// collected values, in the order of the sample configuration.
+func (w *initWizard) formatYAML(c config.Loaded) string {
 	var b strings.Builder
 	b.WriteString("# Sojourn server configuration. \"sojourn config sample\" lists all keys, and\n# \"sojourn config check FILE\" validates this file.\n")
 	section := ""
 	for _, v := range c.Values() {
-		if s.values[v.Key] == "" {
+		if w.values[v.Key] == "" {
 			continue
 		}
 		group, name, nested := strings.Cut(v.Key, ".")
@@ -253,7 +263,7 @@ func (s *setup) yaml(c config.Loaded) string {
 		value := strconv.Quote(v.Value)
 		switch v.Key {
 		case "cluster.join":
-			value = "[" + strings.Join(quotedAll(c.Config.Cluster.Join), ", ") + "]"
+			value = "[" + strings.Join(quoteAll(c.Config.Cluster.Join), ", ") + "]"
 		case "cluster.expect", "cookie.secure", "encryption.enabled":
 			value = v.Value
 		}
@@ -262,25 +272,26 @@ func (s *setup) yaml(c config.Loaded) string {
 	return b.String()
 }
 
-func quotedAll(texts []string) []string {
-	all := make([]string, len(texts))
-	for i, text := range texts {
-		all[i] = strconv.Quote(text)
+func quoteAll(values []string) []string {
+	all := make([]string, len(values))
+	for i, value := range values {
+		all[i] = strconv.Quote(value)
 	}
 	return all
 }
 
-// ownAddress is the address of this machine among those of members, else one that others may
-// reach it at, with the port of the first.
-func ownAddress(members []string) string {
-	addresses, _ := net.InterfaceAddrs() // without them it is asked for
+// guessClusterAddr returns the entry of memberAddrs whose IP address belongs to this machine. If
+// none does, it returns this machine's first global unicast address with the port of the first
+// entry, or "" if either is missing.
+func guessClusterAddr(memberAddrs []string) string {
+	addresses, _ := net.InterfaceAddrs() // on error, the prompt for the cluster address has no default
 	first := ""
 	for _, a := range addresses {
 		network, ok := a.(*net.IPNet)
 		if !ok {
 			continue
 		}
-		for _, member := range members {
+		for _, member := range memberAddrs {
 			if host, _, _ := net.SplitHostPort(member); host == network.IP.String() {
 				return member
 			}
@@ -289,7 +300,7 @@ func ownAddress(members []string) string {
 			first = network.IP.String()
 		}
 	}
-	_, port, _ := net.SplitHostPort(members[0])
+	_, port, _ := net.SplitHostPort(memberAddrs[0])
 	if first == "" || port == "" {
 		return ""
 	}

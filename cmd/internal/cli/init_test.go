@@ -34,9 +34,9 @@ func TestInitAsks(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			dir := t.TempDir()
 			var said bytes.Buffer
-			s := setup{
+			s := initWizard{
 				env: command.Env{Stderr: &said}, file: filepath.Join(dir, "sojourn.yaml"),
-				values: map[string]string{}, ask: bufio.NewReader(strings.NewReader(tt.answers)),
+				values: map[string]string{}, input: bufio.NewReader(strings.NewReader(tt.answers)),
 			}
 			if err := s.run(filepath.Join(dir, "secret")); err != nil {
 				t.Fatalf("%v\n%s", err, said.String())

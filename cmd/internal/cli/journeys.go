@@ -14,14 +14,13 @@ import (
 	"sojourn/internal/realm"
 )
 
-// journeysCommand is the command "journeys".
-func journeysCommand(env command.Env) *cobra.Command {
+func newJourneysCommand(env command.Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "journeys", Short: "Manage journeys (authentication flows)"}
 	member := command.AddRealm(env, cmd)
-	return command.Group(cmd, journeysCheck(env), journeysTest(env, member), journeysAdd(env, member), journeysUpdate(env, member), journeysList(env, member), journeysImport(env, member), journeysExport(env, member), journeysDelete(env, member))
+	return command.Group(cmd, newJourneysCheckCommand(env), newJourneysTestCommand(env, member), newJourneysAddCommand(env, member), newJourneysUpdateCommand(env, member), newJourneysListCommand(env, member), newJourneysImportCommand(env, member), newJourneysExportCommand(env, member), newJourneysDeleteCommand(env, member))
 }
 
-func journeysCheck(env command.Env) *cobra.Command {
+func newJourneysCheckCommand(env command.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "check FILE [NAME...]", Short: "Validate journeys without a server",
 		Long: `Validate the journeys in FILE ("-" for standard input) without a server. If you pass journey
@@ -44,8 +43,8 @@ directory contains several realms, select one with --realm.`,
 		if err != nil {
 			return err
 		}
-		all, _, err := reportJourneys(cmd.Context(), env, &tree.Set{}, export, nil, *asJSON)
-		for _, j := range all {
+		reports, _, err := validateAndReportJourneys(cmd.Context(), env, &tree.Set{}, export, nil, *asJSON)
+		for _, j := range reports {
 			if !*asJSON {
 				fmt.Fprintf(env.Stdout, "journey %q %s\n", j.Journey, command.Printable(j.Support.String()))
 			}
@@ -55,8 +54,9 @@ directory contains several realms, select one with --realm.`,
 	return cmd
 }
 
-// readJourneys reads a journey file, a folder of them, or the standard input for "-";
-// with names, only these journeys.
+// readJourneys reads journeys from a file, a directory, or standard input if path is "-". If names
+// is not empty, only those journeys are read. The --realm flag of cmd selects a realm if the export
+// has several.
 func readJourneys(cmd *cobra.Command, env command.Env, path string, names ...string) (tree.Export, error) {
 	wanted := realmdir.WantedJourneys{Names: names}
 	if flag := cmd.Flag("realm"); flag.Changed {
@@ -66,26 +66,28 @@ func readJourneys(cmd *cobra.Command, env command.Env, path string, names ...str
 		}
 		wanted.Realm = realm.Name(name)
 	}
-	export, err := readFrom(env, path, wanted)
+	export, err := loadJourneyExport(env, path, wanted)
 	if _, several := errors.AsType[*tree.AmbiguousRealmError](err); several {
 		return tree.Export{}, fmt.Errorf("%w; select one with --realm", err)
 	}
 	return export, err
 }
 
-func readFrom(env command.Env, path string, wanted realmdir.WantedJourneys) (export tree.Export, err error) {
+// loadJourneyExport parses the wanted journeys from a file, a directory, or standard input if path
+// is "-".
+func loadJourneyExport(env command.Env, path string, wanted realmdir.WantedJourneys) (export tree.Export, err error) {
 	if path != "-" && realmdir.IsFolder(path) {
 		export, err = realmdir.JourneyFolder(path, wanted)
 	} else {
-		text, unread := command.ReadInput(env, path, tree.MaxFileSize)
-		if unread != nil {
-			return tree.Export{}, unread
+		data, readErr := command.ReadInput(env, path, tree.MaxFileSize)
+		if readErr != nil {
+			return tree.Export{}, readErr
 		}
-		beside := path
+		sourcePath := path
 		if path == "-" {
-			beside = ""
+			sourcePath = ""
 		}
-		export, err = realmdir.JourneyFile(text, beside, wanted)
+		export, err = realmdir.JourneyFile(data, sourcePath, wanted)
 	}
 	if err != nil {
 		return tree.Export{}, fmt.Errorf("%s: %w", path, err)
@@ -93,11 +95,12 @@ func readFrom(env command.Env, path string, wanted realmdir.WantedJourneys) (exp
 	return export, nil
 }
 
-type judgedJourney struct {
+// journeyReport is the validation result for one journey, as "journeys check --json" prints it.
+type journeyReport struct {
 	Journey  string           `json:"journey"`
 	Nodes    int              `json:"nodes"`
 	Problems []journeyProblem `json:"problems"`
-	Support  support          `json:"support"`
+	Support  journeySupport   `json:"support"`
 }
 
 type journeyProblem struct {
@@ -108,39 +111,40 @@ type journeyProblem struct {
 	Text     string `json:"text"`
 }
 
-var errJudged = errors.New("the journeys have errors")
+var errInvalidJourneys = errors.New("the journeys have errors")
 
-// reportJourneys tells of every journey of an export, laid over what is there already, and
-// returns the report and the journeys without errors; errJudged when there is an error
-// among the problems. has is what the realm has beside its trees, nil for no realm.
-func reportJourneys(ctx context.Context, env command.Env, have *tree.Set, export tree.Export, has *beside, asJSON bool) (all []judgedJourney, good []tree.Journey, err error) {
-	all = []judgedJourney{}
-	faults, err := scriptFaults(ctx, export, has)
+// validateAndReportJourneys validates each journey of export as if it were imported on top of the
+// stored journeys, and prints the problems. It returns all results and the journeys without errors,
+// plus errInvalidJourneys if any journey has an error. resources holds the target realm's scripts
+// and email templates, or is nil if they are unknown.
+func validateAndReportJourneys(ctx context.Context, env command.Env, stored *tree.Set, export tree.Export, resources *realmResources, asJSON bool) (results []journeyReport, valid []tree.Journey, err error) {
+	results = []journeyReport{}
+	scriptErrs, err := validateExportScripts(ctx, export, resources)
 	if err != nil {
 		return nil, nil, err
 	}
-	reports := tree.ValidateImport(have, export, nodes.Builtin())
+	reports := tree.ValidateImport(stored, export, nodes.Builtin())
 	for _, j := range reports {
-		j.Report = append(advised(j.Journey, j.Report, export.Unselected), judgeNamed(j.Journey, faults, has)...)
-		one := judgedJourney{Journey: j.Tree.Name, Nodes: len(j.Tree.Nodes), Problems: []journeyProblem{}, Support: supportOf(j, all)}
+		j.Report = append(addAdvice(j.Journey, j.Report, export.Unselected), validateReferences(j.Journey, scriptErrs, resources)...)
+		report := journeyReport{Journey: j.Tree.Name, Nodes: len(j.Tree.Nodes), Problems: []journeyProblem{}, Support: assessSupport(j, results)}
 		for _, p := range j.Report {
-			one.Problems = append(one.Problems, journeyProblem{
+			report.Problems = append(report.Problems, journeyProblem{
 				Severity: p.Severity.String(), Kind: string(p.Kind), Node: string(p.Node), Name: p.DisplayName, Text: p.Text,
 			})
 		}
-		all = append(all, one)
+		results = append(results, report)
 		if asJSON {
 			continue
 		}
 		if len(j.Report) == 0 {
-			fmt.Fprintf(env.Stdout, "ok      journey %q: %d nodes\n", one.Journey, one.Nodes)
+			fmt.Fprintf(env.Stdout, "ok      journey %q: %d nodes\n", report.Journey, report.Nodes)
 		}
 		fmt.Fprint(env.Stdout, j.Report.String())
 	}
 	for _, r := range export.Rejected {
-		all = append(all, judgedJourney{
+		results = append(results, journeyReport{
 			Journey: r.Name, Problems: []journeyProblem{{Severity: tree.Error.String(), Kind: "unreadable", Text: r.Err.Error()}},
-			Support: support{Reasons: []string{r.Err.Error()}},
+			Support: journeySupport{Reasons: []string{r.Err.Error()}},
 		})
 		if !asJSON {
 			fmt.Fprintf(env.Stdout, "%-7s journey %q: %s\n", tree.Error, r.Name, command.Printable(r.Err.Error()))
@@ -149,12 +153,12 @@ func reportJourneys(ctx context.Context, env command.Env, have *tree.Set, export
 	for _, ignored := range export.Ignored {
 		fmt.Fprintf(env.Stderr, "not checked: %s\n", command.Printable(ignored))
 	}
-	good = tree.ValidJourneys(reports)
-	if len(good) < len(all) {
-		err = errJudged
+	valid = tree.ValidJourneys(reports)
+	if len(valid) < len(results) {
+		err = errInvalidJourneys
 	}
 	if asJSON {
-		err = errors.Join(command.WriteJSON(env.Stdout, all), err)
+		err = errors.Join(command.WriteJSON(env.Stdout, results), err)
 	}
-	return all, good, err
+	return results, valid, err
 }

@@ -15,14 +15,14 @@ import (
 	"sojourn/http/client"
 )
 
-func journeysAdd(env command.Env, member *command.Member) *cobra.Command {
+func newJourneysAddCommand(env command.Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "add [NAME...]", Short: "Add built-in journeys to a realm",
 		Long: `Add built-in journeys to a realm, with the inner journeys, scripts and email templates that
 they need. Existing journeys and templates are not changed. Without NAME, the command lists
 the built-in journeys:
 
-` + readyTable() + `
+` + formatBuiltInJourneyTable() + `
 To customize a journey, print its YAML file with --show and edit the file. Then load the
 file with "sojourn journeys import", or put the file in the directory of "sojourn serve
 --realms".`,
@@ -35,22 +35,23 @@ file with "sojourn journeys import", or put the file in the directory of "sojour
 		case err != nil:
 			return command.Misuse("%w", err)
 		case len(names) == 0:
-			_, err = fmt.Fprint(env.Stdout, readyTable())
+			_, err = fmt.Fprint(env.Stdout, formatBuiltInJourneyTable())
 			return err
 		case *show && len(names) > 1:
 			return command.Misuse("--show prints one file at a time: pass a single name")
 		case *show:
-			return showReady(env, names[0])
+			return printBuiltInJourney(env, names[0])
 		}
-		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, name string) error {
-			return addJourneys(ctx, env, c, name, export)
+		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+			return addMissingJourneys(ctx, env, c, realmPath, export)
 		})
 	}
 	return cmd
 }
 
-// readyTable has a line for each file of ready journeys that people begin.
-func readyTable() string {
+// formatBuiltInJourneyTable returns one line with the name and description of each built-in journey
+// file. Files that contain only inner journeys are left out.
+func formatBuiltInJourneyTable() string {
 	var table strings.Builder
 	for _, f := range ready.Files() {
 		if !f.Inner {
@@ -60,8 +61,9 @@ func readyTable() string {
 	return table.String()
 }
 
-// showReady writes the file of a name, and says which others belong to it.
-func showReady(env command.Env, name string) error {
+// printBuiltInJourney prints the YAML file of the named built-in journey. It also lists, on
+// standard error, the files of the inner journeys that the journey calls.
+func printBuiltInJourney(env command.Env, name string) error {
 	files, err := ready.With(name)
 	if err != nil {
 		return err
@@ -79,46 +81,48 @@ func showReady(env command.Env, name string) error {
 	return nil
 }
 
-// addJourneys stores what a realm does not have yet.
-func addJourneys(ctx context.Context, env command.Env, c *client.Client, name string, export tree.Export) error {
-	have, err := realmdir.FetchTrees(ctx, c, name)
+// addMissingJourneys stores the journeys and email templates of export that the realm does not have
+// yet. Existing journeys and templates are not changed.
+func addMissingJourneys(ctx context.Context, env command.Env, c *client.Client, realmPath string, export tree.Export) error {
+	stored, err := realmdir.FetchTrees(ctx, c, realmPath)
 	if err != nil {
 		return err
 	}
-	has, err := fetchBeside(ctx, c, name)
+	resources, err := fetchRealmResources(ctx, c, realmPath)
 	if err != nil {
 		return err
 	}
-	var mails []string
+	var emailJourneys []string
 	for _, j := range export.Journeys {
 		if len(j.EmailTemplateNames()) > 0 {
-			mails = append(mails, j.Tree.Name)
+			emailJourneys = append(emailJourneys, j.Tree.Name)
 		}
-		if _, there := have.Trees[j.Tree.Name]; there {
+		if _, exists := stored.Trees[j.Tree.Name]; exists {
 			fmt.Fprintf(env.Stderr, "journey %s already exists and was not changed\n", j.Tree.Name)
 			continue
 		}
 		for template := range j.EmailTemplates {
-			if has != nil && has.templates[template] {
+			if resources != nil && resources.templates[template] {
 				fmt.Fprintf(env.Stderr, "email template %s already exists and was not changed\n", template)
 				delete(j.EmailTemplates, template)
 			}
 		}
-		if err := storeJourney(ctx, c, name, j, false); err != nil {
+		if err := storeJourney(ctx, c, realmPath, j, false); err != nil {
 			return fmt.Errorf("store journey %q: %w", j.Tree.Name, err)
 		}
-		fmt.Fprintf(env.Stderr, "added journey %s to realm %s\n", j.Tree.Name, name)
+		fmt.Fprintf(env.Stderr, "added journey %s to realm %s\n", j.Tree.Name, realmPath)
 	}
-	return mailNeeded(ctx, env, c, mails)
+	return warnIfNoSMTP(ctx, env, c, emailJourneys)
 }
 
-// mailNeeded says that these journeys send mails, if the member cannot.
-func mailNeeded(ctx context.Context, env command.Env, c *client.Client, journeys []string) error {
-	if len(journeys) == 0 {
+// warnIfNoSMTP prints a warning if emailJourneys, the names of journeys that send email, is not
+// empty and the server has no SMTP server configured.
+func warnIfNoSMTP(ctx context.Context, env command.Env, c *client.Client, emailJourneys []string) error {
+	if len(emailJourneys) == 0 {
 		return nil
 	}
 	members, err := c.Members(ctx)
-	if client.IsStatus(err, http.StatusForbidden) { // it is the business of the top level
+	if client.IsStatus(err, http.StatusForbidden) { // listing members requires a role in the top-level realm
 		return nil
 	}
 	if err != nil {
@@ -126,7 +130,7 @@ func mailNeeded(ctx context.Context, env command.Env, c *client.Client, journeys
 	}
 	for _, m := range members {
 		if m.Self && m.Mail != nil && !*m.Mail {
-			fmt.Fprintf(env.Stderr, "%s: emails cannot be sent, because no SMTP server is configured: set mail.host and mail.from (see docs/guides/email.md)\n", strings.Join(journeys, ", "))
+			fmt.Fprintf(env.Stderr, "%s: emails cannot be sent, because no SMTP server is configured: set mail.host and mail.from (see docs/guides/email.md)\n", strings.Join(emailJourneys, ", "))
 		}
 	}
 	return nil

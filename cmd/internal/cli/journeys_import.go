@@ -18,7 +18,7 @@ import (
 	"sojourn/internal/realm"
 )
 
-func journeysImport(env command.Env, member *command.Member) *cobra.Command {
+func newJourneysImportCommand(env command.Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "import FILE [NAME...]", Short: "Import journeys with their nodes, scripts and email templates",
 		Long: `Import the journeys in FILE ("-" for standard input) with their nodes, scripts and email
@@ -46,31 +46,31 @@ are imported.`,
 		if err != nil {
 			return err
 		}
-		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, name string) error {
-			have, err := fetchInner(ctx, c, name, export)
+		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+			stored, err := fetchInnerJourneys(ctx, c, realmPath, export)
 			if err != nil {
 				return err
 			}
-			has, err := fetchBeside(ctx, c, name)
+			resources, err := fetchRealmResources(ctx, c, realmPath)
 			if err != nil {
 				return err
 			}
-			quiet := command.Env{Stdout: env.Stderr, Stderr: env.Stderr}
-			_, good, err := reportJourneys(ctx, quiet, have, export, has, false)
-			if err != nil && !errors.Is(err, errJudged) {
+			stderrEnv := command.Env{Stdout: env.Stderr, Stderr: env.Stderr}
+			_, valid, err := validateAndReportJourneys(ctx, stderrEnv, stored, export, resources, false)
+			if err != nil && !errors.Is(err, errInvalidJourneys) {
 				return err
 			}
-			tellProviders(ctx, env, c, name, good)
-			return storeJourneys(ctx, env, c, name, export, good, *force)
+			reportImportedProviders(ctx, env, c, realmPath, valid)
+			return storeJourneys(ctx, env, c, realmPath, export, valid, *force)
 		})
 	}
 	return cmd
 }
 
-// fetchInner reads the trees of a realm that an export calls. It fails where there is
-// no such realm.
-func fetchInner(ctx context.Context, c *client.Client, name string, export tree.Export) (*tree.Set, error) {
-	have, looked := &tree.Set{Realm: realm.Name(name), Trees: map[string]*tree.Tree{}}, map[string]bool{"": true}
+// fetchInnerJourneys fetches the stored journeys that the journeys in export call as inner
+// journeys, and skips those that the realm lacks. It fails if the realm does not exist.
+func fetchInnerJourneys(ctx context.Context, c *client.Client, realmPath string, export tree.Export) (*tree.Set, error) {
+	stored, seen := &tree.Set{Realm: realm.Name(realmPath), Trees: map[string]*tree.Tree{}}, map[string]bool{"": true}
 	var called []string
 	for i, j := range export.Journeys {
 		if i == 0 {
@@ -81,112 +81,113 @@ func fetchInner(ctx context.Context, c *client.Client, name string, export tree.
 		}
 	}
 	for _, inner := range called {
-		if looked[inner] {
+		if seen[inner] {
 			continue
 		}
-		looked[inner] = true
-		raw, err := c.Tree(ctx, name, inner)
+		seen[inner] = true
+		raw, err := c.Tree(ctx, realmPath, inner)
 		if client.IsStatus(err, http.StatusNotFound) {
 			continue
 		}
 		if err != nil {
 			return nil, fmt.Errorf("look for journey %q: %w", inner, err)
 		}
-		if have.Trees[inner], err = tree.DecodeTree(inner, raw); err != nil {
+		if stored.Trees[inner], err = tree.DecodeTree(inner, raw); err != nil {
 			return nil, fmt.Errorf("parse a stored journey: %w", err)
 		}
 	}
-	return have, nil
+	return stored, nil
 }
 
-// storeJourneys stores the good journeys of an export, with force all that can be read, and
-// says which are not stored.
-func storeJourneys(ctx context.Context, env command.Env, c *client.Client, name string, export tree.Export, good []tree.Journey, force bool) error {
+// storeJourneys stores the valid journeys of export in the realm, or every parsable journey if
+// force is true. It reports the journeys that the server rejects, and returns an error unless all
+// journeys were stored.
+func storeJourneys(ctx context.Context, env command.Env, c *client.Client, realmPath string, export tree.Export, valid []tree.Journey, force bool) error {
 	total, advice := len(export.Journeys)+len(export.Rejected), "fix them, or pass --force"
 	if force {
-		good, advice = export.Journeys, "fix them"
+		valid, advice = export.Journeys, "fix them"
 	}
-	if len(good) == 0 && total > 0 {
-		return fmt.Errorf("nothing was stored: %w; %s", errJudged, advice)
+	if len(valid) == 0 && total > 0 {
+		return fmt.Errorf("nothing was stored: %w; %s", errInvalidJourneys, advice)
 	}
-	warnings, err := realmdir.KeepSecrets(ctx, c, name, good)
+	warnings, err := realmdir.KeepSecrets(ctx, c, realmPath, valid)
 	if err != nil {
 		return err
 	}
 	for _, warning := range warnings {
 		fmt.Fprintln(env.Stderr, "warning:", command.Printable(warning))
 	}
-	line := command.NewProgress(env)
-	defer line.Done()
+	progress := command.NewProgress(env)
+	defer progress.Done()
 	stored := 0
-	var refused []string
-	for i, journey := range good {
-		line.Show("%d of %d: %s", i+1, len(good), command.Printable(journey.Tree.Name))
-		err := storeJourney(ctx, c, name, journey, force)
+	var rejected []string
+	for i, journey := range valid {
+		progress.Show("%d of %d: %s", i+1, len(valid), command.Printable(journey.Tree.Name))
+		err := storeJourney(ctx, c, realmPath, journey, force)
 		if err == nil {
 			stored++
 			continue
 		}
-		if !isRefusal(err) {
+		if !isContentRejected(err) {
 			return fmt.Errorf("store journey %q: %w; the %d journeys before it were stored, and it is safe to run the import again", journey.Tree.Name, err, stored)
 		}
-		refused = append(refused, fmt.Sprintf("not stored: journey %q: %s", journey.Tree.Name, command.Printable(err.Error())))
+		rejected = append(rejected, fmt.Sprintf("not stored: journey %q: %s", journey.Tree.Name, command.Printable(err.Error())))
 	}
-	line.Done()
-	for _, text := range refused {
-		fmt.Fprintln(env.Stderr, text)
+	progress.Done()
+	for _, message := range rejected {
+		fmt.Fprintln(env.Stderr, message)
 	}
-	fmt.Fprintf(env.Stderr, "stored %d journeys in realm %s\n", stored, name)
+	fmt.Fprintf(env.Stderr, "stored %d journeys in realm %s\n", stored, realmPath)
 	if stored < total {
-		return fmt.Errorf("%d of %d journeys were not stored: %w; %s", total-stored, total, errJudged, advice)
+		return fmt.Errorf("%d of %d journeys were not stored: %w; %s", total-stored, total, errInvalidJourneys, advice)
 	}
 	return nil
 }
 
-// isRefusal reports whether a member refused what it was sent, so that it may take
-// something else.
-func isRefusal(err error) bool {
-	refused, ok := errors.AsType[*client.Error](err)
-	return ok && (refused.Status == http.StatusBadRequest || refused.Status == http.StatusRequestEntityTooLarge)
+// isContentRejected reports whether the server rejected a request body as invalid (400) or too
+// large (413). Other requests may still succeed after such an error.
+func isContentRejected(err error) bool {
+	apiErr, ok := errors.AsType[*client.Error](err)
+	return ok && (apiErr.Status == http.StatusBadRequest || apiErr.Status == http.StatusRequestEntityTooLarge)
 }
 
-// storeJourney stores a journey in one step. A member of the first release, which
-// cannot, gets one thing after the other.
-func storeJourney(ctx context.Context, c *client.Client, name string, j tree.Journey, force bool) error {
-	text, err := tree.EncodeExport([]tree.Journey{j}, tree.ExportMeta{}, nodes.Builtin())
+// storeJourney stores a journey with its nodes, scripts and email templates in one atomic request.
+// Release 0.1.0 lacks that endpoint, so storeJourney then falls back to one request per part.
+func storeJourney(ctx context.Context, c *client.Client, realmPath string, j tree.Journey, force bool) error {
+	body, err := tree.EncodeExport([]tree.Journey{j}, tree.ExportMeta{}, nodes.Builtin())
 	if err != nil {
 		return fmt.Errorf("encode the journey: %w", err)
 	}
-	if _, err = c.PutJourney(ctx, name, j.Tree.Name, text, force); client.IsStatus(err, http.StatusNotFound) {
-		err = storeParts(ctx, c, name, j)
+	if _, err = c.PutJourney(ctx, realmPath, j.Tree.Name, body, force); client.IsStatus(err, http.StatusNotFound) {
+		err = storeJourneyParts(ctx, c, realmPath, j)
 	}
 	return err
 }
 
-// storeParts puts what a tree needs before the tree, so that no request meets a
-// journey with half of its nodes.
-func storeParts(ctx context.Context, c *client.Client, name string, j tree.Journey) error {
+// storeJourneyParts stores a journey with one request per script, email template and node. The tree
+// is stored last, so that no login sees a journey with missing nodes.
+func storeJourneyParts(ctx context.Context, c *client.Client, realmPath string, j tree.Journey) error {
 	for _, id := range slices.Sorted(maps.Keys(j.Scripts)) {
 		body, err := tree.EncodeScript(j.Scripts[id])
 		if err == nil {
-			_, err = c.PutScript(ctx, name, id, body)
+			_, err = c.PutScript(ctx, realmPath, id, body)
 		}
 		if err != nil {
 			return fmt.Errorf("script %s: %w", id, err)
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(j.EmailTemplates)) {
-		if _, err := c.PutEmailTemplate(ctx, name, id, j.EmailTemplates[id]); err != nil {
+		if _, err := c.PutEmailTemplate(ctx, realmPath, id, j.EmailTemplates[id]); err != nil {
 			return fmt.Errorf("email template %q: %w", id, err)
 		}
 	}
 	types := nodes.Builtin()
 	for _, id := range slices.Sorted(maps.Keys(j.Nodes)) {
 		n := j.Nodes[id]
-		d, _ := types.Describe(n) // a type that only --force lets pass has no title
+		d, _ := types.Describe(n) // an unknown node type, imported with --force, has no description
 		body, err := tree.EncodeNodeForAPI(n, d)
 		if err == nil {
-			_, err = c.PutNode(ctx, name, n.Type, string(id), body)
+			_, err = c.PutNode(ctx, realmPath, n.Type, string(id), body)
 		}
 		if err != nil {
 			return fmt.Errorf("node %s: %w", id, err)
@@ -194,7 +195,7 @@ func storeParts(ctx context.Context, c *client.Client, name string, j tree.Journ
 	}
 	body, err := j.Tree.Encode()
 	if err == nil {
-		_, err = c.PutTree(ctx, name, j.Tree.Name, body)
+		_, err = c.PutTree(ctx, realmPath, j.Tree.Name, body)
 	}
 	return err
 }

@@ -28,7 +28,7 @@ type journeyRow struct {
 	Description string `json:"description,omitempty"`
 }
 
-func journeysList(env command.Env, member *command.Member) *cobra.Command {
+func newJourneysListCommand(env command.Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{Use: "list", Short: "List the journeys of a realm", Args: command.Wants()}
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -43,21 +43,21 @@ func journeysList(env command.Env, member *command.Member) *cobra.Command {
 				all = append(all, journeyRow{name, t.Enabled, t.InnerOnly, len(t.Nodes), t.Description})
 			}
 			return command.List(env, *asJSON, all, []string{"NAME", "ENABLED", "INNER ONLY", "NODES", "DESCRIPTION"}, func(j journeyRow) []string {
-				return []string{j.Name, yesNo(j.Enabled), yesNo(j.InnerOnly), strconv.Itoa(j.Nodes), j.Description}
+				return []string{j.Name, formatYesNo(j.Enabled), formatYesNo(j.InnerOnly), strconv.Itoa(j.Nodes), j.Description}
 			})
 		})
 	}
 	return cmd
 }
 
-func yesNo(b bool) string {
+func formatYesNo(b bool) string {
 	if b {
 		return "yes"
 	}
 	return "no"
 }
 
-func journeysExport(env command.Env, member *command.Member) *cobra.Command {
+func newJourneysExportCommand(env command.Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "export [NAME...]", Short: "Export journeys in frodo's JSON format",
 		Long: `Export the named journeys, or all journeys, with the inner journeys that they call. Journeys
@@ -73,12 +73,12 @@ pass --include-secrets.`,
 	indent := cmd.Flags().Bool("indent", false, "indent the JSON")
 	includeSecrets := addIncludeSecretsFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, names []string) error {
-		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, name string) error {
-			have, err := realmdir.Fetch(ctx, c, name)
+		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+			stored, err := realmdir.Fetch(ctx, c, realmPath)
 			if err != nil {
 				return err
 			}
-			journeys, err := reachedJourneys(have, names)
+			journeys, err := selectJourneysWithInner(stored, names)
 			if err != nil {
 				return err
 			}
@@ -89,22 +89,22 @@ pass --include-secrets.`,
 					reportOmittedSecrets(env, omitted)
 				}
 			}
-			text, err := tree.EncodeExport(journeys, tree.ExportMeta{}, nodes.Builtin())
+			data, err := tree.EncodeExport(journeys, tree.ExportMeta{}, nodes.Builtin())
 			if err != nil {
 				return fmt.Errorf("write journeys: %w", err)
 			}
 			if *indent {
-				var lines bytes.Buffer
-				if err := command.WriteJSON(&lines, json.RawMessage(text)); err != nil {
+				var indented bytes.Buffer
+				if err := command.WriteJSON(&indented, json.RawMessage(data)); err != nil {
 					return err
 				}
-				text = lines.Bytes()
+				data = indented.Bytes()
 			}
 			if *file == "-" {
-				_, err = env.Stdout.Write(text)
+				_, err = env.Stdout.Write(data)
 			} else {
 				command.TellReplaced(env, *file)
-				err = writeExport(*file, text, *includeSecrets)
+				err = writeExportFile(*file, data, *includeSecrets)
 			}
 			if err != nil {
 				return fmt.Errorf("write journeys: %w", err)
@@ -125,25 +125,26 @@ func reportOmittedSecrets(env command.Env, omitted []string) {
 	}
 }
 
-// writeExport writes an export. An existing file keeps its mode, unless the export has secrets.
-func writeExport(file string, text []byte, hasSecrets bool) error {
+// writeExportFile writes data to file, and creates the file with mode 0600 if necessary. An
+// existing file keeps its mode, unless hasSecrets is true, in which case the mode is set to 0600.
+func writeExportFile(file string, data []byte, hasSecrets bool) error {
 	if info, err := os.Stat(file); err == nil && hasSecrets && info.Mode().IsRegular() {
 		if err := os.Chmod(file, 0o600); err != nil {
 			return err
 		}
 	}
-	return os.WriteFile(file, text, 0o600)
+	return os.WriteFile(file, data, 0o600)
 }
 
-// reachedJourneys are the journeys of these names, all for none, with the inner trees that
-// they reach.
-func reachedJourneys(have realmdir.Content, names []string) ([]tree.Journey, error) {
+// selectJourneysWithInner returns the named journeys and all inner journeys that they call directly
+// or indirectly, sorted by name. If names is empty, it returns all journeys.
+func selectJourneysWithInner(stored realmdir.Content, names []string) ([]tree.Journey, error) {
 	if len(names) == 0 {
-		names = slices.Collect(maps.Keys(have.Set.Trees))
+		names = slices.Collect(maps.Keys(stored.Set.Trees))
 	}
 	wanted := map[string]bool{}
 	for _, name := range names {
-		reach, ok := have.Set.Dependencies(name)
+		reach, ok := stored.Set.Dependencies(name)
 		if !ok {
 			return nil, fmt.Errorf("there is no journey %q; \"sojourn journeys list\" shows them", name)
 		}
@@ -153,54 +154,56 @@ func reachedJourneys(have realmdir.Content, names []string) ([]tree.Journey, err
 	}
 	var out []tree.Journey
 	for _, name := range slices.Sorted(maps.Keys(wanted)) {
-		if j, there := have.Journey(name); there { // it may be called and not be there
+		if j, exists := stored.Journey(name); exists { // a journey can call an inner journey that does not exist
 			out = append(out, j)
 		}
 	}
 	return out, nil
 }
 
-func journeysDelete(env command.Env, member *command.Member) *cobra.Command {
+func newJourneysDeleteCommand(env command.Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
 		Use: "delete NAME", Short: "Delete a journey and the nodes that no other journey uses", Args: command.Wants("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, name string) error {
-				have, err := realmdir.Fetch(ctx, c, name)
+			return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+				stored, err := realmdir.Fetch(ctx, c, realmPath)
 				if err != nil {
 					return err
 				}
-				if err := deleteJourney(ctx, env, c, have.Set, args[0]); err != nil {
+				if err := deleteJourney(ctx, env, c, stored.Set, args[0]); err != nil {
 					return err
 				}
-				warnOfMissingJourney(ctx, env, c, name)
+				warnIfDefaultJourneyMissing(ctx, env, c, realmPath)
 				return nil
 			})
 		},
 	}
 }
 
-func deleteJourney(ctx context.Context, env command.Env, c *client.Client, have *tree.Set, journey string) error {
-	name := string(have.Realm)
-	gone, ok := have.Journey(journey)
+// deleteJourney deletes a journey from the server, together with the nodes that no other journey in
+// stored uses.
+func deleteJourney(ctx context.Context, env command.Env, c *client.Client, stored *tree.Set, journey string) error {
+	realmPath := string(stored.Realm)
+	deleted, ok := stored.Journey(journey)
 	if !ok {
-		return fmt.Errorf("there is no journey %q in realm %s; \"sojourn journeys list\" shows the journeys", journey, name)
+		return fmt.Errorf("there is no journey %q in realm %s; \"sojourn journeys list\" shows the journeys", journey, realmPath)
 	}
-	delete(have.Trees, journey)
-	for other := range have.Trees {
-		kept, _ := have.Journey(other)
+	delete(stored.Trees, journey)
+	for other := range stored.Trees {
+		kept, _ := stored.Journey(other)
 		for id := range kept.Nodes {
-			delete(gone.Nodes, id)
+			delete(deleted.Nodes, id)
 		}
 	}
-	if err := c.DeleteTree(ctx, name, journey); err != nil {
+	if err := c.DeleteTree(ctx, realmPath, journey); err != nil {
 		return fmt.Errorf("delete journey %q: %w", journey, err)
 	}
 	var errs []error
-	for _, id := range slices.Sorted(maps.Keys(gone.Nodes)) {
-		if err := c.DeleteNode(ctx, name, gone.Nodes[id].Type, string(id)); err != nil {
+	for _, id := range slices.Sorted(maps.Keys(deleted.Nodes)) {
+		if err := c.DeleteNode(ctx, realmPath, deleted.Nodes[id].Type, string(id)); err != nil {
 			errs = append(errs, fmt.Errorf("delete node %s: %w", id, err))
 		}
 	}
-	fmt.Fprintf(env.Stderr, "deleted journey %s and %d nodes\n", command.Printable(journey), len(gone.Nodes)-len(errs))
+	fmt.Fprintf(env.Stderr, "deleted journey %s and %d nodes\n", command.Printable(journey), len(deleted.Nodes)-len(errs))
 	return errors.Join(errs...)
 }

@@ -15,25 +15,26 @@ import (
 	"sojourn/http/client"
 )
 
-// Kinds of problems with what a journey's nodes name.
+// Kinds of warnings about the scripts and email templates that a journey's nodes refer to.
 const (
-	kindScript  tree.Kind = "script"           // it does not parse, or names what is not there; warning
-	kindMissing tree.Kind = "missing-document" // a script or an email template that is nowhere; warning
+	kindInvalidScript   tree.Kind = "script"           // a script has a syntax error or uses something that does not exist
+	kindMissingDocument tree.Kind = "missing-document" // a script or email template is in neither the file nor the realm
 )
 
-// beside is what a realm has beside its trees. Nil: nobody has looked.
-type beside struct {
+// realmResources holds the scripts and the email template names that a realm stores. A nil
+// *realmResources means that they are unknown.
+type realmResources struct {
 	scripts   map[string]tree.Script
 	templates map[string]bool
 }
 
-// fetchBeside reads the scripts of a realm and the names of its templates; nil from a member of the
-// first release, which does not tell all of that.
-func fetchBeside(ctx context.Context, c *client.Client, name string) (*beside, error) {
-	has := &beside{map[string]tree.Script{}, map[string]bool{}}
-	scripts, err := c.Scripts(ctx, name)
+// fetchRealmResources fetches a realm's scripts and the names of its email templates. It returns
+// nil and no error if the server runs release 0.1.0, which cannot list all of them.
+func fetchRealmResources(ctx context.Context, c *client.Client, realmPath string) (*realmResources, error) {
+	resources := &realmResources{map[string]tree.Script{}, map[string]bool{}}
+	scripts, err := c.Scripts(ctx, realmPath)
 	if client.IsStatus(err, http.StatusNotFound) {
-		return nil, nil //nolint:nilnil // as said above
+		return nil, nil //nolint:nilnil // nil means that the server is too old to list its scripts
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read the scripts of the realm: %w", err)
@@ -43,11 +44,11 @@ func fetchBeside(ctx context.Context, c *client.Client, name string) (*beside, e
 		if err != nil {
 			return nil, fmt.Errorf("parse a stored script: %w", err)
 		}
-		has.scripts[s.ID] = s
+		resources.scripts[s.ID] = s
 	}
-	templates, err := c.EmailTemplates(ctx, name)
+	templates, err := c.EmailTemplates(ctx, realmPath)
 	if client.IsStatus(err, http.StatusNotFound) {
-		return nil, nil //nolint:nilnil // as said above
+		return nil, nil //nolint:nilnil // nil means that the server is too old to list its email templates
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read the email templates of the realm: %w", err)
@@ -59,78 +60,82 @@ func fetchBeside(ctx context.Context, c *client.Client, name string) (*beside, e
 		if err := json.Unmarshal(raw, &t); err != nil {
 			return nil, fmt.Errorf("parse a stored email template: %w", err)
 		}
-		has.templates[t.ID] = true
+		resources.templates[t.ID] = true
 	}
-	return has, nil
+	return resources, nil
 }
 
-// scriptFaults are the faults of the scripts that came with an export, by what nodes run.
-func scriptFaults(ctx context.Context, export tree.Export, has *beside) (map[string][]*script.Error, error) {
-	own := map[string]tree.Script{}
+// validateExportScripts checks the scripts in export and returns their errors, keyed by script ID
+// or Node Designer type. The scripts may load libraries from export or from resources, which can be
+// nil.
+func validateExportScripts(ctx context.Context, export tree.Export, resources *realmResources) (map[string][]*script.Error, error) {
+	exported := map[string]tree.Script{}
 	for _, j := range export.Journeys {
-		maps.Copy(own, j.AllScripts())
+		maps.Copy(exported, j.AllScripts())
 	}
-	all := maps.Clone(own)
-	if has != nil {
-		maps.Copy(all, has.scripts)
-		maps.Copy(all, own)
+	all := maps.Clone(exported)
+	if resources != nil {
+		maps.Copy(all, resources.scripts)
+		maps.Copy(all, exported)
 	}
 	others := slices.Collect(maps.Values(all))
-	faults := map[string][]*script.Error{}
-	for id, s := range own {
+	scriptErrs := map[string][]*script.Error{}
+	for id, s := range exported {
 		found, err := judge.NewInProcess().Check(ctx, s, others)
 		if err != nil {
 			return nil, err
 		}
-		faults[id] = found
+		scriptErrs[id] = found
 	}
-	return faults, nil
+	return scriptErrs, nil
 }
 
-// judgeNamed judges what the nodes of a journey name beside it: its scripts by their faults, and where a
-// realm was looked at, also whether what did not come with the journey is there.
-func judgeNamed(j tree.Journey, faults map[string][]*script.Error, has *beside) (found tree.Report) {
-	names := namesOf(j)
+// validateReferences returns a warning for each node of j whose script has errors in scriptErrs. If
+// resources is not nil, it also warns about scripts and email templates that are in neither the
+// export nor the realm.
+func validateReferences(j tree.Journey, scriptErrs map[string][]*script.Error, resources *realmResources) (report tree.Report) {
+	names := nodeDisplayNames(j)
 	problem := func(id tree.NodeID, kind tree.Kind, format string, args ...any) {
-		found = append(found, tree.Problem{
+		report = append(report, tree.Problem{
 			Severity: tree.Warning, Kind: kind, Tree: j.Tree.Name, Node: id, DisplayName: names[id], Text: fmt.Sprintf(format, args...),
 		})
 	}
-	came := j.AllScripts()
+	exported := j.AllScripts()
 	for _, id := range slices.Sorted(maps.Keys(j.Nodes)) {
 		name := j.Nodes[id].ScriptKey()
 		if name == "" {
 			continue
 		}
-		s, there := came[name]
+		s, exists := exported[name]
 		switch _, stock := script.Builtin(name); {
-		case there && strings.EqualFold(s.Language, "GROOVY") && len(faults[name]) > 0:
-			problem(id, kindScript, "logins fail at this node, because its script %q is in Groovy: rewrite it in JavaScript", s.Name)
-		case there && len(faults[name]) > 0:
-			problem(id, kindScript, "its script %q cannot run as written: %s", s.Name, strings.Join(faultsOf(s, faults[name]), "; "))
-		case there, stock, has == nil, tree.IsDesignerType(name): // without its definition such a node is refused
+		case exists && strings.EqualFold(s.Language, "GROOVY") && len(scriptErrs[name]) > 0:
+			problem(id, kindInvalidScript, "logins fail at this node, because its script %q is in Groovy: rewrite it in JavaScript", s.Name)
+		case exists && len(scriptErrs[name]) > 0:
+			problem(id, kindInvalidScript, "its script %q cannot run as written: %s", s.Name, strings.Join(formatScriptErrors(s, scriptErrs[name]), "; "))
+		case exists, stock, resources == nil, tree.IsDesignerType(name): // a missing Node Designer type is already reported as an error
 		default:
-			if _, there := has.scripts[name]; !there {
-				problem(id, kindMissing, "logins fail at this node, because its script %s is neither in the file nor in the realm: import the script", name)
+			if _, exists := resources.scripts[name]; !exists {
+				problem(id, kindMissingDocument, "logins fail at this node, because its script %s is neither in the file nor in the realm: import the script", name)
 			}
 		}
 	}
-	if has != nil {
+	if resources != nil {
 		for _, name := range j.EmailTemplateNames() {
-			if _, came := j.EmailTemplates[name]; !came && !has.templates[name] {
-				problem("", kindMissing, "the email template %q is neither in the file nor in the realm: import the template", name)
+			if _, exported := j.EmailTemplates[name]; !exported && !resources.templates[name] {
+				problem("", kindMissingDocument, "the email template %q is neither in the file nor in the realm: import the template", name)
 			}
 		}
 	}
-	return found
+	return report
 }
 
-// namesOf are those that people have given to a journey's nodes, in pages as well.
-func namesOf(j tree.Journey) map[tree.NodeID]string {
+// nodeDisplayNames returns the display names of a journey's nodes by node ID, including the nodes
+// inside page nodes.
+func nodeDisplayNames(j tree.Journey) map[tree.NodeID]string {
 	names := map[tree.NodeID]string{}
 	for id, vertex := range j.Tree.Nodes {
 		names[id] = vertex.DisplayName
-		children, _ := tree.Children(j.Nodes[id]) // a page that cannot be read is named already
+		children, _ := tree.Children(j.Nodes[id]) // journey validation already reports a malformed page node
 		for _, child := range children {
 			names[child.ID] = child.DisplayName
 		}
@@ -138,18 +143,19 @@ func namesOf(j tree.Journey) map[tree.NodeID]string {
 	return names
 }
 
-// faultsOf are the texts of a script's faults. Those of a library that it loads name that.
-func faultsOf(s tree.Script, faults []*script.Error) []string {
-	texts := make([]string, len(faults))
-	for i, fault := range faults {
+// formatScriptErrors returns a message for each error of script s. An error in a library that s
+// loads includes the library's name.
+func formatScriptErrors(s tree.Script, scriptErrs []*script.Error) []string {
+	messages := make([]string, len(scriptErrs))
+	for i, scriptErr := range scriptErrs {
 		switch {
-		case fault.Script != s.Name:
-			texts[i] = fault.Error()
-		case fault.Line > 0:
-			texts[i] = fmt.Sprintf("line %d: %s", fault.Line, fault.Text)
+		case scriptErr.Script != s.Name:
+			messages[i] = scriptErr.Error()
+		case scriptErr.Line > 0:
+			messages[i] = fmt.Sprintf("line %d: %s", scriptErr.Line, scriptErr.Text)
 		default:
-			texts[i] = fault.Text
+			messages[i] = scriptErr.Text
 		}
 	}
-	return texts
+	return messages
 }

@@ -12,14 +12,15 @@ import (
 	"sojourn/cmd/internal/shortform"
 )
 
-// support says whether a journey runs here, and why not or how far.
-type support struct {
+// journeySupport records whether Sojourn can run a journey, and with which limitations.
+type journeySupport struct {
 	Runs bool `json:"runs"`
-	// Reasons keep it from running; limits are all there are when it runs.
+	// Reasons lists the errors that prevent the journey from running or, if Runs is true, the
+	// journey's limitations.
 	Reasons []string `json:"reasons,omitempty"`
 }
 
-func (s support) String() string {
+func (s journeySupport) String() string {
 	switch reasons := strings.Join(s.Reasons, "; "); {
 	case !s.Runs:
 		return "cannot run: " + reasons
@@ -29,88 +30,92 @@ func (s support) String() string {
 	return "runs"
 }
 
-// supportOf sums up what is known of a journey from its files alone. others are the journeys
-// that were judged before, which are all that it calls.
-func supportOf(j tree.ValidatedJourney, others []judgedJourney) support {
-	var limits, faults unsupportedNodes
+// assessSupport determines from the validation report whether Sojourn can run journey j, and with
+// which limitations. earlier holds the reports of the journeys validated before j, which include
+// the inner journeys that j calls.
+func assessSupport(j tree.ValidatedJourney, earlier []journeyReport) journeySupport {
+	var limits, blockers supportIssues
 	if !j.Tree.Enabled {
 		limits.add("", "the journey is disabled, so no login can start it")
 	}
 	for _, p := range j.Report {
 		name := ""
 		if p.Node != "" {
-			name = nodeName(p.DisplayName, p.Node)
+			name = displayNameOrID(p.DisplayName, p.Node)
 		}
 		switch {
 		case p.Severity == tree.Error:
-			faults.add(name, p.Text)
-		case p.Kind != tree.KindUnreachable: // such a node changes nothing
+			blockers.add(name, p.Text)
+		case p.Kind != tree.KindUnreachable: // an unreachable node never runs, so it does not limit the journey
 			limits.add(name, p.Text)
 		}
 	}
-	names := namesOf(j.Journey)
+	names := nodeDisplayNames(j.Journey)
 	for _, id := range slices.Sorted(maps.Keys(j.Nodes)) {
-		if called := tree.InnerTreeName(j.Nodes[id]); slices.ContainsFunc(others, func(o judgedJourney) bool { return o.Journey == called && len(o.Support.Reasons) > 0 }) {
-			limits.add(nodeName(names[id], id), fmt.Sprintf("the inner journey %q also has limits", called))
+		if called := tree.InnerTreeName(j.Nodes[id]); slices.ContainsFunc(earlier, func(o journeyReport) bool { return o.Journey == called && len(o.Support.Reasons) > 0 }) {
+			limits.add(displayNameOrID(names[id], id), fmt.Sprintf("the inner journey %q also has limits", called))
 		}
-		runs := j.Nodes[id].ScriptKey()
-		_, there := j.Scripts[runs]
-		if _, stock := script.Builtin(runs); runs != "" && !there && !stock && !tree.IsDesignerType(runs) {
-			limits.add(nodeName(names[id], id), fmt.Sprintf("its script %s is not in the file, and must be in the realm", runs))
+		scriptID := j.Nodes[id].ScriptKey()
+		_, exists := j.Scripts[scriptID]
+		if _, stock := script.Builtin(scriptID); scriptID != "" && !exists && !stock && !tree.IsDesignerType(scriptID) {
+			limits.add(displayNameOrID(names[id], id), fmt.Sprintf("its script %s is not in the file, and must be in the realm", scriptID))
 		}
 	}
 	for _, name := range j.EmailTemplateNames() {
-		if _, there := j.EmailTemplates[name]; !there {
+		if _, exists := j.EmailTemplates[name]; !exists {
 			limits.add("", fmt.Sprintf("the email template %q is not in the file, and must be in the realm", name))
 		}
 	}
-	if len(faults) > 0 {
-		return support{Reasons: faults.texts()}
+	if len(blockers) > 0 {
+		return journeySupport{Reasons: blockers.messages()}
 	}
-	return support{Runs: true, Reasons: limits.texts()}
+	return journeySupport{Runs: true, Reasons: limits.messages()}
 }
 
-// unsupportedNodes are said once for all nodes that share them.
-type unsupportedNodes []unsupported
+// supportIssues lists a journey's errors or limitations. Nodes with the same problem share one
+// entry.
+type supportIssues []supportIssue
 
-type unsupported struct {
-	text  string
-	nodes []string
+type supportIssue struct {
+	reason string
+	nodes  []string
 }
 
-// add adds a reason that a node has; the whole journey has it when the name is empty.
-func (r *unsupportedNodes) add(node, text string) {
-	i := slices.IndexFunc(*r, func(other unsupported) bool { return other.text == text })
+// add records a problem for the named node, or for the whole journey if displayNameOrID is empty.
+func (s *supportIssues) add(nodeName, reason string) {
+	i := slices.IndexFunc(*s, func(other supportIssue) bool { return other.reason == reason })
 	if i < 0 {
-		i = len(*r)
-		*r = append(*r, unsupported{text: text})
+		i = len(*s)
+		*s = append(*s, supportIssue{reason: reason})
 	}
-	if node != "" {
-		(*r)[i].nodes = append((*r)[i].nodes, fmt.Sprintf("%q", node))
+	if nodeName != "" {
+		(*s)[i].nodes = append((*s)[i].nodes, fmt.Sprintf("%q", nodeName))
 	}
 }
 
-func (r unsupportedNodes) texts() []string {
-	texts := make([]string, len(r))
-	for i, one := range r {
-		texts[i] = one.text
-		if len(one.nodes) > 0 {
-			texts[i] = "node " + strings.Join(one.nodes, ", ") + ": " + one.text
+// messages returns one message per problem, prefixed with the names of the affected nodes.
+func (s supportIssues) messages() []string {
+	messages := make([]string, len(s))
+	for i, issue := range s {
+		messages[i] = issue.reason
+		if len(issue.nodes) > 0 {
+			messages[i] = "node " + strings.Join(issue.nodes, ", ") + ": " + issue.reason
 		}
 	}
-	return texts
+	return messages
 }
 
-func nodeName(displayName string, id tree.NodeID) string {
+func displayNameOrID(displayName string, id tree.NodeID) string {
 	if displayName == "" {
 		return string(id)
 	}
 	return displayName
 }
 
-// advised is a report whose problems say what to do about them. others are the journeys of the
-// file that were not asked for.
-func advised(j tree.Journey, report tree.Report, others []string) tree.Report {
+// addAdvice returns a copy of report in which the problems about unknown node types and missing
+// inner journeys also suggest a fix. unselected names the journeys that are in the file but that
+// the user did not select.
+func addAdvice(j tree.Journey, report tree.Report, unselected []string) tree.Report {
 	report = slices.Clone(report)
 	for i, p := range report {
 		inner := tree.InnerTreeName(j.Nodes[p.Node])
@@ -118,7 +123,7 @@ func advised(j tree.Journey, report tree.Report, others []string) tree.Report {
 		case p.Kind == tree.KindUnknownType:
 			report[i].Text += shortform.Instead(cmp.Or(tree.BaseType(j.Tree.Nodes[p.Node].Type), tree.BaseType(j.Nodes[p.Node].Type)))
 		case p.Kind != tree.KindMissingInner:
-		case slices.Contains(others, inner):
+		case slices.Contains(unselected, inner):
 			report[i].Text += " among those that were named, but the file has it: name it too"
 		case inner != "" && !strings.HasSuffix(p.Text, "without them"):
 			report[i].Text += ": import that journey as well"

@@ -20,10 +20,10 @@ import (
 	"sojourn/internal/realm"
 )
 
-// maxCases bounds a file of cases, in bytes.
-const maxCases = 8 << 20
+// maxTestFileBytes is the maximum size of a file of journey test cases.
+const maxTestFileBytes = 8 << 20
 
-func journeysTest(env command.Env, member *command.Member) *cobra.Command {
+func newJourneysTestCommand(env command.Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "test FILE...", Short: "Run test cases for journeys",
 		Long: `Run the journey test cases in each FILE. A test case specifies the user's input, the
@@ -38,170 +38,176 @@ against a server skip assertions about a login's internal state.
 The exit code is 1 if a test case fails.`,
 		Args: command.Wants("FILE", "..."),
 	}
-	only := cmd.Flags().String("case", "", "run only cases with this `text` in their names")
+	nameFilter := cmd.Flags().String("case", "", "run only cases with this `text` in their names")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		var server *client.Client
 		if member.Server != "" {
-			encrypted, err := member.TLS()
+			tlsConfig, err := member.TLS()
 			if err != nil {
 				return err
 			}
-			if server, err = client.New(client.Config{Base: member.Server, TLS: encrypted}); err != nil {
+			if server, err = client.New(client.Config{Base: member.Server, TLS: tlsConfig}); err != nil {
 				return command.Misuse("--server: %w", err)
 			}
 			defer server.Close()
 		}
 		failed := 0
-		var unread []error // of these files: the others are run
+		var errs []error // errors of test files that could not run; the other files still run
 		for _, path := range args {
-			t := trials{env: env, path: path, only: *only, server: server}
+			runner := testFileRunner{env: env, path: path, nameFilter: *nameFilter, server: server}
 			if flag := cmd.Flag("realm"); flag.Changed {
 				name, err := command.Realm(flag.Value.String())
 				if err != nil {
 					return err
 				}
-				t.realm = realm.Name(name)
+				runner.realm = realm.Name(name)
 			}
-			if err := t.run(cmd.Context()); err != nil {
+			if err := runner.run(cmd.Context()); err != nil {
 				if cmd.Context().Err() != nil {
 					return member.Explain(cmd.Context(), err)
 				}
-				unread = append(unread, member.Explain(cmd.Context(), err))
+				errs = append(errs, member.Explain(cmd.Context(), err))
 			}
-			failed += t.failed
+			failed += runner.failed
 		}
 		if failed > 0 {
-			unread = append(unread, fmt.Errorf("%s failed", counted(failed, "case")))
+			errs = append(errs, fmt.Errorf("%s failed", pluralize(failed, "case")))
 		}
-		return errors.Join(unread...)
+		return errors.Join(errs...)
 	}
 	return cmd
 }
 
-// trials are the cases of one file on their way.
-type trials struct {
-	env        command.Env
-	path, only string
-	realm      realm.Name // empty: the file's
-	server     *client.Client
-	passed     int
-	failed     int
-	unseen     []string
-	took       time.Duration
-	passedOver int
-	file       journeytest.File
-	suite      *journeytest.Suite
+// testFileRunner runs the journey test cases of one file and counts the results.
+type testFileRunner struct {
+	env              command.Env
+	path, nameFilter string
+	realm            realm.Name // overrides the test file's realm if not empty
+	server           *client.Client
+	passed           int
+	failed           int
+	unchecked        []string
+	elapsed          time.Duration
+	skipped          int
+	file             journeytest.File
+	suite            *journeytest.Suite
 }
 
-func (t *trials) run(ctx context.Context) error {
-	if err := t.open(); err != nil {
-		return fmt.Errorf("%s: %w", command.InputName(t.path), err)
+// run runs the file's test cases that match the name filter, and prints the results. A failed test
+// case is counted in r.failed and is not returned as an error.
+func (r *testFileRunner) run(ctx context.Context) error {
+	if err := r.load(); err != nil {
+		return fmt.Errorf("%s: %w", command.InputName(r.path), err)
 	}
-	for i := range t.file.Cases {
-		c := &t.file.Cases[i]
-		if !strings.Contains(c.Name, t.only) {
-			t.passedOver++
+	for i := range r.file.Cases {
+		c := &r.file.Cases[i]
+		if !strings.Contains(c.Name, r.nameFilter) {
+			r.skipped++
 			continue
 		}
-		var r journeytest.Result
+		var result journeytest.Result
 		var err error
-		if t.server != nil {
-			r, err = journeytest.At(ctx, t.server, &t.file, c)
+		if r.server != nil {
+			result, err = journeytest.At(ctx, r.server, &r.file, c)
 		} else {
-			r, err = t.suite.Run(ctx, c)
+			result, err = r.suite.Run(ctx, c)
 		}
 		if err != nil {
 			return err
 		}
-		t.tell(r)
+		r.recordResult(result)
 	}
-	t.sum()
+	r.printSummary()
 	return nil
 }
 
-func (t *trials) open() error {
-	text, err := command.ReadInput(t.env, t.path, maxCases)
+// load parses the test file. Unless the tests run against a server, load also reads the journey
+// files that the test file names and builds the in-memory test suite.
+func (r *testFileRunner) load() error {
+	data, err := command.ReadInput(r.env, r.path, maxTestFileBytes)
 	if err != nil {
 		return err
 	}
-	if t.file, err = journeytest.Read(text); err != nil {
+	if r.file, err = journeytest.Read(data); err != nil {
 		return err
 	}
-	if t.realm != "" {
-		t.file.Realm = t.realm
+	if r.realm != "" {
+		r.file.Realm = r.realm
 	}
-	if t.server != nil {
+	if r.server != nil {
 		return nil
 	}
-	var all []tree.Export
-	var unread []error
-	for _, path := range t.file.Journeys {
+	var exports []tree.Export
+	var errs []error
+	for _, path := range r.file.Journeys {
 		if !filepath.IsAbs(path) {
-			path = filepath.Join(filepath.Dir(t.path), path)
+			path = filepath.Join(filepath.Dir(r.path), path)
 		}
-		export, err := readFrom(t.env, path, realmdir.WantedJourneys{Realm: t.realm})
+		export, err := loadJourneyExport(r.env, path, realmdir.WantedJourneys{Realm: r.realm})
 		if err != nil {
-			unread = append(unread, err)
+			errs = append(errs, err)
 			continue
 		}
-		all = append(all, export)
+		exports = append(exports, export)
 	}
-	if len(all) == 0 && len(unread) > 0 {
-		return errors.Join(unread...)
+	if len(exports) == 0 && len(errs) > 0 {
+		return errors.Join(errs...)
 	}
-	for _, err := range unread { // its cases fail, and the others run
-		fmt.Fprintf(t.env.Stderr, "not read: %s\n", command.Printable(err.Error()))
+	for _, err := range errs { // only the test cases that need an unreadable journey file will fail
+		fmt.Fprintf(r.env.Stderr, "not read: %s\n", command.Printable(err.Error()))
 	}
-	export := tree.MergeExports(all)
+	export := tree.MergeExports(exports)
 	for _, refused := range export.Rejected {
-		fmt.Fprintf(t.env.Stderr, "not read: %s\n", command.Printable(refused.Error()))
+		fmt.Fprintf(r.env.Stderr, "not read: %s\n", command.Printable(refused.Error()))
 	}
-	t.suite, err = journeytest.New(t.file, export)
+	r.suite, err = journeytest.New(r.file, export)
 	return err
 }
 
-// tell says what came of a case.
-func (t *trials) tell(r journeytest.Result) {
-	t.took += r.Took
-	for _, part := range r.Unseen {
-		if !slices.Contains(t.unseen, part) {
-			t.unseen = append(t.unseen, part)
+// recordResult counts the result of one test case and prints it. For a failed case, the output
+// includes the errors, the path through the journey and the log.
+func (r *testFileRunner) recordResult(result journeytest.Result) {
+	r.elapsed += result.Took
+	for _, part := range result.Unseen {
+		if !slices.Contains(r.unchecked, part) {
+			r.unchecked = append(r.unchecked, part)
 		}
 	}
-	if len(r.Faults) == 0 {
-		t.passed++
-		fmt.Fprintf(t.env.Stdout, "ok      %s\n", command.Printable(r.Name))
+	if len(result.Faults) == 0 {
+		r.passed++
+		fmt.Fprintf(r.env.Stdout, "ok      %s\n", command.Printable(result.Name))
 		return
 	}
-	t.failed++
-	fmt.Fprintf(t.env.Stdout, "failed  %s (%s:%d)\n", command.Printable(r.Name), t.path, r.Line)
-	writeLines(t.env.Stdout, "", r.Faults)
-	if len(r.Way) > 0 {
-		writeLines(t.env.Stdout, "path: ", []string{strings.Join(r.Way, ", ")})
+	r.failed++
+	fmt.Fprintf(r.env.Stdout, "failed  %s (%s:%d)\n", command.Printable(result.Name), r.path, result.Line)
+	writeIndentedLines(r.env.Stdout, "", result.Faults)
+	if len(result.Way) > 0 {
+		writeIndentedLines(r.env.Stdout, "path: ", []string{strings.Join(result.Way, ", ")})
 	}
-	writeLines(t.env.Stdout, "log: ", r.Log)
+	writeIndentedLines(r.env.Stdout, "log: ", result.Log)
 }
 
-func writeLines(w io.Writer, begin string, all []string) {
-	for _, text := range all {
-		fmt.Fprintf(w, "        %s%s\n", begin, command.Printable(text))
+func writeIndentedLines(w io.Writer, prefix string, lines []string) {
+	for _, line := range lines {
+		fmt.Fprintf(w, "        %s%s\n", prefix, command.Printable(line))
 	}
 }
 
-// sum says what came of all, and what the cases have not seen.
-func (t *trials) sum() {
-	out := t.env.Stdout
-	fmt.Fprintf(out, "\n%s: %s passed, %d failed, in %s\n", command.InputName(t.path), counted(t.passed, "case"), t.failed, t.took.Round(time.Millisecond))
-	if len(t.unseen) > 0 {
-		slices.Sort(t.unseen)
-		fmt.Fprintf(out, "not checked, because a server does not expose them: %s\n", strings.Join(t.unseen, ", "))
+// printSummary prints the numbers of passed and failed test cases, and the assertions that could
+// not be checked against a server. If all cases ran locally, it also prints the outcome coverage.
+func (r *testFileRunner) printSummary() {
+	out := r.env.Stdout
+	fmt.Fprintf(out, "\n%s: %s passed, %d failed, in %s\n", command.InputName(r.path), pluralize(r.passed, "case"), r.failed, r.elapsed.Round(time.Millisecond))
+	if len(r.unchecked) > 0 {
+		slices.Sort(r.unchecked)
+		fmt.Fprintf(out, "not checked, because a server does not expose them: %s\n", strings.Join(r.unchecked, ", "))
 	}
-	if t.suite == nil || t.passedOver > 0 {
+	if r.suite == nil || r.skipped > 0 {
 		return
 	}
-	c := t.suite.Coverage()
-	fmt.Fprintf(out, "%d of %d outcomes taken\n", c.Taken, c.Outcomes)
-	for _, gap := range c.Gaps {
+	coverage := r.suite.Coverage()
+	fmt.Fprintf(out, "%d of %d outcomes taken\n", coverage.Taken, coverage.Outcomes)
+	for _, gap := range coverage.Gaps {
 		where := command.Printable(gap.Journey + ", " + gap.Node)
 		if len(gap.Outcomes) > 0 {
 			fmt.Fprintf(out, "  %s: no case takes %s\n", where, command.Printable(strings.Join(gap.Outcomes, ", ")))
@@ -212,9 +218,10 @@ func (t *trials) sum() {
 	}
 }
 
-func counted(n int, what string) string {
+// pluralize formats a count with its noun, as in "1 case" or "3 cases".
+func pluralize(n int, noun string) string {
 	if n == 1 {
-		return "1 " + what
+		return "1 " + noun
 	}
-	return fmt.Sprintf("%d %ss", n, what)
+	return fmt.Sprintf("%d %ss", n, noun)
 }

@@ -18,19 +18,21 @@ import (
 	"sojourn/http/client"
 )
 
-// updateRow is one built-in journey or email template of a realm.
+// updateRow is one row of the output of "journeys update": a built-in journey or email template in
+// a realm.
 type updateRow struct {
 	Realm string `json:"realm"`
 	ready.Item
 
-	// Updated is true if this run has stored the item. Status is the one from before.
+	// Updated is true if this command has stored the new version. Item.Status still shows the
+	// status before the update.
 	Updated bool `json:"updated"`
 }
 
-const replaceByHand = `  sojourn journeys add FILE --realm REALM
+const manualReplaceCommands = `  sojourn journeys add FILE --realm REALM
   sojourn journeys add FILE --show | sojourn journeys import - NAME --realm REALM`
 
-func journeysUpdate(env command.Env, member *command.Member) *cobra.Command {
+func newJourneysUpdateCommand(env command.Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "update", Short: "Show and apply updates to built-in journeys",
 		Long: `Update the stored copies of built-in journeys and email templates to the versions in this
@@ -50,19 +52,19 @@ To replace an edited journey and its email templates, first save your version wi
 journeys export". Then run these commands, with FILE, REALM and NAME from the output of
 "sojourn journeys update":
 
-` + replaceByHand,
+` + manualReplaceCommands,
 		Args: command.Wants(),
 	}
 	yes := cmd.Flags().Bool("yes", false, "apply the updates")
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		within, err := member.Within()
+		loginRealm, err := member.Within()
 		if err != nil {
 			return err
 		}
 		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, name string) error {
 			realms := []string{name}
-			if !cmd.Flag("realm").Changed && within == "" { // only the top level may list realms
+			if !cmd.Flag("realm").Changed && loginRealm == "" { // listing realms requires a login in the top-level realm
 				if realms, err = c.Realms(ctx); err != nil {
 					return fmt.Errorf("list realms: %w", err)
 				}
@@ -76,7 +78,7 @@ journeys export". Then run these commands, with FILE, REALM and NAME from the ou
 			}
 			err = errors.Join(err, command.List(env, *asJSON, rows, []string{"REALM", "KIND", "NAME", "STATUS", "FILE", "NOTE"}, updateRow.formatCells))
 			if err == nil {
-				summarizeUpdates(env, rows)
+				printUpdateSummary(env, rows)
 			}
 			return err
 		})
@@ -92,7 +94,8 @@ func (r updateRow) formatCells() []string {
 	return []string{r.Realm, string(r.Kind), r.Name, string(r.Status), r.File, note}
 }
 
-// planUpdates returns the built-in items of the realms, in the order in which to store them.
+// planUpdates compares the built-in journeys and email templates stored in the realms with this
+// release's versions. It returns one row per item, in the order in which updates must be stored.
 func planUpdates(ctx context.Context, c *client.Client, realms []string) ([]updateRow, error) {
 	catalog, err := ready.LoadCatalog()
 	if err != nil {
@@ -106,7 +109,7 @@ func planUpdates(ctx context.Context, c *client.Client, realms []string) ([]upda
 		}
 		var journeys []tree.Journey
 		for _, journey := range slices.Sorted(maps.Keys(content.Set.Trees)) {
-			j, _ := content.Set.Journey(journey) // without identity providers and their scripts, which belong to the realm
+			j, _ := content.Set.Journey(journey) // omits identity providers and their scripts, which belong to the realm
 			for _, id := range j.ScriptIDs() {
 				if script, ok := content.Scripts[id]; ok {
 					j.Scripts[id] = script
@@ -121,13 +124,13 @@ func planUpdates(ctx context.Context, c *client.Client, realms []string) ([]upda
 	return rows, nil
 }
 
-// applyUpdates stores the items that need it and marks their rows. It stops at the first error, so
-// that no journey is stored without what it calls.
+// applyUpdates stores each journey or email template that needs an update, and sets Updated in its
+// row. It stops at the first error, so that no journey is stored without its dependencies.
 func applyUpdates(ctx context.Context, c *client.Client, rows []updateRow) error {
 	if !slices.ContainsFunc(rows, updateRow.NeedsWrite) {
 		return nil
 	}
-	if err := requireOneRelease(ctx, c); err != nil {
+	if err := requireSameRelease(ctx, c); err != nil {
 		return err
 	}
 	for i := range rows {
@@ -153,22 +156,23 @@ func applyUpdates(ctx context.Context, c *client.Client, rows []updateRow) error
 	return nil
 }
 
-// requireOneRelease fails during a rolling upgrade: older members may be unable to run new journeys.
-func requireOneRelease(ctx context.Context, c *client.Client) error {
+// requireSameRelease returns an error if the members run different releases, as in a rolling
+// upgrade, because older members may be unable to run the updated journeys.
+func requireSameRelease(ctx context.Context, c *client.Client) error {
 	members, err := c.Members(ctx)
-	if client.IsStatus(err, http.StatusForbidden) { // a realm's administrator cannot list members
+	if client.IsStatus(err, http.StatusForbidden) { // a sub-realm's administrator cannot list members, so skip the check
 		return nil
 	}
 	if err != nil {
 		return fmt.Errorf("list members: %w", err)
 	}
-	if found := doctor.Versions(members); found.Verdict != doctor.OK {
-		return fmt.Errorf("nothing was updated, because %s; finish the rolling upgrade first", found.Text)
+	if finding := doctor.Versions(members); finding.Verdict != doctor.OK {
+		return fmt.Errorf("nothing was updated, because %s; finish the rolling upgrade first", finding.Text)
 	}
 	return nil
 }
 
-func summarizeUpdates(env command.Env, rows []updateRow) {
+func printUpdateSummary(env command.Env, rows []updateRow) {
 	var updated, pending, manual int
 	for _, row := range rows {
 		switch {
@@ -190,13 +194,13 @@ func summarizeUpdates(env command.Env, rows []updateRow) {
 	}
 	if manual > 0 {
 		fmt.Fprintf(env.Stderr, "edited or blocked, and left unchanged: %d. To replace a journey and its email templates by hand, "+
-			"save it with \"sojourn journeys export\" and run:\n%s\n", manual, replaceByHand)
+			"save it with \"sojourn journeys export\" and run:\n%s\n", manual, manualReplaceCommands)
 	}
 }
 
-// checkBuiltInJourneys is the check of "doctor" for outdated built-in journeys. It reports nothing
-// if the member cannot be reached, which another check does.
-func checkBuiltInJourneys(ctx context.Context, member command.Member, realmsDir string) (found []doctor.Finding) {
+// checkBuiltInJourneys is the "sojourn doctor" check for outdated built-in journeys. It reports
+// nothing if the server is unreachable, because checkCluster reports connection errors.
+func checkBuiltInJourneys(ctx context.Context, member command.Member, realmsDir string) (findings []doctor.Finding) {
 	_ = member.With(ctx, func(ctx context.Context, c *client.Client) error {
 		realms, err := c.Realms(ctx)
 		if err != nil {
@@ -209,8 +213,8 @@ func checkBuiltInJourneys(ctx context.Context, member command.Member, realmsDir 
 				outdated = append(outdated, row.Name+" in "+row.Realm)
 			}
 		}
-		found = append(found, doctor.CheckBuiltInJourneys(outdated, realmsDir, err))
+		findings = append(findings, doctor.CheckBuiltInJourneys(outdated, realmsDir, err))
 		return nil
 	})
-	return found
+	return findings
 }

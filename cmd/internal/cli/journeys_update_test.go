@@ -94,7 +94,7 @@ func TestJourneysUpdateKeepsEditedJourneys(t *testing.T) {
 	edited := strings.Replace(encodeJourneys(t, readytest.LoadJourneys(t, "0.2.0")), `"en":"Sign in"`, `"en":"Welcome"`, 1)
 	o.must("", edited, "journeys", "import", "-")
 	code, _, advice := o.as("", "", "journeys", "update", "--yes")
-	if code != 0 || !strings.Contains(advice, replaceByHand) || !strings.Contains(o.must("", "", "journeys", "export", "Login"), "Welcome") {
+	if code != 0 || !strings.Contains(advice, manualReplaceCommands) || !strings.Contains(o.must("", "", "journeys", "export", "Login"), "Welcome") {
 		t.Errorf("exit code %d: %s", code, advice)
 	}
 	o.must("", o.must("", "", "journeys", "add", "login", "--show"), "journeys", "import", "-", "Login")

@@ -16,7 +16,7 @@ import (
 	"sojourn/http/wire"
 )
 
-func keysCommand(env Env) *cobra.Command {
+func newKeysCommand(env Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "keys", Short: "Manage the cluster secret and the signing and encryption keys",
 		Long: `Create or change the cluster secret, and list or rotate the signing and encryption keys.
@@ -27,10 +27,10 @@ creates a new version of a key, called a generation. New tokens are signed or en
 the active generation of a key. Older keys are accepted until their tokens expire, so a key
 rotation does not log users out.`,
 	}
-	return command.Group(cmd, keysNew(env), keysChange(env), keysList(env), keysRotate(env))
+	return command.Group(cmd, newKeysNewCommand(env), newKeysChangeCommand(env), newKeysListCommand(env), newKeysRotateCommand(env))
 }
 
-func keysChange(env Env) *cobra.Command {
+func newKeysChangeCommand(env Env) *cobra.Command {
 	return &cobra.Command{
 		Use: "change FILE", Short: "Rotate the cluster secret, one step at a time",
 		Long: `Rotate the cluster secret in FILE. Rotating the cluster secret takes three steps, and each
@@ -64,22 +64,22 @@ and encryption keys with "sojourn keys rotate".`,
 	}
 }
 
-func keysList(env Env) *cobra.Command {
+func newKeysListCommand(env Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "list", Short: "List the versions (generations) of each signing and encryption key", Args: command.Wants()}
 	asJSON, member := command.JSONFlag(cmd), command.AddMember(env, cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
-			all, err := c.Keys(ctx)
+			rings, err := c.Keys(ctx)
 			if err != nil {
 				return fmt.Errorf("list keys: %w", err)
 			}
-			return listKeys(env, *asJSON, all)
+			return printKeyRings(env, *asJSON, rings)
 		})
 	}
 	return cmd
 }
 
-func keysRotate(env Env) *cobra.Command {
+func newKeysRotateCommand(env Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "rotate [PURPOSE...]", Short: "Rotate the signing and encryption keys",
 		Long: `Rotate the signing and encryption keys. To rotate only some keys, pass their purposes, such
@@ -102,49 +102,50 @@ to invalidate everything that the old keys signed or encrypted.`,
 	keep := cmd.Flags().Duration("keep", 0, "`duration` for which older generations are still accepted, such as 12h or 7d")
 	asJSON, member := command.JSONFlag(cmd), command.AddMember(env, cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		in := wire.KeyRotation{Purposes: args}
+		req := wire.KeyRotation{Purposes: args}
 		if cmd.Flags().Changed("keep") {
 			if *keep < 0 {
 				return command.Misuse("--keep must not be negative")
 			}
-			in.Keep = keep
+			req.Keep = keep
 		}
 		return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
-			all, err := c.RotateKeys(ctx, in)
+			rings, err := c.RotateKeys(ctx, req)
 			if err != nil {
 				return fmt.Errorf("rotate keys: %w", err)
 			}
-			return listKeys(env, *asJSON, all)
+			return printKeyRings(env, *asJSON, rings)
 		})
 	}
 	return cmd
 }
 
-func listKeys(env Env, asJSON bool, all []wire.KeyRing) error {
+// printKeyRings prints the key rings as JSON, or as a table with one row per key generation.
+func printKeyRings(env Env, asJSON bool, rings []wire.KeyRing) error {
 	if asJSON {
-		return command.WriteJSON(env.Stdout, all)
+		return command.WriteJSON(env.Stdout, rings)
 	}
-	at := func(t *time.Time) string {
+	formatTime := func(t *time.Time) string {
 		if t == nil {
 			return "-"
 		}
 		return t.Format(time.RFC3339)
 	}
 	var rows [][]string
-	for _, r := range all {
+	for _, r := range rings {
 		for _, g := range r.Generations {
 			private := "-"
 			if g.State == "active" && len(r.Private) > 0 {
 				private = strings.Join(r.Private, ",")
 			}
-			rows = append(rows, []string{r.Purpose, strconv.FormatUint(uint64(g.Number), 10), g.State, at(g.Since), at(g.Until), private})
+			rows = append(rows, []string{r.Purpose, strconv.FormatUint(uint64(g.Number), 10), g.State, formatTime(g.Since), formatTime(g.Until), private})
 		}
 	}
-	head := []string{"PURPOSE", "GENERATION", "STATE", "SINCE", "ACCEPTED UNTIL", "PRIVATE KEYS"}
-	return command.List(env, false, rows, head, func(row []string) []string { return row })
+	header := []string{"PURPOSE", "GENERATION", "STATE", "SINCE", "ACCEPTED UNTIL", "PRIVATE KEYS"}
+	return command.List(env, false, rows, header, func(row []string) []string { return row })
 }
 
-func keysNew(env Env) *cobra.Command {
+func newKeysNewCommand(env Env) *cobra.Command {
 	return &cobra.Command{
 		Use: "new FILE", Short: "Create a new cluster secret",
 		Long: `Create a new cluster secret in FILE, readable only by its owner. FILE must not exist.

@@ -15,8 +15,7 @@ import (
 	"sojourn/http/wire"
 )
 
-// loginCommand is the command "login".
-func loginCommand(env command.Env) *cobra.Command {
+func newLoginCommand(env command.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "login", Short: "Log in to run commands with your own account",
 		Long: `Log in to a server with the same journey as the realm's login page. Later commands run
@@ -35,38 +34,39 @@ precedence over your session. Your session takes precedence over SOJOURN_CONFIG.
 	flags.StringVar(&wanted.Realm, "realm", "", "realm `path` of your account, such as /alpha")
 	flags.StringVar(&wanted.Journey, "journey", "", "`name` of the journey to log in with (default: the realm's default journey)")
 	flags.StringVar(&wanted.User, "user", "", "your user `name`")
-	stdin := passwordFlag(cmd)
+	stdin := addPasswordStdinFlag(cmd)
 	status := flags.Bool("status", false, "show the current login instead of logging in")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *status {
-			return loginStatus(cmd.Context(), env, member)
+			return printLoginStatus(cmd.Context(), env, member)
 		}
-		earlier, err := env.Logins().Of(member.URL())
+		previous, err := env.Logins().Of(member.URL())
 		if err != nil && !errors.Is(err, command.ErrExposed) {
 			return err
 		}
-		asked := visitor{env: env, terminal: command.NewTerminal(env), user: wanted.User}
-		if wanted.Realm == "" || wanted.Realm == earlier.Realm {
-			wanted.Realm, wanted.Journey = cmp.Or(earlier.Realm, "/"), cmp.Or(wanted.Journey, earlier.Journey)
-			asked.known = earlier.User
+		prompter := loginPrompter{env: env, terminal: command.NewTerminal(env), user: wanted.User}
+		if wanted.Realm == "" || wanted.Realm == previous.Realm {
+			wanted.Realm, wanted.Journey = cmp.Or(previous.Realm, "/"), cmp.Or(wanted.Journey, previous.Journey)
+			prompter.lastUser = previous.User
 		}
 		if wanted.Realm, err = command.Realm(wanted.Realm); err != nil {
 			return err
 		}
 		if *stdin {
-			if asked.password, err = readPassword(cmd.Context(), env); err != nil {
+			if prompter.password, err = readPassword(cmd.Context(), env); err != nil {
 				return err
 			}
-		} else if asked.terminal == nil {
+		} else if prompter.terminal == nil {
 			return command.Misuse("cannot prompt without a terminal: pass --user NAME and --password-stdin")
 		}
-		return logIn(cmd.Context(), member, wanted, earlier, &asked)
+		return logIn(cmd.Context(), member, wanted, previous, &prompter)
 	}
 	return cmd
 }
 
-// logIn logs somebody in, and keeps that in the place of an earlier login.
-func logIn(ctx context.Context, member *command.Member, wanted, earlier command.Login, who *visitor) error {
+// logIn runs the wanted login journey, with prompter supplying the user's input. On success it
+// saves the new session for later commands and logs out the previous session.
+func logIn(ctx context.Context, member *command.Member, wanted, previous command.Login, prompter *loginPrompter) error {
 	c, err := member.Client(client.Config{}, "your password")
 	if err != nil {
 		return err
@@ -76,81 +76,82 @@ func logIn(ctx context.Context, member *command.Member, wanted, earlier command.
 	if err != nil {
 		return member.Explain(ctx, fmt.Errorf("log in: %w", err))
 	}
-	fmt.Fprintf(who.env.Stderr, "Logging in at %s, realm %s\n", member.URL(), wanted.Realm)
-	done, err := c.Login(ctx, client.Journey{Realm: wanted.Realm, Tree: wanted.Journey}, func(step *wire.Step) error { return who.answer(ctx, step) })
+	fmt.Fprintf(prompter.env.Stderr, "Logging in at %s, realm %s\n", member.URL(), wanted.Realm)
+	result, err := c.Login(ctx, client.Journey{Realm: wanted.Realm, Tree: wanted.Journey}, func(step *wire.Step) error { return prompter.answerStep(ctx, step) })
 	switch {
 	case ctx.Err() != nil:
 		return command.ErrGivenUp
-	case client.IsStatus(err, http.StatusUnauthorized) && who.lacks != "":
-		return fmt.Errorf("log in: %w: %w", err, &lackError{who.lacks})
+	case client.IsStatus(err, http.StatusUnauthorized) && prompter.unsupported != "":
+		return fmt.Errorf("log in: %w: %w", err, &unsupportedStepError{prompter.unsupported})
 	case client.IsStatus(err, http.StatusUnauthorized):
 		return fmt.Errorf("log in: %w", err)
 	case client.IsStatus(err, http.StatusBadRequest) && wanted.Journey != "":
 		return fmt.Errorf("log in: %w; check that realm %s has a journey named %s", err, wanted.Realm, wanted.Journey)
-	case errors.Is(err, command.ErrGivenUp), errors.As(err, new(*lackError)):
+	case errors.Is(err, command.ErrGivenUp), errors.As(err, new(*unsupportedStepError)):
 		return err
 	case err != nil:
 		return member.Explain(ctx, fmt.Errorf("log in: %w", err))
-	case done.TokenID == "":
+	case result.TokenID == "":
 		return errors.New("log in: the journey succeeded but created no session: choose another one with --journey")
 	}
-	session, err := c.Info(ctx, done.TokenID)
+	session, err := c.Info(ctx, result.TokenID)
 	if err != nil {
 		return fmt.Errorf("log in: %w", err)
 	}
-	is := command.Login{
+	saved := command.Login{
 		Server: member.URL(), Realm: session.Realm, Journey: wanted.Journey, User: session.Username,
-		At: time.Now(), Cookie: info.CookieName, Session: done.TokenID,
+		At: time.Now(), Cookie: info.CookieName, Session: result.TokenID,
 	}
-	if err := who.env.Logins().Keep(is); err != nil {
-		_, ended := c.Logout(ctx, is.Session) // nobody could use it
-		return errors.Join(err, ended)
+	if err := prompter.env.Logins().Keep(saved); err != nil {
+		_, logoutErr := c.Logout(ctx, saved.Session) // the session could not be saved, so end it on the server
+		return errors.Join(err, logoutErr)
 	}
-	if earlier.Session != "" {
-		_, _ = c.Logout(ctx, earlier.Session) // most often it has ended
+	if previous.Session != "" {
+		_, _ = c.Logout(ctx, previous.Session) // best effort: the previous session has usually expired already
 	}
-	fmt.Fprintf(who.env.Stderr, "Logged in as %s%s\n", is.Who(), until(session))
-	if name := who.env.SecretVariable(); name != "" {
-		fmt.Fprintf(who.env.Stderr, "warning: %s is set, so commands use the cluster secret; unset it to use your session\n", name)
+	fmt.Fprintf(prompter.env.Stderr, "Logged in as %s%s\n", saved.Who(), formatSessionExpiry(session))
+	if name := prompter.env.SecretVariable(); name != "" {
+		fmt.Fprintf(prompter.env.Stderr, "warning: %s is set, so commands use the cluster secret; unset it to use your session\n", name)
 	}
 	return nil
 }
 
-// until is when a session ends at the latest.
-func until(session wire.SessionInfo) string {
+// formatSessionExpiry returns ", until TIME" with the session's maximum expiry time, or "" if the
+// session does not expire.
+func formatSessionExpiry(session wire.SessionInfo) string {
 	if session.MaxSessionExpirationTime.IsZero() || session.MaxSessionExpirationTime.Year() == 9999 {
 		return ""
 	}
 	return ", until " + session.MaxSessionExpirationTime.Local().Format(time.DateTime)
 }
 
-// loginStatus says who is logged in.
-func loginStatus(ctx context.Context, env command.Env, member *command.Member) error {
-	is, err := env.Logins().Of(member.URL())
+// printLoginStatus verifies the saved session with the server, and prints the user, the server and
+// the session's expiry time.
+func printLoginStatus(ctx context.Context, env command.Env, member *command.Member) error {
+	saved, err := env.Logins().Of(member.URL())
 	if err != nil {
 		return err
 	}
-	if is.Session == "" {
+	if saved.Session == "" {
 		return fmt.Errorf("you are not logged in at %s: run \"sojourn login\"", member.URL())
 	}
-	c, err := member.Client(client.Config{Cookie: is.Cookie}, "your session")
+	c, err := member.Client(client.Config{Cookie: saved.Cookie}, "your session")
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	session, err := c.Info(ctx, is.Session)
+	session, err := c.Info(ctx, saved.Session)
 	if client.IsStatus(err, http.StatusUnauthorized) {
 		return command.ErrEnded
 	}
 	if err != nil {
 		return member.Explain(ctx, err)
 	}
-	_, err = fmt.Fprintf(env.Stdout, "%s at %s%s\n", is.Who(), is.Server, until(session))
+	_, err = fmt.Fprintf(env.Stdout, "%s at %s%s\n", saved.Who(), saved.Server, formatSessionExpiry(session))
 	return err
 }
 
-// logoutCommand is the command "logout".
-func logoutCommand(env command.Env) *cobra.Command {
+func newLogoutCommand(env command.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "logout", Short: "Log out and end your session", Args: command.Wants(),
 		Long: `End the session that "sojourn login" created, and delete the session token from this
@@ -158,28 +159,28 @@ machine.`,
 	}
 	member := command.AddServer(env, cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		is, err := env.Logins().Of(member.URL())
+		saved, err := env.Logins().Of(member.URL())
 		if err != nil && !errors.Is(err, command.ErrExposed) {
 			return err
 		}
-		if is.Session == "" {
+		if saved.Session == "" {
 			fmt.Fprintf(env.Stderr, "you were not logged in at %s\n", member.URL())
 			return nil
 		}
-		was := is.Session
-		is.Session = ""
-		if err := env.Logins().Keep(is); err != nil {
+		token := saved.Session
+		saved.Session = ""
+		if err := env.Logins().Keep(saved); err != nil {
 			return err
 		}
-		c, err := member.Client(client.Config{Cookie: is.Cookie}, "your session")
+		c, err := member.Client(client.Config{Cookie: saved.Cookie}, "your session")
 		if err != nil {
 			return err
 		}
 		defer c.Close()
-		if _, err := c.Logout(cmd.Context(), was); err != nil && !client.IsStatus(err, http.StatusUnauthorized) {
+		if _, err := c.Logout(cmd.Context(), token); err != nil && !client.IsStatus(err, http.StatusUnauthorized) {
 			return member.Explain(cmd.Context(), fmt.Errorf("you are logged out on this machine, but the session could not be ended on the server: %w", err))
 		}
-		fmt.Fprintf(env.Stderr, "logged out from %s\n", is.Server)
+		fmt.Fprintf(env.Stderr, "logged out from %s\n", saved.Server)
 		return nil
 	}
 	return cmd

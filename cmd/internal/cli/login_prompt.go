@@ -16,65 +16,68 @@ import (
 	"sojourn/internal/language"
 )
 
-// visitor answers a journey at a terminal, as somebody does on the login page: both have the
-// same form.
-type visitor struct {
-	env      command.Env
-	terminal *command.Terminal // nil for a script
-	user     string            // who logs in, if that was said
-	known    string            // who did last
-	password wire.Password     // of the standard input; empty once it was given
-	given    form.Answers
-	said     []string // since somebody has answered
-	lacks    string   // what the journey has asked for that no terminal has
+// loginPrompter answers the steps of a login journey by prompting on the terminal. It converts each
+// step to the same form that the login page shows.
+type loginPrompter struct {
+	env         command.Env
+	terminal    *command.Terminal // nil if the command is not run interactively
+	user        string            // username from --user; cleared after its first use
+	lastUser    string            // username of the previous login, offered as the default
+	password    wire.Password     // password from --password-stdin; cleared after its first use
+	answers     form.Answers
+	printed     []string // messages printed since the last prompt, to suppress repeats
+	unsupported string   // what the current step needs that a terminal lacks, such as "a passkey"
 }
 
-// answer fills in a step.
-func (v *visitor) answer(ctx context.Context, step *wire.Step) error {
-	texts, err := language.Load()
+// answerStep shows one step of the login on the terminal, prompts for its fields, and replaces
+// *step with the reply to send to the server.
+func (p *loginPrompter) answerStep(ctx context.Context, step *wire.Step) error {
+	translations, err := language.Load()
 	if err != nil {
 		return err
 	}
-	v.given = v.given.WithLoginHint(v.known)
-	f := form.New(step, texts.Negotiate("en"), v.given)
-	v.say(form.PlainText(f.Header))
-	v.say(form.PlainText(f.Description))
-	if err := v.cannot(f); err != nil {
+	p.answers = p.answers.WithLoginHint(p.lastUser)
+	f := form.New(step, translations.Negotiate("en"), p.answers)
+	p.printOnce(form.PlainText(f.Header))
+	p.printOnce(form.PlainText(f.Description))
+	if err := p.checkSupported(f); err != nil {
 		return err
 	}
 	values := url.Values{form.FieldAuthID: {f.AuthID}, form.FieldKinds: {f.Kinds}}
 	for _, field := range f.Fields {
-		if err := v.fill(ctx, f, field, values); err != nil {
+		if err := p.fillField(ctx, f, field, values); err != nil {
 			return err
 		}
 	}
 	if f.Wait > 0 {
-		if err := v.wait(ctx, f, values); err != nil {
+		if err := p.waitToPoll(ctx, f, values); err != nil {
 			return err
 		}
 	}
-	if v.given, err = form.ParseAnswers(values); err != nil {
+	if p.answers, err = form.ParseAnswers(values); err != nil {
 		return err
 	}
-	if v.given.PasswordMismatch { // the form says so
-		return v.answer(ctx, step)
+	if p.answers.PasswordMismatch { // the two passwords differ: show the form again, with an error message
+		return p.answerStep(ctx, step)
 	}
-	*step = v.given.FilledStep()
+	*step = p.answers.FilledStep()
 	return nil
 }
 
-// say shows a text, once until somebody answers: who waits is told the same again and again.
-func (v *visitor) say(text string) {
-	if text != "" && !slices.Contains(v.said, text) {
-		v.said = append(v.said, text)
-		fmt.Fprintln(v.env.Stderr, command.Printable(text))
+// printOnce prints message to standard error, unless it was already printed since the last prompt.
+// A polling step would otherwise repeat its messages on every poll.
+func (p *loginPrompter) printOnce(message string) {
+	if message != "" && !slices.Contains(p.printed, message) {
+		p.printed = append(p.printed, message)
+		fmt.Fprintln(p.env.Stderr, command.Printable(message))
 	}
 }
 
-// wait waits as long as the journey wants, unless somebody takes a way out.
-func (v *visitor) wait(ctx context.Context, f form.Form, values url.Values) error {
+// waitToPoll waits for the polling interval of form f. If the form offers an alternative to
+// waiting, the user can press Enter to choose it, and the choice is stored in values.
+func (p *loginPrompter) waitToPoll(ctx context.Context, f form.Form, values url.Values) error {
 	wait := time.Duration(f.Wait) * time.Millisecond
-	if len(f.Beside) == 0 || v.terminal == nil {
+	if len(f.Beside) == 0 || p.terminal == nil {
 		select {
 		case <-time.After(wait):
 			return nil
@@ -82,102 +85,105 @@ func (v *visitor) wait(ctx context.Context, f form.Form, values url.Values) erro
 			return command.ErrGivenUp
 		}
 	}
-	out := f.Beside[0]
-	v.say("Press Enter for: " + out.Options[0].Label)
-	entered, err := v.terminal.Wait(ctx, wait)
+	alternative := f.Beside[0]
+	p.printOnce("Press Enter for: " + alternative.Options[0].Label)
+	entered, err := p.terminal.Wait(ctx, wait)
 	if entered {
 		var value string
-		value, err = v.choose(ctx, out)
-		values.Set(out.Name, value)
+		value, err = p.promptChoice(ctx, alternative)
+		values.Set(alternative.Name, value)
 	}
 	return err
 }
 
-// cannot refuses what a terminal has no way to answer. Of passkeys and applications the
-// journey itself hears that they are not here, for it may have another way.
-func (v *visitor) cannot(f form.Form) error {
-	v.lacks = ""
+// checkSupported returns an error if form f cannot be completed in a terminal, such as a redirect
+// to another site. A request for a passkey or a mobile app is not an error: the reply reports it as
+// unavailable, because the journey may offer another method.
+func (p *loginPrompter) checkSupported(f form.Form) error {
+	p.unsupported = ""
 	switch {
 	case f.Passkey != "":
-		v.lacks = "a passkey"
+		p.unsupported = "a passkey"
 		return nil
 	case f.Native:
-		v.lacks = "a mobile app"
+		p.unsupported = "a mobile app"
 		return nil
 	case f.Redirect != nil:
-		v.lacks = "the page " + command.Printable(f.Redirect.URL)
-		if u, err := url.Parse(f.Redirect.URL); err == nil && u.Host != "" { // all else of it is for a browser
-			v.lacks = "a page of " + command.Printable(u.Host)
+		p.unsupported = "the page " + command.Printable(f.Redirect.URL)
+		if u, err := url.Parse(f.Redirect.URL); err == nil && u.Host != "" { // show only the host: the rest of the URL is useless in a terminal
+			p.unsupported = "a page of " + command.Printable(u.Host)
 		}
 	case len(f.UnsupportedTypes) > 0:
-		v.lacks = command.Printable(strings.Join(f.UnsupportedTypes, ", "))
+		p.unsupported = command.Printable(strings.Join(f.UnsupportedTypes, ", "))
 	case f.Texts:
 		for _, field := range f.Fields {
-			v.say(form.PlainText(field.Text))
+			p.printOnce(form.PlainText(field.Text))
 		}
 		return errors.New("log in: this journey continues outside the terminal: choose another one with --journey")
 	default:
 		return nil
 	}
-	return fmt.Errorf("log in: %w", &lackError{v.lacks})
+	return fmt.Errorf("log in: %w", &unsupportedStepError{p.unsupported})
 }
 
-// lackError is what a journey wants and a terminal has not.
-type lackError struct{ what string }
+// unsupportedStepError reports that a login journey requires something that a terminal cannot
+// provide, such as a passkey.
+type unsupportedStepError struct{ requirement string }
 
-func (e *lackError) Error() string {
-	return "the journey requires " + e.what + ", which a terminal cannot provide: choose another journey with --journey"
+func (e *unsupportedStepError) Error() string {
+	return "the journey requires " + e.requirement + ", which a terminal cannot provide: choose another journey with --journey"
 }
 
-// fill answers one field.
-func (v *visitor) fill(ctx context.Context, f form.Form, field form.Field, values url.Values) (err error) {
-	for _, fault := range field.Faults {
-		v.say(fault)
+// fillField shows one form field on the terminal. If the field takes input, fillField prompts for
+// it and stores the result in values.
+func (p *loginPrompter) fillField(ctx context.Context, f form.Form, field form.Field, values url.Values) (err error) {
+	for _, problem := range field.Faults {
+		p.printOnce(problem)
 	}
 	value := field.Value
 	switch field.As {
 	case form.AsText:
-		value, err = v.text(ctx, field)
+		value, err = p.promptText(ctx, field)
 	case form.AsPassword:
-		value, err = v.secret(ctx, f, field)
+		value, err = p.promptSecret(ctx, f, field)
 	case form.AsRadio, form.AsSelect, form.AsButtons:
-		value, err = v.choose(ctx, field)
+		value, err = p.promptChoice(ctx, field)
 	case form.AsCheckbox:
-		value, err = v.agree(ctx, field.Label, field.Checked)
+		value, err = p.promptYesNo(ctx, field.Label, field.Checked)
 	case form.AsTerms:
-		v.say(form.PlainText(field.Text))
-		value, err = v.agree(ctx, "Do you agree?", false)
+		p.printOnce(form.PlainText(field.Text))
+		value, err = p.promptYesNo(ctx, "Do you agree?", false)
 	case form.AsConsent:
-		v.say(field.Label)
-		v.say(form.PlainText(field.Text))
-		for _, one := range field.Options {
-			v.say("  " + one.Label)
+		p.printOnce(field.Label)
+		p.printOnce(form.PlainText(field.Text))
+		for _, option := range field.Options {
+			p.printOnce("  " + option.Label)
 		}
 		if !field.Last {
 			return nil
 		}
 		field.Name = form.FieldConsent
-		value, err = v.agree(ctx, "Do you allow it?", false)
+		value, err = p.promptYesNo(ctx, "Do you allow it?", false)
 	case form.AsNote:
-		v.say(form.PlainText(field.Text))
+		p.printOnce(form.PlainText(field.Text))
 		return nil
 	case form.AsQRCode:
-		if field.Value == "" { // a phone for push needs more than a key
-			v.say("Open this URL on your phone: " + string(field.App))
+		if field.Value == "" { // push registration has no key to type, only a URL
+			p.printOnce("Open this URL on your phone: " + string(field.App))
 		} else {
-			v.say("Type this key into your authenticator app: " + strings.ReplaceAll(field.Value, "\n", " "))
+			p.printOnce("Type this key into your authenticator app: " + strings.ReplaceAll(field.Value, "\n", " "))
 		}
 		return nil
 	case form.AsChallengeNumber:
-		v.say("The number is " + field.Value)
+		p.printOnce("The number is " + field.Value)
 		return nil
 	case form.AsRecoveryCodes:
 		for code := range strings.Lines(field.Value) {
-			v.say("  " + strings.TrimSpace(code))
+			p.printOnce("  " + strings.TrimSpace(code))
 		}
 		return nil
 	case form.AsHidden:
-	default: // providers beside a password, and what only a browser tells
+	default: // skip identity provider buttons and fields that only a browser can fill
 		return nil
 	}
 	if err == nil {
@@ -186,67 +192,72 @@ func (v *visitor) fill(ctx context.Context, f form.Form, field form.Field, value
 	return err
 }
 
-// ask asks for a line that the journey needs.
-func (v *visitor) ask(ctx context.Context, prompt string) (string, error) {
+// promptLine prints prompt and reads one line from the terminal. It returns an error if there is no
+// terminal.
+func (p *loginPrompter) promptLine(ctx context.Context, prompt string) (string, error) {
 	prompt = command.Printable(prompt)
-	if v.terminal == nil {
+	if p.terminal == nil {
 		return "", fmt.Errorf("log in: the journey asks for %q, but there is no terminal: run the command interactively, or choose another journey with --journey", prompt)
 	}
-	v.said = nil
-	return v.terminal.Line(ctx, prompt+": ")
+	p.printed = nil
+	return p.terminal.Line(ctx, prompt+": ")
 }
 
-func (v *visitor) text(ctx context.Context, field form.Field) (string, error) {
-	if strings.HasPrefix(field.Complete, "username") && v.user != "" {
-		name := v.user
-		v.user = "" // asked again, it was the wrong one
+// promptText returns the value for a text field. The first username field gets the value of --user,
+// if set; otherwise the user is prompted, with the field's current value as the default.
+func (p *loginPrompter) promptText(ctx context.Context, field form.Field) (string, error) {
+	if strings.HasPrefix(field.Complete, "username") && p.user != "" {
+		name := p.user
+		p.user = "" // use --user only once: a second username prompt means that it was rejected
 		return name, nil
 	}
 	for _, rule := range field.Rules {
-		v.say(rule)
+		p.printOnce(rule)
 	}
 	prompt := field.Label
 	if field.Value != "" {
-		if v.terminal == nil {
+		if p.terminal == nil {
 			return field.Value, nil
 		}
 		prompt += " [" + field.Value + "]"
 	}
-	text, err := v.ask(ctx, prompt)
-	if text == "" {
-		text = field.Value
+	input, err := p.promptLine(ctx, prompt)
+	if input == "" {
+		input = field.Value
 	}
-	return text, err
+	return input, err
 }
 
-func (v *visitor) secret(ctx context.Context, f form.Form, field form.Field) (string, error) {
-	if text := string(v.password); text != "" {
-		v.password = ""
-		return text, nil
+// promptSecret returns the value for a password field: the password from standard input the first
+// time, or else input typed without echo. A new password must be typed twice.
+func (p *loginPrompter) promptSecret(ctx context.Context, f form.Form, field form.Field) (string, error) {
+	if input := string(p.password); input != "" {
+		p.password = ""
+		return input, nil
 	}
 	for _, rule := range field.Rules {
-		v.say(rule)
+		p.printOnce(rule)
 	}
-	if v.terminal == nil {
-		return v.ask(ctx, field.Label)
+	if p.terminal == nil {
+		return p.promptLine(ctx, field.Label)
 	}
-	v.said = nil
+	p.printed = nil
 	for {
-		text, err := v.terminal.Hidden(ctx, command.Printable(field.Label)+": ")
-		if err != nil || !f.Chooses || secrets(f) > 1 {
-			return text, err
+		input, err := p.terminal.Hidden(ctx, command.Printable(field.Label)+": ")
+		if err != nil || !f.Chooses || countSecretFields(f) > 1 {
+			return input, err
 		}
-		again, err := v.terminal.Hidden(ctx, "Type it again: ")
-		if err != nil || text == again {
-			return text, err
+		repeated, err := p.terminal.Hidden(ctx, "Type it again: ")
+		if err != nil || input == repeated {
+			return input, err
 		}
-		v.say("The entries do not match.")
+		p.printOnce("The entries do not match.")
 	}
 }
 
-// secrets counts the fields that nobody sees: a journey that has a new password typed twice asks
-// for both at once.
-func secrets(f form.Form) (n int) {
+// countSecretFields returns the number of password fields in f. A form with more than one already
+// asks the user to confirm a new password.
+func countSecretFields(f form.Form) (n int) {
 	for _, field := range f.Fields {
 		if field.As == form.AsPassword {
 			n++
@@ -255,12 +266,13 @@ func secrets(f form.Form) (n int) {
 	return n
 }
 
-// choose asks for one of several. Where there is only one, nobody is asked.
-func (v *visitor) choose(ctx context.Context, field form.Field) (string, error) {
-	preset := 0
-	for i, one := range field.Options {
-		if one.Chosen && field.As != form.AsButtons { // of which the first goes on
-			preset = i
+// promptChoice prints the options of field as a numbered list and returns the value of the option
+// that the user picks. If there is only one option, it is returned without a prompt.
+func (p *loginPrompter) promptChoice(ctx context.Context, field form.Field) (string, error) {
+	defaultIndex := 0
+	for i, option := range field.Options {
+		if option.Chosen && field.As != form.AsButtons { // for buttons, the default is always the first button
+			defaultIndex = i
 		}
 	}
 	switch len(field.Options) {
@@ -269,38 +281,39 @@ func (v *visitor) choose(ctx context.Context, field form.Field) (string, error) 
 	case 1:
 		return field.Options[0].Value, nil
 	}
-	v.say(field.Label)
-	for i, one := range field.Options {
-		v.say(fmt.Sprintf("  %d  %s", i+1, one.Label))
+	p.printOnce(field.Label)
+	for i, option := range field.Options {
+		p.printOnce(fmt.Sprintf("  %d  %s", i+1, option.Label))
 	}
 	for {
-		text, err := v.ask(ctx, fmt.Sprintf("Number [%d]", preset+1))
+		input, err := p.promptLine(ctx, fmt.Sprintf("Number [%d]", defaultIndex+1))
 		if err != nil {
 			return "", err
 		}
-		if text = strings.TrimSpace(text); text == "" {
-			return field.Options[preset].Value, nil
+		if input = strings.TrimSpace(input); input == "" {
+			return field.Options[defaultIndex].Value, nil
 		}
-		if n, err := strconv.Atoi(text); err == nil && n >= 1 && n <= len(field.Options) {
+		if n, err := strconv.Atoi(input); err == nil && n >= 1 && n <= len(field.Options) {
 			return field.Options[n-1].Value, nil
 		}
 	}
 }
 
-// agree asks for yes or no.
-func (v *visitor) agree(ctx context.Context, question string, preset bool) (string, error) {
+// promptYesNo asks a yes-or-no question and returns "true" or "false". An empty line means yes if
+// defaultYes is true, and no otherwise.
+func (p *loginPrompter) promptYesNo(ctx context.Context, question string, defaultYes bool) (string, error) {
 	hint := "y/N"
-	if preset {
+	if defaultYes {
 		hint = "Y/n"
 	}
 	for {
-		text, err := v.ask(ctx, question+" ["+hint+"]")
+		input, err := p.promptLine(ctx, question+" ["+hint+"]")
 		if err != nil {
 			return "", err
 		}
-		switch strings.ToLower(strings.TrimSpace(text)) {
+		switch strings.ToLower(strings.TrimSpace(input)) {
 		case "":
-			return strconv.FormatBool(preset), nil
+			return strconv.FormatBool(defaultYes), nil
 		case "y", "yes":
 			return "true", nil
 		case "n", "no":

@@ -15,8 +15,7 @@ import (
 	"sojourn/http/logbook"
 )
 
-// loginsCommand is the command "logins".
-func loginsCommand(env command.Env) *cobra.Command {
+func newLoginsCommand(env command.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "logins", Short: "Show the login history, with the reasons for failures",
 		Long: `Show the login history of the cluster, with the reasons for failures.
@@ -45,13 +44,14 @@ The flags --since and --until accept a duration before now (18h, 3d, 2w), a time
 (22:00), a date (2026-12-21), or a date and time ("2026-12-21 22:00").`,
 		Example: "  sojourn logins list --failed --since 7d",
 	}
-	command.Group(cmd, list, loginsShow(env, member))
+	command.Group(cmd, list, newLoginsShowCommand(env, member))
 	setUpLoginsList(env, member, cmd)
 	setUpLoginsList(env, member, list)
 	return cmd
 }
 
-// setUpLoginsList makes cmd list or count logins.
+// setUpLoginsList adds the flags and the run function of "logins list" to cmd. Both "logins" and
+// "logins list" use it.
 func setUpLoginsList(env command.Env, member *command.Member, cmd *cobra.Command) {
 	asJSON := command.JSONFlag(cmd)
 	var q logbook.Query
@@ -63,7 +63,7 @@ func setUpLoginsList(env command.Env, member *command.Member, cmd *cobra.Command
 	flags.BoolVar(&q.Failed, "failed", false, "only logins that failed, timed out or were refused")
 	flags.IntVar(&q.Limit, "limit", logbook.DefaultLimit, "maximum `number` of logins to list")
 	from := flags.String("from", "", "only logins from this IP `address` or network, such as 10.1.0.0/16")
-	since, until := &moment{now: time.Now}, &moment{now: time.Now}
+	since, until := &timeFlag{now: time.Now}, &timeFlag{now: time.Now}
 	flags.Var(since, "since", "only logins that were active since this `time`")
 	flags.Var(until, "until", "only logins that were last active before this `time`")
 	by := flags.String("count", "", "count logins by this `field`: "+strings.Join(logbook.Kinds(), ", "))
@@ -87,91 +87,93 @@ func setUpLoginsList(env command.Env, member *command.Member, cmd *cobra.Command
 			return err
 		}
 		if *by != "" {
-			return countLogins(cmd.Context(), env, member, q, *by, *asJSON)
+			return printLoginCounts(cmd.Context(), env, member, q, *by, *asJSON)
 		}
 		return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 			if *follow {
 				return followLogins(ctx, env, c, q, *asJSON)
 			}
-			all, err := c.Logins(ctx, q)
+			logins, err := c.Logins(ctx, q)
 			if err != nil {
 				return fmt.Errorf("list logins: %w", err)
 			}
-			return command.List(env, *asJSON, all, []string{"TIME", "USER", "OUTCOME", "REASON", "JOURNEY", "REALM", "CLIENT", "ID"}, loginRow)
+			return command.List(env, *asJSON, logins, []string{"TIME", "USER", "OUTCOME", "REASON", "JOURNEY", "REALM", "CLIENT", "ID"}, formatLoginRow)
 		})
 	}
 }
 
-func countLogins(ctx context.Context, env command.Env, member *command.Member, q logbook.Query, what string, asJSON bool) error {
-	by, err := logbook.ParseBy(what)
+func printLoginCounts(ctx context.Context, env command.Env, member *command.Member, q logbook.Query, groupBy string, asJSON bool) error {
+	by, err := logbook.ParseBy(groupBy)
 	if err != nil {
 		return command.Misuse("--count: %w", err)
 	}
 	return member.With(ctx, func(ctx context.Context, c *client.Client) error {
-		all, err := c.CountLogins(ctx, q, by)
+		counts, err := c.CountLogins(ctx, q, by)
 		if err != nil {
 			return fmt.Errorf("count logins: %w", err)
 		}
-		head := []string{"FAILED", "SUCCEEDED", strings.ToUpper(what)}
-		realms := by == logbook.ByJourney || by == logbook.ByUser
-		if realms {
-			head = append(head, "REALM")
+		header := []string{"FAILED", "SUCCEEDED", strings.ToUpper(groupBy)}
+		showRealm := by == logbook.ByJourney || by == logbook.ByUser
+		if showRealm {
+			header = append(header, "REALM")
 		}
-		return command.List(env, asJSON, all, head, func(n logbook.Count) []string {
+		return command.List(env, asJSON, counts, header, func(n logbook.Count) []string {
 			if at, err := time.Parse(time.RFC3339, n.Name); err == nil && by == logbook.ByMinute {
 				n.Name = at.Local().Format(time.DateTime)
 			}
-			cells := known(strconv.Itoa(n.Failed), strconv.Itoa(n.Succeeded), n.Name)
-			if realms {
-				cells = append(cells, known(n.Realm)...)
+			cells := dashIfEmpty(strconv.Itoa(n.Failed), strconv.Itoa(n.Succeeded), n.Name)
+			if showRealm {
+				cells = append(cells, dashIfEmpty(n.Realm)...)
 			}
 			return cells
 		})
 	})
 }
 
-// shownID is how much of an id is shown: more than enough to tell a day's logins apart.
-const shownID = 12
+// loginIDDisplayLength is how many characters of a login ID are shown, which is more than enough to
+// distinguish a day's logins.
+const loginIDDisplayLength = 12
 
-func loginRow(l logbook.Login) []string {
-	return known(l.Latest.Local().Format(time.DateTime), l.User, string(l.Outcome), l.Reason, l.Tree, l.Realm, l.Client, l.ID[:min(shownID, len(l.ID))])
+func formatLoginRow(l logbook.Login) []string {
+	return dashIfEmpty(l.Latest.Local().Format(time.DateTime), l.User, string(l.Outcome), l.Reason, l.Tree, l.Realm, l.Client, l.ID[:min(loginIDDisplayLength, len(l.ID))])
 }
 
-// followPause is how often those who follow ask for what is new.
-const followPause = time.Second
+// followPollInterval is how often "logins --follow" polls the server for new logins.
+const followPollInterval = time.Second
 
-// followLogins prints each login once it is where it is, until ctx ends.
+// followLogins polls the login history until ctx is canceled. It prints each login that matches q
+// when the login first appears, and again whenever the login has new activity.
 func followLogins(ctx context.Context, env command.Env, c *client.Client, q logbook.Query, asJSON bool) error {
-	told := map[string]time.Time{}
+	printed := map[string]time.Time{}
 	for {
-		all, err := c.Logins(ctx, q)
+		logins, err := c.Logins(ctx, q)
 		if ctx.Err() != nil {
 			return nil
 		}
 		if err != nil {
 			return fmt.Errorf("list logins: %w", err)
 		}
-		for _, l := range slices.Backward(all) {
-			if !l.Latest.After(told[l.ID]) {
+		for _, l := range slices.Backward(logins) {
+			if !l.Latest.After(printed[l.ID]) {
 				continue
 			}
-			told[l.ID] = l.Latest
+			printed[l.ID] = l.Latest
 			if err := printLogin(env, l, asJSON); err != nil {
 				return err
 			}
 		}
-		if len(all) > 0 { // one more second: members' clocks differ a little
-			q.Since = all[0].Latest.Add(-followPause)
+		if len(logins) > 0 { // overlap the next query by one second to allow for clock skew between members
+			q.Since = logins[0].Latest.Add(-followPollInterval)
 		}
-		for id, at := range told {
+		for id, at := range printed {
 			if at.Before(q.Since) {
-				delete(told, id)
+				delete(printed, id)
 			}
 		}
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-time.After(followPause):
+		case <-time.After(followPollInterval):
 		}
 	}
 }
@@ -180,7 +182,7 @@ func printLogin(env command.Env, l logbook.Login, asJSON bool) error {
 	if asJSON {
 		return command.WriteJSON(env.Stdout, l)
 	}
-	cells := loginRow(l)
+	cells := formatLoginRow(l)
 	for i := range cells {
 		cells[i] = command.Printable(cells[i])
 	}

@@ -15,7 +15,7 @@ import (
 	"sojourn/http/logbook"
 )
 
-func loginsShow(env command.Env, member *command.Member) *cobra.Command {
+func newLoginsShowCommand(env command.Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "show ID", Short: "Show the steps of one login", Args: command.Wants("ID"),
 		Long: `Show each request of one login, with the nodes that ran and their outcomes. The login may
@@ -25,46 +25,47 @@ characters of that ID.`,
 	}
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		within, err := member.Within()
+		loginRealm, err := member.Within()
 		if err != nil {
 			return err
 		}
 		return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
-			all, err := c.Logins(ctx, logbook.Query{ID: args[0], Within: within, Limit: 2})
+			matches, err := c.Logins(ctx, logbook.Query{ID: args[0], Within: loginRealm, Limit: 2})
 			switch {
 			case err != nil:
 				return fmt.Errorf("find the login: %w", err)
-			case len(all) == 0:
+			case len(matches) == 0:
 				return fmt.Errorf("no login has the ID %q; \"sojourn logins\" lists the logins that are still retained", args[0])
-			case len(all) > 1:
+			case len(matches) > 1:
 				return fmt.Errorf("%q matches more than one login: pass a longer ID prefix", args[0])
 			case *asJSON:
-				return command.WriteJSON(env.Stdout, all[0])
+				return command.WriteJSON(env.Stdout, matches[0])
 			}
-			return tell(env.Stdout, all[0])
+			return printLoginDetails(env.Stdout, matches[0])
 		})
 	}
 	return cmd
 }
 
-// tell writes a login for people: what came of it first, then how it went.
-func tell(w io.Writer, l logbook.Login) error {
-	told := func(text string) string { return command.Printable(text) }
-	fmt.Fprintf(w, "%s: %s", told(cmp.Or(l.User, "unknown user")), l.Outcome)
+// printLoginDetails writes a login's outcome to w, followed by each of its requests and the nodes
+// that ran in them.
+func printLoginDetails(w io.Writer, l logbook.Login) error {
+	sanitize := func(value string) string { return command.Printable(value) }
+	fmt.Fprintf(w, "%s: %s", sanitize(cmp.Or(l.User, "unknown user")), l.Outcome)
 	if l.Reason != "" {
-		fmt.Fprintf(w, ", %s", told(l.Reason))
+		fmt.Fprintf(w, ", %s", sanitize(l.Reason))
 	}
 	fmt.Fprintf(w, "\n\njourney %s in realm %s, began %s, lasted %s\nid %s\n",
-		told(cmp.Or(l.Tree, "-")), told(l.Realm), l.Began.Local().Format(time.DateTime), l.Latest.Sub(l.Began).Round(time.Millisecond), told(l.ID))
+		sanitize(cmp.Or(l.Tree, "-")), sanitize(l.Realm), l.Began.Local().Format(time.DateTime), l.Latest.Sub(l.Began).Round(time.Millisecond), sanitize(l.ID))
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	for _, s := range l.Steps {
 		fmt.Fprintf(t, "\n%s  %s at member %s, from %s, request %s\n", s.At.Local().Format(time.TimeOnly), s.Outcome,
-			told(cmp.Or(s.Member, "-")), told(cmp.Or(s.Client, "-")), told(cmp.Or(s.Request, "-")))
+			sanitize(cmp.Or(s.Member, "-")), sanitize(cmp.Or(s.Client, "-")), sanitize(cmp.Or(s.Request, "-")))
 		for _, n := range s.Nodes {
-			fmt.Fprintf(t, "  %s\t%s\t%s\t%s\n", told(n.Tree), told(cmp.Or(n.Name, n.Type)), told(n.Outcome), told(n.Reason))
+			fmt.Fprintf(t, "  %s\t%s\t%s\t%s\n", sanitize(n.Tree), sanitize(cmp.Or(n.Name, n.Type)), sanitize(n.Outcome), sanitize(n.Reason))
 		}
 		if len(s.Nodes) == 0 && s.Reason != "" {
-			fmt.Fprintf(t, "  %s\n", told(s.Reason))
+			fmt.Fprintf(t, "  %s\n", sanitize(s.Reason))
 		}
 	}
 	return t.Flush()

@@ -28,7 +28,7 @@ func TestMoments(t *testing.T) {
 		"2026-13-01":                 "",
 		"99999999999999999999999999": "",
 	} {
-		at, err := moments(text, now)
+		at, err := parseTimeArg(text, now)
 		if got := at.Format(time.RFC3339); err == nil && got != want || (err != nil) != (want == "") {
 			t.Errorf("%q is %s, %v; want %s", text, got, err, want)
 		}

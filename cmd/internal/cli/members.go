@@ -17,7 +17,7 @@ import (
 	"sojourn/http/wire"
 )
 
-func membersCommand(env Env) *cobra.Command {
+func newMembersCommand(env Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "members", Short: "List, remove and promote cluster members",
 		Long: `List, remove and promote the members of the cluster. A member is one server process.
@@ -47,43 +47,46 @@ During a rolling restart, restart the next member only when the previous member 
 the column REPAIRS shows 0 for all members. With --wait, the command waits until the next
 member can be restarted, and then prints the member list.`,
 	}
-	command.Group(cmd, list, membersRemove(env, member), membersPromote(env, member))
+	command.Group(cmd, list, newMembersRemoveCommand(env, member), newMembersPromoteCommand(env, member))
 	command.AddHint(cmd, `to add a member, start it with "sojourn serve --join ADDRESS"`, "add", "create", "join")
 	setUpMembersList(env, member, cmd)
 	setUpMembersList(env, member, list)
 	return cmd
 }
 
-// setUpMembersList makes cmd list the members.
+// setUpMembersList adds the flags and the run function of "members list" to cmd. Both "members" and
+// "members list" use it.
 func setUpMembersList(env Env, member *command.Member, cmd *cobra.Command) {
 	asJSON := command.JSONFlag(cmd)
 	wait := cmd.Flags().Bool("wait", false, "wait until all members are alive and replication is complete")
-	patience := cmd.Flags().Duration("timeout", 5*time.Minute, "with --wait: fail after this `duration`")
+	timeout := cmd.Flags().Duration("timeout", 5*time.Minute, "with --wait: fail after this `duration`")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *wait {
-			return waitForMembers(cmd.Context(), env, member, *patience, *asJSON)
+			return waitForMembers(cmd.Context(), env, member, *timeout, *asJSON)
 		}
 		return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
-			all, err := c.Members(ctx)
+			members, err := c.Members(ctx)
 			if err != nil {
 				return fmt.Errorf("list members: %w", err)
 			}
-			return listMembers(env, *asJSON, all)
+			return printMembers(env, *asJSON, members)
 		})
 	}
 }
 
+// memberRow is one cluster member in the output of "members list".
 type memberRow struct {
 	ID      string `json:"id"`
 	Process string `json:"member"`
 	Name    string `json:"name"`
 	Address string `json:"address"`
 	HTTP    string `json:"http"`
-	Role    string `json:"role"` // leader, voter or non-voter
+	Role    string `json:"role"` // raft role: "leader", "voter" or "non-voter"
 	Self    bool   `json:"self"`
 	State   string `json:"state"`
-	Disk    string `json:"disk"` // plenty, low, full
-	// Lease is in seconds; null, as the counts and LastSeen, when not known.
+	Disk    string `json:"disk"` // free disk space: "plenty", "low" or "full"
+	// Lease is the remaining time of the member's read lease, in seconds. Lease and the other
+	// pointer fields are nil if the value is unknown.
 	Lease       *float64   `json:"lease"`
 	Lag         *uint64    `json:"lag"`
 	Waiting     *int64     `json:"waiting"`
@@ -92,26 +95,28 @@ type memberRow struct {
 	Sees        []string   `json:"sees"`
 	Protocol    int        `json:"protocol"`
 	Version     string     `json:"version"`
-	Median      *float64   `json:"median"` // in seconds, as Flush
+	Median      *float64   `json:"median"` // median login time in seconds; Flush is the median disk flush time
 	Flush       *float64   `json:"flush"`
 
 	release string
 }
 
-func listMembers(env Env, asJSON bool, all []wire.ClusterMember) error {
-	rows := make([]memberRow, len(all))
-	for i, m := range all {
+// printMembers prints the cluster's members as a table or as JSON, and reports problems with the
+// cluster's health on standard error.
+func printMembers(env Env, asJSON bool, members []wire.ClusterMember) error {
+	rows := make([]memberRow, len(members))
+	for i, m := range members {
 		rows[i] = memberRow{
-			m.ID, m.Process, m.Name, m.Address, m.HTTP, role(m), m.Self, m.State, m.Disk,
+			m.ID, m.Process, m.Name, m.Address, m.HTTP, raftRole(m), m.Self, m.State, m.Disk,
 			m.Lease, m.Lag, m.Waiting, m.Outstanding, m.LastSeen, m.Sees, m.Protocol, m.Version, m.Median, m.Flush, m.Release(),
 		}
 	}
-	for _, f := range doctor.Cluster(all) {
+	for _, f := range doctor.Cluster(members) {
 		fmt.Fprintf(env.Stderr, "%s: %s; %s\n", f.Verdict, command.Printable(f.Text), f.Remedy)
 	}
-	short := shortID(all)
-	head := []string{"NAME", "ID", "ADDRESS", "HTTP", "ROLE", "STATE", "LEASE", "LAG", "WAITING", "REPAIRS", "SEES", "DISK", "RELEASE", "MEDIAN", "FLUSH"}
-	return command.List(env, asJSON, rows, head, func(m memberRow) []string {
+	idLength := uniqueIDPrefixLength(members)
+	header := []string{"NAME", "ID", "ADDRESS", "HTTP", "ROLE", "STATE", "LEASE", "LAG", "WAITING", "REPAIRS", "SEES", "DISK", "RELEASE", "MEDIAN", "FLUSH"}
+	return command.List(env, asJSON, rows, header, func(m memberRow) []string {
 		lease, lag, waiting, repairs, median, flush := "", "", "", "", "", ""
 		if m.Lease != nil {
 			lease = strconv.FormatFloat(*m.Lease, 'f', 2, 64) + "s"
@@ -122,23 +127,24 @@ func listMembers(env Env, asJSON bool, all []wire.ClusterMember) error {
 		if m.Waiting != nil && m.Outstanding != nil {
 			waiting, repairs = strconv.FormatInt(*m.Waiting, 10), strconv.FormatInt(*m.Outstanding, 10)
 		}
-		for at, seconds := range map[*string]*float64{&median: m.Median, &flush: m.Flush} {
+		for cell, seconds := range map[*string]*float64{&median: m.Median, &flush: m.Flush} {
 			if seconds != nil {
-				*at = strconv.FormatFloat(*seconds, 'f', 3, 64) + "s"
+				*cell = strconv.FormatFloat(*seconds, 'f', 3, 64) + "s"
 			}
 		}
-		return known(m.Name, m.ID[:min(short, len(m.ID))], m.Address, m.HTTP, m.Role, m.State, lease, lag, waiting, repairs, strings.Join(m.Sees, ","), m.Disk, m.release, median, flush)
+		return dashIfEmpty(m.Name, m.ID[:min(idLength, len(m.ID))], m.Address, m.HTTP, m.Role, m.State, lease, lag, waiting, repairs, strings.Join(m.Sees, ","), m.Disk, m.release, median, flush)
 	})
 }
 
-func known(cells ...string) []string {
+// dashIfEmpty replaces each empty table cell with "-" and returns the cells.
+func dashIfEmpty(cells ...string) []string {
 	for i := range cells {
 		cells[i] = cmp.Or(cells[i], "-")
 	}
 	return cells
 }
 
-func role(m wire.ClusterMember) string {
+func raftRole(m wire.ClusterMember) string {
 	switch {
 	case m.Leader:
 		return "leader"
@@ -148,11 +154,12 @@ func role(m wire.ClusterMember) string {
 	return "non-voter"
 }
 
-// shortID is how much of an id tells it from all others, 8 at least.
-func shortID(all []wire.ClusterMember) int {
+// uniqueIDPrefixLength returns the shortest prefix length, at least 8, that distinguishes the IDs
+// of all members.
+func uniqueIDPrefixLength(members []wire.ClusterMember) int {
 	length := 8
-	for i, a := range all {
-		for _, b := range all[:i] {
+	for i, a := range members {
+		for _, b := range members[:i] {
 			common := 0
 			for common < min(len(a.ID), len(b.ID)) && a.ID[common] == b.ID[common] {
 				common++
@@ -163,7 +170,7 @@ func shortID(all []wire.ClusterMember) int {
 	return length
 }
 
-func membersRemove(env Env, member *command.Member) *cobra.Command {
+func newMembersRemoveCommand(env Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
 		Use: "remove ID", Short: "Permanently remove a member from the cluster",
 		Long: `Permanently remove a member from the cluster. Specify the member by its name, its ID or the
@@ -171,18 +178,18 @@ first characters of its ID. The command fails if the removal would leave the clu
 a quorum.`,
 		Args: command.Wants("ID"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return withMember(cmd.Context(), member, args[0], func(ctx context.Context, c *client.Client, m wire.ClusterMember) error {
+			return withTargetMember(cmd.Context(), member, args[0], func(ctx context.Context, c *client.Client, m wire.ClusterMember) error {
 				if err := c.RemoveMember(ctx, m.ID); err != nil {
-					return fmt.Errorf("remove member %s: %w", called(m), err)
+					return fmt.Errorf("remove member %s: %w", formatMemberName(m), err)
 				}
-				fmt.Fprintf(env.Stderr, "removed %s (role: %s, state: %s)\n", called(m), role(m), command.Printable(m.State))
+				fmt.Fprintf(env.Stderr, "removed %s (role: %s, state: %s)\n", formatMemberName(m), raftRole(m), command.Printable(m.State))
 				return nil
 			})
 		},
 	}
 }
 
-func membersPromote(env Env, member *command.Member) *cobra.Command {
+func newMembersPromoteCommand(env Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
 		Use: "promote ID", Short: "Make a member a voter immediately",
 		Long: `Make a member a raft voter immediately. Without this command, a member becomes a voter when
@@ -190,64 +197,64 @@ it has caught up with the raft log and the cluster needs another voter. Specify 
 by its name, its ID or the first characters of its ID.`,
 		Args: command.Wants("ID"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return withMember(cmd.Context(), member, args[0], func(ctx context.Context, c *client.Client, m wire.ClusterMember) error {
+			return withTargetMember(cmd.Context(), member, args[0], func(ctx context.Context, c *client.Client, m wire.ClusterMember) error {
 				if m.Voter {
-					fmt.Fprintf(env.Stderr, "%s is already a voter\n", called(m))
+					fmt.Fprintf(env.Stderr, "%s is already a voter\n", formatMemberName(m))
 					return nil
 				}
 				if err := c.PromoteMember(ctx, m.ID); err != nil {
-					return fmt.Errorf("promote member %s: %w", called(m), err)
+					return fmt.Errorf("promote member %s: %w", formatMemberName(m), err)
 				}
-				fmt.Fprintf(env.Stderr, "%s is now a voter\n", called(m))
+				fmt.Fprintf(env.Stderr, "%s is now a voter\n", formatMemberName(m))
 				return nil
 			})
 		},
 	}
 }
 
-// withMember is Member.With for the one member that text means: its id, the start of
-// it, or its name.
-func withMember(ctx context.Context, member *command.Member, text string, do func(context.Context, *client.Client, wire.ClusterMember) error) error {
-	if text == "" {
+// withTargetMember connects to the cluster through member, looks up the cluster member whose name,
+// ID or ID prefix is nameOrID, and calls action with the result.
+func withTargetMember(ctx context.Context, member *command.Member, nameOrID string, action func(context.Context, *client.Client, wire.ClusterMember) error) error {
+	if nameOrID == "" {
 		return command.Misuse("a member's ID or name is required; \"sojourn members\" lists them")
 	}
 	return member.With(ctx, func(ctx context.Context, c *client.Client) error {
-		all, err := c.Members(ctx)
+		members, err := c.Members(ctx)
 		if err != nil {
 			return fmt.Errorf("list members: %w", err)
 		}
-		m, err := pick(all, text)
+		m, err := findMember(members, nameOrID)
 		if err != nil {
 			return err
 		}
-		return do(ctx, c, m)
+		return action(ctx, c, m)
 	})
 }
 
-// pick finds the member that text means. A whole id means its member; else no
-// other may be meant by the name or the start of the id.
-func pick(all []wire.ClusterMember, text string) (wire.ClusterMember, error) {
-	if i := slices.IndexFunc(all, func(m wire.ClusterMember) bool { return m.ID == text }); i >= 0 {
-		return all[i], nil
+// findMember returns the member whose ID equals nameOrID, or else the only member with that name or
+// ID prefix. It returns an error if no member or several members match.
+func findMember(members []wire.ClusterMember, nameOrID string) (wire.ClusterMember, error) {
+	if i := slices.IndexFunc(members, func(m wire.ClusterMember) bool { return m.ID == nameOrID }); i >= 0 {
+		return members[i], nil
 	}
-	var meant []wire.ClusterMember
+	var matches []wire.ClusterMember
 	var names []string
-	for _, m := range all {
-		if m.Name == text || strings.HasPrefix(m.ID, text) {
-			meant = append(meant, m)
-			names = append(names, called(m)+" "+command.Printable(m.State))
+	for _, m := range members {
+		if m.Name == nameOrID || strings.HasPrefix(m.ID, nameOrID) {
+			matches = append(matches, m)
+			names = append(names, formatMemberName(m)+" "+command.Printable(m.State))
 		}
 	}
-	switch len(meant) {
+	switch len(matches) {
 	case 0:
-		return wire.ClusterMember{}, fmt.Errorf("no member has the name or ID prefix %q; \"sojourn members\" lists them", text)
+		return wire.ClusterMember{}, fmt.Errorf("no member has the name or ID prefix %q; \"sojourn members\" lists them", nameOrID)
 	case 1:
-		return meant[0], nil
+		return matches[0], nil
 	}
-	return wire.ClusterMember{}, fmt.Errorf("%q matches more than one member: %s; pass a longer ID prefix", text, strings.Join(names, ", "))
+	return wire.ClusterMember{}, fmt.Errorf("%q matches more than one member: %s; pass a longer ID prefix", nameOrID, strings.Join(names, ", "))
 }
 
-// called names a member for people: by name and whole id.
-func called(m wire.ClusterMember) string {
+// formatMemberName returns "NAME (ID)" for use in messages.
+func formatMemberName(m wire.ClusterMember) string {
 	return command.Printable(m.Name) + " (" + command.Printable(m.ID) + ")"
 }

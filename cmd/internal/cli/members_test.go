@@ -115,7 +115,7 @@ func TestPick(t *testing.T) {
 		"aa11": "aa11", "aa2": "aa22", "one": "aa11", "bb": "bb", "bb3": "bb33", "c": "cc",
 		"a": "", "two": "", "aa1": "", "b": "", "zz": "", "aa111": "", "ONE": "",
 	} {
-		m, err := pick(all, text)
+		m, err := findMember(all, text)
 		if m.ID != want || (err == nil) != (want != "") {
 			t.Errorf("%q means %q, %v; want %q", text, m.ID, err, want)
 		}

@@ -14,92 +14,96 @@ import (
 	"sojourn/http/wire"
 )
 
-// Whoever has just died is alive to the others for a moment: so the members have to be well
-// for a while, at each look.
+// A member that has just died still appears alive to the others for a moment. The cluster therefore
+// counts as healthy only after several consecutive healthy polls.
 const (
-	memberLook  = 500 * time.Millisecond
-	memberSteps = 5
+	memberPollInterval   = 500 * time.Millisecond
+	requiredHealthyPolls = 5
 )
 
-// waitForMembers waits until the cluster is whole, and lists it.
-func waitForMembers(ctx context.Context, env Env, member *command.Member, patience time.Duration, asJSON bool) error {
-	if patience <= 0 {
+// waitForMembers implements "members --wait": it waits until all members are alive and replication
+// is complete, or until the timeout, and then prints the member list.
+func waitForMembers(ctx context.Context, env Env, member *command.Member, timeout time.Duration, asJSON bool) error {
+	if timeout <= 0 {
 		return command.Misuse("--timeout must be positive")
 	}
-	line := command.NewProgress(env)
-	defer line.Done()
-	var all []wire.ClusterMember
+	progress := command.NewProgress(env)
+	defer progress.Done()
+	var members []wire.ClusterMember
 	err := member.With(ctx, func(ctx context.Context, c *client.Client) (err error) {
-		all, err = untilWhole(ctx, patience, c.Members, func(lacks string) { line.Show("waiting: %s", command.Printable(lacks)) })
+		members, err = pollUntilHealthy(ctx, timeout, c.Members, func(problems string) { progress.Show("waiting: %s", command.Printable(problems)) })
 		return err
 	})
-	line.Done()
-	if len(all) == 0 {
+	progress.Done()
+	if len(members) == 0 {
 		return err
 	}
-	return errors.Join(listMembers(env, asJSON, all), err)
+	return errors.Join(printMembers(env, asJSON, members), err)
 }
 
-// untilWhole asks for the members until nothing is lacking, and returns them as they were
-// at last. A member that does not answer may be the one that is being restarted.
-func untilWhole(
-	ctx context.Context, patience time.Duration, ask func(context.Context) ([]wire.ClusterMember, error), tell func(lacks string),
-) (all []wire.ClusterMember, err error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+// pollUntilHealthy calls fetchMembers until the cluster is healthy in several consecutive polls,
+// and returns the last member list. It calls onProblems after each unhealthy poll. Connection
+// errors and status 503 are retried, because the contacted member may be restarting.
+func pollUntilHealthy(
+	ctx context.Context, timeout time.Duration, fetchMembers func(context.Context) ([]wire.ClusterMember, error), onProblems func(problems string),
+) (members []wire.ClusterMember, err error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	look := time.NewTicker(memberLook)
-	defer look.Stop()
-	lacks, failed := "no response from the server", error(nil)
-	for well := 0; ; {
-		now, err := ask(ctx)
-		refused, isRefusal := errors.AsType[*client.Error](err)
-		_, isStranger := errors.AsType[*tls.CertificateVerificationError](err)
+	ticker := time.NewTicker(memberPollInterval)
+	defer ticker.Stop()
+	problems, lastErr := "no response from the server", error(nil)
+	for healthyPolls := 0; ; {
+		current, err := fetchMembers(ctx)
+		apiErr, isAPIError := errors.AsType[*client.Error](err)
+		_, isCertError := errors.AsType[*tls.CertificateVerificationError](err)
 		switch {
-		case isRefusal && refused.Status != http.StatusServiceUnavailable, isStranger, errors.Is(err, http.ErrSchemeMismatch):
+		case isAPIError && apiErr.Status != http.StatusServiceUnavailable, isCertError, errors.Is(err, http.ErrSchemeMismatch):
 			return nil, fmt.Errorf("list members: %w", err)
-		case ctx.Err() != nil: // which cut the question short
+		case ctx.Err() != nil: // the timeout or a cancellation interrupted the request; the select below reports it
 		case err != nil:
-			well, lacks, failed = 0, err.Error(), err
+			healthyPolls, problems, lastErr = 0, err.Error(), err
 		default:
-			all, lacks, failed = now, lacking(now), nil
-			if well++; lacks != "" {
-				well = 0
+			members, problems, lastErr = current, describeMemberProblems(current), nil
+			if healthyPolls++; problems != "" {
+				healthyPolls = 0
 			}
-			if well == memberSteps {
-				return all, nil
+			if healthyPolls == requiredHealthyPolls {
+				return members, nil
 			}
 		}
-		if lacks != "" {
-			tell(lacks)
+		if problems != "" {
+			onProblems(problems)
 		}
 		select {
-		case <-look.C:
+		case <-ticker.C:
 		case <-ctx.Done():
 			if errors.Is(ctx.Err(), context.Canceled) {
-				return all, fmt.Errorf("stopped waiting: %w", ctx.Err())
+				return members, fmt.Errorf("stopped waiting: %w", ctx.Err())
 			}
-			if failed != nil {
-				return all, fmt.Errorf("timed out after %s: %w", patience, failed)
+			if lastErr != nil {
+				return members, fmt.Errorf("timed out after %s: %w", timeout, lastErr)
 			}
-			return all, fmt.Errorf("timed out after %s: %s; check the logs of these members, or raise --timeout", patience, lacks)
+			return members, fmt.Errorf("timed out after %s: %s; check the logs of these members, or raise --timeout", timeout, problems)
 		}
 	}
 }
 
-// lacking says what keeps the members from being whole, empty for nothing.
-func lacking(all []wire.ClusterMember) string {
-	var texts []string
-	for _, m := range all {
+// describeMemberProblems lists the members that are not alive, are short of disk space, have not
+// reported their status or still have logins to replicate. It returns "" if all members are
+// healthy.
+func describeMemberProblems(members []wire.ClusterMember) string {
+	var problems []string
+	for _, m := range members {
 		switch {
 		case m.State != wire.MemberAlive:
-			texts = append(texts, called(m)+": "+m.State)
+			problems = append(problems, formatMemberName(m)+": "+m.State)
 		case m.Disk == wire.DiskLow || m.Disk == wire.DiskFull:
-			texts = append(texts, "the disk of "+called(m)+" is "+m.Disk)
+			problems = append(problems, "the disk of "+formatMemberName(m)+" is "+m.Disk)
 		case m.Lag == nil || m.Outstanding == nil:
-			texts = append(texts, called(m)+" has not reported its status")
+			problems = append(problems, formatMemberName(m)+" has not reported its status")
 		case *m.Outstanding > 0:
-			texts = append(texts, fmt.Sprintf("%s still has to replicate %d logins", called(m), *m.Outstanding))
+			problems = append(problems, fmt.Sprintf("%s still has to replicate %d logins", formatMemberName(m), *m.Outstanding))
 		}
 	}
-	return strings.Join(texts, ", ")
+	return strings.Join(problems, ", ")
 }

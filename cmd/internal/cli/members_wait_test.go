@@ -27,9 +27,9 @@ func TestUntilWhole(t *testing.T) {
 		took time.Duration
 		says string // empty: it is whole
 	}{
-		{"well from the start", []any{well}, 4 * memberLook, ""},
-		{"restarted", []any{errors.New("refused"), busy, dead, repairing, well}, 8 * memberLook, ""},
-		{"dies a moment later", []any{well, well, dead, well}, 7 * memberLook, ""},
+		{"well from the start", []any{well}, 4 * memberPollInterval, ""},
+		{"restarted", []any{errors.New("refused"), busy, dead, repairing, well}, 8 * memberPollInterval, ""},
+		{"dies a moment later", []any{well, well, dead, well}, 7 * memberPollInterval, ""},
 		{"stays dead", []any{dead}, time.Minute, "after 1m0s: m1 (11): dead"},
 		{"has a full disk", []any{full}, time.Minute, "the disk of m1 (11) is full"},
 		{"never answers", []any{busy}, time.Minute, "after 1m0s: 503"},
@@ -38,7 +38,7 @@ func TestUntilWhole(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				begun, asked := time.Now(), 0
-				_, err := untilWhole(t.Context(), time.Minute, func(context.Context) ([]wire.ClusterMember, error) {
+				_, err := pollUntilHealthy(t.Context(), time.Minute, func(context.Context) ([]wire.ClusterMember, error) {
 					next := tt.asks[min(asked, len(tt.asks)-1)]
 					asked++
 					if err, failed := next.(error); failed {

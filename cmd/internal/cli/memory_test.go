@@ -35,7 +35,7 @@ func TestMemoryIsLimited(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			debug.SetMemoryLimit(math.MaxInt64)
 			var log bytes.Buffer
-			limitMemory(command.Env{Environ: []string{"GOMEMLIMIT=" + tt.variable}}, tt.container, slog.New(slog.NewTextHandler(&log, nil)))
+			setMemoryLimit(command.Env{Environ: []string{"GOMEMLIMIT=" + tt.variable}}, tt.container, slog.New(slog.NewTextHandler(&log, nil)))
 			if got := debug.SetMemoryLimit(-1); got != tt.want {
 				t.Errorf("limit %d, want %d", got, tt.want)
 			}

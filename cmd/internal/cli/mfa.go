@@ -15,10 +15,10 @@ import (
 	"sojourn/internal/realm"
 )
 
-func mfaCommand(env Env) *cobra.Command {
+func newMFACommand(env Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "mfa", Short: "Require multi-factor authentication (MFA) for a realm, group, role or client"}
 	member := command.AddRealm(env, cmd)
-	return command.Group(cmd, mfaRequire(env, member), mfaRemove(env, member), mfaShow(env, member))
+	return command.Group(cmd, newMFARequireCommand(env, member), newMFARemoveCommand(env, member), newMFAShowCommand(env, member))
 }
 
 // Values of the settings mfa.mode and mfa.role.
@@ -39,18 +39,19 @@ type mfaPolicy struct {
 // errOldMember means that the member would store a setting of release 0.4.0 and ignore it.
 var errOldMember = errors.New("the member runs release 0.3.0 or earlier, which cannot enforce an MFA policy: upgrade all members first")
 
-// readMFAPolicy returns the policy without its clients, or errOldMember.
-func readMFAPolicy(ctx context.Context, c *client.Client, in string) (mfaPolicy, error) {
-	all, err := c.SettingsInForce(ctx, in)
+// fetchMFAPolicy reads a realm's MFA policy from its effective settings, and leaves the Clients
+// field empty. It returns errOldMember if the server's release has no MFA policy settings.
+func fetchMFAPolicy(ctx context.Context, c *client.Client, realmPath string) (mfaPolicy, error) {
+	all, err := c.SettingsInForce(ctx, realmPath)
 	if err != nil {
-		return mfaPolicy{}, fmt.Errorf("read the settings of realm %s: %w", in, err)
+		return mfaPolicy{}, fmt.Errorf("read the settings of realm %s: %w", realmPath, err)
 	}
-	p := mfaPolicy{Realm: in, Groups: []string{}, Clients: []string{}}
+	p := mfaPolicy{Realm: realmPath, Groups: []string{}, Clients: []string{}}
 	fields := map[string]any{"mfa.mode": &p.Mode, "mfa.groups": &p.Groups, "mfa.role": &p.Role}
 	for _, s := range all {
 		if field := fields[s.Setting]; field != nil && s.Document == realm.DocumentSojourn {
 			if err := json.Unmarshal(s.Value, field); err != nil {
-				return p, fmt.Errorf("read %s of realm %s: %w", s.Setting, in, err)
+				return p, fmt.Errorf("read %s of realm %s: %w", s.Setting, realmPath, err)
 			}
 		}
 	}
@@ -60,34 +61,34 @@ func readMFAPolicy(ctx context.Context, c *client.Client, in string) (mfaPolicy,
 	return p, nil
 }
 
-func mfaShow(env Env, member *command.Member) *cobra.Command {
+func newMFAShowCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{Use: "show", Aliases: []string{"list"}, Short: "Show which users of a realm need MFA", Args: command.Wants()}
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, in string) error {
-			p, err := readMFAPolicy(ctx, c, in)
+		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+			p, err := fetchMFAPolicy(ctx, c, realmPath)
 			if err != nil {
 				return err
 			}
-			clients, err := listClients(ctx, c, in)
+			clients, err := listClients(ctx, c, realmPath)
 			if err != nil {
 				return err
 			}
-			for _, one := range clients {
-				if one.RequireMFA {
-					p.Clients = append(p.Clients, one.ID)
+			for _, app := range clients {
+				if app.RequireMFA {
+					p.Clients = append(p.Clients, app.ID)
 				}
 			}
 			if *asJSON {
 				return command.WriteJSON(env.Stdout, p)
 			}
-			return describeMFAPolicy(env, p)
+			return printMFAPolicy(env, p)
 		})
 	}
 	return cmd
 }
 
-func describeMFAPolicy(env Env, p mfaPolicy) error {
+func printMFAPolicy(env Env, p mfaPolicy) error {
 	meaning := map[string]string{
 		"journey":  "each journey decides whether to ask for a second factor",
 		"builtIn":  "users who have a second factor must use it in the built-in journeys",
@@ -98,7 +99,7 @@ func describeMFAPolicy(env Env, p mfaPolicy) error {
 		if len(names) == 0 {
 			return "none"
 		}
-		return command.Printable(strings.Join(names, "; ")) // the name of an LDAP group contains commas
+		return command.Printable(strings.Join(names, "; ")) // separate with semicolons, because LDAP group names contain commas
 	}
 	role := p.Role
 	if role != noRole {

@@ -14,12 +14,14 @@ import (
 	"sojourn/internal/realm"
 )
 
-// mfaTarget specifies whom a requirement applies to. With no field set, that is the whole realm.
+// mfaTarget specifies the group, role or OAuth client that an MFA requirement applies to. With no
+// field set, the target is the whole realm.
 type mfaTarget struct{ group, role, client string }
 
-// mfaTargetCommand returns a command that parses a target from its flags, and runs change with the
-// realm's present policy.
-func mfaTargetCommand(member *command.Member, cmd *cobra.Command, change func(context.Context, *client.Client, mfaPolicy, mfaTarget) error) *cobra.Command {
+// setUpMFATargetCommand adds the flags --group, --role and --client to cmd and returns cmd. When
+// the command runs, it calls change with the realm's current MFA policy and the target that the
+// flags select.
+func setUpMFATargetCommand(member *command.Member, cmd *cobra.Command, change func(context.Context, *client.Client, mfaPolicy, mfaTarget) error) *cobra.Command {
 	var t mfaTarget
 	fs := cmd.Flags()
 	fs.StringVar(&t.group, "group", "", "only the members of the group with this `name`")
@@ -42,8 +44,8 @@ func mfaTargetCommand(member *command.Member, cmd *cobra.Command, change func(co
 		if t.role = strings.ToLower(t.role); t.role != "" && roleRank(t.role) == realm.User {
 			return command.Misuse("--role: %q is not a role: use reader, support or administrator", t.role)
 		}
-		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, in string) error {
-			p, err := readMFAPolicy(ctx, c, in)
+		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+			p, err := fetchMFAPolicy(ctx, c, realmPath)
 			if err != nil {
 				return err
 			}
@@ -53,29 +55,32 @@ func mfaTargetCommand(member *command.Member, cmd *cobra.Command, change func(co
 	return cmd
 }
 
-// roleRank returns realm.User for anything that is not the name of a role.
+// roleRank parses a role name into a realm.Role, which can be compared by privilege. An unknown
+// name returns realm.User, the lowest rank.
 func roleRank(name string) realm.Role {
 	role, _ := realm.ParseRole(name)
 	return role
 }
 
-// describe names the target's users.
-func (t mfaTarget) describe(in string) string {
+// describe returns a phrase for the target's users, such as "all users of realm /alpha", for use in
+// messages.
+func (t mfaTarget) describe(realmPath string) string {
 	switch {
 	case t.group != "":
-		return fmt.Sprintf("members of group %s in realm %s", command.Printable(t.group), in)
+		return fmt.Sprintf("members of group %s in realm %s", command.Printable(t.group), realmPath)
 	case t.role != "":
-		return fmt.Sprintf("users with the role %s or higher in realm %s", t.role, in)
+		return fmt.Sprintf("users with the role %s or higher in realm %s", t.role, realmPath)
 	case t.client != "":
-		return fmt.Sprintf("users of client %s in realm %s", command.Printable(t.client), in)
+		return fmt.Sprintf("users of client %s in realm %s", command.Printable(t.client), realmPath)
 	}
-	return "all users of realm " + in
+	return "all users of realm " + realmPath
 }
 
 func (t mfaTarget) isGroup(name string) bool { return strings.EqualFold(name, t.group) }
 
-// requiredBy reports whether a policy has the requirement for the realm, a group or a role.
-func (t mfaTarget) requiredBy(p mfaPolicy) bool {
+// isRequiredBy reports whether policy p already requires MFA for the target group, role or realm.
+// It does not handle OAuth client targets.
+func (t mfaTarget) isRequiredBy(p mfaPolicy) bool {
 	switch {
 	case t.group != "":
 		return slices.ContainsFunc(p.Groups, t.isGroup)
@@ -85,27 +90,28 @@ func (t mfaTarget) requiredBy(p mfaPolicy) bool {
 	return p.Mode == modeAlways
 }
 
-// setMFA changes one setting of the group "mfa". A nil value resets it.
-func setMFA(ctx context.Context, c *client.Client, in, setting string, value any) error {
+// setMFASetting changes one "mfa.*" setting of a realm. A nil value resets the setting to its
+// default.
+func setMFASetting(ctx context.Context, c *client.Client, realmPath, setting string, value any) error {
 	patch, err := json.Marshal(map[string]map[string]any{"mfa": {setting: value}})
 	if err == nil {
-		err = c.ChangeSettings(ctx, in, realm.DocumentSojourn, patch)
+		err = c.ChangeSettings(ctx, realmPath, realm.DocumentSojourn, patch)
 	}
 	if err != nil {
-		return fmt.Errorf("change the MFA policy of realm %s: %w", in, err)
+		return fmt.Errorf("change the MFA policy of realm %s: %w", realmPath, err)
 	}
 	return nil
 }
 
-func setClientMFA(ctx context.Context, c *client.Client, in, id string, required bool) error {
-	patch, err := json.Marshal(clientBody{ownClient: {requireMFA: required}})
+func setClientMFA(ctx context.Context, c *client.Client, realmPath, id string, required bool) error {
+	patch, err := json.Marshal(clientAttributes{clientGroupSojourn: {attributeRequireMFA: required}})
 	if err != nil {
 		return err
 	}
-	return clientFault("change", in, id, c.ChangeOAuthClient(ctx, in, id, patch, 0))
+	return wrapClientError("change", realmPath, id, c.ChangeOAuthClient(ctx, realmPath, id, patch, 0))
 }
 
-func mfaRequire(env Env, member *command.Member) *cobra.Command {
+func newMFARequireCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "require [--group NAME | --role ROLE | --client ID]", Aliases: []string{"add", "create"},
 		Short: "Require MFA for a realm, a group, a role or an OAuth client",
@@ -119,19 +125,19 @@ issued without a second factor stop working.
 
 To require MFA, all members must run release 0.4.0 or later.`,
 	}
-	return mfaTargetCommand(member, cmd, func(ctx context.Context, c *client.Client, p mfaPolicy, t mfaTarget) (err error) {
+	return setUpMFATargetCommand(member, cmd, func(ctx context.Context, c *client.Client, p mfaPolicy, t mfaTarget) (err error) {
 		switch {
 		case t.client != "":
 			err = setClientMFA(ctx, c, p.Realm, t.client, true)
-		case t.requiredBy(p):
+		case t.isRequiredBy(p):
 			fmt.Fprintf(env.Stderr, "MFA is already required for %s\n", t.describe(p.Realm))
 			return nil
 		case t.group != "":
-			err = setMFA(ctx, c, p.Realm, "groups", append(p.Groups, t.group))
+			err = setMFASetting(ctx, c, p.Realm, "groups", append(p.Groups, t.group))
 		case t.role != "":
-			err = setMFA(ctx, c, p.Realm, "role", t.role)
+			err = setMFASetting(ctx, c, p.Realm, "role", t.role)
 		default:
-			err = setMFA(ctx, c, p.Realm, "mode", modeAlways)
+			err = setMFASetting(ctx, c, p.Realm, "mode", modeAlways)
 		}
 		if err != nil {
 			return err
@@ -148,20 +154,20 @@ To require MFA, all members must run release 0.4.0 or later.`,
 	})
 }
 
-func mfaRemove(env Env, member *command.Member) *cobra.Command {
+func newMFARemoveCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "remove [--group NAME | --role ROLE | --client ID]", Short: "Remove an MFA requirement",
 		Long: `Remove an MFA requirement. Pass the same flags that you passed to "sojourn mfa require".
 Other requirements stay. Removing an MFA requirement does not delete users' second factors
 or end their sessions.`,
 	}
-	return mfaTargetCommand(member, cmd, func(ctx context.Context, c *client.Client, p mfaPolicy, t mfaTarget) (err error) {
+	return setUpMFATargetCommand(member, cmd, func(ctx context.Context, c *client.Client, p mfaPolicy, t mfaTarget) (err error) {
 		switch {
 		case t.client != "":
 			err = setClientMFA(ctx, c, p.Realm, t.client, false)
 		case t.role != "" && p.Role != noRole && p.Role != t.role:
 			return fmt.Errorf("realm %s requires MFA for the role %s or higher: remove that with --role %[2]s", p.Realm, p.Role)
-		case !t.requiredBy(p):
+		case !t.isRequiredBy(p):
 			fmt.Fprintf(env.Stderr, "there is no MFA requirement for %s: nothing was changed\n", t.describe(p.Realm))
 			return nil
 		default:
@@ -176,8 +182,9 @@ or end their sessions.`,
 	})
 }
 
-// removeRealmRequirement resets the realm's own setting. The default for all realms applies then, and may
-// have the same requirement.
+// removeRealmRequirement removes the MFA requirement for t from the realm's settings. It returns an
+// error if the requirement is still in effect because the realm inherits it from the global
+// settings.
 func removeRealmRequirement(ctx context.Context, c *client.Client, p mfaPolicy, t mfaTarget) error {
 	setting, value := "mode", any(nil)
 	switch {
@@ -189,11 +196,11 @@ func removeRealmRequirement(ctx context.Context, c *client.Client, p mfaPolicy, 
 	case t.role != "":
 		setting = "role"
 	}
-	if err := setMFA(ctx, c, p.Realm, setting, value); err != nil {
+	if err := setMFASetting(ctx, c, p.Realm, setting, value); err != nil {
 		return err
 	}
-	now, err := readMFAPolicy(ctx, c, p.Realm)
-	if err == nil && t.requiredBy(now) {
+	current, err := fetchMFAPolicy(ctx, c, p.Realm)
+	if err == nil && t.isRequiredBy(current) {
 		err = fmt.Errorf("MFA is still required for %s, because the default for all realms requires it: change mfa.%s with \"sojourn realms set\"", t.describe(p.Realm), setting)
 	}
 	return err

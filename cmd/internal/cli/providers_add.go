@@ -18,17 +18,18 @@ import (
 	"sojourn/internal/realm"
 )
 
-// providerTypes are those that --type knows.
+// providerTypes returns the identity provider types that "providers add --type" accepts.
 func providerTypes() []string {
 	return []string{"google", "microsoft", "apple", "github", "facebook", "oidc"}
 }
 
-// addProviderFlags adds what a provider may be given, and returns what writes that into its document.
+// addProviderFlags adds the identity provider flags, such as --client-id, to cmd. The returned
+// function copies the flags that the user passed into a provider's JSON document.
 func addProviderFlags(env Env, cmd *cobra.Command) (apply func(document map[string]any) error) {
 	fs := cmd.Flags()
-	texts := map[string]string{"client-id": "clientId", "issuer": "issuer", "team-id": "teamId", "key-id": "keyId", "redirect": "redirectURI"}
+	attributeByFlag := map[string]string{"client-id": "clientId", "issuer": "issuer", "team-id": "teamId", "key-id": "keyId", "redirect": "redirectURI"}
 	fs.String("client-id", "", "client `ID` issued by the identity provider")
-	secret := fs.String("client-secret-file", "", "`file` with the client secret, or with the private key for Apple; - for standard input")
+	secretFile := fs.String("client-secret-file", "", "`file` with the client secret, or with the private key for Apple; - for standard input")
 	fs.String("issuer", "", "issuer `URL` of an OpenID Connect provider, exactly as in its tokens")
 	tenant := fs.String("tenant", "", "Microsoft tenant `ID`; without it, any Microsoft account can sign in, and email addresses count as unverified")
 	fs.String("team-id", "", "Apple team `ID`")
@@ -41,12 +42,12 @@ func addProviderFlags(env Env, cmd *cobra.Command) (apply func(document map[stri
 		if fs.Changed("trust-email") {
 			document["trustEmail"] = *trustEmail
 		}
-		for flag, attribute := range texts {
+		for flag, attribute := range attributeByFlag {
 			if fs.Changed(flag) {
 				document[attribute] = strings.TrimSpace(fs.Lookup(flag).Value.String())
 			}
 		}
-		if fs.Changed("issuer") { // which says where the others are
+		if fs.Changed("issuer") { // drop the old endpoints, so that they are discovered from the new issuer
 			for _, attribute := range []string{"wellKnownEndpoint", "authorizationEndpoint", "tokenEndpoint", "userInfoEndpoint", "jwksUriEndpoint"} {
 				delete(document, attribute)
 			}
@@ -55,52 +56,55 @@ func addProviderFlags(env Env, cmd *cobra.Command) (apply func(document map[stri
 			document["authorizationEndpoint"], document["tokenEndpoint"] = realm.MicrosoftEndpoints(*tenant)
 		}
 		if *title != "" {
-			look, _ := document["uiConfig"].(map[string]any)
-			if look == nil {
-				look = map[string]any{}
+			uiConfig, _ := document["uiConfig"].(map[string]any)
+			if uiConfig == nil {
+				uiConfig = map[string]any{}
 			}
-			look["buttonDisplayName"], document["uiConfig"] = *title, look
+			uiConfig["buttonDisplayName"], document["uiConfig"] = *title, uiConfig
 		}
 		if len(*scopes) > 0 {
 			document["scopes"] = *scopes
 		}
-		if *secret == "" {
+		if *secretFile == "" {
 			return nil
 		}
-		text, err := readProviderSecret(cmd.Context(), env, *secret)
-		document[realm.ProviderSecretAttribute] = text
+		clientSecret, err := readProviderSecret(cmd.Context(), env, *secretFile)
+		document[realm.ProviderSecretAttribute] = clientSecret
 		return err
 	}
 }
 
-func readProviderSecret(ctx context.Context, env Env, file string) (text string, err error) {
+// readProviderSecret reads an identity provider's client secret from file. If file is "-", it reads
+// standard input, or prompts without echo on a terminal.
+func readProviderSecret(ctx context.Context, env Env, file string) (clientSecret string, err error) {
 	if terminal := command.NewTerminal(env); terminal != nil && file == "-" {
-		text, err = terminal.Hidden(ctx, "Client secret: ")
+		clientSecret, err = terminal.Hidden(ctx, "Client secret: ")
 	} else {
 		var raw []byte
 		raw, err = command.ReadInput(env, file, 16<<10)
-		text = string(raw)
+		clientSecret = string(raw)
 	}
-	if text = strings.TrimSpace(strings.ReplaceAll(text, "\r\n", "\n")); err == nil && text == "" {
+	if clientSecret = strings.TrimSpace(strings.ReplaceAll(clientSecret, "\r\n", "\n")); err == nil && clientSecret == "" {
 		err = fmt.Errorf("%s is empty: put the secret there", command.InputName(file))
 	}
 	if err != nil {
 		return "", fmt.Errorf("read the client secret: %w", err)
 	}
-	return text, nil
+	return clientSecret, nil
 }
 
-// judgeProviderFlags refuses those that mean nothing to a type.
-func judgeProviderFlags(cmd *cobra.Command, typ string) error {
+// validateProviderFlags returns a usage error if a flag does not apply to providerType, such as
+// --tenant for a provider other than Microsoft.
+func validateProviderFlags(cmd *cobra.Command, providerType string) error {
 	for _, only := range [][2]string{{"tenant", realm.TypeMicrosoft}, {"team-id", realm.TypeApple}, {"key-id", realm.TypeApple}, {"issuer", realm.TypeOIDC}} {
-		if cmd.Flags().Changed(only[0]) && typ != only[1] {
+		if cmd.Flags().Changed(only[0]) && providerType != only[1] {
 			return command.Misuse("--%s applies only to identity providers of type %s: omit it", only[0], strings.TrimSuffix(only[1], "Config"))
 		}
 	}
 	return nil
 }
 
-func providersAdd(env Env, member *command.Member) *cobra.Command {
+func newProvidersAddCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "add NAME --client-id ID", Short: "Add an identity provider and print the redirect URI to register there", Args: command.Wants("NAME"),
 		Long: `Add an external identity provider, and print the redirect URI that you must register with
@@ -128,7 +132,7 @@ offers the realm's identity providers, run "sojourn journeys add providers".`,
 			return command.Misuse("pass --issuer or --type, because there is no built-in type %q%s", kind, textfile.Nearest(kind, known))
 		}
 		kind += "Config"
-		switch err := judgeProviderFlags(cmd, kind); {
+		switch err := validateProviderFlags(cmd, kind); {
 		case err != nil:
 			return err
 		case !cmd.Flags().Changed("client-id"):
@@ -140,19 +144,19 @@ offers the realm's identity providers, run "sojourn journeys add providers".`,
 		if err := apply(document); err != nil {
 			return err
 		}
-		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, in string) error {
-			all, err := fetchProviders(ctx, c, in)
+		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+			all, err := fetchProviders(ctx, c, realmPath)
 			if err != nil {
 				return err
 			}
-			if slices.ContainsFunc(all, func(p provider) bool { return p.Name == args[0] }) {
-				return fmt.Errorf("realm %s already has the identity provider %s: change it with \"sojourn providers set\"", in, args[0])
+			if slices.ContainsFunc(all, func(p storedProvider) bool { return p.Name == args[0] }) {
+				return fmt.Errorf("realm %s already has the identity provider %s: change it with \"sojourn providers set\"", realmPath, args[0])
 			}
-			p, err := storeProvider(ctx, env, c, in, args[0], document)
+			p, err := storeProvider(ctx, env, c, realmPath, args[0], document)
 			if err != nil {
 				return err
 			}
-			fmt.Fprintf(env.Stderr, "added identity provider %s to realm %s; register this redirect URI with it:\n", command.Printable(p.Name), in)
+			fmt.Fprintf(env.Stderr, "added identity provider %s to realm %s; register this redirect URI with it:\n", command.Printable(p.Name), realmPath)
 			fmt.Fprintln(env.Stdout, command.Printable(p.RedirectURI))
 			return nil
 		})
@@ -160,7 +164,7 @@ offers the realm's identity providers, run "sojourn journeys add providers".`,
 	return cmd
 }
 
-func providersSet(env Env, member *command.Member) *cobra.Command {
+func newProvidersSetCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "set NAME", Short: "Change an identity provider or its client secret", Args: command.Wants("NAME"),
 		Long: `Change an identity provider. Only the settings that you pass as flags are changed. If you
@@ -173,10 +177,10 @@ providers set" after an import.`,
 	apply := addProviderFlags(env, cmd)
 	enabled := cmd.Flags().Bool("enabled", true, "allow sign-in with this identity provider; --enabled=false disables it")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, in string) error {
-			p, err := findProvider(ctx, c, in, args[0])
+		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+			p, err := findProvider(ctx, c, realmPath, args[0])
 			if err == nil {
-				err = errors.Join(judgeProviderFlags(cmd, p.Type), apply(p.document))
+				err = errors.Join(validateProviderFlags(cmd, p.Type), apply(p.document))
 			}
 			if err != nil {
 				return err
@@ -184,7 +188,7 @@ providers set" after an import.`,
 			if cmd.Flags().Changed("enabled") {
 				p.document["enabled"] = *enabled
 			}
-			if _, err := storeProvider(ctx, env, c, in, p.Name, p.document); err != nil {
+			if _, err := storeProvider(ctx, env, c, realmPath, p.Name, p.document); err != nil {
 				return err
 			}
 			fmt.Fprintf(env.Stderr, "changed identity provider %s\n", command.Printable(p.Name))
@@ -194,28 +198,29 @@ providers set" after an import.`,
 	return cmd
 }
 
-// storeProvider stores one, and says which of its hosts an operator has to list. It returns it with the address to which
-// it sends people back.
-func storeProvider(ctx context.Context, env Env, c *client.Client, in, name string, document map[string]any) (*realm.IdentityProvider, error) {
+// storeProvider creates or replaces an identity provider, and returns it with its effective
+// redirect URI in ReturnTo. It prints a reminder if the provider's host must be allowed in the
+// scripts.hosts setting.
+func storeProvider(ctx context.Context, env Env, c *client.Client, realmPath, name string, document map[string]any) (*realm.IdentityProvider, error) {
 	body, err := json.Marshal(document)
 	if err != nil {
 		return nil, err
 	}
-	var usual string
+	var defaultRedirect string
 	p, err := realm.DecodeIdentityProvider(name, body)
 	if err == nil {
-		usual, err = c.ProviderRedirect(ctx, in)
+		defaultRedirect, err = c.ProviderRedirect(ctx, realmPath)
 	}
 	if err == nil {
-		_, err = c.PutIdentityProvider(ctx, in, p.Type, name, body)
+		_, err = c.PutIdentityProvider(ctx, realmPath, p.Type, name, body)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("store identity provider %s in realm %s: %w", name, in, err)
+		return nil, fmt.Errorf("store identity provider %s in realm %s: %w", name, realmPath, err)
 	}
-	if at, err := url.Parse(cmp.Or(p.TokenURL, p.DiscoveryURL)); err == nil && !slices.Contains(realm.WellKnownProviderHosts(), at.Host+":443") &&
-		!strings.HasPrefix(usual, at.Scheme+"://"+strings.Replace(at.Host, "127.0.0.1:", "localhost:", 1)+"/") { // or it is this server
-		fmt.Fprintf(env.Stderr, "the server can contact this identity provider only if scripts.hosts in its configuration lists %s\n", command.Printable(at.Host))
+	if endpoint, err := url.Parse(cmp.Or(p.TokenURL, p.DiscoveryURL)); err == nil && !slices.Contains(realm.WellKnownProviderHosts(), endpoint.Host+":443") &&
+		!strings.HasPrefix(defaultRedirect, endpoint.Scheme+"://"+strings.Replace(endpoint.Host, "127.0.0.1:", "localhost:", 1)+"/") { // no reminder is needed if the provider is this server
+		fmt.Fprintf(env.Stderr, "the server can contact this identity provider only if scripts.hosts in its configuration lists %s\n", command.Printable(endpoint.Host))
 	}
-	p.RedirectURI = cmp.Or(p.RedirectURI, usual)
+	p.RedirectURI = cmp.Or(p.RedirectURI, defaultRedirect)
 	return p, nil
 }

@@ -13,19 +13,19 @@ import (
 	"sojourn/http/client"
 )
 
-func realmsCommand(env Env) *cobra.Command {
+func newRealmsCommand(env Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "realms", Short: "Manage realms and their settings"}
 	member := command.AddMember(env, cmd)
-	return command.Group(cmd, realmsList(env, member), realmsCreate(env, member), realmsDelete(env, member),
-		realmsSettings(env, member), realmsGet(env, member), realmsSet(env, member), realmsReset(env, member),
-		realmsExport(env, member), realmsImport(env, member))
+	return command.Group(cmd, newRealmsListCommand(env, member), newRealmsCreateCommand(env, member), newRealmsDeleteCommand(env, member),
+		newRealmsSettingsCommand(env, member), newRealmsGetCommand(env, member), newRealmsSetCommand(env, member), newRealmsResetCommand(env, member),
+		newRealmsExportCommand(env, member), newRealmsImportCommand(env, member))
 }
 
 type realmRow struct {
 	Realm string `json:"realm"`
 }
 
-func realmsList(env Env, member *command.Member) *cobra.Command {
+func newRealmsListCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{Use: "list", Short: "List all realms", Args: command.Wants()}
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -44,7 +44,7 @@ func realmsList(env Env, member *command.Member) *cobra.Command {
 	return cmd
 }
 
-func realmsCreate(env Env, member *command.Member) *cobra.Command {
+func newRealmsCreateCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "create PATH", Short: "Create a realm, such as /alpha or /alpha/eu", Args: command.Wants("PATH"),
 		Long: `Create a realm. A realm has its own users, journeys, clients and settings. Its parent
@@ -57,79 +57,81 @@ without any journey.`,
 	}
 	empty := cmd.Flags().Bool("empty", false, "do not add the built-in journey Login")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		name, err := subrealm(args[0])
+		realmPath, err := parseSubrealmPath(args[0])
 		if err != nil {
 			return err
 		}
 		return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
-			if err := c.CreateRealm(ctx, path.Dir(name), path.Base(name)); err != nil {
-				return fmt.Errorf("create realm %s: %w", name, adviseOnRealm(name, err))
+			if err := c.CreateRealm(ctx, path.Dir(realmPath), path.Base(realmPath)); err != nil {
+				return fmt.Errorf("create realm %s: %w", realmPath, explainCreateRealmError(realmPath, err))
 			}
-			fmt.Fprintf(env.Stderr, "created realm %s\n", name)
+			fmt.Fprintf(env.Stderr, "created realm %s\n", realmPath)
 			if !*empty {
-				addLoginJourney(ctx, env, c, name)
+				addLoginJourney(ctx, env, c, realmPath)
 			}
-			warnOfMissingJourney(ctx, env, c, name)
+			warnIfDefaultJourneyMissing(ctx, env, c, realmPath)
 			return nil
 		})
 	}
 	return cmd
 }
 
-// adviseOnRealm adds the next step to the server's refusal to create a realm.
-func adviseOnRealm(name string, err error) error {
+// explainCreateRealmError adds a hint to err if the realm already exists or its parent realm may be
+// missing.
+func explainCreateRealmError(realmPath string, err error) error {
 	switch {
 	case client.IsStatus(err, http.StatusConflict):
 		return fmt.Errorf("%w; \"sojourn realms list\" shows the existing realms", err)
-	case path.Dir(name) != "/" && (client.IsStatus(err, http.StatusBadRequest) || client.IsStatus(err, http.StatusNotFound)):
-		return fmt.Errorf("%w; check that its parent realm %s exists", err, path.Dir(name))
+	case path.Dir(realmPath) != "/" && (client.IsStatus(err, http.StatusBadRequest) || client.IsStatus(err, http.StatusNotFound)):
+		return fmt.Errorf("%w; check that its parent realm %s exists", err, path.Dir(realmPath))
 	}
 	return err
 }
 
 // addLoginJourney stores the built-in journey Login in a new realm. A failure is only a
 // warning: the realm exists, and a server of an earlier release may reject the journey.
-func addLoginJourney(ctx context.Context, env Env, c *client.Client, name string) {
+func addLoginJourney(ctx context.Context, env Env, c *client.Client, realmPath string) {
 	export, err := ready.Journeys("login")
 	if err == nil {
-		err = addJourneys(ctx, env, c, name, export)
+		err = addMissingJourneys(ctx, env, c, realmPath, export)
 	}
 	if err != nil {
-		fmt.Fprintf(env.Stderr, "warning: could not add the built-in journey Login: %s\n", printable(err))
+		fmt.Fprintf(env.Stderr, "warning: could not add the built-in journey Login: %s\n", sanitizeError(err))
 	}
 }
 
-func realmsDelete(env Env, member *command.Member) *cobra.Command {
+func newRealmsDeleteCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{Use: "delete PATH --yes", Short: "Delete a realm with its users, journeys and settings", Args: command.Wants("PATH")}
 	yes := cmd.Flags().Bool("yes", false, "confirm the deletion")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		name, err := subrealm(args[0])
+		realmPath, err := parseSubrealmPath(args[0])
 		if err != nil {
 			return err
 		}
 		if !*yes {
-			return command.Misuse("this permanently deletes the users, journeys and settings of %s: pass --yes to confirm", name)
+			return command.Misuse("this permanently deletes the users, journeys and settings of %s: pass --yes to confirm", realmPath)
 		}
 		return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
-			err := c.DeleteRealm(ctx, name)
+			err := c.DeleteRealm(ctx, realmPath)
 			if client.IsStatus(err, http.StatusNotFound) {
-				return fmt.Errorf("delete realm %s: %w: there is no such realm; \"sojourn realms list\" shows all", name, err)
+				return fmt.Errorf("delete realm %s: %w: there is no such realm; \"sojourn realms list\" shows all", realmPath, err)
 			}
 			if err != nil {
-				return fmt.Errorf("delete realm %s: %w", name, err)
+				return fmt.Errorf("delete realm %s: %w", realmPath, err)
 			}
-			fmt.Fprintf(env.Stderr, "deleted realm %s\n", name)
+			fmt.Fprintf(env.Stderr, "deleted realm %s\n", realmPath)
 			return nil
 		})
 	}
 	return cmd
 }
 
-// subrealm reads the path of a realm that is not the top level.
-func subrealm(text string) (string, error) {
-	name, err := command.Realm(text)
-	if err == nil && name == "/" {
+// parseSubrealmPath parses a realm path such as /alpha. It returns a usage error for the top-level
+// realm "/".
+func parseSubrealmPath(arg string) (string, error) {
+	realmPath, err := command.Realm(arg)
+	if err == nil && realmPath == "/" {
 		err = command.Misuse("the top-level realm / cannot be created or deleted: pass a path such as /alpha")
 	}
-	return name, err
+	return realmPath, err
 }

@@ -17,19 +17,19 @@ import (
 	"sojourn/internal/realm/settings"
 )
 
-// readSettingsArguments returns the JSON object that the last arguments of "realms set"
-// stand for: either one file, or KEY=VALUE pairs.
+// readSettingsArguments converts the trailing arguments of "realms set" to a JSON object of
+// settings. args is either the name of one JSON file or a list of KEY=VALUE pairs.
 func readSettingsArguments(env Env, service string, global bool, args []string) ([]byte, error) {
 	if _, err := os.Stat(args[0]); len(args) == 1 && (err == nil || !strings.Contains(args[0], "=")) {
-		text, err := command.ReadInput(env, args[0], realm.MaxDocumentBytes)
+		input, err := command.ReadInput(env, args[0], realm.MaxDocumentBytes)
 		if errors.Is(err, os.ErrNotExist) {
 			return nil, fmt.Errorf("%q is not KEY=VALUE or an existing file: pass KEY=VALUE, a JSON file, or - for standard input", args[0])
 		}
-		return text, err
+		return input, err
 	}
 	values := map[string]any{}
 	for _, arg := range args {
-		key, text, ok := strings.Cut(arg, "=")
+		key, input, ok := strings.Cut(arg, "=")
 		if !ok {
 			return nil, command.Misuse("%q is not KEY=VALUE: pass either KEY=VALUE pairs or one JSON file", arg)
 		}
@@ -37,7 +37,7 @@ func readSettingsArguments(env Env, service string, global bool, args []string) 
 		if err != nil {
 			return nil, err
 		}
-		value, err := parseSettingValue(setting, text)
+		value, err := parseSettingValue(setting, input)
 		if err != nil {
 			return nil, command.Misuse("%s: %w", key, err)
 		}
@@ -54,7 +54,8 @@ func readSettingsArguments(env Env, service string, global bool, args []string) 
 	return json.Marshal(values)
 }
 
-// findSetting returns the definition of a setting that can be set in a realm, or globally.
+// findSetting returns the definition of the setting key in service. It returns a usage error if the
+// key is unknown, or cannot be set at the requested level (global or realm).
 func findSetting(service string, global bool, key string) (settings.Setting, error) {
 	for _, s := range settings.Reference() {
 		switch {
@@ -70,80 +71,81 @@ func findSetting(service string, global bool, key string) (settings.Setting, err
 			return s, nil
 		}
 	}
-	advice := proposal(service, key)
+	advice := suggestSetting(service, key)
 	if advice == "" {
 		advice = `; "sojourn config reference settings" lists all settings`
 	}
 	return settings.Setting{}, command.Misuse("%s has no setting %q%s", service, key, advice)
 }
 
-// parseSettingValue converts text to the JSON type of the setting's default. The server
-// checks ranges and choices.
-func parseSettingValue(s settings.Setting, text string) (any, error) {
-	if text == "null" {
-		return json.RawMessage(text), nil
+// parseSettingValue converts input to the JSON type of the setting's default value. Ranges and
+// allowed values are left to the server to validate.
+func parseSettingValue(s settings.Setting, input string) (any, error) {
+	if input == "null" {
+		return json.RawMessage(input), nil
 	}
-	var preset any
-	if err := json.Unmarshal(s.Default, &preset); err != nil {
+	var defaultValue any
+	if err := json.Unmarshal(s.Default, &defaultValue); err != nil {
 		return nil, fmt.Errorf("read the default: %w", err)
 	}
-	number, numberErr := strconv.ParseInt(text, 10, 64)
-	switch preset.(type) {
+	number, numberErr := strconv.ParseInt(input, 10, 64)
+	switch defaultValue.(type) {
 	case []any:
-		return parseList(text)
+		return parseList(input)
 	case map[string]any:
-		if !strings.HasPrefix(strings.TrimSpace(text), "{") || !json.Valid([]byte(text)) {
-			return nil, fmt.Errorf(`%q is not a JSON object: write it as '{"name":"value"}'`, text)
+		if !strings.HasPrefix(strings.TrimSpace(input), "{") || !json.Valid([]byte(input)) {
+			return nil, fmt.Errorf(`%q is not a JSON object: write it as '{"name":"value"}'`, input)
 		}
-		return json.RawMessage(text), nil
+		return json.RawMessage(input), nil
 	case bool:
-		if flag, err := strconv.ParseBool(text); err == nil {
+		if flag, err := strconv.ParseBool(input); err == nil {
 			return flag, nil
 		}
-		return nil, fmt.Errorf("%q is not a boolean: use true or false", text)
+		return nil, fmt.Errorf("%q is not a boolean: use true or false", input)
 	case float64:
 		switch {
 		case numberErr == nil:
 			return number, nil
 		case s.Unit != 0:
-			return countUnits(text, s.Unit)
+			return parseDurationInUnits(input, s.Unit)
 		}
-		return nil, fmt.Errorf("%q is not an integer: use digits, or null to reset the setting", text)
+		return nil, fmt.Errorf("%q is not an integer: use digits, or null to reset the setting", input)
 	case nil:
 		if numberErr == nil {
 			return number, nil
 		}
 	}
-	return text, nil
+	return input, nil
 }
 
-// countUnits converts a duration such as 30d to the seconds or minutes that a setting counts in.
-func countUnits(text string, unit time.Duration) (int64, error) {
-	d, err := textfile.ParseDuration(text)
+// parseDurationInUnits parses a duration such as "30d" and returns it as a count of unit, such as
+// minutes. It fails if the duration is negative or not a multiple of unit.
+func parseDurationInUnits(input string, unit time.Duration) (int64, error) {
+	d, err := textfile.ParseDuration(input)
 	if err != nil {
 		return 0, err
 	}
 	if d%unit != 0 || d < 0 {
-		return 0, fmt.Errorf("%s cannot be stored: use a positive multiple of %s", text, unit)
+		return 0, fmt.Errorf("%s cannot be stored: use a positive multiple of %s", input, unit)
 	}
 	return int64(d / unit), nil
 }
 
 // parseList parses a JSON array of strings, or values separated by commas. An LDAP
 // distinguished name is one value, despite its commas.
-func parseList(text string) ([]string, error) {
+func parseList(input string) ([]string, error) {
 	list := []string{}
-	text = strings.TrimSpace(text)
-	if strings.HasPrefix(text, "[") {
-		if json.Unmarshal([]byte(text), &list) != nil {
-			return nil, fmt.Errorf(`%q is not a JSON array of strings: write a,b or '["a","b"]'`, text)
+	input = strings.TrimSpace(input)
+	if strings.HasPrefix(input, "[") {
+		if json.Unmarshal([]byte(input), &list) != nil {
+			return nil, fmt.Errorf(`%q is not a JSON array of strings: write a,b or '["a","b"]'`, input)
 		}
 		return list, nil
 	}
-	if regexp.MustCompile(`^[A-Za-z]+=.*, *[A-Za-z]+=`).MatchString(text) {
-		return append(list, text), nil
+	if regexp.MustCompile(`^[A-Za-z]+=.*, *[A-Za-z]+=`).MatchString(input) {
+		return append(list, input), nil
 	}
-	for item := range strings.SplitSeq(text, ",") {
+	for item := range strings.SplitSeq(input, ",") {
 		if item = strings.TrimSpace(item); item != "" {
 			list = append(list, item)
 		}

@@ -18,7 +18,7 @@ import (
 	"sojourn/internal/realm/settings"
 )
 
-const aboutFolder = `
+const exportDirHelp = `
 
 With --to, write all realms to DIR in the layout that "serve --realms DIR" reads. Each realm
 is exported to its own subdirectory, and the subdirectory of the top-level realm is named
@@ -31,15 +31,15 @@ in journey nodes, such as LDAP bind passwords. The secrets of OAuth clients and 
 providers are never exported.
 `
 
-func realmsExport(env Env, member *command.Member) *cobra.Command {
-	to := ""
+func newRealmsExportCommand(env Env, member *command.Member) *cobra.Command {
+	dir := ""
 	var includeSecrets *bool
 	cmd := &cobra.Command{
 		Use: "export REALM | --to DIR", Short: "Export a realm's settings, or all realms to a directory",
 		Long: "Print all settings of a realm as one JSON document. The JSON has the same format as a\nsettings export from frodo, a command-line tool for PingAM." +
-			aboutFolder + aboutWhose,
+			exportDirHelp + realmArgHelp,
 		Args: func(cmd *cobra.Command, args []string) error {
-			if to != "" {
+			if dir != "" {
 				return command.Wants()(cmd, args)
 			}
 			if *includeSecrets {
@@ -48,22 +48,22 @@ func realmsExport(env Env, member *command.Member) *cobra.Command {
 			return command.Wants("REALM")(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if to != "" {
+			if dir != "" {
 				return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
-					return realmdir.Export(ctx, c, to, realmdir.ExportOptions{IncludeSecrets: *includeSecrets, Report: func(realm string, files int, omitted []string) {
+					return realmdir.Export(ctx, c, dir, realmdir.ExportOptions{IncludeSecrets: *includeSecrets, Report: func(realm string, files int, omitted []string) {
 						fmt.Fprintf(env.Stderr, "wrote %d files of realm %s\n", files, realm)
 						reportOmittedSecrets(env, omitted)
 					}})
 				})
 			}
-			name, documents, err := whose(args[0])
+			realmPath, documentIDs, err := parseRealmArg(args[0])
 			if err != nil {
 				return err
 			}
 			return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 				all := map[string]json.RawMessage{}
-				for _, id := range documents {
-					body, err := c.Settings(ctx, name, id)
+				for _, id := range documentIDs {
+					body, err := c.Settings(ctx, realmPath, id)
 					switch {
 					case err == nil:
 						all[id] = body
@@ -75,12 +75,12 @@ func realmsExport(env Env, member *command.Member) *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().StringVar(&to, "to", "", "`directory` to export all realms to")
+	cmd.Flags().StringVar(&dir, "to", "", "`directory` to export all realms to")
 	includeSecrets = addIncludeSecretsFlag(cmd)
 	return cmd
 }
 
-func realmsImport(env Env, member *command.Member) *cobra.Command {
+func newRealmsImportCommand(env Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
 		Use: "import REALM FILE", Short: "Import a realm's settings from an export", Args: command.Wants("REALM", "FILE"),
 		Long: `Import settings into an existing realm from FILE ("-" for standard input). FILE is the
@@ -90,33 +90,33 @@ PingAM.
 For each service (group of settings) in FILE, the import replaces all stored settings. The
 import skips and lists PingAM services that Sojourn does not implement. To import journeys,
 use "sojourn journeys import".
-` + aboutWhose,
+` + realmArgHelp,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			name, documents, err := whose(args[0])
+			realmPath, documentIDs, err := parseRealmArg(args[0])
 			if err != nil {
 				return err
 			}
-			found, err := readSettings(env, args[1])
+			imported, err := readSettingsExport(env, args[1])
 			if err != nil {
 				return err
 			}
 			return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
-				for _, id := range serversFirst(documents) {
-					body, there := found[id]
-					if !there {
+				for _, id := range sortServerSettingsFirst(documentIDs) {
+					body, exists := imported[id]
+					if !exists {
 						continue
 					}
-					delete(found, id)
-					if err := c.PutSettings(ctx, name, id, body); err != nil {
+					delete(imported, id)
+					if err := c.PutSettings(ctx, realmPath, id, body); err != nil {
 						return fmt.Errorf("set %s of %s: %w", id, args[0], err)
 					}
 					fmt.Fprintf(env.Stderr, "set %s\n", id)
 				}
-				for _, id := range slices.Sorted(maps.Keys(found)) {
+				for _, id := range slices.Sorted(maps.Keys(imported)) {
 					fmt.Fprintf(env.Stderr, "skipped %s: Sojourn has no such service\n", id)
 				}
-				if name != client.Global {
-					warnOfMissingJourney(ctx, env, c, name)
+				if realmPath != client.Global {
+					warnIfDefaultJourneyMissing(ctx, env, c, realmPath)
 				}
 				return nil
 			})
@@ -124,25 +124,28 @@ use "sojourn journeys import".
 	}
 }
 
-// serversFirst puts the properties of servers before all else: they say what the
-// others may hold.
-func serversFirst(documents []string) []string {
-	rest := func(id string) int {
+// sortServerSettingsFirst returns the settings document IDs with the server properties first.
+// Server properties must be imported first because they determine which values the other documents
+// may have.
+func sortServerSettingsFirst(documentIDs []string) []string {
+	rank := func(id string) int {
 		if strings.HasPrefix(id, realmdir.ServerPrefix) {
 			return 0
 		}
 		return 1
 	}
-	return slices.SortedStableFunc(slices.Values(documents), func(a, b string) int { return rest(a) - rest(b) })
+	return slices.SortedStableFunc(slices.Values(documentIDs), func(a, b string) int { return rank(a) - rank(b) })
 }
 
-func readSettings(env Env, path string) (map[string]json.RawMessage, error) {
-	text, err := command.ReadInput(env, path, realm.MaxDocumentBytes)
+// readSettingsExport reads a settings export from a file, or from standard input if path is "-",
+// and returns its documents by ID.
+func readSettingsExport(env Env, path string) (map[string]json.RawMessage, error) {
+	data, err := command.ReadInput(env, path, realm.MaxDocumentBytes)
 	if err != nil {
 		return nil, err
 	}
 	var file realmdir.SettingsFile
-	if err := json.Unmarshal(text, &file); err != nil {
+	if err := json.Unmarshal(data, &file); err != nil {
 		return nil, fmt.Errorf("%s is not a settings export: %w; pass the JSON that \"sojourn realms export\" prints", path, err)
 	}
 	all, err := file.Documents()

@@ -20,26 +20,30 @@ import (
 	"sojourn/internal/realm/settings"
 )
 
-const aboutWhose = `
+const realmArgHelp = `
 REALM is a realm path such as / or /alpha, or ` + realmdir.Global + ` for the settings that all realms inherit.`
 
-func whose(text string) (realmPath string, documents []string, err error) {
-	if text == realmdir.Global {
+// parseRealmArg parses a REALM argument, which is a realm path or "@global". It also returns the
+// services (groups of settings) that exist at that level.
+func parseRealmArg(arg string) (realmPath string, services []string, err error) {
+	if arg == realmdir.Global {
 		return client.Global, settings.GlobalDocumentIDs(), nil
 	}
-	realmPath, err = command.Realm(text)
+	realmPath, err = command.Realm(arg)
 	return realmPath, settings.RealmDocumentIDs(), err
 }
 
-func oneDocument(args []string) (realmPath, id string, err error) {
-	realmPath, documents, err := whose(args[0])
-	if err == nil && !slices.Contains(documents, args[1]) {
-		err = command.Misuse("%s has no service %q; its services are: %s", args[0], args[1], strings.Join(documents, ", "))
+// parseRealmAndServiceArgs parses the arguments REALM and SERVICE. It returns a usage error if
+// there is no such service (group of settings).
+func parseRealmAndServiceArgs(args []string) (realmPath, service string, err error) {
+	realmPath, services, err := parseRealmArg(args[0])
+	if err == nil && !slices.Contains(services, args[1]) {
+		err = command.Misuse("%s has no service %q; its services are: %s", args[0], args[1], strings.Join(services, ", "))
 	}
 	return realmPath, args[1], err
 }
 
-func realmsSettings(env Env, member *command.Member) *cobra.Command {
+func newRealmsSettingsCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "settings REALM", Aliases: []string{"show"}, Short: "List a realm's effective settings and their sources", Args: command.Wants("REALM"),
 		Long: `List the effective settings of a realm. The column DOCUMENT shows each setting's service
@@ -51,14 +55,14 @@ For a description of each setting, run "sojourn config reference settings".`,
 	asJSON := command.JSONFlag(cmd)
 	changed := cmd.Flags().Bool("changed", false, "list only settings that do not come from the default")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		name, err := command.Realm(args[0])
+		realmPath, err := command.Realm(args[0])
 		if err != nil {
 			return err
 		}
 		return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
-			all, err := c.SettingsInForce(ctx, name)
+			all, err := c.SettingsInForce(ctx, realmPath)
 			if err != nil {
-				return fmt.Errorf("list the settings of %s: %w", name, err)
+				return fmt.Errorf("list the settings of %s: %w", realmPath, err)
 			}
 			if *changed {
 				all = slices.DeleteFunc(all, func(s wire.SettingInForce) bool { return s.Origin == string(settings.FromDefault) })
@@ -71,19 +75,19 @@ For a description of each setting, run "sojourn config reference settings".`,
 	return cmd
 }
 
-func realmsGet(env Env, member *command.Member) *cobra.Command {
+func newRealmsGetCommand(env Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
 		Use: "get REALM SERVICE", Short: "Print the settings of one service as JSON", Args: command.Wants("REALM", "SERVICE"),
-		Long: "Print the effective settings of one service, such as session or authentication, as JSON.\nThe REST API returns the same document.\n" + aboutWhose,
+		Long: "Print the effective settings of one service, such as session or authentication, as JSON.\nThe REST API returns the same document.\n" + realmArgHelp,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			name, id, err := oneDocument(args)
+			realmPath, service, err := parseRealmAndServiceArgs(args)
 			if err != nil {
 				return err
 			}
 			return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
-				body, err := c.Settings(ctx, name, id)
+				body, err := c.Settings(ctx, realmPath, service)
 				if err != nil {
-					return doesWithout(id, fmt.Errorf("read %s of %s: %w", id, args[0], err))
+					return explainMissingService(service, fmt.Errorf("read %s of %s: %w", service, args[0], err))
 				}
 				return command.WriteJSON(env.Stdout, body)
 			})
@@ -91,15 +95,16 @@ func realmsGet(env Env, member *command.Member) *cobra.Command {
 	}
 }
 
-// doesWithout adds to an error of a settings document how a realm comes by it that has none.
-func doesWithout(id string, err error) error {
-	if settings.IsOptional(id) && client.IsStatus(err, http.StatusNotFound) {
+// explainMissingService adds instructions for enabling OpenID Connect to err if err is a 404 for
+// the optional OpenID provider settings. Other errors are returned unchanged.
+func explainMissingService(service string, err error) error {
+	if settings.IsOptional(service) && client.IsStatus(err, http.StatusNotFound) {
 		return fmt.Errorf("%w: OpenID Connect is not enabled in this realm; enable it with \"sojourn clients add\", or with \"sojourn realms set --replace\"", err)
 	}
 	return err
 }
 
-func realmsSet(env Env, member *command.Member) *cobra.Command {
+func newRealmsSetCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "set REALM SERVICE {KEY=VALUE... | FILE}", Short: "Change the settings of a realm", Args: command.Wants("REALM", "SERVICE", "KEY=VALUE or FILE", "..."),
 		Long: `Change settings of one service, such as session or authentication. Settings that you do not
@@ -120,43 +125,43 @@ as a JSON array. An LDAP distinguished name counts as one list item, despite its
 Instead of KEY=VALUE pairs, you can pass a JSON file, or "-" for standard input. The JSON
 can be nested, as "sojourn realms get" prints it, or use dotted keys such as
 {"dynamic.maxIdleTime":15}.
-` + aboutWhose,
+` + realmArgHelp,
 	}
 	replace := cmd.Flags().Bool("replace", false, "reset all other settings of the service")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		name, id, err := oneDocument(args)
+		realmPath, service, err := parseRealmAndServiceArgs(args)
 		if err != nil {
 			return err
 		}
-		text, err := readSettingsArguments(env, id, name == client.Global, args[2:])
+		input, err := readSettingsArguments(env, service, realmPath == client.Global, args[2:])
 		if err != nil {
 			return err
 		}
-		body, found, unknown, err := settings.Normalize(id, name == client.Global, text)
+		body, keys, unknown, err := settings.Normalize(service, realmPath == client.Global, input)
 		if err != nil {
-			return fmt.Errorf("set %s of %s: %w", id, args[0], err)
+			return fmt.Errorf("set %s of %s: %w", service, args[0], err)
 		}
-		for _, unnamed := range unknown {
-			fmt.Fprintf(env.Stderr, "warning: unknown setting %s\n", command.Printable(unnamed+proposal(id, unnamed)))
+		for _, unknownKey := range unknown {
+			fmt.Fprintf(env.Stderr, "warning: unknown setting %s\n", command.Printable(unknownKey+suggestSetting(service, unknownKey)))
 		}
-		if len(found) == 0 && !*replace {
-			return fmt.Errorf("%s contains no setting of %s, so nothing was changed; \"sojourn config reference settings\" lists all settings", command.InputName(args[2]), id)
+		if len(keys) == 0 && !*replace {
+			return fmt.Errorf("%s contains no setting of %s, so nothing was changed; \"sojourn config reference settings\" lists all settings", command.InputName(args[2]), service)
 		}
 		return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 			write := c.ChangeSettings
 			if *replace {
 				write = c.PutSettings
 			}
-			err := write(ctx, name, id, body)
+			err := write(ctx, realmPath, service, body)
 			if client.IsStatus(err, http.StatusMethodNotAllowed) {
-				return fmt.Errorf("set %s of %s: the server at %s runs an older release that cannot change single settings: upgrade it, or pass all settings with --replace", id, args[0], member.URL())
+				return fmt.Errorf("set %s of %s: the server at %s runs an older release that cannot change single settings: upgrade it, or pass all settings with --replace", service, args[0], member.URL())
 			}
 			if err != nil {
-				return doesWithout(id, fmt.Errorf("set %s of %s: %w", id, args[0], err))
+				return explainMissingService(service, fmt.Errorf("set %s of %s: %w", service, args[0], err))
 			}
-			fmt.Fprintf(env.Stderr, "set %s of %s: %s\n", id, args[0], cmp.Or(strings.Join(found, ", "), "all settings were reset"))
-			if name != client.Global && slices.Contains(found, "core.orgConfig") {
-				warnOfMissingJourney(ctx, env, c, name)
+			fmt.Fprintf(env.Stderr, "set %s of %s: %s\n", service, args[0], cmp.Or(strings.Join(keys, ", "), "all settings were reset"))
+			if realmPath != client.Global && slices.Contains(keys, "core.orgConfig") {
+				warnIfDefaultJourneyMissing(ctx, env, c, realmPath)
 			}
 			return nil
 		})
@@ -164,31 +169,32 @@ can be nested, as "sojourn realms get" prints it, or use dotted keys such as
 	return cmd
 }
 
-// proposal is the setting that a name may have been meant for: of this document,
-// or of another that has one with just this name. The name comes as
-// "document: path".
-func proposal(id, unnamed string) string {
-	name := strings.TrimPrefix(unnamed, id+": ")
+// suggestSetting returns a "did you mean" hint for an unknown setting key, or "" if it finds no
+// candidate. It suggests a similar key of the same service, or a matching key of another service.
+// unknownKey may have the prefix "SERVICE: ".
+func suggestSetting(service, unknownKey string) string {
+	name := strings.TrimPrefix(unknownKey, service+": ")
 	known, elsewhere := map[string]bool{}, ""
 	for _, s := range settings.Reference() {
-		same := sameSetting(s.Path, name)
+		match := matchSettingPath(s.Path, name)
 		switch {
-		case s.Document == id && same != "":
-			return "; did you mean " + same + "?"
-		case s.Document == id:
+		case s.Document == service && match != "":
+			return "; did you mean " + match + "?"
+		case s.Document == service:
 			known[s.Path] = true
-		case same != "" && elsewhere == "":
-			elsewhere = "; did you mean " + same + " of the service " + s.Document + "?"
+		case match != "" && elsewhere == "":
+			elsewhere = "; did you mean " + match + " of the service " + s.Document + "?"
 		}
 	}
 	return cmp.Or(elsewhere, textfile.Nearest(name, known))
 }
 
-// sameSetting is path, or its group, when name is that but for capitals or a
-// missing group; else empty.
-func sameSetting(path, name string) string {
+// matchSettingPath compares a user-typed name with a dotted setting path, ignoring case. It returns
+// path if name is the path with or without its group prefix, the group if name is only that prefix,
+// and "" otherwise.
+func matchSettingPath(path, name string) string {
 	_, inner, _ := strings.Cut(path, ".")
-	dotted := strings.Contains(name, ".") && strings.HasSuffix(strings.ToLower(path), "."+strings.ToLower(name)) // groups may have dots too
+	dotted := strings.Contains(name, ".") && strings.HasSuffix(strings.ToLower(path), "."+strings.ToLower(name)) // a group name can itself contain dots
 	switch {
 	case strings.EqualFold(path, name), strings.EqualFold(inner, name), dotted:
 		return path
@@ -198,9 +204,9 @@ func sameSetting(path, name string) string {
 	return ""
 }
 
-// warnOfMissingJourney warns if a realm's default journey does not exist, which breaks its
-// login page. It is silent if it cannot find out.
-func warnOfMissingJourney(ctx context.Context, env Env, c *client.Client, realmPath string) {
+// warnIfDefaultJourneyMissing prints a warning if a realm's default journey does not exist, which
+// breaks the realm's login page. It prints nothing if the lookup fails.
+func warnIfDefaultJourneyMissing(ctx context.Context, env Env, c *client.Client, realmPath string) {
 	var settings struct {
 		Core struct {
 			OrgConfig string `json:"orgConfig"`
@@ -222,24 +228,24 @@ func warnOfMissingJourney(ctx context.Context, env Env, c *client.Client, realmP
 		realmPath, journey, remedy, realmPath)
 }
 
-func realmsReset(env Env, member *command.Member) *cobra.Command {
+func newRealmsResetCommand(env Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
 		Use: "reset REALM SERVICE", Short: "Reset all settings of one service", Args: command.Wants("REALM", "SERVICE"),
 		Long: "Reset all settings of one service. After a reset, each setting has its global value,\nor its default if no global value is set.\n" +
-			"To reset a single setting, use \"sojourn realms set REALM SERVICE KEY=null\".\n" + aboutWhose,
+			"To reset a single setting, use \"sojourn realms set REALM SERVICE KEY=null\".\n" + realmArgHelp,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			name, id, err := oneDocument(args)
+			realmPath, service, err := parseRealmAndServiceArgs(args)
 			if err != nil {
 				return err
 			}
 			return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
-				switch err := c.ResetSettings(ctx, name, id); {
+				switch err := c.ResetSettings(ctx, realmPath, service); {
 				case client.IsStatus(err, http.StatusNotFound):
-					fmt.Fprintf(env.Stderr, "%s has no %s settings of its own: there was nothing to reset\n", args[0], id)
+					fmt.Fprintf(env.Stderr, "%s has no %s settings of its own: there was nothing to reset\n", args[0], service)
 				case err != nil:
-					return fmt.Errorf("reset %s of %s: %w", id, args[0], err)
+					return fmt.Errorf("reset %s of %s: %w", service, args[0], err)
 				default:
-					fmt.Fprintf(env.Stderr, "reset %s of %s\n", id, args[0])
+					fmt.Fprintf(env.Stderr, "reset %s of %s\n", service, args[0])
 				}
 				return nil
 			})

@@ -10,8 +10,9 @@ import (
 	"sojourn/cmd/internal/cli/command"
 )
 
-// referenceCommand is the command "config reference". root makes the command that has all others.
-func referenceCommand(env command.Env, root func(command.Env) *cobra.Command) *cobra.Command {
+// newReferenceCommand returns the "config reference" command, which generates the reference
+// documentation and the man pages. newRoot builds the command tree to document.
+func newReferenceCommand(env command.Env, newRoot func(command.Env) *cobra.Command) *cobra.Command {
 	references := []string{"settings", "ignored-settings", "configuration", "nodes", "commands", "man"}
 	cmd := &cobra.Command{
 		Use:   "reference [settings | ignored-settings | configuration | nodes | commands | man --to DIR]",
@@ -34,31 +35,31 @@ overwrites existing pages. The output is reproducible.`,
 			return nil
 		},
 	}
-	to := cmd.Flags().String("to", "", "with man: `directory` for the man pages")
+	dir := cmd.Flags().String("to", "", "with man: `directory` for the man pages")
 	cmd.RunE = func(_ *cobra.Command, args []string) error {
-		which := "settings"
+		topic := "settings"
 		if len(args) > 0 {
-			which = args[0]
+			topic = args[0]
 		}
-		if (which == "man") != (*to != "") {
+		if (topic == "man") != (*dir != "") {
 			return command.Misuse("man and --to must be used together: sojourn config reference man --to DIR")
 		}
-		text := ""
-		switch which {
+		output := ""
+		switch topic {
 		case "man":
-			return writePages(env, root(env), *to)
+			return writeManPages(env, newRoot(env), *dir)
 		case "settings":
-			text = settingsReference()
+			output = renderSettingsReference()
 		case "ignored-settings":
-			text = ignoredSettingsReference()
+			output = renderIgnoredSettingsReference()
 		case "configuration":
-			text = configurationReference()
+			output = renderConfigurationReference()
 		case "nodes":
-			text = nodesReference()
+			output = renderNodesReference()
 		default:
-			text = commandsReference(env, root(env))
+			output = renderCommandsReference(env, newRoot(env))
 		}
-		_, err := io.WriteString(env.Stdout, text)
+		_, err := io.WriteString(env.Stdout, output)
 		return err
 	}
 	return cmd

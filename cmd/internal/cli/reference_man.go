@@ -12,10 +12,10 @@ import (
 	"sojourn/cmd/internal/cli/command"
 )
 
-// writePages writes a manual page for each command into a folder, which is made when it is
-// not there. The same program writes the same pages, whenever and wherever it runs.
-func writePages(env command.Env, root *cobra.Command, folder string) error {
-	if err := os.MkdirAll(folder, 0o755); err != nil { //nolint:gosec // manual pages are for everybody
+// writeManPages writes a man page for each command into dir, and creates dir if necessary. The
+// output is reproducible: it depends only on the binary.
+func writeManPages(env command.Env, root *cobra.Command, dir string) error {
+	if err := os.MkdirAll(dir, 0o755); err != nil { //nolint:gosec // man pages must be readable by all users
 		return fmt.Errorf("create the directory for the man pages: %w", err)
 	}
 	pages := 0
@@ -24,8 +24,8 @@ func writePages(env command.Env, root *cobra.Command, folder string) error {
 		if cmd.Hidden {
 			return nil
 		}
-		path := filepath.Join(folder, pageName(cmd)+".1")
-		if err := os.WriteFile(path, []byte(page(cmd)), 0o644); err != nil { //nolint:gosec // as above
+		path := filepath.Join(dir, manPageName(cmd)+".1")
+		if err := os.WriteFile(path, []byte(renderManPage(cmd)), 0o644); err != nil { //nolint:gosec // man pages must be readable by all users
 			return fmt.Errorf("write a man page: %w", err)
 		}
 		pages++
@@ -39,53 +39,53 @@ func writePages(env command.Env, root *cobra.Command, folder string) error {
 	if err := write(root); err != nil {
 		return err
 	}
-	fmt.Fprintf(env.Stderr, "wrote %d pages into %s; read one with: man -l %s\n", pages, folder, filepath.Join(folder, pageName(root)+".1"))
+	fmt.Fprintf(env.Stderr, "wrote %d pages into %s; read one with: man -l %s\n", pages, dir, filepath.Join(dir, manPageName(root)+".1"))
 	return nil
 }
 
-// pageName is what "man" calls the page of a command: sojourn-users-add.
-func pageName(cmd *cobra.Command) string { return strings.ReplaceAll(cmd.CommandPath(), " ", "-") }
+// manPageName returns the name of a command's man page, such as "sojourn-users-add".
+func manPageName(cmd *cobra.Command) string { return strings.ReplaceAll(cmd.CommandPath(), " ", "-") }
 
-// page is the manual page of a command in the macros of man(7).
-func page(cmd *cobra.Command) string {
+// renderManPage returns the man page of cmd in man(7) format.
+func renderManPage(cmd *cobra.Command) string {
 	var b strings.Builder
 	section := func(title string) { fmt.Fprintf(&b, ".SH %s\n", title) }
-	fmt.Fprintf(&b, ".TH %s 1 \"\" \"Sojourn\" \"Sojourn Manual\"\n", roff(strings.ToUpper(pageName(cmd))))
+	fmt.Fprintf(&b, ".TH %s 1 \"\" \"Sojourn\" \"Sojourn Manual\"\n", escapeRoff(strings.ToUpper(manPageName(cmd))))
 	section("NAME")
-	fmt.Fprintf(&b, "%s \\- %s\n", roff(pageName(cmd)), roff(cmd.Short))
+	fmt.Fprintf(&b, "%s \\- %s\n", escapeRoff(manPageName(cmd)), escapeRoff(cmd.Short))
 	section("SYNOPSIS")
 	if cmd.HasSubCommands() {
-		fmt.Fprintf(&b, ".B %s\n.I COMMAND\n", roff(cmd.CommandPath()))
+		fmt.Fprintf(&b, ".B %s\n.I COMMAND\n", escapeRoff(cmd.CommandPath()))
 	} else {
-		fmt.Fprintf(&b, ".B %s\n", roff(cmd.UseLine()))
+		fmt.Fprintf(&b, ".B %s\n", escapeRoff(cmd.UseLine()))
 	}
 	section("DESCRIPTION")
 	if cmd.Long != "" {
-		writeText(&b, cmd.Long)
+		writeManText(&b, cmd.Long)
 	} else {
-		writeText(&b, cmd.Short+".")
+		writeManText(&b, cmd.Short+".")
 	}
 	if len(cmd.Aliases) > 0 {
 		section("ALIASES")
-		writeText(&b, strings.Join(cmd.Aliases, ", "))
+		writeManText(&b, strings.Join(cmd.Aliases, ", "))
 	}
 	seeAlso := []string{}
 	if cmd.HasParent() {
-		seeAlso = append(seeAlso, pageName(cmd.Parent()))
+		seeAlso = append(seeAlso, manPageName(cmd.Parent()))
 	}
 	if cmd.HasSubCommands() {
 		section("COMMANDS")
 		for _, sub := range cmd.Commands() {
 			if !sub.Hidden {
-				fmt.Fprintf(&b, ".TP\n.B %s\n%s.\n", roff(sub.Name()), roff(sub.Short))
-				seeAlso = append(seeAlso, pageName(sub))
+				fmt.Fprintf(&b, ".TP\n.B %s\n%s.\n", escapeRoff(sub.Name()), escapeRoff(sub.Short))
+				seeAlso = append(seeAlso, manPageName(sub))
 			}
 		}
 	}
-	writeOptions(&b, cmd)
+	writeManOptions(&b, cmd)
 	if cmd.Example != "" {
 		section("EXAMPLES")
-		writeText(&b, cmd.Example)
+		writeManText(&b, cmd.Example)
 	}
 	section("EXIT STATUS")
 	b.WriteString("0 on success, 1 on failure, and 2 if the command line is invalid and nothing was attempted.\n")
@@ -96,37 +96,39 @@ func page(cmd *cobra.Command) string {
 			if i == len(seeAlso)-1 {
 				comma = ""
 			}
-			fmt.Fprintf(&b, ".BR %s (1)%s\n", roff(name), comma)
+			fmt.Fprintf(&b, ".BR %s (1)%s\n", escapeRoff(name), comma)
 		}
 	}
 	return b.String()
 }
 
-func writeOptions(b *strings.Builder, cmd *cobra.Command) {
+// writeManOptions writes the OPTIONS section of a man page, with the command's own and inherited
+// flags. It writes nothing if there are no flags.
+func writeManOptions(b *strings.Builder, cmd *cobra.Command) {
 	all := pflag.NewFlagSet("", pflag.ContinueOnError)
 	all.AddFlagSet(cmd.LocalFlags())
 	all.AddFlagSet(cmd.InheritedFlags())
-	begun := false
+	headerWritten := false
 	all.VisitAll(func(f *pflag.Flag) {
 		if f.Hidden || f.Name == "help" {
 			return
 		}
-		if !begun {
+		if !headerWritten {
 			b.WriteString(".SH OPTIONS\n")
-			begun = true
+			headerWritten = true
 		}
-		name, value, usage := flagHelp(f)
-		fmt.Fprintf(b, ".TP\n\\fB%s\\fR", roff(name))
+		name, value, usage := describeFlag(f)
+		fmt.Fprintf(b, ".TP\n\\fB%s\\fR", escapeRoff(name))
 		if value != "" {
-			fmt.Fprintf(b, " \\fI%s\\fR", roff(value))
+			fmt.Fprintf(b, " \\fI%s\\fR", escapeRoff(value))
 		}
-		fmt.Fprintf(b, "\n%s\n", roff(usage))
+		fmt.Fprintf(b, "\n%s\n", escapeRoff(usage))
 	})
 }
 
-// writeText writes a help text: what is indented in it stays as it is.
-func writeText(b *strings.Builder, text string) {
-	lines := strings.Split(strings.TrimRight(text, "\n"), "\n")
+// writeManText writes a command's help text in man(7) format. Indented lines keep their layout.
+func writeManText(b *strings.Builder, help string) {
+	lines := strings.Split(strings.TrimRight(help, "\n"), "\n")
 	verbatim := false
 	for i, line := range lines {
 		indented := strings.HasPrefix(line, "  ")
@@ -143,7 +145,7 @@ func writeText(b *strings.Builder, text string) {
 		if line == "" {
 			b.WriteString(".PP\n")
 		} else {
-			b.WriteString(roff(line) + "\n")
+			b.WriteString(escapeRoff(line) + "\n")
 		}
 	}
 	if verbatim {
@@ -151,8 +153,9 @@ func writeText(b *strings.Builder, text string) {
 	}
 }
 
-// roff keeps the characters of a line from meaning something to the formatter.
-func roff(line string) string {
+// escapeRoff escapes the characters in line that have a special meaning in roff, the markup
+// language of man pages.
+func escapeRoff(line string) string {
 	line = strings.NewReplacer(`\`, `\e`, "-", `\-`, "`", `\(ga`, "^", `\(ha`, "~", `\(ti`).Replace(line)
 	if strings.HasPrefix(line, ".") || strings.HasPrefix(line, "'") {
 		line = `\&` + line

@@ -35,12 +35,13 @@ Other node types, such as PingAM's SAML, Kerberos, RADIUS and certificate nodes,
 journey that contains an unsupported node type, and suggests a replacement. To import such a journey anyway, pass ` + "`--force`" + `.
 `
 
-// nodesReference returns the whole of docs/reference/nodes.md.
-func nodesReference() string {
+// renderNodesReference returns the content of docs/reference/nodes.md, which documents all journey
+// node types.
+func renderNodesReference() string {
 	registry := nodes.Builtin()
 	types := registry.Types()
 	slices.SortFunc(types, func(a, b *node.Type) int {
-		return strings.Compare(strings.ToLower(headingOf(a)), strings.ToLower(headingOf(b)))
+		return strings.Compare(strings.ToLower(nodeTypeHeading(a)), strings.ToLower(nodeTypeHeading(b)))
 	})
 	var index, body strings.Builder
 	for _, category := range node.ListCategories() {
@@ -51,8 +52,8 @@ func nodesReference() string {
 		var links []string
 		for _, t := range types {
 			if t.Help.Category == category {
-				links = append(links, linkHeading(headingOf(t)))
-				schema, _ := registry.Schema(t.Name) // the type is from this registry
+				links = append(links, linkHeading(nodeTypeHeading(t)))
+				schema, _ := registry.Schema(t.Name) // cannot fail, because t comes from the same registry
 				writeNodeType(&body, t, schema)
 			}
 		}
@@ -61,16 +62,18 @@ func nodesReference() string {
 	return nodesIntroduction + "\n## Node types by category\n\n| Category | Node types |\n| --- | --- |\n" + index.String() + body.String()
 }
 
-// headingOf returns the heading of a type's section. The title of the open type is not a name, and cannot
-// change because stored nodes contain it.
-func headingOf(t *node.Type) string {
+// nodeTypeHeading returns the heading of a node type's reference section, normally its title. The
+// generic type for Node Designer nodes gets a fixed heading, because its title is unsuitable and
+// cannot change: stored nodes contain it.
+func nodeTypeHeading(t *node.Type) string {
 	if t.AllowsExtraAttributes {
 		return "Node Designer types"
 	}
 	return t.Title
 }
 
-// linkGuides returns links to the guides for a category, or "" if it has none.
+// linkGuides returns Markdown links to the guides for a category of nodes, or "" if the category
+// has no guides.
 func linkGuides(category node.Category) string {
 	return map[node.Category]string{
 		node.CategoryAccounts:  "[users](../guides/users.md), [LDAP](../guides/ldap.md) and [email](../guides/email.md)",
@@ -86,14 +89,14 @@ func linkGuides(category node.Category) string {
 // notInAnchor matches the characters of a heading that its anchor omits.
 var notInAnchor = regexp.MustCompile(`[^a-z0-9 -]`)
 
-// linkHeading returns a link to a heading on the same page.
+// linkHeading returns a Markdown link to a heading on the same page.
 func linkHeading(heading string) string {
 	return fmt.Sprintf("[%s](#%s)", heading, strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(heading), ""), " ", "-"))
 }
 
 func writeNodeType(b *strings.Builder, t *node.Type, schema []node.Property) {
-	fmt.Fprintf(b, "\n### %s\n\n%s\n", headingOf(t), t.Help.Purpose)
-	if t.AllowsExtraAttributes { // its name, attributes and outcomes come from an imported definition
+	fmt.Fprintf(b, "\n### %s\n\n%s\n", nodeTypeHeading(t), t.Help.Purpose)
+	if t.AllowsExtraAttributes { // Node Designer types get their name, attributes and outcomes from an imported definition
 		return
 	}
 	fmt.Fprintf(b, "\nType name: `%s`.\n\n```yaml\n%s```\n", t.Name, formatNodeExample(t))
@@ -122,7 +125,7 @@ func formatAttributeType(p node.Property) string {
 }
 
 func formatAttributeDefault(p node.Property) string {
-	switch text, err := json.Marshal(p.Default); {
+	switch encoded, err := json.Marshal(p.Default); {
 	case p.Default == nil && p.Required:
 		return "required"
 	case p.Default == nil && p.Type == "boolean":
@@ -130,7 +133,7 @@ func formatAttributeDefault(p node.Property) string {
 	case p.Default == nil || err != nil:
 		return ""
 	default:
-		return "`" + string(text) + "`"
+		return "`" + string(encoded) + "`"
 	}
 }
 
@@ -144,7 +147,8 @@ func formatAllowedValues(p node.Property) string {
 	return ""
 }
 
-// writeOutcomes writes a table of the described outcomes, or else only their names.
+// writeOutcomes writes a Markdown table of a node type's outcomes and their meanings. If the type
+// has no outcome descriptions, it writes only the outcome names.
 func writeOutcomes(b *strings.Builder, t *node.Type) {
 	_, outcomes := t.DefaultInputsAndOutcomes("")
 	var names []string
@@ -158,7 +162,7 @@ func writeOutcomes(b *strings.Builder, t *node.Type) {
 		return
 	}
 	for _, name := range slices.Sorted(maps.Keys(t.Help.Outcomes)) {
-		if !slices.Contains(names, name) { // it depends on more than a boolean attribute
+		if !slices.Contains(names, name) { // add documented outcomes that exist only for certain attribute values
 			names = append(names, name)
 		}
 	}
@@ -168,8 +172,9 @@ func writeOutcomes(b *strings.Builder, t *node.Type) {
 	}
 }
 
-// formatNodeExample returns a node in the YAML short form. Unless the type's example connects the
-// outcomes itself, the first outcome continues and all others fail.
+// formatNodeExample returns an example of node type t for a YAML journey file. Unless the type's
+// example has a "then" key, the first outcome leads to a node named Next and all other outcomes
+// lead to failure.
 func formatNodeExample(t *node.Type) string {
 	lines := append([]string{"type: " + t.Name}, t.Help.Example...)
 	if !strings.HasPrefix(lines[len(lines)-1], "then:") {

@@ -17,7 +17,7 @@ import (
 	"sojourn/http/wire"
 )
 
-func restoreCommand(env Env) *cobra.Command {
+func newRestoreCommand(env Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "restore FILE --yes", Short: "Restore the cluster, a realm or a user from a backup", Args: command.Wants("FILE"),
 		Long: `Replace all users, journeys, settings and sessions of the cluster with those in a backup.
@@ -41,7 +41,7 @@ realm restore is interrupted, run it again.`,
 	}
 	member := command.AddMember(env, cmd)
 	yes := cmd.Flags().Bool("yes", false, "confirm the restore")
-	oldFile := cmd.Flags().String("old-secret", "", "`file` with the cluster secret that the backup was made with")
+	oldSecretFile := cmd.Flags().String("old-secret", "", "`file` with the cluster secret that the backup was made with")
 	realm := cmd.Flags().String("realm", "", "restore only the realm with this `path`, such as /alpha, and its sub-realms")
 	user := cmd.Flags().String("user", "", "with --realm: restore only the user with this `name`")
 	asJSON := cmd.Flags().Bool("json", false, "with --realm: print JSON")
@@ -50,7 +50,7 @@ realm restore is interrupted, run it again.`,
 			if *realm == "" || cmd.Flags().Changed("user") && *user == "" {
 				return command.Misuse("--realm and --user must not be empty: pass a name")
 			}
-			return restoreRealm(cmd.Context(), env, member, args[0], *oldFile, *realm, *user, *yes, *asJSON)
+			return restoreRealm(cmd.Context(), env, member, args[0], *oldSecretFile, *realm, *user, *yes, *asJSON)
 		}
 		if *user != "" || *asJSON {
 			return command.Misuse("--user and --json require --realm")
@@ -59,12 +59,12 @@ realm restore is interrupted, run it again.`,
 			return command.Misuse("this replaces all data in the cluster: pass --yes to confirm")
 		}
 		return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
-			if all, err := c.Members(ctx); err == nil { // else the restore says what is wrong
-				if err := leaderElsewhere(all, member.URL()); err != nil {
+			if members, err := c.Members(ctx); err == nil { // if listing members fails, let the restore request report the error
+				if err := requireLeader(members, member.URL()); err != nil {
 					return err
 				}
 			}
-			if err := sendBackup(env, member, args[0], *oldFile, func(file io.Reader) error { return c.Restore(ctx, file) }); err != nil {
+			if err := sendBackup(env, member, args[0], *oldSecretFile, func(file io.Reader) error { return c.Restore(ctx, file) }); err != nil {
 				return err
 			}
 			fmt.Fprintf(env.Stderr, "restored from %s\n", args[0])
@@ -74,40 +74,43 @@ realm restore is interrupted, run it again.`,
 	return cmd
 }
 
-// sendBackup gives send a backup to read, under the secret of the member.
-func sendBackup(env Env, member *command.Member, name, oldFile string, send func(io.Reader) error) error {
-	from, size, err := command.OpenInput(env, name)
+// sendBackup opens backupFile and passes it to send while showing progress. If oldSecretFile is
+// set, the backup is re-encrypted from that secret to the current cluster secret as it is read.
+func sendBackup(env Env, member *command.Member, backupFile, oldSecretFile string, send func(io.Reader) error) error {
+	input, size, err := command.OpenInput(env, backupFile)
 	if err != nil {
 		return err
 	}
-	defer from.Close() //nolint:errcheck // nothing was written
-	line := command.NewProgress(env)
-	file := io.TeeReader(from, &command.Counter{Tell: func(n int64) {
+	defer input.Close() //nolint:errcheck // the file is only read, so a failed Close loses no data
+	progress := command.NewProgress(env)
+	reader := io.TeeReader(input, &command.Counter{Tell: func(n int64) {
 		if size > 0 {
-			line.Show("%d %%", 100*n/size)
+			progress.Show("%d %%", 100*n/size)
 		}
 	}})
-	if oldFile != "" {
-		resealed, err := resealed(member, oldFile, file)
+	if oldSecretFile != "" {
+		reencrypted, err := reencryptBackup(member, oldSecretFile, reader)
 		if err != nil {
 			return err
 		}
-		defer resealed.Close() //nolint:errcheck // it ends who writes
-		file = resealed
+		defer reencrypted.Close() //nolint:errcheck // closing the pipe only stops the goroutine that writes to it
+		reader = reencrypted
 	}
-	err = send(file)
-	line.Done()
+	err = send(reader)
+	progress.Done()
 	if err != nil {
 		return fmt.Errorf("restore: %w", err)
 	}
 	return nil
 }
 
-func restoreRealm(ctx context.Context, env Env, member *command.Member, file, oldFile, realm, user string, yes, asJSON bool) error {
+// restoreRealm restores one realm, or one user if user is not empty, from a backup and prints the
+// number of changes. If apply is false, it is a dry run.
+func restoreRealm(ctx context.Context, env Env, member *command.Member, backupFile, oldSecretFile, realm, user string, apply, asJSON bool) error {
 	return member.With(ctx, func(ctx context.Context, c *client.Client) error {
-		var found wire.RealmRestore
-		err := sendBackup(env, member, file, oldFile, func(from io.Reader) (err error) {
-			found, err = c.RestoreRealm(ctx, from, realm, user, yes)
+		var result wire.RealmRestore
+		err := sendBackup(env, member, backupFile, oldSecretFile, func(input io.Reader) (err error) {
+			result, err = c.RestoreRealm(ctx, input, realm, user, apply)
 			return err
 		})
 		switch {
@@ -116,16 +119,16 @@ func restoreRealm(ctx context.Context, env Env, member *command.Member, file, ol
 		case err != nil:
 			return err
 		case asJSON:
-			return command.WriteJSON(env.Stdout, found)
+			return command.WriteJSON(env.Stdout, result)
 		}
-		rows := []restoredRow{{"realms", found.Realms}, {"users", found.Users}, {"documents", found.Documents}}
+		rows := []restoredRow{{"realms", result.Realms}, {"users", result.Users}, {"documents", result.Documents}}
 		if err := command.List(env, false, rows, []string{"", "COME BACK", "CHANGE", "GO"}, func(r restoredRow) []string {
-			return []string{r.what, strconv.Itoa(r.Back), strconv.Itoa(r.Changed), strconv.Itoa(r.Gone)}
+			return []string{r.kind, strconv.Itoa(r.Back), strconv.Itoa(r.Changed), strconv.Itoa(r.Gone)}
 		}); err != nil {
 			return err
 		}
-		if found.Done {
-			fmt.Fprintf(env.Stderr, "restored from %s\n", file)
+		if result.Done {
+			fmt.Fprintf(env.Stderr, "restored from %s\n", backupFile)
 		} else {
 			fmt.Fprintln(env.Stderr, "dry run, nothing was changed: pass --yes to restore")
 		}
@@ -134,36 +137,37 @@ func restoreRealm(ctx context.Context, env Env, member *command.Member, file, ol
 }
 
 type restoredRow struct {
-	what string
+	kind string
 	wire.Restored
 }
 
-// resealed is a backup that was made under the secret of a file, as one under the member's.
-func resealed(member *command.Member, oldFile string, from io.Reader) (io.ReadCloser, error) {
-	was, err := command.ReadSecret(oldFile, member.SecretShared)
+// reencryptBackup returns a stream of the backup in input, decrypted with the secret in
+// oldSecretFile and encrypted with the current cluster secret. The caller must close the stream.
+func reencryptBackup(member *command.Member, oldSecretFile string, input io.Reader) (io.ReadCloser, error) {
+	oldSecret, err := command.ReadSecret(oldSecretFile, member.SecretShared)
 	if err != nil {
 		return nil, err
 	}
-	is, err := member.Secret()
+	currentSecret, err := member.Secret()
 	if err != nil {
 		return nil, err
 	}
-	read, write := io.Pipe()
-	go func() { write.CloseWithError(daemon.Reseal(write, from, was, is)) }()
-	return read, nil
+	pr, pw := io.Pipe()
+	go func() { pw.CloseWithError(daemon.Reseal(pw, input, oldSecret, currentSecret)) }()
+	return pr, nil
 }
 
-// leaderElsewhere says which member to ask in place of the one at asked, if another
-// leads.
-func leaderElsewhere(all []wire.ClusterMember, asked string) error {
-	i := slices.IndexFunc(all, func(m wire.ClusterMember) bool { return m.Leader && !m.Self && m.HTTP != "" })
+// requireLeader returns an error if a member other than the one at serverURL is the raft leader.
+// The error gives the leader's URL, because only the leader can restore a full backup.
+func requireLeader(members []wire.ClusterMember, serverURL string) error {
+	i := slices.IndexFunc(members, func(m wire.ClusterMember) bool { return m.Leader && !m.Self && m.HTTP != "" })
 	if i < 0 {
 		return nil
 	}
-	u, err := url.Parse(asked)
+	u, err := url.Parse(serverURL)
 	if err != nil {
 		return command.Misuse("--server: %w", err)
 	}
-	u.Host = all[i].HTTP
-	return fmt.Errorf("restore: only the leader can restore a backup, and the leader is %s: run the command on its machine, or pass --server %s", called(all[i]), u)
+	u.Host = members[i].HTTP
+	return fmt.Errorf("restore: only the leader can restore a backup, and the leader is %s: run the command on its machine, or pass --server %s", formatMemberName(members[i]), u)
 }

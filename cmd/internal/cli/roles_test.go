@@ -232,7 +232,7 @@ func TestCommandsByRole(t *testing.T) {
 	}
 	o.must("", "", "backup", filepath.Join(o.dir, "backup"))
 
-	all, documented := commands(rootCommand(Env{Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: io.Discard})), rights(t)
+	all, documented := commands(newRootCommand(Env{Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: io.Discard})), rights(t)
 	for name := range documented {
 		if name, _, _ := strings.Cut(name, " --"); all[name] == nil {
 			t.Errorf("docs/guides/administration.md gives a role the command %q, which is not there", name)

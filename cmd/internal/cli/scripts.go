@@ -22,31 +22,32 @@ import (
 	"sojourn/internal/realm"
 )
 
-// scriptsCommand is the command "scripts".
-func scriptsCommand(env command.Env) *cobra.Command {
+func newScriptsCommand(env command.Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "scripts", Short: "List, validate and run journey scripts"}
 	member := command.AddRealm(env, cmd)
-	return command.Group(cmd, scriptsList(env, member), scriptsCheck(env, member), scriptsRun(env))
+	return command.Group(cmd, newScriptsListCommand(env, member), newScriptsCheckCommand(env, member), newScriptsRunCommand(env))
 }
 
-// wantsOptionalFile accepts at most one argument.
-func wantsOptionalFile(cmd *cobra.Command, args []string) error {
+// acceptOptionalFileArg is a cobra argument validator that accepts no argument or one FILE
+// argument.
+func acceptOptionalFileArg(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
 	}
 	return command.Wants("FILE")(cmd, args)
 }
 
-// scriptsOf reads the scripts of a file of journeys, or without one those of a member, in order of their
-// names. It tells of journeys whose scripts cannot be read, and of what has no text.
-func scriptsOf(cmd *cobra.Command, env command.Env, member *command.Member, args []string) (scripts []tree.Script, refused int, err error) {
+// loadScripts returns the scripts of the journey file args[0], or of the realm on the server if
+// args is empty, sorted by name. It reports skipped parts of the file on standard error, and
+// returns the number of journeys that could not be parsed as unreadable.
+func loadScripts(cmd *cobra.Command, env command.Env, member *command.Member, args []string) (scripts []tree.Script, unreadable int, err error) {
 	byID := map[string]tree.Script{}
 	if len(args) > 0 {
 		export, err := readJourneys(cmd, env, args[0])
 		if err != nil {
 			return nil, 0, err
 		}
-		refused = len(export.Rejected)
+		unreadable = len(export.Rejected)
 		for _, r := range export.Rejected {
 			fmt.Fprintf(env.Stderr, "not checked: %s\n", command.Printable(r.Error()))
 		}
@@ -56,21 +57,22 @@ func scriptsOf(cmd *cobra.Command, env command.Env, member *command.Member, args
 		for _, j := range export.Journeys {
 			maps.Copy(byID, j.AllScripts())
 		}
-	} else if err := member.In(cmd.Context(), func(ctx context.Context, c *client.Client, name string) error {
-		byID, err = scriptsAt(ctx, c, name)
+	} else if err := member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+		byID, err = fetchRealmScripts(ctx, c, realmPath)
 		return err
 	}); err != nil {
 		return nil, 0, err
 	}
 	return slices.SortedFunc(maps.Values(byID), func(a, b tree.Script) int {
 		return cmp.Or(strings.Compare(a.Name, b.Name), strings.Compare(a.ID, b.ID))
-	}), refused, nil
+	}), unreadable, nil
 }
 
-// scriptsAt are the scripts of a member's realm, by what nodes run.
-func scriptsAt(ctx context.Context, c *client.Client, name string) (map[string]tree.Script, error) {
+// fetchRealmScripts fetches a realm's scripts, including those of Node Designer types. The map key
+// is the script ID or the node type name.
+func fetchRealmScripts(ctx context.Context, c *client.Client, realmPath string) (map[string]tree.Script, error) {
 	all := tree.Journey{Scripts: map[string]tree.Script{}, Nodes: map[tree.NodeID]tree.Config{}}
-	scripts, err := c.Scripts(ctx, name)
+	scripts, err := c.Scripts(ctx, realmPath)
 	if err != nil {
 		return nil, err
 	}
@@ -81,7 +83,7 @@ func scriptsAt(ctx context.Context, c *client.Client, name string) (map[string]t
 		}
 		all.Scripts[s.ID] = s
 	}
-	nodes, err := c.Nodes(ctx, name)
+	nodes, err := c.Nodes(ctx, realmPath)
 	if err != nil {
 		return nil, err
 	}
@@ -95,34 +97,35 @@ func scriptsAt(ctx context.Context, c *client.Client, name string) (map[string]t
 	return all.AllScripts(), nil
 }
 
-// scriptAlone reads a script that is a file of its own.
-func scriptAlone(_ *cobra.Command, env command.Env, _ *command.Member, args []string) (scripts []tree.Script, refused int, err error) {
-	text, err := command.ReadInput(env, args[0], realm.MaxDocumentBytes)
-	return []tree.Script{{Name: filepath.Base(args[0]), Text: string(text)}}, 0, err
+// readScriptFile reads the JavaScript file args[0] as a single script. It has the same signature as
+// loadScripts so that "scripts check" can call either function.
+func readScriptFile(_ *cobra.Command, env command.Env, _ *command.Member, args []string) (scripts []tree.Script, unreadable int, err error) {
+	source, err := command.ReadInput(env, args[0], realm.MaxDocumentBytes)
+	return []tree.Script{{Name: filepath.Base(args[0]), Text: string(source)}}, 0, err
 }
 
-// listedScript is a script as "list" shows it.
-type listedScript struct {
+// scriptRow is one script in the output of "scripts list".
+type scriptRow struct {
 	ID         string `json:"_id"`
 	Name       string `json:"name"`
 	Generation string `json:"generation"`
 	Lines      int    `json:"lines"`
 }
 
-func scriptsList(env command.Env, member *command.Member) *cobra.Command {
+func newScriptsListCommand(env command.Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "list [FILE]", Short: "List the scripts in a journey file or in a realm",
-		Args: wantsOptionalFile,
+		Args: acceptOptionalFileArg,
 	}
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		scripts, _, err := scriptsOf(cmd, env, member, args)
+		scripts, _, err := loadScripts(cmd, env, member, args)
 		if err != nil {
 			return err
 		}
-		all := make([]listedScript, len(scripts))
+		all := make([]scriptRow, len(scripts))
 		for i, s := range journeytest.Scripts(scripts) {
-			all[i] = listedScript{ID: s.ID, Name: s.Name, Generation: "none"}
+			all[i] = scriptRow{ID: s.ID, Name: s.Name, Generation: "none"}
 			if s.Program != nil {
 				all[i].Generation, all[i].Lines = "legacy", 1+strings.Count(strings.TrimSpace(s.Program.Text), "\n")
 			}
@@ -133,14 +136,14 @@ func scriptsList(env command.Env, member *command.Member) *cobra.Command {
 				all[i].Generation = "next"
 			}
 		}
-		return command.List(env, *asJSON, all, []string{"NAME", "GENERATION", "LINES", "ID"}, func(s listedScript) []string {
+		return command.List(env, *asJSON, all, []string{"NAME", "GENERATION", "LINES", "ID"}, func(s scriptRow) []string {
 			return []string{s.Name, s.Generation, strconv.Itoa(s.Lines), s.ID}
 		})
 	}
 	return cmd
 }
 
-func scriptsCheck(env command.Env, member *command.Member) *cobra.Command {
+func newScriptsCheckCommand(env command.Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
 		Use: "check [FILE]", Short: "Validate the scripts in a file or in a realm",
 		Long: `Validate the scripts in FILE. If you omit FILE, the command validates the scripts that a
@@ -149,37 +152,37 @@ realm stores on the server. FILE is a journey file, or a single script whose nam
 
 The command checks the syntax, and that the libraries, Java classes and bindings that a
 script uses are available. Errors make the exit code 1.`,
-		Args: wantsOptionalFile,
+		Args: acceptOptionalFileArg,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			judge := judge.NewInProcess()
-			read, judged := scriptsOf, judge.Check
+			checker := judge.NewInProcess()
+			read, validate := loadScripts, checker.Check
 			if len(args) > 0 && strings.EqualFold(filepath.Ext(args[0]), ".js") {
-				read, judged = scriptAlone, judge.CheckDraft
+				read, validate = readScriptFile, checker.CheckDraft
 			}
-			scripts, refused, err := read(cmd, env, member, args)
+			scripts, unreadable, err := read(cmd, env, member, args)
 			if err != nil {
 				return err
 			}
-			bad := 0
+			invalid := 0
 			for _, s := range scripts {
-				faults, err := judged(cmd.Context(), s, scripts)
+				scriptErrs, err := validate(cmd.Context(), s, scripts)
 				if err != nil {
 					return err
 				}
-				if len(faults) == 0 {
+				if len(scriptErrs) == 0 {
 					fmt.Fprintf(env.Stdout, "ok      %s\n", command.Printable(s.Name))
 					continue
 				}
-				bad++
+				invalid++
 				fmt.Fprintf(env.Stdout, "error   %s\n", command.Printable(s.Name))
-				for _, fault := range faults {
-					writeLines(env.Stdout, "", []string{fault.Error()})
+				for _, scriptErr := range scriptErrs {
+					writeIndentedLines(env.Stdout, "", []string{scriptErr.Error()})
 				}
 			}
-			if bad > 0 {
-				return fmt.Errorf("%s of %d cannot run as written: fix the errors listed above", counted(bad, "script"), len(scripts))
+			if invalid > 0 {
+				return fmt.Errorf("%s of %d cannot run as written: fix the errors listed above", pluralize(invalid, "script"), len(scripts))
 			}
-			if refused > 0 {
+			if unreadable > 0 {
 				return errors.New("some scripts were not checked, because their journeys could not be read: run \"sojourn journeys check\"")
 			}
 			return nil
@@ -187,7 +190,7 @@ script uses are available. Errors make the exit code 1.`,
 	}
 }
 
-func scriptsRun(env command.Env) *cobra.Command {
+func newScriptsRunCommand(env command.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "run FILE SCRIPT", Short: "Run one script from a journey file",
 		Long: `Run one script from the journey file FILE. SCRIPT is the script's name or ID. The command
@@ -202,18 +205,18 @@ HTTP calls are not made. To simulate their responses, use "sojourn journeys test
 	variables := cmd.Flags().StringArray("variable", nil, "variable for systemEnv, as `NAME=VALUE`; repeatable")
 	answers := cmd.Flags().StringArray("answer", nil, "`text` to enter in the next callback; repeatable")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		in := journeytest.Visit{Answers: *answers, Attributes: map[string][]string{}, Variables: map[string]string{}}
-		if err := json.Unmarshal([]byte(*state), &in.State); err != nil {
+		input := journeytest.Visit{Answers: *answers, Attributes: map[string][]string{}, Variables: map[string]string{}}
+		if err := json.Unmarshal([]byte(*state), &input.State); err != nil {
 			return command.Misuse("--state: pass a JSON object, such as {\"username\":\"bjensen\"}: %w", err)
 		}
 		err := errors.Join(
-			eachNamed("--attribute", *attributes, func(name, value string) { in.Attributes[name] = append(in.Attributes[name], value) }),
-			eachNamed("--variable", *variables, func(name, value string) { in.Variables[name] = value }),
+			parseNameValueFlags("--attribute", *attributes, func(name, value string) { input.Attributes[name] = append(input.Attributes[name], value) }),
+			parseNameValueFlags("--variable", *variables, func(name, value string) { input.Variables[name] = value }),
 		)
 		if err != nil {
 			return err
 		}
-		all, _, err := scriptsOf(cmd, env, nil, args[:1])
+		all, _, err := loadScripts(cmd, env, nil, args[:1])
 		if err != nil {
 			return err
 		}
@@ -222,28 +225,31 @@ HTTP calls are not made. To simulate their responses, use "sojourn journeys test
 		if at < 0 {
 			return fmt.Errorf("there is no script %q in %s; \"sojourn scripts list %[2]s\" shows its scripts", args[1], args[0])
 		}
-		return runScript(cmd.Context(), env, scripts[at], in)
+		return runScript(cmd.Context(), env, scripts[at], input)
 	}
 	return cmd
 }
 
-// eachNamed reads flags of the form NAME=VALUE.
-func eachNamed(flag string, all []string, take func(name, value string)) error {
-	for _, text := range all {
-		name, value, ok := strings.Cut(text, "=")
+// parseNameValueFlags splits each value of a repeatable flag as NAME=VALUE and calls add with the
+// two parts. It returns a usage error for a malformed value.
+func parseNameValueFlags(flag string, values []string, add func(name, value string)) error {
+	for _, pair := range values {
+		name, value, ok := strings.Cut(pair, "=")
 		if !ok || name == "" {
-			return command.Misuse("%s: %q is not NAME=VALUE", flag, text)
+			return command.Misuse("%s: %q is not NAME=VALUE", flag, pair)
 		}
-		take(name, value)
+		add(name, value)
 	}
 	return nil
 }
 
-func runScript(ctx context.Context, env command.Env, s journeytest.Script, in journeytest.Visit) error {
+// runScript runs one journey script locally, and prints its log, its outcome or callbacks, and the
+// resulting login state.
+func runScript(ctx context.Context, env command.Env, s journeytest.Script, input journeytest.Visit) error {
 	if s.Program == nil {
 		return errors.New(s.Fault)
 	}
-	out, err := s.Run(ctx, in)
+	out, err := s.Run(ctx, input)
 	if err != nil {
 		return err
 	}

@@ -22,35 +22,34 @@ import (
 	"sojourn/cmd/internal/secret"
 )
 
-// serveEvent is what a line on stdout tells, as JSON.
+// serveEvent is a startup event, which "sojourn serve" prints as one JSON line on standard output.
 type serveEvent struct {
-	// Event is "listening" when the ports are bound, "ready" when the member
-	// answers.
+	// Event is "listening" once the ports are bound, and "ready" once the member serves requests.
 	Event string `json:"event"`
 	Name  string `json:"name"`
-	// HTTP and Cluster are HOST:PORT, with the ports that the kernel chose for
-	// port 0. Cluster is what other members are told; a member alone has none.
+	// HTTP and Cluster are addresses as HOST:PORT, with port 0 replaced by the port that the kernel
+	// chose. Cluster is the address advertised to other members, and is empty for a single server.
 	HTTP    string `json:"http"`
 	Cluster string `json:"cluster,omitempty"`
-	// With --dev the ready line says how to log in.
+	// With --dev, the "ready" event also contains the demo user's realm, journey and credentials.
 	Realm    string `json:"realm,omitempty"`
 	Journey  string `json:"journey,omitempty"`
 	User     string `json:"user,omitempty"`
 	Password string `json:"password,omitempty"`
 }
 
-func (e serveEvent) say(w io.Writer) error {
+func (e serveEvent) writeJSONLine(w io.Writer) error {
 	if err := json.NewEncoder(w).Encode(e); err != nil {
 		return fmt.Errorf("print the %s line: %w", e.Event, err)
 	}
 	return nil
 }
 
-// devSecret is the secret's file in the data folder of "serve --dev".
-const devSecret = "secret"
+// devSecretFileName is the name of the cluster secret file that "serve --dev" creates in the data
+// directory.
+const devSecretFileName = "secret"
 
-// serveCommand is the command "serve".
-func serveCommand(env command.Env) *cobra.Command {
+func newServeCommand(env command.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "serve", Short: "Run the server",
 		Long: `Run the server, either alone or as one member of a cluster.
@@ -75,7 +74,7 @@ add a member to an existing cluster, pass --join without --expect.`,
 	}
 	flags := addConfigFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		loaded, err := flags.judged(env)
+		loaded, err := flags.loadAndValidate(env)
 		if err != nil {
 			return err
 		}
@@ -84,6 +83,8 @@ add a member to an existing cluster, pass --join without --expect.`,
 	return cmd
 }
 
+// serve starts a member with configuration c and runs it until ctx is canceled. It reports the
+// member's startup on standard output and to systemd.
 func serve(ctx context.Context, env command.Env, c config.Config) (err error) {
 	if c.Name == "" {
 		if c.Name, err = os.Hostname(); err != nil {
@@ -97,51 +98,52 @@ func serve(ctx context.Context, env command.Env, c config.Config) (err error) {
 		}
 		defer func() { err = errors.Join(err, os.RemoveAll(c.Data)) }()
 	}
-	master, err := servingSecret(&c)
+	clusterSecret, err := loadClusterSecret(&c)
 	if err != nil {
 		return err
 	}
-	member := daemon.Config{Config: c, Secret: master, Log: newLog(env.Stderr, c.Log)}
+	daemonConfig := daemon.Config{Config: c, Secret: clusterSecret, Log: newLogger(env.Stderr, c.Log)}
 	if c.Dev {
-		member.Mails = env.Stderr
+		daemonConfig.Mails = env.Stderr
 	}
-	limitMemory(env, memlimit.FromCgroup, member.Log)
-	gatherTimers()
+	setMemoryLimit(env, memlimit.FromCgroup, daemonConfig.Log)
+	setTimerSlack()
 	build := readVersion()
-	member.Build.Version, member.Build.Revision, member.Build.Date = build.Version, build.Revision, build.Date
-	d, err := daemon.New(ctx, member)
+	daemonConfig.Build.Version, daemonConfig.Build.Revision, daemonConfig.Build.Date = build.Version, build.Revision, build.Date
+	d, err := daemon.New(ctx, daemonConfig)
 	if err != nil {
 		return err
 	}
-	said := serveEvent{Event: "listening", Name: c.Name, HTTP: d.Addr().String(), Cluster: d.ClusterAddr()}
-	if err := said.say(env.Stdout); err != nil {
+	event := serveEvent{Event: "listening", Name: c.Name, HTTP: d.Addr().String(), Cluster: d.ClusterAddr()}
+	if err := event.writeJSONLine(env.Stdout); err != nil {
 		return errors.Join(err, d.Close())
 	}
-	manager := notifier(env, member.Log)
-	manager(systemdWaiting)
-	defer context.AfterFunc(ctx, func() { manager(systemdLeaving) })()
+	notify := newSystemdNotifier(env, daemonConfig.Log)
+	notify(systemdStarting)
+	defer context.AfterFunc(ctx, func() { notify(systemdStopping) })()
 	return runMember(ctx, d, func(ctx context.Context) error {
-		said.Event = "ready"
+		event.Event = "ready"
 		if c.Dev {
 			demo, err := d.Seed(ctx)
 			if err != nil {
 				return err
 			}
-			said.Realm, said.Journey, said.User, said.Password = demo.Realm, demo.Journey, demo.User, demo.Password
-			welcome(env.Stderr, c, temporary, said)
+			event.Realm, event.Journey, event.User, event.Password = demo.Realm, demo.Journey, demo.User, demo.Password
+			printDevWelcome(env.Stderr, c, temporary, event)
 		}
-		// Reading a log takes some 16 MiB for a moment. Left to itself the
-		// collector would wait until requests have made as much garbage again.
+		// Reading the raft log at startup briefly needs about 16 MiB. Release that memory now;
+		// otherwise the garbage collector would wait until requests have allocated as much again.
 		debug.FreeOSMemory()
-		manager(systemdReady)
-		return said.say(env.Stdout)
+		notify(systemdReady)
+		return event.writeJSONLine(env.Stdout)
 	})
 }
 
-// notifier tells systemd how the member does, if it has asked. One that cannot be told
-// is no reason to stop: the variable may be a leftover of another service.
-func notifier(env command.Env, log *slog.Logger) func(state string) {
-	socket := env.Getenv(systemdVariable)
+// newSystemdNotifier returns a function that reports the server's state to systemd if NOTIFY_SOCKET
+// is set. A failure is only logged, because the variable may have been inherited from another
+// service.
+func newSystemdNotifier(env command.Env, log *slog.Logger) func(state string) {
+	socket := env.Getenv(envNotifySocket)
 	return func(state string) {
 		if err := notifySystemd(context.Background(), socket, state); err != nil {
 			log.Warn("cannot report the service status to systemd: check NOTIFY_SOCKET", "err", err)
@@ -149,26 +151,28 @@ func notifier(env command.Env, log *slog.Logger) func(state string) {
 	}
 }
 
-// running is a member whose ports are bound.
-type running interface {
-	// Run serves until ctx ends; Await returns when it answers, or ctx ends.
+// memberRunner is a member whose ports are bound and that is ready to be run.
+type memberRunner interface {
+	// Run serves requests until ctx is canceled. Await blocks until the member is ready to serve
+	// requests or ctx is canceled.
 	Run(ctx context.Context) error
 	Await(ctx context.Context) error
 }
 
-// runMember runs a member until ctx ends, and calls ready when it answers. When it ends
-// before, Run says why; when ready fails, it is stopped.
-func runMember(ctx context.Context, d running, ready func(context.Context) error) error {
+// runMember runs a member until ctx is canceled, and calls onReady once the member serves requests.
+// If the member stops earlier, runMember returns the error from Run. If onReady fails, the member
+// is stopped.
+func runMember(ctx context.Context, runner memberRunner, onReady func(context.Context) error) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	ended := make(chan error, 1)
+	runErr := make(chan error, 1)
 	go func() {
 		defer stop()
-		ended <- d.Run(ctx)
+		runErr <- runner.Run(ctx)
 	}()
-	err := d.Await(ctx)
+	err := runner.Await(ctx)
 	if err == nil {
-		err = ready(ctx)
+		err = onReady(ctx)
 	}
 	switch {
 	case ctx.Err() != nil:
@@ -176,13 +180,13 @@ func runMember(ctx context.Context, d running, ready func(context.Context) error
 	case err != nil:
 		stop()
 	}
-	return errors.Join(err, <-ended)
+	return errors.Join(err, <-runErr)
 }
 
-// servingSecret finds the member's secret. With --dev and none given, one is
-// kept in the data folder, so that a second run with the same folder can read
-// what the first one wrote; c then names the file.
-func servingSecret(c *config.Config) (secret.Secret, error) {
+// loadClusterSecret returns the cluster secret that c specifies. With --dev and no secret, it
+// creates or reuses a secret file in the data directory, so that the data stays readable after a
+// restart, and sets c.SecretFile to that file.
+func loadClusterSecret(c *config.Config) (secret.Secret, error) {
 	switch {
 	case c.Secret != "":
 		return command.ParseSecret("SOJOURN_SECRET", []byte(c.Secret))
@@ -190,7 +194,7 @@ func servingSecret(c *config.Config) (secret.Secret, error) {
 		if err := os.MkdirAll(c.Data, 0o700); err != nil {
 			return secret.Secret{}, fmt.Errorf("create the data directory: %w", err)
 		}
-		c.SecretFile = filepath.Join(c.Data, devSecret)
+		c.SecretFile = filepath.Join(c.Data, devSecretFileName)
 		if err := command.WriteSecret(c.SecretFile); err != nil && !errors.Is(err, fs.ErrExist) {
 			return secret.Secret{}, err
 		}
@@ -198,7 +202,7 @@ func servingSecret(c *config.Config) (secret.Secret, error) {
 	return command.ReadSecret(c.SecretFile, c.SecretShared)
 }
 
-func newLog(w io.Writer, c config.Log) *slog.Logger {
+func newLogger(w io.Writer, c config.Log) *slog.Logger {
 	var level slog.Level
 	if err := level.UnmarshalText([]byte(c.Level)); err != nil {
 		panic(fmt.Sprintf("log level %q was not validated: %v", c.Level, err))
@@ -210,13 +214,14 @@ func newLog(w io.Writer, c config.Log) *slog.Logger {
 	return slog.New(slog.NewTextHandler(w, options))
 }
 
-// welcome tells a newcomer what is needed, in at most ten lines.
-func welcome(w io.Writer, c config.Config, temporary bool, r serveEvent) {
-	base := "http://" + r.HTTP + c.HTTP.Path
-	_, port, _ := net.SplitHostPort(r.HTTP) // to browsers localhost and 127.0.0.1 are two sites, and passkeys need a name
-	kept := "stored in " + c.Data
-	if temporary {
-		kept = "in " + c.Data + " and deleted on exit"
+// printDevWelcome prints the getting-started message of "serve --dev", with the login URL and the
+// demo credentials. The message must not exceed ten lines.
+func printDevWelcome(w io.Writer, c config.Config, tempDataDir bool, event serveEvent) {
+	base := "http://" + event.HTTP + c.HTTP.Path
+	_, port, _ := net.SplitHostPort(event.HTTP) // the login URL uses localhost, because passkeys do not work with an IP address
+	dataNote := "stored in " + c.Data
+	if tempDataDir {
+		dataNote = "in " + c.Data + " and deleted on exit"
 	}
 	fmt.Fprintf(w, `Sojourn is running in development mode at %s. Data is %s.
 User %s with password %s, journey %s in realm %s. Log in at http://localhost:%s%s/XUI/, or:
@@ -226,30 +231,33 @@ User %s with password %s, journey %s in realm %s. Log in at http://localhost:%s%
 Administer: sojourn users list --server %s --secret %s
 The login URL has the name localhost because passkeys do not work with an IP address.
 Stop with Ctrl-C.
-`, base, kept, r.User, r.Password, r.Journey, r.Realm, port, c.HTTP.Path, r.User, r.Password, base, base, c.SecretFile)
+`, base, dataNote, event.User, event.Password, event.Journey, event.Realm, port, c.HTTP.Path, event.User, event.Password, base, base, c.SecretFile)
 }
 
-// limitMemory has the collector of garbage keep to what the container may use, as
-// limit tells, unless GOMEMLIMIT is set: it would see no reason to hurry before the
-// kernel ends the process.
-func limitMemory(env command.Env, limit memlimit.Provider, log *slog.Logger) {
+// setMemoryLimit sets the Go runtime's soft memory limit somewhat below the container limit that
+// detectLimit returns, unless GOMEMLIMIT is set. Without a limit, the garbage collector could let
+// the heap grow until the kernel kills the process.
+func setMemoryLimit(env command.Env, detectLimit memlimit.Provider, log *slog.Logger) {
 	const variable = "GOMEMLIMIT"
 	if set := env.Getenv(variable); set != "" {
 		log.Info("using the memory limit from GOMEMLIMIT", "limit", set)
 		return
 	}
-	most, err := limit()
+	containerLimit, err := detectLimit()
 	if err != nil {
 		if !errors.Is(err, memlimit.ErrNoLimit) {
 			log.Info("cannot detect the memory limit: set "+variable+" if memory is limited", "err", err)
 		}
 		return
 	}
-	goal := int64(most - memoryRoom(most)) //nolint:gosec // no machine has as much
-	debug.SetMemoryLimit(goal)
-	log.Info("using the container's memory limit", "container", most, "limit", goal)
+	softLimit := int64(containerLimit - memoryHeadroom(containerLimit)) //nolint:gosec // no real memory limit overflows int64
+	debug.SetMemoryLimit(softLimit)
+	log.Info("using the container's memory limit", "container", containerLimit, "limit", softLimit)
 }
 
-// memoryRoom is left to what the collector does not count, such as files in memory:
-// a tenth, but 64 MiB where that is not more than a quarter.
-func memoryRoom(most uint64) uint64 { return min(max(most/10, 64<<20), most/4) }
+// memoryHeadroom returns how much of the container's memory to reserve for uses that the Go runtime
+// does not count, such as cached files. The reserve is 10% of the limit or 64 MiB, whichever is
+// larger, but at most 25% of the limit.
+func memoryHeadroom(containerLimit uint64) uint64 {
+	return min(max(containerLimit/10, 64<<20), containerLimit/4)
+}

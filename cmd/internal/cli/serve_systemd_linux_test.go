@@ -19,13 +19,13 @@ func TestServeTellsSystemd(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer manager.Close()
-	cmd := serveCommand(command.Env{Stdout: io.Discard, Stderr: t.Output(), Environ: []string{systemdVariable + "=" + socket}})
+	cmd := newServeCommand(command.Env{Stdout: io.Discard, Stderr: t.Output(), Environ: []string{envNotifySocket + "=" + socket}})
 	cmd.SetArgs([]string{"--dev", "--http", "127.0.0.1:0", "--data", t.TempDir(), "--set", "limits.minFreeDisk=16MiB"})
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	ended := make(chan error, 1)
 	go func() { ended <- cmd.ExecuteContext(ctx) }()
-	for _, want := range []string{systemdWaiting, systemdReady, systemdLeaving} {
+	for _, want := range []string{systemdStarting, systemdReady, systemdStopping} {
 		if err := manager.SetReadDeadline(time.Now().Add(time.Minute)); err != nil {
 			t.Fatal(err)
 		}

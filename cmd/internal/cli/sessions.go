@@ -19,10 +19,10 @@ import (
 	"sojourn/http/wire"
 )
 
-func sessionsCommand(env Env) *cobra.Command {
+func newSessionsCommand(env Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "sessions", Short: "List, end and watch sessions"}
 	member := command.AddRealm(env, cmd)
-	return command.Group(cmd, sessionsList(env, member), sessionsEnd(env, member), sessionsWatch(env, member))
+	return command.Group(cmd, newSessionsListCommand(env, member), newSessionsEndCommand(env, member), newSessionsWatchCommand(env, member))
 }
 
 type sessionRow struct {
@@ -34,7 +34,7 @@ type sessionRow struct {
 	End          time.Time `json:"end"`
 }
 
-func sessionsList(env Env, member *command.Member) *cobra.Command {
+func newSessionsListCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "list [--user NAME] [--handle HANDLE]", Short: "List the server-side sessions of a realm",
 		Long: "List the server-side sessions of a realm. Each session has a handle, an identifier that\n" +
@@ -53,9 +53,9 @@ func sessionsList(env Env, member *command.Member) *cobra.Command {
 		if q.PageSize < 0 || *limit < 0 {
 			return command.Misuse("--page-size and --limit must not be negative")
 		}
-		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, in string) error {
+		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
 			var all []sessionRow
-			for s, err := range c.Sessions(ctx, in, q) {
+			for s, err := range c.Sessions(ctx, realmPath, q) {
 				if err != nil {
 					return fmt.Errorf("list sessions: %w", err)
 				}
@@ -64,18 +64,18 @@ func sessionsList(env Env, member *command.Member) *cobra.Command {
 					break
 				}
 			}
-			head := []string{"USER", "REALM", "LATEST ACCESS", "IDLE END", "END", "HANDLE"}
-			return command.List(env, *asJSON, all, head, func(s sessionRow) []string {
-				return []string{s.User, s.Realm, stamp(s.LatestAccess), stamp(s.IdleEnd), stamp(s.End), s.Handle}
+			header := []string{"USER", "REALM", "LATEST ACCESS", "IDLE END", "END", "HANDLE"}
+			return command.List(env, *asJSON, all, header, func(s sessionRow) []string {
+				return []string{s.User, s.Realm, formatUTC(s.LatestAccess), formatUTC(s.IdleEnd), formatUTC(s.End), s.Handle}
 			})
 		})
 	}
 	return cmd
 }
 
-func stamp(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05Z") }
+func formatUTC(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05Z") }
 
-func sessionsEnd(env Env, member *command.Member) *cobra.Command {
+func newSessionsEndCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "end (--user NAME | HANDLE...)", Aliases: []string{"revoke", "delete", "remove"},
 		Short: "End (revoke) sessions by user or by handle", Args: command.Wants("HANDLE..."),
@@ -91,106 +91,107 @@ func sessionsEnd(env Env, member *command.Member) *cobra.Command {
 				return command.Misuse("%q is not a session handle; to end a user's sessions, run \"sojourn sessions end --user %s\"", handle, handle)
 			}
 		}
-		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, in string) error {
+		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
 			if *name != "" {
-				return endSessionsOf(ctx, env, c, in, *name)
+				return endUserSessions(ctx, env, c, realmPath, *name)
 			}
-			return endHandles(ctx, env, c, in, handles, *asJSON)
+			return endSessionsByHandle(ctx, env, c, realmPath, handles, *asJSON)
 		})
 	}
 	return cmd
 }
 
-// endSessionsOf ends the sessions of a user. That none was listed is an error, unless the
-// realm has clients keep them: those are in no list.
-func endSessionsOf(ctx context.Context, env Env, c *client.Client, realm, name string) error {
-	listed, err := c.SessionsOf(ctx, realm, name)
+// endUserSessions revokes all sessions of a user. It returns an error if the user had no
+// server-side session, unless the realm may use client-side sessions, which cannot be listed.
+func endUserSessions(ctx context.Context, env Env, c *client.Client, realm, username string) error {
+	sessions, err := c.SessionsOf(ctx, realm, username)
 	if err != nil {
-		return fmt.Errorf("list sessions of %s: %w", name, err)
+		return fmt.Errorf("list sessions of %s: %w", username, err)
 	}
-	if err := c.LogoutByUser(ctx, realm, name); err != nil {
-		return fmt.Errorf("end sessions of %s: %w", name, err)
+	if err := c.LogoutByUser(ctx, realm, username); err != nil {
+		return fmt.Errorf("end sessions of %s: %w", username, err)
 	}
-	if len(listed) > 0 {
-		fmt.Fprintf(env.Stderr, "ended sessions of %s: %d\n", command.Printable(name), len(listed))
+	if len(sessions) > 0 {
+		fmt.Fprintf(env.Stderr, "ended sessions of %s: %d\n", command.Printable(username), len(sessions))
 		return nil
 	}
 	settings, err := c.SettingsInForce(ctx, realm)
-	hidden := client.IsStatus(err, http.StatusForbidden) // from support
-	if err != nil && !hidden {
+	settingsForbidden := client.IsStatus(err, http.StatusForbidden) // the support role cannot read realm settings
+	if err != nil && !settingsForbidden {
 		return fmt.Errorf("read the settings of %s: %w", realm, err)
 	}
 	for _, s := range append(settings, wire.SettingInForce{}) {
-		if hidden || s.Setting == "general.statelessSessionsEnabled" && string(s.Value) == "true" {
-			fmt.Fprintf(env.Stderr, "ended sessions of %s: all client-side sessions, if there were any\n", command.Printable(name))
+		if settingsForbidden || s.Setting == "general.statelessSessionsEnabled" && string(s.Value) == "true" {
+			fmt.Fprintf(env.Stderr, "ended sessions of %s: all client-side sessions, if there were any\n", command.Printable(username))
 			return nil
 		}
 	}
-	return fmt.Errorf("%q has no session in realm %s, so only remembered logins were revoked; check the name and --realm", name, realm)
+	return fmt.Errorf("%q has no session in realm %s, so only remembered logins were revoked; check the name and --realm", username, realm)
 }
 
-// endHandles ends the sessions that handles name. That they name none is an
-// error; of those that their holders keep, nobody knows.
-func endHandles(ctx context.Context, env Env, c *client.Client, realm string, handles []string, asJSON bool) error {
+// endSessionsByHandle revokes the sessions with the given handles. It returns an error if a session
+// could not be revoked, or if no handle belongs to an active session. Client-side sessions cannot
+// be looked up and are assumed to be active.
+func endSessionsByHandle(ctx context.Context, env Env, c *client.Client, realm string, handles []string, asJSON bool) error {
 	handles = slices.Compact(slices.Sorted(slices.Values(handles)))
-	there := 0
+	existing := 0
 	for _, handle := range handles {
 		_, clientSide := session.Handle(handle).Revocation()
 		found, err := clientSide, error(nil)
 		if !clientSide {
-			found, err = listed(ctx, c, realm, handle)
+			found, err = sessionExists(ctx, c, realm, handle)
 		}
 		if err != nil {
 			return fmt.Errorf("look for session %s: %w", handle, err)
 		}
 		if found {
-			there++
+			existing++
 		}
 	}
-	gone, err := c.LogoutByHandle(ctx, handles...)
+	results, err := c.LogoutByHandle(ctx, handles...)
 	if err != nil {
 		return fmt.Errorf("end %d sessions: %w", len(handles), err)
 	}
 	if asJSON {
-		if err := command.WriteJSON(env.Stdout, gone); err != nil {
+		if err := command.WriteJSON(env.Stdout, results); err != nil {
 			return err
 		}
 	}
-	var left []string
-	for handle, ended := range gone {
+	var notEnded []string
+	for handle, ended := range results {
 		if !ended {
-			left = append(left, command.Printable(handle))
+			notEnded = append(notEnded, command.Printable(handle))
 		}
 	}
 	switch {
-	case len(left) > 0:
-		slices.Sort(left)
-		return fmt.Errorf("%d of %d sessions may still be valid; try again with these handles: %s", len(left), len(gone), strings.Join(left, ", "))
-	case there == 0:
+	case len(notEnded) > 0:
+		slices.Sort(notEnded)
+		return fmt.Errorf("%d of %d sessions may still be valid; try again with these handles: %s", len(notEnded), len(results), strings.Join(notEnded, ", "))
+	case existing == 0:
 		return errors.New("no active session has any of these handles; \"sojourn sessions list\" shows the active sessions")
 	}
-	fmt.Fprintf(env.Stderr, "ended %d sessions\n", there)
+	fmt.Fprintf(env.Stderr, "ended %d sessions\n", existing)
 	return nil
 }
 
-// listed reports whether the token store has the session of a handle, in the realm
-// first, else in any that the caller may see.
-func listed(ctx context.Context, c *client.Client, realm, handle string) (bool, error) {
+// sessionExists reports whether a server-side session has the given handle. It searches firstRealm,
+// and then all other realms if the caller may list them.
+func sessionExists(ctx context.Context, c *client.Client, firstRealm, handle string) (bool, error) {
 	others, err := c.Realms(ctx)
 	if err != nil && !client.IsStatus(err, http.StatusForbidden) {
 		return false, err
 	}
-	for _, in := range append([]string{realm}, others...) {
-		for _, err := range c.Sessions(ctx, in, client.SessionQuery{Handle: handle}) {
+	for _, realmPath := range append([]string{firstRealm}, others...) {
+		for _, err := range c.Sessions(ctx, realmPath, client.SessionQuery{Handle: handle}) {
 			return err == nil, err
 		}
 	}
 	return false, nil
 }
 
-const watchPause = time.Second
+const watchReconnectDelay = time.Second
 
-func sessionsWatch(env Env, member *command.Member) *cobra.Command {
+func newSessionsWatchCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "watch", Short: "Show sessions as they end", Args: command.Wants(),
 		Long: `Print a line whenever a session of the realm ends on any member, until you interrupt the
@@ -206,50 +207,56 @@ If the connection is lost, the command reconnects and resumes where it stopped.`
 		if *count < 0 {
 			return command.Misuse("--count must not be negative")
 		}
-		w := &watcher{env: env, asJSON: *asJSON, left: *count}
+		w := &sessionWatcher{env: env, asJSON: *asJSON, remaining: *count}
 		return member.In(cmd.Context(), w.watch)
 	}
 	return cmd
 }
 
-type watcher struct {
-	env    Env
-	asJSON bool
-	left   int    // changes to come before it ends; 0 and less: no end
-	after  string // the place of the last one
-	heard  bool   // the member has been heard once
+// sessionWatcher holds the state of "sessions watch" across reconnections.
+type sessionWatcher struct {
+	env       Env
+	asJSON    bool
+	remaining int    // number of events to print before exiting; zero or less means no limit
+	cursor    string // stream position of the last event, from which a new connection resumes
+	connected bool   // true once the server has sent an event; only then are errors retried
 }
 
-var errWatched = errors.New("reached --count")
+var errCountReached = errors.New("reached --count")
 
-func (w *watcher) watch(ctx context.Context, c *client.Client, realm string) error {
+// watch prints a realm's session events until ctx is canceled or --count is reached. It reconnects
+// after a lost connection, but returns an error if the first connection fails or the server
+// responds with a 4xx status.
+func (w *sessionWatcher) watch(ctx context.Context, c *client.Client, realm string) error {
 	for {
-		err := w.stream(ctx, c, realm)
-		var refused *client.Error
+		err := w.streamChanges(ctx, c, realm)
+		var apiErr *client.Error
 		switch {
-		case errors.Is(err, errWatched):
+		case errors.Is(err, errCountReached):
 			return nil
 		case ctx.Err() != nil:
-			return nil // interrupted, as is usual
-		case !w.heard, errors.As(err, &refused) && refused.Status < 500:
+			return nil // an interrupt (Ctrl-C) is the normal way to stop watching
+		case !w.connected, errors.As(err, &apiErr) && apiErr.Status < 500:
 			return fmt.Errorf("watch sessions: %w", err)
 		case !errors.Is(err, io.EOF):
 			fmt.Fprintf(w.env.Stderr, "lost the connection: %v; reconnecting\n", err)
 		}
 		select {
-		case <-time.After(watchPause):
+		case <-time.After(watchReconnectDelay):
 		case <-ctx.Done():
 			return nil
 		}
 	}
 }
 
-func (w *watcher) stream(ctx context.Context, c *client.Client, realm string) error {
-	for change, err := range c.Changes(ctx, realm, w.after) {
+// streamChanges opens one event stream, starting after w.cursor, and prints its session events. It
+// returns errCountReached once --count events have been printed.
+func (w *sessionWatcher) streamChanges(ctx context.Context, c *client.Client, realm string) error {
+	for change, err := range c.Changes(ctx, realm, w.cursor) {
 		if err != nil {
 			return err
 		}
-		w.heard = true
+		w.connected = true
 		switch change.Kind {
 		case wire.ChangeOpen:
 			continue
@@ -261,38 +268,38 @@ func (w *watcher) stream(ctx context.Context, c *client.Client, realm string) er
 			continue
 		}
 		if change.Place != "" {
-			w.after = change.Place
+			w.cursor = change.Place
 		}
-		if err := w.print(change); err != nil {
+		if err := w.printChange(change); err != nil {
 			return err
 		}
-		if w.left--; w.left == 0 {
-			return errWatched
+		if w.remaining--; w.remaining == 0 {
+			return errCountReached
 		}
 	}
 	return nil
 }
 
-type shownChange struct {
+type sessionChangeJSON struct {
 	Kind string `json:"kind"`
 	wire.SessionChange
 }
 
-func (w *watcher) print(c wire.SessionChange) error {
+func (w *sessionWatcher) printChange(change wire.SessionChange) error {
 	if w.asJSON {
 		enc := json.NewEncoder(w.env.Stdout)
 		enc.SetEscapeHTML(false)
-		return enc.Encode(shownChange{c.Kind, c})
+		return enc.Encode(sessionChangeJSON{change.Kind, change})
 	}
 	var at string
-	if c.Time != nil {
-		at = stamp(*c.Time)
+	if change.Time != nil {
+		at = formatUTC(*change.Time)
 	}
-	what := c.Reason
-	if c.Kind == wire.ChangeChanged {
-		what = "changed " + strings.Join(c.Properties, ",")
+	what := change.Reason
+	if change.Kind == wire.ChangeChanged {
+		what = "changed " + strings.Join(change.Properties, ",")
 	}
-	line := strings.Join(known(at, what, c.Username, c.Realm, c.Handle), "  ")
+	line := strings.Join(dashIfEmpty(at, what, change.Username, change.Realm, change.Handle), "  ")
 	_, err := fmt.Fprintln(w.env.Stdout, command.Printable(line))
 	return err
 }

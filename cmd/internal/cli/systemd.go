@@ -6,18 +6,19 @@ import (
 	"net"
 )
 
-// systemdVariable names the socket in the environment of a service of type "notify".
-const systemdVariable = "NOTIFY_SOCKET"
+// envNotifySocket is the environment variable in which systemd passes its notification socket to a
+// service with Type=notify.
+const envNotifySocket = "NOTIFY_SOCKET"
 
-// What a member has to say. The protocol is described in sd_notify(3).
+// State messages that the server sends to systemd. The protocol is described in sd_notify(3).
 const (
-	systemdWaiting = "STATUS=Starting; in a cluster, waiting for the other members"
-	systemdReady   = "READY=1\nSTATUS=Serving requests"
-	systemdLeaving = "STOPPING=1\nSTATUS=Shutting down; handing over to the other members"
+	systemdStarting = "STATUS=Starting; in a cluster, waiting for the other members"
+	systemdReady    = "READY=1\nSTATUS=Serving requests"
+	systemdStopping = "STOPPING=1\nSTATUS=Shutting down; handing over to the other members"
 )
 
-// notifySystemd sends state to the socket, the value of systemdVariable: a path, or "@" and the
-// name of an abstract one. Without a socket nobody wants to know.
+// notifySystemd sends a state message to systemd's notification socket, which is a file path or "@"
+// followed by an abstract socket name. It does nothing if socket is empty.
 func notifySystemd(ctx context.Context, socket, state string) error {
 	if socket == "" {
 		return nil
@@ -26,7 +27,7 @@ func notifySystemd(ctx context.Context, socket, state string) error {
 	if err != nil {
 		return fmt.Errorf("notify systemd: %w", err)
 	}
-	defer conn.Close() //nolint:errcheck // a datagram was sent, or was not
+	defer conn.Close() //nolint:errcheck // the result of Write already shows whether the datagram was sent
 	if _, err := conn.Write([]byte(state)); err != nil {
 		return fmt.Errorf("notify systemd: %w", err)
 	}

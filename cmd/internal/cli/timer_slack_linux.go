@@ -5,9 +5,10 @@ import (
 	"time"
 )
 
-// gatherTimers has the kernel wake all threads of the process up to a millisecond late, and
-// so more of them at once. Go's idle threads wake for short timers: without it, a login at
-// three members needs an eighth more CPU. What cannot have it, as a build with cgo, does without.
-func gatherTimers() {
+// setTimerSlack sets the Linux timer slack of all threads to 1 ms, so that the kernel can coalesce
+// timer wakeups. Idle Go threads wake for short timers, and without the slack a login on a
+// three-member cluster needs about 12% more CPU. Errors are ignored, for example in builds with
+// cgo, which do not support the call.
+func setTimerSlack() {
 	_, _, _ = syscall.AllThreadsSyscall(syscall.SYS_PRCTL, syscall.PR_SET_TIMERSLACK, uintptr(time.Millisecond), 0)
 }

@@ -11,7 +11,7 @@ import (
 
 // TestServeGathersTimers: the kernel may wake each thread of a member a millisecond late.
 func TestServeGathersTimers(t *testing.T) {
-	cmd := serveCommand(command.Env{Stdout: closed{}, Stderr: io.Discard})
+	cmd := newServeCommand(command.Env{Stdout: closed{}, Stderr: io.Discard})
 	cmd.SetArgs([]string{"--dev", "--http", "127.0.0.1:0", "--data", t.TempDir(), "--set", "limits.minFreeDisk=16MiB"})
 	if err := cmd.ExecuteContext(t.Context()); err == nil {
 		t.Fatal("a member serves that cannot say where")

@@ -2,4 +2,5 @@
 
 package cli
 
-func gatherTimers() {}
+// setTimerSlack does nothing, because timer slack is a Linux feature.
+func setTimerSlack() {}

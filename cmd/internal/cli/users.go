@@ -20,85 +20,85 @@ import (
 	"sojourn/http/wire"
 )
 
-// userStatus is what an account may be.
+// Status values of users, OAuth clients and identity providers.
 const (
-	active   = "Active"
-	inactive = "Inactive"
+	statusActive   = "Active"
+	statusInactive = "Inactive"
 )
 
-func usersCommand(env Env) *cobra.Command {
+func newUsersCommand(env Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "users", Short: "Manage users"}
 	member := command.AddRealm(env, cmd)
 	return command.Group(
-		cmd, usersAdd(env, member), usersList(env, member), usersStatus(env, member, "enable", active), usersStatus(env, member, "disable", inactive),
-		usersPasswd(env, member), usersShow(env, member), usersSet(env, member), usersRemoveDevice(env, member),
-		usersPromote(env, member), usersDemote(env, member), usersDelete(env, member), usersImport(env, member), usersExport(env, member),
+		cmd, newUsersAddCommand(env, member), newUsersListCommand(env, member), newUsersStatusCommand(env, member, "enable", statusActive), newUsersStatusCommand(env, member, "disable", statusInactive),
+		newUsersPasswdCommand(env, member), newUsersShowCommand(env, member), newUsersSetCommand(env, member), newUsersRemoveDeviceCommand(env, member),
+		newUsersPromoteCommand(env, member), newUsersDemoteCommand(env, member), newUsersDeleteCommand(env, member), newUsersImportCommand(env, member), newUsersExportCommand(env, member),
 	)
 }
 
-func usersAdd(env Env, member *command.Member) *cobra.Command {
+func newUsersAddCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{Use: "add NAME (--password-stdin | --no-password)", Short: "Add a user", Args: command.Wants("NAME")}
 	fs := cmd.Flags()
-	stdin := passwordFlag(cmd)
-	none := fs.Bool("no-password", false, "create the user without a password")
+	stdin := addPasswordStdinFlag(cmd)
+	noPassword := fs.Bool("no-password", false, "create the user without a password")
 	admin := fs.Bool("admin", false, "make the user an administrator of the realm and its sub-realms; same as --role administrator")
-	role := roleFlag(cmd, "")
+	role := addRoleFlag(cmd, "")
 	attributes := fs.StringArray("attribute", nil, "profile attribute as `name=value`, such as mail=bob@example.com; repeatable")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		who := wire.User{Name: args[0], Status: active, Attributes: map[string][]string{}}
-		if *stdin == *none {
+		user := wire.User{Name: args[0], Status: statusActive, Attributes: map[string][]string{}}
+		if *stdin == *noPassword {
 			return command.Misuse("pass either --password-stdin or --no-password")
 		}
-		for _, text := range *attributes {
-			name, value, ok := strings.Cut(text, "=")
+		for _, pair := range *attributes {
+			name, value, ok := strings.Cut(pair, "=")
 			if !ok || name == "" {
-				return command.Misuse("--attribute: %q is not name=value: use the form mail=bob@example.com", text)
+				return command.Misuse("--attribute: %q is not name=value: use the form mail=bob@example.com", pair)
 			}
-			who.Attributes[name] = append(who.Attributes[name], value)
+			user.Attributes[name] = append(user.Attributes[name], value)
 		}
 		if *admin {
-			*role = cmp.Or(*role, administrator)
+			*role = cmp.Or(*role, roleAdministrator)
 		}
-		if *admin && *role != administrator {
+		if *admin && *role != roleAdministrator {
 			return command.Misuse("--admin conflicts with --role %s: pass only one of them", *role)
 		}
-		if err := give(&who, *role); err != nil {
+		if err := setUserRole(&user, *role); err != nil {
 			return err
 		}
 		if *stdin {
 			var err error
-			if who.Password, err = readPassword(cmd.Context(), env); err != nil {
+			if user.Password, err = readPassword(cmd.Context(), env); err != nil {
 				return err
 			}
 		}
 		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realm string) error {
-			err := c.CreateUser(ctx, realm, who)
+			err := c.CreateUser(ctx, realm, user)
 			if client.IsStatus(err, http.StatusConflict) {
 				err = fmt.Errorf("%w; to change an existing user, use \"sojourn users set\" or \"sojourn users passwd\"", err)
 			}
 			if err != nil {
-				return fmt.Errorf("add %s to realm %s: %w", who.Name, realm, err)
+				return fmt.Errorf("add %s to realm %s: %w", user.Name, realm, err)
 			}
-			fmt.Fprintf(env.Stderr, "added %s to realm %s\n", command.Printable(who.Name), realm)
+			fmt.Fprintf(env.Stderr, "added %s to realm %s\n", command.Printable(user.Name), realm)
 			return nil
 		})
 	}
 	return cmd
 }
 
-func passwordFlag(cmd *cobra.Command) *bool {
+func addPasswordStdinFlag(cmd *cobra.Command) *bool {
 	return cmd.Flags().Bool("password-stdin", false, "read the password from standard input, or prompt for it on a terminal")
 }
 
-// readPassword reads one line: from the standard input, or unseen from a
-// terminal.
+// readPassword prompts for a password without echo if there is a terminal, and otherwise reads the
+// first line of standard input.
 func readPassword(ctx context.Context, env Env) (wire.Password, error) {
 	if terminal := command.NewTerminal(env); terminal != nil {
-		text, err := terminal.Hidden(ctx, "Password: ")
+		password, err := terminal.Hidden(ctx, "Password: ")
 		if err != nil {
 			return "", fmt.Errorf("read the password: %w", err)
 		}
-		return wire.Password(text), nil
+		return wire.Password(password), nil
 	}
 	line, err := bufio.NewReader(textfile.NewReader(io.LimitReader(env.Stdin, 64<<10))).ReadString('\n')
 	if err != nil && !errors.Is(err, io.EOF) {
@@ -114,7 +114,8 @@ func readPassword(ctx context.Context, env Env) (wire.Password, error) {
 	return wire.Password(line), nil
 }
 
-type user struct {
+// userRow is one user in the output of "users list".
+type userRow struct {
 	Name        string              `json:"name"`
 	Realm       string              `json:"realm"`
 	Status      string              `json:"status"`
@@ -124,35 +125,35 @@ type user struct {
 	Role        string              `json:"role,omitempty"`
 }
 
-func shownUser(who wire.User) user {
-	role := roleOf(who)
-	return user{who.Name, who.Realm, who.Status, role == administrator, who.LockedUntil, who.Attributes, role}
+func newUserRow(user wire.User) userRow {
+	role := userRole(user)
+	return userRow{user.Name, user.Realm, user.Status, role == roleAdministrator, user.LockedUntil, user.Attributes, role}
 }
 
-func usersList(env Env, member *command.Member) *cobra.Command {
+func newUsersListCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{Use: "list", Short: "List the users of a realm", Args: command.Wants()}
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realm string) error {
-			var all []user
-			for who, err := range c.Users(ctx, realm) {
+			var all []userRow
+			for user, err := range c.Users(ctx, realm) {
 				if err != nil {
 					return fmt.Errorf("list users of realm %s: %w", realm, err)
 				}
-				all = append(all, shownUser(who))
+				all = append(all, newUserRow(user))
 			}
-			head := []string{"NAME", "STATUS", "ADMIN", "LOCKED UNTIL", "MAIL"}
-			others := slices.ContainsFunc(all, func(u user) bool { return u.Role != "" && !u.Admin })
-			if others { // a list of administrators alone says it all by ADMIN
-				head = append(head, "ROLE")
+			header := []string{"NAME", "STATUS", "ADMIN", "LOCKED UNTIL", "MAIL"}
+			showRole := slices.ContainsFunc(all, func(u userRow) bool { return u.Role != "" && !u.Admin })
+			if showRole { // the ROLE column is needed only for roles other than administrator
+				header = append(header, "ROLE")
 			}
-			return command.List(env, *asJSON, all, head, func(u user) []string {
+			return command.List(env, *asJSON, all, header, func(u userRow) []string {
 				admin := ""
 				if u.Admin {
 					admin = "yes"
 				}
 				row := []string{u.Name, u.Status, admin, u.LockedUntil, strings.Join(u.Attributes["mail"], " ")}
-				if others {
+				if showRole {
 					row = append(row, u.Role)
 				}
 				return row
@@ -162,20 +163,22 @@ func usersList(env Env, member *command.Member) *cobra.Command {
 	return cmd
 }
 
-func usersStatus(env Env, member *command.Member, verb, status string) *cobra.Command {
+// newUsersStatusCommand returns the "users enable" or "users disable" command. verb is the
+// command's name, and status is the account status that it sets.
+func newUsersStatusCommand(env Env, member *command.Member, verb, status string) *cobra.Command {
 	short, alias := "Enable a user, and clear lockouts caused by wrong passwords or one-time codes", "unlock"
-	if status == inactive {
+	if status == statusInactive {
 		short, alias = "Disable a user, which blocks all logins", "lock"
 	}
 	return &cobra.Command{
 		Use: verb + " NAME", Aliases: []string{alias}, Short: short, Args: command.Wants("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return changeUser(cmd.Context(), env, member, verb, wire.User{Name: args[0], Status: status}, "account is "+strings.ToLower(status))
+			return updateUserStatus(cmd.Context(), env, member, verb, wire.User{Name: args[0], Status: status}, "account is "+strings.ToLower(status))
 		},
 	}
 }
 
-func usersPasswd(env Env, member *command.Member) *cobra.Command {
+func newUsersPasswdCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "passwd NAME --password-stdin", Aliases: []string{"password", "set-password", "reset-password"},
 		Short: "Set a user's password and end the user's sessions", Args: command.Wants("NAME"),
@@ -186,9 +189,9 @@ With --must-change, the password is temporary: the user must choose a new one at
 login. A temporary password works only in a journey that checks passwords with the Identity
 Store Decision node. Other journeys reject the user.`,
 	}
-	stdin := passwordFlag(cmd)
-	keep := cmd.Flags().Bool("keep-sessions", false, "do not end the user's sessions and remembered logins")
-	change := cmd.Flags().Bool("must-change", false, "require the user to change the password at the next login")
+	stdin := addPasswordStdinFlag(cmd)
+	keepSessions := cmd.Flags().Bool("keep-sessions", false, "do not end the user's sessions and remembered logins")
+	mustChange := cmd.Flags().Bool("must-change", false, "require the user to change the password at the next login")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if !*stdin {
 			return command.Misuse("pass --password-stdin: passwords are not accepted as arguments, which other users can see")
@@ -198,39 +201,42 @@ Store Decision node. Other journeys reject the user.`,
 			return err
 		}
 		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realm string) error {
-			if *change {
-				return changed(env, realm, "change", args[0], "temporary password set; the user must change it at the next login", c.SetTemporaryPassword(ctx, realm, args[0], password, *keep))
+			if *mustChange {
+				return reportUserChange(env, realm, "change", args[0], "temporary password set; the user must change it at the next login", c.SetTemporaryPassword(ctx, realm, args[0], password, *keepSessions))
 			}
-			return changed(env, realm, "change", args[0], "password changed", c.SetPassword(ctx, realm, args[0], password, *keep))
+			return reportUserChange(env, realm, "change", args[0], "password changed", c.SetPassword(ctx, realm, args[0], password, *keepSessions))
 		})
 	}
 	return cmd
 }
 
-// changeUser changes a user, and then says what became of who.
-func changeUser(ctx context.Context, env Env, member *command.Member, verb string, who wire.User, became string) error {
+// updateUserStatus sets an account's status to userRow.Status and prints successMessage. The
+// message is marked "(unchanged)" if the account already had that status and was not locked.
+func updateUserStatus(ctx context.Context, env Env, member *command.Member, verb string, user wire.User, successMessage string) error {
 	return member.In(ctx, func(ctx context.Context, c *client.Client, realm string) error {
-		if was, err := c.User(ctx, realm, who.Name); err == nil && was.Status == who.Status && was.LockedUntil == "" && len(was.CodeLocks) == 0 {
-			became += " (unchanged)"
+		if before, err := c.User(ctx, realm, user.Name); err == nil && before.Status == user.Status && before.LockedUntil == "" && len(before.CodeLocks) == 0 {
+			successMessage += " (unchanged)"
 		}
-		_, err := c.UpdateUser(ctx, realm, who)
-		return changed(env, realm, verb, who.Name, became, err)
+		_, err := c.UpdateUser(ctx, realm, user)
+		return reportUserChange(env, realm, verb, user.Name, successMessage, err)
 	})
 }
 
-// changed says what became of a user who was to be changed.
-func changed(env Env, realm, verb, name, became string, err error) error {
+// reportUserChange prints successMessage for the user if err, the result of a change, is nil.
+// Otherwise it returns err with the action (verb), username and realm added, or a "no such user"
+// error for a 404.
+func reportUserChange(env Env, realm, verb, username, successMessage string, err error) error {
 	if client.IsStatus(err, http.StatusNotFound) {
-		return fmt.Errorf("there is no user %q in realm %s; check --realm, or list the users with \"sojourn users list\"", name, realm)
+		return fmt.Errorf("there is no user %q in realm %s; check --realm, or list the users with \"sojourn users list\"", username, realm)
 	}
 	if err != nil {
-		return fmt.Errorf("%s %s in realm %s: %w", verb, name, realm, err)
+		return fmt.Errorf("%s %s in realm %s: %w", verb, username, realm, err)
 	}
-	fmt.Fprintf(env.Stderr, "%s: %s\n", command.Printable(name), became)
+	fmt.Fprintf(env.Stderr, "%s: %s\n", command.Printable(username), successMessage)
 	return nil
 }
 
-func usersDelete(env Env, member *command.Member) *cobra.Command {
+func newUsersDeleteCommand(env Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
 		Use: "delete NAME", Short: "Delete a user and end the user's sessions", Args: command.Wants("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {

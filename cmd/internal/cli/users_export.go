@@ -18,7 +18,7 @@ import (
 	"sojourn/internal/users/userfile"
 )
 
-func usersExport(env Env, member *command.Member) *cobra.Command {
+func newUsersExportCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "export [FILE]", Short: "Export users with their password hashes",
 		Long: `Export the users of a realm to FILE, or to standard output, in the format that "sojourn
@@ -35,22 +35,22 @@ Multiple values are separated by ";". The CSV columns can include userName, inet
 and entryUUID (the user's ID).
 
 If the realm's users are in an LDAP directory, the export contains no password hashes.`,
-		Args: wantsOptionalFile,
+		Args: acceptOptionalFileArg,
 	}
-	plain := cmd.Flags().Bool("without-secrets", false, "omit password hashes, devices and answers to security questions")
+	withoutSecrets := cmd.Flags().Bool("without-secrets", false, "omit password hashes, devices and answers to security questions")
 	columns := cmd.Flags().StringSlice("csv", nil, "write CSV with these comma-separated `attributes`")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realm string) error {
-			e := &exporting{left: map[string]int{}}
-			write := e.lines
+			e := &userExporter{omitted: map[string]int{}}
+			write := e.writeJSONLines
 			if len(*columns) > 0 {
-				write = func(to io.Writer) error { return e.table(to, *columns) }
+				write = func(w io.Writer) error { return e.writeCSV(w, *columns) }
 			}
 			e.users = func(yield func(wire.User, error) bool) {
-				c.ExportUsers(ctx, realm, !*plain && len(*columns) == 0)(yield)
+				c.ExportUsers(ctx, realm, !*withoutSecrets && len(*columns) == 0)(yield)
 			}
-			take := func(_ context.Context, to io.Writer) error {
-				buffered := bufio.NewWriterSize(to, 1<<16)
+			writeBuffered := func(_ context.Context, w io.Writer) error {
+				buffered := bufio.NewWriterSize(w, 1<<16)
 				if err := write(buffered); err != nil {
 					return err
 				}
@@ -58,29 +58,31 @@ If the realm's users are in an LDAP directory, the export contains no password h
 			}
 			var err error
 			if len(args) == 0 || args[0] == "-" {
-				err = take(ctx, env.Stdout)
+				err = writeBuffered(ctx, env.Stdout)
 			} else {
 				command.TellReplaced(env, args[0])
-				_, err = backupTo(ctx, env, take, args[0])
+				_, err = writeFileAtomically(ctx, env, writeBuffered, args[0])
 			}
 			if err != nil {
 				return fmt.Errorf("export users: %w", err)
 			}
-			e.tell(env.Stderr)
+			e.printSummary(env.Stderr)
 			return nil
 		})
 	}
 	return cmd
 }
 
-// exporting are users on their way into a file.
-type exporting struct {
-	users func(yield func(wire.User, error) bool)
-	n     int
-	left  map[string]int // names of attributes that cannot be imported, and of how many users
+// userExporter writes a stream of users to an export file and counts them for the summary.
+type userExporter struct {
+	users   func(yield func(wire.User, error) bool)
+	count   int
+	omitted map[string]int // number of users per attribute that was omitted because an import would reject its name
 }
 
-func (e *exporting) each(write func(wire.User) error) error {
+// forEachUser calls write for each exported user and updates the counts for the summary. It stops
+// at the first error.
+func (e *userExporter) forEachUser(write func(wire.User) error) error {
 	for u, err := range e.users {
 		if err == nil {
 			err = write(u)
@@ -89,32 +91,33 @@ func (e *exporting) each(write func(wire.User) error) error {
 			return err
 		}
 		for _, name := range u.Left {
-			e.left[name]++
+			e.omitted[name]++
 		}
-		e.n++
+		e.count++
 	}
 	return nil
 }
 
-// lines writes users as package userfile does.
-func (e *exporting) lines(to io.Writer) error {
-	return e.each(func(u wire.User) error {
-		return userfile.Write(to, identity.Identity{
+// writeJSONLines writes one JSON object per user to w, in the format that "users import" reads.
+func (e *userExporter) writeJSONLines(w io.Writer) error {
+	return e.forEachUser(func(u wire.User) error {
+		return userfile.Write(w, identity.Identity{
 			Name: u.Name, Attributes: u.Attributes, Hash: identity.Hash(u.Hash), Status: identity.Status(u.Status), Admin: u.Admin != nil && *u.Admin,
 		})
 	})
 }
 
-// table writes users for a spreadsheet.
-func (e *exporting) table(to io.Writer, columns []string) error {
-	rows := csv.NewWriter(to)
+// writeCSV writes the users to w as CSV, with a header row and one column for each attribute in
+// columns.
+func (e *userExporter) writeCSV(w io.Writer, columns []string) error {
+	rows := csv.NewWriter(w)
 	if err := rows.Write(columns); err != nil {
 		return err
 	}
-	if err := e.each(func(u wire.User) error {
+	if err := e.forEachUser(func(u wire.User) error {
 		cells := make([]string, len(columns))
 		for i, name := range columns {
-			cells[i] = cellOf(u, name)
+			cells[i] = formatCSVCell(u, name)
 		}
 		return rows.Write(cells)
 	}); err != nil {
@@ -124,38 +127,40 @@ func (e *exporting) table(to io.Writer, columns []string) error {
 	return rows.Error()
 }
 
-// cellOf is what a table says of a user. People choose their own names, and a spreadsheet takes
-// what begins in certain ways for a formula.
-func cellOf(u wire.User, column string) string {
-	var text string
+// formatCSVCell returns a user's value for one CSV column. To prevent CSV injection through
+// user-chosen values, a value that a spreadsheet would treat as a formula is prefixed with an
+// apostrophe.
+func formatCSVCell(u wire.User, column string) string {
+	var value string
 	switch {
 	case strings.EqualFold(column, "username"):
-		text = u.Name
+		value = u.Name
 	case strings.EqualFold(column, "inetUserStatus"):
-		text = u.Status
+		value = u.Status
 	default:
 		for name, values := range u.Attributes {
 			if strings.EqualFold(name, column) {
-				text = strings.Join(values, ";")
+				value = strings.Join(values, ";")
 			}
 		}
 	}
-	isNumber := !strings.ContainsFunc(text, func(r rune) bool { return !strings.ContainsRune("+-0123456789 ()/.", r) })
-	if strings.HasPrefix(text, "=") || strings.HasPrefix(text, "@") || strings.ContainsAny(text[:min(1, len(text))], "+-\t\r") && !isNumber {
-		return "'" + text
+	isNumber := !strings.ContainsFunc(value, func(r rune) bool { return !strings.ContainsRune("+-0123456789 ()/.", r) })
+	if strings.HasPrefix(value, "=") || strings.HasPrefix(value, "@") || strings.ContainsAny(value[:min(1, len(value))], "+-\t\r") && !isNumber {
+		return "'" + value
 	}
-	return text
+	return value
 }
 
-// tell says how many there were, and what is missing of them.
-func (e *exporting) tell(to io.Writer) {
-	fmt.Fprintf(to, "%d users\n", e.n)
-	names := make([]string, 0, len(e.left))
-	for name := range e.left {
+// printSummary writes the number of exported users to w, and lists the attributes that were
+// omitted.
+func (e *userExporter) printSummary(w io.Writer) {
+	fmt.Fprintf(w, "%d users\n", e.count)
+	names := make([]string, 0, len(e.omitted))
+	for name := range e.omitted {
 		names = append(names, name)
 	}
 	slices.Sort(names)
 	for _, name := range names {
-		fmt.Fprintf(to, "omitted the attribute %s of %d users, because an import would reject its name\n", command.Printable(name), e.left[name])
+		fmt.Fprintf(w, "omitted the attribute %s of %d users, because an import would reject its name\n", command.Printable(name), e.omitted[name])
 	}
 }

@@ -20,7 +20,7 @@ import (
 	"sojourn/internal/users/userfile"
 )
 
-func usersImport(env Env, member *command.Member) *cobra.Command {
+func newUsersImportCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "import FILE", Short: "Import users with their password hashes",
 		Long: `Import users from FILE ("-" for standard input) into a realm. Existing users are skipped
@@ -87,45 +87,47 @@ imported.`,
 	overwrite := cmd.Flags().Bool("overwrite", false, "update existing users with the values in FILE")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realm string) error {
-			from, size, err := command.OpenInput(env, args[0])
+			input, size, err := command.OpenInput(env, args[0])
 			if err != nil {
 				return err
 			}
-			defer from.Close() //nolint:errcheck // nothing was written
-			return importUsers(ctx, env, c, realm, from, size, *overwrite)
+			defer input.Close() //nolint:errcheck // the file is only read, so a failed Close loses no data
+			return importUsers(ctx, env, c, realm, input, size, *overwrite)
 		})
 	}
 	return cmd
 }
 
-func importUsers(ctx context.Context, env Env, c *client.Client, realm string, from io.Reader, size int64, overwrite bool) error {
-	var count command.Counter
-	next, stop := iter.Pull2(userfile.Read(textfile.NewReader(io.TeeReader(from, &count)), time.Now()))
+// importUsers parses users from input, streams them to the server and prints a report. size is the
+// input's length in bytes, which is used to show progress if it is positive.
+func importUsers(ctx context.Context, env Env, c *client.Client, realm string, input io.Reader, size int64, overwrite bool) error {
+	var counter command.Counter
+	next, stop := iter.Pull2(userfile.Read(textfile.NewReader(io.TeeReader(input, &counter)), time.Now()))
 	defer stop()
-	entries := &importLines{next: next, seen: map[string]int{}}
-	line := command.NewProgress(env)
+	entries := &importReader{next: next, seen: map[string]int{}}
+	progress := command.NewProgress(env)
 	report, err := c.ImportUsers(ctx, realm, entries, overwrite, func(r wire.ImportReport) {
 		done := r.Created + r.Replaced + r.Existing + r.Failed + entries.failed
 		if size > 0 {
-			line.Show("%d users, %d %%", done, 100*count.N/size)
+			progress.Show("%d users, %d %%", done, 100*counter.N/size)
 		} else {
-			line.Show("%d users", done)
+			progress.Show("%d users", done)
 		}
 	})
-	line.Done()
+	progress.Done()
 	failed := report.Failed + entries.failed
 	fmt.Fprintf(env.Stderr, "%d added, %d replaced, %d there already, %d failed\n", report.Created, report.Replaced, report.Existing, failed)
-	for _, e := range report.Errors { // its lines are our entries
-		entries.faults = append(entries.faults, importFault{e.Line, fmt.Sprintf("entry %d: %s", e.Line, e.Message)})
+	for _, e := range report.Errors { // the server's line numbers equal the entry numbers in the input file
+		entries.failures = append(entries.failures, importFailure{e.Line, fmt.Sprintf("entry %d: %s", e.Line, e.Message)})
 	}
-	slices.SortStableFunc(entries.faults, func(a, b importFault) int { return a.entry - b.entry })
-	for _, f := range entries.faults {
-		fmt.Fprintln(env.Stderr, command.Printable(f.text))
+	slices.SortStableFunc(entries.failures, func(a, b importFailure) int { return a.entry - b.entry })
+	for _, f := range entries.failures {
+		fmt.Fprintln(env.Stderr, command.Printable(f.message))
 	}
-	if more := failed - len(entries.faults); more > 0 {
+	if more := failed - len(entries.failures); more > 0 {
 		fmt.Fprintf(env.Stderr, "and %d more\n", more)
 	}
-	entries.tell(env.Stderr)
+	entries.printSummary(env.Stderr)
 	switch {
 	case err != nil:
 		return fmt.Errorf("import users: %w; it is safe to run the same import again", err)
@@ -135,108 +137,117 @@ func importUsers(ctx context.Context, env Env, c *client.Client, realm string, f
 	return nil
 }
 
-// maxImportFaults bounds the faults of a file that are told one by one.
-const maxImportFaults = 100
+// maxReportedImportErrors is the maximum number of invalid entries that are reported individually.
+const maxReportedImportErrors = 100
 
-type importFault struct {
-	entry int
-	text  string
+// importFailure records why one entry of the input file was not imported.
+type importFailure struct {
+	entry   int
+	message string
 }
 
-// importLines reads as the lines that client.ImportUsers sends: the line of an
-// entry has its number, and is empty when the entry cannot be taken.
-type importLines struct {
+// importReader is an io.Reader that converts parsed users to the JSON lines that client.ImportUsers
+// sends. An invalid or skipped entry becomes an empty line, so that line numbers equal entry
+// numbers.
+type importReader struct {
 	next  func() (userfile.User, error, bool)
-	entry int            // the number of the latest one
-	seen  map[string]int // identity.Key of a name to its entry
-	line  bytes.Buffer   // what is left of its line
+	entry int            // number of the entry that was read last, starting at 1
+	seen  map[string]int // entry number by normalized username, to detect duplicates
+	line  bytes.Buffer   // unread part of the current entry's JSON line
 
-	failed int
-	faults []importFault
-	nobody int // entries that are no people
-	admins []string
-	missed []missed
+	failed    int
+	failures  []importFailure
+	nonUsers  int // number of skipped LDAP entries that are not users
+	admins    []string
+	omissions []importOmission
 }
 
-// maxMissed bounds the kinds of things that are told to be left out.
-const maxMissed = 50
+// maxOmissionKinds is the maximum number of different omissions that the import summary lists.
+const maxOmissionKinds = 50
 
-// missed is something that users have in the file, and will not have here.
-type missed struct {
-	what  string
-	users int
-	first string // one of them
+// importOmission counts the users in the input file who have one kind of data that cannot be
+// imported, such as a second factor.
+type importOmission struct {
+	description string
+	users       int
+	exampleUser string // name of the first affected user
 }
 
-func (l *importLines) Read(p []byte) (int, error) {
-	if l.line.Len() == 0 {
-		who, err, ok := l.next()
+// Read returns the JSON lines of the users, and converts the next entry whenever the current line
+// is used up. Invalid entries are counted and do not cause an error.
+func (r *importReader) Read(p []byte) (int, error) {
+	if r.line.Len() == 0 {
+		user, err, ok := r.next()
 		if !ok {
 			return 0, io.EOF
 		}
-		l.entry++
+		r.entry++
 		if err == nil {
-			err = l.put(who)
+			err = r.encodeUser(user)
 		}
 		switch {
 		case errors.Is(err, userfile.ErrNotUser):
-			l.nobody++
+			r.nonUsers++
 		case err != nil:
-			l.failed++
-			if len(l.faults) < maxImportFaults {
-				l.faults = append(l.faults, importFault{l.entry, err.Error()})
+			r.failed++
+			if len(r.failures) < maxReportedImportErrors {
+				r.failures = append(r.failures, importFailure{r.entry, err.Error()})
 			}
 		}
-		l.line.WriteByte('\n')
+		r.line.WriteByte('\n')
 	}
-	return l.line.Read(p)
+	return r.line.Read(p)
 }
 
-// tell says what was left out of the file.
-func (l *importLines) tell(to io.Writer) {
-	for _, m := range l.missed {
-		fmt.Fprintf(to, "not imported: %s (%d users, such as %s)\n", command.Printable(m.what), m.users, command.Printable(m.first))
+// printSummary writes to w which data and entries were not imported, and how many users in the file
+// are administrators.
+func (r *importReader) printSummary(w io.Writer) {
+	for _, omission := range r.omissions {
+		fmt.Fprintf(w, "not imported: %s (%d users, such as %s)\n", command.Printable(omission.description), omission.users, command.Printable(omission.exampleUser))
 	}
-	if n := len(l.admins); n > 0 {
-		fmt.Fprintf(to, "%d users in the file are administrators of the realm, such as %s\n", n, command.Printable(l.admins[0]))
+	if n := len(r.admins); n > 0 {
+		fmt.Fprintf(w, "%d users in the file are administrators of the realm, such as %s\n", n, command.Printable(r.admins[0]))
 	}
-	if l.nobody > 0 {
-		fmt.Fprintf(to, "skipped %d LDAP entries that are not users\n", l.nobody)
+	if r.nonUsers > 0 {
+		fmt.Fprintf(w, "skipped %d LDAP entries that are not users\n", r.nonUsers)
 	}
 }
 
-func (l *importLines) miss(who userfile.User) {
-	for _, what := range who.NotImported {
-		at := slices.IndexFunc(l.missed, func(m missed) bool { return m.what == what })
+// recordOmissions counts the kinds of data that user has in the input file but that cannot be
+// imported.
+func (r *importReader) recordOmissions(user userfile.User) {
+	for _, description := range user.NotImported {
+		at := slices.IndexFunc(r.omissions, func(omission importOmission) bool { return omission.description == description })
 		switch {
 		case at >= 0:
-			l.missed[at].users++
-		case len(l.missed) < maxMissed:
-			l.missed = append(l.missed, missed{what, 1, who.Name})
+			r.omissions[at].users++
+		case len(r.omissions) < maxOmissionKinds:
+			r.omissions = append(r.omissions, importOmission{description, 1, user.Name})
 		}
 	}
 }
 
-// put makes the line of a user, or none.
-func (l *importLines) put(who userfile.User) error {
-	key := identity.Key(identity.StripInvisible(who.Name))
-	if first, ok := l.seen[key]; ok {
-		return fmt.Errorf("entry %d: user %s is a duplicate of entry %d", l.entry, who.Name, first)
+// encodeUser writes user as JSON to the line buffer. It writes nothing and returns an error if the
+// username is a duplicate or the line would be too long.
+func (r *importReader) encodeUser(user userfile.User) error {
+	key := identity.Key(identity.StripInvisible(user.Name))
+	if first, ok := r.seen[key]; ok {
+		return fmt.Errorf("entry %d: user %s is a duplicate of entry %d", r.entry, user.Name, first)
 	}
-	user := wire.User{Name: who.Name, StableID: who.DirectoryID, Attributes: who.Attributes, Hash: wire.Password(who.Hash), Status: string(who.Status)}
-	if who.IsAdmin() {
-		user.Admin = &who.Admin
-		l.admins = append(l.admins, who.Name)
+	record := wire.User{Name: user.Name, StableID: user.DirectoryID, Attributes: user.Attributes, Hash: wire.Password(user.Hash), Status: string(user.Status)}
+	if user.IsAdmin() {
+		record.Admin = &user.Admin
+		r.admins = append(r.admins, user.Name)
 	}
-	text, err := user.MarshalJSON()
+	encoded, err := record.MarshalJSON()
 	switch {
 	case err != nil:
-		return fmt.Errorf("entry %d: %w", l.entry, err)
-	case len(text) >= client.MaxImportLine:
-		return fmt.Errorf("entry %d: the entry exceeds the limit of %d bytes", l.entry, client.MaxImportLine)
+		return fmt.Errorf("entry %d: %w", r.entry, err)
+	case len(encoded) >= client.MaxImportLine:
+		return fmt.Errorf("entry %d: the entry exceeds the limit of %d bytes", r.entry, client.MaxImportLine)
 	}
-	l.seen[key] = l.entry
-	l.miss(who)
-	l.line.Write(text)
+	r.seen[key] = r.entry
+	r.recordOmissions(user)
+	r.line.Write(encoded)
 	return nil
 }

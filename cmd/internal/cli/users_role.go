@@ -14,46 +14,48 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// administrator is the role that has a flag of its own, as the first release had no others.
-var administrator = realm.Administrator.String() //nolint:gochecknoglobals // a constant that Go cannot spell
+// roleAdministrator is the name of the administrator role. Unlike other roles, it is stored in the
+// user's Admin flag, because release 0.1.0 had no other roles.
+var roleAdministrator = realm.Administrator.String() //nolint:gochecknoglobals // never changes, but a method call cannot initialize a constant
 
-func roleFlag(cmd *cobra.Command, byDefault string) *string {
-	return cmd.Flags().String("role", byDefault, "the user's `role` in the realm and its sub-realms: reader, support or administrator")
+func addRoleFlag(cmd *cobra.Command, defaultRole string) *string {
+	return cmd.Flags().String("role", defaultRole, "the user's `role` in the realm and its sub-realms: reader, support or administrator")
 }
 
-// give has a user get a role, none for an empty one.
-func give(who *wire.User, role string) error {
-	held, err := realm.ParseRole(role)
+// setUserRole sets the fields of user that assign the named role, without contacting the server. An
+// empty role changes nothing, and an unknown role is a usage error.
+func setUserRole(user *wire.User, role string) error {
+	parsed, err := realm.ParseRole(role)
 	switch {
 	case role == "":
-	case err != nil || held == realm.User:
+	case err != nil || parsed == realm.User:
 		return command.Misuse("--role: %q is not a role: use reader, support or administrator", role)
-	case held == realm.Administrator:
-		who.Admin = new(true)
+	case parsed == realm.Administrator:
+		user.Admin = new(true)
 	default:
-		if who.Attributes == nil {
-			who.Attributes = map[string][]string{}
+		if user.Attributes == nil {
+			user.Attributes = map[string][]string{}
 		}
-		who.Attributes[identity.AttributeRole] = []string{held.String()}
+		user.Attributes[identity.AttributeRole] = []string{parsed.String()}
 	}
 	return nil
 }
 
-// roleOf is the role that a member tells, or that one of an earlier release tells by other means; empty
-// for none.
-func roleOf(who wire.User) string {
-	switch given := who.Attributes[identity.AttributeRole]; {
-	case who.Role != "":
-		return who.Role
-	case who.Admin != nil && *who.Admin:
-		return administrator
-	case len(given) > 0:
-		return strings.ToLower(given[0])
+// userRole returns the name of the user's role, or "" if the user has none. Earlier releases do not
+// return the Role field, so userRole falls back to the Admin flag and the role attribute.
+func userRole(user wire.User) string {
+	switch values := user.Attributes[identity.AttributeRole]; {
+	case user.Role != "":
+		return user.Role
+	case user.Admin != nil && *user.Admin:
+		return roleAdministrator
+	case len(values) > 0:
+		return strings.ToLower(values[0])
 	}
 	return ""
 }
 
-func usersPromote(env Env, member *command.Member) *cobra.Command {
+func newUsersPromoteCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "promote NAME", Short: "Assign an administrative role to a user", Args: command.Wants("NAME"),
 		Long: `Assign a role to a user, replacing any previous role. A user's role applies to the user's
@@ -65,51 +67,52 @@ realm and its sub-realms.
 
 To assign a role to a group, use the realm settings roles.*.`,
 	}
-	role := roleFlag(cmd, administrator)
+	role := addRoleFlag(cmd, roleAdministrator)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		who := wire.User{Name: args[0]}
-		if err := give(&who, *role); err != nil {
+		user := wire.User{Name: args[0]}
+		if err := setUserRole(&user, *role); err != nil {
 			return err
 		}
-		became := "now has the role " + strings.ToLower(*role)
-		if who.Admin != nil {
-			became = "is now an administrator of the realm and its sub-realms"
+		successMessage := "now has the role " + strings.ToLower(*role)
+		if user.Admin != nil {
+			successMessage = "is now an administrator of the realm and its sub-realms"
 		}
-		return changeRole(cmd.Context(), env, member, "promote", who, became)
+		return updateUserRole(cmd.Context(), env, member, "promote", user, successMessage)
 	}
 	return cmd
 }
 
-func usersDemote(env Env, member *command.Member) *cobra.Command {
+func newUsersDemoteCommand(env Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
 		Use: "demote NAME", Short: "Remove a user's role and end the user's sessions", Args: command.Wants("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			who := wire.User{Name: args[0], Admin: new(false), Attributes: map[string][]string{identity.AttributeRole: {}}}
-			return changeRole(cmd.Context(), env, member, "demote", who, "is no longer an administrator")
+			user := wire.User{Name: args[0], Admin: new(false), Attributes: map[string][]string{identity.AttributeRole: {}}}
+			return updateUserRole(cmd.Context(), env, member, "demote", user, "is no longer an administrator")
 		},
 	}
 }
 
-// changeRole gives a user the role that who has, and no other.
-func changeRole(ctx context.Context, env Env, member *command.Member, verb string, who wire.User, became string) error {
-	return member.In(ctx, func(ctx context.Context, c *client.Client, in string) error {
-		was, err := c.User(ctx, in, who.Name)
+// updateUserRole replaces the stored user's role with the role that is set in user, and prints
+// successMessage. It returns an error if group membership still gives the user a different role.
+func updateUserRole(ctx context.Context, env Env, member *command.Member, verb string, user wire.User, successMessage string) error {
+	return member.In(ctx, func(ctx context.Context, c *client.Client, realmPath string) error {
+		before, err := c.User(ctx, realmPath, user.Name)
 		if err != nil {
-			return changed(env, in, verb, who.Name, "", err)
+			return reportUserChange(env, realmPath, verb, user.Name, "", err)
 		}
-		if who.Admin == nil && was.Admin != nil && *was.Admin {
-			who.Admin = new(false)
+		if user.Admin == nil && before.Admin != nil && *before.Admin {
+			user.Admin = new(false)
 		}
-		if verb == "demote" && roleOf(was) != administrator {
-			became = "now has no role"
+		if verb == "demote" && userRole(before) != roleAdministrator {
+			successMessage = "now has no role"
 		}
-		now, err := c.UpdateUser(ctx, in, who)
+		after, err := c.UpdateUser(ctx, realmPath, user)
 		if err != nil {
-			return changed(env, in, verb, who.Name, "", err)
+			return reportUserChange(env, realmPath, verb, user.Name, "", err)
 		}
-		if held := roleOf(now); held != roleOf(who) {
-			return fmt.Errorf("%s still has the role %s through a group: remove the user from the group, or change the settings roles.* of realm %s", who.Name, held, in)
+		if actualRole := userRole(after); actualRole != userRole(user) {
+			return fmt.Errorf("%s still has the role %s through a group: remove the user from the group, or change the settings roles.* of realm %s", user.Name, actualRole, realmPath)
 		}
-		return changed(env, in, verb, who.Name, became, nil)
+		return reportUserChange(env, realmPath, verb, user.Name, successMessage, nil)
 	})
 }

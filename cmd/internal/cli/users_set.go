@@ -12,7 +12,7 @@ import (
 	"sojourn/http/wire"
 )
 
-func usersSet(env Env, member *command.Member) *cobra.Command {
+func newUsersSetCommand(env Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
 		Use: "set NAME ATTRIBUTE=VALUE...", Short: "Change a user's attributes", Args: command.Wants("NAME", "ATTRIBUTE=VALUE", "..."),
 		Long: `Change a user's attributes, such as the email address (mail) or the groups (memberOf).
@@ -21,27 +21,29 @@ func usersSet(env Env, member *command.Member) *cobra.Command {
   ATTRIBUTE+=VALUE   adds a value
   ATTRIBUTE=         removes the attribute`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			patch, err := assignments(args[1:])
+			patch, err := parseAttributeAssignments(args[1:])
 			if err != nil {
 				return err
 			}
-			return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, in string) error {
-				_, err := c.PatchUser(ctx, in, args[0], patch...)
-				return changed(env, in, "change", args[0], "attributes updated", err)
+			return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+				_, err := c.PatchUser(ctx, realmPath, args[0], patch...)
+				return reportUserChange(env, realmPath, "change", args[0], "attributes updated", err)
 			})
 		},
 	}
 }
 
-// assignments reads name=value and name+=value.
-func assignments(args []string) ([]wire.PatchOperation, error) {
+// parseAttributeAssignments converts command-line arguments to patch operations on a user:
+// "name=value" replaces an attribute, "name+=value" adds a value, and "name=" removes the
+// attribute.
+func parseAttributeAssignments(args []string) ([]wire.PatchOperation, error) {
 	var patch []wire.PatchOperation
-	for _, text := range args {
-		name, value, ok := strings.Cut(text, "=")
+	for _, arg := range args {
+		name, value, ok := strings.Cut(arg, "=")
 		name, adds := strings.CutSuffix(name, "+")
 		switch {
 		case !ok || name == "":
-			return nil, command.Misuse("%q is not ATTRIBUTE=VALUE: use the form mail=bob@example.com", text)
+			return nil, command.Misuse("%q is not ATTRIBUTE=VALUE: use the form mail=bob@example.com", arg)
 		case strings.EqualFold(name, "userpassword") || strings.EqualFold(name, "password"):
 			return nil, command.Misuse("passwords are not accepted as arguments: use \"sojourn users passwd\"")
 		}

@@ -20,12 +20,13 @@ import (
 )
 
 type userDetails struct {
-	user
+	userRow
 
 	ID       string       `json:"id,omitempty"`
 	Sessions int          `json:"sessions"`
 	Devices  []userDevice `json:"devices"`
-	// CodeLocks maps each locked authenticator to the end of its lock.
+	// CodeLocks maps each authenticator that is locked after wrong one-time codes to the time at
+	// which the lock expires.
 	CodeLocks map[string]string `json:"codeLocks,omitempty"`
 }
 
@@ -37,7 +38,7 @@ type userDevice struct {
 	RecoveryCodes int             `json:"recoveryCodes"`
 }
 
-func usersShow(env Env, member *command.Member) *cobra.Command {
+func newUsersShowCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "show NAME", Short: "Show a user's ID, profile, status, devices and number of sessions", Args: command.Wants("NAME"),
 		Long: `Show a user's ID, profile, account status, devices and number of sessions. Client-side
@@ -48,61 +49,64 @@ user's second factor. To unlock the second factor, run "sojourn users enable".`,
 	}
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, in string) error {
-			found, err := detailsOf(ctx, c, in, args[0])
+		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+			details, err := fetchUserDetails(ctx, c, realmPath, args[0])
 			if client.IsStatus(err, http.StatusNotFound) {
-				return fmt.Errorf("there is no user %q in realm %s; check --realm, or list the users with \"sojourn users list\"", args[0], in)
+				return fmt.Errorf("there is no user %q in realm %s; check --realm, or list the users with \"sojourn users list\"", args[0], realmPath)
 			}
 			if err != nil {
-				return fmt.Errorf("show %s in realm %s: %w", args[0], in, err)
+				return fmt.Errorf("show %s in realm %s: %w", args[0], realmPath, err)
 			}
 			if *asJSON {
-				return command.WriteJSON(env.Stdout, found)
+				return command.WriteJSON(env.Stdout, details)
 			}
-			return describe(env, found)
+			return printUserDetails(env, details)
 		})
 	}
 	return cmd
 }
 
-func detailsOf(ctx context.Context, c *client.Client, in, name string) (userDetails, error) {
-	who, err := c.User(ctx, in, name)
+// fetchUserDetails fetches a user's profile, ID, number of sessions and devices. Attributes that
+// hold credentials are removed.
+func fetchUserDetails(ctx context.Context, c *client.Client, realmPath, name string) (userDetails, error) {
+	user, err := c.User(ctx, realmPath, name)
 	if err != nil {
 		return userDetails{}, err
 	}
-	maps.DeleteFunc(who.Attributes, func(name string, _ []string) bool {
+	maps.DeleteFunc(user.Attributes, func(name string, _ []string) bool {
 		return realm.IsCredentialAttribute(name) || name == "deviceProfiles"
 	})
-	d := userDetails{user: shownUser(who), Devices: []userDevice{}, CodeLocks: who.CodeLocks}
-	if d.ID, err = c.UserID(ctx, in, who.Name); err != nil {
+	d := userDetails{userRow: newUserRow(user), Devices: []userDevice{}, CodeLocks: user.CodeLocks}
+	if d.ID, err = c.UserID(ctx, realmPath, user.Name); err != nil {
 		return d, err
 	}
-	sessions, err := c.SessionsOf(ctx, in, who.Name)
+	sessions, err := c.SessionsOf(ctx, realmPath, user.Name)
 	if err != nil {
 		return d, err
 	}
 	d.Sessions = len(sessions)
 	for _, kind := range wire.DeviceKinds() {
-		some, err := c.Devices(ctx, in, who.Name, kind)
-		if err != nil && !client.IsStatus(err, http.StatusNotFound) { // which is what a member of an earlier release says
+		devices, err := c.Devices(ctx, realmPath, user.Name, kind)
+		if err != nil && !client.IsStatus(err, http.StatusNotFound) { // earlier releases return 404 for device kinds that they do not support
 			return d, err
 		}
-		for _, one := range some {
-			shown := userDevice{Kind: kind, ID: one.ID, Name: one.Called()}
-			if used := one.Used(); !used.IsZero() {
-				shown.LastUsed = used.UTC().Format(time.RFC3339)
+		for _, device := range devices {
+			row := userDevice{Kind: kind, ID: device.ID, Name: device.Called()}
+			if used := device.Used(); !used.IsZero() {
+				row.LastUsed = used.UTC().Format(time.RFC3339)
 			}
-			if one.RecoveryCodesLeft != nil {
-				shown.RecoveryCodes = *one.RecoveryCodesLeft
+			if device.RecoveryCodesLeft != nil {
+				row.RecoveryCodes = *device.RecoveryCodesLeft
 			}
-			d.Devices = append(d.Devices, shown)
+			d.Devices = append(d.Devices, row)
 		}
 	}
 	return d, nil
 }
 
-// describe writes a user for people.
-func describe(env Env, d userDetails) error {
+// printUserDetails prints a user's profile as aligned name-value lines, followed by a table of the
+// user's devices.
+func printUserDetails(env Env, d userDetails) error {
 	t := tabwriter.NewWriter(env.Stdout, 0, 0, 2, ' ', 0)
 	line := func(name, value string) {
 		fmt.Fprintf(t, "%s\t%s\n", command.Printable(name), command.Printable(value))
@@ -132,7 +136,7 @@ func describe(env Env, d userDetails) error {
 		return err
 	}
 	fmt.Fprintln(env.Stdout)
-	return command.List(env, false, d.Devices, []string{"DEVICE", "KIND", "NAME", "LAST USED", "RECOVERY CODES"}, func(one userDevice) []string {
-		return []string{one.ID, string(one.Kind), one.Name, one.LastUsed, strconv.Itoa(one.RecoveryCodes)}
+	return command.List(env, false, d.Devices, []string{"DEVICE", "KIND", "NAME", "LAST USED", "RECOVERY CODES"}, func(device userDevice) []string {
+		return []string{device.ID, string(device.Kind), device.Name, device.LastUsed, strconv.Itoa(device.RecoveryCodes)}
 	})
 }

@@ -14,36 +14,36 @@ import (
 // this line, and sets it with the linker when it is given another version.
 var releaseVersion = "0.4.0" //nolint:gochecknoglobals // the linker cannot set a constant
 
-// versionCommand is the command "version".
-func versionCommand(env command.Env) *cobra.Command {
+func newVersionCommand(env command.Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "version", Short: "Print the version", Args: command.Wants()}
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(*cobra.Command, []string) error {
 		if *asJSON {
 			return command.WriteJSON(env.Stdout, readVersion())
 		}
-		fmt.Fprint(env.Stdout, versionLine())
+		fmt.Fprint(env.Stdout, formatVersionLine())
 		return nil
 	}
 	return cmd
 }
 
-// versionLine is what "sojourn version" and "sojourn --version" print.
-func versionLine() string {
+// formatVersionLine returns the line that "sojourn version" and "sojourn --version" print.
+func formatVersionLine() string {
 	v := readVersion()
 	return fmt.Sprintf("sojourn %s, revision %s, %s\n", v.Version, v.Revision, v.Go)
 }
 
-// version is what the build knows of itself.
-type version struct {
+// versionInfo describes this build of the binary: its release, Git revision, commit date and Go
+// version.
+type versionInfo struct {
 	Version  string `json:"version"`
 	Revision string `json:"revision"`
 	Date     string `json:"date,omitempty"`
 	Go       string `json:"go"`
 }
 
-func readVersion() version {
-	v := version{Version: releaseVersion, Revision: "unknown", Go: runtime.Version()}
+func readVersion() versionInfo {
+	v := versionInfo{Version: releaseVersion, Revision: "unknown", Go: runtime.Version()}
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
 		return v
