@@ -21,7 +21,7 @@ func TestNothingBeginsInAMinority(t *testing.T) {
 		c = newClusterWith(t, 3, func(own *Config) {
 			own.Registry = runs
 			view := own.View
-			own.InMinority = func() bool { return c != nil && 2*view().Len() <= len(runs.Known()) }
+			own.InMinority = func() bool { return c != nil && 2*view().Len() <= len(runs.CachedLive()) }
 		})
 		defer c.close()
 		c.quorum.Store(&unavailable.Error{Reason: "no quorum", RetryAfter: time.Second})

@@ -30,27 +30,29 @@ func newTestRuns() *testRuns {
 	return &testRuns{over: map[placement.MemberID]bool{}, founded: map[journey.ID][]placement.MemberID{}}
 }
 
-func (r *testRuns) Dead(m placement.MemberID) bool {
+func (r *testRuns) IsRetired(m placement.MemberID) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.over[m]
 }
 
-func (r *testRuns) Heir(m placement.MemberID) placement.MemberID {
+func (r *testRuns) Successor(m placement.MemberID) placement.MemberID {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.heirs[m]
 }
 
-func (r *testRuns) Current(context.Context) ([]placement.MemberID, error) { return r.Known(), nil }
+func (r *testRuns) ReadLive(context.Context) ([]placement.MemberID, error) {
+	return r.CachedLive(), nil
+}
 
-func (r *testRuns) Known() []placement.MemberID {
+func (r *testRuns) CachedLive() []placement.MemberID {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Clone(r.current)
 }
 
-func (r *testRuns) Found(_ context.Context, id journey.ID, before, set []placement.MemberID, _ time.Time) ([]placement.MemberID, error) {
+func (r *testRuns) ChooseReplicas(_ context.Context, id journey.ID, before, set []placement.MemberID, _ time.Time) ([]placement.MemberID, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.asked++
@@ -60,7 +62,7 @@ func (r *testRuns) Found(_ context.Context, id journey.ID, before, set []placeme
 	return r.founded[id], nil
 }
 
-func (r *testRuns) Founded(_ context.Context, id journey.ID) ([]placement.MemberID, error) {
+func (r *testRuns) ChosenReplicas(_ context.Context, id journey.ID) ([]placement.MemberID, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.founded[id], nil

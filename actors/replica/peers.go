@@ -308,7 +308,7 @@ func (p *Peers) runningCount(view placement.View) int {
 	if p.config.Registry == nil {
 		return view.Len()
 	}
-	return max(view.Len(), len(p.config.Registry.Known()))
+	return max(view.Len(), len(p.config.Registry.CachedLive()))
 }
 
 // LostQuorum reports whether this member cannot reach a majority of the running members. Gossip and

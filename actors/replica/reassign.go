@@ -94,7 +94,7 @@ func withReplicaSet(r *register.Record, set register.ReplicaSet) *register.Recor
 // set is lost too, it chooses and stores a new one, but only if noCopyExists says that every member
 // has reported no usable record. It returns nil if there is no set other than req.InitialSet.
 func (rs *Replicas) reassignReplicas(ctx context.Context, req TakeoverRequest, noCopyExists bool) (register.ReplicaSet, error) {
-	set, err := rs.config.ReplicaChoices.Founded(ctx, req.ID)
+	set, err := rs.config.ReplicaChoices.ChosenReplicas(ctx, req.ID)
 	if err != nil {
 		return nil, unavailable.FromContextError(err)
 	}
@@ -107,7 +107,7 @@ func (rs *Replicas) reassignReplicas(ctx context.Context, req TakeoverRequest, n
 		if len(target) == 0 {
 			target = []placement.MemberID{rs.config.Self}
 		}
-		if set, err = rs.config.ReplicaChoices.Found(ctx, req.ID, set, target, time.Unix(req.Expires, 0)); err != nil {
+		if set, err = rs.config.ReplicaChoices.ChooseReplicas(ctx, req.ID, set, target, time.Unix(req.Expires, 0)); err != nil {
 			return nil, unavailable.FromContextError(err)
 		}
 	}

@@ -18,16 +18,16 @@ import (
 type ProcessRegistry interface {
 	// IsRetired reports, without blocking, whether the process m is known to have exited and lost
 	// its in-memory state. The result false does not prove that it is running.
-	Dead(m placement.MemberID) bool
+	IsRetired(m placement.MemberID) bool
 	// Successor returns, without blocking, the process that now uses the data directory of the
 	// terminated process m, or "" if there is none.
-	Heir(m placement.MemberID) placement.MemberID
+	Successor(m placement.MemberID) placement.MemberID
 	// CachedLive returns the processes that have started and are not known to have exited, from a
 	// local cache. It does not block. The caller must not modify the result.
-	Known() []placement.MemberID
+	CachedLive() []placement.MemberID
 	// ReadLive returns the processes that have started and are not known to have exited, using a
 	// linearizable read of the store.
-	Current(ctx context.Context) ([]placement.MemberID, error)
+	ReadLive(ctx context.Context) ([]placement.MemberID, error)
 }
 
 // ReplicaChoices stores the replacement replica set of a login whose original replicas have
@@ -36,10 +36,10 @@ type ReplicaChoices interface {
 	// ChooseReplicas stores set as the login's replica set until expires, and returns the set that
 	// all members must use. It is a compare-and-swap against previous, which is nil if no set was
 	// stored: if another member has stored a set first, that set is returned.
-	Found(ctx context.Context, id journey.ID, previous, set []placement.MemberID, expires time.Time) ([]placement.MemberID, error)
+	ChooseReplicas(ctx context.Context, id journey.ID, previous, set []placement.MemberID, expires time.Time) ([]placement.MemberID, error)
 	// ChosenReplicas returns the replacement replica set that is stored for the login, or nil if
 	// there is none.
-	Founded(ctx context.Context, id journey.ID) ([]placement.MemberID, error)
+	ChosenReplicas(ctx context.Context, id journey.ID) ([]placement.MemberID, error)
 }
 
 // Actors gives access to this member's journey actors. This member proposes a record for a login
@@ -173,7 +173,7 @@ func (rs *Replicas) InitialSet(id journey.ID, replicaCount int) register.Replica
 	if len(set) == replicaCount || view.Len() == 1 || rs.config.Registry == nil {
 		return set
 	}
-	for _, m := range rs.config.Registry.Known() {
+	for _, m := range rs.config.Registry.CachedLive() {
 		if _, inView := view.Member(m); !inView && len(set) < replicaCount {
 			set = append(set, m)
 		}

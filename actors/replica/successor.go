@@ -91,7 +91,7 @@ func (s *successor) fetchFilters(ctx context.Context) ([]bloomFilter, error) {
 	rs := s.replicas
 	ctx, cancel := context.WithTimeout(ctx, filterRoundTimeout)
 	defer cancel()
-	if !slices.Contains(rs.config.Registry.Known(), rs.config.Self) {
+	if !slices.Contains(rs.config.Registry.CachedLive(), rs.config.Self) {
 		return nil, errUnregistered
 	}
 	others, err := rs.candidateMembers(ctx, false)
@@ -127,7 +127,7 @@ func (rs *Replicas) LoginFilter(ctx context.Context) (bloomFilter, error) {
 	if rs.config.Registry == nil {
 		return nil, ErrNotDelivered
 	}
-	if _, err := rs.config.Registry.Current(ctx); err != nil {
+	if _, err := rs.config.Registry.ReadLive(ctx); err != nil {
 		return nil, unavailable.FromContextError(err)
 	}
 	return rs.table.BuildFilter(rs.config.Now())
@@ -160,7 +160,7 @@ func (rs *Replicas) substituteSuccessors(ctx context.Context, id journey.ID, set
 		if !rs.isTerminated(m) {
 			continue
 		}
-		successorID := rs.config.Registry.Heir(m)
+		successorID := rs.config.Registry.Successor(m)
 		switch {
 		case successorID == "" || result.Has(successorID): // no successor, or it is already in the set and must not vote twice
 		case successorID == rs.config.Self:

@@ -236,7 +236,7 @@ func (rs *Replicas) contactAllMembers(ctx context.Context, t *register.Takeover,
 func (rs *Replicas) candidateMembers(ctx context.Context, viewOnly bool) (members register.ReplicaSet, err error) {
 	var current []placement.MemberID
 	if rs.config.Registry != nil && !viewOnly {
-		if current, err = rs.config.Registry.Current(ctx); err != nil {
+		if current, err = rs.config.Registry.ReadLive(ctx); err != nil {
 			return nil, unavailable.FromContextError(err)
 		}
 	}

@@ -267,5 +267,5 @@ func (rs *Replicas) sendAsync(to register.ReplicaSet, id journey.ID, r *register
 
 // isTerminated reports whether the process of the member m is known to have exited.
 func (rs *Replicas) isTerminated(m placement.MemberID) bool {
-	return rs.config.Registry != nil && rs.config.Registry.Dead(m)
+	return rs.config.Registry != nil && rs.config.Registry.IsRetired(m)
 }

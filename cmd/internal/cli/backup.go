@@ -50,7 +50,7 @@ that contains FILE needs enough free space for a copy of the data directory.`,
 			if args[0] != "-" {
 				tempDir = filepath.Dir(args[0])
 			}
-			return daemon.BackupFolder(ctx, *dataDir, secret, readVersion().Version, *keyFile, tempDir, w)
+			return daemon.BackupDataDir(ctx, *dataDir, secret, readVersion().Version, *keyFile, tempDir, w)
 		})
 	}
 	cmd.AddCommand(newBackupCheckCommand(env, member, cmd.RunE))

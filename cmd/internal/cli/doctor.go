@@ -154,7 +154,7 @@ func buildLocalChecks(c config.Config, serverRunning bool) []doctorCheck {
 				if err != nil || c.Data == "" {
 					return false, err
 				}
-				return daemon.OtherSecret(c.Data, s)
+				return daemon.UsedDifferentSecret(c.Data, s)
 			})
 		}))
 	}
@@ -228,7 +228,7 @@ func buildConnectivityChecks(c config.Config) []doctorCheck {
 	}
 	if c.Mail.Host != "" {
 		checks = append(checks, singleFindingCheck(func(ctx context.Context) doctor.Finding {
-			return doctor.Mail(ctx, c.Mail, func(ctx context.Context) error { return daemon.TryMail(ctx, c) })
+			return doctor.Mail(ctx, c.Mail, func(ctx context.Context) error { return daemon.CheckSMTP(ctx, c) })
 		}))
 	}
 	for _, directory := range c.LDAP {
@@ -243,7 +243,7 @@ func buildConnectivityChecks(c config.Config) []doctorCheck {
 // without failover to the directory's other servers.
 func checkLDAPServer(ctx context.Context, directory config.LDAP, server, caFile string) []doctor.Finding {
 	directory.Servers = []string{server}
-	access, err := daemon.TryDirectory(ctx, directory, caFile)
+	access, err := daemon.CheckLDAP(ctx, directory, caFile)
 	findings := []doctor.Finding{doctor.Directory(directory.Realm, server, err)}
 	if err != nil {
 		return findings

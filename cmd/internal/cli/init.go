@@ -149,7 +149,7 @@ func (w *initWizard) run(secretFile string) error {
 		w.values[key] = path
 	}
 	w.values["audit.folder"] = w.values["data"] + "-audit" // the data directory must not contain unrelated files
-	if !daemon.IsPlain(w.values["data"]) {
+	if !daemon.HasUnencryptedStore(w.values["data"]) {
 		w.values["encryption.enabled"] = "true"
 	}
 	loaded := w.loadConfig()

@@ -153,7 +153,7 @@ func reencryptBackup(member *command.Member, oldSecretFile string, input io.Read
 		return nil, err
 	}
 	pr, pw := io.Pipe()
-	go func() { pw.CloseWithError(daemon.Reseal(pw, input, oldSecret, currentSecret)) }()
+	go func() { pw.CloseWithError(daemon.ReencryptBackup(pw, input, oldSecret, currentSecret)) }()
 	return pr, nil
 }
 

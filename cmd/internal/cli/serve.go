@@ -104,7 +104,7 @@ func serve(ctx context.Context, env command.Env, c config.Config) (err error) {
 	}
 	daemonConfig := daemon.Config{Config: c, Secret: clusterSecret, Log: newLogger(env.Stderr, c.Log)}
 	if c.Dev {
-		daemonConfig.Mails = env.Stderr
+		daemonConfig.MailOutput = env.Stderr
 	}
 	setMemoryLimit(env, memlimit.FromCgroup, daemonConfig.Log)
 	setTimerSlack()
@@ -156,7 +156,7 @@ type memberRunner interface {
 	// Run serves requests until ctx is canceled. Await blocks until the member is ready to serve
 	// requests or ctx is canceled.
 	Run(ctx context.Context) error
-	Await(ctx context.Context) error
+	WaitReady(ctx context.Context) error
 }
 
 // runMember runs a member until ctx is canceled, and calls onReady once the member serves requests.
@@ -170,7 +170,7 @@ func runMember(ctx context.Context, runner memberRunner, onReady func(context.Co
 		defer stop()
 		runErr <- runner.Run(ctx)
 	}()
-	err := runner.Await(ctx)
+	err := runner.WaitReady(ctx)
 	if err == nil {
 		err = onReady(ctx)
 	}

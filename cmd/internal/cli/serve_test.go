@@ -11,8 +11,8 @@ type runningFuncs struct {
 	run, await func(context.Context) error
 }
 
-func (r runningFuncs) Run(ctx context.Context) error   { return r.run(ctx) }
-func (r runningFuncs) Await(ctx context.Context) error { return r.await(ctx) }
+func (r runningFuncs) Run(ctx context.Context) error       { return r.run(ctx) }
+func (r runningFuncs) WaitReady(ctx context.Context) error { return r.await(ctx) }
 
 func TestRun(t *testing.T) {
 	crash, broken := errors.New("the store has failed"), errors.New("broken pipe")

@@ -18,117 +18,131 @@ import (
 	"sojourn/internal/users/userstore"
 )
 
-// directory holds the users of a realm, in place of the store.
-type directory struct {
+// realmDirectory is an LDAP directory that holds a realm's users instead of the embedded store.
+type realmDirectory struct {
 	*ldap.Repository
 
 	realm   realm.Name
 	servers []string
 }
 
-// accounts are the users of all realms as the API knows them, each where those stand who log
-// in. What a directory does not take is refused with its name: a user in the store would be
-// of no use there.
-type accounts struct {
-	audited
+// accountStore gives the REST API access to the users of all realms, in the embedded store or in
+// the realm's LDAP directory. A write that the LDAP directory cannot accept fails with an error
+// that names the directory. It never falls back to the embedded store, because a user stored there
+// could not log in.
+type accountStore struct {
+	auditedStore
 
-	directories map[realm.Name]directory // by the realm's key
+	directories map[realm.Name]realmDirectory // indexed by realm.Name.Key
 	users       userstore.ByRealm
 	editor      *account.Editor
 }
 
-func (a accounts) Identity(ctx context.Context, in realm.Name, name string) (identity.Identity, error) {
-	if d, elsewhere := a.directories[in.Key()]; elsewhere {
-		who, err := a.users.Lookup(ctx, in, name)
+// Identity returns the named user from the realm's LDAP directory, if it has one, or else from the
+// embedded store.
+func (a accountStore) Identity(ctx context.Context, realmName realm.Name, name string) (identity.Identity, error) {
+	if d, isLDAP := a.directories[realmName.Key()]; isLDAP {
+		user, err := a.users.Lookup(ctx, realmName, name)
 		if errors.Is(err, identity.ErrAmbiguous) {
-			err = &api.ConflictError{Reason: d.named() + " has more than one entry with this user name, so none of them can log in"}
+			err = &api.ConflictError{Reason: d.messagePrefix() + " has more than one entry with this user name, so none of them can log in"}
 		}
-		return who, err
+		return user, err
 	}
-	return a.audited.Identity(ctx, in, name)
+	return a.auditedStore.Identity(ctx, realmName, name)
 }
 
-// CodeLocks implements users.Store. The embedded store also holds the locks of LDAP users.
-func (a accounts) CodeLocks(ctx context.Context, in realm.Name, name string, now time.Time) (map[identity.Authenticator]time.Time, error) {
-	return a.users.Default.CodeLocks(ctx, in, name, now)
+// CodeLocks returns the time until which each of a user's one-time code authenticators is locked.
+// The embedded store also holds the locks of LDAP users.
+func (a accountStore) CodeLocks(ctx context.Context, realmName realm.Name, name string, now time.Time) (map[identity.Authenticator]time.Time, error) {
+	return a.users.Default.CodeLocks(ctx, realmName, name, now)
 }
 
-// Candidates implements users.Store.
-func (a accounts) Candidates(ctx context.Context, in realm.Name, f filter.Filter, after string, limit int) ([]identity.Identity, error) {
-	d, elsewhere := a.directories[in.Key()]
-	if !elsewhere {
-		return a.Identities(ctx, in, after, limit)
+// Candidates returns a page of up to limit users that may match filter f, starting after the
+// username after. Only LDAP directories evaluate f; the embedded store returns all users, so the
+// caller must apply the filter.
+func (a accountStore) Candidates(ctx context.Context, realmName realm.Name, f filter.Filter, after string, limit int) ([]identity.Identity, error) {
+	d, isLDAP := a.directories[realmName.Key()]
+	if !isLDAP {
+		return a.Identities(ctx, realmName, after, limit)
 	}
 	if name := d.UnreadAttribute(f); name != "" {
-		return nil, api.BadRequest(d.named() + " can be filtered only by uid, inetUserStatus, " + strings.Join(d.Attributes(), ", ") + ", not by " + api.Shorten(name))
+		return nil, api.BadRequest(d.messagePrefix() + " can be filtered only by uid, inetUserStatus, " + strings.Join(d.Attributes(), ", ") + ", not by " + api.Shorten(name))
 	}
-	found, err := d.Users(ctx, in, f, after, limit)
+	found, err := d.Users(ctx, realmName, f, after, limit)
 	if errors.Is(err, ldap.ErrTooMany) {
-		return nil, api.Error{Status: http.StatusForbidden, Message: d.named() +
+		return nil, api.Error{Status: http.StatusForbidden, Message: d.messagePrefix() +
 			" returned more entries than its size limit for bindDN allows: raise the limit, or narrow the query with a filter"}
 	}
 	return found, err
 }
 
-// Search implements users.Store.
-func (a accounts) Search(ctx context.Context, in realm.Name, attribute, value string) (identity.Identity, error) {
-	return a.users.Search(ctx, in, attribute, value)
+// Search returns the user in a realm whose attribute has the given value.
+func (a accountStore) Search(ctx context.Context, realmName realm.Name, attribute, value string) (identity.Identity, error) {
+	return a.users.Search(ctx, realmName, attribute, value)
 }
 
-func (a accounts) PutIdentity(ctx context.Context, who identity.Identity, createOnly bool) (bool, error) {
-	if d, elsewhere := a.directories[who.Realm.Key()]; elsewhere {
-		return false, d.refusal("add and replace users in the LDAP directory")
+// PutIdentity creates or replaces a user in the embedded store and reports whether the user is new.
+// It fails for realms whose users are in LDAP.
+func (a accountStore) PutIdentity(ctx context.Context, user identity.Identity, createOnly bool) (bool, error) {
+	if d, isLDAP := a.directories[user.Realm.Key()]; isLDAP {
+		return false, d.readOnlyError("add and replace users in the LDAP directory")
 	}
-	return a.audited.PutIdentity(ctx, who, createOnly)
+	return a.auditedStore.PutIdentity(ctx, user, createOnly)
 }
 
-func (a accounts) DeleteIdentity(ctx context.Context, in realm.Name, name string) error {
-	if d, elsewhere := a.directories[in.Key()]; elsewhere {
-		return d.refusal("delete users in the LDAP directory")
+// DeleteIdentity deletes a user and the user's one-time code locks from the embedded store. It
+// fails for realms whose users are in LDAP.
+func (a accountStore) DeleteIdentity(ctx context.Context, realmName realm.Name, name string) error {
+	if d, isLDAP := a.directories[realmName.Key()]; isLDAP {
+		return d.readOnlyError("delete users in the LDAP directory")
 	}
-	if err := a.users.Default.UnlockCodes(ctx, in, name); err != nil { // a later user of this name must not inherit a lock
+	if err := a.users.Default.UnlockCodes(ctx, realmName, name); err != nil { // a later user of this name must not inherit a lock
 		return err
 	}
-	return a.audited.DeleteIdentity(ctx, in, name)
+	return a.auditedStore.DeleteIdentity(ctx, realmName, name)
 }
 
-// Apply implements users.Editor. It adds to account.Editor what only administrators do: it strengthens
-// an imported hash, and the status Active also unlocks the user's one-time codes.
-func (a accounts) Apply(ctx context.Context, in realm.Name, name string, edit account.Edit, by account.Actor) (_ identity.Identity, err error) {
-	if edit.Change.Hash, edit.Change.Imported, err = a.imported(ctx, edit.Change.Hash); err != nil {
+// Apply edits a user's account for the REST API. In addition to what account.Editor does, it
+// strengthens an imported password hash, and unlocks the user's one-time codes if the edit sets the
+// status to Active.
+func (a accountStore) Apply(ctx context.Context, realmName realm.Name, name string, edit account.Edit, actor account.Actor) (_ identity.Identity, err error) {
+	if edit.Change.Hash, edit.Change.Imported, err = a.prepareImportedHash(ctx, edit.Change.Hash); err != nil {
 		return identity.Identity{}, err
 	}
 	if edit.Change.Status == identity.Active {
-		if err := a.users.Default.UnlockCodes(ctx, in, name); err != nil {
+		if err := a.users.Default.UnlockCodes(ctx, realmName, name); err != nil {
 			return identity.Identity{}, err
 		}
 	}
-	after, err := a.editor.Apply(ctx, in, name, edit, by)
-	if d, elsewhere := a.directories[in.Key()]; elsewhere && edit.Current == nil {
-		return after, d.explained(err, edit)
+	after, err := a.editor.Apply(ctx, realmName, name, edit, actor)
+	if d, isLDAP := a.directories[realmName.Key()]; isLDAP && edit.Current == nil {
+		return after, d.explainWriteError(err, edit)
 	}
-	return after, explained(err)
+	return after, toAPIError(err)
 }
 
-// RevokeAll implements users.Editor.
-func (a accounts) RevokeAll(ctx context.Context, in realm.Name, name string, by account.Actor) error {
-	return a.editor.RevokeAll(ctx, in, name, by)
+// RevokeAll revokes all sessions and tokens of a user, by delegating to account.Editor.
+func (a accountStore) RevokeAll(ctx context.Context, realmName realm.Name, name string, actor account.Actor) error {
+	return a.editor.RevokeAll(ctx, realmName, name, actor)
 }
 
-func (d directory) named() string {
+// messagePrefix returns the start of an error message that names the realm and its LDAP servers.
+// The caller completes the sentence.
+func (d realmDirectory) messagePrefix() string {
 	return fmt.Sprintf("Realm %s stores its users in the LDAP directory %s, which", d.realm, strings.Join(d.servers, ", "))
 }
 
-func (d directory) refusal(remedy string) error {
-	return &api.ConflictError{Reason: d.named() + " does not accept this change from Sojourn: " + remedy}
+func (d realmDirectory) readOnlyError(remedy string) error {
+	return &api.ConflictError{Reason: d.messagePrefix() + " does not accept this change from Sojourn: " + remedy}
 }
 
-// explained says what would help where the directory does not take a change.
-func (d directory) explained(err error, edit account.Edit) error {
+// explainWriteError turns an LDAP directory's rejection of an edit into an API error that lists the
+// attributes for which Sojourn needs write access. It returns other errors unchanged.
+func (d realmDirectory) explainWriteError(err error, edit account.Edit) error {
 	if !errors.Is(err, identity.ErrReadOnly) && !errors.Is(err, identity.ErrInvalidValue) {
 		return err
 	}
-	var wanted []string
+	var attributes []string
 	parts := edit.Change.Changes()
 	if edit.Password != "" {
 		parts = append(parts, identity.SetPassword{})
@@ -136,16 +150,16 @@ func (d directory) explained(err error, edit account.Edit) error {
 	for _, part := range parts {
 		switch part := part.(type) {
 		case identity.SetStatus:
-			wanted = append(wanted, "the account status attribute (inetUserStatus, nsAccountLock, pwdAccountLockedTime or userAccountControl)")
+			attributes = append(attributes, "the account status attribute (inetUserStatus, nsAccountLock, pwdAccountLockedTime or userAccountControl)")
 		case identity.SetPassword:
-			wanted = append(wanted, "userPassword")
+			attributes = append(attributes, "userPassword")
 		case identity.SetAttributes:
 			for name := range part.Attributes {
-				wanted = append(wanted, name)
+				attributes = append(attributes, name)
 			}
 		}
 	}
-	slices.Sort(wanted)
-	return d.refusal("make the change in the LDAP directory, or allow Sojourn to write " + strings.Join(wanted, ", ") +
+	slices.Sort(attributes)
+	return d.readOnlyError("make the change in the LDAP directory, or allow Sojourn to write " + strings.Join(attributes, ", ") +
 		` by listing them under "writable" in the realm's "ldap" configuration and granting bindDN write access`)
 }

@@ -28,152 +28,166 @@ import (
 	"sojourn/internal/users/userstore"
 )
 
-// resources is the embedded store as the API knows it, with the pool that hashes
-// passwords. Its errors are those that the API can explain.
-type resources struct {
-	people
-	hashing *userstore.HashPool
-	marks   marks
-	// keeps leaves imported hashes as they are.
-	keeps bool
-	// folder is where realms come from, empty when they are only stored.
-	folder string
+// apiStore adapts the embedded store and the password hashing pool to the interfaces of the REST
+// API. It converts store errors to API errors.
+type apiStore struct {
+	normalizingStore
+	hashing        *userstore.HashPool
+	fingerprintKey fingerprintKey
+	// keepImported stores imported password hashes unchanged, instead of wrapping them in a
+	// stronger hash.
+	keepImported bool
+	// realmsDir is the directory from which the realm configuration is loaded, or empty if there is
+	// none.
+	realmsDir string
 }
 
-// Writable implements admin.Documents.
-func (r resources) Writable(kind realm.DocumentKind) error {
-	if r.folder != "" && slices.Contains(realmdir.Kinds(), kind) {
-		return &api.ConflictError{Reason: "Realms, settings, journeys, scripts, email templates and clients are read-only, because this server loads them from the directory " + r.folder +
+// Writable returns a conflict error if documents of the given kind are read-only because they are
+// loaded from realmsDir.
+func (s apiStore) Writable(kind realm.DocumentKind) error {
+	if s.realmsDir != "" && slices.Contains(realmdir.Kinds(), kind) {
+		return &api.ConflictError{Reason: "Realms, settings, journeys, scripts, email templates and clients are read-only, because this server loads them from the directory " + s.realmsDir +
 			" (realmsDir): edit the files instead"}
 	}
 	return nil
 }
 
-// explained makes an error of the store one of the API.
-func explained(err error) error {
+// toAPIError converts the store's errors for exceeded limits and invalid backups to
+// *api.InvalidError. It returns other errors unchanged.
+func toAPIError(err error) error {
 	if errors.Is(err, cts.ErrLimit) || errors.Is(err, cts.ErrBackup) {
 		return &api.InvalidError{Err: err}
 	}
 	return err
 }
 
-// PutIdentity tells whether the user was new: it creates first, and replaces
-// only what is there.
-func (r resources) PutIdentity(ctx context.Context, who identity.Identity, createOnly bool) (bool, error) {
-	who, err := who.WithNewID(rand.Reader, time.Now())
+// PutIdentity creates a user or, unless createOnly is set, replaces an existing user. It reports
+// whether the user was created.
+func (s apiStore) PutIdentity(ctx context.Context, user identity.Identity, createOnly bool) (bool, error) {
+	user, err := user.WithNewID(rand.Reader, time.Now())
 	if err == nil {
-		who.Hash, who.ImportedHash, err = r.imported(ctx, who.Hash)
+		user.Hash, user.ImportedHash, err = s.prepareImportedHash(ctx, user.Hash)
 	}
 	if err != nil {
 		return false, err
 	}
-	err = r.people.PutIdentity(ctx, who, true)
+	err = s.normalizingStore.PutIdentity(ctx, user, true)
 	switch {
 	case err == nil:
 		return true, nil
 	case !errors.Is(err, cts.ErrExists):
-		return false, explained(err)
+		return false, toAPIError(err)
 	case createOnly:
 		return false, nil
 	}
-	was, err := r.Identity(ctx, who.Realm, who.Name)
+	existing, err := s.Identity(ctx, user.Realm, user.Name)
 	switch {
 	case err == nil:
-		who = who.InheritID(was)
+		user = user.InheritID(existing)
 	case !errors.Is(err, identity.ErrNotFound):
 		return false, err
 	}
-	return false, explained(r.people.PutIdentity(ctx, who, false))
+	return false, toAPIError(s.normalizingStore.PutIdentity(ctx, user, false))
 }
 
-// imported is a hash as it is stored, with the mark of one that another system has made.
-func (r resources) imported(ctx context.Context, h identity.Hash) (identity.Hash, identity.Digest, error) {
-	if !password.NeedsRehash(h, r.hashing.Params()) {
-		return h, identity.Digest{}, nil
+// prepareImportedHash returns the form in which a password hash is stored. For a hash with outdated
+// parameters or from another system, it also returns a fingerprint of the original, and wraps the
+// hash in a stronger one unless keepImported is set.
+func (s apiStore) prepareImportedHash(ctx context.Context, hash identity.Hash) (identity.Hash, identity.Digest, error) {
+	if !password.NeedsRehash(hash, s.hashing.Params()) {
+		return hash, identity.Digest{}, nil
 	}
-	mark := r.marks.of(h)
-	if r.keeps {
-		return h, mark, nil
+	fingerprint := s.fingerprintKey.fingerprint(hash)
+	if s.keepImported {
+		return hash, fingerprint, nil
 	}
-	wrapped, err := r.hashing.Wrap(ctx, h)
-	if err == nil && r.CheckHashSupported(wrapped) != nil { // nor may h be: the store knows
-		return h, mark, nil
+	wrapped, err := s.hashing.Wrap(ctx, hash)
+	if err == nil && s.CheckHashSupported(wrapped) != nil { // store the original hash; the store checks whether that one is verifiable
+		return hash, fingerprint, nil
 	}
-	return wrapped, mark, err
+	return wrapped, fingerprint, err
 }
 
-// marks is the key of the marks by which imported hashes are known again.
-type marks []byte
+// fingerprintKey is the HMAC key for fingerprints of imported password hashes. A fingerprint
+// identifies the original hash after it has been wrapped or replaced.
+type fingerprintKey []byte
 
-func (m marks) of(h identity.Hash) identity.Digest {
-	sum := hmac.New(sha256.New, m)
-	sum.Write([]byte("imported\x00" + string(h)))
-	return identity.Digest(sum.Sum(nil)[:len(identity.Digest{})])
+// fingerprint returns the truncated HMAC-SHA256 of an imported password hash.
+func (k fingerprintKey) fingerprint(hash identity.Hash) identity.Digest {
+	mac := hmac.New(sha256.New, k)
+	mac.Write([]byte("imported\x00" + string(hash)))
+	return identity.Digest(mac.Sum(nil)[:len(identity.Digest{})])
 }
 
-// Has reports whether a hash is the one of a user, or that by which the user was imported.
-func (r resources) Has(who identity.Identity, h identity.Hash) bool {
-	return h == who.Hash || who.ImportedHash == r.marks.of(h)
+// HasPasswordHash reports whether hash is the user's current password hash, or the hash with which
+// the user was imported.
+func (s apiStore) HasPasswordHash(user identity.Identity, hash identity.Hash) bool {
+	return hash == user.Hash || user.ImportedHash == s.fingerprintKey.fingerprint(hash)
 }
 
-func (r resources) Hash(ctx context.Context, password identity.Secret) (identity.Hash, error) {
-	return r.hashing.Hash(ctx, password)
+func (s apiStore) Hash(ctx context.Context, password identity.Secret) (identity.Hash, error) {
+	return s.hashing.Hash(ctx, password)
 }
 
-func (r resources) PutDocument(ctx context.Context, d realm.Document, p realm.Precondition) (realm.Document, bool, error) {
-	if err := r.Writable(d.Kind); err != nil && !r.givesSecret(ctx, d) {
+// PutDocument stores a configuration document and reports whether it is new. Documents that are
+// loaded from realmsDir are read-only, except for OAuth client secrets.
+func (s apiStore) PutDocument(ctx context.Context, d realm.Document, p realm.Precondition) (realm.Document, bool, error) {
+	if err := s.Writable(d.Kind); err != nil && !s.changesOnlyClientSecret(ctx, d) {
 		return d, false, err
 	}
-	stored, created, err := r.Configuration.PutDocument(ctx, d, p)
-	return stored, created, explained(err)
+	stored, created, err := s.Configuration.PutDocument(ctx, d, p)
+	return stored, created, toAPIError(err)
 }
 
-// givesSecret reports whether a write gives a client another secret and does nothing else:
-// secrets are in no folder.
-func (r resources) givesSecret(ctx context.Context, d realm.Document) bool {
+// changesOnlyClientSecret reports whether d differs from the stored OAuth client only in its
+// secret. Such a write is allowed even with realmsDir, because the files there contain no client
+// secrets.
+func (s apiStore) changesOnlyClientSecret(ctx context.Context, d realm.Document) bool {
 	if d.Kind != realm.KindClient {
 		return false
 	}
-	was, err := r.Document(ctx, d.Kind, d.Realm, d.ID)
-	return err == nil && settings.EqualExceptSecret(was.Body, d.Body)
+	existing, err := s.Document(ctx, d.Kind, d.Realm, d.ID)
+	return err == nil && settings.EqualExceptSecret(existing.Body, d.Body)
 }
 
-func (r resources) DeleteDocument(ctx context.Context, kind realm.DocumentKind, in realm.Name, id string, p realm.Precondition) (realm.Document, error) {
-	if err := r.Writable(kind); err != nil {
+func (s apiStore) DeleteDocument(ctx context.Context, kind realm.DocumentKind, realmName realm.Name, id string, p realm.Precondition) (realm.Document, error) {
+	if err := s.Writable(kind); err != nil {
 		return realm.Document{}, err
 	}
-	return r.Configuration.DeleteDocument(ctx, kind, in, id, p)
+	return s.Configuration.DeleteDocument(ctx, kind, realmName, id, p)
 }
 
-func (r resources) WriteDocuments(ctx context.Context, writes []realm.DocumentWrite) ([]bool, error) {
+func (s apiStore) WriteDocuments(ctx context.Context, writes []realm.DocumentWrite) ([]bool, error) {
 	for _, w := range writes {
-		if err := r.Writable(w.Kind); err != nil {
+		if err := s.Writable(w.Kind); err != nil {
 			return nil, err
 		}
 	}
-	existed, err := r.Configuration.WriteDocuments(ctx, writes)
-	return existed, explained(err)
+	existed, err := s.Configuration.WriteDocuments(ctx, writes)
+	return existed, toAPIError(err)
 }
 
-func (r resources) Restore(ctx context.Context, from io.Reader) error {
-	return explained(r.Store.Restore(ctx, from))
+func (s apiStore) Restore(ctx context.Context, backup io.Reader) error {
+	return toAPIError(s.Store.Restore(ctx, backup))
 }
 
-// tokens is the store as package sessions knows it. Its errors are those that
-// the API can explain.
-type tokens struct{ *cts.Store }
+// sessionStore adapts the replicated store for package sessions. It converts store errors to API
+// errors.
+type sessionStore struct{ *cts.Store }
 
-func (t tokens) SetProperties(ctx context.Context, id session.ID, changes map[string]string) (session.Session, error) {
-	now, err := t.Sessions.SetProperties(ctx, id, changes)
-	return now, explained(err)
+func (s sessionStore) SetProperties(ctx context.Context, id session.ID, changes map[string]string) (session.Session, error) {
+	updated, err := s.Sessions.SetProperties(ctx, id, changes)
+	return updated, toAPIError(err)
 }
 
-// lasting are realms, of which one that is gone still has settings: sessions
-// that were made in it may be ended.
-type lasting struct{ *catalog.Catalog }
+// realmsWithFallback looks up realm settings, and returns default settings for a deleted realm so
+// that its remaining sessions can still be ended.
+type realmsWithFallback struct{ *catalog.Catalog }
 
-func (l lasting) SettingsIncludingInactive(ctx context.Context, name realm.Name) (*realm.Settings, error) {
-	settings, err := l.Catalog.SettingsIncludingInactive(ctx, name)
+// SettingsIncludingInactive returns the settings of a realm, or the default settings if the realm
+// does not exist.
+func (r realmsWithFallback) SettingsIncludingInactive(ctx context.Context, name realm.Name) (*realm.Settings, error) {
+	settings, err := r.Catalog.SettingsIncludingInactive(ctx, name)
 	if errors.Is(err, journey.ErrNoRealm) {
 		defaults := realm.DefaultSettings()
 		return &defaults, nil
@@ -181,100 +195,104 @@ func (l lasting) SettingsIncludingInactive(ctx context.Context, name realm.Name)
 	return settings, err
 }
 
-type condition interface {
+// storeHealth is the part of the replicated store that reports readiness, free disk space and fatal
+// errors.
+type storeHealth interface {
 	Ready() error
 	CheckDiskSpace() error
 	Failed() <-chan struct{}
 	Failure() error
 }
 
-// health says that a member is well when its store is, and ready while people can log in
-// there, until it leaves.
-type health struct {
-	store   condition
-	leaving *atomic.Bool
+// healthChecker implements the liveness and readiness checks. A member is live unless its store has
+// failed, and ready while it can serve logins and is not shutting down.
+type healthChecker struct {
+	store    storeHealth
+	draining *atomic.Bool
 }
 
-func (h health) Live() error { return h.store.Failure() }
+func (h healthChecker) Live() error { return h.store.Failure() }
 
-func (h health) Ready() error {
-	if err := h.Answers(); err != nil {
+func (h healthChecker) Ready() error {
+	if err := h.ReadyForReads(); err != nil {
 		return err
 	}
 	return h.store.CheckDiskSpace()
 }
 
-// Answers is Ready for who stores nothing.
-func (h health) Answers() error {
-	if h.leaving.Load() {
+// ReadyForReads returns nil if the member can serve requests that store nothing. Unlike Ready, it
+// ignores low disk space.
+func (h healthChecker) ReadyForReads() error {
+	if h.draining.Load() {
 		return &unavailable.Error{Reason: "this member is shutting down", RetryAfter: time.Second}
 	}
 	return h.store.Ready()
 }
 
-func readKey(file string) ([]byte, error) {
-	text, err := textfile.ReadArmour(file)
+func readKeyFile(file string) ([]byte, error) {
+	data, err := textfile.ReadArmour(file)
 	if err != nil {
 		return nil, fmt.Errorf("read key file: %w", err)
 	}
-	key, err := secret.ParseKey(text)
+	key, err := secret.ParseKey(data)
 	if err != nil {
 		return nil, fmt.Errorf("key file %s: %w", file, err)
 	}
 	return key, nil
 }
 
-// people is the directory of the embedded store, in which users are found by what people type or
-// paste: as the text stands, since older names may have marks that nobody sees, and
-// then without these (identity.Unmarked).
-type people struct{ *cts.Store }
+// normalizingStore looks up users in the embedded store and tolerates invisible characters in typed
+// or pasted names. It tries the exact name first, because older usernames may contain such
+// characters, and then the name without them (identity.StripInvisible).
+type normalizingStore struct{ *cts.Store }
 
-func (p people) Identity(ctx context.Context, r realm.Name, name string) (identity.Identity, error) {
-	return unmarked(name, func(name string) (identity.Identity, error) { return p.Directory.Identity(ctx, r, name) })
+func (s normalizingStore) Identity(ctx context.Context, r realm.Name, name string) (identity.Identity, error) {
+	return tryNormalized(name, func(name string) (identity.Identity, error) { return s.Directory.Identity(ctx, r, name) })
 }
 
-func (p people) SearchIdentity(ctx context.Context, r realm.Name, attribute, value string) (identity.Identity, error) {
-	return unmarked(value, func(value string) (identity.Identity, error) {
-		return p.Directory.SearchIdentity(ctx, r, attribute, value)
+func (s normalizingStore) SearchIdentity(ctx context.Context, r realm.Name, attribute, value string) (identity.Identity, error) {
+	return tryNormalized(value, func(value string) (identity.Identity, error) {
+		return s.Directory.SearchIdentity(ctx, r, attribute, value)
 	})
 }
 
-func (p people) UpdateIdentity(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
-	return unmarked(name, func(name string) (identity.Identity, error) { return p.Directory.UpdateIdentity(ctx, r, name, c) })
+func (s normalizingStore) UpdateIdentity(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
+	return tryNormalized(name, func(name string) (identity.Identity, error) { return s.Directory.UpdateIdentity(ctx, r, name, c) })
 }
 
-func (p people) DeleteIdentity(ctx context.Context, r realm.Name, name string) error {
-	_, err := unmarked(name, func(name string) (identity.Identity, error) {
-		return identity.Identity{}, p.Directory.DeleteIdentity(ctx, r, name)
+func (s normalizingStore) DeleteIdentity(ctx context.Context, r realm.Name, name string) error {
+	_, err := tryNormalized(name, func(name string) (identity.Identity, error) {
+		return identity.Identity{}, s.Directory.DeleteIdentity(ctx, r, name)
 	})
 	return err
 }
 
-// unmarked does something with text and, where nobody is found by it, with what is
-// left of it without marks.
-func unmarked(text string, do func(string) (identity.Identity, error)) (identity.Identity, error) {
-	found, err := do(text)
-	if plain := identity.StripInvisible(text); plain != text && errors.Is(err, identity.ErrNotFound) {
-		return do(plain)
+// tryNormalized calls lookup with value. If no user is found and value contains invisible
+// characters, it calls lookup again without them.
+func tryNormalized(value string, lookup func(string) (identity.Identity, error)) (identity.Identity, error) {
+	found, err := lookup(value)
+	if normalized := identity.StripInvisible(value); normalized != value && errors.Is(err, identity.ErrNotFound) {
+		return lookup(normalized)
 	}
 	return found, err
 }
 
-// rolesOf is what people may do beside looking after their own accounts. Whoever has been disabled may
-// nothing any more: a directory does not tell of that, so sessions may go on.
-func rolesOf(users identity.Repository, realms api.Realms) func(context.Context, session.Principal) (realm.Role, error) {
-	return func(ctx context.Context, who session.Principal) (realm.Role, error) {
-		found, err := users.Lookup(ctx, who.Realm, who.Username)
-		if errors.Is(err, identity.ErrNotFound) || errors.Is(err, identity.ErrAmbiguous) { // who cannot log in either
+// newRoleLookup returns a function that determines the administrative role of a session's user. A
+// disabled user has no administrative role. This check is needed because LDAP directories do not
+// report that a user was disabled, so the user's sessions may stay valid.
+func newRoleLookup(users identity.Repository, realms api.Realms) func(context.Context, session.Principal) (realm.Role, error) {
+	return func(ctx context.Context, principal session.Principal) (realm.Role, error) {
+		user, err := users.Lookup(ctx, principal.Realm, principal.Username)
+		if errors.Is(err, identity.ErrNotFound) || errors.Is(err, identity.ErrAmbiguous) { // a missing or ambiguous user cannot log in, and gets no administrative role
 			return realm.User, nil
 		}
 		if err != nil {
 			return realm.User, err
 		}
-		settings, err := realms.SettingsIncludingInactive(ctx, who.Realm)
-		if err != nil || found.Status == identity.Inactive && !found.LockedOut(settings.Lockout) {
+		settings, err := realms.SettingsIncludingInactive(ctx, principal.Realm)
+		if err != nil || user.Status == identity.Inactive && !user.LockedOut(settings.Lockout) {
 			return realm.User, err
 		}
-		return found.Role(settings.Roles), nil
+		return user.Role(settings.Roles), nil
 	}
 }

@@ -159,7 +159,7 @@ func TestRolesOf(t *testing.T) {
 		"in a directory that is away":    {found{err: identity.ErrUnavailable}, grouped{}, realm.User, identity.ErrUnavailable},
 		"in a realm that nobody can ask": {found{who: desk}, grouped{down}, realm.User, down},
 	} {
-		got, err := rolesOf(tt.users, tt.realms)(t.Context(), session.Principal{Realm: "/", Username: "sam"})
+		got, err := newRoleLookup(tt.users, tt.realms)(t.Context(), session.Principal{Realm: "/", Username: "sam"})
 		if got != tt.want || !errors.Is(err, tt.err) {
 			t.Errorf("%s: %s, %v", name, got, err)
 		}

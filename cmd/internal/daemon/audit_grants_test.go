@@ -30,7 +30,7 @@ func TestAuditOfGrants(t *testing.T) {
 	said := ""
 	for _, e := range events(t, folder, "activity") {
 		if e.Component == "OAuth" {
-			said += fmt.Sprintln(e.Name, e.Operation, e.User != "", e.Object == e.Tracking[0], e.Before, e.After)
+			said += fmt.Sprintln(e.Name, e.Operation, e.User != "", e.ObjectID == e.TrackingIDs[0], e.Before, e.After)
 		}
 	}
 	if want := "OAUTH2-GRANT-CREATED CREATE true true map[] map[client_id:app scope:[openid]]\n" +

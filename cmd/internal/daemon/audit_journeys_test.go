@@ -41,16 +41,16 @@ func TestAuditOfBeginnings(t *testing.T) {
 		t.Errorf("events:\n%s", said)
 	}
 	first, journey := all[0], all[1:]
-	request := func(e audit.Event) bool { return e.Transaction == first.Transaction }
+	request := func(e audit.Event) bool { return e.TransactionID == first.TransactionID }
 	if info := first.Entries[0].Info; info.Address != "127.0.0.1" || first.Realm != "/alpha" || !slices.ContainsFunc(events(t, folder, "access"), request) {
 		t.Errorf("the page that was opened: %+v", first)
 	}
 	for _, e := range journey {
-		if !slices.Equal(e.Tracking, journey[0].Tracking) || slices.Equal(e.Tracking, first.Tracking) {
+		if !slices.Equal(e.TrackingIDs, journey[0].TrackingIDs) || slices.Equal(e.TrackingIDs, first.TrackingIDs) {
 			t.Errorf("it is not found by its login: %+v", e)
 		}
 	}
-	if journey[0].Transaction != journey[1].Transaction || journey[1].Transaction == journey[2].Transaction {
+	if journey[0].TransactionID != journey[1].TransactionID || journey[1].TransactionID == journey[2].TransactionID {
 		t.Errorf("the requests: %+v", journey)
 	}
 }
@@ -110,9 +110,9 @@ func TestAuditOfChangedUsers(t *testing.T) {
 		}
 		user, _, _ := strings.Cut(e.User, ",")
 		by, _, _ := strings.Cut(e.RunAs, ",")
-		said += e.Operation + " " + user + " " + strings.Join(e.Changed, ",") + " by " + by + "\n"
+		said += e.Operation + " " + user + " " + strings.Join(e.ChangedFields, ",") + " by " + by + "\n"
 		if !slices.ContainsFunc(logins, func(l audit.Event) bool {
-			return l.Transaction == e.Transaction && slices.Equal(l.Tracking, e.Tracking)
+			return l.TransactionID == e.TransactionID && slices.Equal(l.TrackingIDs, e.TrackingIDs)
 		}) {
 			t.Errorf("no login has done it: %+v", e)
 		}

@@ -44,7 +44,7 @@ func TestAuditOfRoles(t *testing.T) {
 	var told []string
 	for _, e := range events(t, folder, "activity") {
 		if by, _, _ := strings.Cut(e.RunAs, ","); strings.HasPrefix(e.User, "id=ann,") && e.Operation != "CREATE" {
-			told = append(told, by+" "+e.Name+" "+strings.Join(e.Changed, ","))
+			told = append(told, by+" "+e.Name+" "+strings.Join(e.ChangedFields, ","))
 		}
 	}
 	const want = "operator AM-IDENTITY-CHANGE webauthnDeviceProfiles; id=sam AM-SESSION-DESTROYED ; id=sam AM-IDENTITY-CHANGE pwdReset; " +

@@ -33,7 +33,7 @@ func TestAuditFile(t *testing.T) {
 			t.Fatalf("%s: %d %s", action, status, text)
 		}
 	}
-	m.changes.Publish(session.Event{
+	m.sessionFeed.Publish(session.Event{
 		Kind: session.EventEnded, Reason: session.IdleTimeout, Local: true, Index: 1 << 40,
 		Session: session.Session{ID: session.ID{1}, Principal: session.Principal{Realm: "/", UniversalID: "id=idler"}},
 	})

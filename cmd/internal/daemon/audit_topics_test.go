@@ -80,10 +80,10 @@ func TestAuditTopics(t *testing.T) {
 	}
 	wrong, right := logins[3], logins[8]
 	if info := wrong.Entries[0].Info; wrong.Principal[0] != "demo" || info.Tree != "Login" || info.Address != "127.0.0.1" ||
-		info.Extra.Reason != "Login failure" || info.Extra.Cause != "wrong password" || wrong.Tracking[0] != logins[0].Tracking[0] {
+		info.Extra.Reason != "Login failure" || info.Extra.Cause != "wrong password" || wrong.TrackingIDs[0] != logins[0].TrackingIDs[0] {
 		t.Errorf("the failure: %+v", wrong)
 	}
-	if right.User == "" || right.Tracking[0] == wrong.Tracking[0] || logins[9].Tracking[0] != right.Tracking[0] {
+	if right.User == "" || right.TrackingIDs[0] == wrong.TrackingIDs[0] || logins[9].TrackingIDs[0] != right.TrackingIDs[0] {
 		t.Errorf("the success: %+v, the logout %+v", right, logins[9])
 	}
 
@@ -94,8 +94,8 @@ func TestAuditTopics(t *testing.T) {
 	}
 	operations := ""
 	for _, e := range people {
-		operations += e.Operation + " " + strings.Join(e.Changed, ",") + "; "
-		if !strings.HasPrefix(e.Object, "id=anna,") || e.RunAs != "operator" {
+		operations += e.Operation + " " + strings.Join(e.ChangedFields, ",") + "; "
+		if !strings.HasPrefix(e.ObjectID, "id=anna,") || e.RunAs != "operator" {
 			t.Errorf("a user's change: %+v", e)
 		}
 	}
@@ -103,8 +103,8 @@ func TestAuditTopics(t *testing.T) {
 		t.Errorf("changes of a user: %s", operations)
 	}
 	sessions := slices.DeleteFunc(all, func(e audit.Event) bool { return !strings.HasPrefix(e.Name, "AM-SESSION") })
-	if len(sessions) != 2 || sessions[0].Name != "AM-SESSION-CREATED" || sessions[0].Object != right.Tracking[0] ||
-		sessions[0].Transaction != right.Transaction || sessions[1].Operation != "DELETE" {
+	if len(sessions) != 2 || sessions[0].Name != "AM-SESSION-CREATED" || sessions[0].ObjectID != right.TrackingIDs[0] ||
+		sessions[0].TransactionID != right.TransactionID || sessions[1].Operation != "DELETE" {
 		t.Errorf("sessions: %+v", sessions)
 	}
 
@@ -114,9 +114,9 @@ func TestAuditTopics(t *testing.T) {
 		if e.Response != nil {
 			code = e.Response.Code
 		}
-		asked[e.Transaction] = append(asked[e.Transaction], code)
+		asked[e.TransactionID] = append(asked[e.TransactionID], code)
 	}
-	if got := asked[wrong.Transaction]; !slices.Equal(got, []string{"?", "401"}) {
+	if got := asked[wrong.TransactionID]; !slices.Equal(got, []string{"?", "401"}) {
 		t.Errorf("the wrong password's request: %q", got)
 	}
 
@@ -126,8 +126,8 @@ func TestAuditTopics(t *testing.T) {
 	}
 	const setting = "accountlockout.loginFailureCount"
 	last := changes[1]
-	if last.Operation != "MODIFY" || last.RunAs != "operator" || last.Realm != "/alpha" || !slices.Equal(last.Changed, []string{setting}) ||
-		last.Before[setting] != 4.0 || last.After[setting] != 3.0 || asked[last.Transaction] == nil {
+	if last.Operation != "MODIFY" || last.RunAs != "operator" || last.Realm != "/alpha" || !slices.Equal(last.ChangedFields, []string{setting}) ||
+		last.Before[setting] != 4.0 || last.After[setting] != 3.0 || asked[last.TransactionID] == nil {
 		t.Errorf("the change: %+v", last)
 	}
 	for _, topic := range []string{"access", "activity", "authentication", "config"} {

@@ -12,55 +12,59 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// audited are resources whose changes are told. suffix ends the universal ids of users.
-type audited struct {
-	resources
+// auditedStore wraps apiStore and writes changes of configuration documents and users to the audit
+// log. userSuffix is the suffix of users' universal IDs.
+type auditedStore struct {
+	apiStore
 
-	trail  *audit.Trail
-	suffix string
+	trail      *audit.Trail
+	userSuffix string
 }
 
-// before is what a document holds now, nil when nobody wants to know, or there is none.
-func (a audited) before(ctx context.Context, kind realm.DocumentKind, in realm.Name, id string) []byte {
-	if !a.trail.Wanted() {
+// documentForAudit returns the current body of a configuration document, to be logged as the state
+// before a change. It returns nil if the audit log is disabled or the document cannot be read.
+func (a auditedStore) documentForAudit(ctx context.Context, kind realm.DocumentKind, realmName realm.Name, id string) []byte {
+	if !a.trail.Enabled() {
 		return nil
 	}
-	d, err := a.Document(ctx, kind, in, id)
+	d, err := a.Document(ctx, kind, realmName, id)
 	if err != nil {
 		return nil
 	}
 	return d.Body
 }
 
-func (a audited) tell(ctx context.Context, d realm.Document, before, after []byte) {
-	a.trail.Changed(audit.Change{
-		By: api.CallerIDFromContext(ctx), Transaction: server.TransactionID(ctx), Kind: d.Kind, Realm: d.Realm, ID: d.ID, Before: before, After: after,
+func (a auditedStore) logConfigChange(ctx context.Context, d realm.Document, before, after []byte) {
+	a.trail.LogConfigChange(audit.ConfigChange{
+		RunAs: api.CallerIDFromContext(ctx), Transaction: server.TransactionID(ctx), Kind: d.Kind, Realm: d.Realm, ID: d.ID, Before: before, After: after,
 	})
 }
 
-func (a audited) PutDocument(ctx context.Context, d realm.Document, p realm.Precondition) (realm.Document, bool, error) {
-	before := a.before(ctx, d.Kind, d.Realm, d.ID)
-	stored, created, err := a.resources.PutDocument(ctx, d, p)
+func (a auditedStore) PutDocument(ctx context.Context, d realm.Document, p realm.Precondition) (realm.Document, bool, error) {
+	before := a.documentForAudit(ctx, d.Kind, d.Realm, d.ID)
+	stored, created, err := a.apiStore.PutDocument(ctx, d, p)
 	if err == nil {
-		a.tell(ctx, d, before, stored.Body)
+		a.logConfigChange(ctx, d, before, stored.Body)
 	}
 	return stored, created, err
 }
 
-func (a audited) DeleteDocument(ctx context.Context, kind realm.DocumentKind, in realm.Name, id string, p realm.Precondition) (realm.Document, error) {
-	d, err := a.resources.DeleteDocument(ctx, kind, in, id, p)
+func (a auditedStore) DeleteDocument(ctx context.Context, kind realm.DocumentKind, realmName realm.Name, id string, p realm.Precondition) (realm.Document, error) {
+	d, err := a.apiStore.DeleteDocument(ctx, kind, realmName, id, p)
 	if err == nil {
-		a.tell(ctx, realm.Document{Kind: kind, Realm: in, ID: id}, d.Body, nil)
+		a.logConfigChange(ctx, realm.Document{Kind: kind, Realm: realmName, ID: id}, d.Body, nil)
 	}
 	return d, err
 }
 
-func (a audited) WriteDocuments(ctx context.Context, writes []realm.DocumentWrite) ([]bool, error) {
+// WriteDocuments applies a batch of document writes and logs an audit event for each. It reports,
+// for each write, whether the document existed before.
+func (a auditedStore) WriteDocuments(ctx context.Context, writes []realm.DocumentWrite) ([]bool, error) {
 	before := make([][]byte, len(writes))
 	for i, w := range writes {
-		before[i] = a.before(ctx, w.Kind, w.Realm, w.ID)
+		before[i] = a.documentForAudit(ctx, w.Kind, w.Realm, w.ID)
 	}
-	existed, err := a.resources.WriteDocuments(ctx, writes)
+	existed, err := a.apiStore.WriteDocuments(ctx, writes)
 	if err != nil {
 		return existed, err
 	}
@@ -69,77 +73,81 @@ func (a audited) WriteDocuments(ctx context.Context, writes []realm.DocumentWrit
 			w.Body = nil
 		}
 		if w.Body != nil || before[i] != nil {
-			a.tell(ctx, w.Document, before[i], w.Body)
+			a.logConfigChange(ctx, w.Document, before[i], w.Body)
 		}
 	}
 	return existed, nil
 }
 
-// known is a user as stored now, and whether there is one and anybody wants to know.
-func (a audited) known(ctx context.Context, in realm.Name, name string) (identity.Identity, bool) {
-	if !a.trail.Wanted() {
+// userForAudit returns the stored user, to be logged as the state before a change. It returns false
+// if the audit log is disabled or the user cannot be read.
+func (a auditedStore) userForAudit(ctx context.Context, realmName realm.Name, name string) (identity.Identity, bool) {
+	if !a.trail.Enabled() {
 		return identity.Identity{}, false
 	}
-	who, err := a.Identity(ctx, in, name)
-	return who, err == nil
+	user, err := a.Identity(ctx, realmName, name)
+	return user, err == nil
 }
 
-func (a audited) tellUser(ctx context.Context, operation string, before, after identity.Identity) {
-	if !a.trail.Wanted() {
+// logUserChange writes an audit event for the operation CREATE, MODIFY or DELETE on a user. before
+// is zero for a creation, and after is zero for a deletion.
+func (a auditedStore) logUserChange(ctx context.Context, operation string, before, after identity.Identity) {
+	if !a.trail.Enabled() {
 		return
 	}
-	who, fields := after, changedFields(before, after)
-	if who.Name == "" { // nothing is left of it
-		who, fields = before, nil
+	user, fields := after, changedFields(before, after)
+	if user.Name == "" { // the user was deleted
+		user, fields = before, nil
 	}
-	a.trail.ChangedUser(audit.UserChange{
-		By: api.CallerIDFromContext(ctx), Transaction: server.TransactionID(ctx), Operation: operation,
-		User: who.Realm.UniversalID(who.Name, a.suffix), Realm: who.Realm, Fields: fields,
+	a.trail.LogUserChange(audit.UserChange{
+		RunAs: api.CallerIDFromContext(ctx), Transaction: server.TransactionID(ctx), Operation: operation,
+		User: user.Realm.UniversalID(user.Name, a.userSuffix), Realm: user.Realm, ChangedFields: fields,
 	})
 }
 
-// auditAccountChange writes the audit line for a change of an account. A REST request gets one even if no
-// field differs, because unlocking clears counters that are not fields.
-func auditAccountChange(trail *audit.Trail, suffix string, e account.Event) {
-	if !trail.Wanted() {
+// auditAccountChange writes the audit event for a change of an account. A REST request is logged
+// even if no field differs, because unlocking clears counters that are not fields.
+func auditAccountChange(trail *audit.Trail, userSuffix string, e account.Event) {
+	if !trail.Enabled() {
 		return
 	}
-	line := audit.UserChange{
-		By: e.Actor.Cause.By, Transaction: e.Actor.Transaction, Operation: "MODIFY", Fields: changedFields(e.Before, e.After),
-		User: e.After.Realm.UniversalID(e.After.Name, suffix), Realm: e.After.Realm,
+	change := audit.UserChange{
+		RunAs: e.Actor.Cause.By, Transaction: e.Actor.Transaction, Operation: "MODIFY", ChangedFields: changedFields(e.Before, e.After),
+		User: e.After.Realm.UniversalID(e.After.Name, userSuffix), Realm: e.After.Realm,
 	}
 	if e.Actor.Tracking != "" {
-		line.Tracking = []string{e.Actor.Tracking}
+		change.TrackingIDs = []string{e.Actor.Tracking}
 	}
-	if e.Changes.Password && !slices.Contains(line.Fields, fieldPassword) { // an LDAP directory shows no hash
-		line.Fields = append(line.Fields, fieldPassword)
+	if e.Changes.Password && !slices.Contains(change.ChangedFields, fieldPassword) { // LDAP users have no visible hash, so changedFields misses a password change
+		change.ChangedFields = append(change.ChangedFields, fieldPassword)
 	}
 	switch {
 	case e.Before.Name == "":
-		line.Operation = "CREATE"
-	case len(line.Fields) == 0 && (e.Actor.Tracking != "" || e.Before.Revocation() != e.After.Revocation()):
-		return // a journey has changed nothing, or only sessions were ended, which have their own lines
+		change.Operation = "CREATE"
+	case len(change.ChangedFields) == 0 && (e.Actor.Tracking != "" || e.Before.Revocation() != e.After.Revocation()):
+		return // a login changed nothing, or only sessions were revoked, which is audited separately
 	}
-	trail.ChangedUser(line)
+	trail.LogUserChange(change)
 }
 
 const fieldPassword = "userpassword"
 
-// changedFields names what differs between two users, as directories and AM call it.
+// changedFields returns the sorted names of the attributes that differ between two versions of a
+// user. It uses the attribute names of LDAP and PingAM.
 func changedFields(before, after identity.Identity) []string {
 	var names []string
-	was, is := before.Profile(), after.Profile()
-	for name := range was {
-		if !slices.Equal(was[name], is[name]) {
+	oldProfile, newProfile := before.Profile(), after.Profile()
+	for name := range oldProfile {
+		if !slices.Equal(oldProfile[name], newProfile[name]) {
 			names = append(names, name)
 		}
 	}
-	for name := range is {
-		if _, both := was[name]; !both {
+	for name := range newProfile {
+		if _, ok := oldProfile[name]; !ok {
 			names = append(names, name)
 		}
 	}
-	if !before.Failures.Until.Equal(after.Failures.Until) { // locked out for a time
+	if !before.Failures.Until.Equal(after.Failures.Until) { // a temporary lockout was set or cleared
 		names = append(names, "sunAMAuthInvalidAttemptsData")
 	}
 	if before.Status != after.Status {
@@ -155,24 +163,26 @@ func changedFields(before, after identity.Identity) []string {
 	return names
 }
 
-func (a audited) PutIdentity(ctx context.Context, who identity.Identity, createOnly bool) (bool, error) {
-	before, _ := a.known(ctx, who.Realm, who.Name)
-	created, err := a.resources.PutIdentity(ctx, who, createOnly)
+// PutIdentity creates or replaces a user, logs the change to the audit log, and reports whether the
+// user was created.
+func (a auditedStore) PutIdentity(ctx context.Context, user identity.Identity, createOnly bool) (bool, error) {
+	before, _ := a.userForAudit(ctx, user.Realm, user.Name)
+	created, err := a.apiStore.PutIdentity(ctx, user, createOnly)
 	switch {
-	case err != nil || !created && createOnly: // there is somebody already
+	case err != nil || !created && createOnly: // nothing to audit: the write failed or the user already exists
 	case created:
-		a.tellUser(ctx, "CREATE", identity.Identity{}, who)
+		a.logUserChange(ctx, "CREATE", identity.Identity{}, user)
 	default:
-		a.tellUser(ctx, "MODIFY", before, who)
+		a.logUserChange(ctx, "MODIFY", before, user)
 	}
 	return created, err
 }
 
-func (a audited) DeleteIdentity(ctx context.Context, in realm.Name, name string) error {
-	before, there := a.known(ctx, in, name)
-	err := a.resources.DeleteIdentity(ctx, in, name)
-	if err == nil && there {
-		a.tellUser(ctx, "DELETE", before, identity.Identity{})
+func (a auditedStore) DeleteIdentity(ctx context.Context, realmName realm.Name, name string) error {
+	before, existed := a.userForAudit(ctx, realmName, name)
+	err := a.apiStore.DeleteIdentity(ctx, realmName, name)
+	if err == nil && existed {
+		a.logUserChange(ctx, "DELETE", before, identity.Identity{})
 	}
 	return err
 }

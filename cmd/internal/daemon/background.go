@@ -14,56 +14,59 @@ import (
 	"sojourn/internal/realm"
 )
 
-// work does in the background what keeps a member right, until the function that it
-// returns is called. Once this run is registered, others give it journeys to hold.
-func (d *Daemon) work(catalog *catalog.Catalog) (rest func()) {
+// startBackgroundTasks starts the member's maintenance goroutines, and returns a function that
+// stops them and waits for them. Once this process is registered in the cluster, it announces that
+// it can hold replicas of logins.
+func (d *Daemon) startBackgroundTasks(catalog *catalog.Catalog) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
-	var working sync.WaitGroup
-	leads := func() bool { return d.store.Metrics().Leader }
-	if d.folder != nil {
-		working.Go(func() { d.folder.Watch(ctx, leads) })
+	var wg sync.WaitGroup
+	isLeader := func() bool { return d.store.Metrics().Leader }
+	if d.realmsDir != nil {
+		wg.Go(func() { d.realmsDir.Watch(ctx, isLeader) })
 	}
-	ended := d.changes.Listen()
-	working.Go(func() { d.hear(ctx, ended) })
-	working.Go(func() { catalog.RunVersionGC(ctx) })
-	working.Go(func() { d.registry.Follow(ctx) })
-	working.Go(func() { d.warnOfCertificates(ctx) })
-	working.Go(func() { d.measured.pace.Tend(ctx) })
-	working.Go(func() { d.keys.Tend(ctx, leads) })
-	working.Go(func() { d.registry.Sweep(ctx, leads, d.folders) })
-	working.Go(func() {
+	listener := d.sessionFeed.Listen()
+	wg.Go(func() { d.auditSessionEvents(ctx, listener) })
+	wg.Go(func() { catalog.RunVersionGC(ctx) })
+	wg.Go(func() { d.registry.Run(ctx) })
+	wg.Go(func() { d.watchCertificateExpiry(ctx) })
+	wg.Go(func() { d.monitoring.latency.Run(ctx) })
+	wg.Go(func() { d.keys.RunKeyGeneration(ctx, isLeader) })
+	wg.Go(func() { d.registry.RunSweeper(ctx, isLeader, d.storesInCluster) })
+	wg.Go(func() {
 		select {
-		case <-d.registry.Begun():
+		case <-d.registry.Registered():
 			d.links.Announce(func(m *placement.Member) { m.Starting = false })
 		case <-ctx.Done():
 		}
 	})
 	return func() {
 		cancel()
-		working.Wait()
+		wg.Wait()
 	}
 }
 
-// folders are the data folders that are in the cluster or whose member is seen.
-func (d *Daemon) folders(ctx context.Context) (map[string]bool, error) {
+// storesInCluster maps each store ID (one per data directory) to whether the store is part of the
+// cluster or its member is alive.
+func (d *Daemon) storesInCluster(ctx context.Context) (map[string]bool, error) {
 	all, err := d.store.Cluster.Members(ctx)
-	inside := map[string]bool{}
+	inCluster := map[string]bool{}
 	for _, m := range all {
-		inside[m.ID] = m.InConfiguration || m.Alive
+		inCluster[m.ID] = m.InConfiguration || m.Alive
 	}
-	return inside, err
+	return inCluster, err
 }
 
-// configured are the data folders that are members of the cluster by its log.
-func (d *Daemon) configured() []string {
+// configuredStores returns the store IDs of all members in the raft configuration.
+func (d *Daemon) configuredStores() []string {
 	all, _ := d.store.Cluster.ConfiguredStores()
 	return all
 }
 
-// hear tells the audit of what became of sessions by nobody's doing.
-func (d *Daemon) hear(ctx context.Context, from *sessions.Listener) {
+// auditSessionEvents passes session changes to the session service until ctx is canceled, so that
+// events without a request, such as timeouts, reach the audit log.
+func (d *Daemon) auditSessionEvents(ctx context.Context, listener *sessions.Listener) {
 	for {
-		change, err := from.Next(ctx)
+		change, err := listener.Next(ctx)
 		switch {
 		case errors.Is(err, sessions.ErrMissed):
 			d.config.Log.Warn("session events were missed: the audit log may lack some session timeouts")
@@ -75,51 +78,55 @@ func (d *Daemon) hear(ctx context.Context, from *sessions.Listener) {
 	}
 }
 
-// dispatcher hands on what the store says of documents and sessions, once there is
-// somebody to hand it to: until then nothing has been read.
-type dispatcher struct {
-	changes *sessions.Feed
-	to      atomic.Pointer[listeners]
+// storeEventDispatcher forwards the store's notifications about documents and sessions to the
+// member's components. Notifications that arrive before the components exist are dropped, which is
+// safe because nothing has been read yet.
+type storeEventDispatcher struct {
+	changes     *sessions.Feed
+	subscribers atomic.Pointer[storeSubscribers]
 }
 
-type listeners struct {
+type storeSubscribers struct {
 	catalog  *catalog.Catalog
-	registry *runRegistry
+	registry *incarnationRegistry
 	keys     *keyManager
 	sessions *sessions.Service
 	webhooks *outbound.Webhooks
 }
 
-// happened hands on what the store says of sessions: nobody here wants to hear of
-// new ones, which are most. Of all members the leader alone calls webhooks. It runs
-// where the log is applied, so nothing in it may wait; the audit, which writes to a
-// file, listens to the changes instead (Daemon.hear).
-func (d *dispatcher) happened(e session.Event) {
+// onSessionEvent publishes a session event from the store and, on the leader only, queues the
+// logout webhooks. It skips session creations, which are the most frequent events and have no
+// subscriber.
+//
+// It runs on the goroutine that applies the raft log, so it must not block. The audit log writes to
+// a file, and therefore reads the change feed instead (Daemon.auditSessionEvents).
+func (d *storeEventDispatcher) onSessionEvent(e session.Event) {
 	if e.Kind == session.EventCreated {
 		return
 	}
 	d.changes.Publish(e)
-	if to := d.to.Load(); to != nil && e.Kind == session.EventEnded && e.Local {
-		to.webhooks.Ended(e.Session, e.Reason)
+	if subs := d.subscribers.Load(); subs != nil && e.Kind == session.EventEnded && e.Local {
+		subs.webhooks.Ended(e.Session, e.Reason)
 	}
 }
 
-// changed hands on that documents of a kind have changed, or all when it is empty: then
-// the state of another member was taken over, as a whole.
-func (d *dispatcher) changed(kind realm.DocumentKind, in realm.Name) {
+// onDocumentChange invalidates the cached data that depends on documents of the given kind. An
+// empty kind means that the store's whole state was replaced by a snapshot, so anything may have
+// changed.
+func (d *storeEventDispatcher) onDocumentChange(kind realm.DocumentKind, realmName realm.Name) {
 	if kind == "" {
 		d.changes.MarkGap()
 	}
-	to := d.to.Load()
-	if to == nil {
+	subs := d.subscribers.Load()
+	if subs == nil {
 		return
 	}
-	to.catalog.Invalidate(kind, in)
-	to.keys.Changed(kind)
+	subs.catalog.Invalidate(kind, realmName)
+	subs.keys.OnDocumentChange(kind)
 	if kind == realm.KindIncarnation || kind == "" {
-		to.registry.Changed()
+		subs.registry.NotifyChanged()
 	}
 	if kind == "" {
-		to.sessions.HandleRestore()
+		subs.sessions.HandleRestore()
 	}
 }

@@ -14,63 +14,69 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Reseal writes a backup that was made under one cluster secret as one under another.
-func Reseal(to io.Writer, from io.Reader, was, is secret.Secret) error {
-	return cts.ReencryptBackup(to, from, was.Derive(secret.Backup), is.Derive(secret.Backup))
+// ReencryptBackup copies a backup from src to dst, and changes its encryption from the old cluster
+// secret to the new one.
+func ReencryptBackup(dst io.Writer, src io.Reader, oldSecret, newSecret secret.Secret) error {
+	return cts.ReencryptBackup(dst, src, oldSecret.Derive(secret.Backup), newSecret.Derive(secret.Backup))
 }
 
-// CheckBackup judges a backup as a restore does in a cluster of this secret, and says what it has.
-func CheckBackup(from io.Reader, s secret.Secret) (cts.BackupSummary, error) {
-	return cts.CheckBackup(from, backupKeys(s)...)
+// CheckBackup validates a backup as a restore would in a cluster with secret s, and returns a
+// summary of its contents.
+func CheckBackup(src io.Reader, s secret.Secret) (cts.BackupSummary, error) {
+	return cts.CheckBackup(src, backupKeys(s)...)
 }
 
-// backupKeys are the key of backups that are made, and those of others that are restored.
+// backupKeys derives a backup key from each version of the cluster secret. The first key encrypts
+// new backups, and the others only decrypt older backups.
 func backupKeys(s secret.Secret) (keys [][]byte) {
-	for _, one := range s.All() {
-		keys = append(keys, one.Derive(secret.Backup))
+	for _, version := range s.All() {
+		keys = append(keys, version.Derive(secret.Backup))
 	}
 	return keys
 }
 
-// OpenBackup implements admin.Archive.
-func (a audited) OpenBackup(ctx context.Context, from io.Reader) (admin.BackupReader, error) {
-	opened, err := a.Store.OpenBackup(ctx, from)
+// OpenBackup opens a backup so that the REST API can read its contents. An invalid backup is
+// reported as an API error.
+func (a auditedStore) OpenBackup(ctx context.Context, src io.Reader) (admin.BackupReader, error) {
+	opened, err := a.Store.OpenBackup(ctx, src)
 	if err != nil {
-		return nil, explained(err)
+		return nil, toAPIError(err)
 	}
 	return opened, nil
 }
 
-// ReturnIdentity implements admin.Users.
-func (a audited) ReturnIdentity(ctx context.Context, who identity.Identity) error {
-	before, there := a.known(ctx, who.Realm, who.Name)
-	err := explained(a.people.PutIdentity(ctx, who, false))
+// RestoreIdentity stores a user from a backup unchanged, replacing any user of the same name, and
+// logs the change to the audit log.
+func (a auditedStore) RestoreIdentity(ctx context.Context, user identity.Identity) error {
+	before, existed := a.userForAudit(ctx, user.Realm, user.Name)
+	err := toAPIError(a.normalizingStore.PutIdentity(ctx, user, false))
 	switch {
 	case err != nil:
-	case there:
-		a.tellUser(ctx, "MODIFY", before, who)
+	case existed:
+		a.logUserChange(ctx, "MODIFY", before, user)
 	default:
-		a.tellUser(ctx, "CREATE", identity.Identity{}, who)
+		a.logUserChange(ctx, "CREATE", identity.Identity{}, user)
 	}
 	return err
 }
 
-// BackupFolder writes a backup of what a member that does not run has in its folder for data,
-// under the cluster secret. release is the version of this program. keyFile is its
-// encryption.keyFile, empty for none. A copy of the folder lies below temp meanwhile.
-func BackupFolder(ctx context.Context, data string, s secret.Secret, release, keyFile, temp string, to io.Writer) error {
-	c := Config{Config: config.Config{Data: data}, Secret: s}
-	dir := filepath.Join(data, storeFolder)
+// BackupDataDir writes a backup of a stopped member's data directory to dst, encrypted with the
+// cluster secret s. release is the version of this binary. keyFile is the member's
+// encryption.keyFile setting, and may be empty. The function makes a temporary copy of the data
+// under tempDir.
+func BackupDataDir(ctx context.Context, dataDir string, s secret.Secret, release, keyFile, tempDir string, dst io.Writer) error {
+	c := Config{Config: config.Config{Data: dataDir}, Secret: s}
+	dir := filepath.Join(dataDir, storeDir)
 	encrypted, err := cts.IsEncrypted(dir)
 	if err != nil {
 		return err
 	}
 	c.Encryption = config.Encryption{Enabled: encrypted, KeyFile: keyFile}
-	atRest, err := atRestKey(c)
+	key, err := loadAtRestKey(c)
 	if err != nil {
 		return err
 	}
 	return cts.BackupDataDir(ctx, cts.Config{
-		Dir: dir, Key: atRest, BackupKey: s.Derive(secret.Backup), Release: release, Now: time.Now, Log: slog.New(slog.DiscardHandler),
-	}, temp, to)
+		Dir: dir, Key: key, BackupKey: s.Derive(secret.Backup), Release: release, Now: time.Now, Log: slog.New(slog.DiscardHandler),
+	}, tempDir, dst)
 }

@@ -21,28 +21,28 @@ import (
 	"sojourn/internal/realm"
 )
 
-// firstJourney is the ready journey that a new cluster lets people log in with.
-const firstJourney = "login"
+// defaultJourney names the built-in journey that is installed in a new cluster.
+const defaultJourney = "login"
 
-// firstPatience bounds the wait for the first journey to be stored, which no member has to
-// have before it answers.
-const firstPatience = 30 * time.Second
+// bootstrapTimeout limits the wait for the default journey to be stored. A member can serve
+// requests without that journey.
+const bootstrapTimeout = 30 * time.Second
 
-// unfounded is a file beside the store, from before a folder is used for the first time
-// until its member has answered: the cluster that it founds may lack a journey. A start
-// that fails in between, for a port is taken, leaves it to the next.
-func unfounded(c config.Config) string { return filepath.Join(c.Data, "unfounded") }
+// bootstrapMarkerPath returns the path of the marker file which records that a new cluster may
+// still need its default journey. The file exists from the first start until the member is ready.
+// If that start fails, for example on a port conflict, the next start installs the journey.
+func bootstrapMarkerPath(c config.Config) string { return filepath.Join(c.Data, "unfounded") }
 
-// mayFound notes that this member has an empty folder and may found a cluster with it. It
-// is called before the store is opened.
-func mayFound(c config.Config) error {
-	joins := c.Cluster.Addr != "" && len(c.Cluster.Join) > 0 && c.Cluster.Expect == 1
-	if _, err := os.Stat(filepath.Join(c.Data, "store")); c.Dev || joins || !errors.Is(err, fs.ErrNotExist) {
+// createBootstrapMarker creates the bootstrap marker file if this member has no store yet and may
+// bootstrap a new cluster. It must be called before the store is opened.
+func createBootstrapMarker(c config.Config) error {
+	joinsOnly := c.Cluster.Addr != "" && len(c.Cluster.Join) > 0 && c.Cluster.Expect == 1
+	if _, err := os.Stat(filepath.Join(c.Data, "store")); c.Dev || joinsOnly || !errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	err := os.MkdirAll(c.Data, 0o700)
 	if err == nil {
-		err = os.WriteFile(unfounded(c), nil, 0o600)
+		err = os.WriteFile(bootstrapMarkerPath(c), nil, 0o600)
 	}
 	if err != nil {
 		return fmt.Errorf("create data directory: %w", err)
@@ -50,54 +50,55 @@ func mayFound(c config.Config) error {
 	return nil
 }
 
-// found gives a cluster its first journey if it was just founded and has none, and says how
-// to go on from there. Of members that do so at once, one succeeds. A folder of realms has
-// the journeys that it has.
-func (d *Daemon) found(ctx context.Context) {
-	note := unfounded(d.config.Config)
-	if _, err := os.Stat(note); err != nil {
+// finishBootstrap installs the default journey in a newly bootstrapped cluster, removes the marker
+// file, and logs how to add an administrator. If several members try at once, only one installs the
+// journey. Nothing is installed if realmsDir is set.
+func (d *Daemon) finishBootstrap(ctx context.Context) {
+	marker := bootstrapMarkerPath(d.config.Config)
+	if _, err := os.Stat(marker); err != nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, firstPatience)
+	ctx, cancel := context.WithTimeout(ctx, bootstrapTimeout)
 	defer cancel()
-	made, err := false, error(nil)
-	if d.folder == nil {
-		made, err = d.putFirstJourney(ctx)
+	installed, err := false, error(nil)
+	if d.realmsDir == nil {
+		installed, err = d.installDefaultJourney(ctx)
 	}
 	if err == nil {
-		err = os.Remove(note)
+		err = os.Remove(marker)
 	}
 	if err != nil {
 		d.config.Log.Warn("cannot install the default journey: the next start will try again", "err", err)
 		return
 	}
 	name := realm.DefaultSettings().DefaultTree
-	elsewhere := slices.ContainsFunc(d.config.LDAP, func(c config.LDAP) bool { return c.Realm == string(realm.Root) })
+	usesLDAP := slices.ContainsFunc(d.config.LDAP, func(c config.LDAP) bool { return c.Realm == string(realm.Root) })
 	switch {
-	case made && elsewhere: // where no command can add anybody
+	case installed && usesLDAP: // no command can add an administrator to an LDAP directory
 		d.config.Log.Info("new cluster: installed the default journey", "tree", name)
-	case made:
-		d.config.Log.Info("new cluster: installed the default journey; add the first administrator with this command", "tree", name, "command", d.addAdministrator())
+	case installed:
+		d.config.Log.Info("new cluster: installed the default journey; add the first administrator with this command", "tree", name, "command", d.addAdminCommand())
 	}
 }
 
-// firstLockout is what a new cluster does about guessed passwords. AM's default, which holds
-// where this document is not, is nothing.
-func firstLockout() realm.Document {
+// defaultLockoutSettings returns the global settings that enable account lockout in a new cluster.
+// Without this document, PingAM's default applies, which is no lockout.
+func defaultLockoutSettings() realm.Document {
 	return realm.Document{Kind: realm.KindGlobal, Realm: realm.Root, ID: realm.DocumentAuthentication, Body: json.RawMessage(
 		`{"defaults":{"accountlockout":{"loginFailureLockoutMode":true,"lockoutDuration":5,"lockoutDurationMultiplier":2}}}`)}
 }
 
-// putFirstJourney reports whether a new cluster had none, and this member stored one.
-func (d *Daemon) putFirstJourney(ctx context.Context) (made bool, err error) {
-	if joined, err := d.registry.Established(ctx); err != nil || joined {
+// installDefaultJourney stores the default journey and lockout settings if the cluster is new and
+// has no journeys. It reports whether this member installed the journey.
+func (d *Daemon) installDefaultJourney(ctx context.Context) (installed bool, err error) {
+	if established, err := d.registry.IsClusterEstablished(ctx); err != nil || established {
 		return false, err
 	}
-	have, err := d.store.Documents(ctx, realm.KindTree, realm.Root)
-	if err != nil || len(have) > 0 {
+	trees, err := d.store.Documents(ctx, realm.KindTree, realm.Root)
+	if err != nil || len(trees) > 0 {
 		return false, err
 	}
-	export, err := ready.Journeys(firstJourney)
+	export, err := ready.Journeys(defaultJourney)
 	if err != nil {
 		return false, err
 	}
@@ -105,39 +106,40 @@ func (d *Daemon) putFirstJourney(ctx context.Context) (made bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	parts, whole := documents[:len(documents)-1], documents[len(documents)-1] // the tree names the others
-	writes := []realm.DocumentWrite{{Document: firstLockout()}}
-	for _, one := range parts {
-		writes = append(writes, realm.DocumentWrite{Document: one})
+	dependencies, treeDoc := documents[:len(documents)-1], documents[len(documents)-1] // the tree refers to the other documents, so it is stored last
+	writes := []realm.DocumentWrite{{Document: defaultLockoutSettings()}}
+	for _, doc := range dependencies {
+		writes = append(writes, realm.DocumentWrite{Document: doc})
 	}
 	if _, err := d.store.WriteDocuments(ctx, writes); err != nil {
 		return false, err
 	}
-	_, made, err = d.store.PutDocument(ctx, whole, realm.Precondition{IfNoneMatch: true})
+	_, installed, err = d.store.PutDocument(ctx, treeDoc, realm.Precondition{IfNoneMatch: true})
 	if errors.Is(err, realm.ErrConflict) {
 		return false, nil
 	}
-	return made, err
+	return installed, err
 }
 
-// addAdministrator is the command that adds one, for a shell on this machine.
-func (d *Daemon) addAdministrator() string {
+// addAdminCommand returns the shell command with which an operator on this machine can add the
+// first administrator.
+func (d *Daemon) addAdminCommand() string {
 	c := d.config
 	host, port, _ := net.SplitHostPort(d.Addr().String())
 	if ip := net.ParseIP(host); ip != nil && ip.IsUnspecified() {
 		host = "127.0.0.1"
 	}
 	base := "http://" + net.JoinHostPort(host, port)
-	if c.HTTP.TLSCert != "" { // which may be for the public name alone
+	if c.HTTP.TLSCert != "" { // the certificate may be valid only for the public host name
 		base = cmp.Or(c.HTTP.PublicURL, "https://"+net.JoinHostPort(host, port))
 	}
-	command := "sojourn users add " + demoAdmin + " --admin --password-stdin --server " + shellWord(base+c.HTTP.Path)
-	if c.SecretFile != "" { // else it is in the environment
+	command := "sojourn users add " + demoAdmin + " --admin --password-stdin --server " + shellQuote(base+c.HTTP.Path)
+	if c.SecretFile != "" { // without a file, the secret comes from the environment
 		file, err := filepath.Abs(c.SecretFile)
 		if err != nil {
 			file = c.SecretFile
 		}
-		command += " --secret " + shellWord(file)
+		command += " --secret " + shellQuote(file)
 	}
 	if c.SecretShared {
 		command += " --secret-shared"
@@ -145,10 +147,10 @@ func (d *Daemon) addAdministrator() string {
 	return command
 }
 
-// shellWord quotes a text that a shell would take apart.
-func shellWord(text string) string {
-	if regexp.MustCompile(`^[A-Za-z0-9_./:@%+=,-]+$`).MatchString(text) {
-		return text
+// shellQuote returns s as a single POSIX shell word, and adds quotes only if s needs them.
+func shellQuote(s string) string {
+	if regexp.MustCompile(`^[A-Za-z0-9_./:@%+=,-]+$`).MatchString(s) {
+		return s
 	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
 }

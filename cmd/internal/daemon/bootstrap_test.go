@@ -27,7 +27,7 @@ func founded(t *testing.T, c Config, look func(*Daemon)) (said string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := d.Await(t.Context()); err != nil {
+	if err := d.WaitReady(t.Context()); err != nil {
 		t.Fatal(errors.Join(err, d.Close()))
 	}
 	look(d)
@@ -161,7 +161,7 @@ func TestFirstJourneyOfACluster(t *testing.T) {
 			}
 		}
 		together(func(d *Daemon) error {
-			err := d.Await(t.Context())
+			err := d.WaitReady(t.Context())
 			got := journeysOf(t, d)
 			// What another member has stored comes a moment later.
 			for until := time.Now().Add(10 * time.Second); got != want && time.Now().Before(until); got = journeysOf(t, d) {

@@ -10,59 +10,61 @@ import (
 	"sojourn/cmd/internal/textfile"
 )
 
-// certificateEnds tells when the certificates run out that a configuration names, by its keys.
-// They are read anew, for their files may be others than at the start; what cannot be read is
-// left out.
-func certificateEnds(c config.Config) map[string]time.Time {
-	ends := map[string]time.Time{}
-	look := func(key, file string, choose func(...time.Time) time.Time) {
+// certificateExpiries returns the expiry time of each configured certificate file, by configuration
+// key. It reads the files on every call, because they may have been replaced since startup, and
+// omits unreadable files.
+func certificateExpiries(c config.Config) map[string]time.Time {
+	expiries := map[string]time.Time{}
+	add := func(key, file string, choose func(...time.Time) time.Time) {
 		if file == "" {
 			return
 		}
-		text, err := textfile.ReadArmour(file)
+		pem, err := textfile.ReadArmour(file)
 		if err != nil {
 			return
 		}
-		all, err := textfile.Certificates(text)
+		certs, err := textfile.Certificates(pem)
 		if err != nil {
 			return
 		}
 		var times []time.Time
-		for _, one := range all {
-			times = append(times, one.NotAfter)
+		for _, item := range certs {
+			times = append(times, item.NotAfter)
 		}
-		ends[key] = choose(times...)
+		expiries[key] = choose(times...)
 	}
-	// Of a chain one is enough to end it. Of authorities the old one may stand beside the new.
-	first := func(t ...time.Time) time.Time { return slices.MinFunc(t, time.Time.Compare) }
-	last := func(t ...time.Time) time.Time { return slices.MaxFunc(t, time.Time.Compare) }
-	look("http.tlsCert", c.HTTP.TLSCert, first)
-	look("cluster.tlsCert", c.Cluster.TLSCert, first)
-	look("cluster.tlsCA", c.Cluster.TLSCA, last)
-	look("ca", c.CA, last)
-	look("mail.caFile", c.Mail.CAFile, last)
-	for i, one := range c.LDAP {
-		look(fmt.Sprintf("ldap[%d].caFile", i), one.CAFile, last)
+	// A certificate chain expires with its earliest certificate. A CA bundle expires with its
+	// latest, because it may hold both the old and the new CA.
+	earliest := func(t ...time.Time) time.Time { return slices.MinFunc(t, time.Time.Compare) }
+	latest := func(t ...time.Time) time.Time { return slices.MaxFunc(t, time.Time.Compare) }
+	add("http.tlsCert", c.HTTP.TLSCert, earliest)
+	add("cluster.tlsCert", c.Cluster.TLSCert, earliest)
+	add("cluster.tlsCA", c.Cluster.TLSCA, latest)
+	add("ca", c.CA, latest)
+	add("mail.caFile", c.Mail.CAFile, latest)
+	for i, item := range c.LDAP {
+		add(fmt.Sprintf("ldap[%d].caFile", i), item.CAFile, latest)
 	}
-	return ends
+	return expiries
 }
 
-// renewTime is how long before its end the log asks for a new certificate, once a day.
-const renewTime = 30 * 24 * time.Hour
+// certificateWarningPeriod is how long before a certificate's expiry the daily log warnings start.
+const certificateWarningPeriod = 30 * 24 * time.Hour
 
-// warnOfCertificates says at once, and then once a day, which certificates run out.
-func (d *Daemon) warnOfCertificates(ctx context.Context) {
-	day := time.NewTicker(24 * time.Hour)
-	defer day.Stop()
+// watchCertificateExpiry logs a warning for each certificate that expires soon. It checks
+// immediately and then once a day, until ctx is canceled.
+func (d *Daemon) watchCertificateExpiry(ctx context.Context) {
+	ticker := time.NewTicker(24 * time.Hour)
+	defer ticker.Stop()
 	for {
-		for key, end := range certificateEnds(d.config.Config) {
-			if left := time.Until(end); left < renewTime {
+		for key, expiry := range certificateExpiries(d.config.Config) {
+			if remaining := time.Until(expiry); remaining < certificateWarningPeriod {
 				d.config.Log.Warn("certificate expires soon: replace the file (HTTP and cluster certificates reload without a restart)",
-					"certificate", key, "end", end.Format(time.DateOnly), "days", int(left.Hours()/24))
+					"certificate", key, "end", expiry.Format(time.DateOnly), "days", int(remaining.Hours()/24))
 			}
 		}
 		select {
-		case <-day.C:
+		case <-ticker.C:
 		case <-ctx.Done():
 			return
 		}

@@ -58,7 +58,7 @@ func TestCertificatesRunOut(t *testing.T) {
 		putCertificates(t, d.config.HTTP.TLSCert, 31, 90)
 		putCertificates(t, d.config.Cluster.TLSCA, 1, 90) // the old authority beside the new
 		ctx, stop := context.WithCancel(t.Context())
-		go d.warnOfCertificates(ctx)
+		go d.watchCertificateExpiry(ctx)
 		told := func(after time.Duration) string {
 			time.Sleep(after)
 			synctest.Wait()
@@ -82,7 +82,7 @@ func TestCertificatesRunOut(t *testing.T) {
 		stop()
 		synctest.Wait()
 	})
-	if ends := certificateEnds(config.Config{HTTP: config.HTTP{TLSCert: "no such file"}}); len(ends) != 0 {
+	if ends := certificateExpiries(config.Config{HTTP: config.HTTP{TLSCert: "no such file"}}); len(ends) != 0 {
 		t.Errorf("%v", ends)
 	}
 }

@@ -17,94 +17,94 @@ import (
 	"sojourn/internal/realm"
 )
 
-// misconfigured is an error that one setting, or one section, is to blame for.
-type misconfigured struct {
+// settingError is an error caused by the configuration setting or section named key.
+type settingError struct {
 	key string
 	err error
 }
 
-func (m *misconfigured) Error() string { return m.key + ": " + m.err.Error() }
-func (m *misconfigured) Unwrap() error { return m.err }
+func (e *settingError) Error() string { return e.key + ": " + e.err.Error() }
+func (e *settingError) Unwrap() error { return e.err }
 
-// Check says what of a configuration New would refuse, although each value is
-// good in itself: it opens the keys, certificates and passwords that are named,
-// by the same functions. It connects to nobody and writes nothing.
+// Check returns the configuration problems that would make New fail even though each value is
+// syntactically valid. It loads the referenced keys, certificates and passwords with the same
+// functions as New. It opens no connections and writes nothing.
 func Check(c config.Config) []config.Fault {
-	var faults []config.Fault
-	blame := func(key string, err error) {
+	var problems []config.Fault
+	report := func(key string, err error) {
 		if err == nil {
 			return
 		}
-		if known, ok := errors.AsType[*misconfigured](err); ok {
-			key, err = known.key, known.err
+		if typed, ok := errors.AsType[*settingError](err); ok {
+			key, err = typed.key, typed.err
 		}
-		faults = append(faults, config.Fault{Key: key, Message: strings.ReplaceAll(err.Error(), "\n", "; ")})
+		problems = append(problems, config.Fault{Key: key, Message: strings.ReplaceAll(err.Error(), "\n", "; ")})
 	}
-	if err := folderAt(c.Data); !errors.Is(err, fs.ErrNotExist) { // it will be made
-		blame("data", err)
+	if err := checkIsDir(c.Data); !errors.Is(err, fs.ErrNotExist) { // a missing data directory is created at startup
+		report("data", err)
 	}
-	if err := folderAt(c.Audit.Folder); !errors.Is(err, fs.ErrNotExist) {
-		blame("audit.folder", err)
+	if err := checkIsDir(c.Audit.Folder); !errors.Is(err, fs.ErrNotExist) {
+		report("audit.folder", err)
 	}
 	if c.RealmsDir != "" {
-		blame("realmsDir", folderAt(c.RealmsDir))
+		report("realmsDir", checkIsDir(c.RealmsDir))
 	}
 	if c.Cluster.Addr != "" {
-		blame("name", cluster.CheckName(c.Name))
+		report("name", cluster.CheckName(c.Name))
 	}
-	known, err := authorities(c.CA)
-	if blame("ca", err); err != nil {
-		c.CA = "" // else it is blamed for all that call others
+	typed, err := loadRootCAs(c.CA)
+	if report("ca", err); err != nil {
+		c.CA = "" // avoids repeating the CA error for every setting that uses TLS
 	}
 	if c.Encryption.KeyFile != "" {
-		_, err := readKey(c.Encryption.KeyFile)
-		blame("encryption.keyFile", err)
+		_, err := readKeyFile(c.Encryption.KeyFile)
+		report("encryption.keyFile", err)
 	}
-	if files := certificate(c.HTTP); files != nil {
+	if files := serverTLSFiles(c.HTTP); files != nil {
 		_, err := files.Load()
-		blame("http.tlsCert", err)
+		report("http.tlsCert", err)
 	}
-	blame("cookie", deployment(c).Cookies.Check())
+	report("cookie", deploymentSettings(c).Cookies.Check())
 	if c.Cluster.TLSCert != "" {
 		_, err := link.LoadCredentials(c.Cluster.TLSCert, c.Cluster.TLSKey, c.Cluster.TLSCA, textfile.ReadArmour)
-		blame("cluster.tlsCert", err)
+		report("cluster.tlsCert", err)
 	}
-	_, err = foreignTokens(c.Migration, c.UserSuffix)
-	blame("migration", err)
+	_, err = newAMTokenReader(c.Migration, c.UserSuffix)
+	report("migration", err)
 	if c.Audit.File != "" {
-		blame("audit.file", folderAt(filepath.Dir(c.Audit.File)))
+		report("audit.file", checkIsDir(filepath.Dir(c.Audit.File)))
 	}
-	_, err = guardOf(c.Metrics)
-	blame("metrics", err)
+	_, err = loadMetricsAuth(c.Metrics)
+	report("metrics", err)
 	if c.Mail.Host != "" {
-		_, err := mailServer(c)
-		blame("mail", err)
+		_, err := loadSMTPConfig(c)
+		report("mail", err)
 	}
-	for i, one := range c.LDAP {
-		_, err := realm.Parse(one.Realm)
-		blame(fmt.Sprintf("ldap[%d].realm", i), err)
-		directory, err := openDirectory(one, trusting(known), nil)
-		blame(fmt.Sprintf("ldap[%d]", i), err)
+	for i, ldapConfig := range c.LDAP {
+		_, err := realm.Parse(ldapConfig.Realm)
+		report(fmt.Sprintf("ldap[%d].realm", i), err)
+		directory, err := openDirectory(ldapConfig, newClientTLSConfig(typed), nil)
+		report(fmt.Sprintf("ldap[%d]", i), err)
 		if err == nil {
 			directory.Close()
 		}
 	}
-	return faults
+	return problems
 }
 
-// Warnings say what of a configuration New takes, though some people will not get what
-// they need.
+// Warnings returns the configuration problems that do not prevent startup, but break a feature for
+// some users.
 func Warnings(c config.Config) []config.Fault {
-	var all []config.Fault
+	var warnings []config.Fault
 	host, _, _ := net.SplitHostPort(c.HTTP.Addr)
 	ip := net.ParseIP(host)
-	if nearby := host == "" || host == "localhost" || ip.IsUnspecified() || ip.IsLoopback(); c.Mail.Host != "" && c.HTTP.PublicURL == "" && nearby && !c.Dev {
-		all = append(all, config.Fault{Key: "http.publicURL", Message: "links in emails will not work until this is set to the URL at which users reach the server, except in realms with a custom login page (general.externalLoginPageUrl)"})
+	if noPublicHost := host == "" || host == "localhost" || ip.IsUnspecified() || ip.IsLoopback(); c.Mail.Host != "" && c.HTTP.PublicURL == "" && noPublicHost && !c.Dev {
+		warnings = append(warnings, config.Fault{Key: "http.publicURL", Message: "links in emails will not work until this is set to the URL at which users reach the server, except in realms with a custom login page (general.externalLoginPageUrl)"})
 	}
-	return all
+	return warnings
 }
 
-func folderAt(path string) error {
+func checkIsDir(path string) error {
 	info, err := os.Stat(path)
 	if err == nil && !info.IsDir() {
 		err = fmt.Errorf("%s is not a directory", path)
@@ -112,8 +112,9 @@ func folderAt(path string) error {
 	return err
 }
 
-// certificate is what the clients' side speaks TLS with; nil when it does not.
-func certificate(c config.HTTP) *server.TLS {
+// serverTLSFiles returns the certificate and key files of the HTTP server, or nil if HTTPS is not
+// configured.
+func serverTLSFiles(c config.HTTP) *server.TLS {
 	if c.TLSCert == "" {
 		return nil
 	}

@@ -135,7 +135,7 @@ func TestOwnSite(t *testing.T) {
 		}
 		c.Mail.Host = "smtp.example.com"
 		told := Warnings(c)
-		if got := ownSite(tt.http, port, hostname()); got != tt.site || (len(told) == 1 && told[0].Key == "http.publicURL") != tt.warn {
+		if got := serverBaseURL(tt.http, port, hostname()); got != tt.site || (len(told) == 1 && told[0].Key == "http.publicURL") != tt.warn {
 			t.Errorf("%+v: %s, warned: %v", tt.http, got, told)
 		}
 	}

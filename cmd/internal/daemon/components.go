@@ -31,42 +31,43 @@ import (
 	"sojourn/internal/users/userstore"
 )
 
-// What the parts of a member are made of: New says in which order.
+// This file builds the configuration of each component of a member. New determines the startup
+// order.
 
-func (d *Daemon) storeConfig(atRest []byte, events *dispatcher) cts.Config {
+func (d *Daemon) storeConfig(storeKey []byte, events *storeEventDispatcher) cts.Config {
 	c := d.config
 	backups := backupKeys(c.Secret)
 	return cts.Config{
-		Dir:           filepath.Join(c.Data, storeFolder),
-		Key:           atRest,
+		Dir:           filepath.Join(c.Data, storeDir),
+		Key:           storeKey,
 		BackupKey:     backups[0],
 		OldBackupKeys: backups[1:],
 		Release:       c.Build.Version,
 		HotSessions:   c.Limits.Sessions,
 		DiskMin:       uint64(c.Limits.MinFreeDisk), //nolint:gosec // validated to be positive
-		Log:           c.part("cts"),
-		Network:       d.links.Store(),
+		Log:           c.componentLog("cts"),
+		Network:       d.links.StoreNetwork(),
 		Address:       d.links.Address(),
 		Name:          c.Name,
 		Join:          len(c.Cluster.Join) > 0,
 		Expect:        c.Cluster.Expect,
 		Slow:          c.Cluster.Slow,
 		Boottime:      c.Boottime,
-		OnDocument:    events.changed,
-		OnSession:     events.happened,
+		OnDocument:    events.onDocumentChange,
+		OnSession:     events.onSessionEvent,
 	}
 }
 
-func (d *Daemon) sessionsConfig(catalog *catalog.Catalog, foreign sessions.ForeignTokenReader, audit *slog.Logger) sessions.Config {
+func (d *Daemon) sessionsConfig(catalog *catalog.Catalog, amTokens sessions.ForeignTokenReader, audit *slog.Logger) sessions.Config {
 	c := d.config
 	return sessions.Config{
-		Store:             tokens{d.store},
-		Realms:            lasting{catalog},
+		Store:             sessionStore{d.store},
+		Realms:            realmsWithFallback{catalog},
 		Grants:            d.grants,
-		Keys:              d.keys.Marks,
-		ClientSideKeys:    d.keys.Tokens,
-		CheckKeysCurrent:  d.keys.Current,
-		Foreign:           foreign,
+		Keys:              d.keys.SessionKeys,
+		ClientSideKeys:    d.keys.ClientSideKeys,
+		CheckKeysCurrent:  d.keys.Sync,
+		Foreign:           amTokens,
 		OnClientSideEnded: d.webhooks.Ended,
 		ServerID:          c.Cookie.LBValue,
 		Audit:             audit,
@@ -83,63 +84,63 @@ func (d *Daemon) hashingConfig() userstore.HashPoolConfig {
 }
 
 func (d *Daemon) journeysConfig(
-	catalog *catalog.Catalog, users userstore.ByRealm, transactions *effect.Transactions, mailer effect.Mailer, scripts *effect.Scripts, providers effect.IdentityProviderClient, port net.Addr,
+	catalog *catalog.Catalog, users userstore.ByRealm, transactions *effect.Transactions, mailer effect.Mailer, scripts *effect.Scripts, providers effect.IdentityProviderClient, listenAddr net.Addr,
 ) actors.Config {
 	c := d.config
-	site := ownSite(c.HTTP, port, hostname())
+	baseURL := serverBaseURL(c.HTTP, listenAddr, hostname())
 	return actors.Config{
 		Self:            d.links.ID(),
 		View:            d.links.View,
-		Transport:       d.links.Journeys(),
+		Transport:       d.links.JourneyPeers(),
 		CheckQuorum:     d.store.AwaitReadLease,
-		InMinority:      d.cutOff,
-		IsMixedCluster:  d.mixedCluster,
+		InMinority:      d.isPartitioned,
+		IsMixedCluster:  d.isMixedCluster,
 		CanServeReads:   d.store.CanServeReads,
 		IsLeaseOverdue:  d.store.IsLeaseOverdue,
 		DefaultReplicas: c.Journeys.Replicas,
-		OnStart:         d.begun(),
-		OnStep:          d.moved,
+		OnStart:         d.loginStartHook(),
+		OnStep:          d.reportStep,
 		Registry:        d.registry,
 		ReplicaChoices:  d.registry,
 		Catalog:         catalog,
 		Effects: effect.Config{
-			Users: users, Sessions: d.sessions, Suffix: c.UserSuffix, Meter: &d.measured.meters, Cookies: d.keys.Codec(),
-			Host: site[strings.Index(site, "://")+3:],
+			Users: users, Sessions: d.sessions, Suffix: c.UserSuffix, Meter: &d.monitoring.meters, Cookies: d.keys.Codec(),
+			Host: baseURL[strings.Index(baseURL, "://")+3:],
 			Mail: mailer, Documents: d.store.Configuration, LookupPlaceholder: catalog.LookupPlaceholder, Transactions: transactions, Scripts: scripts, AnswerHasher: d.hashing,
-			Editor: *d.newEditor(users), Directories: d.others, Providers: providers, Pushes: d.pushes, LoadScript: catalog.LoadScript,
-			Logger: c.part("journeys"),
+			Editor: *d.newEditor(users), Directories: d.nodeDirectories, Providers: providers, Pushes: d.pushes, LoadScript: catalog.LoadScript,
+			Logger: c.componentLog("journeys"),
 		},
 		Sessions:   d.sessions,
 		Tokens:     d.store.Tokens,
-		Keys:       d.keys.First(),
+		Keys:       d.keys.SessionIDKeys(),
 		DigestKey:  c.Secret.First().Derive(secret.AnswerDigest),
-		Logger:     c.part("journeys"),
+		Logger:     c.componentLog("journeys"),
 		Now:        time.Now,
 		Rand:       rand.Reader,
 		MaxWaiting: int64(c.Limits.Journeys),
-		MaxStored:  4 * int64(c.Limits.Journeys), // on disk
-		LoginPage:  site + c.HTTP.Path + "/XUI/",
+		MaxStored:  4 * int64(c.Limits.Journeys), // stored logins use disk instead of memory, so their limit is higher
+		LoginPage:  baseURL + c.HTTP.Path + "/XUI/",
 	}
 }
 
-// openAudit returns what takes the lines about sessions.
+// openAudit opens the audit log and the trace exporter, and returns the logger for session events.
 func (d *Daemon) openAudit() (*slog.Logger, error) {
 	c := d.config.Audit
-	where := audit.Where{Folder: c.Folder, Size: c.Size, Keep: c.Keep, Syslog: c.Syslog}
+	opts := audit.Options{Dir: c.Folder, MaxSizeMiB: c.Size, MaxBackups: c.Keep, Syslog: c.Syslog}
 	if c.Output {
-		where.Output = os.Stdout
+		opts.Output = os.Stdout
 	}
 	var err error
-	if d.audit, err = audit.Open(where, uuid.NewString(), time.Now, d.config.part("audit")); err != nil {
+	if d.audit, err = audit.Open(opts, uuid.NewString(), time.Now, d.config.componentLog("audit")); err != nil {
 		return nil, err
 	}
-	d.atEnd(d.audit.Close)
+	d.addCleanup(d.audit.Close)
 	d.openTraces()
-	sessions, err := audit.OpenSessions(c.File, d.audit, d.config.part("audit"))
+	sessions, err := audit.OpenSessionLog(c.File, d.audit, d.config.componentLog("audit"))
 	if err != nil {
 		return nil, err
 	}
-	d.atEnd(sessions.Close)
+	d.addCleanup(sessions.Close)
 	return sessions.Logger, nil
 }
 
@@ -149,114 +150,120 @@ func (d *Daemon) openTraces() {
 		return
 	}
 	d.traces = traces.Open(traces.Config{
-		Collector: c.Collector, Share: float64(c.Share) / 100, Member: d.config.Name, Version: d.config.Build.Version, Log: d.config.part("traces"),
-		TLS: d.trust(),
+		Collector: c.Collector, SampleRatio: float64(c.Share) / 100, Member: d.config.Name, Version: d.config.Build.Version, Log: d.config.componentLog("traces"),
+		TLS: d.clientTLSConfig(),
 	})
-	d.atEnd(d.traces.Close)
+	d.addCleanup(d.traces.Close)
 }
 
-// begun is who is told that a journey begins, nil for nobody: pages are opened all the time.
-func (d *Daemon) begun() func(journey.ID, *journey.StartRequest) {
-	if !d.audit.Wanted() {
+// loginStartHook returns the function that audits the start of a login. It returns nil if the audit
+// log is disabled, to save work on every load of a login page.
+func (d *Daemon) loginStartHook() func(journey.ID, *journey.StartRequest) {
+	if !d.audit.Enabled() {
 		return nil
 	}
-	return d.audit.Begun
+	return d.audit.LogLoginStart
 }
 
-// moved tells everybody who wants to know of a journey's step.
-func (d *Daemon) moved(r actors.Report) {
-	d.logins.Book.Moved(r)
-	d.audit.Moved(r)
-	d.measured.logins.Reported(r)
+// reportStep passes the report of a login step to the login history, the audit log, the metrics and
+// the tracer.
+func (d *Daemon) reportStep(r actors.Report) {
+	d.logins.History.RecordStep(r)
+	d.audit.LogStep(r)
+	d.monitoring.logins.ObserveStep(r)
 	if d.traces != nil {
-		d.traces.Moved(r)
+		d.traces.TraceStep(r)
 	}
 }
 
-// watchers are told of requests one after the other.
-type watchers []api.Observer
+// requestObservers notifies several observers, in order, of the start and end of each API request.
+type requestObservers []api.Observer
 
-func (all watchers) OnRequest(r *api.Request) {
-	for _, w := range all {
+func (o requestObservers) OnRequest(r *api.Request) {
+	for _, w := range o {
 		w.OnRequest(r)
 	}
 }
 
-func (all watchers) OnResponse(r *api.Request, status int) {
-	for _, w := range all {
+func (o requestObservers) OnResponse(r *api.Request, status int) {
+	for _, w := range o {
 		w.OnResponse(r, status)
 	}
 }
 
-// watching is who is told of requests, nil for nobody.
-func (d *Daemon) watching() api.Observer {
-	var all watchers
-	if d.audit.Wanted() {
-		all = append(all, d.audit)
+// requestObserver returns the observer that passes API requests to the audit log and the tracer, or
+// nil if both are disabled.
+func (d *Daemon) requestObserver() api.Observer {
+	var observers requestObservers
+	if d.audit.Enabled() {
+		observers = append(observers, d.audit)
 	}
 	if d.traces != nil {
-		all = append(all, d.traces)
+		observers = append(observers, d.traces)
 	}
-	if len(all) == 0 {
+	if len(observers) == 0 {
 		return nil
 	}
-	return all
+	return observers
 }
 
-// loginsFolder is where the logins lie in a member's folder for data.
-const loginsFolder = "logins"
+// loginsDir is the subdirectory of the data directory that holds the login history.
+const loginsDir = "logins"
 
-// openLogins opens what this member remembers of logins, encrypted if the store is.
-func (d *Daemon) openLogins(atRest []byte) error {
+// openLoginHistory opens this member's login history and serves it to the other members. If
+// storeKey is not nil, the history is encrypted with a key derived from it.
+func (d *Daemon) openLoginHistory(storeKey []byte) error {
 	c := d.config
-	remembered := logins.Config{
-		Member: c.Name, Folder: filepath.Join(c.Data, loginsFolder), Most: c.Logins.Most, Keep: c.Logins.Keep, Now: time.Now, Log: c.part("logins"),
-		Low: func() bool { return d.store.Metrics().DiskLevel > 0 },
+	cfg := logins.Config{
+		Member: c.Name, Dir: filepath.Join(c.Data, loginsDir), MaxLogins: c.Logins.Most, Retention: c.Logins.Keep, Now: time.Now, Log: c.componentLog("logins"),
+		IsDiskLow: func() bool { return d.store.Metrics().DiskLevel > 0 },
 	}
-	if atRest != nil {
+	if storeKey != nil {
 		var err error
-		if remembered.Key, err = hkdf.Expand(sha256.New, atRest, "sojourn/1/logins", secret.Size); err != nil {
+		if cfg.Key, err = hkdf.Expand(sha256.New, storeKey, "sojourn/1/logins", secret.Size); err != nil {
 			return fmt.Errorf("derive login history key: %w", err)
 		}
 	}
-	book, err := logins.Open(remembered)
+	history, err := logins.Open(cfg)
 	if err != nil {
 		return err
 	}
-	d.atEnd(book.Close)
-	d.logins = logins.Cluster{Book: book, Self: d.links.ID(), Others: d.links.Logins(), Tell: d.tell, Log: c.part("logins")}
-	d.links.Logins().Serve(d.logins.Answer)
+	d.addCleanup(history.Close)
+	d.logins = logins.Cluster{History: history, Self: d.links.ID(), Peers: d.links.LoginPeers(), LocalStatus: d.localStatus, Log: c.componentLog("logins")}
+	d.links.LoginPeers().Serve(d.logins.ServePeer)
 	return nil
 }
 
-// IsPlain reports whether there is a store in a member's folder for data that is not encrypted,
-// and cannot be any more.
-func IsPlain(data string) bool {
-	encrypted, err := cts.IsEncrypted(filepath.Join(data, storeFolder))
+// HasUnencryptedStore reports whether a data directory contains a store that was created without
+// encryption at rest. Such a store cannot be encrypted later.
+func HasUnencryptedStore(dataDir string) bool {
+	encrypted, err := cts.IsEncrypted(filepath.Join(dataDir, storeDir))
 	return err == nil && !encrypted
 }
 
-// storeFolder is where the store lies in a member's folder for data.
-const storeFolder = "store"
+// storeDir is the subdirectory of the data directory that holds the replicated store.
+const storeDir = "store"
 
-// atRestKey is the key of the data folder, nil when it is not encrypted.
-func atRestKey(c Config) ([]byte, error) {
+// loadAtRestKey returns the key that encrypts the data directory, or nil if encryption at rest is
+// disabled. The key is read from encryption.keyFile, or else derived from the cluster secret.
+func loadAtRestKey(c Config) ([]byte, error) {
 	switch {
 	case !c.Encryption.Enabled:
 		return nil, nil
 	case c.Encryption.KeyFile != "":
-		return readKey(c.Encryption.KeyFile)
+		return readKeyFile(c.Encryption.KeyFile)
 	}
-	for _, s := range c.Secret.All() { // a folder keeps the key that it was created with
-		if key := s.Derive(secret.AtRest); cts.KeyMatches(filepath.Join(c.Data, storeFolder), key) {
+	for _, s := range c.Secret.All() { // after a secret rotation, the store still uses the key that it was created with
+		if key := s.Derive(secret.AtRest); cts.KeyMatches(filepath.Join(c.Data, storeDir), key) {
 			return key, nil
 		}
 	}
 	return c.Secret.Derive(secret.AtRest), nil
 }
 
-// dialBy connects over a network whose addresses say nothing.
-func dialBy(network Net) outbound.Dial {
+// dialerFor returns an outbound dialer for a simulated network. It skips the SSRF check of the
+// resolved address, because such a network has no real IP addresses.
+func dialerFor(network Net) outbound.Dial {
 	return func(ctx context.Context, _, addr string, _ func(string, string, syscall.RawConn) error) (net.Conn, error) {
 		return network.Dial(ctx, addr)
 	}

@@ -41,182 +41,188 @@ import (
 	"sojourn/internal/users/userstore"
 )
 
-// Config is what a member needs beside its own configuration.
+// Config holds a member's configuration settings together with its runtime dependencies, such as
+// the cluster secret and the logger.
 type Config struct {
 	config.Config
 	Secret secret.Secret
-	// Build names the program in serverinfo/version.
+	// Build is the version information that the serverinfo/version endpoint returns.
 	Build admin.Build
 	Log   *slog.Logger
-	// Mails is where mails are written that no mail server takes; nil: there are none.
-	Mails io.Writer
-	// Net is the network to serve on; nil is the operating system's.
+	// MailOutput, if not nil, receives the emails for which no SMTP server is configured. It is
+	// meant for development.
+	MailOutput io.Writer
+	// Net is the network to listen and dial on. If it is nil, the operating system's network is
+	// used.
 	Net Net
-	// Boottime is the clock of leases: it goes on while the machine sleeps.
-	// nil is the kernel's CLOCK_BOOTTIME.
+	// Boottime is the clock for read leases, which must keep running while the machine is
+	// suspended. If it is nil, the kernel's CLOCK_BOOTTIME is used.
 	Boottime func() time.Duration
-	// Hashing is what new passwords are hashed with; zero is
+	// Hashing holds the parameters for hashing new passwords. The zero value selects
 	// password.DefaultParams.
 	Hashing password.Params
 }
 
-func (c Config) part(name string) *slog.Logger { return c.Log.With("part", name) }
+func (c Config) componentLog(component string) *slog.Logger { return c.Log.With("part", component) }
 
-// Daemon is a member: its files are open and its ports are bound.
+// Daemon is one member of a cluster, with its files open and its ports bound.
 type Daemon struct {
-	config    Config
-	known     *x509.CertPool // authorities of other servers; nil: the system's
-	links     *memberLinks
-	store     *cts.Store
-	folder    *realmdir.Folder // of realms, nil when they are only stored
-	registry  *runRegistry
-	keys      *keyManager
-	grants    *grant.Service // of applications
-	webhooks  *outbound.Webhooks
-	sessions  *sessions.Service
-	changes   *sessions.Feed
-	argon2    *argon2.Hasher
-	hashing   *userstore.HashPool
-	passwords *userstore.Embedded // of users in the store
-	logins    logins.Cluster
-	measured  measured
-	metrics   *metrics.Metrics
-	audit     *audit.Trail
-	traces    *traces.Tracer // nil when nobody collects them
-	scripts   *workers.Pool
-	pushes    *effect.Pushes
-	notifier  *notify.Notifier // nil if this member cannot send email
-	journeys  *actors.Journeys
-	server    *server.Server // nil once it has served
+	config      Config
+	rootCAs     *x509.CertPool // CAs trusted for outbound TLS; nil for only the system's CAs
+	links       *memberLinks
+	store       *cts.Store
+	realmsDir   *realmdir.Folder // realm configuration files; nil if realmsDir is not set
+	registry    *incarnationRegistry
+	keys        *keyManager
+	grants      *grant.Service // OAuth grants and tokens
+	webhooks    *outbound.Webhooks
+	sessions    *sessions.Service
+	sessionFeed *sessions.Feed
+	argon2      *argon2.Hasher
+	hashing     *userstore.HashPool
+	passwords   *userstore.Embedded // verifies the passwords of users in the embedded store
+	logins      logins.Cluster
+	monitoring  monitoring
+	metrics     *metrics.Metrics
+	audit       *audit.Trail
+	traces      *traces.Tracer // nil if no trace collector is configured
+	scripts     *workers.Pool
+	pushes      *effect.Pushes
+	notifier    *notify.Notifier // nil if this member cannot send email
+	journeys    *actors.Journeys
+	server      *server.Server // nil after Run has stopped the HTTP server
 
-	directories map[realm.Name]directory // of users who are not in the store, by their realm's key
-	others      *ldap.Directories        // that trees name
+	directories     map[realm.Name]realmDirectory // LDAP directories that hold users, indexed by realm.Name.Key
+	nodeDirectories *ldap.Directories             // LDAP connections for servers that are configured in journey nodes
 
-	ends    []func() error // of all that is open, in the order in which it was opened
-	rest    func()         // ends what goes on in the background
-	removed chan struct{}  // closed when this run is taken to be over
-	leaving atomic.Bool
-	seen    atomic.Pointer[glance]
+	cleanups       []func() error // close functions of the open components, in startup order
+	stopBackground func()         // stops the background goroutines
+	removed        chan struct{}  // closed when the cluster has declared this process dead
+	draining       atomic.Bool
+	quorumCache    atomic.Pointer[quorumCheck]
 }
 
-// keptChanges is how many changes of sessions a member keeps for those who listen,
-// about a kilobyte each: what a listener may fall behind, or be away for.
-const keptChanges = 8192
+// sessionFeedCapacity is the number of session changes, of about 1 KB each, that a member buffers
+// for listeners. A listener that falls further behind misses changes.
+const sessionFeedCapacity = 8192
 
-// dialTime bounds how long it takes to connect to a server that an administrator names.
-const dialTime = 5 * time.Second
+// dialTimeout limits the time to connect to an external server that an administrator has
+// configured.
+const dialTimeout = 5 * time.Second
 
-// New opens the data folder, binds the ports and makes itself known to the
-// cluster. One that comes back to its cluster refuses clients until it can answer,
-// for a second at most. The member does not answer before Await has returned and Run
-// was called. After an error nothing is left open.
+// New opens the data directory, builds the member's components, binds the ports and joins the
+// cluster. A member that rejoins its cluster refuses client connections until it is ready, for at
+// most about a second. To serve requests, call WaitReady and Run. If New fails, it closes
+// everything that it has opened.
 func New(ctx context.Context, c Config) (_ *Daemon, err error) {
-	dial := outbound.SystemDial(dialTime)
+	dial := outbound.SystemDial(dialTimeout)
 	if c.Net == nil {
 		c.Net = systemNet{}
-	} else { // whose addresses say nothing
-		dial = dialBy(c.Net)
+	} else { // a simulated network has no real IP addresses for the SSRF check
+		dial = dialerFor(c.Net)
 	}
 	for _, w := range Warnings(c.Config) {
 		c.Log.Warn("configuration warning", "setting", w.Key, "why", w.Message)
 	}
-	known, err := authorities(c.CA)
+	rootCAs, err := loadRootCAs(c.CA)
 	if err != nil {
 		return nil, err
 	}
-	d := &Daemon{config: c, known: known, changes: sessions.NewFeed(keptChanges), rest: func() {}, removed: make(chan struct{}), directories: map[realm.Name]directory{}}
+	d := &Daemon{config: c, rootCAs: rootCAs, sessionFeed: sessions.NewFeed(sessionFeedCapacity), stopBackground: func() {}, removed: make(chan struct{}), directories: map[realm.Name]realmDirectory{}}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, d.Close())
 		}
 	}()
-	sessionLines, err := d.openAudit()
+	sessionLog, err := d.openAudit()
 	if err != nil {
 		return nil, err
 	}
 
-	// The other members: from here on they find a port, and nobody behind it.
+	// Bind the cluster port. Other members can connect from now on, but their requests are not
+	// served yet.
 	d.links, err = openLinks(linksConfig{Cluster: c.Cluster, Name: c.Name, Secret: c.Secret, Net: c.Net, Log: c.Log})
 	if err != nil {
 		return nil, err
 	}
-	d.atEnd(d.links.Close)
-	c.Log = d.links.config.Log // logs members by name
+	d.addCleanup(d.links.Close)
+	c.Log = d.links.config.Log // this logger replaces member IDs with member names
 	d.config.Log = c.Log
 
-	// What is kept, and what follows from it.
-	events := &dispatcher{changes: d.changes}
-	atRest, err := atRestKey(c)
+	// Open the replicated store, and build the components that depend on it.
+	events := &storeEventDispatcher{changes: d.sessionFeed}
+	storeKey, err := loadAtRestKey(c)
 	if err != nil {
 		return nil, err
 	}
-	if err := mayFound(c.Config); err != nil {
+	if err := createBootstrapMarker(c.Config); err != nil {
 		return nil, err
 	}
-	if d.store, err = cts.Start(d.storeConfig(atRest, events)); err != nil {
+	if d.store, err = cts.Start(d.storeConfig(storeKey, events)); err != nil {
 		return nil, fmt.Errorf("open the token store: %w", err)
 	}
-	d.atEnd(d.closeStore)
-	if err := noteSecret(c); err != nil {
+	d.addCleanup(d.closeStore)
+	if err := recordSecretID(c); err != nil {
 		return nil, err
 	}
-	d.atEnd(surely(d.changes.Close))
-	catalog := catalog.New(d.store.Configuration, nodes.Builtin(), deployment(c.Config), c.Log, time.Now)
-	values := operatorValues{c.Scripts.Values, c.part("scripts"), publicHost(c.HTTP)}
-	catalog.LookupPlaceholder = values.placeholder
+	d.addCleanup(withNilError(d.sessionFeed.Close))
+	catalog := catalog.New(d.store.Configuration, nodes.Builtin(), deploymentSettings(c.Config), c.Log, time.Now)
+	values := configuredValues{c.Scripts.Values, c.componentLog("scripts"), publicHost(c.HTTP)}
+	catalog.LookupPlaceholder = values.resolvePlaceholder
 	if c.RealmsDir != "" {
-		if d.folder, err = realmdir.Open(c.RealmsDir, d.store.Configuration, deployment(c.Config), c.part("realms")); err != nil {
+		if d.realmsDir, err = realmdir.Open(c.RealmsDir, d.store.Configuration, deploymentSettings(c.Config), c.componentLog("realms")); err != nil {
 			return nil, err
 		}
 	}
-	d.registry = newRegistry(d.store.Configuration, d.links.ID(), d.store.ID(), d.configured, c.part("runs"), func() { close(d.removed) })
-	d.keys, err = newKeys(keysConfig{
-		Documents: d.store.Configuration, Reached: d.store.AwaitReadLease, Secret: c.Secret, Realms: catalog, Log: c.part("keys"),
+	d.registry = newIncarnationRegistry(d.store.Configuration, d.links.ID(), d.store.ID(), d.configuredStores, c.componentLog("runs"), func() { close(d.removed) })
+	d.keys, err = newKeyManager(keysConfig{
+		Documents: d.store.Configuration, CheckQuorum: d.store.AwaitReadLease, Secret: c.Secret, Realms: catalog, Log: c.componentLog("keys"),
 	})
 	if err != nil {
 		return nil, fmt.Errorf("create keys: %w", err)
 	}
-	d.grants = d.makeGrants(catalog)
+	d.grants = d.newGrantService(catalog)
 	d.webhooks, err = outbound.NewWebhooks(outbound.WebhooksConfig{
-		Documents: d.store.Configuration, Hosts: c.Webhooks.Hosts, Dial: dial, TLS: d.trust(), Log: c.part("webhooks"),
+		Documents: d.store.Configuration, Hosts: c.Webhooks.Hosts, Dial: dial, TLS: d.clientTLSConfig(), Log: c.componentLog("webhooks"),
 		Resolve: func(webhook json.RawMessage) json.RawMessage {
-			return node.ResolveDocument(webhook, values.placeholder)
+			return node.ResolveDocument(webhook, values.resolvePlaceholder)
 		},
 	})
 	if err != nil {
 		return nil, fmt.Errorf("start webhooks: %w", err)
 	}
-	d.atEnd(surely(d.webhooks.Close))
-	foreign, err := foreignTokens(c.Migration, c.UserSuffix)
+	d.addCleanup(withNilError(d.webhooks.Close))
+	amTokens, err := newAMTokenReader(c.Migration, c.UserSuffix)
 	if err != nil {
 		return nil, err
 	}
-	if d.sessions, err = sessions.New(d.sessionsConfig(catalog, foreign, sessionLines)); err != nil {
+	if d.sessions, err = sessions.New(d.sessionsConfig(catalog, amTokens, sessionLog)); err != nil {
 		return nil, fmt.Errorf("start session service: %w", err)
 	}
-	events.to.Store(&listeners{catalog, d.registry, d.keys, d.sessions, d.webhooks})
+	events.subscribers.Store(&storeSubscribers{catalog, d.registry, d.keys, d.sessions, d.webhooks})
 
-	// Who logs in, and how.
-	d.argon2 = argon2.New(argon2.Config{DisabledKernels: c.Argon2.Without, Log: c.part("argon2")})
-	d.atEnd(surely(d.argon2.Close))
+	// Build the components that logins need: password hashing, users, email, scripts and the
+	// journey engine.
+	d.argon2 = argon2.New(argon2.Config{DisabledKernels: c.Argon2.Without, Log: c.componentLog("argon2")})
+	d.addCleanup(withNilError(d.argon2.Close))
 	if d.hashing, err = userstore.NewHashPool(d.hashingConfig()); err != nil {
 		return nil, fmt.Errorf("start the hashing pool: %w", err)
 	}
-	d.atEnd(surely(d.hashing.Close))
+	d.addCleanup(withNilError(d.hashing.Close))
 	users, err := d.openUsers()
 	if err != nil {
 		return nil, err
 	}
-	client := outbound.NewClient(outbound.NewHosts(c.Scripts.Hosts), dial, d.trust())
-	d.atEnd(surely(client.Close))
-	d.others = ldap.NewDirectories(ldap.DirectoriesConfig{Allowlist: client, TLS: d.trust()})
-	d.atEnd(surely(d.others.Close))
+	client := outbound.NewClient(outbound.NewHosts(c.Scripts.Hosts), dial, d.clientTLSConfig())
+	d.addCleanup(withNilError(client.Close))
+	d.nodeDirectories = ldap.NewDirectories(ldap.DirectoriesConfig{Allowlist: client, TLS: d.clientTLSConfig()})
+	d.addCleanup(withNilError(d.nodeDirectories.Close))
 	mailer, err := d.openMailer(client)
 	if err != nil {
 		return nil, err
 	}
-	d.measured.pace.Measured = d.pace
-	if err := d.openLogins(atRest); err != nil {
+	d.monitoring.latency.Read = d.readLatencies
+	if err := d.openLoginHistory(storeKey); err != nil {
 		return nil, err
 	}
 	transactions := effect.NewTransactions(d.store.Tokens, users, rand.Reader, time.Now)
@@ -224,107 +230,112 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	if err != nil {
 		return nil, err
 	}
-	port, err := listen(c.Net, c.HTTP.Addr)
+	listener, err := newReopenableListener(c.Net, c.HTTP.Addr)
 	if err != nil {
 		return nil, err
 	}
-	d.atEnd(port.Close)
-	if err := d.openPushes(users, port.Addr()); err != nil {
+	d.addCleanup(listener.Close)
+	if err := d.openPushService(users, listener.Addr()); err != nil {
 		return nil, err
 	}
-	if err := d.openNotifier(catalog, port.Addr()); err != nil {
+	if err := d.openNotifier(catalog, listener.Addr()); err != nil {
 		return nil, err
 	}
-	providers := d.openProviders(dial, port.Addr())
-	if d.journeys, err = actors.New(d.journeysConfig(catalog, users, transactions, mailer, scripts, providers, port.Addr())); err != nil {
+	providers := d.openIdentityProviders(dial, listener.Addr())
+	if d.journeys, err = actors.New(d.journeysConfig(catalog, users, transactions, mailer, scripts, providers, listener.Addr())); err != nil {
 		return nil, fmt.Errorf("start journeys: %w", err)
 	}
-	d.atEnd(surely(d.journeys.Close))
-	d.links.Serve(d.journeys.TryServeInline, d.journeys.Serve)
+	d.addCleanup(withNilError(d.journeys.Close))
+	d.links.ServeJourneys(d.journeys.TryServeInline, d.journeys.Serve)
 
-	if d.metrics, err = metrics.New(d.sample); err != nil {
+	if d.metrics, err = metrics.New(d.sampleMetrics); err != nil {
 		return nil, err
 	}
 
-	// The clients: a port, which stays closed while others answer them better.
-	from, err := server.ClientIP(c.HTTP.Proxies, c.part("http"))
+	// Build the HTTP server. A restarted member keeps the port closed until it is ready, so that
+	// clients fail over.
+	clientIP, err := server.ClientIP(c.HTTP.Proxies, c.componentLog("http"))
 	if err != nil {
 		return nil, err
 	}
-	api, err := d.makeAPI(catalog, users, transactions, from, port.Addr())
+	api, err := d.newAPIHandler(catalog, users, transactions, clientIP, listener.Addr())
 	if err != nil {
 		return nil, err
 	}
-	pages, err := d.pages(api, catalog)
+	pages, err := d.newPages(api, catalog)
 	if err != nil {
 		return nil, err
 	}
-	applications, err := d.applications(api, catalog, pages, users, scripts, client, port.Addr())
+	oauthHandler, err := d.newOAuthHandler(api, catalog, pages, users, scripts, client, listener.Addr())
 	if err != nil {
 		return nil, err
 	}
-	served, err := d.serverConfig(port, api, pages, applications, catalog, users)
+	serverCfg, err := d.serverConfig(listener, api, pages, oauthHandler, catalog, users)
 	if err != nil {
 		return nil, err
 	}
-	if d.server, err = server.Listen(served); err != nil {
+	if d.server, err = server.Listen(serverCfg); err != nil {
 		return nil, err
 	}
-	d.atEnd(d.closeServer)
-	d.measured.server = d.server
-	if err := d.openMetrics(); err != nil {
+	d.addCleanup(d.closeServer)
+	d.monitoring.server = d.server
+	if err := d.startMetricsServer(); err != nil {
 		return nil, err
 	}
-	if err := d.enter(ctx, port, catalog); err != nil {
+	if err := d.joinCluster(ctx, listener, catalog); err != nil {
 		return nil, err
 	}
 	return d, nil
 }
 
-// atEnd keeps what ends a part. Parts end the other way round than they began.
-func (d *Daemon) atEnd(end func() error) { d.ends = append(d.ends, end) }
+// addCleanup registers a function that Close will call. Close calls the functions in reverse order
+// of registration.
+func (d *Daemon) addCleanup(cleanup func() error) { d.cleanups = append(d.cleanups, cleanup) }
 
-// surely is an end that cannot fail.
-func surely(end func()) func() error { return func() error { end(); return nil } }
+// withNilError adapts a cleanup function that cannot fail to the signature that addCleanup expects.
+func withNilError(cleanup func()) func() error { return func() error { cleanup(); return nil } }
 
-// Close gives up a member that was never Run.
+// Close shuts down all components in reverse startup order. Run calls it on exit, so call it
+// directly only if Run is never called.
 func (d *Daemon) Close() error {
 	var errs []error
-	for _, end := range slices.Backward(d.ends) {
-		errs = append(errs, end())
+	for _, cleanup := range slices.Backward(d.cleanups) {
+		errs = append(errs, cleanup())
 	}
-	d.ends = nil
+	d.cleanups = nil
 	return errors.Join(errs...)
 }
 
-// Await returns when the member answers requests, or when ctx ends. A member
-// that waits for others to found a cluster with may need a while; until then
-// Run answers that it is unavailable.
-func (d *Daemon) Await(ctx context.Context) error {
+// WaitReady blocks until the member can serve requests or ctx is canceled. In a new cluster it also
+// installs the default journey. It can block for a long time while the member waits for others to
+// bootstrap the cluster; Run responds with 503 in the meantime.
+func (d *Daemon) WaitReady(ctx context.Context) error {
 	if err := d.store.AwaitReady(ctx); err != nil {
 		return fmt.Errorf("open the token store: %w", err)
 	}
-	patience := registryPatience
-	if d.store.Metrics().DiskLevel > 0 { // it answers, but stores nothing new
-		patience = 0
+	timeout := registrationTimeout
+	if d.store.Metrics().DiskLevel > 0 { // with low disk space the registration cannot be stored, so do not wait for it
+		timeout = 0
 	}
-	d.registry.Await(ctx, patience)
-	if d.folder != nil && d.store.Metrics().Leader {
-		d.folder.Begin(ctx)
+	d.registry.WaitRegistered(ctx, timeout)
+	if d.realmsDir != nil && d.store.Metrics().Leader {
+		d.realmsDir.Begin(ctx)
 	}
-	d.found(ctx)
+	d.finishBootstrap(ctx)
 	return nil
 }
 
-// Addr is where the member answers HTTP.
+// Addr returns the address of the member's HTTP listener.
 func (d *Daemon) Addr() net.Addr { return d.server.Addr() }
 
-// ClusterAddr is where other members reach this one; empty for a member alone.
+// ClusterAddr returns the address at which other members reach this member, or "" for a standalone
+// server.
 func (d *Daemon) ClusterAddr() string { return d.links.Address() }
 
-// Denied is how many sessions that their holders keep this member knows to have
-// been ended before their time.
-func (d *Daemon) Denied() int { return d.store.Metrics().RevokedSessions }
+// RevokedSessionCount returns the number of client-side sessions that this member knows to be
+// revoked before their expiry.
+func (d *Daemon) RevokedSessionCount() int { return d.store.Metrics().RevokedSessions }
 
-// Passwords counts what this member's embedded store did for logins.
-func (d *Daemon) Passwords() userstore.EmbeddedMetrics { return d.passwords.Metrics() }
+// PasswordMetrics returns the counters of password checks against the embedded store on this
+// member.
+func (d *Daemon) PasswordMetrics() userstore.EmbeddedMetrics { return d.passwords.Metrics() }

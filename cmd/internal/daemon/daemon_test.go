@@ -70,7 +70,7 @@ func start(t testing.TB, c Config, run func(*Daemon, context.Context) error) *me
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := d.Await(t.Context()); err != nil {
+	if err := d.WaitReady(t.Context()); err != nil {
 		t.Fatal(errors.Join(err, d.Close()))
 	}
 	demo, err := d.Seed(t.Context())
@@ -214,11 +214,11 @@ func (crowded) CheckDiskSpace() error { return errFailing }
 func TestHealth(t *testing.T) {
 	store := failing{make(chan struct{})}
 	var leaving atomic.Bool
-	h := health{store, &leaving}
+	h := healthChecker{store, &leaving}
 	if h.Live() != nil || h.Ready() != nil {
 		t.Error("a store that is well")
 	}
-	if full := (health{crowded{store}, &leaving}); full.Live() != nil || full.Ready() == nil || full.Answers() != nil {
+	if full := (healthChecker{crowded{store}, &leaving}); full.Live() != nil || full.Ready() == nil || full.ReadyForReads() != nil {
 		t.Error("a store without room")
 	}
 	leaving.Store(true)

@@ -18,19 +18,19 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Demo is how to log in to a member that Seed has filled.
+// Demo holds the realm, journey and credentials with which to log in after Seed.
 type Demo struct{ Realm, Journey, User, Password string }
 
-// The demo users: one like any other, and an administrator under AM's name.
+// The usernames that Seed creates: an ordinary user, and an administrator with PingAM's default
+// name.
 const (
 	demoUser  = "demo"
 	demoAdmin = "amadmin"
 )
 
-// Seed fills a member for trying it out: journeys, where these may lead, the users demo and amadmin
-// with one new password, and a realm /alpha with the same journeys and user. Where
-// a folder has the realms, it makes the users alone. It replaces what an earlier Seed
-// left.
+// Seed stores demo data for development mode: journeys, allowed redirect URLs, the users demo and
+// amadmin with one random password, and a realm /alpha with the same journeys and demo user. If
+// realmsDir is set, it creates only the users. It overwrites the data of an earlier call.
 func (d *Daemon) Seed(ctx context.Context) (Demo, error) {
 	demo := Demo{Realm: string(realm.Root), Journey: realm.DefaultSettings().DefaultTree, User: demoUser, Password: rand.Text()}
 	hash, err := d.hashing.Hash(ctx, identity.Secret(demo.Password))
@@ -38,22 +38,22 @@ func (d *Daemon) Seed(ctx context.Context) (Demo, error) {
 		return Demo{}, fmt.Errorf("hash the demo password: %w", err)
 	}
 	users := []identity.Identity{{Realm: realm.Root, Name: demoUser}, {Realm: realm.Root, Name: demoAdmin, Admin: true}}
-	if d.folder == nil {
+	if d.realmsDir == nil {
 		const alpha = realm.Name("/alpha")
 		users = append(users, identity.Identity{Realm: alpha, Name: demoUser})
 		if err := retryUnavailable(ctx, func() error { return d.seedJourneys(ctx, alpha) }); err != nil {
 			return Demo{}, fmt.Errorf("store the demo journeys: %w", err)
 		}
 	}
-	for _, who := range users {
-		if who.Hash = hash; !who.Admin {
-			who.Attributes = map[string][]string{"mail": {"demo@example.com"}, "givenName": {"Demo"}, "sn": {"User"}}
+	for _, user := range users {
+		if user.Hash = hash; !user.Admin {
+			user.Attributes = map[string][]string{"mail": {"demo@example.com"}, "givenName": {"Demo"}, "sn": {"User"}}
 		}
 		if err := retryUnavailable(ctx, func() error {
-			_, err := resources{people: people{d.store}, hashing: d.hashing}.PutIdentity(ctx, who, false)
+			_, err := apiStore{normalizingStore: normalizingStore{d.store}, hashing: d.hashing}.PutIdentity(ctx, user, false)
 			return err
 		}); err != nil {
-			return Demo{}, fmt.Errorf("store the user %s of realm %s: %w", who.Name, who.Realm, err)
+			return Demo{}, fmt.Errorf("store the user %s of realm %s: %w", user.Name, user.Realm, err)
 		}
 	}
 	return demo, nil
@@ -78,12 +78,14 @@ func retryUnavailable(ctx context.Context, write func() error) error {
 	}
 }
 
-// devTargets lets a login lead to any program on this machine: to try forward auth out.
-const devTargets = `{"validGotoDestinations":["http://127.0.0.1:*/*","http://127.0.0.1:*/*?*","http://localhost:*/*","http://localhost:*/*?*"]}`
+// devGotoSettings allows redirects after login to any port on localhost, so that developers can try
+// forward auth.
+const devGotoSettings = `{"validGotoDestinations":["http://127.0.0.1:*/*","http://127.0.0.1:*/*?*","http://localhost:*/*","http://localhost:*/*?*"]}`
 
-// demonstrated are the ready journeys and those of ready.Dev.
-func demonstrated() ([]tree.Journey, error) {
-	own, err := ready.Dev()
+// loadDemoJourneys returns the built-in journeys together with the development journeys
+// (ready.LoadDevJourneys), which replace built-in journeys of the same name.
+func loadDemoJourneys() ([]tree.Journey, error) {
+	dev, err := ready.Dev()
 	if err != nil {
 		return nil, err
 	}
@@ -91,34 +93,35 @@ func demonstrated() ([]tree.Journey, error) {
 	if err != nil {
 		return nil, err
 	}
-	journeys := own.Journeys
+	journeys := dev.Journeys
 	for _, j := range all.Journeys {
-		if !slices.ContainsFunc(own.Journeys, func(o tree.Journey) bool { return o.Tree.Name == j.Tree.Name }) {
+		if !slices.ContainsFunc(dev.Journeys, func(o tree.Journey) bool { return o.Tree.Name == j.Tree.Name }) {
 			journeys = append(journeys, j)
 		}
 	}
 	return journeys, nil
 }
 
-// seedJourneys stores the journeys at the top level and in a realm below it.
-func (d *Daemon) seedJourneys(ctx context.Context, below realm.Name) error {
-	journeys, err := demonstrated()
+// seedJourneys creates subrealm, and stores the demo journeys and settings both in it and in the
+// top-level realm.
+func (d *Daemon) seedJourneys(ctx context.Context, subrealm realm.Name) error {
+	journeys, err := loadDemoJourneys()
 	if err != nil {
 		return err
 	}
-	body := json.RawMessage(`{"parentPath":"/","active":true,"name":"` + path.Base(string(below)) + `","aliases":[]}`) // as the API stores it
+	body := json.RawMessage(`{"parentPath":"/","active":true,"name":"` + path.Base(string(subrealm)) + `","aliases":[]}`) // the same JSON that the REST API stores for a realm
 	writes := []realm.DocumentWrite{
-		{Document: realm.Document{Kind: realm.KindRealm, Realm: realm.Root, ID: string(below), Body: body}}, {Document: firstLockout()},
+		{Document: realm.Document{Kind: realm.KindRealm, Realm: realm.Root, ID: string(subrealm), Body: body}}, {Document: defaultLockoutSettings()},
 	}
-	for _, r := range []realm.Name{realm.Root, below} {
-		writes = append(writes, realm.DocumentWrite{Document: realm.Document{Kind: realm.KindSettings, Realm: r, ID: realm.DocumentValidation, Body: json.RawMessage(devTargets)}})
+	for _, r := range []realm.Name{realm.Root, subrealm} {
+		writes = append(writes, realm.DocumentWrite{Document: realm.Document{Kind: realm.KindSettings, Realm: r, ID: realm.DocumentValidation, Body: json.RawMessage(devGotoSettings)}})
 		for _, j := range journeys {
 			documents, err := j.Documents(r, nodes.Builtin())
 			if err != nil {
 				return err
 			}
-			for _, one := range documents {
-				writes = append(writes, realm.DocumentWrite{Document: one})
+			for _, doc := range documents {
+				writes = append(writes, realm.DocumentWrite{Document: doc})
 			}
 		}
 	}

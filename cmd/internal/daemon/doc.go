@@ -1,9 +1,10 @@
-// Package daemon puts a member together: it opens the stores, makes the parts
-// by plain constructor calls, runs them, and stops them in order. It is the one
-// place where all packages meet.
+// Package daemon assembles a member: it opens the stores, builds the components with plain
+// constructor calls, runs them, and stops them in reverse order. It is the only package that
+// depends on all components.
 //
-// daemon.go is the story, parts.go what the parts are made of, running.go how a member leaves.
-// What belongs to the member itself is here as well: how it reaches the others (links.go), its
-// keys (keys.go), and which runs of members are over for certain, so that journeys need not
-// wait for them (registry.go).
+// The startup sequence is in daemon.go, the configuration of the components in components.go, and
+// graceful shutdown in shutdown.go. The package also implements the member's connections to other
+// members (links.go), its keys (keys.go), and the registry of incarnations (registry.go). The
+// registry records which server processes have certainly ended, so that logins need not wait for
+// them.
 package daemon

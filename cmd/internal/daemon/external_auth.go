@@ -19,37 +19,41 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// openProviders makes what asks identity providers. It has connections of its own, and beside the hosts that scripts
-// may call those of the templates, and this server: one realm may vouch to another.
-func (d *Daemon) openProviders(dial outbound.Dial, port net.Addr) *idp.Client {
+// openIdentityProviders creates the client for external identity providers, with a separate
+// connection pool. Its host allowlist has the hosts that scripts may call, those of the provider
+// templates, and this server, because one realm can be the identity provider of another.
+func (d *Daemon) openIdentityProviders(dial outbound.Dial, listenAddr net.Addr) *idp.Client {
 	c := d.config
 	hosts := slices.Concat(c.Scripts.Hosts, realm.WellKnownProviderHosts())
-	if own, err := url.Parse(issuingSite(c.Config, port)); err == nil && own.Host != "" {
-		if own.Port() == "" {
-			own.Host += map[string]string{"http": ":80", "https": ":443"}[own.Scheme]
+	if self, err := url.Parse(issuerBaseURL(c.Config, listenAddr)); err == nil && self.Host != "" {
+		if self.Port() == "" {
+			self.Host += map[string]string{"http": ":80", "https": ":443"}[self.Scheme]
 		}
-		hosts = append(hosts, own.Host)
+		hosts = append(hosts, self.Host)
 	}
-	client := outbound.NewClient(outbound.NewHosts(hosts), dial, d.trust())
-	d.atEnd(surely(client.Close))
-	return idp.New(idp.Config{SendRequest: client.Call, DefaultRedirectURI: returnTo(c.HTTP, port), Now: time.Now})
+	client := outbound.NewClient(outbound.NewHosts(hosts), dial, d.clientTLSConfig())
+	d.addCleanup(withNilError(client.Close))
+	return idp.New(idp.Config{SendRequest: client.Call, DefaultRedirectURI: providerRedirectURI(c.HTTP, listenAddr), Now: time.Now})
 }
 
-// returnTo is where providers send people back to. Without TLS some take no other host than localhost.
-func returnTo(h config.HTTP, port net.Addr) string {
-	site := ownSite(h, port, "localhost")
+// providerRedirectURI returns the OAuth redirect URI to which external identity providers send
+// users back. Without a public URL it uses localhost instead of 127.0.0.1, because some providers
+// allow plain HTTP only for localhost.
+func providerRedirectURI(h config.HTTP, listenAddr net.Addr) string {
+	baseURL := serverBaseURL(h, listenAddr, "localhost")
 	if h.PublicURL == "" {
-		site = strings.Replace(site, "//127.0.0.1:", "//localhost:", 1)
+		baseURL = strings.Replace(baseURL, "//127.0.0.1:", "//localhost:", 1)
 	}
-	return site + h.Path + page.ReturnPath
+	return baseURL + h.Path + page.ReturnPath
 }
 
-// openPushes makes what asks phones, and takes their answers.
-func (d *Daemon) openPushes(users identity.Repository, port net.Addr) (err error) {
+// openPushService creates the service that sends push authentication requests to phones and
+// receives their responses.
+func (d *Daemon) openPushService(users identity.Repository, listenAddr net.Addr) (err error) {
 	c := d.config
 	d.pushes, err = effect.NewPushes(effect.PushesConfig{
 		Tokens: d.store.Tokens, Key: c.Secret.First().Derive(secret.AnswerDigest), Users: users, Gateway: d.webhooks.Call,
-		BaseURL: ownSite(c.HTTP, port, hostname()) + c.HTTP.Path, Now: time.Now, Rand: rand.Reader,
+		BaseURL: serverBaseURL(c.HTTP, listenAddr, hostname()) + c.HTTP.Path, Now: time.Now, Rand: rand.Reader,
 	})
 	if err != nil {
 		return fmt.Errorf("set up push notifications: %w", err)

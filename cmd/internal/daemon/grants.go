@@ -15,30 +15,30 @@ import (
 	"sojourn/internal/realm"
 )
 
-// makeGrants makes what gives applications tokens.
-func (d *Daemon) makeGrants(catalog *catalog.Catalog) *grant.Service {
+// newGrantService creates the service that issues and revokes OAuth codes and tokens.
+func (d *Daemon) newGrantService(catalog *catalog.Catalog) *grant.Service {
 	return grant.New(grant.Config{
-		Store: d.store, Keys: d.keys.Grants, CheckKeysCurrent: d.keys.Current, OnGrantChange: d.granted, Now: time.Now, Rand: rand.Reader,
+		Store: d.store, Keys: d.keys.GrantKeys, CheckKeysCurrent: d.keys.Sync, OnGrantChange: d.auditGrantChange, Now: time.Now, Rand: rand.Reader,
 		MaxLifetime: func(ctx context.Context, r realm.Name) (time.Duration, error) {
-			if r == "" { // of a session that its holder keeps and that is ended by its handle
+			if r == "" { // the realm is unknown when a client-side session is revoked by its handle
 				return realm.MaxGrantLifetime, nil
 			}
-			life, err := catalog.MaxTokenLifetime(ctx, r)
+			lifetime, err := catalog.MaxTokenLifetime(ctx, r)
 			if errors.Is(err, journey.ErrNoRealm) {
 				return 0, nil
 			}
-			return life, err
+			return lifetime, err
 		},
 	})
 }
 
-// granted notes for the audit what a user lets an application have.
-func (d *Daemon) granted(ctx context.Context, g grant.Grant, ended bool) {
-	if !d.audit.Wanted() {
+// auditGrantChange writes an audit event for the creation or revocation of an OAuth grant.
+func (d *Daemon) auditGrantChange(ctx context.Context, g grant.Grant, revoked bool) {
+	if !d.audit.Enabled() {
 		return
 	}
-	d.audit.Granted(audit.GrantChange{
+	d.audit.LogGrantChange(audit.GrantChange{
 		Transaction: server.TransactionID(ctx), User: g.Realm.UniversalID(g.Username, d.config.UserSuffix), ID: hex.EncodeToString(g.ID[:]),
-		Client: g.Client, Realm: g.Realm, Scopes: g.Scopes, Ended: ended,
+		Client: g.Client, Realm: g.Realm, Scopes: g.Scopes, Revoked: revoked,
 	})
 }

@@ -36,8 +36,10 @@ import (
 	"sojourn/internal/users/userstore"
 )
 
+// serverConfig returns the configuration of the main HTTP server: its limits, TLS settings and
+// routes.
 func (d *Daemon) serverConfig(
-	listener net.Listener, handler *api.Handler, pages *page.Pages, applications http.Handler, catalog *catalog.Catalog, profiles userstore.ByRealm,
+	listener net.Listener, handler *api.Handler, pages *page.Pages, oauthHandler http.Handler, catalog *catalog.Catalog, userStore userstore.ByRealm,
 ) (server.Config, error) {
 	c := d.config
 	limits := server.Limits{
@@ -54,103 +56,108 @@ func (d *Daemon) serverConfig(
 		IdleTime:    c.Limits.IdleTime,
 		DrainTime:   c.Limits.DrainTime,
 	}
-	measured, err := d.metricsBesideAPI()
+	metricsMounts, err := d.metricsMounts()
 	if err != nil {
 		return server.Config{}, err
 	}
-	forward := handler.MountPage(api.AllRealms, (&forwardauth.Guard{User: profiles.Lookup, Mixed: d.mixedCluster}).Serve)
+	forward := handler.MountPage(api.AllRealms, (&forwardauth.Guard{User: userStore.Lookup, Mixed: d.isMixedCluster}).Serve)
 	var hsts time.Duration
 	if c.HTTP.Encrypted() {
 		hsts = c.HTTP.HSTS
 	}
-	operators, err := operate.New(operate.Config{API: handler, Site: deployment(c.Config).PublicOrigin, Rand: rand.Reader})
+	console, err := operate.New(operate.Config{API: handler, Site: deploymentSettings(c.Config).PublicOrigin, Rand: rand.Reader})
 	if err != nil {
 		return server.Config{}, err
 	}
 	return server.Config{
 		Listener:    listener,
-		TLS:         certificate(c.HTTP),
+		TLS:         serverTLSFiles(c.HTTP),
 		ContextPath: c.HTTP.Path,
-		Mounts: append(measured, []server.Mount{
+		Mounts: append(metricsMounts, []server.Mount{
 			{Path: "/json/", Handler: handler},
 			{Path: "/json/health/", Handler: handler, Essential: true},
 			{Path: "/json/global-config/sojourn/backup", Handler: handler, Streaming: true},
-			{Path: "/isAlive.jsp", Handler: admin.IsAliveHandler(d.health()), Essential: true, Route: "health"},
+			{Path: "/isAlive.jsp", Handler: admin.IsAliveHandler(d.newHealthChecker()), Essential: true, Route: "health"},
 			{Path: forwardauth.Path, Handler: forward, Route: "forward-auth", OmitHSTS: true},
 			{Path: forwardauth.Path + "/", Handler: forward, Route: "forward-auth", OmitHSTS: true},
-			{Path: operate.Path, Handler: handler.MountPage(api.AllRealms, operators.Serve), Route: "operate"},
-			{Path: oauth2.Path, Handler: applications, Route: "oauth2"},
+			{Path: operate.Path, Handler: handler.MountPage(api.AllRealms, console.Serve), Route: "operate"},
+			{Path: oauth2.Path, Handler: oauthHandler, Route: "oauth2"},
 			{Path: "/", Handler: handler.MountPage(api.InRealm, pages.Serve), Route: "pages"},
 		}...),
 		Routes:             handler.Endpoints(),
 		Root:               http.RedirectHandler(c.HTTP.Path+"/XUI/", http.StatusFound),
 		HSTS:               hsts,
 		Limits:             limits,
-		TrustTransactionID: trusts(catalog),
-		Log:                c.part("http"),
+		TrustTransactionID: newTransactionIDTrustCheck(catalog),
+		Log:                c.componentLog("http"),
 		AccessLog:          d.accessLog(),
 	}, nil
 }
 
-// pages are for people; they are a client of the API.
-func (d *Daemon) pages(handler *api.Handler, catalog *catalog.Catalog) (*page.Pages, error) {
+// newPages creates the server-rendered HTML pages, such as the login page. The pages call the REST
+// API through handler.
+func (d *Daemon) newPages(handler *api.Handler, catalog *catalog.Catalog) (*page.Pages, error) {
 	block, err := aes.NewCipher(d.config.Secret.First().Derive(secret.PageAnswers))
 	if err != nil {
 		return nil, fmt.Errorf("derive login page key: %w", err)
 	}
-	seal, err := cipher.NewGCMWithRandomNonce(block)
+	aead, err := cipher.NewGCMWithRandomNonce(block)
 	if err != nil {
 		return nil, fmt.Errorf("derive login page key: %w", err)
 	}
-	return page.New(page.Config{API: handler, FormCipher: seal, Site: deployment(d.config.Config).PublicOrigin, TreeLinks: catalog.TreeLinks, Client: catalog.Client, OnFormRejected: func(r *api.Request, why error) {
-		told := node.Request{Headers: map[string][]string{node.TransactionHeader: {r.TransactionID()}}, ClientIP: r.ClientIP()}
-		d.logins.Book.Refused(logbook.Login{Realm: string(r.Realm)}, &told, why)
+	return page.New(page.Config{API: handler, FormCipher: aead, Site: deploymentSettings(d.config.Config).PublicOrigin, TreeLinks: catalog.TreeLinks, Client: catalog.Client, OnFormRejected: func(r *api.Request, cause error) {
+		req := node.Request{Headers: map[string][]string{node.TransactionHeader: {r.TransactionID()}}, ClientIP: r.ClientIP()}
+		d.logins.History.RecordRefusal(logbook.Login{Realm: string(r.Realm)}, &req, cause)
 	}})
 }
 
-// deployment is what the process says of the settings that all realms share.
-func deployment(c config.Config) realm.Deployment {
+// deploymentSettings extracts the settings that apply to all realms, such as cookie attributes and
+// origins, from the process configuration.
+func deploymentSettings(c config.Config) realm.Deployment {
 	d := realm.DefaultDeployment()
 	d.Cookies = realm.Cookies{
 		Name: c.Cookie.Name, Secure: c.Cookie.Secure, HTTPOnly: c.Cookie.HTTPOnly, SameSite: realm.SameSite(c.Cookie.SameSite),
 		Domains: c.Cookie.Domains, LBName: c.Cookie.LBName, LBValue: c.Cookie.LBValue,
 	}
 	d.TrustsTransactionID = c.HTTP.TrustTransactionID
-	d.PublicOrigin, _ = wire.ParseOrigin(c.HTTP.PublicURL) // empty for none
-	for _, text := range c.HTTP.Origins {
-		if one, err := wire.ParseOrigin(text); err == nil && !strings.HasSuffix(one, wire.AnyPortOf("")) { // passkeys are of one site
-			d.CORSOrigins = append(d.CORSOrigins, one)
+	d.PublicOrigin, _ = wire.ParseOrigin(c.HTTP.PublicURL) // Site stays empty if no public URL is configured
+	for _, rawOrigin := range c.HTTP.Origins {
+		if origin, err := wire.ParseOrigin(rawOrigin); err == nil && !strings.HasSuffix(origin, wire.AnyPortOf("")) { // skip origins with a wildcard port, because passkeys need an exact origin
+			d.CORSOrigins = append(d.CORSOrigins, origin)
 		}
 	}
 	d.ConsolePath = c.HTTP.Path + "/console"
 	return d
 }
 
-// settingPatience is how long a request waits for the settings that say whether
-// its transaction id is believed: an id of ours does no harm.
-const settingPatience = time.Second
+// trustLookupTimeout limits how long a request waits for the setting that determines whether its
+// transaction ID header is trusted. On timeout the server generates an ID, which is harmless.
+const trustLookupTimeout = time.Second
 
-func trusts(catalog *catalog.Catalog) func(context.Context) bool {
+// newTransactionIDTrustCheck returns a function that reports whether the current settings trust
+// transaction IDs sent by clients.
+func newTransactionIDTrustCheck(catalog *catalog.Catalog) func(context.Context) bool {
 	return func(ctx context.Context) bool {
-		ctx, cancel := context.WithTimeout(ctx, settingPatience)
+		ctx, cancel := context.WithTimeout(ctx, trustLookupTimeout)
 		defer cancel()
 		settings, err := catalog.SettingsIncludingInactive(ctx, realm.Root)
 		return err == nil && settings.Deployment.TrustsTransactionID
 	}
 }
 
-// makeAPI mounts the rooms of the API, each over what it needs of this member.
-func (d *Daemon) makeAPI(
-	catalog *catalog.Catalog, profiles userstore.ByRealm, transactions *effect.Transactions, from func(*http.Request) string, port net.Addr,
+// newAPIHandler builds the REST API handler, and connects each API module to the components that it
+// needs.
+func (d *Daemon) newAPIHandler(
+	catalog *catalog.Catalog, userStore userstore.ByRealm, transactions *effect.Transactions, clientIP func(*http.Request) string, listenAddr net.Addr,
 ) (*api.Handler, error) {
 	c := d.config
-	stores, shared := audited{resources{
-		people{d.store}, d.hashing, d.marks(), c.Argon2.KeepImported, c.RealmsDir,
-	}, d.audit, c.UserSuffix}, deployment(c.Config)
-	everybody := accounts{stores, d.directories, profiles, d.newEditor(profiles)}
-	var operators [2]api.OperatorToken // the second is empty but while the secret is changed
+	stores, shared := auditedStore{apiStore{
+		normalizingStore{d.store}, d.hashing, d.userHMACKey(), c.Argon2.KeepImported, c.RealmsDir,
+	}, d.audit, c.UserSuffix}, deploymentSettings(c.Config)
+	allUsers := accountStore{stores, d.directories, userStore, d.newEditor(userStore)}
+	var operatorTokens [2]api.OperatorToken // the second token is set only during a rotation of the cluster secret
 	for i, s := range c.Secret.Accepted() {
-		operators[i] = api.OperatorToken(s.OperatorToken().Reveal())
+		operatorTokens[i] = api.OperatorToken(s.OperatorToken().Reveal())
 	}
 	handler, err := api.New(
 		api.Config{
@@ -158,11 +165,11 @@ func (d *Daemon) makeAPI(
 			Sessions:           d.sessions,
 			Realms:             catalog,
 			Alias:              catalog.ResolveAlias,
-			Role:               rolesOf(profiles, catalog),
-			User:               profiles.Lookup,
-			MixedCluster:       d.mixedCluster,
-			OperatorToken:      operators[0],
-			OtherOperatorToken: operators[1],
+			Role:               newRoleLookup(userStore, catalog),
+			User:               userStore.Lookup,
+			MixedCluster:       d.isMixedCluster,
+			OperatorToken:      operatorTokens[0],
+			OtherOperatorToken: operatorTokens[1],
 			OpenToken:          d.keys.Codec().Open,
 			OAuthTokenRealm:    d.findOAuthTokenRealm,
 			ProcessSettings:    shared,
@@ -170,37 +177,37 @@ func (d *Daemon) makeAPI(
 			MaxBody:            int(c.Limits.Body),
 			MaxAdminBody:       int(c.Limits.AdminBody),
 			TransactionID:      server.TransactionID,
-			ClientIP:           from,
+			ClientIP:           clientIP,
 			OnRoute:            server.SetRoute,
-			Observer:           d.watching(),
-			Log:                c.part("http"),
+			Observer:           d.requestObserver(),
+			Log:                c.componentLog("http"),
 		},
 		login.Config{
-			Journeys:          logins.Watched{Journeys: d.journeys, Book: d.logins.Book, Begun: d.measured.logins.Begun},
+			Journeys:          logins.RecordingJourneys{Journeys: d.journeys, History: d.logins.History, OnStart: d.monitoring.logins.CountStart},
 			Transactions:      transactions,
 			Phones:            d.pushes,
-			AuthIDKeys:        d.keys.AuthIDs,
-			EnsureKeysCurrent: d.keys.Current,
+			AuthIDKeys:        d.keys.AuthIDKeys,
+			EnsureKeysCurrent: d.keys.Sync,
 			Sealer:            d.keys.Codec(),
 			AdmitLogin:        server.AdmitNewWork,
 		},
 		session.Config{
 			Store:       d.sessions,
-			Users:       everybody,
-			RevokeAll:   everybody.RevokeAll,
-			Changes:     d.changes,
-			Ready:       d.health().Answers,
+			Users:       allUsers,
+			RevokeAll:   allUsers.RevokeAll,
+			Changes:     d.sessionFeed,
+			Ready:       d.newHealthChecker().ReadyForReads,
 			BeginStream: server.Stream,
 		},
 		users.Config{
-			Store:    everybody,
-			Editor:   everybody,
+			Store:    allUsers,
+			Editor:   allUsers,
 			Sessions: d.sessions,
 			Grants:   d.grants,
 			Client:   catalog.Client,
 			Rand:     rand.Reader,
 			Stream:   server.Stream,
-			Exported: d.audit.ExportedUsers,
+			Exported: d.audit.LogUserExport,
 		},
 		admin.Config{
 			Documents:          stores,
@@ -209,15 +216,15 @@ func (d *Daemon) makeAPI(
 			Archive:            stores,
 			ProcessSettings:    shared,
 			NodeTypes:          nodes.Builtin(),
-			DefaultRedirectURI: returnTo(c.HTTP, port),
+			DefaultRedirectURI: providerRedirectURI(c.HTTP, listenAddr),
 			CheckWebhook:       d.webhooks.CheckURL,
 			CheckScript:        judge.Checker{Engine: d.scripts}.Check,
 			CheckDraft:         judge.Checker{Engine: d.scripts}.CheckDraft,
-			MixedCluster:       d.mixedCluster,
+			MixedCluster:       d.isMixedCluster,
 		},
 		admin.Cluster{
-			Health:  d.health(),
-			Members: d.members(),
+			Health:  d.newHealthChecker(),
+			Members: d.newMemberAdmin(),
 			Keys:    d.keys,
 			Backups: stores,
 			Logins:  d.logins,
@@ -230,16 +237,16 @@ func (d *Daemon) makeAPI(
 	return handler, nil
 }
 
-// accessLog takes a line for each request, nil for none.
+// accessLog returns the logger for the HTTP access log, or nil if the access log is disabled.
 func (d *Daemon) accessLog() *slog.Logger {
 	if !d.config.Config.Log.Access {
 		return nil
 	}
-	return d.config.part("access")
+	return d.config.componentLog("access")
 }
 
-func (d *Daemon) members() members {
-	return members{d.links, d.store, d.registry, d.journeys, d.logins, d.config.sendsMails()}
+func (d *Daemon) newMemberAdmin() memberAdmin {
+	return memberAdmin{d.links, d.store, d.registry, d.journeys, d.logins, d.config.canSendEmail()}
 }
 
-func (d *Daemon) health() health { return health{d.store, &d.leaving} }
+func (d *Daemon) newHealthChecker() healthChecker { return healthChecker{d.store, &d.draining} }

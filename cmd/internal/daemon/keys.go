@@ -22,234 +22,245 @@ import (
 )
 
 const (
-	// keysPatience is how long a request waits for keys to be read again after a
-	// change, and pause for how long those before are used when that failed.
-	keysPatience = time.Second
-	keysPause    = time.Second
+	// keyReloadTimeout limits how long a request waits for the keys to be reloaded after a change.
+	// After a failed reload, the previous keys are used for keyRetryInterval before the next
+	// attempt.
+	keyReloadTimeout = time.Second
+	keyRetryInterval = time.Second
 )
 
-// keysConfig is what the keys of a member come from.
+// keysConfig holds the dependencies of a keyManager.
 type keysConfig struct {
-	Documents sharedDocuments
-	// Reached is nil when this member is not cut off from the others.
-	Reached func(context.Context) error
-	Secret  secret.Secret
-	// Realms say which keys are needed, and for how long.
-	Realms keyRealms
+	Documents documentStore
+	// CheckQuorum returns nil if this member is in contact with the cluster, and an error if it may
+	// be partitioned.
+	CheckQuorum func(context.Context) error
+	Secret      secret.Secret
+	// Realms provides the realm settings, which determine the required keys and how long old keys
+	// stay valid.
+	Realms realmSettings
 	Log    *slog.Logger
 }
 
-// sharedDocuments are those of the replicated store.
-type sharedDocuments interface {
+// documentStore reads and writes configuration documents in the replicated store.
+type documentStore interface {
 	Document(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error)
 	Documents(ctx context.Context, kind realm.DocumentKind, r realm.Name) ([]realm.Document, error)
 	PutDocument(ctx context.Context, d realm.Document, p realm.Precondition) (realm.Document, bool, error)
 }
 
-// keyRealms are the settings of realms.
-type keyRealms interface {
+// realmSettings provides the realm settings and token lifetimes on which the keys depend.
+type realmSettings interface {
 	SettingsIncludingInactive(ctx context.Context, r realm.Name) (*realm.Settings, error)
 	MaxTokenLifetime(ctx context.Context, r realm.Name) (time.Duration, error)
 }
 
-// keyManager has the keys that this member works with. They are a copy of what the
-// store's documents say, read again by whoever needs a key after a change: the
-// store tells of a change before the write of it returns anywhere, so a member
-// that answers never misses a generation that another uses already. The rules of their
-// rings are those of package clientside; keys_rotate.go is what changes them.
+// keyManager provides this member's signing and encryption keys. It caches the key rings from the
+// replicated store, and reloads them on first use after a change. The store notifies every member
+// before a write is acknowledged, so a serving member never lacks a key that another member already
+// uses.
+//
+// Package clientside defines the key rings, and keys_rotate.go implements key rotation.
 type keyManager struct {
 	cfg    keysConfig
 	now    func() time.Time
 	random io.Reader
 
-	changes atomic.Uint64 // counts the calls of Changed
-	current atomic.Pointer[edition]
-	failed  atomic.Int64  // when reading failed last, Unix nanoseconds
-	reading chan struct{} // held by the one who reads
-	wanted  chan struct{} // holds one: settings may ask for keys that nobody has made
-	making  chan struct{} // held by the one who makes private keys
+	changes         atomic.Uint64 // number of key change notifications, used to detect a stale keySet
+	current         atomic.Pointer[keySet]
+	lastFailure     atomic.Int64  // time of the last failed reload, in Unix nanoseconds
+	reloadLock      chan struct{} // cancelable mutex, held while the keys are reloaded
+	settingsChanged chan struct{} // signals that realm settings may require keys that do not exist yet
+	generateLock    chan struct{} // cancelable mutex, held while ID token signing keys are generated
 }
 
-type edition struct {
-	rings   map[clientside.RingID]clientside.Ring
-	changes uint64    // before they were read
-	until   time.Time // when a generation ends; zero for never
+// keySet is an immutable snapshot of the key rings and of the keys derived from them.
+type keySet struct {
+	rings      map[clientside.RingID]clientside.Ring
+	changes    uint64    // value of keyManager.changes before the rings were read
+	validUntil time.Time // time of the next scheduled change of a key ring; zero if there is none
 
-	authIDs *wire.AuthIDKeys
-	marks   session.TokenKeys
-	tokens  *clientside.Keys
-	grants  *grant.Keys
-	signers map[clientside.Algorithm]jose.Signer // of ID tokens
-	public  *jose.JSONWebKeySet
+	authIDs        *wire.AuthIDKeys
+	sessionKeys    session.TokenKeys
+	clientSideKeys *clientside.Keys
+	grants         *grant.Keys
+	signers        map[clientside.Algorithm]jose.Signer // ID token signers by algorithm
+	jwks           *jose.JSONWebKeySet
 }
 
-// newKeys makes keys of the first generation, which is all there is until the
-// store says otherwise.
-func newKeys(c keysConfig) (*keyManager, error) {
-	k := &keyManager{cfg: c, now: time.Now, random: rand.Reader, reading: make(chan struct{}, 1), wanted: make(chan struct{}, 1), making: make(chan struct{}, 1)}
-	k.changes.Store(1) // nothing has been read
-	first, err := k.ready(nil, 0)
+// newKeyManager returns a keyManager with the first generation of each key. The stored key rings
+// replace these keys on first use.
+func newKeyManager(c keysConfig) (*keyManager, error) {
+	k := &keyManager{cfg: c, now: time.Now, random: rand.Reader, reloadLock: make(chan struct{}, 1), settingsChanged: make(chan struct{}, 1), generateLock: make(chan struct{}, 1)}
+	k.changes.Store(1) // marks the initial keys as stale, so that the first use reads the store
+	first, err := k.buildKeySet(nil, 0)
 	k.current.Store(first)
 	return k, err
 }
 
-// AuthIDs are the keys that authIds are signed with; the same pointer means the
-// same keys.
-func (k *keyManager) AuthIDs() *wire.AuthIDKeys { return k.fresh().authIDs }
+// AuthIDKeys returns the keys that sign and verify authIds, the tokens of logins in progress. It
+// returns the same pointer until the keys are reloaded.
+func (k *keyManager) AuthIDKeys() *wire.AuthIDKeys { return k.currentKeys().authIDs }
 
-// Tokens are the keys of client-side tokens; the same pointer means the same
-// keys.
-func (k *keyManager) Tokens() *clientside.Keys { return k.fresh().tokens }
+// ClientSideKeys returns the keys that sign and encrypt client-side tokens. It returns the same
+// pointer until the keys are reloaded.
+func (k *keyManager) ClientSideKeys() *clientside.Keys { return k.currentKeys().clientSideKeys }
 
-// Marks are the keys of the tokens of stored sessions.
-func (k *keyManager) Marks() session.TokenKeys { return k.fresh().marks }
+// SessionKeys returns the keys that authenticate the tokens of server-side sessions.
+func (k *keyManager) SessionKeys() session.TokenKeys { return k.currentKeys().sessionKeys }
 
-// First are the keys that make the ids of sessions, which no rotation changes. It
-// reads nothing.
-func (k *keyManager) First() session.TokenKeys { return k.current.Load().marks }
+// SessionIDKeys returns the keys for computing session IDs. The key for session IDs is never
+// rotated, so this method does not read the store.
+func (k *keyManager) SessionIDKeys() session.TokenKeys { return k.current.Load().sessionKeys }
 
-// Current is nil when this member has all keys that others may have used. It
-// waits for that as a read does; the error is a *unavailable.Error.
-func (k *keyManager) Current(ctx context.Context) error {
-	if err := k.cfg.Reached(ctx); err != nil {
+// Sync ensures that this member has every key that other members may have used. It waits like a
+// read from the store, and returns an *unavailable.Error if it cannot confirm this.
+func (k *keyManager) Sync(ctx context.Context) error {
+	if err := k.cfg.CheckQuorum(ctx); err != nil {
 		return err
 	}
-	return k.renew(ctx)
+	return k.reloadIfStale(ctx)
 }
 
-// ready makes the keys of rings; purposes without a ring have the first.
-func (k *keyManager) ready(rings map[clientside.RingID]clientside.Ring, changes uint64) (*edition, error) {
+// buildKeySet derives the usable keys from the given key rings. A purpose without a ring gets its
+// first key generation. changeCount is the value of k.changes before the rings were read.
+func (k *keyManager) buildKeySet(rings map[clientside.RingID]clientside.Ring, changeCount uint64) (*keySet, error) {
 	now := k.now()
-	e := &edition{rings: map[clientside.RingID]clientside.Ring{}, changes: changes}
+	keys := &keySet{rings: map[clientside.RingID]clientside.Ring{}, changes: changeCount}
 	var tokens []clientside.Key
 	var err error
-	for _, p := range clientside.RingIDs() {
-		ring, there := rings[p]
-		if !there {
+	for _, purpose := range clientside.RingIDs() {
+		ring, ok := rings[purpose]
+		if !ok {
 			ring = clientside.InitialRing()
 		}
-		readable := ring.WithoutUnreadableKeys(p, k.derive)
+		readable := ring.WithoutUnreadableKeys(purpose, k.derive)
 		if len(readable.PrivateKeyAlgorithms()) < len(ring.PrivateKeyAlgorithms()) {
-			k.cfg.Log.Warn("private keys were encrypted with a different cluster secret: generating new keys", "purpose", p)
+			k.cfg.Log.Warn("private keys were encrypted with a different cluster secret: generating new keys", "purpose", purpose)
 		}
 		ring = readable
-		e.rings[p] = ring
-		if next := ring.NextChange(now); !next.IsZero() && (e.until.IsZero() || next.Before(e.until)) {
-			e.until = next
+		keys.rings[purpose] = ring
+		if next := ring.NextChange(now); !next.IsZero() && (keys.validUntil.IsZero() || next.Before(keys.validUntil)) {
+			keys.validUntil = next
 		}
-		switch p {
+		switch purpose {
 		case clientside.AuthID:
-			s := ring.DeriveSecrets(p, k.derive, now)
-			e.authIDs = &wire.AuthIDKeys{Active: s.Active, Older: s.Others}
+			s := ring.DeriveSecrets(purpose, k.derive, now)
+			keys.authIDs = &wire.AuthIDKeys{Active: s.Active, Older: s.Others}
 		case clientside.TokenMAC:
-			s := ring.DeriveSecrets(p, k.derive, now)
-			e.marks = session.TokenKeys{Secret: k.cfg.Secret.First().Derive(secret.TokenSecret), MACKey: s.Active, AcceptedMACKeys: s.Others}
+			s := ring.DeriveSecrets(purpose, k.derive, now)
+			keys.sessionKeys = session.TokenKeys{Secret: k.cfg.Secret.First().Derive(secret.TokenSecret), MACKey: s.Active, AcceptedMACKeys: s.Others}
 		case clientside.GrantEncryption:
-			e.grants, err = grant.NewKeys(ring.DeriveSecrets(p, k.derive, now))
+			keys.grants, err = grant.NewKeys(ring.DeriveSecrets(purpose, k.derive, now))
 		case clientside.GrantSigning:
-			e.signers, e.public, err = signing(ring, k.derive, now)
+			keys.signers, keys.jwks, err = buildIDTokenSigners(ring, k.derive, now)
 		default:
 			var more []clientside.Key
-			more, err = ring.ClientSideKeys(p, k.derive, now)
+			more, err = ring.ClientSideKeys(purpose, k.derive, now)
 			tokens = append(tokens, more...)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("keys for %s: %w", p, err)
+			return nil, fmt.Errorf("keys for %s: %w", purpose, err)
 		}
 	}
-	e.tokens, err = clientside.NewKeys(tokens)
-	return e, err
+	keys.clientSideKeys, err = clientside.NewKeys(tokens)
+	return keys, err
 }
 
-func (k *keyManager) derive(secret, label string, size int) []byte {
-	return k.cfg.Secret.Named(secret).Expand(label, size)
+func (k *keyManager) derive(secretID, label string, size int) []byte {
+	return k.cfg.Secret.Named(secretID).Expand(label, size)
 }
 
-// present names the secret for a new generation; the first has no name, as long as there is no
-// other.
-func (k *keyManager) present() string {
+// currentSecretID returns the ID of the cluster secret from which new key generations are derived.
+// It returns "" while the cluster still uses its first secret.
+func (k *keyManager) currentSecretID() string {
 	if id := k.cfg.Secret.ID(); id != k.cfg.Secret.First().ID() {
 		return id
 	}
 	return ""
 }
 
-// fresh are the keys of now. When they cannot be read, those before are
-// returned: what a newer key has made is then not recognised, and whoever finds
-// that asks whether this member is cut off.
-func (k *keyManager) fresh() *edition {
-	e := k.current.Load()
-	if k.valid(e) {
-		return e
+// currentKeys returns the key set, and reloads it first if it is stale. If the reload fails, it
+// returns the previous keys. A caller that then sees a token with an unknown, newer key must call
+// Sync before rejecting the token.
+func (k *keyManager) currentKeys() *keySet {
+	keys := k.current.Load()
+	if k.isUpToDate(keys) {
+		return keys
 	}
-	if since := k.now().UnixNano() - k.failed.Load(); since >= 0 && since < int64(keysPause) {
-		return e
+	if since := k.now().UnixNano() - k.lastFailure.Load(); since >= 0 && since < int64(keyRetryInterval) {
+		return keys
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), keysPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), keyReloadTimeout)
 	defer cancel()
-	if err := k.renew(ctx); err != nil {
-		k.failed.Store(k.now().UnixNano())
+	if err := k.reloadIfStale(ctx); err != nil {
+		k.lastFailure.Store(k.now().UnixNano())
 		k.cfg.Log.Info("cannot reload the keys: the previous keys stay in use", "err", err)
 	}
 	return k.current.Load()
 }
 
-// keyCodec seals and opens client-side tokens. What has a newer key than any here is
-// said to have one only while this member cannot learn of others: once it knows
-// that it has them all, the text is a forgery, or of before a backup was restored.
+// keyCodec seals and opens client-side tokens with the member's current keys. It reports a token's
+// key as newer than its own only if it cannot sync the keys. After a successful sync, such a token
+// is either forged or predates the restore of a backup.
 type keyCodec struct {
 	*clientside.Codec
 	keys *keyManager
 }
 
-// Codec works with the keys of now.
-func (k *keyManager) Codec() keyCodec { return keyCodec{clientside.New(k.Tokens, k.random), k} }
+// Codec returns a codec for client-side tokens that always uses the current keys.
+func (k *keyManager) Codec() keyCodec { return keyCodec{clientside.New(k.ClientSideKeys, k.random), k} }
 
-// Open is Codec.Open.
-func (c keyCodec) Open(p clientside.Purpose, text string) (clientside.Content, error) {
-	content, err := c.Codec.Open(p, text)
+// Open verifies and decrypts a client-side token. If the token uses a newer key than this member
+// has, Open syncs the keys and tries again. It returns a *clientside.NewerKeyError only if that
+// sync fails.
+func (c keyCodec) Open(p clientside.Purpose, token string) (clientside.Content, error) {
+	content, err := c.Codec.Open(p, token)
 	newer := &clientside.NewerKeyError{}
 	if !errors.As(err, &newer) {
 		return content, err
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), keysPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), keyReloadTimeout)
 	defer cancel()
-	if c.keys.Current(ctx) != nil {
+	if c.keys.Sync(ctx) != nil {
 		return clientside.Content{}, err
 	}
-	if content, err = c.Codec.Open(p, text); errors.As(err, &newer) {
+	if content, err = c.Codec.Open(p, token); errors.As(err, &newer) {
 		err = clientside.ErrInvalidToken
 	}
 	return content, err
 }
 
-// valid reports whether nothing has changed since an edition was made.
-func (k *keyManager) valid(e *edition) bool {
-	return e.changes == k.changes.Load() && (e.until.IsZero() || k.now().Before(e.until))
+// isUpToDate reports whether a key set is still current: no key ring has changed since it was
+// built, and no scheduled key change is due.
+func (k *keyManager) isUpToDate(keys *keySet) bool {
+	return keys.changes == k.changes.Load() && (keys.validUntil.IsZero() || k.now().Before(keys.validUntil))
 }
 
-func (k *keyManager) renew(ctx context.Context) error {
-	if k.valid(k.current.Load()) {
+// reloadIfStale rebuilds the key set if it is out of date, and reads the key rings from the store
+// if they have changed. Only one reload runs at a time.
+func (k *keyManager) reloadIfStale(ctx context.Context) error {
+	if k.isUpToDate(k.current.Load()) {
 		return nil
 	}
-	select { // the store may keep a reader waiting
-	case k.reading <- struct{}{}:
-		defer func() { <-k.reading }()
+	select { // lock with a channel, so that ctx can cancel the wait behind a slow store read
+	case k.reloadLock <- struct{}{}:
+		defer func() { <-k.reloadLock }()
 	case <-ctx.Done():
-		return &unavailable.Error{Reason: "the keys are still loading", RetryAfter: keysPause}
+		return &unavailable.Error{Reason: "the keys are still loading", RetryAfter: keyRetryInterval}
 	}
-	e := k.current.Load()
-	changes := k.changes.Load() // before reading: a change during it makes it stale
-	rings := e.rings
-	if e.changes != changes {
+	keys := k.current.Load()
+	changes := k.changes.Load() // load the counter first, so that a change during the read marks the result stale
+	rings := keys.rings
+	if keys.changes != changes {
 		var err error
-		if rings, err = k.read(ctx); err != nil {
+		if rings, err = k.readRings(ctx); err != nil {
 			return err
 		}
-	} else if k.valid(e) {
+	} else if k.isUpToDate(keys) {
 		return nil
 	}
-	next, err := k.ready(rings, changes)
+	next, err := k.buildKeySet(rings, changes)
 	if err != nil {
 		return err
 	}
@@ -257,7 +268,7 @@ func (k *keyManager) renew(ctx context.Context) error {
 	return nil
 }
 
-func (k *keyManager) read(ctx context.Context) (map[clientside.RingID]clientside.Ring, error) {
+func (k *keyManager) readRings(ctx context.Context) (map[clientside.RingID]clientside.Ring, error) {
 	stored, err := k.cfg.Documents.Documents(ctx, realm.KindKeys, realm.Root)
 	if err != nil {
 		return nil, fmt.Errorf("read the keys: %w", err)

@@ -14,21 +14,23 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// shownFor is how long ID tokens may be shown to whoever checks them. Of older ones only logouts
-// tell.
-const shownFor = 24 * time.Hour
+// idTokenVerificationPeriod is how long applications are expected to verify an ID token, so its key
+// must stay published at least that long. Older ID tokens appear only as hints in logout requests.
+const idTokenVerificationPeriod = 24 * time.Hour
 
-// Grants are the keys of what applications are given.
-func (k *keyManager) Grants() *grant.Keys { return k.fresh().grants }
+// GrantKeys returns the keys that encrypt OAuth authorization codes, access tokens and refresh
+// tokens.
+func (k *keyManager) GrantKeys() *grant.Keys { return k.currentKeys().grants }
 
-// Sign is that of oauth2.Signer.
+// Sign returns claims as a compact JWT, signed with the current ID token key for the algorithm. It
+// implements oauth2.Signer.
 func (k *keyManager) Sign(ctx context.Context, algorithm string, claims []byte) (string, error) {
-	e, err := k.signs(ctx)
+	keys, err := k.ensureSigningKeys(ctx)
 	if err != nil {
 		return "", err
 	}
-	signer, there := e.signers[clientside.Algorithm(algorithm)]
-	if !there {
+	signer, ok := keys.signers[clientside.Algorithm(algorithm)]
+	if !ok {
 		return "", fmt.Errorf("no signing key for %s", algorithm)
 	}
 	signed, err := signer.Sign(claims)
@@ -38,60 +40,63 @@ func (k *keyManager) Sign(ctx context.Context, algorithm string, claims []byte) 
 	return signed.CompactSerialize()
 }
 
-// Public is that of oauth2.Signer.
+// Public returns the JWK set with the public keys that verify ID tokens. It implements
+// oauth2.Signer.
 func (k *keyManager) Public(ctx context.Context) (*jose.JSONWebKeySet, error) {
-	e, err := k.signs(ctx)
+	keys, err := k.ensureSigningKeys(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return e.public, nil
+	return keys.jwks, nil
 }
 
-// signs are the keys of now. Those that sign are made if nobody has made them yet: who leads does
-// that when a realm begins to need them, and an application may be faster.
-func (k *keyManager) signs(ctx context.Context) (*edition, error) {
-	wanted := clientside.GrantAlgorithms()
-	if e := k.fresh(); hasAll(e.rings[clientside.GrantSigning], wanted) {
-		return e, nil
+// ensureSigningKeys returns the current key set, and first generates the ID token signing keys if
+// they do not exist. The leader normally generates them when a realm enables OpenID Connect, but a
+// request can arrive earlier.
+func (k *keyManager) ensureSigningKeys(ctx context.Context) (*keySet, error) {
+	algorithms := clientside.GrantAlgorithms()
+	if keys := k.currentKeys(); hasAllAlgorithms(keys.rings[clientside.GrantSigning], algorithms) {
+		return keys, nil
 	}
 	select {
-	case k.making <- struct{}{}:
-		defer func() { <-k.making }()
+	case k.generateLock <- struct{}{}:
+		defer func() { <-k.generateLock }()
 	case <-ctx.Done():
-		return nil, &unavailable.Error{Reason: "the keys are still being generated", RetryAfter: keysPause}
+		return nil, &unavailable.Error{Reason: "the keys are still being generated", RetryAfter: keyRetryInterval}
 	}
-	if err := k.Current(ctx); err != nil {
+	if err := k.Sync(ctx); err != nil {
 		return nil, err
 	}
-	if _, err := k.rotate(ctx, clientside.GrantSigning, clientside.GrantSigning.DefaultRetention(), wanted...); err != nil {
+	if _, err := k.rotateRing(ctx, clientside.GrantSigning, clientside.GrantSigning.DefaultRetention(), algorithms...); err != nil {
 		return nil, err
 	}
 	return k.current.Load(), nil
 }
 
-// signing makes the keys of ID tokens ready. A key's id is its thumbprint (RFC 7638): no other
-// has it, also after a backup was restored.
-func signing(ring clientside.Ring, derive clientside.DeriveFunc, now time.Time) (map[clientside.Algorithm]jose.Signer, *jose.JSONWebKeySet, error) {
+// buildIDTokenSigners returns the ID token signers by algorithm and the public JWK set for a key
+// ring. Each key ID is the key's thumbprint (RFC 7638), so it stays unique even after a backup is
+// restored.
+func buildIDTokenSigners(ring clientside.Ring, derive clientside.DeriveFunc, now time.Time) (map[clientside.Algorithm]jose.Signer, *jose.JSONWebKeySet, error) {
 	all, err := ring.SigningKeys(derive, now)
 	if err != nil {
 		return nil, nil, err
 	}
-	signers, public := map[clientside.Algorithm]jose.Signer{}, &jose.JSONWebKeySet{Keys: []jose.JSONWebKey{}}
-	for _, one := range all {
-		key := jose.JSONWebKey{Key: one.Private, Algorithm: string(one.Algorithm), Use: "sig"}
-		sum, err := key.Thumbprint(crypto.SHA256)
+	signers, jwks := map[clientside.Algorithm]jose.Signer{}, &jose.JSONWebKeySet{Keys: []jose.JSONWebKey{}}
+	for _, signingKey := range all {
+		key := jose.JSONWebKey{Key: signingKey.Private, Algorithm: string(signingKey.Algorithm), Use: "sig"}
+		thumbprint, err := key.Thumbprint(crypto.SHA256)
 		if err != nil {
 			return nil, nil, fmt.Errorf("compute key ID: %w", err)
 		}
-		key.KeyID = base64.RawURLEncoding.EncodeToString(sum)
-		public.Keys = append(public.Keys, key.Public())
-		if !one.Active {
+		key.KeyID = base64.RawURLEncoding.EncodeToString(thumbprint)
+		jwks.Keys = append(jwks.Keys, key.Public())
+		if !signingKey.Active {
 			continue
 		}
-		signers[one.Algorithm], err = jose.NewSigner(jose.SigningKey{Algorithm: jose.SignatureAlgorithm(one.Algorithm), Key: key}, new(jose.SignerOptions).WithType("JWT"))
+		signers[signingKey.Algorithm], err = jose.NewSigner(jose.SigningKey{Algorithm: jose.SignatureAlgorithm(signingKey.Algorithm), Key: key}, new(jose.SignerOptions).WithType("JWT"))
 		if err != nil {
-			return nil, nil, fmt.Errorf("prepare key for %s: %w", one.Algorithm, err)
+			return nil, nil, fmt.Errorf("prepare key for %s: %w", signingKey.Algorithm, err)
 		}
 	}
-	return signers, public, nil
+	return signers, jwks, nil
 }

@@ -73,7 +73,7 @@ func TestSigningKeysRotate(t *testing.T) {
 			}
 			return text
 		}
-		if err := k.make(t.Context()); err != nil {
+		if err := k.generateMissingKeys(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		old := sign()

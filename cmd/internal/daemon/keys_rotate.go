@@ -14,27 +14,30 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Keys lists the rings.
+// Keys returns the state of all key rings for the REST API, after syncing the keys with the
+// cluster.
 func (k *keyManager) Keys(ctx context.Context) ([]wire.KeyRing, error) {
-	if err := k.Current(ctx); err != nil {
+	if err := k.Sync(ctx); err != nil {
 		return nil, err
 	}
-	e := k.current.Load()
+	keys := k.current.Load()
 	var all []wire.KeyRing
-	for _, p := range clientside.RingIDs() {
-		all = append(all, shown(p, e.rings[p], k.now()))
+	for _, purpose := range clientside.RingIDs() {
+		all = append(all, describeRing(purpose, keys.rings[purpose], k.now()))
 	}
 	return all, nil
 }
 
-func shown(p clientside.RingID, r clientside.Ring, now time.Time) wire.KeyRing {
-	out := wire.KeyRing{Purpose: string(p), Private: []string{}}
+// describeRing converts a key ring to its REST API form, which lists each generation as announced,
+// active or accepted, without key material.
+func describeRing(purpose clientside.RingID, r clientside.Ring, now time.Time) wire.KeyRing {
+	out := wire.KeyRing{Purpose: string(purpose), Private: []string{}}
 	for _, a := range r.PrivateKeyAlgorithms() {
 		out.Private = append(out.Private, string(a))
 	}
 	active := r.Active
-	if signs := r.SigningGeneration(clientside.RS256, now); p == clientside.GrantSigning && signs > 0 {
-		active = signs
+	if signingGeneration := r.SigningGeneration(clientside.RS256, now); purpose == clientside.GrantSigning && signingGeneration > 0 {
+		active = signingGeneration
 	}
 	for _, g := range r.Accepted(now) {
 		state := wire.KeyAccepted
@@ -49,49 +52,52 @@ func shown(p clientside.RingID, r clientside.Ring, now time.Time) wire.KeyRing {
 	return out
 }
 
-// Rotate is that of admin.Keys.
-func (k *keyManager) Rotate(ctx context.Context, purposes []string, keep *time.Duration) ([]wire.KeyRing, error) {
+// Rotate activates a new key generation for each of the purposes, or for all purposes if none is
+// given, and returns the resulting key rings. The old keys stay valid for acceptFor, or for the
+// longest lifetime of their tokens if acceptFor is nil.
+func (k *keyManager) Rotate(ctx context.Context, purposes []string, acceptFor *time.Duration) ([]wire.KeyRing, error) {
 	var all []clientside.RingID
 	for _, name := range purposes {
-		p := clientside.RingID(name)
-		if !slices.Contains(clientside.RingIDs(), p) {
+		purpose := clientside.RingID(name)
+		if !slices.Contains(clientside.RingIDs(), purpose) {
 			return nil, &api.ConflictError{Reason: "unknown key purpose " + name + "; run \"sojourn keys list\" to see the purposes"}
 		}
-		all = append(all, p)
+		all = append(all, purpose)
 	}
 	if len(all) == 0 {
 		all = clientside.RingIDs()
 	}
 	var rotated []wire.KeyRing
-	for _, p := range all {
-		lasts, err := k.keep(ctx, p, keep)
+	for _, purpose := range all {
+		lifetime, err := k.oldKeyLifetime(ctx, purpose, acceptFor)
 		if err != nil {
 			return rotated, err
 		}
-		r, err := k.rotate(ctx, p, lasts)
+		r, err := k.rotateRing(ctx, purpose, lifetime)
 		if err != nil {
 			return rotated, err
 		}
-		rotated = append(rotated, shown(p, r, k.now()))
+		rotated = append(rotated, describeRing(purpose, r, k.now()))
 	}
 	return rotated, nil
 }
 
-// keep is how long the generations before are accepted: as asked, or as long as
-// what they protect lives by the settings of any realm, and not less than usual.
-func (k *keyManager) keep(ctx context.Context, p clientside.RingID, asked *time.Duration) (time.Duration, error) {
-	if asked != nil {
-		return *asked, nil
+// oldKeyLifetime returns how long the previous keys of a purpose stay valid after a rotation. The
+// result is requested if that is not nil. Otherwise it is the longest lifetime that any realm
+// allows for the protected tokens, and at least the purpose's default.
+func (k *keyManager) oldKeyLifetime(ctx context.Context, purpose clientside.RingID, requested *time.Duration) (time.Duration, error) {
+	if requested != nil {
+		return *requested, nil
 	}
-	longest := p.DefaultRetention()
-	err := k.eachRealm(ctx, func(name realm.Name, s *realm.Settings) error {
-		switch p {
+	longest := purpose.DefaultRetention()
+	err := k.forEachRealm(ctx, func(name realm.Name, s *realm.Settings) error {
+		switch purpose {
 		case clientside.GrantEncryption:
-			life, err := k.cfg.Realms.MaxTokenLifetime(ctx, name)
+			lifetime, err := k.cfg.Realms.MaxTokenLifetime(ctx, name)
 			if err != nil {
 				return err
 			}
-			longest = max(longest, life)
+			longest = max(longest, lifetime)
 		case clientside.GrantSigning:
 		case clientside.AuthID, clientside.JourneySigning, clientside.JourneyEncryption:
 			longest = max(longest, s.JourneyMaxDuration)
@@ -103,7 +109,9 @@ func (k *keyManager) keep(ctx context.Context, p clientside.RingID, asked *time.
 	return longest, err
 }
 
-func (k *keyManager) eachRealm(ctx context.Context, do func(realm.Name, *realm.Settings) error) error {
+// forEachRealm calls fn with the settings of each realm, including the top-level realm. It skips
+// realms that are deleted concurrently.
+func (k *keyManager) forEachRealm(ctx context.Context, fn func(realm.Name, *realm.Settings) error) error {
 	stored, err := k.cfg.Documents.Documents(ctx, realm.KindRealm, realm.Root)
 	if err != nil {
 		return fmt.Errorf("list the realms: %w", err)
@@ -115,7 +123,7 @@ func (k *keyManager) eachRealm(ctx context.Context, do func(realm.Name, *realm.S
 	for _, name := range names {
 		s, err := k.cfg.Realms.SettingsIncludingInactive(ctx, name)
 		if err == nil {
-			err = do(name, s)
+			err = fn(name, s)
 		}
 		if err != nil && !errors.Is(err, journey.ErrNoRealm) {
 			return fmt.Errorf("read settings of realm %s: %w", name, err)
@@ -124,97 +132,100 @@ func (k *keyManager) eachRealm(ctx context.Context, do func(realm.Name, *realm.S
 	return nil
 }
 
-// rotate makes another generation active, with private keys for the algorithms
-// that the present one has some for, and for more. Of two that do so at once
-// both return when the same generation is active.
-func (k *keyManager) rotate(ctx context.Context, p clientside.RingID, keep time.Duration, more ...clientside.Algorithm) (clientside.Ring, error) {
+// rotateRing activates the next generation of a key ring in two writes: the first announces it, and
+// the second activates it. The generation has private keys for the ring's current algorithms and
+// for extraAlgorithms. Concurrent rotations activate the same generation.
+func (k *keyManager) rotateRing(ctx context.Context, purpose clientside.RingID, acceptFor time.Duration, extraAlgorithms ...clientside.Algorithm) (clientside.Ring, error) {
 	var private map[clientside.Algorithm][]byte
 	var target uint32
 	for {
-		ring, rev, err := k.stored(ctx, p)
+		ring, rev, err := k.readRing(ctx, purpose)
 		if err != nil {
 			return clientside.Ring{}, err
 		}
 		if target == 0 {
 			target = ring.NextGeneration()
 		}
-		if ring.Active >= target || len(more) > 0 && hasAll(ring.WithoutUnreadableKeys(p, k.derive), more) {
-			return ring, k.renew(ctx)
+		if ring.Active >= target || len(extraAlgorithms) > 0 && hasAllAlgorithms(ring.WithoutUnreadableKeys(purpose, k.derive), extraAlgorithms) {
+			return ring, k.reloadIfStale(ctx)
 		}
-		if p == clientside.GrantSigning {
-			ring = ring.DropOldestIfFull(k.now(), shownFor)
+		if purpose == clientside.GrantSigning {
+			ring = ring.DropOldestIfFull(k.now(), idTokenVerificationPeriod)
 		}
-		if _, there := ring.Announced(); !there && private == nil {
-			if private, err = k.privates(p, ring, more); err != nil {
+		if _, ok := ring.Announced(); !ok && private == nil {
+			if private, err = k.generatePrivateKeys(purpose, ring, extraAlgorithms); err != nil {
 				return clientside.Ring{}, err
 			}
 		}
-		ring, err = ring.Announce(k.now(), k.present(), private)
+		ring, err = ring.Announce(k.now(), k.currentSecretID(), private)
 		if err == nil {
-			// Also when it was announced before: nobody has waited for it here.
-			rev, err = k.put(ctx, p, ring, rev)
+			// Write the ring even if the key was already announced, so that all members are known
+			// to have it before it is activated.
+			rev, err = k.writeRing(ctx, purpose, ring, rev)
 		}
 		if err == nil {
-			_, err = k.put(ctx, p, ring.Activate(k.now(), keep), rev)
+			_, err = k.writeRing(ctx, purpose, ring.Activate(k.now(), acceptFor), rev)
 		}
 		switch {
 		case errors.Is(err, clientside.ErrRingFull):
 			return clientside.Ring{}, &api.ConflictError{Reason: err.Error()}
 		case err != nil && !errors.Is(err, realm.ErrConflict):
-			return clientside.Ring{}, fmt.Errorf("rotate the keys for %s: %w", p, err)
+			return clientside.Ring{}, fmt.Errorf("rotate the keys for %s: %w", purpose, err)
 		case err == nil:
-			k.cfg.Log.Info("keys rotated", "purpose", p, "generation", target, "before", "accepted for "+keep.String())
+			k.cfg.Log.Info("keys rotated", "purpose", purpose, "generation", target, "before", "accepted for "+acceptFor.String())
 		}
 	}
 }
 
-func hasAll(r clientside.Ring, wanted []clientside.Algorithm) bool {
-	return !slices.ContainsFunc(wanted, func(a clientside.Algorithm) bool { return !r.HasPrivateKey(a) })
+func hasAllAlgorithms(r clientside.Ring, algorithms []clientside.Algorithm) bool {
+	return !slices.ContainsFunc(algorithms, func(a clientside.Algorithm) bool { return !r.HasPrivateKey(a) })
 }
 
-func (k *keyManager) privates(p clientside.RingID, ring clientside.Ring, more []clientside.Algorithm) (map[clientside.Algorithm][]byte, error) {
-	made := map[clientside.Algorithm][]byte{}
-	for _, a := range append(ring.PrivateKeyAlgorithms(), more...) {
-		if len(made[a]) > 0 {
+// generatePrivateKeys generates the encrypted private keys of a new key generation, for the ring's
+// current algorithms and for extraAlgorithms.
+func (k *keyManager) generatePrivateKeys(purpose clientside.RingID, ring clientside.Ring, extraAlgorithms []clientside.Algorithm) (map[clientside.Algorithm][]byte, error) {
+	generated := map[clientside.Algorithm][]byte{}
+	for _, a := range append(ring.PrivateKeyAlgorithms(), extraAlgorithms...) {
+		if len(generated[a]) > 0 {
 			continue
 		}
 		var err error
-		if made[a], err = ring.GeneratePrivateKey(p, a, k.present(), k.derive, k.random); err != nil {
+		if generated[a], err = ring.GeneratePrivateKey(purpose, a, k.currentSecretID(), k.derive, k.random); err != nil {
 			return nil, err
 		}
 	}
-	return made, nil
+	return generated, nil
 }
 
-// stored is the ring of a purpose and the revision of its document, empty for
-// none.
-func (k *keyManager) stored(ctx context.Context, p clientside.RingID) (clientside.Ring, string, error) {
-	d, err := k.cfg.Documents.Document(ctx, realm.KindKeys, realm.Root, string(p))
+// readRing returns the stored key ring of a purpose and its document revision. If no ring is
+// stored, it returns the initial ring and an empty revision.
+func (k *keyManager) readRing(ctx context.Context, purpose clientside.RingID) (clientside.Ring, string, error) {
+	d, err := k.cfg.Documents.Document(ctx, realm.KindKeys, realm.Root, string(purpose))
 	if errors.Is(err, realm.ErrNoDocument) {
 		return clientside.InitialRing(), "", nil
 	}
 	if err != nil {
-		return clientside.Ring{}, "", fmt.Errorf("read the keys for %s: %w", p, err)
+		return clientside.Ring{}, "", fmt.Errorf("read the keys for %s: %w", purpose, err)
 	}
 	ring, err := clientside.DecodeRing(d.Body)
 	if err != nil {
-		return clientside.Ring{}, "", fmt.Errorf("keys for %s: %w", p, err)
+		return clientside.Ring{}, "", fmt.Errorf("keys for %s: %w", purpose, err)
 	}
 	return ring, d.Rev, nil
 }
 
-// put stores a ring in the place of the one of a revision and returns its own.
-// When it returns without an error, every member that answers has the ring.
-func (k *keyManager) put(ctx context.Context, p clientside.RingID, r clientside.Ring, rev string) (string, error) {
+// writeRing stores a key ring if the stored revision is still rev, and returns the new revision.
+// After a successful write, every serving member has the ring.
+func (k *keyManager) writeRing(ctx context.Context, purpose clientside.RingID, r clientside.Ring, rev string) (string, error) {
 	d, _, err := k.cfg.Documents.PutDocument(ctx,
-		realm.Document{Kind: realm.KindKeys, Realm: realm.Root, ID: string(p), Body: r.Encode()},
+		realm.Document{Kind: realm.KindKeys, Realm: realm.Root, ID: string(purpose), Body: r.Encode()},
 		realm.Precondition{IfMatch: rev, IfNoneMatch: rev == ""})
 	return d.Rev, err
 }
 
-// Changed says that documents of a kind have changed, or any when it is empty. It
-// does not block.
-func (k *keyManager) Changed(kind realm.DocumentKind) {
+// OnDocumentChange notifies the key manager that documents of the given kind have changed. An empty
+// kind means any kind. It does not block.
+func (k *keyManager) OnDocumentChange(kind realm.DocumentKind) {
 	if kind == realm.KindKeys || kind == "" {
 		k.changes.Add(1)
 	}
@@ -222,55 +233,56 @@ func (k *keyManager) Changed(kind realm.DocumentKind) {
 		return
 	}
 	select {
-	case k.wanted <- struct{}{}:
+	case k.settingsChanged <- struct{}{}:
 	default:
 	}
 }
 
-// tendPause is how often settings are looked at again that asked for keys which
-// could not be made.
-const tendPause = 5 * time.Second
+// keyGenerationRetryInterval is how often RunKeyGeneration retries when it could not generate the
+// required keys.
+const keyGenerationRetryInterval = 5 * time.Second
 
-// Tend makes the private keys that realms' settings ask for, while this member
-// leads, until ctx ends.
-func (k *keyManager) Tend(ctx context.Context, leads func() bool) {
-	tick := time.NewTicker(tendPause)
+// RunKeyGeneration generates the private keys that the realm settings require, whenever the
+// settings change and this member is the leader. It returns when ctx is canceled.
+func (k *keyManager) RunKeyGeneration(ctx context.Context, isLeader func() bool) {
+	tick := time.NewTicker(keyGenerationRetryInterval)
 	defer tick.Stop()
-	open := true
+	pending := true
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-k.wanted:
-			open = true
+		case <-k.settingsChanged:
+			pending = true
 		case <-tick.C:
 		}
-		if !open || !leads() {
+		if !pending || !isLeader() {
 			continue
 		}
-		if err := k.make(ctx); err != nil {
+		if err := k.generateMissingKeys(ctx); err != nil {
 			k.cfg.Log.Info("cannot yet create the keys that a realm's settings require", "err", err)
 			continue
 		}
-		open = false
+		pending = false
 	}
 }
 
-// make makes the private keys that are missing.
-func (k *keyManager) make(ctx context.Context) error {
+// generateMissingKeys generates the private keys that realms need for client-side sessions,
+// client-side login state and ID tokens, if they do not exist yet.
+func (k *keyManager) generateMissingKeys(ctx context.Context) error {
 	missing := map[clientside.RingID][]clientside.Algorithm{}
 	want := func(tokens clientside.Purpose, a clientside.Algorithm) {
-		p, there := clientside.RingFor(tokens, a)
-		if there && !slices.Contains(missing[p], a) && !k.current.Load().rings[p].HasPrivateKey(a) {
-			missing[p] = append(missing[p], a)
+		purpose, ok := clientside.RingFor(tokens, a)
+		if ok && !slices.Contains(missing[purpose], a) && !k.current.Load().rings[purpose].HasPrivateKey(a) {
+			missing[purpose] = append(missing[purpose], a)
 		}
 	}
-	if err := k.Current(ctx); err != nil {
+	if err := k.Sync(ctx); err != nil {
 		return err
 	}
-	gives := false
-	err := k.eachRealm(ctx, func(_ realm.Name, s *realm.Settings) error {
-		gives = gives || s.Provider != nil
+	issuesTokens := false
+	err := k.forEachRealm(ctx, func(_ realm.Name, s *realm.Settings) error {
+		issuesTokens = issuesTokens || s.Provider != nil
 		for _, a := range clientside.RequiredAlgorithms(s.ClientSide) {
 			if a.Symmetric() {
 				continue
@@ -284,18 +296,18 @@ func (k *keyManager) make(ctx context.Context) error {
 		}
 		return nil
 	})
-	if err == nil && gives {
-		_, err = k.signs(ctx)
+	if err == nil && issuesTokens {
+		_, err = k.ensureSigningKeys(ctx)
 	}
 	if err != nil {
 		return err
 	}
-	for p, algorithms := range missing {
-		keep, err := k.keep(ctx, p, nil)
+	for purpose, algorithms := range missing {
+		acceptFor, err := k.oldKeyLifetime(ctx, purpose, nil)
 		if err != nil {
 			return err
 		}
-		if _, err := k.rotate(ctx, p, keep, algorithms...); err != nil {
+		if _, err := k.rotateRing(ctx, purpose, acceptFor, algorithms...); err != nil {
 			return err
 		}
 	}

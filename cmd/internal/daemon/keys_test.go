@@ -82,7 +82,7 @@ func (l *lagging) put(d realm.Document, p realm.Precondition) (realm.Document, b
 func (l *lagging) apply(member, to int) {
 	if l.applied[member] < to {
 		l.applied[member] = to
-		l.managers[member].Changed(realm.KindKeys)
+		l.managers[member].OnDocumentChange(realm.KindKeys)
 	}
 }
 
@@ -139,10 +139,10 @@ func testSecret(t *testing.T) secret.Secret {
 	return s
 }
 
-func testManager(t *testing.T, d sharedDocuments, s secret.Secret, log *slog.Logger) *keyManager {
+func testManager(t *testing.T, d documentStore, s secret.Secret, log *slog.Logger) *keyManager {
 	t.Helper()
-	k, err := newKeys(keysConfig{
-		Documents: d, Reached: func(context.Context) error { return nil }, Secret: s, Log: log,
+	k, err := newKeyManager(keysConfig{
+		Documents: d, CheckQuorum: func(context.Context) error { return nil }, Secret: s, Log: log,
 		Realms: &oneRealm{realm.DefaultSettings()},
 	})
 	if err != nil {
@@ -180,7 +180,7 @@ func TestNobodyMeetsAKeyThatItDoesNotHave(t *testing.T) {
 			}
 			for _, a := range l.managers {
 				for _, b := range l.managers {
-					if active := a.AuthIDs().Active; !accepts(b.AuthIDs(), active) {
+					if active := a.AuthIDKeys().Active; !accepts(b.AuthIDKeys(), active) {
 						rt.Fatalf("a member uses a key that another does not accept; they know %v of %d writes", l.applied, len(l.log))
 					}
 				}
@@ -216,7 +216,7 @@ func TestHalfARotationIsFinished(t *testing.T) {
 	if _, err := rotate(0); !errors.Is(err, errLost) {
 		t.Fatalf("the first rotation: %v", err)
 	}
-	first := l.managers[2].AuthIDs().Active
+	first := l.managers[2].AuthIDKeys().Active
 	r, err := rotate(1)
 	if err != nil || len(r.Generations) != 2 || r.Generations[1].State != wire.KeyActive || r.Generations[0].State != wire.KeyAccepted {
 		t.Fatalf("the second: %+v, %v", r, err)
@@ -225,7 +225,7 @@ func TestHalfARotationIsFinished(t *testing.T) {
 		t.Errorf("%d writes: the generation must be announced once more, and used", len(l.log))
 	}
 	for member, k := range l.managers {
-		if bytes.Equal(k.AuthIDs().Active, first) || !accepts(k.AuthIDs(), first) {
+		if bytes.Equal(k.AuthIDKeys().Active, first) || !accepts(k.AuthIDKeys(), first) {
 			t.Errorf("member %d still uses the first generation, or accepts it no more", member)
 		}
 	}
@@ -236,7 +236,7 @@ func twoManagers(t *testing.T) (managers []*keyManager) {
 	t.Helper()
 	store := ctstest.Open(t, cts.Config{OnDocument: func(kind realm.DocumentKind, _ realm.Name) {
 		for _, k := range managers {
-			k.Changed(kind)
+			k.OnDocumentChange(kind)
 		}
 	}})
 	s := testSecret(t)
@@ -277,21 +277,21 @@ func TestKeysEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLagging(t, 2)
 		k := l.managers[0]
-		codec := clientside.New(k.Tokens, rand.Reader)
+		codec := clientside.New(k.ClientSideKeys, rand.Reader)
 		how := realm.DefaultSettings().ClientSide
 		token, err := codec.Seal(clientside.Session, how, clientside.Content{Subject: "demo"})
 		if err != nil {
 			t.Fatal(err)
 		}
 		journeyID := [16]byte{1}
-		marked, id := k.Marks().NewToken(journeyID, 7, "01"), k.Marks().SessionID(journeyID)
+		marked, id := k.SessionKeys().NewToken(journeyID, 7, "01"), k.SessionKeys().SessionID(journeyID)
 		keep := time.Hour
 		if _, err := k.Rotate(t.Context(), nil, &keep); err != nil {
 			t.Fatal(err)
 		}
 		good := func() bool {
 			_, err := codec.Open(clientside.Session, token)
-			got, _, marking := l.managers[1].Marks().Parse(marked)
+			got, _, marking := l.managers[1].SessionKeys().Parse(marked)
 			if (err == nil) != (marking == nil) || marking == nil && got != id {
 				t.Errorf("opened: %v, parsed: %x %v", err, got, marking)
 			}
@@ -300,7 +300,7 @@ func TestKeysEnd(t *testing.T) {
 		if !good() {
 			t.Error("what was made before the rotation is worth nothing after it")
 		}
-		if again := k.Marks().NewToken(journeyID, 7, "01"); again == marked || k.Marks().SessionID(journeyID) != id {
+		if again := k.SessionKeys().NewToken(journeyID, 7, "01"); again == marked || k.SessionKeys().SessionID(journeyID) != id {
 			t.Error("the mark has not changed, or the session's id has")
 		}
 		time.Sleep(time.Hour - time.Second)
@@ -315,7 +315,7 @@ func TestKeysEnd(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := clientside.New(l.managers[1].Tokens, rand.Reader).Open(clientside.Session, fresh); err != nil {
+		if _, err := clientside.New(l.managers[1].ClientSideKeys, rand.Reader).Open(clientside.Session, fresh); err != nil {
 			t.Errorf("what the new generation has made: %v", err)
 		}
 	})
@@ -348,13 +348,13 @@ func TestPrivateKeysAreMade(t *testing.T) {
 	settings := &k.cfg.Realms.(*oneRealm).settings
 	settings.ClientSideSessions = true
 	settings.ClientSide.Signing = realm.ES384
-	codec := clientside.New(k.Tokens, rand.Reader)
+	codec := clientside.New(k.ClientSideKeys, rand.Reader)
 	var missing *clientside.MissingKeyError
 	if _, err := codec.Seal(clientside.Session, settings.ClientSide, clientside.Content{}); !errors.As(err, &missing) {
 		t.Fatalf("sealed without a key: %v", err)
 	}
 	for range 2 {
-		if err := k.make(t.Context()); err != nil {
+		if err := k.generateMissingKeys(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -407,15 +407,15 @@ func TestNewerKeys(t *testing.T) {
 		t.Fatal(err)
 	}
 	var newer *clientside.NewerKeyError
-	behind.cfg.Reached = func(context.Context) error { return errLost }
+	behind.cfg.CheckQuorum = func(context.Context) error { return errLost }
 	if _, err := behind.Codec().Open(clientside.PersistentCookie, text); !errors.As(err, &newer) {
 		t.Errorf("while cut off: %v", err)
 	}
-	behind.cfg.Reached = func(context.Context) error { return nil }
+	behind.cfg.CheckQuorum = func(context.Context) error { return nil }
 	if _, err := behind.Codec().Open(clientside.PersistentCookie, text); !errors.Is(err, clientside.ErrInvalidToken) {
 		t.Errorf("with all keys that there are: %v", err)
 	}
-	behind.cfg.Reached = func(context.Context) error { l.apply(1, 1); return nil }
+	behind.cfg.CheckQuorum = func(context.Context) error { l.apply(1, 1); return nil }
 	if c, err := behind.Codec().Open(clientside.PersistentCookie, text); err != nil || c.Subject != "demo" {
 		t.Errorf("once the key has come: %+v, %v", c, err)
 	}
@@ -436,7 +436,7 @@ func TestRotateRefuses(t *testing.T) {
 	if _, err := k.Rotate(t.Context(), []string{string(clientside.AuthID)}, nil); !errors.As(err, &refused) {
 		t.Errorf("one generation too many: %v", err)
 	}
-	k.cfg.Reached = func(context.Context) error { return errLost }
+	k.cfg.CheckQuorum = func(context.Context) error { return errLost }
 	if _, err := k.Keys(t.Context()); !errors.Is(err, errLost) {
 		t.Errorf("listed while cut off: %v", err)
 	}
@@ -446,10 +446,10 @@ func TestRotateRefuses(t *testing.T) {
 func TestFirstGenerationIsOfBefore(t *testing.T) {
 	l, s := &lagging{applied: make([]int, 1)}, testSecret(t)
 	k := testManager(t, part{l, 0}, s, slog.New(slog.DiscardHandler))
-	if !bytes.Equal(k.AuthIDs().Active, s.Derive(secret.AuthID)) {
+	if !bytes.Equal(k.AuthIDKeys().Active, s.Derive(secret.AuthID)) {
 		t.Error("authIds have another key")
 	}
-	if m := k.Marks(); !bytes.Equal(m.MACKey, s.Derive(secret.TokenMark)) || !bytes.Equal(m.Secret, s.Derive(secret.TokenSecret)) {
+	if m := k.SessionKeys(); !bytes.Equal(m.MACKey, s.Derive(secret.TokenMark)) || !bytes.Equal(m.Secret, s.Derive(secret.TokenSecret)) {
 		t.Error("tokens have other keys")
 	}
 }

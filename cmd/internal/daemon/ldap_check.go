@@ -10,22 +10,23 @@ import (
 	"sojourn/internal/users/ldap"
 )
 
-// nobody is a name that no user has.
-const nobody = "nobody@sojourn.invalid"
+// nonexistentUser is the username for a test search that is not expected to find any entry.
+const nonexistentUser = "nobody@sojourn.invalid"
 
-// TryDirectory connects to an LDAP directory, binds and searches as a login would, and then
-// examines the bind account's access to users' authenticators. ca is the setting of that name.
-func TryDirectory(ctx context.Context, c config.LDAP, ca string) (ldap.Access, error) {
-	known, err := authorities(ca)
+// CheckLDAP connects to an LDAP directory, binds and searches as a login would, and then examines
+// the bind account's access to users' authenticators. caFile is the "ca" setting, which names
+// additional trusted CAs.
+func CheckLDAP(ctx context.Context, c config.LDAP, caFile string) (ldap.Access, error) {
+	rootCAs, err := loadRootCAs(caFile)
 	if err != nil {
 		return ldap.Access{}, err
 	}
-	directory, err := openDirectory(c, trusting(known), nil)
+	directory, err := openDirectory(c, newClientTLSConfig(rootCAs), nil)
 	if err != nil {
 		return ldap.Access{}, err
 	}
 	defer directory.Close()
-	if _, err := directory.Lookup(ctx, realm.Name(c.Realm), nobody); err != nil && !errors.Is(err, identity.ErrNotFound) {
+	if _, err := directory.Lookup(ctx, realm.Name(c.Realm), nonexistentUser); err != nil && !errors.Is(err, identity.ErrNotFound) {
 		return ldap.Access{}, err
 	}
 	return directory.CheckAccess(ctx, realm.Name(c.Realm))

@@ -65,7 +65,7 @@ func converse(c net.Conn, code byte) {
 		if answer == 0 {
 			return
 		}
-		if text := string(body); answer == 0x65 && (strings.Contains(text, "ann") || !strings.Contains(text, nobody)) {
+		if text := string(body); answer == 0x65 && (strings.Contains(text, "ann") || !strings.Contains(text, nonexistentUser)) {
 			uid := ber(0x30, ber(4, []byte("uid")), ber(0x31, ber(4, []byte("ann"))))
 			if _, err := c.Write(ber(0x30, []byte{2, 1, body[2]}, ber(0x64, ber(4, []byte("uid=ann")), ber(0x30, uid)))); err != nil {
 				return
@@ -134,16 +134,16 @@ func TestUsersOfADirectory(t *testing.T) {
 
 // That a directory has no such user is how it ought to answer.
 func TestTryDirectory(t *testing.T) {
-	if _, err := TryDirectory(t.Context(), directoryServer(t, 0), ""); err != nil {
+	if _, err := CheckLDAP(t.Context(), directoryServer(t, 0), ""); err != nil {
 		t.Errorf("a directory that answers: %v", err)
 	}
 	const insufficientAccessRights = 50
-	if _, err := TryDirectory(t.Context(), directoryServer(t, insufficientAccessRights), ""); err == nil {
+	if _, err := CheckLDAP(t.Context(), directoryServer(t, insufficientAccessRights), ""); err == nil {
 		t.Error("a directory that refuses is taken for good")
 	}
 	gone := directoryServer(t, 0)
 	gone.Servers = []string{"ldap://127.0.0.1:1"}
-	if _, err := TryDirectory(t.Context(), gone, ""); err == nil || !strings.Contains(err.Error(), "refused") {
+	if _, err := CheckLDAP(t.Context(), gone, ""); err == nil || !strings.Contains(err.Error(), "refused") {
 		t.Errorf("no directory: %v", err)
 	}
 }

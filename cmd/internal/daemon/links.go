@@ -22,45 +22,45 @@ import (
 	"sojourn/cts"
 )
 
-// The versions of what members say to each other that this one speaks.
+// The oldest and newest versions of the protocol between members that this binary supports.
 const (
 	oldestProtocol = placement.OldestProtocol
 	protocol       = placement.Protocol
 )
 
-// What a call to another member is for.
+// Service numbers, which route a call between members to its handler.
 const (
-	callStore    byte = 1
-	callJourneys byte = 2
-	callLogins   byte = 3
+	serviceStore    byte = 1
+	serviceJourneys byte = 2
+	serviceLogins   byte = 3
 )
 
-// Net is the network below a member.
+// Net is the TCP and UDP network that a member uses. Tests replace it with a simulated network.
 type Net interface {
 	Listen(addr string) (net.Listener, error)
 	ListenPacket(addr string) (net.PacketConn, error)
 	Dial(ctx context.Context, addr string) (net.Conn, error)
 }
 
-// systemNet is the operating system's network.
+// systemNet implements Net with the operating system's network.
 type systemNet struct{}
 
-// Listen is described at Net.
+// Listen opens a TCP listener on addr.
 func (systemNet) Listen(addr string) (net.Listener, error) {
 	return (&net.ListenConfig{}).Listen(context.Background(), "tcp", addr)
 }
 
-// ListenPacket is described at Net.
+// ListenPacket opens a UDP socket on addr.
 func (systemNet) ListenPacket(addr string) (net.PacketConn, error) {
 	return (&net.ListenConfig{}).ListenPacket(context.Background(), "udp", addr)
 }
 
-// Dial is described at Net.
+// Dial opens a TCP connection to addr.
 func (systemNet) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	return (&net.Dialer{}).DialContext(ctx, "tcp", addr)
 }
 
-// linksConfig is what a member tells others, and how.
+// linksConfig configures a member's connections to the other members.
 type linksConfig struct {
 	config.Cluster
 	Name   string
@@ -69,368 +69,390 @@ type linksConfig struct {
 	Log    *slog.Logger
 }
 
-// memberLinks is the side of a member that faces the others: how it reaches them, and whom it
-// sees. Gossip, the store's log and calls between members share one port (package cluster/link).
-// openLinks binds it and lets nobody in; Join makes the member known. A member alone has links
-// too: its view is itself, and nobody can be called.
+// memberLinks holds a member's connections to the other members and its view of the membership.
+// Gossip, raft and calls between members share one port (package cluster/link). openLinks binds the
+// port, and Join announces the member. A standalone server also has a memberLinks: its view
+// contains only itself, and all calls fail.
 type memberLinks struct {
 	config linksConfig
-	link   *link.Link     // nil for a member alone
-	udp    net.PacketConn // nil for a member alone
-	// gossip and raft are nil for a member alone. Who comes before somebody
-	// takes them waits.
+	link   *link.Link     // nil for a standalone server
+	udp    net.PacketConn // gossip socket; nil for a standalone server
+	// gossip and raft are nil for a standalone server. Incoming connections wait until the gossip
+	// or raft component starts accepting them.
 	gossip, raft net.Listener
 
-	// alone is a view of this member, until there is a membership.
-	alone      atomic.Pointer[placement.View]
+	// localView contains only this member. It is used until the member has joined gossip, and on a
+	// standalone server.
+	localView  atomic.Pointer[placement.View]
 	membership atomic.Pointer[cluster.Membership]
 
-	names memberNames // for the log
+	names memberNames // maps member IDs to names for log lines
 
-	// watching ends with the membership.
-	watching sync.WaitGroup
+	// watcher waits for the goroutine that watches membership views, which exits when the
+	// membership is closed.
+	watcher sync.WaitGroup
 
-	mu    sync.Mutex              // held while what is below changes
-	self  placement.Member        // what the others are told
-	known map[string]acquaintance // by store
+	mu       sync.Mutex            // guards changes to the fields below
+	self     placement.Member      // this member's state, as announced to the other members
+	lastSeen map[string]seenMember // last known state of each member, by store ID
 }
 
-type acquaintance struct {
+type seenMember struct {
 	placement.Member
-	seen time.Time // when it was in a view last
+	at time.Time // when the member was last in a membership view
 }
 
-const maxKnown = 256
+const maxSeenMembers = 256
 
-// errAlone is the answer to a call that a member alone cannot make.
-var errAlone = &link.DownError{Err: errors.New("this member has no cluster address")}
+// errStandalone is returned when a server without a cluster address tries to call another member.
+var errStandalone = &link.DownError{Err: errors.New("this member has no cluster address")}
 
-// openLinks opens the cluster's port, if there is to be one, and takes nobody in yet.
+// openLinks creates a random ID for this process and binds the cluster port, if one is configured.
+// The member stays unknown to the cluster until Join is called.
 func openLinks(c linksConfig) (_ *memberLinks, err error) {
-	n := &memberLinks{config: c, known: map[string]acquaintance{}}
-	n.config.Log = slog.New(memberLogHandler{c.Log.Handler(), n.findMemberName})
+	l := &memberLinks{config: c, lastSeen: map[string]seenMember{}}
+	l.config.Log = slog.New(memberLogHandler{c.Log.Handler(), l.findMemberName})
 	id := make([]byte, 16)
-	_, _ = rand.Read(id) // never fails
-	n.self = placement.Member{
+	_, _ = rand.Read(id) // crypto/rand.Read never fails
+	l.self = placement.Member{
 		ID: placement.MemberID(fmt.Sprintf("%x", id)), Name: c.Name, Expect: c.Expect, Protocol: protocol,
 		Starting: true,
 	}
 	if c.Addr != "" {
-		if err := n.open(c.Cluster); err != nil {
+		if err := l.openPort(c.Cluster); err != nil {
 			return nil, fmt.Errorf("cluster port: %w", err)
 		}
 	}
-	n.note()
-	return n, nil
+	l.updateLocalView()
+	return l, nil
 }
 
-func (n *memberLinks) note() {
-	view := placement.NewView(0, n.self)
-	n.alone.Store(&view)
+func (l *memberLinks) updateLocalView() {
+	view := placement.NewView(0, l.self)
+	l.localView.Store(&view)
 }
 
-func (n *memberLinks) open(c config.Cluster) error {
-	credentials, err := n.credentials(c)
+// openPort binds the cluster port, sets up mutual TLS on it, and records the address to advertise
+// to other members.
+func (l *memberLinks) openPort(c config.Cluster) error {
+	credentials, err := l.tlsCredentials(c)
 	if err != nil {
 		return err
 	}
-	listener, err := n.listen(c.Addr)
+	listener, err := l.listenTCPAndUDP(c.Addr)
 	if err != nil {
 		return err
 	}
-	n.link, err = link.New(link.Config{
+	l.link, err = link.New(link.Config{
 		Listener: listener,
-		Dial:     n.config.Net.Dial,
+		Dial:     l.config.Net.Dial,
 		TLS:      credentials,
-		Member:   string(n.self.ID),
+		Member:   string(l.self.ID),
 		Slow:     c.Slow,
-		Log:      n.config.Log.With("part", "link"),
+		Log:      l.config.Log.With("part", "link"),
 	})
 	if err != nil {
-		return errors.Join(err, listener.Close(), n.udp.Close())
+		return errors.Join(err, listener.Close(), l.udp.Close())
 	}
-	n.gossip, n.raft = n.link.Listen(link.Gossip), n.link.Listen(link.Raft)
+	l.gossip, l.raft = l.link.Listen(link.Gossip), l.link.Listen(link.Raft)
 	_, port, err := net.SplitHostPort(listener.Addr().String())
 	if err != nil {
-		return errors.Join(err, n.Close())
+		return errors.Join(err, l.Close())
 	}
-	n.self.Address = c.Advertised(port)
+	l.self.Address = c.Advertised(port)
 	return nil
 }
 
-// tries to find a port that is free for both protocols, when the kernel chooses.
-const tries = 16
+// maxListenAttempts limits the attempts to find a port that is free for both TCP and UDP when the
+// configured port is 0.
+const maxListenAttempts = 16
 
-func (n *memberLinks) listen(addr string) (net.Listener, error) {
-	var faults error
-	for range tries {
-		listener, err := n.config.Net.Listen(addr)
+// listenTCPAndUDP binds the same port for TCP and UDP, stores the UDP socket in l.udp, and returns
+// the TCP listener.
+func (l *memberLinks) listenTCPAndUDP(addr string) (net.Listener, error) {
+	var lastErr error
+	for range maxListenAttempts {
+		listener, err := l.config.Net.Listen(addr)
 		if err != nil {
 			return nil, err
 		}
-		n.udp, err = n.config.Net.ListenPacket(listener.Addr().String())
+		l.udp, err = l.config.Net.ListenPacket(listener.Addr().String())
 		if err == nil {
 			return listener, nil
 		}
-		faults = errors.Join(err, listener.Close())
+		lastErr = errors.Join(err, listener.Close())
 		if _, port, _ := net.SplitHostPort(addr); port != "0" {
 			break
 		}
 	}
-	return nil, faults
+	return nil, lastErr
 }
 
-func (n *memberLinks) credentials(c config.Cluster) (*link.Credentials, error) {
+// tlsCredentials returns the mutual TLS credentials for connections between members. They come from
+// the configured files, or else are derived from the cluster secret.
+func (l *memberLinks) tlsCredentials(c config.Cluster) (*link.Credentials, error) {
 	if c.TLSCert != "" {
 		return link.LoadCredentials(c.TLSCert, c.TLSKey, c.TLSCA, textfile.ReadArmour)
 	}
-	seeds := n.accepted(secret.MemberCA)
-	return link.DeriveCredentials(seeds[0], string(n.self.ID), rand.Reader, seeds[1:]...)
+	seeds := l.acceptedKeys(secret.MemberCA)
+	return link.DeriveCredentials(seeds[0], string(l.self.ID), rand.Reader, seeds[1:]...)
 }
 
-// accepted are the keys of a purpose by which others get in, the one in use first.
-func (n *memberLinks) accepted(p secret.Purpose) [][]byte {
-	var all [][]byte
-	for _, s := range n.config.Secret.Accepted() {
-		all = append(all, s.Derive(p))
+// acceptedKeys derives a key for the purpose from each accepted version of the cluster secret. The
+// key that is in use comes first.
+func (l *memberLinks) acceptedKeys(purpose secret.Purpose) [][]byte {
+	var keys [][]byte
+	for _, s := range l.config.Secret.Accepted() {
+		keys = append(keys, s.Derive(purpose))
 	}
-	return all
+	return keys
 }
 
-// Join makes this member known: from now on others send it work. former are the addresses
-// of the members of its cluster, by store, as it knows them from before its start.
-func (n *memberLinks) Join(ctx context.Context, http net.Addr, store string, former map[string]string) error {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.self.HTTP, n.self.Store = http.String(), store
-	n.note()
-	if n.link == nil {
+// Join announces this member through gossip, after which other members may send it requests.
+// formerAddrs maps store IDs to the member addresses that were known before the restart.
+func (l *memberLinks) Join(ctx context.Context, httpAddr net.Addr, storeID string, formerAddrs map[string]string) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.self.HTTP, l.self.Store = httpAddr.String(), storeID
+	l.updateLocalView()
+	if l.link == nil {
 		return nil
 	}
 	m, err := cluster.Join(ctx, cluster.Config{
-		Self:           n.self,
+		Self:           l.self,
 		OldestProtocol: oldestProtocol,
-		Keys:           n.accepted(secret.Gossip),
-		Seeds:          n.config.Join,
-		FormerPeers:    former,
-		Stream:         n.gossip,
+		Keys:           l.acceptedKeys(secret.Gossip),
+		Seeds:          l.config.Join,
+		FormerPeers:    formerAddrs,
+		Stream:         l.gossip,
 		DialStream: func(ctx context.Context, addr string) (net.Conn, error) {
-			return n.link.DialGossip(ctx, addr)
+			return l.link.DialGossip(ctx, addr)
 		},
-		Packets: n.udp,
-		Slow:    n.config.Slow,
-		Log:     n.config.Log.With("part", "cluster"),
+		Packets: l.udp,
+		Slow:    l.config.Slow,
+		Log:     l.config.Log.With("part", "cluster"),
 	})
 	if err != nil {
 		return fmt.Errorf("join the cluster: %w", err)
 	}
-	n.membership.Store(m)
-	n.watching.Go(func() {
-		var before placement.View
-		for view := range m.Watch(context.Background()) { // ends with the membership
-			n.remember(before)
-			n.remember(view)
-			before = view
+	l.membership.Store(m)
+	l.watcher.Go(func() {
+		var previous placement.View
+		for view := range m.Watch(context.Background()) { // the loop ends when the membership is closed
+			l.rememberMembers(previous)
+			l.rememberMembers(view)
+			previous = view
 		}
 	})
 	return nil
 }
 
-// remember notes who is in a view, or was until now.
-func (n *memberLinks) remember(v placement.View) {
-	n.names.addView(v)
-	n.mu.Lock()
-	defer n.mu.Unlock()
+// rememberMembers records the current time as the last-seen time of every member in the view.
+func (l *memberLinks) rememberMembers(v placement.View) {
+	l.names.addView(v)
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	for _, m := range v.Members() {
-		if _, known := n.known[m.Store]; known || len(n.known) < maxKnown {
-			n.known[m.Store] = acquaintance{Member: m, seen: time.Now()}
+		if _, known := l.lastSeen[m.Store]; known || len(l.lastSeen) < maxSeenMembers {
+			l.lastSeen[m.Store] = seenMember{Member: m, at: time.Now()}
 		}
 	}
 }
 
-// Met tells what is remembered of a store's member, and when it was in a view last.
-func (n *memberLinks) Met(store string) (m placement.Member, seen time.Time, ok bool) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	a, ok := n.known[store]
-	return a.Member, a.seen, ok
+// LastSeen returns the last known state of the member with the given store ID, and the time when it
+// was last in a membership view.
+func (l *memberLinks) LastSeen(storeID string) (m placement.Member, seen time.Time, ok bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	a, ok := l.lastSeen[storeID]
+	return a.Member, a.at, ok
 }
 
-// View is the members as this one sees them, itself among them.
-func (n *memberLinks) View() placement.View {
-	if m := n.membership.Load(); m != nil {
+// View returns the members that this member considers alive, including itself.
+func (l *memberLinks) View() placement.View {
+	if m := l.membership.Load(); m != nil {
 		return m.View()
 	}
-	return *n.alone.Load()
+	return *l.localView.Load()
 }
 
-// Announce changes what the others are told of this member.
-func (n *memberLinks) Announce(change func(*placement.Member)) {
-	n.mu.Lock()
-	change(&n.self)
-	n.note()
-	n.mu.Unlock()
-	if m := n.membership.Load(); m != nil {
+// Announce applies change to this member's state and gossips the new state to the other members.
+func (l *memberLinks) Announce(change func(*placement.Member)) {
+	l.mu.Lock()
+	change(&l.self)
+	l.updateLocalView()
+	l.mu.Unlock()
+	if m := l.membership.Load(); m != nil {
 		if err := m.Announce(change); err != nil {
-			n.config.Log.Error("cannot announce this member's state to the other members", "err", err)
+			l.config.Log.Error("cannot announce this member's state to the other members", "err", err)
 		}
 	}
 }
 
-const farewell = time.Second
+const leaveTimeout = time.Second
 
-// Leave says good-bye to the others. It returns when they are told, or will not be.
-func (n *memberLinks) Leave() {
-	m := n.membership.Load()
+// Leave announces through gossip that this member is leaving. It waits at most leaveTimeout for the
+// announcement to be sent.
+func (l *memberLinks) Leave() {
+	m := l.membership.Load()
 	if m == nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), farewell)
+	ctx, cancel := context.WithTimeout(context.Background(), leaveTimeout)
 	defer cancel()
-	if err := m.Leave(ctx); err != nil { // they will notice
-		n.config.Log.Info("cannot confirm that the other members know this member has left", "err", err)
+	if err := m.Leave(ctx); err != nil { // the failure detectors of the other members will notice the exit anyway
+		l.config.Log.Info("cannot confirm that the other members know this member has left", "err", err)
 	}
 }
 
-// Close closes the port.
-func (n *memberLinks) Close() error {
+// Close stops gossip and closes the cluster port.
+func (l *memberLinks) Close() error {
 	var errs []error
-	if m := n.membership.Load(); m != nil {
+	if m := l.membership.Load(); m != nil {
 		errs = append(errs, m.Close())
-		n.watching.Wait()
-	} else if n.udp != nil {
-		errs = append(errs, n.udp.Close())
+		l.watcher.Wait()
+	} else if l.udp != nil {
+		errs = append(errs, l.udp.Close())
 	}
-	if n.link != nil {
-		errs = append(errs, n.link.Close())
+	if l.link != nil {
+		errs = append(errs, l.link.Close())
 	}
 	return errors.Join(errs...)
 }
 
-// ID is that of this run of the member.
-func (n *memberLinks) ID() placement.MemberID { return n.self.ID }
+// ID returns the ID of this incarnation of the member, which changes on every restart.
+func (l *memberLinks) ID() placement.MemberID { return l.self.ID }
 
-// Address is where the others reach this member; empty for a member alone.
-func (n *memberLinks) Address() string { return n.self.Address }
+// Address returns the address at which other members reach this member, or "" for a standalone
+// server.
+func (l *memberLinks) Address() string { return l.self.Address }
 
-// Serve takes the calls of journeys at other members: p sees them first.
-func (n *memberLinks) Serve(p link.InlineHandler, h link.Handler) {
-	if n.link != nil {
-		n.link.HandleInline(callJourneys, p)
-		n.link.Handle(callJourneys, h)
+// ServeJourneys registers the handlers for journey calls from other members. fastPath sees a call
+// first and must not block; handler gets the calls that fastPath declines.
+func (l *memberLinks) ServeJourneys(fastPath link.InlineHandler, handler link.Handler) {
+	if l.link != nil {
+		l.link.HandleInline(serviceJourneys, fastPath)
+		l.link.Handle(serviceJourneys, handler)
 	}
 }
 
-// Store is the network of the token store; nil for a member alone.
-func (n *memberLinks) Store() cts.Network {
-	if n.link == nil {
+// StoreNetwork returns the network for the replicated store, or nil for a standalone server.
+func (l *memberLinks) StoreNetwork() cts.Network {
+	if l.link == nil {
 		return nil
 	}
-	return storeNetwork{n}
+	return storeNetwork{l}
 }
 
-func (n *memberLinks) call(ctx context.Context, to placement.Member, service byte, body []byte) ([]byte, error) {
-	if n.link == nil {
-		return nil, errAlone
+func (l *memberLinks) call(ctx context.Context, to placement.Member, service byte, body []byte) ([]byte, error) {
+	if l.link == nil {
+		return nil, errStandalone
 	}
-	answer, err := n.link.Call(ctx, linked(to), service, body)
-	n.heed(to, err)
-	return answer, err
+	resp, err := l.link.Call(ctx, toLinkMember(to), service, body)
+	l.probeIfReplaced(to, err)
+	return resp, err
 }
 
-func linked(m placement.Member) link.Member { return link.Member{ID: string(m.ID), Addr: m.Address} }
+func toLinkMember(m placement.Member) link.Member {
+	return link.Member{ID: string(m.ID), Addr: m.Address}
+}
 
-// heed has gossip find out who is at a member's address when that is somebody else:
-// a member that was restarted is known at once then.
-func (n *memberLinks) heed(to placement.Member, err error) {
-	if m := n.membership.Load(); m != nil && errors.Is(err, link.ErrWrongMember) {
+// probeIfReplaced makes gossip probe a member's address if err shows that a different process now
+// listens there. A restarted member is thus discovered immediately.
+func (l *memberLinks) probeIfReplaced(to placement.Member, err error) {
+	if m := l.membership.Load(); m != nil && errors.Is(err, link.ErrWrongMember) {
 		m.Find(to.Address)
 	}
 }
 
-// NotDone reports for certain that what a call asked for did not happen.
+// IsUndelivered reports whether err proves that a call never reached the other member, and so had
+// no effect.
 func (*memberLinks) IsUndelivered(err error) bool {
 	var down *link.DownError
 	return errors.As(err, &down)
 }
 
+// storeNetwork implements cts.Network. It addresses members by store ID, which does not change on a
+// restart.
 type storeNetwork struct{ *memberLinks }
 
-func (n storeNetwork) Listen() net.Listener { return n.raft }
+func (l storeNetwork) Listen() net.Listener { return l.raft }
 
-func (n storeNetwork) Dial(ctx context.Context, store string) (net.Conn, error) {
-	to, err := n.user(store)
+func (l storeNetwork) Dial(ctx context.Context, storeID string) (net.Conn, error) {
+	to, err := l.memberForStore(storeID)
 	if err != nil {
 		return nil, err
 	}
-	conn, err := n.link.Dial(ctx, linked(to))
-	n.heed(to, err)
+	conn, err := l.link.Dial(ctx, toLinkMember(to))
+	l.probeIfReplaced(to, err)
 	return conn, err
 }
 
-func (n storeNetwork) Call(ctx context.Context, store string, body []byte) ([]byte, error) {
-	to, err := n.user(store)
+func (l storeNetwork) Call(ctx context.Context, storeID string, body []byte) ([]byte, error) {
+	to, err := l.memberForStore(storeID)
 	if err != nil {
 		return nil, err
 	}
-	return n.call(ctx, to, callStore, body)
+	return l.call(ctx, to, serviceStore, body)
 }
 
-// errUnmet is the answer to a call to a store that this process has never seen.
-var errUnmet = &link.DownError{Err: errors.New("the member's address is unknown")}
+// errUnknownAddress is returned for a call to a store whose member this process has never seen.
+var errUnknownAddress = &link.DownError{Err: errors.New("the member's address is unknown")}
 
-// user is the member that uses a store, or did when it was seen last: gossip may have
-// given it up while it is only slow, or cut off.
-func (n storeNetwork) user(store string) (placement.Member, error) {
-	for _, m := range n.View().Members() {
-		if m.Store == store {
+// memberForStore returns the member that uses the given store. It falls back to the last member
+// seen with that store, because gossip may have dropped a member that is only slow or partitioned.
+func (l storeNetwork) memberForStore(storeID string) (placement.Member, error) {
+	for _, m := range l.View().Members() {
+		if m.Store == storeID {
 			return m, nil
 		}
 	}
-	if m, _, met := n.Met(store); met {
+	if m, _, ok := l.LastSeen(storeID); ok {
 		return m, nil
 	}
-	return placement.Member{}, errUnmet
+	return placement.Member{}, errUnknownAddress
 }
 
-func (n storeNetwork) Handle(h func(ctx context.Context, from string, body []byte) ([]byte, error)) {
-	n.link.Handle(callStore, h)
+func (l storeNetwork) Handle(h func(ctx context.Context, from string, body []byte) ([]byte, error)) {
+	l.link.Handle(serviceStore, h)
 }
 
-func (n storeNetwork) AnnounceClusterID(id [16]byte) {
-	n.link.SetCluster(id)
-	n.Announce(func(m *placement.Member) { m.Cluster = id })
+func (l storeNetwork) AnnounceClusterID(id [16]byte) {
+	l.link.SetCluster(id)
+	l.Announce(func(m *placement.Member) { m.Cluster = id })
 }
 
-func (n storeNetwork) AnnounceDiskLevel(disk int) {
-	n.Announce(func(m *placement.Member) { m.Disk = disk })
+func (l storeNetwork) AnnounceDiskLevel(disk int) {
+	l.Announce(func(m *placement.Member) { m.Disk = disk })
 }
 
-func (n storeNetwork) Peers() []placement.Member {
-	// This one has no store before it has joined.
-	return slices.DeleteFunc(n.View().Members(), func(m placement.Member) bool { return m.Store == "" })
+func (l storeNetwork) Peers() []placement.Member {
+	// Omit this member until Join has set its store ID.
+	return slices.DeleteFunc(l.View().Members(), func(m placement.Member) bool { return m.Store == "" })
 }
 
-// Journeys is the network of the journeys.
-func (n *memberLinks) Journeys() actors.Transport { return journeyPeers{n} }
+// JourneyPeers returns the network through which the journey engine calls other members.
+func (l *memberLinks) JourneyPeers() actors.Transport { return journeyPeers{l} }
 
 type journeyPeers struct{ *memberLinks }
 
-func (n journeyPeers) Call(ctx context.Context, m placement.Member, body []byte) ([]byte, error) {
-	return n.call(ctx, m, callJourneys, body)
+func (p journeyPeers) Call(ctx context.Context, m placement.Member, body []byte) ([]byte, error) {
+	return p.call(ctx, m, serviceJourneys, body)
 }
 
-func (n journeyPeers) Send(until time.Time, m placement.Member, body []byte, then func([]byte, error)) {
-	if n.link == nil {
-		then(nil, errAlone)
+// Send calls the journey service of member m asynchronously, and passes the response or error to
+// onResponse.
+func (p journeyPeers) Send(deadline time.Time, m placement.Member, body []byte, onResponse func([]byte, error)) {
+	if p.link == nil {
+		onResponse(nil, errStandalone)
 		return
 	}
-	n.link.Send(until, linked(m), callJourneys, body, func(answer []byte, err error) {
-		n.heed(m, err)
-		then(answer, err)
+	p.link.Send(deadline, toLinkMember(m), serviceJourneys, body, func(resp []byte, err error) {
+		p.probeIfReplaced(m, err)
+		onResponse(resp, err)
 	})
 }
 
-func (n journeyPeers) Silent(m placement.Member) bool {
-	return n.link != nil && n.link.IsUnresponsive(linked(m))
+func (p journeyPeers) Silent(m placement.Member) bool {
+	return p.link != nil && p.link.IsUnresponsive(toLinkMember(m))
 }

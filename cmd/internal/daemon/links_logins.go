@@ -7,24 +7,24 @@ import (
 	"sojourn/cluster/placement"
 )
 
-// Logins is the way to ask other members how logins went. A member of a release that keeps
-// none refuses.
-func (n *memberLinks) Logins() loginPeers { return loginPeers{n} }
+// LoginPeers returns the network for querying the login histories of other members. Members of
+// releases without a login history reject these calls.
+func (l *memberLinks) LoginPeers() loginPeers { return loginPeers{l} }
 
-// loginPeers is described at memberLinks.Logins.
+// loginPeers implements logins.Peers over the connections between members.
 type loginPeers struct{ links *memberLinks }
 
-// Serve has h answer the others.
+// Serve registers h as the handler for login history requests from other members.
 func (p loginPeers) Serve(h link.Handler) {
 	if p.links.link != nil {
-		p.links.link.Handle(callLogins, h)
+		p.links.link.Handle(serviceLogins, h)
 	}
 }
 
-// Members are all that are alive.
+// Members returns all live members, including this member.
 func (p loginPeers) Members() []placement.Member { return p.links.View().Members() }
 
-// Ask has a member answer a question.
-func (p loginPeers) Ask(ctx context.Context, m placement.Member, question []byte) ([]byte, error) {
-	return p.links.call(ctx, m, callLogins, question)
+// Call sends an encoded login history request to member m and returns the encoded response.
+func (p loginPeers) Call(ctx context.Context, m placement.Member, request []byte) ([]byte, error) {
+	return p.links.call(ctx, m, serviceLogins, request)
 }

@@ -10,98 +10,103 @@ import (
 	"sojourn/actors/catalog"
 )
 
-// entrance is the port for clients. It belongs to one goroutine until it is served.
-type entrance struct {
+// reopenableListener is the HTTP listener, which can be closed during startup and bound again
+// later. It is not safe for concurrent use until the HTTP server takes it over.
+type reopenableListener struct {
 	net.Listener
 	net    Net
 	closed bool
 }
 
-func listen(network Net, addr string) (*entrance, error) {
+func newReopenableListener(network Net, addr string) (*reopenableListener, error) {
 	listener, err := network.Listen(addr)
 	if err != nil {
 		return nil, fmt.Errorf("listen on %s: %w", addr, err)
 	}
-	return &entrance{Listener: listener, net: network}, nil
+	return &reopenableListener{Listener: listener, net: network}, nil
 }
 
-// For how long a member that comes back to its cluster stays closed to clients at most,
-// and when it opens if it does not see a majority of the others, multiplied by
-// cluster.slow.
+// A restarted member keeps its HTTP port closed for at most rejoinTimeout. It opens the port after
+// quorumDiscoveryTimeout if it sees no quorum by then. Both are multiplied by the cluster.slow
+// setting.
 const (
-	returnTime = time.Second
-	meetTime   = returnTime / 2
+	rejoinTimeout          = time.Second
+	quorumDiscoveryTimeout = rejoinTimeout / 2
 )
 
-// shut has clients refused, who then go to another member at once. A port that the
-// kernel chose stays open: nobody knows it yet, and it might go to somebody else.
-func (e *entrance) shut(configured string) error {
-	if _, port, _ := net.SplitHostPort(configured); strings.Trim(port, "0") == "" {
+// suspend closes the port until reopen is called, so that clients fail over to another member
+// immediately. It does nothing if the configured port is 0: no client knows that port yet, and
+// another process could take it.
+func (l *reopenableListener) suspend(configuredAddr string) error {
+	if _, port, _ := net.SplitHostPort(configuredAddr); strings.Trim(port, "0") == "" {
 		return nil
 	}
-	e.closed = true
-	return e.Listener.Close()
+	l.closed = true
+	return l.Listener.Close()
 }
 
-func (e *entrance) open() error {
-	if !e.closed {
+// reopen binds the listener's address again after suspend. It does nothing if the listener is open.
+func (l *reopenableListener) reopen() error {
+	if !l.closed {
 		return nil
 	}
-	listener, err := e.net.Listen(e.Addr().String())
+	listener, err := l.net.Listen(l.Addr().String())
 	if err != nil {
-		return fmt.Errorf("listen on %s again: %w", e.Addr(), err)
+		return fmt.Errorf("listen on %s again: %w", l.Addr(), err)
 	}
-	e.Listener, e.closed = listener, false
+	l.Listener, l.closed = listener, false
 	return nil
 }
 
-// Close closes the port, if it is open.
-func (e *entrance) Close() error {
-	if e.closed {
+// Close closes the listener, unless it is already closed.
+func (l *reopenableListener) Close() error {
+	if l.closed {
 		return nil
 	}
-	e.closed = true
-	return e.Listener.Close()
+	l.closed = true
+	return l.Listener.Close()
 }
 
-// enter makes the member known, and lets clients in. One that was started again in a
-// cluster that can do without it does so once it answers, if that may be soon.
-func (d *Daemon) enter(ctx context.Context, port *entrance, catalog *catalog.Catalog) error {
+// joinCluster announces this member to the cluster and starts the background tasks. If the member
+// is rejoining a cluster with several voters, joinCluster keeps the HTTP port closed until the
+// member is ready or a short timeout expires.
+func (d *Daemon) joinCluster(ctx context.Context, listener *reopenableListener, catalog *catalog.Catalog) error {
 	_, voters := d.store.Cluster.ConfiguredStores()
-	returns := len(voters) > 1
-	if returns {
-		if err := port.shut(d.config.HTTP.Addr); err != nil {
+	isRejoin := len(voters) > 1
+	if isRejoin {
+		if err := listener.suspend(d.config.HTTP.Addr); err != nil {
 			return err
 		}
 	}
 	if err := d.links.Join(ctx, d.Addr(), d.store.ID(), d.store.Cluster.Addresses()); err != nil {
 		return err
 	}
-	d.rest = d.work(catalog)
-	d.atEnd(surely(d.rest))
-	if !returns {
+	d.stopBackground = d.startBackgroundTasks(catalog)
+	d.addCleanup(withNilError(d.stopBackground))
+	if !isRejoin {
 		return nil
 	}
-	d.settle(ctx)
-	return port.open()
+	d.waitForRejoin(ctx)
+	return listener.reopen()
 }
 
-// settle waits until this member answers, as long as that may be soon.
-func (d *Daemon) settle(ctx context.Context) {
+// waitForRejoin waits until the store is ready and this process is registered. It gives up after
+// rejoinTimeout, or earlier if no quorum is visible.
+func (d *Daemon) waitForRejoin(ctx context.Context) {
 	slow := time.Duration(d.config.Cluster.Slow)
-	ctx, cancel := context.WithTimeout(ctx, slow*returnTime)
+	ctx, cancel := context.WithTimeout(ctx, slow*rejoinTimeout)
 	defer cancel()
-	met := time.AfterFunc(slow*meetTime, func() {
-		if d.lacksMajority() {
+	quorumCheck := time.AfterFunc(slow*quorumDiscoveryTimeout, func() {
+		if d.lacksQuorum() {
 			cancel()
 		}
 	})
-	defer met.Stop()
-	if d.store.AwaitReady(ctx) != nil { // who comes now is told so
+	defer quorumCheck.Stop()
+	if d.store.AwaitReady(ctx) != nil { // not ready in time: clients will get 503 once the port opens
 		return
 	}
 	select {
-	case <-d.registry.Begun():
+	case <-d.registry.Registered():
 	case <-ctx.Done():
 	}
 }

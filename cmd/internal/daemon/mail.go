@@ -18,94 +18,99 @@ import (
 	"sojourn/internal/mail/smtp"
 )
 
-// openMailer starts what sends mails. others leads to the mail servers that journeys name.
-func (d *Daemon) openMailer(others smtp.AllowlistDialer) (effect.Mailer, error) {
-	settings, err := mailServer(d.config.Config)
+// openMailer starts the email sender for journeys. nodeServers connects to SMTP servers that are
+// configured in journey nodes.
+func (d *Daemon) openMailer(nodeServers smtp.AllowlistDialer) (effect.Mailer, error) {
+	settings, err := loadSMTPConfig(d.config.Config)
 	if err != nil {
 		return nil, err
 	}
-	settings.JourneyDialer, settings.Gateway = others, d.webhooks
-	settings.Log = d.config.part("mail")
+	settings.JourneyDialer, settings.Gateway = nodeServers, d.webhooks
+	settings.Log = d.config.componentLog("mail")
 	settings.MemberCount = func() int { return len(d.links.View().Members()) }
 	sender, err := smtp.New(settings)
 	if err != nil {
 		return nil, fmt.Errorf("start email sender: %w", err)
 	}
-	d.atEnd(surely(sender.Close))
-	d.measured.senders = append(d.measured.senders, sender)
+	d.addCleanup(withNilError(sender.Close))
+	d.monitoring.senders = append(d.monitoring.senders, sender)
 	return d.config.printUnsent(sender), nil
 }
 
 // printUnsent returns a mailer that, in development mode, prints the emails that have no mail server.
 func (c Config) printUnsent(sender *smtp.Sender) effect.Mailer {
-	if c.Mails == nil {
+	if c.MailOutput == nil {
 		return sender
 	}
-	return writtenMails{sender, c.Mails}
+	return printingMailer{sender, c.MailOutput}
 }
 
-// sendsMails reports whether journeys can send some.
-func (c Config) sendsMails() bool { return c.Mail.Host != "" || c.Mails != nil }
+// canSendEmail reports whether this member has an SMTP server, or prints emails in development
+// mode.
+func (c Config) canSendEmail() bool { return c.Mail.Host != "" || c.MailOutput != nil }
 
-// writtenMails are written out for who tries a server, where there is no mail server for them.
-type writtenMails struct {
+// printingMailer wraps a mailer for development mode, and prints the emails for which there is no
+// SMTP server.
+type printingMailer struct {
 	effect.Mailer
 
-	to io.Writer
+	out io.Writer
 }
 
-// Send is described at effect.Mailer.
-func (w writtenMails) Send(m mail.Message) error {
-	err := w.Mailer.Send(m)
+// Send queues an email, or prints it if no SMTP server is configured for it.
+func (p printingMailer) Send(m mail.Message) error {
+	err := p.Mailer.Send(m)
 	if _, unsent := errors.AsType[*mail.PermanentError](err); !unsent {
 		return err
 	}
 	if m.To == "" {
 		return nil
 	}
-	_, err = fmt.Fprintf(w.to, "\n--- mail to %s\n%s\n\n%s\n---\n", m.To, m.Subject, strings.TrimSpace(m.Body))
+	_, err = fmt.Fprintf(p.out, "\n--- mail to %s\n%s\n\n%s\n---\n", m.To, m.Subject, strings.TrimSpace(m.Body))
 	return err
 }
 
-// mailServer is how mails are sent. Without a host it says who we are to others.
-func mailServer(all config.Config) (smtp.Config, error) {
-	c := all.Mail
+// loadSMTPConfig builds the SMTP client configuration, and reads its password and CA files. Without
+// mail.host, it still sets this server's name and trusted CAs, which apply to SMTP servers
+// configured in journey nodes.
+func loadSMTPConfig(cfg config.Config) (smtp.Config, error) {
+	c := cfg.Mail
 	settings := smtp.Config{Host: c.Host, Port: c.Port, TLS: smtp.TLSMode(c.TLS), User: c.User, From: c.From}
-	settings.HeloName = publicHost(all.HTTP)
-	known, err := authorities(all.CA)
+	settings.HeloName = publicHost(cfg.HTTP)
+	rootCAs, err := loadRootCAs(cfg.CA)
 	if err != nil {
 		return settings, err
 	}
-	settings.RootCAs, settings.JourneyRootCAs = known, known
+	settings.RootCAs, settings.JourneyRootCAs = rootCAs, rootCAs
 	if c.Host == "" {
 		return settings, nil
 	}
 	if c.PasswordFile != "" {
 		password, err := textfile.ReadPassword(c.PasswordFile)
 		if err != nil {
-			return settings, &misconfigured{"mail.passwordFile", err}
+			return settings, &settingError{"mail.passwordFile", err}
 		}
 		settings.Password = smtp.Password(password)
 	}
 	if c.CAFile != "" {
 		if settings.RootCAs, err = textfile.ReadAuthorities(c.CAFile); err != nil {
-			return settings, &misconfigured{"mail.caFile", err}
+			return settings, &settingError{"mail.caFile", err}
 		}
 	}
 	return settings, settings.Check()
 }
 
-// TryMail says why the mail server would take no mails: it connects as for one, and neither
-// logs in nor sends any.
-func TryMail(ctx context.Context, c config.Config) error {
-	settings, err := mailServer(c)
+// CheckSMTP returns an error if the configured SMTP server is unreachable or misconfigured. It
+// connects as it would to send an email, but does not authenticate or send anything.
+func CheckSMTP(ctx context.Context, c config.Config) error {
+	settings, err := loadSMTPConfig(c)
 	if err != nil {
 		return err
 	}
 	return smtp.Probe(ctx, settings)
 }
 
-// publicHost is that of the public address, empty where there is none.
+// publicHost returns the host name in the http.publicURL setting, or "" if that is not set.
 func publicHost(h config.HTTP) string {
 	u, err := url.Parse(h.PublicURL)
 	if err != nil {
@@ -114,9 +119,10 @@ func publicHost(h config.HTTP) string {
 	return u.Hostname()
 }
 
-// ownSite is where clients reach this server. Without a public address that is the port which
-// it has bound, at the host anywhere where it listens on all addresses.
-func ownSite(h config.HTTP, port net.Addr, anywhere string) string {
+// serverBaseURL returns the URL at which clients reach this server. Without a configured public
+// URL, it builds the URL from the listen address, and uses fallbackHost if the server listens on
+// all interfaces.
+func serverBaseURL(h config.HTTP, listenAddr net.Addr, fallbackHost string) string {
 	if h.PublicURL != "" {
 		return h.PublicURL
 	}
@@ -126,13 +132,13 @@ func ownSite(h config.HTTP, port net.Addr, anywhere string) string {
 	}
 	host, _, _ := net.SplitHostPort(h.Addr)
 	if ip := net.ParseIP(host); host == "" || ip.IsUnspecified() {
-		host = anywhere
+		host = fallbackHost
 	}
-	_, bound, _ := net.SplitHostPort(port.String())
-	return scheme + net.JoinHostPort(host, bound)
+	_, boundPort, _ := net.SplitHostPort(listenAddr.String())
+	return scheme + net.JoinHostPort(host, boundPort)
 }
 
-// hostname is this machine's.
+// hostname returns this machine's host name, or "localhost" if the name is unavailable.
 func hostname() string {
 	name, _ := os.Hostname()
 	return cmp.Or(name, "localhost")

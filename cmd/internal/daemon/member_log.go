@@ -42,11 +42,11 @@ func (n *memberNames) findName(id string) string {
 
 // findMemberName returns the name for a process ID or store ID, or "" if the ID is unknown.
 // It checks the current view first, because the goroutine that watches views may lag behind.
-func (n *memberLinks) findMemberName(id string) string {
-	if m := n.membership.Load(); m != nil {
-		n.names.addView(m.View())
+func (l *memberLinks) findMemberName(id string) string {
+	if m := l.membership.Load(); m != nil {
+		l.names.addView(m.View())
 	}
-	return n.names.findName(id)
+	return l.names.findName(id)
 }
 
 // memberLogHandler makes the attribute "member" the member's name in every log line.
@@ -58,14 +58,15 @@ type memberLogHandler struct {
 	findName func(id string) string
 }
 
-// Handle implements slog.Handler.
+// Handle logs r with the member's name in the attribute "member", and the member's ID in
+// "memberId".
 func (h memberLogHandler) Handle(ctx context.Context, r slog.Record) error {
 	var id, name string
 	r.Attrs(func(a slog.Attr) bool {
 		switch a.Key {
 		case "member":
 			id = a.Value.String()
-		case "name": // gossip logs a member before it is in a view
+		case "name": // gossip logs a member's name before the member is in a view
 			name = a.Value.String()
 		}
 		return true

@@ -17,84 +17,85 @@ import (
 	"sojourn/http/wire"
 )
 
-// forever is the lease of a member that alone has a vote.
-const forever = time.Duration(math.MaxInt64)
+// unlimitedLease is the read lease duration that a member reports if it is the only voter.
+const unlimitedLease = time.Duration(math.MaxInt64)
 
-// members is the cluster as the API lists it: what the stores know of each
-// other, with what gossip tells of the processes.
-type members struct {
-	links    *memberLinks
-	store    *cts.Store
-	registry *runRegistry
-	journeys *actors.Journeys
-	logins   logins.Cluster
-	mail     bool // that it can send some
+// memberAdmin lists, removes and promotes cluster members for the REST API. It combines the raft
+// configuration with gossip's information about the processes.
+type memberAdmin struct {
+	links        *memberLinks
+	store        *cts.Store
+	registry     *incarnationRegistry
+	journeys     *actors.Journeys
+	logins       logins.Cluster
+	canSendEmail bool // whether this member can send email
 }
 
-func (m members) Members(ctx context.Context) ([]wire.ClusterMember, error) {
+// Members returns all members of the cluster with their state, raft role, replication lag and load.
+func (m memberAdmin) Members(ctx context.Context) ([]wire.ClusterMember, error) {
 	stores, err := m.store.Cluster.Members(ctx)
 	if err != nil {
 		return nil, err
 	}
-	var said map[placement.MemberID]logins.Member
-	var asking sync.WaitGroup
-	asking.Go(func() { said = m.logins.Members(ctx) })
-	journeys := m.survey(ctx)
-	asking.Wait()
+	var statuses map[placement.MemberID]logins.MemberStatus
+	var wg sync.WaitGroup
+	wg.Go(func() { statuses = m.logins.MemberStatuses(ctx) })
+	journeys := m.surveyJourneys(ctx)
+	wg.Wait()
 	now := wire.Moment(time.Now())
-	seen := map[string]placement.Member{}
+	live := map[string]placement.Member{}
 	for _, p := range m.links.View().Members() {
-		seen[p.Store] = p
+		live[p.Store] = p
 	}
 	all := make([]wire.ClusterMember, 0, len(stores))
 	for _, s := range stores {
-		p, alive := seen[s.ID]
-		one := wire.ClusterMember{
+		p, alive := live[s.ID]
+		member := wire.ClusterMember{
 			ID: s.ID, Process: string(p.ID), Name: s.Name, Address: s.Address, HTTP: p.HTTP,
 			Voter: s.Voter, Leader: s.Leader, Self: s.Self, Protocol: p.Protocol, Sees: []string{},
-			Version: said[p.ID].Version, Median: said[p.ID].Median, Flush: said[p.ID].Flush,
+			Version: statuses[p.ID].Version, Median: statuses[p.ID].Median, Flush: statuses[p.ID].Flush,
 		}
 		if s, ok := journeys[p.ID]; alive && ok {
-			one.Waiting, one.Outstanding = &s.Waiting, &s.PendingRepairs
+			member.Waiting, member.Outstanding = &s.Waiting, &s.PendingRepairs
 		}
 		if alive {
-			one.State, one.Name, one.Address, one.LastSeen = wire.MemberAlive, p.Name, p.Address, now
-			one.Disk = diskLevel(p.Disk)
+			member.State, member.Name, member.Address, member.LastSeen = wire.MemberAlive, p.Name, p.Address, now
+			member.Disk = diskLevelName(p.Disk)
 		} else {
-			one.State, one.Name, one.LastSeen = m.absent(s)
+			member.State, member.Name, member.LastSeen = m.describeAbsent(s)
 		}
 		if s.Self {
-			one.Disk, one.Mail = diskLevel(m.store.Metrics().DiskLevel), &m.mail
+			member.Disk, member.Mail = diskLevelName(m.store.Metrics().DiskLevel), &m.canSendEmail
 		}
 		if s.Responded {
-			one.Lag = &s.Lag
-			if s.Lease < forever { // a member alone needs none
-				one.Lease = wire.Seconds(s.Lease)
+			member.Lag = &s.Lag
+			if s.Lease < unlimitedLease { // a sole voter needs no read lease
+				member.Lease = wire.Seconds(s.Lease)
 			}
 			for _, id := range s.LivePeers {
-				one.Sees = append(one.Sees, m.name(seen, id))
+				member.Sees = append(member.Sees, m.displayName(live, id))
 			}
-			slices.Sort(one.Sees)
+			slices.Sort(member.Sees)
 		}
-		all = append(all, one)
+		all = append(all, member)
 	}
 	return all, nil
 }
 
-func diskLevel(level int) string {
+func diskLevelName(level int) string {
 	return []string{wire.DiskPlenty, wire.DiskLow, wire.DiskFull}[min(level, 2)]
 }
 
-// survey asks the members of the view about their journeys. It lacks those that
-// do not answer within a second.
-func (m members) survey(ctx context.Context) map[placement.MemberID]actors.LoginStats {
+// surveyJourneys requests the counts of logins in progress from every live member. It omits members
+// that do not respond within a second.
+func (m memberAdmin) surveyJourneys(ctx context.Context) map[placement.MemberID]actors.LoginStats {
 	var (
-		mu     sync.Mutex
-		all    = map[placement.MemberID]actors.LoginStats{}
-		asking sync.WaitGroup
+		mu  sync.Mutex
+		all = map[placement.MemberID]actors.LoginStats{}
+		wg  sync.WaitGroup
 	)
 	for _, p := range m.links.View().Members() {
-		asking.Go(func() {
+		wg.Go(func() {
 			if s, err := m.journeys.MemberStats(ctx, p.ID, ""); err == nil {
 				mu.Lock()
 				defer mu.Unlock()
@@ -102,59 +103,61 @@ func (m members) survey(ctx context.Context) map[placement.MemberID]actors.Login
 			}
 		})
 	}
-	asking.Wait()
+	wg.Wait()
 	return all
 }
 
-// absent tells of a member that is not in the view what is remembered: one that
-// was last seen draining has left.
-func (m members) absent(s cts.Member) (state, name string, seen *time.Time) {
-	was, last, known := m.links.Met(s.ID)
+// describeAbsent returns the state, name and last-seen time of a member that is not in the current
+// view. A member that was last seen draining is reported as left instead of dead.
+func (m memberAdmin) describeAbsent(s cts.Member) (state, name string, lastSeen *time.Time) {
+	previous, seenAt, known := m.links.LastSeen(s.ID)
 	switch {
 	case !known:
 		return wire.MemberUnknown, s.Name, nil
-	case was.Draining:
-		return wire.MemberLeft, was.Name, wire.Moment(last)
+	case previous.Draining:
+		return wire.MemberLeft, previous.Name, wire.Moment(seenAt)
 	}
-	return wire.MemberDead, was.Name, wire.Moment(last)
+	return wire.MemberDead, previous.Name, wire.Moment(seenAt)
 }
 
-// name is what an operator knows a store by.
-func (m members) name(seen map[string]placement.Member, store string) string {
-	if p, ok := seen[store]; ok && p.Name != "" {
+// displayName returns the name of the member with the given store ID, or the ID itself if the name
+// is unknown.
+func (m memberAdmin) displayName(live map[string]placement.Member, storeID string) string {
+	if p, ok := live[storeID]; ok && p.Name != "" {
 		return p.Name
 	}
-	if p, _, ok := m.links.Met(store); ok && p.Name != "" {
+	if p, _, ok := m.links.LastSeen(storeID); ok && p.Name != "" {
 		return p.Name
 	}
-	return store
+	return storeID
 }
 
-// Remove takes a member out of the cluster, and notes that its process is over:
-// what that one alone held is then known to be lost. One that the cluster has
-// put out by itself meanwhile can still be removed in this second sense.
-func (m members) Remove(ctx context.Context, id string) error {
+// Remove removes a member from the cluster and records that its process has ended, so that logins
+// held only by that member are known to be lost. For a member that the cluster has already removed
+// automatically, it only records the end of the process.
+func (m memberAdmin) Remove(ctx context.Context, id string) error {
 	err := m.store.Cluster.Remove(ctx, id)
 	if err != nil && !errors.Is(err, cts.ErrNoMember) {
-		return memberError(err)
+		return toMemberAPIError(err)
 	}
 	unknown := err != nil
 	if unknown && slices.ContainsFunc(m.links.View().Members(), func(p placement.Member) bool { return p.Store == id }) {
 		return &api.ConflictError{Reason: "the member is alive and is about to be added to the cluster: stop it first"}
 	}
-	there, err := m.registry.Remove(ctx, id)
-	if err == nil && unknown && !there {
+	retired, err := m.registry.RetireStore(ctx, id)
+	if err == nil && unknown && !retired {
 		return admin.ErrNoMember
 	}
 	return err
 }
 
-func (m members) Promote(ctx context.Context, id string) error {
-	return memberError(m.store.Cluster.Promote(ctx, id))
+func (m memberAdmin) Promote(ctx context.Context, id string) error {
+	return toMemberAPIError(m.store.Cluster.Promote(ctx, id))
 }
 
-// memberError makes an error of the store one that the API can explain.
-func memberError(err error) error {
+// toMemberAPIError converts the store's error for a membership change to the corresponding REST API
+// error.
+func toMemberAPIError(err error) error {
 	switch {
 	case errors.Is(err, cts.ErrNoMember):
 		return admin.ErrNoMember

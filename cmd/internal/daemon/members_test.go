@@ -14,7 +14,7 @@ func TestMembersTellOfThemselves(t *testing.T) {
 		s.token()
 	}
 	for _, s := range all {
-		listed, err := s.members().Members(t.Context())
+		listed, err := s.newMemberAdmin().Members(t.Context())
 		if err != nil || len(listed) != len(all) {
 			t.Fatalf("%d members, %v", len(listed), err)
 		}

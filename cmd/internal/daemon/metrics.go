@@ -16,42 +16,42 @@ import (
 	"sojourn/internal/users/ldap"
 )
 
-// measured is what metrics are made of that no other part keeps.
-type measured struct {
-	logins  metrics.LoginCounter
-	meters  effect.Meters
-	senders []*smtp.Sender
-	pace    metrics.Pace
-	server  *server.Server // also when it serves no more
-	port    net.Addr       // of metrics alone, nil for none
+// monitoring holds the counters and metric sources that no other component owns.
+type monitoring struct {
+	logins      metrics.LoginCounter
+	meters      effect.Meters
+	senders     []*smtp.Sender
+	latency     metrics.LatencyTracker
+	server      *server.Server // unlike Daemon.server, stays set after the HTTP server has stopped
+	metricsAddr net.Addr       // address of the dedicated metrics port; nil if there is none
 }
 
 // countEmails adds up the counters of all SMTP senders.
-func (m *measured) countEmails() (total smtp.Metrics) {
+func (m *monitoring) countEmails() (total smtp.Metrics) {
 	for _, sender := range m.senders {
-		one := sender.Metrics()
-		total.Waiting += one.Waiting
-		total.Sent += one.Sent
-		total.Failed += one.Failed
+		counts := sender.Metrics()
+		total.Waiting += counts.Waiting
+		total.Sent += counts.Sent
+		total.Failed += counts.Failed
 	}
 	return total
 }
 
-// sample asks all parts what they have counted.
-func (d *Daemon) sample() metrics.Sample {
+// sampleMetrics collects the current counters of all components for a scrape.
+func (d *Daemon) sampleMetrics() metrics.Sample {
 	s := metrics.Sample{
 		Version: d.config.Build.Version, Members: d.countMembers(),
-		Store: d.store.Metrics(), Work: d.store.WorkStats(), Sessions: d.sessions.Metrics(), Grants: d.grants.Metrics(),
-		Journeys: d.journeys.Metrics(), Logins: d.measured.logins.Counts(), ByJourney: d.logins.Book.Journeys(),
-		Hashing: d.hashing.Metrics(), Checks: d.passwords.Metrics(),
-		Server: d.measured.server.Metrics(), Requests: d.measured.server.RouteStats(), Webhooks: d.webhooks.Metrics(), Mail: d.measured.countEmails(),
-		Directories: map[string]ldap.Metrics{}, Certificates: certificateEnds(d.config.Config),
+		Store: d.store.Metrics(), StoreWork: d.store.WorkStats(), Sessions: d.sessions.Metrics(), Grants: d.grants.Metrics(),
+		Journeys: d.journeys.Metrics(), Logins: d.monitoring.logins.Counts(), ByJourney: d.logins.History.JourneyCounts(),
+		Hashing: d.hashing.Metrics(), PasswordChecks: d.passwords.Metrics(),
+		Server: d.monitoring.server.Metrics(), Requests: d.monitoring.server.RouteStats(), Webhooks: d.webhooks.Metrics(), Mail: d.monitoring.countEmails(),
+		Directories: map[string]ldap.Metrics{}, CertificateExpiry: certificateExpiries(d.config.Config),
 	}
-	s.Median, _ = d.measured.pace.Medians()
-	s.Meters, s.MetersLost = d.measured.meters.Metrics()
-	if d.audit.Wanted() {
-		lost := d.audit.Lost.Load()
-		s.AuditLost = &lost
+	s.LoginMedian, _ = d.monitoring.latency.Medians()
+	s.Meters, s.MetersDropped = d.monitoring.meters.Metrics()
+	if d.audit.Enabled() {
+		dropped := d.audit.Dropped.Load()
+		s.AuditDropped = &dropped
 	}
 	for _, directory := range d.directories {
 		s.Directories[string(directory.realm)] = directory.Metrics()
@@ -59,10 +59,11 @@ func (d *Daemon) sample() metrics.Sample {
 	return s
 }
 
-// pace is what shows how quick this member is.
-func (d *Daemon) pace() metrics.Measured {
+// readLatencies returns the cumulative latency histograms of password checks, session writes and
+// disk flushes.
+func (d *Daemon) readLatencies() metrics.Latencies {
 	work := d.store.WorkStats()
-	m := metrics.Measured{Password: d.hashing.Metrics().VerifyLatency, Flush: work.Flushes}
+	m := metrics.Latencies{Password: d.hashing.Metrics().VerifyLatency, Flush: work.Flushes}
 	for _, task := range work.Operations {
 		if task.Token == "session" && task.Operation == "create" {
 			m.Session = task.Completed
@@ -71,28 +72,29 @@ func (d *Daemon) pace() metrics.Measured {
 	return m
 }
 
-// tell is what this member says of itself to the others.
-func (d *Daemon) tell() logins.Member {
-	m := logins.Member{ID: d.links.ID(), Version: d.config.Build.Version}
-	m.Median, m.Flush = d.measured.pace.Medians()
+// localStatus returns the version and median latencies that this member reports to other members.
+func (d *Daemon) localStatus() logins.MemberStatus {
+	m := logins.MemberStatus{ID: d.links.ID(), Version: d.config.Build.Version}
+	m.Median, m.Flush = d.monitoring.latency.Medians()
 	return m
 }
 
-// countMembers counts those that the cluster is configured to have, by what gossip says.
-func (d *Daemon) countMembers() metrics.Members {
+// countMembers counts the members in the raft configuration as alive, left or dead, according to
+// gossip.
+func (d *Daemon) countMembers() metrics.MemberCounts {
 	view := d.links.View()
 	var alive []string
 	for _, m := range view.Members() {
 		alive = append(alive, m.Store)
 	}
 	all, voters := d.store.Cluster.ConfiguredStores()
-	count := metrics.Members{Voting: len(voters), Views: view.Version}
+	count := metrics.MemberCounts{Voting: len(voters), ViewChanges: view.Version}
 	for _, id := range all {
-		was, _, _ := d.links.Met(id)
+		last, _, _ := d.links.LastSeen(id)
 		switch {
 		case slices.Contains(alive, id):
 			count.Alive++
-		case was.Draining:
+		case last.Draining:
 			count.Left++
 		default:
 			count.Dead++
@@ -101,75 +103,76 @@ func (d *Daemon) countMembers() metrics.Members {
 	return count
 }
 
-// guardOf says who may read metrics, by their configuration.
-func guardOf(c config.Metrics) (metrics.Guard, error) {
-	g := metrics.Guard{User: c.User}
+// loadMetricsAuth returns the credentials that protect the metrics endpoints, and reads the
+// password file if one is configured.
+func loadMetricsAuth(c config.Metrics) (metrics.Auth, error) {
+	auth := metrics.Auth{User: c.User}
 	if c.PasswordFile == "" {
-		return g, nil
+		return auth, nil
 	}
 	password, err := textfile.ReadPassword(c.PasswordFile)
 	if err != nil {
-		return g, &misconfigured{"metrics.passwordFile", err}
+		return auth, &settingError{"metrics.passwordFile", err}
 	}
-	g.Password = password
-	return g, nil
+	auth.Password = password
+	return auth, nil
 }
 
-// metricsBesideAPI are the mounts of metrics at the port for clients. With --dev, which serves
-// this machine alone, nobody needs a password that was not set.
-func (d *Daemon) metricsBesideAPI() ([]server.Mount, error) {
-	guard, err := guardOf(d.config.Metrics)
+// metricsMounts returns the metrics endpoints for the main HTTP port. In development mode, which
+// serves only the local machine, they need no password unless one is configured.
+func (d *Daemon) metricsMounts() ([]server.Mount, error) {
+	auth, err := loadMetricsAuth(d.config.Metrics)
 	if err != nil {
 		return nil, err
 	}
-	guard.Log, guard.Anybody = d.config.part("metrics"), d.config.Dev
-	return d.metrics.Mounts("", guard), nil
+	auth.Log, auth.AllowAnonymous = d.config.componentLog("metrics"), d.config.Dev
+	return d.metrics.Mounts("", auth), nil
 }
 
-// Limits of the port for metrics, where monitoring asks now and then.
+// Limits of the dedicated metrics port, which serves only occasional scrapes.
 const (
-	metricsConnections = 64
-	metricsRequests    = 8
+	maxMetricsConnections = 64
+	maxMetricsRequests    = 8
 )
 
-// MetricsAddr is where the member answers requests for metrics and nothing else; nil if
-// nowhere.
-func (d *Daemon) MetricsAddr() net.Addr { return d.measured.port }
+// MetricsAddr returns the address of the dedicated metrics port, or nil if none is configured.
+func (d *Daemon) MetricsAddr() net.Addr { return d.monitoring.metricsAddr }
 
-// openMetrics opens the port that answers requests for metrics and nothing else.
-func (d *Daemon) openMetrics() error {
+// startMetricsServer starts a separate HTTP server that serves only metrics, if metrics.addr is
+// set.
+func (d *Daemon) startMetricsServer() error {
 	c := d.config.Metrics
 	if c.Addr == "" {
 		return nil
 	}
-	guard, err := guardOf(c)
+	auth, err := loadMetricsAuth(c)
 	if err != nil {
 		return err
 	}
-	guard.Log = d.config.part("metrics")
+	auth.Log = d.config.componentLog("metrics")
 	if c.WithoutPassword {
-		guard.Password, guard.Anybody = "", true
+		auth.Password, auth.AllowAnonymous = "", true
 	}
-	port, err := d.config.Net.Listen(c.Addr)
+	listener, err := d.config.Net.Listen(c.Addr)
 	if err != nil {
 		return fmt.Errorf("listen on %s for metrics: %w", c.Addr, err)
 	}
-	served, err := server.Listen(server.Config{
-		Listener: port, Log: guard.Log,
-		Mounts: append(d.metrics.Mounts("", guard), d.metrics.Mounts(d.config.HTTP.Path, guard)...),
-		Limits: server.Limits{Connections: metricsConnections, InFlight: metricsRequests},
+	srv, err := server.Listen(server.Config{
+		Listener: listener, Log: auth.Log,
+		Mounts: append(d.metrics.Mounts("", auth), d.metrics.Mounts(d.config.HTTP.Path, auth)...),
+		Limits: server.Limits{Connections: maxMetricsConnections, InFlight: maxMetricsRequests},
 	})
 	if err != nil {
-		_ = port.Close()
+		_ = listener.Close()
 		return err
 	}
-	d.measured.port = served.Addr()
+	d.monitoring.metricsAddr = srv.Addr()
 	ctx, stop := context.WithCancel(context.Background())
-	ended := make(chan error, 1)
-	go func() { ended <- served.Run(ctx) }()
-	d.atEnd(func() error {
+	done := make(chan error, 1)
+	go func() { done <- srv.Run(ctx) }()
+	d.addCleanup(func() error {
 		stop()
-		return <-ended
+		return <-done
 	})
 	return nil
 }

@@ -35,7 +35,7 @@ func (m *member) scrape(t *testing.T, headers ...string) scraped {
 // What people do is what operators are told.
 func TestMetricsOfLogins(t *testing.T) {
 	s := newSite(t)
-	s.measured.meters.Count("logins")
+	s.monitoring.meters.Count("logins")
 	token := s.token()
 	s.begin("Login", "iPlanetDirectoryPro", token) // who is logged in begins no journey
 	s.login("X-OpenAM-Password", "wrong")

@@ -11,36 +11,36 @@ import (
 	"sojourn/internal/realm"
 )
 
-// foreignTokens reads the tokens of an AM, if any are taken. suffix is what
-// universal ids end with here.
-func foreignTokens(m config.Migration, suffix string) (sessions.ForeignTokenReader, error) {
+// newAMTokenReader returns a reader for the client-side sessions that PingAM issued, or nil if no
+// migration is configured. userSuffix is the suffix of universal IDs in this cluster.
+func newAMTokenReader(m config.Migration, userSuffix string) (sessions.ForeignTokenReader, error) {
 	until, err := m.End()
 	if err != nil || until.IsZero() {
 		return nil, err
 	}
 	c := clientside.AMConfig{
 		Until: until, Signing: realm.Signing(m.Signing), Encryption: realm.Encryption(m.Encryption),
-		Realms: map[realm.Name]realm.Name{}, Suffix: suffix,
+		Realms: map[realm.Name]realm.Name{}, Suffix: userSuffix,
 	}
-	if c.SigningKeys, err = readFiles(m.SigningKeys); err != nil {
-		return nil, &misconfigured{"migration.signingKeys", err}
+	if c.SigningKeys, err = readKeyFiles(m.SigningKeys); err != nil {
+		return nil, &settingError{"migration.signingKeys", err}
 	}
-	if c.EncryptionKeys, err = readFiles(m.EncryptionKeys); err != nil {
-		return nil, &misconfigured{"migration.encryptionKeys", err}
+	if c.EncryptionKeys, err = readKeyFiles(m.EncryptionKeys); err != nil {
+		return nil, &settingError{"migration.encryptionKeys", err}
 	}
-	for _, text := range m.Realms {
-		theirs, ours, _ := strings.Cut(text, "=")
-		from, err := realm.Parse(theirs)
+	for _, mapping := range m.Realms {
+		amRealm, localRealm, _ := strings.Cut(mapping, "=")
+		from, err := realm.Parse(amRealm)
 		if err != nil {
-			return nil, &misconfigured{"migration.realms", err}
+			return nil, &settingError{"migration.realms", err}
 		}
-		if c.Realms[from], err = realm.Parse(ours); err != nil {
-			return nil, &misconfigured{"migration.realms", err}
+		if c.Realms[from], err = realm.Parse(localRealm); err != nil {
+			return nil, &settingError{"migration.realms", err}
 		}
 	}
 	r, err := clientside.NewAMReader(c)
-	if wrong, ok := errors.AsType[*clientside.AMSettingError](err); ok {
-		return nil, &misconfigured{"migration." + wrong.Setting, wrong.Err}
+	if settingErr, ok := errors.AsType[*clientside.AMSettingError](err); ok {
+		return nil, &settingError{"migration." + settingErr.Setting, settingErr.Err}
 	}
 	if err != nil {
 		return nil, err
@@ -48,14 +48,14 @@ func foreignTokens(m config.Migration, suffix string) (sessions.ForeignTokenRead
 	return r, nil
 }
 
-func readFiles(names []string) ([][]byte, error) {
-	var all [][]byte
+func readKeyFiles(names []string) ([][]byte, error) {
+	var keys [][]byte
 	for _, name := range names {
-		text, err := textfile.ReadArmour(name)
+		key, err := textfile.ReadArmour(name)
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, text)
+		keys = append(keys, key)
 	}
-	return all, nil
+	return keys, nil
 }

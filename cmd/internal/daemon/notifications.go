@@ -15,23 +15,23 @@ import (
 // Notifications use a separate SMTP sender, and so a separate queue and hourly limit. Anyone can request login
 // codes and links, and must not be able to crowd out a notification that way. The hourly limit is not
 // divided among the members, because only someone who can change an account can use it up.
-func (d *Daemon) openNotifier(catalog *catalog.Catalog, port net.Addr) error {
+func (d *Daemon) openNotifier(catalog *catalog.Catalog, listenAddr net.Addr) error {
 	c := d.config
-	if !c.sendsMails() {
+	if !c.canSendEmail() {
 		return nil
 	}
-	settings, err := mailServer(c.Config)
+	settings, err := loadSMTPConfig(c.Config)
 	if err != nil {
 		return err
 	}
-	settings.Log = notify.ThrottleLog(c.part("notifications"))
+	settings.Log = notify.ThrottleLog(c.componentLog("notifications"))
 	sender, err := smtp.New(settings)
 	if err != nil {
 		return fmt.Errorf("start security notifications: %w", err)
 	}
-	d.atEnd(surely(sender.Close))
-	d.measured.senders = append(d.measured.senders, sender)
-	_, site, _ := strings.Cut(ownSite(c.HTTP, port, hostname()), "://")
+	d.addCleanup(withNilError(sender.Close))
+	d.monitoring.senders = append(d.monitoring.senders, sender)
+	_, site, _ := strings.Cut(serverBaseURL(c.HTTP, listenAddr, hostname()), "://")
 	d.notifier, err = notify.New(notify.Config{
 		Send: c.printUnsent(sender).Send, Settings: catalog.SettingsIncludingInactive, Document: d.store.Document, Value: catalog.LookupPlaceholder,
 		Site: site, UserSuffix: c.UserSuffix, Log: settings.Log,
@@ -39,6 +39,6 @@ func (d *Daemon) openNotifier(catalog *catalog.Catalog, port net.Addr) error {
 	if err != nil {
 		return fmt.Errorf("start security notifications: %w", err)
 	}
-	d.atEnd(surely(d.notifier.Close))
+	d.addCleanup(withNilError(d.notifier.Close))
 	return nil
 }

@@ -53,7 +53,7 @@ func (p printedEmails) expect(t *testing.T, to string, texts ...string) string {
 func newPrintingSite(t *testing.T, edit func(*config.Config)) (*site, printedEmails) {
 	t.Helper()
 	c, emails := testConfig(t, edit), make(printedEmails, 100)
-	c.HTTP.PublicURL, c.Mails, c.Hashing = "https://login.example.com", emails, password.Params{Memory: 64, Time: 1, Threads: 1}
+	c.HTTP.PublicURL, c.MailOutput, c.Hashing = "https://login.example.com", emails, password.Params{Memory: 64, Time: 1, Threads: 1}
 	return &site{member: start(t, c, nil), t: t}, emails
 }
 
@@ -173,7 +173,7 @@ func TestNotificationsHaveTheirOwnHourlyLimit(t *testing.T) {
 
 	changePassword(s.demo.User, 1)
 	expectNotifications(s.demo.User, 1)
-	if m := s.sample().Mail; m.Sent+m.Waiting < limit*3/2 { // each sender has taken about limit
+	if m := s.sampleMetrics().Mail; m.Sent+m.Waiting < limit*3/2 { // each sender has taken about limit
 		t.Errorf("the metrics do not count both kinds of email: %+v", m)
 	}
 }

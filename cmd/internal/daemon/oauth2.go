@@ -14,26 +14,26 @@ import (
 	"sojourn/internal/users/userstore"
 )
 
-// applications serves them by OpenID Connect.
-func (d *Daemon) applications(
-	handler *api.Handler, catalog *catalog.Catalog, pages *page.Pages, users userstore.ByRealm, scripts *effect.Scripts, client *outbound.Client, port net.Addr,
+// newOAuthHandler returns the HTTP handler for the OAuth 2.0 and OpenID Connect endpoints.
+func (d *Daemon) newOAuthHandler(
+	handler *api.Handler, catalog *catalog.Catalog, pages *page.Pages, users userstore.ByRealm, scripts *effect.Scripts, client *outbound.Client, listenAddr net.Addr,
 ) (http.Handler, error) {
-	served, err := oauth2.New(oauth2.Config{
-		Site: issuingSite(d.config.Config, port), Clients: catalog, Grants: d.grants, Signer: d.keys, Sessions: d.sessions, Pages: pages, Call: client.Call,
-		User: users.Lookup, Revocation: users.Revocation, Mixed: d.mixedCluster,
+	provider, err := oauth2.New(oauth2.Config{
+		Site: issuerBaseURL(d.config.Config, listenAddr), Clients: catalog, Grants: d.grants, Signer: d.keys, Sessions: d.sessions, Pages: pages, Call: client.Call,
+		User: users.Lookup, Revocation: users.Revocation, Mixed: d.isMixedCluster,
 		Claims: effect.ClaimsRunner{Scripts: scripts, Users: users, Suffix: d.config.UserSuffix, Program: catalog.LoadScript}.Claims,
 	})
 	if err != nil {
 		return nil, err
 	}
-	return served.Handler(handler), nil
+	return provider.Handler(handler), nil
 }
 
-// issuingSite is by what applications know this server. It is empty for a cluster whose members
-// would each name another.
-func issuingSite(c config.Config, port net.Addr) string {
+// issuerBaseURL returns the base URL of the OpenID Connect issuer. It returns "" for a cluster
+// without a public URL, because each member would then report a different issuer.
+func issuerBaseURL(c config.Config, listenAddr net.Addr) string {
 	if c.HTTP.PublicURL == "" && c.Cluster.Addr != "" {
 		return ""
 	}
-	return ownSite(c.HTTP, port, "127.0.0.1")
+	return serverBaseURL(c.HTTP, listenAddr, "127.0.0.1")
 }

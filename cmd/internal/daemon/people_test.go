@@ -54,7 +54,7 @@ func TestNamesAsPeoplePasteThem(t *testing.T) {
 	if a := s.named("ab", "Probe-Pass-99"); a.status != http.StatusUnauthorized {
 		t.Errorf("an older name without its mark: %d %s", a.status, a.text)
 	}
-	found, err := people{s.store}.SearchIdentity(t.Context(), realm.Root, "mail", "p@exam\u200bple.com")
+	found, err := normalizingStore{s.store}.SearchIdentity(t.Context(), realm.Root, "mail", "p@exam\u200bple.com")
 	if err != nil || found.Name != "pasted" {
 		t.Errorf("searched by mail: %q, %v", found.Name, err)
 	}

@@ -9,26 +9,27 @@ import (
 	"sojourn/internal/realm"
 )
 
-// foundingTime is how long after each other the members register who found a cluster
-// together, with what their clocks differ.
-const foundingTime = time.Minute
+// bootstrapWindow is the maximum time between the registrations of members that bootstrap a cluster
+// together, including their clock skew.
+const bootstrapWindow = time.Minute
 
-// Established reports whether other members have been in the cluster for longer than those
-// who have just founded it: one of their runs is over, or began a while ago.
-func (r *runRegistry) Established(ctx context.Context) (bool, error) {
+// IsClusterEstablished reports whether the cluster existed before this member started, as opposed
+// to being bootstrapped now. That is the case if another member has an ended incarnation, or
+// registered more than bootstrapWindow ago.
+func (r *incarnationRegistry) IsClusterEstablished(ctx context.Context) (bool, error) {
 	stored, err := r.documents.Documents(ctx, realm.KindIncarnation, realm.Root)
 	if err != nil {
 		return false, fmt.Errorf("read process registry: %w", err)
 	}
 	for _, d := range stored {
-		if d.ID == r.folder {
+		if d.ID == r.storeID {
 			continue
 		}
-		f, err := runs.Decode(d.Body)
+		entry, err := runs.Decode(d.Body)
 		if err != nil {
 			return false, fmt.Errorf("process registry entry of member %s: %w", d.ID, err)
 		}
-		if len(f.Retired) > 0 || f.Current != "" && r.now().Sub(f.Since) > foundingTime {
+		if len(entry.Retired) > 0 || entry.Current != "" && r.now().Sub(entry.Since) > bootstrapWindow {
 			return true, nil
 		}
 	}

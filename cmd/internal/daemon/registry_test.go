@@ -44,7 +44,7 @@ type registryRig struct {
 	store *documents
 
 	mu  sync.Mutex
-	all []*runRegistry
+	all []*incarnationRegistry
 }
 
 func newRegistryRig(t *testing.T) *registryRig {
@@ -53,7 +53,7 @@ func newRegistryRig(t *testing.T) *registryRig {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		for _, one := range r.all {
-			one.Changed()
+			one.NotifyChanged()
 		}
 	}}
 	return r
@@ -61,20 +61,20 @@ func newRegistryRig(t *testing.T) *registryRig {
 
 // process is a run of the program on a folder.
 type process struct {
-	*runRegistry
+	*incarnationRegistry
 	end  func() // kills it
 	over chan struct{}
 }
 
 func (r *registryRig) start(folder string, id placement.MemberID) *process {
 	p := &process{over: make(chan struct{})}
-	p.runRegistry = newRegistry(r.store, id, folder, func() []string { return nil }, slog.New(slog.NewTextHandler(r.t.Output(), nil)), func() { close(p.over) })
+	p.incarnationRegistry = newIncarnationRegistry(r.store, id, folder, func() []string { return nil }, slog.New(slog.NewTextHandler(r.t.Output(), nil)), func() { close(p.over) })
 	r.mu.Lock()
-	r.all = append(r.all, p.runRegistry)
+	r.all = append(r.all, p.incarnationRegistry)
 	r.mu.Unlock()
 	ctx, cancel := context.WithCancel(context.Background())
 	var work sync.WaitGroup
-	work.Go(func() { p.Follow(ctx) })
+	work.Go(func() { p.Run(ctx) })
 	p.end = func() {
 		cancel()
 		work.Wait()
@@ -95,13 +95,13 @@ func (p *process) isOver() bool {
 func (p *process) want(t *testing.T, what string, current []placement.MemberID, dead ...placement.MemberID) {
 	t.Helper()
 	synctest.Wait()
-	got, err := p.Current(t.Context())
+	got, err := p.ReadLive(t.Context())
 	if err != nil || !slices.Equal(got, current) {
 		t.Errorf("%s: current are %v, %v; want %v", what, got, err, current)
 	}
 	for _, id := range append(dead, current...) {
-		if p.Dead(id) != slices.Contains(dead, id) {
-			t.Errorf("%s: %s is dead: %t", what, id, p.Dead(id))
+		if p.IsRetired(id) != slices.Contains(dead, id) {
+			t.Errorf("%s: %s is dead: %t", what, id, p.IsRetired(id))
 		}
 	}
 }
@@ -116,29 +116,29 @@ func TestRegistry(t *testing.T) {
 		ctx := t.Context()
 		r := newRegistryRig(t)
 		a, b, c := r.start("A", "a1"), r.start("B", "b1"), r.start("C", "c1")
-		a.Await(ctx, time.Hour)
+		a.WaitRegistered(ctx, time.Hour)
 		a.want(t, "all started", ids{"a1", "b1", "c1"})
 
 		b.end() // killed, and started again
 		r.start("B", "b2")
 		a.want(t, "b restarted", ids{"a1", "b2", "c1"}, "b1")
-		if heir := a.Heir("b1"); heir != "b2" {
+		if heir := a.Successor("b1"); heir != "b2" {
 			t.Errorf("the place of b1 was taken by %q", heir)
 		}
 
 		c.end()
-		if err := c.Retire(ctx); err != nil {
+		if err := c.RetireSelf(ctx); err != nil {
 			t.Fatal(err)
 		}
 		a.want(t, "c left", ids{"a1", "b2"}, "b1", "c1")
-		if heir := cmp.Or(a.Heir("c1"), a.Heir("a1")); heir != "" {
+		if heir := cmp.Or(a.Successor("c1"), a.Successor("a1")); heir != "" {
 			t.Errorf("%q took a place that is free, or not", heir)
 		}
 
-		if there, err := a.Remove(ctx, "B"); !there || err != nil {
+		if there, err := a.RetireStore(ctx, "B"); !there || err != nil {
 			t.Fatalf("remove: %t, %v", there, err)
 		}
-		if there, err := a.Remove(ctx, "B"); there || err != nil {
+		if there, err := a.RetireStore(ctx, "B"); there || err != nil {
 			t.Fatalf("remove again: %t, %v", there, err)
 		}
 		a.want(t, "b was removed", ids{"a1"}, "b1", "b2", "c1")
@@ -160,14 +160,14 @@ func TestRemovedWhileItRuns(t *testing.T) {
 		r := newRegistryRig(t)
 		a, b := r.start("A", "a1"), r.start("B", "b1")
 		a.want(t, "both started", ids{"a1", "b1"})
-		if _, err := a.Remove(t.Context(), "B"); err != nil {
+		if _, err := a.RetireStore(t.Context(), "B"); err != nil {
 			t.Fatal(err)
 		}
 		synctest.Wait()
 		if !b.isOver() || a.isOver() {
 			t.Errorf("over: a %t, b %t", a.isOver(), b.isOver())
 		}
-		b.Changed()
+		b.NotifyChanged()
 		a.want(t, "later", ids{"a1"}, "b1")
 	})
 }
@@ -181,17 +181,17 @@ func TestRegistryWaitsForTheStore(t *testing.T) {
 		r.store.FailWith(&unavailable.Error{Reason: "no leader"})
 		a := r.start("A", "a1")
 		begun := time.Now()
-		a.Await(t.Context(), registryPatience)
-		if took := time.Since(begun); took != registryPatience {
+		a.WaitRegistered(t.Context(), registrationTimeout)
+		if took := time.Since(begun); took != registrationTimeout {
 			t.Errorf("waited for %v", took)
 		}
-		if _, err := a.Current(t.Context()); err == nil || a.Dead("x") {
-			t.Errorf("without a store: %v, %t", err, a.Dead("x"))
+		if _, err := a.ReadLive(t.Context()); err == nil || a.IsRetired("x") {
+			t.Errorf("without a store: %v, %t", err, a.IsRetired("x"))
 		}
 		r.store.FailWith(nil)
 		begun = time.Now()
-		a.Await(t.Context(), time.Hour)
-		if took := time.Since(begun); took > retryMaxPause {
+		a.WaitRegistered(t.Context(), time.Hour)
+		if took := time.Since(begun); took > maxRetryDelay {
 			t.Errorf("took %v to register", took)
 		}
 		a.want(t, "at last", ids{"a1"})
@@ -202,7 +202,7 @@ func TestRegistryWaitsForTheStore(t *testing.T) {
 		time.Sleep(50 * time.Millisecond)
 		r.store.FailWith(nil)
 		begun = time.Now()
-		b.Await(t.Context(), time.Hour)
+		b.WaitRegistered(t.Context(), time.Hour)
 		if took := time.Since(begun); took > 50*time.Millisecond {
 			t.Errorf("took %v to register a run that has just begun", took)
 		}
@@ -217,7 +217,7 @@ func TestFounding(t *testing.T) {
 		r := newRegistryRig(t)
 		a := r.start("A", "a1")
 		id := journey.ID{1}
-		if set, err := a.Founded(ctx, id); set != nil || err != nil {
+		if set, err := a.ChosenReplicas(ctx, id); set != nil || err != nil {
 			t.Fatalf("founded before anybody did: %v, %v", set, err)
 		}
 		const askers = 8
@@ -225,7 +225,7 @@ func TestFounding(t *testing.T) {
 		var work sync.WaitGroup
 		for i := range askers {
 			work.Go(func() {
-				set, err := a.Found(ctx, id, nil, ids{placement.MemberID(fmt.Sprint("m", i)), "x"}, time.Now().Add(time.Minute))
+				set, err := a.ChooseReplicas(ctx, id, nil, ids{placement.MemberID(fmt.Sprint("m", i)), "x"}, time.Now().Add(time.Minute))
 				if err != nil {
 					t.Error(err)
 				}
@@ -233,7 +233,7 @@ func TestFounding(t *testing.T) {
 			})
 		}
 		work.Wait()
-		founded, err := a.Founded(ctx, id)
+		founded, err := a.ChosenReplicas(ctx, id)
 		if err != nil || len(founded) != 2 {
 			t.Fatalf("founded: %v, %v", founded, err)
 		}
@@ -243,10 +243,10 @@ func TestFounding(t *testing.T) {
 			}
 		}
 		until := time.Now().Add(time.Minute)
-		if set, err := a.Found(ctx, id, ids{"x"}, ids{"y"}, until); err != nil || !slices.Equal(set, founded) {
+		if set, err := a.ChooseReplicas(ctx, id, ids{"x"}, ids{"y"}, until); err != nil || !slices.Equal(set, founded) {
 			t.Errorf("instead of what it is not: %v, %v", set, err)
 		}
-		if set, err := a.Found(ctx, id, founded, ids{"y"}, until); err != nil || !slices.Equal(set, ids{"y"}) {
+		if set, err := a.ChooseReplicas(ctx, id, founded, ids{"y"}, until); err != nil || !slices.Equal(set, ids{"y"}) {
 			t.Errorf("instead of those that have died: %v, %v", set, err)
 		}
 	})
@@ -265,14 +265,14 @@ func TestSweep(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		var work sync.WaitGroup
 		work.Go(func() {
-			a.Sweep(ctx, leads.Load, func(context.Context) (map[string]bool, error) {
+			a.RunSweeper(ctx, leads.Load, func(context.Context) (map[string]bool, error) {
 				return map[string]bool{"A": true, "B": !without.Load()}, nil
 			})
 		})
 		defer work.Wait()
 		defer cancel()
-		for i := range sweepMost + 5 {
-			if _, err := a.Found(ctx, journey.ID{byte(i), byte(i >> 8)}, nil, ids{"a1"}, time.Now().Add(time.Minute)); err != nil {
+		for i := range maxDeletesPerSweep + 5 {
+			if _, err := a.ChooseReplicas(ctx, journey.ID{byte(i), byte(i >> 8)}, nil, ids{"a1"}, time.Now().Add(time.Minute)); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -291,9 +291,9 @@ func TestSweep(t *testing.T) {
 			current ids
 			dead    ids
 		}{
-			{"another leads", time.Hour, func() {}, sweepMost + 5, ids{"a1", "b1"}, nil},
-			{"leads", sweepPause, func() { leads.Store(true) }, 5, ids{"a1", "b1"}, nil},
-			{"a minute later", sweepPause, func() {}, 0, ids{"a1", "b1"}, nil},
+			{"another leads", time.Hour, func() {}, maxDeletesPerSweep + 5, ids{"a1", "b1"}, nil},
+			{"leads", sweepInterval, func() { leads.Store(true) }, 5, ids{"a1", "b1"}, nil},
+			{"a minute later", sweepInterval, func() {}, 0, ids{"a1", "b1"}, nil},
 			{"B is out for hours", 23 * time.Hour, func() { without.Store(true) }, 0, ids{"a1", "b1"}, nil},
 			{"and for a day", 2 * time.Hour, func() {}, 0, ids{"a1"}, ids{"b1"}},
 			{"two days later it is forgotten", 25 * time.Hour, func() {}, 0, ids{"a1"}, nil},
@@ -307,7 +307,7 @@ func TestSweep(t *testing.T) {
 			}
 			a.want(t, s.what, s.current, s.dead...)
 		}
-		if a.Dead("b1") {
+		if a.IsRetired("b1") {
 			t.Error("b1 is remembered for longer than a day")
 		}
 	})

@@ -7,19 +7,20 @@ import (
 	"sojourn/cmd/internal/textfile"
 )
 
-// authorities are those that the setting ca has beside the system's; nil: the system's alone.
-func authorities(ca string) (*x509.CertPool, error) {
-	known, err := textfile.KnownAuthorities(ca)
+// loadRootCAs returns the system's CA certificates plus those in caFile, which is the "ca" setting.
+// It returns nil, meaning only the system's certificates, if caFile is empty.
+func loadRootCAs(caFile string) (*x509.CertPool, error) {
+	rootCAs, err := textfile.KnownAuthorities(caFile)
 	if err != nil {
-		return nil, &misconfigured{"ca", err}
+		return nil, &settingError{"ca", err}
 	}
-	return known, nil
+	return rootCAs, nil
 }
 
-func trusting(known *x509.CertPool) *tls.Config {
-	return &tls.Config{RootCAs: known, MinVersion: tls.VersionTLS12}
+func newClientTLSConfig(rootCAs *x509.CertPool) *tls.Config {
+	return &tls.Config{RootCAs: rootCAs, MinVersion: tls.VersionTLS12}
 }
 
-// trust says whom this member believes where it calls others. Each that calls has one of its
-// own, for HTTP writes into it.
-func (d *Daemon) trust() *tls.Config { return trusting(d.known) }
+// clientTLSConfig returns a new TLS configuration for outbound connections that trusts the
+// configured CAs. Each client needs a separate copy, because net/http modifies it.
+func (d *Daemon) clientTLSConfig() *tls.Config { return newClientTLSConfig(d.rootCAs) }

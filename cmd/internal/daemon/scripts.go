@@ -13,22 +13,22 @@ import (
 	"sojourn/http/outbound"
 )
 
-// waitingScripts bounds those that wait until they may compute: a second's worth.
-const waitingScripts = 1000
+// maxQueuedScripts limits the queue of scripts waiting to run, to about one second of work.
+const maxQueuedScripts = 1000
 
-// openScripts makes what runs the scripts of journeys.
-func (d *Daemon) openScripts(client *outbound.Client, values operatorValues) (*effect.Scripts, error) {
+// openScripts creates the worker pool and the service that run the JavaScript of journeys.
+func (d *Daemon) openScripts(client *outbound.Client, values configuredValues) (*effect.Scripts, error) {
 	c := d.config
 	d.scripts = workers.New(workers.Config{
-		Command: workers.NewCommand, CPUTimeLimit: machine.DefaultLimits().Time, MaxWorkers: max(8, 2*runtime.GOMAXPROCS(0)), MaxQueued: waitingScripts,
-		Log: c.part("scripts"),
+		Command: workers.NewCommand, CPUTimeLimit: machine.DefaultLimits().Time, MaxWorkers: max(8, 2*runtime.GOMAXPROCS(0)), MaxQueued: maxQueuedScripts,
+		Log: c.componentLog("scripts"),
 	})
-	d.atEnd(surely(d.scripts.Close))
+	d.addCleanup(withNilError(d.scripts.Close))
 	scripts, err := effect.NewScripts(effect.ScriptsConfig{
 		SendRequest: client.Call, Tokens: d.store.Tokens, Key: c.Secret.First().Derive(secret.AnswerDigest),
-		Variable: values.variable, Secret: values.secret, CookieName: c.Cookie.Name,
+		Variable: values.lookupVariable, Secret: values.readValueFile, CookieName: c.Cookie.Name,
 		Run: d.scripts.Run,
-		Log: c.part("scripts"), Now: time.Now, Rand: rand.Reader,
+		Log: c.componentLog("scripts"), Now: time.Now, Rand: rand.Reader,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("prepare scripts: %w", err)

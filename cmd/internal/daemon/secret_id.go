@@ -11,32 +11,33 @@ import (
 	"sojourn/cmd/internal/secret"
 )
 
-// secretFile names, in a member's folder for data, the first secret of the cluster that has used it.
-const secretFile = "secret-id"
+// secretIDFile is the file in the data directory that holds the ID of the cluster's first secret.
+const secretIDFile = "secret-id"
 
-// OtherSecret reports whether a folder for data was last used with another cluster secret: then
-// all that was signed under that is worth nothing, sessions above all.
-func OtherSecret(data string, s secret.Secret) (bool, error) {
-	text, err := os.ReadFile(filepath.Join(data, secretFile)) //nolint:gosec // the operator names the folder
+// UsedDifferentSecret reports whether a data directory was last used with a cluster secret other
+// than s. If so, everything that was signed with the old secret is invalid, including all sessions.
+func UsedDifferentSecret(dataDir string, s secret.Secret) (bool, error) {
+	stored, err := os.ReadFile(filepath.Join(dataDir, secretIDFile)) //nolint:gosec // the operator configures the data directory
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	}
 	if err != nil {
 		return false, fmt.Errorf("read data directory: %w", err)
 	}
-	return strings.TrimSpace(string(text)) != s.First().ID(), nil
+	return strings.TrimSpace(string(stored)) != s.First().ID(), nil
 }
 
-// noteSecret says in the log that the folder was used with another secret, and notes this one.
-func noteSecret(c Config) error {
-	other, err := OtherSecret(c.Data, c.Secret)
+// recordSecretID writes the cluster secret's ID to the data directory. It logs a warning if the
+// directory was last used with a different secret.
+func recordSecretID(c Config) error {
+	differs, err := UsedDifferentSecret(c.Data, c.Secret)
 	if err != nil {
 		return err
 	}
-	if other {
+	if differs {
 		c.Log.Warn("the cluster secret differs from the one last used with this data directory, so all sessions are invalid: if this is unintended, stop this member and start it with the previous secret")
 	}
-	if err := os.WriteFile(filepath.Join(c.Data, secretFile), []byte(c.Secret.First().ID()+"\n"), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(c.Data, secretIDFile), []byte(c.Secret.First().ID()+"\n"), 0o600); err != nil {
 		return fmt.Errorf("record the secret's ID in the data directory: %w", err)
 	}
 	return nil

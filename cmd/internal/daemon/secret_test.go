@@ -17,7 +17,7 @@ func TestFolderOfAnotherSecret(t *testing.T) {
 	}{{c, false}, {c, false}, {other, true}, {other, false}} {
 		var log bytes.Buffer
 		step.with.Log = slog.New(slog.NewTextHandler(&log, nil))
-		if err := noteSecret(step.with); err != nil {
+		if err := recordSecretID(step.with); err != nil {
 			t.Fatal(err)
 		}
 		if strings.Contains(log.String(), "the cluster secret differs from the one") != step.warns {

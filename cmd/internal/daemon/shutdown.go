@@ -10,93 +10,98 @@ import (
 	"sojourn/cluster/placement"
 )
 
-// errRemoved ends a member whose run others take to be over.
+// errRemoved is returned by Run if the cluster has declared this process ended while it was still
+// running.
 var errRemoved = errors.New("this member was removed from the cluster while it was running")
 
-// goodbye bounds the wait for the store to note the end of this run, which is
-// worth no more: the next run of the folder notes it as well.
-const goodbye = 2 * time.Second
+// deregisterTimeout limits the wait for the store to record the end of this incarnation. It can be
+// short, because the next start with the same data directory also records that end.
+const deregisterTimeout = 2 * time.Second
 
-// Run serves until ctx ends, then stops: the others are told that it leaves and
-// are given its journeys, no new connections, running requests to their end,
-// journeys, stores, gossip. A store that has failed stops the member in the same
-// way, and is the error: only another start can help. So does an operator who
-// removes it. Run may be called once.
+// Run serves requests until ctx is canceled, and then shuts down gracefully. It announces the
+// shutdown, hands over leadership and logins, drains HTTP requests, and closes the journey engine,
+// the stores and gossip.
+//
+// Run shuts down in the same way, and returns the cause, if the store fails or an operator removes
+// the member. A failed store requires a restart. Run must be called at most once.
 func (d *Daemon) Run(ctx context.Context) error { return d.run(ctx, d.store) }
 
-func (d *Daemon) run(ctx context.Context, store condition) error {
+// run implements Run. The store's health is a parameter so that tests can simulate a store failure.
+func (d *Daemon) run(ctx context.Context, store storeHealth) error {
 	ctx, stop := context.WithCancel(ctx)
-	serving, end := context.WithCancel(context.WithoutCancel(ctx))
-	defer end()
-	listening, deaf := context.WithCancel(context.WithoutCancel(ctx))
-	defer deaf()
-	var watch sync.WaitGroup
-	var removed error
-	watch.Go(func() {
+	serveCtx, stopServing := context.WithCancel(context.WithoutCancel(ctx))
+	defer stopServing()
+	listenCtx, cancelListen := context.WithCancel(context.WithoutCancel(ctx))
+	defer cancelListen()
+	var wg sync.WaitGroup
+	var removedErr error
+	wg.Go(func() {
 		select {
 		case <-store.Failed():
 			d.config.Log.Error("token store failed: shutting down this member", "err", store.Failure())
 		case <-d.removed:
-			removed = errRemoved
-			d.config.Log.Error("shutting down this member", "err", removed)
+			removedErr = errRemoved
+			d.config.Log.Error("shutting down this member", "err", removedErr)
 		case <-ctx.Done():
 		}
 		stop()
-		d.leave(listening)
-		end()
+		d.drain(listenCtx)
+		stopServing()
 	})
-	err := d.server.Run(serving)
-	deaf() // if not by end, its network is gone, and nothing can be given away
+	err := d.server.Run(serveCtx)
+	cancelListen() // if the HTTP server failed by itself, the network is gone, so abort the handover
 	stop()
-	watch.Wait()
+	wg.Wait()
 	d.server = nil
-	d.journeys.Close() // and answers nobody any more
-	if store.Failure() == nil && removed == nil {
-		d.retire()
+	d.journeys.Close() // stop responding to other members before deregistering
+	if store.Failure() == nil && removedErr == nil {
+		d.deregister()
 	}
-	return errors.Join(store.Failure(), removed, err, d.Close())
+	return errors.Join(store.Failure(), removedErr, err, d.Close())
 }
 
-// leave tells the others that this member goes, and gives them leadership and its
-// journeys, for as long as it still answers requests.
-func (d *Daemon) leave(listening context.Context) {
-	d.leaving.Store(true)
+// drain announces this member's shutdown, and hands over raft leadership and its logins while it
+// still serves requests. It takes at least limits.noticeTime, unless listenCtx is canceled.
+func (d *Daemon) drain(listenCtx context.Context) {
+	d.draining.Store(true)
 	d.server.DisableKeepAlives()
 	notice := time.NewTimer(d.config.Limits.NoticeTime)
 	defer notice.Stop()
 	d.links.Announce(func(m *placement.Member) { m.Draining = true })
-	ctx, cancel := context.WithTimeout(listening, d.config.Limits.HandoverTime)
+	ctx, cancel := context.WithTimeout(listenCtx, d.config.Limits.HandoverTime)
 	defer cancel()
 	d.store.Cluster.TransferLeadership(ctx)
-	begun, had := time.Now(), d.journeys.Metrics().Waiting
+	start, held := time.Now(), d.journeys.Metrics().Waiting
 	switch err := d.journeys.Drain(ctx); {
 	case err == nil:
-		d.config.Log.Info("handed over logins in progress to other members", "journeys", had, "took", time.Since(begun).Round(time.Millisecond))
-	case had > 0:
-		d.config.Log.Warn("cannot hand over logins in progress: logins without another replica are lost", "journeys", had, "err", err)
+		d.config.Log.Info("handed over logins in progress to other members", "journeys", held, "took", time.Since(start).Round(time.Millisecond))
+	case held > 0:
+		d.config.Log.Warn("cannot hand over logins in progress: logins without another replica are lost", "journeys", held, "err", err)
 	}
 	select {
 	case <-notice.C:
-	case <-listening.Done():
+	case <-listenCtx.Done():
 	}
 }
 
-// retire notes that this run is over, when it will answer nobody any more.
-func (d *Daemon) retire() {
-	d.rest()
-	ctx, cancel := context.WithTimeout(context.Background(), goodbye)
+// deregister stops the background tasks and records in the store that this incarnation has ended.
+// Call it only after the member has stopped serving.
+func (d *Daemon) deregister() {
+	d.stopBackground()
+	ctx, cancel := context.WithTimeout(context.Background(), deregisterTimeout)
 	defer cancel()
-	if err := d.registry.Retire(ctx); err != nil {
+	if err := d.registry.RetireSelf(ctx); err != nil {
 		d.config.Log.Info("cannot deregister this process: other members may wait for its replicas", "err", err)
 	}
 }
 
-// closeStore closes the store while gossip says good-bye.
+// closeStore hands over leadership and gives up the read lease, and then closes the store while
+// gossip announces that this member is leaving.
 func (d *Daemon) closeStore() error {
-	d.store.Leave() // while the others still know where this member is
-	var told sync.WaitGroup
-	told.Go(d.links.Leave)
-	defer told.Wait()
+	d.store.Leave() // release the read lease while the other members can still reach this member
+	var wg sync.WaitGroup
+	wg.Go(d.links.Leave)
+	defer wg.Wait()
 	return d.store.Close()
 }
 
@@ -107,35 +112,37 @@ func (d *Daemon) closeServer() error {
 	return d.server.Close()
 }
 
-// cutOffTime is for how long a member takes itself for cut off, or not, before it
-// looks again: each start asks.
-const cutOffTime = 20 * time.Millisecond
+// quorumCacheTTL is how long isPartitioned reuses its result, because it is called at the start of
+// every login.
+const quorumCacheTTL = 20 * time.Millisecond
 
-type glance struct {
-	at     time.Time
-	cutOff bool
+type quorumCheck struct {
+	at          time.Time
+	partitioned bool
 }
 
-// cutOff reports whether this member sees no majority of those that vote, or did
-// a moment ago.
-func (d *Daemon) cutOff() bool {
+// isPartitioned reports whether this member sees no quorum of voters through gossip. The result is
+// cached for quorumCacheTTL.
+func (d *Daemon) isPartitioned() bool {
 	now := time.Now()
-	if last := d.seen.Load(); last != nil && now.Sub(last.at) < cutOffTime {
-		return last.cutOff
+	if last := d.quorumCache.Load(); last != nil && now.Sub(last.at) < quorumCacheTTL {
+		return last.partitioned
 	}
-	cutOff := d.lacksMajority()
-	d.seen.Store(&glance{now, cutOff})
-	return cutOff
+	partitioned := d.lacksQuorum()
+	d.quorumCache.Store(&quorumCheck{now, partitioned})
+	return partitioned
 }
 
-func (d *Daemon) lacksMajority() bool {
+// lacksQuorum reports whether at most half of the raft voters are in this member's gossip view. It
+// returns false if no voters are known yet.
+func (d *Daemon) lacksQuorum() bool {
 	_, voters := d.store.Cluster.ConfiguredStores()
 	view := d.links.View()
-	seen := 0
+	visible := 0
 	for _, m := range view.Members() {
 		if slices.Contains(voters, m.Store) {
-			seen++
+			visible++
 		}
 	}
-	return len(voters) > 0 && 2*seen <= len(voters)
+	return len(voters) > 0 && 2*visible <= len(voters)
 }

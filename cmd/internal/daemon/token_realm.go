@@ -8,11 +8,12 @@ import (
 	"sojourn/internal/realm"
 )
 
-// findOAuthTokenRealm implements api.Config.OAuthTokenRealm. It ignores authorization codes:
-// a realm that uses another one as its identity provider needs that realm's codes.
-func (d *Daemon) findOAuthTokenRealm(ctx context.Context, text string) (realm.Name, error) {
+// findOAuthTokenRealm returns the realm that issued an access or refresh token, or "" if rawToken
+// is neither. It ignores authorization codes, because a realm that uses another realm as its
+// identity provider needs that realm's codes.
+func (d *Daemon) findOAuthTokenRealm(ctx context.Context, rawToken string) (realm.Name, error) {
 	for _, kind := range [...]grant.Kind{grant.Access, grant.Refresh} {
-		if token, err := d.grants.Open(ctx, kind, text); !errors.Is(err, grant.ErrInvalidToken) {
+		if token, err := d.grants.Open(ctx, kind, rawToken); !errors.Is(err, grant.ErrInvalidToken) {
 			return token.Realm, err
 		}
 	}

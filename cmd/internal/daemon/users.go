@@ -19,17 +19,17 @@ import (
 	"sojourn/internal/users/userstore"
 )
 
-// openUsers opens the repositories that hold the realms' users: the embedded
-// one, but for realms whose users stand in a directory.
+// openUsers opens the user repositories: an LDAP directory for each realm that has one configured,
+// and the embedded store for all other realms.
 func (d *Daemon) openUsers() (userstore.ByRealm, error) {
 	embedded, err := userstore.NewEmbedded(userstore.EmbeddedConfig{
-		Users: people{d.store}, HashPool: d.hashing, Rand: rand.Reader,
-		NameKey: d.marks(), Rehash: !d.config.Argon2.KeepImported, DigestImportedHash: d.marks().of,
+		Users: normalizingStore{d.store}, HashPool: d.hashing, Rand: rand.Reader,
+		NameKey: d.userHMACKey(), Rehash: !d.config.Argon2.KeepImported, DigestImportedHash: d.userHMACKey().fingerprint,
 	})
 	if err != nil {
 		return userstore.ByRealm{}, fmt.Errorf("open the embedded identity store: %w", err)
 	}
-	d.atEnd(surely(embedded.Close))
+	d.addCleanup(withNilError(embedded.Close))
 	d.passwords = embedded
 	users := userstore.ByRealm{Default: embedded, Realms: map[realm.Name]userstore.Directory{}}
 	for _, c := range d.config.LDAP {
@@ -37,26 +37,27 @@ func (d *Daemon) openUsers() (userstore.ByRealm, error) {
 		if err != nil {
 			return userstore.ByRealm{}, fmt.Errorf("ldap: %w", err)
 		}
-		opened, err := openDirectory(c, d.trust(), d.config.Log)
+		opened, err := openDirectory(c, d.clientTLSConfig(), d.config.Log)
 		if err != nil {
 			return userstore.ByRealm{}, fmt.Errorf("ldap for realm %s: %w", name, err)
 		}
-		d.atEnd(surely(opened.Close))
-		users.Realms[name.Key()] = userstore.Directory{LDAP: opened, Local: embedded, IsMixedCluster: d.mixedCluster}
-		d.directories[name.Key()] = directory{opened, name, c.Servers}
+		d.addCleanup(withNilError(opened.Close))
+		users.Realms[name.Key()] = userstore.Directory{LDAP: opened, Local: embedded, IsMixedCluster: d.isMixedCluster}
+		d.directories[name.Key()] = realmDirectory{opened, name, c.Servers}
 	}
 	return users, nil
 }
 
-// mixedCluster reports whether any member, running or not, is of release 0.3.0 or earlier.
-func (d *Daemon) mixedCluster() bool {
+// isMixedCluster reports whether any member, running or not, is of release 0.3.0 or earlier.
+func (d *Daemon) isMixedCluster() bool {
 	if !d.store.AllSupportProtocol(placement.ProtocolAccountSecurity) {
 		return true
 	}
-	// The store notices an older member with a delay. The view lists a killed process for some seconds.
+	// Also check the gossip view, because the store notices an older member only after a delay.
+	// Skip processes known to have ended, which stay in the view for a few seconds.
 	view := d.links.View()
 	return !view.AllSupport(placement.ProtocolAccountSecurity) && slices.ContainsFunc(view.Members(), func(m placement.Member) bool {
-		return m.Protocol < placement.ProtocolAccountSecurity && !d.registry.Dead(m.ID)
+		return m.Protocol < placement.ProtocolAccountSecurity && !d.registry.IsRetired(m.ID)
 	})
 }
 
@@ -73,8 +74,9 @@ func (d *Daemon) newEditor(users userstore.ByRealm) *account.Editor {
 	}
 }
 
-// openDirectory trusts those who are known, but where the directory has authorities of its own.
-func openDirectory(c config.LDAP, known *tls.Config, log *slog.Logger) (*ldap.Repository, error) {
+// openDirectory creates the client for an LDAP directory. It uses defaultTLS unless the directory's
+// configuration names a CA file.
+func openDirectory(c config.LDAP, defaultTLS *tls.Config, log *slog.Logger) (*ldap.Repository, error) {
 	settings := ldap.Config{
 		Servers:           c.Servers,
 		StartTLS:          c.StartTLS,
@@ -90,7 +92,7 @@ func openDirectory(c config.LDAP, known *tls.Config, log *slog.Logger) (*ldap.Re
 		Connections:       c.Connections,
 		ConnectTimeout:    c.Timeout,
 		Timeout:           c.Timeout,
-		TLS:               known,
+		TLS:               defaultTLS,
 		Log:               log,
 	}
 	if c.CAFile != "" {
@@ -103,4 +105,4 @@ func openDirectory(c config.LDAP, known *tls.Config, log *slog.Logger) (*ldap.Re
 	return ldap.New(settings)
 }
 
-func (d *Daemon) marks() marks { return d.config.Secret.First().Derive(secret.UserMark) }
+func (d *Daemon) userHMACKey() fingerprintKey { return d.config.Secret.First().Derive(secret.UserMark) }

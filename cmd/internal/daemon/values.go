@@ -12,23 +12,25 @@ import (
 	"sojourn/cmd/internal/textfile"
 )
 
-// operatorValues are what an operator sets for scripts and for the placeholders of nodes: a
-// file each in a folder, none when it is empty.
-type operatorValues struct {
-	folder string
-	log    *slog.Logger
-	host   string // by which people know this server, if it was said
+// configuredValues provides the variables and secrets that an operator sets for scripts and node
+// placeholders. Each value is an environment variable or a file in dir. dir is empty if no such
+// directory is configured.
+type configuredValues struct {
+	dir  string
+	log  *slog.Logger
+	host string // host name from the public URL; empty if that is not configured
 }
 
-// placeholder stands for "&{am.server.fqdn}" in a node, and AM_SERVER_FQDN in the
-// environment, which has other things too: those alone that begin as AM's do can be read.
-func (v operatorValues) placeholder(name string) (string, bool) {
+// resolvePlaceholder returns the value of a node placeholder such as "&{am.server.fqdn}". It tries
+// the environment (AM_SERVER_FQDN), then a file, then the built-in value. Only names that start
+// with "esv." or "am." can read the environment, so that other variables stay private.
+func (v configuredValues) resolvePlaceholder(name string) (string, bool) {
 	if strings.HasPrefix(name, "esv.") || strings.HasPrefix(name, "am.") {
-		if value, ok := os.LookupEnv(inEnvironment(name)); ok {
+		if value, ok := os.LookupEnv(envVarName(name)); ok {
 			return value, true
 		}
 	}
-	if value, ok := v.secret(name); ok {
+	if value, ok := v.readValueFile(name); ok {
 		return value, true
 	}
 	if name == "am.server.fqdn" && v.host != "" {
@@ -37,29 +39,32 @@ func (v operatorValues) placeholder(name string) (string, bool) {
 	return "", false
 }
 
-func inEnvironment(name string) string {
+func envVarName(name string) string {
 	return strings.ToUpper(strings.NewReplacer(".", "_", "-", "_").Replace(name))
 }
 
-// variable is one that scripts call esv.mail.host, and the environment ESV_MAIL_HOST.
-func (v operatorValues) variable(name string) (string, bool) {
+// lookupVariable returns the value of a script variable, whose name must start with "esv.". For
+// example, esv.mail.host comes from the environment variable ESV_MAIL_HOST or from a file named
+// esv.mail.host.
+func (v configuredValues) lookupVariable(name string) (string, bool) {
 	if !strings.HasPrefix(name, "esv.") {
 		return "", false
 	}
-	return v.placeholder(name)
+	return v.resolvePlaceholder(name)
 }
 
-// valueName is what values may be called, in maxValueName bytes.
-var valueName = regexp.MustCompile(`^\w[\w.-]*$`)
+// valueNamePattern matches the names that are safe to use as file names in the values directory.
+var valueNamePattern = regexp.MustCompile(`^\w[\w.-]*$`)
 
-const maxValueName = 200
+const maxValueNameBytes = 200
 
-// secret is the text of a file, without the line end behind it.
-func (v operatorValues) secret(name string) (string, bool) {
-	if v.folder == "" || len(name) > maxValueName || !valueName.MatchString(name) {
+// readValueFile returns the contents of the named file in the values directory, without the
+// trailing newline. It returns false if the name is invalid or the file cannot be read.
+func (v configuredValues) readValueFile(name string) (string, bool) {
+	if v.dir == "" || len(name) > maxValueNameBytes || !valueNamePattern.MatchString(name) {
 		return "", false
 	}
-	value, err := textfile.ReadPassword(filepath.Join(v.folder, name))
+	value, err := textfile.ReadPassword(filepath.Join(v.dir, name))
 	if errors.Is(err, fs.ErrNotExist) {
 		return "", false
 	}

@@ -22,7 +22,7 @@ func TestOperatorValues(t *testing.T) {
 	t.Setenv("ESV_MAIL_HOST", "mail.example.com")
 	t.Setenv("AM_SERVER_FQDN", "am")
 	t.Setenv("OTHER", "x")
-	v := operatorValues{folder, slog.New(slog.DiscardHandler), "login.example.com"}
+	v := configuredValues{folder, slog.New(slog.DiscardHandler), "login.example.com"}
 	for name, want := range map[string][3]string{ // as a variable, a placeholder, a secret
 		"esv.mail.host":     {"mail.example.com", "mail.example.com", ""},
 		"esv.mail-host":     {"mail.example.com", "mail.example.com", ""},
@@ -35,24 +35,24 @@ func TestOperatorValues(t *testing.T) {
 		"..":                {},
 		"":                  {},
 	} {
-		variable, _ := v.variable(name)
-		placeholder, _ := v.placeholder(name)
-		secret, _ := v.secret(name)
+		variable, _ := v.lookupVariable(name)
+		placeholder, _ := v.resolvePlaceholder(name)
+		secret, _ := v.readValueFile(name)
 		if got := [3]string{variable, placeholder, secret}; got != want {
 			t.Errorf("%q is %q, want %q", name, got, want)
 		}
 	}
-	if host, _ := (operatorValues{host: "login.example.com"}).placeholder("am.server.domain"); host != "" {
+	if host, _ := (configuredValues{host: "login.example.com"}).resolvePlaceholder("am.server.domain"); host != "" {
 		t.Errorf("another placeholder is %q", host)
 	}
 	t.Setenv("AM_SERVER_FQDN", "")
 	if err := os.Unsetenv("AM_SERVER_FQDN"); err != nil {
 		t.Fatal(err)
 	}
-	if host, _ := v.placeholder("am.server.fqdn"); host != "login.example.com" {
+	if host, _ := v.resolvePlaceholder("am.server.fqdn"); host != "login.example.com" {
 		t.Errorf("the server's name is %q", host)
 	}
-	if _, ok := (operatorValues{}).secret("fqdn"); ok {
+	if _, ok := (configuredValues{}).readValueFile("fqdn"); ok {
 		t.Error("without a folder there are values")
 	}
 }

@@ -40,7 +40,7 @@ type Users interface {
 	Identity(ctx context.Context, r realm.Name, name string) (identity.Identity, error)
 	// RestoreIdentity restores a user from a backup, replacing any existing user with the same
 	// name.
-	ReturnIdentity(ctx context.Context, user identity.Identity) error
+	RestoreIdentity(ctx context.Context, user identity.Identity) error
 }
 
 // Sessions is the part of the session store that deleting and restoring a realm needs.

@@ -46,11 +46,11 @@ func (c *cut) write() error {
 	return nil
 }
 
-func (c *cut) ReturnIdentity(ctx context.Context, who identity.Identity) error {
+func (c *cut) RestoreIdentity(ctx context.Context, who identity.Identity) error {
 	if err := c.write(); err != nil {
 		return err
 	}
-	return c.Users.ReturnIdentity(ctx, who)
+	return c.Users.RestoreIdentity(ctx, who)
 }
 
 func (c *cut) DeleteIdentity(ctx context.Context, r realm.Name, name string) error {

@@ -195,12 +195,12 @@ func (rr *realmRestorer) restoreUser(ctx context.Context, current *identity.Iden
 			disabled.Attributes = map[string][]string{}
 		}
 		disabled.Attributes["sojournRestoring"] = []string{"TRUE"}
-		if err := rr.Users.ReturnIdentity(ctx, disabled); err != nil {
+		if err := rr.Users.RestoreIdentity(ctx, disabled); err != nil {
 			return err
 		}
 		if err := rr.Sessions.EndAllForUser(rr.r.AuditContext(ctx), session.Cause{Reason: session.Destroyed, By: rr.r.CallerID}, saved.Realm, saved.Name, session.ID{}); err != nil {
 			return err
 		}
 	}
-	return rr.Users.ReturnIdentity(ctx, saved)
+	return rr.Users.RestoreIdentity(ctx, saved)
 }

@@ -157,8 +157,8 @@ func (m *Users) DeleteIdentity(ctx context.Context, r realm.Name, name string) e
 	return nil
 }
 
-// Has implements users.Store.
-func (m *Users) Has(user identity.Identity, h identity.Hash) bool { return user.Hash == h }
+// HasPasswordHash implements users.Store.
+func (m *Users) HasPasswordHash(user identity.Identity, h identity.Hash) bool { return user.Hash == h }
 
 func (m *Users) Hash(_ context.Context, password identity.Secret) (identity.Hash, error) {
 	if err := identity.CheckPassword(password); err != nil {
@@ -390,8 +390,8 @@ func (m *Users) Exported(_, _ string, realmName realm.Name, _ bool) {
 	m.Exports = append(m.Exports, realmName)
 }
 
-// ReturnIdentity implements admin.Users.
-func (m *Users) ReturnIdentity(ctx context.Context, user identity.Identity) error {
+// RestoreIdentity implements admin.Users.
+func (m *Users) RestoreIdentity(ctx context.Context, user identity.Identity) error {
 	_, err := m.PutIdentity(ctx, user, false)
 	return err
 }

@@ -210,7 +210,7 @@ func (im *importer) overwriteUser(ctx context.Context, stored identity.Identity,
 	if err != nil {
 		return err
 	}
-	if edit.Hash != "" && im.Store.Has(stored, edit.Hash) {
+	if edit.Hash != "" && im.Store.HasPasswordHash(stored, edit.Hash) {
 		edit.Hash = ""
 	}
 	if edit.Status == cmp.Or(stored.Status, identity.Active) && !stored.LockedOut(im.r.Settings.Lockout) {

@@ -45,7 +45,7 @@ type Store interface {
 	CodeLocks(ctx context.Context, r realm.Name, name string, now time.Time) (map[identity.Authenticator]time.Time, error)
 	// HasPasswordHash reports whether h is the user's current password hash or the hash that the
 	// user was imported with. This keeps a repeated import from undoing later password changes.
-	Has(user identity.Identity, h identity.Hash) bool
+	HasPasswordHash(user identity.Identity, h identity.Hash) bool
 	// Hash hashes a password. It returns identity.ErrOverloaded, without doing any work, if the
 	// server is too busy.
 	Hash(ctx context.Context, password identity.Secret) (identity.Hash, error)

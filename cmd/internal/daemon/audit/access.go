@@ -11,87 +11,97 @@ import (
 	"sojourn/http/server"
 )
 
-// Asked tells of a request before it is done.
+// OnRequest logs an AM-ACCESS-ATTEMPT audit event before the request is handled.
 func (t *Trail) OnRequest(r *api.Request) {
-	e := accessOf(r)
+	e := newAccessEvent(r)
 	e.Name = "AM-ACCESS-ATTEMPT"
-	t.tell(e)
+	t.emit(e)
 }
 
-// Answered tells of a request and of what came of it.
+// OnResponse logs an AM-ACCESS-OUTCOME audit event with the request's response status and duration.
 func (t *Trail) OnResponse(r *api.Request, status int) {
-	e := accessOf(r)
+	e := newAccessEvent(r)
 	e.Name, e.User = "AM-ACCESS-OUTCOME", r.CallerID
 	if r.Journey != (journey.ID{}) {
-		e.Tracking = []string{r.Journey.AuditID()}
+		e.TrackingIDs = []string{r.Journey.AuditID()}
 	}
-	e.Response = &Response{Status: successful, Code: strconv.Itoa(status), Elapsed: t.now().Sub(r.Now).Milliseconds(), Units: "MILLISECONDS"}
+	e.Response = &Response{Status: resultSuccessful, Code: strconv.Itoa(status), Elapsed: t.now().Sub(r.Now).Milliseconds(), Units: "MILLISECONDS"}
 	if status >= http.StatusBadRequest {
-		e.Response.Status, e.Response.Detail = failed, map[string]string{"reason": api.ReasonPhrase(status)}
+		e.Response.Status, e.Response.Detail = resultFailed, map[string]string{"reason": api.ReasonPhrase(status)}
 	}
-	t.tell(e)
+	t.emit(e)
 }
 
-func accessOf(r *api.Request) Event {
-	in, scheme := r.HTTP, "http://"
-	secure := in.TLS != nil || strings.EqualFold(in.Header.Get("X-Forwarded-Proto"), "https")
+// newAccessEvent returns an audit event of the access topic that describes the request, without
+// secrets. The caller sets the event name.
+func newAccessEvent(r *api.Request) Event {
+	req, scheme := r.HTTP, "http://"
+	secure := req.TLS != nil || strings.EqualFold(req.Header.Get("X-Forwarded-Proto"), "https")
 	if secure {
 		scheme = "https://"
 	}
 	return Event{
-		Transaction: r.TransactionID(), Client: &Client{r.ClientIP()}, Component: component(r), Realm: string(r.Realm), Topic: Access,
+		TransactionID: r.TransactionID(), Client: &Client{r.ClientIP()}, Component: componentForRequest(r), Realm: string(r.Realm), Topic: Access,
 		HTTP: &HTTP{HTTPRequest{
-			Secure: secure, Method: in.Method,
-			Path: scheme + in.Host + server.RedactPath(in.URL.Path), Query: query(r), Headers: headers(in.Header),
+			Secure: secure, Method: req.Method,
+			Path: scheme + req.Host + server.RedactPath(req.URL.Path), Query: filterQuery(r), Headers: filterHeaders(req.Header),
 		}},
-		Request: &Request{"CREST", operation(in.Method)},
+		Request: &Request{"CREST", operationForMethod(req.Method)},
 	}
 }
 
-// shown are the headers and parameters that may be written down. AM has such lists too: what is
-// not on them may be a secret.
+// These allowlists name the headers and query parameters that may appear in the audit log. All
+// others are omitted because they may contain secrets, as in PingAM.
 var (
-	shownHeaders    = [...]string{"Accept-Api-Version", "Content-Type", "Host", "User-Agent", "X-Forwarded-For", "X-Requested-With"}                                                                                    //nolint:gochecknoglobals // never changed
-	shownParameters = [...]string{"_action", "_pageSize", "_queryFilter", "ForceAuth", "authIndexType", "authIndexValue", "client_id", "goto", "gotoOnFail", "locale", "noSession", "realm", "redirect_uri", "service"} //nolint:gochecknoglobals // as above
+	allowedHeaders    = [...]string{"Accept-Api-Version", "Content-Type", "Host", "User-Agent", "X-Forwarded-For", "X-Requested-With"}                                                                                    //nolint:gochecknoglobals // read-only table
+	allowedParameters = [...]string{"_action", "_pageSize", "_queryFilter", "ForceAuth", "authIndexType", "authIndexValue", "client_id", "goto", "gotoOnFail", "locale", "noSession", "realm", "redirect_uri", "service"} //nolint:gochecknoglobals // read-only table
 )
 
-// longest is how much of one value is written down.
-const longest = 512
+// maxValueBytes limits the length of one header, query parameter or setting value in an audit
+// event.
+const maxValueBytes = 512
 
-func headers(all http.Header) map[string][]string {
-	var some map[string][]string
-	for _, name := range shownHeaders {
-		if values := all[name]; len(values) > 0 {
-			some = with(some, strings.ToLower(name), values)
+// filterHeaders returns the headers that are on the audit allowlist, with lowercase names and
+// truncated values.
+func filterHeaders(header http.Header) map[string][]string {
+	var allowed map[string][]string
+	for _, name := range allowedHeaders {
+		if values := header[name]; len(values) > 0 {
+			allowed = appendTruncated(allowed, strings.ToLower(name), values)
 		}
 	}
-	return some
+	return allowed
 }
 
-func query(r *api.Request) map[string][]string {
+// filterQuery returns the query parameters that are on the audit allowlist, with truncated values.
+func filterQuery(r *api.Request) map[string][]string {
 	if r.HTTP.URL.RawQuery == "" {
 		return nil
 	}
-	var some map[string][]string
+	var allowed map[string][]string
 	for name, values := range r.HTTP.URL.Query() {
-		if slices.Contains(shownParameters[:], name) {
-			some = with(some, name, values)
+		if slices.Contains(allowedParameters[:], name) {
+			allowed = appendTruncated(allowed, name, values)
 		}
 	}
-	return some
+	return allowed
 }
 
-func with(all map[string][]string, name string, values []string) map[string][]string {
-	if all == nil {
-		all = map[string][]string{}
+// appendTruncated appends values to m[name], each truncated to maxValueBytes, and returns m. It
+// allocates m if m is nil.
+func appendTruncated(m map[string][]string, name string, values []string) map[string][]string {
+	if m == nil {
+		m = map[string][]string{}
 	}
 	for _, value := range values {
-		all[name] = append(all[name], value[:min(len(value), longest)])
+		m[name] = append(m[name], value[:min(len(value), maxValueBytes)])
 	}
-	return all
+	return m
 }
 
-func operation(method string) string {
+// operationForMethod returns the operation name that PingAM's audit log uses for an HTTP method,
+// such as READ for GET.
+func operationForMethod(method string) string {
 	switch method {
 	case http.MethodGet, http.MethodHead:
 		return "READ"
@@ -105,14 +115,15 @@ func operation(method string) string {
 	return "ACTION"
 }
 
-// component is AM's name for a part of the API.
-func component(r *api.Request) string {
+// componentForRequest returns the component name that PingAM's audit log uses for the request's
+// endpoint, such as "Session" or "OAuth".
+func componentForRequest(r *api.Request) string {
 	if strings.HasPrefix(r.HTTP.URL.Path, r.Base+"/oauth2/") {
 		return "OAuth"
 	}
 	switch r.Endpoint() {
 	case "authenticate":
-		return authentication
+		return componentAuthentication
 	case "sessions":
 		return "Session"
 	case "users":

@@ -14,7 +14,7 @@ import (
 // BenchmarkLogin is what the audit of a login's nodes and end costs: three lines.
 func BenchmarkLogin(b *testing.B) {
 	at := time.Now()
-	t, err := Open(Where{Output: io.Discard}, "5b0e7c1a-8f0d-4f0e-9a57-1c2d3e4f5a6b", time.Now, slog.New(slog.DiscardHandler))
+	t, err := Open(Options{Output: io.Discard}, "5b0e7c1a-8f0d-4f0e-9a57-1c2d3e4f5a6b", time.Now, slog.New(slog.DiscardHandler))
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -27,12 +27,12 @@ func BenchmarkLogin(b *testing.B) {
 		},
 	}
 	for b.Loop() {
-		t.Moved(r)
+		t.LogStep(r)
 	}
 	if err := t.Close(); err != nil {
 		b.Fatal(err)
 	}
-	if lost := t.Lost.Load(); lost > int64(b.N) {
+	if lost := t.Dropped.Load(); lost > int64(b.N) {
 		b.Errorf("%d lines were lost", lost)
 	}
 }

@@ -10,24 +10,27 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Change is of a document by which realms are configured.
-type Change struct {
-	// By is who made it, and Transaction the request's id.
-	By, Transaction string
-	Kind            realm.DocumentKind
-	Realm           realm.Name
-	ID              string
-	// Before and After are the document's body, nil where there was, or is, none.
+// ConfigChange describes the creation, modification or deletion of a realm configuration document.
+type ConfigChange struct {
+	// RunAs identifies the caller who made the change, and Transaction is the request's transaction
+	// ID.
+	RunAs, Transaction string
+	Kind               realm.DocumentKind
+	Realm              realm.Name
+	ID                 string
+	// Before and After are the document's old and new JSON body. Before is nil for a creation, and
+	// After is nil for a deletion.
 	Before, After []byte
 }
 
-// Changed tells of a change of the configuration.
-func (t *Trail) Changed(c Change) {
-	if !t.Wanted() {
+// LogConfigChange logs an AM-CONFIG-CHANGE audit event that lists the changed fields. It includes
+// old and new values only for settings documents, and never values that may be secrets.
+func (t *Trail) LogConfigChange(c ConfigChange) {
+	if !t.Enabled() {
 		return
 	}
 	e := Event{
-		Name: "AM-CONFIG-CHANGE", Transaction: c.Transaction, RunAs: c.By, Object: string(c.Kind) + "/" + c.ID,
+		Name: "AM-CONFIG-CHANGE", TransactionID: c.Transaction, RunAs: c.RunAs, ObjectID: string(c.Kind) + "/" + c.ID,
 		Component: "Config", Realm: string(c.Realm), Topic: Config,
 	}
 	switch {
@@ -38,33 +41,34 @@ func (t *Trail) Changed(c Change) {
 	default:
 		e.Operation = "MODIFY"
 	}
-	before, after := values(c.Before), values(c.After)
+	before, after := flattenJSON(c.Before), flattenJSON(c.After)
 	for _, name := range slices.Sorted(maps.Keys(union(before, after))) {
-		was, is := before[name], after[name]
-		if bytes.Equal(was, is) {
+		oldValue, newValue := before[name], after[name]
+		if bytes.Equal(oldValue, newValue) {
 			continue
 		}
-		e.Changed = append(e.Changed, name)
+		e.ChangedFields = append(e.ChangedFields, name)
 		if c.Kind == realm.KindSettings || c.Kind == realm.KindGlobal {
-			e.Before, e.After = shown(e.Before, name, was), shown(e.After, name, is)
+			e.Before, e.After = addUnlessSensitive(e.Before, name, oldValue), addUnlessSensitive(e.After, name, newValue)
 		}
 	}
-	t.tell(e)
+	t.emit(e)
 }
 
-// values are those of a document by their names, of settings in groups by group and name.
-func values(body []byte) map[string]json.RawMessage {
-	all := map[string]json.RawMessage{}
+// flattenJSON returns the values of a JSON object by field name. Nested objects are flattened into
+// dotted names such as "group.setting", up to three levels deep.
+func flattenJSON(body []byte) map[string]json.RawMessage {
+	flat := map[string]json.RawMessage{}
 	var add func(prefix string, body []byte, depth int)
 	add = func(prefix string, body []byte, depth int) {
-		var members map[string]json.RawMessage
-		if depth > 2 || json.Unmarshal(body, &members) != nil || members == nil {
+		var fields map[string]json.RawMessage
+		if depth > 2 || json.Unmarshal(body, &fields) != nil || fields == nil {
 			if prefix != "" {
-				all[prefix] = compact(body)
+				flat[prefix] = compactJSON(body)
 			}
 			return
 		}
-		for name, value := range members {
+		for name, value := range fields {
 			if prefix != "" {
 				name = prefix + "." + name
 			}
@@ -72,10 +76,10 @@ func values(body []byte) map[string]json.RawMessage {
 		}
 	}
 	add("", body, 0)
-	return all
+	return flat
 }
 
-func compact(raw []byte) json.RawMessage {
+func compactJSON(raw []byte) json.RawMessage {
 	var b bytes.Buffer
 	if json.Compact(&b, raw) != nil {
 		return nil
@@ -89,47 +93,50 @@ func union(a, b map[string]json.RawMessage) map[string]json.RawMessage {
 	return all
 }
 
-// shown adds the value of a setting, unless it may be a secret or is long.
-func shown(all map[string]any, name string, value json.RawMessage) map[string]any {
+// addUnlessSensitive adds a setting to values and returns the map. It skips the setting if the name
+// suggests a secret, or if the value is empty or longer than maxValueBytes.
+func addUnlessSensitive(values map[string]any, name string, value json.RawMessage) map[string]any {
 	lower := strings.ToLower(name)
 	for _, word := range []string{"password", "secret", "key", "token", "credential"} {
 		if strings.Contains(lower, word) {
-			return all
+			return values
 		}
 	}
-	if len(value) == 0 || len(value) > longest {
-		return all
+	if len(value) == 0 || len(value) > maxValueBytes {
+		return values
 	}
-	if all == nil {
-		all = map[string]any{}
+	if values == nil {
+		values = map[string]any{}
 	}
-	all[name] = value
-	return all
+	values[name] = value
+	return values
 }
 
-// UserChange is of a user, by somebody who administers or by a login.
+// UserChange describes a change to a user, made by an administrator or during a login.
 type UserChange struct {
-	// By is who made it, and Transaction the request's id. Operation is CREATE, MODIFY or DELETE.
-	By, Transaction, Operation string
-	Tracking                   []string // of the login, if it was one
-	User                       string   // a universal id
-	Realm                      realm.Name
-	Fields                     []string // that are others now
+	// RunAs identifies the caller who made the change, and Transaction is the request's transaction
+	// ID. Operation is CREATE, MODIFY or DELETE.
+	RunAs, Transaction, Operation string
+	TrackingIDs                   []string // tracking ID of the login that made the change, if any
+	User                          string   // universal ID of the changed user
+	Realm                         realm.Name
+	ChangedFields                 []string // names of the attributes that changed
 }
 
-// ExportedUsers tells who has taken the users of a realm along, and whether with their secrets:
-// hashes and second factors.
-func (t *Trail) ExportedUsers(by, transaction string, in realm.Name, secrets bool) {
-	t.tell(Event{
-		Name: "IDENTITY-EXPORT", Transaction: transaction, RunAs: by, Object: "users", Operation: "READ",
-		After: map[string]any{"secrets": secrets}, Component: "ID Repo", Realm: string(in), Topic: Activity,
+// LogUserExport logs an IDENTITY-EXPORT audit event. The event records who exported a realm's
+// users, and whether the export included password hashes and second factors.
+func (t *Trail) LogUserExport(runAs, transactionID string, realmName realm.Name, withSecrets bool) {
+	t.emit(Event{
+		Name: "IDENTITY-EXPORT", TransactionID: transactionID, RunAs: runAs, ObjectID: "users", Operation: "READ",
+		After: map[string]any{"secrets": withSecrets}, Component: "ID Repo", Realm: string(realmName), Topic: Activity,
 	})
 }
 
-// ChangedUser tells of a change of a user.
-func (t *Trail) ChangedUser(c UserChange) {
-	t.tell(Event{
-		Name: "AM-IDENTITY-CHANGE", Transaction: c.Transaction, User: c.User, Tracking: c.Tracking, RunAs: c.By, Object: c.User, Operation: c.Operation,
-		Changed: c.Fields, Component: "ID Repo", Realm: string(c.Realm), Topic: Activity,
+// LogUserChange logs an AM-IDENTITY-CHANGE audit event for a user who was created, modified or
+// deleted.
+func (t *Trail) LogUserChange(c UserChange) {
+	t.emit(Event{
+		Name: "AM-IDENTITY-CHANGE", TransactionID: c.Transaction, User: c.User, TrackingIDs: c.TrackingIDs, RunAs: c.RunAs, ObjectID: c.User, Operation: c.Operation,
+		ChangedFields: c.ChangedFields, Component: "ID Repo", Realm: string(c.Realm), Topic: Activity,
 	})
 }

@@ -1,9 +1,9 @@
 package audit
 
-// Topic is a kind of events. AM writes a file for each.
+// Topic is a category of audit events. As in PingAM, each topic is written to a separate file.
 type Topic string
 
-// The topics.
+// The audit topics, named as in PingAM.
 const (
 	Access         Topic = "access"
 	Activity       Topic = "activity"
@@ -11,26 +11,28 @@ const (
 	Config         Topic = "config"
 )
 
-// Event is one line, in the order of AM's fields. What is empty is left out.
+// Event is one line of the audit log. The fields are in PingAM's order, and empty fields are
+// omitted.
 type Event struct {
-	ID          string `json:"_id"`
-	Timestamp   string `json:"timestamp"`
-	Name        string `json:"eventName"`
-	Transaction string `json:"transactionId,omitempty"`
-	// User is a universal id. RunAs is who did it to somebody else.
-	User     string   `json:"userId,omitempty"`
-	Tracking []string `json:"trackingIds,omitempty"`
-	RunAs    string   `json:"runAs,omitempty"`
-	Object   string   `json:"objectId,omitempty"`
+	ID            string `json:"_id"`
+	Timestamp     string `json:"timestamp"`
+	Name          string `json:"eventName"`
+	TransactionID string `json:"transactionId,omitempty"`
+	// User is the universal ID of the user that the event is about. RunAs identifies the caller, if
+	// the caller acted on another user.
+	User        string   `json:"userId,omitempty"`
+	TrackingIDs []string `json:"trackingIds,omitempty"`
+	RunAs       string   `json:"runAs,omitempty"`
+	ObjectID    string   `json:"objectId,omitempty"`
 
 	Operation string   `json:"operation,omitempty"`
 	Result    string   `json:"result,omitempty"`
 	Principal []string `json:"principal,omitempty"`
 	Entries   []Entry  `json:"entries,omitempty"`
 
-	Before  map[string]any `json:"before,omitempty"`
-	After   map[string]any `json:"after,omitempty"`
-	Changed []string       `json:"changedFields,omitempty"`
+	Before        map[string]any `json:"before,omitempty"`
+	After         map[string]any `json:"after,omitempty"`
+	ChangedFields []string       `json:"changedFields,omitempty"`
 
 	Client   *Client   `json:"client,omitempty"`
 	HTTP     *HTTP     `json:"http,omitempty"`
@@ -42,41 +44,42 @@ type Event struct {
 	Topic     Topic  `json:"topic"`
 }
 
-// Entry is what a login says of itself.
+// Entry is an element of the "entries" array of an authentication event.
 type Entry struct {
-	Info Info `json:"info"`
+	Info EntryInfo `json:"info"`
 }
 
-// Info is of a node, or of a whole tree.
-type Info struct {
-	Tree        string `json:"treeName"`
-	DisplayName string `json:"displayName,omitempty"`
-	NodeType    string `json:"nodeType,omitempty"`
-	Node        string `json:"nodeId,omitempty"`
-	Outcome     string `json:"nodeOutcome,omitempty"`
-	Level       string `json:"authLevel,omitempty"`
-	Address     string `json:"ipAddress,omitempty"`
-	Extra       *Extra `json:"nodeExtraLogging,omitempty"`
+// EntryInfo describes the node that a login has completed, or the tree as a whole.
+type EntryInfo struct {
+	Tree        string         `json:"treeName"`
+	DisplayName string         `json:"displayName,omitempty"`
+	NodeType    string         `json:"nodeType,omitempty"`
+	Node        string         `json:"nodeId,omitempty"`
+	Outcome     string         `json:"nodeOutcome,omitempty"`
+	Level       string         `json:"authLevel,omitempty"`
+	Address     string         `json:"ipAddress,omitempty"`
+	Extra       *FailureDetail `json:"nodeExtraLogging,omitempty"`
 }
 
-// Extra says more where something went wrong.
-type Extra struct {
-	// Reason is AM's, Cause what an operator wants to know.
+// FailureDetail explains why a node or a login failed.
+type FailureDetail struct {
+	// Reason is the failure message that PingAM would log. Cause is a more specific explanation for
+	// operators.
 	Reason string `json:"failureReason,omitempty"`
 	Cause  string `json:"cause,omitempty"`
 }
 
-// Client is who asked.
+// Client identifies the sender of an audited HTTP request.
 type Client struct {
 	IP string `json:"ip"`
 }
 
-// HTTP is how it was asked for. Nothing of it can be a secret.
+// HTTP is the "http" object of an access event. It never contains secrets.
 type HTTP struct {
 	Request HTTPRequest `json:"request"`
 }
 
-// HTTPRequest is described at HTTP.
+// HTTPRequest describes an audited request, with only the allowlisted headers and query parameters.
 type HTTPRequest struct {
 	Secure  bool                `json:"secure"`
 	Method  string              `json:"method"`
@@ -85,13 +88,14 @@ type HTTPRequest struct {
 	Headers map[string][]string `json:"headers,omitempty"`
 }
 
-// Request is what was asked for.
+// Request names the protocol and operation of an audited request, such as CREST (PingAM's REST
+// conventions) and READ.
 type Request struct {
 	Protocol  string `json:"protocol"`
 	Operation string `json:"operation"`
 }
 
-// Response is what came of it.
+// Response describes the result and duration of an audited request.
 type Response struct {
 	Status  string            `json:"status"`
 	Code    string            `json:"statusCode"`
@@ -101,6 +105,6 @@ type Response struct {
 }
 
 const (
-	successful = "SUCCESSFUL"
-	failed     = "FAILED"
+	resultSuccessful = "SUCCESSFUL"
+	resultFailed     = "FAILED"
 )

@@ -2,23 +2,25 @@ package audit
 
 import "sojourn/internal/realm"
 
-// GrantChange is what an application may do for a user, from now on or no more.
+// GrantChange describes the creation or revocation of an OAuth grant, which is the access that a
+// user has given to a client.
 type GrantChange struct {
 	Transaction, User, ID, Client string
 	Realm                         realm.Name
 	Scopes                        []string
-	Ended                         bool
+	Revoked                       bool
 }
 
-// Granted tells of what a user lets an application have. AM has no such event.
-func (t *Trail) Granted(c GrantChange) {
+// LogGrantChange logs an OAUTH2-GRANT-CREATED or OAUTH2-GRANT-REVOKED audit event. PingAM has no
+// equivalent events.
+func (t *Trail) LogGrantChange(c GrantChange) {
 	e := Event{
-		Name: "OAUTH2-GRANT-CREATED", Transaction: c.Transaction, User: c.User, Tracking: []string{c.ID}, Object: c.ID, Operation: "CREATE",
+		Name: "OAUTH2-GRANT-CREATED", TransactionID: c.Transaction, User: c.User, TrackingIDs: []string{c.ID}, ObjectID: c.ID, Operation: "CREATE",
 		Component: "OAuth", Realm: string(c.Realm), Topic: Activity,
 	}
-	what := map[string]any{"client_id": c.Client, "scope": c.Scopes}
-	if e.After = what; c.Ended {
-		e.Name, e.Operation, e.After, e.Before = "OAUTH2-GRANT-REVOKED", "DELETE", nil, what
+	details := map[string]any{"client_id": c.Client, "scope": c.Scopes}
+	if e.After = details; c.Revoked {
+		e.Name, e.Operation, e.After, e.Before = "OAUTH2-GRANT-REVOKED", "DELETE", nil, details
 	}
-	t.tell(e)
+	t.emit(e)
 }

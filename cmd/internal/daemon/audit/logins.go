@@ -9,59 +9,59 @@ import (
 )
 
 const (
-	authentication = "Authentication"
-	started        = "AM-TREE-LOGIN-STARTED"
+	componentAuthentication = "Authentication"
+	eventLoginStarted       = "AM-TREE-LOGIN-STARTED"
 )
 
-// Begun tells of a journey that somebody begins.
-func (t *Trail) Begun(id journey.ID, r *journey.StartRequest) {
-	e := loginOf(id, r.Realm, r.Request.TransactionID())
-	e.Name, e.Entries = started, []Entry{{Info{Tree: r.Tree, Level: "0", Address: r.Request.ClientIP}}}
-	t.tell(e)
+// LogLoginStart logs an AM-TREE-LOGIN-STARTED audit event for a new login.
+func (t *Trail) LogLoginStart(id journey.ID, r *journey.StartRequest) {
+	e := newLoginEvent(id, r.Realm, r.Request.TransactionID())
+	e.Name, e.Entries = eventLoginStarted, []Entry{{EntryInfo{Tree: r.Tree, Level: "0", Address: r.Request.ClientIP}}}
+	t.emit(e)
 }
 
-func loginOf(id journey.ID, in realm.Name, transaction string) Event {
+func newLoginEvent(id journey.ID, realmName realm.Name, transactionID string) Event {
 	return Event{
-		Transaction: transaction, Tracking: []string{id.AuditID()},
-		Component: authentication, Realm: string(in), Topic: Authentication,
+		TransactionID: transactionID, TrackingIDs: []string{id.AuditID()},
+		Component: componentAuthentication, Realm: string(realmName), Topic: Authentication,
 	}
 }
 
-// Moved tells of a journey's step: of each node that it has left, and of the journey's end.
-// Where somebody has come back to a suspended journey, AM says that it has started again.
-func (t *Trail) Moved(r actors.Report) {
-	if !t.Wanted() {
+// LogStep logs the audit events of one login step: one for each completed node, and one more if the
+// login has ended. Like PingAM, it logs the resumption of a suspended login as another start.
+func (t *Trail) LogStep(r actors.Report) {
+	if !t.Enabled() {
 		return
 	}
-	e, level := loginOf(r.Journey, r.Realm, r.Request.TransactionID()), strconv.Itoa(r.AuthLevel)
-	whole := Info{Tree: r.Tree, Level: level, Address: r.Request.ClientIP}
+	e, level := newLoginEvent(r.Journey, r.Realm, r.Request.TransactionID()), strconv.Itoa(r.AuthLevel)
+	treeInfo := EntryInfo{Tree: r.Tree, Level: level, Address: r.Request.ClientIP}
 	if r.Resumed {
-		e.Name, e.Result, e.Entries = started, "continue", []Entry{{whole}}
-		t.tell(e)
+		e.Name, e.Result, e.Entries = eventLoginStarted, "continue", []Entry{{treeInfo}}
+		t.emit(e)
 	}
 	e.Name, e.Result = "AM-NODE-LOGIN-COMPLETED", ""
 	for _, v := range r.Visits {
-		info := Info{
+		info := EntryInfo{
 			Tree: v.Tree, DisplayName: v.Name, NodeType: v.Type, Node: string(v.Node), Outcome: string(v.Outcome), Level: level,
 		}
 		if v.Found != "" {
-			info.Extra = &Extra{Cause: v.Found}
+			info.Extra = &FailureDetail{Cause: v.Found}
 		}
 		e.Entries = []Entry{{info}}
-		t.tell(e)
+		t.emit(e)
 	}
 	if r.Done == nil {
 		return
 	}
-	e.Name, e.Result = "AM-TREE-LOGIN-COMPLETED", successful
+	e.Name, e.Result = "AM-TREE-LOGIN-COMPLETED", resultSuccessful
 	if r.User != "" {
 		e.Principal = []string{r.User}
 	}
 	if r.Done.Success {
 		e.User = r.Done.Session.Principal.UniversalID
 	} else {
-		e.Result, whole.Extra = failed, &Extra{Reason: r.Done.Message, Cause: r.FailureText}
+		e.Result, treeInfo.Extra = resultFailed, &FailureDetail{Reason: r.Done.Message, Cause: r.FailureText}
 	}
-	e.Entries = []Entry{{whole}}
-	t.tell(e)
+	e.Entries = []Entry{{treeInfo}}
+	t.emit(e)
 }

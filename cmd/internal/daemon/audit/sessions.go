@@ -7,52 +7,54 @@ import (
 	"os"
 )
 
-// Sessions takes lines about sessions, as package cts/sessions writes them, for a trail and for
-// a file of sessions alone. Nothing is wanted of it: then they are in the log, at its level for
-// details.
-type Sessions struct {
+// SessionLog is the logger to which package cts/sessions writes session events. It passes the
+// events to the audit trail and to an optional file of session events. If neither is configured,
+// the events go to the server log at debug level.
+type SessionLog struct {
 	*slog.Logger
 
-	file *os.File // nil for none
+	file *os.File // nil if no session log file is configured
 }
 
-// OpenSessions opens the file, if there is to be one.
-func OpenSessions(file string, t *Trail, log *slog.Logger) (Sessions, error) {
-	var to []slog.Handler
-	var s Sessions
+// OpenSessionLog returns a logger for session events that writes to t and, unless file is empty,
+// appends to that file. If t is disabled and file is empty, the events go to log at debug level.
+func OpenSessionLog(file string, t *Trail, log *slog.Logger) (SessionLog, error) {
+	var handlers []slog.Handler
+	var s SessionLog
 	if file != "" {
 		var err error
 		if s.file, err = os.OpenFile(file, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600); err != nil {
 			return s, fmt.Errorf("open audit log: %w", err)
 		}
-		to = append(to, slog.NewJSONHandler(s.file, &slog.HandlerOptions{ReplaceAttr: amNames}))
+		handlers = append(handlers, slog.NewJSONHandler(s.file, &slog.HandlerOptions{ReplaceAttr: renameAttrsForAM}))
 	}
-	if t.Wanted() {
-		to = append(to, sessionEvents{t})
+	if t.Enabled() {
+		handlers = append(handlers, sessionEventHandler{t})
 	}
-	if len(to) == 0 {
-		to = append(to, asDebug{log.Handler()})
+	if len(handlers) == 0 {
+		handlers = append(handlers, debugHandler{log.Handler()})
 	}
-	s.Logger = slog.New(slog.NewMultiHandler(to...))
+	s.Logger = slog.New(slog.NewMultiHandler(handlers...))
 	return s, nil
 }
 
-// Close closes the file.
-func (s Sessions) Close() error {
+// Close closes the session log file, if there is one.
+func (s SessionLog) Close() error {
 	if s.file == nil {
 		return nil
 	}
 	return s.file.Close()
 }
 
-// amNames gives lines AM's names for what slog calls time and message, and no level.
-func amNames(groups []string, a slog.Attr) slog.Attr {
+// renameAttrsForAM is a slog ReplaceAttr function. It renames the time and message attributes to
+// PingAM's "timestamp" and "eventName", and drops the level.
+func renameAttrsForAM(groups []string, a slog.Attr) slog.Attr {
 	if len(groups) > 0 {
 		return a
 	}
 	switch a.Key {
 	case slog.TimeKey:
-		return slog.String("timestamp", a.Value.Time().UTC().Format(timeForm))
+		return slog.String("timestamp", a.Value.Time().UTC().Format(timestampLayout))
 	case slog.MessageKey:
 		a.Key = "eventName"
 	case slog.LevelKey:
@@ -61,38 +63,41 @@ func amNames(groups []string, a slog.Attr) slog.Attr {
 	return a
 }
 
-type asDebug struct{ slog.Handler }
+// debugHandler is a slog.Handler that logs every record at debug level.
+type debugHandler struct{ slog.Handler }
 
-func (h asDebug) Enabled(ctx context.Context, _ slog.Level) bool {
+func (h debugHandler) Enabled(ctx context.Context, _ slog.Level) bool {
 	return h.Handler.Enabled(ctx, slog.LevelDebug)
 }
 
-func (h asDebug) Handle(ctx context.Context, r slog.Record) error {
+func (h debugHandler) Handle(ctx context.Context, r slog.Record) error {
 	r.Level = slog.LevelDebug
 	return h.Handler.Handle(ctx, r)
 }
 
-// sessionEvents makes events of a trail of the lines about sessions.
-type sessionEvents struct{ *Trail }
+// sessionEventHandler is a slog.Handler that converts log records about sessions into audit events.
+type sessionEventHandler struct{ *Trail }
 
-func (sessionEvents) Enabled(context.Context, slog.Level) bool { return true }
-func (s sessionEvents) WithAttrs([]slog.Attr) slog.Handler     { return s }
-func (s sessionEvents) WithGroup(string) slog.Handler          { return s }
+func (sessionEventHandler) Enabled(context.Context, slog.Level) bool { return true }
+func (s sessionEventHandler) WithAttrs([]slog.Attr) slog.Handler     { return s }
+func (s sessionEventHandler) WithGroup(string) slog.Handler          { return s }
 
-func (s sessionEvents) Handle(_ context.Context, r slog.Record) error {
+// Handle logs a session record as an audit event of the activity topic. For a logout, it also logs
+// AM-LOGOUT in the authentication topic.
+func (s sessionEventHandler) Handle(_ context.Context, r slog.Record) error {
 	e := Event{Name: r.Message, Topic: Activity}
 	r.Attrs(func(a slog.Attr) bool {
 		switch a.Key {
 		case "transactionId":
-			e.Transaction = a.Value.String()
+			e.TransactionID = a.Value.String()
 		case "userId":
 			e.User = a.Value.String()
 		case "runAs":
 			e.RunAs = a.Value.String()
 		case "trackingIds":
-			e.Tracking, _ = a.Value.Any().([]string)
+			e.TrackingIDs, _ = a.Value.Any().([]string)
 		case "objectId":
-			e.Object = a.Value.String()
+			e.ObjectID = a.Value.String()
 		case "operation":
 			if e.Operation = a.Value.String(); e.Operation == "UPDATE" {
 				e.Operation = "MODIFY"
@@ -105,11 +110,11 @@ func (s sessionEvents) Handle(_ context.Context, r slog.Record) error {
 		return true
 	})
 	if e.Name == "AM-SESSION-LOGGED_OUT" {
-		s.tell(Event{
-			Name: "AM-LOGOUT", Transaction: e.Transaction, User: e.User, Tracking: e.Tracking, Result: successful,
-			Component: authentication, Realm: e.Realm, Topic: Authentication,
+		s.emit(Event{
+			Name: "AM-LOGOUT", TransactionID: e.TransactionID, User: e.User, TrackingIDs: e.TrackingIDs, Result: resultSuccessful,
+			Component: componentAuthentication, Realm: e.Realm, Topic: Authentication,
 		})
 	}
-	s.tell(e)
+	s.emit(e)
 	return nil
 }

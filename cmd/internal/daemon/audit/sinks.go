@@ -11,16 +11,17 @@ import (
 	"time"
 )
 
-// files are AM's: access.audit.json and so on.
-type files map[Topic]*rotated
+// topicFiles is a sink that writes one file per topic, named as in PingAM: access.audit.json and so
+// on.
+type topicFiles map[Topic]*rotatingFile
 
-func openFiles(w Where, now func() time.Time) (files, error) {
-	if err := os.MkdirAll(w.Folder, 0o700); err != nil {
+func openTopicFiles(c Options, now func() time.Time) (topicFiles, error) {
+	if err := os.MkdirAll(c.Dir, 0o700); err != nil {
 		return nil, fmt.Errorf("create audit log directory: %w", err)
 	}
-	f := files{}
+	f := topicFiles{}
 	for _, t := range [...]Topic{Access, Activity, Authentication, Config} {
-		f[t] = &rotated{name: filepath.Join(w.Folder, string(t)+".audit.json"), most: int64(w.Size) << 20, keep: w.Keep, now: now}
+		f[t] = &rotatingFile{name: filepath.Join(c.Dir, string(t)+".audit.json"), maxBytes: int64(c.MaxSizeMiB) << 20, maxBackups: c.MaxBackups, now: now}
 		if err := f[t].open(); err != nil {
 			return nil, errors.Join(err, f.Close())
 		}
@@ -28,9 +29,9 @@ func openFiles(w Where, now func() time.Time) (files, error) {
 	return f, nil
 }
 
-func (f files) write(t Topic, line []byte) error { return f[t].write(line) }
+func (f topicFiles) write(t Topic, line []byte) error { return f[t].write(line) }
 
-func (f files) Close() error {
+func (f topicFiles) Close() error {
 	var errs []error
 	for _, file := range f {
 		errs = append(errs, file.Close())
@@ -38,78 +39,82 @@ func (f files) Close() error {
 	return errors.Join(errs...)
 }
 
-// rotated is a file that is put aside when it has grown to most bytes. Of those that were, the
-// latest are kept.
-type rotated struct {
-	name string
-	most int64
-	keep int
-	now  func() time.Time
+// rotatingFile is a log file that is rotated when it reaches maxBytes. Only the newest maxBackups
+// rotated files are retained.
+type rotatingFile struct {
+	name       string
+	maxBytes   int64
+	maxBackups int
+	now        func() time.Time
 
-	file *os.File // nil when it could not be opened again
+	file *os.File // nil if reopening after a rotation failed
 	size int64
 }
 
-func (r *rotated) open() error {
+func (r *rotatingFile) open() error {
 	file, err := os.OpenFile(r.name, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {
 		return fmt.Errorf("open audit log: %w", err)
 	}
-	about, err := file.Stat()
+	info, err := file.Stat()
 	if err != nil {
 		return errors.Join(err, file.Close())
 	}
-	r.file, r.size = file, about.Size()
+	r.file, r.size = file, info.Size()
 	return nil
 }
 
-func (r *rotated) write(line []byte) error {
-	var fault error // of putting the file aside, which keeps no line from being written
-	if r.file != nil && r.size > 0 && r.size+int64(len(line)) > r.most {
-		fault = r.putAside()
+// write appends a line to the file, and first rotates the file if the line would exceed the size
+// limit.
+func (r *rotatingFile) write(line []byte) error {
+	var rotateErr error // a failed rotation does not prevent the write
+	if r.file != nil && r.size > 0 && r.size+int64(len(line)) > r.maxBytes {
+		rotateErr = r.rotate()
 	}
 	if r.file == nil {
 		if err := r.open(); err != nil {
-			return errors.Join(fault, err)
+			return errors.Join(rotateErr, err)
 		}
 	}
 	n, err := r.file.Write(line)
-	if r.size += int64(n); err != nil && n > 0 { // half a line would spoil the next one
+	if r.size += int64(n); err != nil && n > 0 { // remove the partial line, which would corrupt the next line
 		_ = r.file.Truncate(r.size - int64(n))
 		r.size -= int64(n)
 	}
-	return errors.Join(fault, err)
+	return errors.Join(rotateErr, err)
 }
 
-// putAside gives the file a name with the time, and removes the oldest of such a name.
-func (r *rotated) putAside() error {
+// rotate closes the log file, renames it with a timestamp suffix, and deletes the oldest rotated
+// files in excess of maxBackups.
+func (r *rotatingFile) rotate() error {
 	err := r.Close()
 	r.file = nil
-	moved := os.Rename(r.name, r.name+r.now().UTC().Format(".20060102T150405.000000000"))
-	if !errors.Is(moved, fs.ErrNotExist) { // else somebody has taken it away
-		err = errors.Join(err, moved)
+	renameErr := os.Rename(r.name, r.name+r.now().UTC().Format(".20060102T150405.000000000"))
+	if !errors.Is(renameErr, fs.ErrNotExist) { // ErrNotExist means that another program moved or deleted the file
+		err = errors.Join(err, renameErr)
 	}
-	old, _ := filepath.Glob(r.name + ".*") // the name is no pattern that could be wrong
-	slices.Sort(old)
-	for _, name := range old[:max(len(old)-r.keep, 0)] {
+	backups, _ := filepath.Glob(r.name + ".*") // Glob fails only for a malformed pattern
+	slices.Sort(backups)
+	for _, name := range backups[:max(len(backups)-r.maxBackups, 0)] {
 		err = errors.Join(err, os.Remove(name))
 	}
 	return err
 }
 
-func (r *rotated) Close() error {
+func (r *rotatingFile) Close() error {
 	if r.file == nil {
 		return nil
 	}
 	return r.file.Close()
 }
 
-// output is the process's own, which is not ours to close.
-type output struct{ io.Writer }
+// writerSink writes all topics to one writer, normally standard output. It does not own the writer,
+// so Close does nothing.
+type writerSink struct{ io.Writer }
 
-func (o output) write(_ Topic, line []byte) error {
-	_, err := o.Write(line)
+func (w writerSink) write(_ Topic, line []byte) error {
+	_, err := w.Write(line)
 	return err
 }
 
-func (output) Close() error { return nil }
+func (writerSink) Close() error { return nil }

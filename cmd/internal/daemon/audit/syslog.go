@@ -12,49 +12,53 @@ import (
 	"time"
 )
 
-// system is a system's log: this system's own, or a server's.
-type system struct {
-	network, address string // empty for this system's own
+// syslogSink writes audit events to the local syslog daemon or to a remote syslog server.
+type syslogSink struct {
+	network, address string // both empty for the local syslog daemon
 	host             string
 	now              func() time.Time
-	lost             func(lines int64, err error)
+	reportDropped    func(lines int64, err error)
 
-	conn  net.Conn   // nil when there is none
-	ended chan error // has what ended the connection, nil for the server's orderly end
-	// recent counts the lines that the connection took since, which a server that goes away with
-	// them may never have read.
-	recent int64
-	since  time.Time
+	conn       net.Conn   // nil while disconnected
+	connClosed chan error // receives the error that ended the connection, or nil if the server closed it cleanly
+	// recentLines counts the lines written since the last pause of syslogTimeout or longer. If the
+	// connection breaks soon after lastWrite, these lines are reported as dropped, because the
+	// server may not have read them.
+	recentLines int64
+	lastWrite   time.Time
 }
 
-// patience is how long a system log may take to let a connection or a line in.
-const patience = 3 * time.Second
+// syslogTimeout limits the time to connect to syslog or to write one line.
+const syslogTimeout = 3 * time.Second
 
-// priority is LOG_AUTHPRIV and LOG_INFO.
-const priority = 10<<3 | 6
+// syslogPriority is the PRI value of each message: facility LOG_AUTHPRIV and severity LOG_INFO.
+const syslogPriority = 10<<3 | 6
 
-func openSyslog(where string, now func() time.Time, lost func(int64, error)) (*system, error) {
-	s := &system{now: now, lost: lost}
-	if where == "local" {
+// openSyslog returns a sink for target, which is "local", udp://HOST:PORT or tcp://HOST:PORT. It
+// does not connect yet. The sink calls reportDropped for lines that it could not deliver.
+func openSyslog(target string, now func() time.Time, reportDropped func(int64, error)) (*syslogSink, error) {
+	s := &syslogSink{now: now, reportDropped: reportDropped}
+	if target == "local" {
 		return s, nil
 	}
-	at, err := url.Parse(where)
-	if err != nil || at.Host == "" || at.Scheme != "udp" && at.Scheme != "tcp" {
-		return nil, fmt.Errorf("audit.syslog is %q, but must be local, udp://HOST:PORT or tcp://HOST:PORT", where)
+	u, err := url.Parse(target)
+	if err != nil || u.Host == "" || u.Scheme != "udp" && u.Scheme != "tcp" {
+		return nil, fmt.Errorf("audit.syslog is %q, but must be local, udp://HOST:PORT or tcp://HOST:PORT", target)
 	}
-	s.network, s.address = at.Scheme, at.Host
+	s.network, s.address = u.Scheme, u.Host
 	s.host, _ = os.Hostname()
 	return s, nil
 }
 
-// connect makes the connection unless there is one.
-func (s *system) connect() error {
+// connect connects to syslog unless the current connection is still open. If that connection broke
+// shortly after a write, connect reports the recent lines as dropped.
+func (s *syslogSink) connect() error {
 	select {
-	case err := <-s.ended:
-		if err != nil && s.now().Sub(s.since) < patience {
-			s.lost(s.recent, fmt.Errorf("lost the connection to syslog: %w", err))
+	case err := <-s.connClosed:
+		if err != nil && s.now().Sub(s.lastWrite) < syslogTimeout {
+			s.reportDropped(s.recentLines, fmt.Errorf("lost the connection to syslog: %w", err))
 		}
-		s.drop()
+		s.disconnect()
 	default:
 	}
 	if s.conn != nil {
@@ -64,19 +68,21 @@ func (s *system) connect() error {
 	if err != nil {
 		return fmt.Errorf("connect to syslog: %w", err)
 	}
-	ended := make(chan error, 1)
-	s.conn, s.ended, s.recent = conn, ended, 0
+	closed := make(chan error, 1)
+	s.conn, s.connClosed, s.recentLines = conn, closed, 0
 	if s.network != "udp" {
-		go func() { // ends with the connection
+		go func() { // detects a closed connection, and exits then
 			_, err := io.Copy(io.Discard, conn)
-			ended <- err
+			closed <- err
 		}()
 	}
 	return nil
 }
 
-func (s *system) dial() (net.Conn, error) {
-	dialer, ctx := net.Dialer{Timeout: patience}, context.Background()
+// dial connects to the remote syslog server or, if none is configured, to the first local syslog
+// socket that accepts the connection.
+func (s *syslogSink) dial() (net.Conn, error) {
+	dialer, ctx := net.Dialer{Timeout: syslogTimeout}, context.Background()
 	if s.network != "" {
 		return dialer.DialContext(ctx, s.network, s.address)
 	}
@@ -93,7 +99,9 @@ func (s *system) dial() (net.Conn, error) {
 	return nil, errors.Join(errs...)
 }
 
-func (s *system) write(_ Topic, line []byte) error {
+// write sends one line to syslog, and connects first if necessary. After an error, the caller may
+// retry the line.
+func (s *syslogSink) write(_ Topic, line []byte) error {
 	if err := s.connect(); err != nil {
 		return err
 	}
@@ -102,31 +110,31 @@ func (s *system) write(_ Topic, line []byte) error {
 	if s.network == "" {
 		stamp = now.Format(time.Stamp)
 	}
-	if err := s.conn.SetWriteDeadline(time.Now().Add(patience)); err != nil {
+	if err := s.conn.SetWriteDeadline(time.Now().Add(syslogTimeout)); err != nil {
 		return err
 	}
-	_, err := fmt.Fprintf(s.conn, "<%d>%s sojourn[%d]: %s", priority, stamp, os.Getpid(), line)
-	if errors.Is(err, syscall.EMSGSIZE) { // it never will be taken
-		s.lost(1, err)
+	_, err := fmt.Fprintf(s.conn, "<%d>%s sojourn[%d]: %s", syslogPriority, stamp, os.Getpid(), line)
+	if errors.Is(err, syscall.EMSGSIZE) { // the line is too long for a datagram, so a retry cannot succeed
+		s.reportDropped(1, err)
 		return nil
 	}
 	if err != nil {
-		s.drop() // a part of the line may have gone
+		s.disconnect() // part of the line may have been sent, so the retry needs a new connection
 		return fmt.Errorf("write to syslog: %w", err)
 	}
-	if now.Sub(s.since) >= patience {
-		s.recent = 0
+	if now.Sub(s.lastWrite) >= syslogTimeout {
+		s.recentLines = 0
 	}
-	s.recent, s.since = s.recent+1, now
+	s.recentLines, s.lastWrite = s.recentLines+1, now
 	return nil
 }
 
-func (s *system) drop() {
+func (s *syslogSink) disconnect() {
 	_ = s.Close()
-	s.conn, s.ended = nil, nil
+	s.conn, s.connClosed = nil, nil
 }
 
-func (s *system) Close() error {
+func (s *syslogSink) Close() error {
 	if s.conn == nil {
 		return nil
 	}

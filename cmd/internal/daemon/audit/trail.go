@@ -14,180 +14,191 @@ import (
 	"sojourn/internal/telemetry"
 )
 
-// Where says where lines go; empty, there are none.
-type Where struct {
-	// Folder gets a file for each topic, with AM's names. One of Size MiB is put aside, and Keep
-	// of these are kept.
-	Folder     string
-	Size, Keep int
-	// Output takes all lines, nil for none.
+// Options selects the destinations of the audit log. The zero value disables the audit log.
+type Options struct {
+	// Dir is the directory for the audit files, one per topic with PingAM's file names. A file is
+	// rotated when it reaches MaxSizeMiB, and MaxBackups rotated files are retained per topic.
+	Dir                    string
+	MaxSizeMiB, MaxBackups int
+	// Output, if not nil, receives the events of all topics.
 	Output io.Writer
-	// Syslog is the system's log: "local", or a server as udp://HOST:PORT or tcp://HOST:PORT.
+	// Syslog, if not empty, sends events to syslog: "local" for the local daemon, or
+	// udp://HOST:PORT or tcp://HOST:PORT for a server.
 	Syslog string
 }
 
-// sink takes lines of a topic. It belongs to one goroutine.
+// sink is a destination for audit lines. It is not safe for concurrent use.
 type sink interface {
 	write(t Topic, line []byte) error
 	io.Closer
 }
 
-// Trail writes events.
+// Trail is the audit log. It queues events and writes them to each configured destination in the
+// background.
 type Trail struct {
-	log   *slog.Logger
-	now   func() time.Time
-	id    string // of this run of the process
-	count atomic.Int64
+	log      *slog.Logger
+	now      func() time.Time
+	idPrefix string // prefix of all event IDs, unique to this process
+	seq      atomic.Int64
 
-	outlets []*outlet
-	end     chan struct{}
-	// Lost counts the lines that nobody wrote down.
-	Lost   atomic.Int64
-	seldom telemetry.LogMinutely
-	done   sync.WaitGroup
+	queues  []*sinkQueue
+	closing chan struct{}
+	// Dropped counts the audit lines that could not be written.
+	Dropped     atomic.Int64
+	logThrottle telemetry.LogMinutely
+	writers     sync.WaitGroup
 }
 
-type line struct {
+type queuedLine struct {
 	topic Topic
-	text  []byte
+	data  []byte
 }
 
-// outlet has lines wait for a sink, so that one that hangs holds up no other.
-type outlet struct {
+// sinkQueue buffers the lines for one sink, so that a blocked sink does not delay the other sinks.
+type sinkQueue struct {
 	sink
 
-	lines chan line
-	// again is the pause after which a line is written again that the sink did not take; zero
-	// gives it up.
-	again time.Duration
+	lines chan queuedLine
+	// retryInterval is the delay before a failed write is retried. If it is zero, the line is
+	// dropped instead.
+	retryInterval time.Duration
 }
 
-// waiting is how many lines may wait for a sink: some seconds of a busy member.
-const waiting = 16 << 10
+// maxQueuedLines is the queue capacity of each sink, enough for a few seconds on a busy member.
+const maxQueuedLines = 16 << 10
 
-// Open begins a trail. process names this run of the process in the events' ids.
-func Open(w Where, process string, now func() time.Time, log *slog.Logger) (*Trail, error) {
-	t := &Trail{log: log, now: now, id: process, end: make(chan struct{})}
-	if w.Folder != "" {
-		f, err := openFiles(w, now)
+// Open opens the audit destinations in opts and starts a writer goroutine for each. Every event ID
+// starts with idPrefix, which must be unique to this process.
+func Open(opts Options, idPrefix string, now func() time.Time, log *slog.Logger) (*Trail, error) {
+	t := &Trail{log: log, now: now, idPrefix: idPrefix, closing: make(chan struct{})}
+	if opts.Dir != "" {
+		f, err := openTopicFiles(opts, now)
 		if err != nil {
 			return nil, err
 		}
-		t.begin(f, 0)
+		t.startSink(f, 0)
 	}
-	if w.Output != nil {
-		t.begin(output{w.Output}, 0)
+	if opts.Output != nil {
+		t.startSink(writerSink{opts.Output}, 0)
 	}
-	if w.Syslog != "" {
-		s, err := openSyslog(w.Syslog, now, t.lost)
+	if opts.Syslog != "" {
+		s, err := openSyslog(opts.Syslog, now, t.reportDropped)
 		if err != nil {
 			return nil, errors.Join(err, t.Close())
 		}
-		t.begin(s, time.Second)
+		t.startSink(s, time.Second)
 	}
 	return t, nil
 }
 
-func (t *Trail) begin(s sink, again time.Duration) {
-	o := &outlet{s, make(chan line, waiting), again}
-	t.outlets = append(t.outlets, o)
-	t.done.Go(func() { t.write(o) })
+// startSink creates the queue of a sink and starts the goroutine that writes to the sink. A
+// retryInterval of zero drops lines whose write fails.
+func (t *Trail) startSink(s sink, retryInterval time.Duration) {
+	q := &sinkQueue{s, make(chan queuedLine, maxQueuedLines), retryInterval}
+	t.queues = append(t.queues, q)
+	t.writers.Go(func() { t.runWriter(q) })
 }
 
-// Wanted reports whether anybody reads the trail: who is not read needs to tell nothing.
-func (t *Trail) Wanted() bool { return len(t.outlets) > 0 }
+// Enabled reports whether the audit log has any destination. Callers can skip building events if it
+// has none.
+func (t *Trail) Enabled() bool { return len(t.queues) > 0 }
 
-// Close writes what waits. What is told later, by a request that outlives the server, is lost,
-// and so is what a sink does not take at once.
+// Close flushes the queued events and closes the sinks. It does not retry failed writes. Events
+// that are logged after Close, by requests that outlive the server, are lost.
 func (t *Trail) Close() error {
-	close(t.end)
-	t.done.Wait()
+	close(t.closing)
+	t.writers.Wait()
 	var errs []error
-	for _, o := range t.outlets {
-		errs = append(errs, o.Close())
+	for _, q := range t.queues {
+		errs = append(errs, q.Close())
 	}
 	return errors.Join(errs...)
 }
 
-// timeForm is AM's.
-const timeForm = "2006-01-02T15:04:05.000Z"
+// timestampLayout is the time format of PingAM's audit log.
+const timestampLayout = "2006-01-02T15:04:05.000Z"
 
-// tell has an event written. Whoever tells waits for nobody: when too many lines wait, one is
-// lost, and counted.
-func (t *Trail) tell(e Event) {
-	if !t.Wanted() {
+// emit assigns an ID and a timestamp to an event and queues it for all sinks. It never blocks: if a
+// sink's queue is full, the event is dropped for that sink and counted.
+func (t *Trail) emit(e Event) {
+	if !t.Enabled() {
 		return
 	}
-	e.ID = t.id + "-" + strconv.FormatInt(t.count.Add(1), 10)
-	e.Timestamp = t.now().UTC().Format(timeForm)
-	if e.Transaction != "" {
-		e.Transaction += "/0" // the first of what AM calls a transaction's parts
+	e.ID = t.idPrefix + "-" + strconv.FormatInt(t.seq.Add(1), 10)
+	e.Timestamp = t.now().UTC().Format(timestampLayout)
+	if e.TransactionID != "" {
+		e.TransactionID += "/0" // PingAM appends a sub-transaction number, starting at 0
 	}
-	text, err := json.Marshal(e)
+	data, err := json.Marshal(e)
 	if err != nil {
-		t.lost(1, err)
+		t.reportDropped(1, err)
 		return
 	}
-	text = append(text, '\n')
-	for _, o := range t.outlets {
+	data = append(data, '\n')
+	for _, q := range t.queues {
 		select {
-		case o.lines <- line{e.Topic, text}:
+		case q.lines <- queuedLine{e.Topic, data}:
 		default:
-			t.lost(1, errors.New("the audit queue is full"))
+			t.reportDropped(1, errors.New("the audit queue is full"))
 		}
 	}
 }
 
-func (t *Trail) lost(lines int64, err error) {
-	lost := t.Lost.Add(lines)
-	if t.seldom.ShouldLog("lost") {
-		t.log.Error("audit events were dropped", "lost", lost, "err", err)
+// reportDropped counts audit lines that could not be written, and logs an error at most once a
+// minute.
+func (t *Trail) reportDropped(lines int64, err error) {
+	total := t.Dropped.Add(lines)
+	if t.logThrottle.ShouldLog("lost") {
+		t.log.Error("audit events were dropped", "lost", total, "err", err)
 	}
 }
 
-func (t *Trail) write(o *outlet) {
-	if s, ok := o.sink.(*system); ok { // whoever runs the member hears at its start that the server is away
+// runWriter writes queued lines to one sink until the trail is closed, and then flushes the rest of
+// the queue.
+func (t *Trail) runWriter(q *sinkQueue) {
+	if s, ok := q.sink.(*syslogSink); ok { // connect now, so that an unreachable syslog server is logged at startup
 		if err := s.connect(); err != nil {
-			t.late(err)
+			t.warnSyslogUnavailable(err)
 		}
 	}
-	for goes := true; goes; {
+	for ok := true; ok; {
 		select {
-		case l := <-o.lines:
-			goes = t.put(o, l)
-		case <-t.end:
-			for goes && len(o.lines) > 0 {
-				goes = t.put(o, <-o.lines)
+		case l := <-q.lines:
+			ok = t.writeWithRetry(q, l)
+		case <-t.closing:
+			for ok && len(q.lines) > 0 {
+				ok = t.writeWithRetry(q, <-q.lines)
 			}
 			return
 		}
 	}
 }
 
-// put writes a line, and reports whether others can follow: a sink that is waited for takes none
-// any more when the trail ends meanwhile.
-func (t *Trail) put(o *outlet, l line) bool {
+// writeWithRetry writes a line to a sink. After a failure it retries until the write succeeds, or
+// drops the line if the sink has no retry interval. It returns false if the trail was closed while
+// a retry was pending, in which case the rest of the queue is dropped too.
+func (t *Trail) writeWithRetry(q *sinkQueue, l queuedLine) bool {
 	for {
-		err := o.write(l.topic, l.text)
+		err := q.write(l.topic, l.data)
 		switch {
 		case err == nil:
 			return true
-		case o.again == 0:
-			t.lost(1, fmt.Errorf("write audit log: %w", err))
+		case q.retryInterval == 0:
+			t.reportDropped(1, fmt.Errorf("write audit log: %w", err))
 			return true
 		}
-		t.late(err)
+		t.warnSyslogUnavailable(err)
 		select {
-		case <-time.After(o.again):
-		case <-t.end:
-			t.lost(int64(1+len(o.lines)), err)
+		case <-time.After(q.retryInterval):
+		case <-t.closing:
+			t.reportDropped(int64(1+len(q.lines)), err)
 			return false
 		}
 	}
 }
 
-func (t *Trail) late(err error) {
-	if t.seldom.ShouldLog("late") {
+func (t *Trail) warnSyslogUnavailable(err error) {
+	if t.logThrottle.ShouldLog("late") {
 		t.log.Warn("syslog is unavailable: audit events are queued", "err", err)
 	}
 }

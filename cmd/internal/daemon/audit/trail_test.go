@@ -36,12 +36,12 @@ func TestFullDisk(t *testing.T) {
 	var log bytes.Buffer
 	disk := &full{until: 3}
 	at := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
-	trail, err := Open(Where{Output: disk}, "run", func() time.Time { return at }, slog.New(slog.NewTextHandler(&log, nil)))
+	trail, err := Open(Options{Output: disk}, "run", func() time.Time { return at }, slog.New(slog.NewTextHandler(&log, nil)))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for range 5 {
-		trail.Changed(Change{Kind: realm.KindSettings, ID: "session", After: []byte(`{"a":{"b":1,"adminPassword":"x"}}`)})
+		trail.LogConfigChange(ConfigChange{Kind: realm.KindSettings, ID: "session", After: []byte(`{"a":{"b":1,"adminPassword":"x"}}`)})
 	}
 	if err := trail.Close(); err != nil {
 		t.Fatal(err)
@@ -51,23 +51,23 @@ func TestFullDisk(t *testing.T) {
 	if got := disk.String(); !strings.HasPrefix(got, want) || strings.Count(got, "\n") != 2 {
 		t.Errorf("written:\n%s", got)
 	}
-	if trail.Lost.Load() != 3 || strings.Count(log.String(), "no space left") != 1 {
-		t.Errorf("%d lines are lost; the log has\n%s", trail.Lost.Load(), log.String())
+	if trail.Dropped.Load() != 3 || strings.Count(log.String(), "no space left") != 1 {
+		t.Errorf("%d lines are lost; the log has\n%s", trail.Dropped.Load(), log.String())
 	}
 }
 
 // A request may outlive the server that was to end it.
 func TestToldTooLate(t *testing.T) {
 	var out bytes.Buffer
-	trail, err := Open(Where{Output: &out}, "run", time.Now, slog.New(slog.DiscardHandler))
+	trail, err := Open(Options{Output: &out}, "run", time.Now, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
-	trail.Changed(Change{ID: "in time"})
+	trail.LogConfigChange(ConfigChange{ID: "in time"})
 	if err := trail.Close(); err != nil {
 		t.Fatal(err)
 	}
-	trail.Changed(Change{ID: "too late"})
+	trail.LogConfigChange(ConfigChange{ID: "too late"})
 	if got := out.String(); strings.Count(got, "\n") != 1 || !strings.Contains(got, "in time") {
 		t.Errorf("written:\n%s", got)
 	}
@@ -75,7 +75,7 @@ func TestToldTooLate(t *testing.T) {
 
 // Somebody else may take a file away: the next line begins another.
 func TestFileTakenAway(t *testing.T) {
-	r := &rotated{name: filepath.Join(t.TempDir(), "access.audit.json"), most: 10, keep: 2, now: time.Now}
+	r := &rotatingFile{name: filepath.Join(t.TempDir(), "access.audit.json"), maxBytes: 10, maxBackups: 2, now: time.Now}
 	for i := range 3 {
 		if i == 1 {
 			if err := os.Remove(r.name); err != nil {
@@ -98,7 +98,7 @@ func TestFileTakenAway(t *testing.T) {
 func TestRotation(t *testing.T) {
 	at := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	folder := t.TempDir()
-	r := &rotated{name: filepath.Join(folder, "access.audit.json"), most: 10, keep: 2, now: func() time.Time { at = at.Add(time.Second); return at }}
+	r := &rotatingFile{name: filepath.Join(folder, "access.audit.json"), maxBytes: 10, maxBackups: 2, now: func() time.Time { at = at.Add(time.Second); return at }}
 	for i := range 9 {
 		if err := r.write(fmt.Appendf(nil, "line%d\n", i)); err != nil {
 			t.Fatal(err)
@@ -143,12 +143,12 @@ func TestLogServerAway(t *testing.T) {
 			away <- struct{}{}
 		}
 	}), nil))
-	trail, err := Open(Where{Folder: folder, Size: 1, Keep: 1, Syslog: "tcp://" + address}, "run", time.Now, log)
+	trail, err := Open(Options{Dir: folder, MaxSizeMiB: 1, MaxBackups: 1, Syslog: "tcp://" + address}, "run", time.Now, log)
 	if err != nil {
 		t.Fatal(err)
 	}
 	<-away
-	trail.Changed(Change{ID: "while away"})
+	trail.LogConfigChange(ConfigChange{ID: "while away"})
 	if server, err = net.Listen("tcp", address); err != nil {
 		t.Fatal(err)
 	}
@@ -164,7 +164,7 @@ func TestLogServerAway(t *testing.T) {
 		t.Fatal(err)
 	}
 	for range 3 {
-		trail.Changed(Change{ID: "when it has gone"})
+		trail.LogConfigChange(ConfigChange{ID: "when it has gone"})
 	}
 	if err := trail.Close(); err != nil {
 		t.Fatal(err)
@@ -173,7 +173,7 @@ func TestLogServerAway(t *testing.T) {
 	if err != nil || strings.Count(string(raw), "\n") != 4 {
 		t.Errorf("the file has %q, %v", raw, err)
 	}
-	if lost := trail.Lost.Load(); lost == 0 {
+	if lost := trail.Dropped.Load(); lost == 0 {
 		t.Error("no line is counted as lost")
 	}
 }
@@ -186,20 +186,20 @@ func TestLogServerHangs(t *testing.T) {
 	}
 	defer server.Close()
 	var out bytes.Buffer
-	trail, err := Open(Where{Output: &out, Syslog: "tcp://" + server.Addr().String()}, "run", time.Now, slog.New(slog.DiscardHandler))
+	trail, err := Open(Options{Output: &out, Syslog: "tcp://" + server.Addr().String()}, "run", time.Now, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
 	long := strings.Repeat("x", 8<<10)
 	const told = 2000 // more than the buffers of a connection hold
 	for range told {
-		trail.Changed(Change{ID: long})
+		trail.LogConfigChange(ConfigChange{ID: long})
 	}
 	if err := trail.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if got := strings.Count(out.String(), "\n"); got != told || trail.Lost.Load() == 0 {
-		t.Errorf("%d of %d lines are written, %d lost", got, told, trail.Lost.Load())
+	if got := strings.Count(out.String(), "\n"); got != told || trail.Dropped.Load() == 0 {
+		t.Errorf("%d of %d lines are written, %d lost", got, told, trail.Dropped.Load())
 	}
 }
 

@@ -9,65 +9,71 @@ import (
 	"sojourn/internal/octets"
 )
 
-// entry is a login that goes on. Its steps are packed: those of ten thousand logins would otherwise be
-// hundreds of thousands of values that the garbage collector looks at again and again, which costs a
-// busy member a tenth of its time.
-type entry struct {
-	logbook.Login // without steps
+// activeLogin is a login in progress. Its steps are stored as encoded bytes to reduce garbage
+// collection work. As structs, the steps of 10,000 logins would be hundreds of thousands of values
+// to scan, which costs a busy member a tenth of its CPU time.
+type activeLogin struct {
+	logbook.Login // Login.Steps is unused; the encoded steps are in the next field
 
-	steps   [][]byte
-	changed bool // since the journal was written
+	steps [][]byte
+	dirty bool // changed since the last journal write
 }
 
-// maxSteps bounds the steps that are kept of one login: of more the first and the last.
+// maxSteps limits the recorded steps of one login. A longer login retains its first and last steps.
 const maxSteps = 64
 
-var errPacked = errors.New("invalid login history step")
+var errInvalidStep = errors.New("invalid login history step")
 
-// add keeps a further step.
-func (e *entry) add(s logbook.Step) {
+// appendStep encodes and appends a step. If the login already has maxSteps steps, the middle step
+// is dropped.
+func (e *activeLogin) appendStep(s logbook.Step) {
 	if len(e.steps) == maxSteps {
 		e.steps = slices.Delete(e.steps, maxSteps/2, maxSteps/2+1)
 	}
-	f := octets.NewEncoder(make([]byte, 0, 64+96*len(s.Nodes)), errPacked)
-	passStep(&f, &s)
-	packed := f.Bytes() // every value can be written
-	e.steps = append(e.steps, packed)
+	c := octets.NewEncoder(make([]byte, 0, 64+96*len(s.Nodes)), errInvalidStep)
+	serializeStep(&c, &s)
+	encoded := c.Bytes() // encoding a step cannot fail
+	e.steps = append(e.steps, encoded)
 }
 
-// copied is the entry as it is now: steps are added in place.
-func (e *entry) copied() entry { return entry{Login: e.Login, steps: slices.Clone(e.steps)} }
+// clone returns a snapshot of the login that later calls of appendStep do not modify.
+func (e *activeLogin) clone() activeLogin {
+	return activeLogin{Login: e.Login, steps: slices.Clone(e.steps)}
+}
 
-// whole is the login with its steps, as told by the member of that name.
-func (e *entry) whole(member string) *logbook.Login {
+// toLogin returns the login with its steps decoded, each attributed to the member memberName.
+func (e *activeLogin) toLogin(memberName string) *logbook.Login {
 	l := e.Login
 	l.Steps = make([]logbook.Step, len(e.steps), len(e.steps)+1)
-	for i, packed := range e.steps {
-		f := octets.NewDecoder(packed, errPacked)
-		f.ShareStrings()
-		l.Steps[i].Member = member
-		passStep(&f, &l.Steps[i])
+	for i, encoded := range e.steps {
+		c := octets.NewDecoder(encoded, errInvalidStep)
+		c.ShareStrings()
+		l.Steps[i].Member = memberName
+		serializeStep(&c, &l.Steps[i])
 	}
 	return &l
 }
 
-func passStep(f *octets.Codec, s *logbook.Step) {
-	passTime(f, &s.At)
-	f.Serialize(&s.Request, &s.Client, (*string)(&s.Outcome), &s.Reason)
+// serializeStep encodes or decodes a login step, depending on the direction of c. The step's member
+// name is not included.
+func serializeStep(c *octets.Codec, s *logbook.Step) {
+	serializeTime(c, &s.At)
+	c.Serialize(&s.Request, &s.Client, (*string)(&s.Outcome), &s.Reason)
 	nodes := len(s.Nodes)
-	if f.Serialize(&nodes); !f.IsEncoding() {
+	if c.Serialize(&nodes); !c.IsEncoding() {
 		s.Nodes = make([]logbook.Node, nodes)
 	}
 	for i := range s.Nodes {
 		n := &s.Nodes[i]
-		passTime(f, &n.At)
-		f.Serialize(&n.Tree, &n.ID, &n.Type, &n.Name, &n.Outcome, &n.Reason)
+		serializeTime(c, &n.At)
+		c.Serialize(&n.Tree, &n.ID, &n.Type, &n.Name, &n.Outcome, &n.Reason)
 	}
 }
 
-func passTime(f *octets.Codec, t *time.Time) {
+// serializeTime encodes or decodes t as Unix nanoseconds, depending on the direction of c.
+func serializeTime(c *octets.Codec, t *time.Time) {
 	nanos := t.UnixNano()
-	if f.Serialize(&nanos); !f.IsEncoding() {
+	if c.Serialize(&nanos); !c.IsEncoding() {
 		*t = time.Unix(0, nanos)
 	}
 }

@@ -18,22 +18,22 @@ func TestPacked(t *testing.T) {
 			{At: at.Add(time.Millisecond), Tree: "Login", ID: "b", Type: "DataStoreDecisionNode", Name: "Prüfung", Outcome: "false", Reason: "wrong password"},
 		}},
 	}
-	var e entry
+	var e activeLogin
 	for _, s := range steps {
-		e.add(s)
+		e.appendStep(s)
 	}
-	if got := e.whole("one"); !reflect.DeepEqual(got.Steps, steps) {
+	if got := e.toLogin("one"); !reflect.DeepEqual(got.Steps, steps) {
 		t.Errorf("noted %+v\ntold  %+v", steps, got.Steps)
 	}
 }
 
 // Of a login with very many steps the first and the last are told.
 func TestStepsAreBounded(t *testing.T) {
-	var e entry
+	var e activeLogin
 	for i := range 3 * maxSteps {
-		e.add(logbook.Step{At: time.Unix(int64(i), 0)})
+		e.appendStep(logbook.Step{At: time.Unix(int64(i), 0)})
 	}
-	if all := e.whole("").Steps; len(all) != maxSteps || all[0].At.Unix() != 0 || all[maxSteps-1].At.Unix() != 3*maxSteps-1 {
+	if all := e.toLogin("").Steps; len(all) != maxSteps || all[0].At.Unix() != 0 || all[maxSteps-1].At.Unix() != 3*maxSteps-1 {
 		t.Errorf("%d steps, from %v to %v", len(all), all[0].At, all[len(all)-1].At)
 	}
 }

@@ -14,192 +14,204 @@ import (
 	"sojourn/http/logbook"
 )
 
-// archive keeps logins of one kind, the latest last: first in memory, soon in files. Book.mu guards
-// all but out.
+// archive stores the logins of one kind (succeeded, failed or incomplete), oldest first. A login
+// waits in memory until it is written to a file. History.mu guards all fields except current.
 type archive struct {
-	kind  string
-	limit limit
+	kind   string
+	limits archiveLimits
 
-	// fresh are in no file yet, with so many steps. Behind them gone have left.
-	fresh []*logbook.Login
-	steps int
-	gone  int
-	files []file
+	// pending holds the logins that are not in a file yet, and pendingSteps is their total number
+	// of steps. dequeued counts all logins that have ever left pending.
+	pending      []*logbook.Login
+	pendingSteps int
+	dequeued     int
+	files        []fileInfo
 
-	// out is the last of files while that is written. Who writes has it alone.
-	out *output
+	// current writes the last of files, and is nil if no file is open. Only the holder of
+	// History.writeMu uses it.
+	current *fileWriter
 }
 
-// file is one of an archive.
-type file struct {
-	span
+// fileInfo describes one login history file.
+type fileInfo struct {
+	fileSummary
 
 	name   string
 	number int
 	size   int64
 }
 
-// limit says how much an archive keeps, in all and in memory, where logins wait for a disk that
-// takes none.
-type limit struct {
-	count, size int64
-	fresh       int
+// archiveLimits limits the number of logins in an archive, its size on disk, and the number of
+// logins that wait in memory when the disk cannot be written.
+type archiveLimits struct {
+	maxLogins, maxBytes int64
+	maxPending          int
 }
 
 const (
-	// bytesEach is how much room there is on the disk for each login: whoever brings long names
-	// takes no more of it than others.
-	bytesEach = 200
-	// maxFile bounds a file, and with it the memory that a question takes.
-	maxFile = 8 << 20
-	// partsOfArchive is in how many files a full archive lies at least: the oldest goes as a whole.
-	partsOfArchive = 8
-	// maxFresh bounds the logins of a kind that are in memory alone.
-	maxFresh = 10_000
+	// diskBytesPerLogin is the average disk budget of a login. It bounds an archive's size even if
+	// clients submit long names.
+	diskBytesPerLogin = 200
+	// maxFileBytes limits the size of a history file, and thus the memory of a query, which loads
+	// one file at a time.
+	maxFileBytes = 8 << 20
+	// minFilesPerArchive is the minimum number of files in a full archive. Old logins are deleted
+	// one whole file at a time.
+	minFilesPerArchive = 8
+	// maxPendingLogins limits the logins per archive that are only in memory.
+	maxPendingLogins = 10_000
 )
 
-func limitOf(most int) limit {
-	return limit{count: int64(most), size: int64(most) * bytesEach, fresh: min(most, maxFresh)}
+func newArchiveLimits(maxLogins int) archiveLimits {
+	return archiveLimits{maxLogins: int64(maxLogins), maxBytes: int64(maxLogins) * diskBytesPerLogin, maxPending: min(maxLogins, maxPendingLogins)}
 }
 
-// file is how large a file may become, before another one begins.
-func (l limit) file() int64 { return min(maxFile, l.size/partsOfArchive) }
+// maxFileSize returns the size in bytes at which an archive closes its current file and starts a
+// new one.
+func (l archiveLimits) maxFileSize() int64 { return min(maxFileBytes, l.maxBytes/minFilesPerArchive) }
 
-// put adds a login to those in memory, and returns how many others are lost by that.
-func (s *archive) put(l *logbook.Login) (lost int) {
-	s.fresh, s.steps = append(s.fresh, l), s.steps+len(l.Steps)
-	for len(s.fresh) > s.limit.fresh || s.steps > stepsEach*s.limit.fresh && len(s.fresh) > 1 {
-		s.drop(1)
-		if int64(s.limit.fresh) < s.limit.count {
+// enqueue adds a login to the archive's in-memory queue, and evicts the oldest queued logins if the
+// queue is full. It returns how many evicted logins the archive should still have retained.
+func (a *archive) enqueue(l *logbook.Login) (lost int) {
+	a.pending, a.pendingSteps = append(a.pending, l), a.pendingSteps+len(l.Steps)
+	for len(a.pending) > a.limits.maxPending || a.pendingSteps > stepsPerLogin*a.limits.maxPending && len(a.pending) > 1 {
+		a.dequeue(1)
+		if int64(a.limits.maxPending) < a.limits.maxLogins {
 			lost++
 		}
 	}
 	return lost
 }
 
-// drop takes the first ones out of memory.
-func (s *archive) drop(n int) {
-	for _, l := range s.fresh[:n] {
-		s.steps -= len(l.Steps)
+// dequeue removes the n oldest logins from the archive's in-memory queue.
+func (a *archive) dequeue(n int) {
+	for _, l := range a.pending[:n] {
+		a.pendingSteps -= len(l.Steps)
 	}
-	clear(s.fresh[:n])
-	s.fresh, s.gone = s.fresh[n:], s.gone+n
+	clear(a.pending[:n])
+	a.pending, a.dequeued = a.pending[n:], a.dequeued+n
 }
 
-// count is how many logins there are, in memory and in files.
-func (s *archive) count() int64 {
-	n := int64(len(s.fresh))
-	for i := range s.files {
-		n += s.files[i].count
+// count returns the number of logins in the archive, both in memory and in files.
+func (a *archive) count() int64 {
+	n := int64(len(a.pending))
+	for i := range a.files {
+		n += a.files[i].count
 	}
 	return n
 }
 
-// old takes away the files that are not to be kept: what is beyond the limits, and what ended
-// before since.
-func (s *archive) old(since int64) []file {
-	count, size, n := s.count(), int64(0), 0
-	for i := range s.files {
-		size += s.files[i].size
+// evictFiles removes the oldest files from the archive's list and returns them for the caller to
+// delete. It evicts files that exceed the count or size limit, or whose logins all ended before
+// cutoff (Unix nanoseconds).
+func (a *archive) evictFiles(cutoff int64) []fileInfo {
+	count, size, n := a.count(), int64(0), 0
+	for i := range a.files {
+		size += a.files[i].size
 	}
-	for ; n < len(s.files); n++ {
-		f := &s.files[n]
-		if s.out != nil && n == len(s.files)-1 || count-f.count < s.limit.count && size <= s.limit.size-s.limit.file() && f.last >= since {
+	for ; n < len(a.files); n++ {
+		f := &a.files[n]
+		if a.current != nil && n == len(a.files)-1 || count-f.count < a.limits.maxLogins && size <= a.limits.maxBytes-a.limits.maxFileSize() && f.last >= cutoff {
 			break
 		}
 		count, size = count-f.count, size-f.size
 	}
-	old := slices.Clone(s.files[:n])
-	s.files = slices.Delete(s.files, 0, n)
-	return old
+	evicted := slices.Clone(a.files[:n])
+	a.files = slices.Delete(a.files, 0, n)
+	return evicted
 }
 
-// folder is where files lie.
-type folder struct {
+// historyDir is the directory of the login history files, together with their encryption settings.
+type historyDir struct {
 	*os.Root
 
-	seal cipher.AEAD
-	mark mark
-	// full stands before each file: it is how tests have a disk that takes nothing.
-	full func(io.Writer) io.Writer
+	aead  cipher.AEAD
+	magic fileMagic
+	// wrapWriter, if set, wraps the writer of each new file. Tests use it to simulate a full disk.
+	wrapWriter func(io.Writer) io.Writer
 }
 
-// extension is how files are called.
-const extension = ".logins"
+// fileExtension is the suffix of login history files.
+const fileExtension = ".logins"
 
-// named reads a file's name.
-func named(name string) (kind string, number int, ok bool) {
-	kind, text, _ := strings.Cut(strings.TrimSuffix(name, extension), "-")
-	number, err := strconv.Atoi(text)
-	return kind, number, err == nil && strings.HasSuffix(name, extension)
+// parseFileName splits a history file name such as "failed-00000012.logins" into the archive kind
+// and the sequence number.
+func parseFileName(name string) (kind string, number int, ok bool) {
+	kind, digits, _ := strings.Cut(strings.TrimSuffix(name, fileExtension), "-")
+	number, err := strconv.Atoi(digits)
+	return kind, number, err == nil && strings.HasSuffix(name, fileExtension)
 }
 
-// output is a file that is being written.
-type output struct {
-	file
-	*writer
+// fileWriter appends logins to an open history file.
+type fileWriter struct {
+	fileInfo
+	*frameEncoder
 
-	to     io.Writer
-	on     *os.File
+	dst    io.Writer
+	osFile *os.File
 	buffer []byte
 }
 
-// begin makes a file.
-func (d *folder) begin(kind string, number int) (*output, error) {
-	name := fmt.Sprintf("%s-%08d%s", kind, number, extension)
-	on, err := d.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+// createFile creates the history file with the given archive kind and sequence number, and writes a
+// header with an empty summary.
+func (d *historyDir) createFile(kind string, number int) (*fileWriter, error) {
+	name := fmt.Sprintf("%s-%08d%s", kind, number, fileExtension)
+	f, err := d.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return nil, err
 	}
-	o := &output{file: file{name: name, number: number, size: int64(fileHead)}, writer: newWriter(d.seal), to: on, on: on}
-	if d.full != nil {
-		o.to = d.full(on)
+	w := &fileWriter{fileInfo: fileInfo{name: name, number: number, size: int64(fileHeaderSize)}, frameEncoder: newFrameEncoder(d.aead), dst: f, osFile: f}
+	if d.wrapWriter != nil {
+		w.dst = d.wrapWriter(f)
 	}
-	if _, err := o.to.Write(span{}.head(d.mark)); err != nil {
-		return nil, errors.Join(err, on.Close(), d.remove(name))
+	if _, err := w.dst.Write(fileSummary{}.encodeHeader(d.magic)); err != nil {
+		return nil, errors.Join(err, f.Close(), d.remove(name))
 	}
-	return o, nil
+	return w, nil
 }
 
-// add writes the first of these logins, and says how many they are. After an error the file has a
-// torn end: nothing more may be written to it.
-func (o *output) add(all []*logbook.Login) (int, error) {
+// writeFrame appends one frame with as many of the logins as fit, and returns their number. After
+// an error the file may end in a partial frame, so nothing more may be written to it.
+func (w *fileWriter) writeFrame(logins []*logbook.Login) (int, error) {
 	var n int
-	o.buffer, n = o.frame(o.buffer[:0], all)
-	if _, err := o.to.Write(o.buffer); err != nil {
+	w.buffer, n = w.appendFrame(w.buffer[:0], logins)
+	if _, err := w.dst.Write(w.buffer); err != nil {
 		return 0, err
 	}
-	for _, l := range all[:n] {
-		o.note(l)
+	for _, l := range logins[:n] {
+		w.include(l)
 	}
-	o.size += int64(len(o.buffer))
+	w.size += int64(len(w.buffer))
 	return n, nil
 }
 
-// finish closes a file, which then says what is in it.
-func (o *output) finish(m mark) error {
-	_, err := o.on.WriteAt(o.head(m), 0)
-	return errors.Join(err, o.on.Close())
+// finish writes the final header, with the count and time range of the file's logins, and closes
+// the file.
+func (w *fileWriter) finish(magic fileMagic) error {
+	_, err := w.osFile.WriteAt(w.encodeHeader(magic), 0)
+	return errors.Join(err, w.osFile.Close())
 }
 
-func (d *folder) remove(name string) error {
+// remove deletes a history file. It is not an error if the file does not exist.
+func (d *historyDir) remove(name string) error {
 	if err := d.Remove(name); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return nil
 }
 
-// load reads a file, into b if that is large enough.
-func (d *folder) load(f *file, b []byte) ([]byte, error) {
+// readFile returns the first f.size bytes of a history file, or fewer if the file is shorter. It
+// reuses buf if buf is large enough.
+func (d *historyDir) readFile(f *fileInfo, buf []byte) ([]byte, error) {
 	in, err := d.Open(f.name)
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = in.Close() }() // it was only read
-	b = sized(b, int(f.size))
-	n, err := io.ReadFull(in, b)
+	defer func() { _ = in.Close() }() // a failed close cannot lose data on a read-only file
+	buf = resize(buf, int(f.size))
+	n, err := io.ReadFull(in, buf)
 	if errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.EOF) {
 		err = nil
 	}
-	return b[:n], err
+	return buf[:n], err
 }

@@ -15,7 +15,7 @@ func TestFailedAttemptsOutliveTheirLogin(t *testing.T) {
 		c.now = c.now.Add(time.Second)
 		r := report(1, c, nil)
 		r.User, r.Rejected = user, "wrong password"
-		b.Moved(r)
+		b.RecordStep(r)
 	}
 	check := func(when string) {
 		t.Helper()
@@ -29,16 +29,16 @@ func TestFailedAttemptsOutliveTheirLogin(t *testing.T) {
 		if f := b.Figures(""); f.Reasons["wrong password"] != 2 {
 			t.Errorf("%s: reasons %v", when, f.Reasons)
 		}
-		if ended := b.Journeys(); len(ended) != 0 {
+		if ended := b.JourneyCounts(); len(ended) != 0 {
 			t.Errorf("%s: journeys that ended: %+v", when, ended)
 		}
 	}
 	check("at once")
 	for n := range 100 {
-		b.Moved(report(100+n, c, nil))
+		b.RecordStep(report(100+n, c, nil))
 	}
 	c.now = c.now.Add(6 * time.Minute)
-	b.write()
+	b.flush()
 	check("after the timeout, and many more abandoned logins")
 	if err := b.Close(); err != nil {
 		t.Fatal(err)

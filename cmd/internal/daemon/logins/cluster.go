@@ -14,218 +14,228 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// Others asks the other members.
-type Others interface {
-	// Members are all that are alive, this one among them.
+// Peers sends login history requests to the other members.
+type Peers interface {
+	// Members returns all live members, including this member.
 	Members() []placement.Member
-	// Ask hands a question to a member's Answer.
-	Ask(ctx context.Context, m placement.Member, question []byte) ([]byte, error)
+	// Call sends an encoded request to Cluster.ServePeer on member m and returns the encoded
+	// response.
+	Call(ctx context.Context, m placement.Member, request []byte) ([]byte, error)
 }
 
-// Cluster knows the logins of all members.
+// Cluster queries the login histories of all members and merges the results.
 type Cluster struct {
-	Book   *Book
-	Self   placement.MemberID
-	Others Others
-	// Tell is what this member says of itself.
-	Tell func() Member
-	Log  *slog.Logger
+	History *History
+	Self    placement.MemberID
+	Peers   Peers
+	// LocalStatus returns this member's version and latency statistics.
+	LocalStatus func() MemberStatus
+	Log         *slog.Logger
 }
 
-// patience is how long a member is waited for, longer if it reads files. What it alone knows is
-// missing then.
+// Timeouts for the response of a member. Queries that read history files get the longer timeout.
+// The data of a member that times out is missing from the result.
 const (
-	patience       = time.Second
-	patienceToRead = 5 * time.Second
+	queryTimeout     = time.Second
+	fileQueryTimeout = 5 * time.Second
 )
 
-// question is what members ask each other. Those of earlier releases know Logins and Figures, and
-// tell nothing to the others.
-type question struct {
+// peerRequest is a login history request between members. Members of earlier releases understand
+// only Logins and Figures, and return an empty response for the other fields.
+type peerRequest struct {
 	Logins  *logbook.Query `json:"logins,omitempty"`
 	Figures bool           `json:"figures,omitempty"`
-	// Within is the realm for which figures are wanted, empty for all.
+	// Within limits the login statistics to a realm and its subrealms. It is empty for all realms.
 	Within string `json:"figuresWithin,omitempty"`
-	// Of are the logins that are counted by Count, or since when Known are looked for.
-	Of     *logbook.Query `json:"of,omitempty"`
-	Count  logbook.By     `json:"count,omitempty"`
-	Known  []string       `json:"known,omitempty"`
-	Member bool           `json:"member,omitempty"`
+	// Filter selects the logins to count if CountBy is set. Otherwise, Filter.Since is the earliest
+	// time at which to search for LoginIDs.
+	Filter   *logbook.Query `json:"of,omitempty"`
+	CountBy  logbook.By     `json:"count,omitempty"`
+	LoginIDs []string       `json:"known,omitempty"`
+	Member   bool           `json:"member,omitempty"`
 }
 
-type answer struct {
+// peerResponse is a member's response to a peerRequest. Only the field that was requested is set.
+type peerResponse struct {
 	Logins  []logbook.Login  `json:"logins,omitempty"`
 	Figures *logbook.Figures `json:"figures,omitempty"`
 	Counts  []logbook.Count  `json:"counts,omitempty"`
-	Member  *Member          `json:"member,omitempty"`
+	Member  *MemberStatus    `json:"member,omitempty"`
 }
 
-// Logins returns the latest logins that are wanted, wherever they were made.
+// Logins returns the most recent logins that match q, from all members.
 func (c Cluster) Logins(ctx context.Context, q logbook.Query) ([]logbook.Login, error) {
-	for more := q; ; more.Limit = min(further*more.Limit, logbook.MaxLimit) {
-		answers, err := c.ask(ctx, question{Logins: &more})
+	for widened := q; ; widened.Limit = min(limitGrowthFactor*widened.Limit, logbook.MaxLimit) {
+		responses, err := c.broadcast(ctx, peerRequest{Logins: &widened})
 		if err != nil {
 			return nil, err
 		}
-		all, full := merged(answers), false
-		var unseen time.Time // of what is older than that there may be more
-		for _, a := range answers {
-			if n := len(a.Logins); n >= more.Limit {
-				full, unseen = true, later(unseen, a.Logins[n-1].Latest)
+		all, truncated := mergeResponses(responses), false
+		var horizon time.Time // a truncated response may have omitted logins older than this time
+		for _, resp := range responses {
+			if n := len(resp.Logins); n >= widened.Limit {
+				truncated, horizon = true, laterOf(horizon, resp.Logins[n-1].Latest)
 			}
 		}
-		if all, err = c.complete(ctx, all); err != nil {
+		if all, err = c.resolveUnfinished(ctx, all); err != nil {
 			return nil, err
 		}
-		// Some may be others than one member alone has said, and members of earlier releases know
-		// less of the query.
+		// Filter again, because merging the records of several members can change a login's
+		// outcome, and because members of earlier releases ignore some query fields.
 		all = slices.DeleteFunc(all, func(l logbook.Login) bool { return !q.Matches(&l) })
-		if !full || more.Limit >= logbook.MaxLimit || len(all) >= q.Limit && !all[q.Limit-1].Latest.Before(unseen) {
+		if !truncated || widened.Limit >= logbook.MaxLimit || len(all) >= q.Limit && !all[q.Limit-1].Latest.Before(horizon) {
 			return all[:min(len(all), q.Limit)], nil
 		}
 	}
 }
 
-// further is how many times as many logins are asked for when too few are left of the first ones.
-const further = 4
+// limitGrowthFactor multiplies the limit of a query that is repeated because too few logins
+// remained after merging and filtering.
+const limitGrowthFactor = 4
 
-func merged(answers []answer) []logbook.Login {
-	lists := make([][]logbook.Login, len(answers))
-	for i, a := range answers {
-		lists[i] = a.Logins
+func mergeResponses(responses []peerResponse) []logbook.Login {
+	lists := make([][]logbook.Login, len(responses))
+	for i, resp := range responses {
+		lists[i] = resp.Logins
 	}
 	return logbook.Merge(lists...)
 }
 
-// complete asks all members once more for the logins that seem not to be over: another one may
-// have seen their end.
-func (c Cluster) complete(ctx context.Context, all []logbook.Login) ([]logbook.Login, error) {
+// resolveUnfinished queries all members for more records of the logins that appear unfinished,
+// because another member may have recorded their end. It returns the merged logins.
+func (c Cluster) resolveUnfinished(ctx context.Context, logins []logbook.Login) ([]logbook.Login, error) {
 	var ids []string
-	var of logbook.Query
-	for i := range all {
-		l := &all[i]
+	var filter logbook.Query
+	for i := range logins {
+		l := &logins[i]
 		if l.Outcome == logbook.Succeeded || l.Outcome == logbook.Failed || l.Expires.IsZero() {
 			continue
 		}
-		if len(ids) == 0 || l.Began.Before(of.Since) {
-			of.Since = l.Began
+		if len(ids) == 0 || l.Began.Before(filter.Since) {
+			filter.Since = l.Began
 		}
 		ids = append(ids, l.ID)
 	}
 	if len(ids) == 0 {
-		return all, nil
+		return logins, nil
 	}
-	answers, err := c.ask(ctx, question{Known: ids, Of: &of})
+	responses, err := c.broadcast(ctx, peerRequest{LoginIDs: ids, Filter: &filter})
 	if err != nil {
 		return nil, err
 	}
-	now := c.Book.config.Now()
-	all = logbook.Merge(all, merged(answers))
-	for i := range all {
-		all[i] = all[i].At(now)
+	now := c.History.config.Now()
+	logins = logbook.Merge(logins, mergeResponses(responses))
+	for i := range logins {
+		logins[i] = logins[i].At(now)
 	}
-	return logbook.Merge(all), nil // in their order
+	return logbook.Merge(logins), nil // sort again, because a timeout changes a login's latest time
 }
 
-// Count says how many of the logins that are wanted have succeeded and failed, of each kind. The
-// first are those of which most failed, or the latest minutes; Query.Limit is how many.
+// Count returns the numbers of successful and failed logins that match q on all members, grouped as
+// by specifies. It returns the q.Limit groups with the most failures, or the most recent groups
+// when grouping by minute.
 func (c Cluster) Count(ctx context.Context, q logbook.Query, by logbook.By) ([]logbook.Count, error) {
 	all := logbook.Counts{Most: logbook.MaxKinds, By: by}
-	answers, err := c.ask(ctx, question{Count: by, Of: &q})
-	for _, a := range answers {
-		for _, n := range a.Counts {
+	responses, err := c.broadcast(ctx, peerRequest{CountBy: by, Filter: &q})
+	for _, resp := range responses {
+		for _, n := range resp.Counts {
 			all.Add(n)
 		}
 	}
 	return all.List(q.Limit), err
 }
 
-// Figures say how the last hour was at all members, in a realm and those below it; empty for all.
-func (c Cluster) Figures(ctx context.Context, within string) (logbook.Figures, error) {
-	if within == "/" {
-		within = ""
+// Figures returns the login statistics of the last hour from all members, for a realm and its
+// subrealms. An empty realmPath selects all realms.
+func (c Cluster) Figures(ctx context.Context, realmPath string) (logbook.Figures, error) {
+	if realmPath == "/" {
+		realmPath = ""
 	}
 	var all logbook.Figures
-	answers, err := c.ask(ctx, question{Figures: within == "", Within: within})
-	for _, a := range answers {
-		if a.Figures != nil {
-			all.Add(*a.Figures)
+	responses, err := c.broadcast(ctx, peerRequest{Figures: realmPath == "", Within: realmPath})
+	for _, resp := range responses {
+		if resp.Figures != nil {
+			all.Add(*resp.Figures)
 		}
 	}
 	return all, err
 }
 
-// errBusy says that this member has not found an answer in time, which is no answer that there is none.
-var errBusy = &unavailable.Error{Reason: "too many concurrent queries of the login history", RetryAfter: patienceToRead}
+// errBusy reports that this member's history query timed out, so that callers do not mistake the
+// timeout for an empty result.
+var errBusy = &unavailable.Error{Reason: "too many concurrent queries of the login history", RetryAfter: fileQueryTimeout}
 
-// ask has every member answer, this one among them. Another one that does not in time is left out.
-func (c Cluster) ask(ctx context.Context, q question) ([]answer, error) {
-	enough := patience
-	if q.Logins != nil || q.Of != nil {
-		enough = patienceToRead
+// broadcast runs a history request on all members, including this one, and returns their responses.
+// The response of another member that fails or times out is left empty.
+func (c Cluster) broadcast(ctx context.Context, req peerRequest) ([]peerResponse, error) {
+	timeout := queryTimeout
+	if req.Logins != nil || req.Filter != nil {
+		timeout = fileQueryTimeout
 	}
-	ctx, cancel := context.WithTimeout(ctx, enough)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	raw, err := json.Marshal(q)
+	raw, err := json.Marshal(req)
 	if err != nil {
 		return nil, fmt.Errorf("query login history: %w", err)
 	}
-	members := c.Others.Members()
-	answers := make([]answer, len(members)+1)
-	var asking sync.WaitGroup
+	members := c.Peers.Members()
+	responses := make([]peerResponse, len(members)+1)
+	var wg sync.WaitGroup
 	for i, m := range members {
 		if m.ID == c.Self {
 			continue
 		}
-		asking.Go(func() {
-			said, err := c.Others.Ask(ctx, m, raw)
+		wg.Go(func() {
+			body, err := c.Peers.Call(ctx, m, raw)
 			if err == nil {
-				err = json.Unmarshal(said, &answers[i])
+				err = json.Unmarshal(body, &responses[i])
 			}
-			if err != nil { // it is away, or of a release that keeps no logins
+			if err != nil { // the member is unreachable, or its release has no login history
 				c.Log.Debug("cannot get the login history of a member", "member", m.Name, "err", err)
 			}
 		})
 	}
-	answers[len(members)], err = c.answer(ctx, q)
-	asking.Wait()
-	return answers, err
+	responses[len(members)], err = c.queryLocal(ctx, req)
+	wg.Wait()
+	return responses, err
 }
 
-// answer is what this member knows, also when some of its files cannot be read.
-func (c Cluster) answer(ctx context.Context, q question) (a answer, err error) {
+// queryLocal runs a history request against this member's data. If some files are unreadable, it
+// logs a warning and returns a partial result.
+func (c Cluster) queryLocal(ctx context.Context, req peerRequest) (resp peerResponse, err error) {
 	switch {
-	case q.Logins != nil:
-		q.Logins.Limit = min(max(q.Logins.Limit, 1), logbook.MaxLimit)
-		a.Logins, err = c.Book.Find(ctx, *q.Logins)
-	case q.Of != nil && q.Count != "":
-		a.Counts, err = c.Book.Count(ctx, *q.Of, q.Count)
-	case q.Of != nil:
-		a.Logins, err = c.Book.Known(ctx, q.Of.Since, q.Known)
-	case q.Figures || q.Within != "":
-		f := c.Book.Figures(q.Within)
-		a.Figures = &f
-	case q.Member:
-		a.Member = new(c.Tell())
+	case req.Logins != nil:
+		req.Logins.Limit = min(max(req.Logins.Limit, 1), logbook.MaxLimit)
+		resp.Logins, err = c.History.Find(ctx, *req.Logins)
+	case req.Filter != nil && req.CountBy != "":
+		resp.Counts, err = c.History.Count(ctx, *req.Filter, req.CountBy)
+	case req.Filter != nil:
+		resp.Logins, err = c.History.FindByIDs(ctx, req.Filter.Since, req.LoginIDs)
+	case req.Figures || req.Within != "":
+		f := c.History.Figures(req.Within)
+		resp.Figures = &f
+	case req.Member:
+		resp.Member = new(c.LocalStatus())
 	}
 	if err != nil && ctx.Err() != nil {
-		return a, errBusy
+		return resp, errBusy
 	}
 	if err != nil {
 		c.Log.Warn("cannot read part of the login history", "err", err)
 	}
-	return a, nil
+	return resp, nil
 }
 
-// Answer is what this member tells another one.
-func (c Cluster) Answer(ctx context.Context, _ string, asked []byte) ([]byte, error) {
-	var q question
-	if err := json.Unmarshal(asked, &q); err != nil {
+// ServePeer handles a JSON-encoded login history request from another member and returns the
+// encoded response.
+func (c Cluster) ServePeer(ctx context.Context, _ string, body []byte) ([]byte, error) {
+	var req peerRequest
+	if err := json.Unmarshal(body, &req); err != nil {
 		return nil, fmt.Errorf("decode login history query: %w", err)
 	}
-	a, err := c.answer(ctx, q)
+	resp, err := c.queryLocal(ctx, req)
 	if err != nil {
 		return nil, err
 	}
-	return json.Marshal(a)
+	return json.Marshal(resp)
 }

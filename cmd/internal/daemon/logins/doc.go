@@ -1,6 +1,7 @@
-// Package logins answers why a login failed, at any member, for all of them.
+// Package logins stores the login history, which shows operators why a login failed. Any member can
+// query the history of the whole cluster.
 //
-// [Book] keeps what this member has done for logins: those that go on in memory, the others in
-// files beside its store. [Watched] notes requests that came to nothing before any journey moved
-// on. [Cluster] asks all members.
+// [History] records the login steps that this member has executed: logins in progress in memory,
+// and finished logins in files in the data directory. [RecordingJourneys] also records requests
+// that failed before any step ran. [Cluster] queries all members and merges their results.
 package logins

@@ -10,52 +10,55 @@ import (
 	"sojourn/http/logbook"
 )
 
-// A file begins with a head: a mark, which tells the format and the key, and what is in the file,
-// which is written when it is finished. Frames follow: the length of the body and its checksum,
-// four bytes each, and the body, which is sealed if there is a key. In it stand the texts that no
-// frame before has, and then records.
+// A history file starts with a header: a magic value that identifies the format and the key, and a
+// summary that is filled in when the file is finished. Frames follow the header. Each frame has a
+// 4-byte body length, a 4-byte CRC-32C and the body, which is encrypted if there is a key. The body
+// holds the strings that no earlier frame has defined, followed by the records.
 
-// mark is how a file begins.
-type mark [16]byte
+// fileMagic is the first 16 bytes of a history file: the format identifier and a fingerprint of the
+// encryption key.
+type fileMagic [16]byte
 
 const (
-	fileHead  = len(mark{}) + 3*8 + 4
-	frameHead = 8
-	// maxFrame bounds a frame's body, which gets no further login once it has enough.
-	maxFrame = 16 << 20
-	enough   = 1 << 20
+	fileHeaderSize  = len(fileMagic{}) + 3*8 + 4
+	frameHeaderSize = 8
+	// maxFrameBytes is the largest frame body that a reader accepts. A writer stops adding logins
+	// to a frame once the records exceed targetFrameBytes.
+	maxFrameBytes    = 16 << 20
+	targetFrameBytes = 1 << 20
 )
 
-//nolint:gochecknoglobals // a table
+//nolint:gochecknoglobals // read-only table
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// span is what a file tells of its logins. None was heard of before first or, if nobody went on
-// with it, ended after last.
-type span struct{ count, first, last int64 }
+// fileSummary holds the number of logins in a file and their time range, in Unix nanoseconds. The
+// range covers each login's latest activity and, for an unfinished login, its expiry.
+type fileSummary struct{ count, first, last int64 }
 
-// head is how a file begins that has this in it.
-func (s span) head(m mark) []byte {
-	b := append(make([]byte, 0, fileHead), m[:]...)
+// encodeHeader returns the header of a history file: the magic value, the summary and a checksum.
+func (s fileSummary) encodeHeader(magic fileMagic) []byte {
+	b := append(make([]byte, 0, fileHeaderSize), magic[:]...)
 	for _, n := range []int64{s.count, s.first, s.last} {
-		b = binary.BigEndian.AppendUint64(b, uint64(n)) //nolint:gosec // and back
+		b = binary.BigEndian.AppendUint64(b, uint64(n)) //nolint:gosec // decodeHeader reverses the conversion
 	}
 	return binary.BigEndian.AppendUint32(b, crc32.Checksum(b, castagnoli))
 }
 
-// spanOf reads what head wrote. A file that was not finished has none.
-func spanOf(head []byte) (s span, finished bool) {
-	all := head[len(mark{}):]
+// decodeHeader returns the summary in a history file's header. finished is false if the file was
+// never finished, so that its summary is missing or has a wrong checksum.
+func decodeHeader(header []byte) (s fileSummary, finished bool) {
+	fields := header[len(fileMagic{}):]
 	for i, n := range []*int64{&s.count, &s.first, &s.last} {
-		*n = int64(binary.BigEndian.Uint64(all[8*i:])) //nolint:gosec // as it was written
+		*n = int64(binary.BigEndian.Uint64(fields[8*i:])) //nolint:gosec // reverses the conversion in encodeHeader
 	}
-	return s, s.count > 0 && crc32.Checksum(head[:fileHead-4], castagnoli) == binary.BigEndian.Uint32(head[fileHead-4:fileHead])
+	return s, s.count > 0 && crc32.Checksum(header[:fileHeaderSize-4], castagnoli) == binary.BigEndian.Uint32(header[fileHeaderSize-4:fileHeaderSize])
 }
 
-// note adds a login.
-func (s *span) note(l *logbook.Login) {
-	first, last := nanos(l.Latest), nanos(l.Latest)
+// include counts a login in the summary and extends the summary's time range to cover it.
+func (s *fileSummary) include(l *logbook.Login) {
+	first, last := toUnixNano(l.Latest), toUnixNano(l.Latest)
 	if !l.Outcome.Ended() {
-		last = max(last, nanos(l.Expires))
+		last = max(last, toUnixNano(l.Expires))
 	}
 	if s.count == 0 {
 		s.first, s.last = first, last
@@ -63,118 +66,122 @@ func (s *span) note(l *logbook.Login) {
 	s.first, s.last, s.count = min(s.first, first), max(s.last, last), s.count+1
 }
 
-// writer makes the frames of one file.
-type writer struct {
+// frameEncoder encodes logins into the frames of one history file.
+type frameEncoder struct {
 	dictionary
 
-	seal         cipher.AEAD // nil for none
-	record       record
-	body, packed []byte
+	aead          cipher.AEAD // nil if the file is not encrypted
+	record        record
+	body, records []byte
 }
 
-func newWriter(seal cipher.AEAD) *writer {
-	return &writer{seal: seal, dictionary: dictionary{numbers: map[string]uint32{}}}
+func newFrameEncoder(aead cipher.AEAD) *frameEncoder {
+	return &frameEncoder{aead: aead, dictionary: dictionary{indexes: map[string]uint32{}}}
 }
 
-// frame appends to b a frame with the first of these logins, and says how many they are.
-func (w *writer) frame(b []byte, all []*logbook.Login) ([]byte, int) {
-	w.fresh, w.packed = w.fresh[:0], w.packed[:0]
-	before, n := int64(0), 0
-	for _, l := range all {
-		if len(w.packed) > enough {
+// appendFrame appends one frame with as many of the logins as fit to b. It returns the extended
+// buffer and the number of logins in the frame.
+func (e *frameEncoder) appendFrame(b []byte, logins []*logbook.Login) ([]byte, int) {
+	e.newStrings, e.records = e.newStrings[:0], e.records[:0]
+	prevLatest, n := int64(0), 0
+	for _, l := range logins {
+		if len(e.records) > targetFrameBytes {
 			break
 		}
-		w.dictionary.record(&w.record, l)
-		w.scratch = w.record.appendTo(w.scratch[:0], before)
-		w.packed = append(binary.AppendUvarint(w.packed, uint64(len(w.scratch))), w.scratch...)
-		before = w.record.latest
+		e.dictionary.fillRecord(&e.record, l)
+		e.scratch = e.record.appendTo(e.scratch[:0], prevLatest)
+		e.records = append(binary.AppendUvarint(e.records, uint64(len(e.scratch))), e.scratch...)
+		prevLatest = e.record.latest
 		n++
 	}
-	w.scratch = w.scratch[:0]
-	for _, text := range w.fresh {
-		w.scratch = append(binary.AppendUvarint(w.scratch, uint64(len(text))), text...)
+	e.scratch = e.scratch[:0]
+	for _, s := range e.newStrings {
+		e.scratch = append(binary.AppendUvarint(e.scratch, uint64(len(s))), s...)
 	}
-	w.body = append(binary.AppendUvarint(w.body[:0], uint64(len(w.scratch))), w.scratch...)
-	w.body = append(binary.AppendUvarint(w.body, uint64(n)), w.packed...) //nolint:gosec // a length
+	e.body = append(binary.AppendUvarint(e.body[:0], uint64(len(e.scratch))), e.scratch...)
+	e.body = append(binary.AppendUvarint(e.body, uint64(n)), e.records...) //nolint:gosec // a count is never negative
 
-	at := len(b)
-	b = append(b, make([]byte, frameHead)...)
-	if w.seal != nil {
-		b = w.seal.Seal(b, nil, w.body, nil) //nolint:gosec // it draws its nonces
+	offset := len(b)
+	b = append(b, make([]byte, frameHeaderSize)...)
+	if e.aead != nil {
+		b = e.aead.Seal(b, nil, e.body, nil) //nolint:gosec // the AEAD generates its own random nonces
 	} else {
-		b = append(b, w.body...)
+		b = append(b, e.body...)
 	}
-	sealed := b[at+frameHead:]
-	binary.BigEndian.PutUint32(b[at:], uint32(len(sealed))) //nolint:gosec // bounded above
-	binary.BigEndian.PutUint32(b[at+4:], crc32.Checksum(sealed, castagnoli))
+	payload := b[offset+frameHeaderSize:]
+	binary.BigEndian.PutUint32(b[offset:], uint32(len(payload))) //nolint:gosec // targetFrameBytes limits the frame size
+	binary.BigEndian.PutUint32(b[offset+4:], crc32.Checksum(payload, castagnoli))
 	return b, n
 }
 
-// frame is one as it is read.
+// frame holds the encoded records of one frame after it has been read and decrypted.
 type frame struct {
-	n       int // of records
+	count   int // number of records
 	records []byte
 }
 
-// contents are what a file has in it.
-type contents struct {
-	texts
+// fileContents is a parsed history file: its string table and its frames.
+type fileContents struct {
+	stringTable
 
-	frames []frame
-	whole  int64 // how far it is as it was written
+	frames     []frame
+	validBytes int64 // length of the file up to the first damaged or incomplete frame
 }
 
-// read opens a file in place of the one before. It uses data for what was sealed.
-func (c *contents) read(data []byte, seal cipher.AEAD) {
-	c.texts, c.frames = append(c.texts[:0], ""), c.frames[:0]
-	at := min(fileHead, len(data))
-	for rest := data[at:]; len(rest) >= frameHead; rest = data[at:] {
+// parse replaces c with the contents of the history file in data, and stops at the first damaged
+// frame. It decrypts in place, so it overwrites data and c refers to it.
+func (c *fileContents) parse(data []byte, aead cipher.AEAD) {
+	c.stringTable, c.frames = append(c.stringTable[:0], ""), c.frames[:0]
+	offset := min(fileHeaderSize, len(data))
+	for rest := data[offset:]; len(rest) >= frameHeaderSize; rest = data[offset:] {
 		size := int(binary.BigEndian.Uint32(rest))
-		if size > maxFrame || size > len(rest)-frameHead {
+		if size > maxFrameBytes || size > len(rest)-frameHeaderSize {
 			break
 		}
-		body := rest[frameHead : frameHead+size]
+		body := rest[frameHeaderSize : frameHeaderSize+size]
 		if crc32.Checksum(body, castagnoli) != binary.BigEndian.Uint32(rest[4:]) {
 			break
 		}
-		if seal != nil {
+		if aead != nil {
 			var err error
-			if body, err = seal.Open(body[:0], nil, body, nil); err != nil {
+			if body, err = aead.Open(body[:0], nil, body, nil); err != nil {
 				break
 			}
 		}
-		c.add(cursor{body})
-		at += frameHead + size
+		c.addFrame(cursor{body})
+		offset += frameHeaderSize + size
 	}
-	c.whole = int64(at)
+	c.validBytes = int64(offset)
 }
 
-func (c *contents) add(body cursor) {
-	fresh := cursor{body.part()}
-	for all := string(fresh.left); len(fresh.left) > 0; { // one text of which all are parts
-		text := fresh.part()
-		end := len(all) - len(fresh.left)
-		c.texts = append(c.texts, all[end-len(text):end])
+// addFrame parses a decrypted frame body: it adds the frame's new strings to the string table and
+// stores the frame's encoded records.
+func (c *fileContents) addFrame(body cursor) {
+	newStrings := cursor{body.readBytes()}
+	for joined := string(newStrings.rest); len(newStrings.rest) > 0; { // allocate one string, and slice the table entries from it
+		s := newStrings.readBytes()
+		end := len(joined) - len(newStrings.rest)
+		c.stringTable = append(c.stringTable, joined[end-len(s):end])
 	}
-	n := body.count()
-	c.frames = append(c.frames, frame{n, body.left})
+	n := body.readCount()
+	c.frames = append(c.frames, frame{n, body.rest})
 }
 
-// all are the heads of the records, those of the latest frame first, but for the oldest ones that
-// there are beyond most. What follows a head can be read from the cursor. Both are good until the
-// next one.
-func (c *contents) all(most int64) iter.Seq2[*record, *cursor] {
+// records iterates over the newest limit records of the file, newest frame first. It decodes only
+// each record's header; the cursor points to the record's steps. The record and the cursor are
+// valid only until the next iteration.
+func (c *fileContents) records(limit int64) iter.Seq2[*record, *cursor] {
 	return func(yield func(*record, *cursor) bool) {
 		var r record
 		var rest cursor
-		for _, one := range slices.Backward(c.frames) {
-			most -= int64(one.n)
-			all, before := cursor{one.records}, int64(0)
-			for i := range int64(one.n) {
-				rest.left = all.part()
-				r.head(&rest, before)
-				before = r.latest
-				if most+i >= 0 && !yield(&r, &rest) {
+		for _, f := range slices.Backward(c.frames) {
+			limit -= int64(f.count)
+			encoded, prevLatest := cursor{f.records}, int64(0)
+			for i := range int64(f.count) {
+				rest.rest = encoded.readBytes()
+				r.decodeHeader(&rest, prevLatest)
+				prevLatest = r.latest
+				if limit+i >= 0 && !yield(&r, &rest) {
 					return
 				}
 			}

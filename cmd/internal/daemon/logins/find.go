@@ -14,139 +14,152 @@ import (
 	"sojourn/http/logbook"
 )
 
-// maxQuestions bounds how many read files at one time, each with some megabytes: others wait.
-const maxQuestions = 2
+// maxConcurrentQueries limits the queries that read history files at the same time, because each
+// needs several megabytes. Further queries wait.
+const maxConcurrentQueries = 2
 
-// Find returns the latest logins that are wanted, the latest first. What this member has done for
-// one at several times may stand in several places.
-func (b *Book) Find(ctx context.Context, q logbook.Query) ([]logbook.Login, error) {
-	s := search{book: b, query: q}
+// Find returns this member's most recent logins that match q, newest first. A login that was
+// archived in several parts may appear more than once.
+func (h *History) Find(ctx context.Context, q logbook.Query) ([]logbook.Login, error) {
+	s := search{history: h, query: q}
 	var found []logbook.Login
-	cut := func() { // what is older than the latest ones is not looked at any more
-		slices.SortStableFunc(found, func(a, b logbook.Login) int { return b.Latest.Compare(a.Latest) })
+	trim := func() { // retain the newest q.Limit logins, and skip anything older from now on
+		slices.SortStableFunc(found, func(a, h logbook.Login) int { return h.Latest.Compare(a.Latest) })
 		if len(found) >= q.Limit {
 			found = found[:q.Limit]
-			s.floor = nanos(found[q.Limit-1].Latest)
+			s.floor = toUnixNano(found[q.Limit-1].Latest)
 		}
 	}
-	err := s.whole(ctx, func(l logbook.Login) {
+	err := s.forEachLogin(ctx, func(l logbook.Login) {
 		if found = append(found, l); len(found) == q.Limit || len(found) >= 2*q.Limit {
-			cut()
+			trim()
 		}
 	})
-	cut()
+	trim()
 	return found, err
 }
 
-// Known is what this member has done since a time for the journeys with these ids.
-func (b *Book) Known(ctx context.Context, since time.Time, ids []string) ([]logbook.Login, error) {
-	s := search{book: b, query: logbook.Query{Since: since}, ids: map[string]bool{}}
+// FindByIDs returns this member's records of the logins with the given IDs, merged per login. It
+// ignores records older than since.
+func (h *History) FindByIDs(ctx context.Context, since time.Time, ids []string) ([]logbook.Login, error) {
+	s := search{history: h, query: logbook.Query{Since: since}, ids: map[string]bool{}}
 	for _, id := range ids {
 		s.ids[id] = true
 	}
 	var found []logbook.Login
-	err := s.whole(ctx, func(l logbook.Login) { found = append(found, l) })
+	err := s.forEachLogin(ctx, func(l logbook.Login) { found = append(found, l) })
 	return logbook.Merge(found), err
 }
 
-// Count says how many of the logins that are wanted have succeeded and failed, of each kind.
-func (b *Book) Count(ctx context.Context, q logbook.Query, by logbook.By) ([]logbook.Count, error) {
-	s := search{book: b, query: q}
-	all := logbook.Counts{Most: logbook.MaxKinds, By: by}
+// Count returns the numbers of successful and failed logins that match q on this member, grouped as
+// by specifies.
+func (h *History) Count(ctx context.Context, q logbook.Query, by logbook.By) ([]logbook.Count, error) {
+	s := search{history: h, query: q}
+	counts := logbook.Counts{Most: logbook.MaxKinds, By: by}
 	add := func(l logbook.Login, times int) {
 		if c, ended := l.Kind(by); ended {
 			if by == logbook.ByMember {
-				c.Name = b.config.Member
+				c.Name = h.config.Member
 			}
 			c.Succeeded, c.Failed = c.Succeeded*times, c.Failed*times
-			all.Add(c)
+			counts.Add(c)
 		}
 	}
-	err := s.run(ctx, func(l logbook.Login) { add(l, 1) }, func(t texts, wanted iter.Seq2[*record, *cursor]) {
-		times := map[counted]int{}
-		for r := range wanted {
-			times[r.counted(by)]++
+	err := s.scan(ctx, func(l logbook.Login) { add(l, 1) }, func(table stringTable, records iter.Seq2[*record, *cursor]) {
+		times := map[groupKey]int{}
+		for r := range records {
+			times[r.groupKey(by)]++
 		}
-		for of, n := range times {
-			l := t.known(of.facts)
-			l.Latest = instant(of.minute * int64(time.Minute))
+		for key, n := range times {
+			l := table.loginFromAttributes(key.attributes)
+			l.Latest = fromUnixNano(key.minute * int64(time.Minute))
 			add(l, n)
 		}
 	})
-	return all.List(logbook.MaxKinds + 1), err
+	return counts.List(logbook.MaxKinds + 1), err
 }
 
-// search is a question on its way through all that is kept.
+// search holds the state of one query while it scans the logins in memory and in files.
 type search struct {
-	book  *Book
-	query logbook.Query
-	ids   map[string]bool // of journeys that are wanted, nil for any
-	now   time.Time
+	history *History
+	query   logbook.Query
+	ids     map[string]bool // login IDs to find, or nil for any ID
+	now     time.Time
 
-	// Instants in nanoseconds: nothing is wanted that was heard of last before floor.
+	// Time bounds on a login's latest activity, in Unix nanoseconds. since and until come from the
+	// query. floor rises once enough results are found, so that older logins are skipped.
 	floor, since, until int64
-	outcomes            [len(outcomes) + 1]bool // that are wanted; the last is for those that timed out
-	text                label                   // Query.Text as an id, which begins with begin
-	begin               string
+	outcomes            [len(outcomes) + 1]bool // matching outcomes by code; the last element is for timed-out logins
+	textID              compactID               // Query.Text parsed as an ID; its string part is textIDPrefix
+	textIDPrefix        string
 
-	// Of the file that is being read.
-	contents                                 contents
-	data                                     []byte
-	realm, tree, user, client                judged
-	mentionsUser, mentionsClient, mentionsID judged
+	// State for the file that is being scanned: its contents, and the filter results for its
+	// strings.
+	contents                           fileContents
+	data                               []byte
+	realm, tree, user, client          stringFilter
+	textInUser, textInClient, textInID stringFilter
 }
 
-// judged says which texts of a file are wanted.
-type judged struct {
-	wants func(text string) bool // nil for all
-	said  []bool
-	some  bool
+// stringFilter caches which entries of a file's string table satisfy one query condition, so that
+// each string is tested only once.
+type stringFilter struct {
+	predicate func(value string) bool // nil matches every string
+	matched   []bool
+	anyMatch  bool
 }
 
-func (j *judged) open(all texts) {
-	if j.some = j.wants == nil; j.some {
+// evaluate tests every string in a file's string table against the predicate and caches the
+// results.
+func (f *stringFilter) evaluate(table stringTable) {
+	if f.anyMatch = f.predicate == nil; f.anyMatch {
 		return
 	}
-	j.said = sized(j.said, len(all))
-	for n, text := range all {
-		j.said[n] = j.wants(text)
-		j.some = j.some || j.said[n]
+	f.matched = resize(f.matched, len(table))
+	for n, value := range table {
+		f.matched[n] = f.predicate(value)
+		f.anyMatch = f.anyMatch || f.matched[n]
 	}
 }
 
-func (j *judged) of(text uint32) bool {
-	return j.wants == nil || int(text) < len(j.said) && j.said[text]
+// matches reports whether the string at the given index of the file's string table satisfies the
+// filter.
+func (f *stringFilter) matches(index uint32) bool {
+	return f.predicate == nil || int(index) < len(f.matched) && f.matched[index]
 }
 
-// whole shows all that is known of the logins that are wanted, the latest files of each kind first.
-func (s *search) whole(ctx context.Context, see func(logbook.Login)) error {
-	return s.run(ctx, see, func(t texts, wanted iter.Seq2[*record, *cursor]) {
-		for r, rest := range wanted {
+// forEachLogin calls visit for each login that matches the query, with its steps decoded. Each
+// archive's newest files are scanned first.
+func (s *search) forEachLogin(ctx context.Context, visit func(logbook.Login)) error {
+	return s.scan(ctx, visit, func(table stringTable, records iter.Seq2[*record, *cursor]) {
+		for r, rest := range records {
 			if s.query.Text == "" {
-				r.rest(rest)
+				r.decodeSteps(rest)
 			}
-			see(t.login(r, s.book.config.Member).At(s.now))
+			visit(table.loginFromRecord(r, s.history.config.Member).At(s.now))
 		}
 	})
 }
 
-// run shows the logins that are wanted: one by one those in memory, and by their files the others.
-func (s *search) run(ctx context.Context, see func(logbook.Login), read func(texts, iter.Seq2[*record, *cursor])) error {
+// scan runs the query. It calls visit for each matching login in memory, and visitFile with the
+// matching records of each history file. It first waits until fewer than maxConcurrentQueries
+// queries are running.
+func (s *search) scan(ctx context.Context, visit func(logbook.Login), visitFile func(stringTable, iter.Seq2[*record, *cursor])) error {
 	select {
-	case s.book.asking <- struct{}{}:
-		defer func() { <-s.book.asking }()
+	case s.history.querySlots <- struct{}{}:
+		defer func() { <-s.history.querySlots }()
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
-	s.prepare()
-	open, logins, files := s.book.look()
-	for i := range open {
-		logins = append(logins, open[i].whole(s.book.config.Member))
+	s.compileFilters()
+	active, logins, files := s.history.snapshot()
+	for i := range active {
+		logins = append(logins, active[i].toLogin(s.history.config.Member))
 	}
-	for _, one := range logins {
-		l := one.At(s.now)
+	for _, login := range logins {
+		l := login.At(s.now)
 		if s.ids == nil && s.query.Matches(&l) || s.ids[l.ID] {
-			see(l)
+			visit(l)
 		}
 	}
 	var errs []error
@@ -158,25 +171,26 @@ func (s *search) run(ctx context.Context, see func(logbook.Login), read func(tex
 		if f.last < max(s.floor, s.since) || f.first > s.until {
 			continue
 		}
-		if err := s.open(f); err == nil {
-			read(s.contents.texts, s.wanted(f.most))
-		} else if !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrClosed) { // else it has just become too old, or the member ends
+		if err := s.loadFile(f); err == nil {
+			visitFile(s.contents.stringTable, s.matchingRecords(f.retained))
+		} else if !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrClosed) { // not an error if the file has just been evicted or the member is shutting down
 			errs = append(errs, err)
 		}
 	}
 	return errors.Join(errs...)
 }
 
-// prepare takes the question apart: Query.Matches is true if it is so for each part.
-func (s *search) prepare() {
-	q, b := &s.query, s.book
-	s.now = b.config.Now()
-	if oldest := s.now.Add(-b.config.Keep); q.Since.Before(oldest) {
+// compileFilters splits the query into one filter per field, which can be applied to encoded
+// records. A record passes all filters exactly if Query.Matches accepts its login.
+func (s *search) compileFilters() {
+	q, h := &s.query, s.history
+	s.now = h.config.Now()
+	if oldest := s.now.Add(-h.config.Retention); q.Since.Before(oldest) {
 		q.Since = oldest
 	}
-	s.since, s.until = nanos(q.Since), math.MaxInt64
+	s.since, s.until = toUnixNano(q.Since), math.MaxInt64
 	if !q.Until.IsZero() {
-		s.until = nanos(q.Until)
+		s.until = toUnixNano(q.Until)
 	}
 	for i := range s.outcomes {
 		l := logbook.Login{Outcome: logbook.TimedOut}
@@ -185,62 +199,65 @@ func (s *search) prepare() {
 		}
 		s.outcomes[i] = logbook.Query{Failed: q.Failed}.Matches(&l)
 	}
-	part := func(j *judged, wanted bool, q logbook.Query, login func(text string) logbook.Login) {
-		if wanted {
-			j.wants = func(text string) bool { l := login(text); return q.Matches(&l) }
+	setFilter := func(f *stringFilter, enabled bool, q logbook.Query, login func(value string) logbook.Login) {
+		if enabled {
+			f.predicate = func(value string) bool { l := login(value); return q.Matches(&l) }
 		}
 	}
-	user := func(text string) logbook.Login { return logbook.Login{User: text} }
-	client := func(text string) logbook.Login { return logbook.Login{Client: text} }
-	part(&s.realm, q.Realm != "" || q.Within != "", logbook.Query{Realm: q.Realm, Within: q.Within}, func(text string) logbook.Login { return logbook.Login{Realm: text} })
-	part(&s.tree, q.Tree != "", logbook.Query{Tree: q.Tree}, func(text string) logbook.Login { return logbook.Login{Tree: text} })
-	part(&s.user, q.User != "", logbook.Query{User: q.User}, user)
-	part(&s.client, q.From.IsValid(), logbook.Query{From: q.From}, client)
-	part(&s.mentionsUser, q.Text != "", logbook.Query{Text: q.Text}, user)
-	part(&s.mentionsClient, q.Text != "", logbook.Query{Text: q.Text}, client)
-	s.text, s.begin = labelOf(q.Text)
-	if !s.text.is { // perhaps as a journey is tracked
-		if as, _ := labelOf(logbook.Journey(q.Text)); as.is {
-			s.text.is, s.text.journey = true, as.journey
+	user := func(value string) logbook.Login { return logbook.Login{User: value} }
+	client := func(value string) logbook.Login { return logbook.Login{Client: value} }
+	setFilter(&s.realm, q.Realm != "" || q.Within != "", logbook.Query{Realm: q.Realm, Within: q.Within}, func(value string) logbook.Login { return logbook.Login{Realm: value} })
+	setFilter(&s.tree, q.Tree != "", logbook.Query{Tree: q.Tree}, func(value string) logbook.Login { return logbook.Login{Tree: value} })
+	setFilter(&s.user, q.User != "", logbook.Query{User: q.User}, user)
+	setFilter(&s.client, q.From.IsValid(), logbook.Query{From: q.From}, client)
+	setFilter(&s.textInUser, q.Text != "", logbook.Query{Text: q.Text}, user)
+	setFilter(&s.textInClient, q.Text != "", logbook.Query{Text: q.Text}, client)
+	s.textID, s.textIDPrefix = parseCompactID(q.Text)
+	if !s.textID.isJourneyID { // the search text may be a login's tracking ID from the audit log
+		if tracked, _ := parseCompactID(logbook.Journey(q.Text)); tracked.isJourneyID {
+			s.textID.isJourneyID, s.textID.journey = true, tracked.journey
 		}
 	}
-	s.mentionsID.wants = func(text string) bool { return text == s.begin }
+	s.textInID.predicate = func(value string) bool { return value == s.textIDPrefix }
 }
 
-// open reads a file in place of the one before.
-func (s *search) open(f *view) error {
+// loadFile reads a history file into the search's buffers, replacing the previous file, and
+// evaluates the filters on its strings.
+func (s *search) loadFile(f *fileView) error {
 	var err error
-	if s.data, err = s.book.folder.load(&f.file, s.data); err != nil {
+	if s.data, err = s.history.dir.readFile(&f.fileInfo, s.data); err != nil {
 		return err
 	}
-	s.contents.read(s.data, s.book.folder.seal)
-	for _, j := range s.parts() {
-		j.open(s.contents.texts)
+	s.contents.parse(s.data, s.history.dir.aead)
+	for _, filter := range s.filters() {
+		filter.evaluate(s.contents.stringTable)
 	}
 	return nil
 }
 
-func (s *search) parts() []*judged {
-	return []*judged{&s.realm, &s.tree, &s.user, &s.client, &s.mentionsUser, &s.mentionsClient, &s.mentionsID}
+func (s *search) filters() []*stringFilter {
+	return []*stringFilter{&s.realm, &s.tree, &s.user, &s.client, &s.textInUser, &s.textInClient, &s.textInID}
 }
 
-// wanted are the records that the question is about. With Query.Text their rest has been read.
-func (s *search) wanted(most int64) iter.Seq2[*record, *cursor] {
+// matchingRecords iterates over the records that match the query, among the newest limit records of
+// the loaded file. If Query.Text is set, the steps of each record are already decoded.
+func (s *search) matchingRecords(limit int64) iter.Seq2[*record, *cursor] {
 	return func(yield func(*record, *cursor) bool) {
-		// Most files say by their texts that there is nothing in them, or nothing behind the heads.
-		inSteps := s.mentionsClient.some || s.mentionsID.some || s.text.is
-		if !s.realm.some || !s.tree.some || !s.user.some || !s.client.some || !s.mentionsUser.some && !inSteps {
+		// The string table alone often shows that no record can match, or that the steps need not
+		// be decoded.
+		inSteps := s.textInClient.anyMatch || s.textInID.anyMatch || s.textID.isJourneyID
+		if !s.realm.anyMatch || !s.tree.anyMatch || !s.user.anyMatch || !s.client.anyMatch || !s.textInUser.anyMatch && !inSteps {
 			return
 		}
-		for r, rest := range s.contents.all(most) {
-			if !s.wants(r) {
+		for r, rest := range s.contents.records(limit) {
+			if !s.matchesHeader(r) {
 				continue
 			}
 			if s.query.Text != "" {
-				if !inSteps && !s.mentionsUser.of(r.user) {
+				if !inSteps && !s.textInUser.matches(r.user) {
 					continue
 				}
-				if r.rest(rest); !s.mentioned(r) {
+				if r.decodeSteps(rest); !s.matchesText(r) {
 					continue
 				}
 			}
@@ -251,10 +268,10 @@ func (s *search) wanted(most int64) iter.Seq2[*record, *cursor] {
 	}
 }
 
-// wants judges a login by all but Query.Text.
-func (s *search) wants(r *record) bool {
+// matchesHeader reports whether a record satisfies all conditions of the query except Query.Text.
+func (s *search) matchesHeader(r *record) bool {
 	at, outcome := r.latest, int(r.outcome)
-	if r.expires != 0 && r.expires < nanos(s.now) && !outcomes[outcome].Ended() {
+	if r.expires != 0 && r.expires < toUnixNano(s.now) && !outcomes[outcome].Ended() {
 		at, outcome = r.expires, len(outcomes)
 	}
 	if at < max(s.floor, s.since) || at > s.until || !s.outcomes[outcome] {
@@ -265,62 +282,66 @@ func (s *search) wants(r *record) bool {
 		hex.Encode(id[:], r.id.journey[:])
 		switch {
 		case s.ids != nil:
-			return r.id.is && s.ids[string(id[:])]
-		case r.id.is && !strings.HasPrefix(string(id[:]), s.query.ID) || !r.id.is && !strings.HasPrefix(s.contents.label(&r.id), s.query.ID):
+			return r.id.isJourneyID && s.ids[string(id[:])]
+		case r.id.isJourneyID && !strings.HasPrefix(string(id[:]), s.query.ID) || !r.id.isJourneyID && !strings.HasPrefix(s.contents.formatID(&r.id), s.query.ID):
 			return false
 		}
 	}
-	return s.realm.of(r.realm) && s.tree.of(r.tree) && s.user.of(r.user) && s.client.of(r.client)
+	return s.realm.matches(r.realm) && s.tree.matches(r.tree) && s.user.matches(r.user) && s.client.matches(r.client)
 }
 
-// mentioned judges a login by Query.Text.
-func (s *search) mentioned(r *record) bool {
-	if s.mentionsUser.of(r.user) || s.mentionsClient.of(r.client) || s.isText(&r.id) {
+// matchesText reports whether Query.Text matches the record's user, login ID, or any of its client
+// IPs or transaction IDs. The record's steps must be decoded.
+func (s *search) matchesText(r *record) bool {
+	if s.textInUser.matches(r.user) || s.textInClient.matches(r.client) || s.matchesID(&r.id) {
 		return true
 	}
 	for i := range r.steps {
-		if one := &r.steps[i]; s.mentionsClient.of(one.client) || s.isText(&one.request) {
+		if step := &r.steps[i]; s.textInClient.matches(step.client) || s.matchesID(&step.request) {
 			return true
 		}
 	}
 	return false
 }
 
-func (s *search) isText(l *label) bool {
-	if l.is {
-		return s.text.is && l.journey == s.text.journey
+// matchesID reports whether an encoded login ID or transaction ID equals the query's search text.
+func (s *search) matchesID(id *compactID) bool {
+	if id.isJourneyID {
+		return s.textID.isJourneyID && id.journey == s.textID.journey
 	}
-	return l.number == s.text.number && s.mentionsID.of(l.text)
+	return id.suffix == s.textID.suffix && s.textInID.matches(id.prefix)
 }
 
-// view is a file, and how many of its logins are kept.
-type view struct {
-	file
+// fileView is a history file with the number of its newest logins that are still within the
+// archive's limit.
+type fileView struct {
+	fileInfo
 
-	most int64
+	retained int64
 }
 
-// look returns all that is in memory, and the files of the rest, the latest of each kind first.
-func (b *Book) look() (open []entry, logins []*logbook.Login, files []view) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	for _, one := range b.open {
-		open = append(open, one.copied())
+// snapshot returns the data that a query must scan: the logins in progress, the archived logins not
+// yet written, and the history files, newest first within each archive.
+func (h *History) snapshot() (active []activeLogin, pending []*logbook.Login, files []fileView) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, e := range h.active {
+		active = append(active, e.clone())
 	}
-	for _, s := range b.archives() {
-		left := s.limit.count
-		if s == &b.strays {
-			left -= int64(len(b.open))
+	for _, a := range h.archives() {
+		remaining := a.limits.maxLogins
+		if a == &h.incomplete {
+			remaining -= int64(len(h.active))
 		}
-		logins = append(logins, s.fresh...)
-		left -= int64(len(s.fresh))
-		for _, f := range slices.Backward(s.files) {
-			if left <= 0 {
+		pending = append(pending, a.pending...)
+		remaining -= int64(len(a.pending))
+		for _, f := range slices.Backward(a.files) {
+			if remaining <= 0 {
 				break
 			}
-			files = append(files, view{f, min(f.count, left)})
-			left -= f.count
+			files = append(files, fileView{f, min(f.count, remaining)})
+			remaining -= f.count
 		}
 	}
-	return open, logins, files
+	return active, pending, files
 }

@@ -32,7 +32,7 @@ func manyPeople(n int) people {
 }
 
 // login is one of somebody: by two pages or one, and now and then with a wrong password.
-func (p people) login(b *Book, at time.Time) {
+func (p people) login(b *History, at time.Time) {
 	who := p.IntN(len(p.names))
 	r := actors.Report{
 		Realm: "/staff", Tree: "Login", User: p.names[who], Started: at.Add(-20 * time.Second), At: at, Expires: at.Add(5 * time.Minute), Done: &journey.Done{Success: true},
@@ -52,10 +52,10 @@ func (p people) login(b *Book, at time.Time) {
 	if p.IntN(3) == 0 {
 		first := r
 		first.Done, first.FailureText, first.Visits, first.At = nil, "", r.Visits[:1], at.Add(-10*time.Second)
-		b.Moved(first)
+		b.RecordStep(first)
 		r.Visits = r.Visits[1:]
 	}
-	b.Moved(r)
+	b.RecordStep(r)
 }
 
 // What an operator asks after a month of logins of 20,000 people at one member.
@@ -64,15 +64,15 @@ func BenchmarkFind(b *testing.B) {
 	for _, key := range [][]byte{nil, make([]byte, 32)} {
 		c := noon()
 		folder := b.TempDir()
-		kept := book(b, "one", folder, c, func(c *Config) { c.Most, c.Keep, c.Key = 2_000_000, 30*24*time.Hour, key })
+		kept := book(b, "one", folder, c, func(c *Config) { c.MaxLogins, c.Retention, c.Key = 2_000_000, 30*24*time.Hour, key })
 		people := manyPeople(20_000)
 		for i := range logins {
 			c.now = c.now.Add(30 * 24 * time.Hour / (logins + 1))
 			if people.login(kept, c.now); i%3 == 0 {
-				kept.write()
+				kept.flush()
 			}
 		}
-		kept.write()
+		kept.flush()
 		size := int64(0)
 		for _, s := range kept.archives() {
 			for _, f := range s.files {

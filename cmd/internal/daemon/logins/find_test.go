@@ -19,15 +19,15 @@ import (
 )
 
 // alone is a cluster of one member.
-func alone(b *Book) Cluster {
-	return Cluster{Book: b, Self: "one", Others: &others{members: []placement.Member{{ID: "one"}}}, Log: slog.New(slog.DiscardHandler)}
+func alone(b *History) Cluster {
+	return Cluster{History: b, Self: "one", Peers: &others{members: []placement.Member{{ID: "one"}}}, Log: slog.New(slog.DiscardHandler)}
 }
 
 // dies ends a book as the death of its member does: what was not written is gone.
-func (b *Book) dies() {
+func (b *History) dies() {
 	close(b.stop)
 	b.stopped.Wait()
-	_ = b.folder.Close()
+	_ = b.dir.Close()
 }
 
 // Whatever is asked is answered as by somebody who has noted each step and looks at all of them:
@@ -39,8 +39,8 @@ func TestFindAsOneWhoLooksAtAll(t *testing.T) {
 		folder := filepath.Join(root, strconv.Itoa(runs))
 		c := noon()
 		key := rapid.SampledFrom([][]byte{nil, make([]byte, 32)}).Draw(t, "key")
-		open := func() *Book {
-			b, err := Open(Config{Member: "one", Folder: folder, Key: key, Most: 1000, Keep: 24 * time.Hour, Now: func() time.Time { return c.now }, Log: slog.New(slog.DiscardHandler)})
+		open := func() *History {
+			b, err := Open(Config{Member: "one", Dir: folder, Key: key, MaxLogins: 1000, Retention: 24 * time.Hour, Now: func() time.Time { return c.now }, Log: slog.New(slog.DiscardHandler)})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -69,29 +69,29 @@ func TestFindAsOneWhoLooksAtAll(t *testing.T) {
 			case "fails":
 				r.Done, r.FailureText, s.Outcome, s.Reason = &journey.Done{}, "wrong password", logbook.Failed, "wrong password"
 			case "refused":
-				s.Outcome, s.Reason = logbook.Refused, plain(journey.ErrGone)
+				s.Outcome, s.Reason = logbook.Refused, describeError(journey.ErrGone)
 			}
 			switch {
 			case s.Outcome == logbook.Refused:
-				b.Refused(l, r.Request, journey.ErrGone)
+				b.RecordRefusal(l, r.Request, journey.ErrGone)
 			case ended: // no journey goes on behind its end
 				continue
 			default:
-				b.Moved(r)
+				b.RecordStep(r)
 			}
 			l.Steps = []logbook.Step{s}
 			l.Settle(s)
 			noted = append(noted, []logbook.Login{l})
 			switch rapid.SampledFrom([]string{"", "", "", "write", "restart", "die"}).Draw(t, "then") {
 			case "write":
-				b.write()
+				b.flush()
 			case "restart":
 				if err := b.Close(); err != nil {
 					t.Fatal(err)
 				}
 				b = open()
 			case "die":
-				b.write()
+				b.flush()
 				b.dies()
 				b = open()
 			}
@@ -159,9 +159,9 @@ func TestFindAsOneWhoLooksAtAll(t *testing.T) {
 func TestLateRequestIsKept(t *testing.T) {
 	c, folder := noon(), t.TempDir()
 	b, r := book(t, "one", folder, c), report(1, c, &journey.Done{Success: true})
-	b.Moved(r)
+	b.RecordStep(r)
 	c.now = c.now.Add(time.Second)
-	b.Refused(logbook.Login{ID: r.Journey.String(), Began: r.Started, Expires: r.Expires}, report(2, c, nil).Request, journey.ErrGone)
+	b.RecordRefusal(logbook.Login{ID: r.Journey.String(), Began: r.Started, Expires: r.Expires}, report(2, c, nil).Request, journey.ErrGone)
 	if err := b.Close(); err != nil {
 		t.Fatal(err)
 	}

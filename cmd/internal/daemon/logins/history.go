@@ -15,85 +15,88 @@ import (
 	"sojourn/http/logbook"
 )
 
-// Config says what a Book keeps.
+// Config specifies where a History stores logins and how many it retains.
 type Config struct {
-	// Member is what this member is called.
+	// Member is this member's name, which is reported with each login step.
 	Member string
-	// Folder is where its files lie, which is made if it is not there. Key encrypts them, nil for
-	// not at all.
-	Folder string
-	Key    []byte
-	// Most is how many logins that succeeded are kept, as many that failed, and as many that came to
-	// no end, or never began. Keep is for how long.
-	Most int
-	Keep time.Duration
-	// Low says that the disk has hardly any room: then the files give way to others.
-	Low func() bool
-	Now func() time.Time
-	Log *slog.Logger
+	// Dir is the directory for the history files, and is created if it does not exist. Key is the
+	// AES key that encrypts the files, or nil for no encryption.
+	Dir string
+	Key []byte
+	// MaxLogins is the number of logins to retain of each kind: succeeded, failed, and incomplete
+	// (never finished or never started). Retention is their maximum age.
+	MaxLogins int
+	Retention time.Duration
+	// IsDiskLow reports whether the disk is nearly full. While it is, the history stops writing and
+	// deletes its oldest files.
+	IsDiskLow func() bool
+	Now       func() time.Time
+	Log       *slog.Logger
 
-	full func(io.Writer) io.Writer // see folder
+	wrapWriter func(io.Writer) io.Writer // lets tests simulate a full disk
 }
 
-// Book is what this member has done for the latest logins. Those that succeeded push out none
-// of the others, which are what people ask for.
+// History records the login steps that this member has recently executed. Successful logins are
+// archived separately, so that they never evict the failed logins that operators search for.
 //
-// A login that goes on is in memory, and in a file of its own kind for the case that the member
-// dies. Once it is over it comes to an archive.
-type Book struct {
-	config Config
-	folder folder
-	asking chan struct{} // has room for those who may read files
+// A login in progress is held in memory, and also written to a journal file in case the member
+// crashes. A finished login moves to an archive.
+type History struct {
+	config     Config
+	dir        historyDir
+	querySlots chan struct{} // semaphore that limits concurrent queries
 
-	mu    sync.Mutex
-	open  map[string]*entry
-	steps int // of those that are open
-	// Strays came to no end: anybody can make as many as they like.
-	succeeded, failed, strays archive
-	tally                     logbook.Tally
-	ended                     logbook.Counts // by journey, since the start
-	lost                      int            // logins that came to no file
+	mu          sync.Mutex
+	active      map[string]*activeLogin
+	activeSteps int // total number of steps of the logins in active
+	// There is one archive per result. Incomplete logins have a separate archive because any client
+	// can create them without limit.
+	succeeded, failed, incomplete archive
+	tally                         logbook.Tally
+	journeyCounts                 logbook.Counts // finished logins per journey since the process started
+	lost                          int            // logins evicted from memory before they were written to a file
 
-	changed []*entry // of open, since the journal was written
+	dirty []*activeLogin // active logins that changed since the last journal write
 
-	wake    chan struct{} // has something when there is something to write
+	wake    chan struct{} // signals the writer goroutine that there is new data
 	stop    chan struct{}
 	stopped sync.WaitGroup
 
-	// For whoever writes, who holds writing. Number is that of the latest file. Journals are the
-	// names of those that are not needed once there is another one; grown is how large the current
-	// one was at first.
-	writing         sync.Mutex
-	journal         *output
-	journals        []string
-	number          int
-	grown           int64
-	tidied, gaveWay time.Time
-	faulty          bool
+	// writeMu serializes file writes and guards the fields below. staleJournals names the journal
+	// files to delete once a new journal is complete. journalBaseSize is the size of the current
+	// journal after its initial snapshot.
+	writeMu                          sync.Mutex
+	journal                          *fileWriter
+	staleJournals                    []string
+	lastFileNumber                   int
+	journalBaseSize                  int64
+	lastExpiryScan, lastDiskEviction time.Time
+	writeFailing                     bool
 }
 
 const (
-	// maxOpen bounds the logins in memory that go on. What this member does for one of more of
-	// them later is told together with what it has done before.
-	maxOpen = 10_000
-	// stepsEach is how many steps there is room for in memory, for each login that it may have:
-	// who answers again and again takes no more of it than others.
-	stepsEach = 4
-	// maxNodes bounds the nodes that are kept of one step.
-	maxNodes = 100
-	// maxJourneys bounds the series that metrics have.
+	// maxActiveLogins limits the logins in progress that are held in memory. Excess logins are
+	// archived early, and queries merge them with their later steps.
+	maxActiveLogins = 10_000
+	// stepsPerLogin is the average number of steps that the memory limits allow per login. It
+	// bounds memory use even if a client submits many steps.
+	stepsPerLogin = 4
+	// maxNodesPerStep limits the nodes that are recorded for one login step.
+	maxNodesPerStep = 100
+	// maxJourneys limits the journeys that are counted separately, and thus the cardinality of the
+	// per-journey metrics.
 	maxJourneys = 200
 )
 
-// Moved notes a step that was done.
-func (b *Book) Moved(r actors.Report) {
-	visits := r.Visits[:min(len(r.Visits), maxNodes)]
-	s := logbook.Step{At: r.At, Member: b.config.Member, Outcome: logbook.Waits, Reason: kept(r.FailureText, maxReason), Nodes: make([]logbook.Node, len(visits))}
-	device := from(&s, r.Request)
+// RecordStep adds a login step that this member has executed to the history.
+func (h *History) RecordStep(r actors.Report) {
+	visits := r.Visits[:min(len(r.Visits), maxNodesPerStep)]
+	s := logbook.Step{At: r.At, Member: h.config.Member, Outcome: logbook.Waits, Reason: cloneTruncated(r.FailureText, maxReasonBytes), Nodes: make([]logbook.Node, len(visits))}
+	device := setRequestInfo(&s, r.Request)
 	for i := range visits {
 		v := &visits[i]
 		s.Nodes[i] = logbook.Node{
-			At: r.Started.Add(v.After), Tree: v.Tree, ID: string(v.Node), Type: v.Type, Name: v.Name, Outcome: string(v.Outcome), Reason: kept(v.Found, maxReason),
+			At: r.Started.Add(v.After), Tree: v.Tree, ID: string(v.Node), Type: v.Type, Name: v.Name, Outcome: string(v.Outcome), Reason: cloneTruncated(v.Found, maxReasonBytes),
 		}
 	}
 	switch {
@@ -105,16 +108,17 @@ func (b *Book) Moved(r actors.Report) {
 		s.Outcome = logbook.Suspended
 	}
 	l := logbook.Login{
-		ID: r.Journey.String(), Realm: string(r.Realm), Tree: r.Tree, User: kept(r.User, maxName), Device: device, Began: r.Started, Expires: r.Expires,
+		ID: r.Journey.String(), Realm: string(r.Realm), Tree: r.Tree, User: cloneTruncated(r.User, maxNameBytes), Device: device, Began: r.Started, Expires: r.Expires,
 	}
 	if r.Rejected != "" {
-		b.recordFailedAttempt(l, s, r.Rejected)
+		h.recordFailedAttempt(l, s, r.Rejected)
 	}
-	b.note(l, s)
+	h.addStep(l, s)
 }
 
-// from notes where a request came from, and returns with what.
-func from(s *logbook.Step, r *node.Request) (device string) {
+// setRequestInfo copies the request's transaction ID and client IP into the step, and returns a
+// device description derived from the User-Agent header.
+func setRequestInfo(s *logbook.Step, r *node.Request) (device string) {
 	s.Request, s.Client = strings.Clone(r.TransactionID()), strings.Clone(r.ClientIP)
 	if agents := r.Headers["User-Agent"]; len(agents) > 0 {
 		device = session.DescribeDevice(agents[0])
@@ -122,125 +126,128 @@ func from(s *logbook.Step, r *node.Request) (device string) {
 	return device
 }
 
-// Bounds of a text that is kept, in bytes: people paste all kinds of things into the field of a
-// name, and a script may throw a text of any length.
+// Length limits of recorded strings. Users can paste anything into the username field, and a script
+// can throw a message of any length.
 const (
-	maxName   = 128
-	maxReason = 512
+	maxNameBytes   = 128
+	maxReasonBytes = 512
 )
 
-// kept is the beginning of a text, without the rest of the request that it came from.
-func kept(text string, most int) string {
-	if len(text) > most {
-		text = strings.ToValidUTF8(text[:most], "")
+// cloneTruncated returns a copy of s, truncated to at most maxBytes. The copy lets the request
+// buffer that s points into be garbage collected.
+func cloneTruncated(s string, maxBytes int) string {
+	if len(s) > maxBytes {
+		s = strings.ToValidUTF8(s[:maxBytes], "")
 	}
-	return strings.Clone(text)
+	return strings.Clone(s)
 }
 
-// note adds a step to a login.
-func (b *Book) note(l logbook.Login, s logbook.Step) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	one := b.open[l.ID]
-	if one == nil {
-		one = &entry{Login: l}
+// addStep appends a step to a login and wakes the writer goroutine. The login moves to an archive
+// if it has ended or has no expiry time, and otherwise stays in memory.
+func (h *History) addStep(l logbook.Login, s logbook.Step) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	e := h.active[l.ID]
+	if e == nil {
+		e = &activeLogin{Login: l}
 	}
-	one.User, one.Tree, one.Device, one.Expires = cmp.Or(l.User, one.User), cmp.Or(l.Tree, one.Tree), cmp.Or(l.Device, one.Device), later(l.Expires, one.Expires)
-	one.Settle(s)
+	e.User, e.Tree, e.Device, e.Expires = cmp.Or(l.User, e.User), cmp.Or(l.Tree, e.Tree), cmp.Or(l.Device, e.Device), laterOf(l.Expires, e.Expires)
+	e.Settle(s)
 	switch {
-	case one.Outcome.Ended():
-		b.tally.Ended(&one.Login)
-		if n, counts := one.Kind(logbook.ByJourney); counts {
-			b.ended.Add(n)
+	case e.Outcome.Ended():
+		h.tally.Ended(&e.Login)
+		if n, counts := e.Kind(logbook.ByJourney); counts {
+			h.journeyCounts.Add(n)
 		}
-		b.archive(one, s)
-	case one.Expires.IsZero():
-		b.archive(one, s)
+		h.moveToArchive(e, s)
+	case e.Expires.IsZero():
+		h.moveToArchive(e, s)
 	default:
-		b.steps -= len(one.steps)
-		one.add(s)
-		b.steps += len(one.steps)
-		b.open[l.ID] = one
-		if !one.changed {
-			one.changed, b.changed = true, append(b.changed, one)
+		h.activeSteps -= len(e.steps)
+		e.appendStep(s)
+		h.activeSteps += len(e.steps)
+		h.active[l.ID] = e
+		if !e.dirty {
+			e.dirty, h.dirty = true, append(h.dirty, e)
 		}
-		for _, other := range b.open { // whichever comes first
-			if len(b.open) <= b.mostOpen() && b.steps <= stepsEach*b.mostOpen() {
+		for _, other := range h.active { // archive arbitrary logins until memory use is within the limits
+			if len(h.active) <= h.activeLimit() && h.activeSteps <= stepsPerLogin*h.activeLimit() {
 				break
 			}
-			b.archive(other)
+			h.moveToArchive(other)
 		}
 	}
 	select {
-	case b.wake <- struct{}{}:
+	case h.wake <- struct{}{}:
 	default:
 	}
 }
 
-func (b *Book) mostOpen() int { return min(b.config.Most, maxOpen) }
+func (h *History) activeLimit() int { return min(h.config.MaxLogins, maxActiveLogins) }
 
-func later(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
+func laterOf(x, y time.Time) time.Time {
+	if x.After(y) {
+		return x
 	}
-	return b
+	return y
 }
 
-// archive puts a login aside with which this member has no more to do, as far as can be said, after
-// these last steps.
-func (b *Book) archive(one *entry, last ...logbook.Step) {
-	delete(b.open, one.ID)
-	b.steps -= len(one.steps)
-	on := &b.failed
+// moveToArchive appends finalSteps to a login and moves it from the logins in progress to the
+// archive for its outcome. The caller must hold h.mu.
+func (h *History) moveToArchive(e *activeLogin, finalSteps ...logbook.Step) {
+	delete(h.active, e.ID)
+	h.activeSteps -= len(e.steps)
+	dst := &h.failed
 	switch {
-	case one.Outcome == logbook.Succeeded:
-		on = &b.succeeded
-	case one.Outcome != logbook.Failed:
-		on = &b.strays
+	case e.Outcome == logbook.Succeeded:
+		dst = &h.succeeded
+	case e.Outcome != logbook.Failed:
+		dst = &h.incomplete
 	}
-	l := one.whole(b.config.Member)
-	l.Steps = append(l.Steps, last...)
-	b.lost += on.put(l)
+	l := e.toLogin(h.config.Member)
+	l.Steps = append(l.Steps, finalSteps...)
+	h.lost += dst.enqueue(l)
 }
 
-func (b *Book) archives() []*archive { return []*archive{&b.failed, &b.succeeded, &b.strays} }
+func (h *History) archives() []*archive { return []*archive{&h.failed, &h.succeeded, &h.incomplete} }
 
-// Figures say how the last hour was, in a realm and those below it.
-func (b *Book) Figures(within string) logbook.Figures {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	now := b.config.Now()
-	f := b.tally.Figures(now, within)
-	for _, one := range b.open {
-		if l := one.At(now); l.Outcome == logbook.Waits && (logbook.Query{Within: within}).Matches(&l) {
+// Figures returns this member's login statistics for the last hour, for the given realm and its
+// subrealms.
+func (h *History) Figures(realmPath string) logbook.Figures {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	now := h.config.Now()
+	f := h.tally.Figures(now, realmPath)
+	for _, e := range h.active {
+		if l := e.At(now); l.Outcome == logbook.Waits && (logbook.Query{Within: realmPath}).Matches(&l) {
 			f.Waiting++
 		}
 	}
 	return f
 }
 
-// Journeys are those that have ended here since the start, the one that failed most first. The first
-// maxJourneys are told apart: the rest are logbook.Other.
-func (b *Book) Journeys() []logbook.Count {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.ended.List(maxJourneys + 1)
+// JourneyCounts returns the number of finished logins per journey since this member started, sorted
+// by most failures. Journeys after the first maxJourneys are combined as logbook.Other.
+func (h *History) JourneyCounts() []logbook.Count {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.journeyCounts.List(maxJourneys + 1)
 }
 
-// Refused notes a request that moved no journey on.
-func (b *Book) Refused(l logbook.Login, r *node.Request, err error) {
-	s := logbook.Step{At: b.config.Now(), Member: b.config.Member, Outcome: logbook.Refused, Reason: kept(plain(err), maxReason), Nodes: []logbook.Node{}}
-	l.Device = from(&s, r)
+// RecordRefusal records a login request that failed with err before it could execute a step.
+func (h *History) RecordRefusal(l logbook.Login, r *node.Request, err error) {
+	s := logbook.Step{At: h.config.Now(), Member: h.config.Member, Outcome: logbook.Refused, Reason: cloneTruncated(describeError(err), maxReasonBytes), Nodes: []logbook.Node{}}
+	l.Device = setRequestInfo(&s, r)
 	if l.ID == "" {
 		l.ID = s.Request
 	}
 	if l.Began.IsZero() {
 		l.Began = s.At
 	}
-	b.note(l, s)
+	h.addStep(l, s)
 }
 
-func idOf(id journey.ID) string {
+func formatJourneyID(id journey.ID) string {
 	if id == (journey.ID{}) {
 		return ""
 	}

@@ -25,9 +25,9 @@ type clock struct{ now time.Time }
 func noon() *clock { return &clock{time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)} }
 
 // book opens one in a folder, for an hour of ten logins of each kind unless it is edited.
-func book(t testing.TB, name, folder string, c *clock, edit ...func(*Config)) *Book {
+func book(t testing.TB, name, folder string, c *clock, edit ...func(*Config)) *History {
 	t.Helper()
-	config := Config{Member: name, Folder: folder, Most: 10, Keep: time.Hour, Now: func() time.Time { return c.now }, Log: slog.New(slog.DiscardHandler)}
+	config := Config{Member: name, Dir: folder, MaxLogins: 10, Retention: time.Hour, Now: func() time.Time { return c.now }, Log: slog.New(slog.DiscardHandler)}
 	for _, e := range edit {
 		e(&config)
 	}
@@ -39,7 +39,7 @@ func book(t testing.TB, name, folder string, c *clock, edit ...func(*Config)) *B
 }
 
 // closed closes a book at the test's end.
-func closed(t testing.TB, b *Book) *Book {
+func closed(t testing.TB, b *History) *History {
 	t.Cleanup(func() {
 		if err := b.Close(); err != nil {
 			t.Error(err)
@@ -48,7 +48,7 @@ func closed(t testing.TB, b *Book) *Book {
 	return b
 }
 
-func (b *Book) find(t testing.TB, q logbook.Query) []logbook.Login {
+func (b *History) find(t testing.TB, q logbook.Query) []logbook.Login {
 	t.Helper()
 	all, err := b.Find(t.Context(), q)
 	if err != nil {
@@ -69,19 +69,19 @@ func TestFailuresAreKept(t *testing.T) {
 	c := noon()
 	b := closed(t, book(t, "one", t.TempDir(), c))
 	for n := range 5 {
-		b.Moved(report(n, c, &journey.Done{}))
+		b.RecordStep(report(n, c, &journey.Done{}))
 	}
 	for n := range 100 {
-		b.Moved(report(100+n, c, &journey.Done{Success: true}))
-		w := Watched{Journeys: nowhere{}, Book: b}
+		b.RecordStep(report(100+n, c, &journey.Done{Success: true}))
+		w := RecordingJourneys{Journeys: nowhere{}, History: b}
 		_, _ = w.Start(t.Context(), journey.StartRequest{Request: node.Request{Headers: map[string][]string{node.TransactionHeader: {fmt.Sprint("stray", n)}}}})
-		b.Moved(report(300+n, c, nil)) // with which nobody goes on
+		b.RecordStep(report(300+n, c, nil)) // with which nobody goes on
 		if n%7 == 0 {
-			b.write()
+			b.flush()
 		}
 	}
 	c.now = c.now.Add(6 * time.Minute)
-	b.write()
+	b.flush()
 	counts := map[logbook.Outcome]int{}
 	for _, l := range b.find(t, logbook.Query{Limit: logbook.MaxLimit}) {
 		counts[l.Outcome]++
@@ -103,28 +103,28 @@ func TestMemoryIsBounded(t *testing.T) {
 		for range 20 {
 			r := report(n, c, nil)
 			r.User, r.FailureText = strings.Repeat("é", 1000), strings.Repeat("x", 1<<20)
-			b.Moved(r)
+			b.RecordStep(r)
 		}
 	}
-	if b.steps > stepsEach*b.config.Most {
-		t.Errorf("%d steps are in memory", b.steps)
+	if b.activeSteps > stepsPerLogin*b.config.MaxLogins {
+		t.Errorf("%d steps are in memory", b.activeSteps)
 	}
 	for _, l := range b.find(t, logbook.Query{Limit: 10}) {
-		if len(l.User) > maxName || !utf8.ValidString(l.User) || len(l.Reason) != maxReason {
+		if len(l.User) > maxNameBytes || !utf8.ValidString(l.User) || len(l.Reason) != maxReasonBytes {
 			t.Errorf("kept a name of %d bytes and a reason of %d", len(l.User), len(l.Reason))
 		}
 	}
 	for n := range 10 {
 		for range maxSteps {
-			b.Moved(report(100+n, c, nil))
+			b.RecordStep(report(100+n, c, nil))
 		}
-		b.Moved(report(100+n, c, &journey.Done{}))
+		b.RecordStep(report(100+n, c, &journey.Done{}))
 	}
 	steps := 0
-	for _, l := range b.failed.fresh {
+	for _, l := range b.failed.pending {
 		steps += len(l.Steps)
 	}
-	if steps == 0 || steps > stepsEach*b.config.Most {
+	if steps == 0 || steps > stepsPerLogin*b.config.MaxLogins {
 		t.Errorf("%d steps of logins that are over are in memory", steps)
 	}
 }
@@ -134,7 +134,7 @@ func TestFindByRequest(t *testing.T) {
 	c := noon()
 	b := closed(t, book(t, "one", t.TempDir(), c))
 	for n := range 9 {
-		b.Moved(report(n, c, nil))
+		b.RecordStep(report(n, c, nil))
 	}
 	found := b.find(t, logbook.Query{Text: "tx3", Limit: 1})
 	if len(found) != 1 || found[0].User != "user3" {
@@ -156,7 +156,7 @@ type others struct {
 
 func (o *others) Members() []placement.Member { return o.members }
 
-func (o *others) Ask(ctx context.Context, m placement.Member, question []byte) ([]byte, error) {
+func (o *others) Call(ctx context.Context, m placement.Member, question []byte) ([]byte, error) {
 	if ask := o.answer[m.ID]; ask != nil {
 		return ask(ctx, "", question)
 	}
@@ -170,16 +170,16 @@ func TestClusterKnowsAll(t *testing.T) {
 	var members []Cluster
 	for _, name := range []string{"one", "two", "three"} {
 		id := placement.MemberID(name)
-		m := Cluster{Book: closed(t, book(t, name, t.TempDir(), c)), Self: id, Others: net, Log: slog.New(slog.DiscardHandler)}
+		m := Cluster{History: closed(t, book(t, name, t.TempDir(), c)), Self: id, Peers: net, Log: slog.New(slog.DiscardHandler)}
 		members, net.members = append(members, m), append(net.members, placement.Member{ID: id, Name: name})
 		if name != "three" { // of a release that keeps none
-			net.answer[id] = m.Answer
+			net.answer[id] = m.ServePeer
 		}
 	}
-	members[0].Book.Moved(report(1, c, nil))
+	members[0].History.RecordStep(report(1, c, nil))
 	c.now = c.now.Add(time.Second)
-	members[1].Book.Moved(report(1, c, &journey.Done{}))
-	members[1].Book.Moved(report(2, c, &journey.Done{Success: true}))
+	members[1].History.RecordStep(report(1, c, &journey.Done{}))
+	members[1].History.RecordStep(report(2, c, &journey.Done{Success: true}))
 	for _, m := range members {
 		all, err := m.Logins(t.Context(), logbook.Query{User: "USER1", Limit: 10})
 		if err != nil || len(all) != 1 || all[0].Outcome != logbook.Failed || len(all[0].Steps) != 2 || all[0].Steps[0].Request != "tx1" {
@@ -187,7 +187,7 @@ func TestClusterKnowsAll(t *testing.T) {
 			t.Errorf("%s: %s, %v", m.Self, raw, err)
 		}
 	}
-	if _, err := members[0].Answer(t.Context(), "two", []byte("x")); err == nil {
+	if _, err := members[0].ServePeer(t.Context(), "two", []byte("x")); err == nil {
 		t.Error("a question that is none was answered")
 	}
 }
@@ -197,9 +197,9 @@ func TestClusterKnowsAll(t *testing.T) {
 func TestTooManyQuestions(t *testing.T) {
 	c := noon()
 	one := alone(closed(t, book(t, "one", t.TempDir(), c)))
-	one.Book.Moved(report(1, c, &journey.Done{}))
-	for range maxQuestions {
-		one.Book.asking <- struct{}{}
+	one.History.RecordStep(report(1, c, &journey.Done{}))
+	for range maxConcurrentQueries {
+		one.History.querySlots <- struct{}{}
 	}
 	for what, ask := range map[string]func(context.Context) error{
 		"logins": func(ctx context.Context) error { _, err := one.Logins(ctx, logbook.Query{Limit: 10}); return err },
@@ -250,8 +250,8 @@ func TestBesideAnEarlierRelease(t *testing.T) {
 	}
 	theirs[29].Realm, theirs[29].Client = "/alpha", "10.1.0.1"
 	one := Cluster{
-		Book: closed(t, book(t, "one", t.TempDir(), c)), Self: "one", Log: slog.New(slog.DiscardHandler),
-		Others: &others{members: []placement.Member{{ID: "one"}, {ID: "two"}}, answer: map[placement.MemberID]func(context.Context, string, []byte) ([]byte, error){"two": early(theirs...)}},
+		History: closed(t, book(t, "one", t.TempDir(), c)), Self: "one", Log: slog.New(slog.DiscardHandler),
+		Peers: &others{members: []placement.Member{{ID: "one"}, {ID: "two"}}, answer: map[placement.MemberID]func(context.Context, string, []byte) ([]byte, error){"two": early(theirs...)}},
 	}
 	for _, q := range []logbook.Query{{Within: "/alpha", Limit: 5}, {From: netip.MustParsePrefix("10.1.0.0/16"), Limit: 5}, {Until: theirs[29].Latest, Limit: 5}} {
 		if all, err := one.Logins(t.Context(), q); err != nil || len(all) != 1 || all[0].ID != "their29" {
@@ -270,19 +270,19 @@ func TestTakenOver(t *testing.T) {
 	var members []Cluster
 	for _, name := range []string{"one", "two"} {
 		id := placement.MemberID(name)
-		m := Cluster{Book: closed(t, book(t, name, t.TempDir(), c)), Self: id, Others: net, Log: slog.New(slog.DiscardHandler)}
-		members, net.members, net.answer[id] = append(members, m), append(net.members, placement.Member{ID: id, Name: name}), m.Answer
+		m := Cluster{History: closed(t, book(t, name, t.TempDir(), c)), Self: id, Peers: net, Log: slog.New(slog.DiscardHandler)}
+		members, net.members, net.answer[id] = append(members, m), append(net.members, placement.Member{ID: id, Name: name}), m.ServePeer
 	}
-	members[0].Book.Moved(report(1, c, nil))
-	members[0].Book.Moved(report(2, c, nil))
+	members[0].History.RecordStep(report(1, c, nil))
+	members[0].History.RecordStep(report(2, c, nil))
 	c.now = c.now.Add(time.Minute)
-	members[1].Book.Moved(report(1, c, &journey.Done{Success: true}))
+	members[1].History.RecordStep(report(1, c, &journey.Done{Success: true}))
 	c.now = c.now.Add(10 * time.Minute)
 	for _, m := range members {
 		if failed, err := m.Logins(t.Context(), logbook.Query{Failed: true, Limit: 10}); err != nil || len(failed) != 1 || failed[0].User != "user2" {
 			t.Errorf("%s tells %+v, %v", m.Self, failed, err)
 		}
-		m.Book.write()
+		m.History.flush()
 	}
 }
 
@@ -291,15 +291,15 @@ func BenchmarkMoved(b *testing.B) {
 	for name, done := range map[string]*journey.Done{"ends": {Success: true}, "goes on": nil} {
 		b.Run(name, func(b *testing.B) {
 			c := &clock{time.Now()}
-			kept := closed(b, book(b, "one", b.TempDir(), c, func(c *Config) { c.Most = 1_000_000 }))
+			kept := closed(b, book(b, "one", b.TempDir(), c, func(c *Config) { c.MaxLogins = 1_000_000 }))
 			r := report(1, c, done)
 			r.Visits = []journey.Visit{{Tree: "Login", Node: "a", Type: "PageNode", Name: "Page", Outcome: "outcome"}, {Tree: "Login", Node: "b", Type: "DataStoreDecisionNode", Name: "Check", Outcome: "true"}}
 			r.Request.Headers["User-Agent"] = []string{"Mozilla/5.0 (X11; Linux x86_64; rv:146.0) Gecko/20100101 Firefox/146.0"}
 			b.ReportAllocs()
 			for i := 0; b.Loop(); i++ {
 				r.Journey[0], r.Journey[1] = byte(i), byte(i>>8)
-				if kept.Moved(r); i%200 == 0 { // as with a thousand a second
-					kept.write()
+				if kept.RecordStep(r); i%200 == 0 { // as with a thousand a second
+					kept.flush()
 				}
 			}
 		})

@@ -19,10 +19,10 @@ const toldBy = "SOJOURN_TEST_LOGINS"
 func TestKilled(t *testing.T) {
 	c := &clock{time.Now()}
 	if folder := os.Getenv(toldBy); folder != "" {
-		b := book(t, "one", folder, c, func(c *Config) { c.Most = 1_000_000 })
+		b := book(t, "one", folder, c, func(c *Config) { c.MaxLogins = 1_000_000 })
 		for n := 0; ; n++ {
 			c.now = time.Now()
-			b.Moved(report(n, c, &journey.Done{}))
+			b.RecordStep(report(n, c, &journey.Done{}))
 			os.Stdout.WriteString(strconv.Itoa(n) + "\n")
 			time.Sleep(time.Millisecond)
 		}
@@ -52,10 +52,10 @@ func TestKilled(t *testing.T) {
 	killed := done[last]
 	_ = child.Wait()
 	c.now = time.Now()
-	b := closed(t, book(t, "one", folder, c, func(c *Config) { c.Most = 1_000_000 }))
+	b := closed(t, book(t, "one", folder, c, func(c *Config) { c.MaxLogins = 1_000_000 }))
 	all := b.find(t, logbook.Query{Limit: 10_000})
 	lost := last + 1 - len(all)
-	if len(all) == 0 || killed.Sub(done[len(all)-1]) > 10*pause {
+	if len(all) == 0 || killed.Sub(done[len(all)-1]) > 10*flushDelay {
 		t.Errorf("%d of %d are lost", lost, last+1)
 	}
 	t.Logf("%d of %d are lost", lost, last+1)

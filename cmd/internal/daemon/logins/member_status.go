@@ -6,25 +6,26 @@ import (
 	"sojourn/cluster/placement"
 )
 
-// Member is what a member says of itself when another one wants to know how logins go there.
-type Member struct {
+// MemberStatus is the version and recent login latency that a member reports to other members.
+type MemberStatus struct {
 	ID placement.MemberID `json:"id"`
-	// Version is that of its program.
+	// Version is the version of the member's binary.
 	Version string `json:"version"`
-	// Median is how many seconds a login takes there, and Flush one of its disk; nil when there
-	// was none lately.
+	// Median is the median duration of a login, and Flush is that of a disk flush, both in seconds.
+	// Each is nil if there are no recent measurements.
 	Median *float64 `json:"median,omitempty"`
 	Flush  *float64 `json:"flush,omitempty"`
 }
 
-// Members are what all say of themselves. Those of a release that is not asked so are missing.
-func (c Cluster) Members(ctx context.Context) map[placement.MemberID]Member {
-	all := map[placement.MemberID]Member{}
-	answers, _ := c.ask(ctx, question{Member: true}) // this one always answers
-	for _, a := range answers {
-		if a.Member != nil {
-			all[a.Member.ID] = *a.Member
+// MemberStatuses returns the status of every member that responds. Members of releases that do not
+// support the request are omitted.
+func (c Cluster) MemberStatuses(ctx context.Context) map[placement.MemberID]MemberStatus {
+	statuses := map[placement.MemberID]MemberStatus{}
+	responses, _ := c.broadcast(ctx, peerRequest{Member: true}) // only the local query can return an error, and a status query never fails
+	for _, resp := range responses {
+		if resp.Member != nil {
+			statuses[resp.Member.ID] = *resp.Member
 		}
 	}
-	return all
+	return statuses
 }

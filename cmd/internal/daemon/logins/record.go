@@ -12,99 +12,107 @@ import (
 	"sojourn/http/logbook"
 )
 
-// record is a login as a file has it: each text is a number, that of its place in the file's
-// dictionary. So a login takes some 60 to 100 bytes, and a question judges each text once.
+// record is a login as stored in a history file, with each string replaced by its index in the
+// file's string table. This dictionary encoding reduces a login to about 60 to 100 bytes, and lets
+// a query test each string only once.
 type record struct {
-	id label
-	// Instants are nanoseconds, zero for none.
+	id compactID
+	// Times are in Unix nanoseconds; zero means not set.
 	latest, began, expires int64
-	facts
+	attributes
 
-	steps []step
-	nodes []visit // of all steps
+	steps []stepRecord
+	nodes []nodeRecord // the nodes of all steps, in order
 }
 
-// facts are what logins have in common.
-type facts struct {
+// attributes holds the fields of a record that many logins share: the outcome code, and indexes
+// into the string table.
+type attributes struct {
 	outcome                                   byte
 	realm, tree, user, client, device, reason uint32
 }
 
-// counted are the facts by which logins are told apart, and the minute since 1970 if that is one.
-type counted struct {
-	facts
+// groupKey identifies the group in which a login is counted. minute is the Unix time in minutes,
+// and is set only when grouping by minute.
+type groupKey struct {
+	attributes
 
 	minute int64
 }
 
-func (r *record) counted(by logbook.By) counted {
-	f, all := &r.facts, counted{facts: facts{outcome: r.outcome}}
+// groupKey returns the key under which the record is counted: its outcome and the fields that by
+// selects.
+func (r *record) groupKey(by logbook.By) groupKey {
+	f, key := &r.attributes, groupKey{attributes: attributes{outcome: r.outcome}}
 	switch by {
 	case logbook.ByJourney:
-		all.realm, all.tree = f.realm, f.tree
+		key.realm, key.tree = f.realm, f.tree
 	case logbook.ByUser:
-		all.realm, all.user = f.realm, f.user
+		key.realm, key.user = f.realm, f.user
 	case logbook.ByRealm:
-		all.realm = f.realm
+		key.realm = f.realm
 	case logbook.ByClient:
-		all.client = f.client
+		key.client = f.client
 	case logbook.ByReason:
-		all.reason = f.reason
+		key.reason = f.reason
 	case logbook.ByMinute:
-		all.minute = r.latest / int64(time.Minute)
+		key.minute = r.latest / int64(time.Minute)
 	case logbook.ByMember:
 	}
-	return all
+	return key
 }
 
-type step struct {
+type stepRecord struct {
 	at             int64
 	outcome        byte
-	request        label
+	request        compactID
 	client, reason uint32
-	nodes          int
+	nodeCount      int
 }
 
-type visit struct {
-	at   int64
-	what uint32 // all else of it, as one text
+type nodeRecord struct {
+	at      int64
+	details uint32 // string table index of the node's other fields, encoded as one string
 }
 
-// label is the id of a login or a request. Most are a journey's sixteen bytes, or a text that is
-// followed by a number.
-type label struct {
-	journey [16]byte
-	is      bool
-	text    uint32
-	number  uint64 // and one; zero for none
+// compactID is the stored form of a login ID or transaction ID. It holds either the 16 bytes of a
+// journey ID, or an interned prefix and an optional numeric suffix.
+type compactID struct {
+	journey     [16]byte
+	isJourneyID bool
+	prefix      uint32
+	suffix      uint64 // the numeric suffix plus one, or zero if the ID has no suffix
 }
 
-// outcomes are as they are written: further ones come behind them.
+// outcomes maps the outcome codes in history files to outcomes. The order is part of the file
+// format, so add new outcomes only at the end.
 //
 //nolint:gochecknoglobals // a table
 var outcomes = [...]logbook.Outcome{logbook.Waits, logbook.Suspended, logbook.Refused, logbook.Succeeded, logbook.Failed}
 
-func codeOf(o logbook.Outcome) byte {
+// encodeOutcome returns the code that represents an outcome in history files, or 0 for an unknown
+// outcome.
+func encodeOutcome(o logbook.Outcome) byte {
 	for code, known := range outcomes {
 		if o == known {
-			return byte(code) //nolint:gosec // a handful
+			return byte(code) //nolint:gosec // there are only a few outcomes
 		}
 	}
 	return 0
 }
 
-// A record is its head, which most questions are about, its steps, and their nodes. Numbers take
-// one to ten bytes. Instants are told by how far they are from another one, so they take few: the
-// latest of a record from that of the one before.
+// appendTo appends the encoded record to b: first the header, which is all that most queries need,
+// then the steps, then their nodes. Integers are varints, and times are delta-encoded. prevLatest
+// is the latest time of the previous record in the frame.
 
-func (r *record) appendTo(b []byte, before int64) []byte {
+func (r *record) appendTo(b []byte, prevLatest int64) []byte {
 	b = append(b, r.outcome)
-	b = binary.AppendVarint(b, r.latest-before)
+	b = binary.AppendVarint(b, r.latest-prevLatest)
 	b = binary.AppendVarint(b, r.latest-r.began)
-	b = binary.AppendVarint(b, until(r.began, r.expires))
+	b = binary.AppendVarint(b, expiryDelta(r.began, r.expires))
 	b = r.id.appendTo(b)
-	for _, text := range []uint32{r.realm, r.tree, r.user, r.client, r.device, r.reason} {
-		b = binary.AppendUvarint(b, uint64(text))
+	for _, index := range []uint32{r.realm, r.tree, r.user, r.client, r.device, r.reason} {
+		b = binary.AppendUvarint(b, uint64(index))
 	}
 	b = binary.AppendUvarint(b, uint64(len(r.steps)))
 	for i := range r.steps {
@@ -112,264 +120,278 @@ func (r *record) appendTo(b []byte, before int64) []byte {
 		b = append(b, s.outcome)
 		b = binary.AppendVarint(b, s.at-r.began)
 		b = s.request.appendTo(b)
-		for _, n := range []uint64{uint64(s.client), uint64(s.reason), uint64(s.nodes)} { //nolint:gosec // a length
+		for _, n := range []uint64{uint64(s.client), uint64(s.reason), uint64(s.nodeCount)} { //nolint:gosec // a count is never negative
 			b = binary.AppendUvarint(b, n)
 		}
 	}
 	for _, v := range r.nodes {
 		b = binary.AppendVarint(b, v.at-r.began)
-		b = binary.AppendUvarint(b, uint64(v.what))
+		b = binary.AppendUvarint(b, uint64(v.details))
 	}
 	return b
 }
 
-// until is how long it takes from one instant to another that may be none.
-func until(from, to int64) int64 {
-	if to == 0 {
+// expiryDelta returns expires minus began, or math.MinInt64 if expires is zero (not set).
+func expiryDelta(began, expires int64) int64 {
+	if expires == 0 {
 		return math.MinInt64
 	}
-	return to - from
+	return expires - began
 }
 
-func (l *label) appendTo(b []byte) []byte {
-	if l.is {
-		return append(append(b, 1), l.journey[:]...)
+func (id *compactID) appendTo(b []byte) []byte {
+	if id.isJourneyID {
+		return append(append(b, 1), id.journey[:]...)
 	}
-	return binary.AppendUvarint(binary.AppendUvarint(append(b, 0), uint64(l.text)), l.number)
+	return binary.AppendUvarint(binary.AppendUvarint(append(b, 0), uint64(id.prefix)), id.suffix)
 }
 
-// head reads the beginning of a record.
-func (r *record) head(c *cursor, before int64) {
-	r.outcome = c.outcome()
-	r.latest = before + c.signed()
-	r.began = r.latest - c.signed()
+// decodeHeader decodes a record up to, but not including, its steps. prevLatest is the latest time
+// of the previous record in the frame.
+func (r *record) decodeHeader(c *cursor, prevLatest int64) {
+	r.outcome = c.readOutcome()
+	r.latest = prevLatest + c.readVarint()
+	r.began = r.latest - c.readVarint()
 	r.expires = 0
-	if after := c.signed(); after != math.MinInt64 {
+	if after := c.readVarint(); after != math.MinInt64 {
 		r.expires = r.began + after
 	}
-	c.label(&r.id)
-	r.realm, r.tree, r.user, r.client, r.device, r.reason = c.text(), c.text(), c.text(), c.text(), c.text(), c.text()
+	c.readID(&r.id)
+	r.realm, r.tree, r.user, r.client, r.device, r.reason = c.readStringIndex(), c.readStringIndex(), c.readStringIndex(), c.readStringIndex(), c.readStringIndex(), c.readStringIndex()
 }
 
-// rest reads what stands behind the head.
-func (r *record) rest(c *cursor) {
+// decodeSteps decodes the steps and nodes that follow the record's header.
+func (r *record) decodeSteps(c *cursor) {
 	r.steps, r.nodes = r.steps[:0], r.nodes[:0]
 	nodes := 0
-	for range c.count() {
-		s := step{outcome: c.outcome(), at: r.began + c.signed()}
-		c.label(&s.request)
-		s.client, s.reason, s.nodes = c.text(), c.text(), c.count()
-		r.steps, nodes = append(r.steps, s), nodes+s.nodes
+	for range c.readCount() {
+		s := stepRecord{outcome: c.readOutcome(), at: r.began + c.readVarint()}
+		c.readID(&s.request)
+		s.client, s.reason, s.nodeCount = c.readStringIndex(), c.readStringIndex(), c.readCount()
+		r.steps, nodes = append(r.steps, s), nodes+s.nodeCount
 	}
-	for range min(nodes, len(c.left)) {
-		r.nodes = append(r.nodes, visit{at: r.began + c.signed(), what: c.text()})
+	for range min(nodes, len(c.rest)) {
+		r.nodes = append(r.nodes, nodeRecord{at: r.began + c.readVarint(), details: c.readStringIndex()})
 	}
 }
 
-// cursor reads what is left of some bytes. What is not there is zero, and leaves nothing.
-type cursor struct{ left []byte }
+// cursor decodes values from a byte slice. A read past the end or of malformed data returns zero
+// and leaves the cursor empty.
+type cursor struct{ rest []byte }
 
-func (c *cursor) number() uint64 {
-	if len(c.left) > 0 && c.left[0] < 0x80 { // as most
-		n := c.left[0]
-		c.left = c.left[1:]
+func (c *cursor) readUvarint() uint64 {
+	if len(c.rest) > 0 && c.rest[0] < 0x80 { // fast path for one-byte varints, the most common case
+		n := c.rest[0]
+		c.rest = c.rest[1:]
 		return uint64(n)
 	}
-	n, size := binary.Uvarint(c.left)
+	n, size := binary.Uvarint(c.rest)
 	if size <= 0 {
-		c.left = nil
+		c.rest = nil
 		return 0
 	}
-	c.left = c.left[size:]
+	c.rest = c.rest[size:]
 	return n
 }
 
-func (c *cursor) signed() int64 {
-	n := c.number()
-	return int64(n>>1) ^ -int64(n&1) //nolint:gosec // as binary.AppendVarint has it
+func (c *cursor) readVarint() int64 {
+	n := c.readUvarint()
+	return int64(n>>1) ^ -int64(n&1) //nolint:gosec // zigzag decoding, the inverse of binary.AppendVarint
 }
 
-func (c *cursor) text() uint32 { return uint32(c.number()) } //nolint:gosec // a file has fewer
+func (c *cursor) readStringIndex() uint32 { return uint32(c.readUvarint()) } //nolint:gosec // a file has far fewer than 2^32 strings
 
-// count reads how many things follow, each of a byte at least.
-func (c *cursor) count() int {
-	return int(min(c.number(), uint64(len(c.left)))) //nolint:gosec // a length
+// readCount reads the number of items that follow. Each item takes at least one byte, so the result
+// is capped at the remaining length in case the data is corrupt.
+func (c *cursor) readCount() int {
+	return int(min(c.readUvarint(), uint64(len(c.rest)))) //nolint:gosec // capped at a slice length
 }
 
-func (c *cursor) take(n int) []byte {
-	b := c.left[:min(n, len(c.left))]
-	c.left = c.left[len(b):]
+func (c *cursor) readN(n int) []byte {
+	b := c.rest[:min(n, len(c.rest))]
+	c.rest = c.rest[len(b):]
 	return b
 }
 
-// part reads bytes with their length before them.
-func (c *cursor) part() []byte { return c.take(c.count()) }
+// readBytes reads a length-prefixed byte string.
+func (c *cursor) readBytes() []byte { return c.readN(c.readCount()) }
 
-func (c *cursor) outcome() byte {
-	if b := c.take(1); len(b) > 0 && int(b[0]) < len(outcomes) {
+func (c *cursor) readOutcome() byte {
+	if b := c.readN(1); len(b) > 0 && int(b[0]) < len(outcomes) {
 		return b[0]
 	}
 	return 0
 }
 
-func (c *cursor) label(l *label) {
-	if b := c.take(1); len(b) > 0 && b[0] == 1 {
-		l.is = true
-		copy(l.journey[:], c.take(len(l.journey)))
+func (c *cursor) readID(id *compactID) {
+	if b := c.readN(1); len(b) > 0 && b[0] == 1 {
+		id.isJourneyID = true
+		copy(id.journey[:], c.readN(len(id.journey)))
 		return
 	}
-	l.is, l.text, l.number = false, c.text(), c.number()
+	id.isJourneyID, id.prefix, id.suffix = false, c.readStringIndex(), c.readUvarint()
 }
 
-// sized is a list of n items, in the same memory if that is enough.
-func sized[T any](all []T, n int) []T { return slices.Grow(all[:0], n)[:n] }
+// resize returns a slice of length n that reuses the memory of s if its capacity is sufficient. The
+// elements are not cleared.
+func resize[T any](s []T, n int) []T { return slices.Grow(s[:0], n)[:n] }
 
-// Of an instant its nanoseconds are written, and zero for none.
-func nanos(t time.Time) int64 {
+// toUnixNano returns t in Unix nanoseconds, or 0 for the zero time.
+func toUnixNano(t time.Time) int64 {
 	if t.IsZero() {
 		return 0
 	}
 	return t.UnixNano()
 }
 
-func instant(n int64) time.Time {
+// fromUnixNano converts Unix nanoseconds to a time, and 0 to the zero time.
+func fromUnixNano(n int64) time.Time {
 	if n == 0 {
 		return time.Time{}
 	}
 	return time.Unix(0, n)
 }
 
-// dictionary gives texts their numbers while a file is written. The empty text is zero.
+// dictionary builds the string table of a history file while the file is written. The empty string
+// has index 0.
 type dictionary struct {
-	numbers map[string]uint32
-	fresh   []string // since the latest frame
-	scratch []byte
+	indexes    map[string]uint32
+	newStrings []string // strings added since the last frame was encoded
+	scratch    []byte
 }
 
-func (d *dictionary) of(text string) uint32 {
-	if text == "" {
+// intern returns the index of s in the file's string table, and adds s if it is new.
+func (d *dictionary) intern(s string) uint32 {
+	if s == "" {
 		return 0
 	}
-	if n, known := d.numbers[text]; known {
+	if n, ok := d.indexes[s]; ok {
 		return n
 	}
-	n := uint32(len(d.numbers) + 1) //nolint:gosec // a file has some megabytes
-	text = strings.Clone(text)
-	d.numbers[text], d.fresh = n, append(d.fresh, text)
+	n := uint32(len(d.indexes) + 1) //nolint:gosec // a file of a few megabytes has far fewer than 2^32 strings
+	s = strings.Clone(s)
+	d.indexes[s], d.newStrings = n, append(d.newStrings, s)
 	return n
 }
 
-// labelOf is an id as a label, but for the text that it begins with.
-func labelOf(id string) (l label, begin string) {
+// parseCompactID converts a login ID or transaction ID to its stored form. Unless id is a journey
+// ID, it also returns the string prefix, which the caller must intern.
+func parseCompactID(id string) (l compactID, prefix string) {
 	if len(id) == 2*len(l.journey) && strings.ToLower(id) == id {
 		if _, err := hex.Decode(l.journey[:], []byte(id)); err == nil {
-			l.is = true
+			l.isJourneyID = true
 			return l, ""
 		}
 	}
-	begin, l.number = parted(id)
-	return l, begin
+	prefix, l.suffix = splitNumericSuffix(id)
+	return l, prefix
 }
 
-func (d *dictionary) label(id string) label {
-	l, begin := labelOf(id)
-	l.text = d.of(begin)
+func (d *dictionary) internID(id string) compactID {
+	l, prefix := parseCompactID(id)
+	l.prefix = d.intern(prefix)
 	return l
 }
 
-// parted cuts the number off at the end of a text, if it is one that can be put back.
-func parted(text string) (begin string, number uint64) {
-	at := strings.LastIndexByte(text, '-') + 1
-	n, err := strconv.ParseUint(text[at:], 10, 63)
-	if err != nil || strconv.FormatUint(n, 10) != text[at:] {
-		return text, 0
+// splitNumericSuffix splits an ID such as "abc-41" into the prefix "abc-" and the number plus one
+// (42). If the ID does not end in a canonical decimal number, it returns the whole ID and 0.
+func splitNumericSuffix(id string) (prefix string, suffix uint64) {
+	at := strings.LastIndexByte(id, '-') + 1
+	n, err := strconv.ParseUint(id[at:], 10, 63)
+	if err != nil || strconv.FormatUint(n, 10) != id[at:] {
+		return id, 0
 	}
-	return text[:at], n + 1
+	return id[:at], n + 1
 }
 
-// node is one text for all that journeys have in common there.
-func (d *dictionary) node(n *logbook.Node) uint32 {
+// internNode encodes all fields of a visited node except its time as one string, and returns that
+// string's table index. Logins that take the same path share the string.
+func (d *dictionary) internNode(n *logbook.Node) uint32 {
 	d.scratch = d.scratch[:0]
-	for _, text := range []string{n.Tree, n.ID, n.Type, n.Name, n.Outcome, n.Reason} {
-		d.scratch = append(binary.AppendUvarint(d.scratch, uint64(len(text))), text...)
+	for _, field := range []string{n.Tree, n.ID, n.Type, n.Name, n.Outcome, n.Reason} {
+		d.scratch = append(binary.AppendUvarint(d.scratch, uint64(len(field))), field...)
 	}
-	if known, there := d.numbers[string(d.scratch)]; there {
-		return known
+	if index, ok := d.indexes[string(d.scratch)]; ok {
+		return index
 	}
-	return d.of(string(d.scratch))
+	return d.intern(string(d.scratch))
 }
 
-// record makes one of a login.
-func (d *dictionary) record(r *record, l *logbook.Login) {
+// fillRecord overwrites r with the stored form of login l, and adds the login's strings to the
+// string table.
+func (d *dictionary) fillRecord(r *record, l *logbook.Login) {
 	*r = record{
-		id: d.label(l.ID), latest: nanos(l.Latest), began: nanos(l.Began), expires: nanos(l.Expires),
-		facts: facts{codeOf(l.Outcome), d.of(l.Realm), d.of(l.Tree), d.of(l.User), d.of(l.Client), d.of(l.Device), d.of(l.Reason)},
-		steps: r.steps[:0], nodes: r.nodes[:0],
+		id: d.internID(l.ID), latest: toUnixNano(l.Latest), began: toUnixNano(l.Began), expires: toUnixNano(l.Expires),
+		attributes: attributes{encodeOutcome(l.Outcome), d.intern(l.Realm), d.intern(l.Tree), d.intern(l.User), d.intern(l.Client), d.intern(l.Device), d.intern(l.Reason)},
+		steps:      r.steps[:0], nodes: r.nodes[:0],
 	}
 	for i := range l.Steps {
 		s := &l.Steps[i]
-		r.steps = append(r.steps, step{
-			at: nanos(s.At), outcome: codeOf(s.Outcome), request: d.label(s.Request), client: d.of(s.Client), reason: d.of(s.Reason), nodes: len(s.Nodes),
+		r.steps = append(r.steps, stepRecord{
+			at: toUnixNano(s.At), outcome: encodeOutcome(s.Outcome), request: d.internID(s.Request), client: d.intern(s.Client), reason: d.intern(s.Reason), nodeCount: len(s.Nodes),
 		})
 		for j := range s.Nodes {
-			r.nodes = append(r.nodes, visit{at: nanos(s.Nodes[j].At), what: d.node(&s.Nodes[j])})
+			r.nodes = append(r.nodes, nodeRecord{at: toUnixNano(s.Nodes[j].At), details: d.internNode(&s.Nodes[j])})
 		}
 	}
 }
 
-// texts are a file's dictionary as it is read.
-type texts []string
+// stringTable holds the strings of a history file that has been read, by index.
+type stringTable []string
 
-func (t texts) of(n uint32) string {
-	if int(n) >= len(t) {
-		return "" // in a damaged file
+func (t stringTable) at(index uint32) string {
+	if int(index) >= len(t) {
+		return "" // only a corrupt file has an index out of range
 	}
-	return t[n]
+	return t[index]
 }
 
-func (t texts) label(l *label) string {
+func (t stringTable) formatID(id *compactID) string {
 	switch {
-	case l.is:
-		return hex.EncodeToString(l.journey[:])
-	case l.number == 0:
-		return t.of(l.text)
+	case id.isJourneyID:
+		return hex.EncodeToString(id.journey[:])
+	case id.suffix == 0:
+		return t.at(id.prefix)
 	}
-	return t.of(l.text) + strconv.FormatUint(l.number-1, 10)
+	return t.at(id.prefix) + strconv.FormatUint(id.suffix-1, 10)
 }
 
-// head is the login that a record was made of, without its id and steps.
-func (t texts) head(r *record) logbook.Login {
-	l := t.known(r.facts)
-	l.Began, l.Latest, l.Expires = instant(r.began), instant(r.latest), instant(r.expires)
+// loginFromHeader converts a record to a login that has its attributes and times, but no ID or
+// steps.
+func (t stringTable) loginFromHeader(r *record) logbook.Login {
+	l := t.loginFromAttributes(r.attributes)
+	l.Began, l.Latest, l.Expires = fromUnixNano(r.began), fromUnixNano(r.latest), fromUnixNano(r.expires)
 	return l
 }
 
-// known is a login of which no more is known than this.
-func (t texts) known(f facts) logbook.Login {
-	return logbook.Login{Realm: t.of(f.realm), Tree: t.of(f.tree), User: t.of(f.user), Client: t.of(f.client), Device: t.of(f.device), Outcome: outcomes[f.outcome], Reason: t.of(f.reason)}
+// loginFromAttributes returns a login with only the realm, tree, user, client, device, outcome and
+// reason set.
+func (t stringTable) loginFromAttributes(attrs attributes) logbook.Login {
+	return logbook.Login{Realm: t.at(attrs.realm), Tree: t.at(attrs.tree), User: t.at(attrs.user), Client: t.at(attrs.client), Device: t.at(attrs.device), Outcome: outcomes[attrs.outcome], Reason: t.at(attrs.reason)}
 }
 
-// login is all of it, as told by the member of that name.
-func (t texts) login(r *record, member string) logbook.Login {
-	l := t.head(r)
-	l.ID, l.Steps = t.label(&r.id), make([]logbook.Step, len(r.steps))
+// loginFromRecord converts a fully decoded record to a login, with each step attributed to the
+// member memberName.
+func (t stringTable) loginFromRecord(r *record, memberName string) logbook.Login {
+	l := t.loginFromHeader(r)
+	l.ID, l.Steps = t.formatID(&r.id), make([]logbook.Step, len(r.steps))
 	nodes := r.nodes
 	for i := range r.steps {
 		s := &r.steps[i]
-		here := min(s.nodes, len(nodes))
+		count := min(s.nodeCount, len(nodes))
 		l.Steps[i] = logbook.Step{
-			At: instant(s.at), Member: member, Request: t.label(&s.request), Client: t.of(s.client), Outcome: outcomes[s.outcome], Reason: t.of(s.reason),
-			Nodes: make([]logbook.Node, here),
+			At: fromUnixNano(s.at), Member: memberName, Request: t.formatID(&s.request), Client: t.at(s.client), Outcome: outcomes[s.outcome], Reason: t.at(s.reason),
+			Nodes: make([]logbook.Node, count),
 		}
-		for j, v := range nodes[:here] {
+		for j, v := range nodes[:count] {
 			n := &l.Steps[i].Nodes[j]
-			c := cursor{[]byte(t.of(v.what))}
-			for _, text := range []*string{&n.Tree, &n.ID, &n.Type, &n.Name, &n.Outcome, &n.Reason} {
-				*text = string(c.part())
+			c := cursor{[]byte(t.at(v.details))}
+			for _, field := range []*string{&n.Tree, &n.ID, &n.Type, &n.Name, &n.Outcome, &n.Reason} {
+				*field = string(c.readBytes())
 			}
-			n.At = instant(v.at)
+			n.At = fromUnixNano(v.at)
 		}
-		nodes = nodes[here:]
+		nodes = nodes[count:]
 	}
 	return l
 }

@@ -11,58 +11,61 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// Journeys are those that clients reach.
+// Journeys is the part of the journey engine that the REST API calls to start and continue logins.
 type Journeys interface {
 	Start(ctx context.Context, r journey.StartRequest) (journey.Reply, error)
 	Resume(ctx context.Context, r journey.ResumeRequest) (journey.Reply, error)
 	ResumeSuspended(ctx context.Context, r journey.ResumeSuspendedRequest) (journey.Reply, error)
 }
 
-// Watched are journeys of which others learn also what no journey can tell: the Book, that a
-// request was refused, and Begun, that one was not.
-type Watched struct {
+// RecordingJourneys wraps the journey engine to observe events that no step report covers. It
+// records failed requests in the login history, and reports each started login to OnStart.
+type RecordingJourneys struct {
 	Journeys
 
-	Book *Book
-	// Begun is told where each journey waits that a client has begun.
-	Begun func(realm.JourneyStore)
+	History *History
+	// OnStart is called for each login that a client starts, with the kind of storage that holds
+	// the login's state.
+	OnStart func(realm.JourneyStore)
 }
 
-// Start is described at package actors.
-func (w Watched) Start(ctx context.Context, r journey.StartRequest) (journey.Reply, error) {
-	reply, err := w.Journeys.Start(ctx, r)
+// Start starts a login. It records a failed request in the login history, and calls OnStart for a
+// new login.
+func (j RecordingJourneys) Start(ctx context.Context, r journey.StartRequest) (journey.Reply, error) {
+	reply, err := j.Journeys.Start(ctx, r)
 	if err != nil {
-		l := logbook.Login{Realm: string(r.Realm), Tree: kept(r.Tree, maxName)}
+		l := logbook.Login{Realm: string(r.Realm), Tree: cloneTruncated(r.Tree, maxNameBytes)}
 		if r.Username != nil {
-			l.User = kept(*r.Username, maxName)
+			l.User = cloneTruncated(*r.Username, maxNameBytes)
 		}
-		w.Book.Refused(l, &r.Request, err)
-	} else if !reply.Existing { // a session that was found begins none
-		w.Begun(reply.Ref.Store)
+		j.History.RecordRefusal(l, &r.Request, err)
+	} else if !reply.Existing { // no login starts if the client already has a session
+		j.OnStart(reply.Ref.Store)
 	}
 	return reply, err
 }
 
-// Resume is described at package actors.
-func (w Watched) Resume(ctx context.Context, r journey.ResumeRequest) (journey.Reply, error) {
-	reply, err := w.Journeys.Resume(ctx, r)
+// Resume submits a step of a login, and records a failed request in the login history.
+func (j RecordingJourneys) Resume(ctx context.Context, r journey.ResumeRequest) (journey.Reply, error) {
+	reply, err := j.Journeys.Resume(ctx, r)
 	if err != nil {
-		w.Book.Refused(logbook.Login{ID: idOf(r.Ref.Journey), Realm: string(r.Ref.Realm), Began: r.Ref.Started, Expires: r.Ref.Expires}, &r.Request, err)
+		j.History.RecordRefusal(logbook.Login{ID: formatJourneyID(r.Ref.Journey), Realm: string(r.Ref.Realm), Began: r.Ref.Started, Expires: r.Ref.Expires}, &r.Request, err)
 	}
 	return reply, err
 }
 
-// ResumeSuspended is described at package actors.
-func (w Watched) ResumeSuspended(ctx context.Context, r journey.ResumeSuspendedRequest) (journey.Reply, error) {
-	reply, err := w.Journeys.ResumeSuspended(ctx, r)
+// ResumeSuspended continues a suspended login, and records a failed request in the login history.
+func (j RecordingJourneys) ResumeSuspended(ctx context.Context, r journey.ResumeSuspendedRequest) (journey.Reply, error) {
+	reply, err := j.Journeys.ResumeSuspended(ctx, r)
 	if err != nil {
-		w.Book.Refused(logbook.Login{Realm: string(r.Realm)}, &r.Request, err)
+		j.History.RecordRefusal(logbook.Login{Realm: string(r.Realm)}, &r.Request, err)
 	}
 	return reply, err
 }
 
-// plain says what an error means to an operator.
-func plain(err error) string {
+// describeError returns the reason that the login history shows to operators for a failed login
+// request.
+func describeError(err error) string {
 	switch {
 	case errors.Is(err, journey.ErrGone):
 		return "the step expired or was already submitted"
@@ -73,8 +76,8 @@ func plain(err error) string {
 	case errors.Is(err, journey.ErrNoTree):
 		return strings.TrimPrefix(err.Error(), journey.ErrNoTree.Error()+": ")
 	}
-	if away, ok := errors.AsType[*unavailable.Error](err); ok {
-		return "unavailable: " + away.Reason
+	if outage, ok := errors.AsType[*unavailable.Error](err); ok {
+		return "unavailable: " + outage.Reason
 	}
 	return err.Error()
 }

@@ -16,155 +16,159 @@ import (
 	"sojourn/http/logbook"
 )
 
-// openKind is the kind of files that have the logins that go on.
-const openKind = "open"
+// journalKind is the file name prefix of journal files, which hold the logins in progress.
+const journalKind = "open"
 
-// Open returns a book with what its folder remembers. A folder that cannot be used is no fault:
-// then the latest logins are remembered in memory. The key must be one of AES.
-func Open(c Config) (*Book, error) {
-	b := &Book{
-		config: c, open: map[string]*entry{}, ended: logbook.Counts{Most: maxJourneys}, asking: make(chan struct{}, maxQuestions), wake: make(chan struct{}, 1), stop: make(chan struct{}),
-		folder: folder{mark: markOf(c.Key), full: c.full},
+// Open loads the login history from c.Dir and starts the goroutine that writes to it. An unusable
+// directory is not an error: the history then holds recent logins only in memory. Open fails only
+// if c.Key is not a valid AES key.
+func Open(c Config) (*History, error) {
+	h := &History{
+		config: c, active: map[string]*activeLogin{}, journeyCounts: logbook.Counts{Most: maxJourneys}, querySlots: make(chan struct{}, maxConcurrentQueries), wake: make(chan struct{}, 1), stop: make(chan struct{}),
+		dir: historyDir{magic: magicForKey(c.Key), wrapWriter: c.wrapWriter},
 	}
-	for kind, s := range map[string]*archive{"failed": &b.failed, "succeeded": &b.succeeded, "strays": &b.strays} {
-		*s = archive{kind: kind, limit: limitOf(c.Most)}
+	for kind, a := range map[string]*archive{"failed": &h.failed, "succeeded": &h.succeeded, "strays": &h.incomplete} {
+		*a = archive{kind: kind, limits: newArchiveLimits(c.MaxLogins)}
 	}
 	if c.Key != nil {
 		block, err := aes.NewCipher(c.Key)
 		if err != nil {
 			return nil, fmt.Errorf("derive login history key: %w", err)
 		}
-		if b.folder.seal, err = cipher.NewGCMWithRandomNonce(block); err != nil {
+		if h.dir.aead, err = cipher.NewGCMWithRandomNonce(block); err != nil {
 			return nil, fmt.Errorf("derive login history key: %w", err)
 		}
 	}
-	if err := b.recover(); b.folder.Root == nil && err != nil {
-		b.fault(err)
+	if err := h.loadDir(); h.dir.Root == nil && err != nil {
+		h.reportWriteError(err)
 	} else if err != nil {
 		c.Log.Warn("cannot read part of the stored login history", "err", err)
 	}
-	b.stopped.Go(b.run)
-	return b, nil
+	h.stopped.Go(h.runWriter)
+	return h, nil
 }
 
-// recover finds out what there is in the folder.
-func (b *Book) recover() error {
-	if b.config.Folder == "" {
+// loadDir opens the history directory and restores the archives, statistics and logins in progress
+// from its files. It deletes empty files and files that were encrypted with a different key.
+func (h *History) loadDir() error {
+	if h.config.Dir == "" {
 		return nil
 	}
-	if err := os.MkdirAll(b.config.Folder, 0o700); err != nil {
+	if err := os.MkdirAll(h.config.Dir, 0o700); err != nil {
 		return err
 	}
-	root, err := os.OpenRoot(b.config.Folder)
+	root, err := os.OpenRoot(h.config.Dir)
 	if err != nil {
 		return err
 	}
-	b.folder.Root = root
-	all, err := fs.ReadDir(root.FS(), ".")
+	h.dir.Root = root
+	entries, err := fs.ReadDir(root.FS(), ".")
 	if err != nil {
 		return err
 	}
-	var journals []file
+	var journals []fileInfo
 	var errs []error
 	foreign := 0
-	for _, entry := range all {
-		kind, number, ok := named(entry.Name())
+	for _, entry := range entries {
+		kind, number, ok := parseFileName(entry.Name())
 		if !ok {
 			continue
 		}
-		b.number = max(b.number, number)
-		f := file{name: entry.Name(), number: number}
-		mine, err := b.inspect(&f)
-		at := slices.IndexFunc(b.archives(), func(s *archive) bool { return s.kind == kind })
+		h.lastFileNumber = max(h.lastFileNumber, number)
+		f := fileInfo{name: entry.Name(), number: number}
+		keyMatches, err := h.inspectFile(&f)
+		i := slices.IndexFunc(h.archives(), func(a *archive) bool { return a.kind == kind })
 		switch {
 		case err != nil:
 			errs = append(errs, err)
-		case mine && kind == openKind:
+		case keyMatches && kind == journalKind:
 			journals = append(journals, f)
-		case mine && at >= 0 && f.count > 0:
-			b.archives()[at].files = append(b.archives()[at].files, f)
+		case keyMatches && i >= 0 && f.count > 0:
+			h.archives()[i].files = append(h.archives()[i].files, f)
 		default:
-			if !mine {
+			if !keyMatches {
 				foreign++
 			}
-			errs = append(errs, b.folder.remove(f.name))
+			errs = append(errs, h.dir.remove(f.name))
 		}
 	}
 	if foreign > 0 {
-		b.config.Log.Warn("discarded stored login history that was encrypted with a different key", "files", foreign)
+		h.config.Log.Warn("discarded stored login history that was encrypted with a different key", "files", foreign)
 	}
-	for _, s := range b.archives() {
-		slices.SortFunc(s.files, byNumber)
+	for _, a := range h.archives() {
+		slices.SortFunc(a.files, compareFileNumbers)
 	}
-	slices.SortFunc(journals, byNumber)
-	return errors.Join(append(errs, b.recount(), b.resume(journals))...)
+	slices.SortFunc(journals, compareFileNumbers)
+	return errors.Join(append(errs, h.rebuildTally(), h.replayJournals(journals))...)
 }
 
-func byNumber(a, b file) int { return cmp.Compare(a.number, b.number) }
+func compareFileNumbers(x, y fileInfo) int { return cmp.Compare(x.number, y.number) }
 
-// inspect reads what a file says of itself, or, if the member died before that was written, what is
-// in it, and cuts off its torn end. A file of another key is not ours.
-func (b *Book) inspect(f *file) (mine bool, err error) {
-	info, err := b.folder.Stat(f.name)
+// inspectFile fills in f from the file's header, and reports whether the file was written with the
+// current key. If a crash left the file unfinished, inspectFile rebuilds the header from the
+// records and truncates any partial frame.
+func (h *History) inspectFile(f *fileInfo) (keyMatches bool, err error) {
+	info, err := h.dir.Stat(f.name)
 	if err != nil {
 		return false, err
 	}
-	head, err := b.folder.load(&file{name: f.name, size: int64(fileHead)}, nil)
+	header, err := h.dir.readFile(&fileInfo{name: f.name, size: int64(fileHeaderSize)}, nil)
 	if err != nil {
 		return false, err
 	}
-	if len(head) < fileHead { // it died as it began the file
+	if len(header) < fileHeaderSize { // the member crashed while it was creating the file
 		return true, nil
 	}
-	if mark(head[:len(mark{})]) != b.folder.mark {
+	if fileMagic(header[:len(fileMagic{})]) != h.dir.magic {
 		return false, nil
 	}
 	f.size = info.Size()
 	var finished bool
-	if f.span, finished = spanOf(head); finished {
+	if f.fileSummary, finished = decodeHeader(header); finished {
 		return true, nil
 	}
-	f.span = span{}
-	c, err := b.load(f)
+	f.fileSummary = fileSummary{}
+	c, err := h.readContents(f)
 	if err != nil {
 		return true, err
 	}
-	f.size = c.whole
-	for r := range c.all(math.MaxInt64) {
-		l := c.head(r)
-		f.note(&l)
+	f.size = c.validBytes
+	for r := range c.records(math.MaxInt64) {
+		l := c.loginFromHeader(r)
+		f.include(&l)
 	}
-	on, err := b.folder.OpenFile(f.name, os.O_WRONLY, 0)
+	osFile, err := h.dir.OpenFile(f.name, os.O_WRONLY, 0)
 	if err != nil {
 		return true, err
 	}
-	err = on.Truncate(f.size)
-	return true, errors.Join(err, (&output{file: *f, on: on}).finish(b.folder.mark))
+	err = osFile.Truncate(f.size)
+	return true, errors.Join(err, (&fileWriter{fileInfo: *f, osFile: osFile}).finish(h.dir.magic))
 }
 
-// load reads a file.
-func (b *Book) load(f *file) (c contents, err error) {
-	data, err := b.folder.load(f, nil)
-	c.read(data, b.folder.seal)
+// readContents reads, decrypts and parses a history file.
+func (h *History) readContents(f *fileInfo) (c fileContents, err error) {
+	data, err := h.dir.readFile(f, nil)
+	c.parse(data, h.dir.aead)
 	return c, err
 }
 
-// recount has the figures of the last hour tell of what ended before the start.
-func (b *Book) recount() error {
-	since := nanos(b.config.Now().Add(-logbook.Hour * time.Minute))
-	for _, s := range []*archive{&b.failed, &b.succeeded} {
-		for i := range s.files {
-			f := &s.files[i]
+// rebuildTally restores the login statistics of the last hour from the history files after a
+// restart.
+func (h *History) rebuildTally() error {
+	since := toUnixNano(h.config.Now().Add(-logbook.Hour * time.Minute))
+	for _, a := range []*archive{&h.failed, &h.succeeded} {
+		for i := range a.files {
+			f := &a.files[i]
 			if f.last < since {
 				continue
 			}
-			c, err := b.load(f)
+			c, err := h.readContents(f)
 			if err != nil {
 				return err
 			}
-			for r := range c.all(f.count) {
-				if l := c.head(r); r.latest >= since && l.Outcome.Ended() {
-					b.tally.Ended(&l)
+			for r := range c.records(f.count) {
+				if l := c.loginFromHeader(r); r.latest >= since && l.Outcome.Ended() {
+					h.tally.Ended(&l)
 				}
 			}
 		}
@@ -172,48 +176,49 @@ func (b *Book) recount() error {
 	return nil
 }
 
-// resume takes up the logins that went on when the member ended. The last journal may be from before
-// the end of some of them. Requests that came behind an end are in no archive yet, and stay.
-func (b *Book) resume(journals []file) error {
+// replayJournals restores the logins that were in progress when the member stopped. The journal may
+// be outdated, so it skips logins that the archives show as finished. A login with a request after
+// its end is restored, because that request is in no archive yet.
+func (h *History) replayJournals(journals []fileInfo) error {
 	for _, f := range slices.Backward(journals) {
-		b.journals = append(b.journals, f.name)
-		c, err := b.load(&f)
+		h.staleJournals = append(h.staleJournals, f.name)
+		c, err := h.readContents(&f)
 		if err != nil {
 			return err
 		}
-		for r, rest := range c.all(f.count) {
-			r.rest(rest)
-			if l := c.login(r, b.config.Member); b.open[l.ID] == nil {
-				one := &entry{Login: l}
-				one.Steps = nil
+		for r, rest := range c.records(f.count) {
+			r.decodeSteps(rest)
+			if l := c.loginFromRecord(r, h.config.Member); h.active[l.ID] == nil {
+				e := &activeLogin{Login: l}
+				e.Steps = nil
 				for _, s := range l.Steps {
-					one.add(s)
+					e.appendStep(s)
 				}
-				b.open[l.ID] = one
+				h.active[l.ID] = e
 			}
 		}
 	}
-	if len(b.open) == 0 {
+	if len(h.active) == 0 {
 		return nil
 	}
-	ids, since := make([]string, 0, len(b.open)), b.config.Now()
-	for id, one := range b.open {
+	ids, since := make([]string, 0, len(h.active)), h.config.Now()
+	for id, e := range h.active {
 		ids = append(ids, id)
-		if one.Began.Before(since) {
-			since = one.Began
+		if e.Began.Before(since) {
+			since = e.Began
 		}
 	}
-	ended, err := b.Known(context.Background(), since, ids)
+	ended, err := h.FindByIDs(context.Background(), since, ids)
 	if err != nil {
 		return err
 	}
 	for _, l := range ended {
-		if (l.Outcome == logbook.Succeeded || l.Outcome == logbook.Failed) && !b.open[l.ID].Latest.After(l.Latest) {
-			delete(b.open, l.ID)
+		if (l.Outcome == logbook.Succeeded || l.Outcome == logbook.Failed) && !h.active[l.ID].Latest.After(l.Latest) {
+			delete(h.active, l.ID)
 		}
 	}
-	for _, one := range b.open {
-		b.steps += len(one.steps)
+	for _, e := range h.active {
+		h.activeSteps += len(e.steps)
 	}
 	return nil
 }

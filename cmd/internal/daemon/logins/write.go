@@ -9,24 +9,28 @@ import (
 	"sojourn/http/logbook"
 )
 
-// Logins are written some times a second, by one goroutine: nobody who logs in waits for it.
+// Timing and batch sizes of the background goroutine that writes the history files. Logins never
+// wait for it.
 
 const (
-	pause = 200 * time.Millisecond
-	// tidying is how often at least what is too old is removed.
-	tidying = time.Hour
-	// maxJournal is by how much a journal grows before it begins anew.
-	maxJournal = 1 << 20
-	// tidyingOpen is how often it is looked for logins with which nobody goes on, givingWay how
-	// often a file is removed from a disk that is nearly full.
-	tidyingOpen = 10 * time.Second
-	givingWay   = 5 * time.Second
-	// atOnce is how many logins one frame takes at most.
-	atOnce = 1000
+	flushDelay = 200 * time.Millisecond
+	// cleanupInterval is how often expired files are deleted while no logins arrive.
+	cleanupInterval = time.Hour
+	// maxJournalGrowth is the number of bytes by which the journal may grow before it is compacted
+	// into a new file.
+	maxJournalGrowth = 1 << 20
+	// expiryScanInterval is the minimum time between scans for logins that have timed out.
+	// diskEvictionInterval is the minimum time between file deletions while the disk is nearly
+	// full.
+	expiryScanInterval   = 10 * time.Second
+	diskEvictionInterval = 5 * time.Second
+	// maxLoginsPerFrame limits the logins that an archive writes in one frame.
+	maxLoginsPerFrame = 1000
 )
 
-// markOf is the mark of files that a key closes.
-func markOf(key []byte) (m mark) {
+// magicForKey returns the magic value of history files that are encrypted with key, or of
+// unencrypted files if key is nil.
+func magicForKey(key []byte) (m fileMagic) {
 	copy(m[:], "sjlogin1")
 	if key != nil {
 		sum := sha256.Sum256(key)
@@ -35,118 +39,122 @@ func markOf(key []byte) (m mark) {
 	return m
 }
 
-// Close writes what is left.
-func (b *Book) Close() error {
-	close(b.stop)
-	b.stopped.Wait()
-	if b.folder.Root == nil {
+// Close stops the writer goroutine, flushes the remaining logins and closes the history files.
+func (h *History) Close() error {
+	close(h.stop)
+	h.stopped.Wait()
+	if h.dir.Root == nil {
 		return nil
 	}
-	b.write()
+	h.flush()
 	var errs []error
-	for _, s := range b.archives() {
-		errs = append(errs, b.finish(s))
+	for _, a := range h.archives() {
+		errs = append(errs, h.finishFile(a))
 	}
-	if b.journal != nil {
-		errs = append(errs, b.journal.on.Close())
+	if h.journal != nil {
+		errs = append(errs, h.journal.osFile.Close())
 	}
-	return errors.Join(append(errs, b.folder.Close())...)
+	return errors.Join(append(errs, h.dir.Close())...)
 }
 
-func (b *Book) run() {
-	tidy := time.NewTicker(tidying)
-	defer tidy.Stop()
+// runWriter flushes new logins to disk until the history is closed. It waits flushDelay before each
+// flush, to batch the writes.
+func (h *History) runWriter() {
+	cleanup := time.NewTicker(cleanupInterval)
+	defer cleanup.Stop()
 	for {
 		select {
-		case <-b.stop:
+		case <-h.stop:
 			return
-		case <-b.wake:
-		case <-tidy.C:
+		case <-h.wake:
+		case <-cleanup.C:
 		}
 		select {
-		case <-b.stop:
+		case <-h.stop:
 			return
-		case <-time.After(pause):
+		case <-time.After(flushDelay):
 		}
-		b.write()
+		h.flush()
 	}
 }
 
-// write brings to the files what is new, and removes what is old.
-func (b *Book) write() {
-	b.writing.Lock()
-	defer b.writing.Unlock()
-	b.tidy()
-	if b.folder.Root == nil || b.givesWay() {
+// flush deletes expired data, and then writes new logins to the archive files and the journal. It
+// logs errors instead of returning them.
+func (h *History) flush() {
+	h.writeMu.Lock()
+	defer h.writeMu.Unlock()
+	h.removeExpired()
+	if h.dir.Root == nil || h.evictIfDiskLow() {
 		return
 	}
 	var errs []error
-	for _, s := range b.archives() {
-		errs = append(errs, b.fill(s))
+	for _, a := range h.archives() {
+		errs = append(errs, h.flushArchive(a))
 	}
-	if err := errors.Join(append(errs, b.keepJournal())...); err != nil {
-		b.fault(err)
+	if err := errors.Join(append(errs, h.writeJournal())...); err != nil {
+		h.reportWriteError(err)
 		return
 	}
-	b.mu.Lock()
-	lost := b.lost
-	b.lost = 0
-	b.mu.Unlock()
-	if b.faulty || lost > 0 {
-		b.config.Log.Info("login history is being written to disk again", "lost", lost)
+	h.mu.Lock()
+	lost := h.lost
+	h.lost = 0
+	h.mu.Unlock()
+	if h.writeFailing || lost > 0 {
+		h.config.Log.Info("login history is being written to disk again", "lost", lost)
 	}
-	b.faulty = false
+	h.writeFailing = false
 }
 
-// fault says that the files do not work, once until they do again.
-func (b *Book) fault(err error) {
-	if !b.faulty {
-		b.config.Log.Warn("cannot write login history to disk: recent logins are held in memory until this member stops", "err", err)
+// reportWriteError logs that the history cannot be written to disk. It logs only the first error
+// until a flush succeeds again.
+func (h *History) reportWriteError(err error) {
+	if !h.writeFailing {
+		h.config.Log.Warn("cannot write login history to disk: recent logins are held in memory until this member stops", "err", err)
 	}
-	b.faulty = true
+	h.writeFailing = true
 }
 
-// tidy puts logins aside with which nobody went on in time, and removes files that are too old or
-// too many.
-func (b *Book) tidy() {
-	now := b.config.Now()
-	var old []file
-	b.mu.Lock()
-	if now.Sub(b.tidied) > tidyingOpen {
-		b.tidied = now
-		for _, one := range b.open {
-			if now.After(one.Expires) {
-				b.archive(one)
+// removeExpired archives the logins in progress that have timed out, and deletes the history files
+// that exceed the age, count or size limits.
+func (h *History) removeExpired() {
+	now := h.config.Now()
+	var evicted []fileInfo
+	h.mu.Lock()
+	if now.Sub(h.lastExpiryScan) > expiryScanInterval {
+		h.lastExpiryScan = now
+		for _, e := range h.active {
+			if now.After(e.Expires) {
+				h.moveToArchive(e)
 			}
 		}
 	}
-	for _, s := range b.archives() {
-		old = append(old, s.old(nanos(now.Add(-b.config.Keep)))...)
+	for _, a := range h.archives() {
+		evicted = append(evicted, a.evictFiles(toUnixNano(now.Add(-h.config.Retention)))...)
 	}
-	b.mu.Unlock()
-	for _, f := range old {
-		if err := b.folder.remove(f.name); err != nil {
-			b.fault(err)
+	h.mu.Unlock()
+	for _, f := range evicted {
+		if err := h.dir.remove(f.name); err != nil {
+			h.reportWriteError(err)
 		}
 	}
 }
 
-// givesWay reports whether the disk has no room for logins. Then it gets some from their files,
-// the oldest first.
-func (b *Book) givesWay() bool {
-	if b.config.Low == nil || !b.config.Low() {
+// evictIfDiskLow reports whether the disk is nearly full. If so, it also deletes the oldest history
+// file, at most once per diskEvictionInterval.
+func (h *History) evictIfDiskLow() bool {
+	if h.config.IsDiskLow == nil || !h.config.IsDiskLow() {
 		return false
 	}
-	now := b.config.Now()
-	if now.Sub(b.gaveWay) < givingWay { // the store looks at the disk from time to time
+	now := h.config.Now()
+	if now.Sub(h.lastDiskEviction) < diskEvictionInterval { // wait until the store has measured the free disk space again
 		return true
 	}
-	b.gaveWay = now
+	h.lastDiskEviction = now
 	var oldest *archive
-	b.mu.Lock()
-	for _, s := range b.archives() {
-		if len(s.files) > 0 && (s.out == nil || len(s.files) > 1) && (oldest == nil || s.files[0].last < oldest.files[0].last) {
-			oldest = s
+	h.mu.Lock()
+	for _, a := range h.archives() {
+		if len(a.files) > 0 && (a.current == nil || len(a.files) > 1) && (oldest == nil || a.files[0].last < oldest.files[0].last) {
+			oldest = a
 		}
 	}
 	var name string
@@ -154,139 +162,143 @@ func (b *Book) givesWay() bool {
 		name = oldest.files[0].name
 		oldest.files = slices.Delete(oldest.files, 0, 1)
 	}
-	b.mu.Unlock()
+	h.mu.Unlock()
 	if name != "" {
-		b.config.Log.Info("disk is nearly full: deleted the oldest login history", "file", name)
-		if err := b.folder.remove(name); err != nil {
-			b.fault(err)
+		h.config.Log.Info("disk is nearly full: deleted the oldest login history", "file", name)
+		if err := h.dir.remove(name); err != nil {
+			h.reportWriteError(err)
 		}
 	}
 	return true
 }
 
-// fill writes what an archive has in memory.
-func (b *Book) fill(s *archive) error {
+// flushArchive writes an archive's pending logins to its current file, and starts a new file
+// whenever that file is full.
+func (h *History) flushArchive(a *archive) error {
 	for {
-		b.mu.Lock()
-		fresh, from := slices.Clone(s.fresh[:min(len(s.fresh), atOnce)]), s.gone
-		b.mu.Unlock()
-		if len(fresh) == 0 {
+		h.mu.Lock()
+		batch, dequeuedBefore := slices.Clone(a.pending[:min(len(a.pending), maxLoginsPerFrame)]), a.dequeued
+		h.mu.Unlock()
+		if len(batch) == 0 {
 			return nil
 		}
-		if s.out == nil {
-			b.number++
-			out, err := b.folder.begin(s.kind, b.number)
+		if a.current == nil {
+			h.lastFileNumber++
+			out, err := h.dir.createFile(a.kind, h.lastFileNumber)
 			if err != nil {
 				return err
 			}
-			b.mu.Lock()
-			s.out, s.files = out, append(s.files, out.file)
-			b.mu.Unlock()
+			h.mu.Lock()
+			a.current, a.files = out, append(a.files, out.fileInfo)
+			h.mu.Unlock()
 		}
-		n, err := s.out.add(fresh)
+		n, err := a.current.writeFrame(batch)
 		if err != nil {
-			return errors.Join(err, b.finish(s))
+			return errors.Join(err, h.finishFile(a))
 		}
-		b.mu.Lock()
-		s.files[len(s.files)-1] = s.out.file
-		s.drop(max(0, from+n-s.gone))
-		b.mu.Unlock()
-		if s.out.size >= s.limit.file() || s.out.count >= s.limit.count/partsOfArchive {
-			if err := b.finish(s); err != nil {
+		h.mu.Lock()
+		a.files[len(a.files)-1] = a.current.fileInfo
+		a.dequeue(max(0, dequeuedBefore+n-a.dequeued))
+		h.mu.Unlock()
+		if a.current.size >= a.limits.maxFileSize() || a.current.count >= a.limits.maxLogins/minFilesPerArchive {
+			if err := h.finishFile(a); err != nil {
 				return err
 			}
 		}
 	}
 }
 
-// finish ends the file that is being written.
-func (b *Book) finish(s *archive) error {
-	if s.out == nil {
+// finishFile finalizes and closes the archive's current file, if any. It deletes the file if it
+// holds no logins.
+func (h *History) finishFile(a *archive) error {
+	if a.current == nil {
 		return nil
 	}
-	out := s.out
-	b.mu.Lock()
-	s.out = nil
+	out := a.current
+	h.mu.Lock()
+	a.current = nil
 	if out.count == 0 {
-		s.files = s.files[:len(s.files)-1]
+		a.files = a.files[:len(a.files)-1]
 	}
-	b.mu.Unlock()
+	h.mu.Unlock()
 	if out.count == 0 {
-		return errors.Join(out.on.Close(), b.folder.remove(out.name))
+		return errors.Join(out.osFile.Close(), h.dir.remove(out.name))
 	}
-	return out.finish(b.folder.mark)
+	return out.finish(h.dir.magic)
 }
 
-// keepJournal writes the logins that go on and have changed, each as it stands: the next start
-// reads what the last one of each says.
-func (b *Book) keepJournal() error {
-	anew := b.journal == nil || b.journal.size > b.grown+maxJournal
-	all := b.underWay(anew)
-	if len(all) == 0 && !anew {
+// writeJournal appends the current state of each changed login in progress to the journal; recovery
+// uses the last record of each login. If the journal is missing or has grown too large,
+// writeJournal writes all logins in progress to a new journal and deletes the old ones.
+func (h *History) writeJournal() error {
+	rewrite := h.journal == nil || h.journal.size > h.journalBaseSize+maxJournalGrowth
+	logins := h.takeActiveLogins(rewrite)
+	if len(logins) == 0 && !rewrite {
 		return nil
 	}
-	if anew {
-		if b.journal != nil {
-			b.journals = append(b.journals, b.journal.name)
-			if err := b.journal.on.Close(); err != nil {
+	if rewrite {
+		if h.journal != nil {
+			h.staleJournals = append(h.staleJournals, h.journal.name)
+			if err := h.journal.osFile.Close(); err != nil {
 				return err
 			}
-			b.journal = nil
+			h.journal = nil
 		}
-		if len(all) > 0 {
+		if len(logins) > 0 {
 			var err error
-			b.number++
-			if b.journal, err = b.folder.begin(openKind, b.number); err != nil {
+			h.lastFileNumber++
+			if h.journal, err = h.dir.createFile(journalKind, h.lastFileNumber); err != nil {
 				return err
 			}
 		}
 	}
-	for len(all) > 0 {
-		n, err := b.journal.add(all)
+	for len(logins) > 0 {
+		n, err := h.journal.writeFrame(logins)
 		if err != nil {
-			b.journals = append(b.journals, b.journal.name)
-			err = errors.Join(err, b.journal.on.Close())
-			b.journal = nil // and everything is written anew
+			h.staleJournals = append(h.staleJournals, h.journal.name)
+			err = errors.Join(err, h.journal.osFile.Close())
+			h.journal = nil // makes the next flush rewrite the whole journal
 			return err
 		}
-		all = all[n:]
+		logins = logins[n:]
 	}
-	if !anew {
+	if !rewrite {
 		return nil
 	}
-	if b.journal != nil {
-		b.grown = b.journal.size
+	if h.journal != nil {
+		h.journalBaseSize = h.journal.size
 	}
-	for len(b.journals) > 0 {
-		if err := b.folder.remove(b.journals[0]); err != nil {
+	for len(h.staleJournals) > 0 {
+		if err := h.dir.remove(h.staleJournals[0]); err != nil {
 			return err
 		}
-		b.journals = b.journals[1:]
+		h.staleJournals = h.staleJournals[1:]
 	}
 	return nil
 }
 
-// underWay are the logins that go on: all, or those that have changed since it was asked for.
-func (b *Book) underWay(all bool) []*logbook.Login {
-	var wanted []entry
-	b.mu.Lock()
-	for _, one := range b.changed {
-		one.changed = false
-		if !all && b.open[one.ID] == one {
-			wanted = append(wanted, one.copied())
+// takeActiveLogins returns copies of the logins in progress that have changed since the last call,
+// or of all logins in progress if all is true. It clears their dirty flags.
+func (h *History) takeActiveLogins(all bool) []*logbook.Login {
+	var copies []activeLogin
+	h.mu.Lock()
+	for _, e := range h.dirty {
+		e.dirty = false
+		if !all && h.active[e.ID] == e {
+			copies = append(copies, e.clone())
 		}
 	}
-	clear(b.changed)
-	b.changed = b.changed[:0]
+	clear(h.dirty)
+	h.dirty = h.dirty[:0]
 	if all {
-		for _, one := range b.open {
-			wanted = append(wanted, one.copied())
+		for _, e := range h.active {
+			copies = append(copies, e.clone())
 		}
 	}
-	b.mu.Unlock()
-	logins := make([]*logbook.Login, len(wanted))
-	for i := range wanted {
-		logins[i] = wanted[i].whole(b.config.Member)
+	h.mu.Unlock()
+	logins := make([]*logbook.Login, len(copies))
+	for i := range copies {
+		logins[i] = copies[i].toLogin(h.config.Member)
 	}
 	return logins
 }

@@ -33,12 +33,12 @@ func files(t testing.TB, folder, kind string) []string {
 func TestTornAtEachByte(t *testing.T) {
 	for _, key := range [][]byte{nil, make([]byte, 32)} {
 		c, folder := noon(), t.TempDir()
-		keyed := func(c *Config) { c.Key, c.Most = key, 1000 }
+		keyed := func(c *Config) { c.Key, c.MaxLogins = key, 1000 }
 		b := book(t, "one", folder, c, keyed)
 		ends := []int64{0}
 		for n := range 5 {
-			b.Moved(report(n, c, &journey.Done{}))
-			b.write()
+			b.RecordStep(report(n, c, &journey.Done{}))
+			b.flush()
 			ends = append(ends, b.failed.files[0].size)
 		}
 		b.dies()
@@ -64,7 +64,7 @@ func TestTornAtEachByte(t *testing.T) {
 				}
 			}
 			b := book(t, "one", again, c, keyed)
-			b.Moved(report(99, c, &journey.Done{Success: true}))
+			b.RecordStep(report(99, c, &journey.Done{Success: true}))
 			if err := b.Close(); err != nil {
 				t.Fatal(err)
 			}
@@ -82,29 +82,29 @@ func TestGoesOnAfterADeath(t *testing.T) {
 	c, folder := noon(), t.TempDir()
 	b := book(t, "one", folder, c)
 	for n := range 3 {
-		b.Moved(report(n, c, nil))
+		b.RecordStep(report(n, c, nil))
 	}
-	b.write()
-	b.Moved(report(1, c, &journey.Done{Success: true}))
-	b.write()
+	b.flush()
+	b.RecordStep(report(1, c, &journey.Done{Success: true}))
+	b.flush()
 	b.dies()
 	b = closed(t, book(t, "one", folder, c))
 	if f := b.Figures(""); f.Waiting != 2 || f.Total().Succeeded != 1 {
 		t.Errorf("%d wait, %+v", f.Waiting, f.Total())
 	}
 	c.now = c.now.Add(time.Minute)
-	b.Moved(report(2, c, &journey.Done{}))
+	b.RecordStep(report(2, c, &journey.Done{}))
 	all := b.find(t, logbook.Query{User: "user2", Limit: 10})
 	if len(all) != 1 || all[0].Outcome != logbook.Failed || len(all[0].Steps) != 2 {
 		t.Errorf("%+v", all)
 	}
 	c.now = c.now.Add(time.Hour / 2)
-	b.write()
+	b.flush()
 	if left := b.find(t, logbook.Query{Failed: true, Limit: 10}); len(left) != 2 || left[0].User != "user0" || left[0].Outcome != logbook.TimedOut {
 		t.Errorf("%+v", left)
 	}
-	if b.write(); len(b.open) != 0 || len(files(t, folder, openKind)) > 1 {
-		t.Errorf("%d logins go on, in %q", len(b.open), files(t, folder, openKind))
+	if b.flush(); len(b.active) != 0 || len(files(t, folder, journalKind)) > 1 {
+		t.Errorf("%d logins go on, in %q", len(b.active), files(t, folder, journalKind))
 	}
 }
 
@@ -112,7 +112,7 @@ func TestGoesOnAfterADeath(t *testing.T) {
 func TestTimesOutBeforeAStart(t *testing.T) {
 	c, folder := noon(), t.TempDir()
 	b := book(t, "one", folder, c)
-	b.Moved(report(1, c, nil))
+	b.RecordStep(report(1, c, nil))
 	if err := b.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -128,18 +128,18 @@ func TestJournalBeginsAnew(t *testing.T) {
 	c, folder := noon(), t.TempDir()
 	b := closed(t, book(t, "one", folder, c))
 	r := report(1, c, nil)
-	r.FailureText = strings.Repeat("x", maxReason)
+	r.FailureText = strings.Repeat("x", maxReasonBytes)
 	for n := range 10_000 {
 		r.FailureText = fmt.Sprint(n, r.FailureText)
-		b.Moved(r)
-		b.write()
+		b.RecordStep(r)
+		b.flush()
 	}
-	all := files(t, folder, openKind)
+	all := files(t, folder, journalKind)
 	if len(all) != 1 {
 		t.Fatalf("journals %q", all)
 	}
-	if info, err := os.Stat(all[0]); err != nil || info.Size() > 2*maxJournal || b.number < 2 {
-		t.Errorf("%d journals, the last of %d bytes, %v", b.number, info.Size(), err)
+	if info, err := os.Stat(all[0]); err != nil || info.Size() > 2*maxJournalGrowth || b.lastFileNumber < 2 {
+		t.Errorf("%d journals, the last of %d bytes, %v", b.lastFileNumber, info.Size(), err)
 	}
 }
 
@@ -163,14 +163,14 @@ func TestFullDisk(t *testing.T) {
 	c, folder, is := noon(), t.TempDir(), false
 	var said strings.Builder
 	b := book(t, "one", folder, c, func(c *Config) {
-		c.Most, c.Log = 1000, slog.New(slog.NewTextHandler(&said, nil))
-		c.full = func(w io.Writer) io.Writer { return full{w, &is} }
+		c.MaxLogins, c.Log = 1000, slog.New(slog.NewTextHandler(&said, nil))
+		c.wrapWriter = func(w io.Writer) io.Writer { return full{w, &is} }
 	})
 	for n := range 30 {
 		is = n >= 10 && n < 20
-		b.Moved(report(n, c, &journey.Done{}))
-		b.Moved(report(100+n, c, nil))
-		b.write()
+		b.RecordStep(report(n, c, &journey.Done{}))
+		b.RecordStep(report(100+n, c, nil))
+		b.flush()
 		if all := b.find(t, logbook.Query{Failed: true, Limit: 100}); len(all) != n+1 {
 			t.Fatalf("after %d logins %d are told", n+1, len(all))
 		}
@@ -179,7 +179,7 @@ func TestFullDisk(t *testing.T) {
 		t.Errorf("the log: %s", &said)
 	}
 	b.dies()
-	b = closed(t, book(t, "one", folder, c, func(c *Config) { c.Most = 1000 }))
+	b = closed(t, book(t, "one", folder, c, func(c *Config) { c.MaxLogins = 1000 }))
 	if all := b.find(t, logbook.Query{Limit: 100}); len(all) != 60 {
 		t.Errorf("after a start %d are told", len(all))
 	}
@@ -199,8 +199,8 @@ func TestOtherFolders(t *testing.T) {
 		if all := b.find(t, logbook.Query{Limit: 10}); len(all) != 0 {
 			t.Errorf("with key %q it tells %+v", key, all)
 		}
-		b.Moved(report(1, c, &journey.Done{}))
-		b.Moved(report(2, c, nil))
+		b.RecordStep(report(1, c, &journey.Done{}))
+		b.RecordStep(report(2, c, nil))
 		if err := b.Close(); err != nil {
 			t.Fatal(err)
 		}
@@ -216,7 +216,7 @@ func TestOtherFolders(t *testing.T) {
 		t.Fatal(err)
 	}
 	b := closed(t, book(t, "one", is, c))
-	b.Moved(report(1, c, &journey.Done{}))
+	b.RecordStep(report(1, c, &journey.Done{}))
 	if all := b.find(t, logbook.Query{Limit: 10}); len(all) != 1 {
 		t.Errorf("in memory there are %d", len(all))
 	}
@@ -226,8 +226,8 @@ func TestOtherFolders(t *testing.T) {
 func TestUnreadableFile(t *testing.T) {
 	c, folder := noon(), t.TempDir()
 	b := book(t, "one", folder, c)
-	b.Moved(report(1, c, &journey.Done{}))
-	b.Moved(report(2, c, &journey.Done{Success: true}))
+	b.RecordStep(report(1, c, &journey.Done{}))
+	b.RecordStep(report(2, c, &journey.Done{Success: true}))
 	if err := b.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -237,7 +237,7 @@ func TestUnreadableFile(t *testing.T) {
 	}
 	for n := range 3 {
 		b = book(t, "one", folder, c)
-		b.Moved(report(10+n, c, &journey.Done{}))
+		b.RecordStep(report(10+n, c, &journey.Done{}))
 		if err := b.Close(); err != nil {
 			t.Fatal(err)
 		}
@@ -250,7 +250,7 @@ func TestUnreadableFile(t *testing.T) {
 // Long texts take no more of the disk than there is, and a disk that is nearly full gets some back.
 func TestDiskIsBounded(t *testing.T) {
 	c, folder, low := noon(), t.TempDir(), false
-	b := closed(t, book(t, "one", folder, c, func(c *Config) { c.Most, c.Low = 1000, func() bool { return low } }))
+	b := closed(t, book(t, "one", folder, c, func(c *Config) { c.MaxLogins, c.IsDiskLow = 1000, func() bool { return low } }))
 	size := func() (sum int64) {
 		for _, name := range files(t, folder, "failed") {
 			info, err := os.Stat(name)
@@ -264,21 +264,21 @@ func TestDiskIsBounded(t *testing.T) {
 	for n := range 3000 {
 		r := report(n, c, &journey.Done{})
 		r.FailureText = strings.Repeat(fmt.Sprint(n), 100)
-		if b.Moved(r); n%10 == 0 {
-			b.write()
+		if b.RecordStep(r); n%10 == 0 {
+			b.flush()
 		}
-		if n%100 == 0 && size() > 1000*bytesEach {
+		if n%100 == 0 && size() > 1000*diskBytesPerLogin {
 			t.Fatalf("%d bytes after %d logins", size(), n)
 		}
 	}
 	before := size()
-	if before < 1000*bytesEach/2 {
+	if before < 1000*diskBytesPerLogin/2 {
 		t.Errorf("only %d bytes are used", before)
 	}
 	low = true
 	for range 100 {
-		c.now = c.now.Add(givingWay)
-		b.write()
+		c.now = c.now.Add(diskEvictionInterval)
+		b.flush()
 	}
 	if size() > before/2 {
 		t.Errorf("of %d bytes %d are left on a disk that is nearly full", before, size())
@@ -291,8 +291,8 @@ func FuzzRead(f *testing.F) {
 	r.Visits = []journey.Visit{{Tree: "Login", Node: "a", Type: "PageNode", Name: "Page", Outcome: "outcome"}}
 	folder := f.TempDir()
 	b := book(f, "one", folder, c)
-	b.Moved(r)
-	b.Moved(report(2, c, &journey.Done{}))
+	b.RecordStep(r)
+	b.RecordStep(report(2, c, &journey.Done{}))
 	if err := b.Close(); err != nil {
 		f.Fatal(err)
 	}
@@ -300,13 +300,13 @@ func FuzzRead(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
-	f.Add(raw[fileHead+frameHead:])
+	f.Add(raw[fileHeaderSize+frameHeaderSize:])
 	f.Fuzz(func(_ *testing.T, body []byte) {
-		c := contents{texts: texts{""}}
-		c.add(cursor{body}) // whose checksum was right
-		for r, rest := range c.all(10) {
-			r.rest(rest)
-			c.login(r, "one")
+		c := fileContents{stringTable: stringTable{""}}
+		c.addFrame(cursor{body}) // whose checksum was right
+		for r, rest := range c.records(10) {
+			r.decodeSteps(rest)
+			c.loginFromRecord(r, "one")
 		}
 	})
 }

@@ -8,118 +8,124 @@ import (
 	"sojourn/internal/telemetry"
 )
 
-// Values of AM's labels.
+// Label values that PingAM's metrics use.
 const (
-	success, failure  = "success", "failure"
-	stored, held      = "cts-based", "client-based"
-	journeyInMemory   = "authentication-in-memory"
-	journeyInStore    = "authentication-cts-based"
-	journeyWithClient = "authentication-client-based"
+	success, failure                     = "success", "failure"
+	serverSideSession, clientSideSession = "cts-based", "client-based"
+	journeyInMemory                      = "authentication-in-memory"
+	journeyInStore                       = "authentication-cts-based"
+	journeyWithClient                    = "authentication-client-based"
 )
 
-// ofAM are the families that AM has as well, by its names. What AM counts and this server
-// does not have is left out: a zero would say that all is well.
-func ofAM() []family {
+// amFamilies returns the metric families that have PingAM's names. It omits PingAM's metrics for
+// features that Sojourn lacks, because a constant zero would look healthy.
+func amFamilies() []family {
 	return []family{
-		{"am_authentication", "Logins that finished, by outcome.", amCount, []string{"outcome"}, authentications},
+		{"am_authentication", "Logins that finished, by outcome.", amCount, []string{"outcome"}, collectAuthentications},
 		{
 			"am_session", "Logins (session_type authentication-*) and sessions that were created or ended on this member. Session timeouts are counted on the leader.",
 			amEvent,
 			[]string{"session_type", "operation", "outcome"},
-			sessionCounts,
+			collectSessions,
 		},
-		{"am_session_lifetime", "Lifetime of the sessions that have ended.", amTimer, []string{"session_type"}, func(r *rows, now, _ *Sample) {
-			r.spent(now.Sessions.ServerSide.LifetimeCount, now.Sessions.ServerSide.LifetimeSum, stored)
-			r.spent(now.Sessions.ClientSide.LifetimeCount, now.Sessions.ClientSide.LifetimeSum, held)
+		{"am_session_lifetime", "Lifetime of the sessions that have ended.", amTimer, []string{"session_type"}, func(r *rowSet, cur, _ *Sample) {
+			r.addSum(cur.Sessions.ServerSide.LifetimeCount, cur.Sessions.ServerSide.LifetimeSum, serverSideSession)
+			r.addSum(cur.Sessions.ClientSide.LifetimeCount, cur.Sessions.ClientSide.LifetimeSum, clientSideSession)
 		}},
 		{
 			"am_cts_task", "Duration of token store operations on this member. An operation counts as a failure only if it still failed after retries.",
 			amTimer,
 			[]string{"token_type", "operation", "outcome"},
-			tasks,
+			collectStoreTasks,
 		},
-		{"am_cts_task_queue", "Time that writes waited to be appended to the raft log. Measured on the leader.", amTimer, nil, func(r *rows, now, was *Sample) {
-			r.times(&now.Work.QueueLatency, &was.Work.QueueLatency)
+		{"am_cts_task_queue", "Time that writes waited to be appended to the raft log. Measured on the leader.", amTimer, nil, func(r *rowSet, cur, prev *Sample) {
+			r.addDistribution(&cur.StoreWork.QueueLatency, &prev.StoreWork.QueueLatency)
 		}},
-		{"am_cts_task_queue_size", "Writes that are waiting to be appended to the raft log. Measured on the leader.", gauge, nil, func(r *rows, now, _ *Sample) {
-			r.number(float64(now.Work.QueuedWrites))
+		{"am_cts_task_queue_size", "Writes that are waiting to be appended to the raft log. Measured on the leader.", gauge, nil, func(r *rowSet, cur, _ *Sample) {
+			r.addValue(float64(cur.StoreWork.QueuedWrites))
 		}},
-		{"am_cts_reaper_search", "Duration of the scans for expired sessions and tokens. Measured on the leader.", amTimer, []string{"outcome"}, func(r *rows, now, was *Sample) {
-			r.times(&now.Work.Sweeps, &was.Work.Sweeps, success)
-			r.times(&now.Work.FailedSweeps, &was.Work.FailedSweeps, failure)
+		{"am_cts_reaper_search", "Duration of the scans for expired sessions and tokens. Measured on the leader.", amTimer, []string{"outcome"}, func(r *rowSet, cur, prev *Sample) {
+			r.addDistribution(&cur.StoreWork.Sweeps, &prev.StoreWork.Sweeps, success)
+			r.addDistribution(&cur.StoreWork.FailedSweeps, &prev.StoreWork.FailedSweeps, failure)
 		}},
 		{
 			"am_cts_reaper_deletion", "Expired sessions that the leader deleted. The series with reaper_type search exists for AM's dashboards and is always 0.",
 			amCount,
 			[]string{"reaper_type", "outcome"},
-			func(r *rows, now, _ *Sample) {
-				r.total(now.Work.Swept, "cache", success)
-				r.total(0, "search", success)
+			func(r *rowSet, cur, _ *Sample) {
+				r.addCount(cur.StoreWork.Swept, "cache", success)
+				r.addCount(0, "search", success)
 			},
 		},
-		{"am_oauth2_grant", "OAuth 2.0 grants used at the token endpoint, by grant type.", amCount, []string{"grant_type"}, func(r *rows, now, _ *Sample) {
-			r.total(now.Grants.CodesRedeemed, "authorization-code")
-			r.total(now.Grants.Refreshes, "refresh")
-			r.total(now.Grants.ClientCredentials, "client-credentials")
+		{"am_oauth2_grant", "OAuth 2.0 grants used at the token endpoint, by grant type.", amCount, []string{"grant_type"}, func(r *rowSet, cur, _ *Sample) {
+			r.addCount(cur.Grants.CodesRedeemed, "authorization-code")
+			r.addCount(cur.Grants.Refreshes, "refresh")
+			r.addCount(cur.Grants.ClientCredentials, "client-credentials")
 		}},
-		{"am_oauth2_grant_revoke", "OAuth 2.0 grants that were revoked. A logout that revokes all grants of a session counts once.", amCount, []string{"grant_type"}, func(r *rows, now, _ *Sample) {
-			r.total(now.Grants.Revoked, "unknown")
+		{"am_oauth2_grant_revoke", "OAuth 2.0 grants that were revoked. A logout that revokes all grants of a session counts once.", amCount, []string{"grant_type"}, func(r *rowSet, cur, _ *Sample) {
+			r.addCount(cur.Grants.Revoked, "unknown")
 		}},
-		{"am_oauth2_token_issue", "OAuth 2.0 authorization codes and tokens that were issued.", amCount, []string{"token_type"}, func(r *rows, now, _ *Sample) {
-			r.total(now.Grants.Codes, "authorization-code")
-			r.total(now.Grants.Access, "access-token")
-			r.total(now.Grants.Refresh, "refresh-token")
+		{"am_oauth2_token_issue", "OAuth 2.0 authorization codes and tokens that were issued.", amCount, []string{"token_type"}, func(r *rowSet, cur, _ *Sample) {
+			r.addCount(cur.Grants.Codes, "authorization-code")
+			r.addCount(cur.Grants.Access, "access-token")
+			r.addCount(cur.Grants.Refresh, "refresh-token")
 		}},
-		{"am_oauth2_token_revoke", "Access tokens that were revoked individually.", amCount, []string{"token_type"}, func(r *rows, now, _ *Sample) {
-			r.total(now.Grants.RevokedTokens, "access-token")
+		{"am_oauth2_token_revoke", "Access tokens that were revoked individually.", amCount, []string{"token_type"}, func(r *rowSet, cur, _ *Sample) {
+			r.addCount(cur.Grants.RevokedTokens, "access-token")
 		}},
 	}
 }
 
-func authentications(r *rows, now, _ *Sample) {
+// collectAuthentications adds the rows of am_authentication: the numbers of successful, failed and
+// timed-out logins.
+func collectAuthentications(r *rowSet, cur, _ *Sample) {
 	var failed uint64
-	for _, n := range now.Logins.Failed {
+	for _, n := range cur.Logins.Failed {
 		failed += n
 	}
-	r.total(now.Logins.Succeeded, success)
-	r.total(failed, failure)
-	r.total(whole(now.Journeys.TimedOut+now.Journeys.TimedOutClientSide), "timeout")
+	r.addCount(cur.Logins.Succeeded, success)
+	r.addCount(failed, failure)
+	r.addCount(nonNegative(cur.Journeys.TimedOut+cur.Journeys.TimedOutClientSide), "timeout")
 }
 
-// whole is a count that cannot be negative.
-func whole(n int64) uint64 { return uint64(max(n, 0)) }
+// nonNegative converts n to uint64, and returns 0 if n is negative.
+func nonNegative(n int64) uint64 { return uint64(max(n, 0)) }
 
-func sessionCounts(r *rows, now, _ *Sample) {
-	begun := &now.Logins.Begun
-	r.total(begun[realm.InMemory], journeyInMemory, "create", success)
-	r.total(begun[realm.CTS], journeyInStore, "create", success)
-	r.total(begun[realm.JWT], journeyWithClient, "create", success)
-	r.total(whole(now.Journeys.TimedOut), journeyInMemory, "max-timeout", success)
-	r.total(whole(now.Journeys.TimedOutClientSide), journeyWithClient, "max-timeout", success)
-	for _, of := range [...]struct {
+// collectSessions adds the rows of am_session, which counts the creation and end of both logins and
+// sessions.
+func collectSessions(r *rowSet, cur, _ *Sample) {
+	started := &cur.Logins.Started
+	r.addCount(started[realm.InMemory], journeyInMemory, "create", success)
+	r.addCount(started[realm.CTS], journeyInStore, "create", success)
+	r.addCount(started[realm.JWT], journeyWithClient, "create", success)
+	r.addCount(nonNegative(cur.Journeys.TimedOut), journeyInMemory, "max-timeout", success)
+	r.addCount(nonNegative(cur.Journeys.TimedOutClientSide), journeyWithClient, "max-timeout", success)
+	for _, v := range [...]struct {
 		kind  string
 		lives *sessions.LifecycleStats
-	}{{stored, &now.Sessions.ServerSide}, {held, &now.Sessions.ClientSide}} {
-		ended := &of.lives.Ended
-		r.total(of.lives.Created, of.kind, "create", success)
-		r.total(ended[session.Logout], of.kind, "logout", success)
-		r.total(ended[session.Destroyed]+ended[session.Upgraded], of.kind, "destroy", success)
+	}{{serverSideSession, &cur.Sessions.ServerSide}, {clientSideSession, &cur.Sessions.ClientSide}} {
+		ended := &v.lives.Ended
+		r.addCount(v.lives.Created, v.kind, "create", success)
+		r.addCount(ended[session.Logout], v.kind, "logout", success)
+		r.addCount(ended[session.Destroyed]+ended[session.Upgraded], v.kind, "destroy", success)
 	}
-	r.total(now.Sessions.ServerSide.Ended[session.IdleTimeout], stored, "idle-timeout", success)
-	r.total(now.Sessions.ServerSide.Ended[session.MaxTimeout], stored, "max-timeout", success)
+	r.addCount(cur.Sessions.ServerSide.Ended[session.IdleTimeout], serverSideSession, "idle-timeout", success)
+	r.addCount(cur.Sessions.ServerSide.Ended[session.MaxTimeout], serverSideSession, "max-timeout", success)
 }
 
-func tasks(r *rows, now, was *Sample) {
-	for i := range now.Work.Operations {
-		task, before := &now.Work.Operations[i], &cts.OperationStats{}
-		if i < len(was.Work.Operations) {
-			before = &was.Work.Operations[i]
+// collectStoreTasks adds the rows of am_cts_task: the duration of store operations by token type,
+// operation and outcome.
+func collectStoreTasks(r *rowSet, cur, prev *Sample) {
+	for i := range cur.StoreWork.Operations {
+		task, before := &cur.StoreWork.Operations[i], &cts.OperationStats{}
+		if i < len(prev.StoreWork.Operations) {
+			before = &prev.StoreWork.Operations[i]
 		}
-		for _, of := range [...]struct {
-			outcome  string
-			now, was *telemetry.Snapshot
+		for _, v := range [...]struct {
+			outcome   string
+			cur, prev *telemetry.Snapshot
 		}{{success, &task.Completed, &before.Completed}, {failure, &task.Unavailable, &before.Unavailable}} {
-			r.times(of.now, of.was, task.Token, task.Operation, of.outcome)
+			r.addDistribution(v.cur, v.prev, task.Token, task.Operation, v.outcome)
 		}
 	}
 }

@@ -1,6 +1,7 @@
-// Package metrics answers what a member has counted, as Prometheus asks for it: under AM's
-// names, so that dashboards made for AM draw, and under names of our own beside them.
+// Package metrics exports a member's metrics in the Prometheus text format. It exports metrics with
+// PingAM's names, so that PingAM's dashboards work, and additional metrics with the prefix
+// sojourn_.
 //
-// Parts count for themselves. A [Sample] is what they all say at one time, the table of
-// families says what becomes of it, and a page writes that down.
+// Each component maintains its own counters. A [Sample] is a snapshot of all counters, a table of
+// metric families maps the sample to time series, and an encoder formats the series.
 package metrics

@@ -9,64 +9,73 @@ import (
 	"sojourn/internal/telemetry"
 )
 
-// kind is how the rows of a family are written.
-type kind byte
+// metricKind determines which series are written for each row of a metric family.
+type metricKind byte
 
 const (
-	counter kind = iota
+	counter metricKind = iota
 	gauge
-	// histogram is in seconds, with those bounds of package telemetry that clients can notice.
+	// histogram is a Prometheus histogram in seconds, with the buckets of package telemetry from
+	// minBucketBound upward.
 	histogram
-	// amEvent is how often AM says that something happened: NAME_count.
+	// amEvent is a PingAM-style event count, written as NAME_count.
 	amEvent
-	// amCount is a counter as AM has it: NAME_count and NAME_total are the same.
+	// amCount is a PingAM-style counter, written with the same value as NAME_count and NAME_total.
 	amCount
-	// amTimer is a timer as AM has it: NAME_count has no unit, the rest is in seconds.
+	// amTimer is a PingAM-style timer, written as NAME_count and as quantiles and a total under
+	// NAME_seconds.
 	amTimer
 )
 
-// leastBound is the first bound of histograms that is written.
-const leastBound = time.Millisecond
+// minBucketBound is the smallest histogram bucket that is exported. Clients cannot notice smaller
+// latencies.
+const minBucketBound = time.Millisecond
 
-// family is the rows of one name.
+// family defines a Prometheus metric family: its name, help text, type and labels, and how to
+// collect its values.
 type family struct {
 	name, help string
-	kind       kind
-	labels     []string // their names
-	// rows adds a row for each series that can occur, whether it has or not. was is the
-	// work of the store some minutes ago.
-	rows func(r *rows, now, was *Sample)
+	kind       metricKind
+	labels     []string // label names
+	// collect adds one row for each possible series, even if its count is still zero. cur is the
+	// current sample. prev holds only the store's statistics from a few minutes ago, for computing
+	// quantiles.
+	collect func(r *rowSet, cur, prev *Sample)
 }
 
-// rows are those of a family while it is written.
-type rows struct {
-	labels []string
-	text   []byte // the labels of all rows, as they are written
-	all    []row
+// rowSet collects the rows of one metric family during a scrape. A row is one combination of label
+// values with its measurements.
+type rowSet struct {
+	labelNames []string
+	labelText  []byte // the formatted labels of all rows, concatenated
+	rows       []row
 }
 
 type row struct {
-	from, to int // in text
-	value    float64
-	count    uint64
-	sum      time.Duration
-	lately   telemetry.Snapshot // for quantiles or buckets
+	labelStart, labelEnd int // range of this row's labels in rowSet.labelText
+	value                float64
+	count                uint64
+	sum                  time.Duration
+	distribution         telemetry.Snapshot // bucket counts for a histogram, or for a timer's quantiles
 }
 
-func (r *rows) add(labels []string) *row {
-	from := len(r.text)
+// addRow appends a row with the given label values and returns it. The pointer is valid only until
+// the next row is added.
+func (r *rowSet) addRow(labels []string) *row {
+	start := len(r.labelText)
 	for i, value := range labels {
 		if i > 0 {
-			r.text = append(r.text, ',')
+			r.labelText = append(r.labelText, ',')
 		}
-		r.text = append(append(r.text, r.labels[i]...), '=', '"')
-		r.text = append(appendEscaped(r.text, value), '"')
+		r.labelText = append(append(r.labelText, r.labelNames[i]...), '=', '"')
+		r.labelText = append(appendEscaped(r.labelText, value), '"')
 	}
-	r.all = append(r.all, row{from: from, to: len(r.text)})
-	return &r.all[len(r.all)-1]
+	r.rows = append(r.rows, row{labelStart: start, labelEnd: len(r.labelText)})
+	return &r.rows[len(r.rows)-1]
 }
 
-// appendEscaped writes a label's value.
+// appendEscaped appends a label value to b, escaped for the Prometheus text format. It replaces
+// invalid UTF-8.
 func appendEscaped(b []byte, value string) []byte {
 	if !strings.ContainsAny(value, "\\\"\n") {
 		return append(b, strings.ToValidUTF8(value, "\uFFFD")...)
@@ -74,160 +83,170 @@ func appendEscaped(b []byte, value string) []byte {
 	return append(b, strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`).Replace(strings.ToValidUTF8(value, "\uFFFD"))...)
 }
 
-// number is a row of a counter or a gauge.
-func (r *rows) number(value float64, labels ...string) { r.add(labels).value = value }
+// addValue adds a row with the value of a counter or gauge.
+func (r *rowSet) addValue(value float64, labels ...string) { r.addRow(labels).value = value }
 
-// total is a row of a counter, of AM's kind or ours.
-func (r *rows) total(count uint64, labels ...string) {
-	one := r.add(labels)
-	one.count, one.value = count, float64(count)
+// addCount adds a row with an integer count, for a Prometheus counter or a PingAM-style counter.
+func (r *rowSet) addCount(count uint64, labels ...string) {
+	added := r.addRow(labels)
+	added.count, added.value = count, float64(count)
 }
 
-// times is a row of a histogram or a timer, whose quantiles are those of what came after was.
-func (r *rows) times(now, was *telemetry.Snapshot, labels ...string) {
-	one := r.add(labels)
-	one.count, one.sum, one.lately = now.Count(), now.Sum, now.Sub(was)
+// addDistribution adds a row for a histogram or timer. The count and sum come from cur, and the
+// buckets or quantiles cover the observations between prev and cur.
+func (r *rowSet) addDistribution(cur, prev *telemetry.Snapshot, labels ...string) {
+	added := r.addRow(labels)
+	added.count, added.sum, added.distribution = cur.Count(), cur.Sum, cur.Sub(prev)
 }
 
-// spent is a row of a timer of which only the sum is known.
-func (r *rows) spent(count uint64, sum time.Duration, labels ...string) {
-	one := r.add(labels)
-	one.count, one.sum = count, sum
+// addSum adds a row for a timer that has only a count and a total duration, and no quantiles.
+func (r *rowSet) addSum(count uint64, sum time.Duration, labels ...string) {
+	added := r.addRow(labels)
+	added.count, added.sum = count, sum
 }
 
-// page is what a scrape gets. Its memory is used again.
-type page struct {
-	text []byte
-	rows rows
-	// sums writes AM's totals also as sums, as its newer path has them.
-	sums bool
+// encoder builds the response to a scrape in the Prometheus text format. Encoders are pooled to
+// reuse their buffers.
+type encoder struct {
+	buf []byte
+	set rowSet
+	// withSums also writes the totals of PingAM-style metrics as _sum series, as PingAM's newer
+	// metrics endpoint does.
+	withSums bool
 }
 
-func (p *page) write(f *family, now, was *Sample) {
-	p.rows = rows{labels: f.labels, text: p.rows.text[:0], all: p.rows.all[:0]}
-	f.rows(&p.rows, now, was)
-	if len(p.rows.all) == 0 {
+// writeFamily collects the rows of a metric family and writes its series. It writes nothing for a
+// family without rows.
+func (e *encoder) writeFamily(f *family, cur, prev *Sample) {
+	e.set = rowSet{labelNames: f.labels, labelText: e.set.labelText[:0], rows: e.set.rows[:0]}
+	f.collect(&e.set, cur, prev)
+	if len(e.set.rows) == 0 {
 		return
 	}
 	switch f.kind {
 	case counter:
-		p.plain(f, f.name, "counter")
+		e.writeScalar(f, f.name, "counter")
 	case gauge:
-		p.plain(f, f.name, "gauge")
+		e.writeScalar(f, f.name, "gauge")
 	case histogram:
-		p.histogram(f)
+		e.writeHistogram(f)
 	case amEvent:
-		p.counts(f)
+		e.writeAMCounts(f)
 	case amCount:
-		p.counts(f)
-		if p.sums {
-			p.each(f.name+"_sum", func(r *row) { p.integer(r.count) })
+		e.writeAMCounts(f)
+		if e.withSums {
+			e.writeRows(f.name+"_sum", func(r *row) { e.writeUint(r.count) })
 		}
-		p.head(f.name+"_total", "counter", f.help)
-		p.each(f.name+"_total", func(r *row) { p.integer(r.count) })
+		e.writeHeader(f.name+"_total", "counter", f.help)
+		e.writeRows(f.name+"_total", func(r *row) { e.writeUint(r.count) })
 	case amTimer:
-		p.counts(f)
-		p.timer(f)
+		e.writeAMCounts(f)
+		e.writeAMTimer(f)
 	}
 }
 
-func (p *page) head(name, kind, help string) {
-	p.text = append(append(append(append(p.text, "# HELP "...), name...), ' '), help...)
-	p.text = append(append(append(append(append(p.text, "\n# TYPE "...), name...), ' '), kind...), '\n')
+func (e *encoder) writeHeader(name, metricType, help string) {
+	e.buf = append(append(append(append(e.buf, "# HELP "...), name...), ' '), help...)
+	e.buf = append(append(append(append(append(e.buf, "\n# TYPE "...), name...), ' '), metricType...), '\n')
 }
 
-func (p *page) plain(f *family, name, kind string) {
-	p.head(name, kind, f.help)
-	p.each(name, func(r *row) { p.number(r.value) })
+func (e *encoder) writeScalar(f *family, name, metricType string) {
+	e.writeHeader(name, metricType, f.help)
+	e.writeRows(name, func(r *row) { e.writeFloat(r.value) })
 }
 
-// counts writes how often something of AM's happened.
-func (p *page) counts(f *family) {
-	p.head(f.name, "summary", f.help)
-	p.each(f.name+"_count", func(r *row) { p.integer(r.count) })
+// writeAMCounts writes the NAME_count series of a PingAM-style metric, typed as a summary.
+func (e *encoder) writeAMCounts(f *family) {
+	e.writeHeader(f.name, "summary", f.help)
+	e.writeRows(f.name+"_count", func(r *row) { e.writeUint(r.count) })
 }
 
-// timer writes how long it took.
-func (p *page) timer(f *family) {
+// writeAMTimer writes the durations of a PingAM-style timer: recent quantiles as NAME_seconds, and
+// the total as NAME_seconds_total.
+func (e *encoder) writeAMTimer(f *family) {
 	name := f.name + "_seconds"
-	p.head(name, "summary", f.help)
-	for i := range p.rows.all {
-		r := &p.rows.all[i]
-		if r.lately.Count() == 0 {
+	e.writeHeader(name, "summary", f.help)
+	for i := range e.set.rows {
+		r := &e.set.rows[i]
+		if r.distribution.Count() == 0 {
 			continue
 		}
-		for _, share := range [...]struct {
+		for _, quantile := range [...]struct {
 			name string
 			of   float64
 		}{{"0.5", 0.5}, {"0.75", 0.75}, {"0.95", 0.95}, {"0.98", 0.98}, {"0.99", 0.99}, {"0.999", 0.999}} {
-			p.series(name, r, "quantile", share.name)
-			p.number(r.lately.Quantile(share.of).Seconds())
+			e.writeSeriesName(name, r, "quantile", quantile.name)
+			e.writeFloat(r.distribution.Quantile(quantile.of).Seconds())
 		}
 	}
-	if p.sums {
-		p.each(name+"_sum", func(r *row) { p.number(r.sum.Seconds()) })
+	if e.withSums {
+		e.writeRows(name+"_sum", func(r *row) { e.writeFloat(r.sum.Seconds()) })
 	}
-	p.head(name+"_total", "counter", f.help)
-	p.each(name+"_total", func(r *row) { p.number(r.sum.Seconds()) })
+	e.writeHeader(name+"_total", "counter", f.help)
+	e.writeRows(name+"_total", func(r *row) { e.writeFloat(r.sum.Seconds()) })
 }
 
-func (p *page) histogram(f *family) {
-	p.head(f.name, "histogram", f.help)
+func (e *encoder) writeHistogram(f *family) {
+	e.writeHeader(f.name, "histogram", f.help)
 	bucket, sum, count := f.name+"_bucket", f.name+"_sum", f.name+"_count"
 	bounds := telemetry.BucketBounds()
 	var names [len(bounds)]string
 	for i, bound := range bounds {
 		names[i] = strconv.FormatFloat(bound.Seconds(), 'g', -1, 64)
 	}
-	for i := range p.rows.all {
-		r := &p.rows.all[i]
-		var below uint64
+	for i := range e.set.rows {
+		r := &e.set.rows[i]
+		var cumulative uint64
 		for i, bound := range bounds {
-			if below += r.lately.Buckets[i]; bound >= leastBound {
-				p.series(bucket, r, "le", names[i])
-				p.integer(below)
+			if cumulative += r.distribution.Buckets[i]; bound >= minBucketBound {
+				e.writeSeriesName(bucket, r, "le", names[i])
+				e.writeUint(cumulative)
 			}
 		}
-		p.series(bucket, r, "le", "+Inf")
-		p.integer(r.count)
-		p.series(sum, r, "", "")
-		p.number(r.sum.Seconds())
-		p.series(count, r, "", "")
-		p.integer(r.count)
+		e.writeSeriesName(bucket, r, "le", "+Inf")
+		e.writeUint(r.count)
+		e.writeSeriesName(sum, r, "", "")
+		e.writeFloat(r.sum.Seconds())
+		e.writeSeriesName(count, r, "", "")
+		e.writeUint(r.count)
 	}
 }
 
-// each writes one series for each row.
-func (p *page) each(name string, value func(*row)) {
-	for i := range p.rows.all {
-		p.series(name, &p.rows.all[i], "", "")
-		value(&p.rows.all[i])
+// writeRows writes one series with the given name for each row of the current family, and calls
+// writeValue to write the row's value.
+func (e *encoder) writeRows(name string, writeValue func(*row)) {
+	for i := range e.set.rows {
+		e.writeSeriesName(name, &e.set.rows[i], "", "")
+		writeValue(&e.set.rows[i])
 	}
 }
 
-// series writes a name, the labels of a row, and one more unless it has no name.
-func (p *page) series(name string, r *row, label, value string) {
-	p.text = append(p.text, name...)
-	labels := p.rows.text[r.from:r.to]
-	if len(labels) > 0 || label != "" {
-		p.text = append(append(p.text, '{'), labels...)
-		if label != "" {
+// writeSeriesName writes a sample line up to its value: the metric name, the row's labels and, if
+// extraLabel is not empty, one more label.
+func (e *encoder) writeSeriesName(name string, r *row, extraLabel, extraValue string) {
+	e.buf = append(e.buf, name...)
+	labels := e.set.labelText[r.labelStart:r.labelEnd]
+	if len(labels) > 0 || extraLabel != "" {
+		e.buf = append(append(e.buf, '{'), labels...)
+		if extraLabel != "" {
 			if len(labels) > 0 {
-				p.text = append(p.text, ',')
+				e.buf = append(e.buf, ',')
 			}
-			p.text = append(append(append(append(p.text, label...), '=', '"'), value...), '"')
+			e.buf = append(append(append(append(e.buf, extraLabel...), '=', '"'), extraValue...), '"')
 		}
-		p.text = append(p.text, '}')
+		e.buf = append(e.buf, '}')
 	}
-	p.text = append(p.text, ' ')
+	e.buf = append(e.buf, ' ')
 }
 
-func (p *page) integer(n uint64) { p.text = append(strconv.AppendUint(p.text, n, 10), '\n') }
+func (e *encoder) writeUint(n uint64) { e.buf = append(strconv.AppendUint(e.buf, n, 10), '\n') }
 
-func (p *page) number(v float64) {
+// writeFloat writes a sample value and ends the line. Whole numbers are written without an
+// exponent.
+func (e *encoder) writeFloat(v float64) {
 	if v == math.Trunc(v) && math.Abs(v) < 1<<53 {
-		p.text = append(strconv.AppendInt(p.text, int64(v), 10), '\n')
+		e.buf = append(strconv.AppendInt(e.buf, int64(v), 10), '\n')
 		return
 	}
-	p.text = append(strconv.AppendFloat(p.text, v, 'g', -1, 64), '\n')
+	e.buf = append(strconv.AppendFloat(e.buf, v, 'g', -1, 64), '\n')
 }

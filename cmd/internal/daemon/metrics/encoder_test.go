@@ -19,32 +19,32 @@ func TestPage(t *testing.T) {
 	h.Observe(30 * time.Second)
 	all := h.Snapshot()
 	for name, tc := range map[string]struct {
-		kind kind
+		kind metricKind
 		sums bool
-		row  func(*rows)
+		row  func(*rowSet)
 		want string
 	}{
-		"a counter": {counter, true, func(r *rows) { r.total(1<<40, "x") }, `
+		"a counter": {counter, true, func(r *rowSet) { r.addCount(1<<40, "x") }, `
 # HELP n What.
 # TYPE n counter
 n{l="x"} 1099511627776`},
-		"a label with everything": {gauge, true, func(r *rows) { r.number(0.25, "a\"b\\c\nd\xff") }, `
+		"a label with everything": {gauge, true, func(r *rowSet) { r.addValue(0.25, "a\"b\\c\nd\xff") }, `
 # HELP n What.
 # TYPE n gauge
 n{l="a\"b\\c\nd�"} 0.25`},
-		"nothing to tell": {gauge, true, func(*rows) {}, ""},
-		"AM's event": {amEvent, true, func(r *rows) { r.total(3, "x") }, `
+		"nothing to tell": {gauge, true, func(*rowSet) {}, ""},
+		"AM's event": {amEvent, true, func(r *rowSet) { r.addCount(3, "x") }, `
 # HELP n What.
 # TYPE n summary
 n_count{l="x"} 3`},
-		"AM's counter at its older paths": {amCount, false, func(r *rows) { r.total(3, "x") }, `
+		"AM's counter at its older paths": {amCount, false, func(r *rowSet) { r.addCount(3, "x") }, `
 # HELP n What.
 # TYPE n summary
 n_count{l="x"} 3
 # HELP n_total What.
 # TYPE n_total counter
 n_total{l="x"} 3`},
-		"AM's counter": {amCount, true, func(r *rows) { r.total(3, "x") }, `
+		"AM's counter": {amCount, true, func(r *rowSet) { r.addCount(3, "x") }, `
 # HELP n What.
 # TYPE n summary
 n_count{l="x"} 3
@@ -52,7 +52,7 @@ n_sum{l="x"} 3
 # HELP n_total What.
 # TYPE n_total counter
 n_total{l="x"} 3`},
-		"AM's timer, of late": {amTimer, true, func(r *rows) { r.times(&all, &before, "x") }, `
+		"AM's timer, of late": {amTimer, true, func(r *rowSet) { r.addDistribution(&all, &before, "x") }, `
 # HELP n What.
 # TYPE n summary
 n_count{l="x"} 2
@@ -68,7 +68,7 @@ n_seconds_sum{l="x"} 30.002
 # HELP n_seconds_total What.
 # TYPE n_seconds_total counter
 n_seconds_total{l="x"} 30.002`},
-		"AM's timer at its older paths, with nothing new": {amTimer, false, func(r *rows) { r.times(&all, &all, "x") }, `
+		"AM's timer at its older paths, with nothing new": {amTimer, false, func(r *rowSet) { r.addDistribution(&all, &all, "x") }, `
 # HELP n What.
 # TYPE n summary
 n_count{l="x"} 2
@@ -77,7 +77,7 @@ n_count{l="x"} 2
 # HELP n_seconds_total What.
 # TYPE n_seconds_total counter
 n_seconds_total{l="x"} 30.002`},
-		"a histogram": {histogram, true, func(r *rows) { r.times(&all, &telemetry.Snapshot{}, "x") }, `
+		"a histogram": {histogram, true, func(r *rowSet) { r.addDistribution(&all, &telemetry.Snapshot{}, "x") }, `
 # HELP n What.
 # TYPE n histogram
 n_bucket{l="x",le="0.001"} 0
@@ -98,10 +98,10 @@ n_sum{l="x"} 30.002
 n_count{l="x"} 2`},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := page{sums: tc.sums}
-			f := family{"n", "What.", tc.kind, []string{"l"}, func(r *rows, _, _ *Sample) { tc.row(r) }}
-			p.write(&f, nil, nil)
-			if got := strings.TrimSpace(string(p.text)); got != strings.TrimSpace(tc.want) {
+			p := encoder{withSums: tc.sums}
+			f := family{"n", "What.", tc.kind, []string{"l"}, func(r *rowSet, _, _ *Sample) { tc.row(r) }}
+			p.writeFamily(&f, nil, nil)
+			if got := strings.TrimSpace(string(p.buf)); got != strings.TrimSpace(tc.want) {
 				t.Errorf("got\n%s", got)
 			}
 		})
@@ -120,7 +120,7 @@ func TestScrapeIsRead(t *testing.T) {
 			t.Fatal(err)
 		}
 		parser := expfmt.NewTextParser(model.LegacyValidation)
-		read, err := parser.TextToMetricFamilies(bytes.NewReader(p.text))
+		read, err := parser.TextToMetricFamilies(bytes.NewReader(p.buf))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -134,7 +134,7 @@ func TestScrapeIsRead(t *testing.T) {
 				t.Errorf("%s is not there", name)
 			}
 		}
-		if there := bytes.Contains(p.text, []byte("am_authentication_sum{")); there != sums {
+		if there := bytes.Contains(p.buf, []byte("am_authentication_sum{")); there != sums {
 			t.Errorf("AM's sums are there: %v", there)
 		}
 	}
@@ -142,15 +142,15 @@ func TestScrapeIsRead(t *testing.T) {
 
 // Quantiles are those of the last minutes, however long the member has run.
 func TestQuantilesForget(t *testing.T) {
-	var p past[int]
+	var p slidingWindow[int]
 	begun := time.Unix(1000, 0)
 	for second := 0; second < 1200; second += 15 {
-		was := p.since(begun.Add(time.Duration(second)*time.Second), second)
+		was := p.advance(begun.Add(time.Duration(second)*time.Second), second)
 		if age := second - was; second > 300 && (age < 240 || age > 300) {
 			t.Errorf("after %d s quantiles are those of %d s", second, age)
 		}
 	}
-	if n := len(p.at); n > 6 {
+	if n := len(p.times); n > 6 {
 		t.Errorf("%d moments are kept", n)
 	}
 }
@@ -168,8 +168,8 @@ func BenchmarkScrape(b *testing.B) {
 		if err != nil {
 			b.Fatal(err)
 		}
-		series = bytes.Count(p.text, []byte("\n")) - bytes.Count(p.text, []byte("\n# ")) - 1
-		m.pages.Put(p)
+		series = bytes.Count(p.buf, []byte("\n")) - bytes.Count(p.buf, []byte("\n# ")) - 1
+		m.encoders.Put(p)
 	}
 	b.ReportMetric(float64(series), "series")
 }

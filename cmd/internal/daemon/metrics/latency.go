@@ -7,50 +7,54 @@ import (
 	"sojourn/internal/telemetry"
 )
 
-// Measured is what shows how quick a member is, from the start of its process: work that is the
-// same at all of them. What else a login takes depends on who logs in, and by which journey.
-type Measured struct {
-	// Password is the check of one against a hash as this program makes them, Session the
-	// storing of what comes of it, at the member that leads. Flush is that of the own disk.
+// Latencies holds cumulative latency histograms for operations that are the same on every member,
+// so that members can be compared. The rest of a login's duration depends on the user and the
+// journey.
+type Latencies struct {
+	// Password is the time to verify a password against a hash with Sojourn's own parameters.
+	// Session is the time to store a new session through the leader. Flush is the time to flush the
+	// local disk.
 	Password, Session, Flush telemetry.Snapshot
 }
 
-// Pace tells how quick a member is.
-type Pace struct {
-	Measured func() Measured
+// LatencyTracker computes a member's median login and disk latency over the last few minutes.
+type LatencyTracker struct {
+	Read func() Latencies
 
-	past past[Measured]
+	window slidingWindow[Latencies]
 }
 
-// Medians are those of the last minutes, in seconds: of a login, which is the check of a password
-// and the storing of a session together, and of a flush. Nil is one of which there was none.
-func (p *Pace) Medians() (login, flush *float64) {
-	now := p.Measured()
-	was := p.past.since(time.Now(), now)
-	median := func(now, was *telemetry.Snapshot) *float64 {
-		late := now.Sub(was)
-		if late.Count() == 0 {
+// Medians returns the median duration of a login and of a disk flush over the last few minutes, in
+// seconds. The login duration is a password check plus a session write. A result is nil if there
+// are no recent measurements.
+func (t *LatencyTracker) Medians() (login, flush *float64) {
+	cur := t.Read()
+	prev := t.window.advance(time.Now(), cur)
+	median := func(cur, prev *telemetry.Snapshot) *float64 {
+		recent := cur.Sub(prev)
+		if recent.Count() == 0 {
 			return nil
 		}
-		return new(late.Quantile(0.5).Round(100 * time.Microsecond).Seconds())
+		return new(recent.Quantile(0.5).Round(100 * time.Microsecond).Seconds())
 	}
-	login = median(&now.Password, &was.Password)
-	if stored := median(&now.Session, &was.Session); login == nil {
-		login = stored
-	} else if stored != nil {
-		*login += *stored
+	login = median(&cur.Password, &prev.Password)
+	if sessionWrite := median(&cur.Session, &prev.Session); login == nil {
+		login = sessionWrite
+	} else if sessionWrite != nil {
+		*login += *sessionWrite
 	}
-	return login, median(&now.Flush, &was.Flush)
+	return login, median(&cur.Flush, &prev.Flush)
 }
 
-// Tend remembers what was measured, so that Medians are about the last minutes, until ctx ends.
-func (p *Pace) Tend(ctx context.Context) {
-	look := time.NewTicker(keepEvery)
-	defer look.Stop()
+// Run takes a latency snapshot every minute until ctx is canceled, so that Medians covers only the
+// last few minutes.
+func (t *LatencyTracker) Run(ctx context.Context) {
+	ticker := time.NewTicker(snapshotInterval)
+	defer ticker.Stop()
 	for {
-		p.Medians()
+		t.Medians()
 		select {
-		case <-look.C:
+		case <-ticker.C:
 		case <-ctx.Done():
 			return
 		}

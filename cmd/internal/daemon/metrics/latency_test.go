@@ -13,10 +13,10 @@ import (
 func TestPace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var passwords, sessions telemetry.Histogram
-		p := Pace{Measured: func() Measured { return Measured{passwords.Snapshot(), sessions.Snapshot(), telemetry.Snapshot{}} }}
+		p := LatencyTracker{Read: func() Latencies { return Latencies{passwords.Snapshot(), sessions.Snapshot(), telemetry.Snapshot{}} }}
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()
-		go p.Tend(ctx)
+		go p.Run(ctx)
 		expect := func(when string, from, to time.Duration) {
 			t.Helper()
 			median, flush := p.Medians()

@@ -8,49 +8,50 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Reason is why a login failed.
+// Reason is the category of a failed login in the metrics.
 type Reason byte
 
-// The reasons.
+// The categories of failed logins.
 const (
-	Credentials Reason = iota // a password, a code or a name was wrong
-	Locked                    // the account is locked or inactive
-	Fault                     // a node could not do its work
-	Other                     // the journey's tree wanted it so, for any other reason
-	reasons
+	ReasonCredentials Reason = iota // wrong password, code or username
+	ReasonLocked                    // the account is locked or inactive
+	ReasonError                     // a node failed with an error
+	ReasonOther                     // the journey ended in failure for any other reason
+	numReasons
 )
 
-// Logins are counts of them.
-type Logins struct {
-	// Begun is by realm.JourneyStore: where the journeys waited for their next answers.
-	Begun     [realm.JWT + 1]uint64
+// LoginCounts is a snapshot of a LoginCounter.
+type LoginCounts struct {
+	// Started counts started logins, indexed by the realm.JourneyStore that holds their state
+	// between steps.
+	Started   [realm.JWT + 1]uint64
 	Succeeded uint64
-	Failed    [reasons]uint64
+	Failed    [numReasons]uint64
 }
 
-// LoginCounter counts logins at one member. Its zero value is ready, and all methods may be
-// called concurrently.
+// LoginCounter counts the logins on one member. The zero value is ready to use, and all methods are
+// safe for concurrent use.
 type LoginCounter struct {
-	begun     [realm.JWT + 1]atomic.Uint64
+	started   [realm.JWT + 1]atomic.Uint64
 	succeeded atomic.Uint64
-	failed    [reasons]atomic.Uint64
+	failed    [numReasons]atomic.Uint64
 }
 
-// Begun counts a journey that a client has begun. One that ends with the request that began it
-// waits nowhere, and counts as one in memory.
-func (c *LoginCounter) Begun(in realm.JourneyStore) { c.begun[min(in, realm.JWT)].Add(1) }
+// CountStart counts a started login by the kind of storage that holds its state. A login that ends
+// in its first request is never stored, and counts as in-memory.
+func (c *LoginCounter) CountStart(store realm.JourneyStore) { c.started[min(store, realm.JWT)].Add(1) }
 
-// Succeeded counts a journey that ended in Success.
-func (c *LoginCounter) Succeeded() { c.succeeded.Add(1) }
+// CountSuccess counts a successful login.
+func (c *LoginCounter) CountSuccess() { c.succeeded.Add(1) }
 
-// Failed counts a journey that ended in Failure, or by a fault.
-func (c *LoginCounter) Failed(why Reason) { c.failed[min(why, Other)].Add(1) }
+// CountFailure counts a login that ended in failure or with an error.
+func (c *LoginCounter) CountFailure(reason Reason) { c.failed[min(reason, ReasonOther)].Add(1) }
 
-// Counts returns what was counted until now.
-func (c *LoginCounter) Counts() Logins {
-	l := Logins{Succeeded: c.succeeded.Load()}
-	for i := range c.begun {
-		l.Begun[i] = c.begun[i].Load()
+// Counts returns the current values of the login counters.
+func (c *LoginCounter) Counts() LoginCounts {
+	l := LoginCounts{Succeeded: c.succeeded.Load()}
+	for i := range c.started {
+		l.Started[i] = c.started[i].Load()
 	}
 	for i := range c.failed {
 		l.Failed[i] = c.failed[i].Load()
@@ -58,28 +59,29 @@ func (c *LoginCounter) Counts() Logins {
 	return l
 }
 
-// Reported counts a journey that a step has brought to its end.
-func (c *LoginCounter) Reported(r actors.Report) {
+// ObserveStep counts a successful or failed login if the reported step ended the login.
+func (c *LoginCounter) ObserveStep(r actors.Report) {
 	switch {
 	case r.Done == nil:
 	case r.Done.Success:
-		c.Succeeded()
+		c.CountSuccess()
 	default:
-		c.Failed(reasonOf(r.FailureReason))
+		c.CountFailure(classifyFailure(r.FailureReason))
 	}
 }
 
-// reasonOf sums up why journeys fail.
-func reasonOf(cause node.Reason) Reason {
+// classifyFailure maps the detailed cause of a failed login to one of the few categories that the
+// metrics use.
+func classifyFailure(cause node.Reason) Reason {
 	switch cause {
 	case node.WrongPassword, node.NoSuchUser, node.WrongCode, node.WrongAnswer, node.NoPasskey, node.NoApproval:
-		return Credentials
+		return ReasonCredentials
 	case node.AccountLocked, node.AccountInactive, node.TooManyAttempts:
-		return Locked
+		return ReasonLocked
 	case node.InternalError:
-		return Fault
+		return ReasonError
 	case node.PasswordExpired, node.NameTaken, node.PasswordRejected, node.Repeated, node.Denied, node.NoProvider, node.NotLinked, node.LinkedElsewhere,
 		node.Revoked, node.LoginRequired, node.MFARequired:
 	}
-	return Other
+	return ReasonOther
 }

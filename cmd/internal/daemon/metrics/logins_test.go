@@ -15,17 +15,17 @@ import (
 
 func TestLogins(t *testing.T) {
 	var c LoginCounter
-	c.Begun(realm.CTS)
-	c.Begun(realm.JWT)
-	c.Begun(realm.JWT)
-	c.Reported(actors.Report{}) // a question
-	c.Reported(actors.Report{Done: &journey.Done{Success: true}})
+	c.CountStart(realm.CTS)
+	c.CountStart(realm.JWT)
+	c.CountStart(realm.JWT)
+	c.ObserveStep(actors.Report{}) // a question
+	c.ObserveStep(actors.Report{Done: &journey.Done{Success: true}})
 	for _, cause := range []node.Reason{
 		node.WrongPassword, node.WrongCode, node.NoSuchUser, node.NoPasskey, node.AccountLocked, node.AccountInactive, node.InternalError, node.NameTaken, "",
 	} {
-		c.Reported(actors.Report{Done: &journey.Done{}, FailureReason: cause})
+		c.ObserveStep(actors.Report{Done: &journey.Done{}, FailureReason: cause})
 	}
-	want := Logins{Begun: [3]uint64{0, 1, 2}, Succeeded: 1, Failed: [reasons]uint64{4, 2, 1, 2}}
+	want := LoginCounts{Started: [3]uint64{0, 1, 2}, Succeeded: 1, Failed: [numReasons]uint64{4, 2, 1, 2}}
 	if got := c.Counts(); got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
@@ -34,13 +34,13 @@ func TestLogins(t *testing.T) {
 // Journeys that are not told apart have no names: "other" could be a journey's.
 func TestJourneysWithoutNames(t *testing.T) {
 	sample := Sample{ByJourney: []logbook.Count{{Realm: "/", Name: "Login", Succeeded: 2}, {Name: logbook.Other, Failed: 3}}}
-	all := families()
+	all := allFamilies()
 	f := all[slices.IndexFunc(all, func(f family) bool { return f.name == "sojourn_journey_outcomes_total" })]
-	r := rows{labels: f.labels}
-	f.rows(&r, &sample, &Sample{})
+	r := rowSet{labelNames: f.labels}
+	f.collect(&r, &sample, &Sample{})
 	const want = `realm="/",tree="Login",outcome="success"` + `realm="/",tree="Login",outcome="failure"` + `realm="",tree="",outcome="success"` + `realm="",tree="",outcome="failure"`
-	if string(r.text) != want || r.all[3].count != 3 {
-		t.Errorf("%s, the rest failed %d times", r.text, r.all[3].count)
+	if string(r.labelText) != want || r.rows[3].count != 3 {
+		t.Errorf("%s, the rest failed %d times", r.labelText, r.rows[3].count)
 	}
 }
 
@@ -53,13 +53,13 @@ func BenchmarkLoginCounted(b *testing.B) {
 	arrived := time.Now()
 	b.ReportAllocs()
 	for b.Loop() {
-		logins.Begun(realm.InMemory)
+		logins.CountStart(realm.InMemory)
 		for range 2 { // a request has looked at the clock before
 			requests.Observe(time.Since(arrived))
 		}
 		begun := time.Now()
 		waits.Observe(time.Since(begun))
 		tasks.Observe(time.Since(begun))
-		logins.Reported(success)
+		logins.ObserveStep(success)
 	}
 }

@@ -40,7 +40,7 @@ func TestPromtoolFindsNothing(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	promtool(t, p.text, "check", "metrics")
+	promtool(t, p.buf, "check", "metrics")
 }
 
 // What dashboard and rules ask for is what a member tells.
@@ -68,7 +68,7 @@ func TestMonitoringAsksForWhatIsThere(t *testing.T) {
 		}
 		for _, name := range regexp.MustCompile(`\b(?:am|sojourn)_\w+`).FindAll(text, -1) {
 			asked++
-			if !regexp.MustCompile(`(?m)^` + string(name) + `[ {]`).Match(p.text) {
+			if !regexp.MustCompile(`(?m)^` + string(name) + `[ {]`).Match(p.buf) {
 				t.Errorf("%s asks for %s", filepath.Base(file), name)
 			}
 		}

@@ -46,9 +46,9 @@ func reference() string {
 	var b strings.Builder
 	b.WriteString("| Metric | Type | Labels | Description |\n| --- | --- | --- | --- |\n")
 	sample := fullSample(routesOf()...)
-	for _, f := range families() {
-		r := rows{labels: f.labels}
-		f.rows(&r, &sample, &Sample{})
+	for _, f := range allFamilies() {
+		r := rowSet{labelNames: f.labels}
+		f.collect(&r, &sample, &Sample{})
 		fmt.Fprintf(&b, "| %s | %s | %s | %s |\n", seriesOf(&f), typeOf(f.kind), valuesOf(&r), f.help)
 	}
 	return b.String()
@@ -67,19 +67,19 @@ func seriesOf(f *family) string {
 	return "`" + f.name + "`"
 }
 
-func typeOf(k kind) string {
-	return map[kind]string{
+func typeOf(k metricKind) string {
+	return map[metricKind]string{
 		counter: "counter", gauge: "gauge", histogram: "histogram", amEvent: "counter", amCount: "counter", amTimer: "timer",
 	}[k]
 }
 
 // valuesOf lists the labels of rows with their values, in the order in which they come.
-func valuesOf(r *rows) string {
+func valuesOf(r *rowSet) string {
 	var all []string
-	for i, label := range r.labels {
+	for i, label := range r.labelNames {
 		var values []string
-		for _, one := range r.all {
-			_, value, _ := strings.Cut(strings.Split(string(r.text[one.from:one.to]), ",")[i], "=")
+		for _, one := range r.rows {
+			_, value, _ := strings.Cut(strings.Split(string(r.labelText[one.labelStart:one.labelEnd]), ",")[i], "=")
 			if value = "`" + strings.Trim(value, `"`) + "`"; !slices.Contains(values, value) {
 				values = append(values, value)
 			}

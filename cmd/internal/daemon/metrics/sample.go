@@ -17,73 +17,75 @@ import (
 	"sojourn/internal/users/userstore"
 )
 
-// Sample is what the parts of a member say of themselves at one time.
+// Sample is a snapshot of the counters of all components of a member.
 type Sample struct {
-	// Version is that of the program.
-	Version  string
-	Members  Members
-	Store    cts.Metrics
-	Work     cts.WorkStats
-	Sessions sessions.Metrics
-	Grants   grant.Metrics
-	Journeys actors.Metrics
-	Logins   Logins
-	// ByJourney has the logins that ended, Median what one takes; nil where nobody has logged in
-	// lately.
-	ByJourney []logbook.Count
-	Median    *float64
-	Hashing   userstore.HashPoolMetrics
-	Checks    userstore.EmbeddedMetrics
-	Server    server.Metrics
-	Requests  []server.RouteStats
-	Webhooks  outbound.WebhookMetrics
-	Mail      smtp.Metrics
-	// AuditLost counts lines of the audit that nobody wrote down; nil where there is none.
-	AuditLost *int64
-	// Directories are those that hold users, by the realm that they are configured for.
+	// Version is the version of the Sojourn binary.
+	Version   string
+	Members   MemberCounts
+	Store     cts.Metrics
+	StoreWork cts.WorkStats
+	Sessions  sessions.Metrics
+	Grants    grant.Metrics
+	Journeys  actors.Metrics
+	Logins    LoginCounts
+	// ByJourney counts finished logins per journey. LoginMedian is the median login duration in
+	// seconds, or nil if there were no recent logins.
+	ByJourney      []logbook.Count
+	LoginMedian    *float64
+	Hashing        userstore.HashPoolMetrics
+	PasswordChecks userstore.EmbeddedMetrics
+	Server         server.Metrics
+	Requests       []server.RouteStats
+	Webhooks       outbound.WebhookMetrics
+	Mail           smtp.Metrics
+	// AuditDropped counts audit events that could not be written. It is nil if the audit log is
+	// disabled.
+	AuditDropped *int64
+	// Directories holds the metrics of the LDAP directories that store users, by realm.
 	Directories map[string]ldap.Metrics
-	// Certificates run out at these times; their keys are those of the configuration.
-	Certificates map[string]time.Time
-	// Meters are the measurements of Meter and Timer nodes by their keys, of which as many
-	// were lost as MetersLost says.
-	Meters     map[string]effect.Measurement
-	MetersLost int64
+	// CertificateExpiry holds the expiry time of each configured certificate, by configuration key.
+	CertificateExpiry map[string]time.Time
+	// Meters holds the measurements of Meter and Timer nodes, by metric name. MetersDropped counts
+	// the measurements that were dropped because there were too many names.
+	Meters        map[string]effect.Measurement
+	MetersDropped int64
 }
 
-// Members counts the members of the cluster, as this one sees them.
-type Members struct {
+// MemberCounts counts the cluster's members by state, as seen by this member.
+type MemberCounts struct {
 	Alive, Dead, Left int
-	Voting            int    // alive or not
-	Views             uint64 // how often it was another set that was seen
+	Voting            int    // voting members, including those that are down
+	ViewChanges       uint64 // number of membership changes that this member has observed
 }
 
-// keepTime is for how long quantiles look back, and keepEvery how far apart the moments are
-// at which that can begin.
+// quantileWindow is the period that latency quantiles cover. snapshotInterval is the minimum time
+// between the snapshots from which that period can start.
 const (
-	keepTime  = 5 * time.Minute
-	keepEvery = time.Minute
+	quantileWindow   = 5 * time.Minute
+	snapshotInterval = time.Minute
 )
 
-// past remembers how things stood at earlier looks: quantiles are those of the last minutes.
-type past[T any] struct {
-	mu   sync.Mutex
-	at   []time.Time
-	what []T
+// slidingWindow retains periodic snapshots of cumulative counters, so that quantiles can be
+// computed over the last few minutes.
+type slidingWindow[T any] struct {
+	mu        sync.Mutex
+	times     []time.Time
+	snapshots []T
 }
 
-// since is how things stood at the beginning of the time that quantiles are about. It is the
-// zero value when nobody has looked for so long.
-func (p *past[T]) since(now time.Time, what T) (earlier T) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for len(p.at) > 0 && now.Sub(p.at[0]) > keepTime {
-		p.at, p.what = p.at[1:], p.what[1:]
+// advance stores current as a snapshot if one is due, and returns the oldest snapshot within
+// quantileWindow. It returns the zero value if the window has no earlier snapshot.
+func (w *slidingWindow[T]) advance(now time.Time, current T) (oldest T) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for len(w.times) > 0 && now.Sub(w.times[0]) > quantileWindow {
+		w.times, w.snapshots = w.times[1:], w.snapshots[1:]
 	}
-	if n := len(p.at); n == 0 || now.Sub(p.at[n-1]) >= keepEvery {
-		p.at, p.what = append(p.at, now), append(p.what, what)
+	if n := len(w.times); n == 0 || now.Sub(w.times[n-1]) >= snapshotInterval {
+		w.times, w.snapshots = append(w.times, now), append(w.snapshots, current)
 	}
-	if p.at[0].Equal(now) {
-		return earlier
+	if w.times[0].Equal(now) {
+		return oldest
 	}
-	return p.what[0]
+	return w.snapshots[0]
 }

@@ -20,15 +20,15 @@ func fullSample(routes ...string) Sample {
 	}
 	counts := h.Snapshot()
 	s := Sample{
-		Version: "1", ByJourney: []logbook.Count{{Realm: "/", Name: "Login", Succeeded: 9, Failed: 1}}, Median: new(0.04), AuditLost: new(int64), Certificates: map[string]time.Time{"http.tlsCert": time.Unix(1, 0)}, Directories: map[string]ldap.Metrics{"/alpha": {Busy: 1}},
-		Meters: map[string]effect.Measurement{"logins": {Count: 2, Total: time.Second}},
-		Work:   cts.WorkStats{LeaseRemaining: time.Second, Tables: []int{1, 2}, TableBytes: []int64{3, 4}, QueueLatency: counts, Sweeps: counts, Flushes: counts},
+		Version: "1", ByJourney: []logbook.Count{{Realm: "/", Name: "Login", Succeeded: 9, Failed: 1}}, LoginMedian: new(0.04), AuditDropped: new(int64), CertificateExpiry: map[string]time.Time{"http.tlsCert": time.Unix(1, 0)}, Directories: map[string]ldap.Metrics{"/alpha": {Busy: 1}},
+		Meters:    map[string]effect.Measurement{"logins": {Count: 2, Total: time.Second}},
+		StoreWork: cts.WorkStats{LeaseRemaining: time.Second, Tables: []int{1, 2}, TableBytes: []int64{3, 4}, QueueLatency: counts, Sweeps: counts, Flushes: counts},
 	}
 	for _, operation := range []string{"create", "read", "update", "delete", "query"} {
-		s.Work.Operations = append(s.Work.Operations, cts.OperationStats{Token: "session", Operation: operation, Completed: counts, Unavailable: counts})
+		s.StoreWork.Operations = append(s.StoreWork.Operations, cts.OperationStats{Token: "session", Operation: operation, Completed: counts, Unavailable: counts})
 	}
 	for _, kind := range []string{"session-blacklist", "authentication-session", "suspended-auth-session", "transaction", "authentication-whitelist", "other"} {
-		s.Work.Operations = append(s.Work.Operations, cts.OperationStats{Token: kind, Operation: "read", Completed: counts, Unavailable: counts})
+		s.StoreWork.Operations = append(s.StoreWork.Operations, cts.OperationStats{Token: kind, Operation: "read", Completed: counts, Unavailable: counts})
 	}
 	for _, name := range routes {
 		s.Requests = append(s.Requests, server.RouteStats{Route: name, ByClass: [4]telemetry.Snapshot{counts, {}, counts, {}}})

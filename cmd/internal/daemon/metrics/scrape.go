@@ -13,16 +13,17 @@ import (
 	"sojourn/cts"
 )
 
-// Metrics answers scrapes.
+// Metrics serves a member's metrics to Prometheus.
 type Metrics struct {
 	sample   func() Sample
 	families []family
 	runtime  *prometheus.Registry
-	pages    sync.Pool
-	past     past[cts.WorkStats]
+	encoders sync.Pool
+	window   slidingWindow[cts.WorkStats]
 }
 
-// New returns the metrics of a member that sample asks.
+// New returns a metrics exporter that calls sample on every scrape. It also exports the Go runtime
+// and process metrics.
 func New(sample func() Sample) (*Metrics, error) {
 	runtime := prometheus.NewRegistry()
 	for _, c := range []prometheus.Collector{collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{})} {
@@ -30,35 +31,36 @@ func New(sample func() Sample) (*Metrics, error) {
 			return nil, fmt.Errorf("register process metrics: %w", err)
 		}
 	}
-	m := &Metrics{sample: sample, families: families(), runtime: runtime}
-	m.pages.New = func() any { return &page{} }
+	m := &Metrics{sample: sample, families: allFamilies(), runtime: runtime}
+	m.encoders.New = func() any { return &encoder{} }
 	return m, nil
 }
 
-// scrape writes the page of this moment. It goes back to m.pages once it was sent.
-func (m *Metrics) scrape(sums bool) (*page, error) {
-	p := m.pages.Get().(*page) //nolint:forcetypeassert // there is nothing else in it
-	p.sums, p.text = sums, p.text[:0]
-	now := m.sample()
-	was := Sample{Work: m.past.since(time.Now(), now.Work)}
+// scrape samples all metrics and returns an encoder that holds the response body. The caller must
+// return the encoder to m.encoders after sending the body.
+func (m *Metrics) scrape(withSums bool) (*encoder, error) {
+	e := m.encoders.Get().(*encoder) //nolint:forcetypeassert // the pool holds only encoders
+	e.withSums, e.buf = withSums, e.buf[:0]
+	cur := m.sample()
+	prev := Sample{StoreWork: m.window.advance(time.Now(), cur.StoreWork)}
 	for i := range m.families {
-		p.write(&m.families[i], &now, &was)
+		e.writeFamily(&m.families[i], &cur, &prev)
 	}
-	return p, m.process(p)
+	return e, m.writeRuntimeMetrics(e)
 }
 
-// process adds what Go and the operating system know of this process.
-func (m *Metrics) process(p *page) error {
-	all, err := m.runtime.Gather()
+// writeRuntimeMetrics appends the Go runtime and process metrics to the scrape response.
+func (m *Metrics) writeRuntimeMetrics(e *encoder) error {
+	gathered, err := m.runtime.Gather()
 	if err != nil {
 		return fmt.Errorf("gather process metrics: %w", err)
 	}
-	text := bytes.NewBuffer(p.text)
-	for _, one := range all {
-		if _, err := expfmt.MetricFamilyToText(text, one); err != nil {
+	buf := bytes.NewBuffer(e.buf)
+	for _, mf := range gathered {
+		if _, err := expfmt.MetricFamilyToText(buf, mf); err != nil {
 			return fmt.Errorf("write process metrics: %w", err)
 		}
 	}
-	p.text = text.Bytes()
+	e.buf = buf.Bytes()
 	return nil
 }

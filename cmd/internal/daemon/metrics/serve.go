@@ -10,38 +10,38 @@ import (
 	"sojourn/http/server"
 )
 
-// Route is what requests for metrics are counted as.
+// Route is the route label under which requests for metrics are counted.
 const Route = "metrics"
 
-// Guard says who may read metrics.
-type Guard struct {
-	// User and Password are what a request must bring, by HTTP's Basic authentication.
+// Auth specifies the credentials that are required to read the metrics.
+type Auth struct {
+	// User and Password are the required HTTP Basic credentials.
 	User, Password string
-	// Anybody may read them without, if there is no Password.
-	Anybody bool
-	Log     *slog.Logger
+	// AllowAnonymous permits requests without credentials. It applies only if Password is empty.
+	AllowAnonymous bool
+	Log            *slog.Logger
 }
 
-// Mounts are AM's three paths and /metrics, below a context path. There are none where
-// nobody may read.
-func (m *Metrics) Mounts(below string, g Guard) []server.Mount {
-	if g.Password == "" && !g.Anybody {
+// Mounts returns the HTTP handlers for /metrics and PingAM's three metrics paths, under
+// contextPath. It returns nil if auth has no password and does not allow anonymous access.
+func (m *Metrics) Mounts(contextPath string, auth Auth) []server.Mount {
+	if auth.Password == "" && !auth.AllowAnonymous {
 		return nil
 	}
-	var all []server.Mount
-	for _, at := range []struct {
-		path string
-		sums bool
+	var mounts []server.Mount
+	for _, endpoint := range []struct {
+		path     string
+		withSums bool
 	}{{"/json/metrics/prometheus", false}, {"/metrics/prometheus", false}, {"/metrics/prometheus/0.0.4", true}, {"/metrics", true}} {
-		all = append(all, server.Mount{Path: below + at.path, Handler: m.handler(g, at.sums), Route: Route, Essential: true})
+		mounts = append(mounts, server.Mount{Path: contextPath + endpoint.path, Handler: m.handler(auth, endpoint.withSums), Route: Route, Essential: true})
 	}
-	return all
+	return mounts
 }
 
-func (m *Metrics) handler(g Guard, sums bool) http.Handler {
+func (m *Metrics) handler(auth Auth, withSums bool) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {
-		case !g.admits(r):
+		case !auth.allows(r):
 			w.Header().Set("WWW-Authenticate", `Basic realm="metrics"`)
 			http.Error(w, "authentication required: send the metrics user and password with HTTP Basic authentication", http.StatusUnauthorized)
 			return
@@ -50,30 +50,33 @@ func (m *Metrics) handler(g Guard, sums bool) http.Handler {
 			http.Error(w, "method not allowed: use GET or HEAD", http.StatusMethodNotAllowed)
 			return
 		}
-		page, err := m.scrape(sums)
-		defer m.pages.Put(page)
+		enc, err := m.scrape(withSums)
+		defer m.encoders.Put(enc)
 		if err != nil {
-			g.Log.Error("cannot collect metrics", "err", err)
+			auth.Log.Error("cannot collect metrics", "err", err)
 			http.Error(w, http.StatusText(http.StatusInternalServerError), http.StatusInternalServerError)
 			return
 		}
 		w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
 		w.Header().Set("Cache-Control", "no-store")
-		w.Header().Set("Content-Length", strconv.Itoa(len(page.text)))
-		_, _ = w.Write(page.text) // a client that has left is no fault of ours
+		w.Header().Set("Content-Length", strconv.Itoa(len(enc.buf)))
+		_, _ = w.Write(enc.buf) // a write error only means that the client has disconnected
 	})
 }
 
-// admits compares in a time that says nothing of either text, their lengths included.
-func (g Guard) admits(r *http.Request) bool {
-	if g.Password == "" {
-		return g.Anybody
+// allows reports whether a request may read the metrics. It compares the Basic credentials in
+// constant time.
+func (a Auth) allows(r *http.Request) bool {
+	if a.Password == "" {
+		return a.AllowAnonymous
 	}
 	user, password, _ := r.BasicAuth()
-	return equal(user, g.User)&equal(password, g.Password) == 1
+	return constantTimeEqual(user, a.User)&constantTimeEqual(password, a.Password) == 1
 }
 
-func equal(a, b string) int {
+// constantTimeEqual returns 1 if a equals b, and 0 otherwise. It compares hashes, so that the
+// timing of the comparison reveals neither contents nor lengths.
+func constantTimeEqual(a, b string) int {
 	x, y := sha256.Sum256([]byte(a)), sha256.Sum256([]byte(b))
 	return subtle.ConstantTimeCompare(x[:], y[:])
 }

@@ -13,12 +13,12 @@ func TestGuard(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	guarded := Guard{User: "prometheus", Password: "secret", Log: slog.New(slog.DiscardHandler)}
-	open := Guard{User: "prometheus", Anybody: true, Log: guarded.Log}
+	guarded := Auth{User: "prometheus", Password: "secret", Log: slog.New(slog.DiscardHandler)}
+	open := Auth{User: "prometheus", AllowAnonymous: true, Log: guarded.Log}
 	both := guarded
-	both.Anybody = true
+	both.AllowAnonymous = true
 	for name, tc := range map[string]struct {
-		guard          Guard
+		guard          Auth
 		method         string
 		user, password string
 		want           int
@@ -52,7 +52,7 @@ func TestGuard(t *testing.T) {
 			}
 		})
 	}
-	if n := len(m.Mounts("", Guard{User: "prometheus"})); n != 0 {
+	if n := len(m.Mounts("", Auth{User: "prometheus"})); n != 0 {
 		t.Errorf("%d paths without a password", n)
 	}
 }

@@ -18,25 +18,25 @@ import (
 	"sojourn/internal/telemetry"
 )
 
-// exporter sends spans by OTLP in JSON. The library's own exporters bring gRPC along, as much code
-// again as a tenth of the program.
+// exporter sends spans to a collector as OTLP over HTTP with JSON encoding. OpenTelemetry's own
+// exporters depend on gRPC, which would enlarge the binary by a tenth.
 type exporter struct {
-	url    string
-	client http.Client
-	log    *slog.Logger
-	seldom telemetry.LogMinutely
+	url         string
+	client      http.Client
+	log         *slog.Logger
+	logThrottle telemetry.LogMinutely
 }
 
-// What OTLP sends, as far as there is something to say.
+// The subset of the OTLP JSON schema that the exporter uses.
 type (
-	export struct {
+	exportRequest struct {
 		ResourceSpans []resourceSpans `json:"resourceSpans"`
 	}
 	resourceSpans struct {
-		Resource   described    `json:"resource"`
+		Resource   otlpResource `json:"resource"`
 		ScopeSpans []scopeSpans `json:"scopeSpans"`
 	}
-	described struct {
+	otlpResource struct {
 		Attributes []keyValue `json:"attributes"`
 	}
 	scopeSpans struct {
@@ -60,7 +60,7 @@ type (
 		Attributes []keyValue `json:"attributes"`
 	}
 	status struct {
-		Code    int    `json:"code,omitempty"` // 2 is an error
+		Code    int    `json:"code,omitempty"` // 2 is STATUS_CODE_ERROR
 		Message string `json:"message,omitempty"`
 	}
 	keyValue struct {
@@ -69,9 +69,11 @@ type (
 	}
 )
 
-func values(all []attribute.KeyValue) []keyValue {
-	out := make([]keyValue, len(all))
-	for i, a := range all {
+// convertAttributes converts OpenTelemetry attributes to their OTLP JSON form. Values other than
+// integers are sent as strings.
+func convertAttributes(attrs []attribute.KeyValue) []keyValue {
+	out := make([]keyValue, len(attrs))
+	for i, a := range attrs {
 		kind, value := "stringValue", any(a.Value.String())
 		if a.Value.Type() == attribute.INT64 {
 			kind = "intValue"
@@ -81,59 +83,60 @@ func values(all []attribute.KeyValue) []keyValue {
 	return out
 }
 
-func nanos(t time.Time) string { return strconv.FormatInt(t.UnixNano(), 10) }
+func formatUnixNano(t time.Time) string { return strconv.FormatInt(t.UnixNano(), 10) }
 
-// ExportSpans is called by one goroutine at a time.
-func (e *exporter) ExportSpans(ctx context.Context, all []sdk.ReadOnlySpan) error {
-	if len(all) == 0 {
+// ExportSpans sends a batch of spans to the collector. It logs a failure at most once a minute and
+// never returns an error. The SDK does not call it concurrently.
+func (e *exporter) ExportSpans(ctx context.Context, batch []sdk.ReadOnlySpan) error {
+	if len(batch) == 0 {
 		return nil
 	}
-	spans := make([]span, len(all))
-	for i, s := range all {
+	spans := make([]span, len(batch))
+	for i, s := range batch {
 		spans[i] = span{
 			TraceID: s.SpanContext().TraceID().String(), SpanID: s.SpanContext().SpanID().String(), Name: s.Name(), Kind: int(s.SpanKind()),
-			Start: nanos(s.StartTime()), End: nanos(s.EndTime()), Attributes: values(s.Attributes()),
+			Start: formatUnixNano(s.StartTime()), End: formatUnixNano(s.EndTime()), Attributes: convertAttributes(s.Attributes()),
 		}
 		if s.Parent().HasSpanID() {
 			spans[i].ParentID = s.Parent().SpanID().String()
 		}
-		for _, at := range s.Events() {
-			spans[i].Events = append(spans[i].Events, event{nanos(at.Time), at.Name, values(at.Attributes)})
+		for _, ev := range s.Events() {
+			spans[i].Events = append(spans[i].Events, event{formatUnixNano(ev.Time), ev.Name, convertAttributes(ev.Attributes)})
 		}
 		if s.Status().Code == codes.Error {
 			spans[i].Status = status{2, s.Status().Description}
 		}
 	}
-	err := e.send(ctx, export{[]resourceSpans{{described{values(all[0].Resource().Attributes())}, []scopeSpans{{spans}}}}})
-	if err != nil && e.seldom.ShouldLog("traces") {
+	err := e.send(ctx, exportRequest{[]resourceSpans{{otlpResource{convertAttributes(batch[0].Resource().Attributes())}, []scopeSpans{{spans}}}}})
+	if err != nil && e.logThrottle.ShouldLog("traces") {
 		e.log.Warn("cannot export traces to the collector", "err", err)
 	}
-	return nil // the library would tell its own log
+	return nil // the SDK would write a returned error to its own log
 }
 
-func (e *exporter) send(ctx context.Context, all export) error {
-	body, err := json.Marshal(all)
+func (e *exporter) send(ctx context.Context, payload exportRequest) error {
+	body, err := json.Marshal(payload)
 	if err != nil {
 		return fmt.Errorf("encode spans: %w", err)
 	}
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, e.url, bytes.NewReader(body))
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, e.url, bytes.NewReader(body))
 	if err != nil {
 		return err
 	}
-	r.Header.Set("Content-Type", "application/json")
-	answer, err := e.client.Do(r)
+	req.Header.Set("Content-Type", "application/json")
+	resp, err := e.client.Do(req)
 	if err != nil {
 		return err
 	}
-	defer answer.Body.Close() //nolint:errcheck // it is only read
-	_, _ = io.Copy(io.Discard, io.LimitReader(answer.Body, 64<<10))
-	if answer.StatusCode/100 != 2 {
-		return fmt.Errorf("the collector responded with %s", answer.Status)
+	defer resp.Body.Close() //nolint:errcheck // a failed close of a response body loses no data
+	_, _ = io.Copy(io.Discard, io.LimitReader(resp.Body, 64<<10))
+	if resp.StatusCode/100 != 2 {
+		return fmt.Errorf("the collector responded with %s", resp.Status)
 	}
 	return nil
 }
 
-// Shutdown is called once nothing is exported any more.
+// Shutdown closes the idle connections to the collector. The SDK calls it after the last export.
 func (e *exporter) Shutdown(context.Context) error {
 	e.client.CloseIdleConnections()
 	return nil

@@ -1,8 +1,9 @@
-// Package traces answers how long each part of a request took, to whoever collects that for
-// all services of a company: OpenTelemetry, by OTLP over HTTP.
+// Package traces exports OpenTelemetry traces of requests and login steps to a collector, with OTLP
+// over HTTP.
 //
-// A request that brings a W3C trace context belongs to that trace. Its own context replaces the
-// one in its header, so that it goes with the request to the member that does a journey's step.
+// A request with a W3C trace context joins that trace. The request's span then replaces the trace
+// context in the request's headers, so that it propagates to the member that executes the login
+// step.
 package traces
 
 import (
@@ -24,69 +25,73 @@ import (
 	"sojourn/http/api"
 )
 
-// Config says where traces go.
+// Config specifies the trace collector and the sampling.
 type Config struct {
-	// Collector is a URL such as http://collector:4318. Share is how many of the requests that
-	// belong to no trace begin one, from 0 to 1.
-	Collector string
-	Share     float64
-	// Member and Version name this process.
+	// Collector is the collector's base URL, such as http://collector:4318. SampleRatio is the
+	// fraction, from 0 to 1, of requests without a trace context that start a new trace.
+	Collector   string
+	SampleRatio float64
+	// Member and Version are exported as the resource attributes service.instance.id and
+	// service.version.
 	Member, Version string
-	// TLS says whom to trust; nil trusts the system's authorities.
+	// TLS configures HTTPS connections to the collector. If it is nil, the system's CA certificates
+	// are trusted.
 	TLS *tls.Config
 	Log *slog.Logger
 }
 
-// Tracer tells a collector of requests and steps.
+// Tracer creates and exports spans for HTTP requests and login steps.
 type Tracer struct {
-	provider *sdk.TracerProvider
-	tracer   trace.Tracer
-	context  propagation.TraceContext
+	provider   *sdk.TracerProvider
+	tracer     trace.Tracer
+	propagator propagation.TraceContext
 }
 
-// Open returns a Tracer. A collector that does not answer costs its spans and nothing else.
+// Open returns a Tracer that exports spans in the background. If the collector is unreachable,
+// spans are dropped and requests are not affected.
 func Open(c Config) *Tracer {
-	client := http.Client{Timeout: patience, Transport: &http.Transport{
-		Proxy: http.ProxyFromEnvironment, TLSClientConfig: c.TLS, ForceAttemptHTTP2: true, TLSHandshakeTimeout: patience, IdleConnTimeout: time.Minute,
+	client := http.Client{Timeout: exportTimeout, Transport: &http.Transport{
+		Proxy: http.ProxyFromEnvironment, TLSClientConfig: c.TLS, ForceAttemptHTTP2: true, TLSHandshakeTimeout: exportTimeout, IdleConnTimeout: time.Minute,
 	}}
-	to := &exporter{url: strings.TrimSuffix(c.Collector, "/") + "/v1/traces", client: client, log: c.Log}
-	about := resource.NewSchemaless(
+	exp := &exporter{url: strings.TrimSuffix(c.Collector, "/") + "/v1/traces", client: client, log: c.Log}
+	res := resource.NewSchemaless(
 		attribute.String("service.name", "sojourn"), attribute.String("service.version", c.Version), attribute.String("service.instance.id", c.Member),
 	)
 	provider := sdk.NewTracerProvider(
-		sdk.WithBatcher(to), sdk.WithResource(about),
-		sdk.WithSampler(sdk.ParentBased(sdk.TraceIDRatioBased(c.Share))),
+		sdk.WithBatcher(exp), sdk.WithResource(res),
+		sdk.WithSampler(sdk.ParentBased(sdk.TraceIDRatioBased(c.SampleRatio))),
 	)
 	return &Tracer{provider: provider, tracer: provider.Tracer("sojourn")}
 }
 
-// patience bounds one message to the collector.
-const patience = 10 * time.Second
+// exportTimeout limits the duration of one request to the collector.
+const exportTimeout = 10 * time.Second
 
-// farewell bounds how long the last spans may take.
-const farewell = 2 * time.Second
+// shutdownTimeout limits the time that Close spends exporting the remaining spans.
+const shutdownTimeout = 2 * time.Second
 
-// Close sends what is left.
+// Close exports the remaining spans and stops the tracer.
 func (t *Tracer) Close() error {
-	ctx, cancel := context.WithTimeout(context.Background(), farewell)
+	ctx, cancel := context.WithTimeout(context.Background(), shutdownTimeout)
 	defer cancel()
-	_ = t.provider.Shutdown(ctx) // the exporter has told
+	_ = t.provider.Shutdown(ctx) // the exporter has already logged any failure
 	return nil
 }
 
-// Asked begins the span of a request.
+// OnRequest starts the server span of an HTTP request, and stores the span's trace context in the
+// request's context and headers.
 func (t *Tracer) OnRequest(r *api.Request) {
 	header := propagation.HeaderCarrier(r.HTTP.Header)
-	ctx := t.context.Extract(r.Context(), header)
+	ctx := t.propagator.Extract(r.Context(), header)
 	ctx, _ = t.tracer.Start(ctx, r.HTTP.Method+" "+r.Endpoint(), trace.WithSpanKind(trace.SpanKindServer), trace.WithTimestamp(r.Now), trace.WithAttributes(
 		attribute.String("http.request.method", r.HTTP.Method), attribute.String("sojourn.realm", string(r.Realm)),
 		attribute.String("sojourn.transaction", r.TransactionID()), attribute.String("client.address", r.ClientIP()),
 	))
-	t.context.Inject(ctx, header)
+	t.propagator.Inject(ctx, header)
 	r.HTTP = r.HTTP.WithContext(ctx)
 }
 
-// Answered ends it.
+// OnResponse records the response status in the request's span and ends the span.
 func (*Tracer) OnResponse(r *api.Request, status int) {
 	span := trace.SpanFromContext(r.Context())
 	span.SetAttributes(attribute.Int("http.response.status_code", status))
@@ -96,9 +101,10 @@ func (*Tracer) OnResponse(r *api.Request, status int) {
 	span.End()
 }
 
-// Moved tells of a journey's step, at the member that did it, with the nodes that it left.
-func (t *Tracer) Moved(r actors.Report) {
-	ctx := t.context.Extract(context.Background(), propagation.HeaderCarrier(r.Request.Headers))
+// TraceStep records a span for a login step that this member has executed, with one event per
+// completed node. It does nothing unless the request's trace is sampled.
+func (t *Tracer) TraceStep(r actors.Report) {
+	ctx := t.propagator.Extract(context.Background(), propagation.HeaderCarrier(r.Request.Headers))
 	if !trace.SpanContextFromContext(ctx).IsSampled() {
 		return
 	}

@@ -19,7 +19,7 @@ func TestStepJoinsTheTrace(t *testing.T) {
 	var mu sync.Mutex
 	var all []span
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		var in export
+		var in exportRequest
 		if err := json.NewDecoder(r.Body).Decode(&in); err != nil || r.URL.Path != "/v1/traces" {
 			t.Errorf("%s: %v", r.URL.Path, err)
 		}
@@ -41,9 +41,9 @@ func TestStepJoinsTheTrace(t *testing.T) {
 			Visits:  []journey.Visit{{Tree: "Login", Type: "DataStoreDecisionNode", Name: "Check", Outcome: "false", After: time.Minute}},
 		}
 	}
-	tracer.Moved(report("01"))
-	tracer.Moved(report("00")) // nobody collects that one
-	tracer.Moved(actors.Report{Request: &node.Request{}})
+	tracer.TraceStep(report("01"))
+	tracer.TraceStep(report("00")) // nobody collects that one
+	tracer.TraceStep(actors.Report{Request: &node.Request{}})
 	if err := tracer.Close(); err != nil {
 		t.Fatal(err)
 	}

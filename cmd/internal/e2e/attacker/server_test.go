@@ -69,7 +69,7 @@ func startServer(t *testing.T) *server {
 		Log: slog.New(slog.NewTextHandler(s.log, nil)),
 	})
 	must(t, err)
-	if err := d.Await(t.Context()); err != nil {
+	if err := d.WaitReady(t.Context()); err != nil {
 		t.Fatal(errors.Join(err, d.Close()))
 	}
 	ended := make(chan error, 1)

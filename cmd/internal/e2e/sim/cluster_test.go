@@ -168,7 +168,7 @@ func (m *member) start() error {
 
 // ready waits until a member answers.
 func (m *member) ready(ctx context.Context) error {
-	if err := m.running.Await(ctx); err != nil {
+	if err := m.running.WaitReady(ctx); err != nil {
 		return fmt.Errorf("%s is not ready: %w", m.name, err)
 	}
 	return nil

@@ -46,7 +46,7 @@ func TestDenylist(t *testing.T) {
 		}
 		time.Sleep(applyTime)
 		for _, m := range c.members {
-			if n := m.running.Denied(); n != deniedSessions-1 {
+			if n := m.running.RevokedSessionCount(); n != deniedSessions-1 {
 				t.Errorf("%s has %d denials, want %d", m.name, n, deniedSessions-1)
 			}
 		}
@@ -60,7 +60,7 @@ func TestDenylist(t *testing.T) {
 		}
 		time.Sleep(denialsGo - time.Since(begun))
 		for _, m := range c.members {
-			if n := m.running.Denied(); n != 0 {
+			if n := m.running.RevokedSessionCount(); n != 0 {
 				t.Errorf("%s still has %d denials after the end of all sessions", m.name, n)
 			}
 		}

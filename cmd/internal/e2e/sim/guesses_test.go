@@ -136,7 +136,7 @@ func newGuesser(t *testing.T, c *cluster, demo daemon.Demo) *guesser {
 
 func (g *guesser) checked() (n uint64) {
 	for _, m := range g.members {
-		n += m.Passwords().Checked
+		n += m.PasswordMetrics().Checked
 	}
 	return n
 }
