@@ -22,9 +22,9 @@ var errStop = errors.New("stop")
 
 func demo() User { return User{Name: "demo", Password: "pw"} }
 
-func verify(t *testing.T, h identity.Hash, secret identity.Secret) Chore {
+func verify(t *testing.T, h identity.Hash, secret identity.Secret) Task {
 	t.Helper()
-	c, err := Verify(password.StandardArgon2{}, h, secret)
+	c, err := VerifyPasswordTask(password.StandardArgon2{}, h, secret)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,13 +33,13 @@ func verify(t *testing.T, h identity.Hash, secret identity.Secret) Chore {
 
 func TestSubjects(t *testing.T) {
 	ctx := t.Context()
-	cheap, secret, err := CheapHash()
+	cheap, secret, err := BcryptHash()
 	if err != nil {
 		t.Fatal(err)
 	}
 	hash := verify(t, cheap, secret)
 	member, echo := serve(t, am{}), serve(t, EchoHandler(hash, hash))
-	body, err := Yardstick(ctx, member, demo())
+	body, err := BaselineBody(ctx, member, demo())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -49,10 +49,10 @@ func TestSubjects(t *testing.T) {
 	}
 	plan := Plan{
 		Subjects: []Subject{
-			Echo("echo", echo.Members, body), EchoHash("echo-bcrypt", echo.Members[0], body), EchoLogin("echo-login", echo.Members[0], body), Start(member), Validate("validate", member, demo(), 1), Login("login", member, demo()),
-			ZeroPage("login-zero", member, demo()), Step("step", member), Hash("hash", os.Getpid(), 1, password.StandardArgon2{}, h, "pw"),
+			EchoSubject("echo", echo.Members, body), EchoHashSubject("echo-bcrypt", echo.Members[0], body), EchoLoginSubject("echo-login", echo.Members[0], body), StartLoginSubject(member), ValidateSubject("validate", member, demo(), 1), LoginSubject("login", member, demo()),
+			ZeroPageLoginSubject("login-zero", member, demo()), StepSubject("step", member), HashSubject("hash", os.Getpid(), 1, password.StandardArgon2{}, h, "pw"),
 		},
-		Concurrency: []int{1, 3}, Rounds: 2, Pace: Pace{Count: 20},
+		Concurrency: []int{1, 3}, Rounds: 2, RoundLimit: RoundLimit{Count: 20},
 	}
 	records, err := Run(ctx, plan)
 	if err != nil {
@@ -94,15 +94,15 @@ func TestWrongAnswersAreErrors(t *testing.T) {
 		subject func(Server) Subject
 		broken  func(*http.Request) string
 	}{
-		"invalid session":       {member(func(s Server) Subject { return Validate("validate", s, demo(), 1) }), onSession(`{"valid":false,"uid":"demo"}`)},
-		"another user":          {member(func(s Server) Subject { return Validate("validate", s, demo(), 1) }), onSession(`{"valid":true,"uid":"eve"}`)},
-		"validation not JSON":   {member(func(s Server) Subject { return Validate("validate", s, demo(), 1) }), onSession(`valid`)},
-		"login without token":   {member(func(s Server) Subject { return Login("login", s, demo()) }), onAnswer(`{"tokenId":"","successUrl":"/x","realm":"/"}`)},
-		"login without URL":     {member(func(s Server) Subject { return Login("login", s, demo()) }), onAnswer(`{"tokenId":"t","realm":"/"}`)},
-		"login asks again":      {member(func(s Server) Subject { return Login("login", s, demo()) }), onAnswer(`{"authId":"a.b.c","callbacks":[]}`)},
-		"zero page asks":        {member(func(s Server) Subject { return ZeroPage("login-zero", s, demo()) }), always(`{"authId":"a.b.c","callbacks":` + pageBody + `}`)},
-		"echo says another":     {member(func(s Server) Subject { return Echo("echo", s.Members, yardstick(99)) }), always(`{}`)},
-		"zero page, wrong word": {member(func(s Server) Subject { return ZeroPage("login-zero", s, User{"demo", "no"}) }), nil},
+		"invalid session":       {member(func(s Server) Subject { return ValidateSubject("validate", s, demo(), 1) }), onSession(`{"valid":false,"uid":"demo"}`)},
+		"another user":          {member(func(s Server) Subject { return ValidateSubject("validate", s, demo(), 1) }), onSession(`{"valid":true,"uid":"eve"}`)},
+		"validation not JSON":   {member(func(s Server) Subject { return ValidateSubject("validate", s, demo(), 1) }), onSession(`valid`)},
+		"login without token":   {member(func(s Server) Subject { return LoginSubject("login", s, demo()) }), onAnswer(`{"tokenId":"","successUrl":"/x","realm":"/"}`)},
+		"login without URL":     {member(func(s Server) Subject { return LoginSubject("login", s, demo()) }), onAnswer(`{"tokenId":"t","realm":"/"}`)},
+		"login asks again":      {member(func(s Server) Subject { return LoginSubject("login", s, demo()) }), onAnswer(`{"authId":"a.b.c","callbacks":[]}`)},
+		"zero page asks":        {member(func(s Server) Subject { return ZeroPageLoginSubject("login-zero", s, demo()) }), always(`{"authId":"a.b.c","callbacks":` + pageBody + `}`)},
+		"echo says another":     {member(func(s Server) Subject { return EchoSubject("echo", s.Members, paddedEchoBody(99)) }), always(`{}`)},
+		"zero page, wrong word": {member(func(s Server) Subject { return ZeroPageLoginSubject("login-zero", s, User{"demo", "no"}) }), nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			broken := false
@@ -134,7 +134,7 @@ func TestWrongAnswersAreErrors(t *testing.T) {
 // is an error: nothing else would show that it is verified at all. So is a chore of a
 // login that fails.
 func TestEchoChores(t *testing.T) {
-	hash, password, err := CheapHash()
+	hash, password, err := BcryptHash()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -143,11 +143,11 @@ func TestEchoChores(t *testing.T) {
 		subject  func(Member) Subject
 		right    bool
 	}{
-		"with the hash":              {password, func(m Member) Subject { return EchoHash("h", m, yardstick(99)) }, true},
-		"with a hash of another":     {"no", func(m Member) Subject { return EchoHash("h", m, yardstick(99)) }, false},
-		"a login with it":            {password, func(m Member) Subject { return EchoLogin("l", m, yardstick(99)) }, true},
-		"a login with another's":     {"no", func(m Member) Subject { return EchoLogin("l", m, yardstick(99)) }, false},
-		"echo alone has no such use": {"no", func(m Member) Subject { return Echo("echo", []Member{m}, yardstick(99)) }, true},
+		"with the hash":              {password, func(m Member) Subject { return EchoHashSubject("h", m, paddedEchoBody(99)) }, true},
+		"with a hash of another":     {"no", func(m Member) Subject { return EchoHashSubject("h", m, paddedEchoBody(99)) }, false},
+		"a login with it":            {password, func(m Member) Subject { return EchoLoginSubject("l", m, paddedEchoBody(99)) }, true},
+		"a login with another's":     {"no", func(m Member) Subject { return EchoLoginSubject("l", m, paddedEchoBody(99)) }, false},
+		"echo alone has no such use": {"no", func(m Member) Subject { return EchoSubject("echo", []Member{m}, paddedEchoBody(99)) }, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			chore := verify(t, hash, tc.password)
@@ -172,7 +172,7 @@ func TestStartComparesThePage(t *testing.T) {
 		}
 		return ""
 	}})
-	op, err := Start(s).prepare(t.Context())
+	op, err := StartLoginSubject(s).prepare(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -189,8 +189,8 @@ func TestStartComparesThePage(t *testing.T) {
 func TestRunCountsErrors(t *testing.T) {
 	s := serve(t, am{})
 	records, err := Run(t.Context(), Plan{
-		Subjects:    []Subject{ZeroPage("login", s, User{"demo", "no"})},
-		Concurrency: []int{2}, Rounds: 1, Pace: Pace{Count: 10},
+		Subjects:    []Subject{ZeroPageLoginSubject("login", s, User{"demo", "no"})},
+		Concurrency: []int{2}, Rounds: 1, RoundLimit: RoundLimit{Count: 10},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -208,7 +208,7 @@ func TestRunEndsWithItsContext(t *testing.T) {
 	s := serve(t, am{})
 	ctx, cancel := context.WithCancelCause(t.Context())
 	plan := Plan{
-		Subjects: []Subject{Start(s)}, Concurrency: []int{2}, Rounds: 2, Pace: Pace{Duration: time.Hour, Count: 8},
+		Subjects: []Subject{StartLoginSubject(s)}, Concurrency: []int{2}, Rounds: 2, RoundLimit: RoundLimit{Duration: time.Hour, Count: 8},
 		Progress: func(string, int, int) { cancel(errStop) },
 	}
 	if _, err := Run(ctx, plan); !errors.Is(err, errStop) {
@@ -220,11 +220,11 @@ func TestRunEndsWithItsContext(t *testing.T) {
 // rounds with those that share it.
 func TestConcurrencyOfASubject(t *testing.T) {
 	s := serve(t, am{})
-	write, flush := ZeroPage("write", s, demo()), Fsync("fsync", t.TempDir(), os.Getpid())
+	write, flush := ZeroPageLoginSubject("write", s, demo()), FsyncSubject("fsync", t.TempDir(), os.Getpid())
 	write.Concurrency, flush.Concurrency = []int{1, 3}, []int{3}
 	var got []string
 	records, err := Run(t.Context(), Plan{
-		Subjects: []Subject{Start(s), flush, write}, Concurrency: []int{2, 1}, Rounds: 2, Pace: Pace{Count: 4},
+		Subjects: []Subject{StartLoginSubject(s), flush, write}, Concurrency: []int{2, 1}, Rounds: 2, RoundLimit: RoundLimit{Count: 4},
 		Progress: func(subject string, concurrency, round int) {
 			got = append(got, fmt.Sprintf("%s@%d#%d", subject, concurrency, round))
 		},
@@ -246,20 +246,20 @@ func TestConcurrencyOfASubject(t *testing.T) {
 func TestPacer(t *testing.T) {
 	begun := time.Unix(1000, 0)
 	for name, tc := range map[string]struct {
-		pace  Pace
+		pace  RoundLimit
 		after time.Duration
 		want  int // operations given of 5 asked for
 	}{
-		"by count":            {Pace{Count: 3}, time.Hour, 3},
-		"by time, within":     {Pace{Duration: time.Second}, time.Second - 1, 5},
-		"by time, over":       {Pace{Duration: time.Second}, time.Second, 0},
-		"both, count first":   {Pace{Duration: time.Second, Count: 2}, 0, 2},
-		"both, time is first": {Pace{Duration: time.Second, Count: 2}, time.Minute, 0},
+		"by count":            {RoundLimit{Count: 3}, time.Hour, 3},
+		"by time, within":     {RoundLimit{Duration: time.Second}, time.Second - 1, 5},
+		"by time, over":       {RoundLimit{Duration: time.Second}, time.Second, 0},
+		"both, count first":   {RoundLimit{Duration: time.Second, Count: 2}, 0, 2},
+		"both, time is first": {RoundLimit{Duration: time.Second, Count: 2}, time.Minute, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p, got := newPacer(tc.pace, begun), 0
+			p, got := newRoundBudget(tc.pace, begun), 0
 			for range 5 {
-				if p.next(begun.Add(tc.after)) {
+				if p.tryAcquire(begun.Add(tc.after)) {
 					got++
 				}
 			}
@@ -275,7 +275,7 @@ func TestLoopback(t *testing.T) {
 		"127.0.0.1:80": true, "127.9.9.9:80": true, "[::1]:80": true, "localhost:80": true,
 		"10.0.0.1:80": false, "example.com:80": false, ":80": false, "localhost": false, "localhost.example.com:80": false,
 	} {
-		if err := Loopback(addr); (err == nil) != ok {
+		if err := CheckLoopback(addr); (err == nil) != ok {
 			t.Errorf("%s: %v", addr, err)
 		}
 	}
@@ -283,7 +283,7 @@ func TestLoopback(t *testing.T) {
 
 func TestYardstickHasItsSize(t *testing.T) {
 	for _, size := range []int{60, 120, 4000} {
-		if got := len(yardstick(size)); got != size {
+		if got := len(paddedEchoBody(size)); got != size {
 			t.Errorf("%d bytes, want %d", got, size)
 		}
 	}
@@ -322,10 +322,10 @@ func TestDo(t *testing.T) {
 			return nil
 		}}, nil
 	}}
-	if err := Do(t.Context(), count, 4, 50); err != nil || done.Load() != 50 {
+	if err := RunOperations(t.Context(), count, 4, 50); err != nil || done.Load() != 50 {
 		t.Errorf("%d of 50 operations, %v", done.Load(), err)
 	}
-	if err := Do(t.Context(), count, 4, 1); !errors.Is(err, errStop) {
+	if err := RunOperations(t.Context(), count, 4, 1); !errors.Is(err, errStop) {
 		t.Errorf("an operation failed, and Do said %v", err)
 	}
 }
@@ -335,14 +335,14 @@ func TestOneThread(t *testing.T) {
 	all := runtime.GOMAXPROCS(0)
 	var had []int
 	look := func(name string, one bool) Subject {
-		return Subject{Name: name, PIDs: []int{os.Getpid()}, Workers: 1, OneThread: one, prepare: func(context.Context) (operation, error) {
+		return Subject{Name: name, PIDs: []int{os.Getpid()}, MaxWorkers: 1, OneThread: one, prepare: func(context.Context) (operation, error) {
 			return operation{close: func() {}, do: func(context.Context) error {
 				had = append(had, runtime.GOMAXPROCS(0))
 				return nil
 			}}, nil
 		}}
 	}
-	_, err := Run(t.Context(), Plan{Subjects: []Subject{look("one", true), look("all", false)}, Concurrency: []int{1}, Rounds: 1, Pace: Pace{Count: 1}})
+	_, err := Run(t.Context(), Plan{Subjects: []Subject{look("one", true), look("all", false)}, Concurrency: []int{1}, Rounds: 1, RoundLimit: RoundLimit{Count: 1}})
 	if want := []int{1, all, 1, all}; err != nil || !slices.Equal(had, want) { // the warm-up, and the round
 		t.Errorf("processors: %v, %v; want %v", had, err, want)
 	}

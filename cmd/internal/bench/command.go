@@ -27,7 +27,7 @@ type benchFlags struct {
 	limits                              map[string]string
 }
 
-// Command is the command "bench".
+// Command returns the "sojourn bench" command.
 func Command(env command.Env) *cobra.Command {
 	var f benchFlags
 	cmd := &cobra.Command{
@@ -44,8 +44,8 @@ turns in each round. A wrong response counts as an error, and any error sets the
 to 1.
 
 Subjects:
-` + explained(14, func(e entry) bool {
-			return e.sets&stores == 0 && !strings.HasPrefix(e.name, clusterPrefix) || e.name == yardstickName
+` + formatSubjectHelp(14, func(spec subjectSpec) bool {
+			return spec.defaultSets&setStores == 0 && !strings.HasPrefix(spec.name, clusterPrefix) || spec.name == baselineName
 		}) + `
 
 With --members 3, the benchmark also measures a three-member cluster, in the same rounds and
@@ -54,7 +54,7 @@ voters. The CPU time reported for a cluster is the sum over all members, includi
 background work. Background work affects the benchmark's result at low request rates, but is
 negligible with 16 concurrent workers. Each benchmark worker sends its requests to the
 cluster's members in round-robin order.
-` + explained(18, func(e entry) bool { return strings.HasPrefix(e.name, clusterPrefix) }) + `
+` + formatSubjectHelp(18, func(spec subjectSpec) bool { return strings.HasPrefix(spec.name, clusterPrefix) }) + `
 
 Before the load starts, the benchmark measures the idle CPU usage of the single server and
 of the cluster.
@@ -62,13 +62,13 @@ of the cluster.
 With --stores, bench compares the stores for journeys and sessions (with --members, in the
 cluster too). The in-memory store is expected to use the least CPU time, and the benchmark
 fails if another store uses less.
-` + explained(18, func(e entry) bool { return e.sets == stores }) + `
+` + formatSubjectHelp(18, func(spec subjectSpec) bool { return spec.defaultSets == setStores }) + `
   cluster-...       each of these subjects, sent to the cluster's members in turn
 
 With --sessions 1000000, the benchmark starts a second server and fills it with one million
 sessions. These subjects compare the filled server with the first server:
   held-validate, held-login-light, held-login-argon2`,
-		Args: command.Wants(),
+		Args: command.RequireArgs(),
 	}
 	fs := cmd.Flags()
 	fs.StringVar(&f.server, "server", "", "`URL` of a running member to measure instead of starting one, such as http://127.0.0.1:8080/am")
@@ -89,7 +89,7 @@ sessions. These subjects compare the filled server with the first server:
 	fs.StringToStringVar(&f.limits, "limit", nil, "fail if a ratio is worse than given, as in validate=1.5,login-argon2=0.95,cluster-step=3, or if the added latency is higher, as in cluster-step-single=0.5")
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		demands, err := f.check()
+		limits, err := f.validate()
 		if err != nil {
 			return err
 		}
@@ -97,7 +97,7 @@ sessions. These subjects compare the filled server with the first server:
 		if err != nil {
 			return err
 		}
-		report.Judge(demands)
+		report.CheckLimits(limits)
 		if *asJSON {
 			err = command.WriteJSON(env.Stdout, report)
 		} else {
@@ -111,93 +111,95 @@ sessions. These subjects compare the filled server with the first server:
 		}
 		return err
 	}
-	cmd.AddCommand(echoServer(env))
+	cmd.AddCommand(echoServerCommand(env))
 	return cmd
 }
 
-// check refuses what makes no sense before anything is started.
-func (f *benchFlags) check() ([]Demand, error) {
+// validate checks the flags before any server is started, and returns the limits that the results
+// must meet.
+func (f *benchFlags) validate() ([]Limit, error) {
 	if f.rounds < 1 || f.rounds > 1000 {
-		return nil, command.Misuse("--rounds must be 1 to 1000")
+		return nil, command.UsageErrorf("--rounds must be 1 to 1000")
 	}
 	if f.duration <= 0 || f.duration > 10*time.Minute {
-		return nil, command.Misuse("--duration must be more than 0 and at most 10m")
+		return nil, command.UsageErrorf("--duration must be more than 0 and at most 10m")
 	}
 	for _, c := range f.concurrency {
 		if c < 1 || c > 4096 {
-			return nil, command.Misuse("--concurrency: %d is outside the range 1 to 4096", c)
+			return nil, command.UsageErrorf("--concurrency: %d is outside the range 1 to 4096", c)
 		}
 	}
 	if f.members < 1 || f.members > 7 {
-		return nil, command.Misuse("--members must be 1 to 7")
+		return nil, command.UsageErrorf("--members must be 1 to 7")
 	}
 	if f.stores && len(f.subjects) > 0 {
-		return nil, command.Misuse("--stores and --subjects cannot be combined: --stores selects the subjects")
+		return nil, command.UsageErrorf("--stores and --subjects cannot be combined: --stores selects the subjects")
 	}
 	if f.stores && f.server != "" {
-		return nil, command.Misuse("--stores and --server cannot be combined: --stores creates realms on a member that bench starts")
+		return nil, command.UsageErrorf("--stores and --server cannot be combined: --stores creates realms on a member that bench starts")
 	}
 	if f.sessions < 0 || f.sessions > 10_000_000 {
-		return nil, command.Misuse("--sessions must be 0 to 10000000")
+		return nil, command.UsageErrorf("--sessions must be 0 to 10000000")
 	}
 	if f.sessions > 0 && (f.server != "" || f.stores) {
-		return nil, command.Misuse("--sessions cannot be combined with --server or --stores")
+		return nil, command.UsageErrorf("--sessions cannot be combined with --server or --stores")
 	}
 	if f.idle < 0 || f.idle > 10*time.Minute {
-		return nil, command.Misuse("--idle must be 0 to 10m")
+		return nil, command.UsageErrorf("--idle must be 0 to 10m")
 	}
 	if err := f.checkSubjects(); err != nil {
 		return nil, err
 	}
-	demands := f.leads()
-	for name, text := range f.limits {
-		bound, err := strconv.ParseFloat(text, 64)
-		if err != nil || bound <= 0 || find(name) == nil {
-			return nil, command.Misuse("--limit: %s=%s must be a subject and a positive number", name, text)
+	limits := f.storeLimits()
+	for name, value := range f.limits {
+		bound, err := strconv.ParseFloat(value, 64)
+		if err != nil || bound <= 0 || findSpec(name) == nil {
+			return nil, command.UsageErrorf("--limit: %s=%s must be a subject and a positive number", name, value)
 		}
-		demands = append(demands, Demand{Subject: name, Bound: bound})
+		limits = append(limits, Limit{Subject: name, Bound: bound})
 	}
-	slices.SortFunc(demands, func(a, b Demand) int { return strings.Compare(a.Subject, b.Subject) })
+	slices.SortFunc(limits, func(a, b Limit) int { return strings.Compare(a.Subject, b.Subject) })
 	if f.server != "" && (f.pid == 0 || f.user == "" || f.passwordFile == "") {
-		return nil, command.Misuse("--server requires --pid, --user and --password-file")
+		return nil, command.UsageErrorf("--server requires --pid, --user and --password-file")
 	}
 	if f.server != "" && f.binary != "" {
-		return nil, command.Misuse("--server and --binary cannot be combined: with --server, bench starts no member")
+		return nil, command.UsageErrorf("--server and --binary cannot be combined: with --server, bench starts no member")
 	}
 	if f.server != "" && f.members > 1 {
-		return nil, command.Misuse("--server and --members cannot be combined: the cluster is compared with a member that bench starts")
+		return nil, command.UsageErrorf("--server and --members cannot be combined: the cluster is compared with a member that bench starts")
 	}
-	return demands, nil
+	return limits, nil
 }
 
+// measure starts the servers, runs the benchmark, stops the servers and returns the report.
 func (f *benchFlags) measure(ctx context.Context, env command.Env) (report Report, err error) {
-	program, err := os.Executable()
+	executable, err := os.Executable()
 	if err != nil {
 		return Report{}, fmt.Errorf("locate this binary: %w", err)
 	}
-	line := command.NewProgress(env)
-	defer line.Done()
-	servers, err := f.servers(ctx, env, program, line)
+	progress := command.NewProgress(env)
+	defer progress.Done()
+	servers, err := f.startServers(ctx, env, executable, progress)
 	if err != nil {
 		return Report{}, err
 	}
 	defer func() { err = errors.Join(err, servers.close()) }()
-	subjects, err := servers.subjects(ctx, f)
+	subjects, err := servers.buildSubjects(ctx, f)
 	if err != nil {
 		return Report{}, err
 	}
-	var idle []Idle
+	var idle []IdleCPU
 	if servers.cluster != nil && f.idle > 0 {
-		line.Show("idle CPU, %s", f.idle)
-		if idle, err = MeasureIdle(ctx, f.idle, servers.alone.server, servers.cluster.server); err != nil {
+		progress.Show("idle CPU, %s", f.idle)
+		if idle, err = MeasureIdle(ctx, f.idle, servers.standalone.server, servers.cluster.server); err != nil {
 			return Report{}, err
 		}
 	}
 	records, err := Run(ctx, Plan{
-		Subjects: subjects, Concurrency: f.workers(), Rounds: f.rounds,
-		Pace: Pace{Duration: f.duration, Count: f.count},
+		Subjects: subjects, Concurrency: f.defaultConcurrency(), Rounds: f.rounds,
+		RoundLimit: RoundLimit{Duration: f.duration, Count: f.count},
 		Progress: func(subject string, workers, round int) {
-			line.Show("%s, %d workers, round %d of %d", subject, workers, round+1, f.rounds)
+			progress.Show("%s, %d workers, round %d of %d", subject, workers, round+1, f.rounds)
 		},
 	})
 	if err != nil {

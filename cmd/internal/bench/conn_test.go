@@ -60,7 +60,7 @@ func TestAnswers(t *testing.T) {
 			c.timeout = 10 * time.Second
 			defer c.close()
 			for range 3 {
-				status, body, err := c.post(t.Context(), request{path: "/"})
+				status, body, err := c.send(t.Context(), request{path: "/"})
 				if status != tt.status || string(body) != tt.body || (err == nil) != (tt.status > 0) {
 					t.Fatalf("%d %q, %v; want %d %q", status, body, err, tt.status, tt.body)
 				}

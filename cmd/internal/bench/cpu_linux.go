@@ -7,13 +7,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// cpuTime is what a process has used of all processors since its start, with
-// the threads that have ended, as the scheduler counts it in nanoseconds. The
-// clock's number is made of the pid as clock_getcpuclockid(3) does.
+// cpuTime returns the total CPU time that a process has used since it started, including threads
+// that have exited. It reads the process's CPU clock, whose ID it derives from pid as
+// clock_getcpuclockid(3) does.
 func cpuTime(pid int) (time.Duration, error) {
-	const schedClock = 2 // CPUCLOCK_SCHED of the whole process
+	const schedClock = 2 // Linux's CPUCLOCK_SCHED, for all threads of the process
 	var ts unix.Timespec
-	clock := int32(^pid<<3 | schedClock) //nolint:gosec // a pid has 22 bits at most
+	clock := int32(^pid<<3 | schedClock) //nolint:gosec // a PID has at most 22 bits
 	if err := unix.ClockGettime(clock, &ts); err != nil {
 		return 0, fmt.Errorf("read CPU time of process %d: %w", pid, err)
 	}

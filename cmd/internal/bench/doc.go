@@ -1,21 +1,20 @@
-// Package bench measures a member by closed-loop load: workers that each keep
-// one connection and send the next request when the last answer is checked.
+// Package bench implements "sojourn bench", a closed-loop load generator. Each worker keeps one
+// connection per member and sends its next request only after it has checked the previous response.
 //
-// It is split as such tools are best split: a pacer says when a round is over,
-// workers drive a subject and record what each operation took, and a report is
-// made of the records alone. A subject is one kind of operation together with
-// the check of its answer; a wrong answer is an error, and errors fail the run.
+// A [Subject] is one kind of operation together with the check of its response. A wrong response
+// counts as an error, and any error fails the run. In each round, workers repeat a subject's
+// operation until the [RoundLimit] is reached, and record the latencies. The [Report] is computed
+// only from the recorded results.
 //
-// The figure that matters is the server's CPU for one operation, read from the
-// operating system's account of the server's process. Its yardstick is echo, a
-// net/http server that decodes a JSON body and encodes it again, in a process
-// of its own, loaded by the same workers in the same run. Rounds of all
-// subjects are interleaved, and ratios are taken within a round, so that a slow
-// minute of the machine touches both sides of each ratio.
+// The main metric is the server's CPU time per operation, read from the operating system. The
+// baseline is "echo": a net/http server in a separate process that decodes a JSON body and encodes
+// it again, under the same load in the same run. The rounds of all subjects are interleaved and
+// ratios are computed within a round, so a temporary slowdown of the machine affects both sides of
+// a ratio.
 //
-// A server is a member alone or a cluster: its CPU is that of all its processes,
-// and a worker's requests go to its members in turn.
+// A [Server] is a single member or a cluster. Its CPU time is the sum over its processes, and each
+// worker sends requests to its members in round-robin order.
 //
-// The load goes to loopback addresses only. [Command] starts the members, the journeys and the
-// users that are measured (members.go); subjects.go has what can be, and beside what.
+// Load is sent only to loopback addresses. [Command] starts the members and creates the journeys
+// and users (servers.go). The file subject_specs.go lists all subjects and their baselines.
 package bench

@@ -14,49 +14,51 @@ import (
 	"sojourn/internal/users/password"
 )
 
-// Where the echo server does a chore before it echoes.
+// URL paths at which the echo server runs a Task before it responds.
 const (
 	hashPath  = "/hash"
 	loginPath = "/login"
 )
 
-// Chore is work that a server cannot do without, and nothing around it.
-type Chore func(ctx context.Context) error
+// Task is a unit of work that any login server must do, such as verifying a password hash, without
+// any other overhead.
+type Task func(ctx context.Context) error
 
-// EchoHandler is the yardstick: it decodes a JSON body of any shape, encodes it again,
-// and does nothing else. Below /hash and /login it does a chore first, so that the
-// difference is what that costs in a process that serves.
-func EchoHandler(hash, login Chore) http.Handler {
+// EchoHandler returns the handler of the baseline server, which only decodes a JSON body and
+// encodes it again. For /hash and /login it first runs the corresponding task, so that the
+// difference from a plain echo is the task's cost in a running HTTP server.
+func EchoHandler(hashTask, loginTask Task) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var v any
-		if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxAnswer)).Decode(&v); err != nil {
+		if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxBodyBytes)).Decode(&v); err != nil {
 			http.Error(w, "body is not JSON", http.StatusBadRequest)
 			return
 		}
 		var err error
 		switch r.URL.Path {
 		case hashPath:
-			err = hash(r.Context())
+			err = hashTask(r.Context())
 		case loginPath:
-			err = login(r.Context())
+			err = loginTask(r.Context())
 		}
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusInternalServerError)
 			return
 		}
 		w.Header().Set("Content-Type", "application/json")
-		_ = json.NewEncoder(w).Encode(v) // the client is gone; it will notice
+		_ = json.NewEncoder(w).Encode(v) // a write fails only if the client has disconnected
 	})
 }
 
-// Verify is the chore of verifying a password.
-func Verify(a password.Argon2, h identity.Hash, secret identity.Secret) (Chore, error) {
-	verification, err := password.Prepare(h, secret)
+// VerifyPasswordTask returns a Task that verifies the password secret against hash, and fails if
+// they do not match.
+func VerifyPasswordTask(hasher password.Argon2, hash identity.Hash, secret identity.Secret) (Task, error) {
+	verification, err := password.Prepare(hash, secret)
 	if err != nil {
 		return nil, fmt.Errorf("prepare the hash: %w", err)
 	}
 	return func(ctx context.Context) error {
-		ok, err := verification.Run(ctx, a)
+		ok, err := verification.Run(ctx, hasher)
 		if err == nil && !ok {
 			err = errors.New("the hash does not match its password")
 		}
@@ -64,18 +66,18 @@ func Verify(a password.Argon2, h identity.Hash, secret identity.Secret) (Chore, 
 	}, nil
 }
 
-// flushSize is what one Flush appends, in bytes: about what one login adds to a
-// member's log.
-const flushSize = 512
+// fsyncBytes is how many bytes one run of FsyncTask appends. It is about what one login adds to a
+// member's raft log.
+const fsyncBytes = 512
 
-// Flush is the chore of appending to f and flushing that to the disk, one after the
-// other.
-func Flush(f *os.File) Chore {
-	block := bytes.Repeat([]byte{'x'}, flushSize)
-	var turn sync.Mutex
+// FsyncTask returns a Task that appends fsyncBytes bytes to f and syncs the file to disk.
+// Concurrent runs are serialized.
+func FsyncTask(f *os.File) Task {
+	block := bytes.Repeat([]byte{'x'}, fsyncBytes)
+	var mu sync.Mutex
 	return func(context.Context) error {
-		turn.Lock()
-		defer turn.Unlock()
+		mu.Lock()
+		defer mu.Unlock()
 		if _, err := f.Write(block); err != nil {
 			return err
 		}
@@ -83,10 +85,10 @@ func Flush(f *os.File) Chore {
 	}
 }
 
-// Then does one chore after the other.
-func (c Chore) Then(next Chore) Chore {
+// Then returns a Task that runs t and, if t succeeds, next.
+func (t Task) Then(next Task) Task {
 	return func(ctx context.Context) error {
-		if err := c(ctx); err != nil {
+		if err := t(ctx); err != nil {
 			return err
 		}
 		return next(ctx)

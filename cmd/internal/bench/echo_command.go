@@ -18,18 +18,19 @@ import (
 	"sojourn/internal/users/password"
 )
 
-// echoServer is the yardstick's process; bench starts it.
-func echoServer(env command.Env) *cobra.Command {
+// echoServerCommand returns the hidden command that runs the baseline echo server. The benchmark
+// starts it as a separate process.
+func echoServerCommand(env command.Env) *cobra.Command {
 	return &cobra.Command{
-		Use: "echo-server", Short: "Run the echo server that bench uses as its baseline", Hidden: true, Args: command.Wants(),
+		Use: "echo-server", Short: "Run the echo server that bench uses as its baseline", Hidden: true, Args: command.RequireArgs(),
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			ctx := cmd.Context()
-			log, err := os.CreateTemp("", "sojourn-echo-")
+			logFile, err := os.CreateTemp("", "sojourn-echo-")
 			if err != nil {
 				return fmt.Errorf("create file to flush: %w", err)
 			}
-			defer func() { err = errors.Join(err, log.Close(), os.Remove(log.Name())) }()
-			handler, err := echoHandler(log)
+			defer func() { err = errors.Join(err, logFile.Close(), os.Remove(logFile.Name())) }()
+			handler, err := newBaselineHandler(logFile)
 			if err != nil {
 				return err
 			}
@@ -41,7 +42,7 @@ func echoServer(env command.Env) *cobra.Command {
 			s := &http.Server{Handler: handler, ReadHeaderTimeout: 5 * time.Second}
 			stop := context.AfterFunc(ctx, func() { _ = s.Close() })
 			defer stop()
-			if err := json.NewEncoder(env.Stdout).Encode(fleet.Line{Event: "ready", HTTP: l.Addr().String()}); err != nil {
+			if err := json.NewEncoder(env.Stdout).Encode(fleet.StatusEvent{Event: "ready", HTTP: l.Addr().String()}); err != nil {
 				return fmt.Errorf("write ready line: %w", err)
 			}
 			if err := s.Serve(l); !errors.Is(err, http.ErrServerClosed) {
@@ -52,27 +53,28 @@ func echoServer(env command.Env) *cobra.Command {
 	}
 }
 
-// echoHandler has the chores of a login, whose writes go to log.
-func echoHandler(log *os.File) (http.Handler, error) {
-	cheap, secret, err := CheapHash()
+// newBaselineHandler returns the echo server's handler. Its hash task verifies a bcrypt hash. Its
+// login task verifies the default argon2 hash, and then appends to logFile and syncs it.
+func newBaselineHandler(logFile *os.File) (http.Handler, error) {
+	bcryptHash, secret, err := BcryptHash()
 	if err != nil {
 		return nil, err
 	}
-	hash, err := Verify(password.StandardArgon2{}, cheap, secret)
+	hash, err := VerifyPasswordTask(password.StandardArgon2{}, bcryptHash, secret)
 	if err != nil {
 		return nil, err
 	}
-	usual, err := password.Hash(secret, password.DefaultParams(), rand.Reader)
+	defaultHash, err := password.Hash(secret, password.DefaultParams(), rand.Reader)
 	if err != nil {
 		return nil, fmt.Errorf("create the default hash: %w", err)
 	}
-	argon2, err := Argon2("")
+	argon2, err := NewArgon2("")
 	if err != nil {
 		return nil, err
 	}
-	login, err := Verify(argon2, usual, secret)
+	login, err := VerifyPasswordTask(argon2, defaultHash, secret)
 	if err != nil {
 		return nil, err
 	}
-	return EchoHandler(hash, login.Then(Flush(log))), nil
+	return EchoHandler(hash, login.Then(FsyncTask(logFile))), nil
 }

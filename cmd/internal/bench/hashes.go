@@ -16,33 +16,33 @@ import (
 	"sojourn/internal/users/password"
 )
 
-// known is the password of the users that bench imports.
-const known identity.Secret = "bench knows this password"
+// benchPassword is the password of all users that the benchmark imports.
+const benchPassword identity.Secret = "bench knows this password"
 
-// CheapHash makes a bcrypt hash of cost 4, the least there is, with its
-// password: that of the user who logs in, and what the echo server verifies.
-func CheapHash() (identity.Hash, identity.Secret, error) {
-	hash, err := bcrypt.GenerateFromPassword([]byte(known), bcrypt.MinCost)
+// BcryptHash returns a bcrypt hash of the minimum cost, 4, and its password. The "login" subject
+// and the echo server both verify such a hash.
+func BcryptHash() (identity.Hash, identity.Secret, error) {
+	hash, err := bcrypt.GenerateFromPassword([]byte(benchPassword), bcrypt.MinCost)
 	if err != nil {
 		return "", "", fmt.Errorf("create the cheap hash: %w", err)
 	}
-	return identity.Hash(hash), known, nil
+	return identity.Hash(hash), benchPassword, nil
 }
 
-// LeastHash makes a hash that costs a microsecond, PBKDF2 of one round, with its
-// password: that of the user whose logins are counted as writes.
-func LeastHash() (identity.Hash, identity.Secret, error) {
+// TrivialHash returns a one-round PBKDF2 hash and its password. Verifying the hash takes about a
+// microsecond, so a login with it measures only the server's other work.
+func TrivialHash() (identity.Hash, identity.Secret, error) {
 	salt := []byte(rand.Text())
-	digest, err := pbkdf2.Key(sha256.New, string(known), salt, 1, sha256.Size)
+	digest, err := pbkdf2.Key(sha256.New, string(benchPassword), salt, 1, sha256.Size)
 	if err != nil {
 		return "", "", fmt.Errorf("create the minimal hash: %w", err)
 	}
-	return identity.Hash("{PBKDF2-HMAC-SHA256}1:" + base64.StdEncoding.EncodeToString(append(digest, salt...))), known, nil
+	return identity.Hash("{PBKDF2-HMAC-SHA256}1:" + base64.StdEncoding.EncodeToString(append(digest, salt...))), benchPassword, nil
 }
 
-// Argon2 computes argon2 with the kernel of that name; empty: with the one that a
-// member takes.
-func Argon2(kernel string) (password.Argon2, error) {
+// NewArgon2 returns an argon2 implementation that uses the named SIMD kernel, or an error if the
+// CPU lacks it. An empty name selects the kernel that a member would use.
+func NewArgon2(kernel string) (password.Argon2, error) {
 	c := argon2.Config{Log: slog.New(slog.DiscardHandler)}
 	if kernel != "" {
 		c.DisabledKernels = slices.DeleteFunc(argon2.Kernels(), func(name string) bool { return name == kernel })

@@ -10,102 +10,112 @@ import (
 	"time"
 )
 
-// page is what an answer of a journey looks like, learned once: its callbacks
-// are the same every time, so later answers are compared and not decoded.
+// page is one recorded step of a journey. A page's callbacks are the same in every login, so later
+// responses are compared with the recorded bytes instead of being decoded.
 type page struct {
-	path      string
-	authID    string // of the answer that it was learned from
-	callbacks []byte // as the server wrote them
-	filled    []byte // the same, answered
+	path              string
+	authID            string // from the response in which the page was recorded
+	callbacks         []byte // JSON exactly as the server sent it
+	answeredCallbacks []byte // the callbacks' JSON with the inputs filled in
 }
 
-func learn(ctx context.Context, r *ring, s Server) (*page, error) {
-	path := s.authenticate()
-	status, body, err := r.post(ctx, request{path: path})
+// fetchFirstPage starts a login with the server's journey and records its first page.
+func fetchFirstPage(ctx context.Context, r *connRing, s Server) (*page, error) {
+	path := s.authenticatePath()
+	status, body, err := r.send(ctx, request{path: path})
 	if err != nil {
 		return nil, err
 	}
-	return read(path, status, body)
+	return parsePage(path, status, body)
 }
 
-func read(path string, status int, body []byte) (*page, error) {
-	var answer struct {
+// parsePage records a page from a response of the authenticate endpoint at path. It returns an
+// error unless the response is a 200 with an authId.
+func parsePage(path string, status int, body []byte) (*page, error) {
+	var resp struct {
 		AuthID    string          `json:"authId"`
 		Callbacks json.RawMessage `json:"callbacks"`
 	}
-	if status != 200 || json.Unmarshal(body, &answer) != nil || answer.AuthID == "" {
-		return nil, wrong("page", status, body)
+	if status != 200 || json.Unmarshal(body, &resp) != nil || resp.AuthID == "" {
+		return nil, wrongResponseError("page", status, body)
 	}
-	return &page{path: path, authID: answer.AuthID, callbacks: bytes.Clone(answer.Callbacks)}, nil
+	return &page{path: path, authID: resp.AuthID, callbacks: bytes.Clone(resp.Callbacks)}, nil
 }
 
-func (p *page) start(ctx context.Context, r *ring) (string, error) {
-	status, body, err := r.post(ctx, request{path: p.path})
+// startLogin starts a new login, checks that its first page is p, and returns the authId.
+func (p *page) startLogin(ctx context.Context, r *connRing) (string, error) {
+	status, body, err := r.send(ctx, request{path: p.path})
 	if err != nil {
 		return "", err
 	}
-	authID, ok := p.authIDOf(status, body)
+	authID, ok := p.matchResponse(status, body)
 	if !ok {
-		return "", wrong("start", status, body)
+		return "", wrongResponseError("start", status, body)
 	}
 	return authID, nil
 }
 
-// authIDOf reads the authId of an answer; ok says that the answer is this page.
-func (p *page) authIDOf(status int, body []byte) (authID string, ok bool) {
+// matchResponse reports whether a response shows page p, and if so returns the response's authId.
+// It searches the body without decoding it.
+func (p *page) matchResponse(status int, body []byte) (authID string, ok bool) {
 	_, rest, found := bytes.Cut(body, []byte(`"authId":"`))
 	if status != 200 || !found || !bytes.Contains(body, p.callbacks) {
 		return "", false
 	}
-	to := bytes.IndexByte(rest, '"')
-	if to <= 0 || bytes.Count(rest[:to], []byte(".")) != 2 {
+	end := bytes.IndexByte(rest, '"')
+	if end <= 0 || bytes.Count(rest[:end], []byte(".")) != 2 {
 		return "", false
 	}
-	return string(rest[:to]), true
+	return string(rest[:end]), true
 }
 
-func (p *page) answer(ctx context.Context, r *ring, authID string) (int, []byte, error) {
-	body := make([]byte, 0, len(authID)+len(p.filled)+32)
+// submitAnswers sends the page's prepared answers with authID, and returns the response's status
+// code and body.
+func (p *page) submitAnswers(ctx context.Context, r *connRing, authID string) (int, []byte, error) {
+	body := make([]byte, 0, len(authID)+len(p.answeredCallbacks)+32)
 	body = append(body, `{"authId":"`...)
 	body = append(body, authID...)
 	body = append(body, `","callbacks":`...)
-	body = append(body, p.filled...)
-	return r.post(ctx, request{path: p.path, body: append(body, '}')})
+	body = append(body, p.answeredCallbacks...)
+	return r.send(ctx, request{path: p.path, body: append(body, '}')})
 }
 
-// fill answers the page's callbacks so that the journey goes on: the user's name
-// and password, the first choice, the first button.
-func (p *page) fill(u User) error {
+// prepareAnswers fills in the page's callbacks with the user's name and password, and with the
+// first option of each choice or confirmation. It returns an error for other input callbacks, or if
+// the page has no input.
+func (p *page) prepareAnswers(user User) error {
 	var callbacks []map[string]any
 	if err := json.Unmarshal(p.callbacks, &callbacks); err != nil {
 		return fmt.Errorf("read callbacks: %w", err)
 	}
-	asks := false
+	hasInput := false
 	for _, callback := range callbacks {
 		ok := false
 		switch callback["type"] {
 		case "TextOutputCallback":
 			continue
 		case "NameCallback":
-			ok = setInput(callback, u.Name)
+			ok = setInput(callback, user.Name)
 		case "PasswordCallback":
-			ok = u.Password != "" && setInput(callback, string(u.Password))
+			ok = user.Password != "" && setInput(callback, string(user.Password))
 		case "ChoiceCallback", "ConfirmationCallback":
 			ok = setInput(callback, 0)
 		}
 		if !ok {
 			return fmt.Errorf("unsupported callback %v; bench fills in only names, passwords of its users, choices and confirmations", callback["type"])
 		}
-		asks = true
+		hasInput = true
 	}
-	if !asks {
+	if !hasInput {
 		return errors.New("the page has no input callback")
 	}
 	var err error
-	p.filled, err = json.Marshal(callbacks)
+	p.answeredCallbacks, err = json.Marshal(callbacks)
 	return err
 }
 
+// setInput sets the value of a callback's input. It returns false unless the callback has exactly
+// one input.
 func setInput(callback map[string]any, value any) bool {
 	inputs, _ := callback["input"].([]any)
 	if len(inputs) != 1 {
@@ -118,40 +128,42 @@ func setInput(callback map[string]any, value any) bool {
 	return ok
 }
 
-func tokenOf(realm string, status int, body []byte) (string, error) {
-	var a struct {
+// parseSessionToken returns the session token from the response that completes a login. It returns
+// an error unless the response reports a successful login to realm.
+func parseSessionToken(realm string, status int, body []byte) (string, error) {
+	var resp struct {
 		TokenID    string `json:"tokenId"`
 		SuccessURL string `json:"successUrl"`
 		Realm      string `json:"realm"`
 	}
-	if status != 200 || json.Unmarshal(body, &a) != nil || a.TokenID == "" || a.SuccessURL == "" || a.Realm != cmp.Or(realm, "/") {
-		return "", wrong("login", status, body)
+	if status != 200 || json.Unmarshal(body, &resp) != nil || resp.TokenID == "" || resp.SuccessURL == "" || resp.Realm != cmp.Or(realm, "/") {
+		return "", wrongResponseError("login", status, body)
 	}
-	return a.TokenID, nil
+	return resp.TokenID, nil
 }
 
-// Login completes journeys: it begins one, answers all of its pages and takes the
-// session. Each page is checked to be the one that came when the journey was
-// learned.
-func Login(name string, s Server, u User) Subject {
-	return s.subject(name, func(ctx context.Context, r *ring) (func(context.Context) error, error) {
-		pages, _, err := travel(ctx, r, s, u)
+// LoginSubject returns a subject whose operation is one complete login: it starts the journey,
+// submits every page and checks the session token. Each page must match the page that the worker
+// recorded during setup.
+func LoginSubject(name string, s Server, user User) Subject {
+	return s.newSubject(name, func(ctx context.Context, r *connRing) (func(context.Context) error, error) {
+		pages, _, err := recordLogin(ctx, r, s, user)
 		if err != nil {
 			return nil, err
 		}
-		return func(ctx context.Context) error { return again(ctx, r, s.Realm, pages) }, nil
+		return func(ctx context.Context) error { return replayLogin(ctx, r, s.Realm, pages) }, nil
 	})
 }
 
 const maxPages = 50
 
-// errLoop says that a journey came back to its first page.
+// errLoop means that a journey returned to its first page.
 var errLoop = errors.New("the journey restarts instead of ending")
 
-// travel goes through a journey once, learns its pages, and returns the session's
-// token.
-func travel(ctx context.Context, r *ring, s Server, u User) (pages []*page, token string, err error) {
-	p, err := learn(ctx, r, s)
+// recordLogin logs the user in once, and returns the journey's pages and the session token. If the
+// journey returns to its first page, recordLogin returns the pages so far and errLoop.
+func recordLogin(ctx context.Context, r *connRing, s Server, user User) (pages []*page, token string, err error) {
+	p, err := fetchFirstPage(ctx, r, s)
 	if err != nil {
 		return nil, "", err
 	}
@@ -159,111 +171,115 @@ func travel(ctx context.Context, r *ring, s Server, u User) (pages []*page, toke
 		if len(pages) == maxPages {
 			return nil, "", fmt.Errorf("the journey has more than %d pages", maxPages)
 		}
-		if err := p.fill(u); err != nil {
+		if err := p.prepareAnswers(user); err != nil {
 			return nil, "", err
 		}
 		pages = append(pages, p)
-		status, body, err := p.answer(ctx, r, p.authID)
+		status, body, err := p.submitAnswers(ctx, r, p.authID)
 		if err != nil {
 			return nil, "", err
 		}
-		if token, err := tokenOf(s.Realm, status, body); err == nil {
+		if token, err := parseSessionToken(s.Realm, status, body); err == nil {
 			return pages, token, nil
 		}
-		if p, err = read(p.path, status, body); err != nil {
+		if p, err = parsePage(p.path, status, body); err != nil {
 			return nil, "", err
 		}
 	}
 	return pages, "", errLoop
 }
 
-func again(ctx context.Context, r *ring, realm string, pages []*page) error {
-	authID, err := pages[0].start(ctx, r)
+// replayLogin performs one complete login with the pages that recordLogin returned, and checks
+// every response.
+func replayLogin(ctx context.Context, r *connRing, realm string, pages []*page) error {
+	authID, err := pages[0].startLogin(ctx, r)
 	if err != nil {
 		return err
 	}
 	for i, p := range pages {
-		status, body, err := p.answer(ctx, r, authID)
+		status, body, err := p.submitAnswers(ctx, r, authID)
 		if err != nil {
 			return err
 		}
 		if i == len(pages)-1 {
-			_, err := tokenOf(realm, status, body)
+			_, err := parseSessionToken(realm, status, body)
 			return err
 		}
 		var ok bool
-		if authID, ok = pages[i+1].authIDOf(status, body); !ok {
-			return wrong("journey", status, body)
+		if authID, ok = pages[i+1].matchResponse(status, body); !ok {
+			return wrongResponseError("journey", status, body)
 		}
 	}
 	return nil
 }
 
-// A journey under load is left behind after so many answers, or when it is so
-// old: then the beginning weighs a hundredth, and no journey is older than a
-// realm allows.
+// The step subject abandons a login after this many steps or at this age. Starting logins then
+// accounts for about 1% of the requests, and no login reaches the realm's journey timeout.
 const (
-	stepsOfJourney = 100
-	ageOfJourney   = time.Minute
+	maxStepsPerLogin = 100
+	maxLoginAge      = time.Minute
 )
 
-var errStands = errors.New("step: the response has the same authId as the request")
+var errSameAuthID = errors.New("step: the response has the same authId as the request")
 
-// Step answers pages of journeys that go on, and checks that each answer is the
-// next page. The server's Loop asks for a name, a choice and a confirmation in
-// turn, without end.
-func Step(name string, s Server) Subject {
-	s.Journey = s.Loop
-	return s.subject(name, func(ctx context.Context, r *ring) (func(context.Context) error, error) {
-		pages, _, err := travel(ctx, r, s, User{Name: "bench"})
+// StepSubject returns a subject whose operation submits one step in the middle of a login and
+// checks that the response is the next page. It uses s.LoopJourney, which endlessly asks for a
+// name, a choice and a confirmation.
+func StepSubject(name string, s Server) Subject {
+	s.Journey = s.LoopJourney
+	return s.newSubject(name, func(ctx context.Context, r *connRing) (func(context.Context) error, error) {
+		pages, _, err := recordLogin(ctx, r, s, User{Name: "bench"})
 		if !errors.Is(err, errLoop) {
 			return nil, errors.Join(errors.New("the journey does not loop"), err)
 		}
-		w := &walker{ring: r, pages: pages}
-		return w.step, nil
+		w := &loopWorker{conns: r, pages: pages}
+		return w.submitStep, nil
 	})
 }
 
-// walker is one worker on its way through a journey.
-type walker struct {
-	ring  *ring
-	pages []*page // of the loop, in order
+// loopWorker tracks one worker's position in the endless journey of StepSubject.
+type loopWorker struct {
+	conns *connRing
+	pages []*page // the journey's pages, in order
 
-	authID  string // of the page that is asked now; empty: no journey
-	at      int    // the index of that page
-	answers int    // given to this journey
-	begun   time.Time
+	authID    string // identifies the current step; empty if no login is in progress
+	pageIndex int    // index of the current page in pages
+	steps     int    // number of steps submitted in the current login
+	startedAt time.Time
 }
 
-func (w *walker) step(ctx context.Context) error {
-	if w.authID == "" || w.answers == stepsOfJourney || time.Since(w.begun) > ageOfJourney {
-		if err := w.begin(ctx); err != nil {
+// submitStep submits the current page and checks that the response is the next page with a new
+// authId. It first starts a new login if there is none, or if the current login has reached its
+// step or age limit.
+func (w *loopWorker) submitStep(ctx context.Context) error {
+	if w.authID == "" || w.steps == maxStepsPerLogin || time.Since(w.startedAt) > maxLoginAge {
+		if err := w.startLogin(ctx); err != nil {
 			return err
 		}
 	}
-	was := w.authID
-	w.authID = "" // unless all goes well
-	status, body, err := w.pages[w.at].answer(ctx, w.ring, was)
+	prevAuthID := w.authID
+	w.authID = "" // after an error, the next call starts a new login
+	status, body, err := w.pages[w.pageIndex].submitAnswers(ctx, w.conns, prevAuthID)
 	if err != nil {
 		return err
 	}
-	next := (w.at + 1) % len(w.pages)
-	got, ok := w.pages[next].authIDOf(status, body)
+	next := (w.pageIndex + 1) % len(w.pages)
+	nextAuthID, ok := w.pages[next].matchResponse(status, body)
 	if !ok {
-		return wrong("step", status, body)
+		return wrongResponseError("step", status, body)
 	}
-	if got == was {
-		return errStands
+	if nextAuthID == prevAuthID {
+		return errSameAuthID
 	}
-	w.authID, w.at, w.answers = got, next, w.answers+1
+	w.authID, w.pageIndex, w.steps = nextAuthID, next, w.steps+1
 	return nil
 }
 
-func (w *walker) begin(ctx context.Context) error {
-	authID, err := w.pages[0].start(ctx, w.ring)
+func (w *loopWorker) startLogin(ctx context.Context) error {
+	authID, err := w.pages[0].startLogin(ctx, w.conns)
 	if err != nil {
 		return err
 	}
-	w.authID, w.at, w.answers, w.begun = authID, 0, 0, time.Now()
+	w.authID, w.pageIndex, w.steps, w.startedAt = authID, 0, 0, time.Now()
 	return nil
 }

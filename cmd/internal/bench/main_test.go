@@ -48,7 +48,7 @@ func (a am) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	switch {
-	case r.URL.Query().Get("authIndexValue") == loopName:
+	case r.URL.Query().Get("authIndexValue") == loopJourneyName:
 		a.loop(w, in.AuthID, body)
 	case strings.Contains(r.URL.Path, "/sessions/"):
 		_, _ = fmt.Fprintf(w, `{"valid":%v,"sessionUid":"u","uid":"demo","realm":"/"}`, in.TokenID == "tok")
@@ -94,7 +94,7 @@ func (a am) loop(w io.Writer, authID string, body []byte) {
 func cluster(t *testing.T, members int) (_ Server, asked func() []int) {
 	t.Helper()
 	var met []int
-	all := Server{Path: "/am", Journey: "Login", Loop: loopName}
+	all := Server{Path: "/am", Journey: "Login", LoopJourney: loopJourneyName}
 	for i := range members {
 		s := serve(t, am{instead: func(r *http.Request) string {
 			met = append(met, i)
@@ -112,5 +112,5 @@ func serve(t *testing.T, h http.Handler) Server {
 	t.Helper()
 	s := httptest.NewServer(h)
 	t.Cleanup(s.Close)
-	return Server{Members: []Member{{s.Listener.Addr().String(), os.Getpid()}}, Path: "/am", Journey: "Login", Loop: loopName}
+	return Server{Members: []Member{{s.Listener.Addr().String(), os.Getpid()}}, Path: "/am", Journey: "Login", LoopJourney: loopJourneyName}
 }

@@ -9,13 +9,14 @@ import (
 	"sojourn/http/client"
 )
 
-// startHeld starts a member and has users log in until it keeps so many sessions.
-func startHeld(ctx context.Context, program string, sessions int, line command.Progress) (*benchTarget, error) {
-	t, err := startMembers(ctx, program, 1, false)
+// startMemberWithSessions starts a single member and logs users in until the member holds the given
+// number of sessions.
+func startMemberWithSessions(ctx context.Context, binary string, sessions int, progress command.Progress) (*benchTarget, error) {
+	t, err := startMembers(ctx, binary, 1, false)
 	if err != nil {
 		return nil, err
 	}
-	err = t.operator().With(ctx, func(ctx context.Context, c *client.Client) error { return t.fill(ctx, c, sessions, line) })
+	err = t.operator().WithClient(ctx, func(ctx context.Context, c *client.Client) error { return t.createSessions(ctx, c, sessions, progress) })
 	if err != nil {
 		err = errors.Join(err, t.close())
 		return nil, fmt.Errorf("fill a member with %d sessions: %w", sessions, err)
@@ -23,17 +24,18 @@ func startHeld(ctx context.Context, program string, sessions int, line command.P
 	return t, nil
 }
 
-// fill gives each of a hundred users their part of the sessions.
-func (t *benchTarget) fill(ctx context.Context, c *client.Client, sessions int, line command.Progress) error {
+// createSessions imports 100 users and creates the given number of sessions, spread evenly over the
+// users.
+func (t *benchTarget) createSessions(ctx context.Context, c *client.Client, sessions int, progress command.Progress) error {
 	const users, workers = 100, 64
 	for i := range users {
-		line.Show("creating %d sessions: %d %%", sessions, 100*i/users)
-		user, err := importUser(ctx, c, "/", fmt.Sprintf("held-%d", i), LeastHash)
+		progress.Show("creating %d sessions: %d %%", sessions, 100*i/users)
+		user, err := importUser(ctx, c, "/", fmt.Sprintf("held-%d", i), TrivialHash)
 		if err != nil {
 			return err
 		}
-		part := int64(sessions*(i+1)/users - sessions*i/users)
-		if err := Do(ctx, ZeroPage("held", t.server, user), workers, part); err != nil {
+		count := int64(sessions*(i+1)/users - sessions*i/users)
+		if err := RunOperations(ctx, ZeroPageLoginSubject("held", t.server, user), workers, count); err != nil {
 			return err
 		}
 	}

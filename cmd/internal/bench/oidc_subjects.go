@@ -11,57 +11,61 @@ import (
 	"sojourn/http/wire"
 )
 
-// signer is an application that signs u in at the members in turn.
-type signer struct {
+// oidcApp is an OpenID Connect application that signs in one user, who already has a session. It
+// sends its requests to the members in round-robin order.
+type oidcApp struct {
 	*load.App
 
-	bases   []string
-	next    int
-	session wire.TokenID
+	baseURLs []string
+	next     int
+	session  wire.TokenID
 }
 
-// signIn makes one, and the application known to the server if it is not.
-func (t *benchTarget) signIn(ctx context.Context, r *ring, u User, next int) (*signer, error) {
-	s := &signer{App: load.NewApp(t.server.Realm, &http.Transport{DisableCompression: true}, requestTimeout), next: next}
+// newOIDCApp registers the test application as an OAuth client if necessary, logs the user in, and
+// returns the application with the user's session.
+func (t *benchTarget) newOIDCApp(ctx context.Context, r *connRing, user User, firstMember int) (*oidcApp, error) {
+	app := &oidcApp{App: load.NewApp(t.server.Realm, &http.Transport{DisableCompression: true}, requestTimeout), next: firstMember}
 	for _, m := range t.server.Members {
-		s.bases = append(s.bases, "http://"+m.Addr+t.server.Path)
+		app.baseURLs = append(app.baseURLs, "http://"+m.Addr+t.server.Path)
 	}
-	if err := t.operator().With(ctx, func(ctx context.Context, c *client.Client) error { return s.Register(ctx, c) }); err != nil {
+	if err := t.operator().WithClient(ctx, func(ctx context.Context, c *client.Client) error { return app.Register(ctx, c) }); err != nil {
 		return nil, err
 	}
-	_, token, err := travel(ctx, r, t.server, u)
-	s.session = wire.TokenID(token)
-	return s, err
+	_, token, err := recordLogin(ctx, r, t.server, user)
+	app.session = wire.TokenID(token)
+	return app, err
 }
 
-func (s *signer) base() string {
-	s.next++
-	return s.bases[s.next%len(s.bases)]
+func (a *oidcApp) nextBaseURL() string {
+	a.next++
+	return a.baseURLs[a.next%len(a.baseURLs)]
 }
 
-func (s *signer) once(ctx context.Context) (load.Tokens, error) {
-	code, err := s.Code(ctx, s.base(), s.session)
+// signIn runs the authorization code flow once: it gets a code from one member and redeems the code
+// at the next member.
+func (a *oidcApp) signIn(ctx context.Context) (load.Tokens, error) {
+	code, err := a.RequestCode(ctx, a.nextBaseURL(), a.session)
 	if err != nil {
 		return load.Tokens{}, err
 	}
-	return s.Redeem(ctx, s.base(), code)
+	return a.RedeemCode(ctx, a.nextBaseURL(), code)
 }
 
-// signIn has an application sign in who has a session already: a request of the browser's, and one
-// of the application's, that gives it tokens.
-func signIn(name string, t *benchTarget) Subject {
-	s := t.server.subject(name, nil)
+// signInSubject returns a subject that runs the authorization code flow for a user who already has
+// a session. Each operation is one authorization request and one token request.
+func signInSubject(name string, t *benchTarget) Subject {
+	s := t.server.newSubject(name, nil)
 	var workers atomic.Int64
 	s.prepare = func(ctx context.Context) (operation, error) {
-		r := newRing(t.server.Members, 0)
+		r := newConnRing(t.server.Members, 0)
 		defer r.close()
-		app, err := t.signIn(ctx, r, t.user, int(workers.Add(1)))
+		app, err := t.newOIDCApp(ctx, r, t.user, int(workers.Add(1)))
 		if err != nil {
 			return operation{}, err
 		}
 		return operation{
 			do: func(ctx context.Context) error {
-				_, err := app.once(ctx)
+				_, err := app.signIn(ctx)
 				return err
 			},
 			close: app.HTTP.CloseIdleConnections,
@@ -70,25 +74,25 @@ func signIn(name string, t *benchTarget) Subject {
 	return s
 }
 
-// introspect asks whether an access token is good, as whoever serves an application does with each
-// request.
-func introspect(name string, t *benchTarget) Subject {
-	return t.server.subject(name, func(ctx context.Context, r *ring) (func(context.Context) error, error) {
-		app, err := t.signIn(ctx, r, t.user, 0)
+// introspectSubject returns a subject that introspects a valid access token, as a resource server
+// does for each request.
+func introspectSubject(name string, t *benchTarget) Subject {
+	return t.server.newSubject(name, func(ctx context.Context, r *connRing) (func(context.Context) error, error) {
+		app, err := t.newOIDCApp(ctx, r, t.user, 0)
 		if err != nil {
 			return nil, err
 		}
 		defer app.HTTP.CloseIdleConnections()
-		tokens, err := app.once(ctx)
+		tokens, err := app.signIn(ctx)
 		if err != nil {
 			return nil, err
 		}
-		path, header, body := app.Introspection(tokens.Access)
-		q := request{path: t.server.Path + path, headers: header, kind: "application/x-www-form-urlencoded", body: []byte(body)}
+		path, header, body := app.IntrospectionRequest(tokens.Access)
+		req := request{path: t.server.Path + path, headers: header, contentType: "application/x-www-form-urlencoded", body: []byte(body)}
 		return func(ctx context.Context) error {
-			status, body, err := r.post(ctx, q)
+			status, body, err := r.send(ctx, req)
 			if err == nil && (status != http.StatusOK || !bytes.HasPrefix(body, []byte(`{"active":true`))) {
-				err = wrong(name, status, body)
+				err = wrongResponseError(name, status, body)
 			}
 			return err
 		}, nil

@@ -12,52 +12,51 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 )
 
-// Spread is the median of the rounds with the least and the greatest.
+// Spread is the median, minimum and maximum of a metric over all rounds.
 type Spread struct {
 	Median float64 `json:"median"`
 	Min    float64 `json:"min"`
 	Max    float64 `json:"max"`
 }
 
-// Row sums up one subject at one concurrency.
+// Row summarizes all rounds of one subject at one concurrency.
 type Row struct {
 	Subject     string `json:"subject"`
 	Concurrency int    `json:"concurrency"`
 	Ops         int64  `json:"ops"`
 	Errors      int64  `json:"errors"`
 	FirstError  string `json:"firstError,omitempty"`
-	// Rate is operations per second.
+	// Rate is the number of successful operations per second.
 	Rate Spread `json:"rate"`
-	// Latency in milliseconds, of all rounds together.
+	// P50, P90, P99 and Max are latencies in milliseconds, over all rounds.
 	P50 float64 `json:"p50ms"`
 	P90 float64 `json:"p90ms"`
 	P99 float64 `json:"p99ms"`
 	Max float64 `json:"maxms"`
-	// CPU is the process's CPU seconds for 1000 operations, PerCPU how many it does
-	// in one of them, by the median.
-	CPU    Spread  `json:"cpuPer1000"`
-	PerCPU float64 `json:"perCPUSecond"`
-	// Ratio compares with another subject in the same round; Of says with
-	// which and how. Nil where there is nothing to compare with.
-	Ratio *Spread `json:"ratio,omitempty"`
-	Of    string  `json:"ratioOf,omitempty"`
-	// Added is by how many milliseconds the median latency is above that of
-	// another subject in the same round; AddedTo says which. Nil where nobody
-	// asks.
-	Added   *Spread `json:"addedP50ms,omitempty"`
-	AddedTo string  `json:"addedTo,omitempty"`
+	// CPUPer1000 is the server's CPU time in seconds per 1000 operations. OpsPerCPUSecond is
+	// derived from its median.
+	CPUPer1000      Spread  `json:"cpuPer1000"`
+	OpsPerCPUSecond float64 `json:"perCPUSecond"`
+	// Ratio is this subject's CPU time or rate divided by that of its baseline in the same round,
+	// or nil if there is no baseline. RatioOf names the metric and the baseline.
+	Ratio   *Spread `json:"ratio,omitempty"`
+	RatioOf string  `json:"ratioOf,omitempty"`
+	// AddedLatency is how many milliseconds the median latency exceeds that of the subject AddedTo
+	// in the same round. It is nil if latencies are not compared.
+	AddedLatency *Spread `json:"addedP50ms,omitempty"`
+	AddedTo      string  `json:"addedTo,omitempty"`
 }
 
-// Report is the outcome of a run.
+// Report is the result of a benchmark run.
 type Report struct {
 	Rows []Row `json:"rows"`
-	// Idle is what the servers used before the load; nil: not measured.
-	Idle []Idle `json:"idle,omitempty"`
-	// Missed says which demands did not hold.
+	// Idle is the servers' CPU usage before the load started, or nil if it was not measured.
+	Idle []IdleCPU `json:"idle,omitempty"`
+	// Missed describes each limit that was not met.
 	Missed []string `json:"missed,omitempty"`
 }
 
-// Errors is the number of failed operations and wrong answers.
+// Errors returns the total number of operations that failed or got a wrong response.
 func (r Report) Errors() int64 {
 	var n int64
 	for _, row := range r.Rows {
@@ -67,128 +66,136 @@ func (r Report) Errors() int64 {
 }
 
 const (
-	yardstickName = "echo"
-	rateOf        = "rate of " // begins a ratio of rates
+	baselineName    = "echo"
+	rateRatioPrefix = "rate of " // starts Row.RatioOf if rates are compared instead of CPU time
 )
 
-// NewReport sums up records of the given subjects.
-func NewReport(subjects []Subject, records []Record) Report {
-	var out Report
-	of := func(name string, concurrency int) []Record {
-		var mine []Record
-		for _, r := range records {
+// NewReport summarizes the results of all rounds, with one row per concurrency and subject, and
+// compares each subject with its baseline.
+func NewReport(subjects []Subject, results []RoundResult) Report {
+	var report Report
+	roundsOf := func(name string, concurrency int) []RoundResult {
+		var rounds []RoundResult
+		for _, r := range results {
 			if r.Subject == name && r.Concurrency == concurrency {
-				mine = append(mine, r)
+				rounds = append(rounds, r)
 			}
 		}
-		slices.SortFunc(mine, func(a, b Record) int { return cmp.Compare(a.Round, b.Round) })
-		return mine
+		slices.SortFunc(rounds, func(a, b RoundResult) int { return cmp.Compare(a.Round, b.Round) })
+		return rounds
 	}
-	var series []int
-	for _, r := range records {
-		if !slices.Contains(series, r.Concurrency) {
-			series = append(series, r.Concurrency)
+	var concurrencies []int
+	for _, r := range results {
+		if !slices.Contains(concurrencies, r.Concurrency) {
+			concurrencies = append(concurrencies, r.Concurrency)
 		}
 	}
-	for _, c := range series {
+	for _, c := range concurrencies {
 		for _, s := range subjects {
-			mine := of(s.Name, c)
-			if len(mine) == 0 {
+			rounds := roundsOf(s.Name, c)
+			if len(rounds) == 0 {
 				continue
 			}
-			row := summary(mine)
-			here := func(name string) []Record { return of(name, c) }
-			row.Ratio, row.Of = s.compare(mine, here)
-			row.Added, row.AddedTo = s.added(mine, here)
-			out.Rows = append(out.Rows, row)
+			row := summarizeRounds(rounds)
+			roundsAtConcurrency := func(name string) []RoundResult { return roundsOf(name, c) }
+			row.Ratio, row.RatioOf = s.ratioToBaseline(rounds, roundsAtConcurrency)
+			row.AddedLatency, row.AddedTo = s.addedLatency(rounds, roundsAtConcurrency)
+			report.Rows = append(report.Rows, row)
 		}
 	}
-	return out
+	return report
 }
 
-func summary(rounds []Record) Row {
+// summarizeRounds merges the rounds of one subject at one concurrency into a Row, without the
+// comparison to a baseline. rounds must not be empty.
+func summarizeRounds(rounds []RoundResult) Row {
 	row := Row{Subject: rounds[0].Subject, Concurrency: rounds[0].Concurrency}
-	all := newHistogram()
+	latency := newHistogram()
 	for _, r := range rounds {
 		row.Ops += r.Ops
 		row.Errors += r.Errors
-		all.Merge(r.latency)
+		latency.Merge(r.latency)
 		if row.FirstError == "" && r.FirstError != nil {
 			row.FirstError = r.FirstError.Error()
 		}
 	}
-	row.P50, row.P90, row.P99 = quantile(all, 50), quantile(all, 90), quantile(all, 99)
-	row.Max = float64(all.Max()) / float64(time.Millisecond)
-	row.Rate = *spread(len(rounds), func(i int) float64 { return rounds[i].rate() })
-	row.CPU = *spread(len(rounds), func(i int) float64 { return rounds[i].cpuPer1000() })
-	row.PerCPU = ratio(1000, row.CPU.Median)
+	row.P50, row.P90, row.P99 = percentileMillis(latency, 50), percentileMillis(latency, 90), percentileMillis(latency, 99)
+	row.Max = float64(latency.Max()) / float64(time.Millisecond)
+	row.Rate = *computeSpread(len(rounds), func(i int) float64 { return rounds[i].rate() })
+	row.CPUPer1000 = *computeSpread(len(rounds), func(i int) float64 { return rounds[i].cpuPer1000() })
+	row.OpsPerCPUSecond = ratio(1000, row.CPUPer1000.Median)
 	return row
 }
 
-func quantile(h *hdrhistogram.Histogram, q float64) float64 {
-	return float64(h.ValueAtQuantile(q)) / float64(time.Millisecond)
+func percentileMillis(h *hdrhistogram.Histogram, percentile float64) float64 {
+	return float64(h.ValueAtQuantile(percentile)) / float64(time.Millisecond)
 }
 
-func (r Record) rate() float64 { return ratio(float64(r.Ops), r.Wall.Seconds()) }
+func (r RoundResult) rate() float64 { return ratio(float64(r.Ops), r.Wall.Seconds()) }
 
-func (r Record) cpuPer1000() float64 { return ratio(1000*r.CPU.Seconds(), float64(r.Ops)) }
+func (r RoundResult) cpuPer1000() float64 { return ratio(1000*r.CPU.Seconds(), float64(r.Ops)) }
 
-// compare takes the ratio within each round. It is nil where the rounds of what
-// this subject is compared with are missing.
-func (s Subject) compare(mine []Record, of func(name string) []Record) (*Spread, string) {
-	if s.RateOf != "" {
-		other := of(s.RateOf)
-		if len(other) != len(mine) {
+// ratioToBaseline divides the subject's CPU time or rate by its baseline's, round by round, and
+// returns the ratio with a label for it. roundsOf looks up another subject's rounds. The ratio is
+// nil if there is no baseline or its rounds are missing.
+func (s Subject) ratioToBaseline(rounds []RoundResult, roundsOf func(name string) []RoundResult) (*Spread, string) {
+	if s.RateBaseline != "" {
+		baseline := roundsOf(s.RateBaseline)
+		if len(baseline) != len(rounds) {
 			return nil, ""
 		}
-		return spread(len(mine), func(i int) float64 { return ratio(mine[i].rate(), other[i].rate()) }), rateOf + s.RateOf
+		return computeSpread(len(rounds), func(i int) float64 { return ratio(rounds[i].rate(), baseline[i].rate()) }), rateRatioPrefix + s.RateBaseline
 	}
-	base := cmp.Or(s.CPUOf, yardstickName)
-	other := of(base)
-	if s.bare || s.Name == base || len(other) != len(mine) {
+	base := cmp.Or(s.CPUBaseline, baselineName)
+	baseline := roundsOf(base)
+	if s.inProcess || s.Name == base || len(baseline) != len(rounds) {
 		return nil, ""
 	}
-	hash, text := func(int) float64 { return 0 }, "CPU of "+base
-	if s.Less != "" {
-		less, echo := of(s.Less), of(yardstickName)
-		if len(less) != len(mine) || len(echo) != len(mine) {
+	hashCPU, label := func(int) float64 { return 0 }, "CPU of "+base
+	if s.HashBaseline != "" {
+		hashRounds, echoRounds := roundsOf(s.HashBaseline), roundsOf(baselineName)
+		if len(hashRounds) != len(rounds) || len(echoRounds) != len(rounds) {
 			return nil, ""
 		}
-		hash = func(i int) float64 { return less[i].cpuPer1000() - echo[i].cpuPer1000() }
-		if text += ", "; s.CPUOf != "" {
-			text += "both "
+		hashCPU = func(i int) float64 { return hashRounds[i].cpuPer1000() - echoRounds[i].cpuPer1000() }
+		if label += ", "; s.CPUBaseline != "" {
+			label += "both "
 		}
-		text += "less the hash of " + s.Less
+		label += "less the hash of " + s.HashBaseline
 	}
-	return spread(len(mine), func(i int) float64 {
-		theirs := other[i].cpuPer1000()
-		if s.CPUOf != "" {
-			theirs -= hash(i)
+	return computeSpread(len(rounds), func(i int) float64 {
+		baselineCPU := baseline[i].cpuPer1000()
+		if s.CPUBaseline != "" {
+			baselineCPU -= hashCPU(i)
 		}
-		return ratio(mine[i].cpuPer1000()-hash(i), theirs)
-	}), text
+		return ratio(rounds[i].cpuPer1000()-hashCPU(i), baselineCPU)
+	}), label
 }
 
-// added takes the difference of the medians within each round. It is nil where
-// this subject is compared with none, or the rounds of the other are missing.
-func (s Subject) added(mine []Record, of func(name string) []Record) (*Spread, string) {
-	other := of(s.P50Of)
-	if s.P50Of == "" || len(other) != len(mine) {
+// addedLatency subtracts the median latency of s.LatencyBaseline from the subject's, round by
+// round, and returns the difference in milliseconds with the baseline's name. The difference is nil
+// if there is no baseline or its rounds are missing.
+func (s Subject) addedLatency(rounds []RoundResult, roundsOf func(name string) []RoundResult) (*Spread, string) {
+	baseline := roundsOf(s.LatencyBaseline)
+	if s.LatencyBaseline == "" || len(baseline) != len(rounds) {
 		return nil, ""
 	}
-	return spread(len(mine), func(i int) float64 { return quantile(mine[i].latency, 50) - quantile(other[i].latency, 50) }), s.P50Of
+	return computeSpread(len(rounds), func(i int) float64 {
+		return percentileMillis(rounds[i].latency, 50) - percentileMillis(baseline[i].latency, 50)
+	}), s.LatencyBaseline
 }
 
-// spread is that of what each of n rounds gives.
-func spread(n int, of func(i int) float64) *Spread {
+// computeSpread returns the median, minimum and maximum of value(0) through value(n-1).
+func computeSpread(n int, value func(i int) float64) *Spread {
 	values := make([]float64, n)
 	for i := range values {
-		values[i] = of(i)
+		values[i] = value(i)
 	}
 	slices.Sort(values)
 	return &Spread{Median: (values[(n-1)/2] + values[n/2]) / 2, Min: values[0], Max: values[n-1]}
 }
 
+// ratio returns a/b, or 0 if b is 0.
 func ratio(a, b float64) float64 {
 	if b == 0 {
 		return 0
@@ -196,63 +203,63 @@ func ratio(a, b float64) float64 {
 	return a / b
 }
 
-// Demand is a bound on what a subject is compared by: where latency is added,
-// at most Bound milliseconds; else a ratio of at most Bound, or of at least
-// Bound where it is one of rates.
-type Demand struct {
+// Limit is a pass/fail threshold for a subject's comparison with its baseline. Bound is the maximum
+// added latency in milliseconds for a subject that is compared by latency. Otherwise it is the
+// maximum CPU ratio or the minimum rate ratio.
+type Limit struct {
 	Subject string
 	Bound   float64
-	// Least demands a ratio of at least Bound, whatever it is one of: what it is
-	// compared with is to lead.
-	Least bool
+	// AtLeast makes Bound a minimum for the ratio even if it is a CPU ratio, to assert that the
+	// baseline is cheaper.
+	AtLeast bool
 }
 
-// Judge notes the demands that do not hold, at any concurrency. A demand on a
-// subject that is compared with nothing does not hold.
-func (r *Report) Judge(demands []Demand) {
-	for _, d := range demands {
-		judged := false
+// CheckLimits adds a message to r.Missed for each limit that is violated at any concurrency. A
+// limit on a subject without a measured baseline counts as violated.
+func (r *Report) CheckLimits(limits []Limit) {
+	for _, limit := range limits {
+		checked := false
 		for _, row := range r.Rows {
-			if row.Subject != d.Subject || row.Ratio == nil && (row.Added == nil || d.Least) {
+			if row.Subject != limit.Subject || row.Ratio == nil && (row.AddedLatency == nil || limit.AtLeast) {
 				continue
 			}
-			judged = true
-			if missed := row.misses(d); missed != "" {
-				r.Missed = append(r.Missed, fmt.Sprintf("%s at concurrency %d %s; the limit is %.3g", row.Subject, row.Concurrency, missed, d.Bound))
+			checked = true
+			if violation := row.describeViolation(limit); violation != "" {
+				r.Missed = append(r.Missed, fmt.Sprintf("%s at concurrency %d %s; the limit is %.3g", row.Subject, row.Concurrency, violation, limit.Bound))
 			}
 		}
-		if !judged {
-			r.Missed = append(r.Missed, fmt.Sprintf("%s has no ratio to check; also measure the subject that it is compared with", d.Subject))
+		if !checked {
+			r.Missed = append(r.Missed, fmt.Sprintf("%s has no ratio to check; also measure the subject that it is compared with", limit.Subject))
 		}
 	}
 }
 
-// misses says what a row has where it does not keep a demand.
-func (row Row) misses(d Demand) string {
-	bound := d.Bound
-	if row.Added != nil && !d.Least {
-		if got := row.Added.Median; got > bound {
+// describeViolation describes how the row violates limit, or returns "" if the row meets it.
+func (row Row) describeViolation(limit Limit) string {
+	bound := limit.Bound
+	if row.AddedLatency != nil && !limit.AtLeast {
+		if got := row.AddedLatency.Median; got > bound {
 			return fmt.Sprintf("has a p50 that is %.3g ms above that of %s", got, row.AddedTo)
 		}
 		return ""
 	}
-	least := d.Least || strings.HasPrefix(row.Of, rateOf)
-	if got := row.Ratio.Median; least && got < bound || !least && got > bound {
-		return fmt.Sprintf("is %.3g times %s", got, row.Of)
+	isLowerBound := limit.AtLeast || strings.HasPrefix(row.RatioOf, rateRatioPrefix)
+	if got := row.Ratio.Median; isLowerBound && got < bound || !isLowerBound && got > bound {
+		return fmt.Sprintf("is %.3g times %s", got, row.RatioOf)
 	}
 	return ""
 }
 
-// WriteTable writes the report for people.
+// WriteTable writes the report to w as a human-readable table.
 func (r Report) WriteTable(w io.Writer) error {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(t, "subject\tworkers\tops\terrors\tops/s\tp50 ms\tp90\tp99\tmax\tCPU s/1000\tmin..max\tper CPU s\tratio\tmin..max\tto\t")
 	for _, row := range r.Rows {
 		fmt.Fprintf(t, "%s\t%d\t%d\t%d\t%.0f\t%.3f\t%.3f\t%.3f\t%.3f\t%.4f\t%.4f..%.4f\t%.0f\t",
 			row.Subject, row.Concurrency, row.Ops, row.Errors, row.Rate.Median, row.P50, row.P90, row.P99, row.Max,
-			row.CPU.Median, row.CPU.Min, row.CPU.Max, row.PerCPU)
+			row.CPUPer1000.Median, row.CPUPer1000.Min, row.CPUPer1000.Max, row.OpsPerCPUSecond)
 		if row.Ratio != nil {
-			fmt.Fprintf(t, "%.3f\t%.3f..%.3f\t%s\t\n", row.Ratio.Median, row.Ratio.Min, row.Ratio.Max, row.Of)
+			fmt.Fprintf(t, "%.3f\t%.3f..%.3f\t%s\t\n", row.Ratio.Median, row.Ratio.Min, row.Ratio.Max, row.RatioOf)
 		} else {
 			fmt.Fprint(t, "\t\t\t\n")
 		}
@@ -264,8 +271,8 @@ func (r Report) WriteTable(w io.Writer) error {
 		fmt.Fprintf(w, "idle CPU of %d member(s), all together: %.2f %% of a core, over %.1f s\n", idle.Members, idle.Percent, idle.Seconds)
 	}
 	for _, row := range r.Rows {
-		if row.Added != nil {
-			fmt.Fprintf(w, "%s: p50 is %.3f ms (%.3f..%.3f) above that of %s\n", row.Subject, row.Added.Median, row.Added.Min, row.Added.Max, row.AddedTo)
+		if row.AddedLatency != nil {
+			fmt.Fprintf(w, "%s: p50 is %.3f ms (%.3f..%.3f) above that of %s\n", row.Subject, row.AddedLatency.Median, row.AddedLatency.Min, row.AddedLatency.Max, row.AddedTo)
 		}
 		if row.FirstError != "" {
 			fmt.Fprintf(w, "%s: first error: %s\n", row.Subject, row.FirstError)

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-func record(subject string, round int, ops int64, cpu time.Duration) Record {
-	r := Record{Subject: subject, Concurrency: 4, Round: round, Ops: ops, Wall: time.Second, CPU: cpu, latency: newHistogram()}
+func record(subject string, round int, ops int64, cpu time.Duration) RoundResult {
+	r := RoundResult{Subject: subject, Concurrency: 4, Round: round, Ops: ops, Wall: time.Second, CPU: cpu, latency: newHistogram()}
 	for i := range ops {
 		_ = r.latency.RecordValue(int64(time.Millisecond) * (1 + i%10))
 	}
@@ -17,7 +17,7 @@ func record(subject string, round int, ops int64, cpu time.Duration) Record {
 }
 
 // slower makes each operation of a record take longer.
-func slower(r Record, by time.Duration) Record {
+func slower(r RoundResult, by time.Duration) RoundResult {
 	all := newHistogram()
 	for _, bar := range r.latency.Distribution() {
 		for range bar.Count {
@@ -33,19 +33,19 @@ func TestReport(t *testing.T) {
 		{Name: "echo", PIDs: []int{1}},
 		{Name: "validate", PIDs: []int{2}},
 		{Name: "echo-bcrypt", PIDs: []int{1}},
-		{Name: "login", PIDs: []int{2}, Less: "echo-bcrypt"},
-		{Name: "argon2", PIDs: []int{3}, bare: true},
-		{Name: "login-argon2", PIDs: []int{2}, RateOf: "argon2"},
-		{Name: "cluster-validate", PIDs: []int{4, 5, 6}, CPUOf: "validate"},
-		{Name: "cluster-login", PIDs: []int{4, 5, 6}, CPUOf: "login", Less: "echo-bcrypt"},
-		{Name: "cluster-lonely", PIDs: []int{4, 5, 6}, CPUOf: "never run"},
-		{Name: "slow", PIDs: []int{4, 5, 6}, CPUOf: "validate", P50Of: "validate"},
-		{Name: "slow-lonely", PIDs: []int{4, 5, 6}, CPUOf: "never run", P50Of: "never run"},
-		{Name: "lonely", PIDs: []int{2}, Less: "nothing measured"},
+		{Name: "login", PIDs: []int{2}, HashBaseline: "echo-bcrypt"},
+		{Name: "argon2", PIDs: []int{3}, inProcess: true},
+		{Name: "login-argon2", PIDs: []int{2}, RateBaseline: "argon2"},
+		{Name: "cluster-validate", PIDs: []int{4, 5, 6}, CPUBaseline: "validate"},
+		{Name: "cluster-login", PIDs: []int{4, 5, 6}, CPUBaseline: "login", HashBaseline: "echo-bcrypt"},
+		{Name: "cluster-lonely", PIDs: []int{4, 5, 6}, CPUBaseline: "never run"},
+		{Name: "slow", PIDs: []int{4, 5, 6}, CPUBaseline: "validate", LatencyBaseline: "validate"},
+		{Name: "slow-lonely", PIDs: []int{4, 5, 6}, CPUBaseline: "never run", LatencyBaseline: "never run"},
+		{Name: "lonely", PIDs: []int{2}, HashBaseline: "nothing measured"},
 		{Name: "never run", PIDs: []int{2}},
 	}
 	const ms = time.Millisecond
-	var records []Record
+	var records []RoundResult
 	for round, slow := range []time.Duration{1, 2, 1} { // the second round's machine is half as fast
 		records = append(records,
 			record("echo", round, 1000, 20*ms*slow),
@@ -75,49 +75,49 @@ func TestReport(t *testing.T) {
 			t.Errorf("%s has no ratio", row.Subject)
 		case compared && (math.Abs(row.Ratio.Median-ratio) > 1e-9 || math.Abs(row.Ratio.Max-row.Ratio.Min) > 1e-9):
 			t.Errorf("%s: ratio %+v, want %g in each round", row.Subject, *row.Ratio, ratio)
-		case row.Subject == "echo" && (row.Ratio != nil || row.CPU != Spread{0.02, 0.02, 0.04}):
+		case row.Subject == "echo" && (row.Ratio != nil || row.CPUPer1000 != Spread{0.02, 0.02, 0.04}):
 			t.Errorf("echo: %+v", row)
 		case row.Subject == "argon2" && row.Ratio != nil:
 			t.Errorf("a bare hash is compared with echo: %+v", row)
-		case row.Subject == "slow" && (row.Added == nil || row.AddedTo != "validate" || math.Abs(row.Added.Min-2) > 0.01 || math.Abs(row.Added.Max-2) > 0.01):
-			t.Errorf("slow by 2 ms: %+v of %q", row.Added, row.AddedTo)
-		case row.Subject != "slow" && row.Added != nil:
+		case row.Subject == "slow" && (row.AddedLatency == nil || row.AddedTo != "validate" || math.Abs(row.AddedLatency.Min-2) > 0.01 || math.Abs(row.AddedLatency.Max-2) > 0.01):
+			t.Errorf("slow by 2 ms: %+v of %q", row.AddedLatency, row.AddedTo)
+		case row.Subject != "slow" && row.AddedLatency != nil:
 			t.Errorf("%s is compared by its latency: %+v", row.Subject, row)
 		case strings.HasSuffix(row.Subject, "lonely") && row.Ratio != nil:
 			t.Errorf("%s has a ratio without what it is compared with: %+v", row.Subject, row)
 		}
 	}
 	echo := r.Rows[0]
-	if echo.Ops != 3000 || math.Abs(echo.PerCPU-50_000) > 1e-6 || echo.Rate.Median != 1000 || math.Abs(echo.P50-5) > 0.01 || math.Abs(echo.Max-10) > 0.02 {
+	if echo.Ops != 3000 || math.Abs(echo.OpsPerCPUSecond-50_000) > 1e-6 || echo.Rate.Median != 1000 || math.Abs(echo.P50-5) > 0.01 || math.Abs(echo.Max-10) > 0.02 {
 		t.Errorf("echo: %+v", echo)
 	}
 	if r.Errors() != 2 {
 		t.Errorf("%d errors, want 2", r.Errors())
 	}
 
-	r.Judge([]Demand{{Subject: "validate", Bound: 1.4001}, {Subject: "login", Bound: 4.9}, {Subject: "login-argon2", Bound: 0.95}, {Subject: "cluster-login", Bound: 2.5001}})
+	r.CheckLimits([]Limit{{Subject: "validate", Bound: 1.4001}, {Subject: "login", Bound: 4.9}, {Subject: "login-argon2", Bound: 0.95}, {Subject: "cluster-login", Bound: 2.5001}})
 	if len(r.Missed) != 1 || !strings.HasPrefix(r.Missed[0], "login at concurrency 4 is 5 times CPU of echo, less the hash of echo-bcrypt") {
 		t.Errorf("missed: %q", r.Missed)
 	}
 	r.Missed = nil
-	r.Judge([]Demand{{Subject: "login-argon2", Bound: 0.97}, {Subject: "echo", Bound: 1}, {Subject: "cluster-validate", Bound: 1.2}, {Subject: "slow-lonely", Bound: 9}, {Subject: "slow", Bound: 2.1}})
+	r.CheckLimits([]Limit{{Subject: "login-argon2", Bound: 0.97}, {Subject: "echo", Bound: 1}, {Subject: "cluster-validate", Bound: 1.2}, {Subject: "slow-lonely", Bound: 9}, {Subject: "slow", Bound: 2.1}})
 	if len(r.Missed) != 4 {
 		t.Errorf("missed: %q", r.Missed)
 	}
 
 	r.Missed = nil
-	r.Judge([]Demand{{Subject: "slow", Bound: 1.9}}) // whatever its CPU
+	r.CheckLimits([]Limit{{Subject: "slow", Bound: 1.9}}) // whatever its CPU
 	if len(r.Missed) != 1 || !strings.HasPrefix(r.Missed[0], "slow at concurrency 4 has a p50 that is 2 ms above that of validate") {
 		t.Errorf("missed: %q", r.Missed)
 	}
 
 	r.Missed = nil
-	r.Judge([]Demand{{Subject: "cluster-validate", Bound: 1.2, Least: true}, {Subject: "cluster-validate", Bound: 1.3, Least: true}})
+	r.CheckLimits([]Limit{{Subject: "cluster-validate", Bound: 1.2, AtLeast: true}, {Subject: "cluster-validate", Bound: 1.3, AtLeast: true}})
 	if len(r.Missed) != 1 || !strings.HasPrefix(r.Missed[0], "cluster-validate at concurrency 4 is 1.25 times CPU of validate; the limit is 1.3") {
 		t.Errorf("missed: %q", r.Missed)
 	}
 
-	r.Idle = []Idle{{Members: 3, Seconds: 10, Percent: 4.25}}
+	r.Idle = []IdleCPU{{Members: 3, Seconds: 10, Percent: 4.25}}
 	var out strings.Builder
 	if err := r.WriteTable(&out); err != nil {
 		t.Fatal(err)
@@ -141,7 +141,7 @@ func TestSpread(t *testing.T) {
 		{[]float64{4, 1}, Spread{2.5, 1, 4}},
 		{[]float64{9, 1, 2}, Spread{2, 1, 9}},
 	} {
-		if got := spread(len(tc.values), func(i int) float64 { return tc.values[i] }); *got != tc.want {
+		if got := computeSpread(len(tc.values), func(i int) float64 { return tc.values[i] }); *got != tc.want {
 			t.Errorf("%v: %v, want %v", tc.values, got, tc.want)
 		}
 	}

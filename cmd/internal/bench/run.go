@@ -13,58 +13,61 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 )
 
-// Plan is what to measure.
+// Plan specifies which subjects a benchmark run measures, and with how much load.
 type Plan struct {
 	Subjects []Subject
-	// Concurrency lists how many workers drive a subject that says nothing of
-	// its own; each figure is a series of its own.
+	// Concurrency lists the worker counts for subjects that do not set Subject.Concurrency. Each
+	// count is measured in a separate series of rounds.
 	Concurrency []int
-	// Rounds of each subject at each concurrency, interleaved. At least 1.
-	Rounds int
-	Pace   Pace
-	// Progress is told of each round before it begins; nil: nobody.
+	// Rounds is the number of rounds per subject and worker count. It must be at least 1.
+	Rounds     int
+	RoundLimit RoundLimit
+	// Progress, if not nil, is called before each round.
 	Progress func(subject string, concurrency, round int)
 }
 
-// Record is what one round measured.
-type Record struct {
+// RoundResult holds the measurements of one round of one subject.
+type RoundResult struct {
 	Subject     string
 	Concurrency int
 	Round       int
 	Ops, Errors int64
 	FirstError  error
 	Wall, CPU   time.Duration
-	latency     *hdrhistogram.Histogram // nanoseconds of the operations that went well
+	latency     *hdrhistogram.Histogram // of successful operations, in nanoseconds
 }
 
-// Latencies are kept from a microsecond to a minute with three digits.
+// The latency histogram covers one microsecond to one minute, with three significant digits.
 const (
-	lowest  = int64(time.Microsecond)
-	highest = int64(time.Minute)
-	digits  = 3
+	minLatencyNanos = int64(time.Microsecond)
+	maxLatencyNanos = int64(time.Minute)
+	histogramDigits = 3
 )
 
-func newHistogram() *hdrhistogram.Histogram { return hdrhistogram.New(lowest, highest, digits) }
+func newHistogram() *hdrhistogram.Histogram {
+	return hdrhistogram.New(minLatencyNanos, maxLatencyNanos, histogramDigits)
+}
 
-// Run measures a plan. Its error says that measuring was not possible; wrong
-// answers are counted in the records.
-func Run(ctx context.Context, p Plan) ([]Record, error) {
-	if p.Rounds < 1 || p.Pace.Duration <= 0 && p.Pace.Count <= 0 {
+// Run executes the plan and returns one result per round. An error means that measuring was
+// impossible; failed operations are only counted in the results.
+func Run(ctx context.Context, p Plan) ([]RoundResult, error) {
+	if p.Rounds < 1 || p.RoundLimit.Duration <= 0 && p.RoundLimit.Count <= 0 {
 		return nil, errors.New("a plan needs at least one round, and a duration or a count")
 	}
-	var records []Record
-	for _, c := range p.everyConcurrency() {
-		series, err := p.series(ctx, c)
+	var results []RoundResult
+	for _, c := range p.concurrencyLevels() {
+		series, err := p.runSeries(ctx, c)
 		if err != nil {
 			return nil, err
 		}
-		records = append(records, series...)
+		results = append(results, series...)
 	}
-	return records, nil
+	return results, nil
 }
 
-// everyConcurrency lists the series: the plan's, then what subjects want besides.
-func (p Plan) everyConcurrency() []int {
+// concurrencyLevels returns all worker counts to measure: those of the plan, followed by any others
+// that its subjects specify.
+func (p Plan) concurrencyLevels() []int {
 	all := slices.Clone(p.Concurrency)
 	for _, s := range p.Subjects {
 		for _, c := range s.Concurrency {
@@ -76,141 +79,145 @@ func (p Plan) everyConcurrency() []int {
 	return all
 }
 
-func (p Plan) in(concurrency int) []Subject {
+// subjectsAt returns the subjects that are measured with the given number of workers.
+func (p Plan) subjectsAt(concurrency int) []Subject {
 	var out []Subject
 	for _, s := range p.Subjects {
-		mine := s.Concurrency
-		if mine == nil {
-			mine = p.Concurrency
+		levels := s.Concurrency
+		if levels == nil {
+			levels = p.Concurrency
 		}
-		if slices.Contains(mine, concurrency) {
+		if slices.Contains(levels, concurrency) {
 			out = append(out, s)
 		}
 	}
 	return out
 }
 
-// series measures the subjects of one concurrency: a short warm-up of each, then
-// the rounds.
-func (p Plan) series(ctx context.Context, concurrency int) ([]Record, error) {
-	subjects := p.in(concurrency)
-	crews := make([]*crew, len(subjects))
+// runSeries measures all subjects that run with the given number of workers. It warms each subject
+// up briefly and then interleaves their rounds.
+func (p Plan) runSeries(ctx context.Context, concurrency int) ([]RoundResult, error) {
+	subjects := p.subjectsAt(concurrency)
+	pools := make([]*workerPool, len(subjects))
 	defer func() {
-		for _, c := range crews {
-			c.close()
+		for _, pool := range pools {
+			pool.close()
 		}
 	}()
-	warm := Pace{Duration: p.Pace.Duration / 4, Count: p.Pace.Count / 4}
-	if warm.Duration == 0 && warm.Count == 0 {
-		warm.Count = 1
+	warmUp := RoundLimit{Duration: p.RoundLimit.Duration / 4, Count: p.RoundLimit.Count / 4}
+	if warmUp.Duration == 0 && warmUp.Count == 0 {
+		warmUp.Count = 1
 	}
 	for i, s := range subjects {
 		var err error
-		if crews[i], err = assemble(ctx, s, concurrency); err != nil {
+		if pools[i], err = newWorkerPool(ctx, s, concurrency); err != nil {
 			return nil, err
 		}
-		if _, err := crews[i].round(ctx, warm); err != nil {
+		if _, err := pools[i].runRound(ctx, warmUp); err != nil {
 			return nil, err
 		}
 	}
-	var records []Record
+	var results []RoundResult
 	for round := range p.Rounds {
 		for i, s := range subjects {
 			if p.Progress != nil {
 				p.Progress(s.Name, concurrency, round)
 			}
-			r, err := crews[i].round(ctx, p.Pace)
+			r, err := pools[i].runRound(ctx, p.RoundLimit)
 			if err != nil {
 				return nil, err
 			}
 			r.Subject, r.Concurrency, r.Round = s.Name, concurrency, round
-			records = append(records, r)
+			results = append(results, r)
 		}
 	}
-	return records, nil
+	return results, nil
 }
 
-// Do has workers do a number of operations, and is not content with one that fails.
-func Do(ctx context.Context, s Subject, workers int, operations int64) error {
-	c, err := assemble(ctx, s, workers)
+// RunOperations performs the subject's operation the given number of times, using concurrent
+// workers. It returns an error if any operation fails.
+func RunOperations(ctx context.Context, s Subject, workers int, operations int64) error {
+	pool, err := newWorkerPool(ctx, s, workers)
 	if err != nil {
 		return err
 	}
-	defer c.close()
-	r, err := c.round(ctx, Pace{Count: operations})
+	defer pool.close()
+	r, err := pool.runRound(ctx, RoundLimit{Count: operations})
 	if err == nil && r.Errors > 0 {
 		err = fmt.Errorf("%d of %d operations failed: %w", r.Errors, operations, r.FirstError)
 	}
 	return err
 }
 
-// crew is the workers of one subject; they keep their connections from round to
-// round.
-type crew struct {
+// workerPool holds the workers of one subject. The workers keep their connections between rounds.
+type workerPool struct {
 	pids      []int
 	ops       []operation
 	oneThread bool
 }
 
-func assemble(ctx context.Context, s Subject, concurrency int) (*crew, error) {
+// newWorkerPool prepares the subject's workers concurrently. It creates concurrency workers, but at
+// most s.MaxWorkers if that is set.
+func newWorkerPool(ctx context.Context, s Subject, concurrency int) (*workerPool, error) {
 	workers := concurrency
-	if s.Workers > 0 {
-		workers = min(workers, s.Workers)
+	if s.MaxWorkers > 0 {
+		workers = min(workers, s.MaxWorkers)
 	}
-	c := &crew{pids: s.PIDs, ops: make([]operation, workers), oneThread: s.OneThread}
-	failed := make([]error, workers)
+	pool := &workerPool{pids: s.PIDs, ops: make([]operation, workers), oneThread: s.OneThread}
+	errs := make([]error, workers)
 	var preparing sync.WaitGroup
 	for i := range workers {
-		preparing.Go(func() { c.ops[i], failed[i] = s.prepare(ctx) })
+		preparing.Go(func() { pool.ops[i], errs[i] = s.prepare(ctx) })
 	}
 	preparing.Wait()
-	if err := errors.Join(failed...); err != nil {
-		c.close()
+	if err := errors.Join(errs...); err != nil {
+		pool.close()
 		return nil, err
 	}
-	return c, nil
+	return pool, nil
 }
 
-func (c *crew) close() {
-	if c == nil {
+func (p *workerPool) close() {
+	if p == nil {
 		return
 	}
-	for _, op := range c.ops {
-		if op.close != nil { // else it could not be prepared
+	for _, op := range p.ops {
+		if op.close != nil { // close is nil if preparing the worker failed
 			op.close()
 		}
 	}
 }
 
-// round lets every worker work until the pacer says stop.
-func (c *crew) round(ctx context.Context, pace Pace) (Record, error) {
-	cpu, err := cpuOf(c.pids)
+// runRound runs all workers until limit is reached. It returns their merged counts and latencies,
+// and the CPU time that the server used meanwhile.
+func (p *workerPool) runRound(ctx context.Context, limit RoundLimit) (RoundResult, error) {
+	before, err := totalCPUTime(p.pids)
 	if err != nil {
-		return Record{}, err
+		return RoundResult{}, err
 	}
-	results := make([]Record, len(c.ops))
+	results := make([]RoundResult, len(p.ops))
 	for i := range results {
-		results[i].latency = newHistogram() // large: made before the clock runs
+		results[i].latency = newHistogram() // histograms are large, so allocate them before timing starts
 	}
-	if c.oneThread {
+	if p.oneThread {
 		defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	}
-	begun := time.Now()
-	pacer := newPacer(pace, begun)
+	start := time.Now()
+	budget := newRoundBudget(limit, start)
 	var workers sync.WaitGroup
-	for i := range c.ops {
-		workers.Go(func() { results[i].work(ctx, c.ops[i], pacer) })
+	for i := range p.ops {
+		workers.Go(func() { results[i].runWorker(ctx, p.ops[i], budget) })
 	}
 	workers.Wait()
-	total := Record{Wall: time.Since(begun), latency: newHistogram()}
-	after, err := cpuOf(c.pids)
+	total := RoundResult{Wall: time.Since(start), latency: newHistogram()}
+	after, err := totalCPUTime(p.pids)
 	if err != nil {
-		return Record{}, fmt.Errorf("the process under load has exited: %w", err)
+		return RoundResult{}, fmt.Errorf("the process under load has exited: %w", err)
 	}
 	if err := ctx.Err(); err != nil {
-		return Record{}, context.Cause(ctx)
+		return RoundResult{}, context.Cause(ctx)
 	}
-	total.CPU = after - cpu
+	total.CPU = after - before
 	for _, r := range results {
 		total.Ops += r.Ops
 		total.Errors += r.Errors
@@ -222,9 +229,10 @@ func (c *crew) round(ctx context.Context, pace Pace) (Record, error) {
 	return total, nil
 }
 
-// work is one worker's part of a round.
-func (r *Record) work(ctx context.Context, op operation, p *pacer) {
-	for now := time.Now(); ctx.Err() == nil && p.next(now); {
+// runWorker repeats op until the round's budget is used up or ctx is done, and records the outcomes
+// in r.
+func (r *RoundResult) runWorker(ctx context.Context, op operation, budget *roundBudget) {
+	for now := time.Now(); ctx.Err() == nil && budget.tryAcquire(now); {
 		err := op.do(ctx)
 		end := time.Now()
 		if err != nil {
@@ -234,13 +242,13 @@ func (r *Record) work(ctx context.Context, op operation, p *pacer) {
 			}
 		} else {
 			r.Ops++
-			_ = r.latency.RecordValue(min(max(int64(end.Sub(now)), lowest), highest)) // within its range
+			_ = r.latency.RecordValue(min(max(int64(end.Sub(now)), minLatencyNanos), maxLatencyNanos)) // cannot fail: the value is clamped to the histogram's range
 		}
 		now = end
 	}
 }
 
-func cpuOf(pids []int) (time.Duration, error) {
+func totalCPUTime(pids []int) (time.Duration, error) {
 	var sum time.Duration
 	for _, pid := range pids {
 		used, err := cpuTime(pid)
@@ -252,68 +260,72 @@ func cpuOf(pids []int) (time.Duration, error) {
 	return sum, nil
 }
 
-// Pace bounds one round of one subject. Zero means no bound of that kind; one
-// of the two is needed.
-type Pace struct {
+// RoundLimit ends a round after a duration or a number of operations, whichever comes first. A zero
+// field sets no limit, but at least one field must be set.
+type RoundLimit struct {
 	Duration time.Duration
-	Count    int64 // operations of all workers together
+	Count    int64 // total number of operations across all workers
 }
 
-// pacer hands out the operations of one round. A closed loop needs no more: the
-// next operation may begin when the last has ended.
-type pacer struct {
-	pace  Pace
-	begun time.Time
-	given atomic.Int64
+// roundBudget enforces a RoundLimit for all workers of one round. It does not limit the rate,
+// because in a closed loop each operation starts when the previous one ends.
+type roundBudget struct {
+	limit     RoundLimit
+	startedAt time.Time
+	started   atomic.Int64
 }
 
-func newPacer(p Pace, now time.Time) *pacer { return &pacer{pace: p, begun: now} }
+func newRoundBudget(limit RoundLimit, now time.Time) *roundBudget {
+	return &roundBudget{limit: limit, startedAt: now}
+}
 
-func (p *pacer) next(now time.Time) bool {
-	if p.pace.Duration > 0 && now.Sub(p.begun) >= p.pace.Duration {
+// tryAcquire reports whether a worker may start another operation at time now, and counts that
+// operation.
+func (b *roundBudget) tryAcquire(now time.Time) bool {
+	if b.limit.Duration > 0 && now.Sub(b.startedAt) >= b.limit.Duration {
 		return false
 	}
-	return p.pace.Count <= 0 || p.given.Add(1) <= p.pace.Count
+	return b.limit.Count <= 0 || b.started.Add(1) <= b.limit.Count
 }
 
-// Idle is what a server uses that nobody asks.
-type Idle struct {
+// IdleCPU is the CPU usage of a server that receives no requests.
+type IdleCPU struct {
 	Members int `json:"members"`
-	// Seconds is how long it was watched.
+	// Seconds is the duration of the measurement.
 	Seconds float64 `json:"seconds"`
-	// Percent of one core, all members together.
+	// Percent is the CPU usage of all members together, as a percentage of one core.
 	Percent float64 `json:"percentOfCore"`
 }
 
-// MeasureIdle watches servers for a while, all of them during the same time.
-func MeasureIdle(ctx context.Context, watch time.Duration, servers ...Server) ([]Idle, error) {
-	before, err := cpuOfEach(servers)
+// MeasureIdle waits for duration and returns each server's CPU usage during that time.
+func MeasureIdle(ctx context.Context, duration time.Duration, servers ...Server) ([]IdleCPU, error) {
+	before, err := cpuTimePerServer(servers)
 	if err != nil {
 		return nil, err
 	}
-	begun := time.Now()
+	start := time.Now()
 	select {
-	case <-time.After(watch):
+	case <-time.After(duration):
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
-	after, err := cpuOfEach(servers)
+	after, err := cpuTimePerServer(servers)
 	if err != nil {
 		return nil, err
 	}
-	watched := time.Since(begun).Seconds()
-	out := make([]Idle, len(servers))
+	seconds := time.Since(start).Seconds()
+	out := make([]IdleCPU, len(servers))
 	for i, s := range servers {
-		out[i] = Idle{Members: len(s.Members), Seconds: watched, Percent: 100 * (after[i] - before[i]).Seconds() / watched}
+		out[i] = IdleCPU{Members: len(s.Members), Seconds: seconds, Percent: 100 * (after[i] - before[i]).Seconds() / seconds}
 	}
 	return out, nil
 }
 
-func cpuOfEach(servers []Server) ([]time.Duration, error) {
+func cpuTimePerServer(servers []Server) ([]time.Duration, error) {
 	out := make([]time.Duration, len(servers))
 	for i, s := range servers {
 		var err error
-		if out[i], err = cpuOf(s.PIDs()); err != nil {
+		if out[i], err = totalCPUTime(s.PIDs()); err != nil {
 			return nil, err
 		}
 	}

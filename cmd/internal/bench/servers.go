@@ -21,36 +21,39 @@ import (
 	"sojourn/internal/users/identity"
 )
 
+// benchServers holds all servers of a benchmark run.
 type benchServers struct {
-	alone   *benchTarget
-	cluster *benchTarget // nil: none is asked for
-	held    *benchTarget // a member with many sessions; nil: none is asked for
-	echo    []Member     // as many as there are members
-	closers []func() error
+	standalone   *benchTarget
+	cluster      *benchTarget // nil without --members
+	manySessions *benchTarget // a member filled with sessions; nil without --sessions
+	echo         []Member     // baseline echo servers, one per cluster member
+	closers      []func() error
 }
 
 func (s *benchServers) close() error {
-	failed := make([]error, len(s.closers))
-	for i, end := range s.closers {
-		failed[i] = end()
+	errs := make([]error, len(s.closers))
+	for i, closeServer := range s.closers {
+		errs[i] = closeServer()
 	}
-	return errors.Join(failed...)
+	return errors.Join(errs...)
 }
 
-// benchTarget is a member or a cluster under load, and who can log in there.
+// benchTarget is a single member or a cluster under load, with its test users.
 type benchTarget struct {
-	server Server
-	user   User // with the default hash
-	cheap  User // with a bcrypt hash of cost 4; only where bench started it, as what follows
-	least  User // with a hash that costs nothing
-	folder string
-	binary string // that the members run
-	close  func() error
+	server          Server
+	user            User // user whose password has the default hash (argon2)
+	bcryptUser      User // user with a bcrypt hash of cost 4; this and the fields below are unused with --server
+	trivialHashUser User // user with a one-round PBKDF2 hash
+	dir             string
+	binary          string // path of the executable that the members run
+	close           func() error
 
 	defaults defaultsRealm
 }
 
-func (f *benchFlags) servers(ctx context.Context, env command.Env, program string, line command.Progress) (_ *benchServers, err error) {
+// startServers starts the echo servers and the members that the flags require. The echo servers
+// always run binary; the members run --binary instead if that flag is set.
+func (f *benchFlags) startServers(ctx context.Context, env command.Env, binary string, progress command.Progress) (_ *benchServers, err error) {
 	s := &benchServers{}
 	defer func() {
 		if err != nil {
@@ -58,43 +61,45 @@ func (f *benchFlags) servers(ctx context.Context, env command.Env, program strin
 		}
 	}()
 	for range f.members {
-		echo, err := fleet.Spawn(ctx, env.Stderr, program, "bench", "echo-server")
+		echo, err := fleet.Spawn(ctx, env.Stderr, binary, "bench", "echo-server")
 		if err != nil {
 			return nil, err
 		}
 		s.closers = append(s.closers, echo.Close)
 		s.echo = append(s.echo, memberOf(echo))
 	}
-	program = cmp.Or(f.binary, program) // the echo servers stay ours, as a common yardstick
-	if s.alone, err = f.alone(ctx, program); err != nil {
+	binary = cmp.Or(f.binary, binary) // only members use --binary, so that all releases share one baseline
+	if s.standalone, err = f.standaloneTarget(ctx, binary); err != nil {
 		return nil, err
 	}
-	s.closers = append(s.closers, s.alone.close)
+	s.closers = append(s.closers, s.standalone.close)
 	if f.members > 1 {
-		if s.cluster, err = startMembers(ctx, program, f.members, f.comparesStores()); err != nil {
+		if s.cluster, err = startMembers(ctx, binary, f.members, f.comparesStores()); err != nil {
 			return nil, err
 		}
 		s.closers = append(s.closers, s.cluster.close)
 	}
 	if f.sessions > 0 {
-		if s.held, err = startHeld(ctx, program, f.sessions, line); err != nil {
+		if s.manySessions, err = startMemberWithSessions(ctx, binary, f.sessions, progress); err != nil {
 			return nil, err
 		}
-		s.closers = append(s.closers, s.held.close)
+		s.closers = append(s.closers, s.manySessions.close)
 	}
 	return s, nil
 }
 
-func (f *benchFlags) alone(ctx context.Context, program string) (*benchTarget, error) {
+// standaloneTarget returns the single member to measure: the running member that --server names, or
+// else a newly started member.
+func (f *benchFlags) standaloneTarget(ctx context.Context, binary string) (*benchTarget, error) {
 	if f.server == "" {
-		return startMembers(ctx, program, 1, f.comparesStores())
+		return startMembers(ctx, binary, 1, f.comparesStores())
 	}
 	u, err := url.Parse(f.server)
 	if err != nil || u.Scheme != "http" {
-		return nil, command.Misuse("--server: %q must be a URL such as http://127.0.0.1:8080/am", f.server)
+		return nil, command.UsageErrorf("--server: %q must be a URL such as http://127.0.0.1:8080/am", f.server)
 	}
-	if err := Loopback(u.Host); err != nil {
-		return nil, command.Misuse("--server: %w", err)
+	if err := CheckLoopback(u.Host); err != nil {
+		return nil, command.UsageErrorf("--server: %w", err)
 	}
 	password, err := command.ReadFile(f.passwordFile, identity.MaxPasswordBytes)
 	if err != nil {
@@ -107,89 +112,92 @@ func (f *benchFlags) alone(ctx context.Context, program string) (*benchTarget, e
 	}, nil
 }
 
-// startTime is how long members may take until they answer and all vote.
-const startTime = time.Minute
+// startupTimeout limits how long new members may take to become ready, and then to become raft
+// voters.
+const startupTimeout = time.Minute
 
-// startMembers starts a member, or members that found a cluster, in a temporary
-// folder with a secret of their own, and returns when all of them serve. With
-// stores they have the realms that keep journeys and sessions in different places.
-func startMembers(ctx context.Context, program string, count int, stores bool) (_ *benchTarget, err error) {
-	folder, err := os.MkdirTemp("", "sojourn-bench-")
+// startMembers starts a single member or bootstraps a cluster, in a temporary directory and with a
+// new cluster secret. It returns once all members are ready and the test data exists. With
+// withStoreRealms, it also creates one realm per journey or session store.
+func startMembers(ctx context.Context, binary string, count int, withStoreRealms bool) (_ *benchTarget, err error) {
+	dir, err := os.MkdirTemp("", "sojourn-bench-")
 	if err != nil {
 		return nil, fmt.Errorf("create temporary directory: %w", err)
 	}
-	t := &benchTarget{folder: folder, binary: program, close: func() error { return os.RemoveAll(folder) }}
+	t := &benchTarget{dir: dir, binary: binary, close: func() error { return os.RemoveAll(dir) }}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, t.close())
 		}
 	}()
 	secretFile := t.secretFile()
-	if err := command.WriteSecret(secretFile); err != nil {
+	if err := command.CreateSecretFile(secretFile); err != nil {
 		return nil, err
 	}
 	members, err := fleet.Start(ctx, fleet.Config{
-		Binary: program, Dir: folder, SecretFile: secretFile, Members: count, Alone: count == 1, Patience: startTime,
-		First: []string{"--dev"}, Args: []string{
+		Binary: binary, Dir: dir, SecretFile: secretFile, Members: count, Standalone: count == 1, Timeout: startupTimeout,
+		FirstMemberArgs: []string{"--dev"}, Args: []string{
 			"--set", "log.level=warn", "--set", "limits.minFreeDisk=64MiB",
-			"--set", "http.publicURL=http://127.0.0.1", // by which applications know all members
-			"--set", "argon2.keepImported=true", // or logins with cheap hashes would cost the default one
+			"--set", "http.publicURL=http://127.0.0.1", // gives all members the same OpenID Connect issuer
+			"--set", "argon2.keepImported=true", // otherwise the first login would upgrade cheap hashes to argon2
 		},
 	})
 	if err != nil {
 		return nil, err
 	}
-	t.close = func() error { return errors.Join(members.Close(), os.RemoveAll(folder)) }
-	first := members.Process(0).Said()
-	t.server = Server{Path: "/am", Journey: first.Journey, Loop: loopName}
-	t.user = User{Name: first.User, Password: identity.Secret(first.Password)}
+	t.close = func() error { return errors.Join(members.Close(), os.RemoveAll(dir)) }
+	readyEvent := members.Process(0).ReadyEvent()
+	t.server = Server{Path: "/am", Journey: readyEvent.Journey, LoopJourney: loopJourneyName}
+	t.user = User{Name: readyEvent.User, Password: identity.Secret(readyEvent.Password)}
 	for i := range count {
 		t.server.Members = append(t.server.Members, memberOf(members.Process(i)))
 	}
-	until, cancel := context.WithTimeout(ctx, startTime)
+	setupCtx, cancel := context.WithTimeout(ctx, startupTimeout)
 	defer cancel()
-	return t, t.operator().With(until, func(ctx context.Context, c *client.Client) error { return t.prepare(ctx, c, stores) })
+	return t, t.operator().WithClient(setupCtx, func(ctx context.Context, c *client.Client) error { return t.prepare(ctx, c, withStoreRealms) })
 }
 
-func (t *benchTarget) secretFile() string { return filepath.Join(t.folder, "secret") }
+func (t *benchTarget) secretFile() string { return filepath.Join(t.dir, "secret") }
 
 func (t *benchTarget) operator() *command.Member {
 	return &command.Member{Server: "http://" + t.server.Members[0].Addr + t.server.Path, SecretFile: t.secretFile()}
 }
 
-func memberOf(p *fleet.Process) Member { return Member{Addr: p.Said().HTTP, PID: p.PID()} }
+func memberOf(p *fleet.Process) Member { return Member{Addr: p.ReadyEvent().HTTP, PID: p.PID()} }
 
-func (t *benchTarget) prepare(ctx context.Context, c *client.Client, stores bool) (err error) {
-	if err := awaitVotes(ctx, c, len(t.server.Members)); err != nil {
+// prepare waits until all members are voters, disables account lockout, and creates the test users
+// and journeys.
+func (t *benchTarget) prepare(ctx context.Context, c *client.Client, withStoreRealms bool) (err error) {
+	if err := waitForVoters(ctx, c, len(t.server.Members)); err != nil {
 		return err
 	}
-	// A login is compared with what no server can do without: a hash and a session. Under a lockout
-	// it counts its tries as well, one after the other for one user.
+	// Disable account lockout. Logins are compared with the minimum work, a password hash and a
+	// session. A lockout would also count the attempts, and serialize the attempts of each user.
 	if err = c.ChangeSettings(ctx, "/", "authentication", []byte(`{"accountlockout":{"loginFailureLockoutMode":false}}`)); err != nil {
 		return fmt.Errorf("disable account lockout: %w", err)
 	}
-	if t.cheap, err = importUser(ctx, c, "/", "bench", CheapHash); err != nil {
+	if t.bcryptUser, err = importUser(ctx, c, "/", "bench", BcryptHash); err != nil {
 		return err
 	}
-	if t.least, err = importUser(ctx, c, "/", "bench-write", LeastHash); err != nil {
+	if t.trivialHashUser, err = importUser(ctx, c, "/", "bench-write", TrivialHash); err != nil {
 		return err
 	}
-	if stores {
-		if err := makeStores(ctx, c); err != nil {
+	if withStoreRealms {
+		if err := createStoreRealms(ctx, c); err != nil {
 			return err
 		}
 	}
-	return storeJourneys(ctx, c, "/", loopExport)
+	return importJourneys(ctx, c, "/", loopExport)
 }
 
-// awaitVotes returns when all members have a vote: until then one or two carry
-// the cluster, and the others cost less than they will.
-func awaitVotes(ctx context.Context, c *client.Client, count int) error {
-	const pause = 50 * time.Millisecond
+// waitForVoters waits until count members are raft voters. Non-voters do less work, so measuring
+// earlier would understate the cluster's CPU time.
+func waitForVoters(ctx context.Context, c *client.Client, count int) error {
+	const pollInterval = 50 * time.Millisecond
 	for {
-		all, err := c.Members(ctx)
+		members, err := c.Members(ctx)
 		voters := 0
-		for _, m := range all {
+		for _, m := range members {
 			if m.Voter {
 				voters++
 			}
@@ -198,15 +206,16 @@ func awaitVotes(ctx context.Context, c *client.Client, count int) error {
 			return nil
 		}
 		select {
-		case <-time.After(pause):
+		case <-time.After(pollInterval):
 		case <-ctx.Done():
 			return fmt.Errorf("only %d of %d members are voters: %w", voters, count, errors.Join(ctx.Err(), err))
 		}
 	}
 }
 
-func importUser(ctx context.Context, c *client.Client, realm, name string, made func() (identity.Hash, identity.Secret, error)) (User, error) {
-	hash, password, err := made()
+// importUser creates an active user in realm with the password hash that newHash returns.
+func importUser(ctx context.Context, c *client.Client, realm, name string, newHash func() (identity.Hash, identity.Secret, error)) (User, error) {
+	hash, password, err := newHash()
 	if err != nil {
 		return User{}, err
 	}
@@ -216,21 +225,22 @@ func importUser(ctx context.Context, c *client.Client, realm, name string, made 
 	return User{Name: name, Password: password}, nil
 }
 
-// loopName is the journey of the subject step, loopExport that journey.
-const loopName = "BenchLoop"
+// loopJourneyName names the endless journey that StepSubject uses. loopExport holds its definition.
+const loopJourneyName = "BenchLoop"
 
 //go:embed loop.json
 var loopExport []byte
 
-func storeJourneys(ctx context.Context, c *client.Client, realm string, from []byte) error {
-	export, err := tree.DecodeExport(from)
+// importJourneys stores every journey of a journey export in realm.
+func importJourneys(ctx context.Context, c *client.Client, realm string, exportJSON []byte) error {
+	export, err := tree.DecodeExport(exportJSON)
 	if err != nil {
 		return fmt.Errorf("build benchmark journey: %w", err)
 	}
 	for _, j := range export.Journeys {
-		text, err := tree.EncodeExport([]tree.Journey{j}, tree.ExportMeta{}, nodes.Builtin())
+		data, err := tree.EncodeExport([]tree.Journey{j}, tree.ExportMeta{}, nodes.Builtin())
 		if err == nil {
-			_, err = c.PutJourney(ctx, realm, j.Tree.Name, text, false)
+			_, err = c.PutJourney(ctx, realm, j.Tree.Name, data, false)
 		}
 		if err != nil {
 			return fmt.Errorf("store benchmark journey: %w", err)

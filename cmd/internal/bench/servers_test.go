@@ -23,13 +23,13 @@ func TestMembersInTurn(t *testing.T) {
 		before  int   // requests of its preparation
 		want    []int // how far from the first member that was met, for each request
 	}{
-		"login": {func(s Server) Subject { return Login("login", s, demo()) }, 2, []int{0, 1, 2, 0, 1, 2}},
-		"echo":  {func(s Server) Subject { return Echo("echo", s.Members, []byte(`{"a":1}`)) }, 0, []int{0, 1, 2}},
+		"login": {func(s Server) Subject { return LoginSubject("login", s, demo()) }, 2, []int{0, 1, 2, 0, 1, 2}},
+		"echo":  {func(s Server) Subject { return EchoSubject("echo", s.Members, []byte(`{"a":1}`)) }, 0, []int{0, 1, 2}},
 		// Of the three pages that are learned first the last leads back to the first.
-		"step":  {func(s Server) Subject { return Step("step", s) }, 4, []int{0, 1, 2, 0}},
-		"write": {func(s Server) Subject { return ZeroPage("write", s, demo()) }, 0, []int{0, 1, 2}},
+		"step":  {func(s Server) Subject { return StepSubject("step", s) }, 4, []int{0, 1, 2, 0}},
+		"write": {func(s Server) Subject { return ZeroPageLoginSubject("write", s, demo()) }, 0, []int{0, 1, 2}},
 		// The session is made before, with two requests, and then asked for.
-		"validate": {func(s Server) Subject { return Validate("validate", s, demo(), 1) }, 2, []int{0, 1, 2}},
+		"validate": {func(s Server) Subject { return ValidateSubject("validate", s, demo(), 1) }, 2, []int{0, 1, 2}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			server, asked := cluster(t, 3)
@@ -78,7 +78,7 @@ func TestOneMemberAnswersWrong(t *testing.T) {
 		return ""
 	}})
 	s.Members = append(s.Members, s.Members[0], ignorant.Members[0])
-	op, err := Validate("validate", s, demo(), 1).prepare(t.Context())
+	op, err := ValidateSubject("validate", s, demo(), 1).prepare(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -98,7 +98,7 @@ func TestOneMemberAnswersWrong(t *testing.T) {
 // file is left.
 func TestFsync(t *testing.T) {
 	folder := t.TempDir()
-	op, err := Fsync("fsync", folder, os.Getpid()).prepare(t.Context())
+	op, err := FsyncSubject("fsync", folder, os.Getpid()).prepare(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -111,7 +111,7 @@ func TestFsync(t *testing.T) {
 	if err != nil || len(files) != 1 {
 		t.Fatalf("%d files, %v", len(files), err)
 	}
-	if info, err := files[0].Info(); err != nil || info.Size() != 3*flushSize {
+	if info, err := files[0].Info(); err != nil || info.Size() != 3*fsyncBytes {
 		t.Errorf("the file is %v, %v", info, err)
 	}
 	op.close()
@@ -121,13 +121,13 @@ func TestFsync(t *testing.T) {
 	if err := op.do(t.Context()); err == nil {
 		t.Error("a write to a closed file is a success")
 	}
-	if _, err := Fsync("fsync", folder+"/none", os.Getpid()).prepare(t.Context()); err == nil {
+	if _, err := FsyncSubject("fsync", folder+"/none", os.Getpid()).prepare(t.Context()); err == nil {
 		t.Error("prepared in a folder that is not there")
 	}
 }
 
 func TestHashes(t *testing.T) {
-	for name, hash := range map[string]func() (identity.Hash, identity.Secret, error){"cheap": CheapHash, "least": LeastHash} {
+	for name, hash := range map[string]func() (identity.Hash, identity.Secret, error){"cheap": BcryptHash, "least": TrivialHash} {
 		h, secret, err := hash()
 		if err != nil {
 			t.Fatal(err)

@@ -35,7 +35,7 @@ func TestStepsThatAreNone(t *testing.T) {
 				}
 				return ""
 			}})
-			op, err := Step("step", s).prepare(t.Context())
+			op, err := StepSubject("step", s).prepare(t.Context())
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -56,8 +56,8 @@ func TestStepsThatAreNone(t *testing.T) {
 // for a password none that can be walked.
 func TestLoopsThatAreNone(t *testing.T) {
 	s := serve(t, am{})
-	s.Loop = s.Journey
-	if _, err := Step("step", s).prepare(t.Context()); err == nil {
+	s.LoopJourney = s.Journey
+	if _, err := StepSubject("step", s).prepare(t.Context()); err == nil {
 		t.Error("a page with a password was answered")
 	}
 	pages := loopPages()
@@ -67,7 +67,7 @@ func TestLoopsThatAreNone(t *testing.T) {
 		}
 		return ""
 	}})
-	if _, err := Step("step", s).prepare(t.Context()); err == nil {
+	if _, err := StepSubject("step", s).prepare(t.Context()); err == nil {
 		t.Error("a journey that stays at its second page is a loop")
 	}
 }
@@ -84,18 +84,18 @@ func TestJourneysAreLeft(t *testing.T) {
 		}
 		return ""
 	}})
-	op, err := Step("step", s).prepare(t.Context())
+	op, err := StepSubject("step", s).prepare(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer op.close()
 	starts, answers = 0, 0
-	for range 2*stepsOfJourney + 1 {
+	for range 2*maxStepsPerLogin + 1 {
 		if err := op.do(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if starts != 3 || answers != 2*stepsOfJourney+1 {
+	if starts != 3 || answers != 2*maxStepsPerLogin+1 {
 		t.Errorf("%d starts and %d answers", starts, answers)
 	}
 }

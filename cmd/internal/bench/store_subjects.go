@@ -9,52 +9,55 @@ import (
 	"sojourn/http/client"
 )
 
-// storeSubjects compare stores: a realm for each place where journeys can be kept, and one
-// whose sessions are with the client. Each is there at a cluster as well.
-func storeSubjects() []entry {
-	journey := func(realm string) maker {
-		return func(_ *subjectMaker, at *benchTarget, name string) Subject {
-			server := at.server
-			server.Realm, server.Journey = realm, pagesName
-			return Login(name, server, at.least)
+// storeSubjectSpecs returns the subjects of --stores. They use one realm per store for login state,
+// and one realm with client-side sessions. Each subject also has a cluster variant.
+func storeSubjectSpecs() []subjectSpec {
+	journey := func(realm string) subjectFactory {
+		return func(_ *subjectBuilder, target *benchTarget, name string) Subject {
+			server := target.server
+			server.Realm, server.Journey = realm, multiPageJourneyName
+			return LoginSubject(name, server, target.trivialHashUser)
 		}
 	}
-	validate := func(realm string, sessions int) maker {
-		return func(_ *subjectMaker, at *benchTarget, name string) Subject {
-			server := at.server
-			server.Realm, server.Journey = realm, pageName
-			return Validate(name, server, at.least, sessions)
+	validate := func(realm string, sessions int) subjectFactory {
+		return func(_ *subjectBuilder, target *benchTarget, name string) Subject {
+			server := target.server
+			server.Realm, server.Journey = realm, onePageJourneyName
+			return ValidateSubject(name, server, target.trivialHashUser, sessions)
 		}
 	}
-	all := []entry{
-		{name: "journey-memory", make: journey("/memory"), help: `a four-page journey (name, choice, question, password with a
+	specs := []subjectSpec{
+		{name: "journey-memory", build: journey("/memory"), help: `a four-page journey (name, choice, question, password with a
 trivial hash) that creates a session, with the login state
 in memory`},
-		{name: "journey-cts", cpuOf: "journey-memory", make: journey("/cts"), help: "journey-memory with the login state in the token store"},
-		{name: "journey-jwt", cpuOf: "journey-memory", make: journey("/jwt"), help: "journey-memory with the login state encrypted in authId"},
-		{name: "validate-stored", make: validate("/memory", sessionsOfWorker), help: `validation of server-side sessions, which every member caches
+		{name: "journey-cts", cpuBaseline: "journey-memory", build: journey("/cts"), help: "journey-memory with the login state in the token store"},
+		{name: "journey-jwt", cpuBaseline: "journey-memory", build: journey("/jwt"), help: "journey-memory with the login state encrypted in authId"},
+		{name: "validate-stored", build: validate("/memory", sessionsPerWorker), help: `validation of server-side sessions, which every member caches
 in memory; each worker cycles through 1250 sessions`},
-		{name: "validate-client", cpuOf: "validate-stored", make: validate("/client", sessionsOfWorker), help: `validation of the same number of client-side sessions: decrypt,
+		{name: "validate-client", cpuBaseline: "validate-stored", build: validate("/client", sessionsPerWorker), help: `validation of the same number of client-side sessions: decrypt,
 verify and check the denylist. With 16 workers, half of the
 tokens fit in the member's cache`},
-		// A token that a member remembers having opened is as good as memory.
-		{name: "validate-client-again", cpuOf: "validate-stored", behind: true, make: validate("/client", 1), help: `repeated validation of one client-side session per worker,
+		// A client-side token in the member's cache may be as cheap to validate as a server-side
+		// session.
+		{name: "validate-client-again", cpuBaseline: "validate-stored", mayBeatMemory: true, build: validate("/client", 1), help: `repeated validation of one client-side session per worker,
 which the member serves from its cache`},
 	}
-	for i := range all {
-		all[i].sets, all[i].own = stores, true
+	for i := range specs {
+		specs[i].defaultSets, specs[i].needsStartedMember = setStores, true
 	}
-	for _, e := range slices.Clone(all) {
-		e.name, e.help = clusterPrefix+e.name, ""
-		if e.cpuOf != "" {
-			e.cpuOf = clusterPrefix + e.cpuOf
+	for _, spec := range slices.Clone(specs) {
+		spec.name, spec.help = clusterPrefix+spec.name, ""
+		if spec.cpuBaseline != "" {
+			spec.cpuBaseline = clusterPrefix + spec.cpuBaseline
 		}
-		all = append(all, e)
+		specs = append(specs, spec)
 	}
-	return all
+	return specs
 }
 
-func storeRealms() map[string]string {
+// storeRealmSettings maps the name of each realm of --stores to its authentication settings in
+// JSON.
+func storeRealmSettings() map[string]string {
 	return map[string]string{
 		"memory": `{"trees":{"authenticationSessionsStateManagement":"In-Memory"}}`,
 		"cts":    `{"trees":{"authenticationSessionsStateManagement":"CTS"}}`,
@@ -63,23 +66,23 @@ func storeRealms() map[string]string {
 	}
 }
 
-// sessionsOfWorker is how many sessions a worker validates in turn. Those of 16
-// workers are twice as many as a member remembers tokens that it has opened.
-const sessionsOfWorker = 1250
+// sessionsPerWorker is the number of sessions that a worker cycles through. With 16 workers, the
+// total is twice the size of a member's cache of decrypted tokens.
+const sessionsPerWorker = 1250
 
-// pagesName is the journey of several pages of these subjects, pageName one of one
-// page, pagesExport both.
+// Names of the journeys that the store subjects use. pagesExport holds their definitions.
 const (
-	pagesName = "BenchPages"
-	pageName  = "BenchLogin"
+	multiPageJourneyName = "BenchPages"
+	onePageJourneyName   = "BenchLogin"
 )
 
 //go:embed pages.json
 var pagesExport []byte
 
-// makeStores makes the realms, each with the journey and the user bench-write.
-func makeStores(ctx context.Context, c *client.Client) error {
-	for name, settings := range storeRealms() {
+// createStoreRealms creates the realms that --stores compares, each with the test journeys and the
+// user "bench-write".
+func createStoreRealms(ctx context.Context, c *client.Client) error {
+	for name, settings := range storeRealmSettings() {
 		if err := c.CreateRealm(ctx, "/", name); err != nil {
 			return fmt.Errorf("create benchmark realm %s: %w", name, err)
 		}
@@ -87,10 +90,10 @@ func makeStores(ctx context.Context, c *client.Client) error {
 		if err := c.PutSettings(ctx, realm, "authentication", []byte(settings)); err != nil {
 			return fmt.Errorf("configure the stores of realm %s: %w", name, err)
 		}
-		if _, err := importUser(ctx, c, realm, "bench-write", LeastHash); err != nil {
+		if _, err := importUser(ctx, c, realm, "bench-write", TrivialHash); err != nil {
 			return err
 		}
-		if err := storeJourneys(ctx, c, realm, pagesExport); err != nil {
+		if err := importJourneys(ctx, c, realm, pagesExport); err != nil {
 			return err
 		}
 	}

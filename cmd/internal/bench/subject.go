@@ -15,38 +15,41 @@ import (
 	"sojourn/internal/users/password"
 )
 
-// Subject is one kind of operation.
+// Subject is a benchmark workload: one kind of operation, and the baseline that it is compared
+// with.
 type Subject struct {
-	// Name stands in reports and in the list of subjects to run.
+	// Name identifies the subject in reports and in --subjects.
 	Name string
-	// PIDs are the processes whose CPU, all together, operations are charged to.
+	// PIDs lists the processes whose combined CPU time is charged to the operations.
 	PIDs []int
-	// Workers bounds the workers whatever the concurrency; zero does not.
-	Workers int
-	// Concurrency lists the series of this subject; nil: those of the plan.
+	// MaxWorkers caps the number of workers at any concurrency. Zero means no cap.
+	MaxWorkers int
+	// Concurrency lists the worker counts to measure. If it is nil, Plan.Concurrency applies.
 	Concurrency []int
-	// CPUOf names the subject whose CPU this one's is compared with; empty: echo.
-	CPUOf string
-	// Less names a subject that does an echo and more. What it uses beyond an
-	// echo is taken off this one's CPU, and off that of CPUOf, before they are
-	// compared: the hash of a login.
-	Less string
-	// RateOf names a subject whose rate this one's is compared with, in place
-	// of comparing CPU.
-	RateOf string
-	// P50Of names a subject whose median latency is taken off this one's.
-	P50Of string
-	// OneThread has its workers share one processor of this process, for subjects that
-	// never need more. Idle ones would spin and wake each other on the cores that the
-	// server needs.
+	// CPUBaseline names the subject whose CPU time this subject is compared with. The default is
+	// "echo".
+	CPUBaseline string
+	// HashBaseline names a subject that does an echo plus a password hash. The hash's CPU time
+	// (HashBaseline minus "echo") is subtracted from this subject, and from CPUBaseline if that is
+	// set, before they are compared.
+	HashBaseline string
+	// RateBaseline names a subject whose operations per second this subject is compared with. If it
+	// is set, CPU times are not compared.
+	RateBaseline string
+	// LatencyBaseline names a subject whose median latency is subtracted from this subject's.
+	LatencyBaseline string
+	// OneThread runs the workers with GOMAXPROCS=1, for subjects that need little client CPU. Idle
+	// scheduler threads would otherwise spin on the cores that the server needs.
 	OneThread bool
-	// bare is set where no server works: there is nothing to compare with echo.
-	bare bool
-	// prepare makes a worker's operation; its own requests are not measured.
+	// inProcess marks subjects that send no requests, and so are not compared with the echo server.
+	inProcess bool
+	// prepare sets up one worker and returns its operation. Requests that prepare sends are not
+	// measured.
 	prepare func(ctx context.Context) (operation, error)
 }
 
-// operation does one operation and checks its answer. close ends it.
+// operation is what one worker repeats: do performs the operation once and checks the response, and
+// close releases the worker's resources.
 type operation struct {
 	do    func(ctx context.Context) error
 	close func()
@@ -54,27 +57,26 @@ type operation struct {
 
 // Member is one process of a server.
 type Member struct {
-	Addr string // HOST:PORT on loopback
+	Addr string // HOST:PORT of the HTTP listener, on loopback
 	PID  int
 }
 
-// Server is what is under load: a member alone, or a cluster. Each worker sends
-// its requests to the members in turn, so that the two requests of a login meet
-// two members.
+// Server is the system under load: a single member or a cluster. Each worker sends its requests to
+// the members in round-robin order, so the two requests of a login reach different members.
 type Server struct {
 	Members []Member
-	Path    string // "/am"
-	// Realm is a slash path; empty is the top level.
+	Path    string // base path of the URLs, such as "/am"
+	// Realm is a realm path such as "/alpha". Empty means the top-level realm.
 	Realm string
-	// Journey of that realm asks for name and password on one page. Subjects that
-	// say so take one of several pages.
+	// Journey names the login journey in Realm. Most subjects need a single page that asks for a
+	// name and a password; LoginSubject and ValidateSubject also support several pages.
 	Journey string
-	// Loop is a journey of the root realm that never ends, for Step: it asks for
-	// names, choices and confirmations and comes back to its first page.
-	Loop string
+	// LoopJourney names the endless journey for StepSubject, in the top-level realm. It asks for
+	// names, choices and confirmations and then returns to its first page.
+	LoopJourney string
 }
 
-// PIDs are the processes of all members.
+// PIDs returns the process IDs of all members.
 func (s Server) PIDs() []int {
 	out := make([]int, len(s.Members))
 	for i, m := range s.Members {
@@ -83,186 +85,194 @@ func (s Server) PIDs() []int {
 	return out
 }
 
-// User is one who can log in.
+// User holds the credentials of a test user.
 type User struct {
 	Name     string
 	Password identity.Secret
 }
 
-func (s Server) json() string {
+func (s Server) realmAPIPath() string {
 	return s.Path + "/json/realms/root" + strings.ReplaceAll(s.Realm, "/", "/realms/")
 }
 
-func (s Server) authenticate() string {
-	return s.json() + "/authenticate?authIndexType=service&authIndexValue=" + s.Journey
+func (s Server) authenticatePath() string {
+	return s.realmAPIPath() + "/authenticate?authIndexType=service&authIndexValue=" + s.Journey
 }
 
-// Echo sends body to echo servers in turn and wants it back. What it costs more at
-// several is the price of sharing the load between processes on this machine: they
-// take the processors and their caches from each other.
-func Echo(name string, all []Member, body []byte) Subject { return echo(name, all, "/", body) }
-
-// EchoHash is Echo with a hash verified on the way. What it uses beyond an echo
-// is what the hash costs in a process that serves requests.
-func EchoHash(name string, m Member, body []byte) Subject {
-	return echo(name, []Member{m}, hashPath, body)
+// EchoSubject returns a subject that sends body to the echo servers in round-robin order and
+// expects it back. Any extra cost with several servers comes from processes competing for this
+// machine's cores and caches.
+func EchoSubject(name string, servers []Member, body []byte) Subject {
+	return echoSubjectAt(name, servers, "/", body)
 }
 
-// EchoLogin is two echoes, the second after the chore of a login: what no server can do
-// without that has users log in by two requests.
-func EchoLogin(name string, m Member, body []byte) Subject {
-	return Server{Members: []Member{m}}.subject(name, func(_ context.Context, r *ring) (func(context.Context) error, error) {
+// EchoHashSubject is like EchoSubject, but the echo server also verifies a password hash for each
+// request. The extra CPU time is the cost of that hash in a running HTTP server.
+func EchoHashSubject(name string, m Member, body []byte) Subject {
+	return echoSubjectAt(name, []Member{m}, hashPath, body)
+}
+
+// EchoLoginSubject returns a subject that models the minimum work of a two-request login: a plain
+// echo, then an echo that also verifies a password and syncs a write to disk.
+func EchoLoginSubject(name string, m Member, body []byte) Subject {
+	return Server{Members: []Member{m}}.newSubject(name, func(_ context.Context, r *connRing) (func(context.Context) error, error) {
 		return func(ctx context.Context) error {
-			if err := r.echo(ctx, name, "/", body); err != nil {
+			if err := r.sendEcho(ctx, name, "/", body); err != nil {
 				return err
 			}
-			return r.echo(ctx, name, loginPath, body)
+			return r.sendEcho(ctx, name, loginPath, body)
 		}, nil
 	})
 }
 
-// Start begins a journey and leaves it.
-func Start(s Server) Subject {
-	return s.subject("start", func(ctx context.Context, r *ring) (func(context.Context) error, error) {
-		p, err := learn(ctx, r, s)
+// StartLoginSubject returns a subject that sends the first request of a login and then abandons the
+// login.
+func StartLoginSubject(s Server) Subject {
+	return s.newSubject("start", func(ctx context.Context, r *connRing) (func(context.Context) error, error) {
+		p, err := fetchFirstPage(ctx, r, s)
 		if err != nil {
 			return nil, err
 		}
 		return func(ctx context.Context) error {
-			_, err := p.start(ctx, r)
+			_, err := p.startLogin(ctx, r)
 			return err
 		}, nil
 	})
 }
 
-// ZeroPage logs a user in with one request that carries name and password in
-// its header lines.
-func ZeroPage(name string, s Server, u User) Subject {
-	headers := "X-OpenAM-Username: " + u.Name + "\r\nX-OpenAM-Password: " + string(u.Password) + "\r\n"
-	return s.subject(name, func(_ context.Context, r *ring) (func(context.Context) error, error) {
+// ZeroPageLoginSubject returns a subject that logs the user in with a single request, which carries
+// the name and password in headers.
+func ZeroPageLoginSubject(name string, s Server, user User) Subject {
+	headers := "X-OpenAM-Username: " + user.Name + "\r\nX-OpenAM-Password: " + string(user.Password) + "\r\n"
+	return s.newSubject(name, func(_ context.Context, r *connRing) (func(context.Context) error, error) {
 		return func(ctx context.Context) error {
-			status, body, err := r.post(ctx, request{path: s.authenticate(), headers: headers})
+			status, body, err := r.send(ctx, request{path: s.authenticatePath(), headers: headers})
 			if err != nil {
 				return err
 			}
-			_, err = tokenOf(s.Realm, status, body)
+			_, err = parseSessionToken(s.Realm, status, body)
 			return err
 		}, nil
 	})
 }
 
-func echo(name string, all []Member, path string, body []byte) Subject {
-	return Server{Members: all}.subject(name, func(_ context.Context, r *ring) (func(context.Context) error, error) {
-		return func(ctx context.Context) error { return r.echo(ctx, name, path, body) }, nil
+func echoSubjectAt(name string, servers []Member, path string, body []byte) Subject {
+	return Server{Members: servers}.newSubject(name, func(_ context.Context, r *connRing) (func(context.Context) error, error) {
+		return func(ctx context.Context) error { return r.sendEcho(ctx, name, path, body) }, nil
 	})
 }
 
-func (r *ring) echo(ctx context.Context, name, path string, body []byte) error {
-	status, got, err := r.post(ctx, request{path: path, body: body})
+// sendEcho posts body to path on the next echo server, and checks that the same body comes back.
+func (r *connRing) sendEcho(ctx context.Context, name, path string, body []byte) error {
+	status, got, err := r.send(ctx, request{path: path, body: body})
 	if err == nil && (status != http.StatusOK || !bytes.Equal(bytes.TrimSpace(got), body)) {
-		err = wrong(name, status, got)
+		err = wrongResponseError(name, status, got)
 	}
 	return err
 }
 
-// Validate asks whether sessions are valid, at all members in turn. Each worker has
-// so many of its own, made before.
-func Validate(name string, s Server, u User, sessions int) Subject {
-	return s.subject(name, func(ctx context.Context, r *ring) (func(context.Context) error, error) {
-		all := make([]request, sessions)
-		for i := range all {
+// ValidateSubject returns a subject that validates session tokens at all members in round-robin
+// order. During setup, each worker creates the given number of sessions, which it then cycles
+// through.
+func ValidateSubject(name string, s Server, user User, sessions int) Subject {
+	return s.newSubject(name, func(ctx context.Context, r *connRing) (func(context.Context) error, error) {
+		requests := make([]request, sessions)
+		for i := range requests {
 			var err error
-			if all[i], err = s.validation(ctx, r, u); err != nil {
+			if requests[i], err = s.newValidateRequest(ctx, r, user); err != nil {
 				return nil, err
 			}
 		}
 		next := 0
 		return func(ctx context.Context) error {
-			q := all[next]
-			next = (next + 1) % len(all)
-			status, body, err := r.post(ctx, q)
+			req := requests[next]
+			next = (next + 1) % len(requests)
+			status, body, err := r.send(ctx, req)
 			if err != nil {
 				return err
 			}
-			var a struct {
+			var resp struct {
 				Valid bool   `json:"valid"`
 				UID   string `json:"uid"`
 			}
-			if status != 200 || json.Unmarshal(body, &a) != nil || !a.Valid || !strings.EqualFold(a.UID, u.Name) {
-				return wrong("validate", status, body)
+			if status != 200 || json.Unmarshal(body, &resp) != nil || !resp.Valid || !strings.EqualFold(resp.UID, user.Name) {
+				return wrongResponseError("validate", status, body)
 			}
 			return nil
 		}, nil
 	})
 }
 
-// validation is the request that validates a fresh session of u, whatever pages
-// the server's Journey has.
-func (s Server) validation(ctx context.Context, r *ring, u User) (request, error) {
-	_, token, err := travel(ctx, r, s, u)
+// newValidateRequest logs the user in with s.Journey, and returns a request that validates the new
+// session.
+func (s Server) newValidateRequest(ctx context.Context, r *connRing, user User) (request, error) {
+	_, token, err := recordLogin(ctx, r, s, user)
 	if err != nil {
 		return request{}, err
 	}
 	body, err := json.Marshal(map[string]string{"tokenId": token})
-	return request{path: s.json() + "/sessions/?_action=validate", body: body}, err
+	return request{path: s.realmAPIPath() + "/sessions/?_action=validate", body: body}, err
 }
 
-// Yardstick is the body for Echo: a JSON object with members like those of a
-// validation's answer, as long as that validation's request and answer are on
-// average.
-func Yardstick(ctx context.Context, s Server, u User) ([]byte, error) {
-	r := newRing(s.Members, 0)
+// BaselineBody returns the JSON body for the echo subjects. Its fields resemble a session
+// validation response, and its size is the average of a real validation request and response on s.
+func BaselineBody(ctx context.Context, s Server, user User) ([]byte, error) {
+	r := newConnRing(s.Members, 0)
 	defer r.close()
-	q, err := s.validation(ctx, r, u)
+	req, err := s.newValidateRequest(ctx, r, user)
 	if err != nil {
 		return nil, err
 	}
-	status, answer, err := r.post(ctx, q)
+	status, respBody, err := r.send(ctx, req)
 	if err != nil {
 		return nil, err
 	}
 	if status != 200 {
-		return nil, wrong("validate", status, answer)
+		return nil, wrongResponseError("validate", status, respBody)
 	}
-	return yardstick((len(q.body) + len(answer)) / 2), nil
+	return paddedEchoBody((len(req.body) + len(respBody)) / 2), nil
 }
 
-// yardstick is that object with size bytes, or a few more when that is not
-// enough for its keys, which stand in order as encoding/json writes them.
-func yardstick(size int) []byte {
+// paddedEchoBody returns a JSON object of size bytes, or the smallest possible object if size is
+// too small. Its keys are sorted as encoding/json sorts them, so the echo server returns identical
+// bytes.
+func paddedEchoBody(size int) []byte {
 	const head, tail = `{"realm":"/","sessionUid":"`, `","uid":"demo","valid":true}`
 	return []byte(head + strings.Repeat("x", max(0, size-len(head)-len(tail))) + tail)
 }
 
-// Hash verifies a password in this process, by a, as a member does: what no login with
-// that hash can do without.
-func Hash(name string, pid, workers int, a password.Argon2, h identity.Hash, secret identity.Secret) Subject {
-	return Subject{Name: name, PIDs: []int{pid}, Workers: workers, bare: true, prepare: func(context.Context) (operation, error) {
-		verify, err := Verify(a, h, secret)
+// HashSubject returns a subject that only verifies a password hash, in this process and in the way
+// that a member does. It measures the minimum cost of any login with that hash.
+func HashSubject(name string, pid, maxWorkers int, hasher password.Argon2, hash identity.Hash, secret identity.Secret) Subject {
+	return Subject{Name: name, PIDs: []int{pid}, MaxWorkers: maxWorkers, inProcess: true, prepare: func(context.Context) (operation, error) {
+		verify, err := VerifyPasswordTask(hasher, hash, secret)
 		return operation{do: verify, close: func() {}}, err
 	}}
 }
 
-// Fsync appends to a file in folder and flushes it to the disk, in the process
-// with this id and by one writer: what no write alone can do without there.
-func Fsync(name, folder string, pid int) Subject {
-	return Subject{Name: name, PIDs: []int{pid}, Workers: 1, bare: true, prepare: func(context.Context) (operation, error) {
-		f, err := os.CreateTemp(folder, "fsync-")
+// FsyncSubject returns a subject in which a single writer appends to a file in dir and syncs it. It
+// measures the minimum cost of an unbatched durable write on that disk. CPU time is charged to the
+// process pid.
+func FsyncSubject(name, dir string, pid int) Subject {
+	return Subject{Name: name, PIDs: []int{pid}, MaxWorkers: 1, inProcess: true, prepare: func(context.Context) (operation, error) {
+		f, err := os.CreateTemp(dir, "fsync-")
 		if err != nil {
 			return operation{}, fmt.Errorf("prepare %s: %w", name, err)
 		}
 		return operation{
-			do:    Flush(f),
-			close: func() { _ = errors.Join(f.Close(), os.Remove(f.Name())) }, // its folder goes as well
+			do:    FsyncTask(f),
+			close: func() { _ = errors.Join(f.Close(), os.Remove(f.Name())) }, // errors do not matter: the directory is removed later
 		}, nil
 	}}
 }
 
-func (s Server) subject(name string, prepare func(context.Context, *ring) (func(context.Context) error, error)) Subject {
+// newSubject returns a subject that sends requests to s. For each worker, it calls prepare with
+// that worker's connections to get the operation to repeat.
+func (s Server) newSubject(name string, prepare func(context.Context, *connRing) (func(context.Context) error, error)) Subject {
 	out := Subject{Name: name, PIDs: s.PIDs()}
-	var workers atomic.Int64 // each begins with the member after that of the last
+	var workers atomic.Int64 // counts the workers, so that each starts at the next member
 	out.prepare = func(ctx context.Context) (operation, error) {
-		r := newRing(s.Members, int(workers.Add(1)))
+		r := newConnRing(s.Members, int(workers.Add(1)))
 		do, err := prepare(ctx, r)
 		if err != nil {
 			r.close()
@@ -273,11 +283,11 @@ func (s Server) subject(name string, prepare func(context.Context, *ring) (func(
 	return out
 }
 
-// wrong is the error for an answer that is not what it should be. It shows the
-// answer's beginning, unless a token or an authId may be in it.
-func wrong(what string, status int, body []byte) error {
+// wrongResponseError returns the error for an unexpected response. It quotes the start of the body,
+// unless the body may contain a session token or an authId.
+func wrongResponseError(operationName string, status int, body []byte) error {
 	if bytes.Contains(body, []byte(`"tokenId"`)) || bytes.Contains(body, []byte(`"authId"`)) {
-		return fmt.Errorf("%s: wrong response: status %d, %d bytes with a token", what, status, len(body))
+		return fmt.Errorf("%s: wrong response: status %d, %d bytes with a token", operationName, status, len(body))
 	}
-	return fmt.Errorf("%s: wrong response: status %d, body %.160q", what, status, body)
+	return fmt.Errorf("%s: wrong response: status %d, body %.160q", operationName, status, body)
 }

@@ -15,71 +15,76 @@ import (
 	"sojourn/internal/users/password"
 )
 
-// wanted is what is measured: what was asked for, or else what belongs together.
-func (f *benchFlags) wanted() []string {
+// selectedSubjects returns the names of the subjects to measure: the value of --subjects, or else
+// the default set for the other flags.
+func (f *benchFlags) selectedSubjects() []string {
 	if len(f.subjects) > 0 {
 		return f.subjects
 	}
-	run := usual
+	set := setStandalone
 	switch {
 	case f.sessions > 0:
-		run = held
+		set = setManySessions
 	case f.stores:
-		run = stores
+		set = setStores
 	case f.members > 1:
-		run = beside
+		set = setCluster
 	case f.server != "":
-		run = served
+		set = setExternal
 	}
 	var out []string
-	for _, e := range subjects() {
-		if e.sets&run != 0 && (f.members > 1 || !strings.HasPrefix(e.name, clusterPrefix)) {
-			out = append(out, e.name)
+	for _, spec := range subjectSpecs() {
+		if spec.defaultSets&set != 0 && (f.members > 1 || !strings.HasPrefix(spec.name, clusterPrefix)) {
+			out = append(out, spec.name)
 		}
 	}
 	return out
 }
 
-// checkSubjects refuses those that the run has no members for.
+// checkSubjects returns a usage error if --subjects names an unknown subject, or a subject that
+// needs servers that the other flags do not provide.
 func (f *benchFlags) checkSubjects() error {
 	for _, name := range f.subjects {
-		e := find(name)
+		spec := findSpec(name)
 		switch {
-		case e == nil:
-			return command.Misuse("--subjects: unknown subject %q; choose from: %s", name, names())
+		case spec == nil:
+			return command.UsageErrorf("--subjects: unknown subject %q; choose from: %s", name, subjectNames())
 		case f.members == 1 && strings.HasPrefix(name, clusterPrefix):
-			return command.Misuse("--subjects: %s requires --members", name)
+			return command.UsageErrorf("--subjects: %s requires --members", name)
 		case f.sessions == 0 && strings.HasPrefix(name, heldPrefix):
-			return command.Misuse("--subjects: %s requires --sessions", name)
-		case f.server != "" && e.own:
-			return command.Misuse("--subjects: %s cannot be used with --server, because it needs a member that bench starts", name)
+			return command.UsageErrorf("--subjects: %s requires --sessions", name)
+		case f.server != "" && spec.needsStartedMember:
+			return command.UsageErrorf("--subjects: %s cannot be used with --server, because it needs a member that bench starts", name)
 		}
 	}
 	return nil
 }
 
-// comparesStores reports whether realms are needed that keep things in different places.
+// comparesStores reports whether a selected subject compares journey or session stores, and so
+// needs one realm per store.
 func (f *benchFlags) comparesStores() bool {
-	return slices.ContainsFunc(f.wanted(), func(name string) bool { return name != yardstickName && find(name).sets&stores != 0 })
+	return slices.ContainsFunc(f.selectedSubjects(), func(name string) bool { return name != baselineName && findSpec(name).defaultSets&setStores != 0 })
 }
 
-// leads are the demands of --stores: nothing uses less CPU than memory does.
-func (f *benchFlags) leads() []Demand {
-	var out []Demand
+// storeLimits returns the limits that --stores implies: no subject may use less CPU than its
+// in-memory counterpart. It returns nil without --stores.
+func (f *benchFlags) storeLimits() []Limit {
+	var out []Limit
 	if !f.stores {
 		return nil
 	}
-	for _, name := range f.wanted() {
-		if e := find(name); e.cpuOf != "" && !e.behind {
-			out = append(out, Demand{Subject: name, Bound: 1, Least: true})
+	for _, name := range f.selectedSubjects() {
+		if spec := findSpec(name); spec.cpuBaseline != "" && !spec.mayBeatMemory {
+			out = append(out, Limit{Subject: name, Bound: 1, AtLeast: true})
 		}
 	}
 	return out
 }
 
-// workers is the concurrency of all but writes. At one worker the background
-// work of a cluster would count for too much.
-func (f *benchFlags) workers() []int {
+// defaultConcurrency returns the worker counts for subjects that do not set their own. Comparisons
+// between servers or stores use only 16 workers, because background work would distort the CPU time
+// with one worker.
+func (f *benchFlags) defaultConcurrency() []int {
 	switch {
 	case f.concurrency != nil:
 		return f.concurrency
@@ -89,79 +94,84 @@ func (f *benchFlags) workers() []int {
 	return []int{1, 16}
 }
 
-// single is the concurrency of what is compared by its latency, whatever was
-// asked for: with more workers it is that of a queue.
-func single() []int { return []int{1} }
+// latencyConcurrency returns the worker count for subjects that are compared by latency. It is 1
+// regardless of --concurrency, because more workers would measure queueing time.
+func latencyConcurrency() []int { return []int{1} }
 
-// writers is the concurrency of writes, nil: that of all.
-func (f *benchFlags) writers() []int {
+// writeConcurrency returns the worker counts for the write and fsync subjects. It returns nil if
+// --concurrency is set, so that the flag applies to them too.
+func (f *benchFlags) writeConcurrency() []int {
 	if f.concurrency != nil {
 		return nil
 	}
 	return []int{1, 64, 512}
 }
 
-// subjects makes what is wanted, each after those that it is compared with.
-func (s *benchServers) subjects(ctx context.Context, f *benchFlags) ([]Subject, error) {
-	body, err := Yardstick(ctx, s.alone.server, s.alone.user)
+// buildSubjects creates the selected subjects and the baselines that they are compared with. Each
+// baseline comes before the subjects that use it.
+func (s *benchServers) buildSubjects(ctx context.Context, f *benchFlags) ([]Subject, error) {
+	body, err := BaselineBody(ctx, s.standalone.server, s.standalone.user)
 	if err != nil {
 		return nil, fmt.Errorf("probe the member: %w", err)
 	}
-	hash, err := password.HashWith(ctx, password.StandardArgon2{}, s.alone.user.Password, password.DefaultParams(), rand.Reader)
+	hash, err := password.HashWith(ctx, password.StandardArgon2{}, s.standalone.user.Password, password.DefaultParams(), rand.Reader)
 	if err != nil {
 		return nil, fmt.Errorf("create the baseline hash: %w", err)
 	}
-	m := subjectMaker{servers: s, body: body, hash: hash, writers: f.writers()}
-	for _, name := range f.wanted() {
-		m.add(name)
+	b := subjectBuilder{servers: s, echoBody: body, defaultHash: hash, writeConcurrency: f.writeConcurrency()}
+	for _, name := range f.selectedSubjects() {
+		b.add(name)
 	}
-	return m.made, m.err
+	return b.subjects, b.err
 }
 
-// subjectMaker makes each subject once.
-type subjectMaker struct {
-	servers *benchServers
-	body    []byte        // of an echo
-	hash    identity.Hash // the bare one, of the password of the member's user
-	writers []int
-	made    []Subject
-	err     error
+// subjectBuilder builds the list of subjects for a benchmark run, without duplicates.
+type subjectBuilder struct {
+	servers          *benchServers
+	echoBody         []byte        // request body for the echo subjects
+	defaultHash      identity.Hash // argon2 hash of the test user's password, for the hash-only subjects
+	writeConcurrency []int
+	subjects         []Subject
+	err              error
 }
 
-func (m *subjectMaker) add(name string) {
-	if name == "" || slices.ContainsFunc(m.made, func(have Subject) bool { return have.Name == name }) {
+// add appends the named subject, preceded by its baselines. It does nothing if name is empty or was
+// already added. The name's prefix selects the server under load.
+func (b *subjectBuilder) add(name string) {
+	if name == "" || slices.ContainsFunc(b.subjects, func(existing Subject) bool { return existing.Name == name }) {
 		return
 	}
-	e, at := find(name), m.servers.alone
+	spec, target := findSpec(name), b.servers.standalone
 	switch {
 	case strings.HasPrefix(name, clusterPrefix):
-		at = m.servers.cluster
+		target = b.servers.cluster
 	case strings.HasPrefix(name, heldPrefix):
-		at = m.servers.held
+		target = b.servers.manySessions
 	}
-	s := e.make(m, at, name)
-	s.CPUOf, s.Less, s.RateOf, s.P50Of, s.OneThread = e.cpuOf, e.less, e.rateOf, e.p50Of, e.oneThread
-	for _, other := range []string{s.CPUOf, s.Less, s.RateOf, s.P50Of} {
-		m.add(other)
+	s := spec.build(b, target, name)
+	s.CPUBaseline, s.HashBaseline, s.RateBaseline, s.LatencyBaseline, s.OneThread = spec.cpuBaseline, spec.hashBaseline, spec.rateBaseline, spec.latencyBaseline, spec.oneThread
+	for _, dependency := range []string{s.CPUBaseline, s.HashBaseline, s.RateBaseline, s.LatencyBaseline} {
+		b.add(dependency)
 	}
-	if s.Less != "" {
-		m.add(yardstickName) // which is in it
+	if s.HashBaseline != "" {
+		b.add(baselineName) // the hash's cost is computed relative to the echo subject
 	}
-	m.made = append(m.made, s)
+	b.subjects = append(b.subjects, s)
 }
 
-// hashBy makes the bare hash with a kernel, empty: the member's.
-func hashBy(kernel string) maker {
-	return func(m *subjectMaker, _ *benchTarget, name string) Subject {
-		a, err := Argon2(kernel)
+// argon2SubjectFactory returns a factory for a subject that only computes argon2, with the named
+// SIMD kernel. An empty name selects the kernel that a member would use.
+func argon2SubjectFactory(kernel string) subjectFactory {
+	return func(b *subjectBuilder, _ *benchTarget, name string) Subject {
+		hasher, err := NewArgon2(kernel)
 		if err != nil {
-			m.err = errors.Join(m.err, err)
+			b.err = errors.Join(b.err, err)
 			return Subject{Name: name}
 		}
-		return m.verify(name, a)
+		return b.newHashSubject(name, hasher)
 	}
 }
 
-func (m *subjectMaker) verify(name string, a password.Argon2) Subject {
-	return Hash(name, os.Getpid(), runtime.GOMAXPROCS(0), a, m.hash, m.servers.alone.user.Password)
+func (b *subjectBuilder) newHashSubject(name string, hasher password.Argon2) Subject {
+	return HashSubject(name, os.Getpid(), runtime.GOMAXPROCS(0), hasher, b.defaultHash, b.servers.standalone.user.Password)
 }

@@ -63,7 +63,7 @@ func TestJourneyOfPages(t *testing.T) {
 	m := &threePages{t: t}
 	s := serve(t, m)
 	s.Realm = "/alpha"
-	op, err := Login("journey", s, demo()).prepare(t.Context())
+	op, err := LoginSubject("journey", s, demo()).prepare(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -103,7 +103,7 @@ func TestValidate(t *testing.T) {
 	m := &threePages{t: t}
 	s := serve(t, m)
 	s.Realm = "/alpha"
-	op, err := Validate("validate", s, demo(), 4).prepare(t.Context())
+	op, err := ValidateSubject("validate", s, demo(), 4).prepare(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,26 +11,28 @@ import (
 	"sojourn/http/wire"
 )
 
-func (r *run) find(ctx context.Context, who Who) ([]int, error) {
-	all := r.fleet.Everyone()
-	switch who {
-	case Nobody:
+// resolveTarget returns the indexes of the members that target selects. Unless target is NoMembers,
+// AllMembers or SameMembers, it first waits until the cluster is healthy and has a leader.
+func (r *runner) resolveTarget(ctx context.Context, target Target) ([]int, error) {
+	all := r.fleet.AllMembers()
+	switch target {
+	case NoMembers:
 		return nil, nil
-	case Everyone:
+	case AllMembers:
 		return all, nil
-	case Same:
-		return r.same, nil
-	case Leader, Follower, Minority, Anyone:
+	case SameMembers:
+		return r.lastTargets, nil
+	case Leader, Follower, Minority, AnyMember:
 	}
-	leader, err := r.settled(ctx)
+	leader, err := r.waitUntilHealthy(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if who == Anyone {
+	if target == AnyMember {
 		return []int{all[r.random.IntN(len(all))]}, nil
 	}
 	followers := slices.DeleteFunc(all, func(i int) bool { return i == leader })
-	switch who {
+	switch target {
 	case Leader:
 		return []int{leader}, nil
 	case Follower:
@@ -38,21 +40,22 @@ func (r *run) find(ctx context.Context, who Who) ([]int, error) {
 	case Minority:
 		return append([]int{leader}, followers[:len(followers)/2-1]...), nil
 	default:
-		return nil, fmt.Errorf("unknown target %q", who)
+		return nil, fmt.Errorf("unknown target %q", target)
 	}
 }
 
-func (r *run) act(ctx context.Context, a Act, who []int) error {
+// performAction injects or repairs one fault on the given members.
+func (r *runner) performAction(ctx context.Context, action Action, members []int) error {
 	each := func(do func(i int) error) error {
-		for _, i := range who {
+		for _, i := range members {
 			if err := do(i); err != nil {
 				return err
 			}
 		}
 		return nil
 	}
-	switch a {
-	case Calm:
+	switch action {
+	case NoAction:
 		return nil
 	case Kill:
 		return each(r.fleet.Kill)
@@ -61,63 +64,64 @@ func (r *run) act(ctx context.Context, a Act, who []int) error {
 	case Thaw:
 		return each(r.fleet.Thaw)
 	case Stutter:
-		return r.stutter(ctx, who)
+		return r.stutter(ctx, members)
 	case Terminate:
 		return each(r.fleet.Terminate)
 	case Restart:
 		if err := each(func(i int) error { return r.fleet.Restart(ctx, i) }); err != nil {
 			return err
 		}
-		return r.fleet.Ready(ctx, who...)
-	case Roll:
-		return each(func(i int) error { return r.roll(ctx, i) })
-	case Add:
+		return r.fleet.WaitReady(ctx, members...)
+	case RollingRestart:
+		return each(func(i int) error { return r.restartGracefully(ctx, i) })
+	case AddMember:
 		if err := r.fleet.Add(ctx); err != nil {
 			return err
 		}
-		return r.load.Add(r.fleet.Base(r.fleet.Len() - 1))
-	case Isolate, Mute, Deafen:
-		r.apart = append(r.apart, apart{members: who, from: r.load.Now()})
-		return r.cut(ctx, a, who)
+		return r.load.AddMember(r.fleet.BaseURL(r.fleet.Len() - 1))
+	case Isolate, DropOutgoing, DropIncoming:
+		r.partitions = append(r.partitions, partition{members: members, from: r.load.Now()})
+		return r.partitionMembers(ctx, action, members)
 	case Heal:
-		return r.heal(ctx)
+		return r.healPartitions(ctx)
 	}
-	return fmt.Errorf("unknown action %q", a)
+	return fmt.Errorf("unknown action %q", action)
 }
 
-// roll restarts a member in order and waits until all is well again, as a
-// careful operator does.
-func (r *run) roll(ctx context.Context, i int) error {
+// restartGracefully shuts member i down, restarts it and waits until the cluster is healthy again,
+// as an operator does in a rolling restart.
+func (r *runner) restartGracefully(ctx context.Context, i int) error {
 	if err := r.fleet.Terminate(i); err != nil {
 		return err
 	}
 	if err := r.fleet.Restart(ctx, i); err != nil {
 		return err
 	}
-	if err := r.fleet.Ready(ctx, i); err != nil {
+	if err := r.fleet.WaitReady(ctx, i); err != nil {
 		return err
 	}
-	_, err := r.settled(ctx)
+	_, err := r.waitUntilHealthy(ctx)
 	return err
 }
 
-// A member that stutters stands for some time between these, runs for as long,
-// and so on for stutterTime.
+// The Stutter action alternately freezes and thaws members for stutterDuration. Each phase lasts a
+// random time between the minimum and the maximum interval.
 const (
-	stutterLeast = 100 * time.Millisecond
-	stutterMost  = 700 * time.Millisecond
-	stutterTime  = 10 * time.Second
+	minStutterInterval = 100 * time.Millisecond
+	maxStutterInterval = 700 * time.Millisecond
+	stutterDuration    = 10 * time.Second
 )
 
-func (r *run) stutter(ctx context.Context, who []int) error {
-	for end := r.load.Now() + stutterTime; r.load.Now() < end; {
+// stutter alternately freezes and thaws the members at random intervals, for stutterDuration.
+func (r *runner) stutter(ctx context.Context, members []int) error {
+	for end := r.load.Now() + stutterDuration; r.load.Now() < end; {
 		for _, do := range []func(int) error{r.fleet.Freeze, r.fleet.Thaw} {
-			for _, i := range who {
+			for _, i := range members {
 				if err := do(i); err != nil {
 					return err
 				}
 			}
-			if err := hold(ctx, stutterLeast+time.Duration(r.random.Int64N(int64(stutterMost-stutterLeast)))); err != nil {
+			if err := sleep(ctx, minStutterInterval+time.Duration(r.random.Int64N(int64(maxStutterInterval-minStutterInterval)))); err != nil {
 				return err
 			}
 		}
@@ -125,27 +129,30 @@ func (r *run) stutter(ctx context.Context, who []int) error {
 	return nil
 }
 
-func (r *run) heal(ctx context.Context) error {
-	for i := range r.apart {
-		if r.apart[i].to == 0 {
-			r.apart[i].to = r.load.Now()
+// healPartitions removes all network partitions and records when they ended.
+func (r *runner) healPartitions(ctx context.Context) error {
+	for i := range r.partitions {
+		if r.partitions[i].to == 0 {
+			r.partitions[i].to = r.load.Now()
 		}
 	}
 	return r.fleet.Heal(ctx)
 }
 
-func (r *run) cut(ctx context.Context, a Act, who []int) error {
-	for _, i := range who {
+// partitionMembers drops the packets between the given members and all others: outgoing packets for
+// DropOutgoing, incoming packets for DropIncoming, and both for Isolate.
+func (r *runner) partitionMembers(ctx context.Context, action Action, members []int) error {
+	for _, i := range members {
 		for other := range r.fleet.Len() {
-			if slices.Contains(who, other) {
+			if slices.Contains(members, other) {
 				continue
 			}
 			var err error
-			if a != Deafen {
-				err = r.fleet.Cut(ctx, i, other)
+			if action != DropIncoming {
+				err = r.fleet.DropPackets(ctx, i, other)
 			}
-			if a != Mute {
-				err = errors.Join(err, r.fleet.Cut(ctx, other, i))
+			if action != DropOutgoing {
+				err = errors.Join(err, r.fleet.DropPackets(ctx, other, i))
 			}
 			if err != nil {
 				return err
@@ -155,22 +162,21 @@ func (r *run) cut(ctx context.Context, a Act, who []int) error {
 	return nil
 }
 
-// look is how often the cluster is asked how it is, and lookLimit bounds one
-// answer.
+// While waiting for the cluster to recover, the runner polls the members every healthPollInterval,
+// with healthRequestTimeout for each request.
 const (
-	look      = 50 * time.Millisecond
-	lookLimit = 2 * time.Second
+	healthPollInterval   = 50 * time.Millisecond
+	healthRequestTimeout = 2 * time.Second
 )
 
-// settled waits until the cluster is whole, and returns its leader: all members
-// run, each is ready, and each says that the same one leads, that all are alive
-// and vote, and that nobody else does.
-func (r *run) settled(ctx context.Context) (leader int, err error) {
-	ctx, cancel := context.WithTimeout(ctx, r.cfg.Patience)
+// waitUntilHealthy polls the cluster until checkHealth succeeds, and returns the index of the
+// leader. It gives up after Config.Timeout.
+func (r *runner) waitUntilHealthy(ctx context.Context) (leader int, err error) {
+	ctx, cancel := context.WithTimeout(ctx, r.cfg.Timeout)
 	defer cancel()
 	var clients []*client.Client
 	for i := range r.fleet.Len() {
-		c, err := client.New(client.Config{Base: r.fleet.Base(i), Operator: r.cfg.Operator, Timeout: lookLimit})
+		c, err := client.New(client.Config{Base: r.fleet.BaseURL(i), Operator: r.cfg.Operator, Timeout: healthRequestTimeout})
 		if err != nil {
 			return 0, err
 		}
@@ -178,17 +184,20 @@ func (r *run) settled(ctx context.Context) (leader int, err error) {
 		clients = append(clients, c)
 	}
 	for {
-		leader, err = r.agreed(ctx, clients)
+		leader, err = r.checkHealth(ctx, clients)
 		if err == nil {
 			return leader, nil
 		}
-		if hold(ctx, look) != nil {
-			return 0, fmt.Errorf("the cluster did not recover within %v: %w", r.cfg.Patience, err)
+		if sleep(ctx, healthPollInterval) != nil {
+			return 0, fmt.Errorf("the cluster did not recover within %v: %w", r.cfg.Timeout, err)
 		}
 	}
 }
 
-func (r *run) agreed(ctx context.Context, clients []*client.Client) (leader int, err error) {
+// checkHealth returns the index of the leader if the cluster is healthy: every member is running
+// and ready, sees all members alive with the expected number of voters, and reports the same
+// leader.
+func (r *runner) checkHealth(ctx context.Context, clients []*client.Client) (leader int, err error) {
 	leader = -1
 	for i, c := range clients {
 		name := r.fleet.Name(i)
@@ -198,31 +207,33 @@ func (r *run) agreed(ctx context.Context, clients []*client.Client) (leader int,
 		if err := c.Ready(ctx); err != nil {
 			return 0, fmt.Errorf("%s is not ready: %w", name, err)
 		}
-		if r.scenario.alone() {
+		if r.scenario.isStandalone() {
 			return i, nil
 		}
 		members, err := c.Members(ctx)
 		if err != nil {
 			return 0, fmt.Errorf("%s cannot list the members: %w", name, err)
 		}
-		led, err := whole(members, len(clients))
+		leaderName, err := checkMembership(members, len(clients))
 		if err != nil {
 			return 0, fmt.Errorf("%s reports that %w", name, err)
 		}
-		at := slices.IndexFunc(r.fleet.Everyone(), func(i int) bool { return r.fleet.Name(i) == led })
-		if at < 0 || leader >= 0 && leader != at {
-			return 0, fmt.Errorf("%s reports that %s is the leader", name, led)
+		leaderIndex := slices.IndexFunc(r.fleet.AllMembers(), func(i int) bool { return r.fleet.Name(i) == leaderName })
+		if leaderIndex < 0 || leader >= 0 && leader != leaderIndex {
+			return 0, fmt.Errorf("%s reports that %s is the leader", name, leaderName)
 		}
-		leader = at
+		leader = leaderIndex
 	}
 	return leader, nil
 }
 
-// maxVoters is how many members of a cluster vote; the others only follow.
+// maxVoters is the maximum number of raft voters in a cluster. Additional members are non-voters.
 const maxVoters = 5
 
-// whole returns the name of the leader of a cluster of which nothing is missing.
-func whole(members []wire.ClusterMember, want int) (leader string, err error) {
+// checkMembership returns the leader's name from a cluster's member list. It returns an error
+// unless there is a leader, wantMembers members are alive, and the expected number of voters exist
+// and are alive.
+func checkMembership(members []wire.ClusterMember, wantMembers int) (leader string, err error) {
 	voters, alive := 0, 0
 	for _, m := range members {
 		if m.Leader {
@@ -242,9 +253,9 @@ func whole(members []wire.ClusterMember, want int) (leader string, err error) {
 	switch {
 	case leader == "":
 		return "", errors.New("there is no leader")
-	case voters != min(want, maxVoters):
+	case voters != min(wantMembers, maxVoters):
 		return "", fmt.Errorf("%d members are voters", voters)
-	case alive != want:
+	case alive != wantMembers:
 		return "", fmt.Errorf("%d members are alive", alive)
 	}
 	return leader, nil

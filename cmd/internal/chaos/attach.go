@@ -11,53 +11,57 @@ import (
 	"sojourn/http/client"
 )
 
-// Attached is a cluster that somebody else runs, and breaks.
-type Attached struct {
-	// Bases are the URLs of its members.
-	Bases []string
-	// For is how long it is loaded; the report has a row for each Every of it.
-	For, Every time.Duration
+// AttachConfig specifies an already running cluster for Attach, in which the operator injects the
+// faults.
+type AttachConfig struct {
+	// BaseURLs lists the URLs of the cluster's members.
+	BaseURLs []string
+	// Duration is how long the load runs. The report gets one row per RowInterval.
+	Duration, RowInterval time.Duration
 }
 
-// Attach loads a running cluster and judges it, as Run does with one of its own;
-// faults are whoever's who runs it, and must be mended when For is over. Of cfg
-// it needs Operator, Seed, Load, Patience and Log. The load's journeys and users
-// live in a realm of their own, which is removed in the end; their sessions go
-// with their time.
-func Attach(ctx context.Context, cfg Config, a Attached) (report *Report, err error) {
-	r, err := newRun(cfg, Scenario{Name: "attached", Members: len(a.Bases)})
+// Attach sends load to a running cluster and checks the responses, as Run does for a cluster that
+// it starts. Attach injects no faults; the operator does, and must repair them before
+// attach.Duration has passed.
+//
+// Attach uses the fields Operator, Seed, Load, Timeout, Progress and Log of cfg. It creates the
+// test journeys and users in a temporary realm, which it deletes at the end. Their sessions are
+// left to expire.
+func Attach(ctx context.Context, cfg Config, attach AttachConfig) (report *Report, err error) {
+	r, err := newRunner(cfg, Scenario{Name: "attached", Members: len(attach.BaseURLs)})
 	if err != nil {
 		return nil, err
 	}
 	name := "chaos-" + strings.ToLower(rand.Text()[:8])
-	lc := &r.cfg.Load
-	lc.Bases, lc.Realm = a.Bases, "/"+name
-	begun := time.Now()
-	defer func() { r.report.Took = time.Since(begun) }()
-	first, err := client.New(client.Config{Base: a.Bases[0], Operator: cfg.Operator, TLS: lc.TLS})
+	loadCfg := &r.cfg.Load
+	loadCfg.BaseURLs, loadCfg.Realm = attach.BaseURLs, "/"+name
+	start := time.Now()
+	defer func() { r.report.TotalTime = time.Since(start) }()
+	admin, err := client.New(client.Config{Base: attach.BaseURLs[0], Operator: cfg.Operator, TLS: loadCfg.TLS})
 	if err != nil {
 		return r.report, err
 	}
-	defer first.Close()
-	if err := first.CreateRealm(ctx, "/", name); err != nil {
+	defer admin.Close()
+	if err := admin.CreateRealm(ctx, "/", name); err != nil {
 		return r.report, fmt.Errorf("chaos: create test realm: %w", err)
 	}
 	defer func() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), r.cfg.Patience)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), r.cfg.Timeout)
 		defer cancel()
-		if gone := first.DeleteRealm(ctx, lc.Realm); gone != nil {
-			err = errors.Join(err, fmt.Errorf("chaos: delete test realm %s: %w", lc.Realm, gone))
+		if deleteErr := admin.DeleteRealm(ctx, loadCfg.Realm); deleteErr != nil {
+			err = errors.Join(err, fmt.Errorf("chaos: delete test realm %s: %w", loadCfg.Realm, deleteErr))
 		}
 	}()
-	return r.report, r.underLoad(ctx, func(ctx context.Context) error { return r.wait(ctx, a) })
+	return r.report, r.runAndEvaluate(ctx, func(ctx context.Context) error { return r.observe(ctx, attach) })
 }
 
-// wait lets the load go on, with a row for each stretch of it.
-func (r *run) wait(ctx context.Context, a Attached) error {
-	for end := r.load.Now() + a.For; r.load.Now() < end; {
+// observe waits for attach.Duration while the load runs, and starts a new report row every
+// attach.RowInterval.
+func (r *runner) observe(ctx context.Context, attach AttachConfig) error {
+	for end := r.load.Now() + attach.Duration; r.load.Now() < end; {
 		r.report.Rows = append(r.report.Rows, Row{Step: "attached", At: r.load.Now()})
-		r.progress(fmt.Sprintf("running load for another %v", (end - r.load.Now()).Round(time.Second)))
-		if err := hold(ctx, min(a.Every, end-r.load.Now())); err != nil {
+		r.reportProgress(fmt.Sprintf("running load for another %v", (end - r.load.Now()).Round(time.Second)))
+		if err := sleep(ctx, min(attach.RowInterval, end-r.load.Now())); err != nil {
 			return err
 		}
 	}

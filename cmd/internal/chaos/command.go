@@ -22,36 +22,36 @@ import (
 	"sojourn/cmd/internal/cli/command"
 )
 
-// Exit codes of "sojourn chaos" beside those of all commands. A promise that was
-// broken adds its number to exitPromise: 11 is P1, 16 is P6; the lowest counts.
+// Exit codes that are specific to "sojourn chaos". If guarantees were violated, the exit code is
+// exitGuaranteeBase plus the lowest of their numbers, from 11 to 16.
 const (
-	exitLimit   = 3 // all promises were kept, a limit in time was not
-	exitPromise = 10
+	exitLimitMissed   = 3 // all guarantees held, but the scenario missed a limit
+	exitGuaranteeBase = 10
 )
 
 type chaosFlags struct {
 	members, replicas, journeys, idle, repeat int
 	scenarios, attach                         []string
 	seed                                      uint64
-	length, every                             time.Duration
+	duration, every                           time.Duration
 	asJSON                                    bool
 	store, sessions, previous, against        string
 	member                                    command.Member
 }
 
-// Command is the command "chaos".
+// Command returns the "sojourn chaos" command.
 func Command(env command.Env) *cobra.Command {
 	f := chaosFlags{member: command.Member{Env: env}}
 	cmd := &cobra.Command{
 		Use: "chaos", Short: "Inject faults into a cluster under load and verify its guarantees",
 		Long: chaosHelp(),
-		Args: command.Wants(),
+		Args: command.RequireArgs(),
 	}
 	fs := cmd.Flags()
 	fs.IntVar(&f.members, "members", 5, "number of cluster members, 1 to 9")
 	fs.StringSliceVar(&f.scenarios, "scenario", []string{"kill"}, "scenarios to run in sequence; \"kills\" selects all kill scenarios, \"all\" selects every scenario")
 	fs.Uint64Var(&f.seed, "seed", 0, "random seed `number` (0 picks one, which the report shows)")
-	fs.DurationVar(&f.length, "for", time.Minute, "`time` for which each scenario injects faults")
+	fs.DurationVar(&f.duration, "for", time.Minute, "`time` for which each scenario injects faults")
 	fs.DurationVar(&f.every, "every", 20*time.Second, "minimum `time` between two faults")
 	fs.IntVar(&f.repeat, "repeat", 1, "number of runs, each with the next seed and new clusters")
 	fs.IntVar(&f.replicas, "replicas", 0, "members that hold each journey: 1, 3 or 5; with 1, faults are expected to lose journeys (default: what the scenario needs)")
@@ -66,35 +66,35 @@ func Command(env command.Env) *cobra.Command {
 	fs.StringVar(&f.member.SecretFile, "secret", "", "with --attach: cluster secret `file` (or SOJOURN_SECRET_FILE)")
 	fs.BoolVar(&f.member.SecretShared, "secret-shared", false, "accept a secret file that other users of this machine can read")
 	fs.StringVar(&f.member.CAFile, "ca", "", "with --attach: `file` with additional CA certificates to trust, in PEM (or SOJOURN_CA)")
-	completeFlags(cmd)
+	registerFlagCompletions(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		scenarios, err := f.check(cmd.Flags().Changed("scenario"))
+		scenarios, err := f.validate(cmd.Flags().Changed("scenario"))
 		if err != nil {
 			return err
 		}
 		if f.seed == 0 {
 			var random [8]byte
-			_, _ = rand.Read(random[:])                       // never fails
-			f.seed = binary.BigEndian.Uint64(random[:]) >> 32 // short enough to type again
+			_, _ = rand.Read(random[:])                       // crypto/rand.Read never fails
+			f.seed = binary.BigEndian.Uint64(random[:]) >> 32 // 32 bits, so that the seed is easy to retype
 		}
 		if len(f.attach) > 0 {
-			return f.attached(cmd.Context(), env)
+			return f.runAttached(cmd.Context(), env)
 		}
-		return f.run(cmd.Context(), env, scenarios)
+		return f.runScenarios(cmd.Context(), env, scenarios)
 	}
 	return cmd
 }
 
-// completeFlags tells shells the values of flags that have few.
-func completeFlags(cmd *cobra.Command) {
+// registerFlagCompletions sets up shell completion for the flags that have a fixed set of values.
+func registerFlagCompletions(cmd *cobra.Command) {
 	scenarios := []string{"all", "kills"}
-	for _, s := range Described() {
+	for _, s := range ScenarioDescriptions() {
 		scenarios = append(scenarios, s[0])
 	}
 	for flag, values := range map[string][]string{
 		"scenario": scenarios, "store": {"memory", "cts", "jwt"}, "sessions": {"stored", "client"},
 	} {
-		_ = cmd.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp)) // fails for a flag that is not there
+		_ = cmd.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp)) // fails only if the flag does not exist
 	}
 }
 
@@ -126,7 +126,7 @@ login step (maximum and 99th percentile). The test checks six guarantees, P1 to 
 
 Scenarios (each starts a new cluster):
 `)
-	for _, s := range Described() {
+	for _, s := range ScenarioDescriptions() {
 		fmt.Fprintf(&b, "  %-9s %s\n", s[0], s[1])
 	}
 	b.WriteString(`
@@ -153,221 +153,227 @@ means that the test could not be completed, and 2 means a usage error.`)
 	return b.String()
 }
 
-// check refuses what makes no sense before anything is started.
-func (f *chaosFlags) check(named bool) ([]Scenario, error) {
+// validate checks the flags before any member is started, and returns the scenarios to run, or nil
+// with --attach. Without root on Linux, scenarios that need root are skipped, unless they were
+// selected by name, which is an error.
+func (f *chaosFlags) validate(scenarioFlagSet bool) ([]Scenario, error) {
 	switch {
 	case f.members < 1 || f.members > 9:
-		return nil, command.Misuse("--members must be 1 to 9")
+		return nil, command.UsageErrorf("--members must be 1 to 9")
 	case f.repeat < 1 || f.repeat > 1000:
-		return nil, command.Misuse("--repeat must be 1 to 1000")
+		return nil, command.UsageErrorf("--repeat must be 1 to 1000")
 	case !slices.Contains([]int{0, 1, 3, 5}, f.replicas):
-		return nil, command.Misuse("--replicas must be 1, 3 or 5")
+		return nil, command.UsageErrorf("--replicas must be 1, 3 or 5")
 	case journeyStores()[f.store] == "":
-		return nil, command.Misuse("--store must be memory, cts or jwt")
+		return nil, command.UsageErrorf("--store must be memory, cts or jwt")
 	case f.sessions != "stored" && f.sessions != "client":
-		return nil, command.Misuse("--sessions must be stored or client")
+		return nil, command.UsageErrorf("--sessions must be stored or client")
 	case f.journeys < 1 || f.journeys > 1000:
-		return nil, command.Misuse("--journeys must be 1 to 1000")
+		return nil, command.UsageErrorf("--journeys must be 1 to 1000")
 	case f.idle < 0 || f.idle > 10_000:
-		return nil, command.Misuse("--idle must be 0 to 10000")
-	case f.length < time.Second || f.length > 24*time.Hour:
-		return nil, command.Misuse("--for must be 1s to 24h")
+		return nil, command.UsageErrorf("--idle must be 0 to 10000")
+	case f.duration < time.Second || f.duration > 24*time.Hour:
+		return nil, command.UsageErrorf("--for must be 1s to 24h")
 	case f.every < time.Second || f.every > time.Hour:
-		return nil, command.Misuse("--every must be 1s to 1h")
-	case len(f.attach) > 0 && (named || f.replicas > 0 || f.repeat > 1 || f.previous != "" || f.against != ""):
-		return nil, command.Misuse("--attach uses the cluster unchanged and injects no faults, so it cannot be combined with --scenario, --replicas, --repeat, --previous or --against")
+		return nil, command.UsageErrorf("--every must be 1s to 1h")
+	case len(f.attach) > 0 && (scenarioFlagSet || f.replicas > 0 || f.repeat > 1 || f.previous != "" || f.against != ""):
+		return nil, command.UsageErrorf("--attach uses the cluster unchanged and injects no faults, so it cannot be combined with --scenario, --replicas, --repeat, --previous or --against")
 	case len(f.attach) > 0:
 		return nil, nil
 	}
-	plan := Plan{Members: f.members, For: f.length, Every: f.every, Replicas: f.replicas}
+	plan := Plan{Members: f.members, Duration: f.duration, FaultInterval: f.every, Replicas: f.replicas}
 	scenarios, err := plan.Scenarios(f.scenarios...)
 	if err != nil {
-		return nil, command.Misuse("--scenario: %w; see sojourn chaos --help for the list", err)
+		return nil, command.UsageErrorf("--scenario: %w; see sojourn chaos --help for the list", err)
 	}
-	for flag, program := range map[string]*string{"previous": &f.previous, "against": &f.against} {
-		if *program == "" {
+	for flag, path := range map[string]*string{"previous": &f.previous, "against": &f.against} {
+		if *path == "" {
 			continue
 		}
-		if *program, err = exec.LookPath(*program); err == nil {
-			*program, err = filepath.Abs(*program)
+		if *path, err = exec.LookPath(*path); err == nil {
+			*path, err = filepath.Abs(*path)
 		}
 		if err != nil {
-			return nil, command.Misuse("--%s: %w", flag, err)
+			return nil, command.UsageErrorf("--%s: %w", flag, err)
 		}
 	}
 	if os.Geteuid() == 0 && runtime.GOOS == "linux" {
 		return scenarios, nil
 	}
 	for _, s := range scenarios {
-		if s.Root() && slices.Contains(f.scenarios, s.Name) {
-			return nil, command.Misuse("--scenario: %q requires root on Linux, for network namespaces", s.Name)
+		if s.NeedsRoot() && slices.Contains(f.scenarios, s.Name) {
+			return nil, command.UsageErrorf("--scenario: %q requires root on Linux, for network namespaces", s.Name)
 		}
 	}
-	return slices.DeleteFunc(scenarios, Scenario.Root), nil
+	return slices.DeleteFunc(scenarios, Scenario.NeedsRoot), nil
 }
 
-func (f *chaosFlags) load() load.Config {
-	const operations = 8_000_000 // some hours of them
+func (f *chaosFlags) loadConfig() load.Config {
+	const maxOps = 8_000_000 // enough for several hours of load
 	return load.Config{
-		Writers: 4, Readers: 4, Watchers: 1, Journeys: f.journeys, Idle: f.idle, MaxOps: operations,
-		Store: journeyStores()[f.store], ClientSide: f.sessions == "client",
-		Apps: f.previous == "" && f.against == "" && len(f.attach) == 0, // others may not know any
+		Writers: 4, Readers: 4, Watchers: 1, Journeys: f.journeys, IdleJourneys: f.idle, MaxOps: maxOps,
+		JourneyStore: journeyStores()[f.store], ClientSideSessions: f.sessions == "client",
+		UseApp: f.previous == "" && f.against == "" && len(f.attach) == 0, // other releases and attached clusters may not support OpenID Connect
 	}
 }
 
-// journeyStores are AM's names of the values of --store.
+// journeyStores maps each value of --store to PingAM's name for that store.
 func journeyStores() map[string]string {
 	return map[string]string{"memory": "In-Memory", "cts": "CTS", "jwt": "JWT"}
 }
 
-// run runs scenarios, each in a folder of its own, which is kept when it shows
-// something to look into.
-func (f *chaosFlags) run(ctx context.Context, env command.Env, scenarios []Scenario) error {
-	programs := []string{""} // this one
+// runScenarios runs each scenario --repeat times, also with the binary of --against if that is set.
+// It then prints the reports and returns an error that carries the exit code.
+func (f *chaosFlags) runScenarios(ctx context.Context, env command.Env, scenarios []Scenario) error {
+	binaries := []string{""} // the empty string selects this binary
 	if f.against != "" {
-		programs = append(programs, f.against)
+		binaries = append(binaries, f.against)
 	}
 	var reports []*Report
 	for i := range f.repeat {
 		for _, s := range scenarios {
-			for _, program := range programs {
-				report, err := f.scenario(ctx, env, program, f.seed+uint64(i), s) //nolint:gosec // not negative
+			for _, executable := range binaries {
+				report, err := f.runScenario(ctx, env, executable, f.seed+uint64(i), s) //nolint:gosec // i is not negative
 				if report != nil && report.Requests > 0 {
-					report.Program = program
+					report.Binary = executable
 					reports = append(reports, report)
 				}
 				if err != nil {
-					return errors.Join(f.write(env, reports), err)
+					return errors.Join(f.writeReports(env, reports), err)
 				}
 			}
 		}
-		slices.Reverse(programs) // so that neither always has the machine as the other left it
+		slices.Reverse(binaries) // alternate the order, so that neither binary always runs second
 	}
-	return f.verdict(env, reports)
+	return f.reportAndExitError(env, reports)
 }
 
-// scenario runs one with a program, this one when it is empty.
-func (f *chaosFlags) scenario(ctx context.Context, env command.Env, program string, seed uint64, s Scenario) (report *Report, err error) {
-	var own []string
-	if program == "" {
-		own = []string{"--set", "argon2.keepImported=true"} // or each login would cost the default hash
-		if program, err = os.Executable(); err != nil {
+// runScenario runs s on a new cluster of executable, or of this binary if executable is empty. It
+// uses a temporary directory, which it keeps for inspection if the run fails.
+func (f *chaosFlags) runScenario(ctx context.Context, env command.Env, executable string, seed uint64, s Scenario) (report *Report, err error) {
+	var currentBinaryArgs []string
+	if executable == "" {
+		currentBinaryArgs = []string{"--set", "argon2.keepImported=true"} // otherwise logins would upgrade the cheap hashes to argon2
+		if executable, err = os.Executable(); err != nil {
 			return nil, fmt.Errorf("locate this binary: %w", err)
 		}
 	}
-	folder, err := os.MkdirTemp("", "sojourn-chaos-")
+	dir, err := os.MkdirTemp("", "sojourn-chaos-")
 	if err != nil {
 		return nil, fmt.Errorf("create temporary directory: %w", err)
 	}
 	defer func() {
 		if report != nil && report.OK() && err == nil || ctx.Err() != nil {
-			err = errors.Join(err, os.RemoveAll(folder))
+			err = errors.Join(err, os.RemoveAll(dir))
 			return
 		}
-		fmt.Fprintf(env.Stderr, "logs and data of %s are in %s\n", s.Name, folder)
+		fmt.Fprintf(env.Stderr, "logs and data of %s are in %s\n", s.Name, dir)
 	}()
-	secretFile := filepath.Join(folder, "secret")
-	if err := command.WriteSecret(secretFile); err != nil {
+	secretFile := filepath.Join(dir, "secret")
+	if err := command.CreateSecretFile(secretFile); err != nil {
 		return nil, err
 	}
-	operator, err := (&command.Member{SecretFile: secretFile}).Operator()
+	operator, err := (&command.Member{SecretFile: secretFile}).OperatorToken()
 	if err != nil {
 		return nil, err
 	}
-	log, err := os.Create(filepath.Join(folder, "chaos.log")) //nolint:gosec // in a folder of our own
+	log, err := os.Create(filepath.Join(dir, "chaos.log")) //nolint:gosec // the path is in a temporary directory that this function created
 	if err != nil {
 		return nil, fmt.Errorf("create log file: %w", err)
 	}
 	defer func() { err = errors.Join(err, log.Close()) }()
-	line := command.NewProgress(env)
-	defer line.Done()
+	progress := command.NewProgress(env)
+	defer progress.Done()
 	return Run(ctx, Config{
-		Binary: program, Previous: f.previous, SecretFile: secretFile, Dir: folder,
+		Binary: executable, PreviousBinary: f.previous, SecretFile: secretFile, Dir: dir,
 		Operator: operator,
-		Args:     []string{"--set", "limits.minFreeDisk=64MiB"}, Own: own,
-		Seed: seed, Load: f.load(), Patience: time.Minute, // a member that leaves may take half of it
-		Progress: func(doing string) { line.Show("seed %d: %s", seed, doing) },
+		Args:     []string{"--set", "limits.minFreeDisk=64MiB"}, CurrentBinaryArgs: currentBinaryArgs,
+		Seed: seed, Load: f.loadConfig(), Timeout: time.Minute, // a graceful shutdown alone may take 30 s
+		Progress: func(status string) { progress.Show("seed %d: %s", seed, status) },
 		Log:      slog.New(slog.NewTextHandler(log, nil)),
 	}, s)
 }
 
-func (f *chaosFlags) attached(ctx context.Context, env command.Env) error {
-	for _, base := range f.attach {
-		u, err := url.Parse(base)
+// runAttached implements --attach: it sends load to a running cluster, prints the report and
+// returns an error that carries the exit code.
+func (f *chaosFlags) runAttached(ctx context.Context, env command.Env) error {
+	for _, baseURL := range f.attach {
+		u, err := url.Parse(baseURL)
 		if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-			return command.Misuse("--attach: %q must be a URL such as %s", base, command.DefaultServer)
+			return command.UsageErrorf("--attach: %q must be a URL such as %s", baseURL, command.DefaultServer)
 		}
 	}
-	operator, err := f.member.Operator()
+	operator, err := f.member.OperatorToken()
 	if err != nil {
 		return err
 	}
-	clients := f.load()
-	if clients.TLS, err = f.member.TLS(); err != nil {
+	loadCfg := f.loadConfig()
+	if loadCfg.TLS, err = f.member.TLS(); err != nil {
 		return err
 	}
-	line := command.NewProgress(env)
-	defer line.Done()
+	progress := command.NewProgress(env)
+	defer progress.Done()
 	f.member.Server = f.attach[0]
 	report, err := Attach(ctx, Config{
-		Operator: operator, Seed: f.seed, Load: clients,
-		Progress: func(doing string) { line.Show("%s", doing) },
+		Operator: operator, Seed: f.seed, Load: loadCfg,
+		Progress: func(status string) { progress.Show("%s", status) },
 		Log:      slog.New(slog.DiscardHandler),
-	}, Attached{Bases: f.attach, For: f.length, Every: f.every})
+	}, AttachConfig{BaseURLs: f.attach, Duration: f.duration, RowInterval: f.every})
 	if err != nil {
-		return f.member.Explain(ctx, err)
+		return f.member.ExplainError(ctx, err)
 	}
-	return f.verdict(env, []*Report{report})
+	return f.reportAndExitError(env, []*Report{report})
 }
 
-type chaosReport struct {
+type jsonReport struct {
 	*Report
-	Card []Card `json:"card"`
+	FaultSummaries []FaultSummary `json:"card"`
 }
 
-func (f *chaosFlags) write(env command.Env, reports []*Report) error {
+// writeReports prints the reports to standard output, as JSON or as tables.
+func (f *chaosFlags) writeReports(env command.Env, reports []*Report) error {
 	if f.asJSON {
-		all := make([]chaosReport, len(reports))
+		all := make([]jsonReport, len(reports))
 		for i, r := range reports {
-			all[i] = chaosReport{r, r.Cards()}
+			all[i] = jsonReport{r, r.FaultSummaries()}
 		}
 		return command.WriteJSON(env.Stdout, all)
 	}
 	var measured []*Report
 	for _, r := range reports {
-		if err := r.WriteCard(env.Stdout); err != nil {
+		if err := r.WriteSummary(env.Stdout); err != nil {
 			return err
 		}
-		if r.Outage {
+		if r.MeasuresOutage {
 			measured = append(measured, r)
 		}
 	}
-	return WriteOutages(env.Stdout, Outages(measured...))
+	return WriteOutages(env.Stdout, SummarizeOutages(measured...))
 }
 
-// verdict writes the reports and returns an error that has their exit code. What another
-// release did is written, not judged.
-func (f *chaosFlags) verdict(env command.Env, reports []*Report) error {
-	if err := f.write(env, reports); err != nil {
+// reportAndExitError prints the reports and, if any run failed, returns an error that carries the
+// exit code. Runs of the --against binary are printed but do not affect the exit code.
+func (f *chaosFlags) reportAndExitError(env command.Env, reports []*Report) error {
+	if err := f.writeReports(env, reports); err != nil {
 		return err
 	}
-	reports = slices.DeleteFunc(reports, func(r *Report) bool { return r.Program != "" })
-	failed, promise, seed := 0, 0, uint64(0) // promise: the first that was broken, 0 for none
+	reports = slices.DeleteFunc(reports, func(r *Report) bool { return r.Binary != "" })
+	failed, guarantee, seed := 0, 0, uint64(0) // guarantee is the lowest number of a violated guarantee, or 0
 	for _, r := range reports {
 		if r.OK() {
 			continue
 		}
-		first := 1 + slices.IndexFunc(r.Promises, func(p Promise) bool { return !p.OK() })
-		if failed == 0 || first > 0 && (promise == 0 || first < promise) {
-			promise, seed = first, r.Seed
+		first := 1 + slices.IndexFunc(r.Guarantees, func(p Guarantee) bool { return !p.OK() })
+		if failed == 0 || first > 0 && (guarantee == 0 || first < guarantee) {
+			guarantee, seed = first, r.Seed
 		}
 		failed++
 	}
 	switch {
-	case promise > 0:
-		return command.Exit(exitPromise+promise, fmt.Errorf("%d of %d runs failed; P%d was broken with --seed %d", failed, len(reports), promise, seed))
+	case guarantee > 0:
+		return command.WithExitCode(exitGuaranteeBase+guarantee, fmt.Errorf("%d of %d runs failed; P%d was broken with --seed %d", failed, len(reports), guarantee, seed))
 	case failed > 0:
-		return command.Exit(exitLimit, fmt.Errorf("%d of %d runs failed; a limit was missed with --seed %d", failed, len(reports), seed))
+		return command.WithExitCode(exitLimitMissed, fmt.Errorf("%d of %d runs failed; a limit was missed with --seed %d", failed, len(reports), seed))
 	}
 	return nil
 }

@@ -14,13 +14,13 @@ func TestChaosExitCode(t *testing.T) {
 	report := func(seed uint64, broken ...string) *Report {
 		r := &Report{Seed: seed}
 		for _, name := range []string{"P1", "P2", "P3", "P4", "P5", "P6"} {
-			p := Promise{Name: name}
+			p := Guarantee{Name: name}
 			for _, b := range broken {
 				if b == name {
-					p.Broken = []string{"a journey"}
+					p.Violations = []string{"a journey"}
 				}
 			}
-			r.Promises = append(r.Promises, p)
+			r.Guarantees = append(r.Guarantees, p)
 		}
 		if len(broken) > 0 {
 			r.Missed = []string{"something"}
@@ -28,7 +28,7 @@ func TestChaosExitCode(t *testing.T) {
 		return r
 	}
 	old := report(2, "P4")
-	old.Program = "old"
+	old.Binary = "old"
 	for name, tc := range map[string]struct {
 		reports []*Report
 		want    int
@@ -44,7 +44,7 @@ func TestChaosExitCode(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var out bytes.Buffer
-			err := (&chaosFlags{}).verdict(command.Env{Stdout: &out}, tc.reports)
+			err := (&chaosFlags{}).reportAndExitError(command.Env{Stdout: &out}, tc.reports)
 			if tc.want == 0 {
 				if err != nil {
 					t.Error(err)

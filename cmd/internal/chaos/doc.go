@@ -1,10 +1,13 @@
-// Package chaos answers which promises a cluster keeps while it is being broken.
+// Package chaos implements "sojourn chaos", which injects faults into a cluster under load and
+// checks that Sojourn's guarantees hold.
 //
-// A [Scenario] is a value: members, steps, limits. [Run] starts the members
-// (package fleet), keeps a steady load on them (package load), takes the steps,
-// mends what they broke, reads every acknowledged session at every member once
-// more, and hands the whole history to package history. A [Plan] makes scenarios
-// with a fault every so often; [Attach] judges a cluster that somebody else runs and
-// breaks. The [Report] has a [Row] for each step, a [Card] for each kind of fault, and
-// a verdict on each [Promise]. [Command] is how an operator asks for either.
+// A [Scenario] lists the members, the faults and the limits. [Run] starts the members (package
+// fleet), generates a steady load (package load) and executes the scenario's steps. It then repairs
+// all faults, reads every acknowledged session on every member, and checks the recorded requests
+// (package history).
+//
+// A [Plan] creates the standard scenarios, which repeat a fault at intervals. [Attach] checks a
+// running cluster in which the operator injects the faults. The [Report] has a [Row] for each step,
+// a [FaultSummary] for each kind of fault, and a verdict on each [Guarantee]. [Command] provides
+// the command line.
 package chaos

@@ -8,74 +8,77 @@ import (
 	"time"
 )
 
-// Card is the report card of a run: one line for each kind of fault.
-type Card struct {
+// FaultSummary aggregates all occurrences of one kind of fault in a run. It is one line of the
+// printed report.
+type FaultSummary struct {
 	Fault string `json:"fault"`
 	Times int    `json:"times"`
-	// Journeys counts those that took steps meanwhile, Steps the steps.
-	Journeys int `json:"journeys"`
-	Steps    int `json:"steps"`
-	Lost     int `json:"lost"`
-	Doubled  int `json:"doubled"`
-	// Worst is the longest wait for a step, P99 the largest 99th percentile of
-	// one time.
-	Worst time.Duration `json:"worst"`
-	P99   time.Duration `json:"p99"`
-	// Unavailable counts the answers of 503.
+	// Journeys counts the logins that completed a step during the fault, and Steps counts those
+	// steps.
+	Journeys   int `json:"journeys"`
+	Steps      int `json:"steps"`
+	Lost       int `json:"lost"`
+	Duplicated int `json:"doubled"`
+	// MaxStall is the longest wait for a login step. P99 is the highest 99th percentile of that
+	// wait in any one occurrence of the fault.
+	MaxStall time.Duration `json:"worst"`
+	P99      time.Duration `json:"p99"`
+	// Unavailable counts the 503 responses to login steps.
 	Unavailable int `json:"unavailable"`
 }
 
-// Cards sums up the rows of each kind of step.
-func (r *Report) Cards() []Card {
-	var all []Card
-	at := map[string]int{}
+// FaultSummaries aggregates the report's rows by kind of scenario step, in order of first
+// occurrence.
+func (r *Report) FaultSummaries() []FaultSummary {
+	var summaries []FaultSummary
+	indexOf := map[string]int{}
 	for _, row := range r.Rows {
-		i, known := at[row.Step]
+		i, known := indexOf[row.Step]
 		if !known {
-			i, at[row.Step] = len(all), len(all)
-			all = append(all, Card{Fault: row.Step})
+			i, indexOf[row.Step] = len(summaries), len(summaries)
+			summaries = append(summaries, FaultSummary{Fault: row.Step})
 		}
-		c := &all[i]
-		c.Times++
-		c.Journeys += row.Journeys.Journeys
-		c.Steps += row.Journeys.Steps
-		c.Lost += row.Lost
-		c.Doubled += row.Doubled
-		c.Unavailable += row.Unavailable
-		c.Worst, c.P99 = max(c.Worst, row.Journeys.Max), max(c.P99, row.Journeys.P99)
+		summary := &summaries[i]
+		summary.Times++
+		summary.Journeys += row.Journeys.Journeys
+		summary.Steps += row.Journeys.Steps
+		summary.Lost += row.Lost
+		summary.Duplicated += row.Duplicated
+		summary.Unavailable += row.Unavailable
+		summary.MaxStall, summary.P99 = max(summary.MaxStall, row.Journeys.Max), max(summary.P99, row.Journeys.P99)
 	}
-	return all
+	return summaries
 }
 
-// WriteCard writes the report card for people: a line for each kind of fault, one
-// for the whole run, and the verdict on each promise.
-func (r *Report) WriteCard(w io.Writer) error {
-	of := ""
-	if r.Program != "" {
-		of = " of " + r.Program
+// WriteSummary writes the report to w in human-readable form: a line for each kind of fault, a line
+// for the whole run, the verdict on each guarantee, and the details of any failure.
+func (r *Report) WriteSummary(w io.Writer) error {
+	suffix := ""
+	if r.Binary != "" {
+		suffix = " of " + r.Binary
 	}
-	fmt.Fprintf(w, "%s: %d members%s, seed %d, %d requests in %v\n", r.Scenario, r.Members, of, r.Seed, r.Requests, brief(r.Took))
+	fmt.Fprintf(w, "%s: %d members%s, seed %d, %d requests in %v\n", r.Scenario, r.Members, suffix, r.Seed, r.Requests, roundDuration(r.TotalTime))
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(t, "FAULT\tTIMES\tJOURNEYS\tSTEPS\tLOST\tDOUBLED\tLONGEST STALL\tP99\t503")
-	line := func(c Card, times string) {
-		fmt.Fprintf(t, "%s\t%s\t%d\t%d\t%d\t%d\t%v\t%v\t%d\n", c.Fault, times, c.Journeys, c.Steps, c.Lost, c.Doubled, brief(c.Worst), brief(c.P99), c.Unavailable)
+	writeRow := func(summary FaultSummary, times string) {
+		fmt.Fprintf(t, "%s\t%s\t%d\t%d\t%d\t%d\t%v\t%v\t%d\n", summary.Fault, times, summary.Journeys, summary.Steps, summary.Lost, summary.Duplicated, roundDuration(summary.MaxStall), roundDuration(summary.P99), summary.Unavailable)
 	}
-	total := Card{Fault: "whole run", Journeys: r.Journeys.Begun, Steps: r.Stalls.Steps, Worst: r.Stalls.Max, P99: r.Stalls.P99}
-	for _, c := range r.Cards() {
-		line(c, fmt.Sprint(c.Times))
-		total.Unavailable += c.Unavailable
+	total := FaultSummary{Fault: "whole run", Journeys: r.Journeys.Started, Steps: r.Stalls.Steps, MaxStall: r.Stalls.Max, P99: r.Stalls.P99}
+	for _, summary := range r.FaultSummaries() {
+		writeRow(summary, fmt.Sprint(summary.Times))
+		total.Unavailable += summary.Unavailable
 	}
 	for _, row := range r.Rows {
-		total.Lost, total.Doubled = total.Lost+row.Lost, total.Doubled+row.Doubled
+		total.Lost, total.Duplicated = total.Lost+row.Lost, total.Duplicated+row.Duplicated
 	}
-	line(total, "")
+	writeRow(total, "")
 	fmt.Fprintln(t, "\nPROMISE\t\tVERDICT\tSEEN")
-	for _, p := range r.Promises {
+	for _, p := range r.Guarantees {
 		verdict := "kept"
 		if !p.OK() {
 			verdict = "BROKEN"
 		}
-		fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", p.Name, p.Title, verdict, strings.Join(append([]string{p.Seen}, p.Broken...), "; "))
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", p.Name, p.Title, verdict, strings.Join(append([]string{p.Evidence}, p.Violations...), "; "))
 	}
 	if err := t.Flush(); err != nil {
 		return fmt.Errorf("chaos: write the report: %w", err)
@@ -83,10 +86,10 @@ func (r *Report) WriteCard(w io.Writer) error {
 	for _, m := range r.Missed {
 		fmt.Fprintf(w, "MISSED %s\n", m)
 	}
-	for _, s := range r.Suspects {
+	for _, s := range r.FailedJourneys {
 		fmt.Fprintf(w, "journey %d:\n  %s\n", s.Journey, strings.Join(s.History, "\n  "))
 	}
-	for _, s := range r.Samples {
+	for _, s := range r.ErrorSamples {
 		fmt.Fprintf(w, "sample: %s\n", s)
 	}
 	return nil

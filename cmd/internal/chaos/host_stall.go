@@ -5,20 +5,21 @@ import (
 	"time"
 )
 
-// stalls are the times at which this process did not run though it wanted to.
-type stalls []stall
+// hostStalls lists the periods in which the test process was runnable but got no CPU.
+type hostStalls []hostStall
 
-type stall struct{ at, length time.Duration }
+type hostStall struct{ at, length time.Duration }
 
-// stallTick is how often the process wants to run, and stallLeast what is noted.
+// The monitor wakes up every hostStallTick, and records a stall if it wakes at least minHostStall
+// late.
 const (
-	stallTick  = 5 * time.Millisecond
-	stallLeast = 10 * time.Millisecond
+	hostStallTick = 5 * time.Millisecond
+	minHostStall  = 10 * time.Millisecond
 )
 
-// watch notes stalls until ctx ends, on the clock that now reads.
-func (s *stalls) watch(ctx context.Context, now func() time.Duration) {
-	tick := time.NewTicker(stallTick)
+// monitor records scheduling delays of this process until ctx is done, with timestamps from now.
+func (s *hostStalls) monitor(ctx context.Context, now func() time.Duration) {
+	tick := time.NewTicker(hostStallTick)
 	defer tick.Stop()
 	for last := now(); ; {
 		select {
@@ -27,19 +28,19 @@ func (s *stalls) watch(ctx context.Context, now func() time.Duration) {
 		case <-tick.C:
 		}
 		at := now()
-		if late := at - last - stallTick; late >= stallLeast {
-			*s = append(*s, stall{at, late})
+		if late := at - last - hostStallTick; late >= minHostStall {
+			*s = append(*s, hostStall{at, late})
 		}
 		last = at
 	}
 }
 
-// longest is the longest stall that ended between two instants.
-func (s *stalls) longest(from, to time.Duration) time.Duration {
+// longest returns the length of the longest stall that ended in the interval [from, to).
+func (s *hostStalls) longest(from, to time.Duration) time.Duration {
 	var longest time.Duration
-	for _, one := range *s {
-		if from <= one.at && one.at < to {
-			longest = max(longest, one.length)
+	for _, stall := range *s {
+		if from <= stall.at && stall.at < to {
+			longest = max(longest, stall.length)
 		}
 	}
 	return longest

@@ -20,8 +20,8 @@ func TestStalls(t *testing.T) {
 			}
 			return now
 		}
-		var s stalls
-		s.watch(ctx, jump)
+		var s hostStalls
+		s.monitor(ctx, jump)
 		if len(s) != 1 || s.longest(0, 2*time.Second) != 80*ms {
 			t.Errorf("%v, want one of 80 ms", s)
 		}

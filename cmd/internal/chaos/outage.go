@@ -11,10 +11,10 @@ import (
 	"sojourn/cmd/internal/chaos/history"
 )
 
-// Outage tells for how long no request of a kind succeeded after a fault that was
-// injected more than once.
+// Outage summarizes how long no request of one kind succeeded after a fault, over several
+// occurrences of that fault.
 type Outage struct {
-	Program string        `json:"program,omitempty"`
+	Binary  string        `json:"program,omitempty"`
 	Members int           `json:"members"`
 	Fault   string        `json:"fault"`
 	Kind    string        `json:"kind"`
@@ -25,18 +25,18 @@ type Outage struct {
 	Max     time.Duration `json:"max"`
 }
 
-// Outages sums up the gaps in service of all reports, for each program, size of
-// the cluster, fault and kind of request.
-func Outages(reports ...*Report) []Outage {
-	var all []Outage
-	var gaps [][]time.Duration // of each outage
+// SummarizeOutages groups the gaps in service of all reports by binary, cluster size, fault and
+// kind of request. It omits faults that occurred only once.
+func SummarizeOutages(reports ...*Report) []Outage {
+	var outages []Outage
+	var gaps [][]time.Duration // gaps[i] holds the gaps that outages[i] summarizes
 	for _, r := range reports {
 		for _, row := range r.Rows {
-			for _, f := range row.Figures {
-				of := Outage{Program: r.Program, Members: r.Members, Fault: row.Step, Kind: f.Name}
-				i := slices.Index(all, of)
+			for _, f := range row.OpStats {
+				key := Outage{Binary: r.Binary, Members: r.Members, Fault: row.Step, Kind: f.Name}
+				i := slices.Index(outages, key)
 				if i < 0 {
-					i, all, gaps = len(all), append(all, of), append(gaps, nil)
+					i, outages, gaps = len(outages), append(outages, key), append(gaps, nil)
 				}
 				gaps[i] = append(gaps[i], f.Gap)
 			}
@@ -44,23 +44,23 @@ func Outages(reports ...*Report) []Outage {
 	}
 	for i, g := range gaps {
 		slices.Sort(g)
-		all[i].Times, all[i].Max = len(g), g[len(g)-1]
-		all[i].P50, all[i].P90, all[i].P99 = history.Quantile(g, 0.5), history.Quantile(g, 0.9), history.Quantile(g, 0.99)
+		outages[i].Times, outages[i].Max = len(g), g[len(g)-1]
+		outages[i].P50, outages[i].P90, outages[i].P99 = history.Quantile(g, 0.5), history.Quantile(g, 0.9), history.Quantile(g, 0.99)
 	}
-	return slices.DeleteFunc(all, func(o Outage) bool { return o.Times < 2 })
+	return slices.DeleteFunc(outages, func(o Outage) bool { return o.Times < 2 })
 }
 
-// WriteOutages writes outages for people; nothing when there are none.
-func WriteOutages(w io.Writer, all []Outage) error {
-	if len(all) == 0 {
+// WriteOutages writes the outages to w as a table. It writes nothing if there are none.
+func WriteOutages(w io.Writer, outages []Outage) error {
+	if len(outages) == 0 {
 		return nil
 	}
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(t, "LONGEST TIME WITHOUT A\tAFTER\tTIMES\tP50\tP90\tP99\tMAX\tMEMBERS\tPROGRAM")
-	for _, o := range all {
-		program := o.Program
-		program = cmp.Or(program, "this one")
-		fmt.Fprintf(t, "%s\t%s\t%d\t%v\t%v\t%v\t%v\t%d\t%s\n", o.Kind, o.Fault, o.Times, brief(o.P50), brief(o.P90), brief(o.P99), brief(o.Max), o.Members, program)
+	for _, o := range outages {
+		binary := o.Binary
+		binary = cmp.Or(binary, "this one")
+		fmt.Fprintf(t, "%s\t%s\t%d\t%v\t%v\t%v\t%v\t%d\t%s\n", o.Kind, o.Fault, o.Times, roundDuration(o.P50), roundDuration(o.P90), roundDuration(o.P99), roundDuration(o.Max), o.Members, binary)
 	}
 	if err := t.Flush(); err != nil {
 		return fmt.Errorf("chaos: write the outages: %w", err)

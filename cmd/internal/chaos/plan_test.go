@@ -13,7 +13,7 @@ import (
 )
 
 func TestPlan(t *testing.T) {
-	five := Plan{Members: 5, For: 10 * time.Minute, Every: 20 * time.Second}
+	five := Plan{Members: 5, Duration: 10 * time.Minute, FaultInterval: 20 * time.Second}
 	for name, tc := range map[string]struct {
 		plan  Plan
 		names []string
@@ -24,8 +24,8 @@ func TestPlan(t *testing.T) {
 		"some":          {five, []string{"roll", "leave"}, []string{"leave", "roll"}, ""},
 		"kills":         {five, []string{"kills"}, []string{"kill", "kill-two"}, ""},
 		"no such":       {five, []string{"kill", "flood"}, nil, `unknown scenario "flood"`},
-		"too few":       {Plan{Members: 3, For: time.Minute, Every: time.Second}, []string{"all"}, nil, `"kill-two" requires 5 members`},
-		"enough of one": {Plan{Members: 1, For: time.Minute, Every: time.Second}, []string{"join"}, []string{"join"}, ""},
+		"too few":       {Plan{Members: 3, Duration: time.Minute, FaultInterval: time.Second}, []string{"all"}, nil, `"kill-two" requires 5 members`},
+		"enough of one": {Plan{Members: 1, Duration: time.Minute, FaultInterval: time.Second}, []string{"join"}, []string{"join"}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			scenarios, err := tc.plan.Scenarios(tc.names...)
@@ -45,8 +45,8 @@ func TestPlan(t *testing.T) {
 			}
 		})
 	}
-	if all, err := five.Scenarios("all"); err != nil || len(all) != len(Described()) {
-		t.Errorf("%d of %d scenarios, %v", len(all), len(Described()), err)
+	if all, err := five.Scenarios("all"); err != nil || len(all) != len(ScenarioDescriptions()) {
+		t.Errorf("%d of %d scenarios, %v", len(all), len(ScenarioDescriptions()), err)
 	}
 }
 
@@ -58,17 +58,17 @@ func TestPlannedRounds(t *testing.T) {
 		scenario         string
 		rounds, replicas int
 	}{
-		"every 20 s":             {Plan{Members: 5, For: 10 * time.Minute, Every: 20 * time.Second}, "kill", 30, 0},
-		"a fault of half a time": {Plan{Members: 5, For: 10 * time.Minute, Every: 20 * time.Second}, "freeze", 20, 0},
-		"at least one":           {Plan{Members: 5, For: time.Second, Every: 20 * time.Second}, "leave", 1, 0},
-		"at most two joins":      {Plan{Members: 5, For: 10 * time.Minute, Every: 20 * time.Second}, "join", 2, 0},
-		"replicas of a scenario": {Plan{Members: 5, For: time.Minute, Every: 20 * time.Second}, "kill-two", 3, 5},
-		"replicas of a plan":     {Plan{Members: 5, For: time.Minute, Every: 20 * time.Second, Replicas: 1}, "kill-two", 3, 1},
+		"every 20 s":             {Plan{Members: 5, Duration: 10 * time.Minute, FaultInterval: 20 * time.Second}, "kill", 30, 0},
+		"a fault of half a time": {Plan{Members: 5, Duration: 10 * time.Minute, FaultInterval: 20 * time.Second}, "freeze", 20, 0},
+		"at least one":           {Plan{Members: 5, Duration: time.Second, FaultInterval: 20 * time.Second}, "leave", 1, 0},
+		"at most two joins":      {Plan{Members: 5, Duration: 10 * time.Minute, FaultInterval: 20 * time.Second}, "join", 2, 0},
+		"replicas of a scenario": {Plan{Members: 5, Duration: time.Minute, FaultInterval: 20 * time.Second}, "kill-two", 3, 5},
+		"replicas of a plan":     {Plan{Members: 5, Duration: time.Minute, FaultInterval: 20 * time.Second, Replicas: 1}, "kill-two", 3, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, err := tc.plan.Scenarios(tc.scenario)
 			must(t, err)
-			if s[0].Rounds != tc.rounds || s[0].Replicas != tc.replicas || s[0].Every != tc.plan.Every {
+			if s[0].Rounds != tc.rounds || s[0].Replicas != tc.replicas || s[0].RoundInterval != tc.plan.FaultInterval {
 				t.Errorf("%+v", s[0])
 			}
 		})
@@ -79,11 +79,11 @@ func TestPlannedRounds(t *testing.T) {
 // suspects.
 func TestJudge(t *testing.T) {
 	step := func(journey, number, member int, o history.Outcome, at, took time.Duration) history.Step {
-		s := history.Step{Journey: journey, Number: number, Of: 1, Gave: uint64(number), Member: member, Outcome: o, Start: at, End: at + took} //nolint:gosec // small
+		s := history.Step{Journey: journey, Number: number, TotalSteps: 1, AnswerHash: uint64(number), Member: member, Outcome: o, Start: at, End: at + took} //nolint:gosec // small
 		if o == history.OK {
-			s.Reply = history.Reply{Page: history.Last}
+			s.Reply = history.Reply{Page: history.LastPage}
 			if number == 1 {
-				s.Reply = history.Reply{Page: history.Session, Shown: 5}
+				s.Reply = history.Reply{Page: history.SessionPage, Hash: 5}
 			}
 		}
 		return s
@@ -92,28 +92,28 @@ func TestJudge(t *testing.T) {
 		step(1, 0, 0, history.OK, 0, 2*ms), step(1, 1, 1, history.OK, 10*ms, 30*ms),
 		step(2, 0, 0, history.OK, 110*ms, ms), step(2, 1, 1, history.Unavailable, 120*ms, ms), step(2, 1, 1, history.Unauthorized, 130*ms, ms),
 	}
-	r := &run{
-		cfg: Config{Load: load.Config{Journeys: 1}}, scenario: Scenario{Worst: 20 * ms, P99: time.Minute},
-		report: &Report{Scenario: "made up", Rows: []Row{{Step: "calm", At: 0}, {Step: "isolate", At: 100 * ms}}},
-		apart:  []apart{{members: []int{1}, from: 115 * ms}},
+	r := &runner{
+		cfg: Config{Load: load.Config{Journeys: 1}}, scenario: Scenario{MaxStall: 20 * ms, P99Stall: time.Minute},
+		report:     &Report{Scenario: "made up", Rows: []Row{{Step: "calm", At: 0}, {Step: "isolate", At: 100 * ms}}},
+		partitions: []partition{{members: []int{1}, from: 115 * ms}},
 	}
-	r.judge(nil, steps, 2, time.Second, true)
+	r.evaluateHistory(nil, steps, 2, time.Second, true)
 	broken := map[string]int{}
-	for _, p := range r.report.Promises {
-		broken[p.Name] = len(p.Broken)
+	for _, p := range r.report.Guarantees {
+		broken[p.Name] = len(p.Violations)
 	}
 	if broken["P2"] != 1 || broken["P6"] != 1 || broken["P1"]+broken["P3"]+broken["P4"]+broken["P5"] != 0 {
-		t.Errorf("%+v", r.report.Promises)
+		t.Errorf("%+v", r.report.Guarantees)
 	}
-	want := []Card{
-		{Fault: "calm", Times: 1, Journeys: 1, Steps: 2, Worst: 30 * ms, P99: 30 * ms},
-		{Fault: "isolate", Times: 1, Journeys: 1, Steps: 1, Lost: 1, Worst: ms, P99: ms, Unavailable: 1},
+	want := []FaultSummary{
+		{Fault: "calm", Times: 1, Journeys: 1, Steps: 2, MaxStall: 30 * ms, P99: 30 * ms},
+		{Fault: "isolate", Times: 1, Journeys: 1, Steps: 1, Lost: 1, MaxStall: ms, P99: ms, Unavailable: 1},
 	}
-	if got := r.report.Cards(); !slices.Equal(got, want) {
+	if got := r.report.FaultSummaries(); !slices.Equal(got, want) {
 		t.Errorf("%+v", got)
 	}
 	var card strings.Builder
-	must(t, r.report.WriteCard(&card))
+	must(t, r.report.WriteSummary(&card))
 	for _, want := range []string{
 		"isolate    1      1         1      1     0        1ms            1ms   1",
 		"whole run         2         3      1     0        30ms           30ms  1",

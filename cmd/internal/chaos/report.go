@@ -8,81 +8,85 @@ import (
 	"sojourn/cmd/internal/chaos/history"
 )
 
-// Report is what a run found. Durations travel in nanoseconds.
+// Report is the result of running one scenario. Durations are encoded in JSON as nanoseconds.
 type Report struct {
 	Scenario string `json:"scenario"`
-	// Program is what the members ran; empty: this one.
-	Program string `json:"program,omitempty"`
+	// Binary is the executable that the members ran. It is empty if they ran this binary.
+	Binary  string `json:"program,omitempty"`
 	Members int    `json:"members"`
-	// Outage is set when the scenario measures for how long nobody was served.
-	Outage bool   `json:"outage,omitempty"`
-	Seed   uint64 `json:"seed"`
-	// Formed is the time from the start of the first process until all members
-	// were ready, Took that of the whole run.
-	Formed time.Duration `json:"formed"`
-	Took   time.Duration `json:"took"`
-	Rows   []Row         `json:"rows"`
-	// Requests counts them all, final reads included.
-	Requests int             `json:"requests"`
-	Verdict  history.Verdict `json:"verdict"`
-	// Journeys is the verdict on journeys of several steps, Stalls how long their
-	// clients waited.
+	// MeasuresOutage is set if the scenario measures how long the service is unavailable after a
+	// fault.
+	MeasuresOutage bool   `json:"outage,omitempty"`
+	Seed           uint64 `json:"seed"`
+	// StartupTime is the time from starting the first process until all members were ready.
+	// TotalTime is the duration of the whole run.
+	StartupTime time.Duration `json:"formed"`
+	TotalTime   time.Duration `json:"took"`
+	Rows        []Row         `json:"rows"`
+	// Requests is the total number of recorded requests, including the final reads.
+	Requests int                    `json:"requests"`
+	Sessions history.SessionVerdict `json:"verdict"`
+	// Journeys is the verdict on multi-step logins. Stalls summarizes how long their clients waited
+	// for each step.
 	Journeys history.JourneyVerdict `json:"journeys"`
-	Stalls   history.StallFigures   `json:"stalls"`
-	// Apart is set when members were cut off.
-	Apart *Apart `json:"apart,omitempty"`
-	// Suspects are the first journeys whose history breaks a promise.
-	Suspects []Suspect `json:"suspects,omitempty"`
-	Promises []Promise `json:"promises"`
-	// Missed says which promises and limits did not hold; empty when all did.
+	Stalls   history.StallStats     `json:"stalls"`
+	// Partition is nil unless the scenario partitioned the network.
+	Partition *PartitionStats `json:"apart,omitempty"`
+	// FailedJourneys holds the histories of up to five logins that violated a guarantee, and of the
+	// slowest login if it missed the limit.
+	FailedJourneys []FailedJourney `json:"suspects,omitempty"`
+	Guarantees     []Guarantee     `json:"promises"`
+	// Missed describes each violated guarantee and each missed limit. It is empty if the run
+	// passed.
 	Missed []string `json:"missed,omitempty"`
-	// Samples are answers that no client should get, in words.
-	Samples []string `json:"samples,omitempty"`
+	// ErrorSamples describes the first unexpected responses that clients received.
+	ErrorSamples []string `json:"samples,omitempty"`
 }
 
-// Row is a step and what clients saw from its beginning to that of the next.
+// Row describes one step of a scenario, and what clients observed from the start of that step until
+// the start of the next.
 type Row struct {
 	Step    string   `json:"step"`
 	Members []string `json:"members,omitempty"`
-	// At is when it began, on the clock of the load.
+	// At is the step's start time, measured from the creation of the load.
 	At time.Duration `json:"at"`
-	// Figures are those of each kind of request.
-	Figures []history.Figures `json:"figures"`
-	// Journeys are the waits for steps of journeys. Lost and Doubled count the
-	// journeys of which a fault came to light; what was refused or rolled back
-	// counts as lost here.
-	Journeys history.StallFigures `json:"journeys"`
-	Lost     int                  `json:"lost"`
-	Doubled  int                  `json:"doubled"`
-	// Unavailable counts the answers of 503 to steps of journeys, those to
-	// watchers left out.
+	// OpStats holds the statistics for each kind of request.
+	OpStats []history.OpStats `json:"figures"`
+	// Journeys summarizes the waits for login steps. Lost and Duplicated count the logins in which
+	// an anomaly appeared during this row; Lost includes rejected and rolled-back logins.
+	Journeys   history.StallStats `json:"journeys"`
+	Lost       int                `json:"lost"`
+	Duplicated int                `json:"doubled"`
+	// Unavailable counts the 503 responses to login steps, excluding the requests of watchers.
 	Unavailable int `json:"unavailable"`
-	// Stall is the longest time for which this process got no CPU: on a host
-	// that is short of it, gaps are the host's as well.
-	Stall  time.Duration `json:"stall"`
-	limits Step
+	// HostStall is the longest time for which the test process itself got no CPU. A high value
+	// means that an overloaded host contributed to the gaps in service.
+	HostStall time.Duration `json:"stall"`
+	limits    Step
 }
 
-func (r *Row) sum(ops []history.Op, to time.Duration) {
+func (r *Row) summarizeOps(ops []history.Op, to time.Duration) {
 	for _, kind := range history.Kinds() {
-		r.Figures = append(r.Figures, history.Summarize(ops, kind, r.At, to))
+		r.OpStats = append(r.OpStats, history.Summarize(ops, kind, r.At, to))
 	}
 }
 
-func (r *Row) sumJourneys(steps []history.Step, waits []history.Wait, faults []history.Fault, to time.Duration) {
-	r.Journeys = history.Stalls(waits, r.At, to)
+// summarizeJourneys fills in the row's statistics for multi-step logins, for the window from r.At
+// until to.
+func (r *Row) summarizeJourneys(steps []history.Step, waits []history.StepWait, anomalies []history.Anomaly, to time.Duration) {
+	r.Journeys = history.SummarizeStalls(waits, r.At, to)
 	within := func(at time.Duration) bool { return r.At <= at && at < to }
-	lost, doubled := map[int]bool{}, map[int]bool{}
-	for _, f := range faults {
+	lost, duplicated := map[int]bool{}, map[int]bool{}
+	for _, anomaly := range anomalies {
 		switch {
-		case !within(f.At):
-		case f.Kind == history.Doubled:
-			doubled[f.Journey] = true
+		case !within(anomaly.At):
+		case anomaly.Kind == history.Duplicated:
+			duplicated[anomaly.Journey] = true
 		default:
-			lost[f.Journey] = true
+			lost[anomaly.Journey] = true
 		}
 	}
-	r.Lost, r.Doubled = len(lost), len(doubled)
+	r.Lost, r.Duplicated = len(lost), len(duplicated)
 	for _, s := range steps {
 		if s.Outcome == history.Unavailable && !s.Watch && within(s.End) {
 			r.Unavailable++
@@ -90,14 +94,15 @@ func (r *Row) sumJourneys(steps []history.Step, waits []history.Wait, faults []h
 	}
 }
 
-func (r *Row) missed() []string {
+// missedLimits returns a message for each violation of the step's MaxGap or ForbidFailures limit.
+func (r *Row) missedLimits() []string {
 	var out []string
-	for _, f := range r.Figures {
-		if limit := r.limits.Gap; limit > 0 && f.Gap > limit {
-			out = append(out, fmt.Sprintf("%s: for %v no %s succeeded, the limit is %v", r.label(), brief(f.Gap), f.Name, limit))
+	for _, stats := range r.OpStats {
+		if limit := r.limits.MaxGap; limit > 0 && stats.Gap > limit {
+			out = append(out, fmt.Sprintf("%s: for %v no %s succeeded, the limit is %v", r.label(), roundDuration(stats.Gap), stats.Name, limit))
 		}
-		if r.limits.Quiet && f.Failed > 0 {
-			out = append(out, fmt.Sprintf("%s: of %d requests to %s, %d failed with errors other than a broken connection: %s", r.label(), f.Attempts, f.Name, f.Failed, outcomes(f)))
+		if r.limits.ForbidFailures && stats.Failed > 0 {
+			out = append(out, fmt.Sprintf("%s: of %d requests to %s, %d failed with errors other than a broken connection: %s", r.label(), stats.Attempts, stats.Name, stats.Failed, formatFailures(stats)))
 		}
 	}
 	return out
@@ -110,21 +115,23 @@ func (r *Row) label() string {
 	return r.Step + " (" + strings.Join(r.Members, " ") + ")"
 }
 
-// outcomes lists what became of requests, without those that succeeded.
-func outcomes(f history.Figures) string {
+// formatFailures lists the number of failed requests by outcome, such as "2 unavailable, 1
+// timeout".
+func formatFailures(stats history.OpStats) string {
 	var parts []string
 	for _, o := range history.Outcomes() {
-		if n := f.Outcomes[o]; n > 0 && o != history.OK && o != history.Gone {
+		if n := stats.Outcomes[o]; n > 0 && o != history.OK && o != history.Gone {
 			parts = append(parts, fmt.Sprint(n, " ", o))
 		}
 	}
 	return strings.Join(parts, ", ")
 }
 
-// OK reports whether every promise and limit held.
+// OK reports whether all guarantees held and all limits were met.
 func (r *Report) OK() bool { return len(r.Missed) == 0 }
 
-func brief(d time.Duration) time.Duration {
+// roundDuration rounds d for display, to a precision that suits its magnitude.
+func roundDuration(d time.Duration) time.Duration {
 	switch {
 	case d >= time.Second:
 		return d.Round(10 * time.Millisecond)

@@ -29,17 +29,17 @@ func TestRowMissed(t *testing.T) {
 		ops  []history.Op
 		want []string
 	}{
-		"all is well":        {Step{Act: Kill, Gap: 50 * ms, Quiet: true}, reads(history.OK, 0, 20, 40, 60), nil},
-		"a gap":              {Step{Act: Kill, Gap: 50 * ms}, append(reads(history.OK, 0, 100), reads(history.Unavailable, 20)...), []string{"kill -9 (m1): for 90ms no validate succeeded, the limit is 50ms"}},
-		"a gap without end":  {Step{Act: Kill, Gap: 50 * ms}, append(reads(history.OK, 0), reads(history.Refused, 20, 90)...), []string{"for 80ms no validate"}},
-		"no limit":           {Step{Act: Kill}, append(reads(history.OK, 0, 100), reads(history.Unavailable, 20)...), nil},
-		"a failure":          {Step{Act: Kill, Quiet: true}, append(reads(history.OK, 0), reads(history.Timeout, 20)...), []string{"kill -9 (m1): of 2 requests to validate, 1 failed with errors other than a broken connection: 1 timeout"}},
-		"severed is allowed": {Step{Act: Kill, Quiet: true}, append(reads(history.OK, 0), reads(history.Cut, 20)...), nil},
+		"all is well":        {Step{Action: Kill, MaxGap: 50 * ms, ForbidFailures: true}, reads(history.OK, 0, 20, 40, 60), nil},
+		"a gap":              {Step{Action: Kill, MaxGap: 50 * ms}, append(reads(history.OK, 0, 100), reads(history.Unavailable, 20)...), []string{"kill -9 (m1): for 90ms no validate succeeded, the limit is 50ms"}},
+		"a gap without end":  {Step{Action: Kill, MaxGap: 50 * ms}, append(reads(history.OK, 0), reads(history.ConnRefused, 20, 90)...), []string{"for 80ms no validate"}},
+		"no limit":           {Step{Action: Kill}, append(reads(history.OK, 0, 100), reads(history.Unavailable, 20)...), nil},
+		"a failure":          {Step{Action: Kill, ForbidFailures: true}, append(reads(history.OK, 0), reads(history.Timeout, 20)...), []string{"kill -9 (m1): of 2 requests to validate, 1 failed with errors other than a broken connection: 1 timeout"}},
+		"severed is allowed": {Step{Action: Kill, ForbidFailures: true}, append(reads(history.OK, 0), reads(history.ConnBroken, 20)...), nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			row := Row{Step: tc.step.String(), Members: []string{"m1"}, limits: tc.step}
-			row.sum(tc.ops, time.Second)
-			if got := row.missed(); !slices.EqualFunc(got, tc.want, strings.Contains) {
+			row.summarizeOps(tc.ops, time.Second)
+			if got := row.missedLimits(); !slices.EqualFunc(got, tc.want, strings.Contains) {
 				t.Errorf("got %q, want %q", got, tc.want)
 			}
 		})
@@ -47,26 +47,26 @@ func TestRowMissed(t *testing.T) {
 }
 
 func TestReport(t *testing.T) {
-	r := Report{Scenario: "kills", Members: 3, Seed: 7, Missed: []string{"a limit"}, Samples: []string{"an answer"}}
+	r := Report{Scenario: "kills", Members: 3, Seed: 7, Missed: []string{"a limit"}, ErrorSamples: []string{"an answer"}}
 	for i, gap := range []int{30, 10, 20} {
 		at := time.Duration(i) * time.Second
 		row := Row{Step: "kill -9 leader", Members: []string{"m2"}, At: at}
-		row.sum([]history.Op{{Kind: history.Login, Start: at, End: at + time.Duration(gap)*ms}}, at+time.Second)
+		row.summarizeOps([]history.Op{{Kind: history.Login, Start: at, End: at + time.Duration(gap)*ms}}, at+time.Second)
 		r.Rows = append(r.Rows, row)
 	}
 	old := r
-	old.Program = "old"
-	outages := Outages(&r, &old, &r)
+	old.Binary = "old"
+	outages := SummarizeOutages(&r, &old, &r)
 	for _, want := range []Outage{
 		{Members: 3, Fault: "kill -9 leader", Kind: "login", Times: 6, P50: 20 * ms, P90: 30 * ms, P99: 30 * ms, Max: 30 * ms},
-		{Program: "old", Members: 3, Fault: "kill -9 leader", Kind: "login", Times: 3, P50: 20 * ms, P90: 30 * ms, P99: 30 * ms, Max: 30 * ms},
+		{Binary: "old", Members: 3, Fault: "kill -9 leader", Kind: "login", Times: 3, P50: 20 * ms, P90: 30 * ms, P99: 30 * ms, Max: 30 * ms},
 	} {
 		if !slices.Contains(outages, want) {
 			t.Errorf("%+v lacks %+v", outages, want)
 		}
 	}
 	var card strings.Builder
-	must(t, old.WriteCard(&card))
+	must(t, old.WriteSummary(&card))
 	if want := "kills: 3 members of old, seed 7"; !strings.Contains(card.String(), want) {
 		t.Errorf("no %q in\n%s", want, card.String())
 	}
@@ -106,7 +106,7 @@ func TestWhole(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			leader, err := whole(tc.members, 3)
+			leader, err := checkMembership(tc.members, 3)
 			if tc.want == "" && (err != nil || leader != "m1") {
 				t.Errorf("%q, %v", leader, err)
 			}
@@ -123,11 +123,11 @@ func TestWholeBeyondVoters(t *testing.T) {
 	for i := range 7 {
 		all = append(all, wire.ClusterMember{Name: string(rune('a' + i)), State: "alive", Voter: i < 5, Leader: i == 3})
 	}
-	if leader, err := whole(all, 7); err != nil || leader != "d" {
+	if leader, err := checkMembership(all, 7); err != nil || leader != "d" {
 		t.Errorf("%q, %v", leader, err)
 	}
 	all[6].State = "suspect"
-	if _, err := whole(all, 7); err == nil {
+	if _, err := checkMembership(all, 7); err == nil {
 		t.Error("a member that is not alive is passed over")
 	}
 }

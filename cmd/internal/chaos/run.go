@@ -17,219 +17,223 @@ import (
 	"sojourn/http/client"
 )
 
-// Config says with what a scenario is run.
+// Config holds the settings for running a scenario.
 type Config struct {
-	// Binary is the program, SecretFile its cluster secret, Dir an existing
-	// folder for data and logs.
+	// Binary is the sojourn executable that the members run, SecretFile is the file with the
+	// cluster secret, and Dir is an existing directory for data and logs.
 	Binary, SecretFile, Dir string
-	// Previous, when set, is the program of another release, which every second
-	// member runs.
-	Previous string
-	// Operator is the token that belongs to the secret.
+	// PreviousBinary, if set, is the executable of another release, which every second member runs.
+	PreviousBinary string
+	// Operator is the administrative token that is derived from the cluster secret.
 	Operator client.OperatorToken
-	// Args are further arguments of each member, Own those that Previous does not know.
-	Args, Own []string
-	// Seed makes the choices of the load, and of the faults where one is left
-	// open.
+	// Args are extra command-line arguments for every member. CurrentBinaryArgs are left out for
+	// members that run PreviousBinary, which does not support them.
+	Args, CurrentBinaryArgs []string
+	// Seed seeds the random choices of the load and the random selection of members to fail.
 	Seed uint64
-	// Load is how hard the members are loaded. Its Bases, Operator and Seed are
-	// filled in.
+	// Load configures the client traffic. Its BaseURLs, Operator and Seed fields are overwritten.
 	Load load.Config
-	// Patience bounds every wait for a member or for the cluster; 30 s when
-	// zero.
-	Patience time.Duration
-	// Progress, when set, is told from time to time what is being done, in words.
-	Progress func(doing string)
-	// Log is told each step. Required.
+	// Timeout limits each wait for a member or for the cluster to recover. The default is 30 s.
+	Timeout time.Duration
+	// Progress, if set, is called with a description of each new phase of the run.
+	Progress func(status string)
+	// Log receives a record for each step of the scenario. It is required.
 	Log *slog.Logger
 }
 
 const (
-	defaultPatience = 30 * time.Second
-	// steady is how long the load runs before the first step.
-	steady = time.Second
+	defaultTimeout = 30 * time.Second
+	// warmUp is how long the load runs before the first step of a scenario.
+	warmUp = time.Second
 )
 
-type run struct {
-	cfg      Config
-	scenario Scenario
-	fleet    *fleet.Fleet
-	load     *load.Load
-	random   *rand.Rand
-	same     []int // the members of the latest step that named any
-	apart    []apart
-	stalls   stalls
-	report   *Report
+// runner holds the state of one execution of a scenario.
+type runner struct {
+	cfg         Config
+	scenario    Scenario
+	fleet       *fleet.Fleet
+	load        *load.Load
+	random      *rand.Rand
+	lastTargets []int // members that the most recent step with a target acted on
+	partitions  []partition
+	hostStalls  hostStalls
+	report      *Report
 }
 
-// apart are members that the others could not reach or that could not reach
-// them, for a time; to is 0 until that is over.
-type apart struct {
+// partition records which members were cut off from the others, in one or both directions, and
+// when. to is 0 until the partition is healed.
+type partition struct {
 	members  []int
 	from, to time.Duration
 }
 
-func newRun(cfg Config, s Scenario) (*run, error) {
+func newRunner(cfg Config, s Scenario) (*runner, error) {
 	if cfg.Log == nil {
 		return nil, errors.New("chaos: a logger is required")
 	}
-	cfg.Patience = cmp.Or(cfg.Patience, defaultPatience)
+	cfg.Timeout = cmp.Or(cfg.Timeout, defaultTimeout)
 	cfg.Load.Operator, cfg.Load.Seed = cfg.Operator, cfg.Seed
-	return &run{
+	return &runner{
 		cfg: cfg, scenario: s,
-		random: rand.New(rand.NewPCG(cfg.Seed, 1<<63)), //nolint:gosec // choices, not secrets
-		report: &Report{Scenario: s.Name, Members: s.Members, Outage: s.Outage, Seed: cfg.Seed},
+		random: rand.New(rand.NewPCG(cfg.Seed, 1<<63)), //nolint:gosec // the random numbers drive test choices and need not be secure
+		report: &Report{Scenario: s.Name, Members: s.Members, MeasuresOutage: s.MeasuresOutage, Seed: cfg.Seed},
 	}, nil
 }
 
-// Run runs a scenario. The report tells what was found, and is there beside an
-// error as well, as far as it goes; the error says that the scenario could not
-// be carried out, such as that a member did not come back. Nothing but Dir is
-// left behind.
+// Run starts a cluster, runs scenario s under load, and stops the cluster, leaving only the files
+// in cfg.Dir. Violated guarantees are listed in the report. An error means that the scenario could
+// not be completed, for example because a member failed to restart; the report is then partial.
 func Run(ctx context.Context, cfg Config, s Scenario) (report *Report, err error) {
-	r, err := newRun(cfg, s)
+	r, err := newRunner(cfg, s)
 	if err != nil {
 		return nil, err
 	}
-	begun := time.Now()
-	fc := fleet.Config{
-		Binary: cfg.Binary, Previous: cfg.Previous, Dir: cfg.Dir, SecretFile: cfg.SecretFile, Members: s.Members, Alone: s.alone(), Args: cfg.Args, Own: cfg.Own, Patience: r.cfg.Patience,
-		Namespaces: s.apart(), Mount: s.Mount,
+	start := time.Now()
+	fleetCfg := fleet.Config{
+		Binary: cfg.Binary, PreviousBinary: cfg.PreviousBinary, Dir: cfg.Dir, SecretFile: cfg.SecretFile, Members: s.Members, Standalone: s.isStandalone(), Args: cfg.Args, CurrentBinaryArgs: cfg.CurrentBinaryArgs, Timeout: r.cfg.Timeout,
+		Namespaces: s.hasPartitions(), Mount: s.Mount,
 	}
-	if cfg.Load.Apps {
-		fc.Args = append(slices.Clip(fc.Args), "--set", "http.publicURL=http://login.example.com")
+	if cfg.Load.UseApp {
+		fleetCfg.Args = append(slices.Clip(fleetCfg.Args), "--set", "http.publicURL=http://login.example.com")
 	}
 	if s.Replicas > 0 {
-		fc.Args = append(slices.Clip(fc.Args), "--set", "journeys.replicas="+strconv.Itoa(s.Replicas))
+		fleetCfg.Args = append(slices.Clip(fleetCfg.Args), "--set", "journeys.replicas="+strconv.Itoa(s.Replicas))
 	}
-	if r.fleet, err = fleet.Start(ctx, fc); err != nil {
+	if r.fleet, err = fleet.Start(ctx, fleetCfg); err != nil {
 		return r.report, err
 	}
 	defer func() {
 		err = errors.Join(err, r.fleet.Close())
-		r.report.Took = time.Since(begun)
+		r.report.TotalTime = time.Since(start)
 	}()
-	r.report.Formed = time.Since(begun)
-	cfg.Log.Info("formed", "members", s.Members, "took", r.report.Formed)
-	return r.report, r.run(ctx)
+	r.report.StartupTime = time.Since(start)
+	cfg.Log.Info("formed", "members", s.Members, "took", r.report.StartupTime)
+	return r.report, r.runScenario(ctx)
 }
 
-func (r *run) run(ctx context.Context) error {
-	lc := &r.cfg.Load
-	lc.Bases = nil
-	if r.scenario.Outage {
-		lc.Writers, lc.Readers, lc.Pause = 8, 4, 15*time.Millisecond
-		lc.Journeys, lc.Idle, lc.WatchPause = 0, 0, 50*time.Millisecond
+// runScenario configures the load for the started cluster, waits until the cluster is healthy, and
+// runs the scenario's steps under load.
+func (r *runner) runScenario(ctx context.Context) error {
+	loadCfg := &r.cfg.Load
+	loadCfg.BaseURLs = nil
+	if r.scenario.MeasuresOutage {
+		loadCfg.Writers, loadCfg.Readers, loadCfg.Pause = 8, 4, 15*time.Millisecond
+		loadCfg.Journeys, loadCfg.IdleJourneys, loadCfg.WatchPause = 0, 0, 50*time.Millisecond
 	}
 	for i := range r.fleet.Len() {
-		lc.Bases = append(lc.Bases, r.fleet.Base(i))
+		loadCfg.BaseURLs = append(loadCfg.BaseURLs, r.fleet.BaseURL(i))
 	}
-	if _, err := r.settled(ctx); err != nil {
+	if _, err := r.waitUntilHealthy(ctx); err != nil {
 		return err
 	}
-	return r.underLoad(ctx, r.steps)
+	return r.runAndEvaluate(ctx, r.runSteps)
 }
 
-// underLoad does something while the load goes on, and judges what its clients saw.
-func (r *run) underLoad(ctx context.Context, do func(context.Context) error) (err error) {
+// runAndEvaluate creates the load and its test data, calls injectFaults while the load runs, and
+// evaluates the recorded history into the report.
+func (r *runner) runAndEvaluate(ctx context.Context, injectFaults func(context.Context) error) (err error) {
 	if r.load, err = load.New(r.cfg.Load); err != nil {
 		return err
 	}
 	if err := r.load.Prepare(ctx); err != nil {
 		return err
 	}
-	err = r.loaded(ctx, do)
-	r.report.Samples = r.load.Samples()
-	r.judge(r.load.History(), r.load.Journeys(), r.load.Members(), r.load.Now(), err == nil)
+	err = r.runUnderLoad(ctx, injectFaults)
+	r.report.ErrorSamples = r.load.ErrorSamples()
+	r.evaluateHistory(r.load.History(), r.load.JourneyHistory(), r.load.Members(), r.load.Now(), err == nil)
 	return err
 }
 
-// loaded does something while the load goes on, and then reads what is left.
-func (r *run) loaded(ctx context.Context, do func(context.Context) error) error {
-	loading, stop := context.WithCancel(ctx)
+// runUnderLoad runs the load until injectFaults returns. If there was no error, it then completes
+// the unfinished logins and reads every session on every member.
+func (r *runner) runUnderLoad(ctx context.Context, injectFaults func(context.Context) error) error {
+	loadCtx, stop := context.WithCancel(ctx)
 	defer stop()
-	loaded := make(chan error, 1)
-	var beside sync.WaitGroup
-	defer beside.Wait()
-	go func() { loaded <- r.load.Run(loading) }()
-	beside.Go(func() { r.stalls.watch(loading, r.load.Now) })
-	err := do(ctx)
+	loadResult := make(chan error, 1)
+	var monitor sync.WaitGroup
+	defer monitor.Wait()
+	go func() { loadResult <- r.load.Run(loadCtx) }()
+	monitor.Go(func() { r.hostStalls.monitor(loadCtx, r.load.Now) })
+	err := injectFaults(ctx)
 	stop()
-	beside.Wait()
-	if ended := <-loaded; ended != nil && err == nil {
-		err = ended
+	monitor.Wait()
+	if loadErr := <-loadResult; loadErr != nil && err == nil {
+		err = loadErr
 	}
 	if err != nil {
 		return err
 	}
-	r.progress("completing all journeys")
-	finish, cancel := context.WithTimeout(ctx, r.cfg.Patience)
+	r.reportProgress("completing all journeys")
+	finishCtx, cancel := context.WithTimeout(ctx, r.cfg.Timeout)
 	defer cancel()
-	if err := r.load.FinishJourneys(finish); err != nil {
+	if err := r.load.FinishJourneys(finishCtx); err != nil {
 		return err
 	}
-	r.progress("reading all sessions on all members")
-	return r.load.ReadAll(ctx)
+	r.reportProgress("reading all sessions on all members")
+	return r.load.ReadAllSessions(ctx)
 }
 
-func (r *run) progress(doing string) {
+func (r *runner) reportProgress(status string) {
 	if r.cfg.Progress != nil {
-		r.cfg.Progress(doing)
+		r.cfg.Progress(status)
 	}
 }
 
-// steps takes all steps of all rounds, mends what they left and waits until the
-// cluster is whole.
-func (r *run) steps(ctx context.Context) error {
-	if err := hold(ctx, steady); err != nil {
+// runSteps runs all rounds of the scenario's steps, then repairs any remaining faults and waits
+// until the cluster is healthy.
+func (r *runner) runSteps(ctx context.Context) error {
+	if err := sleep(ctx, warmUp); err != nil {
 		return err
 	}
 	rounds := max(r.scenario.Rounds, 1)
 	for round := range rounds {
-		begun := r.load.Now()
-		r.progress(fmt.Sprintf("%s, round %d of %d", r.scenario.Name, round+1, rounds))
+		start := r.load.Now()
+		r.reportProgress(fmt.Sprintf("%s, round %d of %d", r.scenario.Name, round+1, rounds))
 		for _, s := range r.scenario.Steps {
-			if err := r.step(ctx, s); err != nil {
+			if err := r.runStep(ctx, s); err != nil {
 				return fmt.Errorf("chaos: %s, step %q: %w", r.scenario.Name, s, err)
 			}
 		}
-		if err := hold(ctx, max(0, r.scenario.Every-(r.load.Now()-begun))); err != nil {
+		if err := sleep(ctx, max(0, r.scenario.RoundInterval-(r.load.Now()-start))); err != nil {
 			return err
 		}
 	}
-	if err := r.mend(ctx); err != nil {
+	if err := r.repairCluster(ctx); err != nil {
 		return fmt.Errorf("chaos: %s, after the last step: %w", r.scenario.Name, err)
 	}
 	return nil
 }
 
-func (r *run) step(ctx context.Context, s Step) error {
-	who, err := r.find(ctx, s.Who)
+// runStep starts a report row for step s, performs its action on the target members, and waits for
+// s.Hold.
+func (r *runner) runStep(ctx context.Context, s Step) error {
+	members, err := r.resolveTarget(ctx, s.Target)
 	if err != nil {
 		return err
 	}
 	row := Row{Step: s.String(), At: r.load.Now(), limits: s}
-	for _, i := range who {
+	for _, i := range members {
 		row.Members = append(row.Members, r.fleet.Name(i))
 	}
 	r.cfg.Log.Info("step", "act", row.Step, "members", row.Members, "at", row.At)
-	// The row stands before the act, whose effects belong to it.
+	// Add the row before the action runs, so that the action's effects are attributed to this row.
 	r.report.Rows = append(r.report.Rows, row)
 	if s.Do != nil {
-		err = s.Do(ctx, r.fleet, who)
+		err = s.Do(ctx, r.fleet, members)
 	} else {
-		err = r.act(ctx, s.Act, who)
+		err = r.performAction(ctx, s.Action, members)
 	}
 	if err != nil {
 		return err
 	}
-	if len(who) > 0 {
-		r.same = who
+	if len(members) > 0 {
+		r.lastTargets = members
 	}
-	return hold(ctx, s.Hold)
+	return sleep(ctx, s.Hold)
 }
 
-func hold(ctx context.Context, d time.Duration) error {
+// sleep waits for d or until ctx is done, and returns the context's cause if it is done.
+func sleep(ctx context.Context, d time.Duration) error {
 	select {
 	case <-time.After(d):
 	case <-ctx.Done():
@@ -237,8 +241,10 @@ func hold(ctx context.Context, d time.Duration) error {
 	return context.Cause(ctx)
 }
 
-func (r *run) mend(ctx context.Context) error {
-	if err := r.heal(ctx); err != nil {
+// repairCluster heals all partitions, thaws frozen members, restarts members that are not running,
+// and waits until the cluster is healthy. A member that needed a restart is reported as a failure.
+func (r *runner) repairCluster(ctx context.Context) error {
+	if err := r.healPartitions(ctx); err != nil {
 		return err
 	}
 	for i := range r.fleet.Len() {
@@ -248,7 +254,7 @@ func (r *run) mend(ctx context.Context) error {
 		if r.fleet.Running(i) {
 			continue
 		}
-		r.report.Missed = append(r.report.Missed, r.fleet.Name(i)+" exited unexpectedly:\n"+r.fleet.Tail(i))
+		r.report.Missed = append(r.report.Missed, r.fleet.Name(i)+" exited unexpectedly:\n"+r.fleet.LogTail(i))
 		if err := r.fleet.Kill(i); err != nil {
 			return err
 		}
@@ -256,6 +262,6 @@ func (r *run) mend(ctx context.Context) error {
 			return err
 		}
 	}
-	_, err := r.settled(ctx)
+	_, err := r.waitUntilHealthy(ctx)
 	return err
 }

@@ -11,218 +11,227 @@ import (
 	"sojourn/cmd/internal/chaos/fleet"
 )
 
-// Act is what a step does to its members.
-type Act string
+// Action is the fault or repair that a step of a scenario applies to its target members.
+type Action string
 
-// Acts. Restart starts members that have ended and waits until they are ready;
-// Roll ends them in order and starts them again, one after the other. Isolate
-// cuts members off from all others but not from each other; Mute and Deafen do so
-// in one direction only, from them or to them. Heal undoes all of these. Stutter
-// freezes and thaws members by turns, for ten seconds.
+// The built-in actions:
+//   - Kill, Terminate, Freeze and Thaw send SIGKILL, SIGTERM, SIGSTOP and SIGCONT.
+//   - Stutter alternately freezes and thaws members for ten seconds.
+//   - Restart starts stopped members and waits until they are ready.
+//   - RollingRestart gracefully stops and restarts members one at a time.
+//   - Isolate partitions the targets from all other members, but not from each other. DropOutgoing
+//     and DropIncoming do so in one direction only. Heal removes all partitions.
 const (
-	Kill      Act = "kill -9"
-	Freeze    Act = "freeze"
-	Thaw      Act = "thaw"
-	Stutter   Act = "stutter"
-	Terminate Act = "terminate"
-	Restart   Act = "restart"
-	Roll      Act = "roll"
-	Add       Act = "add"
-	Isolate   Act = "isolate"
-	Mute      Act = "mute"
-	Deafen    Act = "deafen"
-	Heal      Act = "heal"
-	Calm      Act = "calm" // nothing is done
+	Kill           Action = "kill -9"
+	Freeze         Action = "freeze"
+	Thaw           Action = "thaw"
+	Stutter        Action = "stutter"
+	Terminate      Action = "terminate"
+	Restart        Action = "restart"
+	RollingRestart Action = "roll"
+	AddMember      Action = "add"
+	Isolate        Action = "isolate"
+	DropOutgoing   Action = "mute"
+	DropIncoming   Action = "deafen"
+	Heal           Action = "heal"
+	NoAction       Action = "calm" // injects no fault; only the load runs
 )
 
-// Who says which members a step is about; it is found when the step begins.
-type Who string
+// Target selects the members that a step acts on. It is resolved when the step starts.
+type Target string
 
-// Minority is the leader and as many others as leave a majority. Same are the
-// members of the step before. Anyone is one of all.
+// Minority selects the leader and as many followers as can fail without losing the quorum.
+// SameMembers selects the members of the previous step that had a target. AnyMember and Follower
+// select one member at random.
 const (
-	Nobody   Who = ""
-	Leader   Who = "leader"
-	Follower Who = "follower"
-	Anyone   Who = "anyone"
-	Minority Who = "minority"
-	Everyone Who = "everyone"
-	Same     Who = "same"
+	NoMembers   Target = ""
+	Leader      Target = "leader"
+	Follower    Target = "follower"
+	AnyMember   Target = "anyone"
+	Minority    Target = "minority"
+	AllMembers  Target = "everyone"
+	SameMembers Target = "same"
 )
 
-// Step is one thing that is done to a cluster under load, and what its clients
-// may notice of it.
+// Step is one action on a cluster under load, with limits on how much it may affect clients.
 type Step struct {
-	Act Act `json:"act"`
-	// Do does an act that is none of the above.
-	Do  func(ctx context.Context, f *fleet.Fleet, who []int) error `json:"-"`
-	Who Who                                                        `json:"who,omitempty"`
-	// Hold is how long the load goes on after the act, before the next step.
+	Action Action `json:"act"`
+	// Do, if set, runs instead of a built-in action. Action then only labels the step in the
+	// report.
+	Do     func(ctx context.Context, f *fleet.Fleet, members []int) error `json:"-"`
+	Target Target                                                         `json:"who,omitempty"`
+	// Hold is how long to wait after the action, with the load running, before the next step.
 	Hold time.Duration `json:"hold,omitempty"`
-	// Gap limits the longest gap in service from the act to the next step, for
-	// each kind of request; 0 sets no limit.
-	Gap time.Duration `json:"gap,omitempty"`
-	// Quiet demands that no request fails in that time, but for connections that
-	// are cut or refused.
-	Quiet bool `json:"quiet,omitempty"`
+	// MaxGap is the longest allowed time without a successful request of each kind, from this
+	// action until the next step. Zero means no limit.
+	MaxGap time.Duration `json:"gap,omitempty"`
+	// ForbidFailures fails the run if any request fails before the next step, other than with a
+	// broken or refused connection.
+	ForbidFailures bool `json:"quiet,omitempty"`
 }
 
 func (s Step) String() string {
-	if s.Who == Nobody {
-		return string(s.Act)
+	if s.Target == NoMembers {
+		return string(s.Action)
 	}
-	return fmt.Sprintf("%s %s", s.Act, s.Who)
+	return fmt.Sprintf("%s %s", s.Action, s.Target)
 }
 
-// Scenario is a cluster and what happens to it.
+// Scenario describes a chaos test: the size of the cluster, the faults to inject and the limits to
+// meet.
 type Scenario struct {
 	Name    string `json:"name"`
 	Members int    `json:"members"`
-	// Rounds is how often the steps are taken; once when zero. Every is the least
-	// time from the start of one to that of the next.
-	Rounds int           `json:"rounds,omitempty"`
-	Every  time.Duration `json:"every,omitempty"`
-	Steps  []Step        `json:"steps"`
-	// Replicas is how many members hold each journey; the default of the program
-	// when zero.
+	// Rounds is how many times Steps is run; zero means once. RoundInterval is the minimum time
+	// between the starts of two rounds.
+	Rounds        int           `json:"rounds,omitempty"`
+	RoundInterval time.Duration `json:"every,omitempty"`
+	Steps         []Step        `json:"steps"`
+	// Replicas is the number of members that hold a copy of each login in progress. Zero uses the
+	// server's default.
 	Replicas int `json:"replicas,omitempty"`
-	// Outage measures for how long nobody is served: the load is then one of logins,
-	// logouts and validations alone, with clients enough that a gap is the cluster's.
-	Outage bool `json:"outage,omitempty"`
-	// P99 and Worst limit the waits for steps of journeys over the whole run; 0
-	// sets no limit.
-	P99   time.Duration `json:"p99,omitempty"`
-	Worst time.Duration `json:"worst,omitempty"`
-	// Mount, when set, puts a disk under the folder of each new member.
-	Mount func(ctx context.Context, folder string) error `json:"-"`
+	// MeasuresOutage makes the scenario measure how long the service is unavailable. The load then
+	// has no multi-step logins, and enough clients that any gap in service is caused by the
+	// cluster.
+	MeasuresOutage bool `json:"outage,omitempty"`
+	// P99Stall and MaxStall limit the 99th percentile and the maximum of the wait for a login step,
+	// over the whole run. Zero means no limit.
+	P99Stall time.Duration `json:"p99,omitempty"`
+	MaxStall time.Duration `json:"worst,omitempty"`
+	// Mount, if set, is called to mount a file system on the directory of each new member.
+	Mount func(ctx context.Context, dir string) error `json:"-"`
 }
 
-// apart reports whether members are cut off from others: they need namespaces.
-func (s Scenario) apart() bool {
-	return slices.ContainsFunc(s.Steps, func(step Step) bool { return step.Act == Heal })
+// hasPartitions reports whether the scenario partitions the network, which requires network
+// namespaces. It detects this by the presence of a Heal step.
+func (s Scenario) hasPartitions() bool {
+	return slices.ContainsFunc(s.Steps, func(step Step) bool { return step.Action == Heal })
 }
 
-// alone reports whether a scenario has one member from start to end: one that
-// needs no port for others.
-func (s Scenario) alone() bool {
-	return s.Members == 1 && !slices.ContainsFunc(s.Steps, func(step Step) bool { return step.Act == Add })
+// isStandalone reports whether the scenario has a single member throughout, which therefore needs
+// no cluster port.
+func (s Scenario) isStandalone() bool {
+	return s.Members == 1 && !slices.ContainsFunc(s.Steps, func(step Step) bool { return step.Action == AddMember })
 }
 
-// Root reports whether a scenario needs root: for network namespaces, or for
-// file systems of its own.
-func (s Scenario) Root() bool { return s.apart() || s.Mount != nil }
+// NeedsRoot reports whether the scenario requires root, to create network namespaces or to mount
+// file systems.
+func (s Scenario) NeedsRoot() bool { return s.hasPartitions() || s.Mount != nil }
 
-// Plan makes scenarios in which journeys of several steps are under way while
-// faults come again and again.
+// Plan holds the parameters from which the standard scenarios of "sojourn chaos" are built. Each
+// scenario injects one kind of fault repeatedly.
 type Plan struct {
-	// Members is how many form the cluster; at least 1.
+	// Members is the size of the cluster. It must be at least 1.
 	Members int
-	// For is how long faults go on in each scenario, Every the time from one to
-	// the next, which is longer where a fault takes longer.
-	For, Every time.Duration
-	// Replicas is how many members hold each journey; 0: what the scenario
-	// needs.
+	// Duration is how long each scenario keeps injecting faults. FaultInterval is the time between
+	// two faults, unless a fault itself takes longer.
+	Duration, FaultInterval time.Duration
+	// Replicas is the number of members that hold a copy of each login in progress. Zero lets each
+	// scenario choose.
 	Replicas int
 }
 
-// Waits of clients for a step that a fault may cost: of those that a kill costs,
-// and of all others, for which timers must run out. They are of a machine that has
-// nothing else to do.
+// Limits on how long a client may wait for a login step, on an otherwise idle machine. Faults other
+// than a kill get a higher limit, because they are detected only when a timeout expires.
 const (
-	killP99    = 300 * time.Millisecond
-	killWorst  = time.Second
-	faultWorst = 1500 * time.Millisecond
+	killP99Stall  = 300 * time.Millisecond
+	killMaxStall  = time.Second
+	faultMaxStall = 1500 * time.Millisecond
 )
 
-// planned is a scenario before it is known how often its steps are taken.
-type planned struct {
+// scenarioTemplate is a standard scenario whose number of rounds has not been computed yet.
+type scenarioTemplate struct {
 	Scenario
-	what  string
-	least int // members
-	most  int // rounds; 0: no limit
+	description string
+	minMembers  int // smallest cluster that the scenario supports
+	maxRounds   int // 0 means no limit
 }
 
-func (p Plan) all() []planned {
+// templates returns all standard scenarios, with the plan's cluster size and fault interval.
+func (p Plan) templates() []scenarioTemplate {
 	const (
-		frozen = 30 * time.Second
-		cut    = 20 * time.Second // long enough for each side to take the other for dead
-		rest   = 3 * time.Second
+		freezeTime    = 30 * time.Second
+		partitionTime = 20 * time.Second // long enough for each side to declare the other dead
+		recoveryTime  = 3 * time.Second
 	)
-	down := min(5*time.Second, p.Every/4)
-	scenario := func(name string, worst time.Duration, steps ...Step) Scenario {
-		return Scenario{Name: name, Members: p.Members, Every: p.Every, Worst: worst, Steps: steps}
+	downtime := min(5*time.Second, p.FaultInterval/4)
+	scenario := func(name string, maxStall time.Duration, steps ...Step) Scenario {
+		return Scenario{Name: name, Members: p.Members, RoundInterval: p.FaultInterval, MaxStall: maxStall, Steps: steps}
 	}
-	apart := func(name, what string, act Act, who Who) planned {
-		return planned{scenario(name, faultWorst, Step{Act: act, Who: who, Hold: cut}, Step{Act: Heal, Hold: rest}), what, 3, 0}
+	partitionScenario := func(name, description string, action Action, target Target) scenarioTemplate {
+		return scenarioTemplate{scenario(name, faultMaxStall, Step{Action: action, Target: target, Hold: partitionTime}, Step{Action: Heal, Hold: recoveryTime}), description, 3, 0}
 	}
-	kill := scenario("kill", killWorst, Step{Act: Kill, Who: Anyone, Hold: down}, Step{Act: Restart, Who: Same, Hold: rest})
-	kill.P99 = killP99
-	leader := scenario("leader", 0, Step{Act: Kill, Who: Leader, Hold: min(2*time.Second, p.Every/2)}, Step{Act: Restart, Who: Same, Hold: 500 * time.Millisecond})
-	leader.Outage = true
-	// With three copies of a journey two of them may be out of reach or gone at
-	// once when two of five members are; five bear it.
-	killTwo := scenario("kill-two", killWorst, Step{Act: Kill, Who: Minority, Hold: down}, Step{Act: Restart, Who: Same, Hold: rest})
-	minority := apart("minority", "partition a minority that includes the leader, with five replicas (root)", Isolate, Minority)
+	kill := scenario("kill", killMaxStall, Step{Action: Kill, Target: AnyMember, Hold: downtime}, Step{Action: Restart, Target: SameMembers, Hold: recoveryTime})
+	kill.P99Stall = killP99Stall
+	leader := scenario("leader", 0, Step{Action: Kill, Target: Leader, Hold: min(2*time.Second, p.FaultInterval/2)}, Step{Action: Restart, Target: SameMembers, Hold: 500 * time.Millisecond})
+	leader.MeasuresOutage = true
+	// These scenarios take down two of five members, which could hold two of a login's three
+	// replicas. They use five replicas to tolerate that.
+	killTwo := scenario("kill-two", killMaxStall, Step{Action: Kill, Target: Minority, Hold: downtime}, Step{Action: Restart, Target: SameMembers, Hold: recoveryTime})
+	minority := partitionScenario("minority", "partition a minority that includes the leader, with five replicas (root)", Isolate, Minority)
 	killTwo.Replicas, minority.Replicas = 5, 5
-	return []planned{
+	return []scenarioTemplate{
 		{kill, "kill -9 one member, then restart it", 3, 0},
 		{killTwo, "kill -9 the leader and a journey owner together, with five replicas", 5, 0},
 		{leader, "kill -9 the leader repeatedly, and measure the outage of login, logout and validation", 3, 0},
-		{scenario("leave", faultWorst, Step{Act: Terminate, Who: Anyone, Hold: down}, Step{Act: Restart, Who: Same, Hold: rest}), "shut one member down gracefully, then restart it", 3, 0},
-		{scenario("join", faultWorst, Step{Act: Add, Hold: down}), "add two members", 1, 2},
-		{scenario("roll", faultWorst, Step{Act: Roll, Who: Everyone, Hold: rest}), "rolling restart of all members", 3, 0},
-		{scenario("freeze", faultWorst, Step{Act: Freeze, Who: Anyone, Hold: frozen}, Step{Act: Thaw, Who: Same, Hold: rest}), "pause one member with SIGSTOP for 30 s", 3, 0},
-		{scenario("stutter", faultWorst, Step{Act: Stutter, Who: Anyone}, Step{Act: Calm, Hold: rest}), "pause one member with SIGSTOP in short bursts", 3, 0},
-		apart("isolate", "partition one member from all others (root)", Isolate, Anyone),
-		apart("mute", "drop one member's outgoing cluster traffic (root)", Mute, Anyone),
-		apart("deafen", "drop one member's incoming cluster traffic (root)", Deafen, Anyone),
+		{scenario("leave", faultMaxStall, Step{Action: Terminate, Target: AnyMember, Hold: downtime}, Step{Action: Restart, Target: SameMembers, Hold: recoveryTime}), "shut one member down gracefully, then restart it", 3, 0},
+		{scenario("join", faultMaxStall, Step{Action: AddMember, Hold: downtime}), "add two members", 1, 2},
+		{scenario("roll", faultMaxStall, Step{Action: RollingRestart, Target: AllMembers, Hold: recoveryTime}), "rolling restart of all members", 3, 0},
+		{scenario("freeze", faultMaxStall, Step{Action: Freeze, Target: AnyMember, Hold: freezeTime}, Step{Action: Thaw, Target: SameMembers, Hold: recoveryTime}), "pause one member with SIGSTOP for 30 s", 3, 0},
+		{scenario("stutter", faultMaxStall, Step{Action: Stutter, Target: AnyMember}, Step{Action: NoAction, Hold: recoveryTime}), "pause one member with SIGSTOP in short bursts", 3, 0},
+		partitionScenario("isolate", "partition one member from all others (root)", Isolate, AnyMember),
+		partitionScenario("mute", "drop one member's outgoing cluster traffic (root)", DropOutgoing, AnyMember),
+		partitionScenario("deafen", "drop one member's incoming cluster traffic (root)", DropIncoming, AnyMember),
 		minority,
 	}
 }
 
-// Described lists the scenarios of any plan with what happens in them.
-func Described() [][2]string {
+// ScenarioDescriptions returns the name and a one-line description of each standard scenario.
+func ScenarioDescriptions() [][2]string {
 	var all [][2]string
-	for _, p := range (Plan{}).all() {
-		all = append(all, [2]string{p.Name, p.what})
+	for _, p := range (Plan{}).templates() {
+		all = append(all, [2]string{p.Name, p.description})
 	}
 	return all
 }
 
-// Scenarios are those with these names: "kills" stands for all in which members
-// are killed, "all" for all.
+// Scenarios returns the standard scenarios with the given names. "kills" selects those whose name
+// starts with "kill", and "all" selects every scenario. It returns an error if a name is unknown or
+// a scenario needs more members.
 func (p Plan) Scenarios(names ...string) ([]Scenario, error) {
-	all := p.all()
+	templates := p.templates()
 	var out []Scenario
-	for _, one := range all {
-		named := slices.Contains(names, one.Name) || slices.Contains(names, "all") ||
-			slices.Contains(names, "kills") && strings.HasPrefix(one.Name, "kill")
-		if !named {
+	for _, template := range templates {
+		selected := slices.Contains(names, template.Name) || slices.Contains(names, "all") ||
+			slices.Contains(names, "kills") && strings.HasPrefix(template.Name, "kill")
+		if !selected {
 			continue
 		}
-		if p.Members < one.least {
-			return nil, fmt.Errorf("chaos: %q requires %d members", one.Name, one.least)
+		if p.Members < template.minMembers {
+			return nil, fmt.Errorf("chaos: %q requires %d members", template.Name, template.minMembers)
 		}
-		out = append(out, p.scenario(one))
+		out = append(out, p.instantiate(template))
 	}
 	for _, name := range names {
-		if name != "all" && name != "kills" && !slices.ContainsFunc(all, func(one planned) bool { return one.Name == name }) {
+		if name != "all" && name != "kills" && !slices.ContainsFunc(templates, func(template scenarioTemplate) bool { return template.Name == name }) {
 			return nil, fmt.Errorf("chaos: unknown scenario %q", name)
 		}
 	}
 	return out, nil
 }
 
-func (p Plan) scenario(one planned) Scenario {
-	s := one.Scenario
+// instantiate returns the template's scenario with the plan's replica count, and with as many
+// rounds as fit into p.Duration.
+func (p Plan) instantiate(template scenarioTemplate) Scenario {
+	s := template.Scenario
 	s.Replicas = cmp.Or(p.Replicas, s.Replicas)
-	round := p.Every
+	roundTime := p.FaultInterval
 	for _, step := range s.Steps {
-		round = max(round, step.Hold)
+		roundTime = max(roundTime, step.Hold)
 	}
-	s.Rounds = max(1, int(p.For/max(round, 1)))
-	if one.most > 0 {
-		s.Rounds = min(s.Rounds, one.most)
+	s.Rounds = max(1, int(p.Duration/max(roundTime, 1)))
+	if template.maxRounds > 0 {
+		s.Rounds = min(s.Rounds, template.maxRounds)
 	}
 	return s
 }

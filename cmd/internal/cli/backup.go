@@ -27,17 +27,17 @@ With --data, the command reads the data directory of a stopped member instead of
 a server. Use --data for disaster recovery after a permanent loss of quorum, and restore the
 backup into a new cluster. The data directory is not changed. With --data, the directory
 that contains FILE needs enough free space for a copy of the data directory.`,
-		Args: command.Wants("FILE"),
+		Args: command.RequireArgs("FILE"),
 	}
-	member := command.AddMember(env, cmd)
+	member := command.AddMemberFlags(env, cmd)
 	dataDir := cmd.PersistentFlags().String("data", "", "back up the data `directory` of a stopped member")
 	keyFile := cmd.PersistentFlags().String("encryption-key", "", "with --data: the member's encryption.keyFile `file`, if it uses one")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *dataDir == "" {
 			if *keyFile != "" {
-				return command.Misuse("--encryption-key requires --data")
+				return command.UsageErrorf("--encryption-key requires --data")
 			}
-			return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
+			return member.WithClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 				return writeBackup(ctx, env, args[0], c.Backup)
 			})
 		}
@@ -65,7 +65,7 @@ func writeBackup(ctx context.Context, env Env, file string, write func(context.C
 		defer progress.Done()
 		return write(ctx, io.MultiWriter(env.Stdout, newProgressCounter(progress)))
 	}
-	command.TellReplaced(env, file)
+	command.WarnIfOverwriting(env, file)
 	n, err := writeFileAtomically(ctx, env, write, file)
 	if err != nil {
 		return fmt.Errorf("back up: %w", err)
@@ -106,6 +106,6 @@ func writeFileAtomically(ctx context.Context, env Env, write func(context.Contex
 
 // newProgressCounter returns a writer that counts bytes and shows the total, in whole MiB, on the
 // progress line.
-func newProgressCounter(progress command.Progress) *command.Counter {
-	return &command.Counter{Tell: func(n int64) { progress.Show("%s", config.Size(n>>20<<20)) }}
+func newProgressCounter(progress command.Progress) *command.CountingWriter {
+	return &command.CountingWriter{OnWrite: func(n int64) { progress.Show("%s", config.Size(n>>20<<20)) }}
 }

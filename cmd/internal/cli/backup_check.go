@@ -28,7 +28,7 @@ settings, email templates, webhooks and identity providers.
 
 If you omit FILE, the word "check" is read as a file name, so "sojourn backup check" writes
 a new backup to that file.`,
-		Args: command.Wants("FILE..."),
+		Args: command.RequireArgs("FILE..."),
 	}
 	asJSON := command.JSONFlag(cmd)
 	maxAge := cmd.Flags().Duration("max-age", 0, "fail if the backup is older than this `duration`, such as 26h or 7d")
@@ -37,9 +37,9 @@ a new backup to that file.`,
 		case len(args) == 0 && !*asJSON && *maxAge == 0:
 			return runBackup(cmd, []string{"check"})
 		case len(args) != 1:
-			return command.Misuse("pass exactly one FILE; usage: %s", cmd.UseLine())
+			return command.UsageErrorf("pass exactly one FILE; usage: %s", cmd.UseLine())
 		case cmd.Flags().Changed("data") || cmd.Flags().Changed("encryption-key"):
-			return command.Misuse("--data and --encryption-key apply only to creating a backup: omit them")
+			return command.UsageErrorf("--data and --encryption-key apply only to creating a backup: omit them")
 		}
 		summary, err := verifyBackup(env, member, args[0])
 		if err != nil {
@@ -99,7 +99,7 @@ func verifyBackup(env Env, member *command.Member, file string) (backupSummary, 
 	defer input.Close() //nolint:errcheck // the file is only read, so a failed Close loses no data
 	progress := command.NewProgress(env)
 	defer progress.Done()
-	counter := &command.Counter{Tell: func(n int64) {
+	counter := &command.CountingWriter{OnWrite: func(n int64) {
 		if size > 0 {
 			progress.Show("%d %%", 100*n/size)
 		}
@@ -137,7 +137,7 @@ func (b backupSummary) print(env Env, asJSON bool) error {
 	if asJSON {
 		return command.WriteJSON(env.Stdout, b)
 	}
-	if err := command.List(env, false, b.Realms, []string{"REALM", "USERS", "JOURNEYS", "CLIENTS", "OTHERS", "SESSIONS"}, func(r backupRealmCounts) []string {
+	if err := command.WriteList(env, false, b.Realms, []string{"REALM", "USERS", "JOURNEYS", "CLIENTS", "OTHERS", "SESSIONS"}, func(r backupRealmCounts) []string {
 		return []string{r.Realm, strconv.Itoa(r.Users), strconv.Itoa(r.Journeys), strconv.Itoa(r.Clients), strconv.Itoa(r.Others), strconv.Itoa(r.Sessions)}
 	}); err != nil {
 		return err

@@ -33,7 +33,7 @@ func Main(ctx context.Context, env Env, args []string) int {
 	if err != nil {
 		fmt.Fprintf(env.Stderr, "sojourn: %s\n", sanitizeError(err))
 	}
-	if code == command.ExitMisuse {
+	if code == command.ExitUsage {
 		fmt.Fprintf(env.Stderr, "See: %s --help\n", cmd.CommandPath())
 	}
 	return code

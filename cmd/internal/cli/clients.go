@@ -24,7 +24,7 @@ import (
 
 func newClientsCommand(env Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "clients", Short: "Manage OAuth 2.0 and OpenID Connect clients (applications)"}
-	member := command.AddRealm(env, cmd)
+	member := command.AddRealmFlags(env, cmd)
 	return command.Group(cmd, newClientsAddCommand(env, member), newClientsListCommand(env, member), newClientsShowCommand(env, member), newClientsSetCommand(env, member),
 		newClientsRotateSecretCommand(env, member), newClientsRemoveCommand(env, member))
 }
@@ -76,15 +76,15 @@ func decodeOAuthClient(realmPath string, raw json.RawMessage) (oauthClient, erro
 }
 
 func newClientsListCommand(env Env, member *command.Member) *cobra.Command {
-	cmd := &cobra.Command{Use: "list", Short: "List the OAuth clients of a realm", Args: command.Wants()}
+	cmd := &cobra.Command{Use: "list", Short: "List the OAuth clients of a realm", Args: command.RequireArgs()}
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
 			all, err := listClients(ctx, c, realmPath)
 			if err != nil {
 				return err
 			}
-			return command.List(env, *asJSON, all, []string{"CLIENT", "TYPE", "STATUS", "REDIRECTS TO"}, func(app oauthClient) []string {
+			return command.WriteList(env, *asJSON, all, []string{"CLIENT", "TYPE", "STATUS", "REDIRECTS TO"}, func(app oauthClient) []string {
 				kind := "confidential"
 				if app.Public {
 					kind = "public"
@@ -111,10 +111,10 @@ func listClients(ctx context.Context, c *client.Client, realmPath string) ([]oau
 }
 
 func newClientsShowCommand(env Env, member *command.Member) *cobra.Command {
-	cmd := &cobra.Command{Use: "show ID", Short: "Show a client's settings and endpoint URLs, without its secret", Args: command.Wants("ID")}
+	cmd := &cobra.Command{Use: "show ID", Short: "Show a client's settings and endpoint URLs, without its secret", Args: command.RequireArgs("ID")}
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
 			app, err := fetchClient(ctx, c, realmPath, args[0])
 			if err != nil {
 				return err
@@ -230,7 +230,7 @@ func (f clientFlags) buildPatch() (clientAttributes, error) {
 				err = fmt.Errorf("%q: wildcards are not supported, because redirect URIs must match exactly: pass each URI separately", value)
 			}
 			if err != nil {
-				return nil, command.Misuse("%s: %w", field.flag, err)
+				return nil, command.UsageErrorf("%s: %w", field.flag, err)
 			}
 		}
 		if len(field.list) > 0 {
@@ -285,20 +285,20 @@ const (
 
 func newClientsSetCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "set ID", Short: "Change a client's redirect URIs, scopes, journey or MFA requirement", Args: command.Wants("ID"),
+		Use: "set ID", Short: "Change a client's redirect URIs, scopes, journey or MFA requirement", Args: command.RequireArgs("ID"),
 		Long: "Change a client's redirect URIs, scopes, journey or MFA requirement. A flag such as\n" +
 			"--redirect replaces the client's whole stored list instead of adding to it.",
 	}
 	flags := addClientFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if _, mfa := flags.mfa(); len(*flags.redirects)+len(*flags.logoutRedirects)+len(*flags.scopes)+len(*flags.journey) == 0 && !mfa {
-			return command.Misuse("nothing to change: pass --redirect, --logout-redirect, --scope, --journey or --require-mfa")
+			return command.UsageErrorf("nothing to change: pass --redirect, --logout-redirect, --scope, --journey or --require-mfa")
 		}
 		patch, err := flags.buildPatch()
 		if err != nil {
 			return err
 		}
-		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
 			app, err := fetchClient(ctx, c, realmPath, args[0])
 			if err != nil {
 				return err
@@ -325,7 +325,7 @@ func newClientsSetCommand(env Env, member *command.Member) *cobra.Command {
 
 func newClientsRotateSecretCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "rotate-secret ID", Short: "Create a new client secret and print it", Args: command.Wants("ID"),
+		Use: "rotate-secret ID", Short: "Create a new client secret and print it", Args: command.RequireArgs("ID"),
 		Long: `Create a new client secret and print it. The secret cannot be shown again.
 
 The old client secret stays valid for one day, which gives you time to update the
@@ -335,14 +335,14 @@ application. To revoke the old client secret immediately, pass --keep-old 0.`,
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *keepOld < 0 {
-			return command.Misuse("--keep-old: %s is negative: pass 0 to revoke the old secret immediately", *keepOld)
+			return command.UsageErrorf("--keep-old: %s is negative: pass 0 to revoke the old secret immediately", *keepOld)
 		}
 		secret := rand.Text()
 		raw, err := json.Marshal(clientAttributes{clientGroupCore: {"userpassword": secret}})
 		if err != nil {
 			return err
 		}
-		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
 			app, err := fetchClient(ctx, c, realmPath, args[0])
 			if err != nil {
 				return err
@@ -367,9 +367,9 @@ application. To revoke the old client secret immediately, pass --keep-old 0.`,
 
 func newClientsRemoveCommand(env Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
-		Use: "remove ID", Short: "Remove an OAuth client", Args: command.Wants("ID"),
+		Use: "remove ID", Short: "Remove an OAuth client", Args: command.RequireArgs("ID"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+			return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
 				if err := wrapClientError("remove", realmPath, args[0], c.DeleteOAuthClient(ctx, realmPath, args[0])); err != nil {
 					return err
 				}

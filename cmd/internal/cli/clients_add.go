@@ -20,7 +20,7 @@ import (
 
 func newClientsAddCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "add ID (--redirect URL | --service)", Short: "Register an OAuth client and print its credentials", Args: command.Wants("ID"),
+		Use: "add ID (--redirect URL | --service)", Short: "Register an OAuth client and print its credentials", Args: command.RequireArgs("ID"),
 		Long: `Register an application as an OpenID Connect client. The command prints the values to enter
 in the application: issuer, client ID, client secret and endpoint URLs. The secret cannot be
 shown again.
@@ -40,11 +40,11 @@ offline_access. Users see no consent page unless you pass --consent.`,
 		mfa, _ := flags.mfa()
 		switch err := realm.CheckClientID(args[0]); {
 		case err != nil:
-			return command.Misuse("%w", err)
+			return command.UsageErrorf("%w", err)
 		case *service == (len(*flags.redirects) > 0):
-			return command.Misuse("pass either --redirect URL or --service; the application's documentation gives its redirect URI (callback URL)")
+			return command.UsageErrorf("pass either --redirect URL or --service; the application's documentation gives its redirect URI (callback URL)")
 		case *service && (*public || *consent || mfa):
-			return command.Misuse("a --service client has a secret and no users: omit --public, --consent and --require-mfa")
+			return command.UsageErrorf("a --service client has a secret and no users: omit --public, --consent and --require-mfa")
 		}
 		grants := []string{"authorization_code", "refresh_token"}
 		if *service {
@@ -65,7 +65,7 @@ offline_access. Users see no consent page unless you pass --consent.`,
 			body[clientGroupCore]["userpassword"] = secret
 		}
 		body[clientGroupAdvanced]["grantTypes"], body[clientGroupAdvanced]["isConsentImplied"] = grants, !*consent
-		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
 			if err := flags.checkMFASupport(ctx, c, realmPath); err != nil {
 				return err
 			}

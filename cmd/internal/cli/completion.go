@@ -39,11 +39,11 @@ directory:
 Bash requires the bash-completion package. For completion, Zsh requires the line "autoload
 -U compinit; compinit" in ~/.zshrc.`,
 		ValidArgs: []string{"bash", "zsh", "fish", "powershell"},
-		Args:      command.Wants("SHELL"),
+		Args:      command.RequireArgs("SHELL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			write, known := writers[args[0]]
 			if !known {
-				return command.Misuse("unsupported shell %q: use bash, zsh, fish or powershell", args[0])
+				return command.UsageErrorf("unsupported shell %q: use bash, zsh, fish or powershell", args[0])
 			}
 			return write(cmd.Root())
 		},

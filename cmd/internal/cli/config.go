@@ -194,7 +194,7 @@ func acceptConfigFileArg(flags *configFlags) cobra.PositionalArgs {
 			flags.file = args[0]
 			return nil
 		}
-		return command.Wants()(cmd, args)
+		return command.RequireArgs()(cmd, args)
 	}
 }
 
@@ -214,7 +214,7 @@ func newConfigShowCommand(env command.Env) *cobra.Command {
 		if err != nil {
 			return formatConfigError(err)
 		}
-		return command.List(env, *asJSON, loaded.Values(), []string{"KEY", "VALUE", "FROM"}, func(v config.Value) []string {
+		return command.WriteList(env, *asJSON, loaded.Values(), []string{"KEY", "VALUE", "FROM"}, func(v config.Value) []string {
 			return []string{v.Key, v.Value, v.Origin}
 		})
 	}
@@ -223,7 +223,7 @@ func newConfigShowCommand(env command.Env) *cobra.Command {
 
 func newConfigSampleCommand(env command.Env) *cobra.Command {
 	return &cobra.Command{
-		Use: "sample", Short: "Print a commented configuration file with all defaults", Args: command.Wants(),
+		Use: "sample", Short: "Print a commented configuration file with all defaults", Args: command.RequireArgs(),
 		RunE: func(*cobra.Command, []string) error {
 			_, err := io.WriteString(env.Stdout, config.Sample())
 			return err

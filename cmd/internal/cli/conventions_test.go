@@ -28,8 +28,8 @@ func visitCommands(cmd *cobra.Command, visit func(cmd *cobra.Command, path []str
 func expectMisuse(t *testing.T, args ...string) string {
 	t.Helper()
 	var stderr bytes.Buffer
-	if code := Main(t.Context(), Env{Stdout: &stderr, Stderr: &stderr}, args); code != command.ExitMisuse {
-		t.Errorf("%q: exit code %d, want %d", args, code, command.ExitMisuse)
+	if code := Main(t.Context(), Env{Stdout: &stderr, Stderr: &stderr}, args); code != command.ExitUsage {
+		t.Errorf("%q: exit code %d, want %d", args, code, command.ExitUsage)
 	}
 	if !strings.HasSuffix(stderr.String(), " --help\n") {
 		t.Errorf("%q: the error does not point to the help: %q", args, stderr.String())

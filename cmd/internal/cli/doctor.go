@@ -46,7 +46,7 @@ compares the clocks and releases of all members, and reports outdated built-in j
 The command changes nothing, sends no email and logs no user in. Each line of the report
 starts with "ok", "warning" or "fault", and each problem comes with a suggested fix. The
 exit code is 1 if any check reports "fault".`,
-		Args: command.Wants(),
+		Args: command.RequireArgs(),
 	}
 	flags := addConfigFlags(cmd)
 	member := command.Member{Env: env}
@@ -255,7 +255,7 @@ func checkLDAPServer(ctx context.Context, directory config.LDAP, server, caFile 
 // skew and releases.
 func checkCluster(ctx context.Context, member *command.Member) []doctor.Finding {
 	var members []wire.ClusterMember
-	err := member.With(ctx, func(ctx context.Context, c *client.Client) (err error) {
+	err := member.WithClient(ctx, func(ctx context.Context, c *client.Client) (err error) {
 		members, err = c.Members(ctx)
 		return err
 	})
@@ -277,7 +277,7 @@ func checkCluster(ctx context.Context, member *command.Member) []doctor.Finding 
 			if address == "" {
 				continue
 			}
-			other = member.Beside(address)
+			other = member.WithAddress(address)
 		}
 		healthURLs[m.Name] = other.URL() + "/json/health/live"
 	}
@@ -288,7 +288,7 @@ func checkCluster(ctx context.Context, member *command.Member) []doctor.Finding 
 // the realms cannot be listed, because checkCluster reports connection errors.
 func checkSubjects(ctx context.Context, member command.Member) (findings []doctor.Finding) {
 	var realms []string
-	err := member.With(ctx, func(ctx context.Context, c *client.Client) (err error) {
+	err := member.WithClient(ctx, func(ctx context.Context, c *client.Client) (err error) {
 		if realms, err = c.Realms(ctx); err != nil {
 			return err
 		}

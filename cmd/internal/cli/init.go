@@ -91,7 +91,7 @@ to a cluster, copy the cluster secret to the new machine first.
 
 The generated configuration enables encryption at rest, unless the data directory already
 exists and is unencrypted.`,
-		Args: command.Wants(),
+		Args: command.RequireArgs(),
 	}
 	w := initWizard{env: env, values: map[string]string{}}
 	fs := cmd.Flags()
@@ -108,7 +108,7 @@ exists and is unencrypted.`,
 		case ok && term.IsTerminal(int(terminal.Fd())):
 			w.input = bufio.NewReader(terminal)
 		default:
-			return command.Misuse("cannot prompt without a terminal: pass --yes, and use flags for values that differ from the defaults")
+			return command.UsageErrorf("cannot prompt without a terminal: pass --yes, and use flags for values that differ from the defaults")
 		}
 		for _, q := range initQuestions() {
 			if cmd.Flags().Changed(q.flag) {
@@ -219,7 +219,7 @@ func (w *initWizard) loadConfig() config.Loaded {
 func (w *initWizard) writeFiles(c config.Loaded) error {
 	secretFile := w.values["secretFile"]
 	secretNote := "created " + secretFile + ": keep a copy, because backups cannot be restored without it"
-	if err := command.WriteSecret(secretFile); errors.Is(err, fs.ErrExist) {
+	if err := command.CreateSecretFile(secretFile); errors.Is(err, fs.ErrExist) {
 		secretNote = "using the existing secret " + secretFile
 	} else if err != nil {
 		return err

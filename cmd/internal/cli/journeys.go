@@ -16,7 +16,7 @@ import (
 
 func newJourneysCommand(env command.Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "journeys", Short: "Manage journeys (authentication flows)"}
-	member := command.AddRealm(env, cmd)
+	member := command.AddRealmFlags(env, cmd)
 	return command.Group(cmd, newJourneysCheckCommand(env), newJourneysTestCommand(env, member), newJourneysAddCommand(env, member), newJourneysUpdateCommand(env, member), newJourneysListCommand(env, member), newJourneysImportCommand(env, member), newJourneysExportCommand(env, member), newJourneysDeleteCommand(env, member))
 }
 
@@ -35,7 +35,7 @@ FILE is a journey file in YAML, or an export from frodo, a command-line tool for
 FILE can also be a directory exported by one of the PingAM tools frodo, fr-config-manager
 and Amster. A directory with PingAM's file-based configuration works too. If an exported
 directory contains several realms, select one with --realm.`,
-		Args: command.Wants("FILE", "NAME..."),
+		Args: command.RequireArgs("FILE", "NAME..."),
 	}
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -60,7 +60,7 @@ directory contains several realms, select one with --realm.`,
 func readJourneys(cmd *cobra.Command, env command.Env, path string, names ...string) (tree.Export, error) {
 	wanted := realmdir.WantedJourneys{Names: names}
 	if flag := cmd.Flag("realm"); flag.Changed {
-		name, err := command.Realm(flag.Value.String())
+		name, err := command.ParseRealmFlag(flag.Value.String())
 		if err != nil {
 			return tree.Export{}, err
 		}

@@ -26,23 +26,23 @@ the built-in journeys:
 To customize a journey, print its YAML file with --show and edit the file. Then load the
 file with "sojourn journeys import", or put the file in the directory of "sojourn serve
 --realms".`,
-		Args: command.Wants("NAME..."),
+		Args: command.RequireArgs("NAME..."),
 	}
 	show := cmd.Flags().Bool("show", false, "print the journey's YAML file instead of adding it")
 	cmd.RunE = func(cmd *cobra.Command, names []string) error {
 		export, err := ready.Journeys(names...)
 		switch {
 		case err != nil:
-			return command.Misuse("%w", err)
+			return command.UsageErrorf("%w", err)
 		case len(names) == 0:
 			_, err = fmt.Fprint(env.Stdout, formatBuiltInJourneyTable())
 			return err
 		case *show && len(names) > 1:
-			return command.Misuse("--show prints one file at a time: pass a single name")
+			return command.UsageErrorf("--show prints one file at a time: pass a single name")
 		case *show:
 			return printBuiltInJourney(env, names[0])
 		}
-		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
 			return addMissingJourneys(ctx, env, c, realmPath, export)
 		})
 	}

@@ -38,7 +38,7 @@ secret. The stored secret is dropped if the imported node connects to a differen
 FILE can also be an exported directory, in any format that "sojourn journeys check" accepts.
 If the directory contains several realms, only the journeys of the realm given with --realm
 are imported.`,
-		Args: command.Wants("FILE", "NAME..."),
+		Args: command.RequireArgs("FILE", "NAME..."),
 	}
 	force := cmd.Flags().Bool("force", false, "import journeys even if they have errors")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -46,7 +46,7 @@ are imported.`,
 		if err != nil {
 			return err
 		}
-		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
 			stored, err := fetchInnerJourneys(ctx, c, realmPath, export)
 			if err != nil {
 				return err

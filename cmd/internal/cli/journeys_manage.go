@@ -29,10 +29,10 @@ type journeyRow struct {
 }
 
 func newJourneysListCommand(env command.Env, member *command.Member) *cobra.Command {
-	cmd := &cobra.Command{Use: "list", Short: "List the journeys of a realm", Args: command.Wants()}
+	cmd := &cobra.Command{Use: "list", Short: "List the journeys of a realm", Args: command.RequireArgs()}
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, name string) error {
+		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, name string) error {
 			set, err := realmdir.FetchTrees(ctx, c, name)
 			if err != nil {
 				return err
@@ -42,7 +42,7 @@ func newJourneysListCommand(env command.Env, member *command.Member) *cobra.Comm
 				t := set.Trees[name]
 				all = append(all, journeyRow{name, t.Enabled, t.InnerOnly, len(t.Nodes), t.Description})
 			}
-			return command.List(env, *asJSON, all, []string{"NAME", "ENABLED", "INNER ONLY", "NODES", "DESCRIPTION"}, func(j journeyRow) []string {
+			return command.WriteList(env, *asJSON, all, []string{"NAME", "ENABLED", "INNER ONLY", "NODES", "DESCRIPTION"}, func(j journeyRow) []string {
 				return []string{j.Name, formatYesNo(j.Enabled), formatYesNo(j.InnerOnly), strconv.Itoa(j.Nodes), j.Description}
 			})
 		})
@@ -67,13 +67,13 @@ export each journey to a separate file, use "sojourn realms export --to".
 
 Secrets in journey nodes, such as an LDAP bind password, are exported as null unless you
 pass --include-secrets.`,
-		Args: command.Wants("NAME..."),
+		Args: command.RequireArgs("NAME..."),
 	}
 	file := cmd.Flags().String("file", "-", "output `file`; - for standard output")
 	indent := cmd.Flags().Bool("indent", false, "indent the JSON")
 	includeSecrets := addIncludeSecretsFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, names []string) error {
-		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
 			stored, err := realmdir.Fetch(ctx, c, realmPath)
 			if err != nil {
 				return err
@@ -103,7 +103,7 @@ pass --include-secrets.`,
 			if *file == "-" {
 				_, err = env.Stdout.Write(data)
 			} else {
-				command.TellReplaced(env, *file)
+				command.WarnIfOverwriting(env, *file)
 				err = writeExportFile(*file, data, *includeSecrets)
 			}
 			if err != nil {
@@ -163,9 +163,9 @@ func selectJourneysWithInner(stored realmdir.Content, names []string) ([]tree.Jo
 
 func newJourneysDeleteCommand(env command.Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
-		Use: "delete NAME", Short: "Delete a journey and the nodes that no other journey uses", Args: command.Wants("NAME"),
+		Use: "delete NAME", Short: "Delete a journey and the nodes that no other journey uses", Args: command.RequireArgs("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+			return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
 				stored, err := realmdir.Fetch(ctx, c, realmPath)
 				if err != nil {
 					return err

@@ -36,7 +36,7 @@ test executes the journey's scripts, but simulates users, HTTP calls and emails.
 against a server skip assertions about a login's internal state.
 
 The exit code is 1 if a test case fails.`,
-		Args: command.Wants("FILE", "..."),
+		Args: command.RequireArgs("FILE", "..."),
 	}
 	nameFilter := cmd.Flags().String("case", "", "run only cases with this `text` in their names")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -47,7 +47,7 @@ The exit code is 1 if a test case fails.`,
 				return err
 			}
 			if server, err = client.New(client.Config{Base: member.Server, TLS: tlsConfig}); err != nil {
-				return command.Misuse("--server: %w", err)
+				return command.UsageErrorf("--server: %w", err)
 			}
 			defer server.Close()
 		}
@@ -56,7 +56,7 @@ The exit code is 1 if a test case fails.`,
 		for _, path := range args {
 			runner := testFileRunner{env: env, path: path, nameFilter: *nameFilter, server: server}
 			if flag := cmd.Flag("realm"); flag.Changed {
-				name, err := command.Realm(flag.Value.String())
+				name, err := command.ParseRealmFlag(flag.Value.String())
 				if err != nil {
 					return err
 				}
@@ -64,9 +64,9 @@ The exit code is 1 if a test case fails.`,
 			}
 			if err := runner.run(cmd.Context()); err != nil {
 				if cmd.Context().Err() != nil {
-					return member.Explain(cmd.Context(), err)
+					return member.ExplainError(cmd.Context(), err)
 				}
-				errs = append(errs, member.Explain(cmd.Context(), err))
+				errs = append(errs, member.ExplainError(cmd.Context(), err))
 			}
 			failed += runner.failed
 		}

@@ -53,16 +53,16 @@ journeys export". Then run these commands, with FILE, REALM and NAME from the ou
 "sojourn journeys update":
 
 ` + manualReplaceCommands,
-		Args: command.Wants(),
+		Args: command.RequireArgs(),
 	}
 	yes := cmd.Flags().Bool("yes", false, "apply the updates")
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		loginRealm, err := member.Within()
+		loginRealm, err := member.LoginRealm()
 		if err != nil {
 			return err
 		}
-		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, name string) error {
+		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, name string) error {
 			realms := []string{name}
 			if !cmd.Flag("realm").Changed && loginRealm == "" { // listing realms requires a login in the top-level realm
 				if realms, err = c.Realms(ctx); err != nil {
@@ -76,7 +76,7 @@ journeys export". Then run these commands, with FILE, REALM and NAME from the ou
 			if *yes {
 				err = applyUpdates(ctx, c, rows)
 			}
-			err = errors.Join(err, command.List(env, *asJSON, rows, []string{"REALM", "KIND", "NAME", "STATUS", "FILE", "NOTE"}, updateRow.formatCells))
+			err = errors.Join(err, command.WriteList(env, *asJSON, rows, []string{"REALM", "KIND", "NAME", "STATUS", "FILE", "NOTE"}, updateRow.formatCells))
 			if err == nil {
 				printUpdateSummary(env, rows)
 			}
@@ -201,7 +201,7 @@ func printUpdateSummary(env command.Env, rows []updateRow) {
 // checkBuiltInJourneys is the "sojourn doctor" check for outdated built-in journeys. It reports
 // nothing if the server is unreachable, because checkCluster reports connection errors.
 func checkBuiltInJourneys(ctx context.Context, member command.Member, realmsDir string) (findings []doctor.Finding) {
-	_ = member.With(ctx, func(ctx context.Context, c *client.Client) error {
+	_ = member.WithClient(ctx, func(ctx context.Context, c *client.Client) error {
 		realms, err := c.Realms(ctx)
 		if err != nil {
 			return err

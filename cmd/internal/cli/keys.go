@@ -48,9 +48,9 @@ rotation steps and then restart once.
 The secret file retains the old cluster secret, because existing keys, data directories and
 backups depend on that secret. After you have rotated the cluster secret, create new signing
 and encryption keys with "sojourn keys rotate".`,
-		Args: command.Wants("FILE"),
+		Args: command.RequireArgs("FILE"),
 		RunE: func(_ *cobra.Command, args []string) error {
-			step, err := command.ChangeSecret(args[0])
+			step, err := command.RotateSecret(args[0])
 			if err != nil {
 				return err
 			}
@@ -65,10 +65,10 @@ and encryption keys with "sojourn keys rotate".`,
 }
 
 func newKeysListCommand(env Env) *cobra.Command {
-	cmd := &cobra.Command{Use: "list", Short: "List the versions (generations) of each signing and encryption key", Args: command.Wants()}
-	asJSON, member := command.JSONFlag(cmd), command.AddMember(env, cmd)
+	cmd := &cobra.Command{Use: "list", Short: "List the versions (generations) of each signing and encryption key", Args: command.RequireArgs()}
+	asJSON, member := command.JSONFlag(cmd), command.AddMemberFlags(env, cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
+		return member.WithClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 			rings, err := c.Keys(ctx)
 			if err != nil {
 				return fmt.Errorf("list keys: %w", err)
@@ -100,16 +100,16 @@ Pass --keep to choose how long old keys stay valid. If keys are compromised, pas
 to invalidate everything that the old keys signed or encrypted.`,
 	}
 	keep := cmd.Flags().Duration("keep", 0, "`duration` for which older generations are still accepted, such as 12h or 7d")
-	asJSON, member := command.JSONFlag(cmd), command.AddMember(env, cmd)
+	asJSON, member := command.JSONFlag(cmd), command.AddMemberFlags(env, cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		req := wire.KeyRotation{Purposes: args}
 		if cmd.Flags().Changed("keep") {
 			if *keep < 0 {
-				return command.Misuse("--keep must not be negative")
+				return command.UsageErrorf("--keep must not be negative")
 			}
 			req.Keep = keep
 		}
-		return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
+		return member.WithClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 			rings, err := c.RotateKeys(ctx, req)
 			if err != nil {
 				return fmt.Errorf("rotate keys: %w", err)
@@ -142,7 +142,7 @@ func printKeyRings(env Env, asJSON bool, rings []wire.KeyRing) error {
 		}
 	}
 	header := []string{"PURPOSE", "GENERATION", "STATE", "SINCE", "ACCEPTED UNTIL", "PRIVATE KEYS"}
-	return command.List(env, false, rows, header, func(row []string) []string { return row })
+	return command.WriteList(env, false, rows, header, func(row []string) []string { return row })
 }
 
 func newKeysNewCommand(env Env) *cobra.Command {
@@ -153,9 +153,9 @@ func newKeysNewCommand(env Env) *cobra.Command {
 All members of a cluster share one secret, and all keys are derived from it. Anyone who has
 the cluster secret can administer the cluster. Keep a copy of the cluster secret: without
 it, you lose all sessions, backups and encrypted data.`,
-		Args: command.Wants("FILE"),
+		Args: command.RequireArgs("FILE"),
 		RunE: func(_ *cobra.Command, args []string) error {
-			err := command.WriteSecret(args[0])
+			err := command.CreateSecretFile(args[0])
 			if errors.Is(err, fs.ErrExist) {
 				return fmt.Errorf("%w; secrets are never overwritten: choose another file name", err)
 			}

@@ -26,11 +26,11 @@ last login become the defaults for later commands, including "sojourn login".
 
 A cluster secret from --secret, --config, SOJOURN_SECRET or SOJOURN_SECRET_FILE takes
 precedence over your session. Your session takes precedence over SOJOURN_CONFIG.`,
-		Args: command.Wants(),
+		Args: command.RequireArgs(),
 	}
-	member := command.AddServer(env, cmd)
+	member := command.AddServerFlags(env, cmd)
 	flags := cmd.Flags()
-	var wanted command.Login
+	var wanted command.SavedLogin
 	flags.StringVar(&wanted.Realm, "realm", "", "realm `path` of your account, such as /alpha")
 	flags.StringVar(&wanted.Journey, "journey", "", "`name` of the journey to log in with (default: the realm's default journey)")
 	flags.StringVar(&wanted.User, "user", "", "your user `name`")
@@ -40,8 +40,8 @@ precedence over your session. Your session takes precedence over SOJOURN_CONFIG.
 		if *status {
 			return printLoginStatus(cmd.Context(), env, member)
 		}
-		previous, err := env.Logins().Of(member.URL())
-		if err != nil && !errors.Is(err, command.ErrExposed) {
+		previous, err := env.LoginStore().Load(member.URL())
+		if err != nil && !errors.Is(err, command.ErrSessionExposed) {
 			return err
 		}
 		prompter := loginPrompter{env: env, terminal: command.NewTerminal(env), user: wanted.User}
@@ -49,7 +49,7 @@ precedence over your session. Your session takes precedence over SOJOURN_CONFIG.
 			wanted.Realm, wanted.Journey = cmp.Or(previous.Realm, "/"), cmp.Or(wanted.Journey, previous.Journey)
 			prompter.lastUser = previous.User
 		}
-		if wanted.Realm, err = command.Realm(wanted.Realm); err != nil {
+		if wanted.Realm, err = command.ParseRealmFlag(wanted.Realm); err != nil {
 			return err
 		}
 		if *stdin {
@@ -57,7 +57,7 @@ precedence over your session. Your session takes precedence over SOJOURN_CONFIG.
 				return err
 			}
 		} else if prompter.terminal == nil {
-			return command.Misuse("cannot prompt without a terminal: pass --user NAME and --password-stdin")
+			return command.UsageErrorf("cannot prompt without a terminal: pass --user NAME and --password-stdin")
 		}
 		return logIn(cmd.Context(), member, wanted, previous, &prompter)
 	}
@@ -66,31 +66,31 @@ precedence over your session. Your session takes precedence over SOJOURN_CONFIG.
 
 // logIn runs the wanted login journey, with prompter supplying the user's input. On success it
 // saves the new session for later commands and logs out the previous session.
-func logIn(ctx context.Context, member *command.Member, wanted, previous command.Login, prompter *loginPrompter) error {
-	c, err := member.Client(client.Config{}, "your password")
+func logIn(ctx context.Context, member *command.Member, wanted, previous command.SavedLogin, prompter *loginPrompter) error {
+	c, err := member.NewClient(client.Config{}, "your password")
 	if err != nil {
 		return err
 	}
 	defer c.Close()
 	info, err := c.ServerInfo(ctx, wanted.Realm)
 	if err != nil {
-		return member.Explain(ctx, fmt.Errorf("log in: %w", err))
+		return member.ExplainError(ctx, fmt.Errorf("log in: %w", err))
 	}
 	fmt.Fprintf(prompter.env.Stderr, "Logging in at %s, realm %s\n", member.URL(), wanted.Realm)
 	result, err := c.Login(ctx, client.Journey{Realm: wanted.Realm, Tree: wanted.Journey}, func(step *wire.Step) error { return prompter.answerStep(ctx, step) })
 	switch {
 	case ctx.Err() != nil:
-		return command.ErrGivenUp
+		return command.ErrPromptCanceled
 	case client.IsStatus(err, http.StatusUnauthorized) && prompter.unsupported != "":
 		return fmt.Errorf("log in: %w: %w", err, &unsupportedStepError{prompter.unsupported})
 	case client.IsStatus(err, http.StatusUnauthorized):
 		return fmt.Errorf("log in: %w", err)
 	case client.IsStatus(err, http.StatusBadRequest) && wanted.Journey != "":
 		return fmt.Errorf("log in: %w; check that realm %s has a journey named %s", err, wanted.Realm, wanted.Journey)
-	case errors.Is(err, command.ErrGivenUp), errors.As(err, new(*unsupportedStepError)):
+	case errors.Is(err, command.ErrPromptCanceled), errors.As(err, new(*unsupportedStepError)):
 		return err
 	case err != nil:
-		return member.Explain(ctx, fmt.Errorf("log in: %w", err))
+		return member.ExplainError(ctx, fmt.Errorf("log in: %w", err))
 	case result.TokenID == "":
 		return errors.New("log in: the journey succeeded but created no session: choose another one with --journey")
 	}
@@ -98,18 +98,18 @@ func logIn(ctx context.Context, member *command.Member, wanted, previous command
 	if err != nil {
 		return fmt.Errorf("log in: %w", err)
 	}
-	saved := command.Login{
+	saved := command.SavedLogin{
 		Server: member.URL(), Realm: session.Realm, Journey: wanted.Journey, User: session.Username,
 		At: time.Now(), Cookie: info.CookieName, Session: result.TokenID,
 	}
-	if err := prompter.env.Logins().Keep(saved); err != nil {
+	if err := prompter.env.LoginStore().Save(saved); err != nil {
 		_, logoutErr := c.Logout(ctx, saved.Session) // the session could not be saved, so end it on the server
 		return errors.Join(err, logoutErr)
 	}
 	if previous.Session != "" {
 		_, _ = c.Logout(ctx, previous.Session) // best effort: the previous session has usually expired already
 	}
-	fmt.Fprintf(prompter.env.Stderr, "Logged in as %s%s\n", saved.Who(), formatSessionExpiry(session))
+	fmt.Fprintf(prompter.env.Stderr, "Logged in as %s%s\n", saved.DisplayName(), formatSessionExpiry(session))
 	if name := prompter.env.SecretVariable(); name != "" {
 		fmt.Fprintf(prompter.env.Stderr, "warning: %s is set, so commands use the cluster secret; unset it to use your session\n", name)
 	}
@@ -128,39 +128,39 @@ func formatSessionExpiry(session wire.SessionInfo) string {
 // printLoginStatus verifies the saved session with the server, and prints the user, the server and
 // the session's expiry time.
 func printLoginStatus(ctx context.Context, env command.Env, member *command.Member) error {
-	saved, err := env.Logins().Of(member.URL())
+	saved, err := env.LoginStore().Load(member.URL())
 	if err != nil {
 		return err
 	}
 	if saved.Session == "" {
 		return fmt.Errorf("you are not logged in at %s: run \"sojourn login\"", member.URL())
 	}
-	c, err := member.Client(client.Config{Cookie: saved.Cookie}, "your session")
+	c, err := member.NewClient(client.Config{Cookie: saved.Cookie}, "your session")
 	if err != nil {
 		return err
 	}
 	defer c.Close()
 	session, err := c.Info(ctx, saved.Session)
 	if client.IsStatus(err, http.StatusUnauthorized) {
-		return command.ErrEnded
+		return command.ErrSessionEnded
 	}
 	if err != nil {
-		return member.Explain(ctx, err)
+		return member.ExplainError(ctx, err)
 	}
-	_, err = fmt.Fprintf(env.Stdout, "%s at %s%s\n", saved.Who(), saved.Server, formatSessionExpiry(session))
+	_, err = fmt.Fprintf(env.Stdout, "%s at %s%s\n", saved.DisplayName(), saved.Server, formatSessionExpiry(session))
 	return err
 }
 
 func newLogoutCommand(env command.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "logout", Short: "Log out and end your session", Args: command.Wants(),
+		Use: "logout", Short: "Log out and end your session", Args: command.RequireArgs(),
 		Long: `End the session that "sojourn login" created, and delete the session token from this
 machine.`,
 	}
-	member := command.AddServer(env, cmd)
+	member := command.AddServerFlags(env, cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		saved, err := env.Logins().Of(member.URL())
-		if err != nil && !errors.Is(err, command.ErrExposed) {
+		saved, err := env.LoginStore().Load(member.URL())
+		if err != nil && !errors.Is(err, command.ErrSessionExposed) {
 			return err
 		}
 		if saved.Session == "" {
@@ -169,16 +169,16 @@ machine.`,
 		}
 		token := saved.Session
 		saved.Session = ""
-		if err := env.Logins().Keep(saved); err != nil {
+		if err := env.LoginStore().Save(saved); err != nil {
 			return err
 		}
-		c, err := member.Client(client.Config{Cookie: saved.Cookie}, "your session")
+		c, err := member.NewClient(client.Config{Cookie: saved.Cookie}, "your session")
 		if err != nil {
 			return err
 		}
 		defer c.Close()
 		if _, err := c.Logout(cmd.Context(), token); err != nil && !client.IsStatus(err, http.StatusUnauthorized) {
-			return member.Explain(cmd.Context(), fmt.Errorf("you are logged out on this machine, but the session could not be ended on the server: %w", err))
+			return member.ExplainError(cmd.Context(), fmt.Errorf("you are logged out on this machine, but the session could not be ended on the server: %w", err))
 		}
 		fmt.Fprintf(env.Stderr, "logged out from %s\n", saved.Server)
 		return nil

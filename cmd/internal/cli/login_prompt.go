@@ -82,12 +82,12 @@ func (p *loginPrompter) waitToPoll(ctx context.Context, f form.Form, values url.
 		case <-time.After(wait):
 			return nil
 		case <-ctx.Done():
-			return command.ErrGivenUp
+			return command.ErrPromptCanceled
 		}
 	}
 	alternative := f.Beside[0]
 	p.printOnce("Press Enter for: " + alternative.Options[0].Label)
-	entered, err := p.terminal.Wait(ctx, wait)
+	entered, err := p.terminal.WaitForEnter(ctx, wait)
 	if entered {
 		var value string
 		value, err = p.promptChoice(ctx, alternative)
@@ -200,7 +200,7 @@ func (p *loginPrompter) promptLine(ctx context.Context, prompt string) (string, 
 		return "", fmt.Errorf("log in: the journey asks for %q, but there is no terminal: run the command interactively, or choose another journey with --journey", prompt)
 	}
 	p.printed = nil
-	return p.terminal.Line(ctx, prompt+": ")
+	return p.terminal.ReadLine(ctx, prompt+": ")
 }
 
 // promptText returns the value for a text field. The first username field gets the value of --user,
@@ -243,11 +243,11 @@ func (p *loginPrompter) promptSecret(ctx context.Context, f form.Form, field for
 	}
 	p.printed = nil
 	for {
-		input, err := p.terminal.Hidden(ctx, command.Printable(field.Label)+": ")
+		input, err := p.terminal.ReadPassword(ctx, command.Printable(field.Label)+": ")
 		if err != nil || !f.Chooses || countSecretFields(f) > 1 {
 			return input, err
 		}
-		repeated, err := p.terminal.Hidden(ctx, "Type it again: ")
+		repeated, err := p.terminal.ReadPassword(ctx, "Type it again: ")
 		if err != nil || input == repeated {
 			return input, err
 		}

@@ -26,9 +26,9 @@ Without a subcommand, this is the same as "sojourn logins list".`,
   sojourn logins --count journey --since 1d
   sojourn logins show 5be20c`,
 	}
-	member := command.AddMember(env, cmd)
+	member := command.AddMemberFlags(env, cmd)
 	list := &cobra.Command{
-		Use: "list", Short: "List or count recent logins", Args: command.Wants(),
+		Use: "list", Short: "List or count recent logins", Args: command.RequireArgs(),
 		Long: `List recent logins from all members, newest first. A login appears in the list when the user
 submits the first form, not when the login page is opened. Members retain the login history
 for 30 days by default; see the configuration keys logins.keep and logins.most.
@@ -70,26 +70,26 @@ func setUpLoginsList(env command.Env, member *command.Member, cmd *cobra.Command
 	follow := flags.Bool("follow", false, "keep printing new logins until interrupted")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if q.Limit < 1 || q.Limit > logbook.MaxLimit {
-			return command.Exit(command.ExitMisuse, fmt.Errorf("--limit must be between 1 and %d", logbook.MaxLimit))
+			return command.WithExitCode(command.ExitUsage, fmt.Errorf("--limit must be between 1 and %d", logbook.MaxLimit))
 		}
 		if *follow && (*by != "" || !until.IsZero()) {
-			return command.Misuse("--follow cannot be combined with --count or --until: omit one of them")
+			return command.UsageErrorf("--follow cannot be combined with --count or --until: omit one of them")
 		}
 		if *from != "" {
 			var err error
 			if q.From, err = logbook.ParseNetwork(*from); err != nil {
-				return command.Misuse("--from: %w", err)
+				return command.UsageErrorf("--from: %w", err)
 			}
 		}
 		q.Since, q.Until = since.Time, until.Time
 		var err error
-		if q.Within, err = member.Within(); err != nil {
+		if q.Within, err = member.LoginRealm(); err != nil {
 			return err
 		}
 		if *by != "" {
 			return printLoginCounts(cmd.Context(), env, member, q, *by, *asJSON)
 		}
-		return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
+		return member.WithClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 			if *follow {
 				return followLogins(ctx, env, c, q, *asJSON)
 			}
@@ -97,7 +97,7 @@ func setUpLoginsList(env command.Env, member *command.Member, cmd *cobra.Command
 			if err != nil {
 				return fmt.Errorf("list logins: %w", err)
 			}
-			return command.List(env, *asJSON, logins, []string{"TIME", "USER", "OUTCOME", "REASON", "JOURNEY", "REALM", "CLIENT", "ID"}, formatLoginRow)
+			return command.WriteList(env, *asJSON, logins, []string{"TIME", "USER", "OUTCOME", "REASON", "JOURNEY", "REALM", "CLIENT", "ID"}, formatLoginRow)
 		})
 	}
 }
@@ -105,9 +105,9 @@ func setUpLoginsList(env command.Env, member *command.Member, cmd *cobra.Command
 func printLoginCounts(ctx context.Context, env command.Env, member *command.Member, q logbook.Query, groupBy string, asJSON bool) error {
 	by, err := logbook.ParseBy(groupBy)
 	if err != nil {
-		return command.Misuse("--count: %w", err)
+		return command.UsageErrorf("--count: %w", err)
 	}
-	return member.With(ctx, func(ctx context.Context, c *client.Client) error {
+	return member.WithClient(ctx, func(ctx context.Context, c *client.Client) error {
 		counts, err := c.CountLogins(ctx, q, by)
 		if err != nil {
 			return fmt.Errorf("count logins: %w", err)
@@ -117,7 +117,7 @@ func printLoginCounts(ctx context.Context, env command.Env, member *command.Memb
 		if showRealm {
 			header = append(header, "REALM")
 		}
-		return command.List(env, asJSON, counts, header, func(n logbook.Count) []string {
+		return command.WriteList(env, asJSON, counts, header, func(n logbook.Count) []string {
 			if at, err := time.Parse(time.RFC3339, n.Name); err == nil && by == logbook.ByMinute {
 				n.Name = at.Local().Format(time.DateTime)
 			}

@@ -17,7 +17,7 @@ import (
 
 func newLoginsShowCommand(env command.Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "show ID", Short: "Show the steps of one login", Args: command.Wants("ID"),
+		Use: "show ID", Short: "Show the steps of one login", Args: command.RequireArgs("ID"),
 		Long: `Show each request of one login, with the nodes that ran and their outcomes. The login may
 still be in progress. ID is a login's ID as listed by "sojourn logins", or the first
 characters of that ID.`,
@@ -25,11 +25,11 @@ characters of that ID.`,
 	}
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		loginRealm, err := member.Within()
+		loginRealm, err := member.LoginRealm()
 		if err != nil {
 			return err
 		}
-		return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
+		return member.WithClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 			matches, err := c.Logins(ctx, logbook.Query{ID: args[0], Within: loginRealm, Limit: 2})
 			switch {
 			case err != nil:

@@ -23,7 +23,7 @@ func TestReferencesAreUpToDate(t *testing.T) {
 		"reference/nodes.md": "nodes",
 	} {
 		var out bytes.Buffer
-		if code := Main(t.Context(), Env{Stdout: &out, Stderr: t.Output()}, []string{"config", "reference", of}); code != command.ExitDone {
+		if code := Main(t.Context(), Env{Stdout: &out, Stderr: t.Output()}, []string{"config", "reference", of}); code != command.ExitOK {
 			t.Fatalf("reference of %s: exit code %d", of, code)
 		}
 		text := out.String()

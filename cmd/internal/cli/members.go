@@ -23,9 +23,9 @@ func newMembersCommand(env Env) *cobra.Command {
 		Long: `List, remove and promote the members of the cluster. A member is one server process.
 Without a subcommand, this is the same as "sojourn members list".`,
 	}
-	member := command.AddMember(env, cmd)
+	member := command.AddMemberFlags(env, cmd)
 	list := &cobra.Command{
-		Use: "list", Short: "List the cluster's members and their health", Args: command.Wants(),
+		Use: "list", Short: "List the cluster's members and their health", Args: command.RequireArgs(),
 		Long: `List the cluster's members, as seen by the member that you connect to. You can connect to
 any member, not only the leader. A dash marks an unknown value.
 
@@ -64,7 +64,7 @@ func setUpMembersList(env Env, member *command.Member, cmd *cobra.Command) {
 		if *wait {
 			return waitForMembers(cmd.Context(), env, member, *timeout, *asJSON)
 		}
-		return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
+		return member.WithClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 			members, err := c.Members(ctx)
 			if err != nil {
 				return fmt.Errorf("list members: %w", err)
@@ -116,7 +116,7 @@ func printMembers(env Env, asJSON bool, members []wire.ClusterMember) error {
 	}
 	idLength := uniqueIDPrefixLength(members)
 	header := []string{"NAME", "ID", "ADDRESS", "HTTP", "ROLE", "STATE", "LEASE", "LAG", "WAITING", "REPAIRS", "SEES", "DISK", "RELEASE", "MEDIAN", "FLUSH"}
-	return command.List(env, asJSON, rows, header, func(m memberRow) []string {
+	return command.WriteList(env, asJSON, rows, header, func(m memberRow) []string {
 		lease, lag, waiting, repairs, median, flush := "", "", "", "", "", ""
 		if m.Lease != nil {
 			lease = strconv.FormatFloat(*m.Lease, 'f', 2, 64) + "s"
@@ -176,7 +176,7 @@ func newMembersRemoveCommand(env Env, member *command.Member) *cobra.Command {
 		Long: `Permanently remove a member from the cluster. Specify the member by its name, its ID or the
 first characters of its ID. The command fails if the removal would leave the cluster without
 a quorum.`,
-		Args: command.Wants("ID"),
+		Args: command.RequireArgs("ID"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return withTargetMember(cmd.Context(), member, args[0], func(ctx context.Context, c *client.Client, m wire.ClusterMember) error {
 				if err := c.RemoveMember(ctx, m.ID); err != nil {
@@ -195,7 +195,7 @@ func newMembersPromoteCommand(env Env, member *command.Member) *cobra.Command {
 		Long: `Make a member a raft voter immediately. Without this command, a member becomes a voter when
 it has caught up with the raft log and the cluster needs another voter. Specify the member
 by its name, its ID or the first characters of its ID.`,
-		Args: command.Wants("ID"),
+		Args: command.RequireArgs("ID"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return withTargetMember(cmd.Context(), member, args[0], func(ctx context.Context, c *client.Client, m wire.ClusterMember) error {
 				if m.Voter {
@@ -216,9 +216,9 @@ by its name, its ID or the first characters of its ID.`,
 // ID or ID prefix is nameOrID, and calls action with the result.
 func withTargetMember(ctx context.Context, member *command.Member, nameOrID string, action func(context.Context, *client.Client, wire.ClusterMember) error) error {
 	if nameOrID == "" {
-		return command.Misuse("a member's ID or name is required; \"sojourn members\" lists them")
+		return command.UsageErrorf("a member's ID or name is required; \"sojourn members\" lists them")
 	}
-	return member.With(ctx, func(ctx context.Context, c *client.Client) error {
+	return member.WithClient(ctx, func(ctx context.Context, c *client.Client) error {
 		members, err := c.Members(ctx)
 		if err != nil {
 			return fmt.Errorf("list members: %w", err)

@@ -80,7 +80,7 @@ func (x *cluster) Promote(_ context.Context, id string) error {
 func startCluster(ts *testscript.TestScript, args []string) {
 	file := ts.MkAbs("cluster-secret")
 	if _, err := os.Stat(file); err != nil {
-		ts.Check(command.WriteSecret(file))
+		ts.Check(command.CreateSecretFile(file))
 	}
 	text, err := os.ReadFile(file)
 	ts.Check(err)

@@ -25,12 +25,12 @@ const (
 // is complete, or until the timeout, and then prints the member list.
 func waitForMembers(ctx context.Context, env Env, member *command.Member, timeout time.Duration, asJSON bool) error {
 	if timeout <= 0 {
-		return command.Misuse("--timeout must be positive")
+		return command.UsageErrorf("--timeout must be positive")
 	}
 	progress := command.NewProgress(env)
 	defer progress.Done()
 	var members []wire.ClusterMember
-	err := member.With(ctx, func(ctx context.Context, c *client.Client) (err error) {
+	err := member.WithClient(ctx, func(ctx context.Context, c *client.Client) (err error) {
 		members, err = pollUntilHealthy(ctx, timeout, c.Members, func(problems string) { progress.Show("waiting: %s", command.Printable(problems)) })
 		return err
 	})

@@ -17,7 +17,7 @@ import (
 
 func newMFACommand(env Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "mfa", Short: "Require multi-factor authentication (MFA) for a realm, group, role or client"}
-	member := command.AddRealm(env, cmd)
+	member := command.AddRealmFlags(env, cmd)
 	return command.Group(cmd, newMFARequireCommand(env, member), newMFARemoveCommand(env, member), newMFAShowCommand(env, member))
 }
 
@@ -62,10 +62,10 @@ func fetchMFAPolicy(ctx context.Context, c *client.Client, realmPath string) (mf
 }
 
 func newMFAShowCommand(env Env, member *command.Member) *cobra.Command {
-	cmd := &cobra.Command{Use: "show", Aliases: []string{"list"}, Short: "Show which users of a realm need MFA", Args: command.Wants()}
+	cmd := &cobra.Command{Use: "show", Aliases: []string{"list"}, Short: "Show which users of a realm need MFA", Args: command.RequireArgs()}
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
 			p, err := fetchMFAPolicy(ctx, c, realmPath)
 			if err != nil {
 				return err

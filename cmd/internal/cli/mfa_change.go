@@ -27,7 +27,7 @@ func setUpMFATargetCommand(member *command.Member, cmd *cobra.Command, change fu
 	fs.StringVar(&t.group, "group", "", "only the members of the group with this `name`")
 	fs.StringVar(&t.role, "role", "", "only users with this `role` or a higher one: reader, support or administrator")
 	fs.StringVar(&t.client, "client", "", "only logins to the OAuth client with this `ID`")
-	cmd.Args = command.Wants()
+	cmd.Args = command.RequireArgs()
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		given := 0
 		for name, value := range map[string]string{"group": t.group, "role": t.role, "client": t.client} {
@@ -35,16 +35,16 @@ func setUpMFATargetCommand(member *command.Member, cmd *cobra.Command, change fu
 				continue
 			}
 			if given++; strings.TrimSpace(value) == "" { // an unset shell variable must not select the whole realm
-				return command.Misuse("--%s is empty: pass a value, or omit the flag to select the whole realm", name)
+				return command.UsageErrorf("--%s is empty: pass a value, or omit the flag to select the whole realm", name)
 			}
 		}
 		if given > 1 {
-			return command.Misuse("use only one of --group, --role and --client in each command")
+			return command.UsageErrorf("use only one of --group, --role and --client in each command")
 		}
 		if t.role = strings.ToLower(t.role); t.role != "" && roleRank(t.role) == realm.User {
-			return command.Misuse("--role: %q is not a role: use reader, support or administrator", t.role)
+			return command.UsageErrorf("--role: %q is not a role: use reader, support or administrator", t.role)
 		}
-		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
 			p, err := fetchMFAPolicy(ctx, c, realmPath)
 			if err != nil {
 				return err

@@ -19,7 +19,7 @@ import (
 
 func newProvidersCommand(env Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "providers", Short: "Manage external identity providers (social login)"}
-	member := command.AddRealm(env, cmd)
+	member := command.AddRealmFlags(env, cmd)
 	return command.Group(cmd, newProvidersAddCommand(env, member), newProvidersListCommand(env, member), newProvidersSetCommand(env, member), newProvidersRemoveCommand(env, member))
 }
 
@@ -67,10 +67,10 @@ func newProvidersListCommand(env Env, member *command.Member) *cobra.Command {
 		At       string `json:"at"`
 		Redirect string `json:"redirect"`
 	}
-	cmd := &cobra.Command{Use: "list", Short: "List the identity providers of a realm", Args: command.Wants()}
+	cmd := &cobra.Command{Use: "list", Short: "List the identity providers of a realm", Args: command.RequireArgs()}
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
 			found, err := fetchProviders(ctx, c, realmPath)
 			if err != nil {
 				return err
@@ -86,7 +86,7 @@ func newProvidersListCommand(env Env, member *command.Member) *cobra.Command {
 					all[i].Status = statusInactive
 				}
 			}
-			return command.List(env, *asJSON, all, []string{"PROVIDER", "TYPE", "STATUS", "AT", "REDIRECTS TO"}, func(row providerRow) []string {
+			return command.WriteList(env, *asJSON, all, []string{"PROVIDER", "TYPE", "STATUS", "AT", "REDIRECTS TO"}, func(row providerRow) []string {
 				return []string{row.Name, row.Type, row.Status, row.At, row.Redirect}
 			})
 		})
@@ -96,12 +96,12 @@ func newProvidersListCommand(env Env, member *command.Member) *cobra.Command {
 
 func newProvidersRemoveCommand(env Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
-		Use: "remove NAME", Short: "Remove an identity provider", Args: command.Wants("NAME"),
+		Use: "remove NAME", Short: "Remove an identity provider", Args: command.RequireArgs("NAME"),
 		Long: "Remove an identity provider. Users' accounts stay linked to the name of the removed\n" +
 			"identity provider. If you later add an identity provider with the same name, accounts that\n" +
 			"were linked to the removed provider can log in through the new provider.",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+			return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
 				p, err := findProvider(ctx, c, realmPath, args[0])
 				if err != nil {
 					return err

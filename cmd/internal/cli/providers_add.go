@@ -78,7 +78,7 @@ func addProviderFlags(env Env, cmd *cobra.Command) (apply func(document map[stri
 // standard input, or prompts without echo on a terminal.
 func readProviderSecret(ctx context.Context, env Env, file string) (clientSecret string, err error) {
 	if terminal := command.NewTerminal(env); terminal != nil && file == "-" {
-		clientSecret, err = terminal.Hidden(ctx, "Client secret: ")
+		clientSecret, err = terminal.ReadPassword(ctx, "Client secret: ")
 	} else {
 		var raw []byte
 		raw, err = command.ReadInput(env, file, 16<<10)
@@ -98,7 +98,7 @@ func readProviderSecret(ctx context.Context, env Env, file string) (clientSecret
 func validateProviderFlags(cmd *cobra.Command, providerType string) error {
 	for _, only := range [][2]string{{"tenant", realm.TypeMicrosoft}, {"team-id", realm.TypeApple}, {"key-id", realm.TypeApple}, {"issuer", realm.TypeOIDC}} {
 		if cmd.Flags().Changed(only[0]) && providerType != only[1] {
-			return command.Misuse("--%s applies only to identity providers of type %s: omit it", only[0], strings.TrimSuffix(only[1], "Config"))
+			return command.UsageErrorf("--%s applies only to identity providers of type %s: omit it", only[0], strings.TrimSuffix(only[1], "Config"))
 		}
 	}
 	return nil
@@ -106,7 +106,7 @@ func validateProviderFlags(cmd *cobra.Command, providerType string) error {
 
 func newProvidersAddCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "add NAME --client-id ID", Short: "Add an identity provider and print the redirect URI to register there", Args: command.Wants("NAME"),
+		Use: "add NAME --client-id ID", Short: "Add an identity provider and print the redirect URI to register there", Args: command.RequireArgs("NAME"),
 		Long: `Add an external identity provider, and print the redirect URI that you must register with
 it. Choose a NAME that you will not change, because users' accounts are linked to the
 identity provider by that name.
@@ -129,22 +129,22 @@ offers the realm's identity providers, run "sojourn journeys add providers".`,
 			for _, name := range providerTypes() {
 				known[name] = true
 			}
-			return command.Misuse("pass --issuer or --type, because there is no built-in type %q%s", kind, textfile.Nearest(kind, known))
+			return command.UsageErrorf("pass --issuer or --type, because there is no built-in type %q%s", kind, textfile.Nearest(kind, known))
 		}
 		kind += "Config"
 		switch err := validateProviderFlags(cmd, kind); {
 		case err != nil:
 			return err
 		case !cmd.Flags().Changed("client-id"):
-			return command.Misuse("--client-id is required: pass the client ID that the identity provider issued")
+			return command.UsageErrorf("--client-id is required: pass the client ID that the identity provider issued")
 		case kind != realm.TypeOIDC && !cmd.Flags().Changed("client-secret-file"):
-			return command.Misuse("--client-secret-file is required: pass a file with the client secret, or - for standard input")
+			return command.UsageErrorf("--client-secret-file is required: pass a file with the client secret, or - for standard input")
 		}
 		document := map[string]any{"_type": map[string]string{"_id": kind}}
 		if err := apply(document); err != nil {
 			return err
 		}
-		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
 			all, err := fetchProviders(ctx, c, realmPath)
 			if err != nil {
 				return err
@@ -166,7 +166,7 @@ offers the realm's identity providers, run "sojourn journeys add providers".`,
 
 func newProvidersSetCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "set NAME", Short: "Change an identity provider or its client secret", Args: command.Wants("NAME"),
+		Use: "set NAME", Short: "Change an identity provider or its client secret", Args: command.RequireArgs("NAME"),
 		Long: `Change an identity provider. Only the settings that you pass as flags are changed. If you
 change an identity provider's issuer URL to another host, you must pass the client secret
 again.
@@ -177,7 +177,7 @@ providers set" after an import.`,
 	apply := addProviderFlags(env, cmd)
 	enabled := cmd.Flags().Bool("enabled", true, "allow sign-in with this identity provider; --enabled=false disables it")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
 			p, err := findProvider(ctx, c, realmPath, args[0])
 			if err == nil {
 				err = errors.Join(validateProviderFlags(cmd, p.Type), apply(p.document))

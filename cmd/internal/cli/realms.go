@@ -15,7 +15,7 @@ import (
 
 func newRealmsCommand(env Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "realms", Short: "Manage realms and their settings"}
-	member := command.AddMember(env, cmd)
+	member := command.AddMemberFlags(env, cmd)
 	return command.Group(cmd, newRealmsListCommand(env, member), newRealmsCreateCommand(env, member), newRealmsDeleteCommand(env, member),
 		newRealmsSettingsCommand(env, member), newRealmsGetCommand(env, member), newRealmsSetCommand(env, member), newRealmsResetCommand(env, member),
 		newRealmsExportCommand(env, member), newRealmsImportCommand(env, member))
@@ -26,10 +26,10 @@ type realmRow struct {
 }
 
 func newRealmsListCommand(env Env, member *command.Member) *cobra.Command {
-	cmd := &cobra.Command{Use: "list", Short: "List all realms", Args: command.Wants()}
+	cmd := &cobra.Command{Use: "list", Short: "List all realms", Args: command.RequireArgs()}
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
+		return member.WithClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 			paths, err := c.Realms(ctx)
 			if err != nil {
 				return fmt.Errorf("list realms: %w", err)
@@ -38,7 +38,7 @@ func newRealmsListCommand(env Env, member *command.Member) *cobra.Command {
 			for i, p := range paths {
 				all[i].Realm = p
 			}
-			return command.List(env, *asJSON, all, []string{"REALM"}, func(r realmRow) []string { return []string{r.Realm} })
+			return command.WriteList(env, *asJSON, all, []string{"REALM"}, func(r realmRow) []string { return []string{r.Realm} })
 		})
 	}
 	return cmd
@@ -46,7 +46,7 @@ func newRealmsListCommand(env Env, member *command.Member) *cobra.Command {
 
 func newRealmsCreateCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "create PATH", Short: "Create a realm, such as /alpha or /alpha/eu", Args: command.Wants("PATH"),
+		Use: "create PATH", Short: "Create a realm, such as /alpha or /alpha/eu", Args: command.RequireArgs("PATH"),
 		Long: `Create a realm. A realm has its own users, journeys, clients and settings. Its parent
 realm must exist.
 
@@ -61,7 +61,7 @@ without any journey.`,
 		if err != nil {
 			return err
 		}
-		return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
+		return member.WithClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 			if err := c.CreateRealm(ctx, path.Dir(realmPath), path.Base(realmPath)); err != nil {
 				return fmt.Errorf("create realm %s: %w", realmPath, explainCreateRealmError(realmPath, err))
 			}
@@ -101,7 +101,7 @@ func addLoginJourney(ctx context.Context, env Env, c *client.Client, realmPath s
 }
 
 func newRealmsDeleteCommand(env Env, member *command.Member) *cobra.Command {
-	cmd := &cobra.Command{Use: "delete PATH --yes", Short: "Delete a realm with its users, journeys and settings", Args: command.Wants("PATH")}
+	cmd := &cobra.Command{Use: "delete PATH --yes", Short: "Delete a realm with its users, journeys and settings", Args: command.RequireArgs("PATH")}
 	yes := cmd.Flags().Bool("yes", false, "confirm the deletion")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		realmPath, err := parseSubrealmPath(args[0])
@@ -109,9 +109,9 @@ func newRealmsDeleteCommand(env Env, member *command.Member) *cobra.Command {
 			return err
 		}
 		if !*yes {
-			return command.Misuse("this permanently deletes the users, journeys and settings of %s: pass --yes to confirm", realmPath)
+			return command.UsageErrorf("this permanently deletes the users, journeys and settings of %s: pass --yes to confirm", realmPath)
 		}
-		return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
+		return member.WithClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 			err := c.DeleteRealm(ctx, realmPath)
 			if client.IsStatus(err, http.StatusNotFound) {
 				return fmt.Errorf("delete realm %s: %w: there is no such realm; \"sojourn realms list\" shows all", realmPath, err)
@@ -129,9 +129,9 @@ func newRealmsDeleteCommand(env Env, member *command.Member) *cobra.Command {
 // parseSubrealmPath parses a realm path such as /alpha. It returns a usage error for the top-level
 // realm "/".
 func parseSubrealmPath(arg string) (string, error) {
-	realmPath, err := command.Realm(arg)
+	realmPath, err := command.ParseRealmFlag(arg)
 	if err == nil && realmPath == "/" {
-		err = command.Misuse("the top-level realm / cannot be created or deleted: pass a path such as /alpha")
+		err = command.UsageErrorf("the top-level realm / cannot be created or deleted: pass a path such as /alpha")
 	}
 	return realmPath, err
 }

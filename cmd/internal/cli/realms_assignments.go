@@ -31,7 +31,7 @@ func readSettingsArguments(env Env, service string, global bool, args []string) 
 	for _, arg := range args {
 		key, input, ok := strings.Cut(arg, "=")
 		if !ok {
-			return nil, command.Misuse("%q is not KEY=VALUE: pass either KEY=VALUE pairs or one JSON file", arg)
+			return nil, command.UsageErrorf("%q is not KEY=VALUE: pass either KEY=VALUE pairs or one JSON file", arg)
 		}
 		setting, err := findSetting(service, global, key)
 		if err != nil {
@@ -39,13 +39,13 @@ func readSettingsArguments(env Env, service string, global bool, args []string) 
 		}
 		value, err := parseSettingValue(setting, input)
 		if err != nil {
-			return nil, command.Misuse("%s: %w", key, err)
+			return nil, command.UsageErrorf("%s: %w", key, err)
 		}
 		if earlier, repeated := values[key]; repeated {
 			head, wasList := earlier.([]string)
 			tail, isList := value.([]string)
 			if !wasList || !isList {
-				return nil, command.Misuse("%s is set twice: pass it once", key)
+				return nil, command.UsageErrorf("%s is set twice: pass it once", key)
 			}
 			value = slices.Concat(head, tail)
 		}
@@ -61,12 +61,12 @@ func findSetting(service string, global bool, key string) (settings.Setting, err
 		switch {
 		case s.Document != service:
 		case s.Path+"+" == key || s.Path+"-" == key:
-			return s, command.Misuse("%s= is not supported: pass the complete value, as in %s=A,B", key, s.Path)
+			return s, command.UsageErrorf("%s= is not supported: pass the complete value, as in %s=A,B", key, s.Path)
 		case s.Path != key:
 		case global && !s.Global:
-			return s, command.Misuse("%s cannot be set globally: pass a realm, such as /", key)
+			return s, command.UsageErrorf("%s cannot be set globally: pass a realm, such as /", key)
 		case !global && !s.Realm:
-			return s, command.Misuse("%s can only be set globally: pass @global as the realm", key)
+			return s, command.UsageErrorf("%s can only be set globally: pass @global as the realm", key)
 		default:
 			return s, nil
 		}
@@ -75,7 +75,7 @@ func findSetting(service string, global bool, key string) (settings.Setting, err
 	if advice == "" {
 		advice = `; "sojourn config reference settings" lists all settings`
 	}
-	return settings.Setting{}, command.Misuse("%s has no setting %q%s", service, key, advice)
+	return settings.Setting{}, command.UsageErrorf("%s has no setting %q%s", service, key, advice)
 }
 
 // parseSettingValue converts input to the JSON type of the setting's default value. Ranges and

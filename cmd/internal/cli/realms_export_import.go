@@ -40,16 +40,16 @@ func newRealmsExportCommand(env Env, member *command.Member) *cobra.Command {
 			exportDirHelp + realmArgHelp,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if dir != "" {
-				return command.Wants()(cmd, args)
+				return command.RequireArgs()(cmd, args)
 			}
 			if *includeSecrets {
-				return command.Misuse("--include-secrets needs --to: the settings of a realm contain no secrets")
+				return command.UsageErrorf("--include-secrets needs --to: the settings of a realm contain no secrets")
 			}
-			return command.Wants("REALM")(cmd, args)
+			return command.RequireArgs("REALM")(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if dir != "" {
-				return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
+				return member.WithClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 					return realmdir.Export(ctx, c, dir, realmdir.ExportOptions{IncludeSecrets: *includeSecrets, Report: func(realm string, files int, omitted []string) {
 						fmt.Fprintf(env.Stderr, "wrote %d files of realm %s\n", files, realm)
 						reportOmittedSecrets(env, omitted)
@@ -60,7 +60,7 @@ func newRealmsExportCommand(env Env, member *command.Member) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
+			return member.WithClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 				all := map[string]json.RawMessage{}
 				for _, id := range documentIDs {
 					body, err := c.Settings(ctx, realmPath, id)
@@ -82,7 +82,7 @@ func newRealmsExportCommand(env Env, member *command.Member) *cobra.Command {
 
 func newRealmsImportCommand(env Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
-		Use: "import REALM FILE", Short: "Import a realm's settings from an export", Args: command.Wants("REALM", "FILE"),
+		Use: "import REALM FILE", Short: "Import a realm's settings from an export", Args: command.RequireArgs("REALM", "FILE"),
 		Long: `Import settings into an existing realm from FILE ("-" for standard input). FILE is the
 output of "sojourn realms export", or a settings export from frodo, a command-line tool for
 PingAM.
@@ -100,7 +100,7 @@ use "sojourn journeys import".
 			if err != nil {
 				return err
 			}
-			return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
+			return member.WithClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 				for _, id := range sortServerSettingsFirst(documentIDs) {
 					body, exists := imported[id]
 					if !exists {

@@ -29,7 +29,7 @@ func parseRealmArg(arg string) (realmPath string, services []string, err error) 
 	if arg == realmdir.Global {
 		return client.Global, settings.GlobalDocumentIDs(), nil
 	}
-	realmPath, err = command.Realm(arg)
+	realmPath, err = command.ParseRealmFlag(arg)
 	return realmPath, settings.RealmDocumentIDs(), err
 }
 
@@ -38,14 +38,14 @@ func parseRealmArg(arg string) (realmPath string, services []string, err error) 
 func parseRealmAndServiceArgs(args []string) (realmPath, service string, err error) {
 	realmPath, services, err := parseRealmArg(args[0])
 	if err == nil && !slices.Contains(services, args[1]) {
-		err = command.Misuse("%s has no service %q; its services are: %s", args[0], args[1], strings.Join(services, ", "))
+		err = command.UsageErrorf("%s has no service %q; its services are: %s", args[0], args[1], strings.Join(services, ", "))
 	}
 	return realmPath, args[1], err
 }
 
 func newRealmsSettingsCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "settings REALM", Aliases: []string{"show"}, Short: "List a realm's effective settings and their sources", Args: command.Wants("REALM"),
+		Use: "settings REALM", Aliases: []string{"show"}, Short: "List a realm's effective settings and their sources", Args: command.RequireArgs("REALM"),
 		Long: `List the effective settings of a realm. The column DOCUMENT shows each setting's service
 (group of settings), such as session. The column FROM shows where each value comes from:
 realm, global, process (the server's configuration file) or default.
@@ -55,11 +55,11 @@ For a description of each setting, run "sojourn config reference settings".`,
 	asJSON := command.JSONFlag(cmd)
 	changed := cmd.Flags().Bool("changed", false, "list only settings that do not come from the default")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		realmPath, err := command.Realm(args[0])
+		realmPath, err := command.ParseRealmFlag(args[0])
 		if err != nil {
 			return err
 		}
-		return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
+		return member.WithClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 			all, err := c.SettingsInForce(ctx, realmPath)
 			if err != nil {
 				return fmt.Errorf("list the settings of %s: %w", realmPath, err)
@@ -67,7 +67,7 @@ For a description of each setting, run "sojourn config reference settings".`,
 			if *changed {
 				all = slices.DeleteFunc(all, func(s wire.SettingInForce) bool { return s.Origin == string(settings.FromDefault) })
 			}
-			return command.List(env, *asJSON, all, []string{"DOCUMENT", "SETTING", "VALUE", "FROM"}, func(s wire.SettingInForce) []string {
+			return command.WriteList(env, *asJSON, all, []string{"DOCUMENT", "SETTING", "VALUE", "FROM"}, func(s wire.SettingInForce) []string {
 				return []string{s.Document, s.Setting, string(s.Value), s.Origin}
 			})
 		})
@@ -77,14 +77,14 @@ For a description of each setting, run "sojourn config reference settings".`,
 
 func newRealmsGetCommand(env Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
-		Use: "get REALM SERVICE", Short: "Print the settings of one service as JSON", Args: command.Wants("REALM", "SERVICE"),
+		Use: "get REALM SERVICE", Short: "Print the settings of one service as JSON", Args: command.RequireArgs("REALM", "SERVICE"),
 		Long: "Print the effective settings of one service, such as session or authentication, as JSON.\nThe REST API returns the same document.\n" + realmArgHelp,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			realmPath, service, err := parseRealmAndServiceArgs(args)
 			if err != nil {
 				return err
 			}
-			return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
+			return member.WithClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 				body, err := c.Settings(ctx, realmPath, service)
 				if err != nil {
 					return explainMissingService(service, fmt.Errorf("read %s of %s: %w", service, args[0], err))
@@ -106,7 +106,7 @@ func explainMissingService(service string, err error) error {
 
 func newRealmsSetCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "set REALM SERVICE {KEY=VALUE... | FILE}", Short: "Change the settings of a realm", Args: command.Wants("REALM", "SERVICE", "KEY=VALUE or FILE", "..."),
+		Use: "set REALM SERVICE {KEY=VALUE... | FILE}", Short: "Change the settings of a realm", Args: command.RequireArgs("REALM", "SERVICE", "KEY=VALUE or FILE", "..."),
 		Long: `Change settings of one service, such as session or authentication. Settings that you do not
 name keep their values, unless you pass --replace.
 
@@ -147,7 +147,7 @@ can be nested, as "sojourn realms get" prints it, or use dotted keys such as
 		if len(keys) == 0 && !*replace {
 			return fmt.Errorf("%s contains no setting of %s, so nothing was changed; \"sojourn config reference settings\" lists all settings", command.InputName(args[2]), service)
 		}
-		return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
+		return member.WithClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 			write := c.ChangeSettings
 			if *replace {
 				write = c.PutSettings
@@ -230,7 +230,7 @@ func warnIfDefaultJourneyMissing(ctx context.Context, env Env, c *client.Client,
 
 func newRealmsResetCommand(env Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
-		Use: "reset REALM SERVICE", Short: "Reset all settings of one service", Args: command.Wants("REALM", "SERVICE"),
+		Use: "reset REALM SERVICE", Short: "Reset all settings of one service", Args: command.RequireArgs("REALM", "SERVICE"),
 		Long: "Reset all settings of one service. After a reset, each setting has its global value,\nor its default if no global value is set.\n" +
 			"To reset a single setting, use \"sojourn realms set REALM SERVICE KEY=null\".\n" + realmArgHelp,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -238,7 +238,7 @@ func newRealmsResetCommand(env Env, member *command.Member) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
+			return member.WithClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 				switch err := c.ResetSettings(ctx, realmPath, service); {
 				case client.IsStatus(err, http.StatusNotFound):
 					fmt.Fprintf(env.Stderr, "%s has no %s settings of its own: there was nothing to reset\n", args[0], service)

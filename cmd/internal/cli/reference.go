@@ -30,7 +30,7 @@ overwrites existing pages. The output is reproducible.`,
 		ValidArgs: references,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 1 || len(args) == 1 && !slices.Contains(references, args[0]) {
-				return command.Misuse("unknown reference %q: use one of %s", strings.Join(args, " "), strings.Join(references, ", "))
+				return command.UsageErrorf("unknown reference %q: use one of %s", strings.Join(args, " "), strings.Join(references, ", "))
 			}
 			return nil
 		},
@@ -42,7 +42,7 @@ overwrites existing pages. The output is reproducible.`,
 			topic = args[0]
 		}
 		if (topic == "man") != (*dir != "") {
-			return command.Misuse("man and --to must be used together: sojourn config reference man --to DIR")
+			return command.UsageErrorf("man and --to must be used together: sojourn config reference man --to DIR")
 		}
 		output := ""
 		switch topic {

@@ -69,7 +69,7 @@ type sharedFlags struct {
 // subcommands of root.
 func renderCommandsReference(env command.Env, root *cobra.Command) string {
 	member, serveCmd := &cobra.Command{}, newServeCommand(env)
-	command.AddMember(env, member)
+	command.AddMemberFlags(env, member)
 	shared := []sharedFlags{
 		{flags: member.PersistentFlags(), markerFlag: "server", link: "[connection flags](#connecting-to-a-server)"},
 		{flags: serveCmd.Flags(), markerFlag: "expect", link: "flags of [sojourn serve](#sojourn-serve)", documentedIn: "sojourn serve"},

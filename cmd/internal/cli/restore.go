@@ -19,7 +19,7 @@ import (
 
 func newRestoreCommand(env Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "restore FILE --yes", Short: "Restore the cluster, a realm or a user from a backup", Args: command.Wants("FILE"),
+		Use: "restore FILE --yes", Short: "Restore the cluster, a realm or a user from a backup", Args: command.RequireArgs("FILE"),
 		Long: `Replace all users, journeys, settings and sessions of the cluster with those in a backup.
 Run a full restore against the raft leader; any other member responds by naming the leader.
 If the backup is incomplete or was encrypted with another cluster secret, the restore
@@ -39,7 +39,7 @@ You can restore a single realm through any member, and the cluster stays availab
 meanwhile. Without --yes, a realm restore is a dry run that shows what would change. If a
 realm restore is interrupted, run it again.`,
 	}
-	member := command.AddMember(env, cmd)
+	member := command.AddMemberFlags(env, cmd)
 	yes := cmd.Flags().Bool("yes", false, "confirm the restore")
 	oldSecretFile := cmd.Flags().String("old-secret", "", "`file` with the cluster secret that the backup was made with")
 	realm := cmd.Flags().String("realm", "", "restore only the realm with this `path`, such as /alpha, and its sub-realms")
@@ -48,17 +48,17 @@ realm restore is interrupted, run it again.`,
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if cmd.Flags().Changed("realm") {
 			if *realm == "" || cmd.Flags().Changed("user") && *user == "" {
-				return command.Misuse("--realm and --user must not be empty: pass a name")
+				return command.UsageErrorf("--realm and --user must not be empty: pass a name")
 			}
 			return restoreRealm(cmd.Context(), env, member, args[0], *oldSecretFile, *realm, *user, *yes, *asJSON)
 		}
 		if *user != "" || *asJSON {
-			return command.Misuse("--user and --json require --realm")
+			return command.UsageErrorf("--user and --json require --realm")
 		}
 		if !*yes {
-			return command.Misuse("this replaces all data in the cluster: pass --yes to confirm")
+			return command.UsageErrorf("this replaces all data in the cluster: pass --yes to confirm")
 		}
-		return member.With(cmd.Context(), func(ctx context.Context, c *client.Client) error {
+		return member.WithClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 			if members, err := c.Members(ctx); err == nil { // if listing members fails, let the restore request report the error
 				if err := requireLeader(members, member.URL()); err != nil {
 					return err
@@ -83,7 +83,7 @@ func sendBackup(env Env, member *command.Member, backupFile, oldSecretFile strin
 	}
 	defer input.Close() //nolint:errcheck // the file is only read, so a failed Close loses no data
 	progress := command.NewProgress(env)
-	reader := io.TeeReader(input, &command.Counter{Tell: func(n int64) {
+	reader := io.TeeReader(input, &command.CountingWriter{OnWrite: func(n int64) {
 		if size > 0 {
 			progress.Show("%d %%", 100*n/size)
 		}
@@ -107,7 +107,7 @@ func sendBackup(env Env, member *command.Member, backupFile, oldSecretFile strin
 // restoreRealm restores one realm, or one user if user is not empty, from a backup and prints the
 // number of changes. If apply is false, it is a dry run.
 func restoreRealm(ctx context.Context, env Env, member *command.Member, backupFile, oldSecretFile, realm, user string, apply, asJSON bool) error {
-	return member.With(ctx, func(ctx context.Context, c *client.Client) error {
+	return member.WithClient(ctx, func(ctx context.Context, c *client.Client) error {
 		var result wire.RealmRestore
 		err := sendBackup(env, member, backupFile, oldSecretFile, func(input io.Reader) (err error) {
 			result, err = c.RestoreRealm(ctx, input, realm, user, apply)
@@ -122,7 +122,7 @@ func restoreRealm(ctx context.Context, env Env, member *command.Member, backupFi
 			return command.WriteJSON(env.Stdout, result)
 		}
 		rows := []restoredRow{{"realms", result.Realms}, {"users", result.Users}, {"documents", result.Documents}}
-		if err := command.List(env, false, rows, []string{"", "COME BACK", "CHANGE", "GO"}, func(r restoredRow) []string {
+		if err := command.WriteList(env, false, rows, []string{"", "COME BACK", "CHANGE", "GO"}, func(r restoredRow) []string {
 			return []string{r.kind, strconv.Itoa(r.Back), strconv.Itoa(r.Changed), strconv.Itoa(r.Gone)}
 		}); err != nil {
 			return err
@@ -166,7 +166,7 @@ func requireLeader(members []wire.ClusterMember, serverURL string) error {
 	}
 	u, err := url.Parse(serverURL)
 	if err != nil {
-		return command.Misuse("--server: %w", err)
+		return command.UsageErrorf("--server: %w", err)
 	}
 	u.Host = members[i].HTTP
 	return fmt.Errorf("restore: only the leader can restore a backup, and the leader is %s: run the command on its machine, or pass --server %s", formatMemberName(members[i]), u)

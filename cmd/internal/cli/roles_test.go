@@ -31,7 +31,7 @@ func openOffice(t *testing.T, flags ...string) *office {
 	t.Helper()
 	o := &office{t: t, dir: t.TempDir()}
 	o.secret = filepath.Join(o.dir, "secret")
-	if err := command.WriteSecret(o.secret); err != nil {
+	if err := command.CreateSecretFile(o.secret); err != nil {
 		t.Fatal(err)
 	}
 	program, err := exec.LookPath("sojourn") // as scripts have it
@@ -47,7 +47,7 @@ func openOffice(t *testing.T, flags ...string) *office {
 			t.Error(err)
 		}
 	})
-	o.server = "http://" + member.Said().HTTP + "/am"
+	o.server = "http://" + member.ReadyEvent().HTTP + "/am"
 	return o
 }
 
@@ -255,7 +255,7 @@ func TestCommandsByRole(t *testing.T) {
 			code, _, said := o.until(patience, who.name, "another-password", append(strings.Fields(name), args[1:]...)...)
 			refused := strings.Contains(said, "403 Forbidden")
 			done := code == 0 || slices.ContainsFunc([]string{"there is no", "has no session", "already", "no member", "no login has", "409 Conflict"}, func(text string) bool { return strings.Contains(said, text) })
-			if code == command.ExitMisuse || !refused && !done {
+			if code == command.ExitUsage || !refused && !done {
 				t.Errorf("%s: sojourn %q shows nothing of roles: %s", who.name, args, said)
 			}
 			if refused == may {

@@ -86,13 +86,13 @@ func startMember(t *testing.T, ts *testscript.TestScript, args []string) {
 	if _, err := os.Stat(secretFile); err != nil {
 		f, err := os.Open("/dev/urandom")
 		ts.Check(err)
-		ts.Check(command.WriteSecret(secretFile))
+		ts.Check(command.CreateSecretFile(secretFile))
 		ts.Check(f.Close())
 	}
 	member, err := serveDev(t, program, secretFile, ts.MkAbs("member-data"), args...)
 	ts.Check(err)
 	ts.Defer(func() { ts.Check(member.Close()) })
-	said := member.Said()
+	said := member.ReadyEvent()
 	ts.Setenv("SOJOURN_SERVER", "http://"+said.HTTP+"/am")
 	ts.Setenv("SOJOURN_SECRET_FILE", secretFile)
 	ts.Setenv("PASSWORD", said.Password)

@@ -24,7 +24,7 @@ import (
 
 func newScriptsCommand(env command.Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "scripts", Short: "List, validate and run journey scripts"}
-	member := command.AddRealm(env, cmd)
+	member := command.AddRealmFlags(env, cmd)
 	return command.Group(cmd, newScriptsListCommand(env, member), newScriptsCheckCommand(env, member), newScriptsRunCommand(env))
 }
 
@@ -34,7 +34,7 @@ func acceptOptionalFileArg(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
 	}
-	return command.Wants("FILE")(cmd, args)
+	return command.RequireArgs("FILE")(cmd, args)
 }
 
 // loadScripts returns the scripts of the journey file args[0], or of the realm on the server if
@@ -57,7 +57,7 @@ func loadScripts(cmd *cobra.Command, env command.Env, member *command.Member, ar
 		for _, j := range export.Journeys {
 			maps.Copy(byID, j.AllScripts())
 		}
-	} else if err := member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+	} else if err := member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
 		byID, err = fetchRealmScripts(ctx, c, realmPath)
 		return err
 	}); err != nil {
@@ -136,7 +136,7 @@ func newScriptsListCommand(env command.Env, member *command.Member) *cobra.Comma
 				all[i].Generation = "next"
 			}
 		}
-		return command.List(env, *asJSON, all, []string{"NAME", "GENERATION", "LINES", "ID"}, func(s scriptRow) []string {
+		return command.WriteList(env, *asJSON, all, []string{"NAME", "GENERATION", "LINES", "ID"}, func(s scriptRow) []string {
 			return []string{s.Name, s.Generation, strconv.Itoa(s.Lines), s.ID}
 		})
 	}
@@ -198,7 +198,7 @@ prints the script's outcome or callbacks, and the resulting state. The script's 
 standard error.
 
 HTTP calls are not made. To simulate their responses, use "sojourn journeys test".`,
-		Args: command.Wants("FILE", "SCRIPT"),
+		Args: command.RequireArgs("FILE", "SCRIPT"),
 	}
 	state := cmd.Flags().String("state", "{}", "shared state of the journey, as `JSON`")
 	attributes := cmd.Flags().StringArray("attribute", nil, "attribute of the user named by username in the state, as `NAME=VALUE`; repeatable")
@@ -207,7 +207,7 @@ HTTP calls are not made. To simulate their responses, use "sojourn journeys test
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		input := journeytest.Visit{Answers: *answers, Attributes: map[string][]string{}, Variables: map[string]string{}}
 		if err := json.Unmarshal([]byte(*state), &input.State); err != nil {
-			return command.Misuse("--state: pass a JSON object, such as {\"username\":\"bjensen\"}: %w", err)
+			return command.UsageErrorf("--state: pass a JSON object, such as {\"username\":\"bjensen\"}: %w", err)
 		}
 		err := errors.Join(
 			parseNameValueFlags("--attribute", *attributes, func(name, value string) { input.Attributes[name] = append(input.Attributes[name], value) }),
@@ -236,7 +236,7 @@ func parseNameValueFlags(flag string, values []string, add func(name, value stri
 	for _, pair := range values {
 		name, value, ok := strings.Cut(pair, "=")
 		if !ok || name == "" {
-			return command.Misuse("%s: %q is not NAME=VALUE", flag, pair)
+			return command.UsageErrorf("%s: %q is not NAME=VALUE", flag, pair)
 		}
 		add(name, value)
 	}

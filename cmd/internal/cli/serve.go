@@ -70,7 +70,7 @@ requests with 503.
 To bootstrap a cluster, start its members with --join and --expect. The value of --expect
 must be the same on all initial members, and more than half of the planned cluster size. To
 add a member to an existing cluster, pass --join without --expect.`,
-		Args: command.Wants(),
+		Args: command.RequireArgs(),
 	}
 	flags := addConfigFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -195,7 +195,7 @@ func loadClusterSecret(c *config.Config) (secret.Secret, error) {
 			return secret.Secret{}, fmt.Errorf("create the data directory: %w", err)
 		}
 		c.SecretFile = filepath.Join(c.Data, devSecretFileName)
-		if err := command.WriteSecret(c.SecretFile); err != nil && !errors.Is(err, fs.ErrExist) {
+		if err := command.CreateSecretFile(c.SecretFile); err != nil && !errors.Is(err, fs.ErrExist) {
 			return secret.Secret{}, err
 		}
 	}

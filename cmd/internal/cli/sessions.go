@@ -21,7 +21,7 @@ import (
 
 func newSessionsCommand(env Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "sessions", Short: "List, end and watch sessions"}
-	member := command.AddRealm(env, cmd)
+	member := command.AddRealmFlags(env, cmd)
 	return command.Group(cmd, newSessionsListCommand(env, member), newSessionsEndCommand(env, member), newSessionsWatchCommand(env, member))
 }
 
@@ -40,7 +40,7 @@ func newSessionsListCommand(env Env, member *command.Member) *cobra.Command {
 		Long: "List the server-side sessions of a realm. Each session has a handle, an identifier that\n" +
 			"does not reveal the session token. Client-side sessions are not stored on the server and\n" +
 			"cannot be listed, but the audit log records their handles.",
-		Args: command.Wants(),
+		Args: command.RequireArgs(),
 	}
 	var q client.SessionQuery
 	fs := cmd.Flags()
@@ -51,9 +51,9 @@ func newSessionsListCommand(env Env, member *command.Member) *cobra.Command {
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if q.PageSize < 0 || *limit < 0 {
-			return command.Misuse("--page-size and --limit must not be negative")
+			return command.UsageErrorf("--page-size and --limit must not be negative")
 		}
-		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
 			var all []sessionRow
 			for s, err := range c.Sessions(ctx, realmPath, q) {
 				if err != nil {
@@ -65,7 +65,7 @@ func newSessionsListCommand(env Env, member *command.Member) *cobra.Command {
 				}
 			}
 			header := []string{"USER", "REALM", "LATEST ACCESS", "IDLE END", "END", "HANDLE"}
-			return command.List(env, *asJSON, all, header, func(s sessionRow) []string {
+			return command.WriteList(env, *asJSON, all, header, func(s sessionRow) []string {
 				return []string{s.User, s.Realm, formatUTC(s.LatestAccess), formatUTC(s.IdleEnd), formatUTC(s.End), s.Handle}
 			})
 		})
@@ -78,20 +78,20 @@ func formatUTC(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05Z
 func newSessionsEndCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "end (--user NAME | HANDLE...)", Aliases: []string{"revoke", "delete", "remove"},
-		Short: "End (revoke) sessions by user or by handle", Args: command.Wants("HANDLE..."),
+		Short: "End (revoke) sessions by user or by handle", Args: command.RequireArgs("HANDLE..."),
 	}
 	name := cmd.Flags().String("user", "", "end all sessions of the user with this `name`, including client-side sessions and remembered logins")
 	asJSON := cmd.Flags().Bool("json", false, "print the result for each handle as JSON")
 	cmd.RunE = func(cmd *cobra.Command, handles []string) error {
 		if (*name == "") == (len(handles) == 0) {
-			return command.Misuse("pass either --user NAME or session handles; \"sojourn sessions list\" shows handles")
+			return command.UsageErrorf("pass either --user NAME or session handles; \"sojourn sessions list\" shows handles")
 		}
 		for _, handle := range handles {
 			if _, err := session.Handle(handle).ID(); err != nil {
-				return command.Misuse("%q is not a session handle; to end a user's sessions, run \"sojourn sessions end --user %s\"", handle, handle)
+				return command.UsageErrorf("%q is not a session handle; to end a user's sessions, run \"sojourn sessions end --user %s\"", handle, handle)
 			}
 		}
-		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
 			if *name != "" {
 				return endUserSessions(ctx, env, c, realmPath, *name)
 			}
@@ -193,7 +193,7 @@ const watchReconnectDelay = time.Second
 
 func newSessionsWatchCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "watch", Short: "Show sessions as they end", Args: command.Wants(),
+		Use: "watch", Short: "Show sessions as they end", Args: command.RequireArgs(),
 		Long: `Print a line whenever a session of the realm ends on any member, until you interrupt the
 command. Each line shows when and why a session ended, and the session's user, realm and
 handle (identifier). Changes to session properties are also shown if the realm's
@@ -205,10 +205,10 @@ If the connection is lost, the command reconnects and resumes where it stopped.`
 	count := cmd.Flags().Int("count", 0, "exit after this `number` of events; 0 means no limit")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *count < 0 {
-			return command.Misuse("--count must not be negative")
+			return command.UsageErrorf("--count must not be negative")
 		}
 		w := &sessionWatcher{env: env, asJSON: *asJSON, remaining: *count}
-		return member.In(cmd.Context(), w.watch)
+		return member.WithRealmClient(cmd.Context(), w.watch)
 	}
 	return cmd
 }

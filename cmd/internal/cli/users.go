@@ -28,7 +28,7 @@ const (
 
 func newUsersCommand(env Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "users", Short: "Manage users"}
-	member := command.AddRealm(env, cmd)
+	member := command.AddRealmFlags(env, cmd)
 	return command.Group(
 		cmd, newUsersAddCommand(env, member), newUsersListCommand(env, member), newUsersStatusCommand(env, member, "enable", statusActive), newUsersStatusCommand(env, member, "disable", statusInactive),
 		newUsersPasswdCommand(env, member), newUsersShowCommand(env, member), newUsersSetCommand(env, member), newUsersRemoveDeviceCommand(env, member),
@@ -37,7 +37,7 @@ func newUsersCommand(env Env) *cobra.Command {
 }
 
 func newUsersAddCommand(env Env, member *command.Member) *cobra.Command {
-	cmd := &cobra.Command{Use: "add NAME (--password-stdin | --no-password)", Short: "Add a user", Args: command.Wants("NAME")}
+	cmd := &cobra.Command{Use: "add NAME (--password-stdin | --no-password)", Short: "Add a user", Args: command.RequireArgs("NAME")}
 	fs := cmd.Flags()
 	stdin := addPasswordStdinFlag(cmd)
 	noPassword := fs.Bool("no-password", false, "create the user without a password")
@@ -47,12 +47,12 @@ func newUsersAddCommand(env Env, member *command.Member) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		user := wire.User{Name: args[0], Status: statusActive, Attributes: map[string][]string{}}
 		if *stdin == *noPassword {
-			return command.Misuse("pass either --password-stdin or --no-password")
+			return command.UsageErrorf("pass either --password-stdin or --no-password")
 		}
 		for _, pair := range *attributes {
 			name, value, ok := strings.Cut(pair, "=")
 			if !ok || name == "" {
-				return command.Misuse("--attribute: %q is not name=value: use the form mail=bob@example.com", pair)
+				return command.UsageErrorf("--attribute: %q is not name=value: use the form mail=bob@example.com", pair)
 			}
 			user.Attributes[name] = append(user.Attributes[name], value)
 		}
@@ -60,7 +60,7 @@ func newUsersAddCommand(env Env, member *command.Member) *cobra.Command {
 			*role = cmp.Or(*role, roleAdministrator)
 		}
 		if *admin && *role != roleAdministrator {
-			return command.Misuse("--admin conflicts with --role %s: pass only one of them", *role)
+			return command.UsageErrorf("--admin conflicts with --role %s: pass only one of them", *role)
 		}
 		if err := setUserRole(&user, *role); err != nil {
 			return err
@@ -71,7 +71,7 @@ func newUsersAddCommand(env Env, member *command.Member) *cobra.Command {
 				return err
 			}
 		}
-		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realm string) error {
+		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realm string) error {
 			err := c.CreateUser(ctx, realm, user)
 			if client.IsStatus(err, http.StatusConflict) {
 				err = fmt.Errorf("%w; to change an existing user, use \"sojourn users set\" or \"sojourn users passwd\"", err)
@@ -94,7 +94,7 @@ func addPasswordStdinFlag(cmd *cobra.Command) *bool {
 // first line of standard input.
 func readPassword(ctx context.Context, env Env) (wire.Password, error) {
 	if terminal := command.NewTerminal(env); terminal != nil {
-		password, err := terminal.Hidden(ctx, "Password: ")
+		password, err := terminal.ReadPassword(ctx, "Password: ")
 		if err != nil {
 			return "", fmt.Errorf("read the password: %w", err)
 		}
@@ -131,10 +131,10 @@ func newUserRow(user wire.User) userRow {
 }
 
 func newUsersListCommand(env Env, member *command.Member) *cobra.Command {
-	cmd := &cobra.Command{Use: "list", Short: "List the users of a realm", Args: command.Wants()}
+	cmd := &cobra.Command{Use: "list", Short: "List the users of a realm", Args: command.RequireArgs()}
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realm string) error {
+		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realm string) error {
 			var all []userRow
 			for user, err := range c.Users(ctx, realm) {
 				if err != nil {
@@ -147,7 +147,7 @@ func newUsersListCommand(env Env, member *command.Member) *cobra.Command {
 			if showRole { // the ROLE column is needed only for roles other than administrator
 				header = append(header, "ROLE")
 			}
-			return command.List(env, *asJSON, all, header, func(u userRow) []string {
+			return command.WriteList(env, *asJSON, all, header, func(u userRow) []string {
 				admin := ""
 				if u.Admin {
 					admin = "yes"
@@ -171,7 +171,7 @@ func newUsersStatusCommand(env Env, member *command.Member, verb, status string)
 		short, alias = "Disable a user, which blocks all logins", "lock"
 	}
 	return &cobra.Command{
-		Use: verb + " NAME", Aliases: []string{alias}, Short: short, Args: command.Wants("NAME"),
+		Use: verb + " NAME", Aliases: []string{alias}, Short: short, Args: command.RequireArgs("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return updateUserStatus(cmd.Context(), env, member, verb, wire.User{Name: args[0], Status: status}, "account is "+strings.ToLower(status))
 		},
@@ -181,7 +181,7 @@ func newUsersStatusCommand(env Env, member *command.Member, verb, status string)
 func newUsersPasswdCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "passwd NAME --password-stdin", Aliases: []string{"password", "set-password", "reset-password"},
-		Short: "Set a user's password and end the user's sessions", Args: command.Wants("NAME"),
+		Short: "Set a user's password and end the user's sessions", Args: command.RequireArgs("NAME"),
 		Long: `Set a user's password. Setting a password revokes the user's sessions and remember-me
 cookies, unless you pass --keep-sessions.
 
@@ -194,13 +194,13 @@ Store Decision node. Other journeys reject the user.`,
 	mustChange := cmd.Flags().Bool("must-change", false, "require the user to change the password at the next login")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if !*stdin {
-			return command.Misuse("pass --password-stdin: passwords are not accepted as arguments, which other users can see")
+			return command.UsageErrorf("pass --password-stdin: passwords are not accepted as arguments, which other users can see")
 		}
 		password, err := readPassword(cmd.Context(), env)
 		if err != nil {
 			return err
 		}
-		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realm string) error {
+		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realm string) error {
 			if *mustChange {
 				return reportUserChange(env, realm, "change", args[0], "temporary password set; the user must change it at the next login", c.SetTemporaryPassword(ctx, realm, args[0], password, *keepSessions))
 			}
@@ -213,7 +213,7 @@ Store Decision node. Other journeys reject the user.`,
 // updateUserStatus sets an account's status to userRow.Status and prints successMessage. The
 // message is marked "(unchanged)" if the account already had that status and was not locked.
 func updateUserStatus(ctx context.Context, env Env, member *command.Member, verb string, user wire.User, successMessage string) error {
-	return member.In(ctx, func(ctx context.Context, c *client.Client, realm string) error {
+	return member.WithRealmClient(ctx, func(ctx context.Context, c *client.Client, realm string) error {
 		if before, err := c.User(ctx, realm, user.Name); err == nil && before.Status == user.Status && before.LockedUntil == "" && len(before.CodeLocks) == 0 {
 			successMessage += " (unchanged)"
 		}
@@ -238,9 +238,9 @@ func reportUserChange(env Env, realm, verb, username, successMessage string, err
 
 func newUsersDeleteCommand(env Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
-		Use: "delete NAME", Short: "Delete a user and end the user's sessions", Args: command.Wants("NAME"),
+		Use: "delete NAME", Short: "Delete a user and end the user's sessions", Args: command.RequireArgs("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realm string) error {
+			return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realm string) error {
 				err := c.DeleteUser(ctx, realm, args[0])
 				if client.IsStatus(err, http.StatusNotFound) {
 					return fmt.Errorf("delete %s in realm %s: %w: there is no such user; check --realm, or list the users with \"sojourn users list\"", args[0], realm, err)

@@ -17,7 +17,7 @@ import (
 
 func newUsersRemoveDeviceCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "remove-device NAME DEVICE|KIND", Short: "Remove a user's lost device and end the user's sessions", Args: command.Wants("NAME", "DEVICE"),
+		Use: "remove-device NAME DEVICE|KIND", Short: "Remove a user's lost device and end the user's sessions", Args: command.RequireArgs("NAME", "DEVICE"),
 		Long: `Remove a lost device and its recovery codes from a user's account. DEVICE is a device ID
 from "sojourn users show", or the first characters of that ID. To remove all of a user's
 devices of one kind, pass the kind: webauthn (passkeys), oath (authenticator apps), push,
@@ -28,7 +28,7 @@ sessions and remember-me cookies. To keep them, pass --keep-sessions.`,
 	}
 	keepSessions := cmd.Flags().Bool("keep-sessions", false, "do not end the user's sessions and remembered logins")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
 			username := args[0]
 			removed, err := removeDevices(ctx, env, c, realmPath, username, args[1])
 			if removed == 0 {

@@ -40,7 +40,7 @@ If the realm's users are in an LDAP directory, the export contains no password h
 	withoutSecrets := cmd.Flags().Bool("without-secrets", false, "omit password hashes, devices and answers to security questions")
 	columns := cmd.Flags().StringSlice("csv", nil, "write CSV with these comma-separated `attributes`")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realm string) error {
+		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realm string) error {
 			e := &userExporter{omitted: map[string]int{}}
 			write := e.writeJSONLines
 			if len(*columns) > 0 {
@@ -60,7 +60,7 @@ If the realm's users are in an LDAP directory, the export contains no password h
 			if len(args) == 0 || args[0] == "-" {
 				err = writeBuffered(ctx, env.Stdout)
 			} else {
-				command.TellReplaced(env, args[0])
+				command.WarnIfOverwriting(env, args[0])
 				_, err = writeFileAtomically(ctx, env, writeBuffered, args[0])
 			}
 			if err != nil {

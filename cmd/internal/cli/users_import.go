@@ -82,11 +82,11 @@ deleted. An LDIF import never changes the ID of an existing user.
 Invalid entries are reported and make the exit code 1, but the other entries are still
 imported. If several entries in FILE have the same username, only the first entry is
 imported.`,
-		Args: command.Wants("FILE"),
+		Args: command.RequireArgs("FILE"),
 	}
 	overwrite := cmd.Flags().Bool("overwrite", false, "update existing users with the values in FILE")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realm string) error {
+		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realm string) error {
 			input, size, err := command.OpenInput(env, args[0])
 			if err != nil {
 				return err
@@ -101,7 +101,7 @@ imported.`,
 // importUsers parses users from input, streams them to the server and prints a report. size is the
 // input's length in bytes, which is used to show progress if it is positive.
 func importUsers(ctx context.Context, env Env, c *client.Client, realm string, input io.Reader, size int64, overwrite bool) error {
-	var counter command.Counter
+	var counter command.CountingWriter
 	next, stop := iter.Pull2(userfile.Read(textfile.NewReader(io.TeeReader(input, &counter)), time.Now()))
 	defer stop()
 	entries := &importReader{next: next, seen: map[string]int{}}

@@ -29,7 +29,7 @@ func setUserRole(user *wire.User, role string) error {
 	switch {
 	case role == "":
 	case err != nil || parsed == realm.User:
-		return command.Misuse("--role: %q is not a role: use reader, support or administrator", role)
+		return command.UsageErrorf("--role: %q is not a role: use reader, support or administrator", role)
 	case parsed == realm.Administrator:
 		user.Admin = new(true)
 	default:
@@ -57,7 +57,7 @@ func userRole(user wire.User) string {
 
 func newUsersPromoteCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "promote NAME", Short: "Assign an administrative role to a user", Args: command.Wants("NAME"),
+		Use: "promote NAME", Short: "Assign an administrative role to a user", Args: command.RequireArgs("NAME"),
 		Long: `Assign a role to a user, replacing any previous role. A user's role applies to the user's
 realm and its sub-realms.
 
@@ -84,7 +84,7 @@ To assign a role to a group, use the realm settings roles.*.`,
 
 func newUsersDemoteCommand(env Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
-		Use: "demote NAME", Short: "Remove a user's role and end the user's sessions", Args: command.Wants("NAME"),
+		Use: "demote NAME", Short: "Remove a user's role and end the user's sessions", Args: command.RequireArgs("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			user := wire.User{Name: args[0], Admin: new(false), Attributes: map[string][]string{identity.AttributeRole: {}}}
 			return updateUserRole(cmd.Context(), env, member, "demote", user, "is no longer an administrator")
@@ -95,7 +95,7 @@ func newUsersDemoteCommand(env Env, member *command.Member) *cobra.Command {
 // updateUserRole replaces the stored user's role with the role that is set in user, and prints
 // successMessage. It returns an error if group membership still gives the user a different role.
 func updateUserRole(ctx context.Context, env Env, member *command.Member, verb string, user wire.User, successMessage string) error {
-	return member.In(ctx, func(ctx context.Context, c *client.Client, realmPath string) error {
+	return member.WithRealmClient(ctx, func(ctx context.Context, c *client.Client, realmPath string) error {
 		before, err := c.User(ctx, realmPath, user.Name)
 		if err != nil {
 			return reportUserChange(env, realmPath, verb, user.Name, "", err)

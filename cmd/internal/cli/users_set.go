@@ -14,7 +14,7 @@ import (
 
 func newUsersSetCommand(env Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
-		Use: "set NAME ATTRIBUTE=VALUE...", Short: "Change a user's attributes", Args: command.Wants("NAME", "ATTRIBUTE=VALUE", "..."),
+		Use: "set NAME ATTRIBUTE=VALUE...", Short: "Change a user's attributes", Args: command.RequireArgs("NAME", "ATTRIBUTE=VALUE", "..."),
 		Long: `Change a user's attributes, such as the email address (mail) or the groups (memberOf).
 
   ATTRIBUTE=VALUE    replaces the attribute; repeat it to set several values
@@ -25,7 +25,7 @@ func newUsersSetCommand(env Env, member *command.Member) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+			return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
 				_, err := c.PatchUser(ctx, realmPath, args[0], patch...)
 				return reportUserChange(env, realmPath, "change", args[0], "attributes updated", err)
 			})
@@ -43,9 +43,9 @@ func parseAttributeAssignments(args []string) ([]wire.PatchOperation, error) {
 		name, adds := strings.CutSuffix(name, "+")
 		switch {
 		case !ok || name == "":
-			return nil, command.Misuse("%q is not ATTRIBUTE=VALUE: use the form mail=bob@example.com", arg)
+			return nil, command.UsageErrorf("%q is not ATTRIBUTE=VALUE: use the form mail=bob@example.com", arg)
 		case strings.EqualFold(name, "userpassword") || strings.EqualFold(name, "password"):
-			return nil, command.Misuse("passwords are not accepted as arguments: use \"sojourn users passwd\"")
+			return nil, command.UsageErrorf("passwords are not accepted as arguments: use \"sojourn users passwd\"")
 		}
 		field := "/" + strings.NewReplacer("~", "~0", "/", "~1").Replace(name)
 		before := slices.IndexFunc(patch, func(p wire.PatchOperation) bool { return p.Field == field })

@@ -40,7 +40,7 @@ type userDevice struct {
 
 func newUsersShowCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "show NAME", Short: "Show a user's ID, profile, status, devices and number of sessions", Args: command.Wants("NAME"),
+		Use: "show NAME", Short: "Show a user's ID, profile, status, devices and number of sessions", Args: command.RequireArgs("NAME"),
 		Long: `Show a user's ID, profile, account status, devices and number of sessions. Client-side
 sessions are not counted.
 
@@ -49,7 +49,7 @@ user's second factor. To unlock the second factor, run "sojourn users enable".`,
 	}
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return member.In(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
 			details, err := fetchUserDetails(ctx, c, realmPath, args[0])
 			if client.IsStatus(err, http.StatusNotFound) {
 				return fmt.Errorf("there is no user %q in realm %s; check --realm, or list the users with \"sojourn users list\"", args[0], realmPath)
@@ -136,7 +136,7 @@ func printUserDetails(env Env, d userDetails) error {
 		return err
 	}
 	fmt.Fprintln(env.Stdout)
-	return command.List(env, false, d.Devices, []string{"DEVICE", "KIND", "NAME", "LAST USED", "RECOVERY CODES"}, func(device userDevice) []string {
+	return command.WriteList(env, false, d.Devices, []string{"DEVICE", "KIND", "NAME", "LAST USED", "RECOVERY CODES"}, func(device userDevice) []string {
 		return []string{device.ID, string(device.Kind), device.Name, device.LastUsed, strconv.Itoa(device.RecoveryCodes)}
 	})
 }

@@ -15,7 +15,7 @@ import (
 var releaseVersion = "0.4.0" //nolint:gochecknoglobals // the linker cannot set a constant
 
 func newVersionCommand(env command.Env) *cobra.Command {
-	cmd := &cobra.Command{Use: "version", Short: "Print the version", Args: command.Wants()}
+	cmd := &cobra.Command{Use: "version", Short: "Print the version", Args: command.RequireArgs()}
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(*cobra.Command, []string) error {
 		if *asJSON {

@@ -40,7 +40,7 @@ func started(start func(*fleet.Fleet, context.Context, int) error) doing {
 		if err != nil {
 			return err
 		}
-		return f.Ready(ctx, who...)
+		return f.WaitReady(ctx, who...)
 	}
 }
 
@@ -49,7 +49,7 @@ func started(start func(*fleet.Fleet, context.Context, int) error) doing {
 func restartOrReplace(f *fleet.Fleet, ctx context.Context, i int) error { //nolint:revive // as methods of a Fleet
 	err := f.Restart(ctx, i)
 	if err == nil {
-		err = f.Ready(ctx, i)
+		err = f.WaitReady(ctx, i)
 	}
 	if err == nil || f.Running(i) {
 		return err
@@ -57,7 +57,7 @@ func restartOrReplace(f *fleet.Fleet, ctx context.Context, i int) error { //noli
 	if err := f.Kill(i); err != nil {
 		return err
 	}
-	return f.Replace(ctx, i)
+	return f.RestartWithoutData(ctx, i)
 }
 
 // parted cuts a member off from one other, the first.
@@ -66,14 +66,14 @@ func parted(ctx context.Context, f *fleet.Fleet, i int) error {
 	if i == 0 {
 		other = 1
 	}
-	return errors.Join(f.Cut(ctx, i, other), f.Cut(ctx, other, i))
+	return errors.Join(f.DropPackets(ctx, i, other), f.DropPackets(ctx, other, i))
 }
 
 // damaged flips one bit in the middle of a file of a member that does not run.
 func damaged(_ context.Context, f *fleet.Fleet, i int) error {
 	var files []string
 	var used []int
-	err := filepath.WalkDir(f.Folder(i), func(path string, entry fs.DirEntry, err error) error {
+	err := filepath.WalkDir(f.Dir(i), func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.Type().IsRegular() {
 			return err
 		}
@@ -101,7 +101,7 @@ func damaged(_ context.Context, f *fleet.Fleet, i int) error {
 	return errors.Join(err, file.Close())
 }
 
-func filler(f *fleet.Fleet, i int) string { return filepath.Join(f.Folder(i), "filler") }
+func filler(f *fleet.Fleet, i int) string { return filepath.Join(f.Dir(i), "filler") }
 
 // filled takes all space that is left on a member's disk. One that gives up ballast then has a
 // little again.
@@ -149,19 +149,19 @@ func cutPower(ctx context.Context, f *fleet.Fleet, who []int) error {
 		}
 	}
 	for _, i := range who {
-		if err := run(ctx, "cp", "--sparse=always", f.Folder(i)+".image", f.Folder(i)+".cut"); err != nil {
+		if err := run(ctx, "cp", "--sparse=always", f.Dir(i)+".image", f.Dir(i)+".cut"); err != nil {
 			return err
 		}
 	}
 	for _, i := range who {
-		if err := errors.Join(f.Kill(i), run(ctx, "umount", f.Folder(i)), os.Rename(f.Folder(i)+".cut", f.Folder(i)+".image")); err != nil {
+		if err := errors.Join(f.Kill(i), run(ctx, "umount", f.Dir(i)), os.Rename(f.Dir(i)+".cut", f.Dir(i)+".image")); err != nil {
 			return err
 		}
-		if err := mountImage(ctx, f.Folder(i)); err != nil {
+		if err := mountImage(ctx, f.Dir(i)); err != nil {
 			return err
 		}
 	}
-	return os.WriteFile(bootID(filepath.Dir(f.Folder(0))), []byte("5050501e-0000-4000-8000-000000000001\n"), 0o600)
+	return os.WriteFile(bootID(filepath.Dir(f.Dir(0))), []byte("5050501e-0000-4000-8000-000000000001\n"), 0o600)
 }
 
 func bootID(dir string) string { return filepath.Join(dir, "boot_id") }

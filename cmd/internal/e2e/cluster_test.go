@@ -43,7 +43,7 @@ func judge(t *testing.T, report *chaos.Report) {
 // chaosReport runs a scenario with this load and prints its report.
 func chaosReport(t *testing.T, s chaos.Scenario, of load.Config) *chaos.Report {
 	t.Helper()
-	if s.Root() {
+	if s.NeedsRoot() {
 		needsMachine(t)
 	}
 	binary, err := build()
@@ -55,7 +55,7 @@ func chaosReport(t *testing.T, s chaos.Scenario, of load.Config) *chaos.Report {
 	must(t, os.WriteFile(secretFile, []byte(text), 0o600))
 	master, err := secret.Parse([]byte(text))
 	must(t, err)
-	of.Apps = true
+	of.UseApp = true
 	if s.Mount != nil {
 		binary = booted(t, dir, binary)
 		defer unmount(t, dir)
@@ -72,10 +72,10 @@ func chaosReport(t *testing.T, s chaos.Scenario, of load.Config) *chaos.Report {
 		t.Error(err)
 	}
 	var card bytes.Buffer
-	must(t, report.WriteCard(&card))
+	must(t, report.WriteSummary(&card))
 	t.Logf("\n%s", card.String())
 	for _, row := range report.Rows {
-		for _, f := range row.Figures {
+		for _, f := range row.OpStats {
 			t.Logf("%s %v at %v: for %v no %s succeeded, %d of %d failed", row.Step, row.Members, row.At, f.Gap, f.Name, f.Failed, f.Attempts)
 		}
 	}
@@ -116,12 +116,12 @@ func needsMachine(t *testing.T) {
 // few as they are on a machine that has other work.
 func TestOneMemberUnderLoad(t *testing.T) {
 	report := runChaos(t, chaos.Scenario{Name: "one member", Members: 1, Steps: []chaos.Step{
-		{Act: chaos.Calm, Hold: time.Second, Gap: time.Second, Quiet: true},
-		{Act: chaos.Kill, Who: chaos.Leader, Hold: 200 * time.Millisecond},
-		{Act: chaos.Restart, Who: chaos.Same, Hold: time.Second},
+		{Action: chaos.NoAction, Hold: time.Second, MaxGap: time.Second, ForbidFailures: true},
+		{Action: chaos.Kill, Target: chaos.Leader, Hold: 200 * time.Millisecond},
+		{Action: chaos.Restart, Target: chaos.SameMembers, Hold: time.Second},
 	}})
-	if report.Verdict.Acknowledged < 20 || report.Verdict.LoggedOut < 10 {
-		t.Errorf("only %d sessions and %d logouts", report.Verdict.Acknowledged, report.Verdict.LoggedOut)
+	if report.Sessions.Acknowledged < 20 || report.Sessions.LoggedOut < 10 {
+		t.Errorf("only %d sessions and %d logouts", report.Sessions.Acknowledged, report.Sessions.LoggedOut)
 	}
 }
 
@@ -131,11 +131,11 @@ func TestClusterKills(t *testing.T) {
 	testenv.SkipUnlessLong(t, "takes a quarter of a minute")
 	after := 3 * time.Second
 	runChaos(t, chaos.Scenario{Name: "kills", Members: 3, Steps: []chaos.Step{
-		{Act: chaos.Calm, Hold: time.Second, Gap: time.Second, Quiet: true},
-		{Act: chaos.Kill, Who: chaos.Leader, Hold: after, Gap: 5 * time.Second},
-		{Act: chaos.Restart, Who: chaos.Same, Hold: time.Second},
-		{Act: chaos.Kill, Who: chaos.Follower, Hold: after, Gap: 5 * time.Second, Quiet: true},
-		{Act: chaos.Restart, Who: chaos.Same, Hold: time.Second},
+		{Action: chaos.NoAction, Hold: time.Second, MaxGap: time.Second, ForbidFailures: true},
+		{Action: chaos.Kill, Target: chaos.Leader, Hold: after, MaxGap: 5 * time.Second},
+		{Action: chaos.Restart, Target: chaos.SameMembers, Hold: time.Second},
+		{Action: chaos.Kill, Target: chaos.Follower, Hold: after, MaxGap: 5 * time.Second, ForbidFailures: true},
+		{Action: chaos.Restart, Target: chaos.SameMembers, Hold: time.Second},
 	}})
 }
 
@@ -146,7 +146,7 @@ func TestClusterLeaderKills(t *testing.T) {
 		t.Skip("takes minutes; -full runs it")
 	}
 	report := runChaos(t, killLeader(20))
-	text, err := json.Marshal(chaos.Outages(report))
+	text, err := json.Marshal(chaos.SummarizeOutages(report))
 	must(t, err)
 	t.Logf("%s", text)
 }

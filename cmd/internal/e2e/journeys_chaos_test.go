@@ -15,10 +15,10 @@ import (
 func runTrips(t *testing.T, s chaos.Scenario) *chaos.Report {
 	t.Helper()
 	report := chaosReport(t, s, load.Config{
-		Writers: 4, Readers: 4, Watchers: 1, Journeys: 8, Idle: 40, IdleRest: 3 * time.Second, MaxOps: 3_000_000,
+		Writers: 4, Readers: 4, Watchers: 1, Journeys: 8, IdleJourneys: 40, IdlePause: 3 * time.Second, MaxOps: 3_000_000,
 	})
-	if report.Journeys.Ended < 100 {
-		t.Errorf("only %d journeys came to their ends", report.Journeys.Ended)
+	if report.Journeys.Completed < 100 {
+		t.Errorf("only %d journeys came to their ends", report.Journeys.Completed)
 	}
 	return report
 }
@@ -28,9 +28,9 @@ func runTrips(t *testing.T, s chaos.Scenario) *chaos.Report {
 // CPU run the gate as well.
 func kills(t *testing.T, length time.Duration) chaos.Scenario {
 	t.Helper()
-	scenarios, err := chaos.Plan{Members: 3, For: length, Every: 8 * time.Second}.Scenarios("kill")
+	scenarios, err := chaos.Plan{Members: 3, Duration: length, FaultInterval: 8 * time.Second}.Scenarios("kill")
 	must(t, err)
-	scenarios[0].P99, scenarios[0].Worst = 0, 0
+	scenarios[0].P99Stall, scenarios[0].MaxStall = 0, 0
 	return scenarios[0]
 }
 
@@ -54,9 +54,9 @@ func TestOneReplicaLosesJourneys(t *testing.T) {
 	if report.Journeys.Count(history.Lost) == 0 {
 		t.Error("no journey was lost")
 	}
-	for _, p := range report.Promises {
+	for _, p := range report.Guarantees {
 		if p.Name > "P3" && !p.OK() {
-			t.Errorf("%s: %q", p.Name, p.Broken)
+			t.Errorf("%s: %q", p.Name, p.Violations)
 		}
 	}
 }
@@ -67,10 +67,10 @@ func TestJourneysOutliveFaults(t *testing.T) {
 	if !*full {
 		t.Skip("takes minutes; -full runs it")
 	}
-	scenarios, err := chaos.Plan{Members: 5, For: time.Minute, Every: 20 * time.Second}.Scenarios("all")
+	scenarios, err := chaos.Plan{Members: 5, Duration: time.Minute, FaultInterval: 20 * time.Second}.Scenarios("all")
 	must(t, err)
 	for _, s := range scenarios {
-		s.Outage = false // an outage measurement runs no journeys, and TestClusterLeaderKills has one
+		s.MeasuresOutage = false // an outage measurement runs no journeys, and TestClusterLeaderKills has one
 		t.Run(s.Name, func(t *testing.T) { judge(t, runTrips(t, s)) })
 	}
 }

@@ -49,7 +49,7 @@ func newSigners(t *testing.T, second string) *signers {
 	s := &signers{T: t, operator: client.OperatorToken(master.OperatorToken().Reveal()), program: filepath.Join(dir, "second")}
 	s.runs(second)
 	s.Fleet, err = fleet.Start(t.Context(), fleet.Config{
-		Binary: binary, Previous: s.program, Dir: dir, SecretFile: secretFile, Members: 3, First: []string{"--dev"},
+		Binary: binary, PreviousBinary: s.program, Dir: dir, SecretFile: secretFile, Members: 3, FirstMemberArgs: []string{"--dev"},
 		Args: []string{"--set", "limits.minFreeDisk=64MiB", "--set", "http.publicURL=http://login.example.com"},
 	})
 	must(t, err)
@@ -83,7 +83,7 @@ func (s *signers) runs(program string) {
 
 func (s *signers) client(i int) *client.Client {
 	s.Helper()
-	c, err := client.New(client.Config{Base: s.Base(i), Operator: s.operator})
+	c, err := client.New(client.Config{Base: s.BaseURL(i), Operator: s.operator})
 	must(s.T, err)
 	s.Cleanup(c.Close)
 	return c
@@ -148,15 +148,15 @@ func TestSignInsOutliveTheLeader(t *testing.T) {
 func (s *signers) signIn(at int, session wire.TokenID, gone *atomic.Int64) bool {
 	ctx, cancel := context.WithTimeout(s.Context(), 10*time.Second)
 	defer cancel()
-	code, err := s.Code(ctx, s.Base(at%3), session)
+	code, err := s.RequestCode(ctx, s.BaseURL(at%3), session)
 	if err != nil {
 		s.mayFail(err)
 		return false
 	}
-	tokens, err := s.Redeem(ctx, s.Base((at+1)%3), code)
+	tokens, err := s.RedeemCode(ctx, s.BaseURL((at+1)%3), code)
 	if err != nil {
 		s.mayFail(err)
-		if tokens, err = s.Redeem(ctx, s.Base((at+2)%3), code); errors.Is(err, load.ErrGrant) {
+		if tokens, err = s.RedeemCode(ctx, s.BaseURL((at+2)%3), code); errors.Is(err, load.ErrInvalidGrant) {
 			gone.Add(1)
 			return false
 		}
@@ -170,7 +170,7 @@ func (s *signers) signIn(at int, session wire.TokenID, gone *atomic.Int64) bool 
 
 // mayFail fails the test for an answer that nobody should get while a member dies.
 func (s *signers) mayFail(err error) {
-	if said, ok := errors.AsType[*client.Error](err); ok && said.Status != http.StatusServiceUnavailable || errors.Is(err, load.ErrGrant) {
+	if said, ok := errors.AsType[*client.Error](err); ok && said.Status != http.StatusServiceUnavailable || errors.Is(err, load.ErrInvalidGrant) {
 		s.Errorf("an application heard %v", err)
 	}
 }
@@ -188,9 +188,9 @@ func TestApplicationsBesideTheReleaseBefore(t *testing.T) {
 	s := newSigners(t, old)
 	session, err := s.login(s.client(1))
 	must(t, err)
-	code, err := s.Code(t.Context(), s.Base(0), session)
+	code, err := s.RequestCode(t.Context(), s.BaseURL(0), session)
 	must(t, err)
-	if _, err := s.Redeem(t.Context(), s.Base(2), code); !client.IsStatus(err, http.StatusServiceUnavailable) {
+	if _, err := s.RedeemCode(t.Context(), s.BaseURL(2), code); !client.IsStatus(err, http.StatusServiceUnavailable) {
 		t.Errorf("beside a member of the release before: %v", err)
 	}
 	second := func(program string) {
@@ -198,12 +198,12 @@ func TestApplicationsBesideTheReleaseBefore(t *testing.T) {
 		must(t, s.Terminate(1))
 		s.runs(program)
 		must(t, s.Restart(t.Context(), 1))
-		must(t, s.Ready(t.Context(), 1))
+		must(t, s.WaitReady(t.Context(), 1))
 	}
 	second("")
 	var tokens load.Tokens
 	eventually(t, readyLimit, "applications are served", func() bool {
-		tokens, err = s.Redeem(t.Context(), s.Base(1), code)
+		tokens, err = s.RedeemCode(t.Context(), s.BaseURL(1), code)
 		return err == nil
 	})
 
@@ -218,21 +218,21 @@ func TestApplicationsBesideTheReleaseBefore(t *testing.T) {
 		t.Errorf("the old member rotates %d rings, %v", len(all), err)
 	}
 	must(t, s.Restart(t.Context(), 0))
-	must(t, s.Ready(t.Context(), 0))
-	if active, err := s.Active(t.Context(), s.Base(2), tokens.Access); err != nil || !active {
+	must(t, s.WaitReady(t.Context(), 0))
+	if active, err := s.Introspect(t.Context(), s.BaseURL(2), tokens.Access); err != nil || !active {
 		t.Errorf("what was given before the step back is good: %t, %v", active, err)
 	}
 
 	second("")
 	eventually(t, readyLimit, "a refresh token is good after a step back", func() bool {
-		tokens, err = s.Continue(t.Context(), s.Base(1), tokens.Refresh)
+		tokens, err = s.Refresh(t.Context(), s.BaseURL(1), tokens.Refresh)
 		return err == nil
 	})
 	if ended, err := s.client(1).Logout(t.Context(), session); err != nil || !ended {
 		t.Errorf("logout: %t, %v", ended, err)
 	}
 	for at := range 3 {
-		if active, err := s.Active(t.Context(), s.Base(at), tokens.Access); err != nil || active {
+		if active, err := s.Introspect(t.Context(), s.BaseURL(at), tokens.Access); err != nil || active {
 			t.Errorf("%s after the logout: %t, %v", s.Name(at), active, err)
 		}
 	}

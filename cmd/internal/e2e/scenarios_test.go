@@ -28,78 +28,78 @@ func scenarios(long bool) []chaos.Scenario {
 		after = 4 * time.Second // a kill: an election and what follows
 		rest  = 2 * time.Second // between a recovery and the next fault
 	)
-	partition := func(name string, members int, act chaos.Act, who chaos.Who) chaos.Scenario {
+	partition := func(name string, members int, act chaos.Action, who chaos.Target) chaos.Scenario {
 		return chaos.Scenario{Name: name, Members: members, Steps: []chaos.Step{
-			{Act: act, Who: who, Hold: apart, Gap: frozenGap},
-			{Act: chaos.Heal, Hold: after, Gap: frozenGap},
+			{Action: act, Target: who, Hold: apart, MaxGap: frozenGap},
+			{Action: chaos.Heal, Hold: after, MaxGap: frozenGap},
 		}}
 	}
 	return []chaos.Scenario{
-		{Name: "calm 3", Members: 3, Steps: []chaos.Step{{Act: chaos.Calm, Hold: rest, Gap: time.Second, Quiet: true}}},
-		{Name: "calm 5", Members: 5, Steps: []chaos.Step{{Act: chaos.Calm, Hold: rest, Gap: time.Second, Quiet: true}}},
+		{Name: "calm 3", Members: 3, Steps: []chaos.Step{{Action: chaos.NoAction, Hold: rest, MaxGap: time.Second, ForbidFailures: true}}},
+		{Name: "calm 5", Members: 5, Steps: []chaos.Step{{Action: chaos.NoAction, Hold: rest, MaxGap: time.Second, ForbidFailures: true}}},
 		killLeader(1),
 		{Name: "kill follower", Members: 3, Steps: []chaos.Step{
-			{Act: chaos.Kill, Who: chaos.Follower, Hold: after, Gap: killGap, Quiet: true},
-			{Act: chaos.Restart, Who: chaos.Same, Hold: rest},
+			{Action: chaos.Kill, Target: chaos.Follower, Hold: after, MaxGap: killGap, ForbidFailures: true},
+			{Action: chaos.Restart, Target: chaos.SameMembers, Hold: rest},
 		}},
 		{Name: "kill minority", Members: 5, Steps: []chaos.Step{
-			{Act: chaos.Kill, Who: chaos.Minority, Hold: after, Gap: 2 * killGap},
-			{Act: chaos.Restart, Who: chaos.Same, Hold: rest},
+			{Action: chaos.Kill, Target: chaos.Minority, Hold: after, MaxGap: 2 * killGap},
+			{Action: chaos.Restart, Target: chaos.SameMembers, Hold: rest},
 		}},
 		{Name: "freeze leader", Members: 3, Steps: []chaos.Step{
-			{Act: chaos.Freeze, Who: chaos.Leader, Hold: freeze, Gap: frozenGap},
-			{Act: chaos.Thaw, Who: chaos.Same, Hold: after, Gap: frozenGap},
+			{Action: chaos.Freeze, Target: chaos.Leader, Hold: freeze, MaxGap: frozenGap},
+			{Action: chaos.Thaw, Target: chaos.SameMembers, Hold: after, MaxGap: frozenGap},
 		}},
 		{Name: "freeze follower", Members: 3, Steps: []chaos.Step{
-			{Act: chaos.Freeze, Who: chaos.Follower, Hold: freeze, Gap: frozenGap},
-			{Act: chaos.Thaw, Who: chaos.Same, Hold: after, Gap: frozenGap},
+			{Action: chaos.Freeze, Target: chaos.Follower, Hold: freeze, MaxGap: frozenGap},
+			{Action: chaos.Thaw, Target: chaos.SameMembers, Hold: after, MaxGap: frozenGap},
 		}},
-		{Name: "rolling restart", Members: 3, Steps: []chaos.Step{{Act: chaos.Roll, Who: chaos.Everyone, Hold: rest, Gap: killGap}}},
+		{Name: "rolling restart", Members: 3, Steps: []chaos.Step{{Action: chaos.RollingRestart, Target: chaos.AllMembers, Hold: rest, MaxGap: killGap}}},
 		{Name: "new addresses", Members: 3, Steps: []chaos.Step{
-			{Act: chaos.Kill, Who: chaos.Follower, Hold: rest},
-			{Act: "restart elsewhere", Do: started((*fleet.Fleet).Move), Who: chaos.Same, Hold: after, Gap: killGap},
-			{Act: chaos.Kill, Who: chaos.Leader, Hold: rest},
-			{Act: "restart elsewhere", Do: started((*fleet.Fleet).Move), Who: chaos.Same, Hold: after, Gap: killGap},
+			{Action: chaos.Kill, Target: chaos.Follower, Hold: rest},
+			{Action: "restart elsewhere", Do: started((*fleet.Fleet).RestartAtNewAddress), Target: chaos.SameMembers, Hold: after, MaxGap: killGap},
+			{Action: chaos.Kill, Target: chaos.Leader, Hold: rest},
+			{Action: "restart elsewhere", Do: started((*fleet.Fleet).RestartAtNewAddress), Target: chaos.SameMembers, Hold: after, MaxGap: killGap},
 		}},
 		{Name: "replaced disk", Members: 3, Steps: []chaos.Step{
-			{Act: chaos.Kill, Who: chaos.Leader, Hold: after, Gap: killGap},
-			{Act: "replace", Do: started((*fleet.Fleet).Replace), Who: chaos.Same, Hold: after, Gap: killGap},
+			{Action: chaos.Kill, Target: chaos.Leader, Hold: after, MaxGap: killGap},
+			{Action: "replace", Do: started((*fleet.Fleet).RestartWithoutData), Target: chaos.SameMembers, Hold: after, MaxGap: killGap},
 		}},
 		{Name: "grow", Members: 1, Steps: []chaos.Step{
-			{Act: chaos.Add, Hold: rest},
-			{Act: chaos.Add, Hold: rest},
-			{Act: chaos.Kill, Who: chaos.Leader, Hold: after, Gap: killGap},
-			{Act: chaos.Restart, Who: chaos.Same, Hold: rest},
+			{Action: chaos.AddMember, Hold: rest},
+			{Action: chaos.AddMember, Hold: rest},
+			{Action: chaos.Kill, Target: chaos.Leader, Hold: after, MaxGap: killGap},
+			{Action: chaos.Restart, Target: chaos.SameMembers, Hold: rest},
 		}},
 		{Name: "all killed", Members: 3, Steps: []chaos.Step{
-			{Act: chaos.Kill, Who: chaos.Everyone, Hold: time.Second},
-			{Act: chaos.Restart, Who: chaos.Same, Hold: rest},
+			{Action: chaos.Kill, Target: chaos.AllMembers, Hold: time.Second},
+			{Action: chaos.Restart, Target: chaos.SameMembers, Hold: rest},
 		}},
 		{Name: "power cut", Members: 3, Mount: onImage, Steps: []chaos.Step{
-			{Act: "cut power", Do: cutPower, Who: chaos.Everyone, Hold: time.Second},
-			{Act: chaos.Restart, Who: chaos.Same, Hold: rest},
+			{Action: "cut power", Do: cutPower, Target: chaos.AllMembers, Hold: time.Second},
+			{Action: chaos.Restart, Target: chaos.SameMembers, Hold: rest},
 		}},
 		{Name: "disk full", Members: 3, Mount: inMemory, Rounds: 2, Steps: []chaos.Step{
-			{Act: "fill disk", Do: eachOf(filled), Who: chaos.Leader, Hold: time.Second},
+			{Action: "fill disk", Do: eachOf(filled), Target: chaos.Leader, Hold: time.Second},
 			// What the member gave up to go on a little is taken as well.
-			{Act: "fill disk", Do: eachOf(filled), Who: chaos.Same, Hold: 2 * after, Gap: frozenGap},
-			{Act: "drain disk", Do: eachOf(drained), Who: chaos.Same, Hold: after, Gap: frozenGap},
+			{Action: "fill disk", Do: eachOf(filled), Target: chaos.SameMembers, Hold: 2 * after, MaxGap: frozenGap},
+			{Action: "drain disk", Do: eachOf(drained), Target: chaos.SameMembers, Hold: after, MaxGap: frozenGap},
 		}},
 		{Name: "damaged files", Members: 3, Rounds: 3, Steps: []chaos.Step{
-			{Act: chaos.Kill, Who: chaos.Follower, Hold: rest},
-			{Act: "damage", Do: eachOf(damaged), Who: chaos.Same},
-			{Act: "restart or replace", Do: started(restartOrReplace), Who: chaos.Same, Hold: rest, Gap: killGap},
+			{Action: chaos.Kill, Target: chaos.Follower, Hold: rest},
+			{Action: "damage", Do: eachOf(damaged), Target: chaos.SameMembers},
+			{Action: "restart or replace", Do: started(restartOrReplace), Target: chaos.SameMembers, Hold: rest, MaxGap: killGap},
 		}},
 		partition("isolated leader", 3, chaos.Isolate, chaos.Leader),
 		partition("isolated follower", 3, chaos.Isolate, chaos.Follower),
 		partition("isolated minority", 5, chaos.Isolate, chaos.Minority),
-		partition("mute leader", 3, chaos.Mute, chaos.Leader),
-		partition("deaf leader", 3, chaos.Deafen, chaos.Leader),
-		partition("mute follower", 3, chaos.Mute, chaos.Follower),
-		partition("deaf follower", 3, chaos.Deafen, chaos.Follower),
+		partition("mute leader", 3, chaos.DropOutgoing, chaos.Leader),
+		partition("deaf leader", 3, chaos.DropIncoming, chaos.Leader),
+		partition("mute follower", 3, chaos.DropOutgoing, chaos.Follower),
+		partition("deaf follower", 3, chaos.DropIncoming, chaos.Follower),
 		{Name: "parted leader", Members: 3, Steps: []chaos.Step{
-			{Act: "part", Do: eachOf(parted), Who: chaos.Leader, Hold: apart, Gap: frozenGap},
-			{Act: chaos.Heal, Hold: after, Gap: frozenGap},
+			{Action: "part", Do: eachOf(parted), Target: chaos.Leader, Hold: apart, MaxGap: frozenGap},
+			{Action: chaos.Heal, Hold: after, MaxGap: frozenGap},
 		}},
 	}
 }
@@ -107,8 +107,8 @@ func scenarios(long bool) []chaos.Scenario {
 // killLeader kills the leader so many times.
 func killLeader(rounds int) chaos.Scenario {
 	return chaos.Scenario{Name: "kill leader", Members: 3, Rounds: rounds, Steps: []chaos.Step{
-		{Act: chaos.Kill, Who: chaos.Leader, Hold: 3 * time.Second, Gap: killGap},
-		{Act: chaos.Restart, Who: chaos.Same, Hold: 1500 * time.Millisecond},
+		{Action: chaos.Kill, Target: chaos.Leader, Hold: 3 * time.Second, MaxGap: killGap},
+		{Action: chaos.Restart, Target: chaos.SameMembers, Hold: 1500 * time.Millisecond},
 	}}
 }
 
@@ -123,11 +123,11 @@ func TestScenarios(t *testing.T) {
 		seen[s.Name] = true
 		named, down := false, false
 		for _, step := range s.Steps {
-			if step.Who == chaos.Same && !named {
+			if step.Target == chaos.SameMembers && !named {
 				t.Errorf("%s: %q means nobody", s.Name, step)
 			}
-			named = named || step.Who != chaos.Nobody
-			switch step.Act {
+			named = named || step.Target != chaos.NoMembers
+			switch step.Action {
 			case chaos.Kill, chaos.Terminate, "cut power":
 				down = true
 			case chaos.Restart, "restart elsewhere", "replace", "restart or replace", "damage":
@@ -140,7 +140,7 @@ func TestScenarios(t *testing.T) {
 	}
 	for name, root := range map[string]bool{"kill follower": false, "disk full": true, "power cut": true, "mute leader": true} {
 		i := slices.IndexFunc(scenarios(true), func(s chaos.Scenario) bool { return s.Name == name })
-		if i < 0 || scenarios(true)[i].Root() != root {
+		if i < 0 || scenarios(true)[i].NeedsRoot() != root {
 			t.Errorf("%s needs root: want %v", name, root)
 		}
 	}

@@ -60,7 +60,7 @@ func checkPasswordChange(t *testing.T, c *testCluster, realm string, at int) {
 		run.agent.requireActive(t, "a new access token", run.agent.redeemCode(t, run.agent.requestCode(t)))
 	}
 	for i := range c.addresses {
-		if active, err := c.newOAuthClient(realm, i).Active(t.Context(), publicBase, olderTokens.Access); err != nil || active {
+		if active, err := c.newOAuthClient(realm, i).Introspect(t.Context(), publicBase, olderTokens.Access); err != nil || active {
 			t.Errorf("member %d, an older access token: active is %t, error %v", i, active, err)
 		}
 		if remembered.hasValidSession(t, i) {

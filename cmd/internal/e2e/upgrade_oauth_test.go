@@ -25,7 +25,7 @@ func (c *testCluster) newOAuthClient(realm string, members ...int) *load.App {
 // requestCode returns an authorization code for the browser's session.
 func (a *userAgent) requestCode(t *testing.T) string {
 	t.Helper()
-	code, err := a.cluster.newOAuthClient(a.user.realm).Code(t.Context(), publicBase, wire.TokenID(a.cookies[sessionCookie]))
+	code, err := a.cluster.newOAuthClient(a.user.realm).RequestCode(t.Context(), publicBase, wire.TokenID(a.cookies[sessionCookie]))
 	must(t, err)
 	return code
 }
@@ -33,7 +33,7 @@ func (a *userAgent) requestCode(t *testing.T) string {
 // redeemCode exchanges a code for tokens. See routeTo for members.
 func (a *userAgent) redeemCode(t *testing.T, code string, members ...int) load.Tokens {
 	t.Helper()
-	tokens, err := a.cluster.newOAuthClient(a.user.realm, members...).Redeem(t.Context(), publicBase, code)
+	tokens, err := a.cluster.newOAuthClient(a.user.realm, members...).RedeemCode(t.Context(), publicBase, code)
 	must(t, err)
 	return tokens
 }
@@ -44,7 +44,7 @@ func (a *userAgent) requireActive(t *testing.T, what string, tokens load.Tokens)
 	t.Helper()
 	for i := range a.cluster.addresses {
 		app := a.cluster.newOAuthClient(a.user.realm, i)
-		if active, err := app.Active(t.Context(), publicBase, tokens.Access); err != nil || !active {
+		if active, err := app.Introspect(t.Context(), publicBase, tokens.Access); err != nil || !active {
 			t.Fatalf("member %d, %s: active is %t, error %v", i, what, active, err)
 		}
 		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, publicBase+"/oauth2"+a.user.realm+"/userinfo", http.NoBody)
@@ -75,7 +75,7 @@ func (a *userAgent) createTokens(t *testing.T) func(*testing.T, int) {
 		tokens := issued
 		for _, i := range append([]int{at}, a.cluster.listOthers(at)...) {
 			var err error
-			tokens, err = a.cluster.newOAuthClient(a.user.realm, i).Continue(t.Context(), publicBase, tokens.Refresh)
+			tokens, err = a.cluster.newOAuthClient(a.user.realm, i).Refresh(t.Context(), publicBase, tokens.Refresh)
 			must(t, err)
 			a.requireActive(t, "a refreshed access token", tokens)
 		}

@@ -1,15 +1,13 @@
-// Package fleet runs the members of a cluster as processes of this machine, and
-// ends, freezes and cuts them off.
+// Package fleet runs the members of a cluster as local processes, and injects faults: it kills,
+// freezes and partitions them.
 //
-// Members listen on loopback with ports from the kernel, or each in a network
-// namespace of its own, joined by a bridge: then pairs of members can be cut
-// apart while their clients still reach both. Namespaces need root and ip of
-// iproute2, nothing else: a cut is an entry in the sender's neighbour table that
-// points at a hardware address nobody has, so that packets of one direction
-// vanish without a word, as they do at a broken switch.
+// Members listen either on loopback, with ports that the kernel chooses, or in separate network
+// namespaces that share a bridge. With namespaces, members can be partitioned from each other while
+// clients still reach all of them. Namespaces require only root and the ip command of iproute2. A
+// partition is an entry in the sender's neighbor (ARP) table that points to an unused MAC address,
+// so packets in one direction are dropped silently, as by a broken switch.
 //
-// Data folders outlive processes. What a member says on stderr is kept in
-// NAME.log beside them, run after run. Only processes that a fleet has started
-// are signalled, by their id; all of them end with the process that started
-// them, however it ends.
+// A member's data directory survives restarts. The stderr of all its processes is appended to
+// NAME.log, next to the directory. A fleet signals only processes that it started, by PID. On
+// Linux, all members are killed when the parent process exits for any reason.
 package fleet

@@ -13,59 +13,60 @@ import (
 	"time"
 )
 
-// Config says what to run.
+// Config specifies the cluster that Start runs.
 type Config struct {
-	// Binary is the program; it is run as "Binary serve ...".
+	// Binary is the path of the sojourn executable, which is run as "Binary serve ...".
 	Binary string
-	// Previous, when set, is the program that every second member runs in place of
-	// Binary.
-	Previous string
-	// Dir is an existing folder for data and logs.
+	// PreviousBinary, if set, is an executable that every second member runs instead of Binary.
+	PreviousBinary string
+	// Dir is an existing directory for the members' data and logs.
 	Dir string
-	// SecretFile holds the cluster secret.
+	// SecretFile is the path of the file that contains the cluster secret.
 	SecretFile string
-	// Members is how many are started; at least 1.
+	// Members is the number of members to start. It must be at least 1.
 	Members int
-	// Alone leaves out the cluster port; Members is 1 then.
-	Alone bool
-	// Namespaces gives each member a network namespace of its own. Needs root.
+	// Standalone starts a single member without a cluster port. Members must be 1.
+	Standalone bool
+	// Namespaces runs each member in a separate network namespace, which allows partitions. It
+	// requires root.
 	Namespaces bool
-	// Mount, when set, puts a disk under the folder of each new member.
-	Mount func(ctx context.Context, folder string) error
-	// Args are further arguments for each member, First some for the first alone.
-	Args, First []string
-	// Own are those that Previous does not know.
-	Own []string
-	// Patience bounds what is waited for: a port, a ready member, an orderly
-	// end. 30 s when zero.
-	Patience time.Duration
+	// Mount, if set, is called to mount a file system on the directory of each new member.
+	Mount func(ctx context.Context, dir string) error
+	// Args are extra command-line arguments for every member. FirstMemberArgs are passed only to
+	// member 0.
+	Args, FirstMemberArgs []string
+	// CurrentBinaryArgs are extra arguments only for members that run Binary, because
+	// PreviousBinary does not support them.
+	CurrentBinaryArgs []string
+	// Timeout limits each wait for a member to listen, become ready or exit. The default is 30 s.
+	Timeout time.Duration
 }
 
-const defaultPatience = 30 * time.Second
+const defaultTimeout = 30 * time.Second
 
-// Fleet is a running cluster. Its methods are for one goroutine. Members are
-// named by their index, from 0.
+// Fleet is a cluster of local member processes. Members are identified by their index, starting at
+// 0. A Fleet is not safe for concurrent use.
 type Fleet struct {
 	cfg     Config
 	net     network
 	members []*member
 }
 
-// member is what outlives the processes of one member.
+// member holds the state of one cluster member that persists across restarts of its process.
 type member struct {
 	name, dir string
-	// http and cluster are HOST:PORT of the latest process, kept for the next.
-	http, cluster string
-	log           *os.File
-	process       *Process // nil before the first and after the end
-	frozen        bool
+	// httpAddr and clusterAddr are the HOST:PORT addresses of the latest process. A restart reuses
+	// them.
+	httpAddr, clusterAddr string
+	log                   *os.File
+	process               *Process // nil before the first start and after the member was stopped
+	frozen                bool
 }
 
-// Start runs the members and waits until all are ready. After an error nothing
-// is left running.
+// Start starts the members and waits until all are ready. If it fails, no process is left running.
 func Start(ctx context.Context, cfg Config) (*Fleet, error) {
-	cfg.Patience = cmp.Or(cfg.Patience, defaultPatience)
-	if cfg.Members < 1 || cfg.Alone && cfg.Members > 1 {
+	cfg.Timeout = cmp.Or(cfg.Timeout, defaultTimeout)
+	if cfg.Members < 1 || cfg.Standalone && cfg.Members > 1 {
 		return nil, fmt.Errorf("fleet: cannot start %d members", cfg.Members)
 	}
 	f := &Fleet{cfg: cfg, net: loopback{}}
@@ -77,7 +78,7 @@ func Start(ctx context.Context, cfg Config) (*Fleet, error) {
 
 func (f *Fleet) start(ctx context.Context) error {
 	if f.cfg.Namespaces {
-		// What was made before an error is kept, for Close.
+		// Store n even after an error, so that Close removes whatever was already created.
 		n, err := newNamespaces(ctx)
 		f.net = n
 		if err != nil {
@@ -85,23 +86,24 @@ func (f *Fleet) start(ctx context.Context) error {
 		}
 	}
 	for range f.cfg.Members {
-		if err := f.add(ctx, f.cfg.Members); err != nil {
+		if err := f.addMember(ctx, f.cfg.Members); err != nil {
 			return err
 		}
 	}
-	return f.Ready(ctx, f.Everyone()...)
+	return f.WaitReady(ctx, f.AllMembers()...)
 }
 
-// Add starts one more member, which joins the others, and waits until it is
-// ready.
+// Add starts a new member, which joins the cluster, and waits until it is ready.
 func (f *Fleet) Add(ctx context.Context) error {
-	if err := f.add(ctx, 1); err != nil {
+	if err := f.addMember(ctx, 1); err != nil {
 		return err
 	}
-	return f.Ready(ctx, len(f.members)-1)
+	return f.WaitReady(ctx, len(f.members)-1)
 }
 
-func (f *Fleet) add(ctx context.Context, expect int) error {
+// addMember creates a new member's directory, log file and network, and starts its process. expect
+// is passed as --expect, the number of members needed to bootstrap the cluster.
+func (f *Fleet) addMember(ctx context.Context, expect int) error {
 	i := len(f.members)
 	m := &member{name: "m" + strconv.Itoa(i)}
 	m.dir = filepath.Join(f.cfg.Dir, m.name)
@@ -118,64 +120,65 @@ func (f *Fleet) add(ctx context.Context, expect int) error {
 	if m.log, err = os.OpenFile(f.LogFile(i), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600); err != nil {
 		return fmt.Errorf("fleet: %w", err)
 	}
-	host, err := f.net.host(ctx, i)
+	host, err := f.net.ensureHost(ctx, i)
 	if err != nil {
 		return err
 	}
-	m.http, m.cluster = host+":0", host+":0"
-	return f.launch(ctx, i, expect)
+	m.httpAddr, m.clusterAddr = host+":0", host+":0"
+	return f.launchMember(ctx, i, expect)
 }
 
-// launch starts a process for a member and waits until it has its ports.
-func (f *Fleet) launch(ctx context.Context, i, expect int) error {
+// launchMember starts the process of member i and waits until it listens on its ports. expect is
+// passed as --expect, the number of members needed to bootstrap the cluster.
+func (f *Fleet) launchMember(ctx context.Context, i, expect int) error {
 	m := f.members[i]
 	if m.process != nil {
 		return fmt.Errorf("fleet: %s is already running", m.name)
 	}
-	args := []string{"serve", "--name", m.name, "--data", m.data(), "--secret", f.cfg.SecretFile, "--http", m.http}
-	if !f.cfg.Alone {
-		args = append(args, "--cluster", m.cluster, "--expect", strconv.Itoa(expect))
-		if seeds := f.seeds(i); len(seeds) > 0 {
+	args := []string{"serve", "--name", m.name, "--data", m.dataDir(), "--secret", f.cfg.SecretFile, "--http", m.httpAddr}
+	if !f.cfg.Standalone {
+		args = append(args, "--cluster", m.clusterAddr, "--expect", strconv.Itoa(expect))
+		if seeds := f.seedAddrs(i); len(seeds) > 0 {
 			args = append(args, "--join", strings.Join(seeds, ","))
 		}
 	}
 	if i == 0 {
-		args = append(args, f.cfg.First...)
+		args = append(args, f.cfg.FirstMemberArgs...)
 	}
-	binary, own := f.cfg.Binary, f.cfg.Own
-	if f.cfg.Previous != "" && i%2 == 1 {
-		binary, own = f.cfg.Previous, nil
+	binary, extraArgs := f.cfg.Binary, f.cfg.CurrentBinaryArgs
+	if f.cfg.PreviousBinary != "" && i%2 == 1 {
+		binary, extraArgs = f.cfg.PreviousBinary, nil
 	}
-	p, err := launch(f.net.command(i, binary, slices.Concat(args, own, f.cfg.Args)), m.log)
+	p, err := startProcess(f.net.command(i, binary, slices.Concat(args, extraArgs, f.cfg.Args)), m.log)
 	if err != nil {
 		return fmt.Errorf("fleet: start %s: %w", m.name, err)
 	}
 	m.process, m.frozen = p, false
-	if err := p.await(ctx, p.listening, f.cfg.Patience); err != nil {
-		if p.ended() {
+	if err := p.waitFor(ctx, p.listening, f.cfg.Timeout); err != nil {
+		if p.hasExited() {
 			m.process = nil
 		}
-		return fmt.Errorf("fleet: %s is not listening: %w\n%s", m.name, err, f.Tail(i))
+		return fmt.Errorf("fleet: %s is not listening: %w\n%s", m.name, err, f.LogTail(i))
 	}
-	m.http, m.cluster = p.ports.HTTP, p.ports.Cluster
+	m.httpAddr, m.clusterAddr = p.listeningEvent.HTTP, p.listeningEvent.Cluster
 	return nil
 }
 
-func (m *member) data() string { return filepath.Join(m.dir, "data") }
+func (m *member) dataDir() string { return filepath.Join(m.dir, "data") }
 
-// seeds are the cluster addresses of the others, as far as they are known.
-func (f *Fleet) seeds(of int) []string {
+// seedAddrs returns the known cluster addresses of all members except self, for use with --join.
+func (f *Fleet) seedAddrs(self int) []string {
 	var seeds []string
 	for i, m := range f.members {
-		if i != of && m.cluster != "" && !strings.HasSuffix(m.cluster, ":0") {
-			seeds = append(seeds, m.cluster)
+		if i != self && m.clusterAddr != "" && !strings.HasSuffix(m.clusterAddr, ":0") {
+			seeds = append(seeds, m.clusterAddr)
 		}
 	}
 	return seeds
 }
 
-// Everyone lists all members.
-func (f *Fleet) Everyone() []int {
+// AllMembers returns the indexes of all members, whether they are running or not.
+func (f *Fleet) AllMembers() []int {
 	all := make([]int, len(f.members))
 	for i := range all {
 		all[i] = i
@@ -183,153 +186,162 @@ func (f *Fleet) Everyone() []int {
 	return all
 }
 
-// Len is how many members there are, running or not.
+// Len returns the number of members, whether they are running or not.
 func (f *Fleet) Len() int { return len(f.members) }
 
-// Name is what a member is called in its own listings.
+// Name returns the name of member i, as it appears in the cluster's member list.
 func (f *Fleet) Name(i int) string { return f.members[i].name }
 
-// Base is the URL at which a member serves clients. It stays the same over
+// BaseURL returns the URL at which member i serves HTTP clients. It does not change across
 // restarts.
-func (f *Fleet) Base(i int) string { return "http://" + f.members[i].http + "/am" }
+func (f *Fleet) BaseURL(i int) string { return "http://" + f.members[i].httpAddr + "/am" }
 
-// Folder is what a member has on its disk.
-func (f *Fleet) Folder(i int) string { return f.members[i].dir }
+// Dir returns the directory in which member i stores its files.
+func (f *Fleet) Dir(i int) string { return f.members[i].dir }
 
-// Process is that of a member which runs.
+// Process returns the process of member i, or nil if the member was stopped.
 func (f *Fleet) Process(i int) *Process { return f.members[i].process }
 
-// Running reports whether a member has a process that has not ended.
+// Running reports whether member i has a process that has not exited.
 func (f *Fleet) Running(i int) bool {
-	return f.members[i].process != nil && !f.members[i].process.ended()
+	return f.members[i].process != nil && !f.members[i].process.hasExited()
 }
 
-// Ready waits until members have said that they are.
-func (f *Fleet) Ready(ctx context.Context, members ...int) error {
+// WaitReady waits until each of the given members has printed its "ready" event.
+func (f *Fleet) WaitReady(ctx context.Context, members ...int) error {
 	for _, i := range members {
 		m := f.members[i]
 		if m.process == nil {
 			return fmt.Errorf("fleet: %s is not running", m.name)
 		}
-		if err := m.process.await(ctx, m.process.ready, f.cfg.Patience); err != nil {
-			return fmt.Errorf("fleet: %s is not ready: %w\n%s", m.name, err, f.Tail(i))
+		if err := m.process.waitFor(ctx, m.process.ready, f.cfg.Timeout); err != nil {
+			return fmt.Errorf("fleet: %s is not ready: %w\n%s", m.name, err, f.LogTail(i))
 		}
 	}
 	return nil
 }
 
-// Kill ends a member with signal 9. One that ended before is no error.
+// Kill sends SIGKILL to member i and waits for it to exit. It is not an error if the member has
+// already exited.
 func (f *Fleet) Kill(i int) error {
 	m := f.members[i]
 	if m.process == nil {
 		return nil
 	}
-	if err := m.process.kill(f.cfg.Patience); err != nil {
+	if err := m.process.kill(f.cfg.Timeout); err != nil {
 		return fmt.Errorf("fleet: kill %s: %w", m.name, err)
 	}
 	m.process = nil
 	return nil
 }
 
-// Terminate asks a member to end in order, and demands that it does so with
-// exit code 0.
+// Terminate shuts member i down gracefully with SIGTERM. It returns an error unless the member
+// exits in time with code 0.
 func (f *Fleet) Terminate(i int) error {
 	m := f.members[i]
 	if m.process == nil {
 		return fmt.Errorf("fleet: %s is not running", m.name)
 	}
-	if err := m.process.terminate(f.cfg.Patience); err != nil {
-		return fmt.Errorf("fleet: terminate %s: %w\n%s", m.name, err, f.Tail(i))
+	if err := m.process.terminate(f.cfg.Timeout); err != nil {
+		return fmt.Errorf("fleet: terminate %s: %w\n%s", m.name, err, f.LogTail(i))
 	}
 	m.process = nil
 	return nil
 }
 
-// Freeze stops a member's process where it stands, with SIGSTOP, and returns
-// when it does stand.
+// Freeze pauses member i with SIGSTOP and waits until the kernel has stopped the process.
 func (f *Fleet) Freeze(i int) error {
-	if err := f.signal(i, true); err != nil {
+	if err := f.setFrozen(i, true); err != nil {
 		return err
 	}
-	if err := f.members[i].process.stopped(f.cfg.Patience); err != nil {
+	if err := f.members[i].process.waitUntilStopped(f.cfg.Timeout); err != nil {
 		return fmt.Errorf("fleet: freeze %s: %w", f.members[i].name, err)
 	}
 	return nil
 }
 
-// Thaw lets a frozen member go on. One that is not frozen is no error.
+// Thaw resumes a frozen member with SIGCONT. It does nothing if the member is not frozen.
 func (f *Fleet) Thaw(i int) error {
 	if !f.members[i].frozen {
 		return nil
 	}
-	return f.signal(i, false)
+	return f.setFrozen(i, false)
 }
 
-func (f *Fleet) signal(i int, frozen bool) error {
+// setFrozen sends SIGSTOP to member i if frozen is true, and SIGCONT otherwise.
+func (f *Fleet) setFrozen(i int, frozen bool) error {
 	m := f.members[i]
 	if m.process == nil {
 		return fmt.Errorf("fleet: %s is not running", m.name)
 	}
-	if err := m.process.stand(frozen); err != nil {
+	if err := m.process.setFrozen(frozen); err != nil {
 		return fmt.Errorf("fleet: signal %s: %w", m.name, err)
 	}
 	m.frozen = frozen
 	return nil
 }
 
-// Restart starts a member that ended, with the folder and the addresses it had.
-// It waits for its ports; Ready waits until it serves. A member that refuses to
-// start is an error, and may be replaced.
-func (f *Fleet) Restart(ctx context.Context, i int) error { return f.launch(ctx, i, f.cfg.Members) }
+// Restart starts a stopped member again, with its previous data and addresses. It waits only until
+// the member listens; use WaitReady to wait until it serves requests. If the member fails to start,
+// RestartWithoutData can still be used.
+func (f *Fleet) Restart(ctx context.Context, i int) error {
+	return f.launchMember(ctx, i, f.cfg.Members)
+}
 
-// Move is Restart at another cluster address.
-func (f *Fleet) Move(ctx context.Context, i int) error {
-	host, err := f.net.host(ctx, i)
+// RestartAtNewAddress is like Restart, but the member listens on a new cluster port.
+func (f *Fleet) RestartAtNewAddress(ctx context.Context, i int) error {
+	host, err := f.net.ensureHost(ctx, i)
 	if err != nil {
 		return err
 	}
-	f.members[i].cluster = host + ":0"
-	return f.launch(ctx, i, f.cfg.Members)
+	f.members[i].clusterAddr = host + ":0"
+	return f.launchMember(ctx, i, f.cfg.Members)
 }
 
-// Replace is Restart with an empty folder: for the cluster it is a new member.
-func (f *Fleet) Replace(ctx context.Context, i int) error {
+// RestartWithoutData is like Restart, but first deletes the member's data, so the cluster sees a
+// new member.
+func (f *Fleet) RestartWithoutData(ctx context.Context, i int) error {
 	m := f.members[i]
 	if m.process != nil {
 		return fmt.Errorf("fleet: %s is still running", m.name)
 	}
-	if err := os.RemoveAll(m.data()); err != nil {
+	if err := os.RemoveAll(m.dataDir()); err != nil {
 		return fmt.Errorf("fleet: %w", err)
 	}
-	// With seeds and no folder, 1 founds no cluster: it waits to be let in.
-	return f.launch(ctx, i, 1)
+	// With seed addresses and no data, "--expect 1" joins the existing cluster instead of
+	// bootstrapping a new one.
+	return f.launchMember(ctx, i, 1)
 }
 
-// Cut lets all packets from one member to another vanish. It needs namespaces.
-func (f *Fleet) Cut(ctx context.Context, from, to int) error { return f.net.cut(ctx, from, to) }
+// DropPackets silently drops all packets that member from sends to member to. It requires
+// Config.Namespaces.
+func (f *Fleet) DropPackets(ctx context.Context, from, to int) error {
+	return f.net.dropPackets(ctx, from, to)
+}
 
-// Heal undoes all cuts.
+// Heal removes all network partitions that DropPackets created.
 func (f *Fleet) Heal(ctx context.Context) error { return f.net.heal(ctx) }
 
-// LogFile is where a member's log is kept.
+// LogFile returns the path of the log file of member i.
 func (f *Fleet) LogFile(i int) string { return filepath.Join(f.cfg.Dir, f.members[i].name+".log") }
 
 const tailBytes = 4 << 10
 
-// Tail is the end of a member's log.
-func (f *Fleet) Tail(i int) string {
-	text, err := os.ReadFile(f.LogFile(i))
+// LogTail returns the last 4 KiB of the log of member i, or the error message if the log cannot be
+// read.
+func (f *Fleet) LogTail(i int) string {
+	data, err := os.ReadFile(f.LogFile(i))
 	if err != nil {
 		return err.Error()
 	}
-	if len(text) > tailBytes {
-		text = text[len(text)-tailBytes:]
+	if len(data) > tailBytes {
+		data = data[len(data)-tailBytes:]
 	}
-	return string(text)
+	return string(data)
 }
 
-// Close ends all processes and removes the namespaces and their bridge. Folders, logs and mounts
-// stay. It may be called twice.
+// Close kills all members and removes the network namespaces and their bridge. It leaves
+// directories, logs and mounts in place. It is safe to call more than once.
 func (f *Fleet) Close() error {
 	var errs []error
 	for i, m := range f.members {

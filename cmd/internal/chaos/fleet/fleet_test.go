@@ -18,7 +18,7 @@ func testConfig(t *testing.T) Config {
 	t.Helper()
 	self, err := os.Executable()
 	must(t, err)
-	return Config{Binary: self, Dir: t.TempDir(), SecretFile: "secret", Members: 3, Patience: 10 * time.Second}
+	return Config{Binary: self, Dir: t.TempDir(), SecretFile: "secret", Members: 3, Timeout: 10 * time.Second}
 }
 
 func start(t *testing.T, c Config) *Fleet {
@@ -40,7 +40,7 @@ func must(t *testing.T, err error) {
 func ask(t *testing.T, f *Fleet, i int, path string, to ...string) string {
 	t.Helper()
 	c := http.Client{Timeout: 2 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
-	r, err := c.Get(f.Base(i) + path + "?" + url.Values{"to": to}.Encode())
+	r, err := c.Get(f.BaseURL(i) + path + "?" + url.Values{"to": to}.Encode())
 	if err != nil {
 		return ""
 	}
@@ -64,16 +64,16 @@ func TestFleet(t *testing.T) {
 		t.Errorf("the second member was started with %q", got)
 	}
 
-	base, address := f.Base(1), f.Address(1)
+	base, address := f.BaseURL(1), f.Address(1)
 	must(t, f.Kill(1))
 	must(t, f.Kill(1))
 	if f.Running(1) || !f.Running(0) || ask(t, f, 1, "/args") != "" {
 		t.Error("kill ends not the one it should")
 	}
 	must(t, f.Restart(t.Context(), 1))
-	must(t, f.Ready(t.Context(), 1))
-	if f.Base(1) != base || f.Address(1) != address {
-		t.Errorf("back at %s and %s, was at %s and %s", f.Base(1), f.Address(1), base, address)
+	must(t, f.WaitReady(t.Context(), 1))
+	if f.BaseURL(1) != base || f.Address(1) != address {
+		t.Errorf("back at %s and %s, was at %s and %s", f.BaseURL(1), f.Address(1), base, address)
 	}
 	if got := ask(t, f, 1, "/args"); !strings.Contains(got, "--join "+f.Address(0)+","+f.Address(2)) {
 		t.Errorf("started again with %q", got)
@@ -83,16 +83,16 @@ func TestFleet(t *testing.T) {
 	}
 
 	must(t, f.Terminate(1))
-	if got := f.Tail(1); !strings.Contains(got, "m1 ends in order") {
+	if got := f.LogTail(1); !strings.Contains(got, "m1 ends in order") {
 		t.Errorf("the log says %q", got)
 	}
 	if f.Terminate(1) == nil {
 		t.Error("terminated a member that does not run")
 	}
-	must(t, f.Move(t.Context(), 1))
-	must(t, f.Ready(t.Context(), 1))
-	if f.Base(1) != base || f.Address(1) == address {
-		t.Errorf("moved to %s and %s from %s and %s", f.Base(1), f.Address(1), base, address)
+	must(t, f.RestartAtNewAddress(t.Context(), 1))
+	must(t, f.WaitReady(t.Context(), 1))
+	if f.BaseURL(1) != base || f.Address(1) == address {
+		t.Errorf("moved to %s and %s from %s and %s", f.BaseURL(1), f.Address(1), base, address)
 	}
 
 	must(t, f.Freeze(2))
@@ -106,7 +106,7 @@ func TestFleet(t *testing.T) {
 	}
 	must(t, f.Freeze(2))
 	must(t, f.Kill(2))
-	must(t, f.Replace(t.Context(), 2))
+	must(t, f.RestartWithoutData(t.Context(), 2))
 	if got := ask(t, f, 2, "/args"); !strings.Contains(got, "--expect 1 --join") {
 		t.Errorf("replaced with %q", got)
 	}
@@ -114,7 +114,7 @@ func TestFleet(t *testing.T) {
 	if f.Len() != 4 || !f.Running(3) {
 		t.Error("no member was added")
 	}
-	if f.Cut(t.Context(), 0, 1) == nil {
+	if f.DropPackets(t.Context(), 0, 1) == nil {
 		t.Error("members on loopback were cut apart")
 	}
 	must(t, f.Heal(t.Context()))
@@ -132,11 +132,11 @@ func TestSpawn(t *testing.T) {
 	args := []string{"serve", "--name", "m0", "--data", c.Dir, "--http", "127.0.0.1:0", "--cluster", "127.0.0.1:0"}
 	p, err := Spawn(t.Context(), t.Output(), c.Binary, args...)
 	must(t, err)
-	if _, port, err := net.SplitHostPort(p.Said().HTTP); err != nil || port == "0" || p.PID() <= 0 {
-		t.Errorf("process %d said %+v", p.PID(), p.Said())
+	if _, port, err := net.SplitHostPort(p.ReadyEvent().HTTP); err != nil || port == "0" || p.PID() <= 0 {
+		t.Errorf("process %d said %+v", p.PID(), p.ReadyEvent())
 	}
 	must(t, p.Close())
-	if !p.ended() || p.err != nil {
+	if !p.hasExited() || p.err != nil {
 		t.Errorf("ended with %v", p.err)
 	}
 	if _, err := Spawn(t.Context(), t.Output(), "/bin/true", "x"); err == nil || !strings.Contains(err.Error(), "start /bin/true x: the process exited") {
@@ -151,10 +151,10 @@ func TestStartRefused(t *testing.T) {
 		want   string
 	}{
 		"no members":               {func(c *Config) { c.Members = 0 }, "0 members"},
-		"more than one alone":      {func(c *Config) { c.Alone = true }, "3 members"},
+		"more than one alone":      {func(c *Config) { c.Standalone = true }, "3 members"},
 		"no such program":          {func(c *Config) { c.Binary = filepath.Join(c.Dir, "none") }, "start m0"},
 		"a program that ends":      {func(c *Config) { c.Binary = "/bin/true" }, "m0 is not listening: the process exited"},
-		"a member that never says": {func(c *Config) { c.Args, c.Patience = []string{"--ready", "never"}, 2*time.Second }, "m0 is not ready"},
+		"a member that never says": {func(c *Config) { c.Args, c.Timeout = []string{"--ready", "never"}, 2*time.Second }, "m0 is not ready"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := testConfig(t)
@@ -219,7 +219,7 @@ func TestNamespaces(t *testing.T) {
 	}
 	connects := func(from, to int) bool {
 		t.Helper()
-		return ask(t, f, from, "/dial", strings.TrimSuffix(strings.TrimPrefix(f.Base(to), "http://"), "/am")) == "<nil>"
+		return ask(t, f, from, "/dial", strings.TrimSuffix(strings.TrimPrefix(f.BaseURL(to), "http://"), "/am")) == "<nil>"
 	}
 	check := func(what string, cut ...[2]int) {
 		t.Helper()
@@ -239,17 +239,17 @@ func TestNamespaces(t *testing.T) {
 		}
 	}
 	check("whole")
-	must(t, f.Cut(t.Context(), 0, 1))
-	must(t, f.Cut(t.Context(), 0, 1))
+	must(t, f.DropPackets(t.Context(), 0, 1))
+	must(t, f.DropPackets(t.Context(), 0, 1))
 	check("one way", [2]int{0, 1})
-	must(t, f.Cut(t.Context(), 1, 0))
+	must(t, f.DropPackets(t.Context(), 1, 0))
 	check("both ways", [2]int{0, 1}, [2]int{1, 0})
 	must(t, f.Kill(1))
 	must(t, f.Restart(t.Context(), 1))
 	check("after a restart", [2]int{0, 1}, [2]int{1, 0})
 	must(t, f.Heal(t.Context()))
 	check("healed")
-	run := f.net.(*namespaces).run
+	run := f.net.(*namespaces).id
 	must(t, f.Close())
 	for _, args := range [][]string{{"netns"}, {"link"}} {
 		if out, err := exec.Command("ip", args...).CombinedOutput(); err != nil || strings.Contains(string(out), run) {
@@ -259,4 +259,4 @@ func TestNamespaces(t *testing.T) {
 }
 
 // Address is the HOST:PORT that a member shows other members.
-func (f *Fleet) Address(i int) string { return f.members[i].cluster }
+func (f *Fleet) Address(i int) string { return f.members[i].clusterAddr }

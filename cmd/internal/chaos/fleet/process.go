@@ -15,67 +15,71 @@ import (
 	"time"
 )
 
-// Line is what a member prints on stdout.
-type Line struct {
+// StatusEvent is a line of JSON that a member prints on stdout when it starts listening and when it
+// becomes ready.
+type StatusEvent struct {
 	Event   string `json:"event"`
 	HTTP    string `json:"http"`
 	Cluster string `json:"cluster"`
-	// With --dev the ready line says how to log in.
+	// Journey, User and Password describe the demo login. Only the "ready" event of a member
+	// started with --dev sets them.
 	Journey  string `json:"journey"`
 	User     string `json:"user"`
 	Password string `json:"password"`
 }
 
-// Process is one run of a member, or of another program that says by lines of JSON
-// what a member says.
+// Process is a child process that reports its status with StatusEvent lines on stdout, such as a
+// member or the benchmark's echo server.
 type Process struct {
 	cmd *exec.Cmd
-	// listening and ready are closed when the member says so; ports and offer are
-	// what it said then.
-	listening, ready chan struct{}
-	ports, offer     Line
-	// gone is closed when the process has ended and err is its exit.
-	gone chan struct{}
-	err  error
+	// listening and ready are closed when the process prints the corresponding event, which is then
+	// available in listeningEvent or readyEvent.
+	listening, ready           chan struct{}
+	listeningEvent, readyEvent StatusEvent
+	// exited is closed when the process has exited. err then holds the result of cmd.Wait.
+	exited chan struct{}
+	err    error
 }
 
-// Spawn starts a program and waits until it says that it is ready.
-func Spawn(ctx context.Context, stderr io.Writer, program string, args ...string) (*Process, error) {
-	p, err := launch(exec.Command(program, args...), stderr) //nolint:gosec,noctx // the caller's program, ended by Close
+// Spawn starts binary and waits until it prints its "ready" event. If the wait fails, Spawn kills
+// the process.
+func Spawn(ctx context.Context, stderr io.Writer, binary string, args ...string) (*Process, error) {
+	p, err := startProcess(exec.Command(binary, args...), stderr) //nolint:gosec,noctx // the caller chooses the binary, and Close stops it
 	if err == nil {
-		if err = p.await(ctx, p.ready, defaultPatience); err != nil {
-			err = errors.Join(err, p.kill(defaultPatience))
+		if err = p.waitFor(ctx, p.ready, defaultTimeout); err != nil {
+			err = errors.Join(err, p.kill(defaultTimeout))
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("start %s %s: %w", program, args[0], err)
+		return nil, fmt.Errorf("start %s %s: %w", binary, args[0], err)
 	}
 	return p, nil
 }
 
-// stopTime is how long a program may take to end in order before it is killed.
-const stopTime = 10 * time.Second
+// shutdownTimeout is how long Close waits for a graceful shutdown before it kills the process.
+const shutdownTimeout = 10 * time.Second
 
-// Close ends the program and waits for it.
+// Close stops the process with SIGTERM, or with SIGKILL if that fails, and waits for it to exit.
 func (p *Process) Close() error {
-	if p.terminate(stopTime) == nil {
+	if p.terminate(shutdownTimeout) == nil {
 		return nil
 	}
-	return p.kill(defaultPatience)
+	return p.kill(defaultTimeout)
 }
 
-// PID is the id of the process.
+// PID returns the process ID.
 func (p *Process) PID() int { return p.cmd.Process.Pid }
 
-// Said is what it said when it was ready.
-func (p *Process) Said() Line { return p.offer }
+// ReadyEvent returns the "ready" event that the process printed. Call it only after the process has
+// become ready.
+func (p *Process) ReadyEvent() StatusEvent { return p.readyEvent }
 
-// launch starts a command; log takes what it writes to stderr.
-func launch(cmd *exec.Cmd, log io.Writer) (*Process, error) {
-	p := &Process{cmd: cmd, listening: make(chan struct{}), ready: make(chan struct{}), gone: make(chan struct{})}
-	cmd.Env = environment()
-	cmd.Stderr = log
-	cmd.SysProcAttr = attributes()
+// startProcess starts cmd, and a goroutine that reads its status events until it exits.
+func startProcess(cmd *exec.Cmd, stderr io.Writer) (*Process, error) {
+	p := &Process{cmd: cmd, listening: make(chan struct{}), ready: make(chan struct{}), exited: make(chan struct{})}
+	cmd.Env = childEnvironment()
+	cmd.Stderr = stderr
+	cmd.SysProcAttr = sysProcAttr()
 	stdout, err := cmd.StdoutPipe()
 	if err != nil {
 		return nil, err
@@ -84,89 +88,98 @@ func launch(cmd *exec.Cmd, log io.Writer) (*Process, error) {
 		return nil, err
 	}
 	go func() {
-		defer close(p.gone)
-		p.listen(stdout)
+		defer close(p.exited)
+		p.readEvents(stdout)
 		p.err = cmd.Wait()
 	}()
 	return p, nil
 }
 
-func (p *Process) listen(stdout io.Reader) {
-	heard, ready := false, false
+// readEvents reads status events from stdout until EOF, and closes p.listening and p.ready when
+// they arrive. It ignores lines that are not JSON.
+func (p *Process) readEvents(stdout io.Reader) {
+	listening, ready := false, false
 	for lines := bufio.NewScanner(stdout); lines.Scan(); {
-		var e Line
+		var e StatusEvent
 		if json.Unmarshal(lines.Bytes(), &e) != nil {
 			continue
 		}
-		if !heard && (e.Event == "listening" || e.Event == "ready") {
-			heard, p.ports = true, e
+		if !listening && (e.Event == "listening" || e.Event == "ready") {
+			listening, p.listeningEvent = true, e
 			close(p.listening)
 		}
 		if !ready && e.Event == "ready" {
-			ready, p.offer = true, e
+			ready, p.readyEvent = true, e
 			close(p.ready)
 		}
 	}
 }
 
-// environment is ours without what would configure a member.
-func environment() []string {
+// childEnvironment returns this process's environment without the SOJOURN_ variables, which would
+// change a member's configuration.
+func childEnvironment() []string {
 	return slices.DeleteFunc(os.Environ(), func(line string) bool { return strings.HasPrefix(line, "SOJOURN_") })
 }
 
-func (p *Process) await(ctx context.Context, sign <-chan struct{}, patience time.Duration) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, patience, fmt.Errorf("timed out after %v", patience))
+// waitFor waits until the channel event is closed. It returns an error if the process exits, the
+// timeout expires or ctx is done first.
+func (p *Process) waitFor(ctx context.Context, event <-chan struct{}, timeout time.Duration) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("timed out after %v", timeout))
 	defer cancel()
 	select {
-	case <-sign:
+	case <-event:
 		return nil
 	case <-ctx.Done():
 		return context.Cause(ctx)
-	case <-p.gone:
-		return fmt.Errorf("the process exited: %w", p.exit())
+	case <-p.exited:
+		return fmt.Errorf("the process exited: %w", p.exitError())
 	}
 }
 
-func (p *Process) exit() error {
+// exitError describes how the process exited. It returns an error even for exit code 0, because the
+// caller did not expect an exit.
+func (p *Process) exitError() error {
 	if p.err == nil {
 		return errors.New("exit code 0")
 	}
 	return p.err
 }
 
-func (p *Process) ended() bool {
+func (p *Process) hasExited() bool {
 	select {
-	case <-p.gone:
+	case <-p.exited:
 		return true
 	default:
 		return false
 	}
 }
 
-func (p *Process) kill(patience time.Duration) error {
+func (p *Process) kill(timeout time.Duration) error {
 	if err := p.cmd.Process.Kill(); err != nil && !errors.Is(err, os.ErrProcessDone) {
 		return fmt.Errorf("process %d: %w", p.cmd.Process.Pid, err)
 	}
-	return p.end(patience)
+	return p.waitForExit(timeout)
 }
 
-func (p *Process) terminate(patience time.Duration) error {
+// terminate sends SIGTERM and waits up to timeout for the process to exit. A nonzero exit code is
+// an error.
+func (p *Process) terminate(timeout time.Duration) error {
 	if err := p.cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		return fmt.Errorf("process %d: %w", p.cmd.Process.Pid, err)
 	}
-	if err := p.end(patience); err != nil {
+	if err := p.waitForExit(timeout); err != nil {
 		return err
 	}
 	return p.err
 }
 
-func (p *Process) end(patience time.Duration) error {
-	limit := time.NewTimer(patience)
-	defer limit.Stop()
+func (p *Process) waitForExit(timeout time.Duration) error {
+	timer := time.NewTimer(timeout)
+	defer timer.Stop()
 	select {
-	case <-p.gone:
+	case <-p.exited:
 		return nil
-	case <-limit.C:
-		return fmt.Errorf("process %d did not exit within %v", p.cmd.Process.Pid, patience)
+	case <-timer.C:
+		return fmt.Errorf("process %d did not exit within %v", p.cmd.Process.Pid, timeout)
 	}
 }

@@ -8,39 +8,41 @@ import (
 	"time"
 )
 
-// attributes give a member a group of its own, so that a signal to us is none to
-// it; and no member outlives us, however we end.
-func attributes() *syscall.SysProcAttr {
+// sysProcAttr puts a child in a separate process group, so that signals such as Ctrl-C do not reach
+// it. It also makes the kernel kill the child when this process exits.
+func sysProcAttr() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 }
 
-// stand stops the process where it stands, or lets it go on.
-func (p *Process) stand(still bool) error {
-	if still {
+// setFrozen pauses the process with SIGSTOP if frozen is true, and otherwise resumes it with
+// SIGCONT.
+func (p *Process) setFrozen(frozen bool) error {
+	if frozen {
 		return p.cmd.Process.Signal(syscall.SIGSTOP)
 	}
 	return p.cmd.Process.Signal(syscall.SIGCONT)
 }
 
-// stopped waits until the kernel has stopped all threads of the process.
-func (p *Process) stopped(patience time.Duration) error {
-	limit := time.NewTimer(patience)
-	defer limit.Stop()
-	look := time.NewTicker(time.Millisecond)
-	defer look.Stop()
+// waitUntilStopped polls /proc until the kernel reports the process as stopped, or until timeout
+// expires.
+func (p *Process) waitUntilStopped(timeout time.Duration) error {
+	timer := time.NewTimer(timeout)
+	defer timer.Stop()
+	ticker := time.NewTicker(time.Millisecond)
+	defer ticker.Stop()
 	for {
-		text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.cmd.Process.Pid))
+		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.cmd.Process.Pid))
 		if err != nil {
 			return err
 		}
-		// The state follows the name, which stands in parentheses.
-		if _, state, _ := bytes.Cut(text, []byte(") ")); bytes.HasPrefix(state, []byte("T")) {
+		// In /proc/PID/stat, the state follows the command name in parentheses. "T" means stopped.
+		if _, state, _ := bytes.Cut(stat, []byte(") ")); bytes.HasPrefix(state, []byte("T")) {
 			return nil
 		}
 		select {
-		case <-look.C:
-		case <-limit.C:
-			return fmt.Errorf("process %d is still running after %v", p.cmd.Process.Pid, patience)
+		case <-ticker.C:
+		case <-timer.C:
+			return fmt.Errorf("process %d is still running after %v", p.cmd.Process.Pid, timeout)
 		}
 	}
 }

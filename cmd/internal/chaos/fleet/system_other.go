@@ -8,10 +8,11 @@ import (
 	"time"
 )
 
-var errSystem = errors.New("supported only on Linux")
+var errLinuxOnly = errors.New("supported only on Linux")
 
-// attributes leave members in our group: an interrupt ends all together.
-func attributes() *syscall.SysProcAttr { return nil }
+// sysProcAttr returns nil, which leaves children in this process's group, so that Ctrl-C stops them
+// too.
+func sysProcAttr() *syscall.SysProcAttr { return nil }
 
-func (*Process) stand(bool) error            { return errSystem }
-func (*Process) stopped(time.Duration) error { return errSystem }
+func (*Process) setFrozen(bool) error                 { return errLinuxOnly }
+func (*Process) waitUntilStopped(time.Duration) error { return errLinuxOnly }

@@ -9,237 +9,245 @@ import (
 	"time"
 )
 
-// Verdict is what a history says about a cluster. The lists hold numbers of
-// sessions, ascending.
-type Verdict struct {
-	// Acknowledged and LoggedOut count sessions: those of which a client has
-	// the token, and those of them whose logout was acknowledged.
+// SessionVerdict is the result of checking the recorded session requests of a chaos run. Its
+// integer slices hold session numbers in ascending order.
+type SessionVerdict struct {
+	// Acknowledged counts the sessions whose token a client received. LoggedOut counts those
+	// sessions whose logout was acknowledged.
 	Acknowledged int `json:"acknowledged"`
 	LoggedOut    int `json:"loggedOut"`
-	// Lost are sessions that were acknowledged, whose logout nobody asked for,
-	// and that a final read did not find.
+	// Lost lists acknowledged sessions that a final read did not find, although no client tried to
+	// log them out.
 	Lost []int `json:"lost,omitempty"`
-	// Undead are sessions that a member called valid in a read that began after
-	// the end of an acknowledged logout.
-	Undead []int `json:"undead,omitempty"`
-	// Doubled are journeys that gave two different tokens.
-	Doubled []int `json:"doubled,omitempty"`
-	// Split are sessions of which the members, when all was healed, did not say
-	// the same. Only an unanswered logout leaves open what they should say.
-	Split []int `json:"split,omitempty"`
-	// Denied are the requests of clients in good standing that were turned away
-	// as unauthorised or invalid, final reads left out.
-	Denied []Op `json:"denied,omitempty"`
-	// Broken are answers that no member should give, whatever happens.
-	Broken int `json:"broken"`
-	// Unread counts the final reads that are missing or got no answer: one of
-	// each acknowledged session at each member.
-	Unread int `json:"unread"`
-	// Illegal are sessions whose history no order of its operations explains;
-	// Undecided are those for which the search was given up.
-	Illegal   []int `json:"illegal,omitempty"`
-	Undecided []int `json:"undecided,omitempty"`
+	// ValidAfterLogout lists sessions that a member reported as valid in a read that started after
+	// the logout was acknowledged.
+	ValidAfterLogout []int `json:"undead,omitempty"`
+	// Duplicated lists sessions whose login returned two different tokens.
+	Duplicated []int `json:"doubled,omitempty"`
+	// Inconsistent lists sessions that were valid on some members and invalid on others after all
+	// faults were repaired. A logout without a response allows either result, but the members must
+	// agree.
+	Inconsistent []int `json:"split,omitempty"`
+	// WronglyRejected lists requests with valid credentials or a valid session that were rejected
+	// as unauthorized or invalid. Final reads are excluded.
+	WronglyRejected []Op `json:"denied,omitempty"`
+	// InvalidResponses counts responses that a member must never send, even during a fault, such as
+	// status 500.
+	InvalidResponses int `json:"broken"`
+	// MissingFinalReads counts the final reads that were not sent or got no result. Each
+	// acknowledged session must be read once on every member.
+	MissingFinalReads int `json:"unread"`
+	// NotLinearizable lists sessions whose history is not linearizable. Undecided lists sessions
+	// for which the linearizability check timed out.
+	NotLinearizable []int `json:"illegal,omitempty"`
+	Undecided       []int `json:"undecided,omitempty"`
 }
 
-// Check judges a history of a cluster of so many members.
-func Check(ops []Op, members int) Verdict {
-	var v Verdict
+// CheckSessions checks the recorded logins, validations and logouts for violations of the session
+// guarantees. members is the size of the cluster, which determines how many final reads are
+// expected.
+func CheckSessions(ops []Op, members int) SessionVerdict {
+	var v SessionVerdict
 	bySession := map[int][]Op{}
 	for _, op := range ops {
-		if op.Outcome == Wrong {
-			v.Broken++
+		if op.Outcome == InvalidResponse {
+			v.InvalidResponses++
 		}
 		if op.Kind == Begin {
-			if op.Outcome.denied() {
-				v.Denied = append(v.Denied, op)
+			if op.Outcome.isRejection() {
+				v.WronglyRejected = append(v.WronglyRejected, op)
 			}
 			continue
 		}
 		bySession[op.Session] = append(bySession[op.Session], op)
 	}
 	for _, n := range slices.Sorted(maps.Keys(bySession)) {
-		v.session(n, bySession[n], members)
+		v.checkSession(n, bySession[n], members)
 	}
 	return v
 }
 
-func (v *Verdict) session(n int, ops []Op, members int) {
+// checkSession checks the operations of one session and adds its findings to v.
+func (v *SessionVerdict) checkSession(session int, ops []Op, members int) {
 	const never = time.Duration(1<<63 - 1)
-	acknowledged, doubled := false, false
+	acknowledged, duplicated := false, false
 	var token uint64
-	asked, gone := never, never // the first logout's start, the first acknowledged one's end
+	logoutStart, logoutAcked := never, never // earliest start of a logout; earliest end of an acknowledged logout
 	for _, op := range ops {
 		switch {
 		case op.Kind == Login && op.Outcome == OK:
-			doubled = doubled || acknowledged && token != op.Token
+			duplicated = duplicated || acknowledged && token != op.Token
 			acknowledged, token = true, op.Token
-		case op.Kind == Logout && op.Outcome != Refused:
-			asked = min(asked, op.Start)
+		case op.Kind == Logout && op.Outcome != ConnRefused:
+			logoutStart = min(logoutStart, op.Start)
 			if op.Outcome == OK {
-				gone = min(gone, op.End)
+				logoutAcked = min(logoutAcked, op.End)
 			}
 		}
 	}
-	if doubled {
-		v.Doubled = append(v.Doubled, n)
+	if duplicated {
+		v.Duplicated = append(v.Duplicated, session)
 	}
-	undead, lost, alive := false, false, 0
-	said := map[int]Outcome{} // the final answers
+	validAfterLogout, lost, validCount := false, false, 0
+	finalOutcomes := map[int]Outcome{} // result of the final read, by member index
 	for _, op := range ops {
 		switch {
-		case op.Kind == Validate && op.Outcome == OK && op.Start > gone:
-			undead = true
-		case op.Outcome.denied() && op.End < asked && !op.Final:
-			v.Denied = append(v.Denied, op)
+		case op.Kind == Validate && op.Outcome == OK && op.Start > logoutAcked:
+			validAfterLogout = true
+		case op.Outcome.isRejection() && op.End < logoutStart && !op.Final:
+			v.WronglyRejected = append(v.WronglyRejected, op)
 		}
-		if op.Final && op.Outcome.answered() {
-			said[op.Member] = op.Outcome
-			lost = lost || op.Outcome.denied() && asked == never
+		if op.Final && op.Outcome.isDefinite() {
+			finalOutcomes[op.Member] = op.Outcome
+			lost = lost || op.Outcome.isRejection() && logoutStart == never
 		}
 	}
 	if !acknowledged {
 		return
 	}
 	v.Acknowledged++
-	if gone != never {
+	if logoutAcked != never {
 		v.LoggedOut++
 	}
-	if undead {
-		v.Undead = append(v.Undead, n)
+	if validAfterLogout {
+		v.ValidAfterLogout = append(v.ValidAfterLogout, session)
 	}
 	if lost {
-		v.Lost = append(v.Lost, n)
+		v.Lost = append(v.Lost, session)
 	}
-	for _, o := range said {
+	for _, o := range finalOutcomes {
 		if o == OK {
-			alive++
+			validCount++
 		}
 	}
-	if alive > 0 && alive < len(said) {
-		v.Split = append(v.Split, n)
+	if validCount > 0 && validCount < len(finalOutcomes) {
+		v.Inconsistent = append(v.Inconsistent, session)
 	}
-	v.Unread += members - len(said)
-	switch linearizable(ops) {
-	case illegal:
-		v.Illegal = append(v.Illegal, n)
-	case undecided:
-		v.Undecided = append(v.Undecided, n)
-	case legal:
-	}
-}
-
-// Breach is a promise that was not kept, and how, in words. Promises have the
-// names P1 to P6.
-type Breach struct{ Promise, What string }
-
-// breaches collects what was counted and should be 0.
-type breaches []Breach
-
-func (b *breaches) add(promise string, n int, format string, args ...any) {
-	if n > 0 {
-		*b = append(*b, Breach{promise, fmt.Sprintf("%d "+format, append([]any{n}, args...)...)})
+	v.MissingFinalReads += members - len(finalOutcomes)
+	switch checkSessionLinearizable(ops) {
+	case resultNotLinearizable:
+		v.NotLinearizable = append(v.NotLinearizable, session)
+	case resultUndecided:
+		v.Undecided = append(v.Undecided, session)
+	case resultLinearizable:
 	}
 }
 
-func (b breaches) err() error {
+// Violation describes how a guarantee was violated. Guarantee is an ID from docs/architecture.md,
+// such as "P4" (durable sessions).
+type Violation struct{ Guarantee, Description string }
+
+// violations collects a Violation for each failure count that is not zero.
+type violations []Violation
+
+// add records a violation of guarantee if count is positive. The description is count followed by
+// the formatted message.
+func (vs *violations) add(guarantee string, count int, format string, args ...any) {
+	if count > 0 {
+		*vs = append(*vs, Violation{guarantee, fmt.Sprintf("%d "+format, append([]any{count}, args...)...)})
+	}
+}
+
+func (vs violations) err() error {
 	var errs []error
-	for _, one := range b {
-		errs = append(errs, errors.New(one.What))
+	for _, violation := range vs {
+		errs = append(errs, errors.New(violation.Description))
 	}
 	return errors.Join(errs...)
 }
 
-// Breaches lists the promises to sessions that the history breaks.
-func (v Verdict) Breaches() []Breach {
-	var b breaches
-	b.add("P4", len(v.Lost), "of %d acknowledged sessions are lost, such as %v", v.Acknowledged, some(v.Lost))
-	b.add("P5", len(v.Undead), "of %d sessions were valid after their acknowledged logout, such as %v", v.LoggedOut, some(v.Undead))
-	b.add("P3", len(v.Doubled), "journeys issued two session tokens, such as %v", some(v.Doubled))
-	b.add("P5", len(v.Split), "sessions are valid on some members but not on others, such as %v", some(v.Split))
-	b.add("P6", len(v.Denied), "valid requests were rejected, such as %+v", some(v.Denied))
-	b.add("P6", v.Broken, "responses were invalid")
-	b.add("P4", v.Unread, "final reads got no response")
-	b.add("P4", len(v.Illegal), "sessions have a history that is not linearizable, such as %v", some(v.Illegal))
-	b.add("P4", len(v.Undecided), "sessions have a history too complex to check, such as %v", some(v.Undecided))
-	return b
+// Violations returns the violations of the session guarantees that the verdict shows.
+func (v SessionVerdict) Violations() []Violation {
+	var vs violations
+	vs.add("P4", len(v.Lost), "of %d acknowledged sessions are lost, such as %v", v.Acknowledged, firstFew(v.Lost))
+	vs.add("P5", len(v.ValidAfterLogout), "of %d sessions were valid after their acknowledged logout, such as %v", v.LoggedOut, firstFew(v.ValidAfterLogout))
+	vs.add("P3", len(v.Duplicated), "journeys issued two session tokens, such as %v", firstFew(v.Duplicated))
+	vs.add("P5", len(v.Inconsistent), "sessions are valid on some members but not on others, such as %v", firstFew(v.Inconsistent))
+	vs.add("P6", len(v.WronglyRejected), "valid requests were rejected, such as %+v", firstFew(v.WronglyRejected))
+	vs.add("P6", v.InvalidResponses, "responses were invalid")
+	vs.add("P4", v.MissingFinalReads, "final reads got no response")
+	vs.add("P4", len(v.NotLinearizable), "sessions have a history that is not linearizable, such as %v", firstFew(v.NotLinearizable))
+	vs.add("P4", len(v.Undecided), "sessions have a history too complex to check, such as %v", firstFew(v.Undecided))
+	return vs
 }
 
-// Err is nil when the history keeps every promise, and names what it breaks
-// otherwise.
-func (v Verdict) Err() error { return breaches(v.Breaches()).err() }
+// Err returns an error that describes all violated guarantees, or nil if there are none.
+func (v SessionVerdict) Err() error { return violations(v.Violations()).err() }
 
-func some[T any](list []T) []T { return list[:min(len(list), 3)] }
+func firstFew[T any](list []T) []T { return list[:min(len(list), 3)] }
 
-// Figures sum up one kind of operation over a stretch of time. Durations travel
-// in nanoseconds.
-type Figures struct {
+// OpStats summarizes the operations of one kind during a time window. Durations are encoded in JSON
+// as nanoseconds.
+type OpStats struct {
 	Kind Kind   `json:"-"`
 	Name string `json:"kind"`
-	// Attempts counts the operations that ended in the stretch; Outcomes tells
-	// how, by Outcome.
-	Attempts int            `json:"attempts"`
-	Outcomes [Wrong + 1]int `json:"-"`
-	// Failed are those that neither succeeded nor found their connection cut or
-	// refused: what a client sees of a fault beyond the connections it loses.
+	// Attempts counts the operations that ended in the window. Outcomes breaks that count down,
+	// indexed by Outcome.
+	Attempts int                      `json:"attempts"`
+	Outcomes [InvalidResponse + 1]int `json:"-"`
+	// Failed counts the operations that failed for a reason other than a broken or refused
+	// connection.
 	Failed int `json:"failed"`
-	// Severed are those whose connection was cut or refused.
-	Severed int `json:"severed"`
-	// Gap is the longest time without a success while there were attempts.
+	// ConnectionErrors counts the operations whose connection broke or was refused.
+	ConnectionErrors int `json:"severed"`
+	// Gap is the longest period in which clients made attempts but none succeeded.
 	Gap time.Duration `json:"gap"`
-	// P50, P99 and Max are latencies of the successes.
+	// P50, P99 and Max are latencies of the successful operations.
 	P50 time.Duration `json:"p50"`
 	P99 time.Duration `json:"p99"`
 	Max time.Duration `json:"max"`
 }
 
-// Summarize sums up the operations of a kind from one instant to another. Reads
-// of watchers and final ones are left out: they are no service to clients. A gap that reaches beyond the stretch counts as far as it
-// lies within.
-func Summarize(ops []Op, kind Kind, from, to time.Duration) Figures {
-	f := Figures{Kind: kind, Name: kind.String()}
-	var touching []Op
+// Summarize computes statistics for the operations of one kind between from and to. It ignores
+// watcher reads and final reads, which do not represent client traffic. A gap in service counts
+// only as far as it lies inside the window.
+func Summarize(ops []Op, kind Kind, from, to time.Duration) OpStats {
+	stats := OpStats{Kind: kind, Name: kind.String()}
+	var overlapping []Op
 	var latencies []time.Duration
 	for _, op := range ops {
 		if op.Kind != kind || op.Final || op.Watch || op.End <= from || op.Start >= to {
 			continue
 		}
-		touching = append(touching, op)
+		overlapping = append(overlapping, op)
 		if op.End > to {
 			continue
 		}
-		f.Attempts++
-		f.Outcomes[op.Outcome]++
+		stats.Attempts++
+		stats.Outcomes[op.Outcome]++
 		switch op.Outcome {
 		case OK, Gone:
 			latencies = append(latencies, op.End-op.Start)
-		case Cut, Refused:
-			f.Severed++
-		case Unauthorized, Unavailable, Timeout, Wrong:
-			f.Failed++
+		case ConnBroken, ConnRefused:
+			stats.ConnectionErrors++
+		case Unauthorized, Unavailable, Timeout, InvalidResponse:
+			stats.Failed++
 		}
 	}
-	f.Gap = gap(touching, from, to)
+	stats.Gap = longestGap(overlapping, from, to)
 	slices.Sort(latencies)
-	f.P50, f.P99, f.Max = Quantile(latencies, 0.5), Quantile(latencies, 0.99), Quantile(latencies, 1)
-	return f
+	stats.P50, stats.P99, stats.Max = Quantile(latencies, 0.5), Quantile(latencies, 0.99), Quantile(latencies, 1)
+	return stats
 }
 
-// gap is the longest time without a success while an attempt was under way or
-// yet to come.
-func gap(ops []Op, from, to time.Duration) time.Duration {
-	// Of those that end at one instant the successes are last: then no other is
-	// under way any more.
-	slices.SortFunc(ops, func(a, b Op) int { return cmp.Or(cmp.Compare(a.End, b.End), cmp.Compare(served(a), served(b))) })
-	// earliest[i] is the first start among the attempts that end at i or later.
+// longestGap returns the longest period between from and to in which clients made attempts but none
+// succeeded. It sorts ops in place.
+func longestGap(ops []Op, from, to time.Duration) time.Duration {
+	// Sort by end time. Among operations that end at the same instant, put successes last, so that
+	// a simultaneous failure does not count toward the next gap.
+	slices.SortFunc(ops, func(a, b Op) int {
+		return cmp.Or(cmp.Compare(a.End, b.End), cmp.Compare(successRank(a), successRank(b)))
+	})
+	// earliest[i] is the earliest start time among ops[i:].
 	earliest := make([]time.Duration, len(ops)+1)
 	earliest[len(ops)] = to
 	for i, op := range slices.Backward(ops) {
 		earliest[i] = min(earliest[i+1], op.Start)
 	}
 	var longest time.Duration
-	last, next := from, 0 // the latest success, and the attempt after it
+	last, next := from, 0 // end time of the latest success; index of the operation after it
 	for i, op := range ops {
-		if served(op) == 0 && i < len(ops)-1 {
+		if successRank(op) == 0 && i < len(ops)-1 {
 			continue
 		}
 		longest = max(longest, min(op.End, to)-max(last, earliest[next]))
@@ -248,15 +256,17 @@ func gap(ops []Op, from, to time.Duration) time.Duration {
 	return longest
 }
 
-// served is 1 for a request that got what it asked for: a word on the session.
-func served(op Op) int {
+// successRank returns 1 if op succeeded and 0 otherwise, for use as a sort key. The response that a
+// session does not exist counts as a success.
+func successRank(op Op) int {
 	if op.Outcome == OK || op.Outcome == Gone {
 		return 1
 	}
 	return 0
 }
 
-// Quantile of sorted values: the least that a share of q does not exceed.
+// Quantile returns the q-quantile of the sorted durations, for q from 0 to 1. It returns 0 for an
+// empty slice.
 func Quantile(sorted []time.Duration, q float64) time.Duration {
 	if len(sorted) == 0 {
 		return 0

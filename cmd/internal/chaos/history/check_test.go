@@ -53,7 +53,7 @@ func TestCheck(t *testing.T) {
 			ops: []Op{at(Login, Timeout, 2, 10)},
 		},
 		"a logout without answer may have happened": {
-			ops: []Op{at(Login, OK, 2, 10), at(Logout, Cut, 20, 30), final(0, Gone), final(1, Gone)},
+			ops: []Op{at(Login, OK, 2, 10), at(Logout, ConnBroken, 20, 30), final(0, Gone), final(1, Gone)},
 		},
 		"a logout without answer may happen later": {
 			ops: []Op{at(Login, OK, 2, 10), at(Logout, Timeout, 20, 30), at(Validate, OK, 40, 41), final(0, Gone), final(1, Gone)},
@@ -62,7 +62,7 @@ func TestCheck(t *testing.T) {
 			ops: []Op{at(Login, OK, 2, 10), at(Logout, Unavailable, 20, 30), final(0, OK), final(1, OK)},
 		},
 		"a logout that met no listener has not happened": {
-			ops:  []Op{at(Login, OK, 2, 10), at(Logout, Refused, 20, 30), final(0, Gone), final(1, Gone)},
+			ops:  []Op{at(Login, OK, 2, 10), at(Logout, ConnRefused, 20, 30), final(0, Gone), final(1, Gone)},
 			want: []string{"1 of 1 acknowledged sessions are lost", "not linearizable"},
 		},
 		"members that do not agree in the end": {
@@ -103,7 +103,7 @@ func TestCheck(t *testing.T) {
 			want: []string{"1 valid requests were rejected"},
 		},
 		"a login that was turned away": {
-			ops:  []Op{at(Login, Cut, 0, 1), at(Login, Unauthorized, 2, 3)},
+			ops:  []Op{at(Login, ConnBroken, 0, 1), at(Login, Unauthorized, 2, 3)},
 			want: []string{"1 valid requests were rejected"},
 		},
 		"a logout of a session that was there": {
@@ -111,20 +111,20 @@ func TestCheck(t *testing.T) {
 			want: []string{"not linearizable"},
 		},
 		"a step that was sent again": {
-			ops: []Op{at(Login, Cut, 0, 1), at(Login, OK, 2, 10), at(Login, OK, 3, 12), final(0, OK), final(1, OK)},
+			ops: []Op{at(Login, ConnBroken, 0, 1), at(Login, OK, 2, 10), at(Login, OK, 3, 12), final(0, OK), final(1, OK)},
 		},
 		"a step that made two sessions": {
 			ops:  []Op{at(Login, OK, 2, 10), other, final(0, OK), final(1, OK)},
 			want: []string{"1 journeys issued two session tokens"},
 		},
 		"an answer that is none": {
-			ops:  []Op{at(Login, OK, 2, 10), at(Validate, Wrong, 20, 30), final(0, OK), final(1, OK)},
+			ops:  []Op{at(Login, OK, 2, 10), at(Validate, InvalidResponse, 20, 30), final(0, OK), final(1, OK)},
 			want: []string{"1 responses were invalid"},
 		},
 		"failures that may be": {
 			ops: []Op{
-				at(Begin, Refused, 0, 1), at(Login, OK, 2, 10), at(Validate, Unavailable, 20, 30), at(Validate, Timeout, 20, 30),
-				at(Validate, Cut, 20, 30), final(0, OK), final(1, OK),
+				at(Begin, ConnRefused, 0, 1), at(Login, OK, 2, 10), at(Validate, Unavailable, 20, 30), at(Validate, Timeout, 20, 30),
+				at(Validate, ConnBroken, 20, 30), final(0, OK), final(1, OK),
 			},
 		},
 		"a member that was not asked in the end": {
@@ -139,7 +139,7 @@ func TestCheck(t *testing.T) {
 	for name, tc := range tests {
 		t.Run(name, func(t *testing.T) {
 			var got []string
-			if err := Check(tc.ops, 2).Err(); err != nil {
+			if err := CheckSessions(tc.ops, 2).Err(); err != nil {
 				got = strings.Split(err.Error(), "\n")
 			}
 			if !slices.EqualFunc(got, tc.want, strings.Contains) {
@@ -162,8 +162,8 @@ func TestSessionsApart(t *testing.T) {
 			ops = append(ops, op)
 		}
 	}
-	v := Check(ops, 2)
-	if v.Acknowledged != 5 || !slices.Equal(v.Lost, []int{4}) || !slices.Equal(v.Illegal, []int{4}) {
+	v := CheckSessions(ops, 2)
+	if v.Acknowledged != 5 || !slices.Equal(v.Lost, []int{4}) || !slices.Equal(v.NotLinearizable, []int{4}) {
 		t.Errorf("%+v", v)
 	}
 }
@@ -179,10 +179,10 @@ func TestGap(t *testing.T) {
 		"nobody asks for a while": {[]Op{at(Validate, OK, 0, 10), at(Validate, OK, 500, 510)}, 0, 1000, 10},
 		"a slow answer":           {[]Op{at(Validate, OK, 0, 10), at(Validate, OK, 20, 420), at(Validate, OK, 425, 430)}, 0, 1000, 400},
 		"refused, then served": {
-			[]Op{at(Validate, OK, 0, 10), at(Validate, Unavailable, 20, 30), at(Validate, Refused, 200, 201), at(Validate, OK, 300, 310)},
+			[]Op{at(Validate, OK, 0, 10), at(Validate, Unavailable, 20, 30), at(Validate, ConnRefused, 200, 201), at(Validate, OK, 300, 310)},
 			0, 1000, 290,
 		},
-		"in flight at the last success": {[]Op{at(Validate, Cut, 5, 300), at(Validate, OK, 0, 10), at(Validate, OK, 400, 410)}, 0, 1000, 400},
+		"in flight at the last success": {[]Op{at(Validate, ConnBroken, 5, 300), at(Validate, OK, 0, 10), at(Validate, OK, 400, 410)}, 0, 1000, 400},
 		"never served again":            {[]Op{at(Validate, OK, 0, 10), at(Validate, Unavailable, 20, 30), at(Validate, Timeout, 40, 840)}, 0, 1000, 820},
 		"not known counts as failed":    {[]Op{at(Validate, Timeout, 0, 500)}, 0, 1000, 500},
 		"gone is an answer":             {[]Op{at(Validate, OK, 0, 10), at(Validate, Gone, 10, 20), at(Validate, OK, 20, 30)}, 0, 1000, 10},
@@ -212,7 +212,7 @@ func TestSummarize(t *testing.T) {
 		ops = append(ops, at(Validate, o, 1500, 1501))
 	}
 	f := Summarize(ops, Validate, 0, 2*time.Second)
-	if f.Attempts != 108 || f.Failed != 4 || f.Severed != 2 || f.Outcomes[Timeout] != 1 {
+	if f.Attempts != 108 || f.Failed != 4 || f.ConnectionErrors != 2 || f.Outcomes[Timeout] != 1 {
 		t.Errorf("%+v", f)
 	}
 	if f.P50 != 50*ms || f.P99 != 99*ms || f.Max != 100*ms {

@@ -1,22 +1,19 @@
-// Package history holds what the clients of a cluster were told, operation by
-// operation, and judges it. It is pure: who makes a history brings the times,
-// and the verdict is a function of the history alone.
+// Package history defines the record of all client requests in a chaos run, and checks that record
+// against Sojourn's guarantees. The package is pure: the caller supplies all timestamps, and a
+// verdict depends only on the history.
 //
-// Four questions are asked, each in the plainest way it can be:
+// Four direct checks apply to sessions:
 //
-//   - Is an acknowledged session still there? ([Verdict.Lost])
-//   - Is a session gone after an acknowledged logout? ([Verdict.Undead])
-//   - Was a client with a good session, or good credentials, ever turned away as
-//     if they were not? ([Verdict.Denied])
-//   - How long did nobody get what they asked for? ([Summarize])
+//   - Does every acknowledged session still exist? ([SessionVerdict.Lost])
+//   - Is a session invalid after its logout was acknowledged? ([SessionVerdict.ValidAfterLogout])
+//   - Was a valid session or a correct password ever rejected? ([SessionVerdict.WronglyRejected])
+//   - For how long did no request succeed? ([Summarize])
 //
-// Beside these stands a check that knows none of them: the history of each
-// session must be linearizable, against a model with four states
-// ([Verdict.Illegal]).
+// Independently of these checks, each session's history must be linearizable with respect to a
+// four-state model ([SessionVerdict.NotLinearizable]).
 //
-// Journeys of several steps are judged in the same two ways ([CheckJourneys]):
-// what clients saw of a journey that was lost, rolled back, doubled or refused is
-// counted, and beside that the requests of each journey must have an order that a
-// model explains, of a journey that takes each step once
-// ([JourneyVerdict.Illegal]). [Stalls] sums up how long clients waited.
+// [CheckJourneys] checks multi-step logins in the same two ways. It counts the logins that were
+// lost, rolled back, duplicated or wrongly rejected. It also checks each login's requests for
+// linearizability, with a model in which each step takes effect once
+// ([JourneyVerdict.NotLinearizable]). [SummarizeStalls] reports how long clients waited for steps.
 package history

@@ -8,142 +8,145 @@ import (
 	"time"
 )
 
-// FaultKind is a promise to a journey that was broken.
-type FaultKind string
+// AnomalyKind classifies the ways in which a multi-step login can violate a guarantee.
+type AnomalyKind string
 
-// A journey is lost when the answers to its question are refused although no
-// others can have been taken. Refused are answers that had been acknowledged
-// before, and a journey that must not begin. A journey is rolled back when a
-// reply shows other answers than those it acknowledges, or asks what it should
-// not ask yet, or not any more. It is doubled when two answers to one question
-// were acknowledged, or two tokens given.
+// The kinds of anomaly:
+//   - Lost: answers to the current step were rejected, although no other answers can have been
+//     accepted.
+//   - Rejected: the start of a login, or a repeat of already acknowledged answers, was rejected.
+//   - RolledBack: a response shows different answers than it acknowledges, or the wrong page.
+//   - Duplicated: two different answers to one step were acknowledged, or two session tokens were
+//     issued.
 const (
-	Lost       FaultKind = "lost"
-	Repelled   FaultKind = "refused"
-	RolledBack FaultKind = "rolled back"
-	Doubled    FaultKind = "doubled"
+	Lost       AnomalyKind = "lost"
+	Rejected   AnomalyKind = "refused"
+	RolledBack AnomalyKind = "rolled back"
+	Duplicated AnomalyKind = "doubled"
 )
 
-// Fault is one broken promise.
-type Fault struct {
-	Kind    FaultKind `json:"kind"`
-	Journey int       `json:"journey"`
-	Step    int       `json:"step"`
-	// Member is the index of the one whose answer shows it, At when that came.
+// Anomaly is one response in a multi-step login that violates a guarantee.
+type Anomaly struct {
+	Kind    AnomalyKind `json:"kind"`
+	Journey int         `json:"journey"`
+	Step    int         `json:"step"`
+	// Member is the index of the member that sent the offending response. At is when the response
+	// arrived.
 	Member int           `json:"member"`
 	At     time.Duration `json:"at"`
 }
 
-func (f Fault) String() string {
-	return fmt.Sprintf("journey %d %s at step %d by member %d, %v after the start", f.Journey, f.Kind, f.Step, f.Member, f.At.Round(time.Millisecond))
+func (a Anomaly) String() string {
+	return fmt.Sprintf("journey %d %s at step %d by member %d, %v after the start", a.Journey, a.Kind, a.Step, a.Member, a.At.Round(time.Millisecond))
 }
 
-// JourneyVerdict is what the history of journeys says about a cluster. Lists of
-// numbers are those of journeys, ascending.
+// JourneyVerdict is the result of checking the recorded multi-step logins of a chaos run. Its
+// integer slices hold login numbers ([Step.Journey]) in ascending order.
 type JourneyVerdict struct {
-	// Begun and Ended count journeys, Steps the questions whose answers were
-	// acknowledged. Moved are those of them that another member acknowledged
-	// than the one of the step before.
-	Begun int `json:"begun"`
-	Ended int `json:"ended"`
-	Steps int `json:"steps"`
-	Moved int `json:"moved"`
-	// Faults are in the order of their times.
-	Faults []Fault `json:"faults,omitempty"`
-	// Stuck are journeys that neither ended nor were refused: nobody answered.
+	// Started and Completed count logins, and Steps counts acknowledged steps. MemberChanges counts
+	// the steps that a different member acknowledged than the previous step.
+	Started       int `json:"begun"`
+	Completed     int `json:"ended"`
+	Steps         int `json:"steps"`
+	MemberChanges int `json:"moved"`
+	// Anomalies is sorted by time.
+	Anomalies []Anomaly `json:"faults,omitempty"`
+	// Stuck lists the logins that were neither completed nor rejected, because no member responded.
 	Stuck []int `json:"stuck,omitempty"`
-	// Broken counts answers that no member should give, whatever happens.
-	Broken int `json:"broken"`
-	// Illegal are journeys whose history no order of their requests explains;
-	// Undecided are those for which the search was given up.
-	Illegal   []int `json:"illegal,omitempty"`
-	Undecided []int `json:"undecided,omitempty"`
+	// InvalidResponses counts responses that a member must never send, even during a fault, such as
+	// status 500.
+	InvalidResponses int `json:"broken"`
+	// NotLinearizable lists logins whose history is not linearizable. Undecided lists logins for
+	// which the linearizability check timed out.
+	NotLinearizable []int `json:"illegal,omitempty"`
+	Undecided       []int `json:"undecided,omitempty"`
 }
 
-// Count is the number of journeys with a fault of this kind.
-func (v JourneyVerdict) Count(kind FaultKind) int {
+// Count returns the number of logins that have an anomaly of the given kind.
+func (v JourneyVerdict) Count(kind AnomalyKind) int {
 	journeys := map[int]bool{}
-	for _, f := range v.Faults {
-		if f.Kind == kind {
-			journeys[f.Journey] = true
+	for _, a := range v.Anomalies {
+		if a.Kind == kind {
+			journeys[a.Journey] = true
 		}
 	}
 	return len(journeys)
 }
 
-// CheckJourneys judges the history of journeys.
+// CheckJourneys checks the recorded requests of multi-step logins for anomalies and for
+// linearizability.
 func CheckJourneys(steps []Step) JourneyVerdict {
 	var v JourneyVerdict
-	of := map[int][]Step{}
+	byJourney := map[int][]Step{}
 	for _, s := range steps {
-		if s.Outcome == Wrong {
-			v.Broken++
+		if s.Outcome == InvalidResponse {
+			v.InvalidResponses++
 		}
-		of[s.Journey] = append(of[s.Journey], s)
+		byJourney[s.Journey] = append(byJourney[s.Journey], s)
 	}
-	for _, n := range slices.Sorted(maps.Keys(of)) {
-		all := of[n]
-		slices.SortStableFunc(all, func(a, b Step) int { return cmp.Compare(a.End, b.End) })
-		v.journey(n, all)
+	for _, n := range slices.Sorted(maps.Keys(byJourney)) {
+		requests := byJourney[n]
+		slices.SortStableFunc(requests, func(a, b Step) int { return cmp.Compare(a.End, b.End) })
+		v.checkJourney(n, requests)
 	}
-	slices.SortStableFunc(v.Faults, func(a, b Fault) int { return cmp.Compare(a.At, b.At) })
+	slices.SortStableFunc(v.Anomalies, func(a, b Anomaly) int { return cmp.Compare(a.At, b.At) })
 	return v
 }
 
-// journey judges the requests of one journey, which are in the order of their
-// ends.
-func (v *JourneyVerdict) journey(n int, all []Step) {
-	t := trace{first: map[int]Step{}}
-	for _, s := range all {
-		t.add(s, all)
+// checkJourney checks the requests of one login, which must be sorted by end time, and adds its
+// findings to v.
+func (v *JourneyVerdict) checkJourney(journey int, requests []Step) {
+	t := journeyTrace{firstAck: map[int]Step{}}
+	for _, s := range requests {
+		t.checkStep(s, requests)
 	}
-	_, begun := t.first[0]
-	if t.exhausted(all) {
-		t.fault(Lost, t.refusal)
+	_, started := t.firstAck[0]
+	if t.allAnswersRejected(requests) {
+		t.addAnomaly(Lost, t.lastRejection)
 	}
-	v.Faults = append(v.Faults, t.faults...)
-	if !begun {
+	v.Anomalies = append(v.Anomalies, t.anomalies...)
+	if !started {
 		return
 	}
-	v.Begun++
-	end := all[0].Of
-	for number := 1; number <= end; number++ {
-		s, ok := t.first[number]
+	v.Started++
+	lastStep := requests[0].TotalSteps
+	for number := 1; number <= lastStep; number++ {
+		s, ok := t.firstAck[number]
 		if !ok {
 			continue
 		}
 		v.Steps++
-		if before, ok := t.first[number-1]; ok && before.Member != s.Member {
-			v.Moved++
+		if prev, ok := t.firstAck[number-1]; ok && prev.Member != s.Member {
+			v.MemberChanges++
 		}
 	}
-	_, ended := t.first[end]
+	_, completed := t.firstAck[lastStep]
 	switch {
-	case ended:
-		v.Ended++
-	case len(t.faults) == 0:
-		v.Stuck = append(v.Stuck, n)
+	case completed:
+		v.Completed++
+	case len(t.anomalies) == 0:
+		v.Stuck = append(v.Stuck, journey)
 	}
-	switch explained(all) {
-	case illegal:
-		v.Illegal = append(v.Illegal, n)
-	case undecided:
-		v.Undecided = append(v.Undecided, n)
-	case legal:
+	switch checkJourneyLinearizable(requests) {
+	case resultNotLinearizable:
+		v.NotLinearizable = append(v.NotLinearizable, journey)
+	case resultUndecided:
+		v.Undecided = append(v.Undecided, journey)
+	case resultLinearizable:
 	}
 }
 
-// Tell writes down what a journey's clients sent and were told, a line for each
-// request, in the order of their starts.
-func Tell(steps []Step, journey int) []string {
-	own := slices.DeleteFunc(slices.Clone(steps), func(s Step) bool { return s.Journey != journey })
-	slices.SortStableFunc(own, func(a, b Step) int { return cmp.Compare(a.Start, b.Start) })
+// FormatJourney describes each request of one login and its outcome on a separate line, in order of
+// start time.
+func FormatJourney(steps []Step, journey int) []string {
+	requests := slices.DeleteFunc(slices.Clone(steps), func(s Step) bool { return s.Journey != journey })
+	slices.SortStableFunc(requests, func(a, b Step) int { return cmp.Compare(a.Start, b.Start) })
 	var lines []string
-	for _, s := range own {
+	for _, s := range requests {
 		line := fmt.Sprintf("%v to %v, member %d, step %d of %d, answers %08x: %v",
-			s.Start.Round(time.Microsecond), s.End.Round(time.Microsecond), s.Member, s.Number, s.Of, uint32(s.Gave), s.Outcome) //nolint:gosec // its end will do
+			s.Start.Round(time.Microsecond), s.End.Round(time.Microsecond), s.Member, s.Number, s.TotalSteps, uint32(s.AnswerHash), s.Outcome) //nolint:gosec // the low 32 bits of the hash are enough for display
 		if s.Outcome == OK {
-			line += fmt.Sprintf(", %v %08x", s.Reply.Page, uint32(s.Reply.Shown)) //nolint:gosec // as above
+			line += fmt.Sprintf(", %v %08x", s.Reply.Page, uint32(s.Reply.Hash)) //nolint:gosec // the low 32 bits of the hash are enough for display
 		}
 		if s.Watch {
 			line += " (watcher)"
@@ -153,132 +156,136 @@ func Tell(steps []Step, journey int) []string {
 	return lines
 }
 
-// Suspects are the journeys whose history breaks a promise, ascending.
-func (v JourneyVerdict) Suspects() []int {
-	all := slices.Concat(v.Stuck, v.Illegal, v.Undecided)
-	for _, f := range v.Faults {
-		all = append(all, f.Journey)
+// FailedJourneys returns the numbers of all logins whose history violates a guarantee, in ascending
+// order.
+func (v JourneyVerdict) FailedJourneys() []int {
+	journeys := slices.Concat(v.Stuck, v.NotLinearizable, v.Undecided)
+	for _, a := range v.Anomalies {
+		journeys = append(journeys, a.Journey)
 	}
-	slices.Sort(all)
-	return slices.Compact(all)
+	slices.Sort(journeys)
+	return slices.Compact(journeys)
 }
 
-// trace is what is known of one journey so far.
-type trace struct {
-	first   map[int]Step // the first acknowledgement of each question
-	faults  []Fault
-	refusal Step // the latest
+// journeyTrace accumulates the findings for one login while its requests are checked in order of
+// end time.
+type journeyTrace struct {
+	firstAck      map[int]Step // first acknowledged request of each step, by step number
+	anomalies     []Anomaly
+	lastRejection Step // most recent request whose answers were rejected
 }
 
-func (t *trace) fault(kind FaultKind, s Step) {
-	t.faults = append(t.faults, Fault{kind, s.Journey, s.Number, s.Member, s.End})
+func (t *journeyTrace) addAnomaly(kind AnomalyKind, s Step) {
+	t.anomalies = append(t.anomalies, Anomaly{kind, s.Journey, s.Number, s.Member, s.End})
 }
 
-func (t *trace) add(s Step, all []Step) {
-	first, acknowledged := t.first[s.Number]
+// checkStep checks the outcome of request s against the earlier acknowledgments, and records any
+// anomaly. requests holds all requests of the same login.
+func (t *journeyTrace) checkStep(s Step, requests []Step) {
+	first, acknowledged := t.firstAck[s.Number]
 	switch {
 	case s.Outcome == OK:
 		if !acknowledged {
-			t.first[s.Number] = s
+			t.firstAck[s.Number] = s
 		}
 		switch {
-		case acknowledged && (first.Gave != s.Gave || s.Reply.Page == Session && first.Reply != s.Reply):
-			t.fault(Doubled, s)
-		case !s.told():
-			t.fault(RolledBack, s)
+		case acknowledged && (first.AnswerHash != s.AnswerHash || s.Reply.Page == SessionPage && first.Reply != s.Reply):
+			t.addAnomaly(Duplicated, s)
+		case !s.hasExpectedReply():
+			t.addAnomaly(RolledBack, s)
 		}
-	case !s.Outcome.denied():
+	case !s.Outcome.isRejection():
 	case s.Number == 0:
-		t.fault(Repelled, s)
+		t.addAnomaly(Rejected, s)
 	default:
-		t.refusal = s
+		t.lastRejection = s
 		switch {
-		case excused(s, all):
-		case acknowledged && first.Gave == s.Gave && first.End < s.Start:
-			t.fault(Repelled, s)
+		case isRejectionJustified(s, requests):
+		case acknowledged && first.AnswerHash == s.AnswerHash && first.End < s.Start:
+			t.addAnomaly(Rejected, s)
 		default:
-			t.fault(Lost, s)
+			t.addAnomaly(Lost, s)
 		}
 	}
 }
 
-// excused reports whether a refusal can be right: other answers to the question
-// can have been taken before it ended, or the answer to a later one.
-func excused(s Step, all []Step) bool {
-	return slices.ContainsFunc(all, func(o Step) bool {
-		taken := o.Start < s.End && (o.Outcome == OK || o.Outcome.open())
-		return taken && (o.Number > s.Number || o.Number == s.Number && o.Gave != s.Gave)
+// isRejectionJustified reports whether rejecting a request can have been correct, because different
+// answers to the same step, or answers to a later step, may have been accepted before the request
+// ended.
+func isRejectionJustified(rejected Step, requests []Step) bool {
+	return slices.ContainsFunc(requests, func(other Step) bool {
+		mayBeAccepted := other.Start < rejected.End && (other.Outcome == OK || other.Outcome.isIndeterminate())
+		return mayBeAccepted && (other.Number > rejected.Number || other.Number == rejected.Number && other.AnswerHash != rejected.AnswerHash)
 	})
 }
 
-// exhausted reports whether a journey stands at a question for which every answer
-// that was given was refused. Each refusal may have an excuse in the other
-// answers; all of them together have none.
-func (t *trace) exhausted(all []Step) bool {
-	if t.refusal.Number == 0 || len(t.faults) > 0 {
+// allAnswersRejected reports whether the login stopped at a step for which every submitted answer
+// was rejected. Each rejection alone may be justified by a competing answer, but together they show
+// that the login was lost.
+func (t *journeyTrace) allAnswersRejected(requests []Step) bool {
+	if t.lastRejection.Number == 0 || len(t.anomalies) > 0 {
 		return false
 	}
-	refused := map[uint64]bool{}
-	for _, s := range all {
+	rejected := map[uint64]bool{}
+	for _, s := range requests {
 		switch {
-		case s.Number > t.refusal.Number, s.Number == t.refusal.Number && s.Outcome == OK:
+		case s.Number > t.lastRejection.Number, s.Number == t.lastRejection.Number && s.Outcome == OK:
 			return false
-		case s.Number == t.refusal.Number && s.Outcome != Refused:
-			refused[s.Gave] = refused[s.Gave] || s.Outcome.denied()
+		case s.Number == t.lastRejection.Number && s.Outcome != ConnRefused:
+			rejected[s.AnswerHash] = rejected[s.AnswerHash] || s.Outcome.isRejection()
 		}
 	}
-	return !slices.Contains(slices.Collect(maps.Values(refused)), false)
+	return !slices.Contains(slices.Collect(maps.Values(rejected)), false)
 }
 
-// Breaches lists the promises to journeys that the history breaks.
-func (v JourneyVerdict) Breaches() []Breach {
-	var b breaches
+// Violations returns the violations of the login guarantees that the verdict shows.
+func (v JourneyVerdict) Violations() []Violation {
+	var vs violations
 	for _, kind := range []struct {
 		promise string
-		kind    FaultKind
-	}{{"P2", Lost}, {"P1", Repelled}, {"P2", RolledBack}, {"P3", Doubled}} {
-		if i := slices.IndexFunc(v.Faults, func(f Fault) bool { return f.Kind == kind.kind }); i >= 0 {
-			b.add(kind.promise, v.Count(kind.kind), "of %d journeys were %s, such as %v", v.Begun, kind.kind, v.Faults[i])
+		kind    AnomalyKind
+	}{{"P2", Lost}, {"P1", Rejected}, {"P2", RolledBack}, {"P3", Duplicated}} {
+		if i := slices.IndexFunc(v.Anomalies, func(a Anomaly) bool { return a.Kind == kind.kind }); i >= 0 {
+			vs.add(kind.promise, v.Count(kind.kind), "of %d journeys were %s, such as %v", v.Started, kind.kind, v.Anomalies[i])
 		}
 	}
-	b.add("P2", len(v.Stuck), "journeys could not be completed, such as %v", some(v.Stuck))
-	b.add("P6", v.Broken, "journey responses were invalid")
-	// What is lost or doubled has such a history too, and was named above.
-	unexplained := slices.DeleteFunc(slices.Clone(v.Illegal), func(n int) bool {
-		return slices.ContainsFunc(v.Faults, func(f Fault) bool { return f.Journey == n })
+	vs.add("P2", len(v.Stuck), "journeys could not be completed, such as %v", firstFew(v.Stuck))
+	vs.add("P6", v.InvalidResponses, "journey responses were invalid")
+	// Logins with an anomaly are not linearizable either, but they were already reported above.
+	unexplained := slices.DeleteFunc(slices.Clone(v.NotLinearizable), func(n int) bool {
+		return slices.ContainsFunc(v.Anomalies, func(a Anomaly) bool { return a.Journey == n })
 	})
-	b.add("P3", len(unexplained), "journeys have a history that is not linearizable, such as %v", some(unexplained))
-	b.add("P3", len(v.Undecided), "journeys have a history too complex to check, such as %v", some(v.Undecided))
-	return b
+	vs.add("P3", len(unexplained), "journeys have a history that is not linearizable, such as %v", firstFew(unexplained))
+	vs.add("P3", len(v.Undecided), "journeys have a history too complex to check, such as %v", firstFew(v.Undecided))
+	return vs
 }
 
-// Err is nil when the history keeps every promise, and names what it breaks
-// otherwise.
-func (v JourneyVerdict) Err() error { return breaches(v.Breaches()).err() }
+// Err returns an error that describes all violated guarantees, or nil if there are none.
+func (v JourneyVerdict) Err() error { return violations(v.Violations()).err() }
 
-// StallFigures sum up how long clients waited for the answers to steps, over a
-// stretch of time. Durations travel in nanoseconds.
-type StallFigures struct {
-	// Journeys counts those that took a step, Steps the steps, beginnings of
-	// journeys included.
+// StallStats summarizes how long clients waited for login steps during a time window. Durations are
+// encoded in JSON as nanoseconds.
+type StallStats struct {
+	// Journeys counts the logins that completed a step. Steps counts the completed steps, including
+	// the requests that start a login.
 	Journeys int `json:"journeys"`
 	Steps    int `json:"steps"`
-	// P50, P99 and Max are of the waits.
+	// P50, P99 and Max are the median, 99th percentile and maximum of the waiting time per step.
 	P50 time.Duration `json:"p50"`
 	P99 time.Duration `json:"p99"`
 	Max time.Duration `json:"max"`
 }
 
-// Wait is the time that a client waited for a step: from the first attempt at it
-// to its first acknowledged answer.
-type Wait struct {
+// StepWait is the time that a client waited for one login step, from its first attempt until the
+// first acknowledgment.
+type StepWait struct {
 	Journey    int
 	Start, End time.Duration
 }
 
-// Waits are those of all steps that were answered. Steps without an answer have
-// none: [CheckJourneys] tells what became of them.
-func Waits(steps []Step) []Wait {
+// StepWaits returns the waiting time of every acknowledged step. Steps that were never acknowledged
+// are omitted; [CheckJourneys] reports on them.
+func StepWaits(steps []Step) []StepWait {
 	type key struct{ journey, number int }
 	started, ended := map[key]time.Duration{}, map[key]time.Duration{}
 	for _, s := range steps {
@@ -290,17 +297,17 @@ func Waits(steps []Step) []Wait {
 			ended[k] = s.End
 		}
 	}
-	waits := make([]Wait, 0, len(ended))
+	waits := make([]StepWait, 0, len(ended))
 	for k, end := range ended {
-		waits = append(waits, Wait{k.journey, started[k], end})
+		waits = append(waits, StepWait{k.journey, started[k], end})
 	}
 	return waits
 }
 
-// Stalls sums up the waits that lie between two instants at least in part. They
-// count in full.
-func Stalls(waits []Wait, from, to time.Duration) StallFigures {
-	var f StallFigures
+// SummarizeStalls computes statistics for the waits that overlap the window between from and to.
+// Each such wait counts with its full length.
+func SummarizeStalls(waits []StepWait, from, to time.Duration) StallStats {
+	var stats StallStats
 	var stalls []time.Duration
 	journeys := map[int]bool{}
 	for _, w := range waits {
@@ -311,7 +318,7 @@ func Stalls(waits []Wait, from, to time.Duration) StallFigures {
 		stalls = append(stalls, w.End-w.Start)
 	}
 	slices.Sort(stalls)
-	f.Journeys, f.Steps = len(journeys), len(stalls)
-	f.P50, f.P99, f.Max = Quantile(stalls, 0.5), Quantile(stalls, 0.99), Quantile(stalls, 1)
-	return f
+	stats.Journeys, stats.Steps = len(journeys), len(stalls)
+	stats.P50, stats.P99, stats.Max = Quantile(stalls, 0.5), Quantile(stalls, 0.99), Quantile(stalls, 1)
+	return stats
 }

@@ -12,11 +12,11 @@ import (
 // answer makes a request of journey 1, which asks three questions, with the
 // answers gave. An OK has the reply that is due.
 func answer(number int, gave uint64, o Outcome, start, end int) Step {
-	s := Step{Journey: 1, Number: number, Of: 3, Gave: gave, Outcome: o, Member: number % 2, Start: time.Duration(start) * ms, End: time.Duration(end) * ms}
+	s := Step{Journey: 1, Number: number, TotalSteps: 3, AnswerHash: gave, Outcome: o, Member: number % 2, Start: time.Duration(start) * ms, End: time.Duration(end) * ms}
 	if o == OK {
-		s.Reply = Reply{s.due(), gave}
-		if number == s.Of {
-			s.Reply.Shown = 99
+		s.Reply = Reply{s.expectedPage(), gave}
+		if number == s.TotalSteps {
+			s.Reply.Hash = 99
 		}
 	}
 	return s
@@ -49,7 +49,7 @@ func TestCheckJourneys(t *testing.T) {
 		"lost after a 503":       {steps: with(answer(2, 12, Unavailable, 15, 16), answer(2, 12, Unauthorized, 20, 21)), want: []string{"were lost"}},
 		"lost and found":         {steps: with(append(rest, answer(2, 12, Unauthorized, 15, 16))...), want: []string{"were lost"}},
 		"lost at the last step":  {steps: with(two, answer(3, 13, Unauthorized, 30, 31)), want: []string{"were lost"}},
-		"sent again":             {steps: with(append(rest, answer(2, 12, Cut, 12, 13), answer(2, 12, OK, 22, 23))...)},
+		"sent again":             {steps: with(append(rest, answer(2, 12, ConnBroken, 12, 13), answer(2, 12, OK, 22, 23))...)},
 		"sent again to the end":  {steps: with(append(rest, answer(3, 13, OK, 40, 41))...)},
 		"sent again, and denied": {steps: with(append(rest, answer(2, 12, Unauthorized, 22, 23))...), want: []string{"were refused"}},
 		"sent again too late":    {steps: with(append(rest, answer(2, 12, Unauthorized, 25, 36))...)},
@@ -64,19 +64,19 @@ func TestCheckJourneys(t *testing.T) {
 			want:  []string{"were lost"},
 		},
 		"a request that came to nobody is no excuse": {
-			steps: with(answer(2, 22, Refused, 12, 13), answer(2, 12, Unauthorized, 14, 15)), want: []string{"were lost"},
+			steps: with(answer(2, 22, ConnRefused, 12, 13), answer(2, 12, Unauthorized, 14, 15)), want: []string{"were lost"},
 		},
 		"both of two were taken":    {steps: with(append(rest, answer(2, 22, OK, 20, 22))...), want: []string{"were doubled"}},
-		"another token":             {steps: with(append(rest, answer(3, 13, OK, 32, 33).shows(Session, 98))...), want: []string{"were doubled"}},
-		"two users":                 {steps: with(append(rest, answer(3, 23, OK, 30, 33).shows(Session, 98))...), want: []string{"were doubled"}},
-		"a page with old answers":   {steps: with(two.shows(Last, 11)), want: []string{"were rolled back"}},
-		"a question asked again":    {steps: with(two.shows(More, 12)), want: []string{"were rolled back"}},
-		"a step counted twice":      {steps: []Step{start, one.shows(Last, 11)}, want: []string{"were rolled back"}},
-		"a session too early":       {steps: with(two.shows(Session, 99)), want: []string{"were rolled back"}},
-		"another page sent again":   {steps: with(append(rest, answer(2, 12, OK, 22, 23).shows(More, 12))...), want: []string{"were rolled back"}},
+		"another token":             {steps: with(append(rest, answer(3, 13, OK, 32, 33).shows(SessionPage, 98))...), want: []string{"were doubled"}},
+		"two users":                 {steps: with(append(rest, answer(3, 23, OK, 30, 33).shows(SessionPage, 98))...), want: []string{"were doubled"}},
+		"a page with old answers":   {steps: with(two.shows(LastPage, 11)), want: []string{"were rolled back"}},
+		"a question asked again":    {steps: with(two.shows(MorePage, 12)), want: []string{"were rolled back"}},
+		"a step counted twice":      {steps: []Step{start, one.shows(LastPage, 11)}, want: []string{"were rolled back"}},
+		"a session too early":       {steps: with(two.shows(SessionPage, 99)), want: []string{"were rolled back"}},
+		"another page sent again":   {steps: with(append(rest, answer(2, 12, OK, 22, 23).shows(MorePage, 12))...), want: []string{"were rolled back"}},
 		"sent again after the next": {steps: with(append(rest, answer(1, 11, OK, 40, 41), answer(2, 12, OK, 42, 43), answer(1, 11, Unauthorized, 44, 45))...)},
-		"an answer that is none":    {steps: with(append(rest, answer(2, 12, Wrong, 20, 21))...), want: []string{"1 journey responses were invalid"}},
-		"failures that may be":      {steps: with(append(rest, answer(2, 12, Unavailable, 12, 13), answer(2, 22, Refused, 13, 14), answer(2, 12, Timeout, 14, 90))...)},
+		"an answer that is none":    {steps: with(append(rest, answer(2, 12, InvalidResponse, 20, 21))...), want: []string{"1 journey responses were invalid"}},
+		"failures that may be":      {steps: with(append(rest, answer(2, 12, Unavailable, 12, 13), answer(2, 22, ConnRefused, 13, 14), answer(2, 12, Timeout, 14, 90))...)},
 		"what had no answer is not": {steps: with(answer(2, 12, OK, 20, 21), answer(2, 22, Timeout, 15, 16), answer(3, 13, Timeout, 30, 31)), want: []string{"could not be completed"}},
 	}
 	for name, tc := range tests {
@@ -90,9 +90,9 @@ func TestCheckJourneys(t *testing.T) {
 			}
 			// The model knows none of the counts and must come to the same.
 			v := CheckJourneys(tc.steps)
-			begins := len(v.Faults) == 0 || v.Faults[0].Step > 0
-			if faulty := len(v.Faults) > 0 || tc.model; begins && faulty != (len(v.Illegal) > 0) {
-				t.Errorf("faults %v, and the model finds %v", v.Faults, v.Illegal)
+			begins := len(v.Anomalies) == 0 || v.Anomalies[0].Step > 0
+			if faulty := len(v.Anomalies) > 0 || tc.model; begins && faulty != (len(v.NotLinearizable) > 0) {
+				t.Errorf("faults %v, and the model finds %v", v.Anomalies, v.NotLinearizable)
 			}
 		})
 	}
@@ -125,8 +125,8 @@ func TestJourneyCounts(t *testing.T) {
 		}
 	}
 	v := CheckJourneys(steps)
-	want := Fault{Lost, 2, 3, 4, 31 * ms}
-	if v.Begun != 3 || v.Ended != 2 || v.Steps != 8 || v.Moved != 8 || !slices.Equal(v.Faults, []Fault{want}) || v.Count(Lost) != 1 || v.Count(Doubled) != 0 {
+	want := Anomaly{Lost, 2, 3, 4, 31 * ms}
+	if v.Started != 3 || v.Completed != 2 || v.Steps != 8 || v.MemberChanges != 8 || !slices.Equal(v.Anomalies, []Anomaly{want}) || v.Count(Lost) != 1 || v.Count(Duplicated) != 0 {
 		t.Errorf("%+v", v)
 	}
 	if text := v.Err().Error(); !strings.Contains(text, "1 of 3 journeys were lost, such as journey 2 lost at step 3 by member 4, 31ms after the start") {
@@ -139,7 +139,7 @@ func TestTell(t *testing.T) {
 	other.Journey = 2
 	again := answer(1, 0xab, OK, 12, 13)
 	again.Watch = true
-	got := Tell([]Step{again, other, answer(1, 0xab, Cut, 10, 11), answer(0, 0, OK, 0, 1)}, 1)
+	got := FormatJourney([]Step{again, other, answer(1, 0xab, ConnBroken, 10, 11), answer(0, 0, OK, 0, 1)}, 1)
 	want := []string{
 		"0s to 1ms, member 0, step 0 of 3, answers 00000000: ok, more 00000000",
 		"10ms to 11ms, member 1, step 1 of 3, answers 000000ab: cut",
@@ -148,8 +148,8 @@ func TestTell(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("%q", got)
 	}
-	v := JourneyVerdict{Stuck: []int{4}, Illegal: []int{7, 2}, Faults: []Fault{{Journey: 2}, {Journey: 9}}}
-	if got := v.Suspects(); !slices.Equal(got, []int{2, 4, 7, 9}) {
+	v := JourneyVerdict{Stuck: []int{4}, NotLinearizable: []int{7, 2}, Anomalies: []Anomaly{{Journey: 2}, {Journey: 9}}}
+	if got := v.FailedJourneys(); !slices.Equal(got, []int{2, 4, 7, 9}) {
 		t.Errorf("%v", got)
 	}
 }
@@ -157,23 +157,23 @@ func TestTell(t *testing.T) {
 func TestStalls(t *testing.T) {
 	steps := []Step{
 		answer(0, 0, OK, 0, 2),
-		answer(1, 11, Cut, 10, 11), answer(1, 21, Unauthorized, 12, 20), answer(1, 11, OK, 15, 60), answer(1, 11, OK, 16, 70),
+		answer(1, 11, ConnBroken, 10, 11), answer(1, 21, Unauthorized, 12, 20), answer(1, 11, OK, 15, 60), answer(1, 11, OK, 16, 70),
 		answer(2, 12, Timeout, 80, 90),
 	}
 	other := answer(0, 0, OK, 100, 101)
 	other.Journey = 2
-	waits := Waits(append(steps, other))
+	waits := StepWaits(append(steps, other))
 	for name, tc := range map[string]struct {
 		from, to int
-		want     StallFigures
+		want     StallStats
 	}{
-		"all":                    {0, 1000, StallFigures{Journeys: 2, Steps: 3, P50: 2 * ms, P99: 50 * ms, Max: 50 * ms}},
-		"one that reaches in":    {40, 50, StallFigures{Journeys: 1, Steps: 1, P50: 50 * ms, P99: 50 * ms, Max: 50 * ms}},
-		"one that has no answer": {80, 90, StallFigures{}},
-		"ended before":           {2, 10, StallFigures{}},
+		"all":                    {0, 1000, StallStats{Journeys: 2, Steps: 3, P50: 2 * ms, P99: 50 * ms, Max: 50 * ms}},
+		"one that reaches in":    {40, 50, StallStats{Journeys: 1, Steps: 1, P50: 50 * ms, P99: 50 * ms, Max: 50 * ms}},
+		"one that has no answer": {80, 90, StallStats{}},
+		"ended before":           {2, 10, StallStats{}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := Stalls(waits, time.Duration(tc.from)*ms, time.Duration(tc.to)*ms); got != tc.want {
+			if got := SummarizeStalls(waits, time.Duration(tc.from)*ms, time.Duration(tc.to)*ms); got != tc.want {
 				t.Errorf("got %+v, want %+v", got, tc.want)
 			}
 		})
@@ -186,7 +186,7 @@ func TestStalls(t *testing.T) {
 func TestCorrectJourneys(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		const of = 3
-		var at place
+		var at journeyState
 		now, gave := 1, uint64(100)
 		steps := []Step{answer(0, 0, OK, 0, 1)}
 		// Requests that were answered while nothing else was under way, and whose refusal
@@ -194,15 +194,15 @@ func TestCorrectJourneys(t *testing.T) {
 		// had been acknowledged. Others may have come too late.
 		var sure []int
 		acknowledged := map[uint64]bool{}
-		for at.number < of && len(steps) < 30 {
+		for at.step < of && len(steps) < 30 {
 			// Some requests are under way at once; each is carried out in its turn
 			// between the start of the first and the end of the last.
 			var wave []Step
 			for range rapid.IntRange(1, 3).Draw(t, "wave") {
 				gave++
-				s := Step{Journey: 1, Of: of, Number: at.number + 1, Gave: gave}
-				if at.number > 0 && rapid.IntRange(0, 3).Draw(t, "repeat") == 0 {
-					s.Number, s.Gave = at.number, at.gave
+				s := Step{Journey: 1, TotalSteps: of, Number: at.step + 1, AnswerHash: gave}
+				if at.step > 0 && rapid.IntRange(0, 3).Draw(t, "repeat") == 0 {
+					s.Number, s.AnswerHash = at.step, at.answerHash
 				}
 				wave = append(wave, s)
 			}
@@ -211,18 +211,18 @@ func TestCorrectJourneys(t *testing.T) {
 				s.Start = time.Duration(start+i) * ms
 				s.End = time.Duration(start+rapid.IntRange(20, 30).Draw(t, "length")) * ms
 				fate := rapid.SampledFrom([]string{"ok", "ok", "ok", "cut", "nobody"}).Draw(t, "fate")
-				first := s.Number > at.number
+				first := s.Number > at.step
 				s = carry(&at, s, fate != "nobody")
 				switch fate {
 				case "nobody":
-					s.Outcome, s.Reply = Refused, Reply{}
+					s.Outcome, s.Reply = ConnRefused, Reply{}
 				case "cut":
-					s.Outcome, s.Reply = Cut, Reply{}
+					s.Outcome, s.Reply = ConnBroken, Reply{}
 				default:
-					if len(wave) == 1 && (first || acknowledged[s.Gave]) {
+					if len(wave) == 1 && (first || acknowledged[s.AnswerHash]) {
 						sure = append(sure, len(steps))
 					}
-					acknowledged[s.Gave] = acknowledged[s.Gave] || s.Outcome == OK
+					acknowledged[s.AnswerHash] = acknowledged[s.AnswerHash] || s.Outcome == OK
 				}
 				steps = append(steps, s)
 			}
@@ -241,23 +241,23 @@ func TestCorrectJourneys(t *testing.T) {
 		if rapid.Bool().Draw(t, "refuse") {
 			s.Outcome, s.Reply = Unauthorized, Reply{}
 		} else {
-			s.Reply.Page = (s.Reply.Page + 1) % (Session + 1)
+			s.Reply.Page = (s.Reply.Page + 1) % (SessionPage + 1)
 		}
-		if v := CheckJourneys(steps); len(v.Illegal) == 0 {
+		if v := CheckJourneys(steps); len(v.NotLinearizable) == 0 {
 			t.Fatalf("nothing is found wrong with request %d of %+v", i, steps)
 		}
 	})
 }
 
 // carry takes a step as a right cluster does.
-func carry(at *place, s Step, arrives bool) Step {
+func carry(at *journeyState, s Step, arrives bool) Step {
 	switch {
 	case !arrives:
-	case s.Number == at.number+1:
-		*at = at.take(s)
+	case s.Number == at.step+1:
+		*at = at.accept(s)
 		fallthrough
-	case s.Number == at.number && s.Gave == at.gave:
-		s.Outcome, s.Reply = OK, Reply{s.due(), s.Gave}
+	case s.Number == at.step && s.AnswerHash == at.answerHash:
+		s.Outcome, s.Reply = OK, Reply{s.expectedPage(), s.AnswerHash}
 	default:
 		s.Outcome = Unauthorized
 	}

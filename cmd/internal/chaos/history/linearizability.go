@@ -8,216 +8,225 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// phase is the state of a session in the model. A logout is no instant: while
-// it is on its way one member may already say "gone" and another still "valid".
-// So it is two operations over one interval, live to dying and dying to dead,
-// and a dying session may be called either. A model with one step is refuted by
-// a correct cluster.
-type phase uint8
+// sessionState is the state of a session in the linearizability model. A logout is not atomic:
+// while it is in progress, one member may report the session as gone and another as valid. The
+// model therefore splits a logout into two actions with the same time interval, and allows both
+// read results in between. A correct cluster would fail a model with an atomic logout.
+type sessionState uint8
 
 const (
-	absent phase = iota
-	live
-	dying
-	dead
+	sessionAbsent sessionState = iota
+	sessionValid
+	sessionLoggingOut
+	sessionLoggedOut
 )
 
-type move uint8
+// sessionAction is an operation on a session in the linearizability model.
+type sessionAction uint8
 
 const (
-	create move = iota
-	readValid
-	readGone
-	leave  // the first half of a logout
-	finish // the second half
+	actionCreate sessionAction = iota
+	actionReadValid
+	actionReadGone
+	actionBeginLogout // first half of a logout: reads may now return either result
+	actionEndLogout   // second half of a logout: reads must now find no session
 )
 
-// input is a move; when it is not known whether it was carried out it may do
-// nothing, in every phase.
-type input struct {
-	move  move
-	known bool
+// modelInput is one input to the session model. An action that is not confirmed got no definite
+// response, so the model allows it to have no effect in any state.
+type modelInput struct {
+	action    sessionAction
+	confirmed bool
 }
 
-func next(p phase, in input) (phase, bool) {
-	switch in.move {
-	case create:
-		if p == absent {
-			return live, true
+// nextSessionState is the transition function of the session model. It returns the state after the
+// input, and whether the input is allowed in the given state.
+func nextSessionState(state sessionState, in modelInput) (sessionState, bool) {
+	switch in.action {
+	case actionCreate:
+		if state == sessionAbsent {
+			return sessionValid, true
 		}
-		// The same journey again gives the same session, and brings none back.
-		return p, p == live || !in.known
-	case readValid:
-		return p, p == live || p == dying
-	case readGone:
-		return p, p != live
-	case leave:
-		if p == live {
-			return dying, true
+		// Repeating a login's last step returns the same session, and never revives a logged-out
+		// session.
+		return state, state == sessionValid || !in.confirmed
+	case actionReadValid:
+		return state, state == sessionValid || state == sessionLoggingOut
+	case actionReadGone:
+		return state, state != sessionValid
+	case actionBeginLogout:
+		if state == sessionValid {
+			return sessionLoggingOut, true
 		}
-		return p, p != absent || !in.known
-	case finish:
-		if p == dying {
-			return dead, true
+		return state, state != sessionAbsent || !in.confirmed
+	case actionEndLogout:
+		if state == sessionLoggingOut {
+			return sessionLoggedOut, true
 		}
-		return p, p == dead || p == absent && !in.known
+		return state, state == sessionLoggedOut || state == sessionAbsent && !in.confirmed
 	}
 	panic("history: unknown move")
 }
 
-type legality uint8
+// checkResult is the result of a linearizability check.
+type checkResult uint8
 
 const (
-	legal legality = iota
-	illegal
-	undecided
+	resultLinearizable checkResult = iota
+	resultNotLinearizable
+	resultUndecided
 )
 
-// searchLimit bounds the search for one session. A session has tens of
-// operations of which a few overlap: microseconds.
-const searchLimit = 10 * time.Second
+// checkTimeout limits the linearizability check of one session or login. A check normally takes
+// microseconds, because a session has tens of operations and few of them overlap.
+const checkTimeout = 10 * time.Second
 
-// linearizable searches an order of a session's operations that the model
-// explains and that keeps apart what did not overlap.
-func linearizable(ops []Op) legality {
+// checkSessionLinearizable checks with Porcupine whether one session's operations are linearizable
+// with respect to the session model.
+func checkSessionLinearizable(ops []Op) checkResult {
 	model := porcupine.Model{
-		Init: func() any { return absent },
+		Init: func() any { return sessionAbsent },
 		Step: func(state, in, _ any) (bool, any) {
-			p, ok := next(state.(phase), in.(input))
-			return ok, p
+			next, ok := nextSessionState(state.(sessionState), in.(modelInput))
+			return ok, next
 		},
 	}
-	return searched(porcupine.CheckOperationsTimeout(model, moves(ops), searchLimit))
+	return toCheckResult(porcupine.CheckOperationsTimeout(model, toModelOperations(ops), checkTimeout))
 }
 
-func searched(r porcupine.CheckResult) legality {
+func toCheckResult(r porcupine.CheckResult) checkResult {
 	switch r {
 	case porcupine.Ok:
-		return legal
+		return resultLinearizable
 	case porcupine.Illegal:
-		return illegal
+		return resultNotLinearizable
 	case porcupine.Unknown:
 	}
-	return undecided
+	return resultUndecided
 }
 
-// moves translates operations. What got no answer may still happen, or not, at
-// any later time: it returns at infinity. A read without an answer says nothing.
-func moves(ops []Op) []porcupine.Operation {
+// toModelOperations converts a session's operations to Porcupine's input. A write without a
+// definite response may take effect at any later time, or never, so it gets an infinite return
+// time. A read without a response is omitted.
+func toModelOperations(ops []Op) []porcupine.Operation {
 	var out []porcupine.Operation
-	add := func(op Op, m move, known bool) {
+	add := func(op Op, action sessionAction, confirmed bool) {
 		end := int64(op.End)
-		if !known {
+		if !confirmed {
 			end = math.MaxInt64
 		}
-		out = append(out, porcupine.Operation{Input: input{m, known}, Call: int64(op.Start), Return: end})
+		out = append(out, porcupine.Operation{Input: modelInput{action, confirmed}, Call: int64(op.Start), Return: end})
 	}
 	for _, op := range ops {
-		known := op.Outcome == OK
+		confirmed := op.Outcome == OK
 		switch {
-		case op.Outcome == Refused:
-		case op.Kind != Login && op.Outcome.denied():
-			add(op, readGone, true)
-		case op.Outcome == Unauthorized: // a login that made no session
+		case op.Outcome == ConnRefused:
+		case op.Kind != Login && op.Outcome.isRejection():
+			add(op, actionReadGone, true)
+		case op.Outcome == Unauthorized: // a rejected login creates no session
 		case op.Kind == Login:
-			add(op, create, known)
+			add(op, actionCreate, confirmed)
 		case op.Kind == Logout:
-			add(op, leave, known)
-			add(op, finish, known)
-		case op.Kind == Validate && known:
-			add(op, readValid, true)
+			add(op, actionBeginLogout, confirmed)
+			add(op, actionEndLogout, confirmed)
+		case op.Kind == Validate && confirmed:
+			add(op, actionReadValid, true)
 		}
 	}
 	return out
 }
 
-// place is the state of a journey in the model: the last step that it took, with
-// which answers, and the token that came of it, 0 while nobody has seen one.
-type place struct {
-	number int
-	gave   uint64
-	token  uint64
-	before string // the answers to the steps before, as bytes, so that places can be compared
+// journeyState is the state of a login in the linearizability model: the last accepted step, the
+// hash of its answers, and the hash of the resulting session token. tokenHash is 0 until a client
+// has received a token.
+type journeyState struct {
+	step          int
+	answerHash    uint64
+	tokenHash     uint64
+	earlierHashes string // answer hashes of the earlier steps, 8 bytes each; a string keeps the struct comparable
 }
 
-func (p place) take(s Step) place {
-	return place{number: s.Number, gave: s.Gave, before: p.before + string(binary.BigEndian.AppendUint64(nil, p.gave))}
+// accept returns the state after the login has accepted the answers of request s.
+func (st journeyState) accept(s Step) journeyState {
+	return journeyState{step: s.Number, answerHash: s.AnswerHash, earlierHashes: st.earlierHashes + string(binary.BigEndian.AppendUint64(nil, st.answerHash))}
 }
 
-func (p place) took(s Step) bool {
-	if s.Number == p.number {
-		return s.Gave == p.gave
+// hasAccepted reports whether the login has already accepted the answers of request s for that
+// step.
+func (st journeyState) hasAccepted(s Step) bool {
+	if s.Number == st.step {
+		return s.AnswerHash == st.answerHash
 	}
-	return s.Number < p.number && binary.BigEndian.Uint64([]byte(p.before[8*s.Number:])) == s.Gave
+	return s.Number < st.step && binary.BigEndian.Uint64([]byte(st.earlierHashes[8*s.Number:])) == s.AnswerHash
 }
 
-// after is the model of a journey that has begun: where it is after a request,
-// and whether the request may have had its answer there.
+// apply is the transition function of the login model. It returns the state after request s, and
+// whether the outcome of s is allowed in the current state. The rules are:
 //
-//   - A step is taken once: by the first answers to the question that is asked.
-//   - The same answers again get the same reply. Once a further step is taken they
-//     may be refused as well: a replica that was not told of it yet knows no better,
-//     and does no harm by saying what was true.
-//   - All others are refused, and nothing else is.
-//   - What has no answer takes the step if it can, at any time or never.
-func (p place) after(s Step) (place, bool) {
-	next := s.Number == p.number+1
+//   - Each step is accepted once, with the first answers that arrive for it.
+//   - Repeating the accepted answers returns the same response. Once a later step is accepted, a
+//     repeat may also be rejected. Both are allowed, because a replica that lags behind does no
+//     harm by repeating the earlier response.
+//   - All other answers are rejected, and no other request is.
+//   - A request without a definite response may be accepted at any later time, or never.
+func (st journeyState) apply(s Step) (journeyState, bool) {
+	isNextStep := s.Number == st.step+1
 	switch {
-	case s.Outcome == OK && (next || p.took(s)):
-		if next {
-			p = p.take(s)
+	case s.Outcome == OK && (isNextStep || st.hasAccepted(s)):
+		if isNextStep {
+			st = st.accept(s)
 		}
-		known := p.token
-		if s.Reply.Page == Session {
-			p.token = s.Reply.Shown
+		prevToken := st.tokenHash
+		if s.Reply.Page == SessionPage {
+			st.tokenHash = s.Reply.Hash
 		}
-		return p, s.told() && (known == 0 || known == p.token)
-	case s.Outcome.denied():
-		return p, s.Number < p.number || s.Number == p.number && !p.took(s)
-	case s.Outcome.open() && next:
-		return p.take(s), true
+		return st, s.hasExpectedReply() && (prevToken == 0 || prevToken == st.tokenHash)
+	case s.Outcome.isRejection():
+		return st, s.Number < st.step || s.Number == st.step && !st.hasAccepted(s)
+	case s.Outcome.isIndeterminate() && isNextStep:
+		return st.accept(s), true
 	}
-	return p, s.Outcome != OK
+	return st, s.Outcome != OK
 }
 
-// explained searches an order of a journey's requests that the model explains
-// and that keeps apart what did not overlap.
-func explained(steps []Step) legality {
+// checkJourneyLinearizable checks with Porcupine whether one login's requests are linearizable with
+// respect to the login model.
+func checkJourneyLinearizable(steps []Step) checkResult {
 	model := porcupine.Model{
-		Init: func() any { return place{} },
+		Init: func() any { return journeyState{} },
 		Step: func(state, in, _ any) (bool, any) {
-			p, ok := state.(place).after(in.(Step))
-			return ok, p
+			next, ok := state.(journeyState).apply(in.(Step))
+			return ok, next
 		},
 	}
-	type sent struct {
-		number int
-		gave   uint64
+	type submission struct {
+		number     int
+		answerHash uint64
 	}
-	// A journey takes a step once. So of the requests without an answer that
-	// carry the same answers the earliest can do all that any of them can, and
-	// the search, which tries all their orders, is spared the others.
-	open := map[sent]int{}
+	// Of the requests without a definite response that carry the same answers, keep only the
+	// earliest. A step is accepted only once, so the others add no possible behavior and would only
+	// slow the search.
+	pending := map[submission]int{}
 	var ops []porcupine.Operation
 	for _, s := range steps {
-		if s.Number == 0 || s.Outcome == Refused {
+		if s.Number == 0 || s.Outcome == ConnRefused {
 			continue
 		}
 		op := porcupine.Operation{Input: s, Call: int64(s.Start), Return: int64(s.End)}
-		if !s.Outcome.open() {
+		if !s.Outcome.isIndeterminate() {
 			ops = append(ops, op)
 			continue
 		}
 		op.Return = math.MaxInt64
-		key := sent{s.Number, s.Gave}
-		at, known := open[key]
+		key := submission{s.Number, s.AnswerHash}
+		index, seen := pending[key]
 		switch {
-		case !known:
-			open[key] = len(ops)
+		case !seen:
+			pending[key] = len(ops)
 			ops = append(ops, op)
-		case op.Call < ops[at].Call:
-			ops[at] = op
+		case op.Call < ops[index].Call:
+			ops[index] = op
 		}
 	}
-	return searched(porcupine.CheckOperationsTimeout(model, ops, searchLimit))
+	return toCheckResult(porcupine.CheckOperationsTimeout(model, ops, checkTimeout))
 }

@@ -2,11 +2,11 @@ package history
 
 import "time"
 
-// Kind is what a client asked for.
+// Kind is the type of a recorded client request.
 type Kind uint8
 
-// Begin asks for a journey's first page and leaves no trace. Login is the
-// request that makes a session: the last step of a journey, or the only one.
+// Begin requests the first page of a journey and stores nothing on the server. Login is the request
+// that creates a session: the last or only step of a login.
 const (
 	Begin Kind = iota
 	Login
@@ -14,131 +14,133 @@ const (
 	Logout
 )
 
-// Kinds lists all kinds, in order.
+// Kinds returns all values of Kind, in order.
 func Kinds() []Kind { return []Kind{Begin, Login, Validate, Logout} }
 
 func (k Kind) String() string { return [...]string{"begin", "login", "validate", "logout"}[k] }
 
-// Outcome is what the client learnt.
+// Outcome is the result of a request as the client saw it.
 type Outcome uint8
 
-// Of these, Unavailable, Cut, Timeout and Wrong leave open whether the request
-// was carried out: a member that gives up waiting may have written before.
+// With Unavailable, ConnBroken, Timeout and InvalidResponse, the client cannot know whether the
+// request took effect, because a member may fail or time out after it has written.
 const (
-	OK           Outcome = iota
-	Gone                 // "there is no such session"
-	Unauthorized         // 401 or 403
-	Unavailable          // 503 with a time to come back
-	Refused              // no connection was made: certainly not done
-	Cut                  // the connection broke
-	Timeout              // no answer within the client's time
-	Wrong                // any other answer: 500, 503 without a time, not JSON
+	OK              Outcome = iota
+	Gone                    // the member reported that the session does not exist
+	Unauthorized            // HTTP status 401 or 403
+	Unavailable             // HTTP status 503 with Retry-After
+	ConnRefused             // no connection was made, so the request had no effect
+	ConnBroken              // the connection broke before the response was complete
+	Timeout                 // no response before the client's deadline
+	InvalidResponse         // anything else, such as 500, 503 without Retry-After, or invalid JSON
 )
 
-// Outcomes lists all outcomes, in order.
+// Outcomes returns all values of Outcome, in order.
 func Outcomes() []Outcome {
-	return []Outcome{OK, Gone, Unauthorized, Unavailable, Refused, Cut, Timeout, Wrong}
+	return []Outcome{OK, Gone, Unauthorized, Unavailable, ConnRefused, ConnBroken, Timeout, InvalidResponse}
 }
 
 func (o Outcome) String() string {
 	return [...]string{"ok", "gone", "unauthorized", "unavailable", "refused", "cut", "timeout", "wrong"}[o]
 }
 
-// answered says that a member said something about the session.
-func (o Outcome) answered() bool { return o == OK || o == Gone || o == Unauthorized }
+// isDefinite reports whether the member gave a definite result: a success or a rejection.
+func (o Outcome) isDefinite() bool { return o == OK || o == Gone || o == Unauthorized }
 
-// denied says that the client was turned away for good.
-func (o Outcome) denied() bool { return o == Gone || o == Unauthorized }
+// isRejection reports whether the member definitely rejected the session or the credentials, as
+// opposed to failing temporarily.
+func (o Outcome) isRejection() bool { return o == Gone || o == Unauthorized }
 
-// Op is one request and its answer.
+// Op records one request that creates, validates or ends a session, and its outcome.
 type Op struct {
 	Kind    Kind
 	Outcome Outcome
-	// Final marks the reads after the load, when all faults have healed. They
-	// count for what is lost or undead, not for gaps and latencies.
+	// Final marks the reads that run after the load has ended and all faults are repaired. They
+	// count in correctness checks, but not in gaps and latencies.
 	Final bool
-	// Watch marks the reads of a watcher, which asks one member alone whatever
-	// its state. They count as final ones do, and while the faults last.
+	// Watch marks the reads of a watcher: a client that keeps querying one member during faults,
+	// even if the member is unhealthy. These reads count in correctness checks, but not in gaps and
+	// latencies.
 	Watch bool
-	// Member is the index of the member that was asked.
+	// Member is the index of the member that received the request.
 	Member int
-	// Session numbers the sessions from 1. It belongs to a journey from its
-	// last step on, so that attempts to send that step again share it. 0 for
-	// Begin.
+	// Session is the session's number, starting at 1, or 0 for Begin. It is assigned before the
+	// last step of a login is sent, so retries of that step share it.
 	Session int
-	// Token is a fingerprint of the token that a Login was given; 0 for none.
+	// Token is a hash of the session token that a Login returned, or 0 if there was none.
 	Token uint64
-	// Start and End are on one monotonic clock, from before sending to after
-	// the whole answer.
+	// Start and End are offsets on one monotonic clock, taken before the request is sent and after
+	// the whole response is read.
 	Start, End time.Duration
 }
 
-// Step is one request of a journey and its answer.
+// Step records one request of a multi-step login, and its outcome.
 //
-// A journey asks a fixed number of questions, and each reply shows the answers
-// that the journey took last. So a client that gives other answers each time
-// sees at the next reply whether a step of its was lost or run twice.
+// A test journey has a fixed number of steps, and each page shows the answers that the server
+// accepted last. Clients submit unique answers, so the next page reveals whether a step was lost or
+// executed twice.
 type Step struct {
-	// Journey numbers the journeys from 1. Requests to begin one that got no
-	// answer share the number of the one that did.
+	// Journey is the login's number, starting at 1. Retries of the request that starts a login
+	// share its number.
 	Journey int
-	// Number says which question is answered, from 1 to Of; 0 begins the
-	// journey. Of is how many questions the journey asks.
-	Number, Of int
-	// Gave is a fingerprint of the answers: the same when they are sent again,
-	// another for others. 0 for a beginning.
-	Gave    uint64
-	Outcome Outcome
-	// Reply is what an OK brought.
+	// Number is the step that the request submits, from 1 to TotalSteps, or 0 for the request that
+	// starts the login.
+	Number, TotalSteps int
+	// AnswerHash identifies the submitted answers, so a retry with the same answers has the same
+	// hash. It is 0 for the request that starts the login.
+	AnswerHash uint64
+	Outcome    Outcome
+	// Reply summarizes the response. It is set only if Outcome is OK.
 	Reply Reply
-	// Watch marks the requests of a watcher, which sends acknowledged answers once
-	// more, to one member alone whatever its state.
+	// Watch marks the requests of a watcher: a client that repeats acknowledged answers to one
+	// member, even if the member is unhealthy.
 	Watch bool
-	// Member is the index of the member that was asked.
+	// Member is the index of the member that received the request.
 	Member int
-	// Start and End are on the clock of [Op].
+	// Start and End use the same clock as [Op.Start] and [Op.End].
 	Start, End time.Duration
 }
 
-// Reply is what a client can tell from the answer to a step.
+// Reply summarizes a successful response to a login step.
 type Reply struct {
 	Page Page
-	// Shown is the fingerprint of the answers that the page shows, 0 for none;
-	// that of the token when the journey ended in a session.
-	Shown uint64
+	// Hash is the hash of the previous answers that the page shows, or 0 if it shows none. For
+	// SessionPage, it is the hash of the session token.
+	Hash uint64
 }
 
-// Page is what a journey shows.
+// Page is the kind of response that a test journey returns for a step.
 type Page uint8
 
-// The last question is asked by a page of its own, so that a journey that counts
-// a step twice asks it too early.
+// MorePage asks for another answer, LastPage asks for the name and password, and SessionPage
+// completes the login. The last page is distinct so that a login that counts a step twice visibly
+// reaches it too early.
 const (
-	More Page = iota
-	Last
-	Session
+	MorePage Page = iota
+	LastPage
+	SessionPage
 )
 
 func (p Page) String() string { return [...]string{"more", "last", "session"}[p] }
 
-// due is the page that an answer to this question brings.
-func (s Step) due() Page {
+// expectedPage returns the page that a successful response to this step must show.
+func (s Step) expectedPage() Page {
 	switch s.Number {
-	case s.Of:
-		return Session
-	case s.Of - 1:
-		return Last
+	case s.TotalSteps:
+		return SessionPage
+	case s.TotalSteps - 1:
+		return LastPage
 	}
-	return More
+	return MorePage
 }
 
-// told reports whether a reply says what is true when these answers are the last
-// that were taken.
-func (s Step) told() bool {
-	return s.Reply.Page == s.due() && (s.Reply.Page == Session || s.Reply.Shown == s.Gave)
+// hasExpectedReply reports whether the response shows the expected page and, unless the login is
+// complete, the answers that this request submitted.
+func (s Step) hasExpectedReply() bool {
+	return s.Reply.Page == s.expectedPage() && (s.Reply.Page == SessionPage || s.Reply.Hash == s.AnswerHash)
 }
 
-// open reports whether it is not known if the request was carried out.
-func (o Outcome) open() bool {
-	return o == Unavailable || o == Cut || o == Timeout || o == Wrong
+// isIndeterminate reports whether the client cannot know if the request took effect.
+func (o Outcome) isIndeterminate() bool {
+	return o == Unavailable || o == ConnBroken || o == Timeout || o == InvalidResponse
 }

@@ -18,203 +18,213 @@ import (
 	"sojourn/http/wire"
 )
 
-// App is an application that signs its users in by OpenID Connect, at whatever member.
+// App is a test OpenID Connect client (relying party). Each method takes a member's base URL, so
+// one flow can span several members.
 type App struct {
-	// Realm is the slash path of its realm; empty is the top level.
+	// Realm is the path of the client's realm, such as "/alpha". Empty means the top-level realm.
 	Realm string
-	// HTTP follows no redirects.
+	// HTTP sends the requests. It does not follow redirects, so that RequestCode can read the code
+	// from the Location header.
 	HTTP *http.Client
 }
 
-// NewApp returns an application whose requests go over a transport, each in so much time.
-func NewApp(realm string, over http.RoundTripper, timeout time.Duration) *App {
+// NewApp returns an App for realm that sends requests through transport, each with the given
+// timeout.
+func NewApp(realm string, transport http.RoundTripper, timeout time.Duration) *App {
 	return &App{Realm: strings.TrimSuffix(realm, "/"), HTTP: &http.Client{
-		Transport: over, Timeout: timeout, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+		Transport: transport, Timeout: timeout, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}
 }
 
-// What an application is registered with. Its users are asked for nothing.
+// Registration data of the test application. Consent is implied, so users never see a consent page.
 const (
-	appID       = "chaos"
-	appSecret   = "a secret that everybody may know" //nolint:gosec // clusters of tests
-	appRedirect = "https://app.example.com/callback"
-	appProvider = `{"consent":{"clientsCanSkipConsent":true},"advancedOAuth2Config":{"refreshTokenGracePeriod":0},"coreOAuth2Config":{"accessTokenLifetime":259200}}`
-	appClient   = `{"_id":"` + appID + `","coreOAuth2ClientConfig":{"userpassword":"` + appSecret + `","redirectionUris":["` + appRedirect + `"],"scopes":["openid"]},` +
+	appID                = "chaos"
+	appSecret            = "a secret that everybody may know" //nolint:gosec // this secret is public and only used in test clusters
+	appRedirectURI       = "https://app.example.com/callback"
+	providerSettingsJSON = `{"consent":{"clientsCanSkipConsent":true},"advancedOAuth2Config":{"refreshTokenGracePeriod":0},"coreOAuth2Config":{"accessTokenLifetime":259200}}`
+	appClientJSON        = `{"_id":"` + appID + `","coreOAuth2ClientConfig":{"userpassword":"` + appSecret + `","redirectionUris":["` + appRedirectURI + `"],"scopes":["openid"]},` +
 		`"advancedOAuth2ClientConfig":{"grantTypes":["authorization_code","refresh_token"],"isConsentImplied":true}}`
 )
 
-// Register makes a provider of the realm, and the application one of its clients.
+// Register enables OpenID Connect in the app's realm and registers the app as an OAuth client. It
+// succeeds if the client already exists.
 func (a *App) Register(ctx context.Context, c *client.Client) error {
-	err := c.PutSettings(ctx, a.Realm, "oauth-oidc", []byte(appProvider))
+	err := c.PutSettings(ctx, a.Realm, "oauth-oidc", []byte(providerSettingsJSON))
 	if err == nil {
-		err = c.CreateOAuthClient(ctx, a.Realm, []byte(appClient))
+		err = c.CreateOAuthClient(ctx, a.Realm, []byte(appClientJSON))
 	}
-	if err != nil && !client.IsStatus(err, http.StatusConflict) { // it was there
+	if err != nil && !client.IsStatus(err, http.StatusConflict) { // 409 means that the client already exists
 		return fmt.Errorf("register an application: %w", err)
 	}
 	return nil
 }
 
-// Introspection is the request by which the application asks about an access token: the path below
-// a member's base, the header and the body.
-func (a *App) Introspection(access string) (path, header, body string) {
-	return a.at("introspect"), "Authorization: Basic " + base64.StdEncoding.EncodeToString([]byte(appID+":"+url.QueryEscape(appSecret))) + "\r\n", url.Values{"token": {access}}.Encode()
+// IntrospectionRequest returns the parts of a raw token introspection request for accessToken: the
+// path relative to a member's base URL, the Authorization header line, and the form body.
+func (a *App) IntrospectionRequest(accessToken string) (path, header, body string) {
+	return a.endpointPath("introspect"), "Authorization: Basic " + base64.StdEncoding.EncodeToString([]byte(appID+":"+url.QueryEscape(appSecret))) + "\r\n", url.Values{"token": {accessToken}}.Encode()
 }
 
-// Tokens are what a code or a refresh token is exchanged for.
+// Tokens holds the tokens from a response of the token endpoint.
 type Tokens struct {
 	Access  string `json:"access_token"`
 	Refresh string `json:"refresh_token"`
 }
 
-// ErrGrant says that a code or refresh token is not good, or no more.
-var ErrGrant = errors.New("the grant is invalid, expired or revoked")
+// ErrInvalidGrant means that the server rejected an authorization code or a refresh token, or
+// refused to issue a code.
+var ErrInvalidGrant = errors.New("the grant is invalid, expired or revoked")
 
-// Code signs in who has a session, silently, and returns the code.
-func (a *App) Code(ctx context.Context, base string, session wire.TokenID) (string, error) {
-	q, err := http.NewRequestWithContext(ctx, http.MethodGet, base+a.at("authorize")+"?"+url.Values{
-		"client_id": {appID}, "response_type": {"code"}, "redirect_uri": {appRedirect}, "scope": {"openid"}, "prompt": {"none"},
+// RequestCode sends an authorization request with prompt=none and the user's session cookie, and
+// returns the authorization code.
+func (a *App) RequestCode(ctx context.Context, baseURL string, session wire.TokenID) (string, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, baseURL+a.endpointPath("authorize")+"?"+url.Values{
+		"client_id": {appID}, "response_type": {"code"}, "redirect_uri": {appRedirectURI}, "scope": {"openid"}, "prompt": {"none"},
 	}.Encode(), http.NoBody)
 	if err != nil {
 		return "", err
 	}
-	q.Header.Set("Cookie", "iPlanetDirectoryPro="+string(session))
-	header, _, err := a.send(q)
+	req.Header.Set("Cookie", "iPlanetDirectoryPro="+string(session))
+	header, _, err := a.send(req)
 	if err != nil {
 		return "", err
 	}
-	to, err := url.Parse(header.Get("Location"))
+	location, err := url.Parse(header.Get("Location"))
 	if err != nil {
 		return "", err
 	}
-	said := to.Query()
-	switch code, fault := said.Get("code"), said.Get("error"); {
+	query := location.Query()
+	switch code, errorCode := query.Get("code"), query.Get("error"); {
 	case code != "":
 		return code, nil
-	case fault == "temporarily_unavailable": // what a 503 is to who can be shown no page
-		return "", &client.Error{Status: http.StatusServiceUnavailable, Failure: wire.Failure{Message: said.Get("error_description")}, RetryAfter: time.Second}
+	case errorCode == "temporarily_unavailable": // the equivalent of status 503 in an OAuth redirect
+		return "", &client.Error{Status: http.StatusServiceUnavailable, Failure: wire.Failure{Message: query.Get("error_description")}, RetryAfter: time.Second}
 	default:
-		return "", fmt.Errorf("expected an authorization code, got %q: %w", fault, ErrGrant)
+		return "", fmt.Errorf("expected an authorization code, got %q: %w", errorCode, ErrInvalidGrant)
 	}
 }
 
-// Redeem exchanges a code.
-func (a *App) Redeem(ctx context.Context, base, code string) (Tokens, error) {
-	return a.exchange(ctx, base, url.Values{"grant_type": {"authorization_code"}, "code": {code}, "redirect_uri": {appRedirect}})
+// RedeemCode exchanges an authorization code for tokens.
+func (a *App) RedeemCode(ctx context.Context, baseURL, code string) (Tokens, error) {
+	return a.requestTokens(ctx, baseURL, url.Values{"grant_type": {"authorization_code"}, "code": {code}, "redirect_uri": {appRedirectURI}})
 }
 
-// Continue exchanges a refresh token.
-func (a *App) Continue(ctx context.Context, base, refresh string) (Tokens, error) {
-	return a.exchange(ctx, base, url.Values{"grant_type": {"refresh_token"}, "refresh_token": {refresh}})
+// Refresh exchanges a refresh token for new tokens.
+func (a *App) Refresh(ctx context.Context, baseURL, refreshToken string) (Tokens, error) {
+	return a.requestTokens(ctx, baseURL, url.Values{"grant_type": {"refresh_token"}, "refresh_token": {refreshToken}})
 }
 
-func (a *App) exchange(ctx context.Context, base string, form url.Values) (got Tokens, err error) {
-	body, err := a.post(ctx, base, "access_token", form)
+func (a *App) requestTokens(ctx context.Context, baseURL string, form url.Values) (tokens Tokens, err error) {
+	body, err := a.post(ctx, baseURL, "access_token", form)
 	if err == nil {
-		err = json.Unmarshal(body, &got)
+		err = json.Unmarshal(body, &tokens)
 	}
-	return got, err
+	return tokens, err
 }
 
-// Active asks a member whether an access token is good.
-func (a *App) Active(ctx context.Context, base, access string) (bool, error) {
-	var said struct {
+// Introspect reports whether the member at baseURL considers accessToken active (RFC 7662).
+func (a *App) Introspect(ctx context.Context, baseURL, accessToken string) (bool, error) {
+	var resp struct {
 		Active *bool `json:"active"`
 	}
-	body, err := a.post(ctx, base, "introspect", url.Values{"token": {access}})
+	body, err := a.post(ctx, baseURL, "introspect", url.Values{"token": {accessToken}})
 	if err == nil {
-		err = json.Unmarshal(body, &said)
+		err = json.Unmarshal(body, &resp)
 	}
 	if err != nil {
 		return false, err
 	}
-	if said.Active == nil {
+	if resp.Active == nil {
 		return false, fmt.Errorf("unexpected introspection response %.100q", body)
 	}
-	return *said.Active, nil
+	return *resp.Active, nil
 }
 
-// Revoke takes a token back, and with a refresh token all of its grant.
-func (a *App) Revoke(ctx context.Context, base, token string) error {
-	_, err := a.post(ctx, base, "token/revoke", url.Values{"token": {token}})
+// Revoke revokes a token (RFC 7009). Revoking a refresh token revokes all tokens of its grant.
+func (a *App) Revoke(ctx context.Context, baseURL, token string) error {
+	_, err := a.post(ctx, baseURL, "token/revoke", url.Values{"token": {token}})
 	return err
 }
 
-func (a *App) at(endpoint string) string { return "/oauth2" + a.Realm + "/" + endpoint }
+func (a *App) endpointPath(endpoint string) string { return "/oauth2" + a.Realm + "/" + endpoint }
 
-func (a *App) post(ctx context.Context, base, endpoint string, form url.Values) ([]byte, error) {
-	q, err := http.NewRequestWithContext(ctx, http.MethodPost, base+a.at(endpoint), strings.NewReader(form.Encode()))
+// post sends form to an OAuth endpoint with HTTP Basic client authentication, and returns the
+// response body.
+func (a *App) post(ctx context.Context, baseURL, endpoint string, form url.Values) ([]byte, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, baseURL+a.endpointPath(endpoint), strings.NewReader(form.Encode()))
 	if err != nil {
 		return nil, err
 	}
-	q.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	q.SetBasicAuth(appID, url.QueryEscape(appSecret))
-	_, body, err := a.send(q)
+	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	req.SetBasicAuth(appID, url.QueryEscape(appSecret))
+	_, body, err := a.send(req)
 	return body, err
 }
 
-const maxAppAnswer = 64 << 10
+const maxAppResponseBytes = 64 << 10
 
-// send returns what was said, or a *client.Error.
-func (a *App) send(q *http.Request) (http.Header, []byte, error) {
-	resp, err := a.HTTP.Do(q)
+// send sends req and returns the response's header and body. For a status of 400 or higher, it
+// returns ErrInvalidGrant or a *client.Error.
+func (a *App) send(req *http.Request) (http.Header, []byte, error) {
+	resp, err := a.HTTP.Do(req)
 	if err != nil {
 		return nil, nil, err
 	}
-	body, err := io.ReadAll(io.LimitReader(resp.Body, maxAppAnswer))
+	body, err := io.ReadAll(io.LimitReader(resp.Body, maxAppResponseBytes))
 	if err = errors.Join(err, resp.Body.Close()); err != nil {
 		return nil, nil, err
 	}
 	if resp.StatusCode < http.StatusBadRequest {
 		return resp.Header, body, nil
 	}
-	var said struct {
+	var errorBody struct {
 		Error string `json:"error"`
 	}
-	if json.Unmarshal(body, &said) == nil && said.Error == "invalid_grant" {
-		return nil, nil, ErrGrant
+	if json.Unmarshal(body, &errorBody) == nil && errorBody.Error == "invalid_grant" {
+		return nil, nil, ErrInvalidGrant
 	}
-	after, _ := strconv.Atoi(resp.Header.Get("Retry-After"))
-	return nil, nil, &client.Error{Status: resp.StatusCode, Failure: wire.Failure{Message: fmt.Sprintf("%.200s", body)}, RetryAfter: time.Duration(after) * time.Second}
+	retryAfter, _ := strconv.Atoi(resp.Header.Get("Retry-After"))
+	return nil, nil, &client.Error{Status: resp.StatusCode, Failure: wire.Failure{Message: fmt.Sprintf("%.200s", body)}, RetryAfter: time.Duration(retryAfter) * time.Second}
 }
 
-// signIn has the application sign in who has a session, and returns its access token, empty if
-// faults were in the way. Some codes go to two members at once: one may answer, and what it gives
-// is not good for long.
-func (w *worker) signIn(ctx context.Context, s session) string {
+// signInToApp runs the authorization code flow with session s and returns the access token, or ""
+// if the flow failed. Sometimes it redeems the code at two members concurrently, to check that at
+// most one succeeds. It then returns "", because reusing a code revokes its tokens.
+func (w *worker) signInToApp(ctx context.Context, s session) string {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), w.load.cfg.Timeout)
 	defer cancel()
 	app := w.load.app
-	next := func() string { return w.load.at(w.turn()) }
-	code, err := app.Code(ctx, next(), s.token)
+	nextBaseURL := func() string { return w.load.baseURL(w.nextMember()) }
+	code, err := app.RequestCode(ctx, nextBaseURL(), s.token)
 	if err != nil {
-		w.judge(err, "a code")
+		w.recordAppError(err, "a code")
 		return ""
 	}
-	first, second := next(), next()
-	if w.random.Float64() >= w.load.cfg.Hedged {
-		tokens, err := app.Redeem(ctx, first, code)
-		w.judge(err, "tokens")
+	first, second := nextBaseURL(), nextBaseURL()
+	if w.random.Float64() >= w.load.cfg.HedgeProbability {
+		tokens, err := app.RedeemCode(ctx, first, code)
+		w.recordAppError(err, "tokens")
 		return tokens.Access
 	}
-	twice := make(chan error, 1)
+	secondResult := make(chan error, 1)
 	go func() {
-		_, err := app.Redeem(ctx, second, code)
-		twice <- err
+		_, err := app.RedeemCode(ctx, second, code)
+		secondResult <- err
 	}()
-	_, err = app.Redeem(ctx, first, code)
-	if other := <-twice; err == nil && other == nil {
-		w.judge(errTwice, "tokens")
+	_, err = app.RedeemCode(ctx, first, code)
+	if secondErr := <-secondResult; err == nil && secondErr == nil {
+		w.recordAppError(errCodeRedeemedTwice, "tokens")
 	}
 	return ""
 }
 
-var errTwice = errors.New("one authorization code was accepted by two members")
+var errCodeRedeemedTwice = errors.New("one authorization code was accepted by two members")
 
-// judge notes an answer that no application should get who did nothing wrong.
-func (w *worker) judge(err error, what string) {
-	if o := outcome(err); o == history.Wrong {
+// recordAppError adds err to the history if it is a response that a correct OAuth client must never
+// get. requested names what the client asked for, for the error message.
+func (w *worker) recordAppError(err error, requested string) {
+	if o := classifyError(err); o == history.InvalidResponse {
 		now := w.load.Now()
-		w.load.add(history.Op{Kind: history.Begin, Outcome: o, Start: now, End: now}, fmt.Errorf("%s for an application: %w", what, err))
+		w.load.recordOp(history.Op{Kind: history.Begin, Outcome: o, Start: now, End: now}, fmt.Errorf("%s for an application: %w", requested, err))
 	}
 }

@@ -1,12 +1,11 @@
-// Package load answers what clients of a cluster are told while it is in trouble.
+// Package load generates client traffic for a chaos run and records the responses.
 //
-// A [Load] logs users in and out, validates their sessions and, where
-// [Config.Journeys] asks for them, takes journeys of several steps to their ends,
-// each request at another member. It writes down every request with its times and
-// its outcome, for package history to judge.
+// A [Load] logs users in and out and validates their sessions. If [Config.Journeys] is set, it also
+// runs multi-step logins, sending each request to a different member. It records every request with
+// its timing and outcome, for package history to check.
 //
-// It plays a balancer that does not know which members are well: it goes on asking
-// a dead one, and it never lets more than a fair share of its workers wait for the
-// same member, so that a frozen member does not stop the requests to the others.
-// What it measures as a gap in service is then the cluster's.
+// The load acts like a load balancer without health checks: it keeps sending requests to dead
+// members. It also limits each member to a fair share of the in-flight requests, so that a frozen
+// member cannot block all workers. A measured gap in service is therefore caused by the cluster,
+// not by the load generator.
 package load

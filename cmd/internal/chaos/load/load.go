@@ -22,159 +22,162 @@ import (
 	"sojourn/http/wire"
 )
 
-// Config says who is loaded, and how hard.
+// Config specifies the cluster to send load to, and the mix and rate of requests.
 type Config struct {
-	// Bases are the URLs of the members; in a history a member is its index.
-	Bases []string
-	// Operator stores the journey and the users of the load.
+	// BaseURLs lists the members' URLs. The history identifies a member by its index in this list.
+	BaseURLs []string
+	// Operator is the administrative token with which the test journeys and users are created.
 	Operator client.OperatorToken
-	// Seed makes the choices of the workers.
+	// Seed seeds the workers' random choices.
 	Seed uint64
-	// Writers log in, every second one out, Readers validate; each is a worker
-	// with connections of its own. 8 of each when zero.
+	// Writers is the number of workers that change sessions: half of them log in and half log out.
+	// Readers is the number of workers that validate sessions. Both default to 8.
 	Writers, Readers int
-	// Journeys is how many journeys of several steps are under way at a time,
-	// each step after a Pause; Idle is how many more rest between their steps,
-	// for IdleRest on average: they find out what was forgotten meanwhile. None
-	// when zero; IdleRest is 10 s when zero.
-	Journeys, Idle int
-	IdleRest       time.Duration
-	// StepTimeout is how long the client of a journey waits for an answer before
-	// it asks another member; 1 s when zero.
+	// Journeys is the number of concurrent multi-step logins that wait Pause between steps.
+	// IdleJourneys is the number of additional logins that wait IdlePause on average (default 10
+	// s), to detect state that is lost while a login is idle.
+	Journeys, IdleJourneys int
+	IdlePause              time.Duration
+	// StepTimeout is how long a multi-step login waits for a response before it tries another
+	// member. The default is 1 s.
 	StepTimeout time.Duration
-	// Watchers of each member read sessions at this member alone, those above
-	// all that have ended: a member that others go around, because it is cut off
-	// or slow, must not be wrong either. 3 when zero.
+	// Watchers is the number of workers per member that query only that member, mostly for
+	// logged-out sessions. They detect stale reads on a partitioned or slow member that other
+	// workers avoid. The default is 3.
 	Watchers int
-	// WatchPause is between two requests of a watcher; 10 ms when zero.
+	// WatchPause is the delay between a watcher's requests. The default is 10 ms.
 	WatchPause time.Duration
-	// Pause is how long a worker waits on average before its next request.
-	// 25 ms when zero: some 600 requests a second of all, which leaves two
-	// cores with members on them room for elections.
+	// Pause is the average delay before a worker's next request. The default of 25 ms gives about
+	// 600 requests per second in total, which leaves enough CPU for leader elections on a two-core
+	// machine.
 	Pause time.Duration
-	// Timeout is how long a client waits for an answer; 5 s when zero. It is
-	// longer than a member waits for a leader, so that members speak first.
+	// Timeout is how long a client waits for a response. The default of 5 s is longer than a member
+	// waits for a leader, so that the member's error arrives first.
 	Timeout time.Duration
-	// Hedged is the share of steps that go to two members at once: the last of
-	// a login as it is, those of journeys with different answers. 0.1 when zero.
-	Hedged float64
-	// Realm is the slash path of the realm that is loaded; "/" when empty.
+	// HedgeProbability is the fraction of steps that are sent to two members at once (default 0.1).
+	// A one-page login sends the same request twice; a multi-step login sends different answers.
+	HedgeProbability float64
+	// Realm is the path of the realm to log in to. The default is "/".
 	Realm string
-	// Store is where the realm keeps journeys, by AM's name (In-Memory, CTS, JWT),
-	// and ClientSide has holders keep their sessions. With neither the realm's
-	// settings stay as they are.
-	Store      string
-	ClientSide bool
-	// Apps has an application sign in half of those who log in: its tokens live as long as
-	// their sessions. Members need a publicURL for that.
-	Apps bool
-	// Users is how many log in; 40 when zero.
+	// JourneyStore is PingAM's name for the store of login state: "In-Memory", "CTS" or "JWT".
+	// ClientSideSessions enables client-side sessions. If neither is set, the realm's stores are
+	// not configured.
+	JourneyStore       string
+	ClientSideSessions bool
+	// UseApp makes half of the one-page logins also sign in to an OpenID Connect application, whose
+	// tokens must stay valid exactly as long as the session. The members need http.publicURL for
+	// this.
+	UseApp bool
+	// Users is the number of test users. The default is 40.
 	Users int
-	// TLS is used for https; nil means the system's roots.
+	// TLS configures HTTPS connections. If it is nil, the system's CA certificates are trusted.
 	TLS *tls.Config
-	// Dial connects to a member; nil: over TCP.
+	// Dial opens a connection to a member. If it is nil, plain TCP is used.
 	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
-	// MaxOps bounds the history; when it is full the load ends with an error. A
-	// million when zero.
+	// MaxOps limits the number of recorded requests; at the limit, Run returns ErrHistoryFull. The
+	// default is one million.
 	MaxOps int
 }
 
 func (c *Config) setDefaults() {
 	c.Writers, c.Readers, c.Watchers = cmp.Or(c.Writers, 8), cmp.Or(c.Readers, 8), cmp.Or(c.Watchers, 3)
-	c.Pause, c.WatchPause, c.IdleRest = cmp.Or(c.Pause, 25*time.Millisecond), cmp.Or(c.WatchPause, 10*time.Millisecond), cmp.Or(c.IdleRest, 10*time.Second)
+	c.Pause, c.WatchPause, c.IdlePause = cmp.Or(c.Pause, 25*time.Millisecond), cmp.Or(c.WatchPause, 10*time.Millisecond), cmp.Or(c.IdlePause, 10*time.Second)
 	c.Timeout, c.StepTimeout = cmp.Or(c.Timeout, 5*time.Second), cmp.Or(c.StepTimeout, time.Second)
-	c.Realm, c.Users, c.Hedged, c.MaxOps = cmp.Or(c.Realm, "/"), cmp.Or(c.Users, 40), cmp.Or(c.Hedged, 0.1), cmp.Or(c.MaxOps, 1_000_000)
+	c.Realm, c.Users, c.HedgeProbability, c.MaxOps = cmp.Or(c.Realm, "/"), cmp.Or(c.Users, 40), cmp.Or(c.HedgeProbability, 0.1), cmp.Or(c.MaxOps, 1_000_000)
 }
 
-// Load is a steady stream of logins, validations and logouts, and the history
-// of what came of them.
+// Load sends a steady stream of logins, validations and logouts to a cluster, and records their
+// outcomes.
 type Load struct {
-	cfg      Config
-	begun    time.Time
-	seed     maphash.Seed
-	password wire.Password // of all users
-	app      *App          // nil for none
+	cfg       Config
+	startedAt time.Time
+	seed      maphash.Seed
+	password  wire.Password // shared by all test users
+	app       *App          // nil unless Config.UseApp is set
 
-	mu         sync.Mutex
-	members    []*loaded
-	ops        []history.Op
-	steps      []history.Step
-	numbers    int // sessions so far
-	trips      int // journeys of several steps so far
-	unfinished []*trip
-	board      board
-	taken      taken
-	samples    []string
+	mu           sync.Mutex
+	members      []*target
+	ops          []history.Op
+	steps        []history.Step
+	sessionCount int // last session number assigned
+	loginCount   int // number of multi-step logins started
+	unfinished   []*multiStepLogin
+	sessions     sessionPool
+	accepted     acceptedSteps
+	samples      []string
 }
 
-type loaded struct {
-	base    string
-	busy    atomic.Int64 // requests that wait for it
-	watched bool         // its watchers run; for Run alone
+// target is a cluster member that receives load.
+type target struct {
+	baseURL  string
+	inFlight atomic.Int64 // number of requests that are waiting for this member
+	watched  bool         // whether its watchers have started; only runWatchers accesses it
 }
 
-// session is one of which a client has the token.
+// session is a session whose token a client has received.
 type session struct {
-	number int
-	token  wire.TokenID
-	user   string // whose it must be; empty when anybody's will do
-	access string // an application's access token that was given in it; empty for none
+	number      int
+	token       wire.TokenID
+	user        string // username that validation must return; empty if it is not checked
+	accessToken string // issued to the test application for this session; empty if none
 }
 
-// Why a load ends by itself.
+// Errors with which a load stops before its context is done.
 var (
 	errStopped = errors.New("chaos: the load stopped")
-	// ErrFull says that the history was full.
-	ErrFull = fmt.Errorf("%w: the history is full", errStopped)
+	// ErrHistoryFull means that the history has reached Config.MaxOps requests.
+	ErrHistoryFull = fmt.Errorf("%w: the history is full", errStopped)
 )
 
-// New returns a load that has not begun.
+// New returns a Load for cfg. It sends no requests until Prepare or Run is called.
 func New(cfg Config) (*Load, error) {
 	cfg.setDefaults()
-	if len(cfg.Bases) == 0 {
+	if len(cfg.BaseURLs) == 0 {
 		return nil, errors.New("chaos: the load needs at least one member")
 	}
-	l := &Load{cfg: cfg, begun: time.Now(), seed: maphash.MakeSeed(), password: wire.Password(rand.Text())}
-	if cfg.Apps {
-		l.app = NewApp(cfg.Realm, l.transport(), cfg.Timeout)
+	l := &Load{cfg: cfg, startedAt: time.Now(), seed: maphash.MakeSeed(), password: wire.Password(rand.Text())}
+	if cfg.UseApp {
+		l.app = NewApp(cfg.Realm, l.newTransport(), cfg.Timeout)
 	}
-	for _, base := range cfg.Bases {
-		if err := l.Add(base); err != nil {
+	for _, baseURL := range cfg.BaseURLs {
+		if err := l.AddMember(baseURL); err != nil {
 			return nil, err
 		}
 	}
 	return l, nil
 }
 
-// Add loads one more member; its index is the next.
-func (l *Load) Add(base string) error {
-	if _, err := client.New(client.Config{Base: base}); err != nil {
+// AddMember adds a member to send load to, with the next free index. It may be called while the
+// load is running.
+func (l *Load) AddMember(baseURL string) error {
+	if _, err := client.New(client.Config{Base: baseURL}); err != nil {
 		return err
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.members = append(l.members, &loaded{base: base})
+	l.members = append(l.members, &target{baseURL: baseURL})
 	return nil
 }
 
-func (l *Load) targets() []*loaded {
+func (l *Load) targets() []*target {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return slices.Clip(l.members)
 }
 
-// at is where a member answers, by its place among those of now: there may be more each time.
-func (l *Load) at(member int) string { return l.targets()[member].base }
+// baseURL returns the URL of the member with the given index, including members that were added
+// after New.
+func (l *Load) baseURL(member int) string { return l.targets()[member].baseURL }
 
-// Prepare stores the journeys and the users, at the first member, and waits until
-// every member has them.
+// Prepare creates the test journeys, users and OAuth client through the first member, and waits
+// until every member can start the journeys.
 func (l *Load) Prepare(ctx context.Context) error {
-	c, err := client.New(client.Config{Base: l.cfg.Bases[0], Operator: l.cfg.Operator, Transport: l.transport()})
+	c, err := client.New(client.Config{Base: l.cfg.BaseURLs[0], Operator: l.cfg.Operator, Transport: l.newTransport()})
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	if err := l.prepare(ctx, c); err != nil {
+	if err := l.createTestData(ctx, c); err != nil {
 		return err
 	}
 	if l.app != nil {
@@ -183,57 +186,58 @@ func (l *Load) Prepare(ctx context.Context) error {
 		}
 	}
 	for _, m := range l.targets() {
-		if err := l.offered(ctx, m.base); err != nil {
+		if err := l.waitForJourneys(ctx, m.baseURL); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-const preparing = 10 * time.Second
+const prepareTimeout = 10 * time.Second
 
-// offered waits until a member begins every journey of the load.
-func (l *Load) offered(ctx context.Context, base string) error {
-	ctx, cancel := context.WithTimeout(ctx, preparing)
+// waitForJourneys polls the member at baseURL until it can start each test journey, for at most
+// prepareTimeout.
+func (l *Load) waitForJourneys(ctx context.Context, baseURL string) error {
+	ctx, cancel := context.WithTimeout(ctx, prepareTimeout)
 	defer cancel()
-	c := l.client(base)
+	c := l.newClient(baseURL)
 	defer c.Close()
-	for _, tree := range []string{journey, routes()[0].tree, routes()[1].tree} {
+	for _, tree := range []string{onePageJourney, testJourneys()[0].tree, testJourneys()[1].tree} {
 		for {
 			_, err := c.Start(ctx, client.Journey{Realm: l.cfg.Realm, Tree: tree})
 			if err == nil {
 				break
 			}
 			if ctx.Err() != nil {
-				return fmt.Errorf("chaos: %s cannot start the journey %s: %w", base, tree, err)
+				return fmt.Errorf("chaos: %s cannot start the journey %s: %w", baseURL, tree, err)
 			}
-			pause(ctx, l.cfg.Pause)
+			sleep(ctx, l.cfg.Pause)
 		}
 	}
 	return nil
 }
 
-// Run keeps the load up until ctx ends, lets running requests end, and returns
-// nil then.
+// Run generates load until ctx is done, waits for in-flight requests, and returns nil. If the
+// history fills up first, it returns ErrHistoryFull.
 func (l *Load) Run(ctx context.Context) error {
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	var group sync.WaitGroup
-	group.Go(func() { l.watch(ctx, stop) })
-	sessions := l.cfg.Writers + l.cfg.Readers
-	for i := range sessions + l.cfg.Journeys + l.cfg.Idle {
-		w := l.worker(i, stop)
-		work := w.read
+	group.Go(func() { l.runWatchers(ctx, stop) })
+	sessionWorkers := l.cfg.Writers + l.cfg.Readers
+	for i := range sessionWorkers + l.cfg.Journeys + l.cfg.IdleJourneys {
+		w := l.newWorker(i, stop)
+		work := w.validateRandomSession
 		switch {
-		case i >= sessions+l.cfg.Journeys:
-			work = func(ctx context.Context) { w.travel(ctx, l.cfg.IdleRest) }
-		case i >= sessions:
-			work = func(ctx context.Context) { w.travel(ctx, l.cfg.Pause) }
+		case i >= sessionWorkers+l.cfg.Journeys:
+			work = func(ctx context.Context) { w.runMultiStepLogin(ctx, l.cfg.IdlePause) }
+		case i >= sessionWorkers:
+			work = func(ctx context.Context) { w.runMultiStepLogin(ctx, l.cfg.Pause) }
 		case i >= l.cfg.Writers:
 		case i%2 == 0:
-			work = w.enter
+			work = w.createSession
 		default:
-			work = w.leave
+			work = w.endSession
 		}
 		group.Go(func() {
 			defer w.close()
@@ -252,21 +256,21 @@ func (l *Load) Run(ctx context.Context) error {
 	return nil
 }
 
-// Members is how many members are loaded.
+// Members returns the number of members that receive load.
 func (l *Load) Members() int { return len(l.targets()) }
 
-// Now is the time on the clock of the history.
-func (l *Load) Now() time.Duration { return time.Since(l.begun) }
+// Now returns the time since the Load was created. All timestamps in the history use this clock.
+func (l *Load) Now() time.Duration { return time.Since(l.startedAt) }
 
-// History is what was recorded so far.
+// History returns the logins, validations and logouts recorded so far.
 func (l *Load) History() []history.Op {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return slices.Clip(l.ops)
 }
 
-// Journeys is what was recorded of journeys of several steps so far.
-func (l *Load) Journeys() []history.Step {
+// JourneyHistory returns the requests of multi-step logins recorded so far.
+func (l *Load) JourneyHistory() []history.Step {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return slices.Clip(l.steps)
@@ -274,83 +278,86 @@ func (l *Load) Journeys() []history.Step {
 
 const maxSamples = 20
 
-// Samples are the first answers that no client should get, in words.
-func (l *Load) Samples() []string {
+// ErrorSamples returns descriptions of the first unexpected responses, at most maxSamples of them.
+func (l *Load) ErrorSamples() []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return slices.Clip(l.samples)
 }
 
-// add records an operation; err is the client's, for a sample.
-func (l *Load) add(op history.Op, err error) (full bool) {
+// recordOp appends op to the history, and keeps err as a sample if the response was unexpected. If
+// the history is full, it drops op and returns true, unless op is a final read.
+func (l *Load) recordOp(op history.Op, err error) (full bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(l.ops)+len(l.steps) >= l.cfg.MaxOps && !op.Final {
 		return true
 	}
 	l.ops = append(l.ops, op)
-	if err != nil && (op.Outcome == history.Wrong || op.Outcome == history.Unauthorized) {
-		l.sample("%s of session %d at member %d, %v after the start: %v", op.Kind, op.Session, op.Member, op.End.Round(time.Millisecond), err)
+	if err != nil && (op.Outcome == history.InvalidResponse || op.Outcome == history.Unauthorized) {
+		l.addSample("%s of session %d at member %d, %v after the start: %v", op.Kind, op.Session, op.Member, op.End.Round(time.Millisecond), err)
 	}
 	return false
 }
 
-// addStep is add for a request of a journey. A refusal is no sample: it may be
-// right.
-func (l *Load) addStep(s history.Step, err error) (full bool) {
+// recordStep appends a request of a multi-step login to the history, or returns true if the history
+// is full. It keeps err as a sample only for invalid responses, because a rejection may be correct.
+func (l *Load) recordStep(s history.Step, err error) (full bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(l.ops)+len(l.steps) >= l.cfg.MaxOps {
 		return true
 	}
 	l.steps = append(l.steps, s)
-	if s.Outcome == history.Wrong {
-		l.sample("step %d of journey %d at member %d, %v after the start: %v", s.Number, s.Journey, s.Member, s.End.Round(time.Millisecond), err)
+	if s.Outcome == history.InvalidResponse {
+		l.addSample("step %d of journey %d at member %d, %v after the start: %v", s.Number, s.Journey, s.Member, s.End.Round(time.Millisecond), err)
 	}
 	return false
 }
 
-func (l *Load) sample(format string, args ...any) {
+func (l *Load) addSample(format string, args ...any) {
 	if len(l.samples) < maxSamples {
 		l.samples = append(l.samples, fmt.Sprintf(format, args...))
 	}
 }
 
-// fingerprint stands for a text in a history; that of no text is 0.
-func (l *Load) fingerprint(text string) uint64 {
-	if text == "" {
+// fingerprint returns the hash that represents s, a token or an answer, in the history. The empty
+// string maps to 0.
+func (l *Load) fingerprint(s string) uint64 {
+	if s == "" {
 		return 0
 	}
-	return maphash.String(l.seed, text)
+	return maphash.String(l.seed, s)
 }
 
-// client makes a client for a member that shares no connection with any other.
-func (l *Load) client(base string) *client.Client {
-	c, err := client.New(client.Config{Base: base, Timeout: l.cfg.Timeout, Transport: l.transport()})
+// newClient returns a client for the member at baseURL that shares no connections with other
+// clients.
+func (l *Load) newClient(baseURL string) *client.Client {
+	c, err := client.New(client.Config{Base: baseURL, Timeout: l.cfg.Timeout, Transport: l.newTransport()})
 	if err != nil {
 		panic(fmt.Sprintf("chaos: invalid base URL despite validation: %v", err))
 	}
 	return c
 }
 
-func (l *Load) transport() *http.Transport {
+func (l *Load) newTransport() *http.Transport {
 	return &http.Transport{DisableCompression: true, DialContext: l.cfg.Dial, TLSClientConfig: l.cfg.TLS}
 }
 
 const finalReaders = 16
 
-// finalTries is how often a member may fail to answer a final read, and
-// finalPause how long it has to recover between.
+// A final read is attempted up to finalReadAttempts times, with finalReadRetryDelay between
+// attempts to let the member recover.
 const (
-	finalTries = 5
-	finalPause = 500 * time.Millisecond
+	finalReadAttempts   = 5
+	finalReadRetryDelay = 500 * time.Millisecond
 )
 
-// ReadAll reads every acknowledged session at every member. It belongs after
-// Run, when all faults have healed.
-func (l *Load) ReadAll(ctx context.Context) error {
+// ReadAllSessions validates every acknowledged session on every member and records the results as
+// final reads. Call it after Run, when all faults are repaired.
+func (l *Load) ReadAllSessions(ctx context.Context) error {
 	l.mu.Lock()
-	all := l.board.all
+	sessions := l.sessions.all
 	l.mu.Unlock()
 	var next atomic.Int64
 	group, ctx := errgroup.WithContext(ctx)
@@ -358,17 +365,17 @@ func (l *Load) ReadAll(ctx context.Context) error {
 		group.Go(func() error {
 			var clients []*client.Client
 			for _, m := range l.targets() {
-				c := l.client(m.base)
+				c := l.newClient(m.baseURL)
 				defer c.Close()
 				clients = append(clients, c)
 			}
 			for {
 				i := int(next.Add(1)) - 1
-				if i >= len(all) || ctx.Err() != nil {
+				if i >= len(sessions) || ctx.Err() != nil {
 					return ctx.Err()
 				}
 				for member, c := range clients {
-					l.finalRead(ctx, c, member, all[i])
+					l.finalRead(ctx, c, member, sessions[i])
 				}
 			}
 		})
@@ -383,27 +390,31 @@ func (l *Load) ReadAll(ctx context.Context) error {
 	return nil
 }
 
+// finalRead validates session s on one member, retrying until the result is definite or the
+// attempts are used up. Only the last attempt is recorded.
 func (l *Load) finalRead(ctx context.Context, c *client.Client, member int, s session) {
-	for try := range finalTries {
-		op, err := l.peek(ctx, c, member, s)
+	for attempt := range finalReadAttempts {
+		op, err := l.peekSession(ctx, c, member, s)
 		op.Final = true
-		answered := op.Outcome == history.OK || op.Outcome == history.Gone || op.Outcome == history.Unauthorized
-		if answered || try == finalTries-1 || ctx.Err() != nil {
-			l.add(op, err)
+		definite := op.Outcome == history.OK || op.Outcome == history.Gone || op.Outcome == history.Unauthorized
+		if definite || attempt == finalReadAttempts-1 || ctx.Err() != nil {
+			l.recordOp(op, err)
 			return
 		}
-		pause(ctx, finalPause)
+		sleep(ctx, finalReadRetryDelay)
 	}
 }
 
-func read(valid bool, err error) history.Outcome {
+// validationOutcome classifies the result of validating a session or an access token.
+func validationOutcome(valid bool, err error) history.Outcome {
 	if err == nil && !valid {
 		return history.Gone
 	}
-	return outcome(err)
+	return classifyError(err)
 }
 
-func pause(ctx context.Context, d time.Duration) {
+// sleep waits for d or until ctx is done.
+func sleep(ctx context.Context, d time.Duration) {
 	select {
 	case <-time.After(d):
 	case <-ctx.Done():

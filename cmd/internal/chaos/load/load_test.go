@@ -29,13 +29,13 @@ func must(t *testing.T, err error) {
 func loadFor(t *testing.T, c *fakeCluster, d time.Duration) *Load {
 	t.Helper()
 	l, err := New(Config{
-		Bases: c.bases(), Dial: c.dial(), Operator: "operator", Seed: 1, Pause: 2 * time.Millisecond, Timeout: time.Second, Hedged: 0.3, Apps: true,
+		BaseURLs: c.bases(), Dial: c.dial(), Operator: "operator", Seed: 1, Pause: 2 * time.Millisecond, Timeout: time.Second, HedgeProbability: 0.3, UseApp: true,
 	})
 	must(t, err)
 	must(t, l.Prepare(t.Context()))
 	runUntil(t, l, func() bool { return l.Now() >= d && len(l.History()) >= 800 })
 	c.mend()
-	must(t, l.ReadAll(t.Context()))
+	must(t, l.ReadAllSessions(t.Context()))
 	return l
 }
 
@@ -78,21 +78,21 @@ func TestLoadAndVerdict(t *testing.T) {
 func judged(t *testing.T, l *Load, want []string, rude bool) (wrong []string) {
 	t.Helper()
 	complain := func(format string, args ...any) { wrong = append(wrong, fmt.Sprintf(format, args...)) }
-	v := history.Check(l.History(), 3)
+	v := history.CheckSessions(l.History(), 3)
 	if v.Acknowledged < 20 || v.LoggedOut < 10 {
 		complain("only %d sessions and %d logouts", v.Acknowledged, v.LoggedOut)
 	}
 	err := v.Err()
 	if len(want) == 0 && err != nil {
-		t.Fatalf("%v\n%q", err, l.Samples())
+		t.Fatalf("%v\n%q", err, l.ErrorSamples())
 	}
 	for _, part := range want {
 		if err == nil || !strings.Contains(err.Error(), part) {
 			complain("not found: %s; found: %v", part, err)
 		}
 	}
-	if rude && !strings.Contains(strings.Join(l.Samples(), "\n"), "503") {
-		complain("the samples do not show the answer: %q", l.Samples())
+	if rude && !strings.Contains(strings.Join(l.ErrorSamples(), "\n"), "503") {
+		complain("the samples do not show the answer: %q", l.ErrorSamples())
 	}
 	watched := make([]int, 3)
 	for _, op := range l.History() {
@@ -123,7 +123,7 @@ func TestLoadMeasuresOutage(t *testing.T) {
 				t.Errorf("%v: a gap of %v, want about %v", kind, f.Gap, outage)
 			}
 		}
-		must(t, history.Check(l.History(), 3).Err())
+		must(t, history.CheckSessions(l.History(), 3).Err())
 	})
 }
 
@@ -132,7 +132,7 @@ func TestLoadMeasuresOutage(t *testing.T) {
 func TestLoadGoesAround(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, network *simnet.Network) {
 		c := newFakeOn(t, network, 3, fakeFaults{})
-		l, err := New(Config{Bases: append(c.bases(), c.frozen(t)), Dial: c.dial(), Pause: 2 * time.Millisecond, Timeout: 600 * time.Millisecond})
+		l, err := New(Config{BaseURLs: append(c.bases(), c.frozen(t)), Dial: c.dial(), Pause: 2 * time.Millisecond, Timeout: 600 * time.Millisecond})
 		must(t, err)
 		ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
 		defer cancel()
@@ -159,9 +159,9 @@ func TestLoadGoesAround(t *testing.T) {
 
 func TestLoadEndsWhenFull(t *testing.T) {
 	c := newFake(t, 1, fakeFaults{})
-	l, err := New(Config{Bases: c.bases(), Pause: time.Millisecond, MaxOps: 50})
+	l, err := New(Config{BaseURLs: c.bases(), Pause: time.Millisecond, MaxOps: 50})
 	must(t, err)
-	if err := l.Run(t.Context()); !errors.Is(err, ErrFull) {
+	if err := l.Run(t.Context()); !errors.Is(err, ErrHistoryFull) {
 		t.Errorf("got %v", err)
 	}
 	if n := len(l.History()); n != 50 {
@@ -175,15 +175,15 @@ func TestLoadEndsWhenFull(t *testing.T) {
 // TestUnanswered: a member that is gone in the end is not passed over.
 func TestUnanswered(t *testing.T) {
 	c := newFake(t, 2, fakeFaults{})
-	l, err := New(Config{Bases: c.bases(), Pause: time.Millisecond, Timeout: time.Second, Users: 1})
+	l, err := New(Config{BaseURLs: c.bases(), Pause: time.Millisecond, Timeout: time.Second, Users: 1})
 	must(t, err)
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
 	must(t, l.Run(ctx))
-	l.board.all = l.board.all[:1]
+	l.sessions.all = l.sessions.all[:1]
 	c.members[1].Close()
-	must(t, l.ReadAll(t.Context()))
-	if v := history.Check(l.History(), 2); v.Unread == 0 {
+	must(t, l.ReadAllSessions(t.Context()))
+	if v := history.CheckSessions(l.History(), 2); v.MissingFinalReads == 0 {
 		t.Errorf("nothing is missing: %+v", v)
 	}
 }

@@ -18,207 +18,214 @@ import (
 	"sojourn/http/wire"
 )
 
-// travel takes one journey from its start to its session, each request at
-// another member. rest is how long the client thinks between two steps, on
-// average. A journey that is on its way when the load ends is left to
-// FinishJourneys.
-func (w *worker) travel(ctx context.Context, rest time.Duration) {
+// runMultiStepLogin runs one multi-step login to completion, sending each request to a different
+// member and waiting meanPause on average between steps. If the load ends first, the login is left
+// for FinishJourneys.
+func (w *worker) runMultiStepLogin(ctx context.Context, meanPause time.Duration) {
 	w.load.mu.Lock()
-	w.load.trips++
-	t := &trip{route: routes()[w.random.IntN(len(routes()))], number: w.load.trips, begun: w.load.Now()}
+	w.load.loginCount++
+	login := &multiStepLogin{testJourney: testJourneys()[w.random.IntN(len(testJourneys()))], number: w.load.loginCount, startedAt: w.load.Now()}
 	w.load.mu.Unlock()
-	for ctx.Err() == nil && !t.over {
-		w.advance(ctx, t)
-		if !t.over {
-			pause(ctx, rest/2+time.Duration(w.random.Int64N(int64(rest)+1)))
+	for ctx.Err() == nil && !login.done {
+		w.completeStep(ctx, login)
+		if !login.done {
+			sleep(ctx, meanPause/2+time.Duration(w.random.Int64N(int64(meanPause)+1)))
 		}
 	}
-	if !t.over && t.at > 0 {
+	if !login.done && login.stepNumber > 0 {
 		w.load.mu.Lock()
-		w.load.unfinished = append(w.load.unfinished, t)
+		w.load.unfinished = append(w.load.unfinished, login)
 		w.load.mu.Unlock()
 	}
 }
 
-// advance answers the question that waits until it is answered, the answers are
-// refused, or the load ends.
-func (w *worker) advance(ctx context.Context, t *trip) {
-	at, severed := t.at, 0
-	for ctx.Err() == nil && !t.over && t.at == at {
-		if w.load.Now()-t.begun > tripLife {
-			t.over = true
+// completeStep retries the login's current step until it is accepted, all answers are rejected, the
+// login is too old, or the load ends. It pauses after a 503 or an invalid response, and after
+// connections to all members have failed.
+func (w *worker) completeStep(ctx context.Context, login *multiStepLogin) {
+	step, connErrors := login.stepNumber, 0
+	for ctx.Err() == nil && !login.done && login.stepNumber == step {
+		if w.load.Now()-login.startedAt > maxLoginAge {
+			login.done = true
 			return
 		}
-		o := w.attempt(ctx, t)
-		severed++
-		if o != history.Refused && o != history.Cut {
-			severed = 0
+		o := w.attemptStep(ctx, login)
+		connErrors++
+		if o != history.ConnRefused && o != history.ConnBroken {
+			connErrors = 0
 		}
-		if o == history.Unavailable || o == history.Wrong || severed >= len(w.clients) {
-			severed = 0
-			w.breathe(ctx)
+		if o == history.Unavailable || o == history.InvalidResponse || connErrors >= len(w.clients) {
+			connErrors = 0
+			w.pause(ctx)
 		}
 	}
 }
 
-type outgoing struct {
+// stepRequest is a request of a multi-step login that is ready to be sent.
+type stepRequest struct {
 	member int
 	client *client.Client
 	step   history.Step
-	sent   *answers // nil for a start
+	sent   *answers // the answers to submit; nil for the request that starts a login
 }
 
-type returned struct {
-	outgoing
-	reply wire.Reply
-	shown string
+// stepResponse is a stepRequest together with the member's response.
+type stepResponse struct {
+	stepRequest
+	reply     wire.Reply
+	prefilled string
 }
 
-// attempt sends the question's answers to a member, or to begin with sometimes
-// two different ones to two members. The first that is acknowledged counts;
-// then the other may still be under way.
-func (w *worker) attempt(ctx context.Context, t *trip) history.Outcome {
-	if t.asked == 0 {
-		t.asked = w.load.Now()
+// attemptStep submits the current step once and returns the outcome. The first attempt at a step
+// sometimes races two different answers on two members. The first acknowledgment wins, and the
+// other request may still be in flight on return.
+func (w *worker) attemptStep(ctx context.Context, login *multiStepLogin) history.Outcome {
+	if login.firstAttemptAt == 0 {
+		login.firstAttemptAt = w.load.Now()
 	}
-	first := len(t.sent) == 0
-	out := []outgoing{w.outgoing(t)}
-	if out[0].sent == nil && t.at > 0 {
-		t.over = true
+	isFirstAttempt := len(login.sent) == 0
+	requests := []stepRequest{w.newStepRequest(login)}
+	if requests[0].sent == nil && login.stepNumber > 0 {
+		login.done = true
 		return history.Unauthorized
 	}
-	if first && t.at > 0 && w.random.Float64() < w.load.cfg.Hedged {
-		t.anew(w.random, w.load.cfg.Users, w.load.password)
-		out = append(out, w.outgoing(t))
+	if isFirstAttempt && login.stepNumber > 0 && w.random.Float64() < w.load.cfg.HedgeProbability {
+		login.newAnswers(w.random, w.load.cfg.Users, w.load.password)
+		requests = append(requests, w.newStepRequest(login))
 	}
-	if len(out) == 1 {
-		r := w.send(ctx, t, out[0])
-		w.settle(ctx, t, r)
-		return r.step.Outcome
+	if len(requests) == 1 {
+		resp := w.sendStep(ctx, login, requests[0])
+		w.handleStepResponse(ctx, login, resp)
+		return resp.step.Outcome
 	}
-	answered := make(chan returned, len(out))
-	for _, o := range out {
-		w.late.Go(func() { answered <- w.send(ctx, t, o) })
+	responses := make(chan stepResponse, len(requests))
+	for _, req := range requests {
+		w.hedged.Go(func() { responses <- w.sendStep(ctx, login, req) })
 	}
-	var r returned
-	for range out {
-		r = <-answered
-		w.settle(ctx, t, r)
-		if r.step.Outcome == history.OK {
+	var resp stepResponse
+	for range requests {
+		resp = <-responses
+		w.handleStepResponse(ctx, login, resp)
+		if resp.step.Outcome == history.OK {
 			break
 		}
 	}
-	return r.step.Outcome
+	return resp.step.Outcome
 }
 
-func (w *worker) outgoing(t *trip) outgoing {
-	o := outgoing{member: w.turn(), step: history.Step{Journey: t.number, Number: t.at, Of: t.of}}
-	o.client = w.clients[o.member]
-	if t.at > 0 {
-		if o.sent = t.choose(w.random, w.load.cfg.Users, w.load.password); o.sent != nil {
-			o.step.Gave = w.load.fingerprint(o.sent.text)
+// newStepRequest chooses the member and the answers for the next attempt at the login's current
+// step.
+func (w *worker) newStepRequest(login *multiStepLogin) stepRequest {
+	req := stepRequest{member: w.nextMember(), step: history.Step{Journey: login.number, Number: login.stepNumber, TotalSteps: login.totalSteps}}
+	req.client = w.clients[req.member]
+	if login.stepNumber > 0 {
+		if req.sent = login.chooseAnswers(w.random, w.load.cfg.Users, w.load.password); req.sent != nil {
+			req.step.AnswerHash = w.load.fingerprint(req.sent.name)
 		}
 	}
-	return o
+	return req
 }
 
-// send makes one request of a trip. Like other requests it is not cut short when
-// the load ends.
-func (w *worker) send(ctx context.Context, t *trip, o outgoing) returned {
+// sendStep sends one request of a multi-step login, limited by Config.StepTimeout. Like other
+// worker requests, it is not canceled when the load ends.
+func (w *worker) sendStep(ctx context.Context, login *multiStepLogin, req stepRequest) stepResponse {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), w.load.cfg.StepTimeout)
 	defer cancel()
-	busy := &w.load.targets()[o.member].busy
-	busy.Add(1)
-	defer busy.Add(-1)
-	r, full := w.load.send(ctx, t.tree, o)
+	inFlight := &w.load.targets()[req.member].inFlight
+	inFlight.Add(1)
+	defer inFlight.Add(-1)
+	resp, full := w.load.sendAndRecordStep(ctx, login.tree, req)
 	if full {
-		w.stop(ErrFull)
+		w.stop(ErrHistoryFull)
 	}
-	return r
+	return resp
 }
 
-func (l *Load) send(ctx context.Context, tree string, o outgoing) (r returned, full bool) {
-	r.outgoing = o
+// sendAndRecordStep sends req and records it in the history, and reports whether the history is
+// full. tree names the journey, and is used only if req starts a login.
+func (l *Load) sendAndRecordStep(ctx context.Context, tree string, req stepRequest) (resp stepResponse, full bool) {
+	resp.stepRequest = req
 	var err error
-	r.step.Member, r.step.Start = o.member, l.Now()
-	if o.sent == nil {
-		r.reply, err = o.client.Start(ctx, client.Journey{Realm: l.cfg.Realm, Tree: tree})
+	resp.step.Member, resp.step.Start = req.member, l.Now()
+	if req.sent == nil {
+		resp.reply, err = req.client.Start(ctx, client.Journey{Realm: l.cfg.Realm, Tree: tree})
 	} else {
-		r.reply, err = o.client.Next(ctx, l.cfg.Realm, o.sent.step)
+		resp.reply, err = req.client.Next(ctx, l.cfg.Realm, req.sent.step)
 	}
 	if err == nil {
-		r.step.Reply, r.shown, err = l.shown(r.reply)
+		resp.step.Reply, resp.prefilled, err = l.summarizeReply(resp.reply)
 	}
-	r.step.End, r.step.Outcome = l.Now(), outcome(err)
-	if errors.Is(ctx.Err(), context.Canceled) { // a watcher's, when the load ends
-		return r, false
+	resp.step.End, resp.step.Outcome = l.Now(), classifyError(err)
+	if errors.Is(ctx.Err(), context.Canceled) { // a watcher's request was canceled at the end of the load; do not record it
+		return resp, false
 	}
-	return r, l.addStep(r.step, err)
+	return resp, l.recordStep(resp.step, err)
 }
 
-// settle draws the consequences of an answer for the trip.
-func (w *worker) settle(ctx context.Context, t *trip, r returned) {
+// handleStepResponse updates the login from a response: it marks the answers as rejected, advances
+// to the next page, or ends the login. A temporary failure changes nothing.
+func (w *worker) handleStepResponse(ctx context.Context, login *multiStepLogin, resp stepResponse) {
 	switch {
-	case r.step.Outcome == history.Unauthorized && r.sent != nil:
-		r.sent.refused = true
-	case r.step.Outcome == history.Unauthorized:
-		t.over = true
-	case r.step.Outcome != history.OK:
-	case r.step.Reply.Page == history.Session:
-		t.over = true
-		if r.sent != nil {
-			w.arrive(ctx, t, r)
+	case resp.step.Outcome == history.Unauthorized && resp.sent != nil:
+		resp.sent.rejected = true
+	case resp.step.Outcome == history.Unauthorized:
+		login.done = true
+	case resp.step.Outcome != history.OK:
+	case resp.step.Reply.Page == history.SessionPage:
+		login.done = true
+		if resp.sent != nil {
+			w.publishSession(ctx, login, resp)
 		}
 	default:
-		given := ""
-		if r.sent != nil {
-			given = r.sent.text
+		submitted := ""
+		if resp.sent != nil {
+			submitted = resp.sent.name
 			w.load.mu.Lock()
-			w.load.taken.post(r.outgoing)
+			w.load.accepted.add(resp.stepRequest)
 			w.load.mu.Unlock()
 		}
-		t.take(r.reply, given, r.shown)
+		login.advance(resp.reply, submitted, resp.prefilled)
 	}
 }
 
-// arrive posts the session that a journey ended in, for others to read and to
-// end, and asks another member for it first.
-func (w *worker) arrive(ctx context.Context, t *trip, r returned) {
-	s := session{number: w.number(), token: r.reply.Success.TokenID, user: r.sent.text}
-	if w.load.add(history.Op{
-		Kind: history.Login, Member: r.step.Member, Session: s.number, Token: r.step.Reply.Shown, Start: t.asked, End: r.step.End,
+// publishSession records the session that a multi-step login created and validates it on the next
+// member. It then adds the session to the pool, for other workers to validate and log out.
+func (w *worker) publishSession(ctx context.Context, login *multiStepLogin, resp stepResponse) {
+	s := session{number: w.nextSessionNumber(), token: resp.reply.Success.TokenID, user: resp.sent.name}
+	if w.load.recordOp(history.Op{
+		Kind: history.Login, Member: resp.step.Member, Session: s.number, Token: resp.step.Reply.Hash, Start: login.firstAttemptAt, End: resp.step.End,
 	}, nil) {
-		w.stop(ErrFull)
+		w.stop(ErrHistoryFull)
 	}
 	w.validate(ctx, s)
 	w.load.mu.Lock()
-	w.load.board.post(s)
+	w.load.sessions.add(s)
 	w.load.mu.Unlock()
 }
 
-// FinishJourneys takes all journeys to their ends that were on their way when the
-// load ended. It belongs after Run, when all faults have healed; those that have
-// no end when ctx ends stay as they are.
+// FinishJourneys completes the multi-step logins that were in progress when the load ended. Call it
+// after Run, when all faults are repaired. If ctx is done first, the remaining logins stay
+// incomplete.
 func (l *Load) FinishJourneys(ctx context.Context) error {
 	l.mu.Lock()
-	left := l.unfinished
+	unfinished := l.unfinished
 	l.unfinished = nil
 	l.mu.Unlock()
-	next := make(chan *trip, len(left))
-	for _, t := range left {
-		next <- t
+	next := make(chan *multiStepLogin, len(unfinished))
+	for _, login := range unfinished {
+		next <- login
 	}
 	close(next)
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	var group errgroup.Group
 	for i := range finalReaders {
-		w := l.worker(1<<20+i, stop)
+		w := l.newWorker(1<<20+i, stop)
 		group.Go(func() error {
 			defer w.close()
-			for t := range next {
-				for ctx.Err() == nil && !t.over {
-					w.advance(ctx, t)
+			for login := range next {
+				for ctx.Err() == nil && !login.done {
+					w.completeStep(ctx, login)
 				}
 			}
 			return nil
@@ -227,121 +234,126 @@ func (l *Load) FinishJourneys(ctx context.Context) error {
 	return group.Wait()
 }
 
-// errPage says that a reply is none that the trees of trips give.
-var errPage = errors.New("the response is neither a page of the journey nor a session")
+// errUnexpectedPage means that a response is not one that the multi-step test journeys can return.
+var errUnexpectedPage = errors.New("the response is neither a page of the journey nor a session")
 
-type route struct {
-	tree string
-	of   int // questions
+type testJourney struct {
+	tree       string
+	totalSteps int // number of pages that the client must submit
 }
 
-// routes are the trees that journeys of several steps run. Both ask for a text
-// again and again, fill in what was given before, and count the answers in the
-// journey's state; the last page asks for name and password. One begins without
-// a trace, the other is kept from its start on.
-func routes() []route { return []route{{"chaos-steps", 5}, {"chaos-kept", 4}} }
+// testJourneys returns the multi-step test journeys. Both repeatedly ask for a string, prefill it
+// with the previous answer and count the answers in the login's state; the last page asks for a
+// name and password. "chaos-kept" stores state on the server from the first request, and
+// "chaos-steps" only later.
+func testJourneys() []testJourney { return []testJourney{{"chaos-steps", 5}, {"chaos-kept", 4}} }
 
-// trip is a journey on its way. Its question is the one that waits, number at;
-// 0 while it has not begun.
-type trip struct {
-	route
-	number   int // of the journey
-	at       int
-	question wire.Step
-	shown    string // what the question has filled in
-	sent     []*answers
-	begun    time.Duration
-	asked    time.Duration // when the question was first answered, 0 before
-	over     bool
+// multiStepLogin is the client's state of a multi-step login in progress. page is the page that
+// awaits answers, and stepNumber is its number, or 0 before the login has started.
+type multiStepLogin struct {
+	testJourney
+	number         int // identifies the login in the history
+	stepNumber     int
+	page           wire.Step
+	prefilled      string // the previous answer, as the current page shows it
+	sent           []*answers
+	startedAt      time.Duration
+	firstAttemptAt time.Duration // when the current step was first submitted; 0 before that
+	done           bool
 }
 
-// answers are what was sent for the question that waits.
+// answers is one set of values that was submitted for a login's current step.
 type answers struct {
-	step    wire.Step
-	text    string // of the name, which tells them apart
-	refused bool
+	step     wire.Step
+	name     string // value of the NameCallback, which identifies this set of answers
+	rejected bool
 }
 
-// tripLife is when a client gives a journey up, which ends at the latest five
-// minutes after its start whatever the cluster does.
-const tripLife = 4 * time.Minute
+// maxLoginAge is the age at which a client abandons a login. It is below the five minutes after
+// which even a healthy cluster expires the login.
+const maxLoginAge = 4 * time.Minute
 
-// Answers to a question are sent again as they are after a failure, but for a
-// share of the times, and up to a number of different ones.
+// A retry normally resends the same answers. With newAnswersProbability it sends new answers
+// instead, up to maxAnswerVariants different sets per step.
 const (
-	anewShare = 0.1
-	maxAnew   = 4
+	newAnswersProbability = 0.1
+	maxAnswerVariants     = 4
 )
 
-// choose says what to send next: as a rule the latest answers once more, whose
-// fate is not known. nil when all were refused.
-func (t *trip) choose(random *rand.Rand, users int, password wire.Password) *answers {
-	open := slices.DeleteFunc(slices.Clone(t.sent), func(a *answers) bool { return a.refused })
+// chooseAnswers returns the answers for the next attempt at the current step: usually the latest
+// that were not rejected, and sometimes new ones. It returns nil if all submitted answers were
+// rejected.
+func (m *multiStepLogin) chooseAnswers(random *rand.Rand, users int, password wire.Password) *answers {
+	pending := slices.DeleteFunc(slices.Clone(m.sent), func(a *answers) bool { return a.rejected })
 	switch {
-	case len(open) == 0 && len(t.sent) > 0:
+	case len(pending) == 0 && len(m.sent) > 0:
 		return nil
-	case len(open) == 0, len(t.sent) < maxAnew && random.Float64() < anewShare:
-		return t.anew(random, users, password)
+	case len(pending) == 0, len(m.sent) < maxAnswerVariants && random.Float64() < newAnswersProbability:
+		return m.newAnswers(random, users, password)
 	}
-	return open[len(open)-1]
+	return pending[len(pending)-1]
 }
 
-// anew makes answers that were not sent before: a text that depends on all that
-// were taken, or the name of a user.
-func (t *trip) anew(random *rand.Rand, users int, password wire.Password) *answers {
-	text := user(random.IntN(users))
-	if t.at < t.of {
-		sum := sha256.Sum256(binary.BigEndian.AppendUint64([]byte(t.shown), random.Uint64()))
-		text = hex.EncodeToString(sum[:8])
+// newAnswers creates answers for the current step and adds them to m.sent. The last step gets a
+// random user's credentials. Other steps get a unique string that is derived from the previously
+// accepted answer.
+func (m *multiStepLogin) newAnswers(random *rand.Rand, users int, password wire.Password) *answers {
+	name := username(random.IntN(users))
+	if m.stepNumber < m.totalSteps {
+		sum := sha256.Sum256(binary.BigEndian.AppendUint64([]byte(m.prefilled), random.Uint64()))
+		name = hex.EncodeToString(sum[:8])
 	}
-	a := &answers{step: t.question, text: text}
-	a.step.Callbacks = slices.Clone(t.question.Callbacks)
+	a := &answers{step: m.page, name: name}
+	a.step.Callbacks = slices.Clone(m.page.Callbacks)
 	for i := range a.step.Callbacks {
 		cb := &a.step.Callbacks[i]
 		cb.Input = slices.Clone(cb.Input)
 		switch cb.Type {
 		case "NameCallback":
-			cb.Input[0].Value = text
+			cb.Input[0].Value = name
 		case "PasswordCallback":
 			cb.Input[0].Value = string(password)
 		}
 	}
-	t.sent = append(t.sent, a)
+	m.sent = append(m.sent, a)
 	return a
 }
 
-func (l *Load) shown(reply wire.Reply) (history.Reply, string, error) {
+// summarizeReply converts a response of a multi-step test journey to its form in the history, and
+// also returns the answer that the page has prefilled. It returns an error if the journey cannot
+// produce that response.
+func (l *Load) summarizeReply(reply wire.Reply) (history.Reply, string, error) {
 	if reply.Success != nil {
 		if reply.Success.TokenID == "" {
 			return history.Reply{}, "", errNoToken
 		}
-		return history.Reply{Page: history.Session, Shown: l.fingerprint(string(reply.Success.TokenID))}, "", nil
+		return history.Reply{Page: history.SessionPage, Hash: l.fingerprint(string(reply.Success.TokenID))}, "", nil
 	}
-	page := history.More
+	page := history.MorePage
 	switch {
 	case reply.Step == nil, len(reply.Step.Callbacks) == 0, len(reply.Step.Callbacks[0].Input) == 0:
-		return history.Reply{}, "", errPage
+		return history.Reply{}, "", errUnexpectedPage
 	case reply.Step.Stage == "last":
-		page = history.Last
+		page = history.LastPage
 	case reply.Step.Stage != "more":
-		return history.Reply{}, "", errPage
+		return history.Reply{}, "", errUnexpectedPage
 	}
-	text, ok := reply.Step.Callbacks[0].Input[0].Value.(string)
+	name, ok := reply.Step.Callbacks[0].Input[0].Value.(string)
 	if !ok {
-		return history.Reply{}, "", fmt.Errorf("%w: the name is %T", errPage, reply.Step.Callbacks[0].Input[0].Value)
+		return history.Reply{}, "", fmt.Errorf("%w: the name is %T", errUnexpectedPage, reply.Step.Callbacks[0].Input[0].Value)
 	}
-	return history.Reply{Page: page, Shown: l.fingerprint(text)}, text, nil
+	return history.Reply{Page: page, Hash: l.fingerprint(name)}, name, nil
 }
 
-// take goes on to the next question. A reply that does not follow from what was
-// sent ends the trip: the history has it.
-func (t *trip) take(reply wire.Reply, given, shown string) {
+// advance moves the login to the page in reply. If that page is not the expected one, or does not
+// show the submitted answer, the login ends; the history already records the anomaly.
+func (m *multiStepLogin) advance(reply wire.Reply, submitted, prefilled string) {
 	if reply.Step == nil {
-		t.over = true
+		m.done = true
 		return
 	}
-	t.at++
-	t.question, t.shown, t.sent, t.asked = *reply.Step, shown, nil, 0
+	m.stepNumber++
+	m.page, m.prefilled, m.sent, m.firstAttemptAt = *reply.Step, prefilled, nil, 0
 	last := reply.Step.Stage == "last"
-	t.over = shown != given || last != (t.at == t.of)
+	m.done = prefilled != submitted || last != (m.stepNumber == m.totalSteps)
 }

@@ -16,12 +16,12 @@ import (
 func travelFor(t *testing.T, c *fakeCluster, d time.Duration) *Load {
 	t.Helper()
 	l, err := New(Config{
-		Bases: c.bases(), Dial: c.dial(), Operator: "operator", Seed: 1, Writers: 2, Readers: 1, Watchers: 1, Journeys: 6, Idle: 3, IdleRest: 50 * time.Millisecond,
-		Pause: 2 * time.Millisecond, StepTimeout: 200 * time.Millisecond, Hedged: 0.2,
+		BaseURLs: c.bases(), Dial: c.dial(), Operator: "operator", Seed: 1, Writers: 2, Readers: 1, Watchers: 1, Journeys: 6, IdleJourneys: 3, IdlePause: 50 * time.Millisecond,
+		Pause: 2 * time.Millisecond, StepTimeout: 200 * time.Millisecond, HedgeProbability: 0.2,
 	})
 	must(t, err)
 	must(t, l.Prepare(t.Context()))
-	runUntil(t, l, func() bool { return l.Now() >= d && len(l.Journeys()) >= 300 })
+	runUntil(t, l, func() bool { return l.Now() >= d && len(l.JourneyHistory()) >= 300 })
 	c.mend()
 	final, stop := context.WithTimeout(t.Context(), 10*time.Second)
 	defer stop()
@@ -75,27 +75,27 @@ func TestTripsAndVerdict(t *testing.T) {
 			// On a busy machine it takes longer until enough was done and the fault has met somebody.
 			for d := 100 * time.Millisecond; d < 10*time.Second; d *= 2 {
 				l = travelFor(t, newFake(t, 3, tc.faults), d)
-				if v = history.CheckJourneys(l.Journeys()); v.Begun >= 10 && v.Steps >= 60 && (len(tc.want) == 0 || v.Err() != nil) {
+				if v = history.CheckJourneys(l.JourneyHistory()); v.Started >= 10 && v.Steps >= 60 && (len(tc.want) == 0 || v.Err() != nil) {
 					break
 				}
 			}
-			if v.Begun < 10 || v.Steps < 60 || v.Moved < v.Steps/2 {
-				t.Errorf("only %d journeys, %d steps, %d of them at another member", v.Begun, v.Steps, v.Moved)
+			if v.Started < 10 || v.Steps < 60 || v.MemberChanges < v.Steps/2 {
+				t.Errorf("only %d journeys, %d steps, %d of them at another member", v.Started, v.Steps, v.MemberChanges)
 			}
 			err := v.Err()
-			if len(tc.want) == 0 && (err != nil || v.Ended != v.Begun) {
-				t.Fatalf("%d of %d journeys ended: %v\n%q", v.Ended, v.Begun, err, l.Samples())
+			if len(tc.want) == 0 && (err != nil || v.Completed != v.Started) {
+				t.Fatalf("%d of %d journeys ended: %v\n%q", v.Completed, v.Started, err, l.ErrorSamples())
 			}
-			if odd := len(tc.want) > 0 && !tc.faults.rude; odd != (len(v.Illegal) > 0) {
-				t.Errorf("the model finds %d journeys", len(v.Illegal))
+			if odd := len(tc.want) > 0 && !tc.faults.rude; odd != (len(v.NotLinearizable) > 0) {
+				t.Errorf("the model finds %d journeys", len(v.NotLinearizable))
 			}
 			for _, want := range tc.want {
 				if err == nil || !strings.Contains(err.Error(), want) {
 					t.Errorf("not found: %s; found: %v", want, err)
 				}
 			}
-			if f := history.Stalls(history.Waits(l.Journeys()), 0, l.Now()); f.Journeys < v.Ended || f.P99 <= 0 {
-				t.Errorf("stalls of %d journeys: %+v", v.Ended, f)
+			if f := history.SummarizeStalls(history.StepWaits(l.JourneyHistory()), 0, l.Now()); f.Journeys < v.Completed || f.P99 <= 0 {
+				t.Errorf("stalls of %d journeys: %+v", v.Completed, f)
 			}
 		})
 	}
@@ -107,8 +107,8 @@ func TestTripsMeasureOutage(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, network *simnet.Network) {
 		const from, outage = 200 * time.Millisecond, 400 * time.Millisecond
 		l := travelFor(t, newFakeOn(t, network, 3, fakeFaults{outage: outageBetween(from, from+outage)}), 800*time.Millisecond)
-		must(t, history.CheckJourneys(l.Journeys()).Err())
-		if f := history.Stalls(history.Waits(l.Journeys()), 0, l.Now()); f.Max < outage/2 || f.Max > 2*outage {
+		must(t, history.CheckJourneys(l.JourneyHistory()).Err())
+		if f := history.SummarizeStalls(history.StepWaits(l.JourneyHistory()), 0, l.Now()); f.Max < outage/2 || f.Max > 2*outage {
 			t.Errorf("the longest stall is %v, want about %v", f.Max, outage)
 		}
 	})
@@ -120,7 +120,7 @@ func TestTripsGoAround(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, network *simnet.Network) {
 		c := newFakeOn(t, network, 2, fakeFaults{})
 		l, err := New(Config{
-			Bases: append(c.bases(), c.frozen(t)), Dial: c.dial(), Writers: 1, Readers: 1, Watchers: 1, Journeys: 6,
+			BaseURLs: append(c.bases(), c.frozen(t)), Dial: c.dial(), Writers: 1, Readers: 1, Watchers: 1, Journeys: 6,
 			Pause: 2 * time.Millisecond, Timeout: 300 * time.Millisecond, StepTimeout: 100 * time.Millisecond,
 		})
 		must(t, err)
@@ -128,11 +128,11 @@ func TestTripsGoAround(t *testing.T) {
 		defer cancel()
 		must(t, l.Run(ctx))
 		must(t, l.FinishJourneys(t.Context()))
-		v := history.CheckJourneys(l.Journeys())
-		if err := v.Err(); err != nil || v.Ended < 10 {
-			t.Errorf("%d journeys ended: %v", v.Ended, err)
+		v := history.CheckJourneys(l.JourneyHistory())
+		if err := v.Err(); err != nil || v.Completed < 10 {
+			t.Errorf("%d journeys ended: %v", v.Completed, err)
 		}
-		if f := history.Stalls(history.Waits(l.Journeys()), 0, l.Now()); f.Max < 100*time.Millisecond || f.Max > 600*time.Millisecond {
+		if f := history.SummarizeStalls(history.StepWaits(l.JourneyHistory()), 0, l.Now()); f.Max < 100*time.Millisecond || f.Max > 600*time.Millisecond {
 			t.Errorf("the longest stall is %v", f.Max)
 		}
 	})
@@ -141,7 +141,7 @@ func TestTripsGoAround(t *testing.T) {
 // TestUnfinished: a journey that nobody answers in the end is not passed over.
 func TestUnfinished(t *testing.T) {
 	c := newFake(t, 1, fakeFaults{})
-	l, err := New(Config{Bases: c.bases(), Writers: 1, Readers: 1, Watchers: 1, Idle: 4, IdleRest: time.Minute, Pause: 5 * time.Millisecond})
+	l, err := New(Config{BaseURLs: c.bases(), Writers: 1, Readers: 1, Watchers: 1, IdleJourneys: 4, IdlePause: time.Minute, Pause: 5 * time.Millisecond})
 	must(t, err)
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
@@ -150,7 +150,7 @@ func TestUnfinished(t *testing.T) {
 	final, stop := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer stop()
 	must(t, l.FinishJourneys(final))
-	if v := history.CheckJourneys(l.Journeys()); len(v.Stuck) != 4 {
+	if v := history.CheckJourneys(l.JourneyHistory()); len(v.Stuck) != 4 {
 		t.Errorf("%+v", v)
 	}
 }

@@ -22,18 +22,18 @@ func TestOutcome(t *testing.T) {
 		want   history.Outcome
 	}{
 		"an answer":           {valid, history.OK},
-		"none":                {"", history.Cut},
-		"its first line":      {"HTTP/1.1 200 OK\r\n", history.Cut},
-		"half of a body":      {valid[:len(valid)-4], history.Cut},
+		"none":                {"", history.ConnBroken},
+		"its first line":      {"HTTP/1.1 200 OK\r\n", history.ConnBroken},
+		"half of a body":      {valid[:len(valid)-4], history.ConnBroken},
 		"silence":             {"-", history.Timeout},
-		"no HTTP":             {"hello\r\n\r\n", history.Wrong},
-		"no JSON":             {"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nOK", history.Wrong},
+		"no HTTP":             {"hello\r\n\r\n", history.InvalidResponse},
+		"no JSON":             {"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nOK", history.InvalidResponse},
 		"401":                 {"HTTP/1.1 401 Unauthorized\r\nContent-Length: 0\r\n\r\n", history.Unauthorized},
 		"403":                 {"HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\n\r\n", history.Unauthorized},
 		"503 with a time":     {"HTTP/1.1 503 Service Unavailable\r\nRetry-After: 1\r\nContent-Length: 0\r\n\r\n", history.Unavailable},
-		"503 without":         {"HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\n\r\n", history.Wrong},
-		"500":                 {"HTTP/1.1 500 Internal Server Error\r\nContent-Length: 0\r\n\r\n", history.Wrong},
-		"a page that is gone": {"HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n", history.Wrong},
+		"503 without":         {"HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\n\r\n", history.InvalidResponse},
+		"500":                 {"HTTP/1.1 500 Internal Server Error\r\nContent-Length: 0\r\n\r\n", history.InvalidResponse},
+		"a page that is gone": {"HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n", history.InvalidResponse},
 	} {
 		t.Run(name, func(t *testing.T) {
 			listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -68,7 +68,7 @@ func TestOutcome(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
 	must(t, listener.Close())
-	if got := ask(t.Context(), t, listener.Addr().String()); got != history.Refused {
+	if got := ask(t.Context(), t, listener.Addr().String()); got != history.ConnRefused {
 		t.Errorf("nobody listens: got %v", got)
 	}
 }
@@ -79,5 +79,5 @@ func ask(ctx context.Context, t *testing.T, addr string) history.Outcome {
 	must(t, err)
 	defer c.Close()
 	v, err := c.Validate(ctx, "token")
-	return read(v.Valid, err)
+	return validationOutcome(v.Valid, err)
 }

@@ -2,88 +2,94 @@ package load
 
 import "math/rand/v2"
 
-// board is where writers post sessions for readers: those that live, and those
-// that ended last, which a reader must not find.
-type board struct {
-	all   []session // every acknowledged one, for the final reads
-	alive []session
-	ended []session // a ring
-	next  int       // of the ring
+// sessionPool holds the sessions that the workers share: active sessions, and recently logged-out
+// sessions, which must no longer validate. Load.mu guards it.
+type sessionPool struct {
+	all       []session // every acknowledged session, for the final reads
+	active    []session
+	loggedOut []session // ring buffer of the most recently logged-out sessions
+	next      int       // index in loggedOut to write next
 }
 
-// endedKept is how many ended sessions readers still ask for.
-const endedKept = 64
+// maxLoggedOut is the number of logged-out sessions that readers keep validating.
+const maxLoggedOut = 64
 
-func (b *board) post(s session) {
-	b.all = append(b.all, s)
-	b.alive = append(b.alive, s)
+func (p *sessionPool) add(s session) {
+	p.all = append(p.all, s)
+	p.active = append(p.active, s)
 }
 
-func (b *board) take(random *rand.Rand) (session, bool) {
-	if len(b.alive) == 0 {
+// takeForLogout removes a random session from the active sessions and returns it. It returns false
+// if there is none.
+func (p *sessionPool) takeForLogout(random *rand.Rand) (session, bool) {
+	if len(p.active) == 0 {
 		return session{}, false
 	}
-	i := random.IntN(len(b.alive))
-	s := b.alive[i]
-	last := len(b.alive) - 1
-	b.alive[i] = b.alive[last]
-	b.alive = b.alive[:last]
+	i := random.IntN(len(p.active))
+	s := p.active[i]
+	last := len(p.active) - 1
+	p.active[i] = p.active[last]
+	p.active = p.active[:last]
 	return s, true
 }
 
-func (b *board) bury(s session) {
-	if len(b.ended) < endedKept {
-		b.ended = append(b.ended, s)
+// markLoggedOut adds s to the recently logged-out sessions, replacing the oldest if the buffer is
+// full.
+func (p *sessionPool) markLoggedOut(s session) {
+	if len(p.loggedOut) < maxLoggedOut {
+		p.loggedOut = append(p.loggedOut, s)
 	} else {
-		b.ended[b.next] = s
+		p.loggedOut[p.next] = s
 	}
-	b.next = (b.next + 1) % endedKept
+	p.next = (p.next + 1) % maxLoggedOut
 }
 
-// pick chooses a session to read: one of five has ended.
-func (b *board) pick(random *rand.Rand) (session, bool) {
-	from := b.alive
-	if len(b.ended) > 0 && (len(from) == 0 || random.IntN(5) == 0) {
-		from = b.ended
+// pickForReader returns a random session to validate, or false if there is none. One pick in five
+// is a logged-out session.
+func (p *sessionPool) pickForReader(random *rand.Rand) (session, bool) {
+	candidates := p.active
+	if len(p.loggedOut) > 0 && (len(candidates) == 0 || random.IntN(5) == 0) {
+		candidates = p.loggedOut
 	}
-	if len(from) == 0 {
+	if len(candidates) == 0 {
 		return session{}, false
 	}
-	return from[random.IntN(len(from))], true
+	return candidates[random.IntN(len(candidates))], true
 }
 
-// justEnded is how many of the sessions that ended last a watcher chooses from.
-const justEnded = 8
+// recentLogouts is the number of most recently logged-out sessions that a watcher chooses from.
+const recentLogouts = 8
 
-// watch chooses a session to read for a watcher: as a rule one that has ended a
-// moment ago, for that is when a member can be late to know.
-func (b *board) watch(random *rand.Rand) (session, bool) {
-	if len(b.ended) == 0 || random.IntN(4) == 0 {
-		return b.pick(random)
+// pickForWatcher returns a session for a watcher to validate, or false if there is none. It prefers
+// sessions that were just logged out, because a stale read is most likely then.
+func (p *sessionPool) pickForWatcher(random *rand.Rand) (session, bool) {
+	if len(p.loggedOut) == 0 || random.IntN(4) == 0 {
+		return p.pickForReader(random)
 	}
-	back := 1 + random.IntN(min(justEnded, len(b.ended)))
-	return b.ended[(b.next-back+len(b.ended))%len(b.ended)], true
+	back := 1 + random.IntN(min(recentLogouts, len(p.loggedOut)))
+	return p.loggedOut[(p.next-back+len(p.loggedOut))%len(p.loggedOut)], true
 }
 
-// taken are the answers that journeys took last, of pages that ask for more: a
-// ring.
-type taken struct {
-	latest [takenKept]outgoing
-	posted int
+// acceptedSteps is a ring buffer of recently accepted login steps, which watchers send again. It
+// excludes steps that completed a login.
+type acceptedSteps struct {
+	latest [maxAcceptedSteps]stepRequest
+	count  int
 }
 
-// takenKept is how many are kept: at most some tenths of a second old, under
-// load.
-const takenKept = 32
+// maxAcceptedSteps is the capacity of acceptedSteps. Under load, its oldest entry is a few tenths
+// of a second old.
+const maxAcceptedSteps = 32
 
-func (t *taken) post(o outgoing) {
-	t.latest[t.posted%takenKept] = o
-	t.posted++
+func (a *acceptedSteps) add(req stepRequest) {
+	a.latest[a.count%maxAcceptedSteps] = req
+	a.count++
 }
 
-func (t *taken) watch(random *rand.Rand) (outgoing, bool) {
-	if t.posted == 0 {
-		return outgoing{}, false
+// pickForWatcher returns a random recently accepted step, or false if there is none.
+func (a *acceptedSteps) pickForWatcher(random *rand.Rand) (stepRequest, bool) {
+	if a.count == 0 {
+		return stepRequest{}, false
 	}
-	return t.latest[random.IntN(min(t.posted, takenKept))], true
+	return a.latest[random.IntN(min(a.count, maxAcceptedSteps))], true
 }

@@ -7,42 +7,42 @@ import (
 
 func TestBoard(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
-	var b board
-	if _, ok := b.pick(random); ok {
+	var b sessionPool
+	if _, ok := b.pickForReader(random); ok {
 		t.Error("an empty board gave a session")
 	}
-	if _, ok := b.take(random); ok {
+	if _, ok := b.takeForLogout(random); ok {
 		t.Error("an empty board gave a session to end")
 	}
-	const made = 3 * endedKept
+	const made = 3 * maxLoggedOut
 	for n := range made {
-		b.post(session{number: n})
+		b.add(session{number: n})
 	}
 	alive := map[int]bool{}
 	for n := range made {
 		alive[n] = true
 	}
 	for range made {
-		s, ok := b.take(random)
+		s, ok := b.takeForLogout(random)
 		if !ok || !alive[s.number] {
 			t.Fatalf("take gave %v, %v", s, ok)
 		}
 		delete(alive, s.number)
-		b.bury(s)
+		b.markLoggedOut(s)
 		// Of those that a watcher sees the one that ended last is among the most.
-		if last := b.ended[(b.next-1+len(b.ended))%len(b.ended)]; last != s {
+		if last := b.loggedOut[(b.next-1+len(b.loggedOut))%len(b.loggedOut)]; last != s {
 			t.Fatalf("the one that ended last is %v, want %v", last, s)
 		}
 		for range 20 {
-			if s, ok := b.watch(random); !ok || s.number >= made {
+			if s, ok := b.pickForWatcher(random); !ok || s.number >= made {
 				t.Fatalf("watch gave %v, %v", s, ok)
 			}
 		}
 	}
-	if _, ok := b.take(random); ok {
+	if _, ok := b.takeForLogout(random); ok {
 		t.Error("more was taken than was posted")
 	}
-	if len(b.ended) != endedKept || len(b.all) != made || len(b.alive) != 0 {
-		t.Errorf("%d ended, %d alive, %d of all", len(b.ended), len(b.alive), len(b.all))
+	if len(b.loggedOut) != maxLoggedOut || len(b.all) != made || len(b.active) != 0 {
+		t.Errorf("%d ended, %d alive, %d of all", len(b.loggedOut), len(b.active), len(b.all))
 	}
 }

@@ -15,18 +15,17 @@ import (
 	"sojourn/http/wire"
 )
 
-// journey is the tree of sessions: name and password on one page.
-const journey = "chaos"
+// onePageJourney names the test journey that asks for the name and password on a single page.
+const onePageJourney = "chaos"
 
-// journeysExport are the trees of the load with their nodes, as AM's API takes
-// them.
+// journeysExport holds the test journeys and their nodes, in the format of PingAM's REST API.
 //
 //go:embed journeys.json
 var journeysExport []byte
 
-// prepare stores the journeys and the users. A user's hash is the cheapest that
-// can be imported, so that logins cost the cluster and not the hash.
-func (l *Load) prepare(ctx context.Context, c *client.Client) error {
+// createTestData stores the test journeys, realm settings and users. The users get the cheapest
+// importable password hash, so that hashing does not dominate the load.
+func (l *Load) createTestData(ctx context.Context, c *client.Client) error {
 	var export struct {
 		Trees []json.RawMessage `json:"trees"`
 		Nodes []struct {
@@ -54,10 +53,10 @@ func (l *Load) prepare(ctx context.Context, c *client.Client) error {
 			return fmt.Errorf("chaos: store a journey: %w", err)
 		}
 	}
-	settings := `{"accountlockout":{"loginFailureLockoutMode":false}` // which would have one user's logins wait for each other
-	if l.cfg.Store != "" || l.cfg.ClientSide {
+	settings := `{"accountlockout":{"loginFailureLockoutMode":false}` // account lockout would serialize each user's logins
+	if l.cfg.JourneyStore != "" || l.cfg.ClientSideSessions {
 		settings += fmt.Sprintf(`,"trees":{"authenticationSessionsStateManagement":%q},"general":{"statelessSessionsEnabled":%t}`,
-			cmp.Or(l.cfg.Store, "In-Memory"), l.cfg.ClientSide)
+			cmp.Or(l.cfg.JourneyStore, "In-Memory"), l.cfg.ClientSideSessions)
 	}
 	if err := c.PutSettings(ctx, l.cfg.Realm, "authentication", []byte(settings+"}")); err != nil {
 		return fmt.Errorf("chaos: disable account lockout and configure the stores: %w", err)
@@ -68,7 +67,7 @@ func (l *Load) prepare(ctx context.Context, c *client.Client) error {
 	}
 	var lines strings.Builder
 	for i := range l.cfg.Users {
-		line, err := wire.User{Name: user(i), Hash: wire.Password(hash)}.MarshalJSON()
+		line, err := wire.User{Name: username(i), Hash: wire.Password(hash)}.MarshalJSON()
 		if err != nil {
 			return fmt.Errorf("chaos: %w", err)
 		}
@@ -85,15 +84,15 @@ func (l *Load) prepare(ctx context.Context, c *client.Client) error {
 	return nil
 }
 
-// cheapHash is that of the password by one round of PBKDF2, as passlib writes it.
+// cheapHash returns a one-round PBKDF2 hash of the test users' password, in passlib's format.
 func (l *Load) cheapHash() (string, error) {
 	salt := []byte("one salt for all")
 	key, err := pbkdf2.Key(sha256.New, string(l.password), salt, 1, sha256.Size)
 	if err != nil {
 		return "", err
 	}
-	text := func(b []byte) string { return strings.ReplaceAll(base64.RawStdEncoding.EncodeToString(b), "+", ".") }
-	return fmt.Sprintf("$pbkdf2-sha256$1$%s$%s", text(salt), text(key)), nil
+	encode := func(b []byte) string { return strings.ReplaceAll(base64.RawStdEncoding.EncodeToString(b), "+", ".") }
+	return fmt.Sprintf("$pbkdf2-sha256$1$%s$%s", encode(salt), encode(key)), nil
 }
 
-func user(i int) string { return fmt.Sprint("chaos", i) }
+func username(i int) string { return fmt.Sprint("chaos", i) }

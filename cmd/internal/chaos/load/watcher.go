@@ -12,17 +12,17 @@ import (
 	"sojourn/http/wire"
 )
 
-// watchTimeout bounds a watcher's read: a member that has to wait says nothing
-// wrong, and the watcher has more to ask. watchLook is how often new members are
-// looked for.
+// watchTimeout limits a watcher's read. It is short because a blocked member returns no stale data,
+// and the watcher should move on. memberPollInterval is how often runWatchers looks for new
+// members.
 const (
-	watchTimeout = time.Second
-	watchLook    = 100 * time.Millisecond
+	watchTimeout       = time.Second
+	memberPollInterval = 100 * time.Millisecond
 )
 
-// watch runs the watchers of all members, also of those that are added, until
-// ctx ends.
-func (l *Load) watch(ctx context.Context, stop context.CancelCauseFunc) {
+// runWatchers runs Config.Watchers watchers for each member, including members that are added
+// later, until ctx is done.
+func (l *Load) runWatchers(ctx context.Context, stop context.CancelCauseFunc) {
 	var group sync.WaitGroup
 	defer group.Wait()
 	for ctx.Err() == nil {
@@ -32,61 +32,66 @@ func (l *Load) watch(ctx context.Context, stop context.CancelCauseFunc) {
 			}
 			m.watched = true
 			for n := range l.cfg.Watchers {
-				seed := uint64(1+i)<<32 | uint64(n)                     //nolint:gosec // small numbers
-				random := rand.New(rand.NewPCG(l.cfg.Seed, 1<<62|seed)) //nolint:gosec // choices, not secrets
-				group.Go(func() { l.watchMember(ctx, i, m.base, random, stop) })
+				seed := uint64(1+i)<<32 | uint64(n)                     //nolint:gosec // member and watcher indexes are small and not negative
+				random := rand.New(rand.NewPCG(l.cfg.Seed, 1<<62|seed)) //nolint:gosec // the random numbers drive test choices and need not be secure
+				group.Go(func() { l.runWatcher(ctx, i, m.baseURL, random, stop) })
 			}
 		}
-		pause(ctx, watchLook)
+		sleep(ctx, memberPollInterval)
 	}
 }
 
-func (l *Load) watchMember(ctx context.Context, member int, base string, random *rand.Rand, stop context.CancelCauseFunc) {
-	c := l.client(base)
+// runWatcher queries a single member until ctx is done, to detect stale reads. In each iteration it
+// validates a session and repeats a recently accepted login step.
+func (l *Load) runWatcher(ctx context.Context, member int, baseURL string, random *rand.Rand, stop context.CancelCauseFunc) {
+	c := l.newClient(baseURL)
 	defer c.Close()
-	for ; ctx.Err() == nil; pause(ctx, l.cfg.WatchPause) {
+	for ; ctx.Err() == nil; sleep(ctx, l.cfg.WatchPause) {
 		l.mu.Lock()
-		s, known := l.board.watch(random)
-		o, taken := l.taken.watch(random)
+		s, hasSession := l.sessions.pickForWatcher(random)
+		req, hasStep := l.accepted.pickForWatcher(random)
 		l.mu.Unlock()
-		if known && l.watchOnce(ctx, c, member, s) || taken && l.watchStep(ctx, c, member, o) {
-			stop(ErrFull)
+		if hasSession && l.watchSession(ctx, c, member, s) || hasStep && l.repeatAcceptedStep(ctx, c, member, req) {
+			stop(ErrHistoryFull)
 		}
 	}
 }
 
-// watchStep sends answers that a journey took a moment ago once more. What the
-// member must not do is refuse them because it cannot ask the others; so it gets
-// the time to say that.
-func (l *Load) watchStep(ctx context.Context, c *client.Client, member int, o outgoing) (full bool) {
+// repeatAcceptedStep sends a recently accepted login step to a member again, and reports whether
+// the history is full. A partitioned member must return 503 rather than reject the step, so the
+// request uses a timeout that is long enough to receive the 503.
+func (l *Load) repeatAcceptedStep(ctx context.Context, c *client.Client, member int, req stepRequest) (full bool) {
 	ctx, cancel := context.WithTimeout(ctx, l.cfg.Timeout)
 	defer cancel()
-	o.member, o.client, o.step.Watch, o.step.Reply = member, c, true, history.Reply{}
-	_, full = l.send(ctx, "", o)
+	req.member, req.client, req.step.Watch, req.step.Reply = member, c, true, history.Reply{}
+	_, full = l.sendAndRecordStep(ctx, "", req)
 	return full
 }
 
-func (l *Load) watchOnce(ctx context.Context, c *client.Client, member int, s session) (full bool) {
+// watchSession validates session s on one member and records the result as a watcher's read. It
+// reports whether the history is full.
+func (l *Load) watchSession(ctx context.Context, c *client.Client, member int, s session) (full bool) {
 	ctx, cancel := context.WithTimeout(ctx, watchTimeout)
 	defer cancel()
-	op, err := l.peek(ctx, c, member, s)
+	op, err := l.peekSession(ctx, c, member, s)
 	op.Watch = true
-	return !errors.Is(ctx.Err(), context.Canceled) && l.add(op, err) // the load ends, which is no outcome
+	return !errors.Is(ctx.Err(), context.Canceled) && l.recordOp(op, err) // a request canceled by the end of the load is not recorded
 }
 
-// peek asks a member for a session, without using it: for what an application was given in it,
-// where there is that.
-func (l *Load) peek(ctx context.Context, c *client.Client, member int, s session) (history.Op, error) {
+// peekSession checks on one member whether session s is valid, without resetting its idle timeout.
+// If the session has an access token, peekSession introspects that token instead. The caller
+// records the returned operation.
+func (l *Load) peekSession(ctx context.Context, c *client.Client, member int, s session) (history.Op, error) {
 	op := history.Op{Kind: history.Validate, Member: member, Session: s.number, Start: l.Now()}
 	var valid bool
 	var err error
-	if s.access != "" {
-		valid, err = l.app.Active(ctx, l.at(member), s.access)
+	if s.accessToken != "" {
+		valid, err = l.app.Introspect(ctx, l.baseURL(member), s.accessToken)
 	} else {
 		var v wire.Validation
 		v, err = c.Peek(ctx, s.token)
 		valid = v.Valid
 	}
-	op.End, op.Outcome = l.Now(), read(valid, err)
+	op.End, op.Outcome = l.Now(), validationOutcome(valid, err)
 	return op, err
 }

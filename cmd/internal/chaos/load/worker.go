@@ -19,205 +19,215 @@ import (
 	"sojourn/http/wire"
 )
 
-// Answers that the journey of the load never gives.
+// Errors for responses that a correct member never sends for the test journeys.
 var (
-	errNoStep  = errors.New("the journey started with an unexpected page")
-	errNoToken = errors.New("the last step returned no token")
-	errOther   = errors.New("the session belongs to a different user")
+	errNoStep    = errors.New("the journey started with an unexpected page")
+	errNoToken   = errors.New("the last step returned no token")
+	errWrongUser = errors.New("the session belongs to a different user")
 )
 
-// worker is one client: it does one thing after the other.
+// worker is one simulated client. It performs its operations sequentially, with separate
+// connections to each member.
 type worker struct {
-	load    *Load
-	clients []*client.Client
-	random  *rand.Rand
-	next    int // the member whose turn it is
-	stop    context.CancelCauseFunc
-	late    sync.WaitGroup // requests whose answer nobody waits for
+	load       *Load
+	clients    []*client.Client
+	random     *rand.Rand
+	lastMember int // index of the member that got the previous request
+	stop       context.CancelCauseFunc
+	hedged     sync.WaitGroup // tracks hedged requests, which may outlive the step that sent them
 }
 
-func (l *Load) worker(i int, stop context.CancelCauseFunc) *worker {
-	return &worker{load: l, random: rand.New(rand.NewPCG(l.cfg.Seed, uint64(i))), next: i, stop: stop} //nolint:gosec // choices, not secrets
+func (l *Load) newWorker(i int, stop context.CancelCauseFunc) *worker {
+	return &worker{load: l, random: rand.New(rand.NewPCG(l.cfg.Seed, uint64(i))), lastMember: i, stop: stop} //nolint:gosec // the random numbers drive test choices and need not be secure
 }
 
 func (w *worker) close() {
-	w.late.Wait()
+	w.hedged.Wait()
 	for _, c := range w.clients {
 		c.Close()
 	}
 }
 
-// turn chooses the member of the next request: the next in turn at which not
-// more than a fair share of the busy workers wait already, else the one at which
-// the fewest wait.
-func (w *worker) turn() int {
+// nextMember returns the index of the member for the next request. It goes round-robin, but skips
+// members that already have their fair share of in-flight requests. If all members do, it picks the
+// least busy.
+func (w *worker) nextMember() int {
 	members := w.load.targets()
 	for _, m := range members[len(w.clients):] {
-		w.clients = append(w.clients, w.load.client(m.base))
+		w.clients = append(w.clients, w.load.newClient(m.baseURL))
 	}
 	workers := w.load.cfg.Writers + w.load.cfg.Readers + w.load.cfg.Journeys
-	fair := int64((workers + len(members) - 1) / len(members))
-	least, waiting := 0, int64(math.MaxInt64)
+	fairShare := int64((workers + len(members) - 1) / len(members))
+	best, fewest := 0, int64(math.MaxInt64)
 	for i := range members {
-		next := (w.next + 1 + i) % len(members)
-		busy := members[next].busy.Load()
-		if busy < waiting {
-			least, waiting = next, busy
+		next := (w.lastMember + 1 + i) % len(members)
+		inFlight := members[next].inFlight.Load()
+		if inFlight < fewest {
+			best, fewest = next, inFlight
 		}
-		if busy < fair {
+		if inFlight < fairShare {
 			break
 		}
 	}
-	w.next = least
-	return least
+	w.lastMember = best
+	return best
 }
 
-// request makes one request at a member and records it. It is not cut short
-// when the load ends: only its timeout is.
-func (w *worker) request(ctx context.Context, member int, op history.Op, do func(context.Context, *client.Client, *history.Op) error) history.Outcome {
+// sendAndRecord calls send with the client for member, records op with its timing and outcome, and
+// returns the outcome. Only Config.Timeout cancels the request; the end of the load does not.
+func (w *worker) sendAndRecord(ctx context.Context, member int, op history.Op, send func(context.Context, *client.Client, *history.Op) error) history.Outcome {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), w.load.cfg.Timeout)
 	defer cancel()
-	busy := &w.load.targets()[member].busy
-	busy.Add(1)
-	defer busy.Add(-1)
+	inFlight := &w.load.targets()[member].inFlight
+	inFlight.Add(1)
+	defer inFlight.Add(-1)
 	op.Member, op.Start = member, w.load.Now()
-	err := do(ctx, w.clients[member], &op)
+	err := send(ctx, w.clients[member], &op)
 	op.End = w.load.Now()
 	if err != nil {
-		op.Outcome = outcome(err)
+		op.Outcome = classifyError(err)
 	}
-	if w.load.add(op, err) {
-		w.stop(ErrFull)
+	if w.load.recordOp(op, err) {
+		w.stop(ErrHistoryFull)
 	}
 	return op.Outcome
 }
 
-func (w *worker) breathe(ctx context.Context) {
+// pause sleeps for a random time between 0.5 and 1.5 times Config.Pause.
+func (w *worker) pause(ctx context.Context) {
 	mean := w.load.cfg.Pause
-	pause(ctx, mean/2+time.Duration(w.random.Int64N(int64(mean))))
+	sleep(ctx, mean/2+time.Duration(w.random.Int64N(int64(mean))))
 }
 
-const tries = 4
+const maxAttempts = 4
 
-// again says whether to send a request once more, and waits before.
-func (w *worker) again(ctx context.Context, o history.Outcome, try int) bool {
+// waitForRetry reports whether to retry a request that had outcome o on the given attempt, counted
+// from 0. It returns false at once for a definite outcome, and pauses first otherwise.
+func (w *worker) waitForRetry(ctx context.Context, o history.Outcome, attempt int) bool {
 	switch o {
 	case history.OK, history.Gone, history.Unauthorized:
 		return false
-	case history.Unavailable, history.Refused, history.Cut, history.Timeout, history.Wrong:
+	case history.Unavailable, history.ConnRefused, history.ConnBroken, history.Timeout, history.InvalidResponse:
 	}
-	w.breathe(ctx)
-	return try+1 < tries && ctx.Err() == nil
+	w.pause(ctx)
+	return attempt+1 < maxAttempts && ctx.Err() == nil
 }
 
-// enter logs in. Whoever logs in does not log out as well: when the leader is
-// gone all of them might wait for the one, and nobody would ask for the other.
-func (w *worker) enter(ctx context.Context) {
+// createSession logs a user in and adds the session to the pool. Logins and logouts use separate
+// workers, because otherwise all workers could block on one kind of request while there is no
+// leader, and leave the other kind unmeasured.
+func (w *worker) createSession(ctx context.Context) {
 	if s, ok := w.login(ctx); ok {
 		if w.load.app != nil && w.random.IntN(2) == 0 {
-			s.access = w.signIn(ctx, s)
+			s.accessToken = w.signInToApp(ctx, s)
 		}
 		w.load.mu.Lock()
-		w.load.board.post(s)
+		w.load.sessions.add(s)
 		w.load.mu.Unlock()
 	}
-	w.breathe(ctx)
+	w.pause(ctx)
 }
 
-// leave logs out a session that somebody else has made. It takes its time: fewer
-// sessions end than are made, so that there are always some to end, and in the
-// end some to have been kept.
-func (w *worker) leave(ctx context.Context) {
-	w.breathe(ctx)
-	w.breathe(ctx)
+// endSession logs out a random session from the pool. It pauses twice as long as createSession, so
+// that there are always sessions to log out, and some remain for the final reads.
+func (w *worker) endSession(ctx context.Context) {
+	w.pause(ctx)
+	w.pause(ctx)
 	w.load.mu.Lock()
-	s, ok := w.load.board.take(w.random)
+	s, ok := w.load.sessions.takeForLogout(w.random)
 	w.load.mu.Unlock()
 	if ok && ctx.Err() == nil {
 		w.logout(ctx, s)
 	}
 }
 
-// login makes a session, in one request or in two.
+// login logs a random test user in, either with credentials in the first request or with two
+// requests. It reports whether a session was created.
 func (w *worker) login(ctx context.Context) (session, bool) {
-	who := user(w.random.IntN(w.load.cfg.Users))
+	name := username(w.random.IntN(w.load.cfg.Users))
 	if w.random.IntN(2) == 0 {
-		s := session{number: w.number()}
-		o := w.request(ctx, w.turn(), history.Op{Kind: history.Login, Session: s.number},
+		s := session{number: w.nextSessionNumber()}
+		o := w.sendAndRecord(ctx, w.nextMember(), history.Op{Kind: history.Login, Session: s.number},
 			func(ctx context.Context, c *client.Client, op *history.Op) error {
-				reply, err := c.Start(ctx, client.Journey{Realm: w.load.cfg.Realm, Tree: journey, Username: who, Password: w.load.password})
-				return w.finish(reply, err, op, &s)
+				reply, err := c.Start(ctx, client.Journey{Realm: w.load.cfg.Realm, Tree: onePageJourney, Username: name, Password: w.load.password})
+				return w.storeToken(reply, err, op, &s)
 			})
 		return s, o == history.OK
 	}
-	step := w.begin(ctx)
+	step := w.startLogin(ctx)
 	if step == nil {
 		return session{}, false
 	}
-	if err := client.Credentials(who, w.load.password)(step); err != nil {
+	if err := client.Credentials(name, w.load.password)(step); err != nil {
 		return session{}, false
 	}
-	s := session{number: w.number()}
-	if w.random.Float64() < w.load.cfg.Hedged && w.hedge(ctx, *step, &s) {
+	s := session{number: w.nextSessionNumber()}
+	if w.random.Float64() < w.load.cfg.HedgeProbability && w.submitLoginHedged(ctx, *step, &s) {
 		return s, true
 	}
-	for try := 0; ; try++ {
-		o := w.answer(ctx, w.turn(), *step, &s)
-		if !w.again(ctx, o, try) {
+	for attempt := 0; ; attempt++ {
+		o := w.submitLogin(ctx, w.nextMember(), *step, &s)
+		if !w.waitForRetry(ctx, o, attempt) {
 			return s, o == history.OK
 		}
 	}
 }
 
-func (w *worker) number() int {
+func (w *worker) nextSessionNumber() int {
 	w.load.mu.Lock()
 	defer w.load.mu.Unlock()
-	w.load.numbers++
-	return w.load.numbers
+	w.load.sessionCount++
+	return w.load.sessionCount
 }
 
-// begin asks for the journey's page; nil when no member gives it.
-func (w *worker) begin(ctx context.Context) (step *wire.Step) {
-	for try := 0; ; try++ {
-		o := w.request(ctx, w.turn(), history.Op{Kind: history.Begin}, func(ctx context.Context, c *client.Client, _ *history.Op) error {
-			reply, err := c.Start(ctx, client.Journey{Realm: w.load.cfg.Realm, Tree: journey})
+// startLogin requests the page of the one-page journey, with retries. It returns nil if all
+// attempts fail.
+func (w *worker) startLogin(ctx context.Context) (step *wire.Step) {
+	for attempt := 0; ; attempt++ {
+		o := w.sendAndRecord(ctx, w.nextMember(), history.Op{Kind: history.Begin}, func(ctx context.Context, c *client.Client, _ *history.Op) error {
+			reply, err := c.Start(ctx, client.Journey{Realm: w.load.cfg.Realm, Tree: onePageJourney})
 			if step = reply.Step; err == nil && step == nil {
 				err = errNoStep
 			}
 			return err
 		})
-		if !w.again(ctx, o, try) {
+		if !w.waitForRetry(ctx, o, attempt) {
 			return step
 		}
 	}
 }
 
-func (w *worker) answer(ctx context.Context, member int, step wire.Step, s *session) history.Outcome {
-	return w.request(ctx, member, history.Op{Kind: history.Login, Session: s.number},
+// submitLogin submits the filled-in login page to a member and records the request. On success, it
+// stores the session token in s.
+func (w *worker) submitLogin(ctx context.Context, member int, step wire.Step, s *session) history.Outcome {
+	return w.sendAndRecord(ctx, member, history.Op{Kind: history.Login, Session: s.number},
 		func(ctx context.Context, c *client.Client, op *history.Op) error {
 			reply, err := c.Next(ctx, w.load.cfg.Realm, step)
-			return w.finish(reply, err, op, s)
+			return w.storeToken(reply, err, op, s)
 		})
 }
 
-// hedge sends the last step to two members at once and waits for both, so that
-// no answer of the second can meet what the client does next.
-func (w *worker) hedge(ctx context.Context, step wire.Step, s *session) bool {
-	first := w.turn()
-	second := w.turn()
-	twin := *s
+// submitLoginHedged submits the same login page to two members at once, and reports whether either
+// succeeded. It waits for both, so that the slower request cannot interfere with the worker's next
+// operation.
+func (w *worker) submitLoginHedged(ctx context.Context, step wire.Step, s *session) bool {
+	first := w.nextMember()
+	second := w.nextMember()
+	secondSession := *s
 	var group sync.WaitGroup
 	var o history.Outcome
-	group.Go(func() { o = w.answer(ctx, second, step, &twin) })
-	ok := w.answer(ctx, first, step, s) == history.OK
+	group.Go(func() { o = w.submitLogin(ctx, second, step, &secondSession) })
+	ok := w.submitLogin(ctx, first, step, s) == history.OK
 	group.Wait()
 	if !ok && o == history.OK {
-		*s, ok = twin, true
+		*s, ok = secondSession, true
 	}
 	return ok
 }
 
-func (w *worker) finish(reply wire.Reply, err error, op *history.Op, s *session) error {
+// storeToken stores the session token from a completed login in s, and the token's hash in op. It
+// returns err if that is not nil, or errNoToken if reply has no token.
+func (w *worker) storeToken(reply wire.Reply, err error, op *history.Op, s *session) error {
 	switch {
 	case err != nil:
 		return err
@@ -229,10 +239,11 @@ func (w *worker) finish(reply wire.Reply, err error, op *history.Op, s *session)
 	return nil
 }
 
-// logout ends a session and then asks every member for it.
+// logout logs session s out, with retries. If that succeeds, it validates the session once per
+// member, to detect stale reads.
 func (w *worker) logout(ctx context.Context, s session) {
-	for try := 0; ; try++ {
-		o := w.request(ctx, w.turn(), history.Op{Kind: history.Logout, Session: s.number},
+	for attempt := 0; ; attempt++ {
+		o := w.sendAndRecord(ctx, w.nextMember(), history.Op{Kind: history.Logout, Session: s.number},
 			func(ctx context.Context, c *client.Client, op *history.Op) error {
 				ended, err := c.Logout(ctx, s.token)
 				if err == nil && !ended {
@@ -240,7 +251,7 @@ func (w *worker) logout(ctx context.Context, s session) {
 				}
 				return err
 			})
-		if w.again(ctx, o, try) {
+		if w.waitForRetry(ctx, o, attempt) {
 			continue
 		}
 		if o != history.OK {
@@ -249,15 +260,17 @@ func (w *worker) logout(ctx context.Context, s session) {
 		break
 	}
 	w.load.mu.Lock()
-	w.load.board.bury(s)
+	w.load.sessions.markLoggedOut(s)
 	w.load.mu.Unlock()
 	for range w.clients {
 		w.validate(ctx, s)
 	}
 }
 
+// validate validates session s on the next member and records the result. A session that belongs to
+// the wrong user counts as an invalid response.
 func (w *worker) validate(ctx context.Context, s session) {
-	w.request(ctx, w.turn(), history.Op{Kind: history.Validate, Session: s.number},
+	w.sendAndRecord(ctx, w.nextMember(), history.Op{Kind: history.Validate, Session: s.number},
 		func(ctx context.Context, c *client.Client, op *history.Op) error {
 			v, err := c.Validate(ctx, s.token)
 			switch {
@@ -265,43 +278,46 @@ func (w *worker) validate(ctx context.Context, s session) {
 			case !v.Valid:
 				op.Outcome = history.Gone
 			case s.user != "" && v.UID != s.user:
-				err = errOther
+				err = errWrongUser
 			}
 			return err
 		})
 }
 
-func (w *worker) read(ctx context.Context) {
-	w.breathe(ctx)
+func (w *worker) validateRandomSession(ctx context.Context) {
+	w.pause(ctx)
 	w.load.mu.Lock()
-	s, ok := w.load.board.pick(w.random)
+	s, ok := w.load.sessions.pickForReader(w.random)
 	w.load.mu.Unlock()
 	if ok && ctx.Err() == nil {
 		w.validate(ctx, s)
 	}
 }
 
-func outcome(err error) history.Outcome {
-	var refusal *client.Error
-	var broken *net.OpError
+// classifyError maps the error of a request, or nil, to the outcome that the history records.
+func classifyError(err error) history.Outcome {
+	var httpErr *client.Error
+	var netErr *net.OpError
 	switch {
 	case err == nil:
 		return history.OK
-	case errors.As(err, &refusal):
-		return refused(refusal)
+	case errors.As(err, &httpErr):
+		return classifyStatus(httpErr)
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded):
 		return history.Timeout
 	case errors.Is(err, syscall.ECONNREFUSED):
-		return history.Refused
-	case errors.As(err, &broken), errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF),
-		// net/http has no other way to tell this one.
+		return history.ConnRefused
+	case errors.As(err, &netErr), errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF),
+		// net/http does not export this error, so match its message.
 		strings.Contains(err.Error(), "server closed idle connection"):
-		return history.Cut
+		return history.ConnBroken
 	}
-	return history.Wrong
+	return history.InvalidResponse
 }
 
-func refused(e *client.Error) history.Outcome {
+// classifyStatus maps an HTTP error response to an outcome. A 503 without Retry-After counts as an
+// invalid response.
+func classifyStatus(e *client.Error) history.Outcome {
 	switch e.Status {
 	case http.StatusUnauthorized, http.StatusForbidden:
 		return history.Unauthorized
@@ -310,5 +326,5 @@ func refused(e *client.Error) history.Outcome {
 			return history.Unavailable
 		}
 	}
-	return history.Wrong
+	return history.InvalidResponse
 }

@@ -1,10 +1,10 @@
-// Package command answers what all subcommands of sojourn have in common: their
-// [Env], how they refuse a command line and end ([Misuse], [Exit]), how they read
-// files and write listings, and how they talk to a running [Member].
+// Package command provides what all sojourn subcommands share: their environment ([Env]), usage
+// errors and exit codes ([UsageErrorf], [WithExitCode]), file input, table and JSON output, and the
+// connection to a running [Member].
 //
-// Results go to the standard output, everything said to a person to the standard
-// error, so that output can be piped. Passwords and secrets come from files and
-// standard input, never from arguments, which other users of a machine can see.
+// Results go to standard output and messages for the user go to standard error, so that output can
+// be piped. Passwords and secrets are read from files or standard input, never from arguments,
+// which other users of the machine can see.
 package command
 
 import (
@@ -16,29 +16,31 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// Exit codes; a command may have more of its own.
+// Exit codes that all commands share. A command may define additional codes.
 const (
-	ExitDone   = 0
-	ExitFailed = 1 // it was tried and did not work
-	ExitMisuse = 2 // the command line makes no sense; nothing was tried
+	ExitOK     = 0
+	ExitFailed = 1 // the command ran and failed
+	ExitUsage  = 2 // the command line is invalid, so the command did not run
 )
 
-// Env is what a command sees of the world.
+// Env holds a command's standard streams and process environment, so that tests can replace them.
 type Env struct {
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer
-	// Environ is the environment in the form of os.Environ.
+	// Environ holds the environment variables as "key=value" strings, like os.Environ.
 	Environ []string
-	// ConfigDir is where the user has configuration, as os.UserConfigDir; empty for none.
+	// ConfigDir is the user's configuration directory, as returned by os.UserConfigDir. It is empty
+	// if there is none.
 	ConfigDir string
 }
 
-// Getenv returns the last value of a variable, empty when there is none.
+// Getenv returns the value of an environment variable, or "" if it is not set. If the variable
+// occurs more than once, the last value wins.
 func (e Env) Getenv(name string) string {
 	value := ""
 	for _, line := range e.Environ {
-		if text, ok := strings.CutPrefix(line, name+"="); ok {
-			value = text
+		if v, ok := strings.CutPrefix(line, name+"="); ok {
+			value = v
 		}
 	}
 	return value
@@ -52,13 +54,16 @@ type exitError struct {
 func (e exitError) Error() string { return e.err.Error() }
 func (e exitError) Unwrap() error { return e.err }
 
-// Exit gives an error an exit code.
-func Exit(code int, err error) error { return exitError{code, err} }
+// WithExitCode wraps err so that the process exits with code.
+func WithExitCode(code int, err error) error { return exitError{code, err} }
 
-// Misuse says that the command line makes no sense.
-func Misuse(format string, args ...any) error { return Exit(ExitMisuse, fmt.Errorf(format, args...)) }
+// UsageErrorf formats an error about an invalid command line. Its exit code is ExitUsage.
+func UsageErrorf(format string, args ...any) error {
+	return WithExitCode(ExitUsage, fmt.Errorf(format, args...))
+}
 
-// ExitCode is that of a command that ended with err.
+// ExitCode returns the process exit code for a command's error: the code set by WithExitCode,
+// ExitFailed for any other error, or ExitOK for nil.
 func ExitCode(err error) int {
 	if exit, ok := errors.AsType[exitError](err); ok {
 		return exit.code
@@ -66,31 +71,31 @@ func ExitCode(err error) int {
 	if err != nil {
 		return ExitFailed
 	}
-	return ExitDone
+	return ExitOK
 }
 
-// Group makes a command of subcommands. Alone it is a misuse: which one was
-// meant cannot be guessed.
+// Group adds the subcommands to cmd and returns cmd. Running the group without a known subcommand
+// is a usage error.
 func Group(cmd *cobra.Command, subcommands ...*cobra.Command) *cobra.Command {
 	cmd.AddCommand(subcommands...)
 	cmd.Args = cobra.ArbitraryArgs
-	cmd.RunE = missingSubcommand
+	cmd.RunE = missingSubcommandError
 	return cmd
 }
 
-// Wants checks the number of arguments against their names, as in the usage
-// line; a last name with "..." takes any number.
-func Wants(names ...string) cobra.PositionalArgs {
+// RequireArgs returns a validator that requires exactly one positional argument per name, and uses
+// the names in its error messages. A last name that ends in "..." matches zero or more arguments.
+func RequireArgs(names ...string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
-		least, open := len(names), false
-		if least > 0 && strings.HasSuffix(names[least-1], "...") {
-			least, open = least-1, true
+		required, variadic := len(names), false
+		if required > 0 && strings.HasSuffix(names[required-1], "...") {
+			required, variadic = required-1, true
 		}
 		switch {
-		case len(args) < least:
-			return Misuse("%s is missing; usage: %s", names[len(args)], cmd.UseLine())
-		case len(args) > least && !open:
-			return Misuse("too many arguments: %q; usage: %s", args[least], cmd.UseLine())
+		case len(args) < required:
+			return UsageErrorf("%s is missing; usage: %s", names[len(args)], cmd.UseLine())
+		case len(args) > required && !variadic:
+			return UsageErrorf("too many arguments: %q; usage: %s", args[required], cmd.UseLine())
 		}
 		return nil
 	}

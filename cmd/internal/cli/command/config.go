@@ -39,17 +39,17 @@ type localServer struct {
 	err            error // why the configuration file could not be loaded
 }
 
-// loadLocalServer reads a configuration file and applies the environment, as "serve" does.
-// Unknown SOJOURN_ variables are ignored: scripts may use the prefix for their own.
+// loadLocalServer reads a configuration file and applies the environment variables, as "sojourn
+// serve" does. It ignores unknown SOJOURN_ variables, because scripts may use that prefix too.
 func loadLocalServer(env Env, file string) *localServer {
-	text, err := ReadFile(file, config.MaxFile)
+	data, err := ReadFile(file, config.MaxFile)
 	if err != nil {
 		return &localServer{err: fmt.Errorf("read the server's configuration (--config or %s): %w", EnvConfig, err)}
 	}
-	if _, err := config.Load(config.Sources{File: text, FileName: file}); err != nil {
+	if _, err := config.Load(config.Sources{File: data, FileName: file}); err != nil {
 		return &localServer{err: fmt.Errorf("read the server's configuration: %w; see: sojourn config check %s", err, file)}
 	}
-	loaded, _ := config.Load(config.Sources{File: text, FileName: file, Env: env.Environ})
+	loaded, _ := config.Load(config.Sources{File: data, FileName: file, Env: env.Environ})
 	return newLocalServer(loaded.Config, file)
 }
 
@@ -60,7 +60,7 @@ func newLocalServer(c config.Config, file string) *localServer {
 	scheme := "http"
 	if c.HTTP.TLSCert != "" {
 		scheme = "https"
-		s.certificate, s.certificateErr = readLeaf(resolvePath(c.HTTP.TLSCert, file))
+		s.certificate, s.certificateErr = readLeafCertificate(resolvePath(c.HTTP.TLSCert, file))
 	}
 	if public, err := url.Parse(c.HTTP.PublicURL); err == nil {
 		s.publicHost = public.Hostname()
@@ -75,8 +75,9 @@ func newLocalServer(c config.Config, file string) *localServer {
 	return s
 }
 
-// resolvePath locates a file that a configuration file names. The server resolves relative
-// paths against its working directory, which is usually that of the configuration file.
+// resolvePath locates a file that a configuration file refers to. It tries a relative path in the
+// current directory first, and then in the configuration file's directory, which is usually the
+// server's working directory.
 func resolvePath(path, configFile string) string {
 	if path == "" || filepath.IsAbs(path) {
 		return path
@@ -87,31 +88,32 @@ func resolvePath(path, configFile string) string {
 	return filepath.Join(filepath.Dir(configFile), path)
 }
 
-func readLeaf(path string) (*x509.Certificate, error) {
-	text, err := textfile.ReadArmour(path)
+func readLeafCertificate(path string) (*x509.Certificate, error) {
+	data, err := textfile.ReadArmour(path)
 	if err != nil {
 		return nil, err
 	}
-	chain, err := textfile.Certificates(text)
+	chain, err := textfile.Certificates(data)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	return chain[0], nil
 }
 
-// listensAt reports whether server is a URL of this server's own listener.
+// listensAt reports whether the URL server points directly at the listener of the configured
+// server.
 func (s *localServer) listensAt(server string) bool {
 	own, ownErr := url.Parse(s.url)
-	asked, askedErr := url.Parse(server)
-	if s.file == "" || errors.Join(ownErr, askedErr) != nil {
+	requested, requestedErr := url.Parse(server)
+	if s.file == "" || errors.Join(ownErr, requestedErr) != nil {
 		return false
 	}
-	return asked.Host == own.Host || onLoopback(asked.Hostname()) && (s.url == "" || asked.Port() == own.Port())
+	return requested.Host == own.Host || isLoopback(requested.Hostname()) && (s.url == "" || requested.Port() == own.Port())
 }
 
-// certifiedName returns the name to verify the server's certificate against when it is
+// tlsServerName returns the name to verify the server's certificate against when it is
 // dialed as host. A certificate is usually issued for the public name, not the listen address.
-func (s *localServer) certifiedName(host string) string {
+func (s *localServer) tlsServerName(host string) string {
 	names := []string{host, s.publicHost}
 	for _, name := range s.certificate.DNSNames {
 		names = append(names, strings.Replace(name, "*", "sojourn", 1))
@@ -123,10 +125,12 @@ func (s *localServer) certifiedName(host string) string {
 	return names[max(found, 0)]
 }
 
-// SetConfig makes the member trust the certificate of the server that c configures.
+// SetConfig makes m use the server configuration c, which was loaded from file, so that m trusts
+// that server's TLS certificate.
 func (m *Member) SetConfig(c config.Config, file string) { m.local = newLocalServer(c, file) }
 
-// localServer returns the server of --config or SOJOURN_CONFIG. The file is read once.
+// localServer returns the server described by the configuration file in --config or SOJOURN_CONFIG,
+// or the zero value if there is none. The file is read only once.
 func (m *Member) localServer() *localServer {
 	if m.local != nil {
 		return m.local
@@ -141,12 +145,12 @@ func (m *Member) localServer() *localServer {
 // prefersLogin reports whether a saved login takes precedence over SOJOURN_CONFIG. Users who
 // have logged in keep their own identity and rights unless they pass --config.
 func (m *Member) prefersLogin() bool {
-	if m.configFile != "" || m.hasOwnSecret() {
+	if m.configFile != "" || m.hasExplicitSecret() {
 		return false
 	}
-	login := m.Env.Logins().Last()
-	if named := m.namedServer(); named != "" {
-		login, _ = m.Env.Logins().Of(named) // Login reports the error
+	login := m.Env.LoginStore().Latest()
+	if server := m.explicitServer(); server != "" {
+		login, _ = m.Env.LoginStore().Load(server) // Member.Login reports this error later
 	}
 	return login.Session != "" || !m.hasSecretFlag && login.Server != ""
 }
@@ -157,14 +161,15 @@ func (m *Member) configuredURL() string {
 	if configured == "" || m.prefersLogin() {
 		return ""
 	}
-	if m.configFile == "" && m.hasOwnSecret() {
+	if m.configFile == "" && m.hasExplicitSecret() {
 		return chooseServer(configured, acceptsConnections)
 	}
 	return configured
 }
 
-// chooseServer returns configured, unless only the default server is running. Before 0.4.0,
-// commands ignored SOJOURN_CONFIG, and "serve --http" may override the address in the file.
+// chooseServer returns the configured URL, unless that server is down and DefaultServer is running.
+// The fallback exists because commands ignored SOJOURN_CONFIG before 0.4.0, and "serve --http" can
+// override the address in the file.
 func chooseServer(configured string, running func(server string) bool) string {
 	if configured != DefaultServer && !running(configured) && running(DefaultServer) {
 		return DefaultServer
@@ -185,11 +190,11 @@ func acceptsConnections(server string) bool {
 // A broken SOJOURN_CONFIG is ignored as long as there are other credentials.
 func (m *Member) checkConfig() error {
 	local := m.localServer()
-	if m.configFile == "" && (m.hasOwnSecret() || !m.hasSecretFlag || m.prefersLogin()) {
+	if m.configFile == "" && (m.hasExplicitSecret() || !m.hasSecretFlag || m.prefersLogin()) {
 		return nil
 	}
-	if local.file != "" && local.url == "" && m.namedServer() == "" {
-		return Misuse("http.addr in %s has no fixed port: pass the server's URL with --server", local.file)
+	if local.file != "" && local.url == "" && m.explicitServer() == "" {
+		return UsageErrorf("http.addr in %s has no fixed port: pass the server's URL with --server", local.file)
 	}
 	return local.err
 }
@@ -203,7 +208,7 @@ func (m *Member) TLS() (*tls.Config, error) {
 		return nil, fmt.Errorf("read the CA certificates of --ca or %s: %w", envCA, err)
 	}
 	if roots == nil {
-		roots, _ = textfile.KnownAuthorities(local.caFile) // if it was needed, verification fails
+		roots, _ = textfile.KnownAuthorities(local.caFile) // if this CA file is needed but unreadable, the TLS handshake fails later
 	}
 	settings := &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}
 	if local.certificate == nil {
@@ -216,15 +221,16 @@ func (m *Member) TLS() (*tls.Config, error) {
 		settings.RootCAs = withCertificate(roots, local.certificate)
 	}
 	if u, err := url.Parse(m.URL()); err == nil && local.listensAt(m.URL()) {
-		settings.ServerName = local.certifiedName(u.Hostname())
+		settings.ServerName = local.tlsServerName(u.Hostname())
 	}
 	return settings, nil
 }
 
-// withCertificate adds a certificate to roots, where nil stands for the system's.
+// withCertificate adds certificate to roots and returns the pool. If roots is nil, it starts from
+// the system's pool.
 func withCertificate(roots *x509.CertPool, certificate *x509.Certificate) *x509.CertPool {
 	if roots == nil {
-		roots, _ = x509.SystemCertPool() // a machine may have none
+		roots, _ = x509.SystemCertPool() // a machine may have no system CA certificates
 	}
 	if roots == nil {
 		roots = x509.NewCertPool()
@@ -235,7 +241,7 @@ func withCertificate(roots *x509.CertPool, certificate *x509.Certificate) *x509.
 
 // isOwnAddress reports whether host is an IP address of this machine.
 func isOwnAddress(host string) bool {
-	addresses, _ := net.InterfaceAddrs() // without them, no address counts as local
+	addresses, _ := net.InterfaceAddrs() // on error, no address counts as local
 	return slices.ContainsFunc(addresses, func(a net.Addr) bool {
 		network, ok := a.(*net.IPNet)
 		return ok && network.IP.Equal(net.ParseIP(host))

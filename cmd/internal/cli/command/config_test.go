@@ -31,7 +31,7 @@ func TestCertifiedName(t *testing.T) {
 		"192.0.2.1":           {IPAddresses: []net.IP{net.IPv4(192, 0, 2, 1)}},
 	} {
 		s := localServer{publicHost: "login.example.com", certificate: certificate}
-		if got := s.certifiedName("127.0.0.1"); got != want {
+		if got := s.tlsServerName("127.0.0.1"); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

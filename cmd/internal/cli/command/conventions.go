@@ -47,8 +47,8 @@ func ApplyConventions(cmd *cobra.Command) {
 type durationValue struct{ pflag.Value }
 
 // Set implements pflag.Value.
-func (v durationValue) Set(text string) error {
-	d, err := textfile.ParseDuration(text)
+func (v durationValue) Set(s string) error {
+	d, err := textfile.ParseDuration(s)
 	if err != nil {
 		return err
 	}
@@ -57,8 +57,8 @@ func (v durationValue) Set(text string) error {
 
 // String implements pflag.Value. Zero is "0", which pflag does not print as a default.
 func (v durationValue) String() string {
-	if text := v.Value.String(); text != "0s" {
-		return text
+	if s := v.Value.String(); s != "0s" {
+		return s
 	}
 	return "0"
 }
@@ -76,11 +76,12 @@ func subcommandsByName(cmd *cobra.Command) map[string]*cobra.Command {
 	return all
 }
 
-// IsGroup reports whether a command has subcommands and no arguments of its own.
+// IsGroup reports whether cmd has subcommands and takes no positional arguments.
 func IsGroup(cmd *cobra.Command) bool { return cmd.HasSubCommands() && cmd.Use == cmd.Name() }
 
-// CheckSubcommand returns an error if args name a subcommand that does not exist, and the
-// group that lacks it. Run it before parsing flags, which belong to the intended command.
+// CheckSubcommand returns the command that args select, and an error if args name a subcommand that
+// does not exist in that group. Call it before parsing flags, so that a mistyped command is not
+// reported as an unknown flag.
 func CheckSubcommand(root *cobra.Command, args []string) (*cobra.Command, error) {
 	root.InitDefaultHelpCmd()
 	group, rest, err := root.Find(args)
@@ -98,11 +99,12 @@ func CheckSubcommand(root *cobra.Command, args []string) (*cobra.Command, error)
 	if name == "" || afterUnknownFlag || strings.HasPrefix(name, cobra.ShellCompRequestCmd) {
 		return group, nil
 	}
-	return group, missingSubcommand(group, flags.Args())
+	return group, missingSubcommandError(group, flags.Args())
 }
 
-// missingSubcommand is the error for a group that was called without a known subcommand.
-func missingSubcommand(group *cobra.Command, args []string) error {
+// missingSubcommandError returns the usage error for a group that was run without a known
+// subcommand. It lists the subcommands and suggests the closest match.
+func missingSubcommandError(group *cobra.Command, args []string) error {
 	var names []string
 	for _, sub := range group.Commands() {
 		if !sub.Hidden {
@@ -111,16 +113,16 @@ func missingSubcommand(group *cobra.Command, args []string) error {
 	}
 	list := strings.Join(names, ", ")
 	if len(args) == 0 {
-		return Misuse("a command is required: %s", list)
+		return UsageErrorf("a command is required: %s", list)
 	}
 	known, advice := subcommandsByName(group), ""
-	if meant := known[textfile.Closest(args[0], known)]; meant != nil {
-		advice = "; did you mean " + meant.Name() + "?"
+	if suggestion := known[textfile.Closest(args[0], known)]; suggestion != nil {
+		advice = "; did you mean " + suggestion.Name() + "?"
 	}
 	if hint := group.Annotations[args[0]]; hint != "" {
 		advice = "; " + hint
 	}
-	return Misuse("%s has no command %q; its commands are: %s%s", group.CommandPath(), args[0], list, advice)
+	return UsageErrorf("%s has no command %q; its commands are: %s%s", group.CommandPath(), args[0], list, advice)
 }
 
 // AddHint sets the advice for subcommands that users expect in a group but that do not exist.
@@ -133,8 +135,9 @@ func AddHint(group *cobra.Command, hint string, names ...string) {
 	}
 }
 
-// usualFlags maps flags that other tools have to ours.
-func usualFlags() map[string]string {
+// flagSynonyms maps flag names that users know from other tools to Sojourn's equivalents, for "did
+// you mean" suggestions.
+func flagSynonyms() map[string]string {
 	return map[string]string{
 		"password": "password-stdin", "client-secret": "client-secret-file", "secret-file": "secret", "config-file": "config",
 		"redirect-uri": "redirect", "redirect-url": "redirect", "username": "user", "data-dir": "data", "port": "http",
@@ -142,18 +145,18 @@ func usualFlags() map[string]string {
 	}
 }
 
-// FlagError converts a flag parsing error to a usage error. For an unknown flag, it suggests
-// the one that was meant if that is clear.
+// FlagError converts a flag parsing error to a usage error. For an unknown flag, it suggests a
+// known flag with a similar name or meaning.
 func FlagError(cmd *cobra.Command, err error) error {
 	unknown, ok := errors.AsType[*pflag.NotExistError](err)
 	if !ok || unknown.GetSpecifiedShortnames() != "" {
-		return Exit(ExitMisuse, err)
+		return WithExitCode(ExitUsage, err)
 	}
 	known := map[string]*pflag.Flag{}
 	cmd.Flags().VisitAll(func(f *pflag.Flag) { known["--"+f.Name] = f })
 	maps.DeleteFunc(known, func(_ string, f *pflag.Flag) bool { return f.Hidden })
-	if meant := "--" + usualFlags()[unknown.GetSpecifiedName()]; known[meant] != nil {
-		return Misuse("%w; did you mean %s?", err, meant)
+	if suggestion := "--" + flagSynonyms()[unknown.GetSpecifiedName()]; known[suggestion] != nil {
+		return UsageErrorf("%w; did you mean %s?", err, suggestion)
 	}
-	return Misuse("%w%s", err, textfile.Nearest("--"+unknown.GetSpecifiedName(), known))
+	return UsageErrorf("%w%s", err, textfile.Nearest("--"+unknown.GetSpecifiedName(), known))
 }

@@ -14,24 +14,25 @@ import (
 	"sojourn/http/client"
 )
 
-// Explain adds to an error what an operator can do about it.
-func (m *Member) Explain(ctx context.Context, err error) error {
-	if refused, ok := errors.AsType[*client.Error](err); ok {
-		return m.explainRefusal(ctx, refused, err)
+// ExplainError appends advice on how to fix common connection, TLS and HTTP errors. It returns
+// other errors, and nil, unchanged.
+func (m *Member) ExplainError(ctx context.Context, err error) error {
+	if httpErr, ok := errors.AsType[*client.Error](err); ok {
+		return m.explainHTTPError(ctx, httpErr, err)
 	}
 	advice := ""
 	dial, isDial := errors.AsType[*net.OpError](err)
-	_, isUnknown := errors.AsType[x509.UnknownAuthorityError](err)
-	_, isAnother := errors.AsType[x509.HostnameError](err)
+	_, isUnknownCA := errors.AsType[x509.UnknownAuthorityError](err)
+	_, isWrongHost := errors.AsType[x509.HostnameError](err)
 	switch {
-	case (isUnknown || isAnother) && m.localServer().certificateErr != nil:
+	case (isUnknownCA || isWrongHost) && m.localServer().certificateErr != nil:
 		advice = fmt.Sprintf("http.tlsCert could not be read (%v): run the command as the server's user, or pass --server and --ca", m.localServer().certificateErr)
-	case isUnknown:
+	case isUnknownCA:
 		advice = "pass the CA certificate that signed the server's certificate with --ca FILE or " + envCA
-	case isAnother:
+	case isWrongHost:
 		advice = "in --server, use a host name from the certificate; on the server's own machine, you can pass --config FILE instead"
 	case errors.Is(err, http.ErrSchemeMismatch):
-		advice = "the server does not use HTTPS: pass --server " + m.with("http", "")
+		advice = "the server does not use HTTPS: pass --server " + m.urlWith("http", "")
 	case isDial && dial.Op == "dial":
 		advice = fmt.Sprintf("check that a server is running at %s: start one with \"sojourn serve\", or select another with --server or --config", m.URL())
 	default:
@@ -40,49 +41,53 @@ func (m *Member) Explain(ctx context.Context, err error) error {
 	return fmt.Errorf("%w; %s", err, advice)
 }
 
-func (m *Member) explainRefusal(ctx context.Context, refused *client.Error, err error) error {
-	switch refused.Status {
+// explainHTTPError appends advice to err based on the status and message of the server's error
+// response.
+func (m *Member) explainHTTPError(ctx context.Context, httpErr *client.Error, err error) error {
+	switch httpErr.Status {
 	case http.StatusUnauthorized, http.StatusForbidden:
-		if who, _ := m.Login(); who.Session != "" {
-			return explainPerson(who, refused, err)
+		if login, _ := m.Login(); login.Session != "" {
+			return explainLoginRejection(login, httpErr, err)
 		}
-		if !m.hasSecret() { // who is about to log in
+		if !m.hasSecret() { // no credentials were sent, as in "sojourn login"
 			return err
 		}
 		return fmt.Errorf("%w; check that the cluster secret is the one that the server at %s uses", err, m.URL())
 	case http.StatusServiceUnavailable:
-		if refused.Message != "" && refused.Message != http.StatusText(refused.Status) {
+		if httpErr.Message != "" && httpErr.Message != http.StatusText(httpErr.Status) {
 			return fmt.Errorf("%w; the request is valid: try again once this is resolved", err)
 		}
 		return fmt.Errorf("%w; the server is temporarily unavailable: try again, or check the cluster with \"sojourn members\"", err)
 	case http.StatusBadRequest:
-		if strings.Contains(refused.Message, "HTTP request to an HTTPS server") {
-			return fmt.Errorf("%w; the server uses HTTPS: pass --server %s", err, m.with("https", ""))
+		if strings.Contains(httpErr.Message, "HTTP request to an HTTPS server") {
+			return fmt.Errorf("%w; the server uses HTTPS: pass --server %s", err, m.urlWith("https", ""))
 		}
-		if strings.HasPrefix(refused.Message, "Invalid realm") {
+		if strings.HasPrefix(httpErr.Message, "Invalid realm") {
 			return fmt.Errorf("%w; list the realms with \"sojourn realms list\", or create one with \"sojourn realms create\"", err)
 		}
 	case http.StatusNotFound:
-		if path := m.deploymentPath(ctx); path != "" {
-			return fmt.Errorf("%w; the URL lacks the deployment path: pass --server %s", err, m.with("", path))
+		if path := m.probeDeploymentPath(ctx); path != "" {
+			return fmt.Errorf("%w; the URL lacks the deployment path: pass --server %s", err, m.urlWith("", path))
 		}
 	}
 	return err
 }
 
-// ErrEnded says that the session of who asks has ended.
-var ErrEnded = errors.New(`your session has expired or was ended: run "sojourn login"`)
+// ErrSessionEnded means that the session saved by "sojourn login" has expired or was revoked.
+var ErrSessionEnded = errors.New(`your session has expired or was ended: run "sojourn login"`)
 
-// explainPerson says whom a member has refused, who says which role it takes.
-func explainPerson(who Login, refused *client.Error, err error) error {
-	if refused.Status == http.StatusUnauthorized {
-		return ErrEnded
+// explainLoginRejection explains a 401 or 403 response to a user who ran "sojourn login". A 401
+// means that the session has ended, and a 403 that the user lacks a role.
+func explainLoginRejection(login SavedLogin, httpErr *client.Error, err error) error {
+	if httpErr.Status == http.StatusUnauthorized {
+		return ErrSessionEnded
 	}
-	return fmt.Errorf("%w; you are logged in as %s: ask an administrator for the required role, or use the cluster secret", err, who.Who())
+	return fmt.Errorf("%w; you are logged in as %s: ask an administrator for the required role, or use the cluster secret", err, login.DisplayName())
 }
 
-// with is the member's URL with another scheme or path.
-func (m *Member) with(scheme, path string) string {
+// urlWith returns the member's URL with its scheme and path replaced. An empty argument leaves that
+// part unchanged.
+func (m *Member) urlWith(scheme, path string) string {
 	u, err := url.Parse(m.URL())
 	if err != nil {
 		return m.URL()
@@ -96,35 +101,36 @@ func (m *Member) with(scheme, path string) string {
 	return u.String()
 }
 
-// pathPatience bounds the question for the path, which only betters an error.
-const pathPatience = 2 * time.Second
+// pathProbeTimeout limits the request of probeDeploymentPath, which only serves to improve an error
+// message.
+const pathProbeTimeout = 2 * time.Second
 
-// deploymentPath asks the member for the path that it serves at: it sends browsers that
-// ask for none to its pages. It is empty when the member does not tell, or serves where it
-// was asked.
-func (m *Member) deploymentPath(ctx context.Context) string {
-	encrypted, err := m.TLS()
+// probeDeploymentPath discovers the server's base path, such as "/am", from the redirect that the
+// server returns for "/". It returns "" if the probe fails or the member's URL already has that
+// path.
+func (m *Member) probeDeploymentPath(ctx context.Context) string {
+	tlsConfig, err := m.TLS()
 	if err != nil {
 		return ""
 	}
-	ctx, cancel := context.WithTimeout(ctx, pathPatience)
+	ctx, cancel := context.WithTimeout(ctx, pathProbeTimeout)
 	defer cancel()
-	ask, err := http.NewRequestWithContext(ctx, http.MethodGet, m.with("", "/"), nil)
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, m.urlWith("", "/"), nil)
 	if err != nil {
 		return ""
 	}
-	transport := &http.Transport{TLSClientConfig: encrypted, DisableKeepAlives: true}
-	answer, err := transport.RoundTrip(ask)
+	transport := &http.Transport{TLSClientConfig: tlsConfig, DisableKeepAlives: true}
+	resp, err := transport.RoundTrip(req)
 	if err != nil {
 		return ""
 	}
-	defer answer.Body.Close() //nolint:errcheck // nothing of it is read
-	pages, err := answer.Location()
+	defer resp.Body.Close() //nolint:errcheck // the body is not read, so a close error is irrelevant
+	location, err := resp.Location()
 	if err != nil {
 		return ""
 	}
-	path, found := strings.CutSuffix(pages.Path, "/XUI/")
-	if !found || m.with("", path) == strings.TrimSuffix(m.URL(), "/") {
+	path, found := strings.CutSuffix(location.Path, "/XUI/")
+	if !found || m.urlWith("", path) == strings.TrimSuffix(m.URL(), "/") {
 		return ""
 	}
 	return path

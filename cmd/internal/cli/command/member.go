@@ -18,8 +18,8 @@ import (
 	"sojourn/internal/realm"
 )
 
-// EnvServer is the variable that names a member, and DefaultServer where one serves
-// when nothing else is said.
+// Environment variables that select a server and its credentials, and the server URL that applies
+// if nothing selects one.
 const (
 	EnvServer     = "SOJOURN_SERVER"
 	EnvSecretFile = "SOJOURN_SECRET_FILE"
@@ -30,30 +30,31 @@ const (
 
 var errNoSecret = errors.New("the cluster secret is required: pass the server's configuration with --config FILE, or the secret with --secret FILE or " + EnvSecretFile)
 
-// Member is the running member that a command talks to, and its realm.
+// Member holds the settings with which a command connects to a running server: its URL, the
+// credentials and the realm.
 type Member struct {
 	Env Env
-	// Server is the member's URL. When empty, it is taken from the environment.
+	// Server is the value of --server. If it is empty, the URL method falls back to other sources.
 	Server string
-	// SecretFile has the cluster secret, when it is not in the environment. Others may
-	// read it if SecretShared.
+	// SecretFile is the path of the cluster secret, from --secret. SecretShared accepts that file
+	// even if other users can read it.
 	SecretFile   string
 	SecretShared bool
-	// CAFile has authorities (PEM) that are believed beside the system's. When empty, it is
-	// taken from the environment.
+	// CAFile is a PEM file with CA certificates to trust in addition to the system's. If it is
+	// empty, SOJOURN_CA applies.
 	CAFile string
 	realm  string
-	login  *Login // of who asks; nil before it was looked for
+	login  *SavedLogin // caches the user's saved login; nil until it is loaded
 
 	configFile                   string       // the value of --config
-	hasConfigFlag, hasSecretFlag bool         // which flags the command has
+	hasConfigFlag, hasSecretFlag bool         // whether the command defines --config and --secret
 	local                        *localServer // nil until the configuration file is read
-	defaultURL                   string       // empty until URL has chosen one
+	defaultURL                   string       // caches the URL that applies without --server; empty until URL sets it
 }
 
-// AddServer adds the flags that name a member and its authorities, to a command and all of its
-// subcommands.
-func AddServer(env Env, cmd *cobra.Command) *Member {
+// AddServerFlags adds --config, --server and --ca to cmd and its subcommands, and returns the
+// Member that these flags configure.
+func AddServerFlags(env Env, cmd *cobra.Command) *Member {
 	m := &Member{Env: env, hasConfigFlag: true}
 	fs := cmd.PersistentFlags()
 	fs.StringVar(&m.configFile, "config", "", "the server's configuration `file`, to read its URL, cluster secret and certificate from (or "+EnvConfig+")")
@@ -62,27 +63,30 @@ func AddServer(env Env, cmd *cobra.Command) *Member {
 	return m
 }
 
-// AddMember is AddServer with the flags for the secret.
-func AddMember(env Env, cmd *cobra.Command) *Member {
-	m, fs := AddServer(env, cmd), cmd.PersistentFlags()
+// AddMemberFlags is like AddServerFlags, and also adds --secret and --secret-shared for
+// authenticating with the cluster secret.
+func AddMemberFlags(env Env, cmd *cobra.Command) *Member {
+	m, fs := AddServerFlags(env, cmd), cmd.PersistentFlags()
 	m.hasSecretFlag = true
 	fs.StringVar(&m.SecretFile, "secret", "", "cluster secret `file` (or "+EnvSecretFile+"; default: from --config, else use the session from \"sojourn login\")")
 	fs.BoolVar(&m.SecretShared, "secret-shared", false, "accept a secret file that other users of this machine can read")
 	return m
 }
 
-// AddRealm is AddMember with a flag for the realm that With is told.
-func AddRealm(env Env, cmd *cobra.Command) *Member {
-	m := AddMember(env, cmd)
+// AddRealmFlags is like AddMemberFlags, and also adds --realm, whose value WithRealmClient passes
+// to its callback.
+func AddRealmFlags(env Env, cmd *cobra.Command) *Member {
+	m := AddMemberFlags(env, cmd)
 	cmd.PersistentFlags().StringVar(&m.realm, "realm", "", "realm `path`, such as /alpha (default: the realm that you logged in to, else /)")
 	return m
 }
 
-// Realm reads the value of --realm.
-func Realm(text string) (string, error) {
-	name, err := realm.Parse(text)
+// ParseRealmFlag returns the canonical realm path for a value of --realm, or a usage error if the
+// value is invalid.
+func ParseRealmFlag(value string) (string, error) {
+	name, err := realm.Parse(value)
 	if err != nil {
-		return "", Misuse("--realm: %w", err)
+		return "", UsageErrorf("--realm: %w", err)
 	}
 	return string(name), nil
 }
@@ -90,30 +94,31 @@ func Realm(text string) (string, error) {
 // URL returns the server's URL, from the first of: --server, SOJOURN_SERVER, the
 // configuration file, the last login, the default.
 func (m *Member) URL() string {
-	if named := m.namedServer(); named != "" {
-		return named
+	if server := m.explicitServer(); server != "" {
+		return server
 	}
 	if m.defaultURL == "" {
 		m.defaultURL = m.configuredURL()
 	}
-	if m.defaultURL == "" && !m.hasOwnSecret() {
-		m.defaultURL = m.Env.Logins().Last().Server
+	if m.defaultURL == "" && !m.hasExplicitSecret() {
+		m.defaultURL = m.Env.LoginStore().Latest().Server
 	}
 	return cmp.Or(m.defaultURL, DefaultServer)
 }
 
-func (m *Member) namedServer() string { return cmp.Or(m.Server, m.Env.Getenv(EnvServer)) }
+func (m *Member) explicitServer() string { return cmp.Or(m.Server, m.Env.Getenv(EnvServer)) }
 
-// hasOwnSecret reports whether a flag or a variable provides the cluster secret.
-func (m *Member) hasOwnSecret() bool { return m.SecretFile != "" || m.Env.SecretVariable() != "" }
+// hasExplicitSecret reports whether --secret or an environment variable provides the cluster
+// secret.
+func (m *Member) hasExplicitSecret() bool { return m.SecretFile != "" || m.Env.SecretVariable() != "" }
 
 // hasSecret reports whether the command authenticates with the cluster secret.
 func (m *Member) hasSecret() bool {
-	return m.hasOwnSecret() || m.hasSecretFlag && m.localServer().secretFile != "" && !m.prefersLogin()
+	return m.hasExplicitSecret() || m.hasSecretFlag && m.localServer().secretFile != "" && !m.prefersLogin()
 }
 
-// SecretVariable names the variable that has the cluster secret, or the file with it; empty
-// where none does.
+// SecretVariable returns the name of the environment variable that provides the cluster secret or
+// its file, or "" if neither is set.
 func (e Env) SecretVariable() string {
 	for _, name := range []string{envSecret, EnvSecretFile} {
 		if e.Getenv(name) != "" {
@@ -123,35 +128,38 @@ func (e Env) SecretVariable() string {
 	return ""
 }
 
-// Login is that of the person who asks, the zero value where the cluster secret asks.
-func (m *Member) Login() (Login, error) {
+// Login returns the user's saved login for the server, or the zero value if the command
+// authenticates with the cluster secret. It returns a usage error if there is neither a session nor
+// a secret.
+func (m *Member) Login() (SavedLogin, error) {
 	if err := m.checkConfig(); err != nil {
-		return Login{}, err
+		return SavedLogin{}, err
 	}
 	if m.login != nil || m.hasSecret() {
-		return *cmp.Or(m.login, &Login{}), nil
+		return *cmp.Or(m.login, &SavedLogin{}), nil
 	}
-	found, err := m.Env.Logins().Of(m.URL())
+	found, err := m.Env.LoginStore().Load(m.URL())
 	switch {
 	case err != nil:
-		return Login{}, err
+		return SavedLogin{}, err
 	case found.Session == "":
-		return Login{}, Misuse("%w; or log in: sojourn login --server %s", errNoSecret, m.URL())
+		return SavedLogin{}, UsageErrorf("%w; or log in: sojourn login --server %s", errNoSecret, m.URL())
 	}
 	m.login = &found
 	return found, nil
 }
 
-// Within is the realm that who asks belongs to: empty for the top level, and the cluster secret.
-func (m *Member) Within() (string, error) {
+// LoginRealm returns the realm of the logged-in user. It returns "" for the top-level realm, and if
+// the command authenticates with the cluster secret.
+func (m *Member) LoginRealm() (string, error) {
 	login, err := m.Login()
 	return strings.TrimSuffix(login.Realm, "/"), err
 }
 
-// Beside is another member of the same cluster, by the HOST:PORT of its clients' side. Who asks
-// stays the same.
-func (m *Member) Beside(address string) *Member {
-	_, _ = m.Login() // which the copy takes along; one that is missing is told when it asks
+// WithAddress returns a copy of m that connects to another member of the same cluster, at the HTTP
+// address HOST:PORT, with the same credentials.
+func (m *Member) WithAddress(address string) *Member {
+	_, _ = m.Login() // cache the login for the copy; an error is reported when the copy is used
 	other := *m
 	if u, err := url.Parse(m.URL()); err == nil {
 		u.Host = address
@@ -160,79 +168,84 @@ func (m *Member) Beside(address string) *Member {
 	return &other
 }
 
-// InClear reports whether others could read on the way what is sent to the member.
-func (m *Member) InClear() bool {
+// IsUnencrypted reports whether requests to the member would leave this machine over plain HTTP.
+func (m *Member) IsUnencrypted() bool {
 	u, err := url.Parse(m.URL())
-	if err != nil || u.Scheme != "http" || onLoopback(u.Hostname()) {
+	if err != nil || u.Scheme != "http" || isLoopback(u.Hostname()) {
 		return false
 	}
 	return m.URL() != m.localServer().url || !isOwnAddress(u.Hostname())
 }
 
-// With makes a client, lets do use it, and says what to do next when the member
-// refuses or cannot be reached.
-func (m *Member) With(ctx context.Context, do func(ctx context.Context, c *client.Client) error) error {
-	c, err := m.client()
+// WithClient calls fn with an authenticated client for the member, and closes the client afterward.
+// It adds troubleshooting advice to the error that fn returns.
+func (m *Member) WithClient(ctx context.Context, fn func(ctx context.Context, c *client.Client) error) error {
+	c, err := m.newAuthenticatedClient()
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	return m.Explain(ctx, do(ctx, c))
+	return m.ExplainError(ctx, fn(ctx, c))
 }
 
-// In is With for the realm that was named.
-func (m *Member) In(ctx context.Context, do func(ctx context.Context, c *client.Client, realm string) error) error {
-	named := m.realm
-	if named == "" {
+// WithRealmClient is like WithClient, and also passes fn the realm to work in: the value of
+// --realm, or else the realm of the user's login, or else "/".
+func (m *Member) WithRealmClient(ctx context.Context, fn func(ctx context.Context, c *client.Client, realm string) error) error {
+	realmPath := m.realm
+	if realmPath == "" {
 		login, err := m.Login()
 		if err != nil {
 			return err
 		}
-		named = login.Realm
+		realmPath = login.Realm
 	}
-	name, err := Realm(named)
+	name, err := ParseRealmFlag(realmPath)
 	if err != nil {
 		return err
 	}
-	return m.With(ctx, func(ctx context.Context, c *client.Client) error { return do(ctx, c, name) })
+	return m.WithClient(ctx, func(ctx context.Context, c *client.Client) error { return fn(ctx, c, name) })
 }
 
-func (m *Member) client() (*client.Client, error) {
-	who, err := m.Login()
+// newAuthenticatedClient returns a client that authenticates with the user's saved session, or with
+// the operator token if the command uses the cluster secret.
+func (m *Member) newAuthenticatedClient() (*client.Client, error) {
+	login, err := m.Login()
 	if err != nil {
 		return nil, err
 	}
-	if who.Session != "" {
-		return m.Client(client.Config{Session: who.Session, Cookie: who.Cookie}, "your session")
+	if login.Session != "" {
+		return m.NewClient(client.Config{Session: login.Session, Cookie: login.Cookie}, "your session")
 	}
-	token, err := m.Operator()
+	token, err := m.OperatorToken()
 	if err != nil {
 		return nil, err
 	}
-	return m.Client(client.Config{Operator: token}, "the operator token")
+	return m.NewClient(client.Config{Operator: token}, "the operator token")
 }
 
-// Client is one of the member. It warns where others can read on the way what it sends.
-func (m *Member) Client(c client.Config, sends string) (*client.Client, error) {
+// NewClient returns a client for the member, using cfg with the URL, TLS settings and user agent
+// filled in. If the connection is unencrypted, it prints a warning that names credentialName, such
+// as "your session".
+func (m *Member) NewClient(cfg client.Config, credentialName string) (*client.Client, error) {
 	if err := m.checkConfig(); err != nil {
 		return nil, err
 	}
 	u, err := url.Parse(m.URL())
 	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-		return nil, Misuse("--server: %q is not an HTTP or HTTPS URL: use the form %s", m.URL(), DefaultServer)
+		return nil, UsageErrorf("--server: %q is not an HTTP or HTTPS URL: use the form %s", m.URL(), DefaultServer)
 	}
-	if m.InClear() {
-		fmt.Fprintf(m.Env.Stderr, "warning: %s is sent to %s unencrypted; use an https URL\n", sends, u.Host)
+	if m.IsUnencrypted() {
+		fmt.Fprintf(m.Env.Stderr, "warning: %s is sent to %s unencrypted; use an https URL\n", credentialName, u.Host)
 	}
-	if c.TLS, err = m.TLS(); err != nil {
+	if cfg.TLS, err = m.TLS(); err != nil {
 		return nil, err
 	}
-	c.Base, c.Agent = m.URL(), "sojourn/commands ("+system()+")"
-	return client.New(c)
+	cfg.Base, cfg.Agent = m.URL(), "sojourn/commands ("+userAgentOS()+")"
+	return client.New(cfg)
 }
 
-// Operator is the token that the member's secret stands for.
-func (m *Member) Operator() (client.OperatorToken, error) {
+// OperatorToken returns the administrative API token that is derived from the cluster secret.
+func (m *Member) OperatorToken() (client.OperatorToken, error) {
 	master, err := m.Secret()
 	if err != nil {
 		return "", err
@@ -245,8 +258,8 @@ func (m *Member) Operator() (client.OperatorToken, error) {
 func (m *Member) Secret() (secret.Secret, error) {
 	file := m.SecretFile
 	if file == "" {
-		if text := m.Env.Getenv(envSecret); text != "" {
-			return ParseSecret(envSecret, []byte(text))
+		if value := m.Env.Getenv(envSecret); value != "" {
+			return ParseSecret(envSecret, []byte(value))
 		}
 		file = m.Env.Getenv(EnvSecretFile)
 	}
@@ -257,9 +270,9 @@ func (m *Member) Secret() (secret.Secret, error) {
 	case local.err != nil:
 		return secret.Secret{}, local.err
 	case local.secretFile == "" && !m.hasConfigFlag:
-		return secret.Secret{}, Misuse("the cluster secret is required: pass --secret FILE or set %s", EnvSecretFile)
+		return secret.Secret{}, UsageErrorf("the cluster secret is required: pass --secret FILE or set %s", EnvSecretFile)
 	case local.secretFile == "":
-		return secret.Secret{}, Exit(ExitMisuse, errNoSecret)
+		return secret.Secret{}, WithExitCode(ExitUsage, errNoSecret)
 	}
 	found, err := ReadSecret(local.secretFile, m.SecretShared || local.secretShared)
 	if errors.Is(err, os.ErrPermission) {
@@ -268,8 +281,9 @@ func (m *Member) Secret() (secret.Secret, error) {
 	return found, err
 }
 
-// system is the one that this program runs on, as browsers call it.
-func system() string {
+// userAgentOS returns the name of the operating system as browsers write it in the User-Agent
+// header.
+func userAgentOS() string {
 	switch runtime.GOOS {
 	case "darwin":
 		return "Macintosh"
@@ -281,7 +295,7 @@ func system() string {
 	return runtime.GOOS
 }
 
-func onLoopback(host string) bool {
+func isLoopback(host string) bool {
 	ip := net.ParseIP(host)
 	return host == "localhost" || ip != nil && ip.IsLoopback()
 }

@@ -15,111 +15,117 @@ import (
 	"sojourn/http/wire"
 )
 
-// Login is how somebody has logged in at a server from this machine, by "sojourn login". After
-// a logout it has no Session, and says how to log in there again.
-type Login struct {
+// SavedLogin is the record that "sojourn login" stores on this machine for one server. After a
+// logout, Session is empty and the other fields provide the defaults for the next login.
+type SavedLogin struct {
 	Server  string       `json:"server"`
 	Realm   string       `json:"realm"`
-	Journey string       `json:"journey,omitempty"` // empty for the realm's own
+	Journey string       `json:"journey,omitempty"` // empty for the realm's default journey
 	User    string       `json:"user"`
 	At      time.Time    `json:"at"`
-	Cookie  string       `json:"cookie"` // what the server calls its session cookie
+	Cookie  string       `json:"cookie"` // name of the server's session cookie
 	Session wire.TokenID `json:"session,omitempty"`
 }
 
-// Who is the person, for messages.
-func (l Login) Who() string {
+// DisplayName returns the user's name for messages, followed by the realm unless that is the
+// top-level realm.
+func (l SavedLogin) DisplayName() string {
 	if l.Realm == "/" {
 		return Printable(l.User)
 	}
 	return Printable(l.User + " of " + l.Realm)
 }
 
-// Logins are those of this machine's user: a folder with a file for each server, which nobody
-// else can read.
-type Logins struct{ folder string }
+// LoginStore stores the saved logins of the current OS user, in a private directory with one file
+// per server.
+type LoginStore struct{ dir string }
 
-// Logins are those of the user who runs the command.
-func (e Env) Logins() Logins {
+// LoginStore returns the store of saved logins under e.ConfigDir. Without a ConfigDir, the store is
+// empty and cannot save.
+func (e Env) LoginStore() LoginStore {
 	if e.ConfigDir == "" {
-		return Logins{}
+		return LoginStore{}
 	}
-	return Logins{filepath.Join(e.ConfigDir, "sojourn", "logins")}
+	return LoginStore{filepath.Join(e.ConfigDir, "sojourn", "logins")}
 }
 
-// ErrExposed says that others may know a login, which is returned with it.
-var ErrExposed = errors.New("other users of this machine can read your saved session")
+// ErrSessionExposed means that other users of this machine can read the file of a saved login. The
+// login is returned together with this error, so that it can be revoked.
+var ErrSessionExposed = errors.New("other users of this machine can read your saved session")
 
-var errNoFolder = errors.New("cannot save the session without a home directory: set HOME or XDG_CONFIG_HOME, or use the cluster secret with " + EnvSecretFile)
+var errNoConfigDir = errors.New("cannot save the session without a home directory: set HOME or XDG_CONFIG_HOME, or use the cluster secret with " + EnvSecretFile)
 
-const loginFile = ".json"
+const loginFileExt = ".json"
 
-func (l Logins) file(server string) string {
-	return filepath.Join(l.folder, url.QueryEscape(server)+loginFile)
+func (s LoginStore) filePath(server string) string {
+	return filepath.Join(s.dir, url.QueryEscape(server)+loginFileExt)
 }
 
-// Of is the login at a server, the zero value for none.
-func (l Logins) Of(server string) (Login, error) {
-	if l.folder == "" {
-		return Login{}, nil
+// Load returns the saved login for the server URL, or the zero value if there is none.
+func (s LoginStore) Load(server string) (SavedLogin, error) {
+	if s.dir == "" {
+		return SavedLogin{}, nil
 	}
-	return readLogin(l.file(sameServer(server)))
+	return readLogin(s.filePath(normalizeServerURL(server)))
 }
 
-// Last is the latest login of all, the zero value for none. What cannot be read is none.
-func (l Logins) Last() (last Login) {
-	files, _ := os.ReadDir(l.folder)
+// Latest returns the most recent saved login for any server, or the zero value if there is none. It
+// skips unreadable files.
+func (s LoginStore) Latest() (latest SavedLogin) {
+	files, _ := os.ReadDir(s.dir)
 	for _, f := range files {
-		if one, _ := readLogin(filepath.Join(l.folder, f.Name())); one.At.After(last.At) {
-			last = one
+		if login, _ := readLogin(filepath.Join(s.dir, f.Name())); login.At.After(latest.At) {
+			latest = login
 		}
 	}
-	return last
+	return latest
 }
 
-func readLogin(path string) (Login, error) {
+// readLogin reads a saved login from path, and returns the zero value if the file does not exist.
+// If other users can read a saved session, it returns the login together with ErrSessionExposed.
+func readLogin(path string) (SavedLogin, error) {
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return Login{}, nil
+		return SavedLogin{}, nil
 	}
 	if err != nil {
-		return Login{}, fmt.Errorf("open the saved session: %w", err)
+		return SavedLogin{}, fmt.Errorf("open the saved session: %w", err)
 	}
-	defer f.Close() //nolint:errcheck // nothing was written
+	defer f.Close() //nolint:errcheck // the file is only read, so a close error is irrelevant
 	info, err := f.Stat()
 	if err != nil {
-		return Login{}, fmt.Errorf("open the saved session: %w", err)
+		return SavedLogin{}, fmt.Errorf("open the saved session: %w", err)
 	}
-	var l Login
-	if json.NewDecoder(f).Decode(&l) != nil { // whose error could quote it
-		return Login{}, fmt.Errorf("%s is not a valid session file: delete it and run \"sojourn login\"", path)
+	var l SavedLogin
+	if json.NewDecoder(f).Decode(&l) != nil { // drop the decoding error, which could quote the session token
+		return SavedLogin{}, fmt.Errorf("%s is not a valid session file: delete it and run \"sojourn login\"", path)
 	}
 	if l.Session != "" && secret.CheckMode(info.Mode()) != nil {
-		return l, fmt.Errorf("%w: %s; revoke it with: sojourn logout --server %s", ErrExposed, path, l.Server)
+		return l, fmt.Errorf("%w: %s; revoke it with: sojourn logout --server %s", ErrSessionExposed, path, l.Server)
 	}
 	return l, nil
 }
 
-// Keep keeps a login in the place of an earlier one at the same server.
-func (l Logins) Keep(one Login) error {
-	if l.folder == "" {
-		return errNoFolder
+// Save stores login atomically, replacing any earlier login for the same server.
+func (s LoginStore) Save(login SavedLogin) error {
+	if s.dir == "" {
+		return errNoConfigDir
 	}
-	one.Server = sameServer(one.Server)
-	text, err := json.Marshal(one)
+	login.Server = normalizeServerURL(login.Server)
+	data, err := json.Marshal(login)
 	if err != nil {
 		return fmt.Errorf("save the session: %w", err)
 	}
-	if err := os.MkdirAll(l.folder, 0o700); err != nil {
+	if err := os.MkdirAll(s.dir, 0o700); err != nil {
 		return fmt.Errorf("save the session: %w", err)
 	}
-	f, err := os.CreateTemp(l.folder, "new-") // which nobody else can read
+	f, err := os.CreateTemp(s.dir, "new-") // CreateTemp uses mode 0600, which keeps the token private
 	if err != nil {
 		return fmt.Errorf("save the session: %w", err)
 	}
-	_, err = f.Write(text)
+	_, err = f.Write(data)
 	if err = errors.Join(err, f.Sync(), f.Close()); err == nil {
-		err = os.Rename(f.Name(), l.file(one.Server))
+		err = os.Rename(f.Name(), s.filePath(login.Server))
 	}
 	if err != nil {
 		return errors.Join(fmt.Errorf("save the session: %w", err), os.Remove(f.Name()))
@@ -127,8 +133,9 @@ func (l Logins) Keep(one Login) error {
 	return nil
 }
 
-// sameServer is how a server's URL is written where people write it in several ways.
-func sameServer(server string) string {
+// normalizeServerURL lowercases the host and removes a trailing slash, so that different spellings
+// of a server's URL share one saved login.
+func normalizeServerURL(server string) string {
 	u, err := url.Parse(server)
 	if err != nil {
 		return server

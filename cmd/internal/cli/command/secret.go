@@ -11,8 +11,8 @@ import (
 	"sojourn/cmd/internal/textfile"
 )
 
-// ReadSecret reads the cluster secret from a file that only its owner may read,
-// or from any file when shared.
+// ReadSecret reads the cluster secret from the file at path. Unless shared is true, it rejects a
+// regular file that other users can read.
 func ReadSecret(path string, shared bool) (secret.Secret, error) {
 	f, err := os.Open(path)
 	if errors.Is(err, os.ErrNotExist) {
@@ -21,7 +21,7 @@ func ReadSecret(path string, shared bool) (secret.Secret, error) {
 	if err != nil {
 		return secret.Secret{}, fmt.Errorf("open secret: %w", err)
 	}
-	defer f.Close() //nolint:errcheck // nothing was written
+	defer f.Close() //nolint:errcheck // the file is only read, so a close error is irrelevant
 	info, err := f.Stat()
 	if err != nil {
 		return secret.Secret{}, fmt.Errorf("open secret: %w", err)
@@ -29,33 +29,34 @@ func ReadSecret(path string, shared bool) (secret.Secret, error) {
 	if err := secret.CheckMode(info.Mode()); err != nil && !shared && info.Mode().IsRegular() {
 		return secret.Secret{}, fmt.Errorf("%s: %w, or pass --secret-shared", path, err)
 	}
-	text, err := io.ReadAll(io.LimitReader(f, 4*secret.MaxSize))
+	data, err := io.ReadAll(io.LimitReader(f, 4*secret.MaxSize))
 	if err != nil {
 		return secret.Secret{}, fmt.Errorf("read secret: %w", err)
 	}
-	return ParseSecret(path, text)
+	return ParseSecret(path, data)
 }
 
-// ParseSecret reads the cluster secret from a text that comes from a place of this
-// name.
-func ParseSecret(from string, text []byte) (secret.Secret, error) {
-	s, err := secret.Parse(textfile.Armour(text))
+// ParseSecret parses a cluster secret. source names the file or environment variable that data came
+// from, for error messages.
+func ParseSecret(source string, data []byte) (secret.Secret, error) {
+	s, err := secret.Parse(textfile.Armour(data))
 	if err != nil {
-		return secret.Secret{}, fmt.Errorf("%s: %w; create a valid secret with \"sojourn keys new FILE\"", from, err)
+		return secret.Secret{}, fmt.Errorf("%s: %w; create a valid secret with \"sojourn keys new FILE\"", source, err)
 	}
 	return s, nil
 }
 
-// ChangeSecret takes the next step to another secret in a file, and tells which that was.
-func ChangeSecret(path string) (step int, err error) {
+// RotateSecret advances the cluster secret file at path to the next step of a secret rotation, and
+// returns that step's number, from 1 to 3. It replaces the file atomically.
+func RotateSecret(path string) (step int, err error) {
 	if _, err := ReadSecret(path, true); err != nil {
 		return 0, err
 	}
-	text, err := textfile.ReadArmour(path)
+	data, err := textfile.ReadArmour(path)
 	if err != nil {
 		return 0, fmt.Errorf("read secret: %w", err)
 	}
-	changed, step, err := secret.Change(text, rand.Reader)
+	changed, step, err := secret.Change(data, rand.Reader)
 	if err != nil {
 		return 0, fmt.Errorf("%s: %w", path, err)
 	}
@@ -63,24 +64,25 @@ func ChangeSecret(path string) (step int, err error) {
 	if err != nil {
 		return 0, fmt.Errorf("read secret: %w", err)
 	}
-	beside := path + ".next"
-	f, err := os.OpenFile(beside, os.O_WRONLY|os.O_CREATE|os.O_EXCL, info.Mode().Perm()) //nolint:gosec // the operator names it
+	tempPath := path + ".next"
+	f, err := os.OpenFile(tempPath, os.O_WRONLY|os.O_CREATE|os.O_EXCL, info.Mode().Perm()) //nolint:gosec // the operator chooses the path
 	if err != nil {
 		return 0, fmt.Errorf("write secret: %w", err)
 	}
 	_, err = io.WriteString(f, changed)
 	if err = errors.Join(err, f.Sync(), f.Close()); err == nil {
-		err = os.Rename(beside, path)
+		err = os.Rename(tempPath, path)
 	}
 	if err != nil {
-		return 0, errors.Join(fmt.Errorf("write secret: %w", err), os.Remove(beside))
+		return 0, errors.Join(fmt.Errorf("write secret: %w", err), os.Remove(tempPath))
 	}
 	return step, nil
 }
 
-// WriteSecret puts a new secret into a file that must not exist yet.
-func WriteSecret(path string) error {
-	text, err := secret.Generate(rand.Reader)
+// CreateSecretFile generates a cluster secret and writes it to a new file with mode 0600. It fails
+// if the file exists.
+func CreateSecretFile(path string) error {
+	generated, err := secret.Generate(rand.Reader)
 	if err != nil {
 		return err
 	}
@@ -88,7 +90,7 @@ func WriteSecret(path string) error {
 	if err != nil {
 		return fmt.Errorf("create secret: %w", err)
 	}
-	_, err = io.WriteString(f, text+"\n")
+	_, err = io.WriteString(f, generated+"\n")
 	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
 		return fmt.Errorf("write secret: %w", err)
 	}

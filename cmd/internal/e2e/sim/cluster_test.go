@@ -117,7 +117,7 @@ const (
 func (c *cluster) grow() (*member, error) {
 	m := &member{cluster: c, name: fmt.Sprint("m", len(c.members)+1), expect: 1} // founds nothing
 	c.members = append(c.members, m)
-	return m, errors.Join(m.start(), c.load.Add(c.bases()[len(c.members)-1]))
+	return m, errors.Join(m.start(), c.load.AddMember(c.bases()[len(c.members)-1]))
 }
 
 // join lists the cluster addresses of all members.

@@ -54,7 +54,7 @@ func (s *signer) login(t *testing.T) wire.TokenID {
 
 func (s *signer) code(t *testing.T, session wire.TokenID) string {
 	t.Helper()
-	code, err := s.Code(t.Context(), s.bases[1], session)
+	code, err := s.RequestCode(t.Context(), s.bases[1], session)
 	must(t, err)
 	return code
 }
@@ -63,7 +63,7 @@ func (s *signer) code(t *testing.T, session wire.TokenID) string {
 func (s *signer) says(t *testing.T, access string, active bool) {
 	t.Helper()
 	for _, base := range s.bases {
-		if said, err := s.Active(t.Context(), base, access); err == nil && said != active {
+		if said, err := s.Introspect(t.Context(), base, access); err == nil && said != active {
 			t.Errorf("%s calls an access token active: %t", base, said)
 		} else if err != nil && !client.IsStatus(err, http.StatusServiceUnavailable) {
 			t.Errorf("%s: %v", base, err)
@@ -88,14 +88,14 @@ func TestOneCodeIsOneAnswer(t *testing.T) {
 			for i := range 500 {
 				all.Go(func() {
 					time.Sleep(time.Duration(i/20) * time.Millisecond) // the trouble comes in between
-					tokens, err := s.Redeem(t.Context(), s.bases[i%3], code)
+					tokens, err := s.RedeemCode(t.Context(), s.bases[i%3], code)
 					mu.Lock()
 					defer mu.Unlock()
 					switch {
 					case err == nil:
 						got = append(got, tokens)
 						said["tokens"]++
-					case errors.Is(err, load.ErrGrant):
+					case errors.Is(err, load.ErrInvalidGrant):
 						said["400"]++
 					case client.IsStatus(err, http.StatusServiceUnavailable):
 						said["503"]++
@@ -127,7 +127,7 @@ func TestOneCodeIsOneAnswer(t *testing.T) {
 			}
 			for _, tokens := range got { // the code came twice
 				s.says(t, tokens.Access, false)
-				if _, err := s.Continue(t.Context(), s.bases[0], tokens.Refresh); !errors.Is(err, load.ErrGrant) {
+				if _, err := s.Refresh(t.Context(), s.bases[0], tokens.Refresh); !errors.Is(err, load.ErrInvalidGrant) {
 					t.Errorf("the refresh token that came of a code used twice: %v", err)
 				}
 			}
@@ -139,36 +139,36 @@ func TestOneCodeIsOneAnswer(t *testing.T) {
 // came of the login.
 func TestRefreshTokensAreGoodOnce(t *testing.T) {
 	withApp(t, func(t *testing.T, s *signer) {
-		first, err := s.Redeem(t.Context(), s.bases[0], s.code(t, s.login(t)))
+		first, err := s.RedeemCode(t.Context(), s.bases[0], s.code(t, s.login(t)))
 		must(t, err)
-		second, err := s.Continue(t.Context(), s.bases[1], first.Refresh)
+		second, err := s.Refresh(t.Context(), s.bases[1], first.Refresh)
 		must(t, err)
-		third, err := s.Continue(t.Context(), s.bases[2], second.Refresh)
+		third, err := s.Refresh(t.Context(), s.bases[2], second.Refresh)
 		must(t, err)
 		s.says(t, third.Access, true)
-		if _, err := s.Continue(t.Context(), s.bases[0], first.Refresh); !errors.Is(err, load.ErrGrant) {
+		if _, err := s.Refresh(t.Context(), s.bases[0], first.Refresh); !errors.Is(err, load.ErrInvalidGrant) {
 			t.Errorf("the first once more: %v", err)
 		}
 		for _, tokens := range []load.Tokens{first, second, third} {
 			s.says(t, tokens.Access, false)
 		}
-		if _, err := s.Continue(t.Context(), s.bases[1], third.Refresh); !errors.Is(err, load.ErrGrant) {
+		if _, err := s.Refresh(t.Context(), s.bases[1], third.Refresh); !errors.Is(err, load.ErrInvalidGrant) {
 			t.Errorf("the latest: %v", err)
 		}
 
 		// Who has not got the answer asks another member.
 		must(t, s.clients[0].PutSettings(t.Context(), "/", "oauth-oidc", []byte(`{"consent":{"clientsCanSkipConsent":true},"advancedOAuth2Config":{"refreshTokenGracePeriod":10}}`)))
-		first, err = s.Redeem(t.Context(), s.bases[0], s.code(t, s.login(t)))
+		first, err = s.RedeemCode(t.Context(), s.bases[0], s.code(t, s.login(t)))
 		must(t, err)
-		_, err = s.Continue(t.Context(), s.bases[1], first.Refresh)
+		_, err = s.Refresh(t.Context(), s.bases[1], first.Refresh)
 		must(t, err)
-		second, err = s.Continue(t.Context(), s.bases[2], first.Refresh)
+		second, err = s.Refresh(t.Context(), s.bases[2], first.Refresh)
 		must(t, err)
-		third, err = s.Continue(t.Context(), s.bases[0], second.Refresh)
+		third, err = s.Refresh(t.Context(), s.bases[0], second.Refresh)
 		must(t, err)
 		s.says(t, third.Access, true)
 		time.Sleep(11 * time.Second)
-		if _, err := s.Continue(t.Context(), s.bases[1], second.Refresh); !errors.Is(err, load.ErrGrant) {
+		if _, err := s.Refresh(t.Context(), s.bases[1], second.Refresh); !errors.Is(err, load.ErrInvalidGrant) {
 			t.Errorf("after the grace: %v", err)
 		}
 		s.says(t, third.Access, false)
@@ -181,10 +181,10 @@ func TestACodeOutlivesAMinority(t *testing.T) {
 		code := s.code(t, s.login(t))
 		s.part([]int{0}, []int{1, 2})
 		time.Sleep(3 * time.Second) // leases end, and another leads
-		if _, err := s.Redeem(t.Context(), s.bases[0], code); !client.IsStatus(err, http.StatusServiceUnavailable) {
+		if _, err := s.RedeemCode(t.Context(), s.bases[0], code); !client.IsStatus(err, http.StatusServiceUnavailable) {
 			t.Errorf("the minority: %v", err)
 		}
-		tokens, err := s.Redeem(t.Context(), s.bases[1], code)
+		tokens, err := s.RedeemCode(t.Context(), s.bases[1], code)
 		if err != nil {
 			t.Fatalf("the majority: %v", err)
 		}
@@ -193,7 +193,7 @@ func TestACodeOutlivesAMinority(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), healTime)
 		defer cancel()
 		s.whole(ctx)
-		if _, err := s.Redeem(t.Context(), s.bases[0], code); !errors.Is(err, load.ErrGrant) {
+		if _, err := s.RedeemCode(t.Context(), s.bases[0], code); !errors.Is(err, load.ErrInvalidGrant) {
 			t.Errorf("the code once more: %v", err)
 		}
 		s.says(t, tokens.Access, false)
@@ -208,7 +208,7 @@ func TestGoneIsGoneForApplications(t *testing.T) {
 			session := s.login(t)
 			var all []load.Tokens
 			for range 2 {
-				tokens, err := s.Redeem(t.Context(), s.bases[round%3], s.code(t, session))
+				tokens, err := s.RedeemCode(t.Context(), s.bases[round%3], s.code(t, session))
 				must(t, err)
 				s.says(t, tokens.Access, true)
 				all = append(all, tokens)
@@ -240,12 +240,12 @@ func TestGoneIsGoneForApplications(t *testing.T) {
 		}
 		must(t, s.clients[0].PutSettings(t.Context(), "/", "session", []byte(`{"dynamic":{"maxSessionTime":2,"maxIdleTime":2}}`)))
 		session := s.login(t)
-		tokens, err := s.Redeem(t.Context(), s.bases[2], s.code(t, session))
+		tokens, err := s.RedeemCode(t.Context(), s.bases[2], s.code(t, session))
 		must(t, err)
 		time.Sleep(5 * time.Minute)
 		s.agree(t, session, false)
 		s.says(t, tokens.Access, true)
-		if _, err := s.Continue(t.Context(), s.bases[0], tokens.Refresh); err != nil {
+		if _, err := s.Refresh(t.Context(), s.bases[0], tokens.Refresh); err != nil {
 			t.Errorf("a refresh after the session has timed out: %v", err)
 		}
 	})
@@ -260,9 +260,9 @@ func TestASignInMeetsALogout(t *testing.T) {
 			var tokens load.Tokens
 			var both sync.WaitGroup
 			both.Go(func() {
-				code, err := s.Code(t.Context(), s.bases[round%3], session)
+				code, err := s.RequestCode(t.Context(), s.bases[round%3], session)
 				if err == nil {
-					tokens, _ = s.Redeem(t.Context(), s.bases[(round+1)%3], code) // refused is as good
+					tokens, _ = s.RedeemCode(t.Context(), s.bases[(round+1)%3], code) // refused is as good
 				}
 			})
 			time.Sleep(time.Duration(round) * 50 * time.Microsecond)
@@ -291,7 +291,7 @@ func TestWhatASignInWrites(t *testing.T) {
 		for i, most := range []uint64{2 + 1, 1, 1} {
 			time.Sleep(10 * time.Second) // nothing else is written
 			before := s.written(t)
-			tokens, err := s.Redeem(t.Context(), s.bases[i], s.code(t, session))
+			tokens, err := s.RedeemCode(t.Context(), s.bases[i], s.code(t, session))
 			must(t, err)
 			access = tokens.Access
 			if wrote := s.written(t) - before; wrote > most {

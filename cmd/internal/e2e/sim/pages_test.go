@@ -49,7 +49,7 @@ func answerPages(t *testing.T, seed uint64, dir string) {
 	c := newCluster(t, network, 3, dir)
 	defer c.end()
 	c.begin()
-	load, err := load.New(load.Config{Bases: c.bases(), Operator: c.operator(), Dial: c.dial, Seed: seed, Users: 1})
+	load, err := load.New(load.Config{BaseURLs: c.bases(), Operator: c.operator(), Dial: c.dial, Seed: seed, Users: 1})
 	must(t, err)
 	must(t, load.Prepare(t.Context())) // for its trees
 	g := newGuesser(t, c, daemon.Demo{})

@@ -35,9 +35,9 @@ func restartAll(t *testing.T, seed uint64, dir string) {
 	defer c.end()
 	c.begin()
 	load, err := load.New(load.Config{
-		Bases: c.bases(), Operator: c.operator(), Dial: c.dial,
+		BaseURLs: c.bases(), Operator: c.operator(), Dial: c.dial,
 		Seed: seed, Writers: 4, Readers: 2, Pause: 50 * time.Millisecond, Users: 5, Watchers: 1, WatchPause: 40 * time.Millisecond,
-		Journeys: 4, Idle: 20, IdleRest: restTime,
+		Journeys: 4, IdleJourneys: 20, IdlePause: restTime,
 	})
 	must(t, err)
 	must(t, load.Prepare(t.Context()))
@@ -68,7 +68,7 @@ func restartAll(t *testing.T, seed uint64, dir string) {
 	for _, op := range load.History() {
 		judge(op.Kind, op.Member, op.Start, op.End, op.Outcome)
 	}
-	for _, s := range load.Journeys() {
+	for _, s := range load.JourneyHistory() {
 		judge("a step", s.Member, s.Start, s.End, s.Outcome)
 	}
 }

@@ -89,14 +89,14 @@ type told struct {
 
 func (x told) judge(t *testing.T, seed uint64) {
 	t.Helper()
-	sessions, journeys := history.Check(x.sessions, x.members), history.CheckJourneys(x.journeys)
+	sessions, journeys := history.CheckSessions(x.sessions, x.members), history.CheckJourneys(x.journeys)
 	t.Logf("seed %d, %s: %d requests for %d sessions, %d logouts; %d for %d journeys, %d steps, %d of them at another member; faults: %q",
-		seed, storeOf(seed), len(x.sessions), sessions.Acknowledged, sessions.LoggedOut, len(x.journeys), journeys.Begun, journeys.Steps, journeys.Moved, x.story)
+		seed, storeOf(seed), len(x.sessions), sessions.Acknowledged, sessions.LoggedOut, len(x.journeys), journeys.Started, journeys.Steps, journeys.MemberChanges, x.story)
 	if err := errors.Join(sessions.Err(), journeys.Err()); err != nil {
 		t.Errorf("seed %d: %v\n%q", seed, err, x.samples)
-		suspects := journeys.Suspects()
+		suspects := journeys.FailedJourneys()
 		for _, n := range suspects[:min(len(suspects), toldOf)] {
-			t.Logf("journey %d:\n%s", n, strings.Join(history.Tell(x.journeys, n), "\n"))
+			t.Logf("journey %d:\n%s", n, strings.Join(history.FormatJourney(x.journeys, n), "\n"))
 		}
 	}
 }
@@ -113,9 +113,9 @@ func simulate(t *testing.T, seed uint64, dir string) told {
 	c.begin()
 
 	load, err := load.New(load.Config{
-		Bases: c.bases(), Operator: c.operator(), Dial: c.dial,
+		BaseURLs: c.bases(), Operator: c.operator(), Dial: c.dial,
 		Seed: seed, Writers: 3, Readers: 2, Pause: 50 * time.Millisecond, Users: 5, Watchers: 1, WatchPause: 40 * time.Millisecond,
-		Journeys: 3, Idle: 4, IdleRest: restTime, Hedged: 0.2,
+		Journeys: 3, IdleJourneys: 4, IdlePause: restTime, HedgeProbability: 0.2,
 	})
 	must(t, err)
 	must(t, load.Prepare(t.Context()))
@@ -145,8 +145,8 @@ func simulate(t *testing.T, seed uint64, dir string) told {
 	ending, giveUp := context.WithTimeout(t.Context(), endTime)
 	defer giveUp()
 	must(t, load.FinishJourneys(ending))
-	must(t, load.ReadAll(well))
-	return told{load.History(), load.Journeys(), len(c.members), story, load.Samples()}
+	must(t, load.ReadAllSessions(well))
+	return told{load.History(), load.JourneyHistory(), len(c.members), story, load.ErrorSamples()}
 }
 
 // trouble makes faults until ctx ends, and tells them.
