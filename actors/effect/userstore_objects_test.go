@@ -66,8 +66,8 @@ func TestAnAccountIsMadeOnce(t *testing.T) {
 // Of two journeys that make one name at the same time, one does.
 func TestAnAccountMadeMeanwhileStays(t *testing.T) {
 	g := newGuessers(t, 2)
-	g.store.Meanwhile = func() {
-		g.store.Meanwhile = nil
+	g.store.BeforeWrite = func() {
+		g.store.BeforeWrite = nil
 		if _, ok := found(t, g.effects[1], onceOf(2), sam("another password")); !ok {
 			t.Error("the faster one has made nothing")
 		}

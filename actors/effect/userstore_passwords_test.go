@@ -57,7 +57,7 @@ func TestEmbeddedChangePassword(t *testing.T) {
 	}
 	t.Run("two at once", func(t *testing.T) {
 		users, other := userstoretest.New(identity.Identity{Name: "demo", Hash: hashOf(t, horse)}), hashOf(t, "other")
-		users.Meanwhile = func() { users.Set(identity.Identity{Name: "demo", Hash: other}) }
+		users.BeforeWrite = func() { users.Set(identity.Identity{Name: "demo", Hash: other}) }
 		e := newEmbedded(t, userstore.EmbeddedConfig{Users: users})
 		verdict, err := changePassword(t, e, "demo", horse, "next")
 		if err != nil || verdict != identity.Mismatch || users.Hash("demo") != other {

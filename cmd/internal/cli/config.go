@@ -83,7 +83,7 @@ func (f *configFlags) load(env command.Env) (config.Loaded, error) {
 	}
 	if sources.FileName != "" {
 		var err error
-		if sources.File, err = command.ReadFile(sources.FileName, config.MaxFile); err != nil {
+		if sources.File, err = command.ReadFile(sources.FileName, config.MaxFileBytes); err != nil {
 			return config.Loaded{}, err
 		}
 	}
@@ -122,19 +122,19 @@ func (f *configFlags) loadAndValidate(env command.Env) (config.Loaded, error) {
 // validateSecret returns the problems with the cluster secret that c specifies. A missing secret
 // file is not a problem, because configurations are often checked on machines without the secret,
 // and "serve --dev" creates the file.
-func validateSecret(c config.Config) []config.Fault {
+func validateSecret(c config.Config) []config.Problem {
 	key, err := "secretFile", error(nil)
 	switch {
 	case c.Secret != "":
 		key = "secret"
-		_, err = secret.Parse(textfile.Armour([]byte(c.Secret)))
+		_, err = secret.Parse(textfile.DecodeArmored([]byte(c.Secret)))
 	case c.SecretFile != "":
 		_, err = command.ReadSecret(c.SecretFile, c.SecretShared)
 	}
 	if err == nil || errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	return []config.Fault{{Key: key, Message: err.Error()}}
+	return []config.Problem{{Key: key, Message: err.Error()}}
 }
 
 // newConfigCommand returns the "config" command group. The caller supplies the "config reference"
@@ -166,8 +166,8 @@ send passwords or session tokens unencrypted.`,
 			fmt.Fprintf(env.Stderr, "not checked: secretFile: %v\n", err)
 		}
 		for _, f := range findConfigWarnings(loaded.Config) {
-			if f.Verdict != doctor.OK {
-				fmt.Fprintf(env.Stderr, "%s: %s; %s\n", f.Verdict, f.Text, f.Remedy)
+			if f.Severity != doctor.OK {
+				fmt.Fprintf(env.Stderr, "%s: %s; %s\n", f.Severity, f.Message, f.Remedy)
 			}
 		}
 		fmt.Fprintln(env.Stdout, "the configuration is valid")
@@ -181,9 +181,9 @@ send passwords or session tokens unencrypted.`,
 func findConfigWarnings(c config.Config) []doctor.Finding {
 	var all []doctor.Finding
 	for _, w := range daemon.Warnings(c) {
-		all = append(all, doctor.Doubt(w))
+		all = append(all, doctor.ConfigWarning(w))
 	}
-	return slices.Concat(all, doctor.Authorities(time.Now(), c), doctor.HTTPS(c))
+	return slices.Concat(all, doctor.CheckCAFiles(time.Now(), c), doctor.CheckHTTPS(c))
 }
 
 // acceptConfigFileArg returns a cobra argument validator that accepts the configuration file as a

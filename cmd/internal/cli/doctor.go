@@ -64,7 +64,7 @@ exit code is 1 if any check reports "fault".`,
 		}
 		failures := 0
 		for _, f := range findings {
-			if f.Verdict == doctor.Fault {
+			if f.Severity == doctor.Failure {
 				failures++
 			}
 		}
@@ -79,11 +79,11 @@ exit code is 1 if any check reports "fault".`,
 func printFindings(env command.Env, findings []doctor.Finding) error {
 	t := tabwriter.NewWriter(env.Stdout, 0, 0, 2, ' ', 0)
 	for _, f := range findings {
-		text := f.Text
+		text := f.Message
 		if f.Remedy != "" {
 			text += "; " + f.Remedy
 		}
-		fmt.Fprintf(t, "%s\t%s\t%s\n", f.Verdict, f.Check, command.Printable(text))
+		fmt.Fprintf(t, "%s\t%s\t%s\n", f.Severity, f.Check, command.Printable(text))
 	}
 	return t.Flush()
 }
@@ -97,8 +97,8 @@ func runDoctorChecks(ctx context.Context, env command.Env, flags *configFlags, m
 	}
 	if invalid, ok := errors.AsType[*config.InvalidError](loaded.Check(daemon.Check)); ok {
 		var findings []doctor.Finding
-		for _, f := range invalid.Faults {
-			findings = append(findings, doctor.Configuration(f))
+		for _, f := range invalid.Problems {
+			findings = append(findings, doctor.ConfigError(f))
 		}
 		return findings, nil // the remaining checks need a valid configuration
 	}
@@ -145,11 +145,11 @@ func singleFindingCheck(check func(ctx context.Context) doctor.Finding) doctorCh
 func buildLocalChecks(c config.Config, serverRunning bool) []doctorCheck {
 	checks := []doctorCheck{
 		func(context.Context) []doctor.Finding { return findConfigWarnings(c) },
-		singleFindingCheck(func(context.Context) doctor.Finding { return doctor.Applications(c) }),
+		singleFindingCheck(func(context.Context) doctor.Finding { return doctor.CheckPublicURL(c) }),
 	}
 	if c.SecretFile != "" {
 		checks = append(checks, singleFindingCheck(func(context.Context) doctor.Finding {
-			return doctor.Secret(c.SecretFile, func() (bool, error) {
+			return doctor.CheckSecretFile(c.SecretFile, func() (bool, error) {
 				s, err := command.ReadSecret(c.SecretFile, c.SecretShared)
 				if err != nil || c.Data == "" {
 					return false, err
@@ -159,26 +159,28 @@ func buildLocalChecks(c config.Config, serverRunning bool) []doctorCheck {
 		}))
 	}
 	if c.Data != "" {
-		checks = append(checks, func(context.Context) []doctor.Finding { return doctor.Disk(c.Data, c.Limits.MinFreeDisk) })
+		checks = append(checks, func(context.Context) []doctor.Finding { return doctor.CheckDisk(c.Data, c.Limits.MinFreeDisk) })
 	}
-	for _, root := range []string{c.Data, c.Audit.Folder, c.Audit.File} {
+	for _, root := range []string{c.Data, c.Audit.Dir, c.Audit.File} {
 		if root != "" {
-			checks = append(checks, singleFindingCheck(func(context.Context) doctor.Finding { return doctor.Files(root, doctor.Writable) }))
+			checks = append(checks, singleFindingCheck(func(context.Context) doctor.Finding { return doctor.CheckFilePermissions(root, doctor.ProbeWritable) }))
 		}
 	}
 	checks = append(checks, singleFindingCheck(func(context.Context) doctor.Finding {
-		return doctor.Memory(debug.SetMemoryLimit(-1), memlimit.FromCgroup)
+		return doctor.CheckMemoryLimit(debug.SetMemoryLimit(-1), memlimit.FromCgroup)
 	}))
 	if !serverRunning {
-		checks = append(checks, singleFindingCheck(func(ctx context.Context) doctor.Finding { return doctor.Port(ctx, "http.addr", c.HTTP.Addr, false) }))
+		checks = append(checks, singleFindingCheck(func(ctx context.Context) doctor.Finding {
+			return doctor.CheckPort(ctx, "http.addr", c.HTTP.Addr, false)
+		}))
 		if c.Cluster.Addr != "" {
 			checks = append(checks, singleFindingCheck(func(ctx context.Context) doctor.Finding {
-				return doctor.Port(ctx, "cluster.addr", c.Cluster.Addr, true)
+				return doctor.CheckPort(ctx, "cluster.addr", c.Cluster.Addr, true)
 			}))
 		}
 		if c.Metrics.Addr != "" {
 			checks = append(checks, singleFindingCheck(func(ctx context.Context) doctor.Finding {
-				return doctor.Port(ctx, "metrics.addr", c.Metrics.Addr, false)
+				return doctor.CheckPort(ctx, "metrics.addr", c.Metrics.Addr, false)
 			}))
 		}
 	}
@@ -188,12 +190,12 @@ func buildLocalChecks(c config.Config, serverRunning bool) []doctorCheck {
 			host = u.Hostname()
 		}
 		checks = append(checks, singleFindingCheck(func(context.Context) doctor.Finding {
-			return checkCertificate("http.tlsCert", c.HTTP.TLSCert, host, textfile.KnownAuthorities, c.CA)
+			return checkCertificate("http.tlsCert", c.HTTP.TLSCert, host, textfile.LoadTrustedCAs, c.CA)
 		}))
 	}
 	if c.Cluster.TLSCert != "" {
 		checks = append(checks, singleFindingCheck(func(context.Context) doctor.Finding {
-			return checkCertificate("cluster.tlsCert", c.Cluster.TLSCert, "", textfile.ReadAuthorities, c.Cluster.TLSCA)
+			return checkCertificate("cluster.tlsCert", c.Cluster.TLSCert, "", textfile.ReadCAFile, c.Cluster.TLSCA)
 		}))
 	}
 	return checks
@@ -202,15 +204,15 @@ func buildLocalChecks(c config.Config, serverRunning bool) []doctorCheck {
 // checkCertificate verifies the certificate in certFile for host, against the CA certificates that
 // loadRoots reads from caFile. configKey names the certificate's setting in the finding.
 func checkCertificate(configKey, certFile, host string, loadRoots func(path string) (*x509.CertPool, error), caFile string) doctor.Finding {
-	certPEM, err := textfile.ReadArmour(certFile)
+	certPEM, err := textfile.ReadArmoredFile(certFile)
 	if err != nil {
-		return doctor.Configuration(config.Fault{Key: configKey, Message: err.Error()})
+		return doctor.ConfigError(config.Problem{Key: configKey, Message: err.Error()})
 	}
 	roots, err := loadRoots(caFile)
 	if err != nil {
-		return doctor.Configuration(config.Fault{Key: configKey, Message: err.Error()})
+		return doctor.ConfigError(config.Problem{Key: configKey, Message: err.Error()})
 	}
-	return doctor.Certificate(time.Now(), configKey, certPEM, host, roots)
+	return doctor.CheckCertificate(time.Now(), configKey, certPEM, host, roots)
 }
 
 // buildConnectivityChecks returns the doctor checks that connect to the other cluster members, the
@@ -221,14 +223,14 @@ func buildConnectivityChecks(c config.Config) []doctorCheck {
 	if c.Cluster.Addr != "" {
 		_, port, _ := net.SplitHostPort(c.Cluster.Addr)
 		for _, address := range c.Cluster.Join {
-			if address != c.Cluster.Addr && address != c.Cluster.Advertised(port) {
-				checks = append(checks, singleFindingCheck(func(ctx context.Context) doctor.Finding { return doctor.Neighbour(ctx, dial, address) }))
+			if address != c.Cluster.Addr && address != c.Cluster.AdvertisedAddr(port) {
+				checks = append(checks, singleFindingCheck(func(ctx context.Context) doctor.Finding { return doctor.CheckPeer(ctx, dial, address) }))
 			}
 		}
 	}
 	if c.Mail.Host != "" {
 		checks = append(checks, singleFindingCheck(func(ctx context.Context) doctor.Finding {
-			return doctor.Mail(ctx, c.Mail, func(ctx context.Context) error { return daemon.CheckSMTP(ctx, c) })
+			return doctor.CheckSMTP(ctx, c.Mail, func(ctx context.Context) error { return daemon.CheckSMTP(ctx, c) })
 		}))
 	}
 	for _, directory := range c.LDAP {
@@ -244,7 +246,7 @@ func buildConnectivityChecks(c config.Config) []doctorCheck {
 func checkLDAPServer(ctx context.Context, directory config.LDAP, server, caFile string) []doctor.Finding {
 	directory.Servers = []string{server}
 	access, err := daemon.CheckLDAP(ctx, directory, caFile)
-	findings := []doctor.Finding{doctor.Directory(directory.Realm, server, err)}
+	findings := []doctor.Finding{doctor.CheckDirectory(directory.Realm, server, err)}
 	if err != nil {
 		return findings
 	}
@@ -259,11 +261,11 @@ func checkCluster(ctx context.Context, member *command.Member) []doctor.Finding 
 		members, err = c.Members(ctx)
 		return err
 	})
-	findings := []doctor.Finding{doctor.SameSecret(member.URL(), err)}
+	findings := []doctor.Finding{doctor.CheckSecretMatches(member.URL(), err)}
 	if err != nil {
 		return findings
 	}
-	findings = append(findings, doctor.Members(members)...)
+	findings = append(findings, doctor.CheckMembers(members)...)
 	tlsConfig, err := member.TLS()
 	if err != nil {
 		return findings // member.With has already loaded the same TLS settings without error
@@ -281,7 +283,7 @@ func checkCluster(ctx context.Context, member *command.Member) []doctor.Finding 
 		}
 		healthURLs[m.Name] = other.URL() + "/json/health/live"
 	}
-	return append(findings, doctor.Clocks(ctx, time.Now, transport.RoundTrip, healthURLs), doctor.Versions(members), doctor.AccountSecurity(members))
+	return append(findings, doctor.CheckClockSkew(ctx, time.Now, transport.RoundTrip, healthURLs), doctor.CheckVersions(members), doctor.CheckAccountSecurity(members))
 }
 
 // checkSubjects checks how each realm's OpenID provider sets the "sub" claim. It reports nothing if
@@ -296,7 +298,7 @@ func checkSubjects(ctx context.Context, member command.Member) (findings []docto
 			provider, err := c.Settings(ctx, realmPath, realm.DocumentProvider)
 			switch {
 			case err == nil:
-				findings = append(findings, doctor.Subject(realmPath, provider))
+				findings = append(findings, doctor.CheckSubjectClaim(realmPath, provider))
 			case !client.IsStatus(err, http.StatusNotFound):
 				return err
 			}
@@ -304,7 +306,7 @@ func checkSubjects(ctx context.Context, member command.Member) (findings []docto
 		return nil
 	})
 	if err != nil && len(realms) > 0 {
-		findings = append(findings, doctor.SubjectsUnknown(err))
+		findings = append(findings, doctor.SubjectCheckFailed(err))
 	}
 	return findings
 }

@@ -191,7 +191,7 @@ func (w *initWizard) askQuestion(q initQuestion) error {
 // if the value is valid.
 func (w *initWizard) validateValue(key string) string {
 	if invalid, ok := errors.AsType[*config.InvalidError](w.loadConfig().Check()); ok {
-		for _, f := range invalid.Faults {
+		for _, f := range invalid.Problems {
 			if f.Key == key {
 				return f.Message
 			}

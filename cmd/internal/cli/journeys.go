@@ -58,7 +58,7 @@ directory contains several realms, select one with --realm.`,
 // is not empty, only those journeys are read. The --realm flag of cmd selects a realm if the export
 // has several.
 func readJourneys(cmd *cobra.Command, env command.Env, path string, names ...string) (tree.Export, error) {
-	wanted := realmdir.WantedJourneys{Names: names}
+	wanted := realmdir.JourneyFilter{Names: names}
 	if flag := cmd.Flag("realm"); flag.Changed {
 		name, err := command.ParseRealmFlag(flag.Value.String())
 		if err != nil {
@@ -75,9 +75,9 @@ func readJourneys(cmd *cobra.Command, env command.Env, path string, names ...str
 
 // loadJourneyExport parses the wanted journeys from a file, a directory, or standard input if path
 // is "-".
-func loadJourneyExport(env command.Env, path string, wanted realmdir.WantedJourneys) (export tree.Export, err error) {
-	if path != "-" && realmdir.IsFolder(path) {
-		export, err = realmdir.JourneyFolder(path, wanted)
+func loadJourneyExport(env command.Env, path string, wanted realmdir.JourneyFilter) (export tree.Export, err error) {
+	if path != "-" && realmdir.IsDir(path) {
+		export, err = realmdir.ReadJourneyDir(path, wanted)
 	} else {
 		data, readErr := command.ReadInput(env, path, tree.MaxFileSize)
 		if readErr != nil {
@@ -87,7 +87,7 @@ func loadJourneyExport(env command.Env, path string, wanted realmdir.WantedJourn
 		if path == "-" {
 			sourcePath = ""
 		}
-		export, err = realmdir.JourneyFile(data, sourcePath, wanted)
+		export, err = realmdir.ReadJourneyFile(data, sourcePath, wanted)
 	}
 	if err != nil {
 		return tree.Export{}, fmt.Errorf("%s: %w", path, err)

@@ -30,7 +30,7 @@ file with "sojourn journeys import", or put the file in the directory of "sojour
 	}
 	show := cmd.Flags().Bool("show", false, "print the journey's YAML file instead of adding it")
 	cmd.RunE = func(cmd *cobra.Command, names []string) error {
-		export, err := ready.Journeys(names...)
+		export, err := ready.LoadJourneys(names...)
 		switch {
 		case err != nil:
 			return command.UsageErrorf("%w", err)
@@ -55,7 +55,7 @@ func formatBuiltInJourneyTable() string {
 	var table strings.Builder
 	for _, f := range ready.Files() {
 		if !f.Inner {
-			fmt.Fprintf(&table, "  %-20s %s\n", f.Name, f.About())
+			fmt.Fprintf(&table, "  %-20s %s\n", f.Name, f.Description())
 		}
 	}
 	return table.String()
@@ -64,7 +64,7 @@ func formatBuiltInJourneyTable() string {
 // printBuiltInJourney prints the YAML file of the named built-in journey. It also lists, on
 // standard error, the files of the inner journeys that the journey calls.
 func printBuiltInJourney(env command.Env, name string) error {
-	files, err := ready.With(name)
+	files, err := ready.FilesWithDependencies(name)
 	if err != nil {
 		return err
 	}

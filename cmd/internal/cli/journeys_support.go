@@ -121,7 +121,7 @@ func addAdvice(j tree.Journey, report tree.Report, unselected []string) tree.Rep
 		inner := tree.InnerTreeName(j.Nodes[p.Node])
 		switch {
 		case p.Kind == tree.KindUnknownType:
-			report[i].Text += shortform.Instead(cmp.Or(tree.BaseType(j.Tree.Nodes[p.Node].Type), tree.BaseType(j.Nodes[p.Node].Type)))
+			report[i].Text += shortform.SuggestReplacement(cmp.Or(tree.BaseType(j.Tree.Nodes[p.Node].Type), tree.BaseType(j.Nodes[p.Node].Type)))
 		case p.Kind != tree.KindMissingInner:
 		case slices.Contains(unselected, inner):
 			report[i].Text += " among those that were named, but the file has it: name it too"

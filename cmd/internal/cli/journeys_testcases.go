@@ -108,7 +108,7 @@ func (r *testFileRunner) run(ctx context.Context) error {
 		var result journeytest.Result
 		var err error
 		if r.server != nil {
-			result, err = journeytest.At(ctx, r.server, &r.file, c)
+			result, err = journeytest.RunRemote(ctx, r.server, &r.file, c)
 		} else {
 			result, err = r.suite.Run(ctx, c)
 		}
@@ -128,7 +128,7 @@ func (r *testFileRunner) load() error {
 	if err != nil {
 		return err
 	}
-	if r.file, err = journeytest.Read(data); err != nil {
+	if r.file, err = journeytest.ParseFile(data); err != nil {
 		return err
 	}
 	if r.realm != "" {
@@ -143,7 +143,7 @@ func (r *testFileRunner) load() error {
 		if !filepath.IsAbs(path) {
 			path = filepath.Join(filepath.Dir(r.path), path)
 		}
-		export, err := loadJourneyExport(r.env, path, realmdir.WantedJourneys{Realm: r.realm})
+		export, err := loadJourneyExport(r.env, path, realmdir.JourneyFilter{Realm: r.realm})
 		if err != nil {
 			errs = append(errs, err)
 			continue
@@ -167,22 +167,22 @@ func (r *testFileRunner) load() error {
 // recordResult counts the result of one test case and prints it. For a failed case, the output
 // includes the errors, the path through the journey and the log.
 func (r *testFileRunner) recordResult(result journeytest.Result) {
-	r.elapsed += result.Took
-	for _, part := range result.Unseen {
+	r.elapsed += result.Duration
+	for _, part := range result.Unchecked {
 		if !slices.Contains(r.unchecked, part) {
 			r.unchecked = append(r.unchecked, part)
 		}
 	}
-	if len(result.Faults) == 0 {
+	if len(result.Failures) == 0 {
 		r.passed++
 		fmt.Fprintf(r.env.Stdout, "ok      %s\n", command.Printable(result.Name))
 		return
 	}
 	r.failed++
 	fmt.Fprintf(r.env.Stdout, "failed  %s (%s:%d)\n", command.Printable(result.Name), r.path, result.Line)
-	writeIndentedLines(r.env.Stdout, "", result.Faults)
-	if len(result.Way) > 0 {
-		writeIndentedLines(r.env.Stdout, "path: ", []string{strings.Join(result.Way, ", ")})
+	writeIndentedLines(r.env.Stdout, "", result.Failures)
+	if len(result.NodePath) > 0 {
+		writeIndentedLines(r.env.Stdout, "path: ", []string{strings.Join(result.NodePath, ", ")})
 	}
 	writeIndentedLines(r.env.Stdout, "log: ", result.Log)
 }

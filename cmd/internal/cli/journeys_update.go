@@ -166,8 +166,8 @@ func requireSameRelease(ctx context.Context, c *client.Client) error {
 	if err != nil {
 		return fmt.Errorf("list members: %w", err)
 	}
-	if finding := doctor.Versions(members); finding.Verdict != doctor.OK {
-		return fmt.Errorf("nothing was updated, because %s; finish the rolling upgrade first", finding.Text)
+	if finding := doctor.CheckVersions(members); finding.Severity != doctor.OK {
+		return fmt.Errorf("nothing was updated, because %s; finish the rolling upgrade first", finding.Message)
 	}
 	return nil
 }

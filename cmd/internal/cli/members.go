@@ -111,8 +111,8 @@ func printMembers(env Env, asJSON bool, members []wire.ClusterMember) error {
 			m.Lease, m.Lag, m.Waiting, m.Outstanding, m.LastSeen, m.Sees, m.Protocol, m.Version, m.Median, m.Flush, m.Release(),
 		}
 	}
-	for _, f := range doctor.Cluster(members) {
-		fmt.Fprintf(env.Stderr, "%s: %s; %s\n", f.Verdict, command.Printable(f.Text), f.Remedy)
+	for _, f := range doctor.CheckCluster(members) {
+		fmt.Fprintf(env.Stderr, "%s: %s; %s\n", f.Severity, command.Printable(f.Message), f.Remedy)
 	}
 	idLength := uniqueIDPrefixLength(members)
 	header := []string{"NAME", "ID", "ADDRESS", "HTTP", "ROLE", "STATE", "LEASE", "LAG", "WAITING", "REPAIRS", "SEES", "DISK", "RELEASE", "MEDIAN", "FLUSH"}

@@ -129,7 +129,7 @@ offers the realm's identity providers, run "sojourn journeys add providers".`,
 			for _, name := range providerTypes() {
 				known[name] = true
 			}
-			return command.UsageErrorf("pass --issuer or --type, because there is no built-in type %q%s", kind, textfile.Nearest(kind, known))
+			return command.UsageErrorf("pass --issuer or --type, because there is no built-in type %q%s", kind, textfile.DidYouMean(kind, known))
 		}
 		kind += "Config"
 		switch err := validateProviderFlags(cmd, kind); {

@@ -21,12 +21,12 @@ import (
 )
 
 const realmArgHelp = `
-REALM is a realm path such as / or /alpha, or ` + realmdir.Global + ` for the settings that all realms inherit.`
+REALM is a realm path such as / or /alpha, or ` + realmdir.GlobalDir + ` for the settings that all realms inherit.`
 
 // parseRealmArg parses a REALM argument, which is a realm path or "@global". It also returns the
 // services (groups of settings) that exist at that level.
 func parseRealmArg(arg string) (realmPath string, services []string, err error) {
-	if arg == realmdir.Global {
+	if arg == realmdir.GlobalDir {
 		return client.Global, settings.GlobalDocumentIDs(), nil
 	}
 	realmPath, err = command.ParseRealmFlag(arg)
@@ -186,7 +186,7 @@ func suggestSetting(service, unknownKey string) string {
 			elsewhere = "; did you mean " + match + " of the service " + s.Document + "?"
 		}
 	}
-	return cmp.Or(elsewhere, textfile.Nearest(name, known))
+	return cmp.Or(elsewhere, textfile.DidYouMean(name, known))
 }
 
 // matchSettingPath compares a user-typed name with a dotted setting path, ignoring case. It returns

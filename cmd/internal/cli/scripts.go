@@ -124,7 +124,7 @@ func newScriptsListCommand(env command.Env, member *command.Member) *cobra.Comma
 			return err
 		}
 		all := make([]scriptRow, len(scripts))
-		for i, s := range journeytest.Scripts(scripts) {
+		for i, s := range journeytest.CompileScripts(scripts) {
 			all[i] = scriptRow{ID: s.ID, Name: s.Name, Generation: "none"}
 			if s.Program != nil {
 				all[i].Generation, all[i].Lines = "legacy", 1+strings.Count(strings.TrimSpace(s.Program.Text), "\n")
@@ -205,7 +205,7 @@ HTTP calls are not made. To simulate their responses, use "sojourn journeys test
 	variables := cmd.Flags().StringArray("variable", nil, "variable for systemEnv, as `NAME=VALUE`; repeatable")
 	answers := cmd.Flags().StringArray("answer", nil, "`text` to enter in the next callback; repeatable")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		input := journeytest.Visit{Answers: *answers, Attributes: map[string][]string{}, Variables: map[string]string{}}
+		input := journeytest.ScriptInput{Answers: *answers, Attributes: map[string][]string{}, Variables: map[string]string{}}
 		if err := json.Unmarshal([]byte(*state), &input.State); err != nil {
 			return command.UsageErrorf("--state: pass a JSON object, such as {\"username\":\"bjensen\"}: %w", err)
 		}
@@ -220,7 +220,7 @@ HTTP calls are not made. To simulate their responses, use "sojourn journeys test
 		if err != nil {
 			return err
 		}
-		scripts := journeytest.Scripts(all)
+		scripts := journeytest.CompileScripts(all)
 		at := slices.IndexFunc(scripts, func(s journeytest.Script) bool { return s.Name == args[1] || s.ID == args[1] })
 		if at < 0 {
 			return fmt.Errorf("there is no script %q in %s; \"sojourn scripts list %[2]s\" shows its scripts", args[1], args[0])
@@ -245,9 +245,9 @@ func parseNameValueFlags(flag string, values []string, add func(name, value stri
 
 // runScript runs one journey script locally, and prints its log, its outcome or callbacks, and the
 // resulting login state.
-func runScript(ctx context.Context, env command.Env, s journeytest.Script, input journeytest.Visit) error {
+func runScript(ctx context.Context, env command.Env, s journeytest.Script, input journeytest.ScriptInput) error {
 	if s.Program == nil {
-		return errors.New(s.Fault)
+		return errors.New(s.CompileError)
 	}
 	out, err := s.Run(ctx, input)
 	if err != nil {
@@ -257,12 +257,12 @@ func runScript(ctx context.Context, env command.Env, s journeytest.Script, input
 		fmt.Fprintln(env.Stderr, command.Printable(line))
 	}
 	switch {
-	case out.Fault != "":
-		return errors.New(command.Printable(out.Fault))
+	case out.RunError != "":
+		return errors.New(command.Printable(out.RunError))
 	case out.Suspend != nil:
 		fmt.Fprintf(env.Stdout, "suspended: %s\n", command.Printable(out.Suspend.Message))
 	case len(out.Callbacks) > 0:
-		fmt.Fprintln(env.Stdout, command.Printable(out.Asks()))
+		fmt.Fprintln(env.Stdout, command.Printable(out.DescribeCallbacks()))
 	default:
 		fmt.Fprintf(env.Stdout, "outcome: %s\n", command.Printable(out.Outcome))
 	}

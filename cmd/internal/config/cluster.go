@@ -8,104 +8,107 @@ import (
 	"strings"
 )
 
-// What the fields of Cluster allow at most: more members than these founding a
-// cluster together are not planned for, and slower timings help nobody.
+// These are the upper limits of Cluster.Expect and Cluster.TimeoutFactor. Bootstrapping with more
+// members is not supported, and longer timeouts are not useful.
 const (
-	maxExpect = 9
-	maxSlow   = 10
+	maxExpect        = 9
+	maxTimeoutFactor = 10
 )
 
-// Advertised is the HOST:PORT under which other members reach this one. bound
-// is the port that the listener of Addr got.
-func (c Cluster) Advertised(bound string) string {
+// AdvertisedAddr returns the HOST:PORT at which other members reach this member. boundPort is the
+// port that the listener on Addr actually bound. It is used unless Advertise specifies a nonzero
+// port.
+func (c Cluster) AdvertisedAddr(boundPort string) string {
 	host, port, _ := net.SplitHostPort(cmp.Or(c.Advertise, c.Addr))
 	if c.Advertise == "" || port == "0" {
-		port = bound
+		port = boundPort
 	}
 	return net.JoinHostPort(host, port)
 }
 
-func (c Config) validateCluster(v *verdict) {
-	x := c.Cluster
-	v.between("cluster.expect", x.Expect, 1, maxExpect)
-	v.between("cluster.slow", x.Slow, 1, maxSlow)
-	some, all := x.TLSCert+x.TLSKey+x.TLSCA != "", x.TLSCert != "" && x.TLSKey != "" && x.TLSCA != ""
+func (c Config) validateCluster(v *validator) {
+	cluster := c.Cluster
+	v.checkRange("cluster.expect", cluster.Expect, 1, maxExpect)
+	v.checkRange("cluster.slow", cluster.TimeoutFactor, 1, maxTimeoutFactor)
+	some, all := cluster.TLSCert+cluster.TLSKey+cluster.TLSCA != "", cluster.TLSCert != "" && cluster.TLSKey != "" && cluster.TLSCA != ""
 	switch {
 	case some && !all:
-		v.add("cluster.tlsCert", "set all of tlsCert, tlsKey and tlsCA, or none of them")
-	case all && x.Addr == "":
-		v.add("cluster.tlsCert", "has no effect on a single server: set cluster.addr, or remove the certificate")
+		v.addProblem("cluster.tlsCert", "set all of tlsCert, tlsKey and tlsCA, or none of them")
+	case all && cluster.Addr == "":
+		v.addProblem("cluster.tlsCert", "has no effect on a single server: set cluster.addr, or remove the certificate")
 	}
-	if x.Addr == "" {
-		if len(x.Join) > 0 || x.Expect > 1 || x.Advertise != "" {
-			v.add("cluster.addr", "is required to connect to other members: set it, or pass --cluster HOST:PORT")
+	if cluster.Addr == "" {
+		if len(cluster.Join) > 0 || cluster.Expect > 1 || cluster.Advertise != "" {
+			v.addProblem("cluster.addr", "is required to connect to other members: set it, or pass --cluster HOST:PORT")
 		}
 		return
 	}
 	c.validateAddresses(v)
-	if planned := x.planned(); x.Expect > 1 && 2*x.Expect <= planned {
-		v.add("cluster.expect", "%d is not more than half of the %d planned members, so two groups could each bootstrap a cluster: use %d",
-			x.Expect, planned, planned/2+1)
+	if planned := cluster.countPlannedMembers(); cluster.Expect > 1 && 2*cluster.Expect <= planned {
+		v.addProblem("cluster.expect", "%d is not more than half of the %d planned members, so two groups could each bootstrap a cluster: use %d",
+			cluster.Expect, planned, planned/2+1)
 	}
 }
 
-func (c Config) validateAddresses(v *verdict) {
-	x := c.Cluster
-	if !v.hostPort("cluster.addr", x.Addr) {
+// validateAddresses checks the listen, advertise and join addresses of a cluster member, each
+// separately and against each other.
+func (c Config) validateAddresses(v *validator) {
+	cluster := c.Cluster
+	if !v.checkHostPort("cluster.addr", cluster.Addr) {
 		return
 	}
-	host, port, _ := net.SplitHostPort(x.Addr)
-	if c.Dev && !loopback(x.Addr) {
-		v.add("cluster.addr", "--dev listens only on loopback, not on %q: use 127.0.0.1, or omit --dev", x.Addr)
+	host, port, _ := net.SplitHostPort(cluster.Addr)
+	if c.Dev && !isLoopbackAddr(cluster.Addr) {
+		v.addProblem("cluster.addr", "--dev listens only on loopback, not on %q: use 127.0.0.1, or omit --dev", cluster.Addr)
 	}
 	if c.Dev && c.SecretFile == "" && c.Secret == "" {
-		v.add("secretFile", "all members must share one secret, but --dev creates one per member: pass --secret FILE")
+		v.addProblem("secretFile", "all members must share one secret, but --dev creates one per member: pass --secret FILE")
 	}
-	if clash(x.Addr, c.HTTP.Addr) {
-		v.add("cluster.addr", "uses the same port as http.addr: choose another port")
+	if listenAddrsConflict(cluster.Addr, c.HTTP.Addr) {
+		v.addProblem("cluster.addr", "uses the same port as http.addr: choose another port")
 	}
 	switch {
-	case x.Advertise != "":
-		v.reachable("cluster.advertise", x.Advertise)
-	case everyAddress(host):
-		v.add("cluster.addr", "%q is a wildcard address: set cluster.advertise to the address at which other members reach this one", x.Addr)
+	case cluster.Advertise != "":
+		v.checkReachableAddr("cluster.advertise", cluster.Advertise)
+	case isWildcardHost(host):
+		v.addProblem("cluster.addr", "%q is a wildcard address: set cluster.advertise to the address at which other members reach this one", cluster.Addr)
 	}
-	for _, j := range x.Join {
-		v.reachable("cluster.join", j)
-		if _, port, _ := net.SplitHostPort(j); port == "0" {
-			v.add("cluster.join", "%q has port 0: use the other member's cluster port", j)
+	for _, joinAddr := range cluster.Join {
+		v.checkReachableAddr("cluster.join", joinAddr)
+		if _, port, _ := net.SplitHostPort(joinAddr); port == "0" {
+			v.addProblem("cluster.join", "%q has port 0: use the other member's cluster port", joinAddr)
 		}
 	}
-	if self := x.Advertised(port); loopback(self) {
-		for _, j := range x.Join {
-			if host, _, _ := net.SplitHostPort(j); isIP(host) && !loopback(j) {
-				v.add("cluster.advertise", "%q is a loopback address, but %s is on another machine: set an address that other members can reach", self, j)
+	if self := cluster.AdvertisedAddr(port); isLoopbackAddr(self) {
+		for _, joinAddr := range cluster.Join {
+			if host, _, _ := net.SplitHostPort(joinAddr); isIP(host) && !isLoopbackAddr(joinAddr) {
+				v.addProblem("cluster.advertise", "%q is a loopback address, but %s is on another machine: set an address that other members can reach", self, joinAddr)
 				break
 			}
 		}
 	}
 }
 
-// planned is how many members there are to be, as far as Join tells: those that
-// it lists, and this one unless one of them may be it.
-func (c Cluster) planned() int {
+// countPlannedMembers estimates the size of the cluster from Join. It counts the distinct addresses
+// in Join, plus this member unless one of the addresses may be this member's.
+func (c Cluster) countPlannedMembers() int {
 	_, port, _ := net.SplitHostPort(c.Addr)
-	self := c.Advertised(port)
-	all := map[string]bool{}
-	listed := false
-	for _, j := range c.Join {
-		all[strings.ToLower(j)] = true
-		listed = listed || mayBe(j, self)
+	self := c.AdvertisedAddr(port)
+	addrs := map[string]bool{}
+	selfListed := false
+	for _, joinAddr := range c.Join {
+		addrs[strings.ToLower(joinAddr)] = true
+		selfListed = selfListed || mayBeSameAddr(joinAddr, self)
 	}
-	if listed {
-		return len(all)
+	if selfListed {
+		return len(addrs)
 	}
-	return len(all) + 1
+	return len(addrs) + 1
 }
 
-// mayBe reports whether two addresses can mean the same: a name may stand for
-// any address and for another name.
-func mayBe(a, b string) bool {
+// mayBeSameAddr reports whether two HOST:PORT addresses could refer to the same listener. Host
+// names are not resolved, so a name may match any IP address or other name.
+func mayBeSameAddr(a, b string) bool {
 	hostA, portA, _ := net.SplitHostPort(a)
 	hostB, portB, _ := net.SplitHostPort(b)
 	if portA != portB || portA == "0" {
@@ -116,26 +119,29 @@ func mayBe(a, b string) bool {
 	return errA != nil || errB != nil || ipA == ipB
 }
 
-func (v *verdict) reachable(key, value string) {
-	if !v.hostPort(key, value) {
+// checkReachableAddr records a problem for key unless value is a HOST:PORT that another member
+// could connect to. Wildcard addresses are rejected.
+func (v *validator) checkReachableAddr(key, value string) {
+	if !v.checkHostPort(key, value) {
 		return
 	}
 	switch host, _, _ := net.SplitHostPort(value); {
-	case everyAddress(host):
-		v.add(key, "%q is a wildcard address: use an address that other members can reach", value)
-	case !isIP(host) && !hostName(host):
-		v.add(key, "%q is not an IP address or a host name", host)
+	case isWildcardHost(host):
+		v.addProblem(key, "%q is a wildcard address: use an address that other members can reach", value)
+	case !isIP(host) && !isHostName(host):
+		v.addProblem(key, "%q is not an IP address or a host name", host)
 	}
 }
 
-func (v *verdict) between(key string, value, least, most int) {
-	if value < least || value > most {
-		v.add(key, "%d is not between %d and %d", value, least, most)
+func (v *validator) checkRange(key string, value, minValue, maxValue int) {
+	if value < minValue || value > maxValue {
+		v.addProblem(key, "%d is not between %d and %d", value, minValue, maxValue)
 	}
 }
 
-// everyAddress reports whether listening on host means all addresses.
-func everyAddress(host string) bool {
+// isWildcardHost reports whether host is empty, 0.0.0.0 or ::, all of which mean listening on all
+// interfaces.
+func isWildcardHost(host string) bool {
 	ip, err := netip.ParseAddr(host)
 	return host == "" || err == nil && ip.Unmap().WithZone("").IsUnspecified()
 }
@@ -145,4 +151,4 @@ func isIP(host string) bool {
 	return err == nil
 }
 
-func hostName(host string) bool { return regexp.MustCompile(`^[A-Za-z0-9._-]+$`).MatchString(host) }
+func isHostName(host string) bool { return regexp.MustCompile(`^[A-Za-z0-9._-]+$`).MatchString(host) }

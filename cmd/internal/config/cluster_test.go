@@ -52,8 +52,8 @@ func TestValidateCluster(t *testing.T) {
 		"expect without address":      {Cluster{Expect: 3}, "cluster.addr", "is required to connect"},
 		"expect nobody":               {Cluster{Addr: three[0], Expect: -1}, "cluster.expect", "-1 is not between 1 and 9"},
 		"expect too many":             {Cluster{Addr: three[0], Expect: 10}, "cluster.expect", "10 is not between 1 and 9"},
-		"too slow":                    {Cluster{Slow: 11}, "cluster.slow", "11 is not between 1 and 10"},
-		"slow":                        {Cluster{Addr: three[0], Slow: 10}, "", ""},
+		"too slow":                    {Cluster{TimeoutFactor: 11}, "cluster.slow", "11 is not between 1 and 10"},
+		"slow":                        {Cluster{Addr: three[0], TimeoutFactor: 10}, "", ""},
 		"own PKI":                     {Cluster{Addr: three[0], TLSCert: "c", TLSKey: "k", TLSCA: "a"}, "", ""},
 		"own PKI without authorities": {Cluster{Addr: three[0], TLSCert: "c", TLSKey: "k"}, "cluster.tlsCert", "set all of tlsCert, tlsKey and tlsCA"},
 		"own PKI without certificate": {Cluster{Addr: three[0], TLSCA: "a"}, "cluster.tlsCert", "set all of tlsCert, tlsKey and tlsCA"},
@@ -64,10 +64,10 @@ func TestValidateCluster(t *testing.T) {
 			if c.Cluster = tc.cluster; c.Cluster.Expect == 0 {
 				c.Cluster.Expect = 1
 			}
-			if c.Cluster.Slow == 0 {
-				c.Cluster.Slow = 1
+			if c.Cluster.TimeoutFactor == 0 {
+				c.Cluster.TimeoutFactor = 1
 			}
-			faults := c.faults()
+			faults := c.findProblems()
 			switch {
 			case tc.key == "" && len(faults) > 0:
 				t.Errorf("faults %v", faults)
@@ -88,9 +88,9 @@ func TestValidateDevCluster(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := ready()
-			dev(&c)
+			applyDevDefaults(&c)
 			c.SecretFile, c.Cluster.Addr = tc.secret, tc.addr
-			faults := c.faults()
+			faults := c.findProblems()
 			if tc.key == "" && len(faults) > 0 || tc.key != "" && (len(faults) != 1 || faults[0].Key != tc.key) {
 				t.Errorf("faults %v, want one of %q", faults, tc.key)
 			}
@@ -106,7 +106,7 @@ func TestAdvertised(t *testing.T) {
 		{":4711", "a.example:0", "a.example:4711"},
 		{":4711", "10.0.0.1:7946", "10.0.0.1:7946"},
 	} {
-		if got := (Cluster{Addr: tc.addr, Advertise: tc.advertise}).Advertised("4711"); got != tc.want {
+		if got := (Cluster{Addr: tc.addr, Advertise: tc.advertise}).AdvertisedAddr("4711"); got != tc.want {
 			t.Errorf("%q, %q: advertised %q, want %q", tc.addr, tc.advertise, got, tc.want)
 		}
 	}

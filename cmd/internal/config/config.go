@@ -7,38 +7,36 @@ import (
 	"sojourn/cmd/internal/secret"
 )
 
-// Config is what one process needs to know. The YAML keys are the field names
-// with a small first letter; a key's environment variable is SOJOURN_ and the
-// key in capitals with "_" between words: http.path is SOJOURN_HTTP_PATH. Lists
-// of texts are separated by commas there; the ldap list stands in the file only.
+// Config is the configuration of one member (server process). The yaml tags give the keys of the
+// configuration file. A key's environment variable is SOJOURN_ followed by the key in upper snake
+// case: http.path is SOJOURN_HTTP_PATH. In a variable, list items are separated by commas. The ldap
+// list can be set only in the file.
 type Config struct {
-	// Name is how the member calls itself in listings and logs. Default: the
-	// host's name.
+	// Name identifies this member in listings and logs. Default: the host name.
 	Name string `yaml:"name"`
-	// Data is the folder that holds everything the member keeps. Required,
-	// but with --dev it defaults to a temporary folder, removed at the end.
+	// Data is the data directory, where the member stores everything. It is required, except with
+	// --dev, which defaults to a temporary directory that is removed on exit.
 	Data string `yaml:"data"`
-	// SecretFile holds the cluster secret, as "sojourn keys new" writes it.
+	// SecretFile is the path of the file with the cluster secret, as created by "sojourn keys new".
 	SecretFile string `yaml:"secretFile"`
-	// SecretShared accepts a secret file that others on the machine may read,
-	// as some platforms mount it. Default false.
+	// SecretShared accepts a secret file that other users of the machine can read, because some
+	// platforms mount secrets that way. Default false.
 	SecretShared bool `yaml:"secretShared"`
-	// Secret is the cluster secret itself. It is taken from SOJOURN_SECRET
-	// alone, for platforms that hand secrets over in the environment.
+	// Secret is the cluster secret itself. It can be set only with SOJOURN_SECRET, for platforms
+	// that pass secrets in environment variables.
 	Secret secret.Text `yaml:"-" layer:"env"`
-	// RealmsDir is a folder of realms in frodo's JSON, or as "realms export --to"
-	// writes them, that takes the place of the stored ones. Changes in it hold
-	// within seconds; the API then refuses to write them. Users stay in the
+	// RealmsDir is a directory of realm configuration files, as written by "realms export --to" or
+	// by the PingAM tool frodo. The files replace the stored realm configuration, changes to them
+	// apply within seconds, and the API rejects writes to that configuration. Users stay in the
 	// store. Default: none.
 	RealmsDir string `yaml:"realmsDir"`
-	// CA names a file (PEM) with authorities of your own, which this program believes as it
-	// does the system's, wherever it calls others over TLS: directories, mail servers, webhooks,
-	// what scripts and nodes call, keys of applications, the collector of traces. caFile of a
-	// directory or the mail server takes the place of both there. It is read at the start.
-	// Default: none.
+	// CA is the path of a PEM file with custom CA certificates, trusted in addition to the system's
+	// for outgoing TLS connections: LDAP, SMTP, webhooks, scripts and nodes, OAuth clients' key
+	// sets, and the trace collector. LDAP.CAFile and Mail.CAFile replace both for their server. The
+	// file is read at startup. Default: none.
 	CA string `yaml:"ca"`
-	// UserSuffix is the distinguished name under which AM's universal ids
-	// stand: "id=demo,ou=user,<suffix>". Default ou=am-config.
+	// UserSuffix is the distinguished name that ends the universal user IDs of PingAM's REST API:
+	// "id=demo,ou=user,<suffix>". Default ou=am-config.
 	UserSuffix string `yaml:"userSuffix"`
 
 	HTTP       HTTP       `yaml:"http"`
@@ -59,171 +57,172 @@ type Config struct {
 	Logins     Logins     `yaml:"logins"`
 	LDAP       []LDAP     `yaml:"ldap"`
 
-	// Dev is set by "sojourn serve --dev" and nothing else: loopback only, a
-	// demo user, sample journeys, a secret of its own.
+	// Dev enables development mode: loopback listeners only, a demo user, sample journeys and a
+	// generated cluster secret. Only "sojourn serve --dev" sets it.
 	Dev bool `yaml:"-" layer:"flag"`
 }
 
-// HTTP is the client side of the member.
+// HTTP configures the listener that serves clients.
 type HTTP struct {
-	// Addr is the address to listen on; port 0 lets the kernel choose.
-	// Default 127.0.0.1:8080.
+	// Addr is the HOST:PORT to listen on. Port 0 selects a free port. Default 127.0.0.1:8080.
 	Addr string `yaml:"addr"`
-	// Path is the deployment path that comes before /json. Default /am.
+	// Path is the deployment path (context path), the URL prefix before /json. Default /am.
 	Path string `yaml:"path"`
-	// TLSCert and TLSKey name PEM files. Both or neither; without them the
-	// member speaks plain HTTP. Default: none.
+	// TLSCert and TLSKey are the paths of the PEM certificate and private key. Set both to serve
+	// HTTPS, or neither to serve plain HTTP. Default: none.
 	TLSCert string `yaml:"tlsCert"`
 	TLSKey  string `yaml:"tlsKey"`
-	// PublicURL is how clients reach the cluster, "https://login.example.com".
-	// Links that leave the server start with it, never with a request header.
-	// Mail servers are greeted with its host. Default: made from Addr.
+	// PublicURL is the base URL at which clients reach the cluster, such as
+	// "https://login.example.com". Absolute links are built from it, never from a request header,
+	// and its host name is used in the SMTP greeting. Default: derived from Addr.
 	PublicURL string `yaml:"publicURL"`
-	// HSTS is for how long browsers that came by https come by nothing else to the
-	// host (Strict-Transport-Security); 0s does not say so. Default 8760h, a year.
+	// HSTS is the max-age of the Strict-Transport-Security header, and 0s omits the header. Default
+	// 8760h (one year).
 	HSTS time.Duration `yaml:"hsts"`
-	// Origins are the web origins whose pages may call the API with
-	// credentials, "https://app.example.com", or "capacitor://localhost" for an
-	// app in a web view. Default: none.
+	// Origins lists the web origins that may call the API with credentials (CORS), such as
+	// "https://app.example.com", or "capacitor://localhost" for an app in a web view. Default:
+	// none.
 	Origins []string `yaml:"origins"`
-	// Proxies are the addresses or networks (CIDR) of reverse proxies. Only a
-	// request from one of them has its X-Forwarded-For believed, or Forwarded
-	// where that is absent: a proxy that writes Forwarded alone must take the
-	// other out of what its clients send. Default: none.
+	// Proxies lists the IP addresses or CIDR networks of trusted reverse proxies. Only for their
+	// requests is the client IP read from X-Forwarded-For, or from Forwarded if that header is
+	// absent. A proxy that sets only Forwarded must therefore strip X-Forwarded-For from requests.
+	// Default: none.
 	Proxies []string `yaml:"proxies"`
-	// TrustTransactionID takes X-ForgeRock-TransactionId of a request as its
-	// transaction id (AM's TrustTransactionHeader). Default false.
+	// TrustTransactionID uses the request header X-ForgeRock-TransactionId as the transaction ID,
+	// like PingAM's TrustTransactionHeader. Default false.
 	TrustTransactionID bool `yaml:"trustTransactionID"`
 }
 
-// Encrypted reports whether clients come by https: where PublicURL says so, or, without
-// one, where the member speaks TLS.
-func (h HTTP) Encrypted() bool {
+// UsesHTTPS reports whether clients connect over HTTPS. The scheme of PublicURL decides if
+// PublicURL is set. Otherwise the result is true if the member has a TLS certificate.
+func (h HTTP) UsesHTTPS() bool {
 	if h.PublicURL != "" {
 		return strings.HasPrefix(strings.ToLower(h.PublicURL), "https://")
 	}
 	return h.TLSCert != ""
 }
 
-// Cookie settings, with AM's names and defaults (am-contract section 4.3).
+// Cookie configures the session cookie and the load balancer cookie. The names and defaults follow
+// PingAM.
 type Cookie struct {
-	// Name of the session cookie. Default iPlanetDirectoryPro.
+	// Name is the name of the session cookie. Default iPlanetDirectoryPro.
 	Name string `yaml:"name"`
-	// Secure and HTTPOnly are the attributes. Secure is true by default where
-	// clients come by https, by what HTTP says, else false; HTTPOnly is true.
+	// Secure and HTTPOnly set the cookie attributes of the same names. Secure defaults to the
+	// result of HTTP.UsesHTTPS, and HTTPOnly defaults to true.
 	Secure   bool `yaml:"secure"`
 	HTTPOnly bool `yaml:"httpOnly"`
-	// SameSite is off, lax, strict or none. Default off: no attribute.
+	// SameSite is the cookie's SameSite attribute: lax, strict, none, or off to omit it. Default
+	// off.
 	SameSite string `yaml:"sameSite"`
-	// Domains get one cookie each. Default: none, the host alone.
+	// Domains lists the cookie domains. The server sets one cookie for each domain. Default: none,
+	// which sets a host-only cookie.
 	Domains []string `yaml:"domains"`
-	// LBName and LBValue are the load balancer cookie. Nothing here needs
-	// stickiness; clients expect the cookie. Defaults amlbcookie and 01.
+	// LBName and LBValue are the name and value of the load balancer cookie. Sojourn does not need
+	// sticky sessions, but PingAM clients expect the cookie. Defaults amlbcookie and 01.
 	LBName  string `yaml:"lbName"`
 	LBValue string `yaml:"lbValue"`
 }
 
-// Cluster is the side that faces other members. All of them share the cluster
-// secret.
+// Cluster configures the connections between members. All members share the cluster secret.
 type Cluster struct {
-	// Addr is the HOST:PORT to listen on for other members, TCP and UDP; port 0
-	// lets the kernel choose. Default: none, a member alone.
+	// Addr is the HOST:PORT on which to listen for other members, with both TCP and UDP. Port 0
+	// selects a free port. Default: none, which runs a single server.
 	Addr string `yaml:"addr"`
-	// Advertise is the HOST:PORT under which other members reach this one; port
-	// 0 stands for the one that is bound. Default: Addr, which then must not be
-	// "every address" (0.0.0.0, [::]).
+	// Advertise is the HOST:PORT at which other members reach this member. Port 0 means the port
+	// that the listener bound. Default: Addr, which then must not be a wildcard address (0.0.0.0 or
+	// [::]).
 	Advertise string `yaml:"advertise"`
-	// Join lists members to meet, HOST:PORT each; this one may be among them,
-	// so that all members can have the same list. They are tried again for as
-	// long as they are absent. Default: none.
+	// Join lists the HOST:PORT addresses of the members to connect to. It may include this member,
+	// so that all members can use the same list. Unreachable members are retried indefinitely.
+	// Default: none.
 	Join []string `yaml:"join"`
-	// Expect is how many members found a new cluster together, 1 to 9. Two
-	// groups that cannot see each other must not both be as many: when Join
-	// names the planned members, it must be more than half of them. 1 without
-	// Join founds a cluster at once; 1 with Join founds none and waits for one
-	// that is there. A folder that belongs to a cluster founds none either.
-	// Default 1.
+	// Expect is the number of members required to bootstrap a new cluster, from 1 to 9. It must be
+	// more than half of the planned members in Join, so that two partitioned groups cannot both
+	// bootstrap. With 1 and an empty Join, the member bootstraps immediately. With 1 and a Join
+	// list, it waits for an existing cluster. A member whose data directory already belongs to a
+	// cluster never bootstraps. Default 1.
 	Expect int `yaml:"expect"`
-	// Slow multiplies all timings between members, 1 to 10, for hosts or
-	// networks that stall: a lost member is then noticed that much later. The
-	// same for all members. Default 1.
-	Slow int `yaml:"slow"`
-	// TLSCert, TLSKey and TLSCA name PEM files of the operator's own PKI: this
-	// member's certificate, which serves both sides of a connection, its key,
-	// and the authorities whose certificates are let in. All or none; without
-	// them the certificates are derived from the secret. Default: none.
+	// TimeoutFactor multiplies all timeouts and intervals between members, from 1 to 10, for hosts
+	// or networks that stall. A failed member is detected correspondingly later. Use the same value
+	// on all members. Default 1.
+	TimeoutFactor int `yaml:"slow"`
+	// TLSCert, TLSKey and TLSCA are the paths of PEM files for mutual TLS with the operator's own
+	// PKI: this member's certificate (used as both client and server certificate), its private key,
+	// and the trusted CA certificates. Set all three or none. Default: none, and certificates are
+	// derived from the cluster secret.
 	TLSCert string `yaml:"tlsCert"`
 	TLSKey  string `yaml:"tlsKey"`
 	TLSCA   string `yaml:"tlsCA"`
 }
 
-// Journeys is what holds for those of every realm that does not say otherwise.
+// Journeys holds the defaults for logins in progress. A realm can override them.
 type Journeys struct {
-	// Replicas is how many members hold a journey in memory: 1, 3 or 5, and never
-	// more than there are. With 1 a journey is lost with its member and begins
-	// again, as with AM; 3 outlive one member, 5 outlive two. The same for all
-	// members; a realm's service "sojourn" can say otherwise. Default 3.
+	// Replicas is the number of members that hold each login in progress in memory: 1, 3 or 5,
+	// limited by the cluster size. With 1, the user must start again if that member fails, as in
+	// PingAM. With 3, a login survives one failure, and with 5 two. Use the same value on all
+	// members. A realm's "sojourn" service can override it. Default 3.
 	Replicas int `yaml:"replicas"`
 }
 
-// Encryption at rest of the data folder.
+// Encryption configures encryption at rest for the data directory.
 type Encryption struct {
-	// Enabled encrypts with a key derived from the cluster secret. Default
-	// false. It cannot be changed for a data folder that exists.
+	// Enabled encrypts the data directory with a key derived from the cluster secret. It cannot be
+	// changed for an existing data directory. Default false.
 	Enabled bool `yaml:"enabled"`
-	// KeyFile holds 32 random bytes in base64 to use instead of the derived
-	// key. Default: none.
+	// KeyFile is the path of a file with 32 random bytes in base64, used as the encryption key
+	// instead of the key derived from the cluster secret. Default: none.
 	KeyFile string `yaml:"keyFile"`
 }
 
-// Webhooks are calls of this member to others, which administrators of realms
-// configure: a realm's logout webhooks.
+// Webhooks restricts the outgoing requests of logout webhooks, which realm administrators
+// configure.
 type Webhooks struct {
-	// Hosts, "name" or "name:port" each, may be called without TLS, and at
-	// addresses of this machine and of its link. All others are called over TLS
-	// alone and at no such address, so that an administrator of a realm cannot
-	// reach what only this machine should. Default: none.
+	// Hosts lists the hosts, as "name" or "name:port", that webhooks may call without TLS or at
+	// loopback and link-local addresses. All other hosts require TLS and must not have such an
+	// address. This SSRF protection keeps realm administrators from reaching local services.
+	// Default: none.
 	Hosts []string `yaml:"hosts"`
 }
 
-// Scripts are those of journeys' nodes.
+// Scripts configures which hosts journey scripts and nodes may call, and which variables they can
+// read.
 type Scripts struct {
-	// Hosts are the servers that scripts may call, nodes that a journey tells of one, and identity providers:
-	// "name" or "name:port", "*.example.com" for all below a name, "*" for all. This machine,
-	// its link and cloud metadata need an entry of their own, without a star. Default: none.
+	// Hosts is the allowlist of hosts that scripts, nodes and identity provider connections may
+	// call. An entry is "name", "name:port", "*.example.com" for all subdomains, or "*" for all
+	// hosts. Loopback, link-local and cloud metadata addresses need an entry without a wildcard.
+	// Default: none.
 	Hosts []string `yaml:"hosts"`
-	// Values is a folder with one file for each variable and secret that scripts ask for,
-	// and each placeholder of a node: esv.mail.host, scripted.node.key. Those with esv. or
-	// am. may stand in the environment instead, as ESV_MAIL_HOST. Default: none.
+	// Values is a directory with one file for each variable or secret that scripts and node
+	// placeholders use, such as esv.mail.host or scripted.node.key. Names that start with "esv." or
+	// "am." can also be environment variables, such as ESV_MAIL_HOST. Default: none.
 	Values string `yaml:"values"`
 }
 
-// Migration lets sessions go on here that an AM keeps with its clients: its
-// tokens are taken until a date. The same for all members.
+// Migration makes Sojourn accept client-side session tokens that PingAM issued, until a given date,
+// so that users stay logged in. Use the same values on all members.
 type Migration struct {
-	// Until is the day, "2027-01-31", or the instant in RFC 3339, at which the
-	// last of them ends. Default: none, no token of an AM is taken.
+	// Until is the last day ("2027-01-31") or the RFC 3339 timestamp until which PingAM's session
+	// tokens are accepted. Default: none, and no PingAM token is accepted.
 	Until string `yaml:"until"`
-	// Signing and Encryption are AM's statelessSigningType and
-	// statelessEncryptionType: a token with any other is refused. Defaults HS256
-	// and DIRECT, AM's own.
+	// Signing and Encryption are PingAM's statelessSigningType and statelessEncryptionType. A token
+	// that uses other algorithms is rejected. The defaults are HS256 and DIRECT, as in PingAM.
 	Signing    string `yaml:"signing"`
 	Encryption string `yaml:"encryption"`
-	// SigningKeys and EncryptionKeys name files of at most four keys each, any of
-	// which will do. To verify HS256 and its like: the secret as AM exports
-	// it, in base64 or as a text; for RS256 and ES256 and its like: the public key or a
-	// certificate, PEM. To decrypt DIRECT and AES_KEYWRAP: the secret in base64;
-	// for RSA: the private key, PEM. Default: none.
+	// SigningKeys and EncryptionKeys each list up to four key files, and a token may use any of
+	// them. For HMAC signatures, a file contains the secret as PingAM exports it, in base64 or as
+	// plain text. For RSA and ECDSA signatures, it contains a PEM public key or certificate. For
+	// DIRECT and AES_KEYWRAP encryption, it contains the secret in base64, and for RSA encryption a
+	// PEM private key. Default: none.
 	SigningKeys    []string `yaml:"signingKeys"`
 	EncryptionKeys []string `yaml:"encryptionKeys"`
-	// Realms renames AM's realms, "/customers=/alpha" each; others keep their
-	// names. Default: none.
+	// Realms maps PingAM's realm paths to Sojourn's, each entry in the form "/customers=/alpha".
+	// Realms that are not listed keep their paths. Default: none.
 	Realms []string `yaml:"realms"`
 }
 
-// End is the instant that Until names: a day ends at midnight, UTC. It is zero
-// for none.
-func (m Migration) End() (time.Time, error) {
+// Deadline parses Until and returns the time at which PingAM's tokens stop being accepted. For a
+// date, that is the end of the day in UTC. It returns the zero time if Until is empty.
+func (m Migration) Deadline() (time.Time, error) {
 	if m.Until == "" {
 		return time.Time{}, nil
 	}
@@ -233,173 +232,171 @@ func (m Migration) End() (time.Time, error) {
 	return time.Parse(time.RFC3339, m.Until)
 }
 
-// Mail is the server that mails of journeys are sent through.
+// Mail configures the SMTP server through which journeys send email.
 type Mail struct {
-	// Host is the server's name. Default: none, and trees that send mail fail.
+	// Host is the host name of the SMTP server. Default: none, and journeys that send email fail.
 	Host string `yaml:"host"`
-	// Port of the server. Default 0: 587, with tls "tls" 465, with "none" 25.
+	// Port is the port of the SMTP server. The default, 0, selects the port by TLS mode: 587 for
+	// "starttls", 465 for "tls" and 25 for "none".
 	Port int `yaml:"port"`
-	// TLS protects the connection: "starttls", "tls" from the first byte on, or
-	// "none", which only a server on this machine should be asked with.
-	// Nothing is sent over less than is said here. Default starttls.
+	// TLS selects how the SMTP connection is encrypted: "starttls", "tls" (implicit TLS), or
+	// "none", which is suitable only for a server on this machine. There is no fallback to an
+	// unencrypted connection. Default starttls.
 	TLS string `yaml:"tls"`
-	// CAFile names the PEM file of the authorities of the server's certificate.
-	// Default: the system's and those of ca.
+	// CAFile is the path of a PEM file with the CA certificates to trust for the SMTP server.
+	// Default: the system's certificates and those in Config.CA.
 	CAFile string `yaml:"caFile"`
-	// User and PasswordFile are the account that sends. Default: none, the
-	// server asks for none.
+	// User and PasswordFile are the credentials for SMTP authentication. Default: none, and the
+	// member does not authenticate.
 	User         string `yaml:"user"`
 	PasswordFile string `yaml:"passwordFile"`
-	// From is the sender of mails whose template names none, such as
-	// "Accounts <no-reply@example.com>". Needed with a host.
+	// From is the sender address for emails whose template specifies none, such as "Accounts
+	// <no-reply@example.com>". It is required if Host is set.
 	From string `yaml:"from"`
 }
 
-// Argon2 is how this member computes argon2, which passwords are hashed with.
+// Argon2 configures password hashing on this member.
 type Argon2 struct {
-	// Without names kernels that are not used, "avx512" or "avx2": code for such
-	// instructions of the processor, which computes the same hashes several times as
-	// fast. One that computes others is found at the start and left out. Default: none.
-	Without []string `yaml:"without"`
-	// KeepImported leaves the password hashes that other systems have made as they are, for
-	// who may go back to these. Default false: one without a work factor, or next to none, is
-	// hashed again as it is imported, and each that is weaker than a new one is replaced
-	// when its user logs in. The same for all members.
+	// DisabledKernels lists the SIMD implementations of Argon2 not to use: "avx512" or "avx2". They
+	// compute the same hashes several times faster. An implementation that computes wrong hashes is
+	// detected at startup and disabled automatically. Default: none.
+	DisabledKernels []string `yaml:"without"`
+	// KeepImported leaves password hashes imported from other systems unchanged, so that the
+	// operator can return to such a system. By default (false), a hash with little or no work
+	// factor is hashed again on import, and any hash weaker than a new one is replaced at the
+	// user's next login. Use the same value on all members.
 	KeepImported bool `yaml:"keepImported"`
 }
 
-// Limits is the table of everything that is bounded. Beyond a limit stands a
-// clear refusal, never an unbounded queue.
+// Limits holds the size limits, timeouts and overload protection of one member. Work beyond a limit
+// is rejected with an explicit error, never put in an unbounded queue.
 type Limits struct {
-	// Body bounds a request's body, AdminBody that of the configuration API and
-	// of an import of users; more is answered 413. Bytes; KiB, MiB and GiB are understood. Defaults 256KiB and 8MiB.
+	// Body is the maximum size of a request body, and AdminBody the maximum for the configuration
+	// API and user imports. Larger requests get HTTP 413. Defaults 256KiB and 8MiB.
 	Body      Size `yaml:"body"`
 	AdminBody Size `yaml:"adminBody"`
-	// Header bounds a request's header lines together; more is answered 431.
+	// Header is the maximum total size of a request's headers. Larger requests get HTTP 431.
 	// Default 32KiB.
 	Header Size `yaml:"header"`
-	// HeaderTime is how long a client may take for the header lines, ReadTime
-	// for the body, and WriteTime for the whole exchange until the answer is
-	// taken; then the connection is cut. Defaults 5s, 15s, 30s.
+	// HeaderTime is the timeout for reading a request's headers, ReadTime for reading its body, and
+	// WriteTime for the whole exchange until the client has received the response. On a timeout,
+	// the connection is closed. Defaults 5s, 15s and 30s.
 	HeaderTime time.Duration `yaml:"headerTime"`
 	ReadTime   time.Duration `yaml:"readTime"`
 	WriteTime  time.Duration `yaml:"writeTime"`
-	// IdleTime is how long a connection may wait for its next request. A load
-	// balancer must give up its idle connections first, or now and then sends a
-	// request on one that is being closed, and answers 502: most keep theirs for 60s.
-	// Default 2m.
+	// IdleTime is the keep-alive timeout for idle connections. It must be longer than the load
+	// balancer's idle timeout (often 60s). Otherwise the load balancer sometimes sends a request on
+	// a closing connection and returns 502. Default 2m.
 	IdleTime time.Duration `yaml:"idleTime"`
-	// RequestTime is the deadline of the work for one request; later it is
-	// answered 503. Default 10s.
+	// RequestTime is the timeout for processing one request. Slower requests get HTTP 503. Default
+	// 10s.
 	RequestTime time.Duration `yaml:"requestTime"`
-	// DrainTime is how long a stopping member lets running requests end.
-	// Default 15s.
+	// DrainTime is how long running requests get to finish during a graceful shutdown. Default 15s.
 	DrainTime time.Duration `yaml:"drainTime"`
-	// HandoverTime is how long a stopping member may take before that to give
-	// the journeys in its memory to other members; requests are still answered
-	// meanwhile. A process manager must wait longer than both together before
-	// it kills. Default 30s.
+	// HandoverTime is how long a member that is shutting down may take to hand its logins in
+	// progress over to other members. It keeps serving requests meanwhile, and drains them
+	// afterwards. A process manager must wait longer than HandoverTime plus DrainTime before it
+	// kills the process. Default 30s.
 	HandoverTime time.Duration `yaml:"handoverTime"`
-	// NoticeTime is how long a stopping member answers requests at least, once
-	// health/ready says that it is not ready: as long as a load balancer may take to
-	// see that. At most HandoverTime. Default 0s.
+	// NoticeTime is the minimum time that a member keeps serving during shutdown after health/ready
+	// starts to fail, so that a load balancer can notice. It cannot exceed HandoverTime. Default
+	// 0s.
 	NoticeTime time.Duration `yaml:"noticeTime"`
-	// Connections open at one time. A further one takes the place of the one
-	// idle longest; when all are at work it is answered 503. Default 20000.
+	// Connections is the maximum number of open connections. At the limit, a new connection
+	// replaces the one that has been idle longest, or gets HTTP 503 if none is idle. Default 20000.
 	Connections int `yaml:"connections"`
-	// Requests worked on at one time; one more is answered 503. Reserved of these
-	// places are kept from requests that begin a journey, so that those who carry an
-	// authId or a session go on when there is no place for newcomers: these are
-	// answered 503 before anything is done for them. Less than Requests. Defaults
-	// 2048 and 512.
+	// Requests is the maximum number of concurrent requests, beyond which requests get HTTP 503.
+	// Reserved is the part of Requests that new logins cannot use, and must be less than Requests.
+	// Under overload, new logins therefore get 503 before any work is done, while requests with an
+	// authId or a session keep working. Defaults 2048 and 512.
 	Requests int `yaml:"requests"`
 	Reserved int `yaml:"reserved"`
-	// Streams of notifications that are open at one time; one more is answered 503.
-	// A quarter of them is for administrators and the operator. Default 1000.
+	// Streams is the maximum number of open notification streams, beyond which requests get HTTP
+	// 503. A quarter of the streams is reserved for administrators and the operator. Default 1000.
 	Streams int `yaml:"streams"`
-	// HashWorkers check passwords at one time; 0 is one for each processor.
-	// HashQueue is how many checks may wait; one more is answered 503 before
-	// any work. Defaults 0 and 256.
+	// HashWorkers is the number of concurrent password checks, and 0 means one per CPU. HashQueue
+	// is the maximum number of waiting checks, beyond which requests get HTTP 503 before any work
+	// is done. Defaults 0 and 256.
 	HashWorkers int `yaml:"hashWorkers"`
 	HashQueue   int `yaml:"hashQueue"`
-	// Journeys in memory at one time; one more is answered 503, those that are
-	// there go on. Default 250000.
+	// Journeys is the maximum number of logins in progress in memory. At the limit, new logins get
+	// HTTP 503 and existing logins continue. Default 250000.
 	Journeys int `yaml:"journeys"`
-	// Sessions held in memory for reading; the others are read from disk. Fewer are,
-	// where memory is limited and they would take more than a quarter of it.
-	// Default 1000000.
+	// Sessions is the maximum number of sessions cached in memory. Other sessions are read from
+	// disk. If the process has a memory limit, the cache uses at most a quarter of it. Default
+	// 1000000.
 	Sessions int `yaml:"sessions"`
-	// MinFreeDisk is the free space under which nothing new is stored; under
-	// half of it nothing is written. Both are answered 503.
-	// Default 512MiB.
+	// MinFreeDisk is the free disk space below which the member stores nothing new. Below half of
+	// that space, it rejects all writes. In both cases requests get HTTP 503. Default 512MiB.
 	MinFreeDisk Size `yaml:"minFreeDisk"`
 }
 
-// Log settings.
+// Log configures the server log.
 type Log struct {
-	// Level is debug, info, warn or error. Default info.
+	// Level is the minimum log level: debug, info, warn or error. Default info.
 	Level string `yaml:"level"`
-	// Format is text or json. Default text.
+	// Format is the log format: text or json. Default text.
 	Format string `yaml:"format"`
-	// Access adds a line for each request: who asked for what, and how long it took. Default
-	// false.
+	// Access enables the access log, with one line per request that gives the client, the resource
+	// and the duration. Default false.
 	Access bool `yaml:"access"`
 }
 
-// Audit settings.
+// Audit configures the audit log.
 type Audit struct {
-	// File takes one JSON line for each session that is made, ended or changed
-	// at this member. It is appended to, and made with rights for its owner
-	// alone. Default: none, the lines are in the log at level debug.
+	// File is the path of a file that gets one JSON line for each session that this member creates,
+	// changes or ends. The file is appended to, and is created readable only by its owner. Default:
+	// none, and the lines go to the server log at level debug.
 	File string `yaml:"file"`
-	// Folder gets AM's four files, access.audit.json and so on, with a line for each request,
-	// node of a journey, session and change of the configuration. Default: none.
-	Folder string `yaml:"folder"`
-	// Size is how many MiB a file of Folder may have before it is put aside, Keep how many of
-	// these are kept. Default 100 and 10.
-	Size int `yaml:"size"`
-	Keep int `yaml:"keep"`
-	// Output writes the same lines to the standard output. Default false.
-	Output bool `yaml:"output"`
-	// Syslog sends them to the system's log: local, udp://HOST:PORT or tcp://HOST:PORT.
-	// Default: none.
+	// Dir is the directory for the four audit files in PingAM's format, such as access.audit.json.
+	// They record requests, journey nodes, sessions and configuration changes. Default: none.
+	Dir string `yaml:"folder"`
+	// MaxFileMiB is the size in MiB at which an audit file in Dir is rotated, and MaxRotatedFiles
+	// is the number of rotated files to retain. Defaults 100 and 10.
+	MaxFileMiB      int `yaml:"size"`
+	MaxRotatedFiles int `yaml:"keep"`
+	// Stdout writes the audit events in PingAM's format to standard output. Default false.
+	Stdout bool `yaml:"output"`
+	// Syslog sends the audit events in PingAM's format to syslog: local, udp://HOST:PORT or
+	// tcp://HOST:PORT. Default: none.
 	Syslog string `yaml:"syslog"`
 }
 
-// Metrics say who may read what this member counts.
+// Metrics configures access to this member's Prometheus metrics.
 type Metrics struct {
-	// User and PasswordFile are what a request for metrics must bring. Default
-	// prometheus and none: there are no metrics beside the API then, but for requests
-	// of this machine with --dev.
+	// User and PasswordFile are the HTTP basic authentication credentials for metrics requests.
+	// User defaults to prometheus. Without a PasswordFile, which is the default, the main HTTP
+	// listener serves no metrics, except to local requests with --dev.
 	User         string `yaml:"user"`
 	PasswordFile string `yaml:"passwordFile"`
-	// Addr is a HOST:PORT that answers requests for metrics and nothing else.
-	// Default: none.
+	// Addr is the HOST:PORT of a separate listener that serves only metrics. Default: none.
 	Addr string `yaml:"addr"`
-	// WithoutPassword lets whoever reaches Addr read them. Default false.
+	// WithoutPassword serves the metrics at Addr without authentication. Default false.
 	WithoutPassword bool `yaml:"withoutPassword"`
 }
 
-// Logins say what "sojourn logins" can tell of.
+// Logins configures the login history that "sojourn logins" shows.
 type Logins struct {
-	// Keep is for how long a member remembers a login, Most how many that succeeded, how many
-	// others, and how many requests with which none could begin. Each takes about 100 bytes of
-	// the data folder, and of each kind no more is kept than fits into 200 bytes each. Default
-	// 720h and 2000000.
-	Keep time.Duration `yaml:"keep"`
-	Most int           `yaml:"most"`
+	// Retention is how long a member keeps a login record. MaxRecords limits each kind of record
+	// separately: successful logins, other logins, and requests that could not start a login. A
+	// record takes about 100 bytes on disk, and each kind is also limited to 200 bytes times
+	// MaxRecords. Defaults 720h and 2000000.
+	Retention  time.Duration `yaml:"keep"`
+	MaxRecords int           `yaml:"most"`
 }
 
-// Traces settings.
+// Traces configures OpenTelemetry tracing.
 type Traces struct {
-	// Collector takes spans by OTLP over HTTP, such as http://collector:4318. Default: none.
+	// Collector is the URL to which spans are sent with OTLP over HTTP, such as
+	// http://collector:4318. Default: none.
 	Collector string `yaml:"collector"`
-	// Share is how many of 100 requests begin a trace, of those that belong to none. Default 100.
-	Share int `yaml:"share"`
+	// SamplePercent is the percentage of requests that start a trace, among those that are not
+	// already part of a trace. Default 100.
+	SamplePercent int `yaml:"share"`
 }
 
-// Default is the configuration of a member alone, but for the data folder and
-// the secret, which have no default.
+// Default returns the default configuration, which is that of a single server. The data directory
+// and the cluster secret have no default.
 func Default() Config {
 	return Config{
 		UserSuffix: "ou=am-config",
@@ -412,7 +409,7 @@ func Default() Config {
 			LBValue:  "01",
 		},
 		Migration: Migration{Signing: "HS256", Encryption: "DIRECT"},
-		Cluster:   Cluster{Expect: 1, Slow: 1},
+		Cluster:   Cluster{Expect: 1, TimeoutFactor: 1},
 		Journeys:  Journeys{Replicas: 3},
 		Mail:      Mail{TLS: "starttls"},
 		Limits: Limits{
@@ -436,19 +433,19 @@ func Default() Config {
 			MinFreeDisk:  512 << 20,
 		},
 		Log:     Log{Level: "info", Format: "text"},
-		Audit:   Audit{Size: 100, Keep: 10},
+		Audit:   Audit{MaxFileMiB: 100, MaxRotatedFiles: 10},
 		Metrics: Metrics{User: "prometheus"},
-		Traces:  Traces{Share: 100},
-		Logins:  Logins{Keep: 30 * 24 * time.Hour, Most: 2_000_000},
+		Traces:  Traces{SamplePercent: 100},
+		Logins:  Logins{Retention: 30 * 24 * time.Hour, MaxRecords: 2_000_000},
 	}
 }
 
-// dev changes what differs with --dev: the page of the client programs may
-// call, and a laptop's disk may be fuller.
-func dev(c *Config) {
+// applyDevDefaults changes the defaults for --dev: it allows CORS requests from localhost, logs
+// only warnings and errors, and requires less free disk space.
+func applyDevDefaults(c *Config) {
 	c.Dev = true
 	c.HTTP.Origins = []string{"http://localhost", "http://localhost:*", "http://127.0.0.1", "http://127.0.0.1:*"}
-	for _, port := range [...]string{"3000", "4200", "5173", "8000", "8765"} { // whose pages may use passkeys as well
+	for _, port := range [...]string{"3000", "4200", "5173", "8000", "8765"} { // common development ports, listed explicitly so that their pages can also use passkeys
 		c.HTTP.Origins = append(c.HTTP.Origins, "http://localhost:"+port, "http://127.0.0.1:"+port)
 	}
 	c.Log.Level = "warn"

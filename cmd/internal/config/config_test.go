@@ -21,18 +21,18 @@ func TestSampleIsTheDefaults(t *testing.T) {
 		t.Fatal(err)
 	}
 	plain := Default()
-	for _, f := range fields() {
+	for _, f := range listFields() {
 		if f.layer != "" {
 			continue
 		}
 		if !strings.HasPrefix(l.Origin(f.key), "sample:") {
 			t.Errorf("the sample says nothing of %s", f.key)
 		}
-		if got, want := f.text(&l.Config), f.text(&plain); got != want {
+		if got, want := f.formatValue(&l.Config), f.formatValue(&plain); got != want {
 			t.Errorf("%s is %q in the sample, %q by default", f.key, got, want)
 		}
 	}
-	for key := range directoryFields() {
+	for key := range ldapFields() {
 		if !strings.Contains(Sample(), " "+strings.TrimPrefix(key, "ldap.")+":") {
 			t.Errorf("the sample says nothing of %s", key)
 		}
@@ -106,7 +106,7 @@ func TestLoadRefuses(t *testing.T) {
 			"unknown keys, all at once",
 			Sources{File: []byte("http:\n  adr: x\ncolour: red\nldap:\n- realm: /\n  base: x\n")},
 			[]string{
-				`f.yaml:2: unknown key "adr"; did you mean http.addr?`, `f.yaml:3: unknown key "colour"` + listsAllKeys,
+				`f.yaml:2: unknown key "adr"; did you mean http.addr?`, `f.yaml:3: unknown key "colour"` + listAllKeysHint,
 				`f.yaml:6: unknown key "base"; did you mean ldap.baseDN?`,
 			},
 		},
@@ -115,17 +115,17 @@ func TestLoadRefuses(t *testing.T) {
 		{"duration without unit", Sources{File: []byte("limits:\n  readTime: 5\n")}, []string{`f.yaml:2: limits.readTime: "5" has no unit: write 5s for seconds, 5m for minutes, 5h for hours or 5d for days`}},
 		{"size with another unit", Sources{File: []byte("limits:\n  body: 1MB\n")}, []string{`f.yaml:2: limits.body: "1MB" is not a size: use a whole number of bytes, KiB, MiB or GiB`}},
 		{"value where keys belong", Sources{File: []byte("http: yes\n")}, []string{"f.yaml:1: http: expected a mapping (key: value): \"sojourn config sample\" shows the keys of this section"}},
-		{"alias", Sources{File: []byte("http: &h {addr: x}\ncookie: *h\n")}, []string{`f.yaml:1: unknown key "addr"` + listsAllKeys}},
+		{"alias", Sources{File: []byte("http: &h {addr: x}\ncookie: *h\n")}, []string{`f.yaml:1: unknown key "addr"` + listAllKeysHint}},
 		{"two documents", Sources{File: []byte("name: a\n---\nname: b\n")}, []string{"f.yaml: the file contains more than one YAML document: remove the --- separator"}},
 		{"not YAML", Sources{File: []byte("a: [")}, []string{"f.yaml:1: did not find expected node content"}},
-		{"the secret in the file", Sources{File: []byte("secret: hush\n")}, []string{`f.yaml:1: unknown key "secret"` + listsAllKeys}},
-		{"dev in the file", Sources{File: []byte("dev: true\n")}, []string{`f.yaml:1: unknown key "dev"` + listsAllKeys}},
+		{"the secret in the file", Sources{File: []byte("secret: hush\n")}, []string{`f.yaml:1: unknown key "secret"` + listAllKeysHint}},
+		{"dev in the file", Sources{File: []byte("dev: true\n")}, []string{`f.yaml:1: unknown key "dev"` + listAllKeysHint}},
 		{"unknown variable", Sources{Env: []string{"SOJOURN_HTTP_ADR=x"}}, []string{"SOJOURN_HTTP_ADR: unknown environment variable; did you mean SOJOURN_HTTP_ADDR?"}},
 		{"bad variable", Sources{Env: []string{"SOJOURN_COOKIE_SECURE=perhaps"}}, []string{`SOJOURN_COOKIE_SECURE: cookie.secure: "perhaps" is not a boolean: use true or false`}},
-		{"dev by variable", Sources{Env: []string{"SOJOURN_DEV=true"}}, []string{"SOJOURN_DEV: unknown environment variable" + listsAllKeys}},
+		{"dev by variable", Sources{Env: []string{"SOJOURN_DEV=true"}}, []string{"SOJOURN_DEV: unknown environment variable" + listAllKeysHint}},
 		{"unknown flag key", Sources{Flags: map[string]string{"http.pth": "x"}}, []string{"--set http.pth: unknown key; did you mean http.path?"}},
 		{"bad flag", Sources{Flags: map[string]string{"cluster.expect": "x"}}, []string{`--set cluster.expect: "x" is not a whole number`}},
-		{"secret by flag", Sources{Flags: map[string]string{"secret": "hush"}}, []string{"--set secret: unknown key" + listsAllKeys}},
+		{"secret by flag", Sources{Flags: map[string]string{"secret": "hush"}}, []string{"--set secret: unknown key" + listAllKeysHint}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			tc.s.FileName = "f.yaml"
@@ -194,10 +194,10 @@ func TestValidate(t *testing.T) {
 		"no secret":            {func(c *Config) { c.SecretFile = "" }, "secretFile"},
 		"secret by variable":   {func(c *Config) { c.SecretFile, c.Secret = "", "x" }, ""},
 		"secret twice":         {func(c *Config) { c.Secret = "x" }, "secretFile"},
-		"dev needs neither":    {func(c *Config) { c.Data, c.SecretFile = "", ""; dev(c) }, ""},
-		"dev on every address": {func(c *Config) { dev(c); c.HTTP.Addr = "0.0.0.0:80" }, "http.addr"},
-		"dev on no host":       {func(c *Config) { dev(c); c.HTTP.Addr = ":80" }, "http.addr"},
-		"dev on ::1":           {func(c *Config) { dev(c); c.HTTP.Addr = "[::1]:80" }, ""},
+		"dev needs neither":    {func(c *Config) { c.Data, c.SecretFile = "", ""; applyDevDefaults(c) }, ""},
+		"dev on every address": {func(c *Config) { applyDevDefaults(c); c.HTTP.Addr = "0.0.0.0:80" }, "http.addr"},
+		"dev on no host":       {func(c *Config) { applyDevDefaults(c); c.HTTP.Addr = ":80" }, "http.addr"},
+		"dev on ::1":           {func(c *Config) { applyDevDefaults(c); c.HTTP.Addr = "[::1]:80" }, ""},
 		"no port":              {func(c *Config) { c.HTTP.Addr = "localhost" }, "http.addr"},
 		"port too high":        {func(c *Config) { c.HTTP.Addr = "localhost:70000" }, "http.addr"},
 		"path with slash":      {func(c *Config) { c.HTTP.Path = "/am/" }, "http.path"},
@@ -233,7 +233,7 @@ func TestValidate(t *testing.T) {
 		"all reserved":         {func(c *Config) { c.Limits.Reserved = c.Limits.Requests }, "limits.reserved"},
 		"nothing reserved":     {func(c *Config) { c.Limits.Reserved = 0 }, "limits.reserved"},
 		"one request":          {func(c *Config) { c.Limits.Requests, c.Limits.Reserved = 2, 1 }, ""},
-		"unknown kernel":       {func(c *Config) { c.Argon2.Without = []string{"avx2", "sse"} }, "argon2.without"},
+		"unknown kernel":       {func(c *Config) { c.Argon2.DisabledKernels = []string{"avx2", "sse"} }, "argon2.without"},
 		"no queue":             {func(c *Config) { c.Limits.HashQueue = 0 }, "limits.hashQueue"},
 		"metrics for anybody":  {func(c *Config) { c.Metrics.Addr = "10.0.0.1:9100" }, "metrics.addr"},
 		"metrics, said so":     {func(c *Config) { c.Metrics.Addr, c.Metrics.WithoutPassword = ":9100", true }, ""},
@@ -269,7 +269,7 @@ func TestValidate(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := ready()
 			tc.change(&c)
-			faults := c.faults()
+			faults := c.findProblems()
 			if tc.key == "" {
 				if err := c.Validate(); err != nil {
 					t.Fatal(err)
@@ -303,11 +303,11 @@ func TestCheckNamesOrigins(t *testing.T) {
 
 func TestEnvironmentNamesAreDistinct(t *testing.T) {
 	names := map[string]string{}
-	for _, f := range fields() {
-		if other, taken := names[f.env()]; taken {
-			t.Errorf("%s and %s share %s", other, f.key, f.env())
+	for _, f := range listFields() {
+		if other, taken := names[f.envVar()]; taken {
+			t.Errorf("%s and %s share %s", other, f.key, f.envVar())
 		}
-		names[f.env()] = f.key
+		names[f.envVar()] = f.key
 	}
 	for _, want := range []string{"SOJOURN_SECRET_FILE", "SOJOURN_SECRET", "SOJOURN_HTTP_TLS_CERT", "SOJOURN_COOKIE_HTTP_ONLY"} {
 		if _, ok := names[want]; !ok {
@@ -391,7 +391,7 @@ func FuzzLoad(f *testing.F) {
 			return
 		}
 		_ = l.Check()
-		if got, least := len(l.Values()), len(fields()); got < least {
+		if got, least := len(l.Values()), len(listFields()); got < least {
 			t.Errorf("%d values listed, there are %d", got, least)
 		}
 	})

@@ -13,132 +13,136 @@ import (
 	"sojourn/cmd/internal/textfile"
 )
 
-// walker goes through the file's mappings and reads every value as the text that
-// it is, with the rules that hold for variables and flags: YAML's own guesses at
-// types differ between its versions. It notes the line of every key.
-type walker struct {
-	file    string
-	config  *Config
-	fields  map[string]field // by key
-	origins map[string]string
-	empty   map[string]string
-	faults  []Fault
+// fileDecoder decodes the YAML configuration file into a Config and records the line of every key.
+// It parses each scalar as a string, with the same rules as environment variables and flags,
+// because YAML's own type inference differs between YAML versions.
+type fileDecoder struct {
+	file        string
+	config      *Config
+	fields      map[string]field // by dotted key, such as "http.addr"
+	origins     map[string]string
+	nullOrigins map[string]string
+	problems    []Problem
 }
 
 const ldapKey = "ldap"
 
-// directoryFields are those of an entry of the ldap list, "ldap.realm" the first.
-func directoryFields() map[string]field {
+// ldapFields returns the fields of an entry of the ldap list, by keys such as "ldap.realm".
+func ldapFields() map[string]field {
 	known := map[string]field{}
-	for _, f := range collect(reflect.TypeFor[LDAP](), "", nil, nil) {
+	for _, f := range collectFields(reflect.TypeFor[LDAP](), "", nil, nil) {
 		known[ldapKey+"."+f.key] = f
 	}
 	return known
 }
 
-func (w *walker) fault(line int, key, format string, args ...any) {
-	w.faults = append(w.faults, Fault{Origin: fmt.Sprintf("%s:%d", w.file, line), Key: key, Message: fmt.Sprintf(format, args...)})
+func (d *fileDecoder) addProblem(line int, key, format string, args ...any) {
+	d.problems = append(d.problems, Problem{Origin: fmt.Sprintf("%s:%d", d.file, line), Key: key, Message: fmt.Sprintf(format, args...)})
 }
 
-func (w *walker) section(key string) bool {
-	return slices.ContainsFunc(slices.Collect(maps.Keys(w.fields)), func(k string) bool { return strings.HasPrefix(k, key+".") })
+func (d *fileDecoder) isSection(key string) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Keys(d.fields)), func(k string) bool { return strings.HasPrefix(k, key+".") })
 }
 
-// mapping reads one mapping whose keys stand under prefix ("" or "http.").
-func (w *walker) mapping(n *yaml.Node, prefix string) {
-	w.each(n, prefix, func(name string, at, value *yaml.Node) {
+// decodeMapping decodes the YAML mapping n into the configuration, descending into nested sections.
+// prefix is the key prefix of the mapping, such as "http.", or "" at the top level.
+func (d *fileDecoder) decodeMapping(n *yaml.Node, prefix string) {
+	d.forEachPair(n, prefix, func(name string, keyNode, value *yaml.Node) {
 		key := prefix + name
-		f, known := w.fields[key]
+		f, known := d.fields[key]
 		switch {
 		case key == ldapKey:
-			w.origins[key] = fmt.Sprintf("%s:%d", w.file, at.Line)
-			w.directories(value)
-		case w.section(key):
-			w.mapping(value, key+".")
+			d.origins[key] = fmt.Sprintf("%s:%d", d.file, keyNode.Line)
+			d.decodeLDAPList(value)
+		case d.isSection(key):
+			d.decodeMapping(value, key+".")
 		case known:
-			w.value(at, value, key, f.in(w.config))
+			d.decodeValue(keyNode, value, key, f.pointerIn(d.config))
 		default:
-			w.fault(at.Line, "", "unknown key %q%s", name, suggestKey(key, w.fields))
+			d.addProblem(keyNode.Line, "", "unknown key %q%s", name, suggestKey(key, d.fields))
 		}
 	})
 }
 
-func (w *walker) directories(list *yaml.Node) {
+func (d *fileDecoder) decodeLDAPList(list *yaml.Node) {
 	if list.Kind != yaml.SequenceNode {
 		if list.ShortTag() != nullTag {
-			w.fault(list.Line, ldapKey, "expected a list: start each LDAP directory with \"- \"")
+			d.addProblem(list.Line, ldapKey, "expected a list: start each LDAP directory with \"- \"")
 		}
 		return
 	}
-	known := directoryFields()
+	known := ldapFields()
 	for i, n := range list.Content {
-		entry, at := defaultLDAP(), fmt.Sprintf("%s[%d]", ldapKey, i)
-		w.origins[at] = fmt.Sprintf("%s:%d", w.file, n.Line)
-		w.each(n, at+".", func(name string, key, value *yaml.Node) {
+		entry, entryKey := defaultLDAP(), fmt.Sprintf("%s[%d]", ldapKey, i)
+		d.origins[entryKey] = fmt.Sprintf("%s:%d", d.file, n.Line)
+		d.forEachPair(n, entryKey+".", func(name string, key, value *yaml.Node) {
 			if f, ok := known[ldapKey+"."+name]; ok {
-				w.value(key, value, at+"."+name, f.in(&entry))
+				d.decodeValue(key, value, entryKey+"."+name, f.pointerIn(&entry))
 				return
 			}
-			w.fault(key.Line, "", "unknown key %q%s", name, suggestKey(ldapKey+"."+name, known))
+			d.addProblem(key.Line, "", "unknown key %q%s", name, suggestKey(ldapKey+"."+name, known))
 		})
-		w.config.LDAP = append(w.config.LDAP, entry)
+		d.config.LDAP = append(d.config.LDAP, entry)
 	}
 }
 
-// value reads a value into what target points at.
-func (w *walker) value(at, value *yaml.Node, key string, target any) {
-	w.origins[key] = fmt.Sprintf("%s:%d", w.file, at.Line)
+// decodeValue decodes the YAML node value into the pointer target, and records the line of keyNode
+// as the origin of key.
+func (d *fileDecoder) decodeValue(keyNode, value *yaml.Node, key string, target any) {
+	d.origins[key] = fmt.Sprintf("%s:%d", d.file, keyNode.Line)
 	if value.ShortTag() == nullTag {
-		w.empty[key] = w.origins[key]
+		d.nullOrigins[key] = d.origins[key]
 	}
-	if err := decode(target, value); err != nil {
-		w.fault(at.Line, key, "%s", err.Error())
+	if err := decodeInto(target, value); err != nil {
+		d.addProblem(keyNode.Line, key, "%s", err.Error())
 	}
 }
 
 const nullTag = "!!null"
 
-// decode is assign for a value of the file. A null leaves what is there.
-func decode(target any, n *yaml.Node) error {
-	list, several := target.(*[]string)
+// decodeInto stores a YAML scalar or list of strings in the pointer target, using the rules of
+// parseInto for scalars. A null leaves target unchanged.
+func decodeInto(target any, n *yaml.Node) error {
+	list, isList := target.(*[]string)
 	switch {
 	case n.Kind == yaml.MappingNode:
 		return errors.New("expected a value, not a mapping: check the indentation")
-	case n.Kind == yaml.SequenceNode && !several:
+	case n.Kind == yaml.SequenceNode && !isList:
 		return errors.New("expected a single value, not a list")
 	case n.Kind == yaml.SequenceNode:
 		*list = nil
-		for _, one := range n.Content {
-			if one.Kind != yaml.ScalarNode {
+		for _, item := range n.Content {
+			if item.Kind != yaml.ScalarNode {
 				return errors.New("expected a list of strings")
 			}
-			if one.ShortTag() != nullTag {
-				*list = append(*list, one.Value)
+			if item.ShortTag() != nullTag {
+				*list = append(*list, item.Value)
 			}
 		}
 		return nil
 	case n.ShortTag() == nullTag:
 		return nil
 	}
-	if _, number := target.(*int); number && octal(n.Value) {
+	if _, isInt := target.(*int); isInt && isAmbiguousOctal(n.Value) {
 		return fmt.Errorf("%q is octal in YAML 1.1 but decimal in YAML 1.2: remove the leading zero", n.Value)
 	}
-	return assign(target, n.Value)
+	return parseInto(target, n.Value)
 }
 
-// each visits the members of a mapping whose keys stand under prefix.
-func (w *walker) each(n *yaml.Node, prefix string, visit func(name string, at, value *yaml.Node)) {
+// forEachPair calls visit for each key and value of the YAML mapping n. It records a problem for
+// each duplicate key, and for the section prefix if n is neither a mapping nor null.
+func (d *fileDecoder) forEachPair(n *yaml.Node, prefix string, visit func(name string, keyNode, value *yaml.Node)) {
 	if n.Kind != yaml.MappingNode {
 		if n.ShortTag() != nullTag {
-			w.fault(n.Line, strings.TrimSuffix(prefix, "."), "expected a mapping (key: value): \"sojourn config sample\" shows the keys of this section")
+			d.addProblem(n.Line, strings.TrimSuffix(prefix, "."), "expected a mapping (key: value): \"sojourn config sample\" shows the keys of this section")
 		}
 		return
 	}
-	all, err := textfile.Pairs(n)
-	for _, twice := range textfile.Faults(err) {
-		w.fault(twice.Line, "", "%s", twice.Text)
+	pairs, err := textfile.MappingPairs(n)
+	for _, keyErr := range textfile.SplitErrors(err) {
+		d.addProblem(keyErr.Line, "", "%s", keyErr.Message)
 	}
-	for _, p := range all {
+	for _, p := range pairs {
 		visit(p.Name(), p.Key, p.Value)
 	}
 }

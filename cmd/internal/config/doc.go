@@ -1,11 +1,10 @@
-// Package config is the process configuration: one struct with a default for
-// every value, a strict decoder, and one check that reports all faults at once.
+// Package config loads and validates the configuration of the server process. It has one struct
+// with the defaults, a strict decoder, and a validation that reports all problems at once.
 //
-// A value comes from the lowest of these layers that names it, the later ones
-// winning: default, --dev, file, environment, flag. Load remembers which layer
-// it was, so that "sojourn config show" can say where each value comes from and
-// a fault can name the line to mend. The package reads no file and no
-// environment itself: the caller hands both in.
+// Load merges five layers, from lowest to highest precedence: defaults, --dev, the file,
+// environment variables and flags. It records the origin of each value, so that "sojourn config
+// show" and error messages can name the line, variable or flag. The package does no I/O: the caller
+// passes in the file's content and the environment.
 //
-// Secrets are never values of the file. The file names files that hold them.
+// The configuration file never contains secrets, only the paths of files that do.
 package config

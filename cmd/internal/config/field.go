@@ -13,34 +13,38 @@ import (
 	"sojourn/cmd/internal/textfile"
 )
 
-// field is one value of a Config that a single text can set.
+// field describes one configuration value that can be set from a string.
 type field struct {
-	key   string // "http.addr"
-	index []int  // where it stands in Config
-	layer string // the only layer that may set it; empty for all
+	key   string // dotted configuration key, such as "http.addr"
+	index []int  // index path for reflect.Value.FieldByIndex
+	layer string // the only layer ("env" or "flag") that may set the field; empty if any layer may
 }
 
-// fields lists every field of Config in the order of the struct. The ldap list
-// is not among them.
-func fields() []field {
-	return collect(reflect.TypeFor[Config](), "", nil, nil)
+// listFields returns all leaf fields of Config in declaration order, except the ldap list.
+func listFields() []field {
+	return collectFields(reflect.TypeFor[Config](), "", nil, nil)
 }
 
-func collect(t reflect.Type, prefix string, index []int, out []field) []field {
+// collectFields appends the leaf fields of the struct type t to out, descending into nested structs
+// and skipping slices of structs. prefix and index are the key and the reflect index path of t
+// itself.
+func collectFields(t reflect.Type, prefix string, index []int, out []field) []field {
 	for f := range t.Fields() {
 		key := prefix + yamlName(f)
-		at := slices.Concat(index, f.Index)
+		fieldIndex := slices.Concat(index, f.Index)
 		switch {
 		case f.Type.Kind() == reflect.Struct:
-			out = collect(f.Type, key+".", at, out)
+			out = collectFields(f.Type, key+".", fieldIndex, out)
 		case f.Type.Kind() == reflect.Slice && f.Type.Elem().Kind() == reflect.Struct:
 		default:
-			out = append(out, field{key: key, index: at, layer: f.Tag.Get("layer")})
+			out = append(out, field{key: key, index: fieldIndex, layer: f.Tag.Get("layer")})
 		}
 	}
 	return out
 }
 
+// yamlName returns the configuration key of a struct field. That is its yaml tag or, if the tag is
+// "-", its Go name with a lowercase first letter.
 func yamlName(f reflect.StructField) string {
 	if name := f.Tag.Get("yaml"); name != "-" {
 		return name
@@ -48,68 +52,74 @@ func yamlName(f reflect.StructField) string {
 	return strings.ToLower(f.Name[:1]) + f.Name[1:]
 }
 
-func (f field) env() string {
+// envVar returns the name of the field's environment variable, such as SOJOURN_HTTP_TLS_CERT for
+// the key http.tlsCert.
+func (f field) envVar() string {
 	var b strings.Builder
 	b.WriteString(envPrefix)
-	var before rune
+	var previous rune
 	for _, r := range f.key {
 		switch {
 		case r == '.':
 			r = '_'
-		case unicode.IsUpper(r) && unicode.IsLower(before):
+		case unicode.IsUpper(r) && unicode.IsLower(previous):
 			b.WriteByte('_')
 		}
 		b.WriteRune(unicode.ToUpper(r))
-		before = r
+		previous = r
 	}
 	return b.String()
 }
 
-func (f field) text(c *Config) string {
-	return textOf(f.valueIn(c))
+func (f field) formatValue(c *Config) string {
+	return formatReflectValue(f.valueIn(c))
 }
 
-// valueIn returns the field of the struct that c points to.
-func (f field) valueIn(c any) reflect.Value { return reflect.ValueOf(c).Elem().FieldByIndex(f.index) }
+// valueIn returns the value of this field in the struct that structPtr points to.
+func (f field) valueIn(structPtr any) reflect.Value {
+	return reflect.ValueOf(structPtr).Elem().FieldByIndex(f.index)
+}
 
-func textOf(v reflect.Value) string {
+func formatReflectValue(v reflect.Value) string {
 	if list, ok := reflect.TypeAssert[[]string](v); ok {
 		return strings.Join(list, ",")
 	}
 	return fmt.Sprint(v.Interface())
 }
 
-// in is where the field stands in c: a pointer, as assign wants it.
-func (f field) in(c any) any {
-	return f.valueIn(c).Addr().Interface()
+// pointerIn returns a pointer to this field in the struct that structPtr points to, for use with
+// parseInto.
+func (f field) pointerIn(structPtr any) any {
+	return f.valueIn(structPtr).Addr().Interface()
 }
 
-// assign reads text into what target points at, whatever layer the text is from.
-// The error says what would be right.
-func assign(target any, text string) error {
-	text = strings.TrimRight(text, "\r\n") // of a file with Windows' line ends, or of a command's output
+// parseInto parses s according to the type of the pointer target and stores the result there. The
+// file, environment variables and flags all use these rules. It panics if the type is not
+// supported.
+func parseInto(target any, s string) error {
+	s = strings.TrimRight(s, "\r\n") // left by a file with Windows line endings, or by a command's output
 	switch p := target.(type) {
 	case encoding.TextUnmarshaler:
-		return p.UnmarshalText([]byte(text))
+		return p.UnmarshalText([]byte(s))
 	case *secret.Text:
-		*p = secret.Text(text)
+		*p = secret.Text(s)
 	case *string:
-		*p = text
+		*p = s
 	case *[]string:
-		*p = splitList(text)
+		*p = splitList(s)
 	case *bool:
-		return readBool(p, text)
+		return parseBool(p, s)
 	case *int:
-		n, err := whole(text)
+		n, err := parseInt(s)
 		if err == nil && int64(int(n)) != n {
-			err = fmt.Errorf("%q is too large", text)
+			err = fmt.Errorf("%q is too large", s)
 		}
 		if err != nil {
 			return err
 		}
 		*p = int(n)
 	case *time.Duration:
-		d, err := textfile.ParseDuration(text)
+		d, err := textfile.ParseDuration(s)
 		if err != nil {
 			return err
 		}
@@ -120,21 +130,21 @@ func assign(target any, text string) error {
 	return nil
 }
 
-func readBool(to *bool, text string) error {
-	switch strings.ToLower(strings.TrimSpace(text)) {
+func parseBool(target *bool, s string) error {
+	switch strings.ToLower(strings.TrimSpace(s)) {
 	case "true", "t", "yes", "y", "on", "1":
-		*to = true
+		*target = true
 	case "false", "f", "no", "n", "off", "0":
-		*to = false
+		*target = false
 	default:
-		return fmt.Errorf("%q is not a boolean: use true or false", text)
+		return fmt.Errorf("%q is not a boolean: use true or false", s)
 	}
 	return nil
 }
 
-func splitList(text string) []string {
+func splitList(s string) []string {
 	var out []string
-	for part := range strings.SplitSeq(text, ",") {
+	for part := range strings.SplitSeq(s, ",") {
 		if part = strings.TrimSpace(part); part != "" {
 			out = append(out, part)
 		}

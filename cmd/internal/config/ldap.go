@@ -2,52 +2,51 @@ package config
 
 import "time"
 
-// LDAP is a directory that holds a realm's identities in place of the embedded
-// store.
+// LDAP configures an LDAP directory that replaces the embedded user store for one realm.
 type LDAP struct {
-	// Realm whose users stand there: "/" or "/alpha". Required, once each.
+	// Realm is the path of the realm whose users are in this LDAP directory, such as "/" or
+	// "/alpha". It is required, and a realm can have only one entry.
 	Realm string `yaml:"realm"`
-	// Servers are tried in order: ldap://host:389 or ldaps://host:636.
-	// Required.
+	// Servers lists the server URLs, which are tried in order: ldap://host:389 or ldaps://host:636.
+	// At least one is required.
 	Servers []string `yaml:"servers"`
-	// StartTLS turns an ldap:// connection into an encrypted one before
-	// anything is said. Default false.
+	// StartTLS upgrades ldap:// connections to TLS before any other operation. Default false.
 	StartTLS bool `yaml:"startTLS"`
-	// Plaintext allows ldap:// without StartTLS: passwords then travel in
-	// clear. Default false.
+	// Plaintext allows ldap:// without StartTLS, which sends passwords unencrypted. Default false.
 	Plaintext bool `yaml:"plaintext"`
-	// CAFile has the authorities (PEM) that may have signed the server's
-	// certificate. Default: the system's and those of ca.
+	// CAFile is the path of a PEM file with the CA certificates to trust for the LDAP servers.
+	// Default: the system's certificates and those in Config.CA.
 	CAFile string `yaml:"caFile"`
-	// BindDN and PasswordFile are the account that searches. Default: none,
-	// an anonymous search.
+	// BindDN and PasswordFile are the credentials of the service account that searches for users.
+	// Default: none, and searches are anonymous.
 	BindDN       string `yaml:"bindDN"`
 	PasswordFile string `yaml:"passwordFile"`
-	// BaseDN is where the search for users begins. Required.
+	// BaseDN is the base of the search for users. It is required.
 	BaseDN string `yaml:"baseDN"`
-	// UserAttribute names a user. Default uid.
+	// UserAttribute is the LDAP attribute that contains the user name. Default uid.
 	UserAttribute string `yaml:"userAttribute"`
-	// Filter is what an entry must also match. Default (objectClass=person).
+	// Filter is an LDAP filter that a user's entry must also match. Default (objectClass=person).
 	Filter string `yaml:"filter"`
-	// Attributes are read in addition to the defaults: names, email address, phone
-	// number, groups, authenticators, identity provider links and what is in
-	// writable. Default: none.
+	// Attributes lists additional LDAP attributes to read. Names, email address, phone number,
+	// groups, authenticators, identity provider links and the attributes in Writable are always
+	// read. Default: none.
 	Attributes []string `yaml:"attributes"`
-	// IgnoredAttributes are never read and count as absent. Users whose
-	// authenticators are stored in one of them log in without these. Default: none.
+	// IgnoredAttributes lists LDAP attributes that are never read and count as absent. Users whose
+	// authenticators are stored in such an attribute log in without those authenticators. Default:
+	// none.
 	IgnoredAttributes []string `yaml:"ignoredAttributes"`
-	// Writable are the attributes that may be changed in the directory: to lock
-	// accounts the one by which it does that (inetUserStatus, nsAccountLock,
-	// pwdAccountLockedTime or userAccountControl), userPassword to let users renew
-	// an expired password. Default: none.
+	// Writable lists the LDAP attributes that Sojourn may change. To lock accounts, include the
+	// directory's lock attribute (inetUserStatus, nsAccountLock, pwdAccountLockedTime or
+	// userAccountControl). To let users renew an expired password, include userPassword. Default:
+	// none.
 	Writable []string `yaml:"writable"`
-	// Connections held open at most. Default 8.
+	// Connections is the maximum number of open LDAP connections. Default 8.
 	Connections int `yaml:"connections"`
-	// Timeout of connecting and of each operation. Default 5s.
+	// Timeout limits connecting and each LDAP operation. Default 5s.
 	Timeout time.Duration `yaml:"timeout"`
 }
 
-// defaultLDAP is what a directory has where the file is silent.
+// defaultLDAP returns the default values for an entry of the ldap list.
 func defaultLDAP() LDAP {
 	return LDAP{
 		UserAttribute: "uid",

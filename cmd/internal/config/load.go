@@ -14,117 +14,118 @@ import (
 
 const envPrefix = "SOJOURN_"
 
-// MaxFile bounds a configuration file, in bytes.
-const MaxFile = 1 << 20
+// MaxFileBytes is the maximum size of a configuration file.
+const MaxFileBytes = 1 << 20
 
-// Sources are the layers over the defaults.
+// Sources holds the inputs of Load: the configuration layers that override the defaults.
 type Sources struct {
-	// Dev starts from what --dev wants.
+	// Dev applies the development defaults of --dev before the other layers.
 	Dev bool
-	// File is the YAML text, FileName how errors call it. Nil: no file.
+	// File is the content of the YAML configuration file, or nil if there is none. FileName is its
+	// name in error messages.
 	File     []byte
 	FileName string
-	// Env is the environment in the form of os.Environ. An empty variable counts
-	// as one that is not there.
+	// Env is the environment in the form of os.Environ. An empty variable counts as unset.
 	Env []string
-	// EnvIgnored are variables with our prefix that mean something else to
-	// the caller.
+	// EnvIgnored lists SOJOURN_ variables that the caller uses for other purposes, so that Load
+	// does not report them as unknown.
 	EnvIgnored []string
-	// Flags sets fields by key: "http.addr" to "127.0.0.1:0". FlagName says
-	// how the user wrote one, for the listing; nil: "--set KEY".
+	// Flags maps configuration keys to values from the command line, such as "http.addr" to
+	// "127.0.0.1:0". FlagName returns the flag that set a key, which is reported as the value's
+	// origin. If FlagName is nil, the origin is "--set KEY".
 	Flags    map[string]string
 	FlagName func(key string) string
 }
 
-// Fault is one thing wrong with a configuration.
-type Fault struct {
-	Key string `json:"key,omitempty"` // "http.addr", empty when no key can be named
-	// Origin is where the value was set: a file's line, a variable, a flag.
+// Problem describes one error in a configuration.
+type Problem struct {
+	Key string `json:"key,omitempty"` // such as "http.addr"; empty if the problem concerns no known key
+	// Origin is where the value was set: a file and line, an environment variable or a flag.
 	Origin  string `json:"origin,omitempty"`
 	Message string `json:"message"`
 }
 
-// follows reports whether f may be there only because of an earlier fault, of the
-// same value or of one inside it.
-func (f Fault) follows(earlier Fault) bool {
-	return f.Key != "" && (earlier.Key == f.Key || strings.HasPrefix(earlier.Key, f.Key+"."))
+// isConsequenceOf reports whether p may only be a side effect of an earlier problem, because the
+// earlier problem concerns the same key or a key nested in it.
+func (p Problem) isConsequenceOf(earlier Problem) bool {
+	return p.Key != "" && (earlier.Key == p.Key || strings.HasPrefix(earlier.Key, p.Key+"."))
 }
 
-// String writes the fault as "origin: key: message".
-func (f Fault) String() string {
+// String formats the problem as "origin: key: message".
+func (p Problem) String() string {
 	var parts []string
-	for _, part := range []string{f.Origin, f.Key, f.Message} {
-		if part != "" && (part != f.Key || !strings.HasSuffix(f.Origin, " "+f.Key)) {
+	for _, part := range []string{p.Origin, p.Key, p.Message} {
+		if part != "" && (part != p.Key || !strings.HasSuffix(p.Origin, " "+p.Key)) {
 			parts = append(parts, part)
 		}
 	}
 	return strings.Join(parts, ": ")
 }
 
-// InvalidError has everything that is wrong; it prints one fault a line.
-type InvalidError struct{ Faults []Fault }
+// InvalidError lists all problems of a configuration. Its message has one problem per line.
+type InvalidError struct{ Problems []Problem }
 
 func (e *InvalidError) Error() string {
-	lines := make([]string, len(e.Faults))
-	for i, f := range e.Faults {
-		lines[i] = f.String()
+	lines := make([]string, len(e.Problems))
+	for i, p := range e.Problems {
+		lines[i] = p.String()
 	}
 	return strings.Join(lines, "\n")
 }
 
-// Loaded is a configuration that knows where its values come from.
+// Loaded is a configuration together with the origin of each value.
 type Loaded struct {
-	Config  Config
-	origins map[string]string // key to origin; defaults are absent
-	empty   map[string]string // the same, of keys that the file has without a value
-	faults  []Fault           // of what could not be read
-	unread  bool              // the file is no YAML: nobody knows what it says
+	Config      Config
+	origins     map[string]string // origin by key; keys that have their default value are absent
+	nullOrigins map[string]string // origin by key, for keys that appear in the file without a value
+	problems    []Problem         // unknown keys and unparsable values that Load found
+	unparsable  bool              // the file is too large or is not valid YAML, so its values are unknown
 }
 
-// Load puts the layers over each other. All keys that are unknown and all
-// values that cannot be read are reported together in an InvalidError; whether
-// the values make sense is for Check to say, which can be asked in any case.
+// Load merges the configuration layers in s over the defaults. It reports all unknown keys and
+// unparsable values together in an *InvalidError. Load does not validate the values: call Check on
+// the result, which is usable even if Load returns an error.
 func Load(s Sources) (Loaded, error) {
-	l := Loaded{Config: Default(), origins: map[string]string{}, empty: map[string]string{}}
-	all := fields()
+	l := Loaded{Config: Default(), origins: map[string]string{}, nullOrigins: map[string]string{}}
+	fields := listFields()
 	if s.Dev {
-		l.applyDev(all)
+		l.applyDev(fields)
 	}
-	l.faults = slices.Concat(l.applyFile(s, all), l.applyEnv(s, all), l.applyFlags(s, all))
+	l.problems = slices.Concat(l.applyFile(s, fields), l.applyEnv(s, fields), l.applyFlags(s, fields))
 	for _, word := range []*string{&l.Config.Cookie.SameSite, &l.Config.Log.Level, &l.Config.Log.Format} {
-		*word = strings.ToLower(strings.TrimSpace(*word)) // None and INFO, as browsers and other programs have them
+		*word = strings.ToLower(strings.TrimSpace(*word)) // accept spellings such as None and INFO
 	}
-	if said := l.origins[secureKey]; said == l.empty[secureKey] && l.Config.HTTP.Encrypted() {
-		l.Config.Cookie.Secure, l.origins[secureKey] = true, "https"
+	if origin := l.origins[cookieSecureKey]; origin == l.nullOrigins[cookieSecureKey] && l.Config.HTTP.UsesHTTPS() {
+		l.Config.Cookie.Secure, l.origins[cookieSecureKey] = true, "https"
 	}
-	return l, join(l.faults)
+	return l, newInvalidError(l.problems)
 }
 
-// secureKey is the one setting whose default depends on others.
-const secureKey = "cookie.secure"
+// cookieSecureKey is the only configuration key whose default depends on other keys.
+const cookieSecureKey = "cookie.secure"
 
-// Check reports in one InvalidError what Load could not read, what Validate
-// finds, and what judges say who look further than at the values. Each fault
-// gets its origin. Of a value that was found at fault, nothing more is said, and of
-// a file that cannot be read as YAML only that.
-func (l Loaded) Check(judges ...func(Config) []Fault) error {
-	faults := slices.Clone(l.faults)
-	if l.unread {
-		return join(faults)
+// Check returns an *InvalidError with all problems that Load, Validate and the additional
+// validators find, each with its origin. A key that already has a problem is not reported again by
+// later validators. If the file could not be parsed, Check reports only the problems that Load
+// found.
+func (l Loaded) Check(validators ...func(Config) []Problem) error {
+	problems := slices.Clone(l.problems)
+	if l.unparsable {
+		return newInvalidError(problems)
 	}
-	for _, judge := range append([]func(Config) []Fault{Config.faults}, judges...) {
-		found := judge(l.Config)
-		found = slices.DeleteFunc(found, func(f Fault) bool { return slices.ContainsFunc(faults, f.follows) })
+	for _, validate := range append([]func(Config) []Problem{Config.findProblems}, validators...) {
+		found := validate(l.Config)
+		found = slices.DeleteFunc(found, func(p Problem) bool { return slices.ContainsFunc(problems, p.isConsequenceOf) })
 		for i := range found {
 			found[i].Origin = l.Origin(found[i].Key)
 		}
-		faults = append(faults, found...)
+		problems = append(problems, found...)
 	}
-	return join(faults)
+	return newInvalidError(problems)
 }
 
-// Origin says where the value of key was set: "default", "--dev", a line of
-// the file, a variable or a flag.
+// Origin returns where the value of key was set: "default", "--dev", a file and line, an
+// environment variable or a flag.
 func (l Loaded) Origin(key string) string {
 	for {
 		if origin, ok := l.origins[key]; ok {
@@ -138,58 +139,59 @@ func (l Loaded) Origin(key string) string {
 	}
 }
 
-func (l *Loaded) applyDev(all []field) {
-	plain := Default()
-	dev(&l.Config)
-	for _, f := range all {
-		if f.text(&plain) != f.text(&l.Config) {
+func (l *Loaded) applyDev(fields []field) {
+	defaults := Default()
+	applyDevDefaults(&l.Config)
+	for _, f := range fields {
+		if f.formatValue(&defaults) != f.formatValue(&l.Config) {
 			l.origins[f.key] = "--dev"
 		}
 	}
 }
 
-func (l *Loaded) applyEnv(s Sources, all []field) []Fault {
-	byName := make(map[string]field, len(all))
-	for _, f := range all {
+func (l *Loaded) applyEnv(s Sources, fields []field) []Problem {
+	byName := make(map[string]field, len(fields))
+	for _, f := range fields {
 		if f.layer != "flag" {
-			byName[f.env()] = f
+			byName[f.envVar()] = f
 		}
 	}
-	var faults []Fault
+	var problems []Problem
 	for _, line := range slices.Sorted(slices.Values(s.Env)) {
-		name, text, _ := strings.Cut(line, "=")
-		if text == "" || !strings.HasPrefix(name, envPrefix) || slices.Contains(s.EnvIgnored, name) || kubernetes(name, text) {
+		name, value, _ := strings.Cut(line, "=")
+		if value == "" || !strings.HasPrefix(name, envPrefix) || slices.Contains(s.EnvIgnored, name) || isKubernetesServiceVar(name, value) {
 			continue
 		}
 		f, known := byName[name]
 		if !known {
-			faults = append(faults, Fault{Origin: name, Message: "unknown environment variable" + suggestVariable(name, byName)})
+			problems = append(problems, Problem{Origin: name, Message: "unknown environment variable" + suggestVariable(name, byName)})
 			continue
 		}
-		if _, hidden := f.in(&l.Config).(*secret.Text); !hidden && quoted(text) {
-			faults = append(faults, Fault{Key: f.key, Origin: name, Message: text + " includes quotes, which some env file readers do not strip: remove them"})
+		if _, isSecret := f.pointerIn(&l.Config).(*secret.Text); !isSecret && isQuoted(value) {
+			problems = append(problems, Problem{Key: f.key, Origin: name, Message: value + " includes quotes, which some env file readers do not strip: remove them"})
 			continue
 		}
-		if err := assign(f.in(&l.Config), text); err != nil {
-			faults = append(faults, Fault{Key: f.key, Origin: name, Message: err.Error()})
+		if err := parseInto(f.pointerIn(&l.Config), value); err != nil {
+			problems = append(problems, Problem{Key: f.key, Origin: name, Message: err.Error()})
 		}
 		l.origins[f.key] = name
 	}
-	return faults
+	return problems
 }
 
-// quoted reports whether text stands in quotes, as in files that a shell reads.
-func quoted(text string) bool {
-	text = strings.TrimSpace(text)
-	return len(text) > 1 && (text[0] == '"' || text[0] == '\'') && text[len(text)-1] == text[0]
+// isQuoted reports whether s is enclosed in single or double quotes, as values in shell env files
+// often are.
+func isQuoted(s string) bool {
+	s = strings.TrimSpace(s)
+	return len(s) > 1 && (s[0] == '"' || s[0] == '\'') && s[len(s)-1] == s[0]
 }
 
-// kubernetes recognises the variables that Kubernetes gives every container
-// beside a service whose name begins with "sojourn"; they are not settings. For a
-// service sojourn-mail they are SOJOURN_MAIL_SERVICE_HOST, _SERVICE_PORT and one
-// more for each named port, _PORT with a URL, and _PORT_25_TCP with its parts.
-// _PORT may be a setting's name, so its value decides.
-func kubernetes(name, value string) bool {
+// isKubernetesServiceVar reports whether an environment variable is one that Kubernetes generates
+// for a service whose name starts with "sojourn", and therefore not a setting. For a service
+// sojourn-mail, these include SOJOURN_MAIL_SERVICE_HOST, SOJOURN_MAIL_SERVICE_PORT,
+// SOJOURN_MAIL_PORT_25_TCP and SOJOURN_MAIL_PORT. A name that ends in _PORT can also be a setting,
+// so it matches only if its value is a URL.
+func isKubernetesServiceVar(name, value string) bool {
 	rest := strings.TrimPrefix(name, envPrefix)
 	if rest == "PORT" || strings.HasPrefix(rest, "PORT_") || strings.HasPrefix(rest, "SERVICE_") {
 		return true
@@ -200,14 +202,14 @@ func kubernetes(name, value string) bool {
 	return regexp.MustCompile(`_(SERVICE_HOST|SERVICE_PORT(_[A-Z0-9_]+)?|PORT_[0-9]+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?)$`).MatchString(rest)
 }
 
-func (l *Loaded) applyFlags(s Sources, all []field) []Fault {
-	byKey := make(map[string]field, len(all))
-	for _, f := range all {
+func (l *Loaded) applyFlags(s Sources, fields []field) []Problem {
+	byKey := make(map[string]field, len(fields))
+	for _, f := range fields {
 		if f.layer == "" {
 			byKey[f.key] = f
 		}
 	}
-	var faults []Fault
+	var problems []Problem
 	for _, key := range slices.Sorted(maps.Keys(s.Flags)) {
 		origin := "--set " + key
 		if s.FlagName != nil {
@@ -215,54 +217,55 @@ func (l *Loaded) applyFlags(s Sources, all []field) []Fault {
 		}
 		f, known := byKey[key]
 		if !known {
-			faults = append(faults, Fault{Origin: origin, Message: "unknown key" + suggestKey(key, byKey)})
+			problems = append(problems, Problem{Origin: origin, Message: "unknown key" + suggestKey(key, byKey)})
 			continue
 		}
-		if err := assign(f.in(&l.Config), s.Flags[key]); err != nil {
-			faults = append(faults, Fault{Key: key, Origin: origin, Message: err.Error()})
+		if err := parseInto(f.pointerIn(&l.Config), s.Flags[key]); err != nil {
+			problems = append(problems, Problem{Key: key, Origin: origin, Message: err.Error()})
 		}
 		l.origins[key] = origin
 	}
-	return faults
+	return problems
 }
 
-func (l *Loaded) applyFile(s Sources, all []field) []Fault {
+func (l *Loaded) applyFile(s Sources, fields []field) []Problem {
 	if s.File == nil {
 		return nil
 	}
-	if len(s.File) > MaxFile {
-		l.unread = true
-		return []Fault{{Origin: s.FileName, Message: fmt.Sprintf("the file is larger than %s: check that it is the configuration file", Size(MaxFile))}}
+	if len(s.File) > MaxFileBytes {
+		l.unparsable = true
+		return []Problem{{Origin: s.FileName, Message: fmt.Sprintf("the file is larger than %s: check that it is the configuration file", Size(MaxFileBytes))}}
 	}
-	doc, err := textfile.YAML(s.File)
-	if unread, ok := errors.AsType[*textfile.YAMLError](err); ok {
-		l.unread = true
-		return []Fault{{Origin: at(s.FileName, unread.Line), Message: unread.Text}}
+	doc, err := textfile.ParseYAML(s.File)
+	if yamlErr, ok := errors.AsType[*textfile.YAMLError](err); ok {
+		l.unparsable = true
+		return []Problem{{Origin: formatFileLine(s.FileName, yamlErr.Line), Message: yamlErr.Message}}
 	}
-	if doc == nil { // comments only
+	if doc == nil { // the file is empty or contains only comments
 		return nil
 	}
-	w := walker{file: s.FileName, config: &l.Config, fields: map[string]field{}, origins: l.origins, empty: l.empty}
-	for _, f := range all {
+	w := fileDecoder{file: s.FileName, config: &l.Config, fields: map[string]field{}, origins: l.origins, nullOrigins: l.nullOrigins}
+	for _, f := range fields {
 		if f.layer == "" {
 			w.fields[f.key] = f
 		}
 	}
-	w.mapping(doc, "")
-	return w.faults
+	w.decodeMapping(doc, "")
+	return w.problems
 }
 
-// at is a line of a file, or all of it.
-func at(file string, line int) string {
+// formatFileLine returns "file:line", or only the file name if line is 0.
+func formatFileLine(file string, line int) string {
 	if line == 0 {
 		return file
 	}
 	return fmt.Sprintf("%s:%d", file, line)
 }
 
-func join(faults []Fault) error {
-	if len(faults) == 0 {
+// newInvalidError returns an *InvalidError with the problems, or nil if there are none.
+func newInvalidError(problems []Problem) error {
+	if len(problems) == 0 {
 		return nil
 	}
-	return &InvalidError{faults}
+	return &InvalidError{problems}
 }

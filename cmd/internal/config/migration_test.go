@@ -30,7 +30,7 @@ func TestMigration(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := ready()
 			c.Migration = tc.migration
-			faults := c.faults()
+			faults := c.findProblems()
 			if tc.key == "" && len(faults) > 0 || tc.key != "" && (len(faults) != 1 || faults[0].Key != tc.key) {
 				t.Errorf("faults %v, want %q", faults, tc.key)
 			}
@@ -44,7 +44,7 @@ func TestMigrationEnds(t *testing.T) {
 		"2027-01-31":                time.Date(2027, 2, 1, 0, 0, 0, 0, time.UTC),
 		"2027-01-31T18:00:00+01:00": time.Date(2027, 1, 31, 17, 0, 0, 0, time.UTC),
 	} {
-		if got, err := (Migration{Until: text}).End(); err != nil || !got.Equal(want) {
+		if got, err := (Migration{Until: text}).Deadline(); err != nil || !got.Equal(want) {
 			t.Errorf("%q ends at %s, %v; want %s", text, got, err, want)
 		}
 	}

@@ -89,8 +89,8 @@ func TestOneReport(t *testing.T) {
 		File:     []byte("data: /d\nsecretFile: s\nhttp: {adr: x}\nlimits: {journeys: 1.000, requests: 1}\nldap: [{realm: x, servers: [ldaps://a], baseDN: dc=x}]\n"),
 		FileName: "f.yaml", Env: []string{"SOJOURN_LOG_LEVEL=loud"},
 	})
-	further := func(Config) []Fault {
-		return []Fault{{Key: "ldap[0]", Message: "follows"}, {Key: "limits.journeys", Message: "follows"}, {Key: "http.tlsCert", Message: "no such file"}}
+	further := func(Config) []Problem {
+		return []Problem{{Key: "ldap[0]", Message: "follows"}, {Key: "limits.journeys", Message: "follows"}, {Key: "http.tlsCert", Message: "no such file"}}
 	}
 	want := []string{
 		`f.yaml:3: unknown key "adr"; did you mean http.addr?`,
@@ -113,9 +113,9 @@ func FuzzNumbers(f *testing.F) {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		n, err := whole(text)
+		n, err := parseInt(text)
 		var theirs int64
-		if err != nil || octal(text) || strings.TrimSpace(text) != text || scientific(text) && (n > 1<<53 || n < -1<<53) || yaml.Unmarshal([]byte(text), &theirs) != nil {
+		if err != nil || isAmbiguousOctal(text) || strings.TrimSpace(text) != text || isFloatNotation(text) && (n > 1<<53 || n < -1<<53) || yaml.Unmarshal([]byte(text), &theirs) != nil {
 			return
 		}
 		if n != theirs {
@@ -127,7 +127,7 @@ func FuzzNumbers(f *testing.F) {
 func TestDurations(t *testing.T) {
 	for text, want := range map[string]time.Duration{"90s": 90 * time.Second, "1m 30s": 90 * time.Second, "0": 0} {
 		var d time.Duration
-		if err := assign(&d, text); err != nil || d != want {
+		if err := parseInto(&d, text); err != nil || d != want {
 			t.Errorf("%q is %s, %v", text, d, err)
 		}
 	}

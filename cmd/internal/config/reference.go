@@ -13,23 +13,24 @@ type Section struct {
 // Key documents one key of the configuration file.
 type Key struct {
 	Name string
-	// Env is the key's environment variable, empty if it has none.
+	// Env is the key's environment variable, or empty if it has none.
 	Env string
-	// Default is the value as it is written in YAML, empty if there is none.
+	// Default is the key's default value as written in YAML, or empty if there is none.
 	Default     string
 	Description string
 }
 
-// Reference documents all keys. The descriptions are the comments of the sample file.
+// Reference returns the documentation of all configuration keys, grouped by section. The
+// descriptions are parsed from the comments of the embedded sample file.
 func Reference() []Section {
 	variables := map[string]string{}
-	for _, f := range fields() {
-		variables[f.key] = f.env()
+	for _, f := range listFields() {
+		variables[f.key] = f.envVar()
 	}
 	sections := []Section{{}}
 	var comment []string
 	for line := range strings.Lines(sample) {
-		if example, ok := strings.CutPrefix(line, "#  "); ok { // the ldap entry is commented out
+		if example, ok := strings.CutPrefix(line, "#  "); ok { // the sample's ldap entry is commented out, so uncomment it
 			line = "  " + strings.TrimPrefix(example, "- ")
 		}
 		text := strings.TrimSpace(line)
@@ -56,9 +57,9 @@ func Reference() []Section {
 // documentedDefault returns a key's default, given its value in the sample. The values of
 // the sample's ldap entry are examples, not defaults.
 func documentedDefault(key, sampleValue string) string {
-	if f, ok := directoryFields()[key]; ok {
+	if f, ok := ldapFields()[key]; ok {
 		entry := defaultLDAP()
-		return textOf(f.valueIn(&entry))
+		return formatReflectValue(f.valueIn(&entry))
 	}
 	return strings.Trim(sampleValue, ` "[]`)
 }

@@ -8,8 +8,8 @@ import (
 )
 
 func TestReferenceDescribesEveryKey(t *testing.T) {
-	missing := directoryFields()
-	for _, f := range fields() {
+	missing := ldapFields()
+	for _, f := range listFields() {
 		missing[f.key] = f
 	}
 	maps.DeleteFunc(missing, func(_ string, f field) bool { return f.layer != "" })
@@ -27,17 +27,17 @@ func TestReferenceDescribesEveryKey(t *testing.T) {
 }
 
 func TestDurationsAcceptDays(t *testing.T) {
-	for _, f := range fields() {
-		if _, isDuration := f.in(&Config{}).(*time.Duration); !isDuration {
+	for _, f := range listFields() {
+		if _, isDuration := f.pointerIn(&Config{}).(*time.Duration); !isDuration {
 			continue
 		}
 		for _, s := range []Sources{
 			{File: []byte(strings.Replace(f.key, ".", ":\n  ", 1) + ": 2d")},
-			{Env: []string{f.env() + "=2d"}},
+			{Env: []string{f.envVar() + "=2d"}},
 			{Flags: map[string]string{f.key: "2d"}},
 		} {
-			if l, err := Load(s); err != nil || f.text(&l.Config) != "48h0m0s" {
-				t.Errorf("%s: got %s, %v", f.key, f.text(&l.Config), err)
+			if l, err := Load(s); err != nil || f.formatValue(&l.Config) != "48h0m0s" {
+				t.Errorf("%s: got %s, %v", f.key, f.formatValue(&l.Config), err)
 			}
 		}
 	}

@@ -6,8 +6,9 @@ import (
 	"sojourn/cmd/internal/textfile"
 )
 
-// usualNames maps keys that other products use, in lower case, to ours.
-func usualNames() map[string]string {
+// commonKeyAliases maps lowercase configuration keys that other products use to the equivalent
+// Sojourn keys. It is used only for suggestions in error messages.
+func commonKeyAliases() map[string]string {
 	return map[string]string{
 		"cors": "http.origins", "http.cors": "http.origins", "http.allowedorigins": "http.origins",
 		"port": "http.addr", "listen": "http.addr", "http.port": "http.addr", "http.listen": "http.addr", "http.address": "http.addr",
@@ -22,8 +23,8 @@ func usualNames() map[string]string {
 	}
 }
 
-// suggestKey returns the advice for an unknown key: the key or section that was meant, or
-// where to find all keys.
+// suggestKey returns a hint to append to the error for an unknown configuration key: the key or
+// section that was probably meant, or how to list all keys.
 func suggestKey(key string, known map[string]field) string {
 	names := map[string]bool{ldapKey: true}
 	for name := range known {
@@ -31,27 +32,28 @@ func suggestKey(key string, known map[string]field) string {
 		names[name], names[section] = true, true
 	}
 	delete(names, key)
-	if meant := usualNames()[strings.ToLower(key)]; names[meant] {
-		return "; did you mean " + meant + "?"
+	if target := commonKeyAliases()[strings.ToLower(key)]; names[target] {
+		return "; did you mean " + target + "?"
 	}
-	if advice := textfile.Nearest(key, names); advice != "" {
+	if advice := textfile.DidYouMean(key, names); advice != "" {
 		return advice
 	}
-	return listsAllKeys
+	return listAllKeysHint
 }
 
-// suggestVariable is suggestKey for an environment variable.
+// suggestVariable returns a hint to append to the error for an unknown environment variable: the
+// variable that was probably meant, or how to list all keys.
 func suggestVariable(name string, known map[string]field) string {
-	for usual, meant := range usualNames() {
-		variable := field{key: meant}.env()
-		if _, ok := known[variable]; ok && strings.ReplaceAll(field{key: usual}.env(), "_", "") == strings.ReplaceAll(name, "_", "") {
+	for alias, target := range commonKeyAliases() {
+		variable := field{key: target}.envVar()
+		if _, ok := known[variable]; ok && strings.ReplaceAll(field{key: alias}.envVar(), "_", "") == strings.ReplaceAll(name, "_", "") {
 			return "; did you mean " + variable + "?"
 		}
 	}
-	if advice := textfile.Nearest(name, known); advice != "" {
+	if advice := textfile.DidYouMean(name, known); advice != "" {
 		return advice
 	}
-	return listsAllKeys
+	return listAllKeysHint
 }
 
-const listsAllKeys = `; "sojourn config sample" lists all keys`
+const listAllKeysHint = `; "sojourn config sample" lists all keys`

@@ -45,7 +45,7 @@ type apiStore struct {
 // Writable returns a conflict error if documents of the given kind are read-only because they are
 // loaded from realmsDir.
 func (s apiStore) Writable(kind realm.DocumentKind) error {
-	if s.realmsDir != "" && slices.Contains(realmdir.Kinds(), kind) {
+	if s.realmsDir != "" && slices.Contains(realmdir.ManagedKinds(), kind) {
 		return &api.ConflictError{Reason: "Realms, settings, journeys, scripts, email templates and clients are read-only, because this server loads them from the directory " + s.realmsDir +
 			" (realmsDir): edit the files instead"}
 	}
@@ -230,7 +230,7 @@ func (h healthChecker) ReadyForReads() error {
 }
 
 func readKeyFile(file string) ([]byte, error) {
-	data, err := textfile.ReadArmour(file)
+	data, err := textfile.ReadArmoredFile(file)
 	if err != nil {
 		return nil, fmt.Errorf("read key file: %w", err)
 	}

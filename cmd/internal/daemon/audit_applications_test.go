@@ -14,7 +14,7 @@ import (
 // The audit says who has logged in to which application, and which client was refused.
 func TestAuditOfApplications(t *testing.T) {
 	folder := filepath.Join(t.TempDir(), "audit")
-	s := newSite(t, func(c *config.Config) { c.Audit.Folder = folder })
+	s := newSite(t, func(c *config.Config) { c.Audit.Dir = folder })
 	secrets := []string{appSecret}
 	t.Run("logins", func(t *testing.T) { // at whose end the settings go
 		s := &site{s.member, t, s.mails}

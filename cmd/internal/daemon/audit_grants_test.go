@@ -13,7 +13,7 @@ import (
 // What a user lets an application have is in the audit, and that it was taken back.
 func TestAuditOfGrants(t *testing.T) {
 	folder := filepath.Join(t.TempDir(), "audit")
-	m := start(t, testConfig(t, func(c *config.Config) { c.Audit.Folder = folder }), nil)
+	m := start(t, testConfig(t, func(c *config.Config) { c.Audit.Dir = folder }), nil)
 	g, err := m.grants.NewGrant(t.Context(), grant.Grant{Realm: "/", Client: "app", Username: "demo", Scopes: []string{"openid"}})
 	if err == nil {
 		err = m.grants.RedeemCode(t.Context(), grant.Token{Grant: g, Kind: grant.Code, Expires: time.Now().Add(time.Minute)}, time.Hour)

@@ -18,7 +18,7 @@ import (
 // somebody comes back to it.
 func TestAuditOfBeginnings(t *testing.T) {
 	folder := filepath.Join(t.TempDir(), "audit")
-	s := newSite(t, func(c *config.Config) { c.Audit.Folder = folder })
+	s := newSite(t, func(c *config.Config) { c.Audit.Dir = folder })
 	s.begin("")
 	link, _ := s.suspend()
 	if a := s.resume(link); a.status != http.StatusOK {
@@ -59,7 +59,7 @@ func TestAuditOfBeginnings(t *testing.T) {
 // wish, and what stays as it was is no change.
 func TestAuditOfChangedUsers(t *testing.T) {
 	folder := filepath.Join(t.TempDir(), "audit")
-	s := newSite(t, func(c *config.Config) { c.Audit.Folder = folder })
+	s := newSite(t, func(c *config.Config) { c.Audit.Dir = folder })
 	const (
 		name, password, create = "5e771265-0000-4000-8000-000000000041", "5e771265-0000-4000-8000-000000000042", "5e771265-0000-4000-8000-000000000043"
 		more, script           = "5e771265-0000-4000-8000-000000000044", "5e771265-0000-4000-8000-000000000045"

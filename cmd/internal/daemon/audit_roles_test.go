@@ -13,7 +13,7 @@ import (
 // whoever has the secret.
 func TestAuditOfRoles(t *testing.T) {
 	folder := filepath.Join(t.TempDir(), "audit")
-	m := start(t, testConfig(t, func(c *config.Config) { c.Audit.Folder = folder }), nil)
+	m := start(t, testConfig(t, func(c *config.Config) { c.Audit.Dir = folder }), nil)
 	s := &site{member: m, t: t}
 	for _, name := range []string{"sam", "ann"} {
 		s.add(name, firstPassword)

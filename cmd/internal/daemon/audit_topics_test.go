@@ -37,7 +37,7 @@ func events(t *testing.T, folder, topic string) []audit.Event {
 // Who logs in, out, or changes a setting is found in AM's four files, joined by AM's ids.
 func TestAuditTopics(t *testing.T) {
 	folder := filepath.Join(t.TempDir(), "audit")
-	m := start(t, testConfig(t, func(c *config.Config) { c.Audit.Folder = folder }), nil)
+	m := start(t, testConfig(t, func(c *config.Config) { c.Audit.Dir = folder }), nil)
 	s := &site{member: m, t: t}
 	if a := s.login("X-OpenAM-Password", "wrong-secret"); a.status != http.StatusUnauthorized {
 		t.Fatalf("%d %s", a.status, a.text)

@@ -98,7 +98,7 @@ func (d *Daemon) installDefaultJourney(ctx context.Context) (installed bool, err
 	if err != nil || len(trees) > 0 {
 		return false, err
 	}
-	export, err := ready.Journeys(defaultJourney)
+	export, err := ready.LoadJourneys(defaultJourney)
 	if err != nil {
 		return false, err
 	}

@@ -19,11 +19,11 @@ func certificateExpiries(c config.Config) map[string]time.Time {
 		if file == "" {
 			return
 		}
-		pem, err := textfile.ReadArmour(file)
+		pem, err := textfile.ReadArmoredFile(file)
 		if err != nil {
 			return
 		}
-		certs, err := textfile.Certificates(pem)
+		certs, err := textfile.ParseCertificates(pem)
 		if err != nil {
 			return
 		}

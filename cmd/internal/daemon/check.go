@@ -29,8 +29,8 @@ func (e *settingError) Unwrap() error { return e.err }
 // Check returns the configuration problems that would make New fail even though each value is
 // syntactically valid. It loads the referenced keys, certificates and passwords with the same
 // functions as New. It opens no connections and writes nothing.
-func Check(c config.Config) []config.Fault {
-	var problems []config.Fault
+func Check(c config.Config) []config.Problem {
+	var problems []config.Problem
 	report := func(key string, err error) {
 		if err == nil {
 			return
@@ -38,12 +38,12 @@ func Check(c config.Config) []config.Fault {
 		if typed, ok := errors.AsType[*settingError](err); ok {
 			key, err = typed.key, typed.err
 		}
-		problems = append(problems, config.Fault{Key: key, Message: strings.ReplaceAll(err.Error(), "\n", "; ")})
+		problems = append(problems, config.Problem{Key: key, Message: strings.ReplaceAll(err.Error(), "\n", "; ")})
 	}
 	if err := checkIsDir(c.Data); !errors.Is(err, fs.ErrNotExist) { // a missing data directory is created at startup
 		report("data", err)
 	}
-	if err := checkIsDir(c.Audit.Folder); !errors.Is(err, fs.ErrNotExist) {
+	if err := checkIsDir(c.Audit.Dir); !errors.Is(err, fs.ErrNotExist) {
 		report("audit.folder", err)
 	}
 	if c.RealmsDir != "" {
@@ -66,7 +66,7 @@ func Check(c config.Config) []config.Fault {
 	}
 	report("cookie", deploymentSettings(c).Cookies.Check())
 	if c.Cluster.TLSCert != "" {
-		_, err := link.LoadCredentials(c.Cluster.TLSCert, c.Cluster.TLSKey, c.Cluster.TLSCA, textfile.ReadArmour)
+		_, err := link.LoadCredentials(c.Cluster.TLSCert, c.Cluster.TLSKey, c.Cluster.TLSCA, textfile.ReadArmoredFile)
 		report("cluster.tlsCert", err)
 	}
 	_, err = newAMTokenReader(c.Migration, c.UserSuffix)
@@ -94,12 +94,12 @@ func Check(c config.Config) []config.Fault {
 
 // Warnings returns the configuration problems that do not prevent startup, but break a feature for
 // some users.
-func Warnings(c config.Config) []config.Fault {
-	var warnings []config.Fault
+func Warnings(c config.Config) []config.Problem {
+	var warnings []config.Problem
 	host, _, _ := net.SplitHostPort(c.HTTP.Addr)
 	ip := net.ParseIP(host)
 	if noPublicHost := host == "" || host == "localhost" || ip.IsUnspecified() || ip.IsLoopback(); c.Mail.Host != "" && c.HTTP.PublicURL == "" && noPublicHost && !c.Dev {
-		warnings = append(warnings, config.Fault{Key: "http.publicURL", Message: "links in emails will not work until this is set to the URL at which users reach the server, except in realms with a custom login page (general.externalLoginPageUrl)"})
+		warnings = append(warnings, config.Problem{Key: "http.publicURL", Message: "links in emails will not work until this is set to the URL at which users reach the server, except in realms with a custom login page (general.externalLoginPageUrl)"})
 	}
 	return warnings
 }
@@ -118,5 +118,5 @@ func serverTLSFiles(c config.HTTP) *server.TLS {
 	if c.TLSCert == "" {
 		return nil
 	}
-	return &server.TLS{CertFile: c.TLSCert, KeyFile: c.TLSKey, ReadFile: textfile.ReadArmour}
+	return &server.TLS{CertFile: c.TLSCert, KeyFile: c.TLSKey, ReadFile: textfile.ReadArmoredFile}
 }

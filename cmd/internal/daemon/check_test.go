@@ -62,7 +62,7 @@ func TestCheckTellsWhatNewRefuses(t *testing.T) {
 		"own PKI":          {func(c *config.Config) { c.Cluster.TLSCert, c.Cluster.TLSKey, c.Cluster.TLSCA = cert, key, key }, "cluster.tlsCert"},
 		"data is a file":   {func(c *config.Config) { c.Data = cert }, "data"},
 		"audit":            {func(c *config.Config) { c.Audit.File = filepath.Join(dir, "none", "audit") }, "audit.file"},
-		"audit is a file":  {func(c *config.Config) { c.Audit.Folder = cert }, "audit.folder"},
+		"audit is a file":  {func(c *config.Config) { c.Audit.Dir = cert }, "audit.folder"},
 		"cookie":           {func(c *config.Config) { c.Cookie.Domains = []string{strings.Repeat("a", 300)} }, "cookie"},
 		"name":             {func(c *config.Config) { c.Name = "a\tb" }, "name"},
 		"sender":           {func(c *config.Config) { c.Mail.Host, c.Mail.From = "h", "nobody" }, "mail"},

@@ -51,7 +51,7 @@ func (d *Daemon) storeConfig(storeKey []byte, events *storeEventDispatcher) cts.
 		Name:          c.Name,
 		Join:          len(c.Cluster.Join) > 0,
 		Expect:        c.Cluster.Expect,
-		Slow:          c.Cluster.Slow,
+		Slow:          c.Cluster.TimeoutFactor,
 		Boottime:      c.Boottime,
 		OnDocument:    events.onDocumentChange,
 		OnSession:     events.onSessionEvent,
@@ -113,7 +113,7 @@ func (d *Daemon) journeysConfig(
 		Sessions:   d.sessions,
 		Tokens:     d.store.Tokens,
 		Keys:       d.keys.SessionIDKeys(),
-		DigestKey:  c.Secret.First().Derive(secret.AnswerDigest),
+		DigestKey:  c.Secret.Original().Derive(secret.AnswerDigest),
 		Logger:     c.componentLog("journeys"),
 		Now:        time.Now,
 		Rand:       rand.Reader,
@@ -126,8 +126,8 @@ func (d *Daemon) journeysConfig(
 // openAudit opens the audit log and the trace exporter, and returns the logger for session events.
 func (d *Daemon) openAudit() (*slog.Logger, error) {
 	c := d.config.Audit
-	opts := audit.Options{Dir: c.Folder, MaxSizeMiB: c.Size, MaxBackups: c.Keep, Syslog: c.Syslog}
-	if c.Output {
+	opts := audit.Options{Dir: c.Dir, MaxSizeMiB: c.MaxFileMiB, MaxBackups: c.MaxRotatedFiles, Syslog: c.Syslog}
+	if c.Stdout {
 		opts.Output = os.Stdout
 	}
 	var err error
@@ -150,7 +150,7 @@ func (d *Daemon) openTraces() {
 		return
 	}
 	d.traces = traces.Open(traces.Config{
-		Collector: c.Collector, SampleRatio: float64(c.Share) / 100, Member: d.config.Name, Version: d.config.Build.Version, Log: d.config.componentLog("traces"),
+		Collector: c.Collector, SampleRatio: float64(c.SamplePercent) / 100, Member: d.config.Name, Version: d.config.Build.Version, Log: d.config.componentLog("traces"),
 		TLS: d.clientTLSConfig(),
 	})
 	d.addCleanup(d.traces.Close)
@@ -215,7 +215,7 @@ const loginsDir = "logins"
 func (d *Daemon) openLoginHistory(storeKey []byte) error {
 	c := d.config
 	cfg := logins.Config{
-		Member: c.Name, Dir: filepath.Join(c.Data, loginsDir), MaxLogins: c.Logins.Most, Retention: c.Logins.Keep, Now: time.Now, Log: c.componentLog("logins"),
+		Member: c.Name, Dir: filepath.Join(c.Data, loginsDir), MaxLogins: c.Logins.MaxRecords, Retention: c.Logins.Retention, Now: time.Now, Log: c.componentLog("logins"),
 		IsDiskLow: func() bool { return d.store.Metrics().DiskLevel > 0 },
 	}
 	if storeKey != nil {

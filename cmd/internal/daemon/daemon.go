@@ -71,7 +71,7 @@ type Daemon struct {
 	rootCAs     *x509.CertPool // CAs trusted for outbound TLS; nil for only the system's CAs
 	links       *memberLinks
 	store       *cts.Store
-	realmsDir   *realmdir.Folder // realm configuration files; nil if realmsDir is not set
+	realmsDir   *realmdir.Syncer // realm configuration files; nil if realmsDir is not set
 	registry    *incarnationRegistry
 	keys        *keyManager
 	grants      *grant.Service // OAuth grants and tokens
@@ -203,7 +203,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 
 	// Build the components that logins need: password hashing, users, email, scripts and the
 	// journey engine.
-	d.argon2 = argon2.New(argon2.Config{DisabledKernels: c.Argon2.Without, Log: c.componentLog("argon2")})
+	d.argon2 = argon2.New(argon2.Config{DisabledKernels: c.Argon2.DisabledKernels, Log: c.componentLog("argon2")})
 	d.addCleanup(withNilError(d.argon2.Close))
 	if d.hashing, err = userstore.NewHashPool(d.hashingConfig()); err != nil {
 		return nil, fmt.Errorf("start the hashing pool: %w", err)
@@ -319,7 +319,7 @@ func (d *Daemon) WaitReady(ctx context.Context) error {
 	}
 	d.registry.WaitRegistered(ctx, timeout)
 	if d.realmsDir != nil && d.store.Metrics().Leader {
-		d.realmsDir.Begin(ctx)
+		d.realmsDir.InitialSync(ctx)
 	}
 	d.finishBootstrap(ctx)
 	return nil

@@ -85,11 +85,11 @@ const devGotoSettings = `{"validGotoDestinations":["http://127.0.0.1:*/*","http:
 // loadDemoJourneys returns the built-in journeys together with the development journeys
 // (ready.LoadDevJourneys), which replace built-in journeys of the same name.
 func loadDemoJourneys() ([]tree.Journey, error) {
-	dev, err := ready.Dev()
+	dev, err := ready.LoadDevJourneys()
 	if err != nil {
 		return nil, err
 	}
-	all, err := ready.All()
+	all, err := ready.LoadAllJourneys()
 	if err != nil {
 		return nil, err
 	}

@@ -52,7 +52,7 @@ func providerRedirectURI(h config.HTTP, listenAddr net.Addr) string {
 func (d *Daemon) openPushService(users identity.Repository, listenAddr net.Addr) (err error) {
 	c := d.config
 	d.pushes, err = effect.NewPushes(effect.PushesConfig{
-		Tokens: d.store.Tokens, Key: c.Secret.First().Derive(secret.AnswerDigest), Users: users, Gateway: d.webhooks.Call,
+		Tokens: d.store.Tokens, Key: c.Secret.Original().Derive(secret.AnswerDigest), Users: users, Gateway: d.webhooks.Call,
 		BaseURL: serverBaseURL(c.HTTP, listenAddr, hostname()) + c.HTTP.Path, Now: time.Now, Rand: rand.Reader,
 	})
 	if err != nil {

@@ -62,7 +62,7 @@ func (d *Daemon) serverConfig(
 	}
 	forward := handler.MountPage(api.AllRealms, (&forwardauth.Guard{User: userStore.Lookup, Mixed: d.isMixedCluster}).Serve)
 	var hsts time.Duration
-	if c.HTTP.Encrypted() {
+	if c.HTTP.UsesHTTPS() {
 		hsts = c.HTTP.HSTS
 	}
 	console, err := operate.New(operate.Config{API: handler, Site: deploymentSettings(c.Config).PublicOrigin, Rand: rand.Reader})
@@ -97,7 +97,7 @@ func (d *Daemon) serverConfig(
 // newPages creates the server-rendered HTML pages, such as the login page. The pages call the REST
 // API through handler.
 func (d *Daemon) newPages(handler *api.Handler, catalog *catalog.Catalog) (*page.Pages, error) {
-	block, err := aes.NewCipher(d.config.Secret.First().Derive(secret.PageAnswers))
+	block, err := aes.NewCipher(d.config.Secret.Original().Derive(secret.PageAnswers))
 	if err != nil {
 		return nil, fmt.Errorf("derive login page key: %w", err)
 	}

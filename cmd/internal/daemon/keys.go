@@ -149,7 +149,7 @@ func (k *keyManager) buildKeySet(rings map[clientside.RingID]clientside.Ring, ch
 			keys.authIDs = &wire.AuthIDKeys{Active: s.Active, Older: s.Others}
 		case clientside.TokenMAC:
 			s := ring.DeriveSecrets(purpose, k.derive, now)
-			keys.sessionKeys = session.TokenKeys{Secret: k.cfg.Secret.First().Derive(secret.TokenSecret), MACKey: s.Active, AcceptedMACKeys: s.Others}
+			keys.sessionKeys = session.TokenKeys{Secret: k.cfg.Secret.Original().Derive(secret.TokenSecret), MACKey: s.Active, AcceptedMACKeys: s.Others}
 		case clientside.GrantEncryption:
 			keys.grants, err = grant.NewKeys(ring.DeriveSecrets(purpose, k.derive, now))
 		case clientside.GrantSigning:
@@ -168,13 +168,13 @@ func (k *keyManager) buildKeySet(rings map[clientside.RingID]clientside.Ring, ch
 }
 
 func (k *keyManager) derive(secretID, label string, size int) []byte {
-	return k.cfg.Secret.Named(secretID).Expand(label, size)
+	return k.cfg.Secret.ByID(secretID).Expand(label, size)
 }
 
 // currentSecretID returns the ID of the cluster secret from which new key generations are derived.
 // It returns "" while the cluster still uses its first secret.
 func (k *keyManager) currentSecretID() string {
-	if id := k.cfg.Secret.ID(); id != k.cfg.Secret.First().ID() {
+	if id := k.cfg.Secret.ID(); id != k.cfg.Secret.Original().ID() {
 		return id
 	}
 	return ""

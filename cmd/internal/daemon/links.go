@@ -148,7 +148,7 @@ func (l *memberLinks) openPort(c config.Cluster) error {
 		Dial:     l.config.Net.Dial,
 		TLS:      credentials,
 		Member:   string(l.self.ID),
-		Slow:     c.Slow,
+		Slow:     c.TimeoutFactor,
 		Log:      l.config.Log.With("part", "link"),
 	})
 	if err != nil {
@@ -159,7 +159,7 @@ func (l *memberLinks) openPort(c config.Cluster) error {
 	if err != nil {
 		return errors.Join(err, l.Close())
 	}
-	l.self.Address = c.Advertised(port)
+	l.self.Address = c.AdvertisedAddr(port)
 	return nil
 }
 
@@ -192,7 +192,7 @@ func (l *memberLinks) listenTCPAndUDP(addr string) (net.Listener, error) {
 // the configured files, or else are derived from the cluster secret.
 func (l *memberLinks) tlsCredentials(c config.Cluster) (*link.Credentials, error) {
 	if c.TLSCert != "" {
-		return link.LoadCredentials(c.TLSCert, c.TLSKey, c.TLSCA, textfile.ReadArmour)
+		return link.LoadCredentials(c.TLSCert, c.TLSKey, c.TLSCA, textfile.ReadArmoredFile)
 	}
 	seeds := l.acceptedKeys(secret.MemberCA)
 	return link.DeriveCredentials(seeds[0], string(l.self.ID), rand.Reader, seeds[1:]...)
@@ -229,7 +229,7 @@ func (l *memberLinks) Join(ctx context.Context, httpAddr net.Addr, storeID strin
 			return l.link.DialGossip(ctx, addr)
 		},
 		Packets: l.udp,
-		Slow:    l.config.Slow,
+		Slow:    l.config.TimeoutFactor,
 		Log:     l.config.Log.With("part", "cluster"),
 	})
 	if err != nil {

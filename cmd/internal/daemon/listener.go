@@ -93,7 +93,7 @@ func (d *Daemon) joinCluster(ctx context.Context, listener *reopenableListener, 
 // waitForRejoin waits until the store is ready and this process is registered. It gives up after
 // rejoinTimeout, or earlier if no quorum is visible.
 func (d *Daemon) waitForRejoin(ctx context.Context) {
-	slow := time.Duration(d.config.Cluster.Slow)
+	slow := time.Duration(d.config.Cluster.TimeoutFactor)
 	ctx, cancel := context.WithTimeout(ctx, slow*rejoinTimeout)
 	defer cancel()
 	quorumCheck := time.AfterFunc(slow*quorumDiscoveryTimeout, func() {

@@ -93,7 +93,7 @@ func loadSMTPConfig(cfg config.Config) (smtp.Config, error) {
 		settings.Password = smtp.Password(password)
 	}
 	if c.CAFile != "" {
-		if settings.RootCAs, err = textfile.ReadAuthorities(c.CAFile); err != nil {
+		if settings.RootCAs, err = textfile.ReadCAFile(c.CAFile); err != nil {
 			return settings, &settingError{"mail.caFile", err}
 		}
 	}

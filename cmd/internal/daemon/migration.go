@@ -14,7 +14,7 @@ import (
 // newAMTokenReader returns a reader for the client-side sessions that PingAM issued, or nil if no
 // migration is configured. userSuffix is the suffix of universal IDs in this cluster.
 func newAMTokenReader(m config.Migration, userSuffix string) (sessions.ForeignTokenReader, error) {
-	until, err := m.End()
+	until, err := m.Deadline()
 	if err != nil || until.IsZero() {
 		return nil, err
 	}
@@ -51,7 +51,7 @@ func newAMTokenReader(m config.Migration, userSuffix string) (sessions.ForeignTo
 func readKeyFiles(names []string) ([][]byte, error) {
 	var keys [][]byte
 	for _, name := range names {
-		key, err := textfile.ReadArmour(name)
+		key, err := textfile.ReadArmoredFile(name)
 		if err != nil {
 			return nil, err
 		}

@@ -43,7 +43,7 @@ func TestNodeSecretsSurviveWrites(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		folder.Begin(t.Context())
+		folder.InitialSync(t.Context())
 	}
 	for way, write := range map[string]func(attributes string){
 		"node":      func(attributes string) { put(path, "{"+attributes+"}") },

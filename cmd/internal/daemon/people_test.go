@@ -119,7 +119,7 @@ func TestRealmNamesThatMeanTheSame(t *testing.T) {
 // have hashed, and they take its hashes.
 func TestPasswordsAreTheSameWithoutKernels(t *testing.T) {
 	with := start(t, testConfig(t, nil), nil)
-	without := start(t, testConfig(t, func(c *config.Config) { c.Argon2.Without = argon2.Kernels() }), nil)
+	without := start(t, testConfig(t, func(c *config.Config) { c.Argon2.DisabledKernels = argon2.Kernels() }), nil)
 	if kernel := without.argon2.Kernel(); kernel != "" {
 		t.Errorf("kernel %s is used", kernel)
 	}

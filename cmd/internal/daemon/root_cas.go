@@ -10,7 +10,7 @@ import (
 // loadRootCAs returns the system's CA certificates plus those in caFile, which is the "ca" setting.
 // It returns nil, meaning only the system's certificates, if caFile is empty.
 func loadRootCAs(caFile string) (*x509.CertPool, error) {
-	rootCAs, err := textfile.KnownAuthorities(caFile)
+	rootCAs, err := textfile.LoadTrustedCAs(caFile)
 	if err != nil {
 		return nil, &settingError{"ca", err}
 	}

@@ -69,7 +69,7 @@ func TestAuthorities(t *testing.T) {
 				c.Scripts.Hosts = []string{at["node"], at["mail of a node"], at["directory of a node"]}
 				c.Webhooks.Hosts = []string{at["webhook"]}
 				c.Mail.Port, c.Mail.TLS = portIn(t, at["mail"]), "tls"
-				c.Traces = config.Traces{Collector: "https://" + at["traces"], Share: 100}
+				c.Traces = config.Traces{Collector: "https://" + at["traces"], SamplePercent: 100}
 				c.LDAP = []config.LDAP{{
 					Realm: "/elsewhere", Servers: []string{"ldaps://" + at["directory"]}, BaseDN: "dc=example",
 					UserAttribute: "uid", Filter: "(objectClass=person)", Connections: 1, Timeout: time.Second,

@@ -25,7 +25,7 @@ func (d *Daemon) openScripts(client *outbound.Client, values configuredValues) (
 	})
 	d.addCleanup(withNilError(d.scripts.Close))
 	scripts, err := effect.NewScripts(effect.ScriptsConfig{
-		SendRequest: client.Call, Tokens: d.store.Tokens, Key: c.Secret.First().Derive(secret.AnswerDigest),
+		SendRequest: client.Call, Tokens: d.store.Tokens, Key: c.Secret.Original().Derive(secret.AnswerDigest),
 		Variable: values.lookupVariable, Secret: values.readValueFile, CookieName: c.Cookie.Name,
 		Run: d.scripts.Run,
 		Log: c.componentLog("scripts"), Now: time.Now, Rand: rand.Reader,

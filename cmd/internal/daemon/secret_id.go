@@ -24,7 +24,7 @@ func UsedDifferentSecret(dataDir string, s secret.Secret) (bool, error) {
 	if err != nil {
 		return false, fmt.Errorf("read data directory: %w", err)
 	}
-	return strings.TrimSpace(string(stored)) != s.First().ID(), nil
+	return strings.TrimSpace(string(stored)) != s.Original().ID(), nil
 }
 
 // recordSecretID writes the cluster secret's ID to the data directory. It logs a warning if the
@@ -37,7 +37,7 @@ func recordSecretID(c Config) error {
 	if differs {
 		c.Log.Warn("the cluster secret differs from the one last used with this data directory, so all sessions are invalid: if this is unintended, stop this member and start it with the previous secret")
 	}
-	if err := os.WriteFile(filepath.Join(c.Data, secretIDFile), []byte(c.Secret.First().ID()+"\n"), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(c.Data, secretIDFile), []byte(c.Secret.Original().ID()+"\n"), 0o600); err != nil {
 		return fmt.Errorf("record the secret's ID in the data directory: %w", err)
 	}
 	return nil

@@ -96,7 +96,7 @@ func openDirectory(c config.LDAP, defaultTLS *tls.Config, log *slog.Logger) (*ld
 		Log:               log,
 	}
 	if c.CAFile != "" {
-		roots, err := textfile.ReadAuthorities(c.CAFile)
+		roots, err := textfile.ReadCAFile(c.CAFile)
 		if err != nil {
 			return nil, fmt.Errorf("read caFile: %w", err)
 		}
@@ -105,4 +105,6 @@ func openDirectory(c config.LDAP, defaultTLS *tls.Config, log *slog.Logger) (*ld
 	return ldap.New(settings)
 }
 
-func (d *Daemon) userHMACKey() fingerprintKey { return d.config.Secret.First().Derive(secret.UserMark) }
+func (d *Daemon) userHMACKey() fingerprintKey {
+	return d.config.Secret.Original().Derive(secret.UserMark)
+}

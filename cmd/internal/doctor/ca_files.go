@@ -9,30 +9,31 @@ import (
 	"sojourn/cmd/internal/textfile"
 )
 
-// Authorities says what is doubtful in files of authorities that can be used.
-func Authorities(now time.Time, c config.Config) []Finding {
+// CheckCAFiles warns about configured CA certificate files that contain a private key or an expired
+// certificate.
+func CheckCAFiles(now time.Time, c config.Config) []Finding {
 	const check = "certificates"
 	type setting struct{ key, file string }
 	settings := []setting{{"ca", c.CA}, {"mail.caFile", c.Mail.CAFile}}
-	for i, one := range c.LDAP {
-		settings = append(settings, setting{fmt.Sprintf("ldap[%d].caFile", i), one.CAFile})
+	for i, entry := range c.LDAP {
+		settings = append(settings, setting{fmt.Sprintf("ldap[%d].caFile", i), entry.CAFile})
 	}
-	var all []Finding
+	var findings []Finding
 	for _, s := range settings {
-		text, err := textfile.ReadArmour(s.file)
-		if s.file == "" || err != nil { // which is a fault, and told as one
+		data, err := textfile.ReadArmoredFile(s.file)
+		if s.file == "" || err != nil { // an unreadable file is already reported as a configuration error
 			continue
 		}
-		if bytes.Contains(text, []byte("PRIVATE KEY-----")) {
-			all = append(all, well(check, "%s: %s contains a private key", s.key, s.file).but(Warning, "remove everything except certificates from the file"))
+		if bytes.Contains(data, []byte("PRIVATE KEY-----")) {
+			findings = append(findings, newFinding(check, "%s: %s contains a private key", s.key, s.file).withRemedy(Warning, "remove everything except certificates from the file"))
 		}
-		found, _ := textfile.Certificates(text)
-		for _, one := range found {
-			if now.After(one.NotAfter) {
-				all = append(all, well(check, "%s: the CA certificate %s expired on %s", s.key, one.Subject, one.NotAfter.Format(time.DateOnly)).
-					but(Warning, "put its replacement into "+s.file))
+		certs, _ := textfile.ParseCertificates(data)
+		for _, entry := range certs {
+			if now.After(entry.NotAfter) {
+				findings = append(findings, newFinding(check, "%s: the CA certificate %s expired on %s", s.key, entry.Subject, entry.NotAfter.Format(time.DateOnly)).
+					withRemedy(Warning, "put its replacement into "+s.file))
 			}
 		}
 	}
-	return all
+	return findings
 }

@@ -7,65 +7,69 @@ import (
 	"time"
 )
 
-// How far clocks may be apart. Members judge by their own when a session is over.
+// These are the limits on clock skew. Skew matters because each member uses its own clock to decide
+// when a session expires.
 const (
-	clocksDiffer  = time.Second
-	clocksMislead = 30 * time.Second
+	skewWarningThreshold = time.Second
+	skewFailureThreshold = 30 * time.Second
 )
 
-// span is by how much a clock is ahead of ours: something between the two.
-type span struct{ least, most time.Duration }
+// offsetRange bounds how far a server's clock is ahead of the local clock.
+type offsetRange struct{ lower, upper time.Duration }
 
-// Clocks compares the clocks of servers with each other and with now, by the date of their
-// answers. urls has what to ask, by the servers' names; what does not answer is left out.
-func Clocks(ctx context.Context, now func() time.Time, do func(*http.Request) (*http.Response, error), urls map[string]string) Finding {
+// CheckClockSkew compares the clocks of servers with each other and with the local clock, using the
+// Date header of their responses. urls maps each server's name to the URL to request. Servers that
+// do not respond are skipped.
+func CheckClockSkew(ctx context.Context, now func() time.Time, roundTrip func(*http.Request) (*http.Response, error), urls map[string]string) Finding {
 	const check = "clocks"
-	all := map[string]span{"this machine": {}}
+	offsets := map[string]offsetRange{"this machine": {}}
 	for name, url := range urls {
-		if s, err := ahead(ctx, now, do, url); err == nil {
-			all[name] = s
+		if s, err := measureClockOffset(ctx, now, roundTrip, url); err == nil {
+			offsets[name] = s
 		}
 	}
-	if len(all) == 1 {
-		return well(check, "there is no other clock to compare with")
+	if len(offsets) == 1 {
+		return newFinding(check, "there is no other clock to compare with")
 	}
-	var apart time.Duration
-	between := ""
-	for first, a := range all {
-		for second, b := range all {
-			if d := a.least - b.most; d > apart {
-				apart, between = d, fmt.Sprintf("the clock of %s is %s ahead of the clock of %s", first, d.Round(time.Second), second)
+	var maxSkew time.Duration
+	description := ""
+	for first, a := range offsets {
+		for second, b := range offsets {
+			if d := a.lower - b.upper; d > maxSkew {
+				maxSkew, description = d, fmt.Sprintf("the clock of %s is %s ahead of the clock of %s", first, d.Round(time.Second), second)
 			}
 		}
 	}
 	const remedy = "synchronize the clocks with NTP, for example with chrony"
 	switch {
-	case apart >= clocksMislead:
-		return well(check, "%s", between).but(Fault, remedy)
-	case apart >= clocksDiffer:
-		return well(check, "%s", between).but(Warning, remedy)
+	case maxSkew >= skewFailureThreshold:
+		return newFinding(check, "%s", description).withRemedy(Failure, remedy)
+	case maxSkew >= skewWarningThreshold:
+		return newFinding(check, "%s", description).withRemedy(Warning, remedy)
 	}
-	return well(check, "%d clocks agree to within a second, including that of this machine", len(all))
+	return newFinding(check, "%d clocks agree to within a second, including that of this machine", len(offsets))
 }
 
-// ahead asks one server for the time, which it tells in whole seconds.
-func ahead(ctx context.Context, now func() time.Time, do func(*http.Request) (*http.Response, error), url string) (span, error) {
-	ask, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+// measureClockOffset requests url and returns how far the server's clock is ahead of now. The
+// result is a range, because the request takes time and the Date header has a resolution of one
+// second.
+func measureClockOffset(ctx context.Context, now func() time.Time, roundTrip func(*http.Request) (*http.Response, error), url string) (offsetRange, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
-		return span{}, err
+		return offsetRange{}, err
 	}
 	before := now()
-	answer, err := do(ask)
+	resp, err := roundTrip(req)
 	after := now()
 	if err != nil {
-		return span{}, err
+		return offsetRange{}, err
 	}
-	if err := answer.Body.Close(); err != nil {
-		return span{}, err
+	if err := resp.Body.Close(); err != nil {
+		return offsetRange{}, err
 	}
-	told, err := http.ParseTime(answer.Header.Get("Date"))
+	serverTime, err := http.ParseTime(resp.Header.Get("Date"))
 	if err != nil {
-		return span{}, err
+		return offsetRange{}, err
 	}
-	return span{least: told.Sub(after), most: told.Add(time.Second).Sub(before)}, nil
+	return offsetRange{lower: serverTime.Sub(after), upper: serverTime.Add(time.Second).Sub(before)}, nil
 }

@@ -6,31 +6,31 @@ import (
 	"sojourn/internal/users/ldap"
 )
 
-// CheckDirectoryAccess reports what keeps the users of an LDAP directory from using their
-// authenticators, or from having a stable ID. It returns no findings if there is nothing to fix.
+// CheckDirectoryAccess reports missing LDAP permissions that keep users from using their
+// authenticators or from having a stable ID. It returns no findings if there is nothing to fix.
 func CheckDirectoryAccess(realm, server string, access ldap.Access) []Finding {
 	const check = "directory"
 	where := server + " of realm " + realm
 	var found []Finding
 	if access.Users == 0 {
-		found = append(found, well(check, "%s: bindDN cannot list any user, so its access to authenticators was not checked", where).
-			but(Warning, "check baseDN and filter, and the directory's limits for bindDN"))
+		found = append(found, newFinding(check, "%s: bindDN cannot list any user, so its access to authenticators was not checked", where).
+			withRemedy(Warning, "check baseDN and filter, and the directory's limits for bindDN"))
 	}
 	if len(access.Unreadable) > 0 {
-		found = append(found, well(check, "%s: bindDN cannot read %s, so logins that depend on these authenticators fail", where, strings.Join(access.Unreadable, ", ")).
-			but(Fault, "grant bindDN read access, or list the attributes in ignoredAttributes if no user has them"))
+		found = append(found, newFinding(check, "%s: bindDN cannot read %s, so logins that depend on these authenticators fail", where, strings.Join(access.Unreadable, ", ")).
+			withRemedy(Failure, "grant bindDN read access, or list the attributes in ignoredAttributes if no user has them"))
 	}
 	if len(access.ReadOnly) > 0 {
-		found = append(found, well(check, "%s: %s can be read but not written, so users cannot enroll, and TOTP and recovery codes stored there are refused because their use cannot be recorded", where, strings.Join(access.ReadOnly, ", ")).
-			but(Warning, "add the attributes to writable and grant bindDN write access"))
+		found = append(found, newFinding(check, "%s: %s can be read but not written, so users cannot enroll, and TOTP and recovery codes stored there are refused because their use cannot be recorded", where, strings.Join(access.ReadOnly, ", ")).
+			withRemedy(Warning, "add the attributes to writable and grant bindDN write access"))
 	}
 	if !access.SchemaKnown {
-		found = append(found, well(check, "%s: bindDN cannot read the schema, so authenticators that an ACL hides look absent", where).
-			but(Warning, "grant bindDN read access to the root DSE and the subschema entry"))
+		found = append(found, newFinding(check, "%s: bindDN cannot read the schema, so authenticators that an ACL hides look absent", where).
+			withRemedy(Warning, "grant bindDN read access to the root DSE and the subschema entry"))
 	}
 	if access.WithoutID > 0 {
-		found = append(found, well(check, "%s: %d of %d users examined have no stable ID, so a new user with a deleted user's name counts as the same account", where, access.WithoutID, access.Users).
-			but(Warning, "grant bindDN read access to entryUUID (Active Directory: objectGUID)"))
+		found = append(found, newFinding(check, "%s: %d of %d users examined have no stable ID, so a new user with a deleted user's name counts as the same account", where, access.WithoutID, access.Users).
+			withRemedy(Warning, "grant bindDN read access to entryUUID (Active Directory: objectGUID)"))
 	}
 	return found
 }

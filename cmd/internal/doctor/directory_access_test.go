@@ -17,7 +17,7 @@ func TestCheckDirectoryAccess(t *testing.T) {
 	if len(found) != 4 {
 		t.Fatalf("findings: %v", found)
 	}
-	expect(t, found[0], Fault, "cannot read kbaInfo, boundDevices")
+	expect(t, found[0], Failure, "cannot read kbaInfo, boundDevices")
 	expect(t, found[1], Warning, "oathDeviceProfiles can be read but not written")
 	expect(t, found[2], Warning, "cannot read the schema")
 	expect(t, found[3], Warning, "2 of 3 users")

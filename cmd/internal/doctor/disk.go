@@ -7,34 +7,35 @@ import (
 	"sojourn/cmd/internal/config"
 )
 
-// Disk looks at the folder for a member's data, or at the nearest one above it that is there:
-// is there more than least free, is it on this machine?
-func Disk(folder string, least config.Size) []Finding {
+// CheckDisk checks that the volume of the data directory dir has at least minFree space and is not
+// a network file system. If dir does not exist yet, its nearest existing parent is checked.
+func CheckDisk(dir string, minFree config.Size) []Finding {
 	const check = "disk"
-	at := existing(folder)
-	free, system, err := volume(at)
+	path := nearestExistingPath(dir)
+	free, networkFS, err := statVolume(path)
 	if err != nil {
-		return []Finding{well(check, "cannot determine the free space of %s: %v", at, err)}
+		return []Finding{newFinding(check, "cannot determine the free space of %s: %v", path, err)}
 	}
-	found := []Finding{well(check, "%s has %s free", at, rounded(free))}
+	findings := []Finding{newFinding(check, "%s has %s free", path, roundSizeDown(free))}
 	switch {
-	case free < least:
-		found[0] = found[0].but(Fault, "free some disk space: below limits.minFreeDisk ("+least.String()+"), new data is rejected")
-	case free < 2*least:
-		found[0] = found[0].but(Warning, "free some disk space before it drops below limits.minFreeDisk, which is "+least.String())
+	case free < minFree:
+		findings[0] = findings[0].withRemedy(Failure, "free some disk space: below limits.minFreeDisk ("+minFree.String()+"), new data is rejected")
+	case free < 2*minFree:
+		findings[0] = findings[0].withRemedy(Warning, "free some disk space before it drops below limits.minFreeDisk, which is "+minFree.String())
 	}
-	if system != "" {
-		found = append(found, well(check, "%s is on a network file system (%s)", at, system).
-			but(Warning, "use a local disk, because every login waits for a disk write"))
+	if networkFS != "" {
+		findings = append(findings, newFinding(check, "%s is on a network file system (%s)", path, networkFS).
+			withRemedy(Warning, "use a local disk, because every login waits for a disk write"))
 	}
-	return found
+	return findings
 }
 
-// existing is the folder itself, or the nearest above it that is there.
-func existing(folder string) string {
-	path, err := filepath.Abs(folder)
+// nearestExistingPath returns the absolute path of dir if it exists, and otherwise that of its
+// nearest existing parent.
+func nearestExistingPath(dir string) string {
+	path, err := filepath.Abs(dir)
 	if err != nil {
-		return folder
+		return dir
 	}
 	for {
 		if _, err := os.Stat(path); err == nil || filepath.Dir(path) == path {
@@ -44,8 +45,9 @@ func existing(folder string) string {
 	}
 }
 
-// rounded is a size as people say it: whole GiB, or MiB where there are few of them.
-func rounded(size config.Size) config.Size {
+// roundSizeDown rounds size down for display: to whole GiB from 10 GiB, and to whole MiB below
+// that.
+func roundSizeDown(size config.Size) config.Size {
 	if size >= 10<<30 {
 		return size >> 30 << 30
 	}

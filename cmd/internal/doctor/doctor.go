@@ -1,6 +1,6 @@
-// Package doctor answers what keeps a member from working, or soon will: small checks of its
-// files, its machine and its neighbours. Each gets the network and the clock that it uses,
-// looks without changing anything, and says in one sentence what would help.
+// Package doctor implements the checks of "sojourn doctor", which find what keeps a member from
+// working or soon will: in its files, on its machine and in its cluster. The checks receive the
+// network and the clock as arguments, change nothing, and suggest a remedy in one sentence.
 package doctor
 
 import (
@@ -11,44 +11,46 @@ import (
 	"sojourn/cmd/internal/config"
 )
 
-// Verdict is how a check came out.
-type Verdict string
+// Severity is the result of a check: OK, Warning or Failure.
+type Severity string
 
-// The verdicts. A warning is for what works now, and may not for long or for everybody.
+// These are the severities. A Warning means that something works now, but may not for long or not
+// for all users.
 const (
-	OK      Verdict = "ok"
-	Warning Verdict = "warning"
-	Fault   Verdict = "fault"
+	OK      Severity = "ok"
+	Warning Severity = "warning"
+	Failure Severity = "fault"
 )
 
-// Finding is what a check found.
+// Finding is the result of one check.
 type Finding struct {
-	Verdict Verdict `json:"verdict"`
-	Check   string  `json:"check"` // what was looked at: "disk"
-	Text    string  `json:"text"`
-	// Remedy is a sentence that says what to do; empty when all is well.
+	Severity Severity `json:"verdict"`
+	Check    string   `json:"check"` // name of the check, such as "disk"
+	Message  string   `json:"text"`
+	// Remedy is a sentence that explains how to fix the problem. It is empty if Severity is OK.
 	Remedy string `json:"remedy,omitempty"`
 }
 
-// Dial connects as net.Dialer does.
-type Dial func(ctx context.Context, network, address string) (net.Conn, error)
+// DialFunc has the signature of net.Dialer.DialContext.
+type DialFunc func(ctx context.Context, network, address string) (net.Conn, error)
 
-func well(check, format string, args ...any) Finding {
-	return Finding{Verdict: OK, Check: check, Text: fmt.Sprintf(format, args...)}
+// newFinding returns a finding with the severity OK. Call withRemedy on it to report a problem.
+func newFinding(check, format string, args ...any) Finding {
+	return Finding{Severity: OK, Check: check, Message: fmt.Sprintf(format, args...)}
 }
 
-// but is a finding that is not well: what would help, and how bad it is.
-func (f Finding) but(v Verdict, remedy string) Finding {
-	f.Verdict, f.Remedy = v, remedy
+// withRemedy returns a copy of f that reports a problem, with the given severity and remedy.
+func (f Finding) withRemedy(severity Severity, remedy string) Finding {
+	f.Severity, f.Remedy = severity, remedy
 	return f
 }
 
-// Configuration is the finding that a fault of the configuration is.
-func Configuration(f config.Fault) Finding {
-	return well("configuration", "%s", f).but(Fault, "fix this first, because the other checks need a valid configuration")
+// ConfigError converts a configuration error to a finding with the severity Failure.
+func ConfigError(problem config.Problem) Finding {
+	return newFinding("configuration", "%s", problem).withRemedy(Failure, "fix this first, because the other checks need a valid configuration")
 }
 
-// Doubt is the finding that a warning about the configuration is.
-func Doubt(f config.Fault) Finding {
-	return well("configuration", "%s", f.Message).but(Warning, "set "+f.Key)
+// ConfigWarning converts a warning about the configuration to a finding with the severity Warning.
+func ConfigWarning(problem config.Problem) Finding {
+	return newFinding("configuration", "%s", problem.Message).withRemedy(Warning, "set "+problem.Key)
 }

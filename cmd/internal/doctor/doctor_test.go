@@ -24,9 +24,9 @@ import (
 
 // expect holds a finding to its verdict and a part of what it says. Whatever is not well has
 // a remedy.
-func expect(t *testing.T, got Finding, verdict Verdict, says string) {
+func expect(t *testing.T, got Finding, verdict Severity, says string) {
 	t.Helper()
-	if got.Verdict != verdict || !strings.Contains(got.Text+"; "+got.Remedy, says) || (got.Remedy == "") != (verdict == OK) {
+	if got.Severity != verdict || !strings.Contains(got.Message+"; "+got.Remedy, says) || (got.Remedy == "") != (verdict == OK) {
 		t.Errorf("got %+v, want %s: %s", got, verdict, says)
 	}
 }
@@ -34,7 +34,7 @@ func expect(t *testing.T, got Finding, verdict Verdict, says string) {
 func TestHTTPS(t *testing.T) {
 	for _, tt := range []struct {
 		settings map[string]string
-		verdict  Verdict
+		verdict  Severity
 		says     string
 	}{
 		{nil, OK, "only from this machine"},
@@ -49,7 +49,7 @@ func TestHTTPS(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		found := HTTPS(c.Config)
+		found := CheckHTTPS(c.Config)
 		if len(found) != 1 {
 			t.Errorf("%v: %+v", tt.settings, found)
 		}
@@ -60,14 +60,14 @@ func TestHTTPS(t *testing.T) {
 func TestApplications(t *testing.T) {
 	for _, tt := range []struct {
 		publicURL, cluster string
-		verdict            Verdict
+		verdict            Severity
 		says               string
 	}{
 		{"", "", OK, "use this server's listen address"},
 		{"https://login.example.com", "10.0.0.1:7946", OK, "at https://login.example.com"},
 		{"", "10.0.0.1:7946", Warning, "set http.publicURL to the same value on all members"},
 	} {
-		expect(t, Applications(config.Config{HTTP: config.HTTP{PublicURL: tt.publicURL}, Cluster: config.Cluster{Addr: tt.cluster}}), tt.verdict, tt.says)
+		expect(t, CheckPublicURL(config.Config{HTTP: config.HTTP{PublicURL: tt.publicURL}, Cluster: config.Cluster{Addr: tt.cluster}}), tt.verdict, tt.says)
 	}
 }
 
@@ -84,16 +84,16 @@ func TestClocks(t *testing.T) {
 	for _, tt := range []struct {
 		name    string
 		urls    map[string]string
-		verdict Verdict
+		verdict Severity
 		says    string
 	}{
 		{"alike", map[string]string{"m1": ahead(0), "m2": ahead(0)}, OK, "3 clocks agree"},
 		{"one is ahead", map[string]string{"m1": ahead(0), "m2": ahead(10 * time.Second)}, Warning, "the clock of m2 is "},
-		{"one is behind", map[string]string{"m1": ahead(-time.Hour), "m2": ahead(0)}, Fault, "of m1; synchronize"},
+		{"one is behind", map[string]string{"m1": ahead(-time.Hour), "m2": ahead(0)}, Failure, "of m1; synchronize"},
 		{"nobody answers", map[string]string{"m1": closed.URL}, OK, "no other clock"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			expect(t, Clocks(t.Context(), time.Now, http.DefaultTransport.RoundTrip, tt.urls), tt.verdict, tt.says)
+			expect(t, CheckClockSkew(t.Context(), time.Now, http.DefaultTransport.RoundTrip, tt.urls), tt.verdict, tt.says)
 		})
 	}
 }
@@ -117,50 +117,50 @@ func TestPorts(t *testing.T) {
 		t.Fatal(err)
 	}
 	dial := (&net.Dialer{}).DialContext
-	expect(t, Port(t.Context(), "http.addr", "127.0.0.1:0", true), OK, "is free")
-	expect(t, Port(t.Context(), "http.addr", taken.Addr().String(), false), Fault, "stop the process that uses the port")
-	expect(t, Port(t.Context(), "cluster.addr", packets.LocalAddr().String(), true), Fault, "cluster.addr: listen udp")
-	expect(t, Port(t.Context(), "http.addr", packets.LocalAddr().String(), false), OK, "is free")
-	expect(t, Neighbour(t.Context(), dial, taken.Addr().String()), OK, "is reachable")
-	expect(t, Neighbour(t.Context(), dial, packets.LocalAddr().String()), Warning, "refused")
+	expect(t, CheckPort(t.Context(), "http.addr", "127.0.0.1:0", true), OK, "is free")
+	expect(t, CheckPort(t.Context(), "http.addr", taken.Addr().String(), false), Failure, "stop the process that uses the port")
+	expect(t, CheckPort(t.Context(), "cluster.addr", packets.LocalAddr().String(), true), Failure, "cluster.addr: listen udp")
+	expect(t, CheckPort(t.Context(), "http.addr", packets.LocalAddr().String(), false), OK, "is free")
+	expect(t, CheckPeer(t.Context(), dial, taken.Addr().String()), OK, "is reachable")
+	expect(t, CheckPeer(t.Context(), dial, packets.LocalAddr().String()), Warning, "refused")
 }
 
 func TestSecret(t *testing.T) {
 	read := func(err error) func() (bool, error) { return func() (bool, error) { return false, err } }
-	expect(t, Secret("s", read(nil)), OK, "s is a valid cluster secret")
-	expect(t, Secret("s", read(fs.ErrNotExist)), Fault, "sojourn keys new s")
-	expect(t, Secret("s", read(errors.New("others may read it"))), Fault, "others may read it")
-	expect(t, Secret("s", func() (bool, error) { return true, nil }), Fault, "not the secret that the data directory was last used with")
-	expect(t, SameSecret("URL", nil), OK, "URL")
-	expect(t, SameSecret("URL", &client.Error{Status: http.StatusUnauthorized}), Fault, "differs from that of the member at URL")
-	expect(t, SameSecret("URL", errors.New("nobody there")), Fault, "nobody there")
+	expect(t, CheckSecretFile("s", read(nil)), OK, "s is a valid cluster secret")
+	expect(t, CheckSecretFile("s", read(fs.ErrNotExist)), Failure, "sojourn keys new s")
+	expect(t, CheckSecretFile("s", read(errors.New("others may read it"))), Failure, "others may read it")
+	expect(t, CheckSecretFile("s", func() (bool, error) { return true, nil }), Failure, "not the secret that the data directory was last used with")
+	expect(t, CheckSecretMatches("URL", nil), OK, "URL")
+	expect(t, CheckSecretMatches("URL", &client.Error{Status: http.StatusUnauthorized}), Failure, "differs from that of the member at URL")
+	expect(t, CheckSecretMatches("URL", errors.New("nobody there")), Failure, "nobody there")
 }
 
 func TestMembers(t *testing.T) {
 	alive := wire.ClusterMember{ID: "11", Name: "m1", State: wire.MemberAlive, Protocol: 2}
 	dead := wire.ClusterMember{ID: "22", Name: "m2", State: wire.MemberDead}
-	found := Members([]wire.ClusterMember{alive, dead})
+	found := CheckMembers([]wire.ClusterMember{alive, dead})
 	expect(t, found[0], OK, "m1")
 	expect(t, found[1], Warning, "sojourn members remove 22")
 	alive.Voter, dead.Voter = true, true
-	found = Members([]wire.ClusterMember{alive, dead})
-	expect(t, found[0], Fault, "no quorum: 1 of 2 voting members are reachable, and 2 are required")
+	found = CheckMembers([]wire.ClusterMember{alive, dead})
+	expect(t, found[0], Failure, "no quorum: 1 of 2 voting members are reachable, and 2 are required")
 	if strings.Contains(found[2].Remedy, "remove") {
 		t.Errorf("advises what is refused: %s", found[2].Remedy)
 	}
 	low := alive
 	low.Disk = wire.DiskLow
-	found = Members([]wire.ClusterMember{alive, low})
+	found = CheckMembers([]wire.ClusterMember{alive, low})
 	expect(t, found[0], Warning, "2 members have the same name, m1")
-	expect(t, found[2], Fault, "the disk of m1")
+	expect(t, found[2], Failure, "the disk of m1")
 
 	older := alive
 	older.Name, older.Protocol = "m3", 1
 	alive.Version = "1.0"
-	expect(t, Versions([]wire.ClusterMember{alive, dead}), OK, "all members run Sojourn 1.0")
-	expect(t, Versions([]wire.ClusterMember{alive, older}), Warning, "m1 1.0, m3 an earlier release")
+	expect(t, CheckVersions([]wire.ClusterMember{alive, dead}), OK, "all members run Sojourn 1.0")
+	expect(t, CheckVersions([]wire.ClusterMember{alive, older}), Warning, "m1 1.0, m3 an earlier release")
 	older.Version = "0.9"
-	expect(t, Versions([]wire.ClusterMember{alive, older}), Warning, "m1 1.0, m3 0.9")
+	expect(t, CheckVersions([]wire.ClusterMember{alive, older}), Warning, "m1 1.0, m3 0.9")
 }
 
 // Which member is slow is told where there are others to compare it with.
@@ -184,7 +184,7 @@ func TestSlowMember(t *testing.T) {
 			}
 			all = append(all, m)
 		}
-		found := Cluster(all)
+		found := CheckCluster(all)
 		if tt.slow == "" {
 			if len(found) > 0 {
 				t.Errorf("%s: %v", name, found)
@@ -198,7 +198,7 @@ func TestSlowMember(t *testing.T) {
 		expect(t, found[0], Warning, tt.slow)
 	}
 	disks := []wire.ClusterMember{{Name: "m1", Flush: new(0.06)}, {Name: "m2", Flush: new(0.002)}, {Name: "m3", Flush: new(0.001)}}
-	if found := Cluster(disks); len(found) != 1 {
+	if found := CheckCluster(disks); len(found) != 1 {
 		t.Errorf("a slow disk: %v", found)
 	} else {
 		expect(t, found[0], Warning, "the disk of m1 is slow: a flush takes 0.060 s, compared with 0.002 s on other members")
@@ -207,35 +207,35 @@ func TestSlowMember(t *testing.T) {
 
 func TestDisk(t *testing.T) {
 	dir := t.TempDir()
-	expect(t, Disk(filepath.Join(dir, "not", "there"), 1)[0], OK, dir)
+	expect(t, CheckDisk(filepath.Join(dir, "not", "there"), 1)[0], OK, dir)
 	if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
 		t.Errorf("something is left: %v, %v", left, err)
 	}
-	expect(t, Disk(dir, math.MaxInt64)[0], Fault, "limits.minFreeDisk")
+	expect(t, CheckDisk(dir, math.MaxInt64)[0], Failure, "limits.minFreeDisk")
 }
 
 func TestMemory(t *testing.T) {
 	none := func() (uint64, error) { return 0, memlimit.ErrNoLimit }
-	expect(t, Memory(math.MaxInt64, none), OK, "no container")
-	expect(t, Memory(math.MaxInt64, memlimit.Limit(1<<30)), OK, "1GiB")
-	expect(t, Memory(900<<20, memlimit.Limit(1<<30)), OK, "1GiB")
-	expect(t, Memory(2<<30, memlimit.Limit(1<<30)), Fault, "GOMEMLIMIT is 2GiB")
-	expect(t, Memory(math.MaxInt64, memlimit.Limit(64<<20)), Warning, "128MiB or more")
+	expect(t, CheckMemoryLimit(math.MaxInt64, none), OK, "no container")
+	expect(t, CheckMemoryLimit(math.MaxInt64, memlimit.Limit(1<<30)), OK, "1GiB")
+	expect(t, CheckMemoryLimit(900<<20, memlimit.Limit(1<<30)), OK, "1GiB")
+	expect(t, CheckMemoryLimit(2<<30, memlimit.Limit(1<<30)), Failure, "GOMEMLIMIT is 2GiB")
+	expect(t, CheckMemoryLimit(math.MaxInt64, memlimit.Limit(64<<20)), Warning, "128MiB or more")
 }
 
 func TestConfiguration(t *testing.T) {
-	expect(t, Configuration(config.Fault{Key: "http.addr", Message: "is wrong"}), Fault, "http.addr: is wrong")
-	expect(t, Doubt(config.Fault{Key: "http.addr", Message: "few can reach it"}), Warning, "few can reach it; set http.addr")
+	expect(t, ConfigError(config.Problem{Key: "http.addr", Message: "is wrong"}), Failure, "http.addr: is wrong")
+	expect(t, ConfigWarning(config.Problem{Key: "http.addr", Message: "few can reach it"}), Warning, "few can reach it; set http.addr")
 }
 
 func TestMail(t *testing.T) {
 	ask := func(err error) func(context.Context) error { return func(context.Context) error { return err } }
 	server := config.Mail{Host: "smtp.example.com", TLS: "starttls"}
-	expect(t, Mail(t.Context(), server, ask(nil)), OK, "smtp.example.com:587 is reachable")
-	expect(t, Mail(t.Context(), server, ask(errors.New("no STARTTLS"))), Fault, "no STARTTLS")
+	expect(t, CheckSMTP(t.Context(), server, ask(nil)), OK, "smtp.example.com:587 is reachable")
+	expect(t, CheckSMTP(t.Context(), server, ask(errors.New("no STARTTLS"))), Failure, "no STARTTLS")
 }
 
 func TestDirectory(t *testing.T) {
-	expect(t, Directory("/alpha", "ldap://x", nil), OK, "ldap://x of realm /alpha")
-	expect(t, Directory("/alpha", "ldap://x", errors.New("no such account")), Fault, "no such account")
+	expect(t, CheckDirectory("/alpha", "ldap://x", nil), OK, "ldap://x of realm /alpha")
+	expect(t, CheckDirectory("/alpha", "ldap://x", errors.New("no such account")), Failure, "no such account")
 }

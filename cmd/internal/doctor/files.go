@@ -7,14 +7,15 @@ import (
 	"path/filepath"
 )
 
-// Writable tries a file or a folder that is there, and leaves it as it was.
-func Writable(path string) error {
+// ProbeWritable returns an error if the existing file or directory at path is not writable. It
+// leaves path unchanged.
+func ProbeWritable(path string) error {
 	info, err := os.Stat(path)
 	if err != nil {
 		return err
 	}
 	if info.IsDir() {
-		f, err := os.CreateTemp(path, ".sojourn-doctor-*.tmp") // a member that starts now passes over such names
+		f, err := os.CreateTemp(path, ".sojourn-doctor-*.tmp") // a member that starts during the check ignores files with this name pattern
 		if err != nil {
 			return err
 		}
@@ -27,33 +28,33 @@ func Writable(path string) error {
 	return f.Close()
 }
 
-// Files looks at a folder or file of the member's, and at all below it, for what try refuses: after
-// a restore it is often somebody else's, and the member does not start. Where there is nothing
-// yet, it looks at the folder in which it will be made.
-func Files(root string, try func(path string) error) Finding {
+// CheckFilePermissions calls probe for root and for every file and directory below it, and reports
+// the first error. After a restore, files often belong to another user, which keeps the member from
+// starting. If root does not exist yet, its nearest existing parent is probed.
+func CheckFilePermissions(root string, probe func(path string) error) Finding {
 	const check = "files"
-	if at := existing(root); !same(at, root) {
-		if err := try(at); err != nil {
-			return well(check, "%s does not exist and cannot be created: %v", root, err).but(Fault, "create it, and make the user that runs Sojourn its owner")
+	if nearest := nearestExistingPath(root); !isSamePath(nearest, root) {
+		if err := probe(nearest); err != nil {
+			return newFinding(check, "%s does not exist and cannot be created: %v", root, err).withRemedy(Failure, "create it, and make the user that runs Sojourn its owner")
 		}
-		return well(check, "%s can be created", root)
+		return newFinding(check, "%s can be created", root)
 	}
 	err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
 		if err == nil && (entry.Type().IsRegular() || entry.IsDir()) {
-			err = try(path)
+			err = probe(path)
 		}
-		if errors.Is(err, fs.ErrNotExist) { // a running member's that has gone
+		if errors.Is(err, fs.ErrNotExist) { // a running member has deleted the file in the meantime
 			return nil
 		}
 		return err
 	})
 	if err != nil {
-		return well(check, "%v", err).but(Fault, "change the owner of everything in "+root+" to the user that runs Sojourn")
+		return newFinding(check, "%v", err).withRemedy(Failure, "change the owner of everything in "+root+" to the user that runs Sojourn")
 	}
-	return well(check, "everything in %s is writable", root)
+	return newFinding(check, "everything in %s is writable", root)
 }
 
-func same(at, path string) bool {
+func isSamePath(absPath, path string) bool {
 	absolute, err := filepath.Abs(path)
-	return err != nil || at == absolute
+	return err != nil || absPath == absolute
 }

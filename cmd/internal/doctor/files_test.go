@@ -18,9 +18,9 @@ func TestFiles(t *testing.T) {
 	if err := os.WriteFile(file, []byte("x"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	expect(t, Files(dir, Writable), OK, dir)
-	expect(t, Files(file, Writable), OK, file)
-	expect(t, Files(filepath.Join(dir, "not", "there"), Writable), OK, "can be created")
+	expect(t, CheckFilePermissions(dir, ProbeWritable), OK, dir)
+	expect(t, CheckFilePermissions(file, ProbeWritable), OK, file)
+	expect(t, CheckFilePermissions(filepath.Join(dir, "not", "there"), ProbeWritable), OK, "can be created")
 	for _, foreign := range []string{file, filepath.Dir(file), dir} {
 		refuse := func(path string) error {
 			if path == foreign {
@@ -28,8 +28,8 @@ func TestFiles(t *testing.T) {
 			}
 			return nil
 		}
-		expect(t, Files(dir, refuse), Fault, foreign)
-		expect(t, Files(filepath.Join(foreign, "not there"), refuse), Fault, "cannot be created: open "+foreign)
+		expect(t, CheckFilePermissions(dir, refuse), Failure, foreign)
+		expect(t, CheckFilePermissions(filepath.Join(foreign, "not there"), refuse), Failure, "cannot be created: open "+foreign)
 	}
 	if left, err := os.ReadDir(dir); err != nil || len(left) != 1 {
 		t.Errorf("something is left: %v, %v", left, err)

@@ -9,27 +9,27 @@ import (
 	"sojourn/cmd/internal/config"
 )
 
-// leastMemory is what a member and a few password hashes at a time need.
-const leastMemory config.Size = 128 << 20
+// minMemory is the memory that a member needs to run and to hash a few passwords concurrently.
+const minMemory config.Size = 128 << 20
 
-// Memory compares the limit that the environment (GOMEMLIMIT) sets to this process,
-// math.MaxInt64 for none, with that of the container.
-func Memory(set int64, container memlimit.Provider) Finding {
+// CheckMemoryLimit checks that the container's memory limit is large enough and is above
+// GOMEMLIMIT. goMemLimit is math.MaxInt64 if GOMEMLIMIT is not set.
+func CheckMemoryLimit(goMemLimit int64, containerLimit memlimit.Provider) Finding {
 	const check = "memory"
-	most, err := container()
+	limit, err := containerLimit()
 	if errors.Is(err, memlimit.ErrNoLimit) {
-		return well(check, "no container memory limit is set")
+		return newFinding(check, "no container memory limit is set")
 	}
 	if err != nil {
-		return well(check, "cannot determine the container memory limit: %v", err)
+		return newFinding(check, "cannot determine the container memory limit: %v", err)
 	}
-	size := config.Size(min(most, math.MaxInt64)) //nolint:gosec // it fits
+	size := config.Size(min(limit, math.MaxInt64)) //nolint:gosec // the value is capped at MaxInt64
 	switch {
-	case size < leastMemory:
-		return well(check, "the container memory limit is %s", size).but(Warning, "raise the limit to "+leastMemory.String()+" or more")
-	case set != math.MaxInt64 && config.Size(set) >= size:
-		return well(check, "GOMEMLIMIT is %s, but the container memory limit is %s", config.Size(set), size).
-			but(Fault, "unset GOMEMLIMIT, or the kernel may kill the process before it frees memory")
+	case size < minMemory:
+		return newFinding(check, "the container memory limit is %s", size).withRemedy(Warning, "raise the limit to "+minMemory.String()+" or more")
+	case goMemLimit != math.MaxInt64 && config.Size(goMemLimit) >= size:
+		return newFinding(check, "GOMEMLIMIT is %s, but the container memory limit is %s", config.Size(goMemLimit), size).
+			withRemedy(Failure, "unset GOMEMLIMIT, or the kernel may kill the process before it frees memory")
 	}
-	return well(check, "the container memory limit is %s", size)
+	return newFinding(check, "the container memory limit is %s", size)
 }

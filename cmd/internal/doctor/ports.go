@@ -7,26 +7,26 @@ import (
 	"syscall"
 )
 
-// Port looks whether a member can listen on an address, which a setting names: with packets
-// for UDP as well.
-func Port(ctx context.Context, setting, address string, packets bool) Finding {
+// CheckPort reports whether a member could listen on address with TCP and, if alsoUDP is true, with
+// UDP. key is the configuration key that specifies the address.
+func CheckPort(ctx context.Context, key, address string, alsoUDP bool) Finding {
 	const check = "ports"
-	switch err := listen(ctx, address, packets); {
+	switch err := tryListen(ctx, address, alsoUDP); {
 	case errors.Is(err, syscall.EACCES):
-		return well(check, "%s: %v", setting, err).but(Fault, "choose a port above 1023, or allow the binary to bind lower ports (CAP_NET_BIND_SERVICE)")
+		return newFinding(check, "%s: %v", key, err).withRemedy(Failure, "choose a port above 1023, or allow the binary to bind lower ports (CAP_NET_BIND_SERVICE)")
 	case err != nil:
-		return well(check, "%s: %v", setting, err).but(Fault, "stop the process that uses the port, or choose another local address; if this member is already running, pass its URL with --server")
+		return newFinding(check, "%s: %v", key, err).withRemedy(Failure, "stop the process that uses the port, or choose another local address; if this member is already running, pass its URL with --server")
 	}
-	return well(check, "%s: %s is free", setting, address)
+	return newFinding(check, "%s: %s is free", key, address)
 }
 
-func listen(ctx context.Context, address string, packets bool) error {
+func tryListen(ctx context.Context, address string, alsoUDP bool) error {
 	var config net.ListenConfig
 	listener, err := config.Listen(ctx, "tcp", address)
 	if err != nil {
 		return err
 	}
-	if !packets {
+	if !alsoUDP {
 		return listener.Close()
 	}
 	socket, err := config.ListenPacket(ctx, "udp", listener.Addr().String())
@@ -36,15 +36,15 @@ func listen(ctx context.Context, address string, packets bool) error {
 	return errors.Join(err, listener.Close())
 }
 
-// Neighbour looks whether another member can be reached at its address.
-func Neighbour(ctx context.Context, dial Dial, address string) Finding {
+// CheckPeer reports whether another member accepts TCP connections at its cluster address.
+func CheckPeer(ctx context.Context, dial DialFunc, address string) Finding {
 	const check = "members"
 	c, err := dial(ctx, "tcp", address)
 	if err == nil {
 		err = c.Close()
 	}
 	if err != nil {
-		return well(check, "%v", err).but(Warning, "start that member, or open this port between the members for TCP and UDP")
+		return newFinding(check, "%v", err).withRemedy(Warning, "start that member, or open this port between the members for TCP and UDP")
 	}
-	return well(check, "%s is reachable", address)
+	return newFinding(check, "%s is reachable", address)
 }

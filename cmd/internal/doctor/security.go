@@ -8,38 +8,41 @@ import (
 	"sojourn/http/wire"
 )
 
-// AccountSecurity reports whether all members, running or not, enforce the account security rules.
-func AccountSecurity(all []wire.ClusterMember) Finding {
+// CheckAccountSecurity warns if any member, running or not, has release 0.3.0 or earlier, which
+// does not enforce the account security rules.
+func CheckAccountSecurity(members []wire.ClusterMember) Finding {
 	const check = "account security"
 	var older []string
-	for _, m := range all {
-		if m.Protocol != 0 && m.Protocol < placement.ProtocolAccountSecurity { // zero: the member was never seen
+	for _, m := range members {
+		if m.Protocol != 0 && m.Protocol < placement.ProtocolAccountSecurity { // the protocol version is zero if the member was never seen
 			older = append(older, m.Name)
 		}
 	}
 	if len(older) == 0 {
-		return well(check, "all members enforce the account security rules")
+		return newFinding(check, "all members enforce the account security rules")
 	}
-	return well(check, "the account security rules are not enforced yet: release 0.3.0 or earlier, which ignores MFA policies, runs on %s", strings.Join(older, ", ")).
-		but(Warning, "finish the rolling upgrade")
+	return newFinding(check, "the account security rules are not enforced yet: release 0.3.0 or earlier, which ignores MFA policies, runs on %s", strings.Join(older, ", ")).
+		withRemedy(Warning, "finish the rolling upgrade")
 }
 
-// Subject checks what a realm's OpenID provider uses as the claim sub.
-func Subject(in string, provider json.RawMessage) Finding {
+// CheckSubjectClaim warns if a realm's OpenID provider uses user names instead of user IDs as the
+// "sub" claim, because a name can be reused.
+func CheckSubjectClaim(realm string, providerSettings json.RawMessage) Finding {
 	const check = "subject"
 	var settings struct {
 		Own struct {
 			Subject string `json:"subject"`
 		} `json:"sojournConfig"`
 	}
-	if json.Unmarshal(provider, &settings) == nil && strings.EqualFold(settings.Own.Subject, "id") {
-		return well(check, "realm %s identifies users to applications by ID", in)
+	if json.Unmarshal(providerSettings, &settings) == nil && strings.EqualFold(settings.Own.Subject, "id") {
+		return newFinding(check, "realm %s identifies users to applications by ID", realm)
 	}
-	return well(check, "realm %s uses user names as the OpenID Connect claim sub, so a new user with a deleted user's name gets that user's data in applications", in).
-		but(Warning, `never reuse a name, or migrate the applications' accounts to user IDs and set sojournConfig.subject of oauth-oidc to "id"`)
+	return newFinding(check, "realm %s uses user names as the OpenID Connect claim sub, so a new user with a deleted user's name gets that user's data in applications", realm).
+		withRemedy(Warning, `never reuse a name, or migrate the applications' accounts to user IDs and set sojournConfig.subject of oauth-oidc to "id"`)
 }
 
-// SubjectsUnknown is the finding if the OpenID provider settings cannot be read.
-func SubjectsUnknown(err error) Finding {
-	return well("subject", "cannot read the OpenID provider settings: %v", err).but(Warning, "run doctor again when the cluster is available")
+// SubjectCheckFailed returns the warning that CheckSubjectClaim could not run, because reading the
+// OpenID provider settings failed with err.
+func SubjectCheckFailed(err error) Finding {
+	return newFinding("subject", "cannot read the OpenID provider settings: %v", err).withRemedy(Warning, "run doctor again when the cluster is available")
 }

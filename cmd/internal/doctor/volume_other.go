@@ -8,6 +8,6 @@ import (
 	"sojourn/cmd/internal/config"
 )
 
-func volume(string) (free config.Size, network string, err error) {
+func statVolume(string) (free config.Size, networkFS string, err error) {
 	return 0, "", errors.New("this check is supported only on Linux")
 }

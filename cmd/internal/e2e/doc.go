@@ -1,9 +1,9 @@
-// Package e2e holds tests of the whole and nothing else: who may import whom,
-// what pure packages may not do, and runs of real processes.
+// Package e2e contains only tests of the whole system: the import rules between packages, the rules
+// for pure packages, and end-to-end tests with real processes.
 //
-// The processes run the binary as it is shipped, on loopback, with ports from
-// the kernel and a data folder that outlives them. What a test was told by the
-// API is what it holds the next process to. "go test ./cmd/internal/e2e -full
-// -timeout 20m" runs the sizes that the promises name instead of smaller ones.
-// The tests of a full disk mount a file system of their own, as root only.
+// The processes run the shipped binary on loopback, with ports that the kernel chooses and a data
+// directory that outlives the process. The tests check that whatever the API confirmed still holds
+// after a restart. By default they use reduced sizes, and "go test ./cmd/internal/e2e -full
+// -timeout 20m" uses the full sizes of the documented guarantees. The full-disk tests mount a
+// separate file system, so they run only as root.
 package e2e

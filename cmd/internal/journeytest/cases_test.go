@@ -60,7 +60,7 @@ func TestFaults(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			got := strings.Join(r.Faults, "\n")
+			got := strings.Join(r.Failures, "\n")
 			if !strings.Contains(got, tt.want) || tt.want == "" && got != "" {
 				t.Errorf("got  %s\nwant %s", got, tt.want)
 			}
@@ -85,7 +85,7 @@ func TestRead(t *testing.T) {
 		login + "  realm: 1":       `line 7: unknown key "realm"; valid keys are calls, end, headers, journey, mails, name, parameters, readOnly, session, signedIn, state, steps, stored`,
 		strings.Replace(login, "- name: n\n", "- 5", 1): `line 6: expected a mapping (key: value), not "5"`,
 	} {
-		if _, err := Read([]byte(text)); err == nil || err.Error() != want {
+		if _, err := ParseFile([]byte(text)); err == nil || err.Error() != want {
 			t.Errorf("%q: got %v\nwant %s", text, err, want)
 		}
 	}

@@ -121,7 +121,7 @@ func TestScriptsInJourneys(t *testing.T) {
 // passes runs a case of a chain. rest is all but its name.
 func passes(t *testing.T, parts []part, rest string) {
 	t.Helper()
-	f, err := Read([]byte("journeys: x\njourney: Chain\nusers: {bj: {password: Secret1!, mail: bj@example.com}}\ncases:\n- name: n\n" + rest))
+	f, err := ParseFile([]byte("journeys: x\njourney: Chain\nusers: {bj: {password: Secret1!, mail: bj@example.com}}\ncases:\n- name: n\n" + rest))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -130,14 +130,14 @@ func passes(t *testing.T, parts []part, rest string) {
 		t.Fatal(err)
 	}
 	r, err := s.Run(t.Context(), &f.Cases[0])
-	if err != nil || len(r.Faults) > 0 {
-		t.Errorf("%v\n%s", err, strings.Join(r.Faults, "\n"))
+	if err != nil || len(r.Failures) > 0 {
+		t.Errorf("%v\n%s", err, strings.Join(r.Failures, "\n"))
 	}
 }
 
 // A node may go on when its script breaks. The log says so, for the way alone does not.
 func TestSurvived(t *testing.T) {
-	f, err := Read([]byte("journeys: x\njourney: Chain\ncases:\n- name: n\n  end: failure"))
+	f, err := ParseFile([]byte("journeys: x\njourney: Chain\ncases:\n- name: n\n  end: failure"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -148,7 +148,7 @@ func TestSurvived(t *testing.T) {
 	}
 	r, err := s.Run(t.Context(), &f.Cases[0])
 	if log := strings.Join(r.Log, "\n"); err != nil || !strings.Contains(log, `script "Greeting", line 2: TypeError`) {
-		t.Errorf("%v, %q logs %q", err, r.Faults, log)
+		t.Errorf("%v, %q logs %q", err, r.Failures, log)
 	}
 }
 

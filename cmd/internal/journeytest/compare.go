@@ -8,26 +8,26 @@ import (
 	"slices"
 )
 
-// differences says where a value is not as wanted. Of an object only those members are
-// looked at that are named.
-func differences(name string, got, want any) []string {
-	members, ok := want.(map[string]any)
-	object, is := got.(map[string]any)
-	if !ok || !is {
+// diffValues returns a message for each difference between the JSON values got and want, using name
+// as the value's path. In objects, only the keys that want contains are compared.
+func diffValues(name string, got, want any) []string {
+	wantObject, wantIsObject := want.(map[string]any)
+	gotObject, gotIsObject := got.(map[string]any)
+	if !wantIsObject || !gotIsObject {
 		if reflect.DeepEqual(got, want) {
 			return nil
 		}
-		return []string{fmt.Sprintf("%s is %s, expected %s", name, written(got), written(want))}
+		return []string{fmt.Sprintf("%s is %s, expected %s", name, formatValue(got), formatValue(want))}
 	}
-	var all []string
-	for _, key := range sorted(members) {
-		all = append(all, differences(name+"."+key, object[key], members[key])...)
+	var diffs []string
+	for _, key := range sortedKeys(wantObject) {
+		diffs = append(diffs, diffValues(name+"."+key, gotObject[key], wantObject[key])...)
 	}
-	return all
+	return diffs
 }
 
-// written is a value as JSON, or nothing for what is not there.
-func written(v any) string {
+// formatValue formats v as JSON for a failure message, or returns "missing" if v is nil.
+func formatValue(v any) string {
 	if v == nil {
 		return "missing"
 	}
@@ -38,4 +38,4 @@ func written(v any) string {
 	return string(raw)
 }
 
-func sorted[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
+func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

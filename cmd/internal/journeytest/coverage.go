@@ -10,22 +10,23 @@ import (
 	"sojourn/actors/tree"
 )
 
-// Gap is a node that the cases have not seen all of.
-type Gap struct {
+// CoverageGap describes a node that has untested outcomes or is a dead end.
+type CoverageGap struct {
 	Journey, Node string
-	// Outcomes are those that no case took.
+	// Outcomes lists the node's outcomes that no test case took.
 	Outcomes []string
-	// DeadEnd says that neither Success nor Failure can be reached from the node.
+	// DeadEnd is true if neither Success nor Failure can be reached from the node.
 	DeadEnd bool
 }
 
-// Coverage is how much of their journeys the cases have seen.
+// Coverage reports how many of the journeys' node outcomes the test cases took.
 type Coverage struct {
 	Taken, Outcomes int
-	Gaps            []Gap
+	Gaps            []CoverageGap
 }
 
-// Coverage looks at all journeys that the cases begin, with their inner ones.
+// Coverage returns the outcome coverage of the test cases run so far. It covers every journey that
+// a case starts, including inner journeys.
 func (s *Suite) Coverage() Coverage {
 	reached := map[string]bool{}
 	for i := range s.file.Cases {
@@ -36,20 +37,20 @@ func (s *Suite) Coverage() Coverage {
 		}
 	}
 	var c Coverage
-	for _, name := range sorted(reached) {
+	for _, name := range sortedKeys(reached) {
 		if !reached[name] {
 			continue
 		}
 		t := s.set.Trees[name]
-		ends := leading(t)
+		reachesEnd := findNodesReachingEnd(t)
 		for _, id := range slices.Sorted(maps.Keys(t.Nodes)) {
-			gap := Gap{Journey: name, Node: title(s.set, name, id), DeadEnd: !ends[id]}
-			for _, outcome := range s.outcomes(t, id) {
+			gap := CoverageGap{Journey: name, Node: nodeDisplayName(s.set, name, id), DeadEnd: !reachesEnd[id]}
+			for _, outcome := range s.connectedOutcomes(t, id) {
 				c.Outcomes++
-				if s.taken[exit{name, id, short(outcome)}] {
+				if s.covered[transition{name, id, trimOutcomeID(outcome)}] {
 					c.Taken++
 				} else {
-					gap.Outcomes = append(gap.Outcomes, short(outcome))
+					gap.Outcomes = append(gap.Outcomes, trimOutcomeID(outcome))
 				}
 			}
 			if gap.Outcomes != nil || gap.DeadEnd {
@@ -60,8 +61,8 @@ func (s *Suite) Coverage() Coverage {
 	return c
 }
 
-// outcomes are those of a node that lead somewhere.
-func (s *Suite) outcomes(t *tree.Tree, id tree.NodeID) []tree.Outcome {
+// connectedOutcomes returns the outcomes of a node that are connected to a next node.
+func (s *Suite) connectedOutcomes(t *tree.Tree, id tree.NodeID) []tree.Outcome {
 	connected := t.Nodes[id].Connections
 	d, _ := s.set.Describe(s.set.Nodes[id], nodes.Builtin())
 	if len(d.Outcomes) == 0 {
@@ -70,41 +71,41 @@ func (s *Suite) outcomes(t *tree.Tree, id tree.NodeID) []tree.Outcome {
 	return slices.DeleteFunc(d.Outcomes, func(o tree.Outcome) bool { return connected[o] == "" })
 }
 
-// leading are the nodes of a tree from which an end can be reached.
-func leading(t *tree.Tree) map[tree.NodeID]bool {
-	ends := map[tree.NodeID]bool{tree.Success: true, tree.Failure: true}
+// findNodesReachingEnd returns the set of nodes in t from which Success or Failure can be reached.
+func findNodesReachingEnd(t *tree.Tree) map[tree.NodeID]bool {
+	reachesEnd := map[tree.NodeID]bool{tree.Success: true, tree.Failure: true}
 	for changed := true; changed; {
 		changed = false
 		for id, v := range t.Nodes {
 			for _, next := range v.Connections {
-				if ends[next] && !ends[id] {
-					ends[id], changed = true, true
+				if reachesEnd[next] && !reachesEnd[id] {
+					reachesEnd[id], changed = true, true
 				}
 			}
 		}
 	}
-	return ends
+	return reachesEnd
 }
 
-// exit is a node that was left by an outcome, which is short.
-type exit struct {
+// transition records that a login left a node through an outcome.
+type transition struct {
 	tree    string
 	node    tree.NodeID
 	outcome string
 }
 
-// short is an outcome without the id that newer pages put before it.
-func short(o tree.Outcome) string {
-	if text := string(o); len(text) > 37 && tree.IsUUID(tree.NodeID(text[:36])) {
-		return text[37:]
+// trimOutcomeID returns an outcome without the UUID prefix that newer page nodes add to it.
+func trimOutcomeID(o tree.Outcome) string {
+	if s := string(o); len(s) > 37 && tree.IsUUID(tree.NodeID(s[:36])) {
+		return s[37:]
 	}
 	return string(o)
 }
 
-// title is what people call a node.
-func title(set *tree.Set, name string, id tree.NodeID) string {
-	t := set.Trees[name]
-	if t == nil { // one of the server's step-up trees, whose node IDs are their names
+// nodeDisplayName returns the name of a node for reports: its display name, or else its type or ID.
+func nodeDisplayName(set *tree.Set, treeName string, id tree.NodeID) string {
+	t := set.Trees[treeName]
+	if t == nil { // the server's internal step-up trees are not in the set, and their node IDs are readable names
 		return string(id)
 	}
 	v := t.Nodes[id]

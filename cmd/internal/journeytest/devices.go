@@ -17,100 +17,104 @@ import (
 	"sojourn/internal/users/passkey/passkeytest"
 )
 
-// Devices that users of a case have, and that answer for them.
+// These are the simulated authenticators that a test user can own and that can answer callbacks.
 const (
-	theApp     = "app"
-	thePasskey = "passkey"
-	thePhone   = "phone"
+	deviceApp     = "app"
+	devicePasskey = "passkey"
+	devicePhone   = "phone"
 )
 
-// The page that a case's browser shows.
+// These constants locate the simulated login page.
 const (
-	host   = "login.example.com"
-	origin = "https://" + host
+	loginHost   = "login.example.com"
+	loginOrigin = "https://" + loginHost
 )
 
-// recoveryCode is that of each device, and period how long a code of an app is good.
+// recoveryCode is the recovery code of every simulated device, and totpPeriod is the TOTP time step
+// of the simulated authenticator app.
 const (
 	recoveryCode = "recovery-code"
-	period       = 30 * time.Second
+	totpPeriod   = 30 * time.Second
 )
 
 func newPasskey() *passkeytest.Authenticator {
 	a := passkeytest.New(1)
-	a.Origin, a.Domain = origin, host
+	a.Origin, a.Domain = loginOrigin, loginHost
 	return a
 }
 
-// profile is what a user has who owns a device.
-func profile(device, user string) (factor.Kind, string, error) {
+// newDeviceProfile returns the kind and the stored JSON profile of a simulated device that is
+// enrolled for a user.
+func newDeviceProfile(device, username string) (factor.Kind, string, error) {
 	d := factor.Device{UUID: device, Name: device, RecoveryCodes: []string{recoveryCode}}
 	kind := factor.OATH
 	switch device {
-	case theApp:
+	case deviceApp:
 		d.Secret = "3132333435363738393031323334353637383930"
-	case thePhone:
+	case devicePhone:
 		kind = factor.Push
 		d.Secret = factor.Secret(base64.StdEncoding.EncodeToString(newPhone().Secret))
-		d = d.WithExtraField(factor.FieldMechanismID, thePhone).WithExtraField(factor.FieldPushAddress, thePhone)
-	case thePasskey:
+		d = d.WithExtraField(factor.FieldMechanismID, devicePhone).WithExtraField(factor.FieldPushAddress, devicePhone)
+	case devicePasskey:
 		kind = factor.WebAuthn
 		challenge := base64.StdEncoding.EncodeToString([]byte("a challenge"))
-		posted, err := passkey.ParseResponse(newPasskey().Register(map[string]any{"challenge": challenge, "userId": passkey.UserHandle(user)}))
+		response, err := passkey.ParseResponse(newPasskey().Register(map[string]any{"challenge": challenge, "userId": passkey.UserHandle(username)}))
 		if err != nil {
 			return "", "", err
 		}
 		algorithm, _ := passkey.Algorithm("ES256")
-		made, err := passkey.RelyingParty{Origins: []string{origin}}.Register(posted, challenge, []int{algorithm})
+		registered, err := passkey.RelyingParty{Origins: []string{loginOrigin}}.Register(response, challenge, []int{algorithm})
 		if err != nil {
 			return "", "", err
 		}
-		d.CredentialID, d.Key = made.ID, made.Key
+		d.CredentialID, d.Key = registered.ID, registered.Key
 	default:
-		return "", "", fmt.Errorf("the device must be %s, %s or %s, not %q", theApp, thePasskey, thePhone, device)
+		return "", "", fmt.Errorf("the device must be %s, %s or %s, not %q", deviceApp, devicePasskey, devicePhone, device)
 	}
-	text, err := json.Marshal(d)
-	return kind, string(text), err
+	encoded, err := json.Marshal(d)
+	return kind, string(encoded), err
 }
 
-// use is what a device answers to a page.
-func (l *local) use(device string, asked []callback.Callback) (string, error) {
-	if device == theApp {
-		return l.code()
+// deviceAnswer returns the simulated device's answer to callbacks: a TOTP code for the
+// authenticator app, and otherwise a WebAuthn registration or assertion.
+func (d *localDriver) deviceAnswer(device string, callbacks []callback.Callback) (string, error) {
+	if device == deviceApp {
+		return d.nextTOTPCode()
 	}
-	data := map[string]any{"challenge": l.now.Values.GetString("web-authn-challenge"), "userId": passkey.UserHandle(l.user())}
-	if slices.ContainsFunc(asked, makesPasskey) {
-		return l.world.passkey.Register(data), nil
+	data := map[string]any{"challenge": d.login.Values.GetString("web-authn-challenge"), "userId": passkey.UserHandle(d.username())}
+	if slices.ContainsFunc(callbacks, isPasskeyRegistration) {
+		return d.sandbox.passkey.Register(data), nil
 	}
-	return l.world.passkey.Authenticate(data), nil
+	return d.sandbox.passkey.Authenticate(data), nil
 }
 
-// makesPasskey reports whether a page wants a new passkey.
-func makesPasskey(c callback.Callback) bool {
+// isPasskeyRegistration reports whether a callback asks the browser to create a new passkey.
+func isPasskeyRegistration(c callback.Callback) bool {
 	raw, err := json.Marshal(c.Output)
 	return err == nil && (strings.Contains(string(raw), "credentials.create(") || strings.Contains(string(raw), "webauthn_registration"))
 }
 
-// user is whom the journey is about.
-func (l *local) user() string {
-	c := node.Context{Ending: &l.now.Ending, State: &l.now.Values, Request: l.env.Request}
+// username returns the name of the user who is logging in.
+func (d *localDriver) username() string {
+	c := node.Context{Ending: &d.login.Ending, State: &d.login.Values, Request: d.env.Request}
 	return c.User()
 }
 
-// code is the next one that the user's app shows, or the one that is about to be registered.
-func (l *local) code() (string, error) {
-	l.world.now = l.world.now.Add(period)
+// nextTOTPCode advances the clock by one time step and returns the code of the authenticator app
+// that is being registered, or else of the user's enrolled app.
+func (d *localDriver) nextTOTPCode() (string, error) {
+	d.sandbox.now = d.sandbox.now.Add(totpPeriod)
 	var app factor.Device
-	text, err := base64.StdEncoding.DecodeString(l.now.Values.GetString("oathDeviceProfile"))
-	if err == nil && len(text) > 0 {
-		err = json.Unmarshal(text, &app)
-	} else if who, unknown := l.world.users.Lookup(context.Background(), "", l.user()); unknown == nil {
-		if apps := factor.Devices(who, factor.OATH); len(apps) > 0 {
+	profileJSON, err := base64.StdEncoding.DecodeString(d.login.Values.GetString("oathDeviceProfile"))
+	if err == nil && len(profileJSON) > 0 {
+		err = json.Unmarshal(profileJSON, &app)
+	} else if user, lookupErr := d.sandbox.users.Lookup(context.Background(), "", d.username()); lookupErr == nil {
+		if apps := factor.Devices(user, factor.OATH); len(apps) > 0 {
 			app = apps[0]
 		}
 	}
 	if err == nil && app.Secret == "" {
 		err = errors.New("the user has no authenticator app")
 	}
-	return app.TOTPCode(l.world.now, period), err
+	return app.TOTPCode(d.sandbox.now, totpPeriod), err
 }

@@ -1,10 +1,10 @@
-// Package journeytest runs cases that people write for their journeys: what a client
-// answers, what it should be asked, and how it should end.
+// Package journeytest runs the test cases that users write for their journeys. A case specifies the
+// callbacks to expect, the answers to submit and the expected result.
 //
-// [Read] reads a file of cases. A [Suite] has them and the journeys that they are about,
-// and runs each case in a world made of values: users, answers to calls and variables
-// come from the file, mails are kept, clock and chance are always the same. [At] runs
-// the same cases at a server, which tells less.
+// [ParseFile] parses a file of test cases. A [Suite] runs them in a deterministic in-memory
+// environment: users, HTTP responses and variables come from the file, emails are captured, and the
+// clock and random numbers are fixed. [RunRemote] runs the same cases against a server, where only
+// what a client sees can be checked.
 //
-// What the files look like is said in docs/guides/testing-journeys.md.
+// docs/guides/testing-journeys.md describes the file format.
 package journeytest

@@ -8,60 +8,62 @@ import (
 	"sojourn/internal/realm"
 )
 
-// documents are those of one realm, as a cluster's store would have them.
-type documents map[place]realm.Document
+// documentStore is an in-memory replacement for the replicated store. It holds the configuration
+// documents of one realm.
+type documentStore map[documentKey]realm.Document
 
-type place struct {
+type documentKey struct {
 	kind realm.DocumentKind
 	id   string
 }
 
-func newDocuments(r realm.Name, e tree.Export, types tree.Types) (documents, error) {
-	d := documents{{realm.KindRealm, string(r)}: {Kind: realm.KindRealm, ID: string(r), Body: []byte("{}")}}
-	for _, j := range e.Journeys {
+func newDocumentStore(r realm.Name, export tree.Export, types tree.Types) (documentStore, error) {
+	d := documentStore{{realm.KindRealm, string(r)}: {Kind: realm.KindRealm, ID: string(r), Body: []byte("{}")}}
+	for _, j := range export.Journeys {
 		all, err := j.Documents(r, types)
 		if err != nil {
 			return nil, fmt.Errorf("journey %q: %w", j.Tree.Name, err)
 		}
-		for _, one := range append(all, j.ProviderDocuments(r)...) {
-			one.Rev = "1"
-			d[place{one.Kind, one.ID}] = one
+		for _, doc := range append(all, j.ProviderDocuments(r)...) {
+			doc.Rev = "1"
+			d[documentKey{doc.Kind, doc.ID}] = doc
 		}
 	}
 	return d, nil
 }
 
-// Documents is described at catalog.Documents, as are the others.
-func (d documents) Documents(_ context.Context, kind realm.DocumentKind, _ realm.Name) ([]realm.Document, error) {
+// Documents returns all documents of a kind. This method and those below implement
+// catalog.DocumentStore.
+func (d documentStore) Documents(_ context.Context, kind realm.DocumentKind, _ realm.Name) ([]realm.Document, error) {
 	var all []realm.Document
-	for at, one := range d {
-		if at.kind == kind {
-			all = append(all, one)
+	for key, doc := range d {
+		if key.kind == kind {
+			all = append(all, doc)
 		}
 	}
 	return all, nil
 }
 
-func (d documents) Document(_ context.Context, kind realm.DocumentKind, _ realm.Name, id string) (realm.Document, error) {
-	one, ok := d[place{kind, id}]
+func (d documentStore) Document(_ context.Context, kind realm.DocumentKind, _ realm.Name, id string) (realm.Document, error) {
+	doc, ok := d[documentKey{kind, id}]
 	if !ok {
-		return one, realm.ErrNoDocument
+		return doc, realm.ErrNoDocument
 	}
-	return one, nil
+	return doc, nil
 }
 
-func (d documents) PutDocument(_ context.Context, one realm.Document, _ realm.Precondition) (realm.Document, bool, error) {
-	d[place{one.Kind, one.ID}] = one
-	return one, true, nil
+func (d documentStore) PutDocument(_ context.Context, doc realm.Document, _ realm.Precondition) (realm.Document, bool, error) {
+	d[documentKey{doc.Kind, doc.ID}] = doc
+	return doc, true, nil
 }
 
-func (d documents) DeleteDocument(_ context.Context, kind realm.DocumentKind, _ realm.Name, id string, _ realm.Precondition) (realm.Document, error) {
-	was := d[place{kind, id}]
-	delete(d, place{kind, id})
-	return was, nil
+func (d documentStore) DeleteDocument(_ context.Context, kind realm.DocumentKind, _ realm.Name, id string, _ realm.Precondition) (realm.Document, error) {
+	deleted := d[documentKey{kind, id}]
+	delete(d, documentKey{kind, id})
+	return deleted, nil
 }
 
-func (d documents) ViewDocuments(ctx context.Context, read func(get realm.DocumentGetter) error) error {
+func (d documentStore) ViewDocuments(ctx context.Context, read func(get realm.DocumentGetter) error) error {
 	return read(func(kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error) {
 		return d.Document(ctx, kind, r, id)
 	})

@@ -7,34 +7,38 @@ import (
 	"sojourn/actors/callback"
 )
 
-// player is where a journey runs: in this process or at a server.
-type player interface {
+// driver runs one login for a test case, either in this process or against a server.
+type driver interface {
 	start(ctx context.Context) (reply, error)
 	answer(ctx context.Context, answers []callback.Answer) (reply, error)
-	resume(ctx context.Context, elsewhere bool) (reply, error)
-	// state is what the journey's state has under a key.
-	state(key string) (any, error)
-	// use is what a device of the user answers to a page.
-	use(device string, asked []callback.Callback) (string, error)
-	// meanwhile does what a step says of a provider or a phone. text says why that cannot be.
-	meanwhile(ctx context.Context, s *step, asked []callback.Callback) (text string, err error)
-	// check compares all that a client does not see with what the case says.
-	check(end reply) (faults []string)
+	resume(ctx context.Context, inOtherBrowser bool) (reply, error)
+	// stateValue returns the value of key in the login's node state.
+	stateValue(key string) (any, error)
+	// deviceAnswer returns the answer of the user's simulated device to callbacks.
+	deviceAnswer(device string, callbacks []callback.Callback) (string, error)
+	// runOutOfBandAction performs the step's action at an identity provider or on the user's phone.
+	// A non-empty mismatch explains why the action is not possible.
+	runOutOfBandAction(ctx context.Context, s *step, callbacks []callback.Callback) (mismatch string, err error)
+	// checkSideEffects compares what a client cannot see, such as emails, stored users and session
+	// properties, with the test case's expectations.
+	checkSideEffects(end reply) (failures []string)
 }
 
-// errUnseen says that a case needs what a server does not tell.
-var errUnseen = errors.New("not available when testing against a server")
+// errUnsupportedRemotely is returned if a test case needs a feature that is not available against a
+// real server.
+var errUnsupportedRemotely = errors.New("not available when testing against a server")
 
-// reply is what a journey has come to.
+// reply is the state of a login after a step: waiting for answers, suspended or ended.
 type reply struct {
-	asked     []callback.Callback
+	callbacks []callback.Callback
 	header    string
 	suspended bool
-	// ended says how, when the journey is over, and message what a failure tells. cause
-	// is for who wrote the journey: an error has ended it, and no outcome. A server does not
-	// tell one from the other: such a reply is blind.
-	ended, message string
-	cause          error
-	blind          bool
-	session        func(property string) string
+	// result is resultSuccess or resultFailure once the login has ended, and message is the failure
+	// message that the user sees. cause is the error, if an error ended the login instead of an
+	// outcome. causeUnknown is true for a failure on a remote server, which does not reveal the
+	// cause.
+	result, message string
+	cause           error
+	causeUnknown    bool
+	sessionProperty func(property string) string
 }

@@ -12,112 +12,118 @@ import (
 	"sojourn/internal/realm"
 )
 
-// File is a file of cases.
+// File is a parsed file of journey test cases.
 type File struct {
-	// Journeys are the exports that have the journeys, relative to the file.
+	// Journeys lists the paths of the files or directories that define the journeys under test,
+	// relative to the test file.
 	Journeys []string
 	Realm    realm.Name
 	Cases    []Case
 
-	journey            string
-	users              map[string]user
+	defaultJourney     string
+	users              map[string]userSpec
 	providers          []string
 	variables, secrets map[string]string
 }
 
-// Case is one run of a journey, and what should come of it. What a case does not say is
-// not looked at.
+// Case is one test case: a single login and its expected results. Anything that the case does not
+// specify is not checked.
 type Case struct {
 	Name string
 	Line int
 
-	journey    string
-	signedIn   string // who is, as the case begins
-	readOnly   bool   // no user can be stored
-	headers    map[string]textfile.Texts
-	parameters map[string]textfile.Texts
-	steps      []step
-	end        ending
-	session    map[string]string
-	state      map[string]value
-	calls      []call
-	mails      []sent // nil: any
-	stored     map[string]user
+	journey      string
+	signedInUser string // name of the user who already has a session when the case starts
+	readOnly     bool   // the user store rejects all writes
+	headers      map[string]textfile.StringList
+	parameters   map[string]textfile.StringList
+	steps        []step
+	wantEnd      expectedEnd
+	wantSession  map[string]string
+	wantState    map[string]jsonValue
+	calls        []httpCall
+	wantEmails   []email // emails that the login must send; nil skips the check
+	wantUsers    map[string]userSpec
 }
 
-// value is any value as JSON has it.
-type value struct{ any }
+// jsonValue is a YAML value, converted to the Go types that encoding/json decodes to.
+type jsonValue struct{ any }
 
-// UnmarshalYAML reads a value.
-func (v *value) UnmarshalYAML(n *yaml.Node) error {
-	plain, err := textfile.Plain(n)
+// UnmarshalYAML decodes any YAML value as if it were JSON.
+func (v *jsonValue) UnmarshalYAML(n *yaml.Node) error {
+	plain, err := textfile.ToJSONValue(n)
 	if err != nil {
 		return err
 	}
-	text, err := json.Marshal(plain) // whose numbers become those of what it is compared with
+	data, err := json.Marshal(plain) // the JSON round trip makes numbers float64, like those that they are compared with
 	if err != nil {
 		return err
 	}
-	return json.Unmarshal(text, &v.any)
+	return json.Unmarshal(data, &v.any)
 }
 
-// step is one request of the client.
+// step is one request that the client sends in a test case.
 type step struct {
-	resume  bool
-	away    bool       // in another browser, where nobody is signed in
-	ask     []question // nil: anything
-	header  string
-	answers []answer // nil: none
-	// What somebody does elsewhere before the answers are sent: the claims of a provider, or a word.
-	provider value
-	phone    string
+	resume         bool
+	inOtherBrowser bool               // resume the login in another browser, which has no session
+	wantCallbacks  []expectedCallback // nil accepts any callbacks
+	wantHeader     string
+	answers        []answer // nil if the step specifies no answers
+	// providerClaims and phoneAction specify what the user does outside the login page before the
+	// answers are sent. providerClaims holds the claims that an identity provider returns, or
+	// "deny".
+	providerClaims jsonValue
+	phoneAction    string
 }
 
-func (s *step) isElsewhere() bool { return s.phone != "" || s.provider.any != nil }
+func (s *step) hasOutOfBandAction() bool { return s.phoneAction != "" || s.providerClaims.any != nil }
 
-// question is what a callback should be. An empty text is any.
-type question struct{ callback, text string }
+// expectedCallback describes a callback that a step expects. An empty prompt matches any prompt.
+type expectedCallback struct{ callbackType, prompt string }
 
-// answer fills in one callback.
+// answer specifies the value to submit for one callback.
 type answer struct {
-	to    string // its type, text or attribute; empty: the next one
-	keep  bool   // as it came
-	state string // the value is what the journey's state has here
-	use   string // the device that answers
-	text  string
+	target      string // type, prompt or attribute name of the callback; empty selects the callback by position
+	keepDefault bool   // submit the callback's default value unchanged
+	stateKey    string // submit the value that the journey's state has under this key
+	device      string // submit the answer of this simulated device
+	literal     string
 }
 
-// ending is how a case should end; the zero value is not said.
-type ending struct {
-	how     string
-	message string // of a failure or an error; empty: any
+// expectedEnd is the expected result of a test case. The zero value means that the case specifies
+// none.
+type expectedEnd struct {
+	result  string
+	message string // expected failure or error message; empty matches any message
 }
 
-// How journeys end.
+// These are the results that a test case can expect.
 const (
-	success   = "success"
-	failure   = "failure"
-	broken    = "error" // a failure that no outcome of a tree leads to
-	suspended = "suspended"
+	resultSuccess   = "success"
+	resultFailure   = "failure"
+	resultError     = "error" // the login failed with an error instead of reaching the Failure node
+	resultSuspended = "suspended"
 )
 
-// call is one that a script should make, and what it gets.
-type call struct {
-	request string // "POST https://…"
-	sent    value
-	status  int
-	headers map[string]textfile.Texts
-	body    value
-	down    bool
+// httpCall is an HTTP request that a script is expected to make, with the response to return.
+type httpCall struct {
+	request     string // method and URL, such as "POST https://api.example.com/check"
+	wantBody    jsonValue
+	status      int
+	headers     map[string]textfile.StringList
+	body        jsonValue
+	unreachable bool
 }
 
-// sent is a mail that should be there; empty texts are any.
-type sent struct{ template, to, subject, text string }
+// email is an email that was sent or is expected. In an expected email, empty fields match
+// anything.
+type email struct{ template, to, subject, body string }
 
-// Read reads a file of cases. Errors are *textfile.YAMLError where they have a line.
-func Read(text []byte) (File, error) {
+// ParseFile parses a YAML file of journey test cases. Errors that have a line number are of type
+// *textfile.YAMLError.
+func ParseFile(data []byte) (File, error) {
 	f := File{Realm: realm.Root}
-	n, err := textfile.YAML(text)
+	n, err := textfile.ParseYAML(data)
 	if err == nil && n == nil {
 		err = errors.New("the file is empty")
 	}
@@ -125,9 +131,9 @@ func Read(text []byte) (File, error) {
 		return f, err
 	}
 	var name string
-	var journeys textfile.Texts
-	err = textfile.Members(n, map[string]any{
-		"journeys": &journeys, "realm": &name, "journey": &f.journey, "users": &f.users, "providers": &f.providers,
+	var journeys textfile.StringList
+	err = textfile.DecodeFields(n, map[string]any{
+		"journeys": &journeys, "realm": &name, "journey": &f.defaultJourney, "users": &f.users, "providers": &f.providers,
 		"variables": &f.variables, "secrets": &f.secrets, "cases": &f.Cases,
 	})
 	if err != nil {
@@ -141,32 +147,33 @@ func Read(text []byte) (File, error) {
 	for i := range f.Cases {
 		c := &f.Cases[i]
 		if c.journey == "" {
-			c.journey = f.journey
+			c.journey = f.defaultJourney
 		}
 		if c.journey == "" {
-			return f, &textfile.YAMLError{Line: c.Line, Text: "journey is missing: set it in this case, or at the top of the file for all cases"}
+			return f, &textfile.YAMLError{Line: c.Line, Message: "journey is missing: set it in this case, or at the top of the file for all cases"}
 		}
 	}
 	if len(f.Cases) == 0 {
-		return f, textfile.Fault(n, "cases are missing")
+		return f, textfile.NodeErrorf(n, "cases are missing")
 	}
 	return f, nil
 }
 
-// user has the attributes of one, with its password and status.
-type user map[string]textfile.Texts
+// userSpec describes a test user by attribute name. It can include the keys "password", "status"
+// and "devices".
+type userSpec map[string]textfile.StringList
 
-// UnmarshalYAML reads a user: a password alone, or attributes.
-func (u *user) UnmarshalYAML(n *yaml.Node) error {
+// UnmarshalYAML accepts either a password or a mapping of attributes.
+func (u *userSpec) UnmarshalYAML(n *yaml.Node) error {
 	if n.Kind == yaml.ScalarNode {
-		*u = user{"password": {n.Value}}
+		*u = userSpec{"password": {n.Value}}
 		return nil
 	}
-	all, err := textfile.Pairs(n)
-	*u = user{}
-	for _, p := range all {
-		var values textfile.Texts
-		if err = p.Read(&values); err != nil {
+	pairs, err := textfile.MappingPairs(n)
+	*u = userSpec{}
+	for _, p := range pairs {
+		var values textfile.StringList
+		if err = p.Decode(&values); err != nil {
 			return err
 		}
 		(*u)[p.Name()] = values
@@ -174,85 +181,89 @@ func (u *user) UnmarshalYAML(n *yaml.Node) error {
 	return err
 }
 
-// UnmarshalYAML reads a case.
+// UnmarshalYAML decodes a test case and records its line number. The case must have a name.
 func (c *Case) UnmarshalYAML(n *yaml.Node) error {
 	c.Line = n.Line
-	err := textfile.Members(n, map[string]any{
-		"name": &c.Name, "journey": &c.journey, "signedIn": &c.signedIn, "readOnly": &c.readOnly, "headers": &c.headers, "parameters": &c.parameters, "steps": &c.steps,
-		"end": &c.end, "session": &c.session, "state": &c.state, "calls": &c.calls, "mails": &c.mails, "stored": &c.stored,
+	err := textfile.DecodeFields(n, map[string]any{
+		"name": &c.Name, "journey": &c.journey, "signedIn": &c.signedInUser, "readOnly": &c.readOnly, "headers": &c.headers, "parameters": &c.parameters, "steps": &c.steps,
+		"end": &c.wantEnd, "session": &c.wantSession, "state": &c.wantState, "calls": &c.calls, "mails": &c.wantEmails, "stored": &c.wantUsers,
 	})
 	if err == nil && c.Name == "" {
-		err = textfile.Fault(n, "the case needs a name")
+		err = textfile.NodeErrorf(n, "the case needs a name")
 	}
 	return err
 }
 
-// UnmarshalYAML reads a list of answers, "resume", or what is asked and answered.
+// UnmarshalYAML accepts a list of answers, the string "resume" or "resume elsewhere", or a mapping
+// with the keys ask, answer, header, provider and phone.
 func (s *step) UnmarshalYAML(n *yaml.Node) error {
 	switch {
 	case n.Kind == yaml.SequenceNode:
-		return s.readAnswers(n)
+		return s.parseAnswers(n)
 	case n.Kind == yaml.ScalarNode && (n.Value == "resume" || n.Value == "resume elsewhere"):
-		s.resume, s.away = true, n.Value != "resume"
+		s.resume, s.inOtherBrowser = true, n.Value != "resume"
 		return nil
 	case n.Kind != yaml.MappingNode:
-		return textfile.Fault(n, `a step must be a list of answers, "resume", or a mapping with ask and answer, not %s`, textfile.Shape(n))
+		return textfile.NodeErrorf(n, `a step must be a list of answers, "resume", or a mapping with ask and answer, not %s`, textfile.DescribeNode(n))
 	}
-	var ask, answers yaml.Node
-	err := textfile.Members(n, map[string]any{"ask": &ask, "answer": &answers, "header": &s.header, "provider": &s.provider, "phone": &s.phone})
-	if _, claims := s.provider.any.(map[string]any); err == nil && !claims && s.provider.any != nil && s.provider.any != denied {
-		err = textfile.Fault(n, "provider must be the user's claims, such as {sub: 1}, or %q", denied)
+	var expected, answers yaml.Node
+	err := textfile.DecodeFields(n, map[string]any{"ask": &expected, "answer": &answers, "header": &s.wantHeader, "provider": &s.providerClaims, "phone": &s.phoneAction})
+	if _, isClaims := s.providerClaims.any.(map[string]any); err == nil && !isClaims && s.providerClaims.any != nil && s.providerClaims.any != actionDeny {
+		err = textfile.NodeErrorf(n, "provider must be the user's claims, such as {sub: 1}, or %q", actionDeny)
 	}
-	if words := []string{scanned, approved, denied, wrongNumber, ignored}; err == nil && s.phone != "" && !slices.Contains(words, s.phone) {
-		err = textfile.Fault(n, "phone must be one of %s, not %q", strings.Join(words, ", "), s.phone)
+	if actions := []string{actionScan, actionApprove, actionDeny, actionWrongNumber, actionIgnore}; err == nil && s.phoneAction != "" && !slices.Contains(actions, s.phoneAction) {
+		err = textfile.NodeErrorf(n, "phone must be one of %s, not %q", strings.Join(actions, ", "), s.phoneAction)
 	}
-	if s.isElsewhere() {
+	if s.hasOutOfBandAction() {
 		s.answers = []answer{}
 	}
-	if err == nil && !ask.IsZero() {
-		s.ask, err = questions(&ask)
+	if err == nil && !expected.IsZero() {
+		s.wantCallbacks, err = parseExpectedCallbacks(&expected)
 	}
 	if err == nil && !answers.IsZero() {
-		err = s.readAnswers(&answers)
+		err = s.parseAnswers(&answers)
 	}
 	return err
 }
 
-// questions reads callbacks: types, or types with their texts.
-func questions(n *yaml.Node) ([]question, error) {
-	all := []question{}
+// parseExpectedCallbacks parses the "ask" key of a step: a callback type, a mapping from callback
+// types to prompts, or a list of these.
+func parseExpectedCallbacks(n *yaml.Node) ([]expectedCallback, error) {
+	all := []expectedCallback{}
 	switch n.Kind {
 	case yaml.SequenceNode:
-		for _, one := range n.Content {
-			more, err := questions(one)
+		for _, item := range n.Content {
+			more, err := parseExpectedCallbacks(item)
 			if err != nil {
 				return nil, err
 			}
 			all = append(all, more...)
 		}
 	case yaml.MappingNode:
-		members, err := textfile.Pairs(n)
+		pairs, err := textfile.MappingPairs(n)
 		if err != nil {
 			return nil, err
 		}
-		for _, p := range members {
-			all = append(all, question{p.Name(), p.Value.Value})
+		for _, p := range pairs {
+			all = append(all, expectedCallback{p.Name(), p.Value.Value})
 		}
 	case yaml.DocumentNode, yaml.AliasNode, yaml.ScalarNode:
-		all = append(all, question{callback: n.Value})
+		all = append(all, expectedCallback{callbackType: n.Value})
 	}
 	return all, nil
 }
 
-func (s *step) readAnswers(n *yaml.Node) error {
+// parseAnswers sets s.answers from a single answer, a list of answers in callback order, or a
+// mapping from callbacks to answers.
+func (s *step) parseAnswers(n *yaml.Node) error {
 	s.answers = []answer{}
 	if n.Kind != yaml.MappingNode {
 		list := []*yaml.Node{n}
 		if n.Kind == yaml.SequenceNode {
 			list = n.Content
 		}
-		for _, one := range list {
-			a, err := readAnswer(one)
+		for _, item := range list {
+			a, err := parseAnswer(item)
 			if err != nil {
 				return err
 			}
@@ -260,71 +271,73 @@ func (s *step) readAnswers(n *yaml.Node) error {
 		}
 		return nil
 	}
-	all, err := textfile.Pairs(n)
-	for _, p := range all {
-		a, fault := readAnswer(p.Value)
+	pairs, err := textfile.MappingPairs(n)
+	for _, p := range pairs {
+		a, answerErr := parseAnswer(p.Value)
 		if err == nil {
-			err = fault
+			err = answerErr
 		}
-		a.to = p.Name()
+		a.target = p.Name()
 		s.answers = append(s.answers, a)
 	}
 	return err
 }
 
-func readAnswer(n *yaml.Node) (answer, error) {
+func parseAnswer(n *yaml.Node) (answer, error) {
 	var a answer
 	switch n.Kind {
 	case yaml.MappingNode:
-		return a, textfile.Members(n, map[string]any{"state": &a.state, "use": &a.use})
+		return a, textfile.DecodeFields(n, map[string]any{"state": &a.stateKey, "use": &a.device})
 	case yaml.ScalarNode:
-		a.text, a.keep = n.Value, n.ShortTag() == "!!null"
+		a.literal, a.keepDefault = n.Value, n.ShortTag() == "!!null"
 		return a, nil
 	case yaml.DocumentNode, yaml.AliasNode, yaml.SequenceNode:
 	}
-	return a, textfile.Fault(n, "an answer must be a string, {state: KEY} or {use: DEVICE}, not %s", textfile.Shape(n))
+	return a, textfile.NodeErrorf(n, "an answer must be a string, {state: KEY} or {use: DEVICE}, not %s", textfile.DescribeNode(n))
 }
 
-// UnmarshalYAML reads how a case ends, alone or with a message.
-func (e *ending) UnmarshalYAML(n *yaml.Node) error {
-	e.how = n.Value
+// UnmarshalYAML accepts a result such as "success", or a mapping from "failure" or "error" to the
+// expected message.
+func (e *expectedEnd) UnmarshalYAML(n *yaml.Node) error {
+	e.result = n.Value
 	if n.Kind == yaml.MappingNode {
-		e.how = failure
-		if len(n.Content) > 0 && n.Content[0].Value == broken {
-			e.how = broken
+		e.result = resultFailure
+		if len(n.Content) > 0 && n.Content[0].Value == resultError {
+			e.result = resultError
 		}
-		return textfile.Members(n, map[string]any{e.how: &e.message})
+		return textfile.DecodeFields(n, map[string]any{e.result: &e.message})
 	}
-	if e.how != success && e.how != failure && e.how != broken && e.how != suspended {
-		return textfile.Fault(n, "the expected result must be success, failure, error or suspended, not %s", textfile.Shape(n))
+	if e.result != resultSuccess && e.result != resultFailure && e.result != resultError && e.result != resultSuspended {
+		return textfile.NodeErrorf(n, "the expected result must be success, failure, error or suspended, not %s", textfile.DescribeNode(n))
 	}
 	return nil
 }
 
-// UnmarshalYAML reads a call: "GET https://…" alone or with what it gets.
-func (c *call) UnmarshalYAML(n *yaml.Node) error {
+// UnmarshalYAML accepts a request such as "GET https://…", either as a string or as the only key
+// of a mapping that describes the response. The default status is 200.
+func (c *httpCall) UnmarshalYAML(n *yaml.Node) error {
 	c.status, c.request = 200, n.Value
 	if n.Kind == yaml.MappingNode {
-		all, err := textfile.Pairs(n)
+		pairs, err := textfile.MappingPairs(n)
 		if err != nil {
 			return err
 		}
-		if len(all) != 1 {
-			return textfile.Fault(n, "write a call like this: POST https://api.example.com/check: {status: 200}")
+		if len(pairs) != 1 {
+			return textfile.NodeErrorf(n, "write a call like this: POST https://api.example.com/check: {status: 200}")
 		}
-		c.request = all[0].Name()
-		err = textfile.Members(all[0].Value, map[string]any{"status": &c.status, "headers": &c.headers, "body": &c.body, "sent": &c.sent, "down": &c.down})
+		c.request = pairs[0].Name()
+		err = textfile.DecodeFields(pairs[0].Value, map[string]any{"status": &c.status, "headers": &c.headers, "body": &c.body, "sent": &c.wantBody, "down": &c.unreachable})
 		if err != nil {
 			return err
 		}
 	}
 	if method, url, ok := strings.Cut(c.request, " "); !ok || method != strings.ToUpper(method) || url == "" {
-		return textfile.Fault(n, "a call must be a method and a URL, such as GET https://api.example.com/, not %s", textfile.Shape(n))
+		return textfile.NodeErrorf(n, "a call must be a method and a URL, such as GET https://api.example.com/, not %s", textfile.DescribeNode(n))
 	}
 	return nil
 }
 
-// UnmarshalYAML reads a mail.
-func (m *sent) UnmarshalYAML(n *yaml.Node) error {
-	return textfile.Members(n, map[string]any{"template": &m.template, "to": &m.to, "subject": &m.subject, "text": &m.text})
+// UnmarshalYAML decodes an expected email from the keys template, to, subject and text.
+func (m *email) UnmarshalYAML(n *yaml.Node) error {
+	return textfile.DecodeFields(n, map[string]any{"template": &m.template, "to": &m.to, "subject": &m.subject, "text": &m.body})
 }

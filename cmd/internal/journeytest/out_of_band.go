@@ -17,39 +17,41 @@ import (
 	"sojourn/internal/users/factor/phonetest"
 )
 
-// What people do while a journey waits: sign in at an identity provider, or take up their phone.
+// This file simulates what users do outside the login page while a login waits: signing in at an
+// external identity provider, or responding on their phone.
 
-// denied is what somebody does who says no, at a provider or at the phone.
-const denied = "deny"
+// actionDeny is the test step in which the user declines, at an identity provider or on the phone.
+const actionDeny = "deny"
 
-// What else they do with a phone.
+// These are the other actions that a test step can perform on the user's phone.
 const (
-	scanned     = "scan"
-	approved    = "approve"
-	wrongNumber = "wrong number"
-	ignored     = "ignore"
+	actionScan        = "scan"
+	actionApprove     = "approve"
+	actionWrongNumber = "wrong number"
+	actionIgnore      = "ignore"
 )
 
-// addProviders gives a realm identity providers of these names.
-func (d documents) addProviders(r realm.Name, names []string) error {
+// addProviders stores a fake OpenID Connect identity provider in realm r for each of names.
+func (d documentStore) addProviders(r realm.Name, names []string) error {
 	for _, name := range names {
 		body, err := realm.PrepareProviderForStorage(name, []byte(`{"_type":{"_id":"oidcConfig"},"clientId":"case","trustEmail":true,"issuer":"https://provider.example.com"}`), nil)
 		if err != nil {
 			return fmt.Errorf("providers: %w", err)
 		}
-		d[place{realm.KindIdentityProvider, name}] = realm.Document{Kind: realm.KindIdentityProvider, Realm: r, ID: name, Rev: "1", Body: body}
+		d[documentKey{realm.KindIdentityProvider, name}] = realm.Document{Kind: realm.KindIdentityProvider, Realm: r, ID: name, Rev: "1", Body: body}
 	}
 	return nil
 }
 
-// providers stand for all of them: a code is the claims that it is good for.
-type providers struct{}
+// fakeProviders simulates all external identity providers. Its authorization code is simply the
+// user's claims as JSON.
+type fakeProviders struct{}
 
-func (providers) Authorize(_ context.Context, a node.Authorize) (string, error) {
+func (fakeProviders) Authorize(_ context.Context, a node.Authorize) (string, error) {
 	return "https://provider.example.com/?state=" + a.State, nil
 }
 
-func (providers) Redeem(_ context.Context, r node.Redeem) (node.FederatedIdentity, error) {
+func (fakeProviders) Redeem(_ context.Context, r node.Redeem) (node.FederatedIdentity, error) {
 	var claims map[string]any
 	if err := json.Unmarshal([]byte(r.Proof), &claims); err != nil {
 		return node.FederatedIdentity{}, err
@@ -57,71 +59,76 @@ func (providers) Redeem(_ context.Context, r node.Redeem) (node.FederatedIdentit
 	return idp.IdentityFromClaims(r, claims)
 }
 
-// visit signs in at the provider that a page leads to. The next request brings what that says.
-func (l *local) visit(claims any, asked []callback.Callback) (text string, err error) {
-	at := slices.IndexFunc(asked, func(c callback.Callback) bool { return c.Type == callback.Redirect })
-	if at < 0 {
-		return "expected a redirect to an identity provider, but " + reply{asked: asked}.String(), nil
+// signInAtProvider simulates a sign-in at the identity provider that callbacks redirect to. It puts
+// the provider's response, with the given claims, into the parameters of the next request. It
+// returns a mismatch message if there is no redirect.
+func (d *localDriver) signInAtProvider(claims any, callbacks []callback.Callback) (mismatch string, err error) {
+	i := slices.IndexFunc(callbacks, func(c callback.Callback) bool { return c.Type == callback.Redirect })
+	if i < 0 {
+		return "expected a redirect to an identity provider, but " + reply{callbacks: callbacks}.String(), nil
 	}
-	address, _ := asked[at].Out("redirectUrl").(string)
-	to, err := url.Parse(address)
+	redirectURL, _ := callbacks[i].Out("redirectUrl").(string)
+	target, err := url.Parse(redirectURL)
 	if err != nil {
 		return "", err
 	}
 	code, err := json.Marshal(claims)
-	brought := lists(l.kase.parameters)
-	brought["state"], brought["code"] = to.Query()["state"], []string{string(code)}
-	if claims == denied {
-		brought["error"] = []string{"access_denied"}
+	params := toStringLists(d.testCase.parameters)
+	params["state"], params["code"] = target.Query()["state"], []string{string(code)}
+	if claims == actionDeny {
+		params["error"] = []string{"access_denied"}
 	}
-	l.env.Request.Parameters = brought
+	d.env.Request.Parameters = params
 	return "", err
 }
 
-// newPhone is that of all users of a case who have one.
+// newPhone returns the simulated phone for push authentication. All test users who own a phone
+// share it.
 func newPhone() phonetest.Phone {
-	return phonetest.Phone{Address: thePhone, Mechanism: thePhone, Secret: []byte(strings.Repeat("p", 32))}
+	return phonetest.Phone{Address: devicePhone, Mechanism: devicePhone, Secret: []byte(strings.Repeat("p", 32))}
 }
 
-// gateway keeps the last message to a phone.
-func (w *world) gateway(_ context.Context, _ realm.Name, _ string, values map[string]string) error {
-	w.pushed = values
+// capturePush replaces the push notification gateway, and records the most recent message.
+func (sb *sandbox) capturePush(_ context.Context, _ realm.Name, _ string, values map[string]string) error {
+	sb.lastPush = values
 	return nil
 }
 
-// phone does something with the user's.
-func (l *local) phone(ctx context.Context, what string, asked []callback.Callback) (text string, err error) {
-	w := l.world
+// actOnPhone performs a test step's action on the user's simulated phone: scanning the registration
+// QR code, or approving, denying or ignoring a push notification. It returns a mismatch message if
+// the action is not possible.
+func (d *localDriver) actOnPhone(ctx context.Context, action string, callbacks []callback.Callback) (mismatch string, err error) {
+	sb := d.sandbox
 	var post phonetest.Request
-	switch number := l.now.Values.GetString("pushNumberChallengeKey"); what {
-	case ignored:
-		w.now = w.now.Add(2*time.Minute + time.Second) // what messages last unless their nodes say more
+	switch number := d.login.Values.GetString("pushNumberChallengeKey"); action {
+	case actionIgnore:
+		sb.now = sb.now.Add(2*time.Minute + time.Second) // just past the default lifetime of a push message
 		return "", nil
-	case scanned:
+	case actionScan:
 		err = errors.New("no QR code is shown")
-		for _, c := range asked {
+		for _, c := range callbacks {
 			if code, _ := c.Out("value").(string); strings.HasPrefix(code, "pushauth:") {
-				w.phone, post, err = phonetest.Scan(code, thePhone)
+				sb.phone, post, err = phonetest.Scan(code, devicePhone)
 			}
 		}
 	default:
-		if what == wrongNumber {
+		if action == actionWrongNumber {
 			number = "0"
 		}
-		post, err = w.phone.Respond(w.pushed["id"], w.pushed["message"], map[string]any{"deny": what == denied, "challengeResponse": number})
+		post, err = sb.phone.Respond(sb.lastPush["id"], sb.lastPush["message"], map[string]any{"deny": action == actionDeny, "challengeResponse": number})
 	}
 	if err == nil {
-		err = w.pushes.HandleResponse(ctx, l.suite.file.Realm, what == scanned, post.MessageID, post.Token)
+		err = sb.pushes.HandleResponse(ctx, d.suite.file.Realm, action == actionScan, post.MessageID, post.Token)
 	}
-	if err != nil && what != wrongNumber {
-		return fmt.Sprintf("the phone cannot %s: %v", what, err), nil
+	if err != nil && action != actionWrongNumber {
+		return fmt.Sprintf("the phone cannot %s: %v", action, err), nil
 	}
 	return "", nil
 }
 
-func (l *local) meanwhile(ctx context.Context, s *step, asked []callback.Callback) (text string, err error) {
-	if s.phone != "" {
-		return l.phone(ctx, s.phone, asked)
+func (d *localDriver) runOutOfBandAction(ctx context.Context, s *step, callbacks []callback.Callback) (mismatch string, err error) {
+	if s.phoneAction != "" {
+		return d.actOnPhone(ctx, s.phoneAction, callbacks)
 	}
-	return l.visit(s.provider.any, asked)
+	return d.signInAtProvider(s.providerClaims.any, callbacks)
 }

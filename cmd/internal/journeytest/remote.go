@@ -12,58 +12,63 @@ import (
 	"sojourn/http/wire"
 )
 
-// remote runs a journey at a server.
-type remote struct {
-	client *client.Client
-	realm  string
-	kase   *Case
-	step   wire.Step
+// remoteDriver is a driver that runs a login against a server, through the REST API.
+type remoteDriver struct {
+	client   *client.Client
+	realm    string
+	testCase *Case
+	step     wire.Step
 }
 
-func (r *remote) start(ctx context.Context) (reply, error) {
-	if r.kase.signedIn != "" {
-		return reply{}, errUnseen
+func (d *remoteDriver) start(ctx context.Context) (reply, error) {
+	if d.testCase.signedInUser != "" {
+		return reply{}, errUnsupportedRemotely
 	}
 	query := url.Values{}
-	maps.Copy(query, lists(r.kase.parameters))
-	return r.read(ctx)(r.client.Start(ctx, client.Journey{Realm: r.realm, Tree: r.kase.journey, Query: query}))
+	maps.Copy(query, toStringLists(d.testCase.parameters))
+	return d.replyConverter(ctx)(d.client.Start(ctx, client.Journey{Realm: d.realm, Tree: d.testCase.journey, Query: query}))
 }
 
-func (r *remote) answer(ctx context.Context, answers []callback.Answer) (reply, error) {
+func (d *remoteDriver) answer(ctx context.Context, answers []callback.Answer) (reply, error) {
 	for i, a := range answers {
-		for j := range r.step.Callbacks[i].Input {
-			r.step.Callbacks[i].Input[j].Value = a.Values[j]
+		for j := range d.step.Callbacks[i].Input {
+			d.step.Callbacks[i].Input[j].Value = a.Values[j]
 		}
 	}
-	return r.read(ctx)(r.client.Next(ctx, r.realm, r.step))
+	return d.replyConverter(ctx)(d.client.Next(ctx, d.realm, d.step))
 }
 
-// read makes a reply of what a server says. The session of a success is ended.
-func (r *remote) read(ctx context.Context) func(wire.Reply, error) (reply, error) {
-	return func(got wire.Reply, err error) (reply, error) {
-		refused, ok := errors.AsType[*client.Error](err)
+// replyConverter returns a function that converts a server's authentication response to a reply.
+// After a successful login, the function logs the new session out.
+func (d *remoteDriver) replyConverter(ctx context.Context) func(wire.Reply, error) (reply, error) {
+	return func(resp wire.Reply, err error) (reply, error) {
+		apiErr, ok := errors.AsType[*client.Error](err)
 		switch {
-		case ok && refused.Status == http.StatusUnauthorized:
-			return reply{ended: failure, message: refused.Message, blind: true}, nil
+		case ok && apiErr.Status == http.StatusUnauthorized:
+			return reply{result: resultFailure, message: apiErr.Message, causeUnknown: true}, nil
 		case err != nil:
 			return reply{}, err
-		case got.Success != nil:
-			if got.Success.TokenID != "" {
-				_, err = r.client.Logout(ctx, got.Success.TokenID)
+		case resp.Success != nil:
+			if resp.Success.TokenID != "" {
+				_, err = d.client.Logout(ctx, resp.Success.TokenID)
 			}
-			return reply{ended: success}, err
+			return reply{result: resultSuccess}, err
 		}
-		r.step = *got.Step
-		waits := len(r.step.Callbacks) == 1 && r.step.Callbacks[0].Type == callback.SuspendedText
-		return reply{asked: r.step.Callbacks, header: r.step.Header, suspended: waits}, nil
+		d.step = *resp.Step
+		isSuspended := len(d.step.Callbacks) == 1 && d.step.Callbacks[0].Type == callback.SuspendedText
+		return reply{callbacks: d.step.Callbacks, header: d.step.Header, suspended: isSuspended}, nil
 	}
 }
 
-func (*remote) resume(context.Context, bool) (reply, error)     { return reply{}, errUnseen }
-func (*remote) state(string) (any, error)                       { return nil, errUnseen }
-func (*remote) use(string, []callback.Callback) (string, error) { return "", errUnseen }
-func (*remote) check(reply) []string                            { return nil }
+func (*remoteDriver) resume(context.Context, bool) (reply, error) {
+	return reply{}, errUnsupportedRemotely
+}
+func (*remoteDriver) stateValue(string) (any, error) { return nil, errUnsupportedRemotely }
+func (*remoteDriver) deviceAnswer(string, []callback.Callback) (string, error) {
+	return "", errUnsupportedRemotely
+}
+func (*remoteDriver) checkSideEffects(reply) []string { return nil }
 
-func (*remote) meanwhile(context.Context, *step, []callback.Callback) (string, error) {
-	return "", errUnseen
+func (*remoteDriver) runOutOfBandAction(context.Context, *step, []callback.Callback) (string, error) {
+	return "", errUnsupportedRemotely
 }

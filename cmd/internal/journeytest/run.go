@@ -11,254 +11,263 @@ import (
 	"sojourn/actors/callback"
 )
 
-// play runs the steps of a case. over is false where the case needs what the player cannot
-// tell: it has stopped there.
-func (c *Case) play(ctx context.Context, p player) (over bool, faults []string, err error) {
-	now, err := p.start(ctx)
-	if errors.Is(err, errUnseen) {
+// run runs the steps of the test case with d and returns the failed expectations. completed is
+// false if the case stopped early because it needs a feature that d does not support.
+func (c *Case) run(ctx context.Context, d driver) (completed bool, failures []string, err error) {
+	current, err := d.start(ctx)
+	if errors.Is(err, errUnsupportedRemotely) {
 		return false, nil, nil
 	}
-	var short string // what the last step has left open
+	var hint string // notes that the most recent step left callbacks unanswered
 	for i, s := range c.steps {
 		if err != nil {
 			return true, nil, err
 		}
-		var text string
-		before := short
-		short = s.short(i+1, now.asked)
-		if now, text, err = s.take(ctx, p, now, c.stopsAt(i)); errors.Is(err, errUnseen) {
+		var mismatch string
+		previousHint := hint
+		hint = s.missingAnswersHint(i+1, current.callbacks)
+		if current, mismatch, err = s.run(ctx, d, current, c.stopsAt(i)); errors.Is(err, errUnsupportedRemotely) {
 			return false, nil, nil
 		}
-		if text != "" {
-			return true, append([]string{fmt.Sprintf("step %d: %s%s", i+1, text, before)}, p.check(now)...), nil
+		if mismatch != "" {
+			return true, append([]string{fmt.Sprintf("step %d: %s%s", i+1, mismatch, previousHint)}, d.checkSideEffects(current)...), nil
 		}
 	}
 	if err != nil {
 		return true, nil, err
 	}
 	if len(c.steps) == 0 || !c.stopsAt(len(c.steps)-1) {
-		if text := c.end.judge(now); text != "" {
-			faults = []string{text + short}
+		if mismatch := c.wantEnd.describeMismatch(current); mismatch != "" {
+			failures = []string{mismatch + hint}
 		}
 	}
-	return true, append(faults, p.check(now)...), nil
+	return true, append(failures, d.checkSideEffects(current)...), nil
 }
 
-// short says which step has fewer answers than there are questions, if it has: what is left open
-// stays as it came, which may be meant.
-func (s *step) short(number int, asked []callback.Callback) string {
-	open := 0
-	for _, c := range asked {
+// missingAnswersHint returns a hint to append to a failure message if the step has fewer positional
+// answers than there are input callbacks, and otherwise "". Missing answers are not an error,
+// because the remaining callbacks keep their default values.
+func (s *step) missingAnswersHint(stepNumber int, callbacks []callback.Callback) string {
+	inputs := 0
+	for _, c := range callbacks {
 		if c.Interactive() {
-			open++
+			inputs++
 		}
 	}
-	if len(s.answers) == 0 || len(s.answers) >= open || s.answers[0].to != "" {
+	if len(s.answers) == 0 || len(s.answers) >= inputs || s.answers[0].target != "" {
 		return ""
 	}
 	answers := "answers"
 	if len(s.answers) == 1 {
 		answers = "answer"
 	}
-	return fmt.Sprintf("; step %d has %d %s to %d questions", number, len(s.answers), answers, open)
+	return fmt.Sprintf("; step %d has %d %s to %d questions", stepNumber, len(s.answers), answers, inputs)
 }
 
-// stopsAt reports whether the case is over with what the ith step asks: it is the last one
-// and has no answer, and nothing is said of an end.
+// stopsAt reports whether the test case ends after checking the callbacks of step i. That is so if
+// i is the last step, the step neither answers nor resumes, and the case specifies no expected
+// result.
 func (c *Case) stopsAt(i int) bool {
 	s := c.steps[i]
-	return i == len(c.steps)-1 && c.end.how == "" && s.answers == nil && !s.resume
+	return i == len(c.steps)-1 && c.wantEnd.result == "" && s.answers == nil && !s.resume
 }
 
-// take does one step. text says what is wrong with it.
-func (s *step) take(ctx context.Context, p player, now reply, last bool) (next reply, text string, err error) {
+// run checks the current reply against the step's expectations, and then submits the step's answers
+// or resumes the login. If isLast is true, it submits no answers. A non-empty mismatch describes
+// the failed expectation.
+func (s *step) run(ctx context.Context, d driver, current reply, isLast bool) (next reply, mismatch string, err error) {
 	switch {
-	case now.ended != "":
-		return now, now.String(), nil
-	case s.resume && !now.suspended:
-		return now, "cannot resume, because the journey is not suspended: " + now.String(), nil
+	case current.result != "":
+		return current, current.String(), nil
+	case s.resume && !current.suspended:
+		return current, "cannot resume, because the journey is not suspended: " + current.String(), nil
 	case s.resume:
-		next, err = p.resume(ctx, s.away)
+		next, err = d.resume(ctx, s.inOtherBrowser)
 		return next, "", err
-	case s.ask != nil && !s.asks(now.asked):
-		return now, now.String() + ", expected " + listed(s.ask, question.String), nil
-	case s.header != "" && s.header != now.header:
-		return now, fmt.Sprintf("the header is %q, expected %q", now.header, s.header), nil
-	case last, now.suspended && s.answers == nil:
-		return now, "", nil
-	case now.suspended:
-		return now, `the journey is suspended: add the step "resume" to continue`, nil
+	case s.wantCallbacks != nil && !s.matchesCallbacks(current.callbacks):
+		return current, current.String() + ", expected " + joinFormatted(s.wantCallbacks, expectedCallback.String), nil
+	case s.wantHeader != "" && s.wantHeader != current.header:
+		return current, fmt.Sprintf("the header is %q, expected %q", current.header, s.wantHeader), nil
+	case isLast, current.suspended && s.answers == nil:
+		return current, "", nil
+	case current.suspended:
+		return current, `the journey is suspended: add the step "resume" to continue`, nil
 	}
-	if s.isElsewhere() {
-		if text, err = p.meanwhile(ctx, s, now.asked); text != "" || err != nil {
-			return now, text, err
+	if s.hasOutOfBandAction() {
+		if mismatch, err = d.runOutOfBandAction(ctx, s, current.callbacks); mismatch != "" || err != nil {
+			return current, mismatch, err
 		}
 	}
-	answers, text, err := s.fill(p, now.asked)
-	if text != "" || err != nil {
-		return now, text, err
+	answers, mismatch, err := s.buildAnswers(d, current.callbacks)
+	if mismatch != "" || err != nil {
+		return current, mismatch, err
 	}
-	next, err = p.answer(ctx, answers)
-	value, malformed := errors.AsType[*callback.ValueError](err)
+	next, err = d.answer(ctx, answers)
+	valueErr, malformed := errors.AsType[*callback.ValueError](err)
 	if malformed {
-		return now, "the answer was rejected: " + value.Error(), nil
+		return current, "the answer was rejected: " + valueErr.Error(), nil
 	}
 	return next, "", err
 }
 
-// asks reports whether the step's questions are those that were asked.
-func (s *step) asks(asked []callback.Callback) bool {
-	return slices.EqualFunc(s.ask, asked, func(q question, c callback.Callback) bool {
-		return q.callback == string(c.Type) && (q.text == "" || q.text == textOf(c))
+// matchesCallbacks reports whether callbacks have the types and prompts that the step expects, in
+// the same order.
+func (s *step) matchesCallbacks(callbacks []callback.Callback) bool {
+	return slices.EqualFunc(s.wantCallbacks, callbacks, func(want expectedCallback, c callback.Callback) bool {
+		return want.callbackType == string(c.Type) && (want.prompt == "" || want.prompt == callbackPrompt(c))
 	})
 }
 
-// textOf is what a callback says to people.
-func textOf(c callback.Callback) string {
+// callbackPrompt returns the prompt or message that a callback shows to the user, or "" if it has
+// none.
+func callbackPrompt(c callback.Callback) string {
 	for _, name := range []string{"prompt", "message"} {
-		if text, _ := c.Out(name).(string); text != "" {
-			return text
+		if prompt, _ := c.Out(name).(string); prompt != "" {
+			return prompt
 		}
 	}
 	return ""
 }
 
-// fill makes answers of the step's values. What has none stays as it came.
-func (s *step) fill(p player, asked []callback.Callback) (answers []callback.Answer, text string, err error) {
-	answers = make([]callback.Answer, len(asked))
-	var open []int // that wait for a value
-	for i, c := range asked {
+// buildAnswers converts the step's values to answers for callbacks. Callbacks without a value keep
+// their defaults. A non-empty mismatch explains why the values do not fit the callbacks.
+func (s *step) buildAnswers(d driver, callbacks []callback.Callback) (answers []callback.Answer, mismatch string, err error) {
+	answers = make([]callback.Answer, len(callbacks))
+	var inputIndexes []int // positions of the callbacks that take user input
+	for i, c := range callbacks {
 		answers[i].Type = c.Type
 		for _, in := range c.Input {
 			answers[i].Values = append(answers[i].Values, in.Value)
 		}
 		if c.Interactive() {
-			open = append(open, i)
+			inputIndexes = append(inputIndexes, i)
 		}
 	}
-	if len(s.answers) > len(open) {
-		return nil, fmt.Sprintf("the step has %d answers, but the journey %s", len(s.answers), reply{asked: asked}), nil
+	if len(s.answers) > len(inputIndexes) {
+		return nil, fmt.Sprintf("the step has %d answers, but the journey %s", len(s.answers), reply{callbacks: callbacks}), nil
 	}
 	for n, a := range s.answers {
-		at := open[n]
-		if a.to != "" {
-			at = slices.IndexFunc(asked, func(c callback.Callback) bool {
-				return c.Interactive() && (a.to == textOf(c) || a.to == string(c.Type) || a.to == c.Out("name"))
+		index := inputIndexes[n]
+		if a.target != "" {
+			index = slices.IndexFunc(callbacks, func(c callback.Callback) bool {
+				return c.Interactive() && (a.target == callbackPrompt(c) || a.target == string(c.Type) || a.target == c.Out("name"))
 			})
 		}
-		if at < 0 {
-			return nil, fmt.Sprintf("the step answers %q, but the journey %s", a.to, reply{asked: asked}), nil
+		if index < 0 {
+			return nil, fmt.Sprintf("the step answers %q, but the journey %s", a.target, reply{callbacks: callbacks}), nil
 		}
-		if a.keep {
+		if a.keepDefault {
 			continue
 		}
-		given := a.text
-		if a.state != "" {
-			value, err := p.state(a.state)
+		input := a.literal
+		if a.stateKey != "" {
+			value, err := d.stateValue(a.stateKey)
 			if err != nil {
 				return nil, "", err
 			}
 			if value == nil {
-				return nil, fmt.Sprintf("the state has no %s to answer with", a.state), nil
+				return nil, fmt.Sprintf("the state has no %s to answer with", a.stateKey), nil
 			}
-			given = fmt.Sprint(value)
+			input = fmt.Sprint(value)
 		}
-		if a.use != "" {
-			if given, err = p.use(a.use, asked); err != nil {
+		if a.device != "" {
+			if input, err = d.deviceAnswer(a.device, callbacks); err != nil {
 				return nil, "", err
 			}
 		}
-		if answers[at].Values[0], text = valueFor(asked[at], given); text != "" {
-			return nil, text, nil
+		if answers[index].Values[0], mismatch = parseCallbackValue(callbacks[index], input); mismatch != "" {
+			return nil, mismatch, nil
 		}
 	}
 	return answers, "", nil
 }
 
-// valueFor makes a callback's value of a text. One of several options may be given by its
-// text or its number.
-func valueFor(c callback.Callback, text string) (value any, fault string) {
+// parseCallbackValue converts input to the type of value that callback c expects. An option of a
+// choice can be given by its label or its number, and mismatch is non-empty if there is no such
+// option.
+func parseCallbackValue(c callback.Callback, input string) (value any, mismatch string) {
 	if options := c.Options(); len(options) > 0 {
-		var texts []string
+		var labels []string
 		for _, option := range options {
-			if option.Text == text || strconv.Itoa(option.Value) == text {
+			if option.Text == input || strconv.Itoa(option.Value) == input {
 				return option.Value, ""
 			}
-			texts = append(texts, option.Text)
+			labels = append(labels, option.Text)
 		}
-		return nil, fmt.Sprintf("%q is not among the options %s", text, listed(texts, strconv.Quote))
+		return nil, fmt.Sprintf("%q is not among the options %s", input, joinFormatted(labels, strconv.Quote))
 	}
 	switch c.Input[0].Value.(type) {
 	case bool:
-		if b, err := strconv.ParseBool(text); err == nil {
+		if b, err := strconv.ParseBool(input); err == nil {
 			return b, ""
 		}
 	case int, float64:
-		if n, err := strconv.ParseFloat(text, 64); err == nil {
+		if n, err := strconv.ParseFloat(input, 64); err == nil {
 			return n, ""
 		}
 	}
-	return text, ""
+	return input, ""
 }
 
-// judge says what is wrong with how a case has ended.
-func (e ending) judge(now reply) string {
-	want := e.how
+// describeMismatch returns a message that explains how the login's final reply differs from the
+// expected result, or "" if it matches. The default expectation is success.
+func (e expectedEnd) describeMismatch(current reply) string {
+	want := e.result
 	if want == "" {
-		want = success
+		want = resultSuccess
 	}
-	is := now.ended
+	got := current.result
 	switch {
-	case now.suspended:
-		is = suspended
-	case now.cause != nil, now.blind && want == broken:
-		is = broken
+	case current.suspended:
+		got = resultSuspended
+	case current.cause != nil, current.causeUnknown && want == resultError:
+		got = resultError
 	}
 	switch {
-	case is == broken && want == failure:
-		return now.String() + ": it ended with an error, not with an outcome that leads to Failure"
-	case is != want:
-		return now.String() + ", expected " + want
-	case is == broken && now.blind, e.message == "", e.message == now.message:
+	case got == resultError && want == resultFailure:
+		return current.String() + ": it ended with an error, not with an outcome that leads to Failure"
+	case got != want:
+		return current.String() + ", expected " + want
+	case got == resultError && current.causeUnknown, e.message == "", e.message == current.message:
 		return ""
-	case is != broken:
-		return fmt.Sprintf("failed with %q, expected %q", now.message, e.message)
-	case !strings.Contains(now.cause.Error(), e.message):
-		return fmt.Sprintf("the error is %q, expected %q", now.cause, e.message)
+	case got != resultError:
+		return fmt.Sprintf("failed with %q, expected %q", current.message, e.message)
+	case !strings.Contains(current.cause.Error(), e.message):
+		return fmt.Sprintf("the error is %q, expected %q", current.cause, e.message)
 	}
 	return ""
 }
 
-// String says what a journey has come to.
+// String describes the state of the login for a failure message.
 func (r reply) String() string {
 	switch {
-	case r.ended == success:
+	case r.result == resultSuccess:
 		return "the journey has ended in success"
-	case r.ended == failure:
-		text := fmt.Sprintf("the journey has ended in failure, %q", r.message)
+	case r.result == resultFailure:
+		msg := fmt.Sprintf("the journey has ended in failure, %q", r.message)
 		if r.cause != nil {
-			text += " (" + r.cause.Error() + ")"
+			msg += " (" + r.cause.Error() + ")"
 		}
-		return text
+		return msg
 	case r.suspended:
 		return "the journey is suspended"
-	case len(r.asked) == 0:
+	case len(r.callbacks) == 0:
 		return "asked nothing"
 	}
-	return "asked " + listed(r.asked, func(c callback.Callback) string { return question{string(c.Type), textOf(c)}.String() })
+	return "asked " + joinFormatted(r.callbacks, func(c callback.Callback) string { return expectedCallback{string(c.Type), callbackPrompt(c)}.String() })
 }
 
-func (q question) String() string {
-	if q.text == "" {
-		return q.callback
+func (e expectedCallback) String() string {
+	if e.prompt == "" {
+		return e.callbackType
 	}
-	return q.callback + " " + strconv.Quote(q.text)
+	return e.callbackType + " " + strconv.Quote(e.prompt)
 }
 
-func listed[T any](all []T, text func(T) string) string {
-	parts := make([]string, len(all))
-	for i, one := range all {
-		parts[i] = text(one)
+func joinFormatted[T any](items []T, format func(T) string) string {
+	parts := make([]string, len(items))
+	for i, item := range items {
+		parts[i] = format(item)
 	}
 	return strings.Join(parts, ", ")
 }

@@ -27,69 +27,71 @@ import (
 	"sojourn/internal/users/passkey/passkeytest"
 )
 
-// world is all that a journey finds outside itself, in one case.
-type world struct {
-	documents
+// sandbox simulates everything outside the journey for one test case: users, configuration, the
+// clock, randomness, devices, HTTP servers and email.
+type sandbox struct {
+	documentStore
 
-	users  users
+	users  userStore
 	now    time.Time
-	chance *rand.ChaCha8
+	random *rand.ChaCha8
 	runner *effect.Runner
 
-	passkey *passkeytest.Authenticator
-	phone   phonetest.Phone
-	pushes  *effect.Pushes
-	pushed  map[string]string // last
+	passkey  *passkeytest.Authenticator
+	phone    phonetest.Phone
+	pushes   *effect.Pushes
+	lastPush map[string]string // most recent push message
 
-	calls    []call // that are still to be made
-	asked    int
-	mails    []sent
-	template string // that was read last
-	faults   []string
-	log      bytes.Buffer
+	pendingCalls []httpCall // expected HTTP calls that have not been made yet
+	callCount    int
+	sentEmails   []email
+	lastTemplate string // ID of the email template that was read most recently
+	failures     []string
+	log          bytes.Buffer
 }
 
-// noon is when every case begins.
-func noon() time.Time { return time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC) }
+// startTime returns the fixed time at which every test case starts.
+func startTime() time.Time { return time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC) }
 
-func newWorld(f *File, c *Case, d documents, programs *catalog.Catalog) (*world, error) {
-	w := &world{documents: d, phone: newPhone(), now: noon(), passkey: newPasskey(), chance: rand.NewChaCha8([32]byte{1}), calls: c.calls}
-	now := func() time.Time { return w.now }
+func newSandbox(f *File, c *Case, d documentStore, programs *catalog.Catalog) (*sandbox, error) {
+	sb := &sandbox{documentStore: d, phone: newPhone(), now: startTime(), passkey: newPasskey(), random: rand.NewChaCha8([32]byte{1}), pendingCalls: c.calls}
+	now := func() time.Time { return sb.now }
 	var err error
-	if w.users, err = newUsers(f.Realm, f.users, now); err != nil {
+	if sb.users, err = newUserStore(f.Realm, f.users, now); err != nil {
 		return nil, err
 	}
-	w.users.readOnly = c.readOnly
-	given := func(all map[string]string) func(string) (string, bool) {
-		return func(name string) (string, bool) { text, ok := all[name]; return text, ok }
+	sb.users.readOnly = c.readOnly
+	lookupIn := func(values map[string]string) func(string) (string, bool) {
+		return func(name string) (string, bool) { value, ok := values[name]; return value, ok }
 	}
-	logger := slog.New(slog.NewTextHandler(&w.log, &slog.HandlerOptions{Level: slog.LevelDebug, ReplaceAttr: brief}))
-	for name, members := range f.users {
-		if slices.Contains(members["devices"], thePasskey) {
-			w.passkey.UserHandle = passkey.UserHandle(name)
+	logger := slog.New(slog.NewTextHandler(&sb.log, &slog.HandlerOptions{Level: slog.LevelDebug, ReplaceAttr: dropConstantAttrs}))
+	for name, spec := range f.users {
+		if slices.Contains(spec["devices"], devicePasskey) {
+			sb.passkey.UserHandle = passkey.UserHandle(name)
 		}
 	}
 	scripts, err := effect.NewScripts(effect.ScriptsConfig{
-		SendRequest: w.Call, Tokens: tokens{}, Key: []byte("a case"), Variable: given(f.variables), Secret: given(f.secrets),
-		CookieName: "iPlanetDirectoryPro", Run: machine.DefaultLimits().Run, Log: logger, Now: now, Rand: w.chance,
+		SendRequest: sb.Call, Tokens: tokenStore{}, Key: []byte("a case"), Variable: lookupIn(f.variables), Secret: lookupIn(f.secrets),
+		CookieName: "iPlanetDirectoryPro", Run: machine.DefaultLimits().Run, Log: logger, Now: now, Rand: sb.random,
 	})
 	if err != nil {
 		return nil, err
 	}
-	w.pushes, err = effect.NewPushes(effect.PushesConfig{Tokens: tokens{}, Key: []byte("a case"), Users: w.users, Gateway: w.gateway, BaseURL: origin, Now: now, Rand: w.chance})
+	sb.pushes, err = effect.NewPushes(effect.PushesConfig{Tokens: tokenStore{}, Key: []byte("a case"), Users: sb.users, Gateway: sb.capturePush, BaseURL: loginOrigin, Now: now, Rand: sb.random})
 	if err != nil {
 		return nil, err
 	}
-	w.runner, err = effect.New(effect.Config{
-		Editor: account.Editor{Hash: hashPassword, Now: now},
-		Users:  w.users, Suffix: "ou=am-config", Host: host, Meter: &effect.Meters{}, Cookies: cookies{}, Mail: w, Documents: w, LookupPlaceholder: given(f.variables), Scripts: scripts, Logger: logger,
-		Providers: providers{}, Pushes: w.pushes, LoadScript: programs.LoadScript,
+	sb.runner, err = effect.New(effect.Config{
+		Editor: account.Editor{Hash: hashAsPlaintext, Now: now},
+		Users:  sb.users, Suffix: "ou=am-config", Host: loginHost, Meter: &effect.Meters{}, Cookies: fakeCookies{}, Mail: sb, Documents: sb, LookupPlaceholder: lookupIn(f.variables), Scripts: scripts, Logger: logger,
+		Providers: fakeProviders{}, Pushes: sb.pushes, LoadScript: programs.LoadScript,
 	})
-	return w, err
+	return sb, err
 }
 
-// brief leaves out of the log what is the same in all its lines.
-func brief(_ []string, a slog.Attr) slog.Attr {
+// dropConstantAttrs is an slog ReplaceAttr function that removes the time and the realm, which add
+// nothing to a test's log.
+func dropConstantAttrs(_ []string, a slog.Attr) slog.Attr {
 	switch a.Key {
 	case slog.TimeKey, "realm":
 		return slog.Attr{}
@@ -97,39 +99,40 @@ func brief(_ []string, a slog.Attr) slog.Attr {
 	return a
 }
 
-// said is what scripts and effects have logged, a line each.
-func (w *world) said() []string {
-	return strings.FieldsFunc(w.log.String(), func(r rune) bool { return r == '\n' })
+// logLines returns the lines that scripts and node effects have logged.
+func (sb *sandbox) logLines() []string {
+	return strings.FieldsFunc(sb.log.String(), func(r rune) bool { return r == '\n' })
 }
 
-func (w *world) fault(format string, args ...any) {
-	w.faults = append(w.faults, fmt.Sprintf(format, args...))
+func (sb *sandbox) addFailure(format string, args ...any) {
+	sb.failures = append(sb.failures, fmt.Sprintf(format, args...))
 }
 
-// Call answers a script from the case.
-func (w *world) Call(_ context.Context, r script.Request) (script.Response, error) {
-	w.asked++
-	made := r.Method + " " + r.URL
-	if len(w.calls) == 0 {
-		w.fault("call %d: %s was made, but the case defines no response for it", w.asked, made)
-		return script.Response{}, &script.Error{Text: "the case defines no response for " + made}
+// Call handles a script's HTTP request. It compares the request with the test case's next expected
+// call, and returns that call's response. An unexpected request is recorded as a test failure.
+func (sb *sandbox) Call(_ context.Context, r script.Request) (script.Response, error) {
+	sb.callCount++
+	request := r.Method + " " + r.URL
+	if len(sb.pendingCalls) == 0 {
+		sb.addFailure("call %d: %s was made, but the case defines no response for it", sb.callCount, request)
+		return script.Response{}, &script.Error{Text: "the case defines no response for " + request}
 	}
-	c := w.calls[0]
-	if c.request != made {
-		w.fault("call %d: %s was made, expected %s", w.asked, made, c.request)
-		return script.Response{}, &script.Error{Text: "the case expects " + c.request + ", not " + made}
+	c := sb.pendingCalls[0]
+	if c.request != request {
+		sb.addFailure("call %d: %s was made, expected %s", sb.callCount, request, c.request)
+		return script.Response{}, &script.Error{Text: "the case expects " + c.request + ", not " + request}
 	}
-	w.calls = w.calls[1:]
-	if c.sent.any != nil {
+	sb.pendingCalls = sb.pendingCalls[1:]
+	if c.wantBody.any != nil {
 		var body any = r.Body
-		if _, text := c.sent.any.(string); !text && json.Unmarshal([]byte(r.Body), &body) != nil {
+		if _, text := c.wantBody.any.(string); !text && json.Unmarshal([]byte(r.Body), &body) != nil {
 			body = r.Body
 		}
-		for _, text := range differences("sent", body, c.sent.any) {
-			w.fault("call %d, %s: %s", w.asked, made, text)
+		for _, text := range diffValues("sent", body, c.wantBody.any) {
+			sb.addFailure("call %d, %s: %s", sb.callCount, request, text)
 		}
 	}
-	if c.down {
+	if c.unreachable {
 		return script.Response{}, errors.New("the case simulates an outage of this server")
 	}
 	headers := map[string][]string{}
@@ -147,35 +150,37 @@ func (w *world) Call(_ context.Context, r script.Request) (script.Response, erro
 	return script.Response{Status: c.status, Headers: headers, Body: body}, nil
 }
 
-// Document notes which template a mail is made of: it is read just before the mail is sent.
-func (w *world) Document(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error) {
+// Document returns a configuration document, and records the ID of an email template. A template is
+// read just before its email is sent, so Send can attribute the email to it.
+func (sb *sandbox) Document(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error) {
 	switch kind {
 	case realm.KindEmailTemplate:
-		w.template = id
-	case realm.KindWebhook: // what it passes on is among the mails
+		sb.lastTemplate = id
+	case realm.KindWebhook: // every webhook exists, and its messages are captured as emails
 		return realm.Document{Kind: kind, Realm: r, ID: id}, nil
 	default:
 	}
-	return w.documents.Document(ctx, kind, r, id)
+	return sb.documentStore.Document(ctx, kind, r, id)
 }
 
-// Send keeps a mail, unless it is to nobody.
-func (w *world) Send(m mail.Message) error {
+// Send records an email instead of sending it. A message without a recipient is ignored.
+func (sb *sandbox) Send(m mail.Message) error {
 	if m.To == "" {
 		return nil
 	}
-	w.mails = append(w.mails, sent{template: w.template, to: m.To, subject: m.Subject, text: m.Body})
+	sb.sentEmails = append(sb.sentEmails, email{template: sb.lastTemplate, to: m.To, subject: m.Subject, body: m.Body})
 	return nil
 }
 
-// tokens are what scripts note of their calls, or messages to phones.
-type tokens map[token.ID]token.Token
+// tokenStore is an in-memory token store for the records of scripts' HTTP calls and for push
+// messages.
+type tokenStore map[token.ID]token.Token
 
-func (t tokens) Token(ctx context.Context, k token.Kind, id token.ID, _ uint64) (token.Token, error) {
+func (t tokenStore) Token(ctx context.Context, k token.Kind, id token.ID, _ uint64) (token.Token, error) {
 	return t.LatestToken(ctx, k, id)
 }
 
-func (t tokens) LatestToken(_ context.Context, _ token.Kind, id token.ID) (token.Token, error) {
+func (t tokenStore) LatestToken(_ context.Context, _ token.Kind, id token.ID) (token.Token, error) {
 	found, ok := t[id]
 	if !ok {
 		return found, token.ErrNotFound
@@ -183,69 +188,73 @@ func (t tokens) LatestToken(_ context.Context, _ token.Kind, id token.ID) (token
 	return found, nil
 }
 
-func (t tokens) PutToken(_ context.Context, p token.Put) (token.Token, bool, error) {
+func (t tokenStore) PutToken(_ context.Context, p token.Put) (token.Token, bool, error) {
 	t[p.ID] = token.Token{Kind: p.Kind, ID: p.ID, Seq: p.Seq + 1, Expires: p.Expires, Body: p.Body}
 	return t[p.ID], true, nil
 }
 
-// cookies makes persistent cookies that nobody brings back: a case is one journey.
-type cookies struct{}
+// fakeCookies issues placeholder remember-me cookies and accepts none, because a test case consists
+// of a single login.
+type fakeCookies struct{}
 
-func (cookies) Seal(clientside.Purpose, realm.ClientSide, clientside.Content) (string, error) {
+func (fakeCookies) Seal(clientside.Purpose, realm.ClientSide, clientside.Content) (string, error) {
 	return "a-persistent-cookie", nil
 }
 
-func (cookies) Open(clientside.Purpose, string) (clientside.Content, error) {
+func (fakeCookies) Open(clientside.Purpose, string) (clientside.Content, error) {
 	return clientside.Content{}, errors.New("persistent cookies are not supported in test cases")
 }
 
-// check compares what has happened with what the case says.
-func (w *world) check(c *Case) []string {
-	faults := w.faults
-	for i, left := range w.calls {
-		faults = append(faults, fmt.Sprintf("call %d was not made: %s", w.asked+i+1, left.request))
+// checkExpectations compares the HTTP calls, sent emails and stored users with what the test case
+// expects, and returns a message for each difference.
+func (sb *sandbox) checkExpectations(c *Case) []string {
+	failures := sb.failures
+	for i, pending := range sb.pendingCalls {
+		failures = append(failures, fmt.Sprintf("call %d was not made: %s", sb.callCount+i+1, pending.request))
 	}
-	if c.mails != nil {
-		for i := range max(len(c.mails), len(w.mails)) {
+	if c.wantEmails != nil {
+		for i := range max(len(c.wantEmails), len(sb.sentEmails)) {
 			switch {
-			case i >= len(c.mails):
-				faults = append(faults, fmt.Sprintf("email %d was sent, but not expected: template %q to %s", i+1, w.mails[i].template, w.mails[i].to))
-			case i >= len(w.mails):
-				faults = append(faults, fmt.Sprintf("email %d was not sent: template %q to %s", i+1, c.mails[i].template, c.mails[i].to))
+			case i >= len(c.wantEmails):
+				failures = append(failures, fmt.Sprintf("email %d was sent, but not expected: template %q to %s", i+1, sb.sentEmails[i].template, sb.sentEmails[i].to))
+			case i >= len(sb.sentEmails):
+				failures = append(failures, fmt.Sprintf("email %d was not sent: template %q to %s", i+1, c.wantEmails[i].template, c.wantEmails[i].to))
 			default:
-				for _, text := range w.mails[i].differences(c.mails[i]) {
-					faults = append(faults, fmt.Sprintf("email %d: %s", i+1, text))
+				for _, diff := range sb.sentEmails[i].diff(c.wantEmails[i]) {
+					failures = append(failures, fmt.Sprintf("email %d: %s", i+1, diff))
 				}
 			}
 		}
 	}
-	for _, name := range sorted(c.stored) {
-		who, err := w.users.Lookup(context.Background(), "", name)
+	for _, name := range sortedKeys(c.wantUsers) {
+		user, err := sb.users.Lookup(context.Background(), "", name)
 		if err != nil {
-			faults = append(faults, fmt.Sprintf("stored: there is no user %s", name))
+			failures = append(failures, fmt.Sprintf("stored: there is no user %s", name))
 			continue
 		}
-		has := map[string][]string{"password": {string(who.Hash)}, "status": {strings.ToLower(string(who.Status))}}
-		maps.Copy(has, who.Attributes)
-		for _, attribute := range sorted(c.stored[name]) {
-			want, got := strings.Join(c.stored[name][attribute], ", "), strings.Join(has[attribute], ", ")
+		actual := map[string][]string{"password": {string(user.Hash)}, "status": {strings.ToLower(string(user.Status))}}
+		maps.Copy(actual, user.Attributes)
+		for _, attribute := range sortedKeys(c.wantUsers[name]) {
+			want, got := strings.Join(c.wantUsers[name][attribute], ", "), strings.Join(actual[attribute], ", ")
 			if want != got {
-				faults = append(faults, fmt.Sprintf("stored: %s of %s is %q, expected %q", attribute, name, got, want))
+				failures = append(failures, fmt.Sprintf("stored: %s of %s is %q, expected %q", attribute, name, got, want))
 			}
 		}
 	}
-	return faults
+	return failures
 }
 
-func (m sent) differences(want sent) []string {
-	var faults []string
+// diff returns a message for each field of the email that does not match want. Empty fields of want
+// are ignored, and its body only has to be a substring.
+func (m email) diff(want email) []string {
+	var failures []string
 	for _, part := range []struct{ name, got, want string }{{"template", m.template, want.template}, {"to", m.to, want.to}, {"subject", m.subject, want.subject}} {
 		if part.want != "" && part.got != part.want {
-			faults = append(faults, fmt.Sprintf("%s is %q, expected %q", part.name, part.got, part.want))
+			failures = append(failures, fmt.Sprintf("%s is %q, expected %q", part.name, part.got, part.want))
 		}
 	}
-	if !strings.Contains(m.text, want.text) {
-		faults = append(faults, fmt.Sprintf("%q is not in the body %q", want.text, m.text))
+	if !strings.Contains(m.body, want.body) {
+		failures = append(failures, fmt.Sprintf("%q is not in the body %q", want.body, m.body))
 	}
-	return faults
+	return failures
 }

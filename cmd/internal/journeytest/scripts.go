@@ -12,99 +12,102 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Script is a script among others that it may ask for.
+// Script is a journey script, compiled together with the library scripts that it may import.
 type Script struct {
 	ID, Name string
 	Library  bool
-	// Program is nil where the script cannot run here, and Fault says why.
-	Program *script.Program
-	Fault   string
+	// Program is the compiled script. It is nil if the script cannot run in Sojourn, and
+	// CompileError then gives the reason.
+	Program      *script.Program
+	CompileError string
 }
 
-// Scripts are what runs of scripts that belong together, in their order.
-func Scripts(all []tree.Script) []Script {
+// CompileScripts compiles scripts, each of which may import the library scripts among them. The
+// result is in the same order.
+func CompileScripts(scripts []tree.Script) []Script {
 	libraries := map[string]string{}
-	for _, s := range all {
+	for _, s := range scripts {
 		if stored := catalog.ScriptDefinition(s); catalog.IsLibrary(stored) {
 			libraries[s.Name] = s.Text
 		}
 	}
-	out := make([]Script, len(all))
-	for i, s := range all {
+	out := make([]Script, len(scripts))
+	for i, s := range scripts {
 		stored := catalog.ScriptDefinition(s)
 		out[i] = Script{ID: s.ID, Name: s.Name, Library: catalog.IsLibrary(stored)}
 		var err error
 		if out[i].Program, err = script.NewProgram(stored, libraries); err != nil {
-			out[i].Fault = err.Error()
+			out[i].CompileError = err.Error()
 		}
 	}
 	return out
 }
 
-// Visit is what a script finds when it is run by itself.
-type Visit struct {
+// ScriptInput is the input for running a script outside a journey.
+type ScriptInput struct {
 	State map[string]any
-	// Attributes are those of the user whom the state calls username.
+	// Attributes holds the profile attributes of the user that State["username"] names.
 	Attributes map[string][]string
 	Variables  map[string]string
-	// Answers fill in what the script asks, in order.
+	// Answers holds the values for the script's input callbacks, in order.
 	Answers []string
 }
 
-// Visited is what came of a Visit.
-type Visited struct {
+// ScriptOutput is the result of running a script outside a journey.
+type ScriptOutput struct {
 	script.Result
 
-	Fault string
-	Log   []string
+	RunError string
+	Log      []string
 }
 
-// Asks are the result's callbacks, as messages call them.
-func (v Visited) Asks() string { return reply{asked: v.Callbacks}.String() }
+// DescribeCallbacks returns a readable description of the callbacks that the script sent.
+func (o ScriptOutput) DescribeCallbacks() string { return reply{callbacks: o.Callbacks}.String() }
 
-// Run runs a script until it decides, or asks for more than the visit answers.
-func (s Script) Run(ctx context.Context, in Visit) (Visited, error) {
-	f := File{Realm: realm.Root, variables: in.Variables, users: map[string]user{}}
+// Run runs the script in a sandbox and answers its callbacks from in.Answers. It stops when the
+// script fails, asks for no more input, or asks for more answers than remain.
+func (s Script) Run(ctx context.Context, in ScriptInput) (ScriptOutput, error) {
+	f := File{Realm: realm.Root, variables: in.Variables, users: map[string]userSpec{}}
 	if name, ok := in.State[node.KeyUsername].(string); ok {
-		who := user{}
+		user := userSpec{}
 		for attribute, values := range in.Attributes {
-			who[attribute] = values
+			user[attribute] = values
 		}
-		f.users[name] = who
+		f.users[name] = user
 	}
-	w, err := newWorld(&f, &Case{}, documents{}, nil)
+	sb, err := newSandbox(&f, &Case{}, documentStore{}, nil)
 	if err != nil {
-		return Visited{}, err
+		return ScriptOutput{}, err
 	}
-	world := script.Input{Realm: string(f.Realm), Shared: in.State, Now: w.now, ResumeURI: "https://login.example.com/?suspendedId=1"}
-	once := effect.Invocation{Expires: w.now}
+	world := script.Input{Realm: string(f.Realm), Shared: in.State, Now: sb.now, ResumeURI: "https://login.example.com/?suspendedId=1"}
+	once := effect.Invocation{Expires: sb.now}
 	for {
-		result, err := w.runner.Run(ctx, once, f.Realm, node.RunScript{Program: s.Program, World: world})
+		result, err := sb.runner.Run(ctx, once, f.Realm, node.RunScript{Program: s.Program, World: world})
 		if err != nil {
-			return Visited{}, err
+			return ScriptOutput{}, err
 		}
-		ran, _ := result.(node.ScriptResult)
-		out := Visited{Result: ran.Result, Log: w.said()}
-		if ran.Fault != nil {
-			out.Fault = ran.Fault.Error()
+		scripted, _ := result.(node.ScriptResult)
+		out := ScriptOutput{Result: scripted.Result, Log: sb.logLines()}
+		if scripted.Fault != nil {
+			out.RunError = scripted.Fault.Error()
 			return out, nil
 		}
-		asks := 0
+		inputs := 0
 		for _, c := range out.Callbacks {
 			if c.Interactive() {
-				asks++
+				inputs++
 			}
 		}
-		if asks == 0 || len(in.Answers) < asks {
+		if inputs == 0 || len(in.Answers) < inputs {
 			return out, nil
 		}
-		var now step
-		for _, text := range in.Answers[:asks] {
-			now.answers = append(now.answers, answer{text: text})
+		var current step
+		for _, value := range in.Answers[:inputs] {
+			current.answers = append(current.answers, answer{literal: value})
 		}
-		in.Answers = in.Answers[asks:]
+		in.Answers = in.Answers[inputs:]
 		var answers []callback.Answer
-		if answers, out.Fault, err = now.fill(nil, out.Callbacks); err != nil || out.Fault != "" {
+		if answers, out.RunError, err = current.buildAnswers(nil, out.Callbacks); err != nil || out.RunError != "" {
 			return out, err
 		}
 		world.Shared, world.Transient, world.Secure = out.Shared, out.Transient, out.Secure

@@ -15,115 +15,119 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Suite is a file of cases and the journeys that they are about. It runs one case at a
-// time.
+// Suite holds a file of test cases and the journeys under test. It runs one case at a time, and is
+// not safe for concurrent use.
 type Suite struct {
 	file      File
-	documents documents
+	documents documentStore
 	catalog   *catalog.Catalog
 	set       *tree.Set
-	taken     map[exit]bool // by all cases that were run
+	covered   map[transition]bool // node outcomes that any test case has taken so far
 	refused   []tree.RejectedError
 }
 
-// New makes a suite of a file and the journeys that it names.
+// New returns a Suite that runs the test cases in f against journeys.
 func New(f File, journeys tree.Export) (*Suite, error) {
-	s := &Suite{file: f, taken: map[exit]bool{}, refused: journeys.Rejected, set: (&tree.Set{Realm: f.Realm}).WithExport(journeys)}
+	s := &Suite{file: f, covered: map[transition]bool{}, refused: journeys.Rejected, set: (&tree.Set{Realm: f.Realm}).WithExport(journeys)}
 	var err error
-	if s.documents, err = newDocuments(f.Realm, journeys, nodes.Builtin()); err != nil {
+	if s.documents, err = newDocumentStore(f.Realm, journeys, nodes.Builtin()); err != nil {
 		return nil, err
 	}
 	if err := s.documents.addProviders(f.Realm, f.providers); err != nil {
 		return nil, err
 	}
 	deployment := realm.DefaultDeployment()
-	deployment.PublicOrigin = origin
-	s.catalog = catalog.New(s.documents, nodes.Builtin(), deployment, slog.New(slog.DiscardHandler), noon)
+	deployment.PublicOrigin = loginOrigin
+	s.catalog = catalog.New(s.documents, nodes.Builtin(), deployment, slog.New(slog.DiscardHandler), startTime)
 	return s, nil
 }
 
-// Result is what came of a case. It has passed without Faults.
+// Result is the result of one test case. The case passed if Failures is empty.
 type Result struct {
-	Name   string
-	Line   int
-	Faults []string
-	// Way are the nodes that the journey went through, and Log what its scripts said.
-	Way, Log []string
-	// Unseen are the parts of the case that a server does not tell.
-	Unseen []string
-	Took   time.Duration
+	Name     string
+	Line     int
+	Failures []string
+	// NodePath lists the nodes that the login went through, with their outcomes. Log holds the
+	// lines that its scripts logged.
+	NodePath, Log []string
+	// Unchecked lists the parts of the test case that could not be checked against a remote server.
+	Unchecked []string
+	Duration  time.Duration
 }
 
-// Run runs a case in this process. An error is no fault of the case: it was not run.
+// Run runs a test case in this process. Failed expectations are reported in the Result, and an
+// error means that the case could not be run.
 func (s *Suite) Run(ctx context.Context, c *Case) (Result, error) {
-	begun := time.Now()
+	start := time.Now()
 	r := Result{Name: c.Name, Line: c.Line}
 	if _, ok := s.set.Trees[c.journey]; !ok {
-		r.Faults = []string{s.missing(c.journey)}
+		r.Failures = []string{s.explainMissingJourney(c.journey)}
 		return r, nil
 	}
-	l, err := newLocal(ctx, s, c)
+	d, err := newLocalDriver(ctx, s, c)
 	if err != nil {
 		return r, fmt.Errorf("prepare case %q: %w", c.Name, err)
 	}
-	_, r.Faults, err = c.play(ctx, l)
-	for _, e := range l.way {
-		s.taken[e] = true
-		r.Way = append(r.Way, title(s.set, e.tree, e.node)+": "+e.outcome)
+	_, r.Failures, err = c.run(ctx, d)
+	for _, e := range d.transitions {
+		s.covered[e] = true
+		r.NodePath = append(r.NodePath, nodeDisplayName(s.set, e.tree, e.node)+": "+e.outcome)
 	}
-	r.Log, r.Took = l.world.said(), time.Since(begun)
+	r.Log, r.Duration = d.sandbox.logLines(), time.Since(start)
 	return r, err
 }
 
-// missing says why there is no journey of a name.
-func (s *Suite) missing(name string) string {
-	var unread []string
+// explainMissingJourney returns the failure message for a journey name that is not in the suite.
+// The message gives the import errors if there are any, and otherwise lists the available journeys.
+func (s *Suite) explainMissingJourney(name string) string {
+	var importErrors []string
 	for _, r := range s.refused {
 		if r.Name == name {
 			return r.Error()
 		}
-		unread = append(unread, r.Error())
+		importErrors = append(importErrors, r.Error())
 	}
-	if len(unread) > 0 {
-		return fmt.Sprintf("journey %q not found; %s", name, strings.Join(unread, "; "))
+	if len(importErrors) > 0 {
+		return fmt.Sprintf("journey %q not found; %s", name, strings.Join(importErrors, "; "))
 	}
-	return fmt.Sprintf("journey %q not found; the available journeys are %s", name, strings.Join(sorted(s.set.Trees), ", "))
+	return fmt.Sprintf("journey %q not found; the available journeys are %s", name, strings.Join(sortedKeys(s.set.Trees), ", "))
 }
 
-// At runs a case of a file at a server. An error is no fault of the case: the server
-// cannot be reached.
-func At(ctx context.Context, server *client.Client, f *File, c *Case) (Result, error) {
-	begun := time.Now()
-	r := Result{Name: c.Name, Line: c.Line, Unseen: c.unseen()}
-	over, faults, err := c.play(ctx, &remote{client: server, realm: string(f.Realm), kase: c})
-	if !over {
-		r.Unseen = append(r.Unseen, "steps")
+// RunRemote runs a test case of f against a server. Failed expectations are reported in the Result,
+// and an error means that the server could not be reached.
+func RunRemote(ctx context.Context, server *client.Client, f *File, c *Case) (Result, error) {
+	start := time.Now()
+	r := Result{Name: c.Name, Line: c.Line, Unchecked: c.listUncheckedRemotely()}
+	completed, failures, err := c.run(ctx, &remoteDriver{client: server, realm: string(f.Realm), testCase: c})
+	if !completed {
+		r.Unchecked = append(r.Unchecked, "steps")
 	}
-	if refused, ok := errors.AsType[*client.Error](err); ok {
-		faults, err = append(faults, "the server rejected the request: "+refused.Error()), nil
+	if apiErr, ok := errors.AsType[*client.Error](err); ok {
+		failures, err = append(failures, "the server rejected the request: "+apiErr.Error()), nil
 	}
-	r.Faults, r.Took = faults, time.Since(begun)
+	r.Failures, r.Duration = failures, time.Since(start)
 	return r, err
 }
 
-// unseen are the parts of the case that no server tells.
-func (c *Case) unseen() []string {
-	var all []string
+// listUncheckedRemotely returns the names of the parts of the test case that cannot be checked
+// against a server, such as "mails" and "state".
+func (c *Case) listUncheckedRemotely() []string {
+	var parts []string
 	for _, part := range []struct {
 		name  string
 		there bool
 	}{
 		{"calls", c.calls != nil},
-		{"error", c.end.how == broken && c.end.message != ""},
+		{"error", c.wantEnd.result == resultError && c.wantEnd.message != ""},
 		{"headers", c.headers != nil},
-		{"mails", c.mails != nil},
-		{"session", c.session != nil},
-		{"state", c.state != nil},
-		{"stored", c.stored != nil},
+		{"mails", c.wantEmails != nil},
+		{"session", c.wantSession != nil},
+		{"state", c.wantState != nil},
+		{"stored", c.wantUsers != nil},
 	} {
 		if part.there {
-			all = append(all, part.name)
+			parts = append(parts, part.name)
 		}
 	}
-	return all
+	return parts
 }

@@ -24,7 +24,7 @@ func suite(t testing.TB, name string) (*Suite, File) {
 
 func suiteOf(t testing.TB, text string) (*Suite, File) {
 	t.Helper()
-	f, err := Read([]byte(text))
+	f, err := ParseFile([]byte(text))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -56,8 +56,8 @@ func told(t testing.TB, s *Suite, f File) string {
 		if err != nil {
 			t.Fatal(err)
 		}
-		fmt.Fprintf(&b, "%s: %s\n", r.Name, strings.Join(r.Way, ", "))
-		for _, fault := range r.Faults {
+		fmt.Fprintf(&b, "%s: %s\n", r.Name, strings.Join(r.NodePath, ", "))
+		for _, fault := range r.Failures {
 			fmt.Fprintf(&b, "  %s\n", fault)
 		}
 	}
@@ -101,8 +101,8 @@ cases:
   calls: [POST https://a/check: {body: {risk: low}}]
 `)
 	r, err := s.Run(t.Context(), &f.Cases[0])
-	if err != nil || len(r.Faults) > 0 || !slices.Contains(r.Way, "TOTP code: successOutcome") {
-		t.Errorf("%q by %q, %v", r.Faults, r.Way, err)
+	if err != nil || len(r.Failures) > 0 || !slices.Contains(r.NodePath, "TOTP code: successOutcome") {
+		t.Errorf("%q by %q, %v", r.Failures, r.NodePath, err)
 	}
 }
 
@@ -118,7 +118,7 @@ func TestSignedInIsARecentLogin(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f, err := Read([]byte(`journeys: change.yaml
+	f, err := ParseFile([]byte(`journeys: change.yaml
 journey: Change
 users: {bjensen: Secret1!, carol: {password: Secret1!, devices: [app]}}
 cases:
@@ -133,8 +133,8 @@ cases:
 		t.Fatal(err)
 	}
 	for i := range f.Cases {
-		if r, err := s.Run(t.Context(), &f.Cases[i]); err != nil || len(r.Faults) > 0 {
-			t.Errorf("%s: %q by %q, %v", r.Name, r.Faults, r.Way, err)
+		if r, err := s.Run(t.Context(), &f.Cases[i]); err != nil || len(r.Failures) > 0 {
+			t.Errorf("%s: %q by %q, %v", r.Name, r.Failures, r.NodePath, err)
 		}
 	}
 }

@@ -12,57 +12,58 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// users is the identity.Repository of one case, by identity.Key. The hash of a password
-// is the password.
-type users struct {
-	all map[string]identity.Identity
-	now func() time.Time
-	// readOnly refuses what a journey would store, as a directory may.
+// userStore is the in-memory identity.Repository of one test case. It stores passwords in plain
+// text instead of hashing them.
+type userStore struct {
+	byKey map[string]identity.Identity
+	now   func() time.Time
+	// readOnly rejects creating and updating users, like a read-only LDAP directory.
 	readOnly bool
 }
 
-func newUsers(r realm.Name, given map[string]user, now func() time.Time) (users, error) {
-	u := users{all: map[string]identity.Identity{}, now: now}
-	for name, members := range given {
-		who := identity.Identity{Realm: r, Name: name, Status: identity.Active, Attributes: map[string][]string{}}
-		for attribute, values := range members {
-			one := strings.Join(values, ",")
+func newUserStore(r realm.Name, specs map[string]userSpec, now func() time.Time) (userStore, error) {
+	u := userStore{byKey: map[string]identity.Identity{}, now: now}
+	for name, spec := range specs {
+		user := identity.Identity{Realm: r, Name: name, Status: identity.Active, Attributes: map[string][]string{}}
+		for attribute, values := range spec {
+			joined := strings.Join(values, ",")
 			switch {
 			case attribute == "password":
-				who.Hash = identity.Hash(one)
-			case attribute == "status" && strings.EqualFold(one, string(identity.Inactive)):
-				who.Status = identity.Inactive
+				user.Hash = identity.Hash(joined)
+			case attribute == "status" && strings.EqualFold(joined, string(identity.Inactive)):
+				user.Status = identity.Inactive
 			case attribute == "devices":
 				for _, device := range values {
-					kind, text, err := profile(device, name)
+					kind, profileJSON, err := newDeviceProfile(device, name)
 					if err != nil {
 						return u, fmt.Errorf("user %s: %w", name, err)
 					}
-					who.Attributes[string(kind)] = []string{text}
+					user.Attributes[string(kind)] = []string{profileJSON}
 				}
 			case attribute != "status":
-				who.Attributes[attribute] = values
+				user.Attributes[attribute] = values
 			}
 		}
-		u.all[identity.Key(name)] = who
+		u.byKey[identity.Key(name)] = user
 	}
 	return u, nil
 }
 
-// Lookup is described at identity.Repository, as are the others.
-func (u users) Lookup(_ context.Context, _ realm.Name, name string) (identity.Identity, error) {
-	who, ok := u.all[identity.Key(name)]
+// Lookup returns the named user, or identity.ErrNotFound. This method and those below implement
+// identity.Repository.
+func (u userStore) Lookup(_ context.Context, _ realm.Name, name string) (identity.Identity, error) {
+	user, ok := u.byKey[identity.Key(name)]
 	if !ok {
-		return who, identity.ErrNotFound
+		return user, identity.ErrNotFound
 	}
-	return who, nil
+	return user, nil
 }
 
-func (u users) Search(_ context.Context, _ realm.Name, attribute, value string) (identity.Identity, error) {
+func (u userStore) Search(_ context.Context, _ realm.Name, attribute, value string) (identity.Identity, error) {
 	var found []identity.Identity
-	for _, key := range slices.Sorted(maps.Keys(u.all)) {
-		if who := u.all[key]; slices.ContainsFunc(who.Attributes[attribute], func(v string) bool { return strings.EqualFold(v, value) }) {
-			found = append(found, who)
+	for _, key := range slices.Sorted(maps.Keys(u.byKey)) {
+		if user := u.byKey[key]; slices.ContainsFunc(user.Attributes[attribute], func(v string) bool { return strings.EqualFold(v, value) }) {
+			found = append(found, user)
 		}
 	}
 	switch len(found) {
@@ -74,69 +75,71 @@ func (u users) Search(_ context.Context, _ realm.Name, attribute, value string) 
 	return identity.Identity{}, identity.ErrAmbiguous
 }
 
-func (u users) Authenticate(ctx context.Context, _ realm.Name, name string, password identity.Secret, g identity.Guess) (identity.Verdict, identity.Identity, error) {
+func (u userStore) Authenticate(ctx context.Context, _ realm.Name, name string, password identity.Secret, g identity.Guess) (identity.Verdict, identity.Identity, error) {
 	key := identity.Key(name)
-	if who := u.all[key]; who.Locked(u.now()) && g.NeedsPermit() {
-		return identity.Locked, who, nil
+	if user := u.byKey[key]; user.Locked(u.now()) && g.NeedsPermit() {
+		return identity.Locked, user, nil
 	}
-	verdict, who, err := u.AuthenticateFactor(ctx, "", name, g, func(_ context.Context, who identity.Identity) (bool, error) {
-		return password != "" && who.Hash == identity.Hash(password), nil
+	verdict, user, err := u.AuthenticateFactor(ctx, "", name, g, func(_ context.Context, user identity.Identity) (bool, error) {
+		return password != "" && user.Hash == identity.Hash(password), nil
 	})
 	switch {
-	case verdict == identity.Match && who.MustChangePassword():
+	case verdict == identity.Match && user.MustChangePassword():
 		verdict = identity.Expired
 	case verdict == identity.Mismatch && g.NeedsPermit():
-		who = identity.Apply(who, identity.CountFailure{At: u.now(), Policy: g.Policy})
-		u.all[key] = who
+		user = identity.Apply(user, identity.CountFailure{At: u.now(), Policy: g.Policy})
+		u.byKey[key] = user
 	}
-	return verdict, who, err
+	return verdict, user, err
 }
 
-// Prove does not limit wrong codes.
-func (u users) AuthenticateFactor(ctx context.Context, _ realm.Name, name string, _ identity.Guess, check identity.CheckFunc) (identity.Verdict, identity.Identity, error) {
-	who, known := u.all[identity.Key(name)]
+// AuthenticateFactor verifies a user's credential with check. Unlike the real user store, it does
+// not limit wrong attempts.
+func (u userStore) AuthenticateFactor(ctx context.Context, _ realm.Name, name string, _ identity.Guess, check identity.CheckFunc) (identity.Verdict, identity.Identity, error) {
+	user, known := u.byKey[identity.Key(name)]
 	if !known {
-		return identity.Unknown, who, nil
+		return identity.Unknown, user, nil
 	}
-	ok, err := check(ctx, who)
+	ok, err := check(ctx, user)
 	switch {
 	case err != nil || !ok:
-		return identity.Mismatch, who, err
-	case who.Locked(u.now()):
-		return identity.MatchButLocked, who, nil
+		return identity.Mismatch, user, err
+	case user.Locked(u.now()):
+		return identity.MatchButLocked, user, nil
 	}
-	return identity.Match, who, nil
+	return identity.Match, user, nil
 }
 
-// hashPassword keeps a password as it is, as a test case writes it.
-func hashPassword(_ context.Context, _ identity.Identity, password identity.Secret) (identity.SetPassword, error) {
+// hashAsPlaintext uses a password as its own hash, so that a test case can check the stored
+// password.
+func hashAsPlaintext(_ context.Context, _ identity.Identity, password identity.Secret) (identity.SetPassword, error) {
 	return identity.SetPassword{Hash: identity.Hash(password)}, identity.CheckPassword(password)
 }
 
-func (u users) Update(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
-	who, err := u.Lookup(ctx, r, name)
+func (u userStore) Update(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
+	user, err := u.Lookup(ctx, r, name)
 	if err == nil && u.readOnly {
 		err = identity.ErrReadOnly
 	}
 	if err != nil {
-		return who, err
+		return user, err
 	}
-	who = identity.Apply(who, c)
-	u.all[identity.Key(name)] = who
-	return who, nil
+	user = identity.Apply(user, c)
+	u.byKey[identity.Key(name)] = user
+	return user, nil
 }
 
-func (u users) Create(_ context.Context, who identity.Identity, password identity.Secret) (identity.Identity, error) {
-	if err := identity.CheckName(who.Name); err != nil {
-		return who, err
+func (u userStore) Create(_ context.Context, user identity.Identity, password identity.Secret) (identity.Identity, error) {
+	if err := identity.CheckName(user.Name); err != nil {
+		return user, err
 	}
-	if _, taken := u.all[identity.Key(who.Name)]; taken {
-		return who, identity.ErrNameTaken
+	if _, taken := u.byKey[identity.Key(user.Name)]; taken {
+		return user, identity.ErrNameTaken
 	}
 	if u.readOnly {
-		return who, identity.ErrReadOnly
+		return user, identity.ErrReadOnly
 	}
-	who.Hash = identity.Hash(password)
-	u.all[identity.Key(who.Name)] = who
-	return who, nil
+	user.Hash = identity.Hash(password)
+	u.byKey[identity.Key(user.Name)] = user
+	return user, nil
 }

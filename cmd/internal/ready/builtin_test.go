@@ -11,7 +11,7 @@ import (
 
 // The server requires an enrolled second factor only in the journeys that it recognizes as built-in.
 func TestServerRecognizesBuiltInJourneys(t *testing.T) {
-	current, err := ready.All()
+	current, err := ready.LoadAllJourneys()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -46,7 +46,7 @@ func fingerprintJourney(j tree.Journey) string {
 	definition := decodeObject(must(j.Tree.Encode()), "staticNodes")
 	vertices, _ := definition["nodes"].(map[string]any)
 	for _, vertex := range vertices {
-		removeMembers(vertex, "x", "y")
+		removeJSONFields(vertex, "x", "y")
 	}
 	return hashJSON([]any{definition, fingerprintParts(j)})
 }
@@ -58,7 +58,7 @@ func fingerprintParts(j tree.Journey) map[string]string {
 		attributes := decodeObject(must(json.Marshal(node.Attributes)))
 		children, _ := attributes["nodes"].([]any)
 		for _, child := range children {
-			removeMembers(child, "displayName") // the title of the node type, which a release may reword
+			removeJSONFields(child, "displayName") // displayName is the node type's title, which a release may reword
 		}
 		parts[string(id)] = hashJSON([]any{node.Type, attributes})
 	}
@@ -68,35 +68,37 @@ func fingerprintParts(j tree.Journey) map[string]string {
 	return parts
 }
 
-// fingerprintTemplate hashes an email template without the members that the API adds.
+// fingerprintTemplate hashes an email template without the JSON fields that the API adds.
 func fingerprintTemplate(template json.RawMessage) string {
 	return hashJSON(decodeObject(template, "_id", "_rev", "_type"))
 }
 
-// decodeObject decodes a JSON object without its null members and without the named ones.
+// decodeObject decodes a JSON object, and removes its null fields and the fields listed in without.
 func decodeObject(raw []byte, without ...string) map[string]any {
 	object := map[string]any{}
-	if json.Unmarshal(raw, &object) != nil { // such as a number out of range, which no built-in item has
+	if json.Unmarshal(raw, &object) != nil { // fails for a number out of range, for example, which no built-in item contains
 		return map[string]any{"undecodable": string(raw)}
 	}
 	maps.DeleteFunc(object, func(name string, value any) bool { return value == nil || slices.Contains(without, name) })
 	return object
 }
 
-func removeMembers(value any, names ...string) {
+func removeJSONFields(value any, names ...string) {
 	object, _ := value.(map[string]any)
 	for _, name := range names {
 		delete(object, name)
 	}
 }
 
-// hashJSON hashes the JSON encoding of a value, in which object members are sorted.
+// hashJSON returns the first 16 bytes, in hex, of the SHA-256 hash of value's JSON encoding, in
+// which map keys are sorted.
 func hashJSON(value any) string {
 	sum := sha256.Sum256(must(json.Marshal(value)))
 	return fmt.Sprintf("%x", sum[:16])
 }
 
-// must is for encoding values that were decoded from JSON, which cannot fail.
+// must returns encoded, and panics if err is not nil. It is used to encode values that were decoded
+// from JSON, which cannot fail.
 func must(encoded []byte, err error) []byte {
 	if err != nil {
 		panic(err)

@@ -1,11 +1,11 @@
-// Package ready has journeys that people want on the first day, each in a file as an operator would
-// write it.
+// Package ready provides the built-in journeys, each in a YAML file as an operator would write it.
 //
-// A file of journeys has the name by which "sojourn journeys add" knows it, and in cases the file of
-// the same name tries it. What several of them ask in the same way stands in journeys/inner, and
-// comes with them.
+// A file's name is the argument that "sojourn journeys add" takes, and its test cases are in the
+// file of the same name in the directory cases. Inner journeys that several files share are in
+// journeys/inner, and are installed together with their callers.
 //
-// PlanUpdate finds stored copies that an earlier release shipped, by the fingerprints in versions.txt.
+// PlanUpdate finds stored copies that an earlier release shipped, by the fingerprints in
+// versions.txt.
 package ready
 
 import (
@@ -28,41 +28,42 @@ var files embed.FS
 //go:embed dev/journeys.yaml
 var devJourneys []byte
 
-// File has one or several journeys that belong together.
+// File is an embedded YAML file with one or more related built-in journeys.
 type File struct {
 	Name string
-	// Inner says that nobody begins them: others need them.
+	// Inner is true if the file's journeys are only called by other journeys, and never started by
+	// a user.
 	Inner bool
 	Text  []byte
 }
 
-// About says in a line what the file is for.
-func (f File) About() string {
+// Description returns the one-line summary in the comment on the file's first line.
+func (f File) Description() string {
 	line, _, _ := strings.Cut(string(f.Text), "\n")
 	return strings.TrimPrefix(line, "# ")
 }
 
-// Files are all that there are, by name.
+// Files returns all built-in journey files, sorted by name.
 func Files() []File {
 	var all []File
 	err := fs.WalkDir(files, "journeys", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err
 		}
-		text, err := files.ReadFile(name)
-		all = append(all, File{strings.TrimSuffix(entry.Name(), ".yaml"), path.Base(path.Dir(name)) == "inner", text})
+		data, err := files.ReadFile(name)
+		all = append(all, File{strings.TrimSuffix(entry.Name(), ".yaml"), path.Base(path.Dir(name)) == "inner", data})
 		return err
 	})
 	if err != nil {
-		panic(err) // they are part of the program
+		panic(err) // cannot happen: the files are embedded in the binary
 	}
 	slices.SortFunc(all, func(a, b File) int { return strings.Compare(a.Name, b.Name) })
 	return all
 }
 
-// Decode reads journeys in the short form that need no other file.
-func Decode(text []byte) (tree.Export, error) {
-	raw, _, err := shortform.Expand(text)
+// Decode parses short-form YAML journeys that do not refer to other files.
+func Decode(data []byte) (tree.Export, error) {
+	raw, _, err := shortform.Expand(data)
 	if err != nil {
 		return tree.Export{}, err
 	}
@@ -73,10 +74,10 @@ func Decode(text []byte) (tree.Export, error) {
 	return export, err
 }
 
-// With are the named files and those with the inner trees that they call. The error names a file that
-// there is not.
-func With(names ...string) ([]File, error) {
-	known, owners := map[string]File{}, map[string]string{}
+// FilesWithDependencies returns the named built-in journey files and the files of all inner
+// journeys that they call, directly or indirectly. An unknown name is an error.
+func FilesWithDependencies(names ...string) ([]File, error) {
+	known, fileByJourney := map[string]File{}, map[string]string{}
 	for _, f := range Files() {
 		known[f.Name] = f
 		if !f.Inner {
@@ -87,14 +88,14 @@ func With(names ...string) ([]File, error) {
 			return nil, fmt.Errorf("%s: %w", f.Name, err)
 		}
 		for _, j := range export.Journeys {
-			owners[j.Tree.Name] = f.Name
+			fileByJourney[j.Tree.Name] = f.Name
 		}
 	}
 	var found []File
-	for wanted := slices.Clone(names); len(wanted) > 0; wanted = wanted[1:] {
-		f, ok := known[wanted[0]]
+	for queue := slices.Clone(names); len(queue) > 0; queue = queue[1:] {
+		f, ok := known[queue[0]]
 		if !ok {
-			return nil, fmt.Errorf("there is no built-in journey %q%s", wanted[0], textfile.Nearest(wanted[0], known))
+			return nil, fmt.Errorf("there is no built-in journey %q%s", queue[0], textfile.DidYouMean(queue[0], known))
 		}
 		if slices.ContainsFunc(found, func(other File) bool { return other.Name == f.Name }) {
 			continue
@@ -105,9 +106,9 @@ func With(names ...string) ([]File, error) {
 			return nil, fmt.Errorf("%s: %w", f.Name, err)
 		}
 		for _, j := range export.Journeys {
-			for _, id := range slices.Sorted(maps.Keys(j.Nodes)) { // the same order each time
-				if inner := owners[tree.InnerTreeName(j.Nodes[id])]; inner != "" {
-					wanted = append(wanted, inner)
+			for _, id := range slices.Sorted(maps.Keys(j.Nodes)) { // sorted to make the order of the result deterministic
+				if inner := fileByJourney[tree.InnerTreeName(j.Nodes[id])]; inner != "" {
+					queue = append(queue, inner)
 				}
 			}
 		}
@@ -115,9 +116,10 @@ func With(names ...string) ([]File, error) {
 	return found, nil
 }
 
-// Journeys are those of the files that With returns, in the order in which they are stored.
-func Journeys(names ...string) (tree.Export, error) {
-	files, err := With(names...)
+// LoadJourneys returns the journeys in the named built-in files and the inner journeys that they
+// call, in the order in which to store them.
+func LoadJourneys(names ...string) (tree.Export, error) {
+	files, err := FilesWithDependencies(names...)
 	if err != nil {
 		return tree.Export{}, err
 	}
@@ -130,15 +132,15 @@ func Journeys(names ...string) (tree.Export, error) {
 	return tree.MergeExports(all), nil
 }
 
-// Dev returns the journeys that "serve --dev" stores in addition to the built-in ones, and instead
-// of those with the same name.
-func Dev() (tree.Export, error) { return Decode(devJourneys) }
+// LoadDevJourneys returns the journeys that "serve --dev" stores in addition to the built-in ones.
+// They replace built-in journeys of the same name.
+func LoadDevJourneys() (tree.Export, error) { return Decode(devJourneys) }
 
-// All are the journeys of all files.
-func All() (tree.Export, error) {
+// LoadAllJourneys returns all built-in journeys.
+func LoadAllJourneys() (tree.Export, error) {
 	var names []string
 	for _, f := range Files() {
 		names = append(names, f.Name)
 	}
-	return Journeys(names...)
+	return LoadJourneys(names...)
 }

@@ -30,11 +30,11 @@ func journeys(t *testing.T, f File) []tree.Journey {
 // Each file is stored with what it needs, and nothing is to be said of it.
 func TestNothingIsWrong(t *testing.T) {
 	for _, f := range Files() {
-		export, err := Journeys(f.Name)
+		export, err := LoadJourneys(f.Name)
 		if err != nil || export.Err() != nil {
 			t.Fatalf("%s: %v, %v", f.Name, err, export.Err())
 		}
-		if about := f.About(); len(about) < 20 || len(about) > 100 || !strings.HasPrefix(string(f.Text), "# ") {
+		if about := f.Description(); len(about) < 20 || len(about) > 100 || !strings.HasPrefix(string(f.Text), "# ") {
 			t.Errorf("%s: %q is no line about it", f.Name, about)
 		}
 		for _, j := range journeys(t, f) {
@@ -146,7 +146,7 @@ func TestCases(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			cases, err := journeytest.Read(text)
+			cases, err := journeytest.ParseFile(text)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -169,8 +169,8 @@ func TestCases(t *testing.T) {
 			}
 			for i := range cases.Cases {
 				result, err := suite.Run(t.Context(), &cases.Cases[i])
-				if err != nil || len(result.Faults) > 0 {
-					t.Errorf("%s: %v, %q, by %q, log %q", result.Name, err, result.Faults, result.Way, result.Log)
+				if err != nil || len(result.Failures) > 0 {
+					t.Errorf("%s: %v, %q, by %q, log %q", result.Name, err, result.Failures, result.NodePath, result.Log)
 				}
 			}
 			gaps := map[string][]string{}

@@ -9,15 +9,15 @@ import (
 	"sojourn/actors/tree"
 )
 
-// Status compares a stored item with the built-in item of the same name.
+// Status describes how a stored item relates to the built-in item of the same name.
 type Status string
 
 // The statuses of an item.
 const (
-	Current  Status = "current"  // the version of this release
-	Outdated Status = "outdated" // an earlier version, unedited
-	Edited   Status = "edited"   // no version that was ever shipped
-	Missing  Status = "missing"  // not stored, and needed by an update
+	Current  Status = "current"  // identical to the version in this release
+	Outdated Status = "outdated" // identical to a version that was shipped earlier
+	Edited   Status = "edited"   // differs from every version that was ever shipped
+	Missing  Status = "missing"  // not stored in the realm, but needed by an update
 )
 
 // Item is a built-in journey, with its nodes and scripts, or a built-in email template in a realm.
@@ -25,17 +25,19 @@ type Item struct {
 	Kind   Kind   `json:"kind"`
 	Name   string `json:"name"`
 	Status Status `json:"status"`
-	// File is the name under which "sojourn journeys add" knows the item.
+	// File is the name of the item's built-in file, as passed to "sojourn journeys add".
 	File string `json:"file"`
-	// Blocked says why an outdated journey cannot be updated safely. It is empty if it can.
+	// Blocked is the reason why an outdated journey cannot be updated safely, or empty if it can.
 	Blocked string `json:"blocked,omitempty"`
 
-	// Journey or Template is the version of this release. Journey has no email templates.
+	// Journey or Template, depending on Kind, holds this release's version of the item. Journey
+	// does not include email templates.
 	Journey  tree.Journey    `json:"-"`
 	Template json.RawMessage `json:"-"`
 }
 
-// NeedsWrite reports whether an update stores the item.
+// NeedsWrite reports whether an update must store the item: it is outdated or missing, and not
+// blocked.
 func (i Item) NeedsWrite() bool {
 	return (i.Status == Outdated || i.Status == Missing) && i.Blocked == ""
 }
@@ -49,7 +51,7 @@ type Catalog struct {
 
 // LoadCatalog decodes the built-in journeys.
 func LoadCatalog() (Catalog, error) {
-	dev, err := Dev()
+	dev, err := LoadDevJourneys()
 	if err != nil {
 		return Catalog{}, err
 	}
@@ -127,6 +129,8 @@ func (c Catalog) classifyJourneys(stored []tree.Journey) map[string]Item {
 	return items
 }
 
+// classify returns the status of a stored item. current reports whether its fingerprint matches
+// this release's version.
 func (c Catalog) classify(item Item, fingerprint string, current bool) Status {
 	switch {
 	case current:
@@ -143,8 +147,9 @@ func listReachable(set *tree.Set, name string) []string {
 	return reach.Trees
 }
 
-// findObstacle returns why updating a journey would run or overwrite the operator's own work, or
-// "" if it would not.
+// findObstacle returns the reason why the named journey cannot be updated safely, or "" if it can.
+// An update is unsafe if it would start calling a journey that the operator has edited, or would
+// change another journey's nodes or scripts.
 func (p planner) findObstacle(name string) string {
 	calledToday := listReachable(p.stored, name)
 	for _, called := range listReachable(p.builtIn, name) {
@@ -180,8 +185,9 @@ func (p planner) findSharingJourney(j tree.Journey) string {
 	return ""
 }
 
-// classifyTemplates returns the email templates of the journeys that are current after the update.
-// Those of edited and blocked journeys are left out: a new version might need other variables.
+// classifyTemplates returns an item for each email template of the journeys that are current after
+// the update. Templates of edited and blocked journeys are omitted, because a template's new
+// version might need other variables.
 func (c Catalog) classifyTemplates(journeys []Item, stored map[string]json.RawMessage) []Item {
 	byName := map[string]Item{}
 	for _, j := range journeys {

@@ -1,15 +1,14 @@
-// Package realmdir answers how realms are kept as a folder of files, which a person
-// edits and git compares.
+// Package realmdir stores realm configuration as a directory of files that can be edited by hand
+// and kept in git (configuration as code).
 //
-// [Export] writes the realms of a running member into a folder. [Open] takes a folder,
-// ours or one of frodo's, and keeps the stored realms of a cluster as its files say:
-// files (which there are), place (whose realm a file means), read (what holds of them,
-// and what is at fault), folder (what differs is written). What is at fault keeps what
-// held.
+// [Export] writes the realms of a running member to a directory. [Open] returns a [Syncer] for a
+// directory that Export or frodo, a command line tool for PingAM, has written. The Syncer keeps the
+// cluster's stored configuration equal to the files: files.go finds the files and the realm of
+// each, read.go parses and validates them, and syncer.go writes the differences. If a file is
+// invalid, the previous configuration stays in effect.
 //
-// [JourneyFolder] and [JourneyFile] find journeys alone, in every form in which tools of AM
-// write them: in a file, with the scripts that it names beside it, or in a folder with a file
-// for each object. What is in the files is for package tree to say. Here they are found,
-// bounded and read as UTF-8, and nothing outside the folder is looked at, whatever a link or a
-// text in a file names.
+// [ReadJourneyDir] and [ReadJourneyFile] load only journeys, in every layout that PingAM's tools
+// write: one file with its scripts next to it, or a directory with a file for each object. They
+// find the files, limit their size and convert them to UTF-8, and package tree parses the content.
+// They never read outside the directory, even through a symbolic link or a file reference.
 package realmdir

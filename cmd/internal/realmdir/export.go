@@ -20,187 +20,196 @@ import (
 	"sojourn/internal/realm/settings"
 )
 
-// Global is the folder of what holds for all realms, and root that of the top level.
+// GlobalDir is the subdirectory for the settings that all realms inherit, and rootRealmDir is the
+// subdirectory for the top-level realm.
 const (
-	Global = "@global"
-	root   = "root"
+	GlobalDir    = "@global"
+	rootRealmDir = "root"
 )
 
-// Endings of the files that an export writes, and so may remove.
+// These are the suffixes and names of the files that Export writes. Export removes only files that
+// match them.
 const (
-	journeyFile  = ".journey.json"
-	scriptFile   = ".script.json"
-	templateFile = ".emailTemplate.json"
-	clientFile   = ".oauth2.app.json"
-	providerFile = ".idp.json"
-	settingsName = "settings.json"
-	realmName    = "realm.json"
+	journeySuffix    = ".journey.json"
+	scriptSuffix     = ".script.json"
+	templateSuffix   = ".emailTemplate.json"
+	clientSuffix     = ".oauth2.app.json"
+	providerSuffix   = ".idp.json"
+	settingsFileName = "settings.json"
+	realmFileName    = "realm.json"
 )
 
-// ExportOptions control Export.
+// ExportOptions configures Export.
 type ExportOptions struct {
-	// IncludeSecrets writes the secrets of nodes, into files that only their owner can read.
+	// IncludeSecrets also exports the secret attributes of nodes, into files that only their owner
+	// can read.
 	IncludeSecrets bool
-	// Report is called after each realm, with the number of its files and the secrets that
-	// they omit.
+	// Report is called after each realm is exported, with the number of files written and the
+	// secrets that were omitted.
 	Report func(realm string, files int, omitted []string)
 }
 
-// Export writes all realms of a member into a directory, as Open reads it. It removes the files
-// of earlier exports whose journey, script or client no longer exists.
-func Export(ctx context.Context, c *client.Client, dir string, o ExportOptions) error {
+// Export writes the configuration of all realms of a running member to dir, in the layout that Open
+// reads. It removes files of earlier exports whose journey, script or client no longer exists.
+func Export(ctx context.Context, c *client.Client, dir string, opts ExportOptions) error {
 	realms, err := c.RealmDocuments(ctx)
 	if err != nil {
 		return fmt.Errorf("list realms: %w", err)
 	}
-	global, err := settingsOf(ctx, c, client.Global, "/", settings.FromGlobal, settings.GlobalDocumentIDs())
+	global, err := buildSettingsFile(ctx, c, client.Global, "/", settings.FromGlobal, settings.GlobalDocumentIDs())
 	if err != nil {
 		return err
 	}
-	if err := writeFolder(filepath.Join(dir, Global), global); err != nil {
+	if err := writeExportDir(filepath.Join(dir, GlobalDir), global); err != nil {
 		return err
 	}
 	for _, raw := range realms {
-		var is struct {
+		var info struct {
 			Parent string `json:"parentPath"`
 			Name   string `json:"name"`
 		}
-		if err := json.Unmarshal(raw, &is); err != nil {
+		if err := json.Unmarshal(raw, &info); err != nil {
 			return fmt.Errorf("decode realm from the server: %w", err)
 		}
-		name, to := "/", filepath.Join(dir, root)
-		if is.Parent != "" {
-			name = path.Join(is.Parent, is.Name)
-			to = filepath.Join(dir, filepath.FromSlash(name))
+		name, realmDir := "/", filepath.Join(dir, rootRealmDir)
+		if info.Parent != "" {
+			name = path.Join(info.Parent, info.Name)
+			realmDir = filepath.Join(dir, filepath.FromSlash(name))
 		}
-		files, omitted, err := realmFiles(ctx, c, name, o.IncludeSecrets)
+		files, omitted, err := buildRealmFiles(ctx, c, name, opts.IncludeSecrets)
 		if err != nil {
 			return err
 		}
 		if name != "/" {
-			files[realmName] = map[string]any{"realm": map[string]any{name: without(raw, "_id", "_rev")}}
+			files[realmFileName] = map[string]any{"realm": map[string]any{name: objectWithout(raw, "_id", "_rev")}}
 		}
-		if err := writeFolder(to, files); err != nil {
+		if err := writeExportDir(realmDir, files); err != nil {
 			return err
 		}
-		o.Report(name, len(files), omitted)
+		opts.Report(name, len(files), omitted)
 	}
 	return nil
 }
 
-// realmFiles returns the contents of the files of a realm by name, and the secrets that they omit.
-func realmFiles(ctx context.Context, c *client.Client, name string, includeSecrets bool) (files map[string]any, omitted []string, err error) {
-	have, err := Fetch(ctx, c, name)
+// buildRealmFiles fetches the configuration of the named realm and returns the content of its
+// export files by file name. omitted describes the node secrets that were left out.
+func buildRealmFiles(ctx context.Context, c *client.Client, name string, includeSecrets bool) (files map[string]any, omitted []string, err error) {
+	fetched, err := Fetch(ctx, c, name)
 	if err != nil {
 		return nil, nil, err
 	}
-	files, err = settingsOf(ctx, c, name, name, settings.FromRealm, settings.RealmDocumentIDs())
+	files, err = buildSettingsFile(ctx, c, name, name, settings.FromRealm, settings.RealmDocumentIDs())
 	if err != nil {
 		return nil, nil, err
 	}
-	for _, name := range slices.Sorted(maps.Keys(have.Set.Trees)) {
-		j, _ := have.Set.Journey(name) // scripts and templates have files of their own
+	for _, name := range slices.Sorted(maps.Keys(fetched.Set.Trees)) {
+		j, _ := fetched.Set.Journey(name) // omits scripts and templates, which are exported to separate files
 		public, secrets := OmitSecrets(j)
 		if !includeSecrets {
 			j, omitted = public, append(omitted, secrets...)
 		}
-		text, err := tree.EncodeExport([]tree.Journey{j}, tree.ExportMeta{}, nodes.Builtin())
+		encoded, err := tree.EncodeExport([]tree.Journey{j}, tree.ExportMeta{}, nodes.Builtin())
 		if err != nil {
 			return nil, nil, fmt.Errorf("write journey %q: %w", name, err)
 		}
-		var content any = json.RawMessage(text)
+		var fileContent any = json.RawMessage(encoded)
 		if includeSecrets && len(secrets) > 0 {
-			content = privateFile{text}
+			fileContent = privateFile{encoded}
 		}
-		files[fileName(files, name, journeyFile)] = content
+		files[uniqueFileName(files, name, journeySuffix)] = fileContent
 	}
-	for _, id := range slices.Sorted(maps.Keys(have.Scripts)) {
-		s := have.Scripts[id]
+	for _, id := range slices.Sorted(maps.Keys(fetched.Scripts)) {
+		s := fetched.Scripts[id]
 		raw, err := tree.ExportScript(s)
 		if err != nil {
 			return nil, nil, fmt.Errorf("write script %s: %w", id, err)
 		}
-		body := without(raw, "_rev", "createdBy", "creationDate", "lastModifiedBy", "lastModifiedDate")
-		files[fileName(files, s.Name, scriptFile)] = map[string]any{"script": map[string]any{id: body}}
+		body := objectWithout(raw, "_rev", "createdBy", "creationDate", "lastModifiedBy", "lastModifiedDate")
+		files[uniqueFileName(files, s.Name, scriptSuffix)] = map[string]any{"script": map[string]any{id: body}}
 	}
-	for _, id := range slices.Sorted(maps.Keys(have.Templates)) {
-		body := without(have.Templates[id], "_rev", "_type")
-		files[fileName(files, id, templateFile)] = map[string]any{"emailTemplate": map[string]any{id: body}}
+	for _, id := range slices.Sorted(maps.Keys(fetched.Templates)) {
+		body := objectWithout(fetched.Templates[id], "_rev", "_type")
+		files[uniqueFileName(files, id, templateSuffix)] = map[string]any{"emailTemplate": map[string]any{id: body}}
 	}
-	for _, id := range slices.Sorted(maps.Keys(have.Providers)) {
-		files[fileName(files, id, providerFile)] = map[string]any{"idp": map[string]any{id: without(have.Providers[id], "_rev")}}
+	for _, id := range slices.Sorted(maps.Keys(fetched.Providers)) {
+		files[uniqueFileName(files, id, providerSuffix)] = map[string]any{"idp": map[string]any{id: objectWithout(fetched.Providers[id], "_rev")}}
 	}
 	clients, err := c.OAuthClients(ctx, name)
-	return files, omitted, each(clients, err, "clients", "a client", func(raw json.RawMessage) error {
-		id, err := idOf(raw)
-		files[fileName(files, id, clientFile)] = map[string]any{"application": map[string]any{id: without(raw, "_rev")}}
+	return files, omitted, decodeEach(clients, err, "clients", "a client", func(raw json.RawMessage) error {
+		id, err := decodeID(raw)
+		files[uniqueFileName(files, id, clientSuffix)] = map[string]any{"application": map[string]any{id: objectWithout(raw, "_rev")}}
 		return err
 	})
 }
 
-// settingsOf are the settings that a layer has set, as a file when there are any.
-func settingsOf(ctx context.Context, c *client.Client, of, seenFrom string, layer settings.Origin, documents []string) (map[string]any, error) {
-	all, err := c.SettingsInForce(ctx, seenFrom)
+// buildSettingsFile fetches the settings that are set in one layer (global or realm) and returns
+// them under the name settings.json, or an empty map if there are none. target is the realm to
+// read, or client.Global. viewRealm is the realm whose effective settings show which layer set each
+// value.
+func buildSettingsFile(ctx context.Context, c *client.Client, target, viewRealm string, layer settings.Origin, documentIDs []string) (map[string]any, error) {
+	all, err := c.SettingsInForce(ctx, viewRealm)
 	if err != nil {
-		return nil, fmt.Errorf("list the settings of %s: %w", seenFrom, err)
+		return nil, fmt.Errorf("list the settings of %s: %w", viewRealm, err)
 	}
-	set, elsewhere := map[string]bool{}, map[string]bool{}
+	set, inherited := map[string]bool{}, map[string]bool{}
 	for _, s := range all {
 		set[s.Document] = set[s.Document] || s.Origin == string(layer)
-		elsewhere[s.Document+"."+s.Setting] = s.Origin != string(layer)
+		inherited[s.Document+"."+s.Setting] = s.Origin != string(layer)
 	}
-	own := map[string]json.RawMessage{}
-	for _, id := range documents {
-		mayLack := layer == settings.FromRealm && settings.IsOptional(id) // one that is there may set nothing
-		if !set[id] && !mayLack {
+	bodies := map[string]json.RawMessage{}
+	for _, id := range documentIDs {
+		optional := layer == settings.FromRealm && settings.IsOptional(id) // an optional service can exist without setting any value
+		if !set[id] && !optional {
 			continue
 		}
-		body, err := c.Settings(ctx, of, id)
-		if mayLack && client.IsStatus(err, http.StatusNotFound) {
+		body, err := c.Settings(ctx, target, id)
+		if optional && client.IsStatus(err, http.StatusNotFound) {
 			continue
 		}
 		if err != nil {
-			return nil, fmt.Errorf("read %s of %s: %w", id, of, err)
+			return nil, fmt.Errorf("read %s of %s: %w", id, target, err)
 		}
-		members := without(body, "_id", "_rev", "_type")
+		fields := objectWithout(body, "_id", "_rev", "_type")
 		if layer == settings.FromRealm {
-			members = leaveOut(members, id+".", elsewhere)
+			fields = removeInherited(fields, id+".", inherited)
 		}
-		if own[id], err = json.Marshal(members); err != nil {
-			return nil, fmt.Errorf("write %s of %s: %w", id, of, err)
+		if bodies[id], err = json.Marshal(fields); err != nil {
+			return nil, fmt.Errorf("write %s of %s: %w", id, target, err)
 		}
 	}
-	if len(own) == 0 {
+	if len(bodies) == 0 {
 		return map[string]any{}, nil
 	}
-	return map[string]any{settingsName: NewSettingsFile(own)}, nil
+	return map[string]any{settingsFileName: NewSettingsFile(bodies)}, nil
 }
 
-// leaveOut leaves out what another layer has set, which is to go on deciding it.
-func leaveOut(members map[string]json.RawMessage, at string, elsewhere map[string]bool) map[string]json.RawMessage {
-	for name, value := range members {
-		if elsewhere[at+name] {
-			delete(members, name)
+// removeInherited recursively removes the fields whose dotted keys, starting with keyPrefix, are
+// true in inherited. Another layer sets these values, and an export must not override them.
+func removeInherited(fields map[string]json.RawMessage, keyPrefix string, inherited map[string]bool) map[string]json.RawMessage {
+	for name, value := range fields {
+		if inherited[keyPrefix+name] {
+			delete(fields, name)
 			continue
 		}
-		group := without(value)
+		group := objectWithout(value)
 		if len(group) == 0 {
 			continue
 		}
-		if group = leaveOut(group, at+name+".", elsewhere); len(group) == 0 {
-			delete(members, name)
+		if group = removeInherited(group, keyPrefix+name+".", inherited); len(group) == 0 {
+			delete(fields, name)
 			continue
 		}
 		if raw, err := json.Marshal(group); err == nil {
-			members[name] = raw
+			fields[name] = raw
 		}
 	}
-	return members
+	return fields
 }
 
-// fileName makes a file's name of what people have called something, another one for
-// names that some file systems take for the same.
-func fileName(taken map[string]any, name, ending string) string {
+// uniqueFileName turns a user-chosen name into a portable file name that ends in suffix. It
+// percent-encodes unsafe characters, and appends a number if the name is already in taken, ignoring
+// case as some file systems do.
+func uniqueFileName(taken map[string]any, name, suffix string) string {
 	var b strings.Builder
 	for _, r := range name {
 		if r < ' ' || strings.ContainsRune(`/\:*?"<>|%~`, r) || r == '.' && b.Len() == 0 {
@@ -209,27 +218,27 @@ func fileName(taken map[string]any, name, ending string) string {
 		}
 		b.WriteRune(r)
 	}
-	short := strings.ToValidUTF8(b.String()[:min(b.Len(), 180)], "")
+	base := strings.ToValidUTF8(b.String()[:min(b.Len(), 180)], "")
 	names := slices.Collect(maps.Keys(taken))
-	for n, try := 2, short; ; n++ {
-		if !slices.ContainsFunc(names, func(other string) bool { return strings.EqualFold(other, try+ending) }) {
-			return try + ending
+	for n, candidate := 2, base; ; n++ {
+		if !slices.ContainsFunc(names, func(other string) bool { return strings.EqualFold(other, candidate+suffix) }) {
+			return candidate + suffix
 		}
-		try = fmt.Sprintf("%s (%d)", short, n)
+		candidate = fmt.Sprintf("%s (%d)", base, n)
 	}
 }
 
-// writeFolder writes files, each in one step, and removes those of an earlier export
-// that are not among them.
-func writeFolder(dir string, files map[string]any) error {
+// writeExportDir writes each of files atomically to dir as indented JSON, and removes the files of
+// an earlier export that are not in files.
+func writeExportDir(dir string, files map[string]any) error {
 	old, err := os.ReadDir(dir)
 	if err != nil && !os.IsNotExist(err) {
 		return fmt.Errorf("write directory: %w", err)
 	}
 	for _, entry := range old {
 		name := entry.Name()
-		ours := name == settingsName || slices.ContainsFunc([]string{journeyFile, scriptFile, templateFile, clientFile, providerFile}, func(end string) bool { return strings.HasSuffix(name, end) })
-		if _, stays := files[name]; ours && !stays && entry.Type().IsRegular() {
+		isExportFile := name == settingsFileName || slices.ContainsFunc([]string{journeySuffix, scriptSuffix, templateSuffix, clientSuffix, providerSuffix}, func(suffix string) bool { return strings.HasSuffix(name, suffix) })
+		if _, keep := files[name]; isExportFile && !keep && entry.Type().IsRegular() {
 			if err := os.Remove(filepath.Join(dir, name)); err != nil {
 				return fmt.Errorf("remove obsolete file: %w", err)
 			}
@@ -242,28 +251,29 @@ func writeFolder(dir string, files map[string]any) error {
 		return fmt.Errorf("write directory: %w", err)
 	}
 	for name, content := range files {
-		var text bytes.Buffer
-		enc, to := json.NewEncoder(&text), filepath.Join(dir, name)
+		var buf bytes.Buffer
+		enc, target := json.NewEncoder(&buf), filepath.Join(dir, name)
 		enc.SetEscapeHTML(false)
 		enc.SetIndent("", "  ")
 		if err := enc.Encode(content); err != nil {
-			return fmt.Errorf("write %s: %w", to, err)
+			return fmt.Errorf("write %s: %w", target, err)
 		}
 		mode := os.FileMode(0o644)
 		if _, private := content.(privateFile); private {
 			mode = 0o600
 		}
-		if err := replaceFile(to, text.Bytes(), mode); err != nil {
-			return fmt.Errorf("write %s: %w", to, err)
+		if err := replaceFile(target, buf.Bytes(), mode); err != nil {
+			return fmt.Errorf("write %s: %w", target, err)
 		}
 	}
 	return nil
 }
 
-// replaceFile writes a file atomically, with the given mode whatever mode it had.
+// replaceFile writes a file atomically. The file gets the given mode even if it already existed
+// with another mode.
 func replaceFile(name string, data []byte, mode os.FileMode) error {
 	temporary := filepath.Join(filepath.Dir(name), ".new")
-	if err := os.Remove(temporary); err != nil && !os.IsNotExist(err) { // WriteFile would keep its mode
+	if err := os.Remove(temporary); err != nil && !os.IsNotExist(err) { // WriteFile would keep the mode of a leftover temporary file
 		return err
 	}
 	if err := os.WriteFile(temporary, data, mode); err != nil {
@@ -272,20 +282,22 @@ func replaceFile(name string, data []byte, mode os.FileMode) error {
 	return os.Rename(temporary, name)
 }
 
-// Content is what a realm of a running member has: journeys, and what they use.
+// Content holds a realm's journeys and the scripts, email templates and identity providers that
+// they can use.
 type Content struct {
 	Set       *tree.Set
 	Scripts   map[string]tree.Script
-	Templates map[string]json.RawMessage // of mails
+	Templates map[string]json.RawMessage // email templates by ID
 	Providers map[string]json.RawMessage
 }
 
-// FetchTrees reads the trees of a realm, without their nodes.
-func FetchTrees(ctx context.Context, c *client.Client, name string) (*tree.Set, error) {
-	set := &tree.Set{Realm: realm.Name(name), Trees: map[string]*tree.Tree{}, Nodes: map[tree.NodeID]tree.Config{}}
-	trees, err := c.Trees(ctx, name)
-	return set, each(trees, err, "journeys", "a journey", func(raw json.RawMessage) error {
-		id, err := idOf(raw)
+// FetchTrees fetches the journey definitions (trees) of a realm from a member, without the
+// configuration of their nodes.
+func FetchTrees(ctx context.Context, c *client.Client, realmName string) (*tree.Set, error) {
+	set := &tree.Set{Realm: realm.Name(realmName), Trees: map[string]*tree.Tree{}, Nodes: map[tree.NodeID]tree.Config{}}
+	trees, err := c.Trees(ctx, realmName)
+	return set, decodeEach(trees, err, "journeys", "a journey", func(raw json.RawMessage) error {
+		id, err := decodeID(raw)
 		if err != nil {
 			return err
 		}
@@ -294,68 +306,69 @@ func FetchTrees(ctx context.Context, c *client.Client, name string) (*tree.Set, 
 	})
 }
 
-// Fetch reads the trees, nodes, scripts, email templates and identity providers of a realm. The
-// nodes have their secrets: see OmitSecrets.
-func Fetch(ctx context.Context, c *client.Client, name string) (Content, error) {
-	set, err := FetchTrees(ctx, c, name)
+// Fetch fetches the trees, nodes, scripts, email templates and identity providers of a realm from a
+// member. The nodes include their secrets: see OmitSecrets.
+func Fetch(ctx context.Context, c *client.Client, realmName string) (Content, error) {
+	set, err := FetchTrees(ctx, c, realmName)
 	if err != nil {
 		return Content{}, err
 	}
-	have := Content{set, map[string]tree.Script{}, map[string]json.RawMessage{}, map[string]json.RawMessage{}}
-	if set.Nodes, err = fetchNodes(ctx, c, name); err != nil {
+	content := Content{set, map[string]tree.Script{}, map[string]json.RawMessage{}, map[string]json.RawMessage{}}
+	if set.Nodes, err = fetchNodes(ctx, c, realmName); err != nil {
 		return Content{}, err
 	}
-	scripts, err := c.Scripts(ctx, name)
-	if err := each(scripts, err, "scripts", "a script", func(raw json.RawMessage) error {
+	scripts, err := c.Scripts(ctx, realmName)
+	if err := decodeEach(scripts, err, "scripts", "a script", func(raw json.RawMessage) error {
 		s, err := tree.DecodeScript(raw)
-		have.Scripts[s.ID] = s
+		content.Scripts[s.ID] = s
 		return err
 	}); err != nil {
 		return Content{}, err
 	}
-	providers, err := c.IdentityProviders(ctx, name)
-	if client.IsStatus(err, http.StatusNotFound) { // a member of a release that has none
+	providers, err := c.IdentityProviders(ctx, realmName)
+	if client.IsStatus(err, http.StatusNotFound) { // older releases have no identity provider endpoint
 		err = nil
 	}
-	if err := each(providers, err, "identity providers", "an identity provider", func(raw json.RawMessage) error {
-		id, err := idOf(raw)
-		have.Providers[id] = raw
+	if err := decodeEach(providers, err, "identity providers", "an identity provider", func(raw json.RawMessage) error {
+		id, err := decodeID(raw)
+		content.Providers[id] = raw
 		return err
 	}); err != nil {
 		return Content{}, err
 	}
-	templates, err := c.EmailTemplates(ctx, name)
-	return have, each(templates, err, "email templates", "an email template", func(raw json.RawMessage) error {
-		id, err := idOf(raw)
-		have.Templates[id] = raw
+	templates, err := c.EmailTemplates(ctx, realmName)
+	return content, decodeEach(templates, err, "email templates", "an email template", func(raw json.RawMessage) error {
+		id, err := decodeID(raw)
+		content.Templates[id] = raw
 		return err
 	})
 }
 
-func fetchNodes(ctx context.Context, c *client.Client, name string) (map[tree.NodeID]tree.Config, error) {
+func fetchNodes(ctx context.Context, c *client.Client, realmName string) (map[tree.NodeID]tree.Config, error) {
 	all := map[tree.NodeID]tree.Config{}
-	listed, err := c.Nodes(ctx, name)
-	return all, each(listed, err, "nodes", "a node", func(raw json.RawMessage) error {
+	listed, err := c.Nodes(ctx, realmName)
+	return all, decodeEach(listed, err, "nodes", "a node", func(raw json.RawMessage) error {
 		n, err := tree.DecodeNode(raw)
 		all[n.ID] = n
 		return err
 	})
 }
 
-// each takes what a member listed, if it did.
-func each(all []json.RawMessage, err error, what, one string, take func(json.RawMessage) error) error {
-	if err != nil {
-		return fmt.Errorf("list %s: %w", what, err)
+// decodeEach calls decode for each item of a list response, or returns listErr if the list request
+// failed. plural and singular name the items in error messages.
+func decodeEach(items []json.RawMessage, listErr error, plural, singular string, decode func(json.RawMessage) error) error {
+	if listErr != nil {
+		return fmt.Errorf("list %s: %w", plural, listErr)
 	}
-	for _, raw := range all {
-		if err := take(raw); err != nil {
-			return fmt.Errorf("decode %s from the server: %w", one, err)
+	for _, raw := range items {
+		if listErr := decode(raw); listErr != nil {
+			return fmt.Errorf("decode %s from the server: %w", singular, listErr)
 		}
 	}
 	return nil
 }
 
-func idOf(raw json.RawMessage) (string, error) {
+func decodeID(raw json.RawMessage) (string, error) {
 	var named struct {
 		ID string `json:"_id"`
 	}
@@ -363,7 +376,8 @@ func idOf(raw json.RawMessage) (string, error) {
 	return named.ID, err
 }
 
-// Journey is a journey with its nodes, scripts, email templates and identity providers, if it is there.
+// Journey returns the named journey with its nodes, scripts, email templates and identity
+// providers, and whether the journey exists.
 func (c Content) Journey(name string) (tree.Journey, bool) {
 	j, ok := c.Set.Journey(name)
 	if !ok {

@@ -18,33 +18,34 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Limits on a folder.
+// These limits apply to a directory of realm or journey files.
 const (
-	maxFiles = 20_000    // of JSON and YAML; for journeys, of any kind
-	maxBytes = 256 << 20 // of those that are read
+	maxFiles = 20_000    // counts JSON and YAML files in a realms directory, and all entries in a journey directory
+	maxBytes = 256 << 20 // total size of the files that are read
 	maxDepth = 32
 )
 
-// isYAML reports whether a file has YAML by its name: journeys as people write them, or anything else.
+// isYAML reports whether name has the extension .yaml or .yml, in any case.
 func isYAML(name string) bool {
 	ext := path.Ext(name)
 	return strings.EqualFold(ext, ".yaml") || strings.EqualFold(ext, ".yml")
 }
 
-// finder looks for the JSON and YAML files of a folder.
-type finder struct {
+// fileFinder recursively lists the JSON and YAML files in a directory.
+type fileFinder struct {
 	files fs.FS
-	// realms says that the folder is one of realms: links are followed, as in volumes that are
-	// replaced by moving one, and it may hold any number of other files. Else links to folders are
-	// passed over, and those to files are found.
-	realms bool
-	found  []string
-	all    int
+	// isRealmsDir is true for the directory of the realmsDir setting. Symbolic links are then
+	// followed, because volumes such as those of Kubernetes are updated by swapping a link, and any
+	// number of other files is allowed. Otherwise links to directories are skipped, and links to
+	// files are listed.
+	isRealmsDir bool
+	found       []string
+	entryCount  int
 }
 
-// find passes over what editors, file systems and git keep beside the files: hidden ones,
-// copies, and whatever is neither JSON nor YAML by its name.
-func (f *finder) find(dir string, depth int) error {
+// walk adds the JSON and YAML files below dir to f.found. It skips hidden entries and all other
+// extensions, which excludes editor backups and git metadata.
+func (f *fileFinder) walk(dir string, depth int) error {
 	entries, err := fs.ReadDir(f.files, dir)
 	if err != nil {
 		return fmt.Errorf("read directory: %w", err)
@@ -52,18 +53,18 @@ func (f *finder) find(dir string, depth int) error {
 	if depth > maxDepth {
 		return fmt.Errorf("%s: directories are nested deeper than %d levels", dir, maxDepth)
 	}
-	if f.all += len(entries); f.all > maxFiles && !f.realms {
-		return errTooMany
+	if f.entryCount += len(entries); f.entryCount > maxFiles && !f.isRealmsDir {
+		return errTooManyFiles
 	}
 	for _, entry := range entries {
 		name, kind := path.Join(dir, entry.Name()), entry.Type()
 		if strings.HasPrefix(entry.Name(), ".") {
 			continue
 		}
-		if f.realms && kind&fs.ModeSymlink != 0 {
+		if f.isRealmsDir && kind&fs.ModeSymlink != 0 {
 			info, err := fs.Stat(f.files, name)
 			if errors.Is(err, fs.ErrNotExist) {
-				continue // it was there a moment ago
+				continue // the link's target was removed during the scan
 			}
 			if err != nil {
 				return fmt.Errorf("read directory: %w", err)
@@ -72,12 +73,12 @@ func (f *finder) find(dir string, depth int) error {
 		}
 		switch {
 		case kind.IsDir():
-			if err := f.find(name, depth+1); err != nil {
+			if err := f.walk(name, depth+1); err != nil {
 				return err
 			}
 		case strings.EqualFold(path.Ext(name), ".json"), isYAML(name):
 			if f.found = append(f.found, name); len(f.found) > maxFiles {
-				return errTooMany
+				return errTooManyFiles
 			}
 		}
 	}
@@ -85,20 +86,21 @@ func (f *finder) find(dir string, depth int) error {
 }
 
 type realmFile struct {
-	path string // within the folder
+	path string // relative to the realms directory
 	raw  []byte
 }
 
-// readFiles reads the JSON and YAML files of a folder of realms.
-func readFiles(folder fs.FS) ([]realmFile, error) {
-	all := finder{files: folder, realms: true}
-	if err := all.find(".", 0); err != nil {
+// readRealmFiles reads the JSON files and YAML journey files of a realms directory. It returns an
+// error if there are none.
+func readRealmFiles(fsys fs.FS) ([]realmFile, error) {
+	finder := fileFinder{files: fsys, isRealmsDir: true}
+	if err := finder.walk(".", 0); err != nil {
 		return nil, err
 	}
 	var files []realmFile
 	size := int64(0)
-	for _, name := range all.found {
-		info, err := fs.Stat(folder, name)
+	for _, name := range finder.found {
+		info, err := fs.Stat(fsys, name)
 		if err == nil && !info.Mode().IsRegular() {
 			continue
 		}
@@ -107,16 +109,16 @@ func readFiles(folder fs.FS) ([]realmFile, error) {
 			if size += info.Size(); size > maxBytes {
 				return nil, errTooLarge
 			}
-			raw, err = fs.ReadFile(folder, name)
+			raw, err = fs.ReadFile(fsys, name)
 		}
 		if errors.Is(err, fs.ErrNotExist) {
-			continue // it was there a moment ago
+			continue // the file was removed after it was listed
 		}
 		if err != nil {
 			return nil, fmt.Errorf("read directory: %w", err)
 		}
 		if isYAML(name) && !bytes.Contains(raw, []byte("journeys")) {
-			continue // it belongs to another program
+			continue // a YAML file without journeys belongs to another application
 		}
 		files = append(files, realmFile{name, raw})
 	}
@@ -126,120 +128,126 @@ func readFiles(folder fs.FS) ([]realmFile, error) {
 	return files, nil
 }
 
-// A folder is refused with these.
+// These errors are returned for a directory that exceeds maxFiles or maxBytes.
 var (
-	errTooMany  = fmt.Errorf("the directory contains more than %d files: specify the subdirectory with the configuration", maxFiles)
-	errTooLarge = fmt.Errorf("the files are larger than %d MiB in total", maxBytes>>20)
+	errTooManyFiles = fmt.Errorf("the directory contains more than %d files: specify the subdirectory with the configuration", maxFiles)
+	errTooLarge     = fmt.Errorf("the files are larger than %d MiB in total", maxBytes>>20)
 )
 
-func sumOf(files ...[]realmFile) [32]byte {
+// hashFiles returns a SHA-256 hash of the paths and contents of the files, which is used to detect
+// changes.
+func hashFiles(files ...[]realmFile) [32]byte {
 	h := sha256.New()
 	for _, f := range slices.Concat(files...) {
 		fmt.Fprintf(h, "%d %s %d ", len(f.path), f.path, len(f.raw))
-		h.Write(f.raw) //nolint:errcheck // a hash takes everything
+		h.Write(f.raw) //nolint:errcheck // writing to a hash never fails
 	}
 	return [32]byte(h.Sum(nil))
 }
 
-// fileFault is what keeps a part of a folder from holding.
-type fileFault struct {
+// fileError is an error in one file of a realms directory.
+type fileError struct {
 	file string
-	line int // 0 when it is the whole file
+	line int // 0 if the error concerns the whole file
 	err  error
 }
 
-// place is whose definitions a file has.
-type place struct {
+// scope identifies what a file configures: one realm, or the global settings.
+type scope struct {
 	realm  realm.Name
-	global bool // all realms
+	global bool // the file has settings for all realms
 }
 
-// placeOf reads it from the file's folder: "alpha/eu" is the realm /alpha/eu, "root" or
-// none the top level, "@global" all realms. frodo has "realm/root-alpha/…" and "global/…",
-// with folders by kind below.
-func placeOf(file string, frodo bool) (place, error) {
+// parseScope determines which realm a file configures from its directory: "alpha/eu" is the realm
+// /alpha/eu, "root" or no directory is the top-level realm, and "@global" is the global settings.
+// With frodoLayout, it also accepts frodo's "realm/root-alpha/…" and "global/…", which have a
+// subdirectory for each kind of object.
+func parseScope(file string, frodoLayout bool) (scope, error) {
 	dirs := strings.Split(path.Dir(file), "/")
 	switch {
-	case dirs[0] == "." || dirs[0] == root && len(dirs) == 1:
-		return place{realm: realm.Root}, nil
-	case dirs[0] == Global, frodo && dirs[0] == "global":
-		return place{realm: realm.Root, global: true}, nil
-	case frodo && dirs[0] == "realm" && len(dirs) > 1:
+	case dirs[0] == "." || dirs[0] == rootRealmDir && len(dirs) == 1:
+		return scope{realm: realm.Root}, nil
+	case dirs[0] == GlobalDir, frodoLayout && dirs[0] == "global":
+		return scope{realm: realm.Root, global: true}, nil
+	case frodoLayout && dirs[0] == "realm" && len(dirs) > 1:
 		name, err := realm.Parse(strings.TrimPrefix(strings.TrimPrefix(dirs[1], "root"), "-"))
-		return place{realm: name}, err
+		return scope{realm: name}, err
 	}
 	name, err := realm.Parse(strings.Join(dirs, "/"))
-	return place{realm: name}, err
+	return scope{realm: name}, err
 }
 
-// decoded is a file of realms, as UTF-8, whatever editor has saved it.
-type decoded struct {
-	text    []byte // as it was written
-	export  []byte // the same in JSON
-	members map[string]json.RawMessage
+// decodedFile is a realm configuration file after conversion to UTF-8 and JSON.
+type decodedFile struct {
+	text     []byte // original JSON or YAML source, used to find line numbers
+	export   []byte // JSON form of the file, with short-form journeys expanded
+	sections map[string]json.RawMessage
 }
 
-// decodeFile reads a file. It has no members, and no faults, where it belongs to another program.
-func decodeFile(f realmFile) (d decoded, faults []fileFault) {
-	one := func(line int, err error) []fileFault { return []fileFault{{f.path, line, err}} }
+// decodeFile converts a JSON or short-form YAML file to its top-level JSON sections. It returns
+// neither sections nor errors for a YAML file that belongs to another application.
+func decodeFile(f realmFile) (d decodedFile, errs []fileError) {
+	singleError := func(line int, err error) []fileError { return []fileError{{f.path, line, err}} }
 	if len(f.raw) > tree.MaxFileSize {
-		return d, one(0, fmt.Errorf("larger than %d bytes", tree.MaxFileSize))
+		return d, singleError(0, fmt.Errorf("larger than %d bytes", tree.MaxFileSize))
 	}
 	text, err := textfile.Decode(f.raw)
-	if unread, ok := errors.AsType[*textfile.Error](err); ok {
-		return d, one(unread.Line, unread.Err)
+	if encodingErr, ok := errors.AsType[*textfile.Error](err); ok {
+		return d, singleError(encodingErr.Line, encodingErr.Err)
 	}
 	if err != nil {
-		return d, one(0, err)
+		return d, singleError(0, err)
 	}
 	d.text, d.export = text, text
-	export, short, err := shortform.Expand(text)
+	export, isShortForm, err := shortform.Expand(text)
 	switch {
-	case short && err != nil:
-		for _, fault := range textfile.Faults(err) {
-			faults = append(faults, fileFault{f.path, fault.Line, errors.New(fault.Text)})
+	case isShortForm && err != nil:
+		for _, yamlErr := range textfile.SplitErrors(err) {
+			errs = append(errs, fileError{f.path, yamlErr.Line, errors.New(yamlErr.Message)})
 		}
-		return d, faults
-	case short:
+		return d, errs
+	case isShortForm:
 		d.export = export
 	case isYAML(f.path):
 		return d, nil
 	}
-	if err = json.Unmarshal(d.export, &d.members); err == nil {
+	if err = json.Unmarshal(d.export, &d.sections); err == nil {
 		return d, nil
 	}
 	line := 0
 	var syntax *json.SyntaxError
-	var kind *json.UnmarshalTypeError
+	var typeErr *json.UnmarshalTypeError
 	switch {
 	case errors.As(err, &syntax):
 		line = lineAt(text, int(syntax.Offset))
-	case errors.As(err, &kind):
-		line = lineAt(text, int(kind.Offset))
+	case errors.As(err, &typeErr):
+		line = lineAt(text, int(typeErr.Offset))
 	}
-	return d, one(line, err)
+	return d, singleError(line, err)
 }
 
+// lineAt returns the line number, counted from 1, of the byte before offset in text.
 func lineAt(text []byte, offset int) int {
 	return 1 + strings.Count(string(text[:min(max(offset-1, 0), len(text))]), "\n")
 }
 
-// lineOf finds the names one after the other and tells the line of the last that is
-// there; 0 when none is. In YAML they are keys.
-func lineOf(text []byte, names ...string) int {
-	at, found := 0, false
-	for _, name := range names {
-		quoted, err := json.Marshal(name)
-		if err != nil || name == "" {
+// findKeyLine finds the line for an error message. It searches text for each of keys in turn, as a
+// JSON string or YAML key, each after the previous match. It returns the line of the last match, or
+// 0 if no key is found.
+func findKeyLine(text []byte, keys ...string) int {
+	offset, found := 0, false
+	for _, key := range keys {
+		quoted, err := json.Marshal(key)
+		if err != nil || key == "" {
 			continue
 		}
-		key := regexp.MustCompile(regexp.QuoteMeta(string(quoted)) + `|(?m:^ *['"]?` + regexp.QuoteMeta(name) + `['"]? *:)`)
-		if place := key.FindIndex(text[at:]); place != nil {
-			at, found = at+place[1], true
+		pattern := regexp.MustCompile(regexp.QuoteMeta(string(quoted)) + `|(?m:^ *['"]?` + regexp.QuoteMeta(key) + `['"]? *:)`)
+		if match := pattern.FindIndex(text[offset:]); match != nil {
+			offset, found = offset+match[1], true
 		}
 	}
 	if !found {
 		return 0
 	}
-	return lineAt(text, at)
+	return lineAt(text, offset)
 }

@@ -16,132 +16,136 @@ import (
 	"sojourn/internal/realm"
 )
 
-// maxFaults is how many files at fault are named.
-const maxFaults = 10
+// maxReportedErrors is the maximum number of unreadable files that an error message lists.
+const maxReportedErrors = 10
 
-// WantedJourneys says which journeys are asked for.
-type WantedJourneys struct {
-	Realm realm.Name // where there are several; empty for none
-	Names []string   // all when there are none
+// JourneyFilter selects which journeys to load from a file or directory.
+type JourneyFilter struct {
+	Realm realm.Name // realm to load if the files contain several; may be empty
+	Names []string   // journey names; empty selects all journeys
 }
 
-// IsFolder reports whether path is one.
-func IsFolder(path string) bool {
+// IsDir reports whether path is an existing directory.
+func IsDir(path string) bool {
 	info, err := os.Stat(path)
 	return err == nil && info.IsDir()
 }
 
-// JourneyFile reads the journeys of a file. Its text is given; path says where the scripts lie
-// that it names, and is empty when nobody knows.
-func JourneyFile(text []byte, path string, wanted WantedJourneys) (tree.Export, error) {
+// ReadJourneyFile parses the journeys in data, which is a JSON export or short-form YAML. path is
+// the file's location, relative to which referenced script files are read. It is empty if data does
+// not come from a file.
+func ReadJourneyFile(data []byte, path string, filter JourneyFilter) (tree.Export, error) {
 	var files tree.Files
 	if path != "" {
-		// A folder that may not be opened matters only to a file that names others.
+		// Failing to open the directory is not an error unless the file refers to other files.
 		if root, err := os.OpenRoot(filepath.Dir(path)); err == nil {
-			defer root.Close() //nolint:errcheck // nothing was written
-			files.Read = (&journeyFolder{files: root.FS()}).read
+			defer root.Close() //nolint:errcheck // the directory is only read
+			files.Read = (&fileReader{files: root.FS()}).read
 		}
 	}
-	expanded, short, err := shortform.Expand(text)
+	expanded, isShortForm, err := shortform.Expand(data)
 	if err != nil {
 		return tree.Export{}, err
 	}
-	if short {
-		text = expanded
+	if isShortForm {
+		data = expanded
 	} else if isYAML(path) {
 		return tree.Export{}, errors.New(`the file contains no journeys: define them under the key "journeys"`)
 	}
-	if err := files.Add(tree.File{Text: text}); err != nil {
+	if err := files.Add(tree.File{Text: data}); err != nil {
 		return tree.Export{}, fmt.Errorf("journey file: %w", err)
 	}
-	export, err := files.Export(wanted.Realm, wanted.Names...)
+	export, err := files.Export(filter.Realm, filter.Names...)
 	if err != nil {
 		return tree.Export{}, fmt.Errorf("journey file: %w", err)
 	}
 	return export, nil
 }
 
-// JourneyFolder reads the journeys of a folder.
-func JourneyFolder(dir string, wanted WantedJourneys) (tree.Export, error) {
+// ReadJourneyDir loads the journeys from the JSON and YAML files in dir and its subdirectories. It
+// never reads outside dir.
+func ReadJourneyDir(dir string, filter JourneyFilter) (tree.Export, error) {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
 		return tree.Export{}, fmt.Errorf("open directory: %w", err)
 	}
-	defer root.Close() //nolint:errcheck // nothing was written
-	above, err := filepath.Abs(dir)
+	defer root.Close() //nolint:errcheck // the directory is only read
+	absDir, err := filepath.Abs(dir)
 	if err != nil {
 		return tree.Export{}, fmt.Errorf("resolve directory: %w", err)
 	}
-	return readFolder(root.FS(), filepath.ToSlash(above), wanted)
+	return readJourneyFS(root.FS(), filepath.ToSlash(absDir), filter)
 }
 
-// readFolder reads a folder that lies at a place, which may say the realm.
-func readFolder(from fs.FS, at string, wanted WantedJourneys) (tree.Export, error) {
-	f, all := journeyFolder{files: from}, finder{files: from}
-	if err := all.find(".", 0); err != nil {
+// readJourneyFS loads the journeys from the JSON and YAML files in fsys. absDir is the absolute
+// path of fsys, which can contain the realm's name (see realmFromPath).
+func readJourneyFS(fsys fs.FS, absDir string, filter JourneyFilter) (tree.Export, error) {
+	reader, finder := fileReader{files: fsys}, fileFinder{files: fsys}
+	if err := finder.walk(".", 0); err != nil {
 		return tree.Export{}, err
 	}
-	if len(all.found) == 0 {
+	if len(finder.found) == 0 {
 		return tree.Export{}, errors.New("the directory contains no JSON or YAML file")
 	}
-	files := tree.Files{Read: f.read}
-	var faults []error
-	for _, name := range all.found {
-		text, err := f.read(name)
-		short := false
+	files := tree.Files{Read: reader.read}
+	var errs []error
+	for _, name := range finder.found {
+		text, err := reader.read(name)
+		isShortForm := false
 		if err == nil {
 			var expanded []byte
-			if expanded, short, err = shortform.Expand(text); short {
+			if expanded, isShortForm, err = shortform.Expand(text); isShortForm {
 				text = expanded
 			}
 		}
-		if isYAML(name) && !short {
-			continue // it belongs to another program
+		if isYAML(name) && !isShortForm {
+			continue // a YAML file without journeys belongs to another application
 		}
 		if err == nil {
-			err = files.Add(tree.File{Name: name, Realm: realmOf(path.Join(at, name)), Text: text})
+			err = files.Add(tree.File{Name: name, Realm: realmFromPath(path.Join(absDir, name)), Text: text})
 		}
 		if err != nil {
-			faults = append(faults, fmt.Errorf("%s: %w", name, err))
+			errs = append(errs, fmt.Errorf("%s: %w", name, err))
 		}
 	}
-	if more := len(faults) - maxFaults; more > 0 {
-		faults = append(faults[:maxFaults], fmt.Errorf("and %d other files", more))
+	if more := len(errs) - maxReportedErrors; more > 0 {
+		errs = append(errs[:maxReportedErrors], fmt.Errorf("and %d other files", more))
 	}
-	if len(faults) > 0 {
-		return tree.Export{}, fmt.Errorf("some files cannot be read, and journeys may need them: %w", errors.Join(faults...))
+	if len(errs) > 0 {
+		return tree.Export{}, fmt.Errorf("some files cannot be read, and journeys may need them: %w", errors.Join(errs...))
 	}
-	return files.Export(wanted.Realm, wanted.Names...)
+	return files.Export(filter.Realm, filter.Names...)
 }
 
-// realmOf is the realm that a file's place means: the folder below "realm" (frodo, AM) or
-// "realms" (fr-config-manager, Amster).
-func realmOf(file string) string {
-	folders := strings.Split(path.Dir(file), "/")
-	for i := len(folders) - 2; i >= 0; i-- {
-		if strings.EqualFold(folders[i], "realm") || strings.EqualFold(folders[i], "realms") {
-			return folders[i+1]
+// realmFromPath returns the realm name in the path of an exported file, or "" if there is none. The
+// name is the directory below "realm" (frodo, PingAM) or "realms" (fr-config-manager, Amster).
+func realmFromPath(file string) string {
+	dirs := strings.Split(path.Dir(file), "/")
+	for i := len(dirs) - 2; i >= 0; i-- {
+		if strings.EqualFold(dirs[i], "realm") || strings.EqualFold(dirs[i], "realms") {
+			return dirs[i+1]
 		}
 	}
 	return ""
 }
 
-// journeyFolder is a folder that is being read.
-type journeyFolder struct {
-	files  fs.FS
-	bytes  int64 // that were read
-	listed map[string][]fs.DirEntry
+// fileReader reads text files from a directory, with limits on their individual and total size.
+type fileReader struct {
+	files     fs.FS
+	bytesRead int64 // total size of the files read so far
+	dirCache  map[string][]fs.DirEntry
 }
 
-// read returns a file as UTF-8. Where none has just this name, one counts whose name
-// differs in the case of letters: not every system tells them apart.
-func (f *journeyFolder) read(name string) ([]byte, error) {
-	info, err := fs.Stat(f.files, name)
+// read returns the content of the named file as UTF-8. If no file has exactly that name, it falls
+// back to a case-insensitive match, because the export may come from a case-insensitive file
+// system.
+func (r *fileReader) read(name string) ([]byte, error) {
+	info, err := fs.Stat(r.files, name)
 	if errors.Is(err, fs.ErrNotExist) {
-		if name, err = f.alike(name); err != nil {
+		if name, err = r.findIgnoringCase(name); err != nil {
 			return nil, err
 		}
-		info, err = fs.Stat(f.files, name)
+		info, err = fs.Stat(r.files, name)
 	}
 	switch {
 	case err != nil:
@@ -151,30 +155,30 @@ func (f *journeyFolder) read(name string) ([]byte, error) {
 	case info.Size() > tree.MaxFileSize:
 		return nil, fmt.Errorf("larger than %d MiB", tree.MaxFileSize>>20)
 	}
-	if f.bytes += info.Size(); f.bytes > maxBytes {
+	if r.bytesRead += info.Size(); r.bytesRead > maxBytes {
 		return nil, errTooLarge
 	}
-	raw, err := fs.ReadFile(f.files, name)
+	raw, err := fs.ReadFile(r.files, name)
 	if err != nil {
 		return nil, err
 	}
 	return textfile.Decode(raw)
 }
 
-// alike finds a file without regard to the case of letters.
-func (f *journeyFolder) alike(name string) (string, error) {
+// findIgnoringCase returns the actual path of the file that matches name case-insensitively.
+func (r *fileReader) findIgnoringCase(name string) (string, error) {
 	found := "."
 	for part := range strings.SplitSeq(name, "/") {
-		entries, known := f.listed[found]
+		entries, known := r.dirCache[found]
 		if !known {
 			var err error
-			if entries, err = fs.ReadDir(f.files, found); err != nil {
+			if entries, err = fs.ReadDir(r.files, found); err != nil {
 				return "", err
 			}
-			if f.listed == nil {
-				f.listed = map[string][]fs.DirEntry{}
+			if r.dirCache == nil {
+				r.dirCache = map[string][]fs.DirEntry{}
 			}
-			f.listed[found] = entries
+			r.dirCache[found] = entries
 		}
 		i := slices.IndexFunc(entries, func(e fs.DirEntry) bool { return strings.EqualFold(e.Name(), part) })
 		if i < 0 {

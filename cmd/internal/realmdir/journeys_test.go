@@ -76,7 +76,7 @@ func TestFolderInAnyEncoding(t *testing.T) {
 				for file, text := range folder {
 					folder[file] = as(strings.ReplaceAll(strings.ReplaceAll(text, ",", ",\n"), "\n", end))
 				}
-				export, err := JourneyFolder(write(t, folder), WantedJourneys{})
+				export, err := ReadJourneyDir(write(t, folder), JourneyFilter{})
 				checkGate(t, export, err)
 			})
 		}
@@ -89,7 +89,7 @@ func TestFolderInAnyCase(t *testing.T) {
 	for name, text := range sample() {
 		folder[strings.ToUpper(strings.TrimPrefix(name, "realms/alpha/"))] = &fstest.MapFile{Data: []byte(text)}
 	}
-	export, err := readFolder(folder, "/home/me/realms/alpha", WantedJourneys{})
+	export, err := readJourneyFS(folder, "/home/me/realms/alpha", JourneyFilter{})
 	checkGate(t, export, err)
 }
 
@@ -97,13 +97,13 @@ func TestFolderInAnyCase(t *testing.T) {
 func TestFileWithScriptBeside(t *testing.T) {
 	journey := `{"tree":` + gate + `,"nodes":{"` + nodeID + `":` + gateNode + `},"scripts":{"` + scriptID + `":{"script":"file://Gate.js"}}}`
 	dir := write(t, map[string]string{"a/Gate.js": gateText, "Out.js": "secret"})
-	export, err := JourneyFile([]byte(journey), filepath.Join(dir, "a", "gate.json"), WantedJourneys{})
+	export, err := ReadJourneyFile([]byte(journey), filepath.Join(dir, "a", "gate.json"), JourneyFilter{})
 	checkGate(t, export, err)
-	if _, err := JourneyFile([]byte(journey), "", WantedJourneys{}); err == nil || !strings.Contains(err.Error(), "was not included") {
+	if _, err := ReadJourneyFile([]byte(journey), "", JourneyFilter{}); err == nil || !strings.Contains(err.Error(), "was not included") {
 		t.Errorf("without a folder: %v", err)
 	}
 	out := strings.Replace(journey, "Gate.js", "../Out.js", 1)
-	if _, err := JourneyFile([]byte(out), filepath.Join(dir, "a", "gate.json"), WantedJourneys{}); err == nil || !strings.Contains(err.Error(), "outside the import directory") {
+	if _, err := ReadJourneyFile([]byte(out), filepath.Join(dir, "a", "gate.json"), JourneyFilter{}); err == nil || !strings.Contains(err.Error(), "outside the import directory") {
 		t.Errorf("a script above the file's folder: %v", err)
 	}
 }
@@ -123,7 +123,7 @@ func TestFolderLinks(t *testing.T) {
 		if err := os.Symlink(tt.to, filepath.Join(dir, filepath.FromSlash(tt.link))); err != nil {
 			t.Skip(err)
 		}
-		export, err := JourneyFolder(dir, WantedJourneys{})
+		export, err := ReadJourneyDir(dir, JourneyFilter{})
 		if tt.want == "" {
 			checkGate(t, export, err)
 			continue
@@ -153,7 +153,7 @@ func TestFolderLimits(t *testing.T) {
 		{"broken files", broken, []string{"old.json: line 2 is not UTF-8", "half.json: /_id: unexpected end of JSON input"}},
 		{"nothing", fstest.MapFS{}, []string{"the directory contains no JSON or YAML file"}},
 	} {
-		_, err := readFolder(tt.folder, "/", WantedJourneys{})
+		_, err := readJourneyFS(tt.folder, "/", JourneyFilter{})
 		for _, want := range tt.want {
 			if err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%s: %v, want %q", tt.name, err, want)
@@ -161,16 +161,16 @@ func TestFolderLimits(t *testing.T) {
 		}
 	}
 	many["root/a.json"] = &fstest.MapFile{Data: []byte("{}")}
-	if found, err := readFiles(many); err != nil || len(found) != 1 { // a checkout may hold much beside its realms
+	if found, err := readRealmFiles(many); err != nil || len(found) != 1 { // a checkout may hold much beside its realms
 		t.Errorf("a folder of realms with many other files: %d found, %v", len(found), err)
 	}
 	for i := range maxFiles {
 		many[strconv.Itoa(i)+".json"] = &fstest.MapFile{}
 	}
-	if _, err := readFiles(many); err == nil || !strings.Contains(err.Error(), "more than 20000") {
+	if _, err := readRealmFiles(many); err == nil || !strings.Contains(err.Error(), "more than 20000") {
 		t.Errorf("a folder of realms with too many: %v", err)
 	}
-	all := journeyFolder{files: fstest.MapFS{"a.json": {Data: []byte("{}")}}, bytes: maxBytes}
+	all := fileReader{files: fstest.MapFS{"a.json": {Data: []byte("{}")}}, bytesRead: maxBytes}
 	if _, err := all.read("a.json"); err == nil || !strings.Contains(err.Error(), "larger than 256 MiB in total") {
 		t.Errorf("all together: %v", err)
 	}

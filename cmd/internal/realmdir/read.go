@@ -23,194 +23,202 @@ type documentKey struct {
 
 func keyOf(d realm.Document) documentKey { return documentKey{d.Kind, d.Realm, d.ID} }
 
-// realmsState is what a folder says of realms, once it is judged.
-type realmsState struct {
-	// groups are documents that are written together, in the order to write them.
-	groups [][]realm.Document
-	wanted map[documentKey]bool
-	// kept are documents that stay as they are, for what the folder says of them is at
-	// fault; of a realm in closed nothing is removed, for a file of it cannot be read.
-	kept   map[documentKey]bool
-	closed map[realm.Name]bool
-	faults []fileFault
-	named  []realmFile // that these name, such as scripts
+// desiredState is the validated configuration that the files of a realms directory define.
+type desiredState struct {
+	// batches holds the documents to store, in write order. Each batch is written atomically.
+	batches [][]realm.Document
+	defined map[documentKey]bool
+	// retained holds the documents whose stored version stays in effect because their definition is
+	// invalid. incompleteRealms holds the realms that have an unreadable file, in which nothing is
+	// deleted.
+	retained         map[documentKey]bool
+	incompleteRealms map[realm.Name]bool
+	errs             []fileError
+	referencedFiles  []realmFile // files that the configuration files refer to, such as script sources
 }
 
-// reader gathers what the files say, before it is judged.
-type reader struct {
-	state    *realmsState
-	named    journeyFolder
-	process  realm.Deployment
-	types    *node.Registry
-	texts    map[string][]byte // by file
-	exports  map[realm.Name][]tree.Export
-	from     map[realm.Name]map[string]string // the files of journeys
-	plain    map[documentKey]plainDocument
-	realms   map[realm.Name]json.RawMessage
-	settings []documentKey
+// stateBuilder collects the definitions from the files of a realms directory, and then validates
+// them to build a desiredState.
+type stateBuilder struct {
+	state           *desiredState
+	referenceReader fileReader
+	deployment      realm.Deployment
+	types           *node.Registry
+	sources         map[string][]byte // source text by file path, used to find line numbers for errors
+	exports         map[realm.Name][]tree.Export
+	journeyFiles    map[realm.Name]map[string]string // path of the defining file, by realm and journey name
+	standalone      map[documentKey]standaloneDocument
+	realms          map[realm.Name]json.RawMessage
+	settings        []documentKey
 }
 
-type plainDocument struct {
+type standaloneDocument struct {
 	body json.RawMessage
 	file string
 }
 
-// readRealms reads the files of a folder, from which come the texts that they name.
-func readRealms(folder fs.FS, files []realmFile, types *node.Registry, process realm.Deployment) *realmsState {
-	r := reader{
-		named:   journeyFolder{files: folder},
-		state:   &realmsState{wanted: map[documentKey]bool{}, kept: map[documentKey]bool{}, closed: map[realm.Name]bool{}},
-		process: process, types: types, texts: map[string][]byte{}, exports: map[realm.Name][]tree.Export{},
-		from: map[realm.Name]map[string]string{}, plain: map[documentKey]plainDocument{}, realms: map[realm.Name]json.RawMessage{},
+// buildDesiredState parses and validates the files of a realms directory. Files that they refer to,
+// such as script sources, are read from fsys. Errors are collected in the result.
+func buildDesiredState(fsys fs.FS, files []realmFile, types *node.Registry, deployment realm.Deployment) *desiredState {
+	b := stateBuilder{
+		referenceReader: fileReader{files: fsys},
+		state:           &desiredState{defined: map[documentKey]bool{}, retained: map[documentKey]bool{}, incompleteRealms: map[realm.Name]bool{}},
+		deployment:      deployment, types: types, sources: map[string][]byte{}, exports: map[realm.Name][]tree.Export{},
+		journeyFiles: map[realm.Name]map[string]string{}, standalone: map[documentKey]standaloneDocument{}, realms: map[realm.Name]json.RawMessage{},
 	}
-	frodo := slices.ContainsFunc(files, func(f realmFile) bool { return strings.HasPrefix(f.path, "realm/root") })
+	frodoLayout := slices.ContainsFunc(files, func(f realmFile) bool { return strings.HasPrefix(f.path, "realm/root") })
 	for _, f := range files {
-		at, err := placeOf(f.path, frodo)
+		fileScope, err := parseScope(f.path, frodoLayout)
 		if err != nil {
-			r.fault(f.path, 0, err)
+			b.addError(f.path, 0, err)
 			continue
 		}
-		r.file(f, at)
+		b.parseFile(f, fileScope)
 	}
-	r.addRealms()
-	r.addSettings()
-	for _, name := range slices.Sorted(maps.Keys(r.exports)) {
-		r.addJourneys(name)
+	b.addRealms()
+	b.addSettings()
+	for _, name := range slices.Sorted(maps.Keys(b.exports)) {
+		b.addJourneys(name)
 	}
-	r.addPlain()
-	return r.state
+	b.addStandaloneDocuments()
+	return b.state
 }
 
-func (r *reader) fault(file string, line int, err error) {
-	r.state.faults = append(r.state.faults, fileFault{file, line, err})
+func (b *stateBuilder) addError(file string, line int, err error) {
+	b.state.errs = append(b.state.errs, fileError{file, line, err})
 }
 
-// file takes one file apart by its members: which they are says what it has.
-func (r *reader) file(f realmFile, at place) {
-	d, faults := decodeFile(f)
-	if d.members == nil && faults == nil {
+// parseFile collects the definitions in one file. The file's top-level JSON keys, such as "trees"
+// or "script", determine what it defines.
+func (b *stateBuilder) parseFile(f realmFile, fileScope scope) {
+	d, errs := decodeFile(f)
+	if d.sections == nil && errs == nil {
 		return
 	}
-	if _, known := r.realms[at.realm]; !known { // whatever is in it
-		r.realms[at.realm] = nil
+	if _, known := b.realms[fileScope.realm]; !known { // any configuration file, even an invalid one, implies that its realm exists
+		b.realms[fileScope.realm] = nil
 	}
-	if faults != nil {
-		r.state.faults = append(r.state.faults, faults...)
-		r.state.closed[at.realm] = true
+	if errs != nil {
+		b.state.errs = append(b.state.errs, errs...)
+		b.state.incompleteRealms[fileScope.realm] = true
 		return
 	}
-	r.texts[f.path] = d.text
-	members := d.members
-	if members["trees"] != nil || members["tree"] != nil || members["entryNodeId"] != nil {
-		r.journeys(f.path, d.export, at)
+	b.sources[f.path] = d.text
+	sections := d.sections
+	if sections["trees"] != nil || sections["tree"] != nil || sections["entryNodeId"] != nil {
+		b.parseJourneys(f.path, d.export, fileScope)
 	}
-	r.each(f.path, members["script"], at, func(id string, raw json.RawMessage) error {
+	b.parseSection(f.path, sections["script"], fileScope, func(id string, raw json.RawMessage) error {
 		s, err := tree.DecodeScript(raw)
 		if err != nil {
 			return err
 		}
 		s.ID = id
-		documents, err := (tree.Journey{Tree: &tree.Tree{Name: "-"}, Scripts: map[string]tree.Script{id: s}}).Documents(at.realm, r.types)
+		documents, err := (tree.Journey{Tree: &tree.Tree{Name: "-"}, Scripts: map[string]tree.Script{id: s}}).Documents(fileScope.realm, b.types)
 		if err != nil {
 			return err
 		}
-		return r.add(documents[0], f.path)
+		return b.addDocument(documents[0], f.path)
 	})
-	r.each(f.path, members["emailTemplate"], at, func(id string, raw json.RawMessage) error {
+	b.parseSection(f.path, sections["emailTemplate"], fileScope, func(id string, raw json.RawMessage) error {
 		j := tree.Journey{Tree: &tree.Tree{Name: "-"}, EmailTemplates: map[string]json.RawMessage{strings.TrimPrefix(id, "emailTemplate/"): raw}}
-		documents, err := j.Documents(at.realm, r.types)
+		documents, err := j.Documents(fileScope.realm, b.types)
 		if err != nil {
 			return err
 		}
-		return r.add(documents[0], f.path)
+		return b.addDocument(documents[0], f.path)
 	})
-	r.each(f.path, members["application"], at, func(id string, raw json.RawMessage) error {
-		d := realm.Document{Kind: realm.KindClient, Realm: at.realm, ID: id, Body: raw}
-		if _, err := withSecret(d, nil); err != nil {
+	b.parseSection(f.path, sections["application"], fileScope, func(id string, raw json.RawMessage) error {
+		d := realm.Document{Kind: realm.KindClient, Realm: fileScope.realm, ID: id, Body: raw}
+		if _, err := buildStoredBody(d, nil); err != nil {
 			return err
 		}
-		return r.add(d, f.path)
+		return b.addDocument(d, f.path)
 	})
-	r.each(f.path, members["idp"], at, func(id string, raw json.RawMessage) error {
-		d := realm.Document{Kind: realm.KindIdentityProvider, Realm: at.realm, ID: id, Body: raw}
-		if _, err := withSecret(d, nil); err != nil { // exports of a whole AM have some that cannot be asked: the rest holds
-			r.fault(f.path, lineOf(r.texts[f.path], id), err)
-			r.state.kept[keyOf(d)] = true
+	b.parseSection(f.path, sections["idp"], fileScope, func(id string, raw json.RawMessage) error {
+		d := realm.Document{Kind: realm.KindIdentityProvider, Realm: fileScope.realm, ID: id, Body: raw}
+		if _, err := buildStoredBody(d, nil); err != nil { // full PingAM exports include unusable providers, which must not block the rest of the realm
+			b.addError(f.path, findKeyLine(b.sources[f.path], id), err)
+			b.state.retained[keyOf(d)] = true
 			return nil
 		}
-		return r.add(d, f.path)
+		return b.addDocument(d, f.path)
 	})
-	r.each(f.path, members["realm"], at, func(_ string, raw json.RawMessage) error { return r.realm(raw) })
-	setting := func(id string, raw json.RawMessage) error { return r.setting(f.path, at, id, raw) }
-	r.each(f.path, members["service"], at, setting)
-	r.each(f.path, members["server"], at, func(id string, raw json.RawMessage) error { return setting(ServerPrefix+id, raw) })
-	if raw := members["authentication"]; raw != nil {
+	b.parseSection(f.path, sections["realm"], fileScope, func(_ string, raw json.RawMessage) error { return b.parseRealm(raw) })
+	setting := func(id string, raw json.RawMessage) error { return b.parseSettings(f.path, fileScope, id, raw) }
+	b.parseSection(f.path, sections["service"], fileScope, setting)
+	b.parseSection(f.path, sections["server"], fileScope, func(id string, raw json.RawMessage) error { return setting(ServerPrefix+id, raw) })
+	if raw := sections["authentication"]; raw != nil {
 		if err := setting(realm.DocumentAuthentication, raw); err != nil {
-			r.fault(f.path, lineOf(d.text, "authentication"), err)
+			b.addError(f.path, findKeyLine(d.text, "authentication"), err)
 		}
 	}
 }
 
-// each calls add for the members of a section.
-func (r *reader) each(file string, section json.RawMessage, at place, add func(id string, raw json.RawMessage) error) {
+// parseSection calls add for each entry of a top-level section of file, in order of ID. Any error
+// is recorded and marks the realm as incomplete.
+func (b *stateBuilder) parseSection(file string, section json.RawMessage, fileScope scope, add func(id string, raw json.RawMessage) error) {
 	if section == nil {
 		return
 	}
-	var members map[string]json.RawMessage
-	if err := json.Unmarshal(section, &members); err != nil {
-		r.fault(file, 0, errors.New("each section must be an object"))
-		r.state.closed[at.realm] = true
+	var entries map[string]json.RawMessage
+	if err := json.Unmarshal(section, &entries); err != nil {
+		b.addError(file, 0, errors.New("each section must be an object"))
+		b.state.incompleteRealms[fileScope.realm] = true
 		return
 	}
-	for _, id := range slices.Sorted(maps.Keys(members)) {
-		if err := add(id, members[id]); err != nil {
-			r.fault(file, lineOf(r.texts[file], id), fmt.Errorf("%.80q: %w", id, err))
-			r.state.closed[at.realm] = true
+	for _, id := range slices.Sorted(maps.Keys(entries)) {
+		if err := add(id, entries[id]); err != nil {
+			b.addError(file, findKeyLine(b.sources[file], id), fmt.Errorf("%.80q: %w", id, err))
+			b.state.incompleteRealms[fileScope.realm] = true
 		}
 	}
 }
 
-// add keeps a document that stands for itself.
-func (r *reader) add(d realm.Document, file string) error {
+// addDocument collects a document that is not part of a journey. It returns an error if a different
+// definition of the same document has already been collected.
+func (b *stateBuilder) addDocument(d realm.Document, file string) error {
 	key := keyOf(d)
-	if other, twice := r.plain[key]; twice && string(other.body) != string(d.Body) {
+	if other, exists := b.standalone[key]; exists && string(other.body) != string(d.Body) {
 		return fmt.Errorf("conflicts with a different definition in %s", other.file)
 	}
-	r.plain[key] = plainDocument{d.Body, file}
+	b.standalone[key] = standaloneDocument{d.Body, file}
 	return nil
 }
 
-func (r *reader) journeys(file string, text []byte, at place) {
+// parseJourneys collects the journeys in data, the JSON export in file. Script files that they
+// refer to are read relative to file.
+func (b *stateBuilder) parseJourneys(file string, data []byte, fileScope scope) {
 	files := tree.Files{Read: func(name string) ([]byte, error) {
 		name = path.Join(path.Dir(file), name)
-		text, err := r.named.read(name)
-		r.state.named = append(r.state.named, realmFile{name, text})
-		return text, err
+		data, err := b.referenceReader.read(name)
+		b.state.referencedFiles = append(b.state.referencedFiles, realmFile{name, data})
+		return data, err
 	}}
-	err := files.Add(tree.File{Text: text})
+	err := files.Add(tree.File{Text: data})
 	var export tree.Export
 	if err == nil {
 		export, err = files.Export("")
 	}
 	if err != nil {
-		r.fault(file, 0, err)
-		r.state.closed[at.realm] = true
+		b.addError(file, 0, err)
+		b.state.incompleteRealms[fileScope.realm] = true
 		return
 	}
-	r.exports[at.realm] = append(r.exports[at.realm], export)
-	if r.from[at.realm] == nil {
-		r.from[at.realm] = map[string]string{}
+	b.exports[fileScope.realm] = append(b.exports[fileScope.realm], export)
+	if b.journeyFiles[fileScope.realm] == nil {
+		b.journeyFiles[fileScope.realm] = map[string]string{}
 	}
 	for _, j := range export.Journeys {
-		r.from[at.realm][j.Tree.Name] = file
+		b.journeyFiles[fileScope.realm][j.Tree.Name] = file
 	}
 	for _, refused := range export.Rejected {
-		r.from[at.realm][refused.Name] = file
+		b.journeyFiles[fileScope.realm][refused.Name] = file
 	}
 }
 
-// realm reads what the API shows of a realm.
-func (r *reader) realm(raw json.RawMessage) error {
+// parseRealm collects a realm's name and aliases from its JSON representation in the REST API.
+func (b *stateBuilder) parseRealm(raw json.RawMessage) error {
 	var body struct {
 		Parent  string   `json:"parentPath"`
 		Name    string   `json:"name"`
@@ -223,12 +231,13 @@ func (r *reader) realm(raw json.RawMessage) error {
 	if err != nil || name == realm.Root {
 		return err
 	}
-	r.realms[name], err = realmBody(name, body.Aliases)
+	b.realms[name], err = encodeRealm(name, body.Aliases)
 	return err
 }
 
-// realmBody is a realm as the API stores it.
-func realmBody(name realm.Name, aliases []string) (json.RawMessage, error) {
+// encodeRealm returns the JSON body of a realm document, in the form in which the REST API stores
+// it.
+func encodeRealm(name realm.Name, aliases []string) (json.RawMessage, error) {
 	if aliases == nil {
 		aliases = []string{}
 	}
@@ -240,88 +249,92 @@ func realmBody(name realm.Name, aliases []string) (json.RawMessage, error) {
 	}{path.Dir(string(name)), true, path.Base(string(name)), aliases})
 }
 
-// addRealms adds the realms that the folder names, and those above them.
-func (r *reader) addRealms() {
-	for _, name := range slices.Collect(maps.Keys(r.realms)) {
+// addRealms adds a batch with a document for each realm that the files mention, and for all of
+// their parent realms.
+func (b *stateBuilder) addRealms() {
+	for _, name := range slices.Collect(maps.Keys(b.realms)) {
 		for ; name != realm.Root; name = realm.Name(path.Dir(string(name))) {
-			if _, known := r.realms[name]; !known {
-				r.realms[name] = nil
+			if _, known := b.realms[name]; !known {
+				b.realms[name] = nil
 			}
 		}
 	}
-	var all []realm.Document
-	for _, name := range slices.Sorted(maps.Keys(r.realms)) {
+	var documents []realm.Document
+	for _, name := range slices.Sorted(maps.Keys(b.realms)) {
 		if name == realm.Root {
 			continue
 		}
-		body := r.realms[name]
+		body := b.realms[name]
 		if body == nil {
-			body, _ = realmBody(name, nil) // texts can be written
+			body, _ = encodeRealm(name, nil) // encoding strings cannot fail
 		}
-		all = append(all, realm.Document{Kind: realm.KindRealm, Realm: realm.Root, ID: string(name), Body: body})
+		documents = append(documents, realm.Document{Kind: realm.KindRealm, Realm: realm.Root, ID: string(name), Body: body})
 	}
-	r.group(all)
+	b.addBatch(documents)
 }
 
-func (r *reader) group(all []realm.Document) {
-	if len(all) == 0 {
+// addBatch adds documents to the desired state, to be written in one atomic write.
+func (b *stateBuilder) addBatch(documents []realm.Document) {
+	if len(documents) == 0 {
 		return
 	}
-	for _, d := range all {
-		r.state.wanted[keyOf(d)] = true
+	for _, d := range documents {
+		b.state.defined[keyOf(d)] = true
 	}
-	r.state.groups = append(r.state.groups, all)
+	b.state.batches = append(b.state.batches, documents)
 }
 
-// addJourneys adds those of a realm that have no errors. The others stay as they are.
-func (r *reader) addJourneys(name realm.Name) {
-	joined, from := tree.MergeExports(r.exports[name]), r.from[name]
+// addJourneys validates the journeys of a realm and adds a batch for each valid one. The stored
+// version of an invalid journey is retained.
+func (b *stateBuilder) addJourneys(realmName realm.Name) {
+	joined, journeyFiles := tree.MergeExports(b.exports[realmName]), b.journeyFiles[realmName]
 	for _, refused := range joined.Rejected {
-		r.fault(from[refused.Name], lineOf(r.texts[from[refused.Name]], refused.Name), refused)
-		r.state.kept[documentKey{realm.KindTree, name, refused.Name}] = true
+		b.addError(journeyFiles[refused.Name], findKeyLine(b.sources[journeyFiles[refused.Name]], refused.Name), refused)
+		b.state.retained[documentKey{realm.KindTree, realmName, refused.Name}] = true
 	}
-	for _, j := range tree.ValidateImport(&tree.Set{Realm: name}, joined, r.types) {
-		file := from[j.Tree.Name]
-		bad := false
+	for _, j := range tree.ValidateImport(&tree.Set{Realm: realmName}, joined, b.types) {
+		file := journeyFiles[j.Tree.Name]
+		invalid := false
 		for _, p := range j.Report {
 			if p.Severity == tree.Error {
-				at := []string{p.Tree}
+				keys := []string{p.Tree}
 				if p.Node != "" {
-					at = append(at, "nodes", string(p.Node))
+					keys = append(keys, "nodes", string(p.Node))
 				}
 				if isYAML(file) {
-					at = append(at, p.DisplayName)
+					keys = append(keys, p.DisplayName)
 				}
-				r.fault(file, lineOf(r.texts[file], at...), p)
-				bad = true
+				b.addError(file, findKeyLine(b.sources[file], keys...), p)
+				invalid = true
 			}
 		}
-		documents, err := j.Documents(name, r.types)
+		documents, err := j.Documents(realmName, b.types)
 		if err != nil {
-			r.fault(file, lineOf(r.texts[file], j.Tree.Name), err)
-			bad = true
+			b.addError(file, findKeyLine(b.sources[file], j.Tree.Name), err)
+			invalid = true
 		}
-		if bad {
-			r.state.kept[documentKey{realm.KindTree, name, j.Tree.Name}] = true
+		if invalid {
+			b.state.retained[documentKey{realm.KindTree, realmName, j.Tree.Name}] = true
 			continue
 		}
-		r.group(documents)
-		for _, d := range j.ProviderDocuments(name) {
-			if _, own := r.plain[keyOf(d)]; !own { // a file of its own knows better
-				r.plain[keyOf(d)] = plainDocument{d.Body, file}
+		b.addBatch(documents)
+		for _, d := range j.ProviderDocuments(realmName) {
+			if _, hasOwnFile := b.standalone[keyOf(d)]; !hasOwnFile { // a separate identity provider file takes precedence over the journey's copy
+				b.standalone[keyOf(d)] = standaloneDocument{d.Body, file}
 			}
 		}
 	}
 }
 
-// addPlain adds the documents that stand for themselves.
-func (r *reader) addPlain() {
-	var all []realm.Document
-	for key, d := range r.plain {
-		if !r.state.wanted[key] { // or it came with a journey
-			all = append(all, realm.Document{Kind: key.kind, Realm: key.realm, ID: key.id, Body: d.body})
+// addStandaloneDocuments adds one batch with the collected documents that are not part of a
+// journey, such as settings and OAuth clients.
+func (b *stateBuilder) addStandaloneDocuments() {
+	var documents []realm.Document
+	for key, d := range b.standalone {
+		if !b.state.defined[key] { // skip documents that are already in a journey's batch
+			documents = append(documents, realm.Document{Kind: key.kind, Realm: key.realm, ID: key.id, Body: d.body})
 		}
 	}
-	slices.SortFunc(all, func(a, b realm.Document) int { return strings.Compare(string(a.Realm)+a.ID, string(b.Realm)+b.ID) })
-	r.group(all)
+	slices.SortFunc(documents, func(a, b realm.Document) int { return strings.Compare(string(a.Realm)+a.ID, string(b.Realm)+b.ID) })
+	b.addBatch(documents)
 }

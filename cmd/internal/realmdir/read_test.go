@@ -112,23 +112,23 @@ func TestReadRealms(t *testing.T) {
 			for name, text := range tt.files {
 				folder[name] = &fstest.MapFile{Data: []byte(text)}
 			}
-			files, err := readFiles(folder)
+			files, err := readRealmFiles(folder)
 			if err != nil {
 				t.Fatal(err)
 			}
-			state := readRealms(folder, files, nodes.Builtin(), realm.DefaultDeployment())
+			state := buildDesiredState(folder, files, nodes.Builtin(), realm.DefaultDeployment())
 			for _, key := range tt.want {
-				if !state.wanted[key] {
-					t.Errorf("no %v among %v", key, state.wanted)
+				if !state.defined[key] {
+					t.Errorf("no %v among %v", key, state.defined)
 				}
 			}
-			for key := range state.wanted {
+			for key := range state.defined {
 				if key.kind == realm.KindTree && tt.want == nil {
 					t.Errorf("%v holds", key)
 				}
 			}
 			var said strings.Builder
-			for _, f := range state.faults {
+			for _, f := range state.errs {
 				said.WriteString(f.file + ":" + string(rune('0'+f.line%10)) + " " + f.err.Error() + "\n")
 			}
 			for _, want := range tt.faults {
@@ -141,7 +141,7 @@ func TestReadRealms(t *testing.T) {
 			}
 		})
 	}
-	if _, err := readFiles(fstest.MapFS{"README.md": {}}); err == nil {
+	if _, err := readRealmFiles(fstest.MapFS{"README.md": {}}); err == nil {
 		t.Error("a folder without realms is taken for one")
 	}
 }
@@ -169,7 +169,7 @@ func TestFolderOfLinks(t *testing.T) {
 		if err := errors.Join(os.Remove(filepath.Join(dir, "..data")), os.Symlink(version, filepath.Join(dir, "..data"))); err != nil {
 			t.Fatal(err)
 		}
-		files, err := readFiles(os.DirFS(dir))
+		files, err := readRealmFiles(os.DirFS(dir))
 		if err != nil || len(files) != 2 || files[0].path != "alpha/a.json" || string(files[0].raw) != version || string(files[1].raw) != version {
 			t.Errorf("read %q, %v", files, err)
 		}

@@ -16,7 +16,8 @@ import (
 // privateFile is the content of an exported file that contains secrets.
 type privateFile struct{ json.RawMessage }
 
-// OmitSecrets returns j without the secrets of its nodes, and a description of each.
+// OmitSecrets returns j without the secret attributes of its nodes, and a description of each
+// omitted secret.
 func OmitSecrets(j tree.Journey) (_ tree.Journey, omitted []string) {
 	j.Nodes = maps.Clone(j.Nodes)
 	types := nodes.Builtin()
@@ -30,9 +31,9 @@ func OmitSecrets(j tree.Journey) (_ tree.Journey, omitted []string) {
 	return j, omitted
 }
 
-// KeepSecrets gives the nodes of journeys the secrets that they omit and that the realm has
-// stored, and returns a warning for each that it cannot keep. Members do this too, but those of
-// release 0.3.0 do not, and the request may reach one during an upgrade.
+// KeepSecrets fills in the node secrets that journeys omit from the realm's stored nodes, and
+// returns a warning for each stored secret that it cannot keep. Members do this too, but those of
+// release 0.3.0 do not, and a request may reach such a member during an upgrade.
 func KeepSecrets(ctx context.Context, c *client.Client, realm string, journeys []tree.Journey) (warnings []string, err error) {
 	stored, err := fetchNodes(ctx, c, realm)
 	if err != nil {

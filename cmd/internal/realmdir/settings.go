@@ -12,27 +12,26 @@ import (
 	"sojourn/internal/realm/settings"
 )
 
-// ServerPrefix begins the ids of documents with properties of servers.
+// ServerPrefix is the ID prefix of the settings documents that hold server properties.
 const ServerPrefix = "server-"
 
-// SettingsFile is what frodo exports of a realm's settings: its authentication
-// settings and its services. Server has the properties of server-default, which
-// frodo keeps in files of their own.
+// SettingsFile is frodo's export format for a realm's authentication settings and services. Server
+// also holds the properties of server-default, which frodo exports to separate files.
 type SettingsFile struct {
 	Authentication json.RawMessage            `json:"authentication,omitempty"`
 	Service        map[string]json.RawMessage `json:"service,omitempty"`
 	Server         map[string]json.RawMessage `json:"server,omitempty"`
 }
 
-// NewSettingsFile makes the file of documents, which come by their ids.
+// NewSettingsFile sorts settings documents, keyed by ID, into the sections of a SettingsFile.
 func NewSettingsFile(documents map[string]json.RawMessage) SettingsFile {
 	f := SettingsFile{Service: map[string]json.RawMessage{}, Server: map[string]json.RawMessage{}}
 	for id, body := range documents {
-		name, properties := strings.CutPrefix(id, ServerPrefix)
+		name, isServer := strings.CutPrefix(id, ServerPrefix)
 		switch {
 		case id == realm.DocumentAuthentication:
 			f.Authentication = body
-		case properties:
+		case isServer:
 			f.Server[name] = body
 		default:
 			f.Service[id] = body
@@ -41,7 +40,8 @@ func NewSettingsFile(documents map[string]json.RawMessage) SettingsFile {
 	return f
 }
 
-// Documents are those of the file by their ids, without what frodo adds of its own.
+// Documents returns the file's settings documents by ID, without the metadata fields that frodo
+// adds.
 func (f SettingsFile) Documents() (map[string]json.RawMessage, error) {
 	all := maps.Clone(f.Service)
 	if all == nil {
@@ -54,109 +54,111 @@ func (f SettingsFile) Documents() (map[string]json.RawMessage, error) {
 		all[realm.DocumentAuthentication] = f.Authentication
 	}
 	for id, body := range all {
-		members := without(body, "location", "nextDescendents")
-		if members == nil {
+		fields := objectWithout(body, "location", "nextDescendents")
+		if fields == nil {
 			return nil, fmt.Errorf("%s is not an object", id)
 		}
 		var err error
-		if all[id], err = json.Marshal(members); err != nil {
+		if all[id], err = json.Marshal(fields); err != nil {
 			return nil, fmt.Errorf("%s: %w", id, err)
 		}
 	}
 	return all, nil
 }
 
-// without is an object without some members; nil for what is none.
-func without(object json.RawMessage, names ...string) map[string]json.RawMessage {
-	var members map[string]json.RawMessage
-	if json.Unmarshal(object, &members) != nil {
+// objectWithout decodes a JSON object and removes the fields listed in omit. It returns nil if
+// object is not a JSON object.
+func objectWithout(object json.RawMessage, omit ...string) map[string]json.RawMessage {
+	var fields map[string]json.RawMessage
+	if json.Unmarshal(object, &fields) != nil {
 		return nil
 	}
-	for _, name := range names {
-		delete(members, name)
+	for _, name := range omit {
+		delete(fields, name)
 	}
-	return members
+	return fields
 }
 
-// setting keeps a settings document. Services that are none of this server's are
-// passed over, and what frodo and the API add to a document is left out.
-func (r *reader) setting(file string, at place, id string, raw json.RawMessage) error {
+// parseSettings collects one settings document, without the metadata fields that frodo and the REST
+// API add. Services that Sojourn does not implement are skipped.
+func (b *stateBuilder) parseSettings(file string, fileScope scope, id string, raw json.RawMessage) error {
 	known, kind := settings.RealmDocumentIDs(), realm.KindSettings
-	if at.global {
+	if fileScope.global {
 		known, kind = settings.GlobalDocumentIDs(), realm.KindGlobal
 	}
 	if !slices.Contains(known, id) {
 		return nil
 	}
-	members := without(raw, "_id", "_rev", "_type", "location", "nextDescendents")
-	if members == nil {
+	fields := objectWithout(raw, "_id", "_rev", "_type", "location", "nextDescendents")
+	if fields == nil {
 		return errors.New("expected an object")
 	}
-	body, err := json.Marshal(members)
+	body, err := json.Marshal(fields)
 	if err != nil {
 		return err
 	}
-	d := realm.Document{Kind: kind, Realm: at.realm, ID: id, Body: body}
-	if err := r.add(d, file); err != nil {
+	d := realm.Document{Kind: kind, Realm: fileScope.realm, ID: id, Body: body}
+	if err := b.addDocument(d, file); err != nil {
 		return err
 	}
-	r.settings = append(r.settings, keyOf(d))
+	b.settings = append(b.settings, keyOf(d))
 	return nil
 }
 
-// addSettings judges the settings of each realm, with those of all realms, and leaves
-// out the documents at fault: what is stored of them stays.
-func (r *reader) addSettings() {
-	bad := map[documentKey]bool{}
-	bodies := func(kind realm.DocumentKind, of realm.Name) map[string]json.RawMessage {
+// addSettings validates each realm's settings together with the global settings. An invalid
+// settings document is dropped, and its stored version is retained.
+func (b *stateBuilder) addSettings() {
+	invalid := map[documentKey]bool{}
+	bodies := func(kind realm.DocumentKind, realmName realm.Name) map[string]json.RawMessage {
 		found := map[string]json.RawMessage{}
-		for _, key := range r.settings {
-			if key.kind == kind && key.realm == of && !bad[key] {
-				found[key.id] = r.plain[key].body
+		for _, key := range b.settings {
+			if key.kind == kind && key.realm == realmName && !invalid[key] {
+				found[key.id] = b.standalone[key].body
 			}
 		}
 		return found
 	}
-	for _, name := range append([]realm.Name{realm.Root}, slices.Sorted(maps.Keys(r.realms))...) {
-		layers := settings.Layers{Process: r.process, Global: bodies(realm.KindGlobal, realm.Root), Realm: bodies(realm.KindSettings, name)}
+	for _, name := range append([]realm.Name{realm.Root}, slices.Sorted(maps.Keys(b.realms))...) {
+		layers := settings.Layers{Process: b.deployment, Global: bodies(realm.KindGlobal, realm.Root), Realm: bodies(realm.KindSettings, name)}
 		_, err := layers.Settings()
-		for _, fault := range settingFaults(err) {
-			key := documentKey{realm.KindSettings, name, fault.Document}
-			if layers.Realm[fault.Document] == nil {
-				key = documentKey{realm.KindGlobal, realm.Root, fault.Document}
+		for _, settingErr := range splitSettingErrors(err) {
+			key := documentKey{realm.KindSettings, name, settingErr.Document}
+			if layers.Realm[settingErr.Document] == nil {
+				key = documentKey{realm.KindGlobal, realm.Root, settingErr.Document}
 			}
-			bad[key] = true
-			file := r.plain[key].file
-			r.fault(file, lineOf(r.texts[file], fault.Document, fault.Attribute), fault)
+			invalid[key] = true
+			file := b.standalone[key].file
+			b.addError(file, findKeyLine(b.sources[file], settingErr.Document, settingErr.Attribute), settingErr)
 		}
 	}
-	for key := range bad {
-		r.state.kept[key] = true
-		delete(r.plain, key)
+	for key := range invalid {
+		b.state.retained[key] = true
+		delete(b.standalone, key)
 	}
-	for _, key := range r.settings {
-		d, there := r.plain[key]
-		if !there {
+	for _, key := range b.settings {
+		d, exists := b.standalone[key]
+		if !exists {
 			continue
 		}
-		layers := settings.Layers{Process: r.process}
+		layers := settings.Layers{Process: b.deployment}
 		if d.body, _ = layers.PrepareForStorage(key.id, d.body, key.kind == realm.KindGlobal); d.body != nil {
-			r.plain[key] = d
+			b.standalone[key] = d
 		}
 	}
 }
 
-// settingFaults takes joined errors apart.
-func settingFaults(err error) (all []*realm.SettingError) {
-	var many interface{ Unwrap() []error }
-	if errors.As(err, &many) {
-		for _, e := range many.Unwrap() {
-			all = append(all, settingFaults(e)...)
+// splitSettingErrors returns every *realm.SettingError in err, which may combine several errors
+// with errors.Join.
+func splitSettingErrors(err error) (errs []*realm.SettingError) {
+	var joined interface{ Unwrap() []error }
+	if errors.As(err, &joined) {
+		for _, e := range joined.Unwrap() {
+			errs = append(errs, splitSettingErrors(e)...)
 		}
-		return all
+		return errs
 	}
-	if one, ok := errors.AsType[*realm.SettingError](err); ok {
-		all = append(all, one)
+	if settingErr, ok := errors.AsType[*realm.SettingError](err); ok {
+		errs = append(errs, settingErr)
 	}
-	return all
+	return errs
 }

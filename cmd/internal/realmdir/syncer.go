@@ -23,57 +23,59 @@ import (
 	"sojourn/internal/realm/settings"
 )
 
-// Store keeps the documents of realms. Writes happen together or not at all.
+// Store holds the configuration documents of realms. WriteDocuments is atomic.
 type Store interface {
 	Documents(ctx context.Context, kind realm.DocumentKind, r realm.Name) ([]realm.Document, error)
 	WriteDocuments(ctx context.Context, writes []realm.DocumentWrite) ([]bool, error)
 }
 
-// Folder keeps the stored realms as the files of a folder say. The member that leads
-// writes, so that members with different folders do not undo each other's writes; a
-// new leader brings in its own.
-type Folder struct {
-	dir     string
-	files   fs.FS
-	store   Store
-	types   *node.Registry
-	process realm.Deployment
-	log     *slog.Logger
+// Syncer keeps the stored realm configuration equal to the files in a directory (the realmsDir
+// setting). Only the raft leader writes, so that members with different files do not undo each
+// other's writes. A new leader applies its own files.
+type Syncer struct {
+	dir        string
+	files      fs.FS
+	store      Store
+	types      *node.Registry
+	deployment realm.Deployment
+	log        *slog.Logger
 
-	mu      sync.Mutex // guards what follows
-	seen    [32]byte   // of the last look: what editors are writing changes until the next
-	applied [32]byte   // that the store has; zero while this member does not lead
-	at      time.Time
-	named   []realmFile // that those of the folder name
+	mu              sync.Mutex // guards the fields below
+	lastSeenHash    [32]byte   // hash of the files at the previous poll, used to wait until they stop changing
+	appliedHash     [32]byte   // hash of the files last applied to the store; zero while this member is not the leader
+	appliedAt       time.Time
+	referencedFiles []realmFile // files that the configuration files refer to, such as script sources
 }
 
-// lookEvery is how often a folder is looked at, compareEvery how often one that has
-// not changed is compared with the store: a backup may have been restored.
+// pollInterval is how often the directory is checked for changes. resyncInterval is how often an
+// unchanged directory is applied again, because restoring a backup may have changed the store.
 const (
-	lookEvery    = 2 * time.Second
-	compareEvery = time.Minute
+	pollInterval   = 2 * time.Second
+	resyncInterval = time.Minute
 )
 
-// Kinds are the documents that come from a folder.
-func Kinds() []realm.DocumentKind {
+// ManagedKinds returns the kinds of configuration documents that a Syncer loads from its directory.
+func ManagedKinds() []realm.DocumentKind {
 	return []realm.DocumentKind{
 		realm.KindRealm, realm.KindGlobal, realm.KindSettings, realm.KindTree, realm.KindNode, realm.KindScript, realm.KindEmailTemplate, realm.KindClient,
 		realm.KindIdentityProvider,
 	}
 }
 
-// Open refuses a folder that is not there or holds nothing.
-func Open(dir string, store Store, process realm.Deployment, log *slog.Logger) (*Folder, error) {
-	f := &Folder{dir: dir, files: os.DirFS(dir), store: store, types: nodes.Builtin(), process: process, log: log}
-	if _, err := readFiles(f.files); err != nil {
+// Open returns a Syncer for the realms directory dir. It returns an error if dir does not exist or
+// contains no configuration files.
+func Open(dir string, store Store, deployment realm.Deployment, log *slog.Logger) (*Syncer, error) {
+	s := &Syncer{dir: dir, files: os.DirFS(dir), store: store, types: nodes.Builtin(), deployment: deployment, log: log}
+	if _, err := readRealmFiles(s.files); err != nil {
 		return nil, fmt.Errorf("realmsDir %s: %w", dir, err)
 	}
-	return f, nil
+	return s, nil
 }
 
-// Watch brings changes of the folder into the store until ctx ends.
-func (f *Folder) Watch(ctx context.Context, leads func() bool) {
-	tick := time.NewTicker(lookEvery)
+// Watch polls the directory and applies its changes to the store while isLeader returns true. It
+// returns when ctx is done.
+func (s *Syncer) Watch(ctx context.Context, isLeader func() bool) {
+	tick := time.NewTicker(pollInterval)
 	defer tick.Stop()
 	for {
 		select {
@@ -81,123 +83,127 @@ func (f *Folder) Watch(ctx context.Context, leads func() bool) {
 			return
 		case <-tick.C:
 		}
-		f.mu.Lock()
+		s.mu.Lock()
 		var err error
-		if leads() {
-			err = f.look(ctx, false)
+		if isLeader() {
+			err = s.poll(ctx, false)
 		} else {
-			f.applied = [32]byte{}
+			s.appliedHash = [32]byte{}
 		}
-		f.mu.Unlock()
+		s.mu.Unlock()
 		if err != nil && ctx.Err() == nil {
-			f.log.Error("cannot apply realmsDir: the previous configuration stays in effect", "folder", f.dir, "err", err)
+			s.log.Error("cannot apply realmsDir: the previous configuration stays in effect", "folder", s.dir, "err", err)
 		}
 	}
 }
 
-// Begin brings the folder in before the member says that it is ready. What cannot be
-// written does not keep it from serving what is stored.
-func (f *Folder) Begin(ctx context.Context) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if err := f.look(ctx, true); err != nil {
-		f.log.Error("cannot apply realmsDir yet", "folder", f.dir, "err", err)
+// InitialSync applies the directory to the store once, before the member reports that it is ready.
+// A failure is only logged, so that the member can still serve the stored configuration.
+func (s *Syncer) InitialSync(ctx context.Context) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err := s.poll(ctx, true); err != nil {
+		s.log.Error("cannot apply realmsDir yet", "folder", s.dir, "err", err)
 	}
 }
 
-// look applies the folder when it has changed, and is as it was at the last look; at
-// once, if it must be.
-func (f *Folder) look(ctx context.Context, atOnce bool) error {
-	files, err := readFiles(f.files)
+// poll reads the directory and applies it to the store if it has changed or resyncInterval has
+// passed. Unless immediate is true, a change is applied only after two consecutive polls see the
+// same content, which skips half-written files.
+func (s *Syncer) poll(ctx context.Context, immediate bool) error {
+	files, err := readRealmFiles(s.files)
 	if err != nil {
 		return err
 	}
-	named := journeyFolder{files: f.files}
-	for i, text := range f.named {
-		f.named[i].raw, _ = named.read(text.path) // the journey that needs it says what is wrong
+	dirReader := fileReader{files: s.files}
+	for i, file := range s.referencedFiles {
+		s.referencedFiles[i].raw, _ = dirReader.read(file.path) // a read error is reported later, for the journey that needs the file
 	}
-	sum := sumOf(files, f.named)
-	settled := f.seen == sum
-	known := sum == f.applied
-	if f.seen = sum; known && time.Since(f.at) < compareEvery || !settled && !atOnce {
+	hash := hashFiles(files, s.referencedFiles)
+	stable := s.lastSeenHash == hash
+	alreadyApplied := hash == s.appliedHash
+	if s.lastSeenHash = hash; alreadyApplied && time.Since(s.appliedAt) < resyncInterval || !stable && !immediate {
 		return nil
 	}
-	wanted := readRealms(f.files, files, f.types, f.process)
-	f.named = wanted.named
-	sum = sumOf(files, f.named)
-	if !known {
-		for _, fault := range wanted.faults {
-			f.log.Error("invalid file in realmsDir: its previous configuration stays in effect",
-				"folder", f.dir, "file", fault.file, "line", fault.line, "err", fault.err)
+	desired := buildDesiredState(s.files, files, s.types, s.deployment)
+	s.referencedFiles = desired.referencedFiles
+	hash = hashFiles(files, s.referencedFiles)
+	if !alreadyApplied {
+		for _, fileErr := range desired.errs {
+			s.log.Error("invalid file in realmsDir: its previous configuration stays in effect",
+				"folder", s.dir, "file", fileErr.file, "line", fileErr.line, "err", fileErr.err)
 		}
 	}
-	if err := f.apply(ctx, wanted); err != nil {
+	if err := s.apply(ctx, desired); err != nil {
 		return err
 	}
-	f.seen, f.applied, f.at = sum, sum, time.Now()
+	s.lastSeenHash, s.appliedHash, s.appliedAt = hash, hash, time.Now()
 	return nil
 }
 
-// apply writes what differs, and removes what the folder does not have.
-func (f *Folder) apply(ctx context.Context, wanted *realmsState) error {
-	stored, err := f.stored(ctx, wanted)
+// apply writes the desired documents that differ from the stored ones, and deletes stored documents
+// that no file defines. Documents that are affected by an invalid file are left unchanged.
+func (s *Syncer) apply(ctx context.Context, desired *desiredState) error {
+	stored, err := s.loadStoredDocuments(ctx, desired)
 	if err != nil {
 		return fmt.Errorf("read stored configuration: %w", err)
 	}
 	changed, removed := 0, 0
-	for _, group := range wanted.groups {
+	for _, group := range desired.batches {
 		var writes []realm.DocumentWrite
 		for _, d := range group {
-			was, there := stored[keyOf(d)]
-			if d.Body, err = f.keepSecrets(d, was.Body); err != nil {
+			previous, exists := stored[keyOf(d)]
+			if d.Body, err = s.keepSecrets(d, previous.Body); err != nil {
 				return err
 			}
-			if !there || string(was.Body) != string(d.Body) {
+			if !exists || string(previous.Body) != string(d.Body) {
 				writes = append(writes, realm.DocumentWrite{Document: d})
 			}
 		}
-		if _, err := f.store.WriteDocuments(ctx, writes); err != nil {
+		if _, err := s.store.WriteDocuments(ctx, writes); err != nil {
 			return fmt.Errorf("store configuration: %w", err)
 		}
 		changed += len(writes)
 	}
-	kept := keptWith(stored, wanted)
-	for _, kind := range slices.Backward(Kinds()) {
+	retained := retainedWithDependencies(stored, desired)
+	for _, kind := range slices.Backward(ManagedKinds()) {
 		var writes []realm.DocumentWrite
 		for key := range stored {
-			if key.kind == kind && !wanted.wanted[key] && !kept[key] && !wanted.closed[key.realm] && !wanted.closed[realm.Name(key.id)] {
+			if key.kind == kind && !desired.defined[key] && !retained[key] && !desired.incompleteRealms[key.realm] && !desired.incompleteRealms[realm.Name(key.id)] {
 				writes = append(writes, realm.DocumentWrite{Document: realm.Document{Kind: key.kind, Realm: key.realm, ID: key.id}, Delete: true})
 			}
 		}
-		slices.SortFunc(writes, func(a, b realm.DocumentWrite) int { return strings.Compare(b.ID, a.ID) }) // realms below others first
-		for some := range slices.Chunk(writes, 500) {
-			if _, err := f.store.WriteDocuments(ctx, some); err != nil {
+		slices.SortFunc(writes, func(a, b realm.DocumentWrite) int { return strings.Compare(b.ID, a.ID) }) // delete child realms before their parents
+		for batch := range slices.Chunk(writes, 500) {
+			if _, err := s.store.WriteDocuments(ctx, batch); err != nil {
 				return fmt.Errorf("delete configuration that has no file: %w", err)
 			}
 		}
 		removed += len(writes)
 	}
 	if changed+removed > 0 {
-		f.log.Info("applied realmsDir", "folder", f.dir, "changed", changed, "removed", removed, "faults", len(wanted.faults))
+		s.log.Info("applied realmsDir", "folder", s.dir, "changed", changed, "removed", removed, "faults", len(desired.errs))
 	}
 	return nil
 }
 
-// keepSecrets returns the body to store for d, with the stored secrets that it omits.
-func (f *Folder) keepSecrets(d realm.Document, stored json.RawMessage) (json.RawMessage, error) {
+// keepSecrets returns the body to store for d, with any secrets that d omits copied from the stored
+// body.
+func (s *Syncer) keepSecrets(d realm.Document, stored json.RawMessage) (json.RawMessage, error) {
 	if d.Kind != realm.KindNode {
-		return withSecret(d, stored)
+		return buildStoredBody(d, stored)
 	}
-	body, dropped, err := f.types.KeepDocumentSecrets(d.Body, stored)
+	body, dropped, err := s.types.KeepDocumentSecrets(d.Body, stored)
 	if len(dropped) > 0 {
-		f.log.Warn("removed a stored secret", "reason", node.DroppedSecretReason, "folder", f.dir, "realm", d.Realm, "node", d.ID, "attributes", dropped)
+		s.log.Warn("removed a stored secret", "reason", node.DroppedSecretReason, "folder", s.dir, "realm", d.Realm, "node", d.ID, "attributes", dropped)
 	}
 	return body, err
 }
 
-// withSecret is a document as it is to be stored: a client or an identity provider with the secret that it has, unless
-// the folder says another.
-func withSecret(d realm.Document, before json.RawMessage) (json.RawMessage, error) {
+// buildStoredBody returns the body to store for d. An OAuth client or identity provider keeps the
+// secret from its previously stored body, before, unless d specifies a new one. Other documents are
+// returned unchanged.
+func buildStoredBody(d realm.Document, before json.RawMessage) (json.RawMessage, error) {
 	if d.Kind == realm.KindIdentityProvider {
 		return realm.PrepareProviderForStorage(d.ID, d.Body, before)
 	}
@@ -205,19 +211,20 @@ func withSecret(d realm.Document, before json.RawMessage) (json.RawMessage, erro
 		return d.Body, nil
 	}
 	w := settings.ClientWrite{Previous: before, NewID: uuid.New(), Now: time.Now()}
-	_, _ = rand.Read(w.Salt[:]) // it never fails
+	_, _ = rand.Read(w.Salt[:]) // crypto/rand.Read never fails
 	return settings.PrepareClientForStorage(d.ID, d.Body, w)
 }
 
-// stored are the documents of the realms that are stored or wanted.
-func (f *Folder) stored(ctx context.Context, wanted *realmsState) (map[documentKey]realm.Document, error) {
+// loadStoredDocuments returns the stored documents of all ManagedKinds, for every realm that is in
+// the store or in desired.
+func (s *Syncer) loadStoredDocuments(ctx context.Context, desired *desiredState) (map[documentKey]realm.Document, error) {
 	found := map[documentKey]realm.Document{}
 	realms := map[realm.Name]bool{realm.Root: true}
-	for key := range wanted.wanted {
+	for key := range desired.defined {
 		realms[key.realm] = true
 	}
 	read := func(kind realm.DocumentKind, r realm.Name) error {
-		documents, err := f.store.Documents(ctx, kind, r)
+		documents, err := s.store.Documents(ctx, kind, r)
 		for _, d := range documents {
 			found[keyOf(d)] = d
 			if kind == realm.KindRealm {
@@ -226,7 +233,7 @@ func (f *Folder) stored(ctx context.Context, wanted *realmsState) (map[documentK
 		}
 		return err
 	}
-	for _, kind := range Kinds() {
+	for _, kind := range ManagedKinds() {
 		if kind == realm.KindRealm || kind == realm.KindGlobal {
 			if err := read(kind, realm.Root); err != nil {
 				return nil, err
@@ -242,12 +249,13 @@ func (f *Folder) stored(ctx context.Context, wanted *realmsState) (map[documentK
 	return found, nil
 }
 
-// keptWith adds to the kept documents what stored journeys among them need.
-func keptWith(stored map[documentKey]realm.Document, wanted *realmsState) map[documentKey]bool {
-	kept := maps.Clone(wanted.kept)
-	for key := range wanted.kept {
-		d, there := stored[key]
-		if key.kind != realm.KindTree || !there {
+// retainedWithDependencies returns the documents that must not be deleted: those whose files are
+// invalid, plus the nodes, scripts and email templates that the stored journeys among them use.
+func retainedWithDependencies(stored map[documentKey]realm.Document, desired *desiredState) map[documentKey]bool {
+	retained := maps.Clone(desired.retained)
+	for key := range desired.retained {
+		d, exists := stored[key]
+		if key.kind != realm.KindTree || !exists {
 			continue
 		}
 		t, err := tree.DecodeTree(key.id, d.Body)
@@ -256,9 +264,9 @@ func keptWith(stored map[documentKey]realm.Document, wanted *realmsState) map[do
 		}
 		j := tree.Journey{Tree: t, Nodes: map[tree.NodeID]tree.Config{}}
 		add := func(id tree.NodeID) tree.Config {
-			of := documentKey{realm.KindNode, key.realm, string(id)}
-			kept[of] = true
-			c, _ := tree.DecodeNode(stored[of].Body) // what cannot be read needs nothing
+			nodeKey := documentKey{realm.KindNode, key.realm, string(id)}
+			retained[nodeKey] = true
+			c, _ := tree.DecodeNode(stored[nodeKey].Body) // a node that cannot be decoded is treated as having no dependencies
 			j.Nodes[id] = c
 			return c
 		}
@@ -269,11 +277,11 @@ func keptWith(stored map[documentKey]realm.Document, wanted *realmsState) map[do
 			}
 		}
 		for _, id := range j.ScriptIDs() {
-			kept[documentKey{realm.KindScript, key.realm, id}] = true
+			retained[documentKey{realm.KindScript, key.realm, id}] = true
 		}
 		for _, name := range j.EmailTemplateNames() {
-			kept[documentKey{realm.KindEmailTemplate, key.realm, name}] = true
+			retained[documentKey{realm.KindEmailTemplate, key.realm, name}] = true
 		}
 	}
-	return kept
+	return retained
 }

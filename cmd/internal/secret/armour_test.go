@@ -19,7 +19,7 @@ func FuzzArmourKeepsKeys(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if again, err := ParseKey(textfile.Armour(raw)); err != nil || !bytes.Equal(key, again) {
+		if again, err := ParseKey(textfile.DecodeArmored(raw)); err != nil || !bytes.Equal(key, again) {
 			t.Errorf("%q: another key, %v", raw, err)
 		}
 	})

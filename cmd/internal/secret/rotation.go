@@ -9,106 +9,112 @@ import (
 	"strings"
 )
 
-// A cluster changes its secret in steps, in each of which its members are given the next text
-// and restarted one after the other. The text has the secret in use as it always has, and
-// each other one on a line behind the word for what it is still, or already, good for:
+// The cluster secret is rotated in three steps. After each step, the operator distributes the new
+// secret file and performs a rolling restart. The file contains the active secret without a prefix,
+// and each other secret on a line that starts with its state:
 //
-//	in use     then
-//	A          A, next B       all accept B
-//	A, next B  B, old A        all use B
-//	B, old A   B, kept A       nobody gets in by A
+//	before     after
+//	A          A, next B       all members accept B
+//	A, next B  B, old A        all members use B
+//	B, old A   B, kept A       A no longer authenticates anyone
 //
-// Members that are one step apart accept each other. What was made under A stays good: keys that
-// sign and encrypt, data folders, backups.
+// Members that are one step apart accept each other. Whatever was created with A stays valid:
+// signing and encryption keys, data directories and backups.
 const (
-	next = "next" // lets members and operators in, and is not used yet
-	old  = "old"  // lets them in, and is not used any more
-	kept = "kept" // lets nobody in
+	stateNext = "next" // authenticates members and operators, but is not active yet
+	stateOld  = "old"  // still authenticates members and operators, but is no longer active
+	stateKept = "kept" // authenticates no one; retained for the keys that were derived from it
 )
 
-// most is how many secrets a text may have.
-const most = 16
+// maxSecrets is the maximum number of secrets in a secret file, including the active one.
+const maxSecrets = 16
 
-// ErrLines says what is wrong with the lines of a secret's text.
-var ErrLines = errors.New("secret file has inconsistent lines: change it only with \"sojourn keys change\"")
+// ErrInconsistentLines is returned for a secret file whose "next", "old" and "kept" lines could not
+// have been written by AdvanceRotation.
+var ErrInconsistentLines = errors.New("secret file has inconsistent lines: change it only with \"sojourn keys change\"")
 
-type other struct {
-	word string
-	text string
-	root []byte
+// otherSecret is an inactive secret in a secret file: the next one or an earlier one.
+type otherSecret struct {
+	state   string
+	encoded string
+	root    []byte
 }
 
-// lines parts the text of the secret in use from those of others, in their order.
-func lines(text []byte) (used []byte, others []other, err error) {
-	for line := range bytes.Lines(text) {
-		word, rest, found := strings.Cut(string(bytes.TrimSpace(line)), " ")
-		if !found || word != next && word != old && word != kept {
-			used = append(used, line...)
+// splitSecrets splits the content of a secret file into the base64 text of the active secret and
+// the inactive secrets, in file order. Only the first inactive secret may be in the state "next" or
+// "old".
+func splitSecrets(content []byte) (active []byte, others []otherSecret, err error) {
+	for line := range bytes.Lines(content) {
+		state, rest, found := strings.Cut(string(bytes.TrimSpace(line)), " ")
+		if !found || state != stateNext && state != stateOld && state != stateKept {
+			active = append(active, line...)
 			continue
 		}
-		others = append(others, other{word: word, text: strings.TrimSpace(rest)})
+		others = append(others, otherSecret{state: state, encoded: strings.TrimSpace(rest)})
 	}
-	changing := 0
+	rotating := 0
 	for i, o := range others {
-		if o.word != kept {
-			changing++
+		if o.state != stateKept {
+			rotating++
 		}
-		if o.word != kept && i > 0 {
-			return nil, nil, ErrLines
+		if o.state != stateKept && i > 0 {
+			return nil, nil, ErrInconsistentLines
 		}
 	}
-	if changing > 1 || len(others) >= most {
-		return nil, nil, ErrLines
+	if rotating > 1 || len(others) >= maxSecrets {
+		return nil, nil, ErrInconsistentLines
 	}
-	return used, others, nil
+	return active, others, nil
 }
 
-// Change returns the text of a secret for the next step of its change, from 1 to 3, which it
-// also tells. A new secret is made from random.
-func Change(text []byte, random io.Reader) (changed string, step int, err error) {
-	if _, err := Parse(text); err != nil {
+// AdvanceRotation returns the content of a secret file after the next step of a cluster secret
+// rotation, and the number of that step, from 1 to 3. Step 1 generates the new secret from random.
+func AdvanceRotation(content []byte, random io.Reader) (updated string, step int, err error) {
+	if _, err := Parse(content); err != nil {
 		return "", 0, err
 	}
-	bare, others, err := lines(text)
+	rawActive, others, err := splitSecrets(content)
 	if err != nil {
 		return "", 0, err
 	}
-	used := string(bytes.Join(bytes.Fields(bare), nil))
+	active := string(bytes.Join(bytes.Fields(rawActive), nil))
 	switch {
-	case len(others) > 0 && others[0].word == next:
+	case len(others) > 0 && others[0].state == stateNext:
 		step = 2
-		used, others[0] = others[0].text, other{word: old, text: used}
-	case len(others) > 0 && others[0].word == old:
+		active, others[0] = others[0].encoded, otherSecret{state: stateOld, encoded: active}
+	case len(others) > 0 && others[0].state == stateOld:
 		step = 3
-		others[0].word = kept
-	case len(others) == most-1:
-		return "", 0, fmt.Errorf("the limit of %d secrets is reached: restore a backup into a new cluster", most)
+		others[0].state = stateKept
+	case len(others) == maxSecrets-1:
+		return "", 0, fmt.Errorf("the limit of %d secrets is reached: restore a backup into a new cluster", maxSecrets)
 	default:
 		step = 1
-		made, err := Generate(random)
+		generated, err := Generate(random)
 		if err != nil {
 			return "", 0, err
 		}
-		others = slices.Insert(others, 0, other{word: next, text: made})
+		others = slices.Insert(others, 0, otherSecret{state: stateNext, encoded: generated})
 	}
 	var b strings.Builder
-	b.WriteString(used + "\n")
+	b.WriteString(active + "\n")
 	for _, o := range others {
-		b.WriteString(o.word + " " + o.text + "\n")
+		b.WriteString(o.state + " " + o.encoded + "\n")
 	}
 	return b.String(), step, nil
 }
 
-// Accepted are the secrets by which others get in, the one in use first.
+// Accepted returns the secrets that authenticate members and operators: the active secret, followed
+// by the next or old secret if a rotation is in progress.
 func (s Secret) Accepted() []Secret {
 	all := []Secret{s}
-	if len(s.others) > 0 && s.others[0].word != kept {
+	if len(s.others) > 0 && s.others[0].state != stateKept {
 		all = append(all, Secret{root: s.others[0].root})
 	}
 	return all
 }
 
-// All are the secrets that something may have been made under, the one in use first.
+// All returns the active secret, followed by every other secret in the secret file. Existing data
+// may be protected by a key from any of them.
 func (s Secret) All() []Secret {
 	all := []Secret{s}
 	for _, o := range s.others {
@@ -117,26 +123,28 @@ func (s Secret) All() []Secret {
 	return all
 }
 
-// First is the one that the cluster had first. What must never change is derived from it.
-func (s Secret) First() Secret {
-	if n := len(s.others); n > 0 && s.others[n-1].word != next {
+// Original returns the secret that the cluster had before any rotation. Keys that must never change
+// are derived from it.
+func (s Secret) Original() Secret {
+	if n := len(s.others); n > 0 && s.others[n-1].state != stateNext {
 		return Secret{root: s.others[n-1].root}
 	}
 	return Secret{root: s.root}
 }
 
-// ID names a secret and tells nothing about it.
+// ID returns a short identifier of the secret that reveals nothing about its value.
 func (s Secret) ID() string { return fmt.Sprintf("%x", s.Expand("sojourn/1/secret-id", 8)) }
 
-// Named is the secret with an id, or the first if there is none: so a cluster that was given the
-// state of another agrees about it.
-func (s Secret) Named(id string) Secret {
+// ByID returns the secret in the secret file that has the given ID, or the original secret if none
+// has. With this fallback, all members choose the same secret even if the ID comes from another
+// cluster's restored state.
+func (s Secret) ByID(id string) Secret {
 	if id != "" {
-		for _, one := range s.All() {
-			if one.ID() == id {
-				return one
+		for _, candidate := range s.All() {
+			if candidate.ID() == id {
+				return candidate
 			}
 		}
 	}
-	return s.First()
+	return s.Original()
 }

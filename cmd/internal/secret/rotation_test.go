@@ -18,7 +18,7 @@ func TestChange(t *testing.T) {
 		return slices.ContainsFunc(a.Accepted(), func(s Secret) bool { return s.ID() == b.ID() })
 	}
 	for i := range 6 {
-		changed, step, err := Change([]byte(text), random)
+		changed, step, err := AdvanceRotation([]byte(text), random)
 		if err != nil || step != i%3+1 {
 			t.Fatalf("step %d: %d, %v", i, step, err)
 		}
@@ -29,14 +29,14 @@ func TestChange(t *testing.T) {
 		if !accepts(now, before) || !accepts(before, now) {
 			t.Errorf("step %d: members do not accept each other", i)
 		}
-		if now.First().ID() != first.ID() || now.Named("").ID() != first.ID() {
+		if now.Original().ID() != first.ID() || now.ByID("").ID() != first.ID() {
 			t.Errorf("step %d: another secret is the first", i)
 		}
 		if step == 2 {
 			all = append(all, now.ID())
 		}
 		for _, id := range all {
-			if now.Named(id).ID() != id {
+			if now.ByID(id).ID() != id {
 				t.Errorf("step %d: a secret is lost", i)
 			}
 		}
@@ -53,9 +53,9 @@ func TestChange(t *testing.T) {
 func TestLinesThatDoNotBelongTogether(t *testing.T) {
 	_, text := fixed(t)
 	for _, lines := range []string{
-		text + "\nnext " + text + "\nold " + text, text + "\nkept " + text + "\nold " + text, text + strings.Repeat("\nkept "+text, most),
+		text + "\nnext " + text + "\nold " + text, text + "\nkept " + text + "\nold " + text, text + strings.Repeat("\nkept "+text, maxSecrets),
 	} {
-		if _, err := Parse([]byte(lines)); !errors.Is(err, ErrLines) {
+		if _, err := Parse([]byte(lines)); !errors.Is(err, ErrInconsistentLines) {
 			t.Errorf("%d lines: %v", strings.Count(lines, "\n")+1, err)
 		}
 	}

@@ -1,9 +1,9 @@
-// Package secret holds the cluster secret and makes every other key from it.
+// Package secret parses the cluster secret and derives all other keys from it.
 //
-// An operator carries one secret: 32 random bytes or more, written in base64,
-// the same for all members. Each purpose gets a key of its own by HKDF-SHA256
-// (RFC 5869) with the purpose's label, so that no key tells anything about
-// another. The package is pure: bytes and randomness come in from the caller.
+// An operator manages one secret, which is the same for all members: at least 32 random bytes in
+// base64. A separate key for each purpose is derived with HKDF-SHA256 (RFC 5869) and the purpose's
+// label, so that no key reveals anything about another. The package does no I/O: the caller
+// provides the bytes and the source of randomness.
 package secret
 
 import (
@@ -21,14 +21,14 @@ import (
 	"sojourn/internal/redact"
 )
 
-// Size is the length of a new secret and of every derived key; a secret may be
-// up to MaxSize. Bytes.
+// Size is the length in bytes of a new secret and of every key that Derive returns. MaxSize is the
+// maximum length of a secret.
 const (
 	Size    = 32
 	MaxSize = 1024
 )
 
-// What Parse refuses, and CheckMode.
+// These errors are returned by Parse, ParseKey and CheckFileMode.
 var (
 	ErrEmpty    = errors.New("secret is empty")
 	ErrEncoding = errors.New("secret is not base64")
@@ -38,15 +38,15 @@ var (
 	ErrMode     = errors.New("secret file is readable by others")
 )
 
-// Secret is the cluster secret. It prints as [redacted]. The zero value is not
-// a secret: deriving from it panics.
+// Secret is the cluster secret. It prints as [redacted]. The zero value is invalid, and deriving a
+// key from it panics.
 type Secret struct {
 	root   []byte
-	others []other // in the order of the text: the one that is changed from or to, then older ones
+	others []otherSecret // inactive secrets in file order: the next or old secret of a rotation, then earlier ones
 }
 
-// Generate makes a new secret of Size bytes from random and returns it in the
-// form that Parse reads.
+// Generate creates a new secret of Size bytes from random and returns it in base64, as Parse
+// expects it.
 func Generate(random io.Reader) (string, error) {
 	raw := make([]byte, Size)
 	if _, err := io.ReadFull(random, raw); err != nil {
@@ -55,33 +55,35 @@ func Generate(random io.Reader) (string, error) {
 	return base64.StdEncoding.EncodeToString(raw), nil
 }
 
-// Parse reads a secret as it stands in a file or a variable: base64, standard
-// or URL alphabet, padded or not, with white space around it. It refuses what
-// is empty, short, or plainly not random. The errors carry nothing of the text. Lines that
-// Change has written are other secrets.
-func Parse(text []byte) (Secret, error) {
-	if len(text) > 4*MaxSize {
+// Parse parses the content of a secret file or variable: base64 in the standard or URL alphabet,
+// with optional padding and surrounding white space. Additional lines written by AdvanceRotation
+// hold inactive secrets. Parse rejects a secret that is empty, too short or obviously not random.
+// Its errors never include the input.
+func Parse(content []byte) (Secret, error) {
+	if len(content) > 4*MaxSize {
 		return Secret{}, ErrLong
 	}
-	used, others, err := lines(text)
+	active, others, err := splitSecrets(content)
 	if err != nil {
 		return Secret{}, err
 	}
 	s := Secret{others: others}
-	if s.root, err = extract(used); err != nil {
+	if s.root, err = extractRootKey(active); err != nil {
 		return Secret{}, err
 	}
 	for i := range others {
-		if others[i].root, err = extract([]byte(others[i].text)); err != nil {
+		if others[i].root, err = extractRootKey([]byte(others[i].encoded)); err != nil {
 			return Secret{}, err
 		}
-		others[i].text = "" // which is needed no more
+		others[i].encoded = "" // only the root key is needed from here on
 	}
 	return s, nil
 }
 
-func extract(text []byte) ([]byte, error) {
-	raw, err := ParseKey(text)
+// extractRootKey decodes a base64 secret and returns the result of HKDF-Extract, from which all
+// keys are derived.
+func extractRootKey(encoded []byte) ([]byte, error) {
+	raw, err := ParseKey(encoded)
 	if err != nil {
 		return nil, err
 	}
@@ -92,23 +94,23 @@ func extract(text []byte) ([]byte, error) {
 	return root, nil
 }
 
-// ParseKey reads a key file that takes the place of a derived key. The form and
-// the demands are those of Parse; the bytes are returned as they are.
-func ParseKey(text []byte) ([]byte, error) {
-	text = bytes.TrimSpace(text)
-	if len(text) == 0 {
+// ParseKey decodes a base64 key that is used instead of a derived key. It applies the same format
+// and strength checks as Parse, but returns the decoded bytes without key derivation.
+func ParseKey(encoded []byte) ([]byte, error) {
+	encoded = bytes.TrimSpace(encoded)
+	if len(encoded) == 0 {
 		return nil, ErrEmpty
 	}
-	if len(text) > 2*MaxSize {
+	if len(encoded) > 2*MaxSize {
 		return nil, ErrLong
 	}
-	text = bytes.TrimRight(text, "=")
+	encoded = bytes.TrimRight(encoded, "=")
 	encoding := base64.RawStdEncoding
-	if bytes.ContainsAny(text, "-_") {
+	if bytes.ContainsAny(encoded, "-_") {
 		encoding = base64.RawURLEncoding
 	}
-	raw := make([]byte, encoding.DecodedLen(len(text)))
-	n, err := encoding.Strict().Decode(raw, text)
+	raw := make([]byte, encoding.DecodedLen(len(encoded)))
+	n, err := encoding.Strict().Decode(raw, encoded)
 	raw = raw[:n]
 	switch {
 	case err != nil:
@@ -117,16 +119,15 @@ func ParseKey(text []byte) ([]byte, error) {
 		return nil, ErrShort
 	case n > MaxSize:
 		return nil, ErrLong
-	case weak(raw):
+	case isWeak(raw):
 		return nil, ErrWeak
 	}
 	return raw, nil
 }
 
-// weak recognises what people type or copy instead of drawing it at random:
-// text, a repeated byte or pattern, an ascending row. A random secret is taken
-// for one of them with a chance below 2^-40.
-func weak(raw []byte) bool {
+// isWeak reports whether raw is obviously not random: printable text, a repeated byte or pattern,
+// or an arithmetic sequence. The probability of rejecting a random secret is below 2^-40.
+func isWeak(raw []byte) bool {
 	var seen [256]bool
 	distinct, printable := 0, 0
 	for _, b := range raw {
@@ -141,29 +142,29 @@ func weak(raw []byte) bool {
 	if distinct < Size/2 || printable == len(raw) {
 		return true
 	}
-	steady := 0 // neighbours that differ by the same step as the pair before
+	equalSteps := 0 // number of adjacent byte pairs with the same difference as the pair before
 	for i := 2; i < len(raw); i++ {
 		if raw[i]-raw[i-1] == raw[i-1]-raw[i-2] {
-			steady++
+			equalSteps++
 		}
 	}
-	return steady > len(raw)/2
+	return equalSteps > len(raw)/2
 }
 
-// CheckMode refuses a secret's file that group or others may read. Windows has
-// access lists instead of modes: there it is for the owner to see to it.
-func CheckMode(mode fs.FileMode) error {
+// CheckFileMode returns an error if a secret file's mode gives any access to group or others. It
+// accepts every mode on Windows, where the owner must protect the file with an ACL.
+func CheckFileMode(mode fs.FileMode) error {
 	if mode.Perm()&0o077 != 0 && runtime.GOOS != "windows" {
 		return fmt.Errorf("%w (mode %#o): run chmod 600 on the file", ErrMode, mode.Perm())
 	}
 	return nil
 }
 
-// Purpose says what a derived key is for.
+// Purpose is the HKDF label that identifies what a derived key is used for.
 type Purpose string
 
-// The purposes. A label that changes makes everything worthless that its key
-// protects, so they never do; a new purpose gets a new label.
+// These are the purposes of derived keys. Never change a label, because that invalidates everything
+// that its key protects. A new purpose gets a new label.
 const (
 	AuthID       Purpose = "sojourn/1/authid-signing"
 	TokenSecret  Purpose = "sojourn/1/token-secret"
@@ -179,48 +180,49 @@ const (
 	UserMark     Purpose = "sojourn/1/user-mark"
 )
 
-// Derive returns the key for a purpose: Size bytes, always the same for the
-// same secret.
+// Derive returns the key for a purpose. The key has Size bytes and is always the same for the same
+// secret.
 func (s Secret) Derive(p Purpose) []byte {
 	return s.Expand(string(p), Size)
 }
 
-// Expand returns the key of a label that is not a Purpose, size bytes, which may
-// be up to 255 * 32. Package clientside says which labels there are.
+// Expand derives a key of size bytes, at most 255 * 32, with HKDF-Expand. It is for labels that are
+// not a Purpose, which package clientside defines.
 func (s Secret) Expand(label string, size int) []byte {
 	if len(s.root) == 0 {
 		panic("secret: cannot derive a key from an empty secret")
 	}
 	key, err := hkdf.Expand(sha256.New, s.root, label, size)
 	if err != nil {
-		panic(fmt.Sprintf("secret: expand %s: %v", label, err)) // only for sizes beyond the bound
+		panic(fmt.Sprintf("secret: expand %s: %v", label, err)) // fails only if size exceeds HKDF's limit
 	}
 	return key
 }
 
-// OperatorToken is the bearer token with which the command line talks to a
-// member. Members derive the same and compare; it opens the whole
-// administration API.
+// OperatorToken returns the bearer token with which the command line authenticates to a member. The
+// member derives the same token to verify it. The token grants access to the whole administration
+// API.
 func (s Secret) OperatorToken() Text {
-	return Text(tokenPrefix + base64.RawURLEncoding.EncodeToString(s.Derive(Operator)))
+	return Text(operatorTokenPrefix + base64.RawURLEncoding.EncodeToString(s.Derive(Operator)))
 }
 
-// tokenPrefix lets scanners for leaked credentials recognise an operator token.
-const tokenPrefix = "sojourn_op_"
+// operatorTokenPrefix lets secret scanners recognize a leaked operator token.
+const operatorTokenPrefix = "sojourn_op_"
 
-// Text is a secret as a text, such as a bearer token. It prints as [redacted], or as
-// nothing when it is empty; Reveal gives the text.
+// Text is a sensitive string, such as a bearer token. It prints as [redacted], or as nothing if it
+// is empty. Use Reveal to get the value.
 type Text string
 
-// Reveal returns the text.
+// Reveal returns the unredacted string.
 func (t Text) Reveal() string { return string(t) }
 
-// Format writes [redacted] for every verb, so that no format shows the bytes.
+// Format implements fmt.Formatter. It writes [redacted] for every verb, so that no format string
+// can print the secret.
 func (Secret) Format(f fmt.State, _ rune)   { _, _ = io.WriteString(f, redact.Mark) }
 func (Secret) LogValue() slog.Value         { return slog.StringValue(redact.Mark) }
 func (Secret) MarshalText() ([]byte, error) { return []byte(redact.Mark), nil }
 
-// Format is described at Secret.Format.
+// Format implements fmt.Formatter. It writes [redacted] for every verb, or nothing if t is empty.
 func (t Text) Format(f fmt.State, _ rune) {
 	if t != "" {
 		_, _ = io.WriteString(f, redact.Mark)

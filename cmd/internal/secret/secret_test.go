@@ -165,7 +165,7 @@ func TestCheckMode(t *testing.T) {
 	for mode, want := range map[fs.FileMode]error{
 		0o600: nil, 0o400: nil, 0o700: nil, 0o640: ErrMode, 0o604: ErrMode, 0o644: ErrMode, 0o620: ErrMode, 0o601: ErrMode,
 	} {
-		if err := CheckMode(mode); !errors.Is(err, want) || err != nil && want == nil {
+		if err := CheckFileMode(mode); !errors.Is(err, want) || err != nil && want == nil {
 			t.Errorf("mode %#o: %v, want %v", mode, err, want)
 		}
 	}

@@ -11,11 +11,12 @@ import (
 	"sojourn/cmd/internal/textfile"
 )
 
-// successors says what takes the place of types that need what no script can do, by how their names begin.
-func successors() [][2]string {
+// replacementAdvice lists the unsupported PingAM node types that a script cannot replace. Each
+// entry has a prefix of the type name and advice on what to use instead.
+func replacementAdvice() [][2]string {
 	const (
-		byDevice   = "risk services are not built in; check the device with DeviceMatchNode or DeviceGeoFencingNode, or call a service over HTTP from a ScriptedDecisionNode"
-		byProvider = "delegate this method to an identity provider, and connect to it with SocialProviderHandlerNodeV2"
+		useDeviceNodes      = "risk services are not built in; check the device with DeviceMatchNode or DeviceGeoFencingNode, or call a service over HTTP from a ScriptedDecisionNode"
+		useIdentityProvider = "delegate this method to an identity provider, and connect to it with SocialProviderHandlerNodeV2"
 	)
 	return [][2]string{
 		{"Saml2", "SAML is not available; connect to the identity provider over OpenID Connect with SocialProviderHandlerNodeV2"},
@@ -27,46 +28,47 @@ func successors() [][2]string {
 		{"Oidc", "use SocialProviderHandlerNodeV2 with the clientType NATIVE, which accepts an ID token"},
 		{"Backchannel", "there is no direct replacement; PushAuthenticationSenderNode can request approval on the user's phone"},
 		{"PushReg", "use PushRegistrationNode"},
-		{"PingOneProtect", byDevice},
-		{"AutonomousAccess", byDevice},
+		{"PingOneProtect", useDeviceNodes},
+		{"AutonomousAccess", useDeviceNodes},
 		{"Passthrough", "connectors are not available; use LdapDecisionNode for an LDAP directory, or a ScriptedDecisionNode for an HTTP service"},
-		{"Kerberos", byProvider},
-		{"Certificate", byProvider},
-		{"Radius", byProvider},
+		{"Kerberos", useIdentityProvider},
+		{"Certificate", useIdentityProvider},
+		{"Radius", useIdentityProvider},
 	}
 }
 
-// Instead is what a type could be that is not known here, or what can take its place.
-func Instead(typeName string) string {
+// SuggestReplacement returns a hint, starting with ": ", to append to the error for an unsupported
+// node type. The hint names a replacement or the type that was probably meant.
+func SuggestReplacement(typeName string) string {
 	types := nodes.Builtin()
 	if typeName == "" {
 		return ": there is no replacement"
 	}
-	for _, other := range successors() {
-		if strings.HasPrefix(strings.ToLower(strings.TrimPrefix(typeName, "product-")), strings.ToLower(other[0])) {
-			return ": " + other[1]
+	for _, advice := range replacementAdvice() {
+		if strings.HasPrefix(strings.ToLower(strings.TrimPrefix(typeName, "product-")), strings.ToLower(advice[0])) {
+			return ": " + advice[1]
 		}
 	}
 	known := map[string]string{}
 	for _, t := range types.Types() {
-		known[briefly(t.Name)] = t.Name
+		known[normalizeTypeName(t.Name)] = t.Name
 	}
-	if meant := known[textfile.Closest(briefly(typeName), known)]; meant != "" {
-		return fmt.Sprintf(": did you mean %s?", meant)
+	if closest := known[textfile.Closest(normalizeTypeName(typeName), known)]; closest != "" {
+		return fmt.Sprintf(": did you mean %s?", closest)
 	}
-	if d, known := types.Describe(tree.Config{Type: "ScriptedDecisionNode"}); known { // a script can do what most nodes do
+	if d, known := types.Describe(tree.Config{Type: "ScriptedDecisionNode"}); known { // a script can replace most node types
 		return fmt.Sprintf(": use %q instead", d.Title)
 	}
 	return ": remove the node"
 }
 
-// typeWords are those of a type's name, which begin with capitals.
-var typeWords = regexp.MustCompile(`[A-Z]+[^A-Z]*|[^A-Z]+`)
+// camelCaseWord matches one word of a CamelCase node type name.
+var camelCaseWord = regexp.MustCompile(`[A-Z]+[^A-Z]*|[^A-Z]+`)
 
-// briefly is the name of a type without the words that many have, also where one of these is
-// misspelt.
-func briefly(typeName string) string {
-	many := map[string]bool{"node": true, "decision": true, "collector": true}
-	rare := slices.DeleteFunc(typeWords.FindAllString(typeName, -1), func(word string) bool { return textfile.Closest(word, many) != "" })
-	return strings.NewReplacer("node", "", "decision", "", "collector", "").Replace(strings.ToLower(strings.Join(rare, "")))
+// normalizeTypeName prepares a node type name for fuzzy matching. It lowercases the name and
+// removes the common words "node", "decision" and "collector", even if they are misspelled.
+func normalizeTypeName(typeName string) string {
+	commonWords := map[string]bool{"node": true, "decision": true, "collector": true}
+	distinctiveWords := slices.DeleteFunc(camelCaseWord.FindAllString(typeName, -1), func(word string) bool { return textfile.Closest(word, commonWords) != "" })
+	return strings.NewReplacer("node", "", "decision", "", "collector", "").Replace(strings.ToLower(strings.Join(distinctiveWords, "")))
 }

@@ -1,7 +1,10 @@
-// Package shortform answers how people write a journey: in YAML, with names for nodes, what
-// they ask in its place, and where each outcome leads.
+// Package shortform converts hand-written YAML journeys (the "short form") to the JSON export
+// format of frodo, a command line tool for PingAM. In the short form, nodes have names, and each
+// node lists its attributes and the next node for each outcome.
 //
-// [Expand] makes of it what frodo exports, so that all others meet a journey like any other.
-// expand.go has the file and its journeys, node.go a node with its outcomes, advice.go what a
-// mistyped type may mean. Ids are made of names: the same file is the same journey.
+// [Expand] does the conversion, so other packages handle only the export format. IDs are derived
+// from names, so the same file always produces the same journey.
+//
+// expand.go converts the file and its journeys, node.go converts nodes and their connections, and
+// advice.go suggests replacements for unknown node types.
 package shortform

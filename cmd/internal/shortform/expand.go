@@ -19,162 +19,170 @@ import (
 	"sojourn/internal/amjson"
 )
 
-// maxFaults is how many mistakes of a file are named.
-const maxFaults = 20
+// maxReportedErrors is the maximum number of errors that are listed for one file.
+const maxReportedErrors = 20
 
-// begins finds the file's first key in a text that cannot be read.
-var begins = regexp.MustCompile(`(?m)^journeys\s*:`)
+// journeysKeyPattern matches the top-level key "journeys". It recognizes a short-form file that is
+// not valid YAML.
+var journeysKeyPattern = regexp.MustCompile(`(?m)^journeys\s*:`)
 
-// Expand returns the journeys of a text in frodo's form. It is false for a text that has none in
-// the short form, such as an export or the settings of another program. The error joins a
-// *textfile.YAMLError for each mistake.
-func Expand(text []byte) (export []byte, is bool, err error) {
-	if !bytes.Contains(text, []byte("journeys")) || isExport(text) {
+// Expand converts a file of short-form YAML journeys to frodo's JSON export format. isShortForm is
+// false if data is something else, such as an export or another application's configuration. The
+// error joins one *textfile.YAMLError for each mistake in the file.
+func Expand(data []byte) (export []byte, isShortForm bool, err error) {
+	if !bytes.Contains(data, []byte("journeys")) || isOtherJSON(data) {
 		return nil, false, nil
 	}
-	file, err := textfile.YAML(text)
+	file, err := textfile.ParseYAML(data)
 	if err != nil {
-		return nil, begins.Match(text), err
+		return nil, journeysKeyPattern.Match(data), err
 	}
 	if file == nil || file.Kind != yaml.MappingNode {
 		return nil, false, nil
 	}
-	members, err := textfile.Pairs(file)
-	if !slices.ContainsFunc(members, func(p textfile.Pair) bool { return p.Name() == "journeys" && p.Value.Kind == yaml.MappingNode }) {
+	pairs, err := textfile.MappingPairs(file)
+	if !slices.ContainsFunc(pairs, func(p textfile.Pair) bool { return p.Name() == "journeys" && p.Value.Kind == yaml.MappingNode }) {
 		return nil, false, nil
 	}
-	w := writer{types: nodes.Builtin()}
-	w.fault(err)
+	c := converter{types: nodes.Builtin()}
+	c.addError(err)
 	out := map[string]any{}
-	for _, p := range members {
+	for _, p := range pairs {
 		switch p.Name() {
 		case "journeys":
-			out["trees"] = w.journeys(p.Value)
+			out["trees"] = c.convertJourneys(p.Value)
 		case "emailTemplates":
-			out["emailTemplate"] = w.plain(p.Value)
+			out["emailTemplate"] = c.toJSONValue(p.Value)
 		default:
-			w.fault(textfile.Unknown(p, map[string]bool{"journeys": true, "emailTemplates": true}))
+			c.addError(textfile.UnknownKeyError(p, map[string]bool{"journeys": true, "emailTemplates": true}))
 		}
 	}
-	if err := w.err(); err != nil {
+	if err := c.joinErrors(); err != nil {
 		return nil, true, err
 	}
 	export, err = amjson.Marshal(out)
 	return export, true, err
 }
 
-// isExport reports whether a text is JSON of another form, be it at fault: others say so.
-func isExport(text []byte) bool {
-	if !bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) {
+// isOtherJSON reports whether data starts like a JSON object but is not in the short form. That
+// includes malformed JSON, which the export parser reports later.
+func isOtherJSON(data []byte) bool {
+	if !bytes.HasPrefix(bytes.TrimSpace(data), []byte("{")) {
 		return false
 	}
-	members, err := amjson.Object(text)
-	return err != nil || members["journeys"] == nil
+	object, err := amjson.Object(data)
+	return err != nil || object["journeys"] == nil
 }
 
-// writer notes what is wrong, and goes on.
-type writer struct {
-	types  *node.Registry
-	faults []*textfile.YAMLError
+// converter converts a short-form file to the export format. It collects errors instead of stopping
+// at the first one.
+type converter struct {
+	types *node.Registry
+	errs  []*textfile.YAMLError
 }
 
-func (w *writer) fault(err error) { w.faults = append(w.faults, textfile.Faults(err)...) }
+func (c *converter) addError(err error) { c.errs = append(c.errs, textfile.SplitErrors(err)...) }
 
-func (w *writer) err() error {
-	slices.SortStableFunc(w.faults, func(a, b *textfile.YAMLError) int { return cmp.Compare(a.Line, b.Line) })
+// joinErrors returns the collected errors as one error, sorted by line and truncated to
+// maxReportedErrors. It returns nil if there are none.
+func (c *converter) joinErrors() error {
+	slices.SortStableFunc(c.errs, func(a, b *textfile.YAMLError) int { return cmp.Compare(a.Line, b.Line) })
 	var all []error
-	for _, f := range w.faults[:min(len(w.faults), maxFaults)] {
-		all = append(all, f)
+	for _, yamlErr := range c.errs[:min(len(c.errs), maxReportedErrors)] {
+		all = append(all, yamlErr)
 	}
-	if more := len(w.faults) - maxFaults; more > 0 {
+	if more := len(c.errs) - maxReportedErrors; more > 0 {
 		all = append(all, fmt.Errorf("and %d more errors", more))
 	}
 	return errors.Join(all...)
 }
 
-func (w *writer) pairs(n *yaml.Node) []textfile.Pair {
-	all, err := textfile.Pairs(n)
-	w.fault(err)
+func (c *converter) mappingPairs(n *yaml.Node) []textfile.Pair {
+	all, err := textfile.MappingPairs(n)
+	c.addError(err)
 	return all
 }
 
-func (w *writer) plain(n *yaml.Node) any {
-	value, err := textfile.Plain(n)
-	w.fault(err)
+func (c *converter) toJSONValue(n *yaml.Node) any {
+	value, err := textfile.ToJSONValue(n)
+	c.addError(err)
 	return value
 }
 
-// raw is a value as JSON.
-func (w *writer) raw(n *yaml.Node) json.RawMessage { return w.marshal(n, w.plain(n)) }
+// toRawJSON encodes the YAML node n as JSON, and records any error.
+func (c *converter) toRawJSON(n *yaml.Node) json.RawMessage { return c.marshal(n, c.toJSONValue(n)) }
 
-// marshal writes what stands at n, or is made of it.
-func (w *writer) marshal(n *yaml.Node, value any) json.RawMessage {
-	text, err := amjson.Marshal(value)
+// marshal encodes value as JSON. If that fails, it records an error at the line of n.
+func (c *converter) marshal(n *yaml.Node, value any) json.RawMessage {
+	data, err := amjson.Marshal(value)
 	if err != nil {
-		w.fault(textfile.Fault(n, "%v", err))
+		c.addError(textfile.NodeErrorf(n, "%v", err))
 	}
-	return text
+	return data
 }
 
-// interfaceMembers stand in a tree's uiConfig, whose values are texts of JSON.
-func interfaceMembers() []string { return []string{"categories", "loginLink", "accountLink"} }
+// uiConfigKeys returns the journey keys that the export format stores in the tree's uiConfig, as
+// JSON-encoded strings.
+func uiConfigKeys() []string { return []string{"categories", "loginLink", "accountLink"} }
 
-func (w *writer) journeys(n *yaml.Node) map[string]any {
+func (c *converter) convertJourneys(n *yaml.Node) map[string]any {
 	all := map[string]any{}
-	for _, p := range w.pairs(n) {
+	for _, p := range c.mappingPairs(n) {
 		if p.Value.Kind != yaml.MappingNode {
-			w.fault(textfile.Fault(p.Value, "journey %q must be a mapping, not %s", p.Name(), textfile.Shape(p.Value)))
+			c.addError(textfile.NodeErrorf(p.Value, "journey %q must be a mapping, not %s", p.Name(), textfile.DescribeNode(p.Value)))
 			continue
 		}
-		all[p.Name()] = w.journey(p)
+		all[p.Name()] = c.convertJourney(p)
 	}
 	return all
 }
 
-// journey makes the sections of an export.
-func (w *writer) journey(p textfile.Pair) map[string]any {
-	before := len(w.faults)
-	members := w.pairs(p.Value)
+// convertJourney converts one short-form journey to the sections of an export: tree, nodes,
+// innerNodes and scripts. It returns nil if the journey has no valid nodes.
+func (c *converter) convertJourney(p textfile.Pair) map[string]any {
+	errsBefore := len(c.errs)
+	pairs := c.mappingPairs(p.Value)
 	known := map[string]bool{}
-	for _, name := range append(tree.WritableAttributes(), interfaceMembers()...) {
+	for _, name := range append(tree.WritableAttributes(), uiConfigKeys()...) {
 		known[name] = true
 	}
-	for _, made := range []string{"entryNodeId", "staticNodes", "uiConfig"} {
-		delete(known, made)
+	for _, generated := range []string{"entryNodeId", "staticNodes", "uiConfig"} {
+		delete(known, generated)
 	}
 	definition, ui := map[string]any{"_id": p.Name()}, map[string]string{}
-	j := journey{writer: w, name: p.Name(), nodes: map[string]any{}, inner: map[string]any{}, scripts: map[string]any{}}
-	for _, m := range members {
+	j := journeyBuilder{converter: c, name: p.Name(), nodes: map[string]any{}, innerNodes: map[string]any{}, scripts: map[string]any{}}
+	for _, m := range pairs {
 		switch name := m.Name(); {
 		case !known[name]:
-			w.fault(textfile.Unknown(m, known))
+			c.addError(textfile.UnknownKeyError(m, known))
 		case name == "nodes":
-			j.read(w.pairs(m.Value))
-		case slices.Contains(interfaceMembers(), name):
-			ui[name] = string(w.raw(m.Value))
+			j.convertNodes(c.mappingPairs(m.Value))
+		case slices.Contains(uiConfigKeys(), name):
+			ui[name] = string(c.toRawJSON(m.Value))
 		default:
-			definition[name] = w.raw(m.Value)
-			w.attribute(m, definition[name])
+			definition[name] = c.toRawJSON(m.Value)
+			c.validateTreeAttribute(m, definition[name])
 		}
 	}
-	if len(j.places) == 0 {
-		if len(w.faults) == before { // else they say more
-			w.fault(textfile.Fault(p.Key, "journey %q has no nodes", p.Name()))
+	if len(j.vertices) == 0 {
+		if len(c.errs) == errsBefore { // an earlier error would explain the missing nodes better
+			c.addError(textfile.NodeErrorf(p.Key, "journey %q has no nodes", p.Name()))
 		}
 		return nil
 	}
-	definition["uiConfig"], definition["entryNodeId"] = ui, j.places[0].id
-	definition["nodes"], definition["staticNodes"] = j.lay()
-	return map[string]any{"tree": definition, "nodes": j.nodes, "innerNodes": j.inner, "scripts": j.scripts}
+	definition["uiConfig"], definition["entryNodeId"] = ui, j.vertices[0].id
+	definition["nodes"], definition["staticNodes"] = j.layoutNodes()
+	return map[string]any{"tree": definition, "nodes": j.nodes, "innerNodes": j.innerNodes, "scripts": j.scripts}
 }
 
-// attribute asks package tree whether a tree may have it.
-func (w *writer) attribute(p textfile.Pair, value any) {
-	text, err := amjson.Marshal(map[string]any{p.Name(): value})
+// validateTreeAttribute records an error if package tree rejects value for the journey attribute
+// that p names.
+func (c *converter) validateTreeAttribute(p textfile.Pair, value any) {
+	data, err := amjson.Marshal(map[string]any{p.Name(): value})
 	if err == nil {
-		_, err = tree.DecodeTree("-", text)
+		_, err = tree.DecodeTree("-", data)
 	}
 	if err != nil {
-		w.fault(textfile.Fault(p.Value, "%s", strings.TrimPrefix(err.Error(), "tree: ")))
+		c.addError(textfile.NodeErrorf(p.Value, "%s", strings.TrimPrefix(err.Error(), "tree: ")))
 	}
 }

@@ -202,11 +202,11 @@ func FuzzExpand(f *testing.F) {
 
 // What takes the place of a type is found in any letter case, and is a type that there is.
 func TestSuccessors(t *testing.T) {
-	if got := Instead("product-BackChannelInitNode"); !strings.Contains(got, "PushAuthenticationSenderNode") {
+	if got := SuggestReplacement("product-BackChannelInitNode"); !strings.Contains(got, "PushAuthenticationSenderNode") {
 		t.Errorf("advice for a backchannel: %q", got)
 	}
 	types := nodes.Builtin()
-	for _, other := range successors() {
+	for _, other := range replacementAdvice() {
 		for _, name := range regexp.MustCompile(`\w+Node(V2)?`).FindAllString(other[1], -1) {
 			if _, known := types.Describe(tree.Config{Type: name}); !known {
 				t.Errorf("%s: there is no %s", other[0], name)

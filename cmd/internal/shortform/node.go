@@ -15,85 +15,91 @@ import (
 	"sojourn/internal/realm"
 )
 
-// The keys of a node that are no attributes of its type.
+// These keys are reserved in a short-form node, and are not attributes of the node's type.
 const (
 	keyType = "type"
 	keyThen = "then"
-	others  = "else" // all outcomes that are not named
+	keyElse = "else" // inside "then", matches every outcome that is not listed
 )
 
-// ends are the names of the nodes that every tree shares.
-func ends() map[string]tree.NodeID {
+// terminalNodes maps the reserved names "success" and "failure" to the IDs of the nodes that end
+// every journey.
+func terminalNodes() map[string]tree.NodeID {
 	return map[string]tree.NodeID{"success": tree.Success, "failure": tree.Failure}
 }
 
-// journey is one that is being written.
-type journey struct {
-	*writer
+// journeyBuilder collects the nodes and scripts of one journey while it is converted.
+type journeyBuilder struct {
+	*converter
 
-	name                  string
-	places                []place
-	nodes, inner, scripts map[string]any
+	name                       string
+	vertices                   []vertex
+	nodes, innerNodes, scripts map[string]any
 }
 
-// place is a node of the tree, in the order of the file.
-type place struct {
+// vertex is a node in the journey's graph, with the next node for each outcome.
+type vertex struct {
 	name        string
 	id          tree.NodeID
 	typeName    string
 	connections map[tree.Outcome]tree.NodeID
 }
 
-// id is made of names, so that it stays what it is.
-func (j *journey) id(names ...string) tree.NodeID { return tree.DerivedID(j.name, names...) }
-
-// configured is what a node says of itself.
-type configured struct {
-	tree.Config // without a type where there is none to be read
-
-	then     *yaml.Node     // nil for none
-	outcomes []tree.Outcome // nil where they are not known
+// deriveID derives the ID of a node or script from the journey's name and namePath, so that the
+// same file always gives the same IDs.
+func (b *journeyBuilder) deriveID(namePath ...string) tree.NodeID {
+	return tree.DerivedID(b.name, namePath...)
 }
 
-// read reads the nodes of the tree. The first is where it begins.
-func (j *journey) read(all []textfile.Pair) {
-	targets := ends()
-	for _, p := range all {
-		if _, taken := ends()[p.Name()]; taken {
-			j.fault(textfile.Fault(p.Key, "the name %s is reserved for the end of a journey: rename this node", p.Name()))
+// parsedNode is a short-form node whose connections are not resolved yet.
+type parsedNode struct {
+	tree.Config // Type is empty if the node's type is missing or unsupported
+
+	then     *yaml.Node     // value of the "then" key, which names the next nodes; nil if absent
+	outcomes []tree.Outcome // nil if the node's outcomes are unknown
+}
+
+// convertNodes converts the journey's named nodes and their connections. The first node is the
+// entry node.
+func (b *journeyBuilder) convertNodes(pairs []textfile.Pair) {
+	targets := terminalNodes()
+	for _, p := range pairs {
+		if _, reserved := terminalNodes()[p.Name()]; reserved {
+			b.addError(textfile.NodeErrorf(p.Key, "the name %s is reserved for the end of a journey: rename this node", p.Name()))
 		}
-		targets[p.Name()] = j.id(p.Name())
+		targets[p.Name()] = b.deriveID(p.Name())
 	}
-	for _, p := range all {
-		c := j.node(p.Value, p.Name())
+	for _, p := range pairs {
+		c := b.parseNode(p.Value, p.Name())
 		if c.Type == "" {
 			continue
 		}
-		at := place{name: p.Name(), id: c.ID, typeName: c.Type}
+		v := vertex{name: p.Name(), id: c.ID, typeName: c.Type}
 		if c.then == nil {
-			j.fault(textfile.Fault(p.Key, "node %q needs %q to specify the next node", p.Name(), keyThen))
+			b.addError(textfile.NodeErrorf(p.Key, "node %q needs %q to specify the next node", p.Name(), keyThen))
 		} else {
-			at.connections = j.connections(c, targets)
+			v.connections = b.parseConnections(c, targets)
 		}
-		j.nodes[string(c.ID)] = document(c.Config)
-		j.places = append(j.places, at)
+		b.nodes[string(c.ID)] = nodeDocument(c.Config)
+		b.vertices = append(b.vertices, v)
 	}
 }
 
-// node reads a type alone, or a type with its attributes and what comes after it.
-func (j *journey) node(n *yaml.Node, names ...string) configured {
-	c := configured{Config: tree.Config{ID: j.id(names...), Attributes: map[string]json.RawMessage{}}}
+// parseNode parses a short-form node: either a type name, or a mapping with the keys "type" and
+// "then" and the type's attributes. The node's ID is derived from namePath.
+func (b *journeyBuilder) parseNode(n *yaml.Node, namePath ...string) parsedNode {
+	c := parsedNode{Config: tree.Config{ID: b.deriveID(namePath...), Attributes: map[string]json.RawMessage{}}}
 	if n.Kind == yaml.ScalarNode {
 		c.Type = n.Value
-		j.judge(&c, n, nil)
+		b.validateNode(&c, n, nil)
 		return c
 	}
-	kind := n
+	typeNode := n
 	var attributes []textfile.Pair
-	for _, p := range j.pairs(n) {
+	for _, p := range b.mappingPairs(n) {
 		switch p.Name() {
 		case keyType:
-			kind, c.Type = p.Value, p.Value.Value
+			typeNode, c.Type = p.Value, p.Value.Value
 		case keyThen:
 			c.then = p.Value
 		default:
@@ -102,12 +108,12 @@ func (j *journey) node(n *yaml.Node, names ...string) configured {
 	}
 	if c.Type == "" {
 		if n.Kind == yaml.MappingNode {
-			j.fault(textfile.Fault(n, "node %q needs a %s, such as DataStoreDecisionNode", names[len(names)-1], keyType))
+			b.addError(textfile.NodeErrorf(n, "node %q needs a %s, such as DataStoreDecisionNode", namePath[len(namePath)-1], keyType))
 		}
 		return c
 	}
-	switch { // frodo exports neither without these
-	case strings.HasPrefix(c.Type, providerHandler):
+	switch { // frodo cannot export these node types without these attributes
+	case strings.HasPrefix(c.Type, providerHandlerPrefix):
 		c.Attributes["script"] = json.RawMessage(strconv.Quote(realm.Unset))
 	case c.Type == "SelectIdPNode":
 		c.Attributes["filteredProviders"] = json.RawMessage("[]")
@@ -115,166 +121,172 @@ func (j *journey) node(n *yaml.Node, names ...string) configured {
 	for _, p := range attributes {
 		switch {
 		case p.Name() == "nodes" && c.Type == tree.PageType:
-			c.Attributes[p.Name()], c.outcomes = j.children(p.Value, names)
+			c.Attributes[p.Name()], c.outcomes = b.convertPageChildren(p.Value, namePath)
 		case p.Name() == "script":
-			c.Attributes[p.Name()] = j.script(p.Value, c.Type, names)
+			c.Attributes[p.Name()] = b.convertScript(p.Value, c.Type, namePath)
 		default:
-			c.Attributes[p.Name()] = j.raw(p.Value)
+			c.Attributes[p.Name()] = b.toRawJSON(p.Value)
 		}
 	}
-	j.judge(&c, kind, attributes)
+	b.validateNode(&c, typeNode, attributes)
 	return c
 }
 
-// judge notes what the type does not take, and which outcomes there are.
-func (j *journey) judge(c *configured, kind *yaml.Node, attributes []textfile.Pair) {
-	d, ok := j.types.Describe(c.Config)
+// validateNode records errors for an unsupported node type and for unknown or invalid attributes.
+// It sets c.outcomes, or clears c.Type if the type is unsupported.
+func (b *journeyBuilder) validateNode(c *parsedNode, typeNode *yaml.Node, attributes []textfile.Pair) {
+	d, ok := b.types.Describe(c.Config)
 	if !ok {
-		j.fault(textfile.Fault(kind, "the node type %q is not supported%s", c.Type, Instead(c.Type)))
+		b.addError(textfile.NodeErrorf(typeNode, "the node type %q is not supported%s", c.Type, SuggestReplacement(c.Type)))
 		c.Type = ""
 		return
 	}
 	if c.Type != tree.PageType {
 		c.outcomes = d.Outcomes
 	}
-	schema, _ := j.types.Schema(c.Type) // it is known
+	schema, _ := b.types.Schema(c.Type) // cannot fail: Describe has found the type
 	known := map[string]bool{}
 	for _, p := range schema {
 		known[p.Name] = true
 	}
-	at := func(name string) textfile.Pair {
+	findAttribute := func(name string) textfile.Pair {
 		i := slices.IndexFunc(attributes, func(p textfile.Pair) bool { return p.Name() == name })
 		if i < 0 {
-			return textfile.Pair{Key: kind, Value: kind}
+			return textfile.Pair{Key: typeNode, Value: typeNode}
 		}
 		return attributes[i]
 	}
 	for _, name := range d.UnknownAttributes {
-		j.fault(textfile.Fault(at(name).Key, "%s has no attribute %q%s", c.Type, name, textfile.Nearest(name, known)))
+		b.addError(textfile.NodeErrorf(findAttribute(name).Key, "%s has no attribute %q%s", c.Type, name, textfile.DidYouMean(name, known)))
 	}
-	for _, fault := range d.Errors {
-		name, _, _ := strings.Cut(fault, ": ")
-		j.fault(textfile.Fault(at(name).Value, "%s", fault))
+	for _, problem := range d.Errors {
+		name, _, _ := strings.Cut(problem, ": ")
+		b.addError(textfile.NodeErrorf(findAttribute(name).Value, "%s", problem))
 	}
 }
 
-// children reads the nodes of a page, whose outcomes are those of the last.
-func (j *journey) children(n *yaml.Node, page []string) (json.RawMessage, []tree.Outcome) {
+// convertPageChildren converts the child nodes of a page node. It returns the page's "nodes"
+// attribute and the page's outcomes, which are those of its last child.
+func (b *journeyBuilder) convertPageChildren(n *yaml.Node, pagePath []string) (json.RawMessage, []tree.Outcome) {
 	if n.Kind != yaml.SequenceNode {
-		j.fault(textfile.Fault(n, "a page's nodes must be a list, not %s", textfile.Shape(n)))
+		b.addError(textfile.NodeErrorf(n, "a page's nodes must be a list, not %s", textfile.DescribeNode(n)))
 		return json.RawMessage("[]"), nil
 	}
 	list, count := make([]map[string]any, 0, len(n.Content)), map[string]int{}
 	var outcomes []tree.Outcome
-	for _, one := range n.Content {
-		typeName := one.Value
-		for i := 0; i+1 < len(one.Content); i += 2 {
-			if one.Content[i].Value == keyType {
-				typeName = one.Content[i+1].Value
+	for _, child := range n.Content {
+		typeName := child.Value
+		for i := 0; i+1 < len(child.Content); i += 2 {
+			if child.Content[i].Value == keyType {
+				typeName = child.Content[i+1].Value
 			}
 		}
 		count[typeName]++
-		c := j.node(one, slices.Concat(page, []string{typeName, strconv.Itoa(count[typeName])})...)
+		c := b.parseNode(child, slices.Concat(pagePath, []string{typeName, strconv.Itoa(count[typeName])})...)
 		if c.then != nil {
-			j.fault(textfile.Fault(c.then, "a node inside a page cannot have \"then\": set it on the page"))
+			b.addError(textfile.NodeErrorf(c.then, "a node inside a page cannot have \"then\": set it on the page"))
 		}
 		if c.Type == "" {
 			continue
 		}
-		d, _ := j.types.Describe(c.Config) // it is known
-		j.inner[string(c.ID)], outcomes = document(c.Config), c.outcomes
+		d, _ := b.types.Describe(c.Config) // cannot fail: parseNode has validated the type
+		b.innerNodes[string(c.ID)], outcomes = nodeDocument(c.Config), c.outcomes
 		list = append(list, map[string]any{"_id": c.ID, "nodeType": c.Type, "displayName": d.Title})
 	}
-	return j.marshal(n, list), outcomes
+	return b.marshal(n, list), outcomes
 }
 
-// providerHandler begins the names of the types that have a script for profiles.
-const providerHandler = "SocialProviderHandlerNode"
+// providerHandlerPrefix is the name prefix of the node types that take a profile transformation
+// script.
+const providerHandlerPrefix = "SocialProviderHandlerNode"
 
-// script makes a script of a text, which may lie in a file, or of a text with attributes. An id
-// is that of a script of the realm.
-func (j *journey) script(n *yaml.Node, typeName string, names []string) json.RawMessage {
+// convertScript converts a node's "script" attribute, adds the script to the export, and returns
+// its ID as JSON. The attribute is source code, a file:// reference, or a mapping with the source
+// and the script's other attributes. The ID of an existing script in the realm is returned
+// unchanged.
+func (b *journeyBuilder) convertScript(n *yaml.Node, typeName string, namePath []string) json.RawMessage {
 	if tree.IsScriptID(n.Value) {
-		return j.raw(n)
+		return b.toRawJSON(n)
 	}
 	context := script.DecisionContext
-	if strings.HasPrefix(typeName, providerHandler) {
+	if strings.HasPrefix(typeName, providerHandlerPrefix) {
 		context = script.ProfileContext
 	} else if typeName != "ScriptedDecisionNode" {
 		context = "CONFIG_PROVIDER_NODE"
 	}
-	made := map[string]any{
-		"name": strings.Join(append([]string{j.name}, names...), " - "), "context": context, "language": "JAVASCRIPT", "evaluatorVersion": "2.0",
+	definition := map[string]any{
+		"name": strings.Join(append([]string{b.name}, namePath...), " - "), "context": context, "language": "JAVASCRIPT", "evaluatorVersion": "2.0",
 	}
-	text := n
+	source := n
 	if n.Kind == yaml.MappingNode {
-		for _, p := range j.pairs(n) {
+		for _, p := range b.mappingPairs(n) {
 			if p.Name() == "script" {
-				text = p.Value
+				source = p.Value
 			} else {
-				made[p.Name()] = j.raw(p.Value)
+				definition[p.Name()] = b.toRawJSON(p.Value)
 			}
 		}
 	}
-	if text.Kind != yaml.ScalarNode || text.Value == "" {
-		j.fault(textfile.Fault(text, "script must be source code, or file:// followed by a path relative to this file"))
+	if source.Kind != yaml.ScalarNode || source.Value == "" {
+		b.addError(textfile.NodeErrorf(source, "script must be source code, or file:// followed by a path relative to this file"))
 	}
-	if made["script"] = text.Value; !strings.HasPrefix(text.Value, "file://") {
-		made["script"] = strings.Split(text.Value, "\n")
+	if definition["script"] = source.Value; !strings.HasPrefix(source.Value, "file://") {
+		definition["script"] = strings.Split(source.Value, "\n")
 	}
-	id := string(j.id(append(slices.Clone(names), "script")...))
-	j.scripts[id] = made
-	return j.marshal(n, id)
+	id := string(b.deriveID(append(slices.Clone(namePath), "script")...))
+	b.scripts[id] = definition
+	return b.marshal(n, id)
 }
 
-// connections reads where the outcomes of a node lead: one name where there is one outcome, else a
-// name for each. What is not named goes where "else" does.
-func (j *journey) connections(c configured, targets map[string]tree.NodeID) map[tree.Outcome]tree.NodeID {
+// parseConnections returns the next node for each outcome of c, from its "then" key. That key holds
+// one node name if c has a single outcome, and otherwise a mapping from outcomes to node names, in
+// which "else" covers all unlisted outcomes.
+func (b *journeyBuilder) parseConnections(c parsedNode, targets map[string]tree.NodeID) map[tree.Outcome]tree.NodeID {
 	target := func(n *yaml.Node) tree.NodeID {
 		id, ok := targets[n.Value]
 		if !ok || n.Kind != yaml.ScalarNode {
-			j.fault(textfile.Fault(n, "there is no node %s%s", textfile.Shape(n), textfile.Nearest(n.Value, targets)))
+			b.addError(textfile.NodeErrorf(n, "there is no node %s%s", textfile.DescribeNode(n), textfile.DidYouMean(n.Value, targets)))
 		}
 		return id
 	}
-	led := map[tree.Outcome]tree.NodeID{}
+	connections := map[tree.Outcome]tree.NodeID{}
 	if c.then.Kind != yaml.MappingNode {
 		to := target(c.then)
 		if len(c.outcomes) > 1 {
-			j.fault(textfile.Fault(c.then, "%s has several outcomes: specify the next node for each of %s", c.Type, named(c.outcomes)))
+			b.addError(textfile.NodeErrorf(c.then, "%s has several outcomes: specify the next node for each of %s", c.Type, joinOutcomes(c.outcomes)))
 		}
 		for _, o := range append(c.outcomes, node.Next)[:1] {
-			led[o] = to
+			connections[o] = to
 		}
-		return led
+		return connections
 	}
-	var rest tree.NodeID
-	for _, p := range j.pairs(c.then) {
+	var elseTarget tree.NodeID
+	for _, p := range b.mappingPairs(c.then) {
 		o := tree.Outcome(p.Name())
-		known := map[string]bool{others: true}
-		for _, one := range c.outcomes {
-			known[string(one)] = true
+		known := map[string]bool{keyElse: true}
+		for _, outcome := range c.outcomes {
+			known[string(outcome)] = true
 		}
 		switch {
 		case c.outcomes == nil || slices.Contains(c.outcomes, o):
-			led[o] = target(p.Value)
-		case p.Name() == others:
-			rest = target(p.Value)
+			connections[o] = target(p.Value)
+		case p.Name() == keyElse:
+			elseTarget = target(p.Value)
 		default:
-			j.fault(textfile.Fault(p.Key, "%s has no outcome %q%s; its outcomes are %s", c.Type, p.Name(), textfile.Nearest(p.Name(), known), named(c.outcomes)))
+			b.addError(textfile.NodeErrorf(p.Key, "%s has no outcome %q%s; its outcomes are %s", c.Type, p.Name(), textfile.DidYouMean(p.Name(), known), joinOutcomes(c.outcomes)))
 		}
 	}
 	for _, o := range c.outcomes {
-		if _, there := led[o]; !there && rest == "" {
-			j.fault(textfile.Fault(c.then, "outcome %q is not connected: add it to \"then\", or use %q for all remaining outcomes", o, others))
-		} else if !there {
-			led[o] = rest
+		if _, connected := connections[o]; !connected && elseTarget == "" {
+			b.addError(textfile.NodeErrorf(c.then, "outcome %q is not connected: add it to \"then\", or use %q for all remaining outcomes", o, keyElse))
+		} else if !connected {
+			connections[o] = elseTarget
 		}
 	}
-	return led
+	return connections
 }
 
-func named(outcomes []tree.Outcome) string {
+func joinOutcomes(outcomes []tree.Outcome) string {
 	names := make([]string, len(outcomes))
 	for i, o := range outcomes {
 		names[i] = string(o)
@@ -282,7 +294,8 @@ func named(outcomes []tree.Outcome) string {
 	return strings.Join(names, ", ")
 }
 
-func document(c tree.Config) map[string]any {
+// nodeDocument returns a node's type and attributes as a JSON object in the export format.
+func nodeDocument(c tree.Config) map[string]any {
 	out := map[string]any{"_id": c.ID, "_type": map[string]string{"_id": c.Type}}
 	for name, value := range c.Attributes {
 		out[name] = value
@@ -290,37 +303,38 @@ func document(c tree.Config) map[string]any {
 	return out
 }
 
-// Distances between nodes in an editor.
+// These constants are the distances between nodes in a graphical journey editor.
 const (
-	across = 220
-	down   = 120
+	columnSpacing = 220
+	rowSpacing    = 120
 )
 
-// lay gives the nodes their places in an editor: further right, the more nodes come before them.
-func (j *journey) lay() (nodes, static map[string]any) {
-	depth, rows := map[tree.NodeID]int{j.places[0].id: 1}, map[int]int{}
+// layoutNodes returns the tree's "nodes" and "staticNodes" sections, with coordinates for a
+// graphical editor. The further a node is from the entry node, the further right it is placed.
+func (b *journeyBuilder) layoutNodes() (nodes, static map[string]any) {
+	depth, rows := map[tree.NodeID]int{b.vertices[0].id: 1}, map[int]int{}
 	for changed := true; changed; {
 		changed = false
-		for _, p := range j.places {
-			for _, to := range p.connections {
-				if at := depth[p.id]; at > 0 && depth[to] == 0 {
-					depth[to], changed = at+1, true
+		for _, v := range b.vertices {
+			for _, to := range v.connections {
+				if column := depth[v.id]; column > 0 && depth[to] == 0 {
+					depth[to], changed = column+1, true
 				}
 			}
 		}
 	}
 	nodes = map[string]any{}
-	last := 1
-	for _, p := range j.places {
-		at := max(depth[p.id], 1)
-		nodes[string(p.id)] = map[string]any{
-			"nodeType": p.typeName, "displayName": p.name, "connections": p.connections, "x": 70 + at*across, "y": 120 + rows[at]*down,
+	lastColumn := 1
+	for _, v := range b.vertices {
+		column := max(depth[v.id], 1)
+		nodes[string(v.id)] = map[string]any{
+			"nodeType": v.typeName, "displayName": v.name, "connections": v.connections, "x": 70 + column*columnSpacing, "y": 120 + rows[column]*rowSpacing,
 		}
-		rows[at]++
-		last = max(last, at)
+		rows[column]++
+		lastColumn = max(lastColumn, column)
 	}
-	x := 70 + (last+1)*across
+	x := 70 + (lastColumn+1)*columnSpacing
 	return nodes, map[string]any{
-		"startNode": map[string]int{"x": 70, "y": 120}, string(tree.Success): map[string]int{"x": x, "y": 120}, string(tree.Failure): map[string]int{"x": x, "y": 120 + down},
+		"startNode": map[string]int{"x": 70, "y": 120}, string(tree.Success): map[string]int{"x": x, "y": 120}, string(tree.Failure): map[string]int{"x": x, "y": 120 + rowSpacing},
 	}
 }

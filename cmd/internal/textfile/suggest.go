@@ -6,16 +6,17 @@ import (
 	"unicode"
 )
 
-// Nearest returns "; did you mean NAME?" for the result of Closest, or "" if there is none.
-func Nearest[V any](name string, known map[string]V) string {
+// DidYouMean returns the suffix "; did you mean NAME?" for an error message, where NAME is the key
+// of known that name most likely misspells (see Closest). It returns "" if there is no such key.
+func DidYouMean[V any](name string, known map[string]V) string {
 	if best := Closest(name, known); best != "" {
 		return fmt.Sprintf("; did you mean %s?", best)
 	}
 	return ""
 }
 
-// Closest returns the known name that name is a misspelling of. It returns "" if there is
-// none or if two are equally likely, because a wrong suggestion is worse than none.
+// Closest returns the key of known that name is a misspelling of. It returns "" if there is none or
+// if two are equally likely, because a wrong suggestion is worse than none.
 func Closest[V any](name string, known map[string]V) string {
 	best, fewest := "", -1
 	for candidate := range known {
@@ -45,20 +46,20 @@ func countTypos(typed, known string) (typos int, plausible bool) {
 	for len(words) > 1 && strings.HasSuffix(rest, words[len(words)-1]) {
 		rest, words = strings.TrimSuffix(rest, words[len(words)-1]), words[:len(words)-1]
 	}
-	meant := strings.Join(words, "")
-	if len(rest) < 2 || len(meant) < 2 {
+	target := strings.Join(words, "")
+	if len(rest) < 2 || len(target) < 2 {
 		return 0, false
 	}
-	typos = distance(rest, meant)
-	swapped := typos == 1 && hasSameLetters(rest, meant)
+	typos = editDistance(rest, target)
+	swapped := typos == 1 && hasSameLetters(rest, target)
 	switch {
 	case swapped:
 		return typos, true
-	case rest[0] != meant[0]:
+	case rest[0] != target[0]:
 		return typos, false
-	case len(meant) <= shortWord && len(rest) == len(meant): // a replaced letter often makes another word
-		return typos, typos == 1 && len(meant) == shortWord && rest[shortWord-1] == meant[shortWord-1]
-	case len(meant) < longWord:
+	case len(target) <= shortWord && len(rest) == len(target): // in a short word, replacing a letter often gives a different word
+		return typos, typos == 1 && len(target) == shortWord && rest[shortWord-1] == target[shortWord-1]
+	case len(target) < longWord:
 		return typos, typos == 1
 	}
 	return typos, typos <= 2
@@ -84,24 +85,24 @@ func splitWords(name string) []string {
 	return strings.FieldsFunc(spaced.String(), func(r rune) bool { return strings.ContainsRune(" ._-", r) })
 }
 
-// distance counts the insertions, deletions, replacements and swaps of neighbours between a
-// and b.
-func distance(a, b string) int {
-	before, last, row := make([]int, len(b)+1), make([]int, len(b)+1), make([]int, len(b)+1)
+// editDistance returns the Damerau-Levenshtein distance (optimal string alignment) between a and b:
+// the number of insertions, deletions, substitutions and swaps of adjacent bytes.
+func editDistance(a, b string) int {
+	twoRowsUp, previousRow, row := make([]int, len(b)+1), make([]int, len(b)+1), make([]int, len(b)+1)
 	for j := range row {
 		row[j] = j
 	}
 	for i := range len(a) {
-		before, last, row = last, row, before
+		twoRowsUp, previousRow, row = previousRow, row, twoRowsUp
 		row[0] = i + 1
 		for j := range len(b) {
-			change := last[j]
+			substitution := previousRow[j]
 			if a[i] != b[j] {
-				change++
+				substitution++
 			}
-			row[j+1] = min(change, row[j]+1, last[j+1]+1)
+			row[j+1] = min(substitution, row[j]+1, previousRow[j+1]+1)
 			if i > 0 && j > 0 && a[i] == b[j-1] && a[i-1] == b[j] {
-				row[j+1] = min(row[j+1], before[j-1]+1)
+				row[j+1] = min(row[j+1], twoRowsUp[j-1]+1)
 			}
 		}
 	}

@@ -1,13 +1,12 @@
-// Package textfile reads the texts that people hand over, from files and from
-// standard input, whatever editor or shell has saved them.
+// Package textfile reads user-supplied text from files and standard input, whichever editor or
+// shell saved it.
 //
-// What it returns is UTF-8 without a byte-order mark. It takes UTF-8 and UTF-16,
-// with a mark or without. Anything else is refused with the line and the
-// likely cause: a guess at an older encoding would end up in people's names and
-// passwords. Line ends stay as they are.
+// It accepts UTF-8 and UTF-16, with or without a byte order mark (BOM), and returns UTF-8 without a
+// BOM. Other encodings are rejected with the line number and the likely cause, because a wrong
+// guess at a legacy encoding would corrupt names and passwords. Line endings are preserved.
 //
-// yaml.go reads YAML, with the line of each fault. nearest.go proposes what a mistyped name may
-// mean.
+// The package also parses YAML with line numbers in errors (yaml.go), parses durations
+// (duration.go), and suggests corrections for misspelled names (suggest.go).
 package textfile
 
 import (
@@ -26,14 +25,14 @@ import (
 	"golang.org/x/text/transform"
 )
 
-// What an Error tells.
+// These errors are the possible causes of an Error.
 var (
 	ErrEncoding = errors.New("is not UTF-8, and may be Latin-1 or Windows-1252: save the file as UTF-8")
 	ErrUTF16    = errors.New("is invalid UTF-16: save the file as UTF-8")
 	ErrBinary   = errors.New("contains a zero byte: pass a text file, not a binary file")
 )
 
-// Error says which line, counted from one, keeps a text from being read.
+// Error reports the line, counted from 1, at which the input is not valid UTF-8 or UTF-16 text.
 type Error struct {
 	Line int
 	Err  error // ErrEncoding, ErrUTF16 or ErrBinary
@@ -42,122 +41,128 @@ type Error struct {
 func (e *Error) Error() string { return fmt.Sprintf("line %d %v", e.Line, e.Err) }
 func (e *Error) Unwrap() error { return e.Err }
 
-// NewReader returns the text that r holds as UTF-8. All that stands before a
-// fault is read; then comes an *Error. It waits for no more of r than the first
-// two bytes, or three that begin with a mark, before it returns what is there.
+// NewReader returns a reader that converts r from UTF-8 or UTF-16 to UTF-8 without a byte order
+// mark. On invalid input, the reader returns the text before the invalid character and then an
+// *Error. Detecting the encoding waits for only two bytes of r, or three if they start a UTF-8 byte
+// order mark.
 func NewReader(r io.Reader) io.Reader {
-	head := bufio.NewReader(r)
-	order, wide := byteOrder(head)
-	if !wide {
-		return transform.NewReader(head, &checker{})
+	buffered := bufio.NewReader(r)
+	order, isUTF16 := detectEncoding(buffered)
+	if !isUTF16 {
+		return transform.NewReader(buffered, &utf8Validator{})
 	}
-	text := transform.NewReader(head, unicode.UTF16(order, unicode.UseBOM).NewDecoder())
-	return transform.NewReader(text, &checker{wide: true})
+	decoded := transform.NewReader(buffered, unicode.UTF16(order, unicode.UseBOM).NewDecoder())
+	return transform.NewReader(decoded, &utf8Validator{fromUTF16: true})
 }
 
-const mark = "\ufeff"
+const byteOrderMark = "\ufeff"
 
-// byteOrder recognises UTF-16, by its mark or by the zero byte that comes with
-// an ASCII character, and takes the mark of UTF-8 off.
-func byteOrder(head *bufio.Reader) (order unicode.Endianness, wide bool) {
-	begin, _ := head.Peek(2) // what cannot be read fails again, when it is read
+// detectEncoding reports whether the input is UTF-16, and in which byte order. It recognizes UTF-16
+// by its byte order mark or by the zero byte of a leading ASCII character. A UTF-8 byte order mark
+// is discarded.
+func detectEncoding(buffered *bufio.Reader) (order unicode.Endianness, isUTF16 bool) {
+	prefix, _ := buffered.Peek(2) // a read error occurs again on the next Read
 	switch {
-	case len(begin) < 2:
-	case begin[0] == 0xff && begin[1] == 0xfe, begin[0] != 0 && begin[1] == 0:
+	case len(prefix) < 2:
+	case prefix[0] == 0xff && prefix[1] == 0xfe, prefix[0] != 0 && prefix[1] == 0:
 		return unicode.LittleEndian, true
-	case begin[0] == 0xfe && begin[1] == 0xff, begin[0] == 0 && begin[1] != 0:
+	case prefix[0] == 0xfe && prefix[1] == 0xff, prefix[0] == 0 && prefix[1] != 0:
 		return unicode.BigEndian, true
-	case begin[0] == mark[0] && begin[1] == mark[1]:
-		if begin, _ = head.Peek(len(mark)); string(begin) == mark {
-			_, _ = head.Discard(len(mark)) // just peeked, so it is there
+	case prefix[0] == byteOrderMark[0] && prefix[1] == byteOrderMark[1]:
+		if prefix, _ = buffered.Peek(len(byteOrderMark)); string(prefix) == byteOrderMark {
+			_, _ = buffered.Discard(len(byteOrderMark)) // cannot fail: Peek has buffered these bytes
 		}
 	}
 	return unicode.BigEndian, false
 }
 
-// Decode is NewReader for a text that is in memory.
+// Decode converts raw from UTF-8 or UTF-16 to UTF-8 without a byte order mark. It returns an *Error
+// for any other encoding.
 func Decode(raw []byte) ([]byte, error) {
 	return io.ReadAll(NewReader(bytes.NewReader(raw)))
 }
 
-// Armour is Decode for what is written in ASCII, PEM and base64. Whatever else is
-// in raw stays, but for a mark of UTF-8: letters in comments mean nothing, and
-// bytes that are no text at all must not turn into another key.
-func Armour(raw []byte) []byte {
+// DecodeArmored converts ASCII-armored data, such as PEM or base64, from UTF-8 or UTF-16 to plain
+// ASCII. If raw is not pure ASCII text, it is returned unchanged except for a UTF-8 byte order
+// mark. Non-ASCII letters in comments are harmless, and transcoding a binary key would turn it into
+// a different key.
+func DecodeArmored(raw []byte) []byte {
 	text, err := Decode(raw)
 	if err == nil && !bytes.ContainsFunc(text, func(r rune) bool { return r >= utf8.RuneSelf }) {
 		return text
 	}
-	return bytes.TrimPrefix(raw, []byte(mark))
+	return bytes.TrimPrefix(raw, []byte(byteOrderMark))
 }
 
-// ReadArmour reads a file of keys or certificates, as Armour does.
-func ReadArmour(path string) ([]byte, error) {
+// ReadArmoredFile reads a file of keys or certificates and normalizes its text encoding with
+// DecodeArmored.
+func ReadArmoredFile(path string) ([]byte, error) {
 	raw, err := os.ReadFile(path)
-	return Armour(raw), err
+	return DecodeArmored(raw), err
 }
 
-// ReadAuthorities reads a file of certificates (PEM) that others may have signed.
-func ReadAuthorities(path string) (*x509.CertPool, error) {
-	return addAuthorities(x509.NewCertPool(), path)
+// ReadCAFile returns a pool with only the CA certificates in the PEM or DER file at path.
+func ReadCAFile(path string) (*x509.CertPool, error) {
+	return appendCAFile(x509.NewCertPool(), path)
 }
 
-// KnownAuthorities are those of the system and of a file. Without a file it is nil, which stands
-// for the system's.
-func KnownAuthorities(path string) (*x509.CertPool, error) {
+// LoadTrustedCAs returns a pool with the system's CA certificates and those in the file at path. If
+// path is empty it returns nil, which crypto/tls treats as the system pool.
+func LoadTrustedCAs(path string) (*x509.CertPool, error) {
 	if path == "" {
-		return nil, nil //nolint:nilnil // as crypto/tls has it
+		return nil, nil //nolint:nilnil // crypto/tls treats a nil pool as the system pool
 	}
 	system, err := x509.SystemCertPool()
-	if err != nil { // a machine may have none
+	if err != nil { // some machines have no system CA certificates
 		system = x509.NewCertPool()
 	}
-	return addAuthorities(system, path)
+	return appendCAFile(system, path)
 }
 
-func addAuthorities(pool *x509.CertPool, path string) (*x509.CertPool, error) {
-	text, err := ReadArmour(path)
+func appendCAFile(pool *x509.CertPool, path string) (*x509.CertPool, error) {
+	data, err := ReadArmoredFile(path)
 	if err != nil {
 		return nil, err
 	}
-	if one, err := x509.ParseCertificate(text); err == nil { // in DER, as Windows exports it
-		pool.AddCert(one)
+	if cert, err := x509.ParseCertificate(data); err == nil { // a DER certificate, as Windows exports it
+		pool.AddCert(cert)
 		return pool, nil
 	}
-	if !pool.AppendCertsFromPEM(text) {
+	if !pool.AppendCertsFromPEM(data) {
 		return nil, fmt.Errorf("%s contains no certificate: use a PEM or DER certificate file", path)
 	}
 	return pool, nil
 }
 
-// Certificates reads those of a text (PEM, or one in DER), of which there is at least one.
-func Certificates(text []byte) ([]*x509.Certificate, error) {
-	if one, err := x509.ParseCertificate(text); err == nil {
-		return []*x509.Certificate{one}, nil
+// ParseCertificates parses the certificates in PEM data, or a single DER certificate. It returns an
+// error if data contains no certificate.
+func ParseCertificates(data []byte) ([]*x509.Certificate, error) {
+	if cert, err := x509.ParseCertificate(data); err == nil {
+		return []*x509.Certificate{cert}, nil
 	}
-	var all []*x509.Certificate
+	var certs []*x509.Certificate
 	for {
 		var block *pem.Block
-		if block, text = pem.Decode(text); block == nil {
+		if block, data = pem.Decode(data); block == nil {
 			break
 		}
 		if block.Type != "CERTIFICATE" {
 			continue
 		}
-		c, err := x509.ParseCertificate(block.Bytes)
+		cert, err := x509.ParseCertificate(block.Bytes)
 		if err != nil {
 			return nil, fmt.Errorf("read a certificate: %w", err)
 		}
-		all = append(all, c)
+		certs = append(certs, cert)
 	}
-	if len(all) == 0 {
+	if len(certs) == 0 {
 		return nil, errors.New("no certificate found: use a PEM or DER certificate file")
 	}
-	return all, nil
+	return certs, nil
 }
 
-// ReadPassword reads a file that holds one password, with or without a line end
-// behind it.
+// ReadPassword reads a file that contains one password, and strips trailing line endings. An empty
+// password is an error.
 func ReadPassword(path string) (string, error) {
 	raw, err := os.ReadFile(path)
 	if err != nil {
@@ -174,26 +179,28 @@ func ReadPassword(path string) (string, error) {
 	return password, nil
 }
 
-// endOfFile is Ctrl-Z, which old editors and copy commands of Windows put behind
-// a text.
-const endOfFile = 0x1a
+// ctrlZ is the end-of-file character that old Windows editors and copy commands append to a text
+// file.
+const ctrlZ = 0x1a
 
-// checker passes UTF-8 on as it is, up to the first character that is none.
-type checker struct {
-	wide  bool // the text was UTF-16, whose decoder puts U+FFFD for what is wrong
-	lines int  // that have ended
+// utf8Validator is a transform.Transformer that copies UTF-8 unchanged and fails at the first
+// invalid character or zero byte.
+type utf8Validator struct {
+	fromUTF16 bool // the input was UTF-16, whose decoder replaces invalid sequences with U+FFFD
+	lines     int  // number of newlines copied so far
 }
 
-func (c *checker) Reset() { c.lines = 0 }
+func (v *utf8Validator) Reset() { v.lines = 0 }
 
-// Transform is described at transform.Transformer.
-func (c *checker) Transform(dst, src []byte, atEOF bool) (written, read int, err error) {
+// Transform implements transform.Transformer. It copies valid UTF-8 from src to dst, drops a final
+// Ctrl-Z, and returns an *Error at the first invalid character or zero byte.
+func (v *utf8Validator) Transform(dst, src []byte, atEOF bool) (written, read int, err error) {
 	for read < len(src) {
 		size := 1
 		switch b := src[read]; {
 		case b == 0:
-			return written, read, c.fault(ErrBinary)
-		case b == endOfFile && read == len(src)-1:
+			return written, read, v.errorAtLine(ErrBinary)
+		case b == ctrlZ && read == len(src)-1:
 			if !atEOF {
 				return written, read, transform.ErrShortSrc
 			}
@@ -205,17 +212,17 @@ func (c *checker) Transform(dst, src []byte, atEOF bool) (written, read int, err
 			var r rune
 			r, size = utf8.DecodeRune(src[read:])
 			switch {
-			case r == utf8.RuneError && c.wide:
-				return written, read, c.fault(ErrUTF16)
+			case r == utf8.RuneError && v.fromUTF16:
+				return written, read, v.errorAtLine(ErrUTF16)
 			case r == utf8.RuneError && size == 1:
-				return written, read, c.fault(ErrEncoding)
+				return written, read, v.errorAtLine(ErrEncoding)
 			}
 		}
 		if written+size > len(dst) {
 			return written, read, transform.ErrShortDst
 		}
 		if src[read] == '\n' {
-			c.lines++
+			v.lines++
 		}
 		written += copy(dst[written:], src[read:read+size])
 		read += size
@@ -223,4 +230,4 @@ func (c *checker) Transform(dst, src []byte, atEOF bool) (written, read int, err
 	return written, read, nil
 }
 
-func (c *checker) fault(err error) error { return &Error{Line: c.lines + 1, Err: err} }
+func (v *utf8Validator) errorAtLine(err error) error { return &Error{Line: v.lines + 1, Err: err} }

@@ -36,12 +36,12 @@ func TestDecode(t *testing.T) {
 		err       *Error
 	}{
 		"plain":                      {raw: text, want: text},
-		"marked":                     {raw: mark + text, want: text},
-		"a mark and nothing":         {raw: mark},
+		"marked":                     {raw: byteOrderMark + text, want: text},
+		"a mark and nothing":         {raw: byteOrderMark},
 		"half a mark":                {raw: "\xef\xbb", err: &Error{1, ErrEncoding}},
 		"empty":                      {},
 		"one character":              {raw: "x", want: "x"},
-		"a mark inside stays":        {raw: "a" + mark, want: "a" + mark},
+		"a mark inside stays":        {raw: "a" + byteOrderMark, want: "a" + byteOrderMark},
 		"U+FFFD that is there stays": {raw: "\ufffd", want: "\ufffd"},
 		"UTF-16LE, marked":           {raw: encoded(t, text, unicode.LittleEndian, unicode.UseBOM), want: text},
 		"UTF-16BE, marked":           {raw: encoded(t, text, unicode.BigEndian, unicode.UseBOM), want: text},
@@ -75,7 +75,7 @@ func TestDecode(t *testing.T) {
 func TestLongText(t *testing.T) {
 	text := strings.Repeat("aü€\U0001F642\n", 10_000)
 	for name, raw := range map[string]string{
-		"UTF-8": mark + text, "UTF-16": encoded(t, text, unicode.LittleEndian, unicode.UseBOM),
+		"UTF-8": byteOrderMark + text, "UTF-16": encoded(t, text, unicode.LittleEndian, unicode.UseBOM),
 	} {
 		if got, err := Decode([]byte(raw)); err != nil || string(got) != text {
 			t.Errorf("%s: %d bytes, %v; want %d", name, len(got), err, len(text))
@@ -102,13 +102,13 @@ func TestArmour(t *testing.T) {
 	const pem = "-----BEGIN X-----\r\nAAAA\r\n-----END X-----\r\n"
 	for name, tc := range map[string]struct{ raw, want string }{
 		"plain":                      {pem, pem},
-		"marked":                     {mark + pem, pem},
+		"marked":                     {byteOrderMark + pem, pem},
 		"UTF-16":                     {encoded(t, pem, unicode.LittleEndian, unicode.UseBOM), pem},
 		"a comment in Latin-1":       {"O=M\xfcller\n" + pem, "O=M\xfcller\n" + pem},
-		"a mark and such a comment":  {mark + "O=M\xfcller\n" + pem, "O=M\xfcller\n" + pem},
+		"a mark and such a comment":  {byteOrderMark + "O=M\xfcller\n" + pem, "O=M\xfcller\n" + pem},
 		"random bytes are no letter": {"\x00\x01\x02\xff", "\x00\x01\x02\xff"},
 	} {
-		if got := Armour([]byte(tc.raw)); string(got) != tc.want {
+		if got := DecodeArmored([]byte(tc.raw)); string(got) != tc.want {
 			t.Errorf("%s: %q, want %q", name, got, tc.want)
 		}
 	}
@@ -123,13 +123,13 @@ func TestFiles(t *testing.T) {
 		return name
 	}
 	for name, raw := range map[string]string{
-		"plain": " Müller 7", "from Windows": mark + " Müller 7\r\n", "from PowerShell": encoded(t, " Müller 7\r\n", unicode.LittleEndian, unicode.UseBOM),
+		"plain": " Müller 7", "from Windows": byteOrderMark + " Müller 7\r\n", "from PowerShell": encoded(t, " Müller 7\r\n", unicode.LittleEndian, unicode.UseBOM),
 	} {
 		if got, err := ReadPassword(write(raw)); err != nil || got != " Müller 7" {
 			t.Errorf("%s: %q, %v", name, got, err)
 		}
 	}
-	for name, raw := range map[string]string{"empty": mark + "\r\n", "in Latin-1": "M\xfcller"} {
+	for name, raw := range map[string]string{"empty": byteOrderMark + "\r\n", "in Latin-1": "M\xfcller"} {
 		file := write(raw)
 		if got, err := ReadPassword(file); got != "" || err == nil || !strings.HasPrefix(err.Error(), file) {
 			t.Errorf("a password that is %s: %q, %v", name, got, err)
@@ -138,13 +138,13 @@ func TestFiles(t *testing.T) {
 	if _, err := ReadPassword(filepath.Join(t.TempDir(), "none")); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("no file: %v", err)
 	}
-	if text, err := ReadArmour(write(mark + "AAAA")); err != nil || string(text) != "AAAA" {
+	if text, err := ReadArmoredFile(write(byteOrderMark + "AAAA")); err != nil || string(text) != "AAAA" {
 		t.Errorf("%q, %v", text, err)
 	}
 }
 
 func FuzzDecode(f *testing.F) {
-	for _, raw := range []string{"a\nb", mark + "{}", "J\xfcrgen", encoded(f, "{}", unicode.BigEndian, unicode.UseBOM), "\xff\xfe\x00\xd8", "\x1a", "a\x1a\x1a"} {
+	for _, raw := range []string{"a\nb", byteOrderMark + "{}", "J\xfcrgen", encoded(f, "{}", unicode.BigEndian, unicode.UseBOM), "\xff\xfe\x00\xd8", "\x1a", "a\x1a\x1a"} {
 		f.Add([]byte(raw))
 	}
 	f.Fuzz(func(t *testing.T, raw []byte) {
@@ -153,7 +153,7 @@ func FuzzDecode(f *testing.F) {
 			t.Errorf("%q became %q", raw, text)
 		}
 		plain := utf8.Valid(raw) && bytes.IndexByte(raw, 0) < 0
-		if want := bytes.TrimSuffix(bytes.TrimPrefix(raw, []byte(mark)), []byte{endOfFile}); plain && (err != nil || !bytes.Equal(text, want)) {
+		if want := bytes.TrimSuffix(bytes.TrimPrefix(raw, []byte(byteOrderMark)), []byte{ctrlZ}); plain && (err != nil || !bytes.Equal(text, want)) {
 			t.Errorf("%q became %q, %v", raw, text, err)
 		}
 		var fault *Error

@@ -16,166 +16,172 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// Bounds on a YAML text, in which aliases stand for what they name.
+// These limits apply to a YAML document after its aliases are expanded, and protect against
+// "billion laughs" input.
 const (
 	maxNodes = 1 << 20
-	maxDepth = 50 // less than JSON may have that is made of it
+	maxDepth = 50 // below the nesting limit of the JSON that the document is converted to
 )
 
-// A YAMLError says what is wrong with a YAML text, and where. Line is 0 when it is the whole.
+// YAMLError is an error in a YAML document. Line is 0 if the error concerns the whole document.
 type YAMLError struct {
-	Line int
-	Text string
+	Line    int
+	Message string
 }
 
 func (e *YAMLError) Error() string {
 	if e.Line == 0 {
-		return e.Text
+		return e.Message
 	}
-	return fmt.Sprintf("line %d: %s", e.Line, e.Text)
+	return fmt.Sprintf("line %d: %s", e.Line, e.Message)
 }
 
-// Fault is a *YAMLError about a value.
-func Fault(at *yaml.Node, format string, args ...any) error {
-	return &YAMLError{at.Line, fmt.Sprintf(format, args...)}
+// NodeErrorf returns a *YAMLError with a formatted message and the line number of n.
+func NodeErrorf(n *yaml.Node, format string, args ...any) error {
+	return &YAMLError{n.Line, fmt.Sprintf(format, args...)}
 }
 
-// Faults takes apart what errors.Join has made of several errors of this package.
-func Faults(err error) []*YAMLError {
-	if joined, ok := err.(interface{ Unwrap() []error }); ok { //nolint:errorlint // those below it are looked at
-		var all []*YAMLError
-		for _, one := range joined.Unwrap() {
-			all = append(all, Faults(one)...)
+// SplitErrors returns every *YAMLError in err, which may combine several errors with errors.Join.
+// Errors of other types are dropped.
+func SplitErrors(err error) []*YAMLError {
+	if joined, ok := err.(interface{ Unwrap() []error }); ok { //nolint:errorlint // the wrapped errors are examined recursively
+		var errs []*YAMLError
+		for _, e := range joined.Unwrap() {
+			errs = append(errs, SplitErrors(e)...)
 		}
-		return all
+		return errs
 	}
-	if one, ok := errors.AsType[*YAMLError](err); ok {
-		return []*YAMLError{one}
+	if e, ok := errors.AsType[*YAMLError](err); ok {
+		return []*YAMLError{e}
 	}
 	return nil
 }
 
-// YAML reads the one document of a YAML text, which JSON is as well. It returns nil where
-// there are comments alone. In place of aliases stands what they name. Every error is a *YAMLError.
-func YAML(text []byte) (*yaml.Node, error) {
+// ParseYAML parses a single YAML (or JSON) document and expands its aliases. It returns nil if data
+// is empty or contains only comments. Every error is a *YAMLError.
+func ParseYAML(data []byte) (*yaml.Node, error) {
 	var document yaml.Node
-	from := yaml.NewDecoder(bytes.NewReader(text))
-	if err := from.Decode(&document); errors.Is(err, io.EOF) {
-		return nil, nil //nolint:nilnil // there is none
+	decoder := yaml.NewDecoder(bytes.NewReader(data))
+	if err := decoder.Decode(&document); errors.Is(err, io.EOF) {
+		return nil, nil //nolint:nilnil // an empty document is not an error
 	} else if err != nil {
-		return nil, syntaxError(err)
+		return nil, newSyntaxError(err)
 	}
-	if err := from.Decode(new(yaml.Node)); !errors.Is(err, io.EOF) {
-		return nil, &YAMLError{Text: "the file contains more than one YAML document: remove the --- separator"}
+	if err := decoder.Decode(new(yaml.Node)); !errors.Is(err, io.EOF) {
+		return nil, &YAMLError{Message: "the file contains more than one YAML document: remove the --- separator"}
 	}
-	left := maxNodes
-	return document.Content[0], resolve(document.Content[0], 0, &left)
+	nodesLeft := maxNodes
+	return document.Content[0], resolveAliases(document.Content[0], 0, &nodesLeft)
 }
 
-// syntaxError is an error of the library with its line apart.
-func syntaxError(err error) *YAMLError {
-	text := strings.TrimPrefix(err.Error(), "yaml: ")
+// newSyntaxError converts an error of the YAML library to a YAMLError. It extracts the line number
+// from the message, and adds advice for common mistakes.
+func newSyntaxError(err error) *YAMLError {
+	msg := strings.TrimPrefix(err.Error(), "yaml: ")
 	line := 0
-	if found := regexp.MustCompile(`^line (\d+): `).FindStringSubmatch(text); found != nil {
-		line, _ = strconv.Atoi(found[1]) // digits
-		text = strings.TrimPrefix(text, found[0])
+	if match := regexp.MustCompile(`^line (\d+): `).FindStringSubmatch(msg); match != nil {
+		line, _ = strconv.Atoi(match[1]) // the pattern matches only digits
+		msg = strings.TrimPrefix(msg, match[0])
 	}
-	if strings.HasPrefix(text, "found character that cannot start any token") {
-		text = "a tab or another character is not allowed here: indent YAML with spaces"
+	if strings.HasPrefix(msg, "found character that cannot start any token") {
+		msg = "a tab or another character is not allowed here: indent YAML with spaces"
 	}
-	if strings.HasPrefix(text, "did not find expected ',' or") {
-		text += ": inside braces and brackets, quote any string that contains a comma or a question mark"
+	if strings.HasPrefix(msg, "did not find expected ',' or") {
+		msg += ": inside braces and brackets, quote any string that contains a comma or a question mark"
 	}
-	return &YAMLError{line, text}
+	return &YAMLError{line, msg}
 }
 
-// resolve puts in the place of aliases what they name.
-func resolve(n *yaml.Node, depth int, left *int) error {
-	if *left--; *left < 0 {
-		return Fault(n, "the file has more than %d values after expanding its aliases: split it", maxNodes)
+// resolveAliases recursively replaces the aliases below n with the nodes that they refer to. It
+// fails if the depth exceeds maxDepth or if the node budget nodesLeft is used up.
+func resolveAliases(n *yaml.Node, depth int, nodesLeft *int) error {
+	if *nodesLeft--; *nodesLeft < 0 {
+		return NodeErrorf(n, "the file has more than %d values after expanding its aliases: split it", maxNodes)
 	}
 	if depth > maxDepth {
-		return Fault(n, "nesting is deeper than %d levels, or an alias refers to itself: simplify the structure", maxDepth)
+		return NodeErrorf(n, "nesting is deeper than %d levels, or an alias refers to itself: simplify the structure", maxDepth)
 	}
-	for i, one := range n.Content {
-		if one.Kind == yaml.AliasNode {
-			one = one.Alias
-			n.Content[i] = one
+	for i, child := range n.Content {
+		if child.Kind == yaml.AliasNode {
+			child = child.Alias
+			n.Content[i] = child
 		}
-		if err := resolve(one, depth+1, left); err != nil {
+		if err := resolveAliases(child, depth+1, nodesLeft); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// Pair is one member of a mapping.
+// Pair is one key and its value in a YAML mapping.
 type Pair struct{ Key, Value *yaml.Node }
 
-// Name is the key as it is written: true and no are words.
+// Name returns the key as written in the file, so keys such as true and no remain strings.
 func (p Pair) Name() string { return p.Key.Value }
 
-// Pairs are the members of a mapping in their order, each once. Faults has those that are there
-// again.
-func Pairs(n *yaml.Node) ([]Pair, error) {
+// MappingPairs returns the key-value pairs of the mapping n in file order. Duplicate and non-scalar
+// keys are skipped and reported in the error, which SplitErrors can split.
+func MappingPairs(n *yaml.Node) ([]Pair, error) {
 	if n.Kind != yaml.MappingNode {
-		return nil, Fault(n, "expected a mapping (key: value), not %s", Shape(n))
+		return nil, NodeErrorf(n, "expected a mapping (key: value), not %s", DescribeNode(n))
 	}
-	all, lines := make([]Pair, 0, len(n.Content)/2), map[string]int{}
-	var faults []error
+	pairs, lines := make([]Pair, 0, len(n.Content)/2), map[string]int{}
+	var errs []error
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		p := Pair{n.Content[i], n.Content[i+1]}
-		switch line, twice := lines[p.Name()]; {
+		switch line, duplicate := lines[p.Name()]; {
 		case p.Key.Kind != yaml.ScalarNode:
-			faults = append(faults, Fault(p.Key, "a key must be a string, not %s", Shape(p.Key)))
-		case twice:
-			faults = append(faults, Fault(p.Key, "mapping key %q already defined at line %d", p.Name(), line))
+			errs = append(errs, NodeErrorf(p.Key, "a key must be a string, not %s", DescribeNode(p.Key)))
+		case duplicate:
+			errs = append(errs, NodeErrorf(p.Key, "mapping key %q already defined at line %d", p.Name(), line))
 		default:
 			lines[p.Name()] = p.Key.Line
-			all = append(all, p)
+			pairs = append(pairs, p)
 		}
 	}
-	return all, errors.Join(faults...)
+	return pairs, errors.Join(errs...)
 }
 
-// Members reads a mapping: each value into what fields has under its key.
-func Members(n *yaml.Node, fields map[string]any) error {
-	all, err := Pairs(n)
+// DecodeFields decodes each value of the mapping n into the pointer that fields has for its key. A
+// key that is not in fields is an error.
+func DecodeFields(n *yaml.Node, fields map[string]any) error {
+	pairs, err := MappingPairs(n)
 	if err != nil {
 		return err
 	}
-	for _, p := range all {
+	for _, p := range pairs {
 		target, known := fields[p.Name()]
 		if !known {
-			return Unknown(p, fields)
+			return UnknownKeyError(p, fields)
 		}
-		if err := p.Read(target); err != nil {
+		if err := p.Decode(target); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// Unknown is the error about a member that is not among those that there are.
-func Unknown[V any](p Pair, known map[string]V) error {
-	hint := Nearest(p.Name(), known)
+// UnknownKeyError returns the error for a pair whose key is not in known. The message suggests the
+// closest valid key, or lists all valid keys.
+func UnknownKeyError[V any](p Pair, known map[string]V) error {
+	hint := DidYouMean(p.Name(), known)
 	if hint == "" {
 		hint = "; valid keys are " + strings.Join(slices.Sorted(maps.Keys(known)), ", ")
 	}
-	return Fault(p.Key, "unknown key %q%s", p.Name(), hint)
+	return NodeErrorf(p.Key, "unknown key %q%s", p.Name(), hint)
 }
 
-// Read reads the value into what target points at.
-func (p Pair) Read(target any) error {
+// Decode decodes the pair's value into the pointer target. Every error is a *YAMLError.
+func (p Pair) Decode(target any) error {
 	err := p.Value.Decode(target)
-	if _, said := errors.AsType[*YAMLError](err); err == nil || said {
+	if _, isYAMLError := errors.AsType[*YAMLError](err); err == nil || isYAMLError {
 		return err
 	}
-	return Fault(p.Value, "%s cannot be %s", p.Name(), Shape(p.Value))
+	return NodeErrorf(p.Value, "%s cannot be %s", p.Name(), DescribeNode(p.Value))
 }
 
-// Shape names what a node is.
-func Shape(n *yaml.Node) string {
+// DescribeNode describes n for an error message: "a mapping", "a list", or the quoted scalar value.
+func DescribeNode(n *yaml.Node) string {
 	switch n.Kind {
 	case yaml.MappingNode:
 		return "a mapping"
@@ -186,41 +192,43 @@ func Shape(n *yaml.Node) string {
 	return strconv.Quote(n.Value)
 }
 
-// Texts is one text or several, as they are written: 0123 stays what it is.
-type Texts []string
+// StringList is a YAML value that is either one scalar or a list of scalars. Each scalar is kept as
+// written, so 0123 is not converted to a number.
+type StringList []string
 
-// UnmarshalYAML reads one value or a list of them.
-func (t *Texts) UnmarshalYAML(n *yaml.Node) error {
+// UnmarshalYAML accepts a single scalar or a list of scalars.
+func (l *StringList) UnmarshalYAML(n *yaml.Node) error {
 	list := []*yaml.Node{n}
 	if n.Kind == yaml.SequenceNode {
 		list = n.Content
 	}
-	for _, one := range list {
-		if one.Kind != yaml.ScalarNode {
-			return Fault(one, "expected a string, not %s", Shape(one))
+	for _, item := range list {
+		if item.Kind != yaml.ScalarNode {
+			return NodeErrorf(item, "expected a string, not %s", DescribeNode(item))
 		}
-		*t = append(*t, one.Value)
+		*l = append(*l, item.Value)
 	}
 	return nil
 }
 
-// Plain is a value as encoding/json has it. Dates are texts, and numbers stay as they are written.
-func Plain(n *yaml.Node) (any, error) {
+// ToJSONValue converts a YAML node to the maps, slices and scalars that encoding/json uses. Dates
+// become strings, and numbers become json.Number so that they keep their digits.
+func ToJSONValue(n *yaml.Node) (any, error) {
 	switch n.Kind {
 	case yaml.MappingNode:
-		all, err := Pairs(n)
-		object := make(map[string]any, len(all))
-		for _, p := range all {
+		pairs, err := MappingPairs(n)
+		object := make(map[string]any, len(pairs))
+		for _, p := range pairs {
 			if err == nil {
-				object[p.Name()], err = Plain(p.Value)
+				object[p.Name()], err = ToJSONValue(p.Value)
 			}
 		}
 		return object, err
 	case yaml.SequenceNode:
 		list := make([]any, len(n.Content))
-		for i, one := range n.Content {
+		for i, item := range n.Content {
 			var err error
-			if list[i], err = Plain(one); err != nil {
+			if list[i], err = ToJSONValue(item); err != nil {
 				return nil, err
 			}
 		}
@@ -238,7 +246,7 @@ func Plain(n *yaml.Node) (any, error) {
 		}
 		var number float64
 		if err := n.Decode(&number); err != nil || math.IsInf(number, 0) || math.IsNaN(number) || regexp.MustCompile(`^[-+]?0\d`).MatchString(n.Value) {
-			return nil, Fault(n, "%s is an ambiguous number: remove the leading zero, or quote it if it is a string", n.Value)
+			return nil, NodeErrorf(n, "%s is an ambiguous number: remove the leading zero, or quote it if it is a string", n.Value)
 		}
 		return json.Number(strconv.FormatFloat(number, 'f', -1, 64)), nil
 	}

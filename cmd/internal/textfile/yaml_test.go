@@ -26,10 +26,10 @@ func TestPlain(t *testing.T) {
 	}
 	for text, want := range tests {
 		got := ""
-		n, err := YAML([]byte(text))
+		n, err := ParseYAML([]byte(text))
 		if err == nil {
 			var value any
-			if value, err = Plain(n); err == nil {
+			if value, err = ToJSONValue(n); err == nil {
 				var raw []byte
 				raw, err = json.Marshal(value)
 				got = string(raw)
@@ -47,7 +47,7 @@ func TestPlain(t *testing.T) {
 func TestNearest(t *testing.T) {
 	known := map[string]bool{"registration": true, "passkey": true}
 	for name, want := range map[string]string{"registratoin": "; did you mean registration?", "PassKeys": "; did you mean passkey?", "x": ""} {
-		if got := Nearest(name, known); got != want {
+		if got := DidYouMean(name, known); got != want {
 			t.Errorf("%s: %q, want %q", name, got, want)
 		}
 	}

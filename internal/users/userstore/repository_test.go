@@ -162,7 +162,7 @@ func TestEmbeddedRehash(t *testing.T) {
 	})
 	t.Run("keeps a password that changed meanwhile", func(t *testing.T) {
 		users, newer := stored(bcryptOfHorse), hashOf(t, "newer")
-		users.Meanwhile = func() { users.Set(identity.Identity{Name: "demo", Hash: newer}) }
+		users.BeforeWrite = func() { users.Set(identity.Identity{Name: "demo", Hash: newer}) }
 		e := newEmbedded(t, EmbeddedConfig{Users: users, Rehash: true})
 		login(t, e, horse)
 		if users.Hash("demo") != newer {
@@ -171,7 +171,7 @@ func TestEmbeddedRehash(t *testing.T) {
 	})
 	t.Run("a failure to store does not refuse the login", func(t *testing.T) {
 		users := stored(bcryptOfHorse)
-		users.Meanwhile = func() { users.Err = identity.ErrUnavailable }
+		users.BeforeWrite = func() { users.Err = identity.ErrUnavailable }
 		e := newEmbedded(t, EmbeddedConfig{Users: users, Rehash: true})
 		login(t, e, horse)
 		if m := e.Metrics(); m != (EmbeddedMetrics{NotRehashed: 1}) {

@@ -42,7 +42,7 @@ type localServer struct {
 // loadLocalServer reads a configuration file and applies the environment variables, as "sojourn
 // serve" does. It ignores unknown SOJOURN_ variables, because scripts may use that prefix too.
 func loadLocalServer(env Env, file string) *localServer {
-	data, err := ReadFile(file, config.MaxFile)
+	data, err := ReadFile(file, config.MaxFileBytes)
 	if err != nil {
 		return &localServer{err: fmt.Errorf("read the server's configuration (--config or %s): %w", EnvConfig, err)}
 	}
@@ -89,11 +89,11 @@ func resolvePath(path, configFile string) string {
 }
 
 func readLeafCertificate(path string) (*x509.Certificate, error) {
-	data, err := textfile.ReadArmour(path)
+	data, err := textfile.ReadArmoredFile(path)
 	if err != nil {
 		return nil, err
 	}
-	chain, err := textfile.Certificates(data)
+	chain, err := textfile.ParseCertificates(data)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
@@ -203,12 +203,12 @@ func (m *Member) checkConfig() error {
 // the certificate in http.tlsCert is trusted too, unless --ca was passed.
 func (m *Member) TLS() (*tls.Config, error) {
 	local := m.localServer()
-	roots, err := textfile.KnownAuthorities(cmp.Or(m.CAFile, m.Env.Getenv(envCA)))
+	roots, err := textfile.LoadTrustedCAs(cmp.Or(m.CAFile, m.Env.Getenv(envCA)))
 	if err != nil {
 		return nil, fmt.Errorf("read the CA certificates of --ca or %s: %w", envCA, err)
 	}
 	if roots == nil {
-		roots, _ = textfile.KnownAuthorities(local.caFile) // if this CA file is needed but unreadable, the TLS handshake fails later
+		roots, _ = textfile.LoadTrustedCAs(local.caFile) // if this CA file is needed but unreadable, the TLS handshake fails later
 	}
 	settings := &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}
 	if local.certificate == nil {

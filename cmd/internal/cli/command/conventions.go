@@ -158,5 +158,5 @@ func FlagError(cmd *cobra.Command, err error) error {
 	if suggestion := "--" + flagSynonyms()[unknown.GetSpecifiedName()]; known[suggestion] != nil {
 		return UsageErrorf("%w; did you mean %s?", err, suggestion)
 	}
-	return UsageErrorf("%w%s", err, textfile.Nearest("--"+unknown.GetSpecifiedName(), known))
+	return UsageErrorf("%w%s", err, textfile.DidYouMean("--"+unknown.GetSpecifiedName(), known))
 }

@@ -100,7 +100,7 @@ func readLogin(path string) (SavedLogin, error) {
 	if json.NewDecoder(f).Decode(&l) != nil { // drop the decoding error, which could quote the session token
 		return SavedLogin{}, fmt.Errorf("%s is not a valid session file: delete it and run \"sojourn login\"", path)
 	}
-	if l.Session != "" && secret.CheckMode(info.Mode()) != nil {
+	if l.Session != "" && secret.CheckFileMode(info.Mode()) != nil {
 		return l, fmt.Errorf("%w: %s; revoke it with: sojourn logout --server %s", ErrSessionExposed, path, l.Server)
 	}
 	return l, nil

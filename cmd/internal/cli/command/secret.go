@@ -26,7 +26,7 @@ func ReadSecret(path string, shared bool) (secret.Secret, error) {
 	if err != nil {
 		return secret.Secret{}, fmt.Errorf("open secret: %w", err)
 	}
-	if err := secret.CheckMode(info.Mode()); err != nil && !shared && info.Mode().IsRegular() {
+	if err := secret.CheckFileMode(info.Mode()); err != nil && !shared && info.Mode().IsRegular() {
 		return secret.Secret{}, fmt.Errorf("%s: %w, or pass --secret-shared", path, err)
 	}
 	data, err := io.ReadAll(io.LimitReader(f, 4*secret.MaxSize))
@@ -39,7 +39,7 @@ func ReadSecret(path string, shared bool) (secret.Secret, error) {
 // ParseSecret parses a cluster secret. source names the file or environment variable that data came
 // from, for error messages.
 func ParseSecret(source string, data []byte) (secret.Secret, error) {
-	s, err := secret.Parse(textfile.Armour(data))
+	s, err := secret.Parse(textfile.DecodeArmored(data))
 	if err != nil {
 		return secret.Secret{}, fmt.Errorf("%s: %w; create a valid secret with \"sojourn keys new FILE\"", source, err)
 	}
@@ -52,11 +52,11 @@ func RotateSecret(path string) (step int, err error) {
 	if _, err := ReadSecret(path, true); err != nil {
 		return 0, err
 	}
-	data, err := textfile.ReadArmour(path)
+	data, err := textfile.ReadArmoredFile(path)
 	if err != nil {
 		return 0, fmt.Errorf("read secret: %w", err)
 	}
-	changed, step, err := secret.Change(data, rand.Reader)
+	changed, step, err := secret.AdvanceRotation(data, rand.Reader)
 	if err != nil {
 		return 0, fmt.Errorf("%s: %w", path, err)
 	}

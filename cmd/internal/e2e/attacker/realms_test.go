@@ -117,7 +117,7 @@ func loadJourneys(t *testing.T, release string) []tree.Journey {
 	if release != currentRelease {
 		return readytest.LoadJourneys(t, release).Journeys
 	}
-	all, err := ready.All()
+	all, err := ready.LoadAllJourneys()
 	must(t, err)
 	return all.Journeys
 }

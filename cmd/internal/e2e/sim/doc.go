@@ -1,9 +1,8 @@
-// Package sim has no code but tests: whole clusters in one process, under
-// virtual time, on a network whose faults a seed draws.
+// Package sim contains only simulation tests. They run whole clusters in one process, in virtual
+// time, on a network with failures that are generated from a seed.
 //
-// A member is all that "sojourn serve" runs, from the HTTP server down to raft,
-// Badger and gossip; only the network and the clock are simulated. What is not:
-// the death of a process (a member that crashes loses its connections at once
-// and is then closed in order), its pause, and the disk, which keeps what it was
-// given. Real processes are tested for these beside, in package e2e.
+// Each member runs everything that "sojourn serve" runs, from the HTTP server down to raft, Badger
+// and gossip. Only the network and the clock are simulated. Process death, process pauses and disk
+// failures are not: a crashing member loses its connections at once and is then shut down cleanly,
+// and the disk never loses a write. Package e2e tests these failures with real processes.
 package sim

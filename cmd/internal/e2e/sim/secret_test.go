@@ -44,7 +44,7 @@ func TestChangeSecret(t *testing.T) {
 		}
 		first := g.clients[0]
 		for range 3 {
-			text, _, err = secret.Change([]byte(text), rand.Reader)
+			text, _, err = secret.AdvanceRotation([]byte(text), rand.Reader)
 			must(t, err)
 			c.secret, err = secret.Parse([]byte(text))
 			must(t, err)

@@ -40,15 +40,15 @@ func LoadDevJourneys(t testing.TB) tree.Export {
 
 func loadFile(t testing.TB, name string) tree.Export {
 	t.Helper()
-	text, err := releases.ReadFile(name)
+	data, err := releases.ReadFile(name)
 	if err != nil {
 		t.Fatal(err)
 	}
 	decode := ready.Decode
-	if text[0] == '{' {
-		decode = func(text []byte) (tree.Export, error) { return tree.DecodeExport(text) }
+	if data[0] == '{' {
+		decode = func(data []byte) (tree.Export, error) { return tree.DecodeExport(data) }
 	}
-	export, err := decode(text)
+	export, err := decode(data)
 	if err != nil {
 		t.Fatalf("%s: %v", name, err)
 	}

@@ -15,31 +15,32 @@ import (
 type Users struct {
 	// Err, if set, is returned by Identity, UpdateIdentity and PutIdentity.
 	Err error
-	// Meanwhile runs before each write, to simulate a concurrent request.
-	Meanwhile func()
+	// BeforeWrite, if set, runs before each write to simulate a concurrent request.
+	BeforeWrite func()
 	// Lookups counts the calls of Identity.
 	Lookups int
 	// LastUpdate is the most recent change that was passed to UpdateIdentity.
 	LastUpdate identity.Change
 
-	mu    sync.Mutex
-	byKey map[string]identity.Identity
-	made  map[identity.Digest][]byte // results of idempotent changes, by key
+	mu                sync.Mutex
+	byKey             map[string]identity.Identity
+	idempotentResults map[identity.Digest][]byte // results of applied changes, by idempotency key
 }
 
 // New returns a store that contains the given users.
-func New(all ...identity.Identity) *Users {
-	u := &Users{byKey: map[string]identity.Identity{}, made: map[identity.Digest][]byte{}}
-	for _, i := range all {
+func New(users ...identity.Identity) *Users {
+	u := &Users{byKey: map[string]identity.Identity{}, idempotentResults: map[identity.Digest][]byte{}}
+	for _, i := range users {
 		u.byKey[identity.Key(i.Name)] = i
 	}
 	return u
 }
 
-// storeKey keeps the records of identity.Strangers apart from users.
+// storeKey returns the map key for an identity. Records in identity.PseudoRealm, which track login
+// attempts for unknown user names, get keys that cannot collide with those of users.
 func storeKey(r realm.Name, name string) string {
 	if r == identity.PseudoRealm {
-		return identity.Key(name) + " " // which no user's has
+		return identity.Key(name) + " " // no user's key ends with a space
 	}
 	return identity.Key(name)
 }
@@ -70,8 +71,8 @@ func (u *Users) SearchIdentity(ctx context.Context, r realm.Name, attribute, val
 }
 
 func (u *Users) UpdateIdentity(_ context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
-	if u.Meanwhile != nil {
-		u.Meanwhile()
+	if u.BeforeWrite != nil {
+		u.BeforeWrite()
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -87,30 +88,30 @@ func (u *Users) UpdateIdentity(_ context.Context, r realm.Name, name string, c i
 		i = identity.Identity{Realm: r, Name: name}
 	}
 	u.LastUpdate = c
-	once, keyed := c.(identity.Once)
-	if kept, made := u.made[once.Key]; keyed && made {
-		if recalled, ok := once.Replay(i, kept); ok {
+	once, hasKey := c.(identity.Once)
+	if result, applied := u.idempotentResults[once.Key]; hasKey && applied {
+		if recalled, ok := once.Replay(i, result); ok {
 			return recalled, nil
 		}
 	}
-	if matched, is := c.(identity.CompareAndSet); is && !matched.Matches(i) {
+	if matched, isConditional := c.(identity.CompareAndSet); isConditional && !matched.Matches(i) {
 		return identity.Identity{}, realm.ErrConflict
 	}
 	i = identity.Apply(i, c)
-	if kept, ok := once.RecordResult(i); keyed && ok {
-		u.made[once.Key] = kept
+	if result, ok := once.RecordResult(i); hasKey && ok {
+		u.idempotentResults[once.Key] = result
 	}
 	u.byKey[key] = i
 	return i, nil
 }
 
 func (u *Users) PutIdentity(_ context.Context, i identity.Identity, createOnly bool) error {
-	if u.Meanwhile != nil {
-		u.Meanwhile()
+	if u.BeforeWrite != nil {
+		u.BeforeWrite()
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if _, there := u.byKey[identity.Key(i.Name)]; there && createOnly {
+	if _, exists := u.byKey[identity.Key(i.Name)]; exists && createOnly {
 		return errors.New("it exists")
 	}
 	u.byKey[identity.Key(i.Name)] = i
@@ -135,13 +136,13 @@ func (u *Users) Hash(name string) identity.Hash {
 // identity.AttributeReset when a password changes.
 type OldLeader struct{ *Users }
 
-func (f OldLeader) UpdateIdentity(ctx context.Context, in realm.Name, name string, c identity.Change) (identity.Identity, error) {
-	before, _ := f.Identity(ctx, in, name)
-	now, err := f.Users.UpdateIdentity(ctx, in, name, c)
-	if _, sets := c.(identity.SetAttributes); err != nil || sets || !before.MustChangePassword() {
-		return now, err
+func (l OldLeader) UpdateIdentity(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
+	before, _ := l.Identity(ctx, r, name)
+	updated, err := l.Users.UpdateIdentity(ctx, r, name, c)
+	if _, setsAttributes := c.(identity.SetAttributes); err != nil || setsAttributes || !before.MustChangePassword() {
+		return updated, err
 	}
-	return f.Users.UpdateIdentity(ctx, in, name, identity.SetAttributes{Attributes: map[string][]string{identity.AttributeReset: {"TRUE"}}})
+	return l.Users.UpdateIdentity(ctx, r, name, identity.SetAttributes{Attributes: map[string][]string{identity.AttributeReset: {"TRUE"}}})
 }
 
 // Directory simulates an LDAP directory: it rejects updates of counters and of the lockout state.
@@ -151,7 +152,7 @@ type Directory struct {
 }
 
 func (d Directory) Update(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
-	if _, is := c.(identity.CompareAndSet); !is {
+	if _, isConditional := c.(identity.CompareAndSet); !isConditional {
 		return identity.Identity{}, identity.ErrReadOnly
 	}
 	return d.Repository.Update(ctx, r, name, c)
