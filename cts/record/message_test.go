@@ -269,12 +269,12 @@ func answers() []struct {
 		},
 		{
 			"term",
-			record.TermResponse{Term: 7, Config: 3, Quiet: time.Second},
+			record.TermResponse{Term: 7, ConfigIndex: 3, QuietFor: time.Second},
 			"014200000000000000070000000000000003000000003b9aca00",
 		},
 		{
 			"term, who led before",
-			record.TermResponse{Term: 7, Config: 3, Quiet: time.Second, Before: 5, Led: "A"},
+			record.TermResponse{Term: 7, ConfigIndex: 3, QuietFor: time.Second, PrevTerm: 5, PrevLeader: "A"},
 			"014b00000000000000070000000000000003000000003b9aca0000000000000000050141",
 		},
 		{

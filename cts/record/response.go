@@ -117,25 +117,25 @@ func (c *recordCodec) serializeIdentityCommand(user *identity.Identity) {
 // last older term that the voter confirmed. It is sent only if PrevLeader, the leader of that term,
 // is known.
 type TermResponse struct {
-	Term, Config uint64
-	Quiet        time.Duration
-	Before       uint64
-	Led          string
+	Term, ConfigIndex uint64
+	QuietFor          time.Duration
+	PrevTerm          uint64
+	PrevLeader        string
 }
 
 func (resp TermResponse) kind() byte {
-	if resp.Led != "" {
+	if resp.PrevLeader != "" {
 		return kindTermResponseWithLeader
 	}
 	return kindTermResponse
 }
 
 func (resp TermResponse) serialize(c *recordCodec) Message {
-	c.SerializeUint64(&resp.Term, &resp.Config)
-	c.serializeDuration(&resp.Quiet)
+	c.SerializeUint64(&resp.Term, &resp.ConfigIndex)
+	c.serializeDuration(&resp.QuietFor)
 	if c.Version == kindTermResponseWithLeader {
-		c.SerializeUint64(&resp.Before)
-		c.Serialize(&resp.Led)
+		c.SerializeUint64(&resp.PrevTerm)
+		c.Serialize(&resp.PrevLeader)
 	}
 	return resp
 }

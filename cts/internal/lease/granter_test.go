@@ -20,7 +20,7 @@ func leader() *Granter {
 func confirmed() *Granter {
 	g := leader()
 	for _, v := range []string{"a", "b"} {
-		g.RecordTermResponse(v, 10*time.Second, 10*time.Second+ms, TermResponse{Term: 5, Config: 7})
+		g.RecordTermResponse(v, 10*time.Second, 10*time.Second+ms, TermResponse{Term: 5, ConfigIndex: 7})
 	}
 	return g
 }
@@ -42,10 +42,10 @@ func TestGrantOnlyWhen(t *testing.T) {
 		"confirmed too long ago": {confirmed, "b", 10*time.Second + timing().MaxConfirmationAge(), ErrUnverified},
 		"a minority has confirmed": {func() *Granter {
 			g := leader()
-			g.RecordTermResponse("a", 10*time.Second, at, TermResponse{Term: 5, Config: 7})
-			g.RecordTermResponse("b", 10*time.Second, at, TermResponse{Term: 6, Config: 7})
-			g.RecordTermResponse("c", 10*time.Second, at, TermResponse{Term: 4, Config: 7})
-			g.RecordTermResponse("d", 10*time.Second, at, TermResponse{Term: 5, Config: 7})
+			g.RecordTermResponse("a", 10*time.Second, at, TermResponse{Term: 5, ConfigIndex: 7})
+			g.RecordTermResponse("b", 10*time.Second, at, TermResponse{Term: 6, ConfigIndex: 7})
+			g.RecordTermResponse("c", 10*time.Second, at, TermResponse{Term: 4, ConfigIndex: 7})
+			g.RecordTermResponse("d", 10*time.Second, at, TermResponse{Term: 5, ConfigIndex: 7})
 			return g
 		}, "b", at, ErrUnverified},
 		"a majority of the voters before, not of those now": {func() *Granter {
@@ -96,7 +96,7 @@ func TestGrantNeedsWhatHoldersWaitFor(t *testing.T) {
 func TestHoldersAfterAnElection(t *testing.T) {
 	const at = 10*time.Second + 5*ms
 	wait := timing().Wait()
-	quiet := func(d time.Duration) TermResponse { return TermResponse{Term: 5, Config: 7, Quiet: d} }
+	quiet := func(d time.Duration) TermResponse { return TermResponse{Term: 5, ConfigIndex: 7, QuietFor: d} }
 	for name, c := range map[string]struct {
 		do   func(g *Granter)
 		want time.Duration
@@ -114,12 +114,12 @@ func TestHoldersAfterAnElection(t *testing.T) {
 		}, at - subtractDrift(time.Second) + wait},
 		"not of this configuration": {func(g *Granter) {
 			g.RecordTermResponse("b", at, at, quiet(time.Hour))
-			g.RecordTermResponse("c", at, at, TermResponse{Term: 5, Config: 6, Quiet: time.Hour})
+			g.RecordTermResponse("c", at, at, TermResponse{Term: 5, ConfigIndex: 6, QuietFor: time.Hour})
 		}, 10*time.Second + wait},
 		"answers of two configurations": {func(g *Granter) {
 			g.RecordTermResponse("b", at, at, quiet(time.Hour))
 			g.SetConfiguration(Configuration{Index: 9, Committed: true, Voters: []string{"a", "b", "c"}, Nonvoters: []string{"d"}})
-			g.RecordTermResponse("c", at, at, TermResponse{Term: 5, Config: 9, Quiet: time.Hour})
+			g.RecordTermResponse("c", at, at, TermResponse{Term: 5, ConfigIndex: 9, QuietFor: time.Hour})
 		}, 10*time.Second + wait},
 		"a change under way": {func(g *Granter) {
 			g.SetConfiguration(Configuration{Index: 7, Voters: []string{"a", "b", "c"}, Nonvoters: []string{"d"}})
@@ -155,7 +155,7 @@ func TestFormerLeaders(t *testing.T) {
 	const at = 10*time.Second + 5*ms
 	wait, own := at+timing().Wait(), at-subtractDrift(50*ms)+addDrift(timing().LeaderLease)
 	said := func(before uint64, led string) TermResponse {
-		return TermResponse{Term: 5, Config: 7, Quiet: 50 * ms, Before: before, Led: led}
+		return TermResponse{Term: 5, ConfigIndex: 7, QuietFor: 50 * ms, PrevTerm: before, PrevLeader: led}
 	}
 	for name, c := range map[string]struct {
 		b, c TermResponse
@@ -164,8 +164,8 @@ func TestFormerLeaders(t *testing.T) {
 		"all name one":            {said(4, "c"), said(4, "c"), map[string]time.Duration{"c": own}},
 		"the last one counts":     {said(4, "d"), said(3, "c"), map[string]time.Duration{"d": own}},
 		"one does not know":       {said(4, "c"), said(4, ""), nil},
-		"another configuration":   {said(4, "c"), TermResponse{Term: 5, Config: 6, Quiet: 50 * ms, Before: 4, Led: "c"}, nil},
-		"an answer for this term": {said(4, "c"), TermResponse{Term: 4, Config: 7, Quiet: 50 * ms, Before: 3, Led: "c"}, nil},
+		"another configuration":   {said(4, "c"), TermResponse{Term: 5, ConfigIndex: 6, QuietFor: 50 * ms, PrevTerm: 4, PrevLeader: "c"}, nil},
+		"an answer for this term": {said(4, "c"), TermResponse{Term: 4, ConfigIndex: 7, QuietFor: 50 * ms, PrevTerm: 3, PrevLeader: "c"}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := leader()
@@ -216,7 +216,7 @@ func settled(t *testing.T) (*Granter, time.Duration) {
 	g := confirmed()
 	at := 10*time.Second + timing().Wait()
 	for _, v := range []string{"a", "b"} {
-		g.RecordTermResponse(v, at, at, TermResponse{Term: 5, Config: 7})
+		g.RecordTermResponse(v, at, at, TermResponse{Term: 5, ConfigIndex: 7})
 	}
 	if h, ok := g.Holders(at, 5, 1); !ok || len(h) != 0 {
 		t.Fatalf("holders %v, %v", h, ok)
@@ -324,7 +324,7 @@ func TestFreeze(t *testing.T) {
 	expire := func(t *testing.T, g *Granter, m string, at time.Duration) time.Duration {
 		t.Helper()
 		for _, v := range []string{"a", "b"} {
-			g.RecordTermResponse(v, at, at, TermResponse{Term: 5, Config: 7})
+			g.RecordTermResponse(v, at, at, TermResponse{Term: 5, ConfigIndex: 7})
 		}
 		grant(t, g, m, at)
 		p := PossibleHolder{m, at + timing().LeaseWithDrift()}
@@ -334,7 +334,7 @@ func TestFreeze(t *testing.T) {
 	}
 	try := func(g *Granter, m string, at time.Duration) error {
 		for _, v := range []string{"a", "b"} {
-			g.RecordTermResponse(v, at, at, TermResponse{Term: 5, Config: 7})
+			g.RecordTermResponse(v, at, at, TermResponse{Term: 5, ConfigIndex: 7})
 		}
 		_, err := g.Grant(m, "1", at, 40)
 		return err
