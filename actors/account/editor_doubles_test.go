@@ -26,7 +26,7 @@ type world struct {
 	before func(call string) error
 	// directoryPassword is the password of an LDAP user.
 	directoryPassword identity.Secret
-	// ended is when EndAllOf last succeeded.
+	// ended is when EndAllForUser last succeeded.
 	ended time.Time
 }
 

@@ -101,7 +101,7 @@ func (d mailOnly) Update(ctx context.Context, r realm.Name, name string, c ident
 	return d.Repository.Update(ctx, r, name, c)
 }
 
-// withRecords also reads the records in identity.Strangers.
+// withRecords also reads the records in identity.PseudoRealm.
 type withRecords struct{ *userstoretest.Users }
 
 func (u withRecords) Identity(ctx context.Context, r realm.Name, name string) (identity.Identity, error) {

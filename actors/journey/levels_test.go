@@ -87,7 +87,7 @@ func TestMaxLevel(t *testing.T) {
 }
 
 // A slow twin walks all ways of a few steps through a random graph. Nobody finds
-// more than MaxLevel says, and what MaxLevel says is found, or is AnyLevel.
+// more than MaxLevel says, and what MaxLevel says is found, or is UnboundedLevel.
 func TestMaxLevelAgainstWalks(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		const many = 5

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// Keys of those who sign certificates, by the numbers of thingKey.
+// Keys of those who sign certificates, by the numbers of findThingKey.
 const (
 	maker   byte = 101 // is trusted
 	factory byte = 102 // the maker vouches for

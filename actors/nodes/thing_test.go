@@ -14,7 +14,7 @@ import (
 	"sojourn/actors/callback"
 )
 
-// thingKey is the key of the N-th thing.
+// findThingKey is the key of the N-th thing.
 func thingKey(n byte) ed25519.PrivateKey {
 	return ed25519.NewKeyFromSeed(bytes.Repeat([]byte{n}, ed25519.SeedSize))
 }

@@ -190,7 +190,7 @@ func TestSealRefuses(t *testing.T) {
 	}
 }
 
-// A packed token that would unfold to more than MaxClaims is refused, however
+// A packed token that would unfold to more than MaxClaimsBytes is refused, however
 // small it is.
 func TestBombIsRefused(t *testing.T) {
 	c := codec(t, allKeys(t))

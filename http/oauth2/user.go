@@ -31,7 +31,7 @@ func missingIDError(r *api.Request, name string) error {
 	return fmt.Errorf("%w: the user's ID is not visible", identity.ErrUnavailable)
 }
 
-// findUser returns the account with a name, or grant.ErrToken if it is missing or inactive.
+// findUser returns the account with a name, or grant.ErrInvalidToken if it is missing or inactive.
 func (s *Server) findUser(r *api.Request, name string) (user, error) {
 	ident, err := s.config.User(r.Context(), r.Realm, name)
 	switch {

@@ -125,7 +125,7 @@ func (b *browser) read(target, base string) (location, error) {
 // pages are where a browser may be when it is sent on.
 var pages = [...]string{"https://site.example/am/XUI/?realm=/", "http://site.example:8080/am", "https://site.example"} //nolint:gochecknoglobals // constants
 
-// check says what is wrong with a target that realm.GotoAllowed allows.
+// check says what is wrong with a target that realm.IsGotoAllowed allows.
 func (b *browser) check(patterns []string, target string) error {
 	if !realm.IsGotoAllowed(patterns, target) {
 		return nil

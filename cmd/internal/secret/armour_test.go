@@ -7,7 +7,7 @@ import (
 	"sojourn/cmd/internal/textfile"
 )
 
-// Secret files pass through textfile.Armour. It may make one readable that was
+// Secret files pass through textfile.DecodeArmored. It may make one readable that was
 // not, and must never make another key of one that was.
 func FuzzArmourKeepsKeys(f *testing.F) {
 	_, text := fixed(f)

@@ -101,7 +101,7 @@ var mutants = []mutant{
 		{"http/oauth2/token.go", " || account.PolicyRequiresMFA(e.r.Settings, u.Identity)", ""},
 	}},
 	{"acr_values replaces the client's journey", policyRule, "without the client's journey", []edit{
-		{"http/oauth2/ask.go", "w.clientJourney = c.Journey", `w.clientJourney = ""`},
+		{"http/oauth2/auth_request.go", "w.clientJourney = c.Journey", `w.clientJourney = ""`},
 	}},
 
 	{"codes are limited only by account lockout", guessRule, "wrong guesses in a row", []edit{
@@ -111,11 +111,11 @@ var mutants = []mutant{
 		{codesFile, "\tif who.Locked(time.Now()) {", "\tif e.UnlockCodes(ctx, r, who.Name) == nil && who.Locked(time.Now()) {"},
 	}},
 	{"any login clears wrong passwords", guessRule, "correct guess for {password}", []edit{
-		{"actors/journey/close.go", "(used.Has(account.Password) && !used.Has(account.RememberMe) || ownCheck)", "(ownCheck || true)"},
+		{"actors/journey/completion.go", "(used.Has(account.Password) && !used.Has(account.RememberMe) || ownCheck)", "(ownCheck || true)"},
 	}},
 	{"a wrong password counts only when its login ends", livenessRule, "could not complete", []edit{
-		{"internal/users/userstore/guesses.go", "if verdict == identity.Wrong {\n", "if verdict == identity.Wrong && a.realm == identity.Strangers {\n"},
-		{"internal/users/userstore/guesses.go", "if err == nil && verdict == identity.Wrong && !settle.Counted(now) {", "if false {"},
+		{"internal/users/userstore/lockout.go", "if verdict == identity.Wrong {\n", "if verdict == identity.Wrong && a.realm == identity.Strangers {\n"},
+		{"internal/users/userstore/lockout.go", "if err == nil && verdict == identity.Wrong && !settle.Counted(now) {", "if false {"},
 	}},
 	{"a password reset leaves the lockout", livenessRule, "could not complete (ResetPassword|Login)", []edit{
 		{editorFile, "change.Status = identity.Active", "change.Status = \"\""},

@@ -22,7 +22,7 @@ import (
 
 const (
 	guessLimit = 5                // failures that lock an account
-	guessTime  = 20 * time.Second // that a client keeps asking for; less than identity.CheckTime
+	guessTime  = 20 * time.Second // that a client keeps asking for; less than identity.PermitTTL
 	askTime    = 4 * time.Second  // that it waits for one member
 	guessCut   = 2 * time.Second  // that a member is cut off for
 	lockedOut  = "User Locked Out."

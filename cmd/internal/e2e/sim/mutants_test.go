@@ -47,7 +47,7 @@ func TestMutantsAreCaught(t *testing.T) {
 			undead,
 		},
 		"no epoch is checked": {
-			"actors/internal/register/slot.go",
+			"actors/internal/register/acceptor.go",
 			"if r.Epoch.Compare(s.Promised) < 0 {",
 			"if false {",
 			torn,
@@ -59,7 +59,7 @@ func TestMutantsAreCaught(t *testing.T) {
 			begun,
 		},
 		"an heir that does not listen": {
-			"actors/replica/heirs.go",
+			"actors/replica/successor.go",
 			"return !slices.ContainsFunc(*held, func(one filter) bool { return one.has(id) })",
 			"return true",
 			begun,
