@@ -13,7 +13,7 @@ import (
 	"slices"
 	"strconv"
 
-	"sojourn/internal/octets"
+	"sojourn/internal/codec"
 )
 
 // Type is a callback's type name in JSON, such as "NameCallback".
@@ -162,10 +162,10 @@ func (c Callback) Faultless() Callback {
 
 // Pass encodes or decodes a callback in the binary format that is used for storage and between
 // cluster members.
-func Pass(enc *octets.Codec, c *Callback) {
+func Pass(enc *codec.Codec, c *Callback) {
 	enc.Serialize((*string)(&c.Type))
 	for _, entries := range []*[]Entry{&c.Output, &c.Input} {
-		octets.SerializeList(enc, entries, func(enc *octets.Codec, e *Entry) { enc.Serialize(&e.Name, &e.Value) })
+		codec.SerializeList(enc, entries, func(enc *codec.Codec, e *Entry) { enc.Serialize(&e.Name, &e.Value) })
 	}
 	enc.Serialize(&c.ID, &c.Numbered)
 }

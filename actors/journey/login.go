@@ -9,7 +9,7 @@ import (
 	"sojourn/actors/account"
 	"sojourn/actors/node"
 	"sojourn/cts/session"
-	"sojourn/internal/octets"
+	"sojourn/internal/codec"
 	"sojourn/internal/users/identity"
 )
 
@@ -47,7 +47,7 @@ type Login struct {
 
 // serialize encodes or decodes l in the binary format of the login state. Flags mark which optional
 // fields are present.
-func (l *Login) serialize(c *octets.Codec) {
+func (l *Login) serialize(c *codec.Codec) {
 	methods, hasSeen, hasFirstAnswer := l.Methods.String(), !l.Seen.IsZero(), !l.FirstAnswer.IsZero()
 	hasVerifiedEmail, hasSessionID := l.VerifiedEmail != "", l.Session != ""
 	c.Serialize(&l.User, &methods, &l.ID, &l.Email)

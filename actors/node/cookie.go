@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"sojourn/actors/account"
-	"sojourn/internal/octets"
+	"sojourn/internal/codec"
 	"sojourn/internal/realm"
 )
 
@@ -169,6 +169,6 @@ type PersistentCookie struct {
 
 // SerializeCookie encodes or decodes a cookie in the binary format that is used for storage and
 // between cluster members.
-func SerializeCookie(enc *octets.Codec, c *Cookie) {
+func SerializeCookie(enc *codec.Codec, c *Cookie) {
 	enc.Serialize(&c.Name, &c.Value, &c.MaxAge, &c.Path, &c.Domain, &c.SameSite, &c.Secure, &c.HTTPOnly)
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"sojourn/internal/octets"
+	"sojourn/internal/codec"
 	"sojourn/internal/users/identity"
 )
 
@@ -99,7 +99,7 @@ func (SealCookie) zeroResult() (zero SealedText)  { return zero }
 func (SettleTransaction) zeroResult() (zero bool) { return zero }
 
 // SerializeEnding encodes or decodes an Ending in the binary format of the login state.
-func SerializeEnding(c *octets.Codec, e *Ending) {
+func SerializeEnding(c *codec.Codec, e *Ending) {
 	nonEmpty := e.MaxSession != 0 || e.MaxIdle != 0 || e.MaxDuration != 0 ||
 		e.FailureMessage != "" || e.ErrorMessage != "" || e.User != "" || e.UniversalID != "" ||
 		len(e.Properties)+len(e.SuccessDetails)+len(e.SuccessProperties)+len(e.FailureDetails)+len(e.ErrorDetails)+
@@ -110,8 +110,8 @@ func SerializeEnding(c *octets.Codec, e *Ending) {
 	c.Serialize(&e.Properties, &e.MaxSession, &e.MaxIdle, &e.MaxDuration,
 		&e.SuccessDetails, &e.SuccessProperties, &e.FailureDetails, &e.ErrorDetails,
 		&e.FailureMessage, &e.ErrorMessage, &e.User, &e.UniversalID)
-	octets.SerializeList(c, &e.Cookies, SerializeCookie)
-	octets.SerializeList(c, &e.Persist, func(c *octets.Codec, p *PersistentCookieSpec) {
+	codec.SerializeList(c, &e.Cookies, SerializeCookie)
+	codec.SerializeList(c, &e.Persist, func(c *codec.Codec, p *PersistentCookieSpec) {
 		hasExpiry := !p.Ends.IsZero()
 		if c.Serialize(&p.Name, &p.Key, &p.Idle, &p.Max, &hasExpiry); hasExpiry {
 			c.Serialize(&p.Ends)

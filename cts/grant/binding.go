@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"time"
 
-	"sojourn/internal/octets"
+	"sojourn/internal/codec"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
@@ -51,10 +51,10 @@ const bindingPrefix = "\x00\x01"
 // serialize encodes or decodes the binding as one length-prefixed string. Release 0.3.0 stores a
 // journey name in that field, which it copies to new tokens but never reads. Both releases
 // therefore accept each other's tokens, and a refresh on a 0.3.0 member preserves the binding.
-func (b *Binding) serialize(c *octets.Codec) {
+func (b *Binding) serialize(c *codec.Codec) {
 	var part []byte
 	if c.IsEncoding() {
-		inner := octets.NewEncoder([]byte(bindingPrefix), errMalformed)
+		inner := codec.NewEncoder([]byte(bindingPrefix), errMalformed)
 		b.serializeFields(&inner)
 		part = inner.Bytes()
 		c.SerializePart(&part)
@@ -68,13 +68,13 @@ func (b *Binding) serialize(c *octets.Codec) {
 		}
 		return
 	}
-	inner := octets.NewDecoder(fields, errMalformed)
+	inner := codec.NewDecoder(fields, errMalformed)
 	inner.ShareStrings()
 	if b.serializeFields(&inner); inner.Finish() != nil {
 		c.Abort(inner.Err())
 	}
 }
 
-func (b *Binding) serializeFields(c *octets.Codec) {
+func (b *Binding) serializeFields(c *codec.Codec) {
 	c.Serialize(&b.ClientID, &b.ClientCreated, &b.UserID, &b.RevocationMarker, &b.Methods)
 }

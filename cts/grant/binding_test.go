@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/internal/octets"
+	"sojourn/internal/codec"
 )
 
 // release3Grant is a grant as release 0.3.0 encodes it.
@@ -14,7 +14,7 @@ type release3Grant struct {
 	journey string
 }
 
-func (g *release3Grant) pass(f *octets.Codec) {
+func (g *release3Grant) pass(f *codec.Codec) {
 	f.SerializeBytes(g.ID[:])
 	f.Serialize((*string)(&g.Realm), &g.Client, &g.Username, &g.Scopes)
 	f.SerializeBytes(g.Session[:])
@@ -22,10 +22,10 @@ func (g *release3Grant) pass(f *octets.Codec) {
 }
 
 // recode writes a value with one release's encoding, and reads it with the other's.
-func recode(write, read func(*octets.Codec)) error {
-	out := octets.NewEncoder(nil, errMalformed)
+func recode(write, read func(*codec.Codec)) error {
+	out := codec.NewEncoder(nil, errMalformed)
 	write(&out)
-	in := octets.NewDecoder(out.Bytes(), errMalformed)
+	in := codec.NewDecoder(out.Bytes(), errMalformed)
 	read(&in)
 	return in.Finish()
 }

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/crypto/chacha20poly1305"
 
 	"sojourn/cts/clientside"
-	"sojourn/internal/octets"
+	"sojourn/internal/codec"
 	"sojourn/internal/redact"
 )
 
@@ -61,7 +61,7 @@ var (
 	errUnknownKey = errors.New("encrypted with a different key")
 )
 
-func (g *Grant) serialize(c *octets.Codec) {
+func (g *Grant) serialize(c *codec.Codec) {
 	c.SerializeBytes(g.ID[:])
 	c.Serialize((*string)(&g.Realm), &g.Client, &g.Username, &g.Scopes)
 	c.SerializeBytes(g.Session[:])
@@ -70,7 +70,7 @@ func (g *Grant) serialize(c *octets.Codec) {
 	c.Serialize(&g.ACR, &g.Nonce)
 }
 
-func (t *Token) serialize(c *octets.Codec) {
+func (t *Token) serialize(c *codec.Codec) {
 	c.Serialize((*byte)(&t.Kind))
 	t.Grant.serialize(c)
 	c.Serialize(&t.Issued, &t.Expires, &t.Seq, &t.RedirectURI, &t.CodeChallenge)
@@ -79,7 +79,7 @@ func (t *Token) serialize(c *octets.Codec) {
 // seal encrypts t with the active key and returns base64url(version | nonce | ciphertext | tag).
 // The version byte is authenticated too.
 func (k *Keys) seal(t Token) string {
-	c := octets.NewEncoder(nil, errMalformed)
+	c := codec.NewEncoder(nil, errMalformed)
 	t.serialize(&c)
 	plaintext := c.Bytes()
 	out := make([]byte, 1+nonceSize, 1+nonceSize+len(plaintext)+chacha20poly1305.Overhead)
@@ -103,7 +103,7 @@ func (k *Keys) open(encoded string) (t Token, err error) {
 		if err != nil {
 			continue
 		}
-		c := octets.NewDecoder(plaintext, errMalformed)
+		c := codec.NewDecoder(plaintext, errMalformed)
 		c.ShareStrings()
 		if t.serialize(&c); c.Finish() != nil {
 			return Token{}, ErrInvalidToken

@@ -13,7 +13,7 @@ import (
 
 	"sojourn/cts/session"
 	"sojourn/cts/token"
-	"sojourn/internal/octets"
+	"sojourn/internal/codec"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
@@ -164,7 +164,7 @@ type grantRecord struct {
 
 const recordVersion = 1
 
-func (r *grantRecord) serialize(c *octets.Codec) {
+func (r *grantRecord) serialize(c *codec.Codec) {
 	v := byte(recordVersion)
 	if c.Serialize(&v); v != recordVersion {
 		c.Fail("the grant has version %d, but this release reads versions 1 to %d", v, recordVersion)
@@ -231,7 +231,7 @@ func (s *Service) advanceSequence(ctx context.Context, g Grant, seq uint64, unti
 	if _, err := io.ReadFull(s.config.Rand, r.AttemptID[:]); err != nil {
 		return stored, false, fmt.Errorf("refresh grant: %w", err)
 	}
-	c := octets.NewEncoder(nil, errMalformed)
+	c := codec.NewEncoder(nil, errMalformed)
 	r.serialize(&c)
 	return s.config.Store.PutToken(ctx, token.Put{Kind: token.Grant, ID: g.ID, Seq: seq, Expires: until.UTC(), Body: c.Bytes()})
 }
@@ -424,7 +424,7 @@ func (s *Service) forEachGrant(ctx context.Context, r realm.Name, username strin
 
 func decodeGrantRecord(t token.Token) (grantRecord, error) {
 	var r grantRecord
-	c := octets.NewDecoder(t.Body, errMalformed)
+	c := codec.NewDecoder(t.Body, errMalformed)
 	c.ShareStrings()
 	r.serialize(&c)
 	return r, c.Finish()

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"sojourn/cts/session"
-	"sojourn/internal/octets"
+	"sojourn/internal/codec"
 )
 
 // ErrMalformed means that the input is not a valid encoding of a command, log entry, message or
@@ -65,17 +65,17 @@ func nanosToTime(n int64) time.Time {
 	return time.Unix(0, n).UTC()
 }
 
-// recordCodec extends octets.Codec with methods for the types of this package. Each method encodes
+// recordCodec extends codec.Codec with methods for the types of this package. Each method encodes
 // or decodes, depending on how the codec was created. The Version field holds the format version of
 // the current command, or the kind of the current message or operation.
-type recordCodec struct{ octets.Codec }
+type recordCodec struct{ codec.Codec }
 
 func newEncoder(b []byte) *recordCodec {
-	return &recordCodec{Codec: octets.NewEncoder(b, ErrMalformed)}
+	return &recordCodec{Codec: codec.NewEncoder(b, ErrMalformed)}
 }
 
 func newDecoder(data []byte) *recordCodec {
-	return &recordCodec{Codec: octets.NewDecoder(data, ErrMalformed)}
+	return &recordCodec{Codec: codec.NewDecoder(data, ErrMalformed)}
 }
 
 // checkSize fails the encoding with ErrTooLarge if more than limit bytes have been written since
@@ -146,7 +146,7 @@ func serializeList[T any](c *recordCodec, items *[]T, limit, minItemSize int, se
 		return
 	}
 	if c.SerializeCount(&n, limit, minItemSize); n > 0 {
-		octets.SerializeItems(&c.Codec, items, n, func(_ *octets.Codec, v *T) { serializeItem(v) })
+		codec.SerializeItems(&c.Codec, items, n, func(_ *codec.Codec, v *T) { serializeItem(v) })
 	}
 }
 

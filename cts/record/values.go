@@ -13,7 +13,7 @@ import (
 
 	"sojourn/cts/session"
 	"sojourn/cts/token"
-	"sojourn/internal/octets"
+	"sojourn/internal/codec"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
@@ -68,7 +68,7 @@ func (c *recordCodec) serializeSession(s *session.Session) {
 // returns a *VersionError unless the version is between 1 and newest. what describes the record in
 // the error message.
 func newRecordDecoder(what string, newest byte, value []byte) (recordCodec, error) { //nolint:unparam // each kind of record has a separate version number
-	c := recordCodec{Codec: octets.NewDecoder(value, ErrMalformed)}
+	c := recordCodec{Codec: codec.NewDecoder(value, ErrMalformed)}
 	var version byte
 	if c.Serialize(&version); c.Err() != nil {
 		return c, c.Err()
@@ -79,7 +79,7 @@ func newRecordDecoder(what string, newest byte, value []byte) (recordCodec, erro
 // newRecordEncoder returns an encoder for a stored value that starts with the given version byte.
 // capacity is the expected size in bytes.
 func newRecordEncoder(version byte, capacity int) recordCodec { //nolint:unparam // each kind of record has a separate version number
-	return recordCodec{Codec: octets.NewEncoder(append(make([]byte, 0, capacity), version), ErrMalformed)}
+	return recordCodec{Codec: codec.NewEncoder(append(make([]byte, 0, capacity), version), ErrMalformed)}
 }
 
 // sessionHeaderLen is the size of the version byte and raft index that precede the session in a

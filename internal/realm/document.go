@@ -36,7 +36,7 @@ func RealmScopedKinds() []DocumentKind {
 }
 
 // Kinds of documents that hold internal cluster state. No API returns or accepts them. All except
-// KindVersion are stored under Root. Package runs defines the bodies of KindIncarnation and
+// KindVersion are stored under Root. Package incarnation defines the bodies of KindIncarnation and
 // KindBootstrap, and package catalog the body of KindVersion.
 const (
 	KindIncarnation DocumentKind = "run"      // which process uses a data directory; ID is the directory's ID

@@ -5,7 +5,7 @@ import (
 
 	"sojourn/actors/internal/register"
 	"sojourn/actors/journey"
-	"sojourn/internal/octets"
+	"sojourn/internal/codec"
 )
 
 // ClientPayload is the data in the authId of a client-side login (the JWT store).
@@ -24,7 +24,7 @@ var errMalformedPayload = errors.New("not what a client carries of a journey")
 
 // Encode returns the binary form of the payload. The HTTP layer encrypts it into the authId.
 func (p ClientPayload) Encode() journey.ClientState {
-	c := octets.NewEncoder(append(make([]byte, 0, 2+17*len(p.Set)+len(p.State)), clientPayloadVersion), errMalformedPayload)
+	c := codec.NewEncoder(append(make([]byte, 0, 2+17*len(p.Set)+len(p.State)), clientPayloadVersion), errMalformedPayload)
 	p.Set.Serialize(&c, nil)
 	raw := c.Bytes()
 	return append(raw, p.State...)
@@ -33,7 +33,7 @@ func (p ClientPayload) Encode() journey.ClientState {
 // DecodeClientPayload parses the state that a client-side login's authId carries. It rejects an
 // empty replica set or state. decodeID may be nil.
 func DecodeClientPayload(raw journey.ClientState, decodeID register.MemberDecoder) (*ClientPayload, error) {
-	c, p := octets.NewDecoder(raw, errMalformedPayload), &ClientPayload{}
+	c, p := codec.NewDecoder(raw, errMalformedPayload), &ClientPayload{}
 	var version byte
 	if c.Serialize(&version); version != clientPayloadVersion {
 		return nil, errMalformedPayload

@@ -9,7 +9,7 @@ import (
 	"sojourn/actors/callback"
 	"sojourn/actors/internal/register"
 	"sojourn/actors/journey"
-	"sojourn/internal/octets"
+	"sojourn/internal/codec"
 	"sojourn/internal/unavailable"
 	"sojourn/internal/users/identity"
 )
@@ -162,7 +162,7 @@ func (w *wireError) toError() error {
 
 // serializeError encodes or decodes an error: its code, its message and, for a typed error, its
 // fields.
-func serializeError(c *octets.Codec, err *error) {
+func serializeError(c *codec.Codec, err *error) {
 	var w wireError
 	if c.IsEncoding() {
 		w = newWireError(*err)

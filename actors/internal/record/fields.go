@@ -6,14 +6,14 @@ import (
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
 	"sojourn/cts/session"
-	"sojourn/internal/octets"
+	"sojourn/internal/codec"
 	"sojourn/internal/realm"
 )
 
 // The functions in this file each encode or decode the fields of one type. A field that is missing
 // here does not reach the other member, which TestEveryFieldCrosses detects.
 
-func serializeRef(c *octets.Codec, r *journey.Ref) {
+func serializeRef(c *codec.Codec, r *journey.Ref) {
 	c.SerializeBytes(r.Journey[:])
 	c.Serialize(&r.Step, (*string)(&r.Realm), &r.IndexType, &r.IndexValue, &r.Started, &r.Expires, (*[]byte)(&r.Trace))
 	if c.Version == Version3 {
@@ -29,11 +29,11 @@ func refNeedsVersion3(r *journey.Ref) bool {
 	return r.Store != realm.InMemory || r.Index != 0 || r.State != nil || r.Allowlist != [16]byte{}
 }
 
-func serializeRequest(c *octets.Codec, req *node.Request) {
+func serializeRequest(c *codec.Codec, req *node.Request) {
 	c.Serialize(&req.Locales, &req.Parameters, (*map[string][]string)(&req.Headers), &req.ClientIP, &req.Session)
 }
 
-func serializeSession(c *octets.Codec, s *session.Session) {
+func serializeSession(c *codec.Codec, s *session.Session) {
 	c.SerializeBytes(s.ID[:])
 	c.Serialize((*string)(&s.Principal.Realm), &s.Principal.Username, &s.Principal.UniversalID, &s.Policy.MaxSession, &s.Policy.MaxIdle, &s.Policy.TouchInterval, &s.Created, &s.LastAccess, &s.AuthLevel, &s.Trees)
 	c.SerializeBytes(s.Journey[:])
@@ -43,7 +43,7 @@ func serializeSession(c *octets.Codec, s *session.Session) {
 
 // serializeDone encodes or decodes the final result of a login. Its Err field, which is meant for
 // the log, keeps only its message.
-func serializeDone(c *octets.Codec, d *journey.Done) {
+func serializeDone(c *codec.Codec, d *journey.Done) {
 	c.Serialize(&d.Success, &d.URL)
 	serializeSession(c, &d.Session)
 	failed := d.Err != nil
@@ -64,17 +64,17 @@ func serializeDone(c *octets.Codec, d *journey.Done) {
 
 // serializeCookies encodes or decodes the cookies of a reply, together with a failure reason that
 // travels as an extra cookie. It does nothing unless the message has Version3.
-func serializeCookies(c *octets.Codec, cookies *[]node.Cookie, reason *node.Reason) {
+func serializeCookies(c *codec.Codec, cookies *[]node.Cookie, reason *node.Reason) {
 	if c.Version != Version3 {
 		return
 	}
 	withReason := reason.AppendToCookies(*cookies)
-	if octets.SerializeList(c, &withReason, node.SerializeCookie); !c.IsEncoding() {
+	if codec.SerializeList(c, &withReason, node.SerializeCookie); !c.IsEncoding() {
 		*reason, *cookies = node.ExtractReason(withReason)
 	}
 }
 
-func serializeTransaction(c *octets.Codec, t *journey.Transaction) {
+func serializeTransaction(c *codec.Codec, t *journey.Transaction) {
 	data := any(t.Data)
 	c.SerializeBytes(t.Key[:])
 	c.Serialize(&t.User, &t.Known)

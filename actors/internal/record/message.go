@@ -10,7 +10,7 @@ import (
 	"sojourn/actors/internal/register"
 	"sojourn/actors/journey"
 	"sojourn/cluster/placement"
-	"sojourn/internal/octets"
+	"sojourn/internal/codec"
 	"sojourn/internal/redact"
 )
 
@@ -33,7 +33,7 @@ type Message interface {
 	// kind returns the message's type code, which is its second byte, and whether it must be
 	// encoded as Version3.
 	kind() (kind byte, needsVersion3 bool)
-	serialize(c *octets.Codec)
+	serialize(c *codec.Codec)
 }
 
 // ForwardedStart asks another member to start a login that needs a stored record. The receiver runs
@@ -68,15 +68,15 @@ type Response struct {
 
 func (s *ForwardedStart) kind() (byte, bool) { return kindStart, s.Request.Transaction != nil }
 
-func (s *ForwardedStart) serialize(c *octets.Codec) {
+func (s *ForwardedStart) serialize(c *codec.Codec) {
 	r := &s.Request
 	c.SerializeBytes(s.ID[:])
 	c.Serialize((*string)(&r.Realm), &r.Tree, &r.IndexType, &r.IndexValue)
 	serializeRequest(c, &r.Request)
-	octets.SerializeOptional(c, &r.Session, serializeSession)
+	codec.SerializeOptional(c, &r.Session, serializeSession)
 	c.Serialize(&r.NoSession, &r.ForceAuth)
 	if c.Version == Version3 {
-		octets.SerializeOptional(c, &r.Transaction, serializeTransaction)
+		codec.SerializeOptional(c, &r.Transaction, serializeTransaction)
 	}
 }
 
@@ -130,7 +130,7 @@ const (
 // Encode serializes a message between members: its version byte, its kind byte and its fields. It
 // returns ErrTooLarge if the message exceeds the limits.
 func Encode(m Message) ([]byte, error) {
-	c := octets.NewEncoder(make([]byte, 0, 256), ErrMalformed) // 256 bytes fit most messages
+	c := codec.NewEncoder(make([]byte, 0, 256), ErrMalformed) // 256 bytes fit most messages
 	var needsVersion3 bool
 	if c.Kind, needsVersion3 = m.kind(); needsVersion3 {
 		c.Version = Version3
@@ -140,7 +140,7 @@ func Encode(m Message) ([]byte, error) {
 	c.Serialize(&c.Version, &c.Kind)
 	m.serialize(&c)
 	err := c.Err()
-	if errors.Is(err, octets.ErrDepth) || err == nil && len(c.Bytes()) > MaxSize {
+	if errors.Is(err, codec.ErrDepth) || err == nil && len(c.Bytes()) > MaxSize {
 		err = ErrTooLarge
 	}
 	return c.Bytes(), err
@@ -157,7 +157,7 @@ func Decode(raw []byte) (Message, error) {
 	case len(raw) < 2:
 		return nil, ErrMalformed
 	}
-	c := octets.NewDecoder(raw[2:], ErrMalformed)
+	c := codec.NewDecoder(raw[2:], ErrMalformed)
 	c.Version, c.Kind = raw[0], raw[1]
 	var m Message
 	switch c.Kind {
@@ -233,26 +233,26 @@ func (r *Response) kind() (kind byte, needsVersion3 bool) {
 
 // serialize encodes or decodes the fields of the response that belong to the message kind in
 // c.Kind.
-func (r *Response) serialize(c *octets.Codec) {
+func (r *Response) serialize(c *codec.Codec) {
 	switch c.Kind {
 	case kindError:
 		serializeError(c, &r.Err)
 	case kindPromised:
-		octets.AllocIfNil(&r.Promised).serialize(c)
+		codec.AllocIfNil(&r.Promised).serialize(c)
 	case kindAccepted:
-		serializeAcceptList(c, &r.Accepted, func(c *octets.Codec, r *AcceptResult) {
+		serializeAcceptList(c, &r.Accepted, func(c *codec.Codec, r *AcceptResult) {
 			if c.SerializeFlags(&r.OK, &r.Finished, &r.Full); !r.OK {
 				r.Epoch.Serialize(c, nil)
 			}
 		})
 	case kindStats:
-		octets.AllocIfNil(&r.Stats).serialize(c)
+		codec.AllocIfNil(&r.Stats).serialize(c)
 	case kindLoginFilter:
 		if c.Serialize(&r.LoginFilter); r.LoginFilter == nil {
 			c.Fail("not a value")
 		}
 	case kindCanSubstitute:
-		c.Serialize(octets.AllocIfNil(&r.CanSubstitute))
+		c.Serialize(codec.AllocIfNil(&r.CanSubstitute))
 	case kindDelegatedReply:
 		if c.Serialize(&r.DelegatedRecord); r.DelegatedRecord == nil {
 			c.Fail("not a value")
@@ -261,12 +261,12 @@ func (r *Response) serialize(c *octets.Codec) {
 	case kindReply:
 		reply := &r.Reply
 		serializeRef(c, &reply.Ref)
-		octets.SerializeOptional(c, &reply.Ask, func(c *octets.Codec, r *journey.Ask) {
-			octets.SerializeList(c, &r.Callbacks, callback.Pass)
+		codec.SerializeOptional(c, &reply.Ask, func(c *codec.Codec, r *journey.Ask) {
+			codec.SerializeList(c, &r.Callbacks, callback.Pass)
 			c.Serialize(&r.Header, &r.Description, &r.Stage)
 			serializeCookies(c, &r.Cookies, &r.Because)
 		})
-		octets.SerializeOptional(c, &reply.Done, serializeDone)
+		codec.SerializeOptional(c, &reply.Done, serializeDone)
 		c.Serialize((*string)(&reply.Realm), (*string)(&reply.Token), &reply.Existing)
 	default:
 		c.Abort(ErrMalformed)
@@ -366,24 +366,24 @@ func (a *AcceptRequest) LogValue() slog.Value { return slog.StringValue(a.String
 // maxAcceptEntries limits the number of records in one AcceptRequest.
 const maxAcceptEntries = 1 << 14
 
-func (s *ForwardedStep) serialize(c *octets.Codec) {
+func (s *ForwardedStep) serialize(c *codec.Codec) {
 	c.SerializeBytes(s.Digest[:])
 	c.Serialize((*string)(&s.Forwarder))
 	r := &s.Request
 	serializeRef(c, &r.Ref)
-	octets.SerializeList(c, &r.Answers, func(c *octets.Codec, s *callback.Answer) { c.Serialize((*string)(&s.Type), &s.Values) })
+	codec.SerializeList(c, &r.Answers, func(c *codec.Codec, s *callback.Answer) { c.Serialize((*string)(&s.Type), &s.Values) })
 	serializeRequest(c, &r.Request)
-	octets.SerializeOptional(c, &r.Session, serializeSession)
+	codec.SerializeOptional(c, &r.Session, serializeSession)
 }
 
-func (p *PrepareRequest) serialize(c *octets.Codec) {
+func (p *PrepareRequest) serialize(c *codec.Codec) {
 	c.SerializeBytes(p.ID[:])
 	p.Epoch.Serialize(c, nil)
 	c.Serialize(&p.Expires)
 }
 
-func (a *AcceptRequest) serialize(c *octets.Codec) {
-	serializeAcceptList(c, &a.Entries, func(c *octets.Codec, entry *AcceptEntry) {
+func (a *AcceptRequest) serialize(c *codec.Codec) {
+	serializeAcceptList(c, &a.Entries, func(c *codec.Codec, entry *AcceptEntry) {
 		c.SerializeBytes(entry.ID[:])
 		c.Serialize(&entry.Record)
 	})
@@ -391,13 +391,13 @@ func (a *AcceptRequest) serialize(c *octets.Codec) {
 
 // serializeAcceptList encodes or decodes the entries of an AcceptRequest, or their results, as a
 // count followed by at most maxAcceptEntries items.
-func serializeAcceptList[T any](c *octets.Codec, items *[]T, serializeItem func(*octets.Codec, *T)) {
+func serializeAcceptList[T any](c *codec.Codec, items *[]T, serializeItem func(*codec.Codec, *T)) {
 	n := len(*items)
 	c.SerializeCount(&n, maxAcceptEntries, 1)
-	octets.SerializeItems(c, items, n, serializeItem)
+	codec.SerializeItems(c, items, n, serializeItem)
 }
 
-func (p *PromiseResponse) serialize(c *octets.Codec) {
+func (p *PromiseResponse) serialize(c *codec.Codec) {
 	c.SerializeFlags(&p.OK, &p.Finished)
 	p.Epoch.Serialize(c, nil)
 	c.Serialize(&p.Record)
@@ -415,8 +415,8 @@ type SubstituteRequest struct{ ID journey.ID }
 func (*LoginFilterRequest) kind() (byte, bool) { return kindLoginFilterRequest, false }
 func (*SubstituteRequest) kind() (byte, bool)  { return kindSubstituteRequest, false }
 
-func (*LoginFilterRequest) serialize(*octets.Codec)    {}
-func (s *SubstituteRequest) serialize(c *octets.Codec) { c.SerializeBytes(s.ID[:]) }
+func (*LoginFilterRequest) serialize(*codec.Codec)    {}
+func (s *SubstituteRequest) serialize(c *codec.Codec) { c.SerializeBytes(s.ID[:]) }
 
 // StatsRequest asks the receiver to count the logins that it holds.
 type StatsRequest struct {
@@ -438,12 +438,12 @@ const maxMemberIDBytes = 64
 
 func (*StatsRequest) kind() (byte, bool) { return kindStatsRequest, false }
 
-func (s *StatsRequest) serialize(c *octets.Codec) {
+func (s *StatsRequest) serialize(c *codec.Codec) {
 	if c.Serialize((*string)(&s.Leaving)); len(s.Leaving) > maxMemberIDBytes {
 		c.Fail("not a value")
 	}
 }
 
-func (s *StatsResponse) serialize(c *octets.Codec) {
+func (s *StatsResponse) serialize(c *codec.Codec) {
 	c.Serialize(&s.Waiting, &s.PendingRepairs, &s.Referencing)
 }

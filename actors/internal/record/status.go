@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"sojourn/actors/journey"
-	"sojourn/internal/octets"
+	"sojourn/internal/codec"
 )
 
 // Status is the body of a login's record. It holds the state of a login that waits for its client,
@@ -96,7 +96,7 @@ func (s *Status) Encode() []byte {
 	if s.FinalReply != nil {
 		capacity += 8 + len(s.FinalReply.URL) + len(s.FinalReply.Message) + len(s.FinalReply.Token)
 	}
-	c := octets.NewEncoder(make([]byte, 0, capacity), errMalformedStatus)
+	c := codec.NewEncoder(make([]byte, 0, capacity), errMalformedStatus)
 	s.serialize(&c)
 	return c.Bytes()
 }
@@ -115,7 +115,7 @@ func KindOf(body []byte) Kind {
 
 // DecodeStatus parses a Status that this release or an earlier one encoded.
 func DecodeStatus(raw []byte) (Status, error) {
-	c, s := octets.NewDecoder(raw, errMalformedStatus), Status{}
+	c, s := codec.NewDecoder(raw, errMalformedStatus), Status{}
 	s.serialize(&c)
 	if err := c.Finish(); err != nil {
 		return Status{}, err
@@ -124,7 +124,7 @@ func DecodeStatus(raw []byte) (Status, error) {
 }
 
 // serialize encodes or decodes the status, in the layout that is documented at bodyVersion.
-func (s *Status) serialize(c *octets.Codec) {
+func (s *Status) serialize(c *codec.Codec) {
 	version, expires, replicas := byte(bodyVersion), s.Expires.UnixNano(), byte(s.ReplicaCount) //nolint:gosec // the replica count is small
 	if s.ClientSide && s.Kind == Waiting {
 		version = bodyVersionClientSide
@@ -163,7 +163,7 @@ func (s *Status) serialize(c *octets.Codec) {
 	}
 }
 
-func (r *FinalReply) serialize(c *octets.Codec) {
+func (r *FinalReply) serialize(c *codec.Codec) {
 	details, replaced, cookies := r.Details != nil, r.Replaced != "", len(r.Cookies) > 0
 	c.SerializeFlags(&r.Success, &r.NoSession, &r.Lockout, &details, &replaced, &cookies, &r.Transaction)
 	if c.Serialize(&r.URL, &r.Message, (*string)(&r.Token)); details {
@@ -179,7 +179,7 @@ func (r *FinalReply) serialize(c *octets.Codec) {
 
 // serializeDetails encodes or decodes the Details map as a count followed by name-value pairs,
 // sorted by name.
-func (r *FinalReply) serializeDetails(c *octets.Codec) {
+func (r *FinalReply) serializeDetails(c *codec.Codec) {
 	n := len(r.Details)
 	if c.SerializeCount(&n, math.MaxInt32, 2); c.IsEncoding() {
 		for _, name := range slices.Sorted(maps.Keys(r.Details)) {
@@ -198,7 +198,7 @@ func (r *FinalReply) serializeDetails(c *octets.Codec) {
 
 // serializeCookies encodes or decodes the reply's cookies as one JSON string. Decoding rejects an
 // empty list.
-func (r *FinalReply) serializeCookies(c *octets.Codec) {
+func (r *FinalReply) serializeCookies(c *codec.Codec) {
 	var encoded string
 	if c.IsEncoding() {
 		raw, err := json.Marshal(r.Cookies)

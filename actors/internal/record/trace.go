@@ -7,7 +7,7 @@ import (
 	"sojourn/actors/internal/register"
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
-	"sojourn/internal/octets"
+	"sojourn/internal/codec"
 )
 
 // Trace holds the data needed to replay the start of a login whose first page is not stored on the
@@ -46,7 +46,7 @@ func (t Trace) Encode() ([]byte, error) {
 			return nil, err
 		}
 	}
-	c := octets.NewEncoder(make([]byte, 0, 24+17*len(t.Set)+len(t.Tree)+len(request)), errMalformedTrace)
+	c := codec.NewEncoder(make([]byte, 0, 24+17*len(t.Set)+len(t.Tree)+len(request)), errMalformedTrace)
 	t.serialize(&c, nil, request != nil)
 	raw, err := c.Bytes(), c.Err()
 	return append(raw, request...), err
@@ -56,7 +56,7 @@ func (t Trace) Encode() ([]byte, error) {
 // decodeID may be nil.
 func DecodeTrace(raw []byte, decodeID register.MemberDecoder) (Trace, error) {
 	var t Trace
-	c := octets.NewDecoder(raw, errMalformedTrace)
+	c := codec.NewDecoder(raw, errMalformedTrace)
 	hasRequest := t.serialize(&c, decodeID, false)
 	var request []byte
 	if c.SerializeRest(&request); c.Err() != nil || len(raw) > MaxTraceBytes || hasRequest && json.Unmarshal(request, &t.Request) != nil {
@@ -73,7 +73,7 @@ func DecodeTrace(raw []byte, decodeID register.MemberDecoder) (Trace, error) {
 
 // serialize encodes or decodes all fields of the trace except Request. The parameter hasRequest
 // (when encoding) and the result (when decoding) specify whether the request's JSON follows.
-func (t *Trace) serialize(c *octets.Codec, decodeID register.MemberDecoder, hasRequest bool) bool {
+func (t *Trace) serialize(c *codec.Codec, decodeID register.MemberDecoder, hasRequest bool) bool {
 	version, flags := byte(1), byte(0)
 	if len(t.Set) > 0 {
 		version = traceVersion

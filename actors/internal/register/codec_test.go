@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"sojourn/cluster/placement"
-	"sojourn/internal/octets"
+	"sojourn/internal/codec"
 )
 
 const (
@@ -64,7 +64,7 @@ func TestGolden(t *testing.T) {
 
 func TestRefused(t *testing.T) {
 	epoch := func(raw string) func() error {
-		return func() error { return read(raw, func(f *octets.Codec) { new(Epoch).Serialize(f, nil) }) }
+		return func() error { return read(raw, func(f *codec.Codec) { new(Epoch).Serialize(f, nil) }) }
 	}
 	set := func(raw string) func() error {
 		return func() error { return read(raw, passed(new(ReplicaSet))) }
@@ -105,17 +105,17 @@ func TestRefused(t *testing.T) {
 	}
 }
 
-func passed(s *ReplicaSet) func(*octets.Codec) { return func(f *octets.Codec) { s.Serialize(f, nil) } }
+func passed(s *ReplicaSet) func(*codec.Codec) { return func(f *codec.Codec) { s.Serialize(f, nil) } }
 
-func written(pass func(*octets.Codec)) string {
-	f := octets.NewEncoder(nil, ErrMalformed)
+func written(pass func(*codec.Codec)) string {
+	f := codec.NewEncoder(nil, ErrMalformed)
 	pass(&f)
 	raw := f.Bytes()
 	return string(raw)
 }
 
-func read(raw string, pass func(*octets.Codec)) error {
-	f := octets.NewDecoder([]byte(raw), ErrMalformed)
+func read(raw string, pass func(*codec.Codec)) error {
+	f := codec.NewDecoder([]byte(raw), ErrMalformed)
 	pass(&f)
 	return f.Err()
 }

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"sojourn/cluster/placement"
-	"sojourn/internal/octets"
+	"sojourn/internal/codec"
 )
 
 // Epoch is a Paxos ballot number, under which one member proposes the records of a login. Epochs
@@ -115,7 +115,7 @@ func (s ReplicaSet) hasMajority(votes, terminated memberMask) bool {
 
 // Serialize encodes or decodes the epoch: the counter as a varint, then the member ID. decodeID may
 // be nil.
-func (e *Epoch) Serialize(c *octets.Codec, decodeID MemberDecoder) {
+func (e *Epoch) Serialize(c *codec.Codec, decodeID MemberDecoder) {
 	if c.Serialize(&e.Counter); e.Counter > maxCounter {
 		c.Fail("no room for a later epoch")
 	}
@@ -124,7 +124,7 @@ func (e *Epoch) Serialize(c *octets.Codec, decodeID MemberDecoder) {
 
 // Serialize encodes or decodes the set: the count as a varint, then the member IDs. Decoding
 // rejects empty IDs, duplicates and more than MaxSetSize members. An empty set decodes as nil.
-func (s *ReplicaSet) Serialize(c *octets.Codec, decodeID MemberDecoder) {
+func (s *ReplicaSet) Serialize(c *codec.Codec, decodeID MemberDecoder) {
 	n := uint64(len(*s))
 	if c.Serialize(&n); c.IsEncoding() {
 		for i := range *s {
@@ -184,7 +184,7 @@ func DecodeMemberID(encoded []byte) placement.MemberID {
 
 // serializeMemberID encodes or decodes the member ID m. Decoding uses decodeID, which can intern
 // IDs and so validate each only once, or DecodeMemberID if decodeID is nil.
-func serializeMemberID(c *octets.Codec, m *placement.MemberID, decodeID MemberDecoder) {
+func serializeMemberID(c *codec.Codec, m *placement.MemberID, decodeID MemberDecoder) {
 	if c.IsEncoding() {
 		tag := uint64(len(*m)) + tagStringID
 		raw, isHex := parseHexID(*m)

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"sojourn/cluster/placement"
-	"sojourn/internal/octets"
+	"sojourn/internal/codec"
 )
 
 // Version is the first byte of an encoded Record. An Epoch or ReplicaSet has no version byte,
@@ -162,7 +162,7 @@ func (r *Record) Encode() []byte {
 			capacity += min(len(m), hexIDBytes) + 2
 		}
 	}
-	c := octets.NewEncoder(make([]byte, 0, capacity), ErrMalformed)
+	c := codec.NewEncoder(make([]byte, 0, capacity), ErrMalformed)
 	r.serialize(&c, nil)
 	return c.Bytes()
 }
@@ -170,7 +170,7 @@ func (r *Record) Encode() []byte {
 // DecodeRecord parses the output of Record.Encode and rejects trailing bytes. The record's Body
 // aliases raw, and its member IDs come from decodeID.
 func DecodeRecord(raw []byte, decodeID MemberDecoder) (*Record, error) {
-	c, r := octets.NewDecoder(raw, ErrMalformed), &Record{}
+	c, r := codec.NewDecoder(raw, ErrMalformed), &Record{}
 	r.serialize(&c, decodeID)
 	if err := c.Finish(); err != nil {
 		return nil, err
@@ -181,7 +181,7 @@ func DecodeRecord(raw []byte, decodeID MemberDecoder) (*Record, error) {
 // serialize encodes or decodes the record in this order: version, Epoch, Seq, Replicas,
 // PrevReplicas, Expires, the body's length plus one (0 for a stub), and the body. Numbers are
 // varints.
-func (r *Record) serialize(c *octets.Codec, decodeID MemberDecoder) {
+func (r *Record) serialize(c *codec.Codec, decodeID MemberDecoder) {
 	version := byte(Version)
 	if c.Serialize(&version); version != Version {
 		c.Fail("version %d", version)

@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"sojourn/actors/tree"
+	"sojourn/cmd/internal/builtin"
 	"sojourn/cmd/internal/cli/command"
-	"sojourn/cmd/internal/ready"
 	"sojourn/cmd/internal/realmdir"
 	"sojourn/http/client"
 )
@@ -30,7 +30,7 @@ file with "sojourn journeys import", or put the file in the directory of "sojour
 	}
 	show := cmd.Flags().Bool("show", false, "print the journey's YAML file instead of adding it")
 	cmd.RunE = func(cmd *cobra.Command, names []string) error {
-		export, err := ready.LoadJourneys(names...)
+		export, err := builtin.LoadJourneys(names...)
 		switch {
 		case err != nil:
 			return command.UsageErrorf("%w", err)
@@ -53,7 +53,7 @@ file with "sojourn journeys import", or put the file in the directory of "sojour
 // file. Files that contain only inner journeys are left out.
 func formatBuiltInJourneyTable() string {
 	var table strings.Builder
-	for _, f := range ready.Files() {
+	for _, f := range builtin.Files() {
 		if !f.Inner {
 			fmt.Fprintf(&table, "  %-20s %s\n", f.Name, f.Description())
 		}
@@ -64,7 +64,7 @@ func formatBuiltInJourneyTable() string {
 // printBuiltInJourney prints the YAML file of the named built-in journey. It also lists, on
 // standard error, the files of the inner journeys that the journey calls.
 func printBuiltInJourney(env command.Env, name string) error {
-	files, err := ready.FilesWithDependencies(name)
+	files, err := builtin.FilesWithDependencies(name)
 	if err != nil {
 		return err
 	}

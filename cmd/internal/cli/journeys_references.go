@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"sojourn/actors/script"
-	"sojourn/actors/script/judge"
+	"sojourn/actors/script/scriptcheck"
 	"sojourn/actors/tree"
 	"sojourn/http/client"
 )
@@ -81,7 +81,7 @@ func validateExportScripts(ctx context.Context, export tree.Export, resources *r
 	others := slices.Collect(maps.Values(all))
 	scriptErrs := map[string][]*script.Error{}
 	for id, s := range exported {
-		found, err := judge.NewInProcess().Check(ctx, s, others)
+		found, err := scriptcheck.NewInProcess().Check(ctx, s, others)
 		if err != nil {
 			return nil, err
 		}

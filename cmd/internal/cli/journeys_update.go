@@ -11,9 +11,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"sojourn/actors/tree"
+	"sojourn/cmd/internal/builtin"
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/cmd/internal/doctor"
-	"sojourn/cmd/internal/ready"
 	"sojourn/cmd/internal/realmdir"
 	"sojourn/http/client"
 )
@@ -22,7 +22,7 @@ import (
 // a realm.
 type updateRow struct {
 	Realm string `json:"realm"`
-	ready.Item
+	builtin.Item
 
 	// Updated is true if this command has stored the new version. Item.Status still shows the
 	// status before the update.
@@ -97,7 +97,7 @@ func (r updateRow) formatCells() []string {
 // planUpdates compares the built-in journeys and email templates stored in the realms with this
 // release's versions. It returns one row per item, in the order in which updates must be stored.
 func planUpdates(ctx context.Context, c *client.Client, realms []string) ([]updateRow, error) {
-	catalog, err := ready.LoadCatalog()
+	catalog, err := builtin.LoadCatalog()
 	if err != nil {
 		return nil, err
 	}
@@ -139,7 +139,7 @@ func applyUpdates(ctx context.Context, c *client.Client, rows []updateRow) error
 		switch {
 		case !row.NeedsWrite():
 			continue
-		case row.Kind == ready.KindEmailTemplate:
+		case row.Kind == builtin.KindEmailTemplate:
 			_, err = c.PutEmailTemplate(ctx, row.Realm, row.Name, row.Template)
 		default:
 			err = storeJourney(ctx, c, row.Realm, row.Journey, false)
@@ -180,7 +180,7 @@ func printUpdateSummary(env command.Env, rows []updateRow) {
 			updated++
 		case row.NeedsWrite():
 			pending++
-		case row.Status != ready.Current:
+		case row.Status != builtin.Current:
 			manual++
 		}
 	}
@@ -209,7 +209,7 @@ func checkBuiltInJourneys(ctx context.Context, member command.Member, realmsDir 
 		rows, err := planUpdates(ctx, c, realms)
 		var outdated []string
 		for _, row := range rows {
-			if row.Status == ready.Outdated {
+			if row.Status == builtin.Outdated {
 				outdated = append(outdated, row.Name+" in "+row.Realm)
 			}
 		}

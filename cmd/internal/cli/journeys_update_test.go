@@ -13,8 +13,8 @@ import (
 
 	"sojourn/actors/nodes"
 	"sojourn/actors/tree"
-	"sojourn/cmd/internal/ready"
-	"sojourn/cmd/internal/ready/readytest"
+	"sojourn/cmd/internal/builtin"
+	"sojourn/cmd/internal/builtin/builtintest"
 	"sojourn/http/client"
 )
 
@@ -28,13 +28,13 @@ func encodeJourneys(t *testing.T, export tree.Export) string {
 }
 
 // listStatuses runs "journeys update" and returns the statuses by realm and name.
-func (o *office) listStatuses(args ...string) map[string]ready.Status {
+func (o *office) listStatuses(args ...string) map[string]builtin.Status {
 	o.t.Helper()
 	var rows []updateRow
 	if err := json.Unmarshal([]byte(o.must("", "", append([]string{"journeys", "update", "--json"}, args...)...)), &rows); err != nil {
 		o.t.Fatal(err)
 	}
-	statuses := map[string]ready.Status{}
+	statuses := map[string]builtin.Status{}
 	for _, row := range rows {
 		statuses[row.Realm+" "+row.Name] = row.Status
 	}
@@ -56,7 +56,7 @@ func (o *office) runDoctor() string {
 func TestJourneysUpdateRecognizesEarlierReleases(t *testing.T) {
 	o := openOffice(t)
 	stored := map[string]tree.Export{
-		"/v2": readytest.LoadJourneys(t, "0.2.0"), "/v3": readytest.LoadJourneys(t, "0.3.0"), "/dev3": readytest.LoadDevJourneys(t),
+		"/v2": builtintest.LoadJourneys(t, "0.2.0"), "/v3": builtintest.LoadJourneys(t, "0.3.0"), "/dev3": builtintest.LoadDevJourneys(t),
 	}
 	for realm, export := range stored {
 		o.must("", "", "realms", "create", realm)
@@ -64,23 +64,23 @@ func TestJourneysUpdateRecognizesEarlierReleases(t *testing.T) {
 	}
 	before := o.listStatuses()
 	for name, status := range before {
-		if status == ready.Edited {
+		if status == builtin.Edited {
 			t.Errorf("%s is not recognized", name)
 		}
 	}
-	if before["/v2 Login"] != ready.Outdated || before["/ Login"] != ready.Current || before["/v3 resetPassword"] == "" || before["/dev3 Login"] == "" {
+	if before["/v2 Login"] != builtin.Outdated || before["/ Login"] != builtin.Current || before["/v3 resetPassword"] == "" || before["/dev3 Login"] == "" {
 		t.Errorf("before the update: %v", before)
 	}
 	if line := o.runDoctor(); !strings.HasPrefix(line, "warning journeys outdated") {
 		t.Errorf("doctor before the update: %s", line)
 	}
 	o.must("", "", "journeys", "update", "--yes", "--realm", "/v3")
-	if got := o.listStatuses("--realm", "/v2"); got["/v2 Login"] != ready.Outdated || got["/v3 Login"] != "" {
+	if got := o.listStatuses("--realm", "/v2"); got["/v2 Login"] != builtin.Outdated || got["/v3 Login"] != "" {
 		t.Errorf("/v2 after listing it and updating /v3: %v", got)
 	}
 	o.must("", "", "journeys", "update", "--yes")
 	for name, status := range o.listStatuses() {
-		if status != ready.Current {
+		if status != builtin.Current {
 			t.Errorf("%s is %s after the update", name, status)
 		}
 	}
@@ -91,14 +91,14 @@ func TestJourneysUpdateRecognizesEarlierReleases(t *testing.T) {
 
 func TestJourneysUpdateKeepsEditedJourneys(t *testing.T) {
 	o := openOffice(t)
-	edited := strings.Replace(encodeJourneys(t, readytest.LoadJourneys(t, "0.2.0")), `"en":"Sign in"`, `"en":"Welcome"`, 1)
+	edited := strings.Replace(encodeJourneys(t, builtintest.LoadJourneys(t, "0.2.0")), `"en":"Sign in"`, `"en":"Welcome"`, 1)
 	o.must("", edited, "journeys", "import", "-")
 	code, _, advice := o.as("", "", "journeys", "update", "--yes")
 	if code != 0 || !strings.Contains(advice, manualReplaceCommands) || !strings.Contains(o.must("", "", "journeys", "export", "Login"), "Welcome") {
 		t.Errorf("exit code %d: %s", code, advice)
 	}
 	o.must("", o.must("", "", "journeys", "add", "login", "--show"), "journeys", "import", "-", "Login")
-	if status := o.listStatuses()["/ Login"]; status != ready.Current {
+	if status := o.listStatuses()["/ Login"]; status != builtin.Current {
 		t.Errorf("Login is %s after it was replaced by hand", status)
 	}
 }
@@ -108,7 +108,7 @@ func TestJourneysUpdateExplainsReadOnlyRealms(t *testing.T) {
 	if err := os.Mkdir(filepath.Join(realms, "root"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(filepath.Join(realms, "root", "Login.journey.json"), []byte(encodeJourneys(t, readytest.LoadJourneys(t, "0.2.0"))), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(realms, "root", "Login.journey.json"), []byte(encodeJourneys(t, builtintest.LoadJourneys(t, "0.2.0"))), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	o := openOffice(t, "--realms", realms)
@@ -130,7 +130,7 @@ func TestJourneysUpdateWaitsForTheRollingUpgrade(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rows := []updateRow{{Realm: "/", Item: ready.Item{Kind: ready.KindEmailTemplate, Name: "welcome", Status: ready.Outdated, Template: []byte("{}")}}}
+	rows := []updateRow{{Realm: "/", Item: builtin.Item{Kind: builtin.KindEmailTemplate, Name: "welcome", Status: builtin.Outdated, Template: []byte("{}")}}}
 	if err := applyUpdates(t.Context(), c, rows); err == nil || !strings.Contains(err.Error(), "m2 0.3.0") {
 		t.Errorf("applyUpdates: %v", err)
 	}

@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"sojourn/cmd/internal/builtin"
 	"sojourn/cmd/internal/cli/command"
-	"sojourn/cmd/internal/ready"
 	"sojourn/http/client"
 )
 
@@ -91,7 +91,7 @@ func explainCreateRealmError(realmPath string, err error) error {
 // addLoginJourney stores the built-in journey Login in a new realm. A failure is only a
 // warning: the realm exists, and a server of an earlier release may reject the journey.
 func addLoginJourney(ctx context.Context, env Env, c *client.Client, realmPath string) {
-	export, err := ready.LoadJourneys("login")
+	export, err := builtin.LoadJourneys("login")
 	if err == nil {
 		err = addMissingJourneys(ctx, env, c, realmPath, export)
 	}

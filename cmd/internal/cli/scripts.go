@@ -14,7 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"sojourn/actors/script/judge"
+	"sojourn/actors/script/scriptcheck"
 	"sojourn/actors/tree"
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/cmd/internal/journeytest"
@@ -154,7 +154,7 @@ The command checks the syntax, and that the libraries, Java classes and bindings
 script uses are available. Errors make the exit code 1.`,
 		Args: acceptOptionalFileArg,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			checker := judge.NewInProcess()
+			checker := scriptcheck.NewInProcess()
 			read, validate := loadScripts, checker.Check
 			if len(args) > 0 && strings.EqualFold(filepath.Ext(args[0]), ".js") {
 				read, validate = readScriptFile, checker.CheckDraft

@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"sojourn/actors/nodes"
+	"sojourn/cmd/internal/builtin"
 	"sojourn/cmd/internal/config"
-	"sojourn/cmd/internal/ready"
 	"sojourn/internal/realm"
 )
 
@@ -98,7 +98,7 @@ func (d *Daemon) installDefaultJourney(ctx context.Context) (installed bool, err
 	if err != nil || len(trees) > 0 {
 		return false, err
 	}
-	export, err := ready.LoadJourneys(defaultJourney)
+	export, err := builtin.LoadJourneys(defaultJourney)
 	if err != nil {
 		return false, err
 	}

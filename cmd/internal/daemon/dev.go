@@ -12,7 +12,7 @@ import (
 
 	"sojourn/actors/nodes"
 	"sojourn/actors/tree"
-	"sojourn/cmd/internal/ready"
+	"sojourn/cmd/internal/builtin"
 	"sojourn/internal/realm"
 	"sojourn/internal/unavailable"
 	"sojourn/internal/users/identity"
@@ -83,13 +83,13 @@ func retryUnavailable(ctx context.Context, write func() error) error {
 const devGotoSettings = `{"validGotoDestinations":["http://127.0.0.1:*/*","http://127.0.0.1:*/*?*","http://localhost:*/*","http://localhost:*/*?*"]}`
 
 // loadDemoJourneys returns the built-in journeys together with the development journeys
-// (ready.LoadDevJourneys), which replace built-in journeys of the same name.
+// (builtin.LoadDevJourneys), which replace built-in journeys of the same name.
 func loadDemoJourneys() ([]tree.Journey, error) {
-	dev, err := ready.LoadDevJourneys()
+	dev, err := builtin.LoadDevJourneys()
 	if err != nil {
 		return nil, err
 	}
-	all, err := ready.LoadAllJourneys()
+	all, err := builtin.LoadAllJourneys()
 	if err != nil {
 		return nil, err
 	}

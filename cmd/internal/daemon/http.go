@@ -16,7 +16,7 @@ import (
 	"sojourn/actors/effect"
 	"sojourn/actors/node"
 	"sojourn/actors/nodes"
-	"sojourn/actors/script/judge"
+	"sojourn/actors/script/scriptcheck"
 	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/daemon/logins"
 	"sojourn/cmd/internal/secret"
@@ -218,8 +218,8 @@ func (d *Daemon) newAPIHandler(
 			NodeTypes:          nodes.Builtin(),
 			DefaultRedirectURI: providerRedirectURI(c.HTTP, listenAddr),
 			CheckWebhook:       d.webhooks.CheckURL,
-			CheckScript:        judge.Checker{Engine: d.scripts}.Check,
-			CheckDraft:         judge.Checker{Engine: d.scripts}.CheckDraft,
+			CheckScript:        scriptcheck.Checker{Engine: d.scripts}.Check,
+			CheckDraft:         scriptcheck.Checker{Engine: d.scripts}.CheckDraft,
 			MixedCluster:       d.isMixedCluster,
 		},
 		admin.Cluster{

@@ -9,7 +9,7 @@ import (
 
 	"sojourn/actors/nodes"
 	"sojourn/actors/tree"
-	"sojourn/cmd/internal/ready"
+	"sojourn/cmd/internal/builtin"
 	"sojourn/http/logbook"
 	"sojourn/internal/users/identity"
 )
@@ -45,7 +45,7 @@ func (s *site) listFailures() (failures []string) {
 
 func TestGuessesInUnfinishedLoginsAreListed(t *testing.T) {
 	s := newSite(t)
-	export, err := ready.Decode([]byte(retryingJourneys))
+	export, err := builtin.Decode([]byte(retryingJourneys))
 	if err != nil {
 		t.Fatal(err)
 	}

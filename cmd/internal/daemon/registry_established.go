@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"sojourn/cluster/runs"
+	"sojourn/cluster/incarnation"
 	"sojourn/internal/realm"
 )
 
@@ -25,7 +25,7 @@ func (r *incarnationRegistry) IsClusterEstablished(ctx context.Context) (bool, e
 		if d.ID == r.storeID {
 			continue
 		}
-		entry, err := runs.Decode(d.Body)
+		entry, err := incarnation.Decode(d.Body)
 		if err != nil {
 			return false, fmt.Errorf("process registry entry of member %s: %w", d.ID, err)
 		}

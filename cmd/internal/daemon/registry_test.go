@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"sojourn/actors/journey"
+	"sojourn/cluster/incarnation"
 	"sojourn/cluster/placement"
-	"sojourn/cluster/runs"
 	"sojourn/http/api/apitest"
 	"sojourn/internal/realm"
 	"sojourn/internal/unavailable"
@@ -147,7 +147,7 @@ func TestRegistry(t *testing.T) {
 		}
 
 		// A backup of a time when an earlier run of A was there is restored.
-		old, _ := runs.Entry{}.Register("a0", time.Now())
+		old, _ := incarnation.Entry{}.Register("a0", time.Now())
 		put(t, r.store, realm.KindIncarnation, "A", old.Encode())
 		a.want(t, "after a restore", ids{"a1"}, "a0")
 	})

@@ -3,15 +3,15 @@ package e2e
 func clusterRules() importRules {
 	return importRules{
 		imports: map[string][]string{
-			"cluster/link":      {"internal/telemetry"},
-			"cluster/placement": {},
-			"cluster/runs":      {"cluster/placement"},
-			"cluster":           {"cluster/placement", "internal/telemetry"},
-			"cluster/simnet":    {},
+			"cluster/link":        {"internal/telemetry"},
+			"cluster/placement":   {},
+			"cluster/incarnation": {"cluster/placement"},
+			"cluster":             {"cluster/placement", "internal/telemetry"},
+			"cluster/simnet":      {},
 		},
 		pure: []string{
 			"cluster/placement",
-			"cluster/runs",
+			"cluster/incarnation",
 		},
 		libraries: map[string][]string{
 			"github.com/hashicorp/memberlist": {"cluster", "cluster/simnet"},

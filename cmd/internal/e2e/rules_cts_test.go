@@ -7,10 +7,10 @@ func ctsRules() importRules {
 			"cts/token":      {},
 			"cts/clientside": {"cts/session", "internal/realm"},
 			"cts/sessions":   {"cts/session", "cts/token", "cts/clientside", "internal/realm"},
-			"cts/grant":      {"cts/session", "cts/token", "cts/clientside", "internal/octets", "internal/users/identity", "internal/realm"},
-			"cts/record":     {"cts/session", "cts/token", "internal/octets", "internal/users/identity", "internal/realm"},
+			"cts/grant":      {"cts/session", "cts/token", "cts/clientside", "internal/codec", "internal/users/identity", "internal/realm"},
+			"cts/record":     {"cts/session", "cts/token", "internal/codec", "internal/users/identity", "internal/realm"},
 			"cts":            {"cluster/placement", "cts/session", "cts/token", "cts/record", "cts/internal/*", "internal/users/identity", "internal/users/password", "internal/realm", "internal/actorsystem", "internal/telemetry"},
-			"cts/internal/*": {"cluster/placement", "cluster/runs", "internal/octets", "internal/actorsystem", "internal/telemetry", "cts/session", "cts/token", "cts/record", "cts/internal/*", "internal/users/identity", "internal/realm"},
+			"cts/internal/*": {"cluster/placement", "cluster/incarnation", "internal/codec", "internal/actorsystem", "internal/telemetry", "cts/session", "cts/token", "cts/record", "cts/internal/*", "internal/users/identity", "internal/realm"},
 			"cts/ctstest":    {"cts"},
 		},
 		pure: []string{

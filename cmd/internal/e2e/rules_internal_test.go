@@ -24,7 +24,7 @@ func internalRules() importRules {
 			"internal/filter",
 			"internal/language",
 			"internal/mail",
-			"internal/octets",
+			"internal/codec",
 			"internal/realm",
 			"internal/realm/settings",
 			"internal/redact",

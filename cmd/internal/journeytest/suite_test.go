@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"sojourn/actors/tree"
-	"sojourn/cmd/internal/ready"
+	"sojourn/cmd/internal/builtin"
 )
 
 // suite reads a file of cases of testdata with its journeys.
@@ -109,7 +109,7 @@ cases:
 // A user who is signed in can change the password without entering the old one, as after a recent
 // login. A user who has a second factor is asked for it.
 func TestSignedInIsARecentLogin(t *testing.T) {
-	export, err := ready.Decode([]byte(`journeys:
+	export, err := builtin.Decode([]byte(`journeys:
   Change:
     nodes:
       New: {type: ValidatedPasswordNode, then: Store}

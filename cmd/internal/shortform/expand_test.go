@@ -168,7 +168,7 @@ func TestKeysAreFree(t *testing.T) {
 // Whatever is expanded can be read, and every mistake has a line.
 func FuzzExpand(f *testing.F) {
 	f.Add(gate)
-	ready, err := filepath.Glob("../ready/journeys/*.yaml")
+	ready, err := filepath.Glob("../builtin/journeys/*.yaml")
 	if err != nil || len(ready) == 0 {
 		f.Fatal(err)
 	}

@@ -1,7 +1,7 @@
 package membership
 
 import (
-	"sojourn/cluster/runs"
+	"sojourn/cluster/incarnation"
 	"sojourn/cts/record"
 	"sojourn/internal/realm"
 )
@@ -25,15 +25,15 @@ func (c *Cluster) refreshProtocols() {
 // readRegistryEntry returns a store's entry in the local copy of the process registry. It returns
 // false if there is none, or if the database cannot be read, in which case the member serves no
 // requests anyway.
-func (c *Cluster) readRegistryEntry(store string) (runs.Entry, bool) {
+func (c *Cluster) readRegistryEntry(store string) (incarnation.Entry, bool) {
 	value, found, err := c.readKey(record.DocumentKey(realm.KindIncarnation, realm.Root, store))
 	if err != nil || !found {
-		return runs.Entry{}, false
+		return incarnation.Entry{}, false
 	}
 	document, err := record.DecodeDocument(value)
 	if err != nil {
-		return runs.Entry{}, false
+		return incarnation.Entry{}, false
 	}
-	entry, err := runs.Decode(document.Body)
+	entry, err := incarnation.Decode(document.Body)
 	return entry, err == nil
 }

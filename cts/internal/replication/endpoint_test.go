@@ -8,8 +8,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"sojourn/cluster/incarnation"
 	"sojourn/cluster/placement"
-	"sojourn/cluster/runs"
 	"sojourn/cts/internal/replication"
 	"sojourn/cts/record"
 )
@@ -85,9 +85,9 @@ func TestAllSpeak(t *testing.T) {
 	}
 }
 
-type registry map[string]runs.Entry
+type registry map[string]incarnation.Entry
 
-func (r registry) find(store string) (runs.Entry, bool) {
+func (r registry) find(store string) (incarnation.Entry, bool) {
 	entry, ok := r[store]
 	return entry, ok
 }
@@ -97,12 +97,12 @@ func (r registry) find(store string) (runs.Entry, bool) {
 func TestAllSpeakUsesRegistry(t *testing.T) {
 	oldProcess := placement.Member{ID: "old", Store: "B", Protocol: placement.ProtocolOAuthGrants}
 	newProcess := placement.Member{ID: "new", Store: "B", Protocol: placement.Protocol}
-	notUpgraded := runs.Entry{Current: "old"}
-	upgraded := runs.Entry{Current: "new", Protocol: placement.Protocol, Retired: []runs.Retired{{ID: "old"}}}
+	notUpgraded := incarnation.Entry{Current: "old"}
+	upgraded := incarnation.Entry{Current: "new", Protocol: placement.Protocol, Retired: []incarnation.Retired{{ID: "old"}}}
 	for _, c := range []struct {
 		name           string
 		earlier, alive []placement.Member
-		entry          runs.Entry
+		entry          incarnation.Entry
 		want           bool
 	}{
 		{name: "never seen, not upgraded", entry: notUpgraded},

@@ -8,8 +8,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"sojourn/cluster/incarnation"
 	"sojourn/cluster/placement"
-	"sojourn/cluster/runs"
 	"sojourn/cts/record"
 )
 
@@ -27,7 +27,7 @@ type peerTracker struct {
 // RefreshPeers records which stores are alive, and recomputes the lowest protocol version of the
 // members in the applied raft configuration. lookupEntry returns a store's entry in the process
 // registry, or false if it has none.
-func (e *Endpoint) RefreshPeers(applied raft.Configuration, lookupEntry func(store string) (runs.Entry, bool)) {
+func (e *Endpoint) RefreshPeers(applied raft.Configuration, lookupEntry func(store string) (incarnation.Entry, bool)) {
 	t := &e.peerInfo
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -45,7 +45,7 @@ func (e *Endpoint) RefreshPeers(applied raft.Configuration, lookupEntry func(sto
 // findProtocol returns a store's protocol version from the best available source: its running
 // process, its entry in the process registry, or the process that was last seen. Without any of
 // these, it assumes this release's version.
-func (t *peerTracker) findProtocol(store string, peers []placement.Member, lookupEntry func(string) (runs.Entry, bool)) int {
+func (t *peerTracker) findProtocol(store string, peers []placement.Member, lookupEntry func(string) (incarnation.Entry, bool)) int {
 	sameStore := func(p placement.Member) bool { return p.Store == store }
 	older := func(p placement.Member) bool { return sameStore(p) && p.Protocol < placement.Protocol }
 	if slices.ContainsFunc(peers, sameStore) && !slices.ContainsFunc(peers, older) {

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"sojourn/http/logbook"
-	"sojourn/internal/octets"
+	"sojourn/internal/codec"
 )
 
 // activeLogin is a login in progress. Its steps are stored as encoded bytes to reduce garbage
@@ -30,7 +30,7 @@ func (e *activeLogin) appendStep(s logbook.Step) {
 	if len(e.steps) == maxSteps {
 		e.steps = slices.Delete(e.steps, maxSteps/2, maxSteps/2+1)
 	}
-	c := octets.NewEncoder(make([]byte, 0, 64+96*len(s.Nodes)), errInvalidStep)
+	c := codec.NewEncoder(make([]byte, 0, 64+96*len(s.Nodes)), errInvalidStep)
 	serializeStep(&c, &s)
 	encoded := c.Bytes() // encoding a step cannot fail
 	e.steps = append(e.steps, encoded)
@@ -46,7 +46,7 @@ func (e *activeLogin) toLogin(memberName string) *logbook.Login {
 	l := e.Login
 	l.Steps = make([]logbook.Step, len(e.steps), len(e.steps)+1)
 	for i, encoded := range e.steps {
-		c := octets.NewDecoder(encoded, errInvalidStep)
+		c := codec.NewDecoder(encoded, errInvalidStep)
 		c.ShareStrings()
 		l.Steps[i].Member = memberName
 		serializeStep(&c, &l.Steps[i])
@@ -56,7 +56,7 @@ func (e *activeLogin) toLogin(memberName string) *logbook.Login {
 
 // serializeStep encodes or decodes a login step, depending on the direction of c. The step's member
 // name is not included.
-func serializeStep(c *octets.Codec, s *logbook.Step) {
+func serializeStep(c *codec.Codec, s *logbook.Step) {
 	serializeTime(c, &s.At)
 	c.Serialize(&s.Request, &s.Client, (*string)(&s.Outcome), &s.Reason)
 	nodes := len(s.Nodes)
@@ -71,7 +71,7 @@ func serializeStep(c *octets.Codec, s *logbook.Step) {
 }
 
 // serializeTime encodes or decodes t as Unix nanoseconds, depending on the direction of c.
-func serializeTime(c *octets.Codec, t *time.Time) {
+func serializeTime(c *codec.Codec, t *time.Time) {
 	nanos := t.UnixNano()
 	if c.Serialize(&nanos); !c.IsEncoding() {
 		*t = time.Unix(0, nanos)

@@ -7,8 +7,8 @@ import (
 
 	"sojourn/actors/nodes"
 	"sojourn/actors/tree"
-	"sojourn/cmd/internal/ready"
-	"sojourn/cmd/internal/ready/readytest"
+	"sojourn/cmd/internal/builtin"
+	"sojourn/cmd/internal/builtin/builtintest"
 )
 
 // userSource specifies where a realm's users are stored.
@@ -115,9 +115,9 @@ func (s *server) createRealm(t *testing.T, c realmConfig) *realm {
 func loadJourneys(t *testing.T, release string) []tree.Journey {
 	t.Helper()
 	if release != currentRelease {
-		return readytest.LoadJourneys(t, release).Journeys
+		return builtintest.LoadJourneys(t, release).Journeys
 	}
-	all, err := ready.LoadAllJourneys()
+	all, err := builtin.LoadAllJourneys()
 	must(t, err)
 	return all.Journeys
 }

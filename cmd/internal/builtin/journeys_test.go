@@ -1,4 +1,4 @@
-package ready
+package builtin
 
 import (
 	"encoding/json"
@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"sojourn/actors/nodes"
-	"sojourn/actors/script/judge"
+	"sojourn/actors/script/scriptcheck"
 	"sojourn/actors/tree"
 	"sojourn/cmd/internal/journeytest"
 	"sojourn/internal/language"
@@ -52,7 +52,7 @@ func TestNothingIsWrong(t *testing.T) {
 				}
 			}
 			for _, s := range j.Scripts {
-				if faults, err := judge.NewInProcess().Check(t.Context(), s, nil); err != nil || len(faults) > 0 {
+				if faults, err := scriptcheck.NewInProcess().Check(t.Context(), s, nil); err != nil || len(faults) > 0 {
 					t.Errorf("%s: script %q: %v, %v", f.Name, s.Name, faults, err)
 				}
 			}

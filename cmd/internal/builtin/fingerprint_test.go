@@ -1,4 +1,4 @@
-package ready
+package builtin
 
 import (
 	"flag"
@@ -40,6 +40,6 @@ func TestVersionsAreRecorded(t *testing.T) {
 			t.Fatal(err)
 		}
 	default:
-		t.Errorf("versions.txt lacks these lines; run go test ./cmd/internal/ready -run Versions -rewrite\n%s", lines)
+		t.Errorf("versions.txt lacks these lines; run go test ./cmd/internal/builtin -run Versions -rewrite\n%s", lines)
 	}
 }

@@ -1,4 +1,4 @@
-package ready
+package builtin
 
 import (
 	"encoding/json"

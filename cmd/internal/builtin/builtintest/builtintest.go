@@ -1,6 +1,6 @@
-// Package readytest provides the built-in journeys of earlier releases, for tests of upgrades.
+// Package builtintest provides the built-in journeys of earlier releases, for tests of upgrades.
 // Its files are exact copies of what those releases shipped. Do not edit them.
-package readytest
+package builtintest
 
 import (
 	"embed"
@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"sojourn/actors/tree"
-	"sojourn/cmd/internal/ready"
+	"sojourn/cmd/internal/builtin"
 )
 
 //go:embed 0.2.0 0.3.0
@@ -44,7 +44,7 @@ func loadFile(t testing.TB, name string) tree.Export {
 	if err != nil {
 		t.Fatal(err)
 	}
-	decode := ready.Decode
+	decode := builtin.Decode
 	if data[0] == '{' {
 		decode = func(data []byte) (tree.Export, error) { return tree.DecodeExport(data) }
 	}

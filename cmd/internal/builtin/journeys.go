@@ -1,4 +1,4 @@
-// Package ready provides the built-in journeys, each in a YAML file as an operator would write it.
+// Package builtin provides the built-in journeys, each in a YAML file as an operator would write it.
 //
 // A file's name is the argument that "sojourn journeys add" takes, and its test cases are in the
 // file of the same name in the directory cases. Inner journeys that several files share are in
@@ -6,7 +6,7 @@
 //
 // PlanUpdate finds stored copies that an earlier release shipped, by the fingerprints in
 // versions.txt.
-package ready
+package builtin
 
 import (
 	"embed"

@@ -1,4 +1,4 @@
-// Package runs defines the process registry, which the replicated store uses to record which server
+// Package incarnation defines the process registry, which the replicated store uses to record which server
 // processes have definitely exited. An incarnation is one server process from start to exit, and is
 // retired once it has exited. The registry lists the current and retired incarnations of each data
 // directory. The package also defines the document that replaces a login's replica set after the
@@ -7,7 +7,7 @@
 // The package is pure: it only encodes, decodes and updates documents, and the daemon decides when
 // to write them. An Entry is written by the process that has locked the data directory, by an
 // operator who removes a member, and by the raft leader for directories that have left the cluster.
-package runs
+package incarnation
 
 import (
 	"encoding/hex"

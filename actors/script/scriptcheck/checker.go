@@ -1,5 +1,5 @@
-// Package judge checks scripts statically, to find problems before the scripts run.
-package judge
+// Package scriptcheck checks scripts statically, to find problems before the scripts run.
+package scriptcheck
 
 import (
 	"cmp"

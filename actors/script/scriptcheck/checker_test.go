@@ -1,4 +1,4 @@
-package judge_test
+package scriptcheck_test
 
 import (
 	"encoding/base64"
@@ -7,11 +7,11 @@ import (
 	"strings"
 	"testing"
 
-	"sojourn/actors/script/judge"
+	"sojourn/actors/script/scriptcheck"
 	"sojourn/actors/tree"
 )
 
-var local = judge.NewInProcess()
+var local = scriptcheck.NewInProcess()
 
 func stored(name, text, evaluator, context string) tree.Script {
 	return tree.Script{Name: name, Language: "JAVASCRIPT", Text: text, Attributes: map[string]json.RawMessage{

@@ -1,4 +1,4 @@
-package runs_test
+package incarnation_test
 
 import (
 	"encoding/json"
@@ -11,14 +11,14 @@ import (
 
 	"pgregory.net/rapid"
 
+	"sojourn/cluster/incarnation"
 	"sojourn/cluster/placement"
-	"sojourn/cluster/runs"
 )
 
 var noon = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
 func TestFolder(t *testing.T) {
-	var f runs.Entry
+	var f incarnation.Entry
 	begin := func(id placement.MemberID, want bool) {
 		t.Helper()
 		next, changed := f.Register(id, noon)
@@ -66,11 +66,11 @@ func TestFolder(t *testing.T) {
 
 // TestRetiredRunsAreForgotten: after a day, and the oldest of too many.
 func TestRetiredRunsAreForgotten(t *testing.T) {
-	var f runs.Entry
-	for i := range runs.MaxRetired + 10 {
+	var f incarnation.Entry
+	for i := range incarnation.MaxRetired + 10 {
 		f, _ = f.Register(placement.MemberID(fmt.Sprint("run", i)), noon.Add(time.Duration(i)*time.Minute))
 	}
-	if len(f.Retired) != runs.MaxRetired || f.IsRetired("run8") || !f.IsRetired("run9") || !f.IsRetired("run72") || f.IsRetired("run73") {
+	if len(f.Retired) != incarnation.MaxRetired || f.IsRetired("run8") || !f.IsRetired("run9") || !f.IsRetired("run72") || f.IsRetired("run73") {
 		t.Errorf("%d runs are remembered, the first %v", len(f.Retired), f.Retired[0])
 	}
 	if len(f.Encode()) > 16<<10 {
@@ -92,14 +92,14 @@ func TestRetiredRunsAreForgotten(t *testing.T) {
 // current again, at most one is current, and values are not shared.
 func TestHistory(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		var f runs.Entry
+		var f incarnation.Entry
 		over := map[placement.MemberID]bool{}
 		now := noon
 		for range rapid.IntRange(0, 30).Draw(t, "steps") {
 			now = now.Add(time.Second)
 			id := placement.MemberID(rapid.SampledFrom([]string{"a", "b", "c", "d", "e"}).Draw(t, "run"))
 			before := string(f.Encode())
-			var next runs.Entry
+			var next incarnation.Entry
 			was := f.Current
 			if rapid.Bool().Draw(t, "retire") {
 				next, _ = f.Retire(id, now)
@@ -122,7 +122,7 @@ func TestHistory(t *testing.T) {
 					t.Fatalf("%s is not over in %s", id, f.Encode())
 				}
 			}
-			again, err := runs.Decode(f.Encode())
+			again, err := incarnation.Decode(f.Encode())
 			if err != nil || string(again.Encode()) != string(f.Encode()) {
 				t.Fatalf("%s became %s, %v", f.Encode(), again.Encode(), err)
 			}
@@ -131,15 +131,15 @@ func TestHistory(t *testing.T) {
 }
 
 func TestCollect(t *testing.T) {
-	a, _ := runs.Entry{}.Register("a1", noon)
+	a, _ := incarnation.Entry{}.Register("a1", noon)
 	a, _ = a.Register("a2", noon)
-	b, _ := runs.Entry{}.Register("b1", noon)
-	c, _ := runs.Entry{}.Register("c1", noon)
+	b, _ := incarnation.Entry{}.Register("b1", noon)
+	c, _ := incarnation.Entry{}.Register("c1", noon)
 	c, _ = c.Retire("c1", noon)
 	// An old backup may say that a run is current which another folder's
 	// document knows to be over.
-	d, _ := runs.Entry{}.Register("c1", noon)
-	r := runs.NewRegistry([]runs.Entry{b, a, c, d})
+	d, _ := incarnation.Entry{}.Register("c1", noon)
+	r := incarnation.NewRegistry([]incarnation.Entry{b, a, c, d})
 	if got := r.Current(); !slices.Equal(got, []placement.MemberID{"a2", "b1"}) {
 		t.Errorf("current are %v", got)
 	}
@@ -148,32 +148,32 @@ func TestCollect(t *testing.T) {
 			t.Errorf("%s is dead: %t", id, r.IsRetired(id))
 		}
 	}
-	var none runs.Registry
+	var none incarnation.Registry
 	if none.IsRetired("a1") || len(none.Current()) != 0 {
 		t.Error("an empty registry knows something")
 	}
 }
 
 func TestFounding(t *testing.T) {
-	f := runs.ReplicaChoice{Set: []placement.MemberID{"2f", "3a"}, Expires: noon.Add(5 * time.Minute)}
+	f := incarnation.ReplicaChoice{Set: []placement.MemberID{"2f", "3a"}, Expires: noon.Add(5 * time.Minute)}
 	const want = `{"set":["2f","3a"],"expires":"2026-03-01T12:05:00Z"}`
 	if got := string(f.Encode()); got != want {
 		t.Errorf("encoded as %s, want %s", got, want)
 	}
-	got, err := runs.DecodeReplicaChoice([]byte(want))
+	got, err := incarnation.DecodeReplicaChoice([]byte(want))
 	if err != nil || !slices.Equal(got.Set, f.Set) || !got.Expires.Equal(f.Expires) {
 		t.Errorf("decoded as %+v, %v", got, err)
 	}
 	if f.IsStale(noon.Add(15*time.Minute)) || !f.IsStale(noon.Add(16*time.Minute)) {
 		t.Error("kept for another time than the grace")
 	}
-	if id := runs.ReplicaChoiceID([16]byte{1, 15: 0xff}); id != "010000000000000000000000000000ff" {
+	if id := incarnation.ReplicaChoiceID([16]byte{1, 15: 0xff}); id != "010000000000000000000000000000ff" {
 		t.Errorf("id %s", id)
 	}
 }
 
 func TestFormat(t *testing.T) {
-	f, _ := runs.Entry{}.Register("1e", noon)
+	f, _ := incarnation.Entry{}.Register("1e", noon)
 	f, _ = f.Register("2f", noon.Add(time.Second))
 	const want = `{"current":"2f","since":"2026-03-01T12:00:01Z","retired":[{"id":"1e","at":"2026-03-01T12:00:01Z"}]}`
 	if got := string(f.Encode()); got != want {
@@ -189,7 +189,7 @@ func TestFormat(t *testing.T) {
 		"current and over":       `{"current":"a","retired":[{"id":"a"}]}`,
 		"a time that is no time": `{"current":"a","since":"noon"}`,
 	} {
-		if _, err := runs.Decode([]byte(body)); !errors.Is(err, runs.ErrFormat) {
+		if _, err := incarnation.Decode([]byte(body)); !errors.Is(err, incarnation.ErrFormat) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -201,7 +201,7 @@ func TestFormat(t *testing.T) {
 		"a long id": `{"set":["` + long + `"],"expires":"2026-03-01T12:05:00Z"}`,
 		"too many":  `{"set":["` + strings.Repeat(`a","`, 16) + `a"],"expires":"2026-03-01T12:05:00Z"}`,
 	} {
-		if _, err := runs.DecodeReplicaChoice([]byte(body)); !errors.Is(err, runs.ErrFormat) {
+		if _, err := incarnation.DecodeReplicaChoice([]byte(body)); !errors.Is(err, incarnation.ErrFormat) {
 			t.Errorf("founding, %s: %v", name, err)
 		}
 	}
@@ -212,14 +212,14 @@ func FuzzDecode(f *testing.F) {
 	f.Add([]byte(`{"set":["2f","3a"],"expires":"2026-03-01T12:05:00Z"}`))
 	f.Add([]byte(`{"set":["2f"],"expires":"9999-12-31T23:59:59-01:00"}`))
 	f.Fuzz(func(t *testing.T, body []byte) {
-		if folder, err := runs.Decode(body); err == nil {
+		if folder, err := incarnation.Decode(body); err == nil {
 			if !json.Valid(folder.Encode()) {
 				t.Errorf("%q is stored as %q", body, folder.Encode())
 			}
 			_, _ = folder.Register("self", noon)
 		}
-		if founding, err := runs.DecodeReplicaChoice(body); err == nil {
-			if again, err := runs.DecodeReplicaChoice(founding.Encode()); err != nil || len(again.Set) != len(founding.Set) {
+		if founding, err := incarnation.DecodeReplicaChoice(body); err == nil {
+			if again, err := incarnation.DecodeReplicaChoice(founding.Encode()); err != nil || len(again.Set) != len(founding.Set) {
 				t.Errorf("%q became %+v, %v", body, again, err)
 			}
 		}

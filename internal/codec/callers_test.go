@@ -1,4 +1,4 @@
-package octets_test
+package codec_test
 
 import (
 	"encoding/json"
@@ -17,7 +17,7 @@ import (
 	"testing"
 )
 
-const self = "sojourn/internal/octets"
+const self = "sojourn/internal/codec"
 
 // TestCallersPassWhatThereIsAFormFor: Pass takes any value, and panics at one that it has no form
 // for. So the types of all that the program passes are looked up here.
@@ -76,7 +76,7 @@ func TestCallersPassWhatThereIsAFormFor(t *testing.T) {
 	visit(own[at], func(info *types.Info, n ast.Node) bool {
 		switch n := n.(type) {
 		case *ast.FuncDecl:
-			return n.Name.Name == "Pass"
+			return n.Name.Name == "Serialize"
 		case *ast.CaseClause:
 			for _, of := range n.List {
 				known = append(known, info.Types[of].Type)
@@ -95,7 +95,7 @@ func TestCallersPassWhatThereIsAFormFor(t *testing.T) {
 			if method == nil || info.Selections[method] == nil {
 				return true
 			}
-			if f, ok := info.Selections[method].Obj().(*types.Func); !ok || f.FullName() != "(*"+self+".Form).Pass" {
+			if f, ok := info.Selections[method].Obj().(*types.Func); !ok || f.FullName() != "(*"+self+".Codec).Serialize" {
 				return true
 			}
 			calls++

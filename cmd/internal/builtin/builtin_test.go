@@ -1,23 +1,23 @@
-package ready_test
+package builtin_test
 
 import (
 	"slices"
 	"testing"
 
 	"sojourn/actors/tree"
-	"sojourn/cmd/internal/ready"
-	"sojourn/cmd/internal/ready/readytest"
+	"sojourn/cmd/internal/builtin"
+	"sojourn/cmd/internal/builtin/builtintest"
 )
 
 // The server requires an enrolled second factor only in the journeys that it recognizes as built-in.
 func TestServerRecognizesBuiltInJourneys(t *testing.T) {
-	current, err := ready.LoadAllJourneys()
+	current, err := builtin.LoadAllJourneys()
 	if err != nil {
 		t.Fatal(err)
 	}
 	accountJourneys := []string{"AddAuthenticatorApp", "AddPasskey", "AddPhone", "AddProvider", "UpdateMail", "UpdatePassword"}
 	for release, export := range map[string]tree.Export{
-		"this release": current, "0.3.0": readytest.LoadJourneys(t, "0.3.0"), "0.2.0": readytest.LoadJourneys(t, "0.2.0"),
+		"this release": current, "0.3.0": builtintest.LoadJourneys(t, "0.3.0"), "0.2.0": builtintest.LoadJourneys(t, "0.2.0"),
 	} {
 		if len(export.Journeys) == 0 {
 			t.Errorf("%s has no journeys", release)

@@ -1,7 +1,7 @@
-// Package octets implements the binary encoding of store commands, records and messages between
+// Package codec implements the binary encoding of store commands, records and messages between
 // members. The encoder is deterministic: it writes each value in exactly one way, so encoded values
 // can be compared byte for byte. The decoder rejects overlong varints and unknown flags.
-package octets
+package codec
 
 import (
 	"encoding/binary"
@@ -152,7 +152,7 @@ func (c *Codec) Serialize(values ...any) {
 		case *any:
 			c.serializeAny(v)
 		default:
-			panic("octets: no encoding for " + reflect.TypeOf(v).String())
+			panic("codec: no encoding for " + reflect.TypeOf(v).String())
 		}
 	}
 }
