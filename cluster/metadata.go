@@ -10,21 +10,25 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/hashicorp/memberlist"
+
 	"sojourn/cluster/placement"
 )
 
-// These constants limit the fields of a member's gossip metadata, so that the encoding always fits
-// memberlist's limit of 512 bytes.
+// These constants limit the fields of a member's gossip metadata and its encoded size. The field
+// limits add up to more than maxMetadataSize, but a server stays below it, because its store ID has
+// 32 bytes and its HTTP address is an IP address.
 const (
 	maxID      = 64
 	maxName    = 63
 	maxStore   = 64
 	maxAddress = 160
+	maxZone    = 63
 	maxExpect  = 255
 
 	metadataVersion   = 1
 	metadataFixedSize = 1 + 1 + 2 + 2 + 1 + 16 + 8
-	maxMetadataSize   = metadataFixedSize + 4 + maxName + maxStore + 2*maxAddress
+	maxMetadataSize   = memberlist.MetaMaxSize
 )
 
 const (
@@ -34,6 +38,9 @@ const (
 	// diskShift is the bit position of the two-bit disk space level in the flags byte.
 	diskShift = 3
 	maxDisk   = 3
+
+	flagStandby     = 1 << 5
+	flagClockSkewed = 1 << 6
 )
 
 // metadata is what a member gossips about itself: its placement.Member plus fields that only this
@@ -58,12 +65,14 @@ var errMetadata = errors.New("invalid member metadata")
 // are, in order:
 //
 //   - the format version (1 byte)
-//   - flags (bit 0 draining, bit 1 leaving, bit 2 starting, bits 3 and 4 disk level)
+//   - flags (bit 0 draining, bit 1 leaving, bit 2 starting, bits 3 and 4 disk level, bit 5
+//     standby, bit 6 clock skewed)
 //   - the oldest and newest protocol versions (2 bytes each)
 //   - the expected cluster size (1 byte)
 //   - the cluster ID (16 bytes)
 //   - the start time in microseconds since 1970 (8 bytes)
 //   - the store ID, name, address and HTTP address, each prefixed with a one-byte length
+//   - the zone with a one-byte length, only if the member has a zone
 func (md metadata) encode() ([]byte, error) {
 	if err := md.validate(); err != nil {
 		return nil, err
@@ -79,6 +88,12 @@ func (md metadata) encode() ([]byte, error) {
 	if m.Starting {
 		flags |= flagStarting
 	}
+	if m.Standby {
+		flags |= flagStandby
+	}
+	if m.ClockSkewed {
+		flags |= flagClockSkewed
+	}
 	flags |= byte(m.Disk) << diskShift //nolint:gosec // validate has checked the range
 	b := make([]byte, 0, maxMetadataSize)
 	b = append(b, metadataVersion, flags)
@@ -87,11 +102,29 @@ func (md metadata) encode() ([]byte, error) {
 	b = append(b, byte(m.Expect))                                   //nolint:gosec // validate has checked the range
 	b = append(b, m.Cluster[:]...)
 	b = binary.BigEndian.AppendUint64(b, uint64(md.started.UnixMicro())) //nolint:gosec // validate has checked the range
-	for _, s := range []string{m.Store, m.Name, m.Address, m.HTTP} {
+	for _, s := range md.stringFields() {
 		b = append(b, byte(len(s))) //nolint:gosec // validate has checked the length
 		b = append(b, s...)
 	}
 	return b, nil
+}
+
+// stringFields returns the length-prefixed fields in the order of the wire format.
+func (md metadata) stringFields() []string {
+	m := md.member
+	fields := []string{m.Store, m.Name, m.Address, m.HTTP}
+	if m.Zone != "" {
+		fields = append(fields, m.Zone)
+	}
+	return fields
+}
+
+func (md metadata) encodedSize() int {
+	size := metadataFixedSize
+	for _, s := range md.stringFields() {
+		size += 1 + len(s)
+	}
+	return size
 }
 
 // decodeMetadata parses and validates the gossip metadata of the member id. It ignores trailing
@@ -108,17 +141,22 @@ func decodeMetadata(id string, b []byte) (metadata, error) {
 		leaving:        b[1]&flagLeaving != 0,
 		started:        time.UnixMicro(int64(binary.BigEndian.Uint64(b[23:]))), //nolint:gosec // validate rejects a value that overflows
 		member: placement.Member{
-			ID:       placement.MemberID(id),
-			Draining: b[1]&flagDraining != 0,
-			Starting: b[1]&flagStarting != 0,
-			Disk:     int(b[1] >> diskShift & maxDisk),
-			Protocol: int(binary.BigEndian.Uint16(b[4:])),
-			Expect:   int(b[6]),
-			Cluster:  [16]byte(b[7:23]),
+			ID:          placement.MemberID(id),
+			Draining:    b[1]&flagDraining != 0,
+			Starting:    b[1]&flagStarting != 0,
+			Standby:     b[1]&flagStandby != 0,
+			ClockSkewed: b[1]&flagClockSkewed != 0,
+			Disk:        int(b[1] >> diskShift & maxDisk),
+			Protocol:    int(binary.BigEndian.Uint16(b[4:])),
+			Expect:      int(b[6]),
+			Cluster:     [16]byte(b[7:23]),
 		},
 	}
 	b = b[metadataFixedSize:]
-	for _, s := range []*string{&md.member.Store, &md.member.Name, &md.member.Address, &md.member.HTTP} {
+	for _, s := range []*string{&md.member.Store, &md.member.Name, &md.member.Address, &md.member.HTTP, &md.member.Zone} {
+		if len(b) == 0 && s == &md.member.Zone { // The zone is optional.
+			break
+		}
 		if len(b) == 0 || len(b)-1 < int(b[0]) {
 			return metadata{}, fmt.Errorf("%w: truncated", errMetadata)
 		}
@@ -135,10 +173,13 @@ func (md metadata) validate() error {
 	for _, f := range []struct {
 		name, value string
 		limit       int
-	}{{"id", string(m.ID), maxID}, {"name", m.Name, maxName}, {"store", m.Store, maxStore}, {"address", m.Address, maxAddress}, {"http address", m.HTTP, maxAddress}} {
+	}{{"id", string(m.ID), maxID}, {"name", m.Name, maxName}, {"store", m.Store, maxStore}, {"address", m.Address, maxAddress}, {"http address", m.HTTP, maxAddress}, {"zone", m.Zone, maxZone}} {
 		if err := checkPrintable(f.value, f.limit); err != nil {
 			return fmt.Errorf("%w: %s %w", errMetadata, f.name, err)
 		}
+	}
+	if size := md.encodedSize(); size > maxMetadataSize {
+		return fmt.Errorf("%w: %d bytes, the maximum is %d", errMetadata, size, maxMetadataSize)
 	}
 	if m.ID == "" {
 		return fmt.Errorf("%w: no id", errMetadata)

@@ -29,6 +29,7 @@ func sample() metadata {
 
 func TestRecordTravels(t *testing.T) {
 	want := sample()
+	want.member.Zone, want.member.Standby, want.member.ClockSkewed = "northamerica-northeast1-a", true, true
 	b, err := want.encode()
 	if err != nil {
 		t.Fatal(err)
@@ -46,7 +47,7 @@ func TestRecordTravels(t *testing.T) {
 
 // TestRecordIsNeverTooLong: memberlist panics at 513 bytes.
 func TestRecordIsNeverTooLong(t *testing.T) {
-	if maxMetadataSize >= memberlist.MetaMaxSize {
+	if maxMetadataSize > memberlist.MetaMaxSize {
 		t.Fatalf("a record may have %d bytes, memberlist takes %d", maxMetadataSize, memberlist.MetaMaxSize)
 	}
 	rapid.Check(t, func(t *rapid.T) {
@@ -56,6 +57,7 @@ func TestRecordIsNeverTooLong(t *testing.T) {
 		r := sample()
 		r.member.ID = placement.MemberID(text("id", 80))
 		r.member.Name, r.member.Store = text("name", 80), text("store", 80)
+		r.member.Zone = text("zone", 80)
 		r.member.Address, r.member.HTTP = text("address", 200)+":1", text("http", 200)+":1"
 		b, err := r.encode()
 		if err != nil {
@@ -70,6 +72,17 @@ func TestRecordIsNeverTooLong(t *testing.T) {
 	})
 }
 
+// A server with the longest name, address and zone that the configuration allows can gossip.
+func TestLongestServerMetadataFits(t *testing.T) {
+	md := sample()
+	md.member.Name, md.member.Zone = strings.Repeat("n", maxName), strings.Repeat("z", maxZone)
+	md.member.Address = strings.Repeat("a", maxAddress-2) + ":1"
+	md.member.HTTP = "[fe80:1111:2222:3333:4444:5555:6666:7777%interface-name0]:65535"
+	if _, err := md.encode(); err != nil {
+		t.Fatal(err)
+	}
+}
+
 func TestRecordRefused(t *testing.T) {
 	for _, c := range []struct {
 		name  string
@@ -79,6 +92,7 @@ func TestRecordRefused(t *testing.T) {
 		{"no id", func(r *metadata) { r.member.ID = "" }, "no id"},
 		{"long id", func(r *metadata) { r.member.ID = placement.MemberID(strings.Repeat("i", 65)) }, "id has 65 bytes"},
 		{"long name", func(r *metadata) { r.member.Name = strings.Repeat("n", 64) }, "name has 64 bytes"},
+		{"long zone", func(r *metadata) { r.member.Zone = strings.Repeat("z", 64) }, "zone has 64 bytes"},
 		{"line break in name", func(r *metadata) { r.member.Name = "a\nb" }, "unprintable character '\\n'"},
 		{"name not UTF-8", func(r *metadata) { r.member.Name = "\xff" }, "is not UTF-8"},
 		{"no address", func(r *metadata) { r.member.Address = "" }, "address"},

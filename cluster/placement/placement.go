@@ -38,13 +38,19 @@ type Member struct {
 	// Disk is the member's disk space level: 0 if there is enough space, 1 if new data is rejected,
 	// and 2 if all writes are rejected.
 	Disk int
+	// Zone is the member's availability zone, or empty if the operator has not set one.
+	Zone string
+	// Standby is true for a member of a standby site for disaster recovery.
+	Standby bool
+	// ClockSkewed is true while the member's clock is far from that of the majority.
+	ClockSkewed bool
 
 	idHash uint64
 }
 
-// IsActive reports whether the member is neither starting up nor shutting down, so that it can own
-// keys or become the leader.
-func (m *Member) IsActive() bool { return !m.Draining && !m.Starting }
+// IsActive reports whether the member can own keys or become the leader: it is not starting up,
+// shutting down or on standby, and its clock is right.
+func (m *Member) IsActive() bool { return !m.Draining && !m.Starting && !m.Standby && !m.ClockSkewed }
 
 // View is an immutable snapshot of the members that one member considers alive. The zero View has
 // no members.

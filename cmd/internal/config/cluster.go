@@ -30,6 +30,9 @@ func (c Config) validateCluster(v *validator) {
 	cluster := c.Cluster
 	v.checkRange("cluster.expect", cluster.Expect, 1, maxExpect)
 	v.checkRange("cluster.slow", cluster.TimeoutFactor, 1, maxTimeoutFactor)
+	if !regexp.MustCompile(`^[A-Za-z0-9._:-]{0,63}$`).MatchString(cluster.Zone) {
+		v.addProblem("cluster.zone", "%q is not a zone name: use up to 63 letters, digits, dots, colons, hyphens and underscores", cluster.Zone)
+	}
 	some, all := cluster.TLSCert+cluster.TLSKey+cluster.TLSCA != "", cluster.TLSCert != "" && cluster.TLSKey != "" && cluster.TLSCA != ""
 	switch {
 	case some && !all:
@@ -38,7 +41,7 @@ func (c Config) validateCluster(v *validator) {
 		v.addProblem("cluster.tlsCert", "has no effect on a single server: set cluster.addr, or remove the certificate")
 	}
 	if cluster.Addr == "" {
-		if len(cluster.Join) > 0 || cluster.Expect > 1 || cluster.Advertise != "" {
+		if len(cluster.Join) > 0 || cluster.Expect > 1 || cluster.Advertise != "" || cluster.Standby {
 			v.addProblem("cluster.addr", "is required to connect to other members: set it, or pass --cluster HOST:PORT")
 		}
 		return

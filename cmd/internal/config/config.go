@@ -142,6 +142,11 @@ type Cluster struct {
 	// list, it waits for an existing cluster. A member whose data directory already belongs to a
 	// cluster never bootstraps. Default 1.
 	Expect int `yaml:"expect"`
+	// Zone is the member's availability zone: up to 63 letters, digits and the characters . _ : and
+	// -. Default: none.
+	Zone string `yaml:"zone"`
+	// Standby makes this member part of a standby site for disaster recovery. Default false.
+	Standby bool `yaml:"standby"`
 	// TimeoutFactor multiplies all timeouts and intervals between members, from 1 to 10, for hosts
 	// or networks that stall. A failed member is detected correspondingly later. Use the same value
 	// on all members. Default 1.

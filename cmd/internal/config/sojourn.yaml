@@ -106,6 +106,12 @@ cluster:
   # With 1 and a cluster.join list, it waits to join an existing cluster. A member
   # that already belongs to a cluster never bootstraps a new one.
   expect: 1
+  # Availability zone of this member, such as eu-west-1a. With members in three or
+  # more zones, the cluster survives the loss of one zone.
+  zone: ""
+  # Run this member in a standby site for disaster recovery. It receives all stored
+  # data, but does not vote or serve logins.
+  standby: false
   # Multiplier for all timeouts between members, from 1 to 10. Raise it for slow
   # hosts or networks; failures are then detected later. Use the same value on all members.
   slow: 1

@@ -116,7 +116,7 @@ func openLinks(c linksConfig) (_ *memberLinks, err error) {
 	_, _ = rand.Read(id) // crypto/rand.Read never fails
 	l.self = placement.Member{
 		ID: placement.MemberID(fmt.Sprintf("%x", id)), Name: c.Name, Expect: c.Expect, Protocol: protocol,
-		Starting: true,
+		Zone: c.Zone, Standby: c.Standby, Starting: true,
 	}
 	if c.Addr != "" {
 		if err := l.openPort(c.Cluster); err != nil {
@@ -287,6 +287,11 @@ func (l *memberLinks) Announce(change func(*placement.Member)) {
 			l.config.Log.Error("cannot announce this member's state to the other members", "err", err)
 		}
 	}
+}
+
+// AnnounceClockSkewed gossips whether this member's clock is far from that of the majority.
+func (l *memberLinks) AnnounceClockSkewed(skewed bool) {
+	l.Announce(func(m *placement.Member) { m.ClockSkewed = skewed })
 }
 
 const leaveTimeout = time.Second
