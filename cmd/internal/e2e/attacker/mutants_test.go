@@ -56,20 +56,20 @@ var mutants = []mutant{
 		{loginFile, "return replaced || emailChanged ||", "return replaced || emailChanged && false ||"},
 	}},
 	{"cookies ignore the marker", revocationRule, "got a session from RememberMe", []edit{
-		{"actors/effect/cookies.go", ", who.Revocation().RevokesToken(opened.Cookie.Seen):", ":"},
+		{"actors/effect/cookies.go", ", user.Revocation().RevokesToken(opened.Cookie.Seen):", ":"},
 	}},
 	{"grants ignore the marker", revocationRule, "token", []edit{
 		{"cts/grant/binding.go", "|| marker.RevokesToken(seen)", "|| marker.RevokesToken(seen) && false"},
 	}},
 
 	{"logins need no second factor", strongestRule, "got a session", []edit{
-		{enforceFile, "settings.MFA.Mode == realm.MFABuiltIn && r.plan.builtIn", "false"},
+		{enforceFile, "settings.MFA.Mode == realm.MFABuiltIn && e.plan.builtIn", "false"},
 	}},
 	{"journeys change an account with any login", strongestRule, "(changed|added|linked) .* with", []edit{
 		{enforceFile, "if env.MixedCluster || !env.Settings.Account.StrongestLogin {", "if true {"},
 	}},
 	{"REST calls change an account with any recent login", strongestRule, "(changed|added|removed|replaced|linked) .* with", []edit{
-		{"http/api/account.go", "gap := account.Check(who, account.SessionProof(caller), need)", "gap := account.Check(who, account.SessionProof(caller), account.Requirement{Since: need.Since})"},
+		{"http/api/account.go", "gap := account.Check(user, account.SessionProof(caller), required)", "gap := account.Check(user, account.SessionProof(caller), account.Requirement{Since: required.Since})"},
 	}},
 	{"the email address is not protected", strongestRule, "changed the email address", []edit{
 		{"actors/account/diff.go", "return c.Password || c.Email ||", "return c.Password ||"},
@@ -78,11 +78,11 @@ var mutants = []mutant{
 		{checkFile, "methods = append(methods, Push)", "continue"},
 	}},
 	{"any login is recent enough", strongestRule, "(changed|added|removed|replaced|linked) .* with", []edit{
-		{checkFile, "if s.Account.Fresh > 0 {", "if false {"},
+		{checkFile, "if settings.Account.MaxAuthAge > 0 {", "if false {"},
 	}},
 
 	{"journeys ignore the policy", policyRule, "got a session", []edit{
-		{enforceFile, " || account.PolicyRequiresMFA(settings, who)", ""},
+		{enforceFile, " || account.PolicyRequiresMFA(settings, user)", ""},
 	}},
 	{"the policy ignores groups", policyRule, "", []edit{
 		{"internal/realm/mfa.go", "|| slices.ContainsFunc(groups, m.includesGroup)", ""},
@@ -91,46 +91,46 @@ var mutants = []mutant{
 		{"internal/realm/mfa.go", "|| m.Role > User && role >= m.Role ||", "||"},
 	}},
 	{"account journeys act as a login", policyRule, "(got a session from (Add|Update)|without a session)", []edit{
-		{enforceFile, "case r.plan.managesAccount:", "case false:"},
-		{enforceFile, "isLogin := !r.plan.managesAccount && (", "isLogin := ("},
+		{enforceFile, "case e.plan.managesAccount:", "case false:"},
+		{enforceFile, "isLogin := !e.plan.managesAccount && (", "isLogin := ("},
 	}},
 	{"authorization ignores the client's requirement", policyRule, `got a code for the client "mfa"`, []edit{
-		{"http/oauth2/login.go", "need.MFA = need.MFA || v.client.RequireMFA", ""},
+		{"http/oauth2/login.go", "need.MFA = need.MFA || f.client.RequireMFA", ""},
 	}},
 	{"the token endpoint ignores the policy", policyRule, "got tokens", []edit{
-		{"http/oauth2/token.go", " || account.PolicyRequiresMFA(e.r.Settings, u.Identity)", ""},
+		{"http/oauth2/token.go", " || account.PolicyRequiresMFA(tr.r.Settings, u.Identity)", ""},
 	}},
 	{"acr_values replaces the client's journey", policyRule, "without the client's journey", []edit{
-		{"http/oauth2/auth_request.go", "w.clientJourney = c.Journey", `w.clientJourney = ""`},
+		{"http/oauth2/auth_request.go", "vr.clientJourney = client.Journey", `vr.clientJourney = ""`},
 	}},
 
 	{"codes are limited only by account lockout", guessRule, "wrong guesses in a row", []edit{
 		{"internal/users/identity/permit.go", "Enabled: true, Failures: maxCodeFailures,", "Enabled: true, Failures: 100 * maxCodeFailures,"},
 	}},
 	{"a correct code clears the failures of all codes", guessRule, "", []edit{
-		{codesFile, "\tif who.Locked(time.Now()) {", "\tif e.UnlockCodes(ctx, r, who.Name) == nil && who.Locked(time.Now()) {"},
+		{codesFile, "\tif user.Locked(time.Now()) {", "\tif e.UnlockCodes(ctx, r, user.Name) == nil && user.Locked(time.Now()) {"},
 	}},
 	{"any login clears wrong passwords", guessRule, "correct guess for {password}", []edit{
 		{"actors/journey/completion.go", "(used.Has(account.Password) && !used.Has(account.RememberMe) || ownCheck)", "(ownCheck || true)"},
 	}},
 	{"a wrong password counts only when its login ends", livenessRule, "could not complete", []edit{
-		{"internal/users/userstore/lockout.go", "if verdict == identity.Wrong {\n", "if verdict == identity.Wrong && a.realm == identity.Strangers {\n"},
-		{"internal/users/userstore/lockout.go", "if err == nil && verdict == identity.Wrong && !settle.Counted(now) {", "if false {"},
+		{"internal/users/userstore/lockout.go", "if result == identity.Wrong {\n", "if result == identity.Wrong && pc.realm == identity.PseudoRealm {\n"},
+		{"internal/users/userstore/lockout.go", "if err == nil && result == identity.Wrong && !settle.WasCounted(current) {", "if false {"},
 	}},
 	{"a password reset leaves the lockout", livenessRule, "could not complete (ResetPassword|Login)", []edit{
 		{editorFile, "change.Status = identity.Active", "change.Status = \"\""},
 	}},
 
 	{"an encrypted device counts as absent", unreadableRule, "", []edit{
-		{checkFile, "case len(values) == 0:", "case len(values) == 0, len(factor.Of(who, factor.Kind(name))) == 0:"},
-		{"actors/nodes/mfa_storage.go", "if len(all) == 0 && len(who.Values(string(kind))) > 0 {", "if false {"},
+		{checkFile, "case len(values) == 0:", "case len(values) == 0, len(factor.Devices(user, factor.Kind(name))) == 0:"},
+		{"actors/nodes/mfa_storage.go", "if len(all) == 0 && len(user.Values(string(kind))) > 0 {", "if false {"},
 	}},
 	{"a device that an ACL hides counts as absent", unreadableRule, "", []edit{
-		{"internal/users/ldap/unreadable.go", "e.who.Attributes[attribute] = []string{unreadableValue}", "delete(e.who.Attributes, attribute)"},
+		{"internal/users/ldap/unreadable.go", "e.user.Attributes[attribute] = []string{unreadableValue}", "delete(e.user.Attributes, attribute)"},
 	}},
 	{"only writable LDAP attributes are read", unreadableRule, "", []edit{
 		{"internal/users/ldap/attributes.go", "slices.Concat(profileAttributes(), securityAttributes(), c.Attributes, writable)", "slices.Concat(profileAttributes(), c.Attributes, writable)"},
-		{"internal/users/ldap/unreadable.go", "return len(e.who.Attributes[name]) > 0 })", "return len(e.who.Attributes[name]) > 0 || !contains(d.config.Attributes, name) })"},
+		{"internal/users/ldap/unreadable.go", "return len(e.user.Attributes[name]) > 0 })", "return len(e.user.Attributes[name]) > 0 || !containsFold(d.config.Attributes, name) })"},
 	}},
 }
 

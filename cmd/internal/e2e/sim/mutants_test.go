@@ -48,7 +48,7 @@ func TestMutantsAreCaught(t *testing.T) {
 		},
 		"no epoch is checked": {
 			"actors/internal/register/acceptor.go",
-			"if r.Epoch.Compare(s.Promised) < 0 {",
+			"if r.Epoch.Compare(a.Promised) < 0 {",
 			"if false {",
 			torn,
 		},
@@ -58,22 +58,22 @@ func TestMutantsAreCaught(t *testing.T) {
 			"case false:",
 			begun,
 		},
-		"an heir that does not listen": {
+		"a successor that ignores the Bloom filters": {
 			"actors/replica/successor.go",
-			"return !slices.ContainsFunc(*held, func(one filter) bool { return one.has(id) })",
+			"return !slices.ContainsFunc(*filters, func(f bloomFilter) bool { return f.mayContain(id) })",
 			"return true",
 			begun,
 		},
 		"a refusal without a quorum": {
 			"actors/route.go",
-			"return &unavailable.Error{Reason: record.ErrCutOff.Error(), RetryAfter: time.Second, Unknown: true}",
+			"return &unavailable.Error{Reason: record.ErrNoQuorum.Error(), RetryAfter: time.Second, Unknown: true}",
 			"return journey.ErrGone",
 			torn,
 		},
 		"a set is changed in one step": {
 			"actors/internal/register/record.go",
-			"n.Prev = r.Replicas",
-			"n.Prev = nil",
+			"next.PrevReplicas = r.Replicas",
+			"next.PrevReplicas = nil",
 			torn,
 		},
 	} {
