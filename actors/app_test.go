@@ -2,7 +2,7 @@ package actors
 
 import (
 	"crypto/hmac"
-	"crypto/sha1" //nolint:gosec // as apps do
+	"crypto/sha1" //nolint:gosec // authenticator apps use HMAC-SHA-1
 	"crypto/sha256"
 	"crypto/sha512"
 	"encoding/base32"

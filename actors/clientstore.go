@@ -25,7 +25,7 @@ func (j *Journey) hasClientState() bool { return j.clientPayload != nil }
 type clientStore struct{ memoryStore }
 
 // fetch makes this member the leader of the login's guard record. If the guard's replicas have
-// terminated, the login gets new ones and continues from the state that the client sent.
+// retired, the login gets new ones and continues from the state that the client sent.
 func (s clientStore) fetch(ctx context.Context, j *Journey) error {
 	if !j.hasClientState() {
 		return s.memoryStore.fetch(ctx, j)

@@ -105,7 +105,7 @@ func (b *writeBatcher) delayBeyondQuorum(batches []batch, p proposal, encoded []
 	}
 	quorum := register.ReplicaSet{b.replicas.config.Self}
 	for n, next := range batches {
-		if register.IsQuorum(p.record, quorum.Has, b.replicas.isTerminated) {
+		if register.IsQuorum(p.record, quorum.Has, b.replicas.isRetired) {
 			var later register.ReplicaSet
 			for _, delayed := range batches[n:] {
 				later = append(later, delayed.to)

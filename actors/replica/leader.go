@@ -54,7 +54,7 @@ func (rs *Replicas) LocalLeadership(id journey.ID, replicaCount int, initialSet 
 		return l, nil
 	case state.Record != nil, !state.Promised.IsZero(), len(initialSet) == 0, initialSet[0] != rs.config.Self:
 		return nil, nil
-	case len(initialSet) > 1 && (rs.isMajorityLost(initialSet) || rs.needsSubstitute(initialSet)): // a takeover must first replace the terminated replicas
+	case len(initialSet) > 1 && (rs.isMajorityLost(initialSet) || rs.needsSubstitute(initialSet)): // a takeover must first replace the retired replicas
 		return nil, nil
 	}
 	l.initialSet = initialSet

@@ -19,7 +19,7 @@ import (
 // second time, on the original set and its restarted processes.
 const reassignmentEpoch = 1 << 32
 
-// isMajorityLost reports whether so many members of the set have terminated that the rest can never
+// isMajorityLost reports whether so many members of the set have exited that the rest can never
 // form a quorum. One survivor of two is still a quorum. The result is always false if
 // Config.ReplicaChoices is nil.
 func (rs *Replicas) isMajorityLost(set register.ReplicaSet) bool {
@@ -28,7 +28,7 @@ func (rs *Replicas) isMajorityLost(set register.ReplicaSet) bool {
 	}
 	alive := 0
 	for _, m := range set {
-		if !rs.isTerminated(m) {
+		if !rs.isRetired(m) {
 			alive++
 		}
 	}
@@ -50,12 +50,12 @@ func (rs *Replicas) mayReassign(t *register.Takeover, req *TakeoverRequest) bool
 }
 
 // isOrphanedFirstRecord reports whether r is the first record of a login and too many of its
-// replicas have terminated to commit it.
+// replicas have exited to commit it.
 func (rs *Replicas) isOrphanedFirstRecord(r *register.Record) bool {
 	return r.Seq == 1 && !r.IsStub() && rs.isQuorumLost(r)
 }
 
-// isQuorumLost reports whether so many of the record's replicas have terminated that no further
+// isQuorumLost reports whether so many of the record's replicas have exited that no further
 // record can be committed.
 func (rs *Replicas) isQuorumLost(r *register.Record) bool {
 	return rs.isMajorityLost(r.Replicas) || rs.isMajorityLost(r.PrevReplicas)
@@ -90,7 +90,7 @@ func withReplicaSet(r *register.Record, set register.ReplicaSet) *register.Recor
 }
 
 // reassignReplicas returns a replacement for a login's initial replica set, most of which has
-// terminated. It uses the set that is recorded in the replicated store. If there is none, or that
+// retired. It uses the set that is recorded in the replicated store. If there is none, or that
 // set is lost too, it chooses and stores a new one, but only if noCopyExists says that every member
 // has reported no usable record. It returns nil if there is no set other than req.InitialSet.
 func (rs *Replicas) reassignReplicas(ctx context.Context, req TakeoverRequest, noCopyExists bool) (register.ReplicaSet, error) {

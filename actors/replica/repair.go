@@ -109,10 +109,10 @@ type repairPlanner struct {
 	setBuf   [register.MaxSetSize]placement.MemberID
 }
 
-// statusOf classifies the member m as terminated, unreachable, draining or alive.
+// statusOf classifies the member m as retired, unreachable, draining or alive.
 func (p *repairPlanner) statusOf(m placement.MemberID) register.MemberStatus {
-	if p.replicas.isTerminated(m) {
-		return register.Terminated
+	if p.replicas.isRetired(m) {
+		return register.Retired
 	}
 	switch member, ok := p.view.Member(m); {
 	case !ok:
@@ -123,7 +123,7 @@ func (p *repairPlanner) statusOf(m placement.MemberID) register.MemberStatus {
 	return register.Alive
 }
 
-func (p *repairPlanner) mayRespond(m placement.MemberID) bool { return !p.replicas.isTerminated(m) }
+func (p *repairPlanner) mayRespond(m placement.MemberID) bool { return !p.replicas.isRetired(m) }
 
 // targetSet returns the replica set that the login would get if it started now, or nil if rec is a
 // stub or cannot be decoded. The result is valid only until the next call.
@@ -159,7 +159,7 @@ func (p *repairPlanner) roleFor(id journey.ID, state LocalState) repairRole {
 	self, target := p.replicas.config.Self, p.targetSet(id, state.Record)
 	switch {
 	case !register.NeedsRepair(state.Record, p.statusOf, target):
-	case !register.IsQuorum(state.Record, p.mayRespond, p.replicas.isTerminated): // too many replicas have terminated to commit a repair
+	case !register.IsQuorum(state.Record, p.mayRespond, p.replicas.isRetired): // too many replicas have exited to commit a repair
 	case register.ShouldRepair(state.Record, self, p.statusOf, target):
 		return roleResponsible
 	case listsReplica(state.Record, self):

@@ -13,14 +13,14 @@ import (
 )
 
 // ProcessRegistry lists the current and former server processes of the cluster, as recorded in the
-// replicated store. It distinguishes a member that has terminated from one that is only unreachable
+// replicated store. It distinguishes a member that has exited from one that is only unreachable
 // and may come back.
 type ProcessRegistry interface {
 	// IsRetired reports, without blocking, whether the process m is known to have exited and lost
 	// its in-memory state. The result false does not prove that it is running.
 	IsRetired(m placement.MemberID) bool
 	// Successor returns, without blocking, the process that now uses the data directory of the
-	// terminated process m, or "" if there is none.
+	// retired process m, or "" if there is none.
 	Successor(m placement.MemberID) placement.MemberID
 	// CachedLive returns the processes that have started and are not known to have exited, from a
 	// local cache. It does not block. The caller must not modify the result.
@@ -31,7 +31,7 @@ type ProcessRegistry interface {
 }
 
 // ReplicaChoices stores the replacement replica set of a login whose original replicas have
-// terminated, so that all members agree on it.
+// retired, so that all members agree on it.
 type ReplicaChoices interface {
 	// ChooseReplicas stores set as the login's replica set until expires, and returns the set that
 	// all members must use. It is a compare-and-swap against previous, which is nil if no set was
@@ -64,8 +64,8 @@ type Config struct {
 	CanServeReads, IsLeaseOverdue func() bool
 	// DefaultReplicas is the number of members that hold a login if its realm does not specify one.
 	DefaultReplicas int
-	// Registry reports which member processes have terminated; if it is nil, none is assumed to
-	// have. ReplicaChoices stores new replica sets for logins whose replicas have terminated; if it
+	// Registry reports which member processes have exited; if it is nil, none is assumed to
+	// have. ReplicaChoices stores new replica sets for logins whose replicas have exited; if it
 	// is nil, such logins get none.
 	Registry       ProcessRegistry
 	ReplicaChoices ReplicaChoices
@@ -96,7 +96,7 @@ type Replicas struct {
 func New(c Config) (*Replicas, error) {
 	peers, err := newPeers(c)
 	rs := &Replicas{Peers: peers, config: c, selfOnly: register.ReplicaSet{c.Self}, resendSlots: make(chan struct{}, maxConcurrentResends)}
-	rs.table = newTable(c, rs.isTerminated)
+	rs.table = newTable(c, rs.isRetired)
 	rs.batcher, rs.repairer, rs.successor = newWriteBatcher(rs), &repairer{replicas: rs, scanLock: make(chan struct{}, 1)}, &successor{replicas: rs}
 	return rs, err
 }
@@ -162,7 +162,7 @@ func (rs *Replicas) rankedSet(view placement.View, id journey.ID, replicaCount i
 
 // InitialSet returns the replica set for a new login, in rendezvous hashing order. A replicaCount
 // of 0 means the default. If too few members are reachable, it adds unreachable ones that have not
-// terminated: this member may be on the minority side of a partition, and then only they can
+// retired: this member may be on the minority side of a partition, and then only they can
 // continue the login.
 func (rs *Replicas) InitialSet(id journey.ID, replicaCount int) register.ReplicaSet {
 	if replicaCount == 0 {

@@ -26,28 +26,28 @@ import (
 //
 // # Why substitution is safe
 //
-// Let d be a terminated acceptor and s its successor. Suppose that every running member has sent s
-// its filter after learning which members have terminated, and that login x is in no filter. Then
+// Let d be a retired acceptor and s its successor. Suppose that every running member has sent s
+// its filter after learning which members have exited, and that login x is in no filter. Then
 // nothing that d promised or accepted for x matters any more:
 //
 //   - A proposer promises an epoch, or accepts a record, locally before it sends the request to d.
 //     It retains both as long as the first page is valid. If that proposer is running, its filter
-//     would contain x. If it has terminated, no acceptor takes its records any more (table.accept),
+//     would contain x. If it has exited, no acceptor takes its records any more (table.accept),
 //     so it can commit nothing with d's responses.
 //   - If d was part of a majority that committed a record of x, then another member of that
-//     majority would have reported x, or all of them have terminated. A record that only terminated
+//     majority would have reported x, or all of them have exited. A record that only retired
 //     members held is lost, with or without successors.
 //
 // So d is equivalent to an acceptor that has never seen x, and s can replace it, because s
 // remembers its own promises and records from then on. The successor of s repeats the procedure. A
 // successor never substitutes for a login that some member holds: that login's records name its
-// replicas, and repair replaces the terminated ones.
+// replicas, and repair replaces the retired ones.
 //
 // # Proposers that do not know of the successor
 //
 // A proposer that has not yet learned of d's termination needs a majority without d, which
 // intersects every majority that includes s. A login can also get a new replica set when most of
-// its initial set has terminated. reassignmentEpoch fences off the proposers that use successors in
+// its initial set has exited. reassignmentEpoch fences off the proposers that use successors in
 // that case.
 type successor struct {
 	replicas *Replicas
@@ -122,7 +122,7 @@ func (s *successor) fetchFilters(ctx context.Context) ([]bloomFilter, error) {
 
 // LoginFilter returns a Bloom filter of the logins that this member holds, for a member that has
 // restarted. It first refreshes the process registry, so that this member rejects later records
-// from terminated processes, which the filter would miss.
+// from retired processes, which the filter would miss.
 func (rs *Replicas) LoginFilter(ctx context.Context) (bloomFilter, error) {
 	if rs.config.Registry == nil {
 		return nil, ErrNotDelivered
@@ -143,7 +143,7 @@ func (rs *Replicas) CanSubstitute(id journey.ID) bool {
 	return !slices.ContainsFunc(*filters, func(f bloomFilter) bool { return f.mayContain(id) })
 }
 
-// substituteSuccessors returns a login's initial replica set with each terminated member replaced
+// substituteSuccessors returns a login's initial replica set with each retired member replaced
 // by its restarted process, if that process confirms that it can substitute for this login.
 func (rs *Replicas) substituteSuccessors(ctx context.Context, id journey.ID, set register.ReplicaSet) register.ReplicaSet {
 	if !rs.needsSubstitute(set) {
@@ -157,7 +157,7 @@ func (rs *Replicas) substituteSuccessors(ctx context.Context, id journey.ID, set
 	defer cancel()
 	result := slices.Clone(set)
 	for i, m := range set {
-		if !rs.isTerminated(m) {
+		if !rs.isRetired(m) {
 			continue
 		}
 		successorID := rs.config.Registry.Successor(m)
@@ -176,8 +176,8 @@ func (rs *Replicas) substituteSuccessors(ctx context.Context, id journey.ID, set
 	return result
 }
 
-// needsSubstitute reports whether the set contains a terminated member that its restarted process
+// needsSubstitute reports whether the set contains a retired member that its restarted process
 // could replace. A set of two needs no substitute, because the survivor alone is a quorum.
 func (rs *Replicas) needsSubstitute(set register.ReplicaSet) bool {
-	return len(set) > 2 && slices.ContainsFunc(set, rs.isTerminated)
+	return len(set) > 2 && slices.ContainsFunc(set, rs.isRetired)
 }

@@ -32,9 +32,9 @@ var ErrFull = &unavailable.Error{Reason: "too many logins in progress", RetryAft
 //     MaxEnded is reached.
 type table struct {
 	config Config
-	// isTerminated reports whether a member is known to have exited. Records that such a member
+	// isRetired reports whether a member is known to have exited. Records that such a member
 	// proposed are rejected.
-	isTerminated func(placement.MemberID) bool
+	isRetired func(placement.MemberID) bool
 
 	// waiting counts the logins in progress, and ended counts all other entries. bare counts the
 	// ended entries that hold only a promise or a stub.
@@ -90,10 +90,10 @@ type LocalState struct {
 	Committed, Finished bool
 }
 
-// newTable returns an empty table of Paxos acceptor state. isTerminated reports whether a member is
+// newTable returns an empty table of Paxos acceptor state. isRetired reports whether a member is
 // known to have exited.
-func newTable(c Config, isTerminated func(placement.MemberID) bool) *table {
-	t := &table{config: c, isTerminated: isTerminated, due: map[int64][]journey.ID{}}
+func newTable(c Config, isRetired func(placement.MemberID) bool) *table {
+	t := &table{config: c, isRetired: isRetired, due: map[int64][]journey.ID{}}
 	for i := range t.shards {
 		t.shards[i].byID = map[journey.ID]tableEntry{}
 		t.shards[i].finished = map[journey.ID]int64{}
@@ -209,10 +209,10 @@ func (t *table) accept(id journey.ID, r *register.Record, raw []byte, committed 
 		return record.AcceptResult{Finished: true}
 	}
 	before := shard.byID[id]
-	// Check for a terminated proposer while holding the shard lock. Otherwise its record could be
+	// Check for a retired proposer while holding the shard lock. Otherwise its record could be
 	// stored after BuildFilter has listed this shard's logins for a restarted member.
 	own := r.Epoch.Member == t.config.Self
-	if !own && (t.isTerminated(r.Epoch.Member) || t.lacksRoomFor(before, kind)) {
+	if !own && (t.isRetired(r.Epoch.Member) || t.lacksRoomFor(before, kind)) {
 		shard.Unlock()
 		return record.AcceptResult{Full: true}
 	}

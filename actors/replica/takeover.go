@@ -22,7 +22,7 @@ type TakeoverRequest struct {
 	// 0 if unknown.
 	ReplicaCount int
 	// reassigned is true if InitialSet was replaced by the set in the replicated store, because the
-	// original members have terminated. orphan is then the newest surviving record of the original
+	// original members have exited. orphan is then the newest surviving record of the original
 	// set, if any.
 	reassigned bool
 	orphan     *register.Record
@@ -45,7 +45,7 @@ func (req *TakeoverRequest) needsAllMembers() bool { return req.reassigned && re
 
 // TakeOver makes this member the leader of a login by running Paxos phase 1: a majority of the
 // replicas promises to reject lower epochs, and reports its newest record. If most of the login's
-// initial replicas have terminated, TakeOver may choose new ones.
+// initial replicas have exited, TakeOver may choose new ones.
 //
 // It returns these errors:
 //   - journey.ErrGone if the login has finished;
@@ -68,7 +68,7 @@ func (rs *Replicas) TakeOver(ctx context.Context, req TakeoverRequest) (*Leaders
 	case state.Finished:
 		return nil, journey.ErrGone
 	}
-	t := register.NewTakeover(rs.config.Self, epoch, req.InitialSet, rs.isTerminated)
+	t := register.NewTakeover(rs.config.Self, epoch, req.InitialSet, rs.isRetired)
 	if req.needsAllMembers() {
 		if err := rs.contactAllMembers(ctx, t, &req); err != nil {
 			return nil, err
@@ -127,7 +127,7 @@ func (rs *Replicas) TakeOver(ctx context.Context, req TakeoverRequest) (*Leaders
 		return nil, record.ErrLoginNotFound
 	}
 	if newest, allPromised := t.Newest(); allPromised && newest != nil && !req.ClientSide && rs.isQuorumLost(newest) {
-		return nil, record.ErrLoginNotFound // only terminated members could know the last committed record
+		return nil, record.ErrLoginNotFound // only retired members could know the last committed record
 	}
 	return nil, record.ErrNoQuorum
 }
@@ -146,7 +146,7 @@ func (rs *Replicas) isSoleReplicaGone(r *register.Record, req *TakeoverRequest) 
 		return false
 	}
 	_, inView := rs.config.View().Member(set[0])
-	return rs.isTerminated(set[0]) || req.ReplicaCount == 1 && !inView
+	return rs.isRetired(set[0]) || req.ReplicaCount == 1 && !inView
 }
 
 // prepareResult is the result of sending a Paxos prepare request to one member.

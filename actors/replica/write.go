@@ -65,7 +65,7 @@ func (rs *Replicas) replicate(ctx context.Context, proposals ...proposal) []erro
 	now := rs.config.Now()
 	for i, p := range proposals {
 		encoded[i] = p.record.Encode()
-		rounds[i] = register.NewAcceptRound(p.record, rs.isTerminated)
+		rounds[i] = register.NewAcceptRound(p.record, rs.isRetired)
 		if errs[i] = acceptError(rs.accept(p.id, p.record, encoded[i], false, now)); errs[i] == nil {
 			rounds[i].AddResponse(rs.config.Self, register.AcceptResponse{OK: true})
 			pending += rs.updateProposalStatus(p, &rounds[i], &errs[i])
@@ -265,7 +265,7 @@ func (rs *Replicas) sendAsync(to register.ReplicaSet, id journey.ID, r *register
 	}
 }
 
-// isTerminated reports whether the process of the member m is known to have exited.
-func (rs *Replicas) isTerminated(m placement.MemberID) bool {
+// isRetired reports whether the process of the member m is known to have exited.
+func (rs *Replicas) isRetired(m placement.MemberID) bool {
 	return rs.config.Registry != nil && rs.config.Registry.IsRetired(m)
 }

@@ -332,7 +332,7 @@ type AcceptResult struct {
 	// Finished is true if the acceptor knows that the login has ended permanently.
 	Finished bool
 	// Full is true if the acceptor has no room for another login. It is also set if the acceptor
-	// cannot decode the record, or the record's proposer has terminated.
+	// cannot decode the record, or the record's proposer has exited.
 	Full bool
 }
 

@@ -5,19 +5,19 @@ import "sojourn/cluster/placement"
 // AcceptRound is the proposer's side of Paxos phase 2: it counts the acceptors that have accepted
 // one record. It is not safe for concurrent use.
 type AcceptRound struct {
-	record                       *Record
-	accepted, failed, terminated jointMask
-	higherEpoch                  Epoch
+	record                    *Record
+	accepted, failed, retired jointMask
+	higherEpoch               Epoch
 }
 
 // jointMask selects members of a record's Replicas (current) and PrevReplicas (prev).
 type jointMask struct{ current, prev memberMask }
 
-// NewAcceptRound starts counting the Paxos accept responses for r. It evaluates terminated
+// NewAcceptRound starts counting the Paxos accept responses for r. It evaluates retired
 // immediately (see IsQuorum), so call it before sending r to any acceptor, including the local one.
 // Responses from an earlier round for the same record must not be counted.
-func NewAcceptRound(r *Record, terminated func(placement.MemberID) bool) AcceptRound {
-	return AcceptRound{record: r, terminated: jointMask{r.Replicas.maskOf(terminated), r.PrevReplicas.maskOf(terminated)}}
+func NewAcceptRound(r *Record, retired func(placement.MemberID) bool) AcceptRound {
+	return AcceptRound{record: r, retired: jointMask{r.Replicas.maskOf(retired), r.PrevReplicas.maskOf(retired)}}
 }
 
 // AddResponse counts the response of the acceptor m. A rejection counts as a failure, and its
@@ -60,5 +60,5 @@ func (round *AcceptRound) CannotCommit() bool {
 
 func (round *AcceptRound) isQuorum(votes jointMask) bool {
 	r := round.record
-	return r.Replicas.hasMajority(votes.current, round.terminated.current) && (len(r.PrevReplicas) == 0 || r.PrevReplicas.hasMajority(votes.prev, round.terminated.prev))
+	return r.Replicas.hasMajority(votes.current, round.retired.current) && (len(r.PrevReplicas) == 0 || r.PrevReplicas.hasMajority(votes.prev, round.retired.prev))
 }

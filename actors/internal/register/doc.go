@@ -75,7 +75,7 @@
 //
 // # Sets of two members
 //
-// A majority of two is both members. If one has terminated, the other is a quorum by itself,
+// A majority of two is both members. If one has exited, the other is a quorum by itself,
 // because every committed record was accepted by both, or by the survivor after the termination.
 // Only the registry of retired processes can establish a termination; a failure detector cannot.
 // The proposer must know of the termination before it contacts the survivor. Otherwise, one

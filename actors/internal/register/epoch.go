@@ -105,12 +105,12 @@ func (s ReplicaSet) addToMask(mask *memberMask, m placement.MemberID) {
 }
 
 // hasMajority reports whether votes covers more than half of the set. In a set of two, one vote is
-// enough if the other member was known to have terminated before the vote was requested, because
+// enough if the other member was known to have exited before the vote was requested, because
 // the survivor has accepted every committed record.
-func (s ReplicaSet) hasMajority(votes, terminated memberMask) bool {
+func (s ReplicaSet) hasMajority(votes, retired memberMask) bool {
 	votes &= 1<<len(s) - 1
 	n := bits.OnesCount32(uint32(votes))
-	return 2*n > len(s) || len(s) == 2 && n == 1 && terminated&^votes != 0
+	return 2*n > len(s) || len(s) == 2 && n == 1 && retired&^votes != 0
 }
 
 // Serialize encodes or decodes the epoch: the counter as a varint, then the member ID. decodeID may

@@ -144,13 +144,13 @@ func (r Record) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
 // IsQuorum reports whether the members selected by voted are enough to commit r: a majority of
 // Replicas and, during joint consensus, also a majority of PrevReplicas.
 //
-// terminated reports whether a member's process is known to have exited, and may be nil. It matters
+// retired reports whether a member's process is known to have exited, and may be nil. It matters
 // only in a set of two, where the survivor alone is a quorum. The termination must be known before
 // the survivor's vote is requested. Otherwise an old vote of one member and the termination of the
 // other could form a quorum although both are gone.
-func IsQuorum(r *Record, voted, terminated func(placement.MemberID) bool) bool {
-	return r.Replicas.hasMajority(r.Replicas.maskOf(voted), r.Replicas.maskOf(terminated)) &&
-		(len(r.PrevReplicas) == 0 || r.PrevReplicas.hasMajority(r.PrevReplicas.maskOf(voted), r.PrevReplicas.maskOf(terminated)))
+func IsQuorum(r *Record, voted, retired func(placement.MemberID) bool) bool {
+	return r.Replicas.hasMajority(r.Replicas.maskOf(voted), r.Replicas.maskOf(retired)) &&
+		(len(r.PrevReplicas) == 0 || r.PrevReplicas.hasMajority(r.PrevReplicas.maskOf(voted), r.PrevReplicas.maskOf(retired)))
 }
 
 // Encode returns the binary form of the record. It sizes the buffer tightly, because encoded

@@ -9,8 +9,8 @@ type MemberStatus uint8
 const (
 	// Unreachable members are missing from the membership view, but may come back.
 	Unreachable MemberStatus = iota
-	// Terminated members are known to have exited, and never come back.
-	Terminated
+	// Retired members are known to have exited, and never come back.
+	Retired
 	// Draining members are reachable, but are moving their logins away before they shut down.
 	Draining
 	// Alive members are reachable and are not shutting down.
@@ -37,7 +37,7 @@ func NeedsRepair(r *Record, statusOf func(placement.MemberID) MemberStatus, targ
 
 // needsNewSet reports whether the replica set of r must be rewritten, which is the case if:
 //   - a change of the set is unfinished;
-//   - a replica is draining or has terminated;
+//   - a replica is draining or has exited;
 //   - a replica is unreachable and target has a replacement for it; or
 //   - the set is smaller than target.
 //
@@ -62,7 +62,7 @@ func needsNewSet(r *Record, statusOf func(placement.MemberID) MemberStatus, targ
 			continue
 		}
 		switch statusOf(m) {
-		case Draining, Terminated:
+		case Draining, Retired:
 			return true
 		case Unreachable:
 			if replacements > 0 {

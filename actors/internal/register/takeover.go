@@ -12,10 +12,10 @@ type Takeover struct {
 	// initial is the replica set named in the login's first page. candidates lists all members that
 	// might hold a record of the login. Either may be empty.
 	initial, candidates ReplicaSet
-	terminated          func(placement.MemberID) bool
-	// terminatedCache stores the first result of the terminated function for each member, so that
+	retired             func(placement.MemberID) bool
+	// retiredCache stores the first result of the retired function for each member, so that
 	// the result cannot change during the takeover.
-	terminatedCache map[placement.MemberID]bool
+	retiredCache map[placement.MemberID]bool
 
 	contacted, promised, failed ReplicaSet
 	newest                      *Record
@@ -40,7 +40,7 @@ const (
 	// Unavailable means that too few acceptors are reachable to form a quorum. A later attempt may
 	// succeed.
 	Unavailable
-	// NotFound means that every candidate member has responded or has terminated, and none has a
+	// NotFound means that every candidate member has responded or has exited, and none has a
 	// record of the login.
 	NotFound
 )
@@ -57,10 +57,10 @@ type Outcome struct {
 
 // NewTakeover starts Paxos phase 1 for the member self, with an epoch from
 // Acceptor.PromiseNextEpoch. initial is the replica set named in the login's first page, and may be
-// nil if self holds a record or a stub. terminated reports whether a member is known to have exited
+// nil if self holds a record or a stub. retired reports whether a member is known to have exited
 // (see IsQuorum), and is called at most once per member.
-func NewTakeover(self placement.MemberID, epoch Epoch, initial ReplicaSet, terminated func(placement.MemberID) bool) *Takeover {
-	return &Takeover{self: self, epoch: epoch, initial: initial, terminated: terminated, terminatedCache: map[placement.MemberID]bool{}}
+func NewTakeover(self placement.MemberID, epoch Epoch, initial ReplicaSet, retired func(placement.MemberID) bool) *Takeover {
+	return &Takeover{self: self, epoch: epoch, initial: initial, retired: retired, retiredCache: map[placement.MemberID]bool{}}
 }
 
 // Epoch returns the Paxos ballot that the acceptors are asked to promise.
@@ -78,7 +78,7 @@ func (t *Takeover) SetCandidates(candidates ReplicaSet) { t.candidates = candida
 func (t *Takeover) NextTargets() []placement.MemberID {
 	var targets []placement.MemberID
 	t.forEachTarget(func(m placement.MemberID) {
-		if !t.contacted.Has(m) && !t.promised.Has(m) && !t.isTerminated(m) {
+		if !t.contacted.Has(m) && !t.promised.Has(m) && !t.isRetired(m) {
 			t.contacted = append(t.contacted, m)
 			targets = append(targets, m)
 		}
@@ -102,15 +102,15 @@ func (t *Takeover) forEachTarget(visit func(placement.MemberID)) {
 	}
 }
 
-// isTerminated reports whether the member m was known to have exited when this takeover first
+// isRetired reports whether the member m was known to have exited when this takeover first
 // checked it.
-func (t *Takeover) isTerminated(m placement.MemberID) bool {
-	terminated, ok := t.terminatedCache[m]
+func (t *Takeover) isRetired(m placement.MemberID) bool {
+	retired, ok := t.retiredCache[m]
 	if !ok {
-		terminated = t.terminated != nil && t.terminated(m)
-		t.terminatedCache[m] = terminated
+		retired = t.retired != nil && t.retired(m)
+		t.retiredCache[m] = retired
 	}
-	return terminated
+	return retired
 }
 
 // AddResponse records the response of the acceptor m to the prepare request. It ignores duplicates
@@ -153,7 +153,7 @@ func (t *Takeover) Outcome() Outcome {
 	waiting, missing := false, false
 	count := func(m placement.MemberID) {
 		switch {
-		case t.promised.Has(m) || t.isTerminated(m):
+		case t.promised.Has(m) || t.isRetired(m):
 		case t.failed.Has(m):
 			missing = true
 		default:
@@ -174,10 +174,10 @@ func (t *Takeover) Outcome() Outcome {
 }
 
 // Newest returns the newest record that any acceptor has reported, or nil. allPromised is true if
-// SetCandidates was called and every replica and candidate has promised or has terminated.
+// SetCandidates was called and every replica and candidate has promised or has exited.
 func (t *Takeover) Newest() (newest *Record, allPromised bool) {
 	allPromised = len(t.candidates) > 0
-	count := func(m placement.MemberID) { allPromised = allPromised && (t.promised.Has(m) || t.isTerminated(m)) }
+	count := func(m placement.MemberID) { allPromised = allPromised && (t.promised.Has(m) || t.isRetired(m)) }
 	t.forEachTarget(count)
 	for _, m := range t.contacted {
 		count(m)
@@ -190,7 +190,7 @@ func (t *Takeover) Newest() (newest *Record, allPromised bool) {
 // names holds the body or a newer record.
 func (t *Takeover) hasQuorum() bool {
 	if t.newest != nil {
-		return !t.newest.IsStub() && IsQuorum(t.newest, t.promised.Has, t.isTerminated)
+		return !t.newest.IsStub() && IsQuorum(t.newest, t.promised.Has, t.isRetired)
 	}
-	return t.initial.hasMajority(t.initial.maskOf(t.promised.Has), t.initial.maskOf(t.isTerminated))
+	return t.initial.hasMajority(t.initial.maskOf(t.promised.Has), t.initial.maskOf(t.isRetired))
 }

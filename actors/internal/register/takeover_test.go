@@ -199,7 +199,7 @@ func TestRepair(t *testing.T) {
 				case c.absent.Has(m):
 					return Unreachable
 				case c.dead.Has(m):
-					return Terminated
+					return Retired
 				case c.draining.Has(m):
 					return Draining
 				}
