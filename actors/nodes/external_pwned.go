@@ -1,7 +1,7 @@
 package nodes
 
 import (
-	"crypto/sha1" //nolint:gosec // the service knows passwords by it
+	"crypto/sha1" //nolint:gosec // the Have I Been Pwned range API looks up passwords by SHA-1 hash
 	"fmt"
 	"strconv"
 	"strings"

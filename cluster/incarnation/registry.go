@@ -83,7 +83,7 @@ func Decode(body []byte) (Entry, error) {
 func (e Entry) Encode() []byte {
 	body, err := json.Marshal(e)
 	if err != nil {
-		panic(fmt.Sprintf("runs: cannot encode document: %v", err))
+		panic(fmt.Sprintf("incarnation: cannot encode document: %v", err))
 	}
 	return body
 }
@@ -229,7 +229,7 @@ func (c ReplicaChoice) Encode() []byte {
 	c.Expires = c.Expires.UTC()
 	body, err := json.Marshal(c)
 	if err != nil {
-		panic(fmt.Sprintf("runs: cannot encode document: %v", err))
+		panic(fmt.Sprintf("incarnation: cannot encode document: %v", err))
 	}
 	return body
 }

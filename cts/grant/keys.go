@@ -34,7 +34,7 @@ func NewKeys(secrets clientside.Secrets) (*Keys, error) {
 }
 
 // Format prints [redacted] for every verb, so that key material never reaches logs.
-func (*Keys) Format(c fmt.State, _ rune) { _, _ = io.WriteString(c, redact.Mark) }
+func (*Keys) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, redact.Mark) }
 
 // LogValue makes slog print [redacted] instead of the keys.
 func (*Keys) LogValue() slog.Value { return slog.StringValue(redact.Mark) }

@@ -144,7 +144,7 @@ func New(cfg Config, modules ...Module) (*Handler, error) {
 		errs = append(errs, fmt.Errorf("api: Path %q must start and not end with a slash", cfg.Path))
 	}
 	if err := cfg.ProcessSettings.Cookies.Check(); err != nil {
-		errs = append(errs, fmt.Errorf("api: Process.Cookies: %w", err))
+		errs = append(errs, fmt.Errorf("api: ProcessSettings.Cookies: %w", err))
 	}
 	cors, err := newCORSPolicy(cfg.Origins)
 	errs = append(errs, err)

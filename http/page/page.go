@@ -69,7 +69,7 @@ type asset struct {
 // New loads the embedded templates, translations and static files, and returns the page handler.
 func New(cfg Config) (*Pages, error) {
 	if cfg.API == nil || cfg.FormCipher == nil || cfg.TreeLinks == nil || cfg.Client == nil {
-		return nil, errors.New("page: API, Seal, TreeLinks and Client are required")
+		return nil, errors.New("page: API, FormCipher, TreeLinks and Client are required")
 	}
 	languages, err := language.Load()
 	if err != nil {

@@ -70,7 +70,7 @@ configuration file with --config. Elsewhere, run "sojourn login --server URL" fi
 	root.SetErr(env.Stderr)
 	root.SilenceErrors, root.SilenceUsage = true, true
 	root.CompletionOptions.DisableDefaultCmd = true // newCompletionCommand replaces cobra's default
-	root.Version = "told"                           // any non-empty value enables --version; the version template supplies the output
+	root.Version = "set"                            // any non-empty value enables --version; the version template supplies the output
 	root.Flags().Bool("version", false, "print the version")
 	root.SetVersionTemplate(formatVersionLine())
 	root.SetHelpCommand(newHelpCommand())

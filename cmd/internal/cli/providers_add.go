@@ -199,7 +199,7 @@ providers set" after an import.`,
 }
 
 // storeProvider creates or replaces an identity provider, and returns it with its effective
-// redirect URI in ReturnTo. It prints a reminder if the provider's host must be allowed in the
+// redirect URI in RedirectURI. It prints a reminder if the provider's host must be allowed in the
 // scripts.hosts setting.
 func storeProvider(ctx context.Context, env Env, c *client.Client, realmPath, name string, document map[string]any) (*realm.IdentityProvider, error) {
 	body, err := json.Marshal(document)

@@ -74,7 +74,7 @@ type handler struct {
 // Mount implements api.Module. It returns the authenticate and push endpoints.
 func (c Config) Mount() (api.RouteTable, error) {
 	if c.Journeys == nil || c.Phones == nil || c.AuthIDKeys == nil || c.EnsureKeysCurrent == nil || c.AdmitLogin == nil {
-		return api.RouteTable{}, errors.New("login: Journeys, Phones, AuthIDs, Current and Begins are required")
+		return api.RouteTable{}, errors.New("login: Journeys, Phones, AuthIDKeys, EnsureKeysCurrent and AdmitLogin are required")
 	}
 	h := &handler{Config: c}
 	routes := []api.Operation{{Method: http.MethodPost, Access: api.Anyone}}

@@ -24,7 +24,7 @@ func (h *History) Find(ctx context.Context, q logbook.Query) ([]logbook.Login, e
 	s := search{history: h, query: q}
 	var found []logbook.Login
 	trim := func() { // retain the newest q.Limit logins, and skip anything older from now on
-		slices.SortStableFunc(found, func(a, h logbook.Login) int { return h.Latest.Compare(a.Latest) })
+		slices.SortStableFunc(found, func(a, b logbook.Login) int { return b.Latest.Compare(a.Latest) })
 		if len(found) >= q.Limit {
 			found = found[:q.Limit]
 			s.floor = toUnixNano(found[q.Limit-1].Latest)
