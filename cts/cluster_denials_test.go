@@ -86,7 +86,7 @@ func (d *denial) deny(t *testing.T, m *member) {
 	until := d.session.MaxExpires()
 	if d.ofUser {
 		who := d.session.Principal
-		err = m.RevokeBefore(t.Context(), who.Realm, who.Username, d.session.Created.Add(time.Second), until)
+		err = m.RevokeBefore(t.Context(), session.UserKey(who.Realm, who.Username), d.session.Created.Add(time.Second), until)
 	} else {
 		err = m.Revoke(t.Context(), session.Logout, session.Revocation{ID: d.session.ID, Until: until})
 	}

@@ -11,7 +11,6 @@ import (
 	"sojourn/cts/internal/state"
 	"sojourn/cts/record"
 	"sojourn/cts/session"
-	"sojourn/internal/realm"
 )
 
 // Revocations is the revocation list for client-side sessions. It revokes individual sessions, or
@@ -65,15 +64,15 @@ func (s *Revocations) Revoke(ctx context.Context, reason session.EndReason, revo
 	return err
 }
 
-// RevokeBefore revokes all of a user's client-side sessions that were created before cutoff. The
-// revocation expires at until, so no affected session may outlive that time. After a successful
-// call, no member accepts any of the sessions. Usernames are compared by identity.Key.
-func (s *Revocations) RevokeBefore(ctx context.Context, r realm.Name, username string, cutoff, until time.Time) (err error) {
+// RevokeBefore revokes everything that was issued under key before cutoff. The revocation expires
+// at until, so nothing that it revokes may outlive that time. After a successful call, every member
+// has the cutoff.
+func (s *Revocations) RevokeBefore(ctx context.Context, key session.RevocationKey, cutoff, until time.Time) (err error) {
 	defer s.opStats.Observe(ctx, kindRevocation, opCreate, time.Now(), &err)
 	if until.IsZero() {
 		return ErrNoExpiry
 	}
-	_, err = s.actor.Write(ctx, record.RevokeBefore{Realm: r, Username: username, Before: cutoff, Until: until})
+	_, err = s.actor.Write(ctx, record.RevokeBefore{Key: key, Before: cutoff, Until: until})
 	return err
 }
 
@@ -96,15 +95,14 @@ func (s *Revocations) IsRevoked(ctx context.Context, sess session.Session) (_ bo
 	return false, s.checkListCurrent(list)
 }
 
-// RevokedBefore returns the cutoff that RevokeBefore last set for a user, or the zero time if there
-// is none. Client-side sessions created before the cutoff are invalid. Any error is a
-// *unavailable.Error.
-func (s *Revocations) RevokedBefore(ctx context.Context, r realm.Name, username string) (time.Time, error) {
+// RevokedBefore returns the cutoff that RevokeBefore last set for key, or the zero time if there is
+// none. Any error is a *unavailable.Error.
+func (s *Revocations) RevokedBefore(ctx context.Context, key session.RevocationKey) (time.Time, error) {
 	if err := s.leases.AwaitLease(ctx); err != nil {
 		return time.Time{}, err
 	}
 	list := s.list.Load()
-	return list.Cutoff(r, username), s.checkListCurrent(list)
+	return list.Cutoff(key), s.checkListCurrent(list)
 }
 
 // checkListCurrent returns an error if a lookup in list may have missed a revocation because a
@@ -141,7 +139,7 @@ func (s *Revocations) executeRevoke(ctx context.Context, op record.RevokeSession
 // executeRevokeBefore runs RevokeBefore on the leader. It commits the user's revocation cutoff and
 // waits until every member has applied it. It fails if the revocation list is full.
 func (s *Revocations) executeRevokeBefore(ctx context.Context, op record.RevokeBefore) error {
-	err := errors.Join(record.CheckNameLength("a user name", op.Username), record.CheckNameLength("a realm name", string(op.Realm)))
+	err := errors.Join(record.CheckNameLength("a user name", op.Key.Username), record.CheckNameLength("a realm name", string(op.Key.Realm)))
 	if err != nil {
 		return err
 	}
@@ -169,10 +167,10 @@ func (s *Revocations) load() error {
 		if err != nil {
 			return err
 		}
-		return v.Scan(record.UserRevocationsPrefix(), nil, func(key, value []byte) (bool, error) {
-			cutoff, err := record.DecodeUserRevocation(value)
+		return v.Scan(record.CutoffsPrefix(), nil, func(key, value []byte) (bool, error) {
+			cutoff, err := record.DecodeCutoff(value)
 			if user, ok := record.SessionIDFromKey(key); ok && err == nil {
-				list.AddUser(record.UserDigest(user), cutoff)
+				list.AddUser(record.CutoffID(user), cutoff)
 			}
 			return true, err
 		})
@@ -193,10 +191,10 @@ func (s *Revocations) observe(effect record.Effect) {
 		}
 	case record.RevocationExpired:
 		s.list.Load().Remove(e.ID)
-	case record.UserRevoked:
-		s.list.Load().AddUser(e.User, e.Before)
-	case record.UserRevocationExpired:
-		s.list.Load().RemoveUser(e.User)
+	case record.CutoffStored:
+		s.list.Load().AddUser(e.ID, e.Before)
+	case record.CutoffExpired:
+		s.list.Load().RemoveUser(e.ID)
 	}
 }
 

@@ -28,7 +28,7 @@ func denySome(t testing.TB, s *Store, n uint64, until time.Time) {
 			some = some[:0]
 		}
 		if i%100 == 0 {
-			if err := s.RevokeBefore(t.Context(), "/alpha", fmt.Sprint("denied", i), s.config.Now(), until); err != nil {
+			if err := s.RevokeBefore(t.Context(), session.UserKey("/alpha", fmt.Sprint("denied", i)), s.config.Now(), until); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -115,7 +115,7 @@ func TestDenyRefuses(t *testing.T) {
 	if err := s.Revoke(t.Context(), session.Logout, session.Revocation{ID: session.ID{1}}); !errors.Is(err, ErrNoExpiry) {
 		t.Errorf("without an end: %v", err)
 	}
-	if err := s.RevokeBefore(t.Context(), "/", "u", time.Now(), time.Time{}); !errors.Is(err, ErrNoExpiry) {
+	if err := s.RevokeBefore(t.Context(), session.UserKey("/", "u"), time.Now(), time.Time{}); !errors.Is(err, ErrNoExpiry) {
 		t.Errorf("a user's without an end: %v", err)
 	}
 	if err := s.Revoke(t.Context(), session.Logout, session.Revocation{ID: session.ID{1}, Until: time.Now().Add(-time.Hour)}); err != nil {
@@ -124,7 +124,7 @@ func TestDenyRefuses(t *testing.T) {
 	if s.Applied() != before {
 		t.Error("something was written")
 	}
-	if err := s.RevokeBefore(t.Context(), "/", string(make([]byte, record.MaxNameBytes+1)), time.Now(), time.Now().Add(time.Hour)); !errors.Is(err, ErrLimit) {
+	if err := s.RevokeBefore(t.Context(), session.UserKey("/", string(make([]byte, record.MaxNameBytes+1))), time.Now(), time.Now().Add(time.Hour)); !errors.Is(err, ErrLimit) {
 		t.Errorf("a user's with a long name: %v", err)
 	}
 	if _, _, err := s.PutToken(t.Context(), token.Put{Kind: token.Journey, Expires: time.Now().Add(time.Hour), Body: make([]byte, token.MaxBodyBytes+1)}); !errors.Is(err, ErrLimit) {

@@ -38,14 +38,14 @@ func (s *suite) userDenials(t *testing.T) {
 	before, after := oneOf(1, now), oneOf(4, now.Add(time.Minute)) // both are User1's
 	of, realm := oneOf(2, now), oneOf(1, now)
 	realm.Principal.Realm = "/beta"
-	if err := s.RevokeBefore(t.Context(), "/alpha", "USER1", now.Add(time.Minute), now.Add(3*time.Hour)); err != nil {
+	if err := s.RevokeBefore(t.Context(), session.UserKey("/alpha", "USER1"), now.Add(time.Minute), now.Add(3*time.Hour)); err != nil {
 		t.Fatal(err)
 	}
 	s.denied(t, "created before", before, true)
 	s.denied(t, "created then", after, false)
 	s.denied(t, "another user's", of, false)
 	s.denied(t, "another realm's", realm, false)
-	if err := s.RevokeBefore(t.Context(), "/alpha", "user1", now.Add(time.Second), now.Add(time.Hour)); err != nil {
+	if err := s.RevokeBefore(t.Context(), session.UserKey("/alpha", "user1"), now.Add(time.Second), now.Add(time.Hour)); err != nil {
 		t.Fatal(err)
 	}
 	before.Created = now.Add(30 * time.Second)

@@ -8,7 +8,6 @@
 package grant
 
 import (
-	"encoding/hex"
 	"errors"
 	"time"
 
@@ -73,14 +72,3 @@ var (
 	// a code or refresh token revokes its whole grant.
 	ErrAlreadyUsed = errors.New("already used")
 )
-
-// OAuth revocations are stored like per-user revocations, under these pseudo-realms. They cannot
-// collide with real realms, whose names start with a slash.
-const (
-	revokedGrants   realm.Name = "grant"
-	revokedTokens   realm.Name = "token"
-	revokedSessions realm.Name = "session"
-)
-
-// revocationName encodes the ID of a grant, token or session as its name in the revocation list.
-func revocationName(id []byte) string { return hex.EncodeToString(id) }

@@ -27,12 +27,12 @@ type Store interface {
 	// ListTokens returns up to limit stored tokens whose IDs start with prefix. It reads this
 	// member's local copy.
 	ListTokens(ctx context.Context, kind token.Kind, prefix []byte, limit int) ([]token.Token, error)
-	// RevokeBefore revokes everything that was issued under name before the given time, and retains
+	// RevokeBefore revokes everything that was issued under key before the given time, and retains
 	// the revocation until the time until. It returns once all members have the revocation.
-	RevokeBefore(ctx context.Context, r realm.Name, name string, before, until time.Time) error
-	// RevokedBefore returns the revocation cutoff time for name, or the zero time if there is none.
+	RevokeBefore(ctx context.Context, key session.RevocationKey, before, until time.Time) error
+	// RevokedBefore returns the revocation cutoff time for key, or the zero time if there is none.
 	// It does not contact other members.
-	RevokedBefore(ctx context.Context, r realm.Name, name string) (time.Time, error)
+	RevokedBefore(ctx context.Context, key session.RevocationKey) (time.Time, error)
 }
 
 // Config holds the dependencies of a Service. All fields except OnGrantChange are required.
@@ -71,7 +71,7 @@ const maxClockSkew = time.Minute
 func (s *Service) NewGrant(ctx context.Context, g Grant) (Grant, error) {
 	// The user's revocation cutoff can be slightly in the future. Date the new grant no earlier
 	// than the cutoff, so that it is not revoked immediately.
-	cutoff, err := s.config.Store.RevokedBefore(ctx, g.Realm, g.Username)
+	cutoff, err := s.config.Store.RevokedBefore(ctx, session.UserKey(g.Realm, g.Username))
 	if err != nil {
 		return Grant{}, err
 	}
@@ -132,16 +132,13 @@ func (s *Service) checkNotRevoked(ctx context.Context, t Token) error {
 	if t.ID == (token.ID{}) {
 		return nil
 	}
-	keys := [...]struct {
-		realmName realm.Name
-		name      string
-	}{{revokedGrants, revocationName(t.ID[:])}, {revokedTokens, revocationName(t.nonce[:])}, {revokedSessions, revocationName(t.Session[:])}, {t.Realm, t.Username}}
+	keys := [...]session.RevocationKey{session.GrantKey(t.ID), session.AccessTokenKey(t.nonce), session.OIDCSessionKey(t.Session), session.UserKey(t.Realm, t.Username)}
 	n := len(keys)
 	if t.Username == "" {
 		n = 2
 	}
 	for _, key := range keys[:n] {
-		cutoff, err := s.config.Store.RevokedBefore(ctx, key.realmName, key.name)
+		cutoff, err := s.config.Store.RevokedBefore(ctx, key)
 		if err != nil {
 			return err
 		}
@@ -288,7 +285,7 @@ func (s *Service) revokeEach(ctx context.Context, grants []Grant, stored []token
 	group.SetLimit(maxConcurrentRevocations)
 	for _, g := range grants {
 		group.Go(func() error {
-			return s.revokeUntilExpiry(ctx, revokedGrants, revocationName(g.ID[:]), maxExpiry, until[g.ID])
+			return s.revokeUntilExpiry(ctx, session.GrantKey(g.ID), maxExpiry, until[g.ID])
 		})
 	}
 	return group.Wait()
@@ -305,7 +302,7 @@ func (s *Service) revokeAllForUser(ctx context.Context, grants []Grant) error {
 			cutoff = g.GrantedAt
 		}
 	}
-	return s.config.Store.RevokeBefore(ctx, grants[0].Realm, grants[0].Username, cutoff.Add(time.Second), now.Add(realm.MaxGrantLifetime+2*maxClockSkew))
+	return s.config.Store.RevokeBefore(ctx, session.UserKey(grants[0].Realm, grants[0].Username), cutoff.Add(time.Second), now.Add(realm.MaxGrantLifetime+2*maxClockSkew))
 }
 
 // notifyChange calls Config.OnGrantChange, if it is set, for a grant that was created or revoked.
@@ -332,7 +329,7 @@ func (s *Service) RevokeSession(ctx context.Context, r realm.Name, username stri
 	if err != nil {
 		return err
 	}
-	return s.revokeUntilExpiry(ctx, revokedSessions, revocationName(sid[:]), maxExpiry, until)
+	return s.revokeUntilExpiry(ctx, session.OIDCSessionKey(sid), maxExpiry, until)
 }
 
 // IssuesTokens reports whether the realm is currently configured to issue OAuth tokens.
@@ -343,7 +340,7 @@ func (s *Service) IssuesTokens(ctx context.Context, r realm.Name) (bool, error) 
 
 // RevokeToken revokes a single access token on all members. The token's grant stays valid.
 func (s *Service) RevokeToken(ctx context.Context, t Token) error {
-	err := s.storeRevocation(ctx, revokedTokens, revocationName(t.nonce[:]), t.Expires)
+	err := s.storeRevocation(ctx, session.AccessTokenKey(t.nonce), t.Expires)
 	if err == nil {
 		s.counters.revokedTokens.Add(1)
 	}
@@ -359,7 +356,7 @@ func (s *Service) maxExpiry(ctx context.Context, r realm.Name) (time.Time, error
 // revokeUntilExpiry revokes a grant or a session's grants until all their tokens have expired. It
 // uses the later of two expiry times: one from the realm's current settings, and one from the
 // settings when the tokens were issued.
-func (s *Service) revokeUntilExpiry(ctx context.Context, pseudoRealm realm.Name, name string, currentExpiry, originalExpiry time.Time) error {
+func (s *Service) revokeUntilExpiry(ctx context.Context, key session.RevocationKey, currentExpiry, originalExpiry time.Time) error {
 	until := currentExpiry
 	if originalExpiry.After(until) {
 		until = originalExpiry
@@ -367,18 +364,18 @@ func (s *Service) revokeUntilExpiry(ctx context.Context, pseudoRealm realm.Name,
 	if !until.After(s.config.Now()) {
 		return nil
 	}
-	err := s.storeRevocation(ctx, pseudoRealm, name, until)
+	err := s.storeRevocation(ctx, key, until)
 	if err == nil {
 		s.counters.revoked.Add(1)
 	}
 	return err
 }
 
-// storeRevocation adds name to the revocation list until the given time, plus a margin. The margin
+// storeRevocation adds key to the revocation list until the given time, plus a margin. The margin
 // covers a token that a member whose clock is ahead issues at the same moment.
-func (s *Service) storeRevocation(ctx context.Context, pseudoRealm realm.Name, name string, until time.Time) error {
+func (s *Service) storeRevocation(ctx context.Context, key session.RevocationKey, until time.Time) error {
 	until = until.Add(2 * maxClockSkew)
-	return s.config.Store.RevokeBefore(ctx, pseudoRealm, name, until, until)
+	return s.config.Store.RevokeBefore(ctx, key, until, until)
 }
 
 // ListByUser returns a user's grants that have neither expired nor been revoked, newest first.

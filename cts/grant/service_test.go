@@ -112,7 +112,7 @@ func TestWhatIsTakenBack(t *testing.T) {
 		}, [4]bool{true, true, true}},
 		"all of a user": {func(s *stand, x grant.Token) error {
 			now := s.clock.Now().Add(2 * time.Second)
-			return s.store.RevokeBefore(t.Context(), x.Realm, "Ann", now, now.Add(s.life))
+			return s.store.RevokeBefore(t.Context(), session.UserKey(x.Realm, "Ann"), now, now.Add(s.life))
 		}, [4]bool{true, true, true, true}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -224,7 +224,7 @@ func TestManyGrants(t *testing.T) {
 	if err := s.Revoke(t.Context(), one); err != nil || s.good(t, grant.Access, text(one)) || s.good(t, grant.Access, text(other)) {
 		t.Errorf("one of very many: %v", err)
 	}
-	if at, err := s.store.RevokedBefore(t.Context(), "grant", fmt.Sprintf("%x", one.ID)); err != nil || !at.IsZero() {
+	if at, err := s.store.RevokedBefore(t.Context(), session.GrantKey(one.ID)); err != nil || !at.IsZero() {
 		t.Errorf("it is remembered by itself: %v, %v", at, err)
 	}
 	if !s.good(t, grant.Access, text(s.begin(t, anns()))) {
@@ -355,7 +355,7 @@ func BenchmarkOpen(b *testing.B) {
 	text := s.Seal(grant.Token{Grant: s.begin(b, anns()), Kind: grant.Access}, time.Hour)
 	for i := range 1000 {
 		until := s.clock.Now().Add(time.Hour)
-		if err := s.store.RevokeBefore(b.Context(), "session", fmt.Sprint(i), until, until); err != nil {
+		if err := s.store.RevokeBefore(b.Context(), session.OIDCSessionKey(session.ID{0xff, byte(i >> 8), byte(i)}), until, until); err != nil {
 			b.Fatal(err)
 		}
 	}

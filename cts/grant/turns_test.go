@@ -10,8 +10,8 @@ import (
 
 	"sojourn/cts"
 	"sojourn/cts/grant"
+	"sojourn/cts/session"
 	"sojourn/cts/token"
-	"sojourn/internal/realm"
 	"sojourn/internal/unavailable"
 )
 
@@ -45,12 +45,12 @@ func (f *failing) PutToken(ctx context.Context, p token.Put) (token.Token, bool,
 	return now, won, err
 }
 
-func (f *failing) RevokeBefore(ctx context.Context, r realm.Name, name string, before, until time.Time) error {
+func (f *failing) RevokeBefore(ctx context.Context, key session.RevocationKey, before, until time.Time) error {
 	how := f.next("deny")
 	if how == lost {
 		return errAway
 	}
-	err := f.Store.RevokeBefore(ctx, r, name, before, until)
+	err := f.Store.RevokeBefore(ctx, key, before, until)
 	if how == late {
 		return errAway
 	}

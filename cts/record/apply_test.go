@@ -250,7 +250,7 @@ func genCommand(rt *rapid.T) record.Command {
 		return record.Touch{Accesses: []record.Access{{ID: id(), At: at}, {ID: id(), At: at}}}
 	case 6:
 		kind := rapid.SampledFrom([]record.ExpiryKind{
-			record.ExpirySession, record.ExpiryChange, record.ExpiryRevocation, record.ExpiryUserRevocation, 64 + record.ExpiryKind(token.Journey),
+			record.ExpirySession, record.ExpiryChange, record.ExpiryRevocation, record.ExpiryCutoff, 64 + record.ExpiryKind(token.Journey),
 		}).Draw(rt, "kind")
 		d := record.ExpiryEntry{Minute: record.UnixMinute(at), Kind: kind, ID: id()}
 		return record.Expire{At: at, Entries: []record.ExpiryEntry{d}}
@@ -286,7 +286,7 @@ func genCommand(rt *rapid.T) record.Command {
 	case 18:
 		return record.RevokeSessions{Reason: session.Logout, At: start, Revocations: []session.Revocation{{ID: id(), Until: at}, {ID: id(), Until: at}}}
 	case 19:
-		return record.RevokeBefore{Realm: realm.Root, Username: name.Draw(rt, "name"), Before: at, Until: at}
+		return record.RevokeBefore{Key: session.UserKey(realm.Root, name.Draw(rt, "name")), Before: at, Until: at}
 	default:
 		return record.Wipe{RestoreID: id()}
 	}
@@ -339,7 +339,7 @@ func TestIndexesFollowRecords(t *testing.T) {
 		for key := range tx.rows {
 			if d, ok := record.ParseExpiryKey([]byte(key)); ok {
 				filed[map[record.ExpiryKind]string{
-					record.ExpiryRevocation: "n", record.ExpiryUserRevocation: "b", 64 + record.ExpiryKind(token.Journey): "k\x01",
+					record.ExpiryRevocation: "n", record.ExpiryCutoff: "b", 64 + record.ExpiryKind(token.Journey): "k\x01",
 				}[d.Kind]+string(d.ID[:])]--
 			}
 			if (key[0] == 'u' || key[0] == 'a') && !want[key] {

@@ -81,7 +81,7 @@ var golden = map[string]struct {
 		"1201" + "01" + "18ea0da41e9d8000" + "01" + "01000000000000000000000000000000" + "18ea0da41e9d8000",
 	},
 	"deny user": {
-		record.RevokeBefore{Realm: "/a", Username: "demo", Before: start, Until: start},
+		record.RevokeBefore{Key: session.UserKey("/a", "demo"), Before: start, Until: start},
 		"1301" + "022f61" + "0464656d6f" + "18ea0da41e9d8000" + "18ea0da41e9d8000",
 	},
 	"create session": {
@@ -302,7 +302,7 @@ func FuzzRecords(f *testing.F) {
 		_, _ = record.DecodeDocument(data)
 		_, _ = record.DecodeChangeResult(data)
 		_, _ = record.DecodeRevocation(data)
-		_, _ = record.DecodeUserRevocation(data)
+		_, _ = record.DecodeCutoff(data)
 		_, _ = record.DecodeToken(token.Journey, token.ID{}, data)
 	})
 }

@@ -26,7 +26,7 @@
 //	SetProperties    replaces a session's properties
 //	PutToken         creates or replaces a generic token by compare-and-set
 //	RevokeSessions   revokes client-side sessions
-//	RevokeBefore     revokes a user's client-side sessions created before a cutoff time
+//	RevokeBefore     revokes what was issued under a revocation key before a cutoff time
 //	PutIdentity      stores a user
 //	ChangeIdentity   stores a user, at most once for each idempotency key
 //	DeleteIdentity   deletes a user

@@ -24,7 +24,7 @@ import (
 //	k <kind> <token id>                          generic token
 //	e <minute> <64 + kind> <token id>            expiry index entry of a generic token
 //	n <session id>                               revocation of one client-side session
-//	b <hash of realm and user>                   revocation of a user's earlier sessions
+//	b <hash of a revocation key>                 revocation cutoff of a user, grant, token or session
 //	d <kind> <realm> <document id>               configuration document
 //	!...                                         metadata; excluded from backups and Totals
 const (
@@ -38,7 +38,7 @@ const (
 	tagDocument       = 'd'
 	tagToken          = 'k'
 	tagRevocation     = 'n'
-	tagUserRevocation = 'b'
+	tagCutoff         = 'b'
 	tagMetadata       = '!'
 )
 

@@ -77,7 +77,7 @@ func requests() []struct {
 			"01010e1201" + "01" + "8000000000000000" + "01" + "09000000000000000000000000000000" + "18ea0da41e9d8000",
 		},
 		{
-			"deny user", write(record.RevokeBefore{Realm: "/", Username: "u", Before: noon(), Until: noon()}),
+			"deny user", write(record.RevokeBefore{Key: session.UserKey("/", "u"), Before: noon(), Until: noon()}),
 			"01010f1301" + "012f" + "0175" + "18ea0da41e9d8000" + "18ea0da41e9d8000",
 		},
 		{

@@ -1,11 +1,9 @@
 package record
 
 import (
-	"crypto/sha256"
 	"time"
 
 	"sojourn/cts/session"
-	"sojourn/internal/realm"
 )
 
 // MaxRevocations is the maximum number of revocations in one RevokeSessions command.
@@ -19,12 +17,10 @@ type RevokeSessions struct {
 	Revocations []session.Revocation
 }
 
-// RevokeBefore is the command that revokes all client-side sessions of a user that were created
-// before the time Before. The revocation is retained until Until, by which all those sessions must
-// have expired.
+// RevokeBefore is the command that revokes everything that was issued under Key before the cutoff
+// time Before. The cutoff is retained until Until, by which all that it revokes must have expired.
 type RevokeBefore struct {
-	Realm         realm.Name
-	Username      string
+	Key           session.RevocationKey
 	Before, Until time.Time
 }
 
@@ -39,44 +35,33 @@ type SessionRevoked struct {
 	Index    uint64 // raft index of the log entry that revoked the session
 }
 
-// UserRevoked is the effect of revoking all client-side sessions of a user that were created before
-// the time Before.
-type UserRevoked struct {
-	User   UserDigest
+// CutoffStored is the effect of storing a revocation cutoff.
+type CutoffStored struct {
+	ID     CutoffID
 	Before time.Time
 }
 
 // RevocationExpired is the effect of deleting a session's expired entry from the revocation list.
 type RevocationExpired struct{ ID session.ID }
 
-// UserRevocationExpired is the effect of deleting a user's expired entry from the revocation list.
-type UserRevocationExpired struct{ User UserDigest }
+// CutoffExpired is the effect of deleting an expired cutoff from the revocation list.
+type CutoffExpired struct{ ID CutoffID }
 
-func (SessionRevoked) effect()        {}
-func (UserRevoked) effect()           {}
-func (RevocationExpired) effect()     {}
-func (UserRevocationExpired) effect() {}
-
-// UserDigest identifies a user in the revocation list. It is a hash of the realm and the username.
-type UserDigest [16]byte
-
-// DigestUser returns the hash that identifies a user in the revocation list. The username is
-// normalized with identity.Key.
-func DigestUser(r realm.Name, username string) UserDigest {
-	sum := sha256.Sum256(UserSessionsPrefix(r, username))
-	return UserDigest(sum[:16])
-}
+func (SessionRevoked) effect()    {}
+func (CutoffStored) effect()      {}
+func (RevocationExpired) effect() {}
+func (CutoffExpired) effect()     {}
 
 // RevocationsPrefix returns the common prefix of the database keys of single-session revocations.
-// UserRevocationsPrefix does the same for per-user revocations.
-func RevocationsPrefix() []byte     { return []byte{tagRevocation} }
-func UserRevocationsPrefix() []byte { return []byte{tagUserRevocation} }
+// CutoffsPrefix does the same for revocation cutoffs.
+func RevocationsPrefix() []byte { return []byte{tagRevocation} }
+func CutoffsPrefix() []byte     { return []byte{tagCutoff} }
 
 // RevocationKey returns the database key of a client-side session's revocation. The key's value is
 // the minute in which the revocation expires.
 func RevocationKey(id session.ID) []byte { return taggedKey(tagRevocation, id) }
 
-func userRevocationKey(u UserDigest) []byte { return taggedKey(tagUserRevocation, u) }
+func cutoffKey(id CutoffID) []byte { return taggedKey(tagCutoff, id) }
 
 // revocationExpiryMinute returns the minute in which a revocation may be deleted, given the expiry
 // time of the revoked session. It adds a full minute, so that a member whose clock is a minute
@@ -100,33 +85,33 @@ func DecodeRevocation(value []byte) (minute uint64, err error) {
 	return minute, c.Finish()
 }
 
-// userRevocation is the stored form of a per-user revocation. It invalidates the sessions created
+// storedCutoff is the stored form of a revocation cutoff. It invalidates what was issued
 // before the cutoff time before, and is listed in the expiry index under minute.
-type userRevocation struct {
+type storedCutoff struct {
 	minute uint64
 	before time.Time
 }
 
-func (rev *userRevocation) serialize(c *recordCodec) {
+func (rev *storedCutoff) serialize(c *recordCodec) {
 	c.SerializeUint64(&rev.minute)
 	c.serializeTime(&rev.before)
 }
 
-func (rev userRevocation) encode() []byte {
-	c := newRecordEncoder(userRevocationVersion, 17)
+func (rev storedCutoff) encode() []byte {
+	c := newRecordEncoder(cutoffVersion, 17)
 	rev.serialize(&c)
 	return c.Bytes()
 }
 
-// DecodeUserRevocation decodes the value of a key under UserRevocationsPrefix and returns its
-// cutoff time. The user's client-side sessions that were created before that time are revoked.
-func DecodeUserRevocation(value []byte) (before time.Time, err error) {
-	rev, err := decodeUserRevocation(value)
+// DecodeCutoff decodes the value of a key under CutoffsPrefix and returns its
+// cutoff time.
+func DecodeCutoff(value []byte) (before time.Time, err error) {
+	rev, err := decodeStoredCutoff(value)
 	return rev.before, err
 }
 
-func decodeUserRevocation(value []byte) (rev userRevocation, err error) {
-	c, err := newRecordDecoder("a user's denylist entry", userRevocationVersion, value)
+func decodeStoredCutoff(value []byte) (rev storedCutoff, err error) {
+	c, err := newRecordDecoder("a user's denylist entry", cutoffVersion, value)
 	if err != nil {
 		return rev, err
 	}
@@ -149,7 +134,9 @@ func (cmd RevokeSessions) serialize(c *recordCodec) Command {
 func (RevokeBefore) op() Op { return OpRevokeBefore }
 
 func (cmd RevokeBefore) serialize(c *recordCodec) Command {
-	c.Serialize((*string)(&cmd.Realm), &cmd.Username)
+	scope, name := encodeRevocationKey(cmd.Key)
+	c.Serialize(&scope, &name)
+	cmd.Key = decodeRevocationKey(scope, name)
 	c.serializeTime(&cmd.Before)
 	c.serializeTime(&cmd.Until)
 	return cmd
@@ -181,14 +168,14 @@ func (cmd RevokeSessions) apply(a *applier) Result {
 	return Result{}
 }
 
-// apply stores the user's revocation cutoff time. If the user already has a revocation, it keeps
+// apply stores the revocation cutoff. If the key already has a cutoff, it keeps
 // the later cutoff time and the longer retention.
 func (cmd RevokeBefore) apply(a *applier) Result {
-	user := DigestUser(cmd.Realm, cmd.Username)
-	next := userRevocation{minute: revocationExpiryMinute(cmd.Until), before: cmd.Before}
-	key := userRevocationKey(user)
+	id := HashRevocationKey(cmd.Key)
+	next := storedCutoff{minute: revocationExpiryMinute(cmd.Until), before: cmd.Before}
+	key := cutoffKey(id)
 	if old, ok := a.Get(key); ok {
-		prev, err := decodeUserRevocation(old)
+		prev, err := decodeStoredCutoff(old)
 		if a.failed(err) {
 			return Result{}
 		}
@@ -199,15 +186,15 @@ func (cmd RevokeBefore) apply(a *applier) Result {
 		}
 		next.minute = max(next.minute, prev.minute)
 		if next.minute != prev.minute {
-			a.Remove(expiryKey(ExpiryEntry{Minute: prev.minute, Kind: ExpiryUserRevocation, ID: user}), []byte{presenceMarker})
-			a.Insert(expiryKey(ExpiryEntry{Minute: next.minute, Kind: ExpiryUserRevocation, ID: user}), []byte{presenceMarker})
+			a.Remove(expiryKey(ExpiryEntry{Minute: prev.minute, Kind: ExpiryCutoff, ID: id}), []byte{presenceMarker})
+			a.Insert(expiryKey(ExpiryEntry{Minute: next.minute, Kind: ExpiryCutoff, ID: id}), []byte{presenceMarker})
 		}
 		a.Replace(key, old, next.encode())
 	} else {
 		a.Insert(key, next.encode())
-		a.Insert(expiryKey(ExpiryEntry{Minute: next.minute, Kind: ExpiryUserRevocation, ID: user}), []byte{presenceMarker})
+		a.Insert(expiryKey(ExpiryEntry{Minute: next.minute, Kind: ExpiryCutoff, ID: id}), []byte{presenceMarker})
 	}
-	a.report(UserRevoked{User: user, Before: next.before})
+	a.report(CutoffStored{ID: id, Before: next.before})
 	return Result{}
 }
 
@@ -227,18 +214,18 @@ func (a *applier) expireRevocation(entry ExpiryEntry) {
 	a.report(RevocationExpired{ID: entry.ID})
 }
 
-// expireUserRevocation deletes a per-user revocation and its expiry index entry, unless the
+// expireCutoff deletes a revocation cutoff and its expiry index entry, unless the
 // revocation has been extended since the entry was read.
-func (a *applier) expireUserRevocation(entry ExpiryEntry) {
-	key := userRevocationKey(entry.ID)
+func (a *applier) expireCutoff(entry ExpiryEntry) {
+	key := cutoffKey(entry.ID)
 	value, ok := a.Get(key)
 	if !ok {
 		return
 	}
-	if prev, err := decodeUserRevocation(value); a.failed(err) || prev.minute != entry.Minute {
+	if prev, err := decodeStoredCutoff(value); a.failed(err) || prev.minute != entry.Minute {
 		return
 	}
 	a.Remove(key, value)
 	a.Remove(expiryKey(entry), []byte{presenceMarker})
-	a.report(UserRevocationExpired{User: entry.ID})
+	a.report(CutoffExpired{ID: entry.ID})
 }

@@ -205,9 +205,9 @@ const (
 	// record, and are deleted when their minute begins.
 	ExpiryChange ExpiryKind = 3
 	// ExpiryRevocation entries refer to the revocation of one client-side session, and
-	// ExpiryUserRevocation entries to the revocation of all of a user's sessions.
-	ExpiryRevocation     ExpiryKind = 4
-	ExpiryUserRevocation ExpiryKind = 5
+	// ExpiryCutoff entries to a revocation cutoff.
+	ExpiryRevocation ExpiryKind = 4
+	ExpiryCutoff     ExpiryKind = 5
 )
 
 // Expire is the command that processes entries of the expiry index as of the time At. It deletes
@@ -242,8 +242,8 @@ func (cmd Expire) apply(a *applier) Result {
 			}
 		case ExpiryRevocation:
 			a.expireRevocation(entry)
-		case ExpiryUserRevocation:
-			a.expireUserRevocation(entry)
+		case ExpiryCutoff:
+			a.expireCutoff(entry)
 		default:
 			if entry.Kind > expiryTokenBase && entry.Kind <= expiryTokenBase+maxTokenKind {
 				a.expireToken(entry, cmd.At)

@@ -142,17 +142,17 @@ func TestDenialsEnd(t *testing.T) {
 	count(deny(later), denied)
 	count(deny(one))
 
-	user := record.DigestUser("/a", "demo")
-	whole := record.RevokeBefore{Realm: "/a", Username: "Demo", Before: start, Until: start.Add(time.Minute)}
-	count(whole, record.UserRevoked{User: user, Before: start})
+	user := record.HashRevocationKey(session.UserKey("/a", "demo"))
+	whole := record.RevokeBefore{Key: session.UserKey("/a", "Demo"), Before: start, Until: start.Add(time.Minute)}
+	count(whole, record.CutoffStored{ID: user, Before: start})
 	whole.Before, whole.Until = start.Add(-time.Hour), start.Add(2*time.Minute)
-	count(whole, record.UserRevoked{User: user, Before: start}) // the later instant includes the earlier
+	count(whole, record.CutoffStored{ID: user, Before: start}) // the later instant includes the earlier
 	if len(tx.rows) != 4 {
 		t.Errorf("stored: %q", tx.rows)
 	}
 	sweep := func(at time.Time) record.Expire { return record.Expire{At: at, Entries: dues(tx, at)} }
 	count(sweep(start.Add(4*time.Minute - 1)))
-	count(sweep(start.Add(4*time.Minute)), record.UserRevocationExpired{User: user})
+	count(sweep(start.Add(4*time.Minute)), record.CutoffExpired{ID: user})
 	count(sweep(start.Add(8*time.Minute - 1)))
 	count(sweep(start.Add(8*time.Minute)), record.RevocationExpired{ID: one.ID})
 	if len(tx.rows) != 0 {

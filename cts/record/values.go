@@ -23,15 +23,15 @@ import (
 // store identical bytes, so a record is written in a new version only by a command that older
 // releases reject.
 const (
-	sessionVersion        = 1
-	accessVersion         = 1
-	journeyLinkVersion    = 1
-	identityVersion       = 1
-	changeVersion         = 1
-	documentVersion       = 1
-	tokenVersion          = 1
-	revocationVersion     = 1
-	userRevocationVersion = 1
+	sessionVersion     = 1
+	accessVersion      = 1
+	journeyLinkVersion = 1
+	identityVersion    = 1
+	changeVersion      = 1
+	documentVersion    = 1
+	tokenVersion       = 1
+	revocationVersion  = 1
+	cutoffVersion      = 1
 )
 
 // AppendSession appends a session to b, in the encoding that both raft commands and database values
@@ -310,8 +310,8 @@ func DecodeKeyValue(kv KeyValue) (decoded any, err error) {
 		decoded, err = DecodeDocument(kv.Value)
 	case tagRevocation:
 		_, err = DecodeRevocation(kv.Value)
-	case tagUserRevocation:
-		_, err = decodeUserRevocation(kv.Value)
+	case tagCutoff:
+		_, err = decodeStoredCutoff(kv.Value)
 	case tagToken:
 		_, err = DecodeToken(0, token.ID{}, kv.Value)
 	case tagUser, tagExpiry, tagAttributeIndex:

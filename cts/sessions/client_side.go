@@ -81,7 +81,7 @@ func (s *Service) createClientSide(ctx context.Context, sess session.Session) (s
 // user's sessions are revoked, the cutoff time lies up to maxClockSkew in the future. A token that
 // is created in that window is dated at the cutoff, so that it is not revoked immediately.
 func (s *Service) adjustCreationTime(ctx context.Context, sess session.Session) (time.Time, error) {
-	cutoff, err := s.config.Store.RevokedBefore(ctx, sess.Principal.Realm, sess.Principal.Username)
+	cutoff, err := s.config.Store.RevokedBefore(ctx, session.UserKey(sess.Principal.Realm, sess.Principal.Username))
 	if err == nil && sess.Created.Before(cutoff) && !sess.Created.Before(cutoff.Add(-maxClockSkew)) {
 		return cutoff.Add(time.Microsecond - 1), nil
 	}

@@ -152,7 +152,7 @@ func (s *Service) EndAllForUser(ctx context.Context, cause session.Cause, r real
 // AllEndedSince reports whether EndAllForUser or EndForDisabledAccount has completed for the user
 // since the given time. It checks the user's revocation cutoff time, which both methods write last.
 func (s *Service) AllEndedSince(ctx context.Context, r realm.Name, username string, since time.Time) (bool, error) {
-	cutoff, err := s.config.Store.RevokedBefore(ctx, r, username)
+	cutoff, err := s.config.Store.RevokedBefore(ctx, session.UserKey(r, username))
 	return err == nil && !cutoff.Add(-maxClockSkew).Before(since), err
 }
 
@@ -212,7 +212,7 @@ const maxClockSkew = 2 * time.Second
 func (s *Service) revokeAllForUsers(ctx context.Context, cause session.Cause, r realm.Name, cutoffOffset, retention time.Duration, usernames ...string) error {
 	for _, username := range usernames {
 		cutoff := s.config.Now().Add(cutoffOffset)
-		if err := s.config.Store.RevokeBefore(ctx, r, username, cutoff, cutoff.Add(retention)); err != nil {
+		if err := s.config.Store.RevokeBefore(ctx, session.UserKey(r, username), cutoff, cutoff.Add(retention)); err != nil {
 			return err
 		}
 		s.reportUserLogout(ctx, cause, r, username)

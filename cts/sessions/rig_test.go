@@ -316,14 +316,14 @@ func (m *store) Revoke(_ context.Context, _ session.EndReason, all ...session.Re
 	return nil
 }
 
-func (m *store) RevokeBefore(_ context.Context, r realm.Name, username string, at, until time.Time) error {
+func (m *store) RevokeBefore(_ context.Context, key session.RevocationKey, at, until time.Time) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.fail != nil {
 		return m.fail
 	}
 	m.writes++
-	m.users = append(m.users, denial{r, username, at, until})
+	m.users = append(m.users, denial{key.Realm, key.Username, at, until})
 	return nil
 }
 
@@ -348,11 +348,11 @@ func (m *store) IsRevoked(_ context.Context, x session.Session) (bool, error) {
 	return false, nil
 }
 
-func (m *store) RevokedBefore(_ context.Context, r realm.Name, username string) (before time.Time, err error) {
+func (m *store) RevokedBefore(_ context.Context, key session.RevocationKey) (before time.Time, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, d := range m.users {
-		if d.realm == r && strings.EqualFold(d.username, username) && d.at.After(before) && m.now().Before(d.until) {
+		if d.realm == key.Realm && strings.EqualFold(d.username, key.Username) && d.at.After(before) && m.now().Before(d.until) {
 			before = d.at
 		}
 	}

@@ -62,13 +62,13 @@ type Store interface {
 	// RevokeBefore revokes all of a user's client-side sessions that were created before the given
 	// time. The revocation may be deleted after until. When it returns, no member accepts the
 	// sessions.
-	RevokeBefore(ctx context.Context, r realm.Name, username string, before, until time.Time) error
+	RevokeBefore(ctx context.Context, key session.RevocationKey, before, until time.Time) error
 	// IsRevoked reports whether a client-side session has been revoked. It reads local memory and
 	// does not contact other members.
 	IsRevoked(ctx context.Context, sess session.Session) (bool, error)
 	// RevokedBefore returns the user's revocation cutoff time: client-side sessions that were
 	// created earlier are revoked. It returns the zero time if there is no cutoff.
-	RevokedBefore(ctx context.Context, r realm.Name, username string) (time.Time, error)
+	RevokedBefore(ctx context.Context, key session.RevocationKey) (time.Time, error)
 }
 
 // Realms provides the settings of realms, which callers must not modify. It returns default

@@ -8,7 +8,6 @@ import (
 
 	"sojourn/cts/record"
 	"sojourn/cts/session"
-	"sojourn/internal/realm"
 )
 
 // Revocations is the complete in-memory revocation list: a session or user that is not listed is
@@ -23,11 +22,11 @@ type Revocations struct {
 
 	userCount atomic.Int64
 	mu        sync.RWMutex
-	cutoffs   map[record.UserDigest]int64 // revocation cutoff per user, in Unix nanoseconds
+	cutoffs   map[record.CutoffID]int64 // revocation cutoff per user, in Unix nanoseconds
 }
 
 // NewRevocations returns an empty revocation list.
-func NewRevocations() *Revocations { return &Revocations{cutoffs: map[record.UserDigest]int64{}} }
+func NewRevocations() *Revocations { return &Revocations{cutoffs: map[record.CutoffID]int64{}} }
 
 // fingerprintSet is an open-addressing hash set of session fingerprints, with linear probing. A
 // slot that holds 0 is free.
@@ -87,7 +86,7 @@ func (rev *Revocations) Has(id session.ID) bool {
 }
 
 // AddUser revokes all sessions of a user that were created before cutoff.
-func (rev *Revocations) AddUser(user record.UserDigest, cutoff time.Time) {
+func (rev *Revocations) AddUser(user record.CutoffID, cutoff time.Time) {
 	rev.mu.Lock()
 	defer rev.mu.Unlock()
 	rev.cutoffs[user] = cutoff.UnixNano()
@@ -95,7 +94,7 @@ func (rev *Revocations) AddUser(user record.UserDigest, cutoff time.Time) {
 }
 
 // RemoveUser removes the revocation cutoff that AddUser set for a user.
-func (rev *Revocations) RemoveUser(user record.UserDigest) {
+func (rev *Revocations) RemoveUser(user record.CutoffID) {
 	rev.mu.Lock()
 	defer rev.mu.Unlock()
 	delete(rev.cutoffs, user)
@@ -105,14 +104,14 @@ func (rev *Revocations) RemoveUser(user record.UserDigest) {
 // RevokedByCutoff reports whether sess was created before its user's revocation cutoff, which
 // AddUser sets.
 func (rev *Revocations) RevokedByCutoff(sess session.Session) bool {
-	cutoff, ok := rev.cutoffNanos(sess.Principal.Realm, sess.Principal.Username)
+	cutoff, ok := rev.cutoffNanos(session.UserKey(sess.Principal.Realm, sess.Principal.Username))
 	return ok && sess.Created.UnixNano() < cutoff
 }
 
 // Cutoff returns a user's revocation cutoff: sessions created before that time are revoked. It
 // returns the zero time if the user has no cutoff.
-func (rev *Revocations) Cutoff(realmName realm.Name, username string) time.Time {
-	cutoff, ok := rev.cutoffNanos(realmName, username)
+func (rev *Revocations) Cutoff(key session.RevocationKey) time.Time {
+	cutoff, ok := rev.cutoffNanos(key)
 	if !ok {
 		return time.Time{}
 	}
@@ -121,11 +120,11 @@ func (rev *Revocations) Cutoff(realmName realm.Name, username string) time.Time 
 
 // cutoffNanos returns the time, in Unix nanoseconds, before which a user's sessions are revoked,
 // and whether such a time is set.
-func (rev *Revocations) cutoffNanos(realmName realm.Name, username string) (int64, bool) {
+func (rev *Revocations) cutoffNanos(key session.RevocationKey) (int64, bool) {
 	if rev.userCount.Load() == 0 {
 		return 0, false
 	}
-	user := record.DigestUser(realmName, username)
+	user := record.HashRevocationKey(key)
 	rev.mu.RLock()
 	defer rev.mu.RUnlock()
 	cutoff, ok := rev.cutoffs[user]

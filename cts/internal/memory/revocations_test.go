@@ -75,7 +75,7 @@ func TestDenialsOfAUsers(t *testing.T) {
 	d := memory.NewRevocations()
 	at := time.Date(2026, 11, 22, 12, 0, 0, 0, time.UTC)
 	x := session.New(session.Policy{}, session.Principal{Realm: "/a", Username: "Demo"}, at)
-	u := record.DigestUser("/a", "demo")
+	u := record.HashRevocationKey(session.UserKey("/a", "demo"))
 	d.AddUser(u, at)
 	if d.RevokedByCutoff(x) {
 		t.Error("created at the instant itself it is denied")

@@ -1,0 +1,67 @@
+package record
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
+
+	"sojourn/cts/session"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
+)
+
+// A session.RevocationKey is encoded as two strings. A user's key is the realm and the username.
+// Any other key is the label of its kind and its ID in hexadecimal. A label cannot be mistaken for
+// a realm, whose name starts with a slash.
+
+// revocationKinds holds the label and the ID length, in bytes, of each kind of key that has an ID.
+var revocationKinds = [...]struct {
+	label  string
+	idSize int
+}{
+	session.RevokedGrant:       {"grant", 16},
+	session.RevokedAccessToken: {"token", 24},
+	session.RevokedOIDCSession: {"session", 16},
+}
+
+// encodeRevocationKey returns the two strings that represent key in a command.
+func encodeRevocationKey(key session.RevocationKey) (scope, name string) {
+	if key.Kind == session.RevokedUser {
+		return string(key.Realm), key.Username
+	}
+	kind := revocationKinds[key.Kind]
+	return kind.label, hex.EncodeToString(key.ID[:kind.idSize])
+}
+
+// decodeRevocationKey is the inverse of encodeRevocationKey. It accepts any two strings, so that
+// every release applies the same commands.
+func decodeRevocationKey(scope, name string) session.RevocationKey {
+	id, _ := hex.DecodeString(name) // an invalid ID fails the comparison below
+	for kind := session.RevokedGrant; int(kind) < len(revocationKinds); kind++ {
+		key := session.RevocationKey{Kind: kind}
+		copy(key.ID[:], id)
+		if s, n := encodeRevocationKey(key); s == scope && n == name {
+			return key
+		}
+	}
+	return session.UserKey(realm.Name(scope), name)
+}
+
+// CutoffID identifies a revocation cutoff in the database. It is a hash of the cutoff's key.
+type CutoffID [16]byte
+
+// HashRevocationKey returns the ID under which the cutoff of key is stored. A username is
+// normalized with identity.Key.
+func HashRevocationKey(key session.RevocationKey) CutoffID {
+	var buf [128]byte // avoids an allocation for all but very long names
+	b := append(buf[:0], tagUser)
+	if key.Kind == session.RevokedUser {
+		b = appendName(appendName(b, string(key.Realm)), identity.Key(key.Username))
+	} else {
+		kind := revocationKinds[key.Kind]
+		b = binary.BigEndian.AppendUint16(appendName(b, kind.label), uint16(2*kind.idSize)) //nolint:gosec // at most 48
+		b = hex.AppendEncode(b, key.ID[:kind.idSize])
+	}
+	sum := sha256.Sum256(b)
+	return CutoffID(sum[:16])
+}
