@@ -2,30 +2,12 @@ package userstore
 
 import (
 	"context"
-	"crypto/hmac"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"time"
 
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
-
-// Each authenticator of an account, other than the password, has a separate record for its permits
-// and failures in identity.PseudoRealm. This also works for LDAP users, whose directory counts only
-// password failures.
-
-// counterName returns the name of the record that counts the failures of an authenticator.
-func (e *Embedded) counterName(r realm.Name, name string, a identity.Authenticator) string {
-	purpose := string(a)
-	if a == identity.TOTPAuthenticator {
-		purpose = "elsewhere" // release 0.3.0 counts the codes of LDAP users under this name
-	}
-	mac := hmac.New(sha256.New, e.nameKey)
-	mac.Write([]byte(purpose + "\x00" + string(r.Key()) + "\x00" + identity.Key(name)))
-	return hex.EncodeToString(mac.Sum(nil)[:16])
-}
 
 // AuthenticateFactor verifies a credential other than the password, such as a one-time code, with
 // check. It enforces the lockout policy of g.Authenticator.
@@ -47,8 +29,8 @@ func (e *Embedded) verifyCode(ctx context.Context, lookup lookupFunc, r realm.Na
 	if err != nil {
 		return identity.Mismatch, identity.Identity{}, err
 	}
-	counter := identity.Identity{Name: e.counterName(r, user.Name, g.Authenticator)}
-	verdict, counted, err := e.checkWithPermit(ctx, identity.PseudoRealm, counter, func(ctx context.Context, counter identity.Identity) (bool, error) {
+	key := e.authenticatorKey(r, user.Name, g.Authenticator)
+	verdict, counted, err := e.checkWithCounter(ctx, key, func(ctx context.Context, counter identity.Identity) (bool, error) {
 		if counter.Name == "" {
 			return false, nil
 		}
@@ -65,7 +47,7 @@ func (e *Embedded) verifyCode(ctx context.Context, lookup lookupFunc, r realm.Na
 	case verdict != identity.Match && verdict != identity.MatchButLocked:
 		return identity.Mismatch, user, nil
 	case counted.Failures != (identity.Failures{}):
-		if _, err := e.users.UpdateIdentity(ctx, identity.PseudoRealm, counter.Name, identity.ClearFailures{}); err != nil {
+		if _, err := e.updateAuxiliary(ctx, key, identity.ClearFailures{}); err != nil {
 			return identity.Mismatch, identity.Identity{}, err
 		}
 	}
@@ -90,8 +72,8 @@ func (e *Embedded) verifyCodeForUnknownUser(ctx context.Context, r realm.Name, n
 func (e *Embedded) CodeLocks(ctx context.Context, r realm.Name, name string, now time.Time) (map[identity.Authenticator]time.Time, error) {
 	locks := map[identity.Authenticator]time.Time{}
 	for _, a := range identity.CodeAuthenticators() {
-		counter, err := e.users.Identity(ctx, identity.PseudoRealm, e.counterName(r, name, a))
-		if err != nil && !errors.Is(err, identity.ErrNotFound) {
+		counter, err := e.readAuxiliary(ctx, e.authenticatorKey(r, name, a))
+		if err != nil {
 			return nil, err
 		}
 		if counter.Locked(now) {
@@ -104,11 +86,12 @@ func (e *Embedded) CodeLocks(ctx context.Context, r realm.Name, name string, now
 // UnlockCodes clears the failures of all of a user's authenticators other than the password.
 func (e *Embedded) UnlockCodes(ctx context.Context, r realm.Name, name string) error {
 	for _, a := range identity.CodeAuthenticators() {
-		counter, err := e.users.Identity(ctx, identity.PseudoRealm, e.counterName(r, name, a))
+		key := e.authenticatorKey(r, name, a)
+		counter, err := e.readAuxiliary(ctx, key)
 		if err == nil && counter.Failures != (identity.Failures{}) {
-			_, err = e.users.UpdateIdentity(ctx, identity.PseudoRealm, counter.Name, identity.ClearFailures{})
+			_, err = e.updateAuxiliary(ctx, key, identity.ClearFailures{})
 		}
-		if err != nil && !errors.Is(err, identity.ErrNotFound) {
+		if err != nil {
 			return err
 		}
 	}

@@ -2,8 +2,6 @@ package userstore
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"time"
 
@@ -27,15 +25,7 @@ var _ identity.Repository = Directory{}
 
 // markerRecord returns the record that holds a user's revocation marker, which may not be stored yet.
 func (d Directory) markerRecord(ctx context.Context, r realm.Name, name string) (identity.Identity, error) {
-	// The record's name does not depend on the cluster secret, because rotating the secret must not
-	// undo revocations.
-	sum := sha256.Sum256([]byte("revocation\x00" + string(r.Key()) + "\x00" + identity.Key(name)))
-	key := hex.EncodeToString(sum[:16])
-	record, err := d.Local.users.Identity(ctx, identity.PseudoRealm, key)
-	if errors.Is(err, identity.ErrNotFound) {
-		return identity.Identity{Realm: identity.PseudoRealm, Name: key}, nil
-	}
-	return record, err
+	return d.Local.readAuxiliary(ctx, ldapUserKey(r, name))
 }
 
 // withLocalState adds the revocation marker and the unverified email addresses from the embedded
@@ -140,7 +130,7 @@ func (d Directory) moveMarker(ctx context.Context, r realm.Name, name string, to
 		}
 		next, now := record.Revocation().Next(to.Logins, to.By, to.Tokens.Before(to.Logins)), time.Now()
 		attributes := map[string][]string{identity.AttributeRevocation: next.Values()}
-		_, err = d.Local.users.UpdateIdentity(ctx, identity.PseudoRealm, record.Name, identity.CompareAndSet{Seen: record.Fingerprint(now), At: now, Attributes: attributes})
+		_, err = d.Local.updateAuxiliary(ctx, ldapUserKey(r, name), identity.CompareAndSet{Seen: record.Fingerprint(now), At: now, Attributes: attributes})
 		if !errors.Is(err, realm.ErrConflict) {
 			return err
 		}

@@ -16,13 +16,9 @@ func (d Directory) storeUnverifiedEmail(ctx context.Context, r realm.Name, name 
 	if !ok {
 		return attributes, nil
 	}
-	record, err := d.markerRecord(ctx, r, name)
-	if err != nil {
-		return nil, err
-	}
 	others := maps.Clone(attributes)
 	delete(others, identity.AttributeUnverifiedEmail)
-	_, err = d.Local.users.UpdateIdentity(ctx, identity.PseudoRealm, record.Name, setUnverifiedEmail(addresses))
+	_, err := d.Local.updateAuxiliary(ctx, ldapUserKey(r, name), setUnverifiedEmail(addresses))
 	return others, err
 }
 

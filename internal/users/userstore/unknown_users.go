@@ -2,34 +2,15 @@ package userstore
 
 import (
 	"context"
-	"crypto/hmac"
-	"crypto/sha256"
-	"encoding/binary"
-	"strconv"
 	"time"
 
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
 
-const (
-	// maxUnknownUserRecords limits the failure counters stored for unknown usernames. Names are
-	// hashed to the counters with a secret key, so an attacker cannot predict which names share
-	// one.
-	maxUnknownUserRecords = 1 << 14
-	// unknownUserLockDuration replaces a permanent lockout for unknown usernames. Otherwise all
-	// their shared counters would eventually be locked, which would reveal that a name does not
-	// exist.
-	unknownUserLockDuration = 24 * time.Hour
-)
-
-// unknownUserRecordName returns the name of the record in identity.PseudoRealm that counts the
-// failures for an unknown username.
-func (e *Embedded) unknownUserRecordName(r realm.Name, name string) string {
-	mac := hmac.New(sha256.New, e.nameKey)
-	mac.Write([]byte("unknown\x00" + string(r.Key()) + "\x00" + identity.Key(name)))
-	return strconv.Itoa(int(binary.BigEndian.Uint16(mac.Sum(nil)) % maxUnknownUserRecords))
-}
+// unknownUserLockDuration replaces a permanent lockout for unknown usernames. Otherwise all their
+// shared counters would eventually be locked, which would reveal that a name does not exist.
+const unknownUserLockDuration = 24 * time.Hour
 
 // unknownUserPolicy returns the lockout policy for unknown usernames, which replaces a permanent
 // lockout with a temporary one.
@@ -55,7 +36,7 @@ func disguiseAsUser(record identity.Identity, p realm.Lockout) identity.Identity
 func (e *Embedded) checkUnknownUser(ctx context.Context, r realm.Name, name string, check identity.CheckFunc, guess identity.Guess) (identity.Verdict, identity.Identity, error) {
 	policy := guess.Policy
 	guess.Policy, guess.ClientAddress = unknownUserPolicy(policy), ""
-	verdict, current, err := e.checkWithPermit(ctx, identity.PseudoRealm, identity.Identity{Name: e.unknownUserRecordName(r, name)}, check, guess)
+	verdict, current, err := e.checkWithCounter(ctx, e.unknownUserKey(r, name), check, guess)
 	switch {
 	case err != nil:
 		return identity.Unknown, identity.Identity{}, err
@@ -82,6 +63,6 @@ func (e *Embedded) countUnknownUserFailure(ctx context.Context, r realm.Name, na
 		once.Change = count
 		c = once
 	}
-	current, err := e.users.UpdateIdentity(ctx, identity.PseudoRealm, e.unknownUserRecordName(r, name), c)
+	current, err := e.updateAuxiliary(ctx, e.unknownUserKey(r, name), c)
 	return disguiseAsUser(current, policy), err
 }
