@@ -70,6 +70,7 @@ type Cluster struct {
 	idChanged      chan struct{}
 	electedAt      atomic.Int64  // when this member became the leader, on Options.Clock
 	challengedTerm atomic.Uint64 // the last term whose leader this member tried to replace with an early election
+	fitnessChanged chan struct{} // receives a signal when this member may have become unfit to lead
 
 	transferMu sync.Mutex // held during a leadership transfer
 	// changeMu is held during a raft configuration change. It also guards evicting, the member
@@ -80,7 +81,7 @@ type Cluster struct {
 
 // New returns a Cluster. Call LoadBootstrapVote and RestoreStartupState before Run.
 func New(opts Options) *Cluster {
-	return &Cluster{opts: opts, policy: roster.DefaultPolicy(), vote: bootstrapVote{path: opts.VoteFile}, idChanged: make(chan struct{}, 1)}
+	return &Cluster{opts: opts, policy: roster.DefaultPolicy(), vote: bootstrapVote{path: opts.VoteFile}, idChanged: make(chan struct{}, 1), fitnessChanged: make(chan struct{}, 1)}
 }
 
 // BootstrapsAlone reports whether a member with an empty data directory creates a one-member
@@ -91,7 +92,7 @@ func (c *Cluster) BootstrapsAlone() bool { return !c.opts.Join && c.opts.Expect 
 // the store shuts down. Raft must already be started.
 func (c *Cluster) Run() {
 	var wg sync.WaitGroup
-	for _, run := range []func(){c.leadershipLoop, c.failoverLoop, c.announceClusterIDLoop, c.bootstrapLoop, c.reconcileLoop} {
+	for _, run := range []func(){c.leadershipLoop, c.failoverLoop, c.fitnessLoop, c.announceClusterIDLoop, c.bootstrapLoop, c.reconcileLoop} {
 		wg.Go(run)
 	}
 	wg.Wait()

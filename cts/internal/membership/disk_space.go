@@ -1,7 +1,6 @@
 package membership
 
 import (
-	"context"
 	"slices"
 
 	"sojourn/cts/internal/disk"
@@ -11,21 +10,6 @@ import (
 
 // The leader's free disk space decides whether a write is accepted, so leadership moves to a member
 // that has space.
-
-// TransferIfLowOnDisk transfers leadership if this member is the leader and is low on disk space,
-// and an eligible member has more.
-func (c *Cluster) TransferIfLowOnDisk(ctx context.Context) {
-	level := c.opts.DiskLevel()
-	if level == disk.Plenty || !c.opts.Raft.IsLeader() {
-		return
-	}
-	c.transferMu.Lock()
-	defer c.transferMu.Unlock()
-	if successors := c.eligibleSuccessors(level - 1); len(successors) > 0 && c.opts.Raft.IsLeader() {
-		c.opts.Log.Warn("transferring leadership because this member is low on disk space", "level", level.String())
-		c.transferTo(ctx, successors)
-	}
-}
 
 // WillTransferForDisk reports whether this member is low on disk space and another voter has more,
 // so that the other voter will soon take over as the leader.

@@ -9,7 +9,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"sojourn/cluster/placement"
-	"sojourn/cts/internal/disk"
 	"sojourn/cts/internal/replication"
 )
 
@@ -33,7 +32,7 @@ func (c *Cluster) TransferLeadership(ctx context.Context) {
 	if !c.opts.Raft.IsLeader() || c.opts.Raft.IsSoleVoter() {
 		return
 	}
-	successors := c.eligibleSuccessors(disk.Full)
+	successors := c.eligibleSuccessors(func(p placement.Member) bool { return p.IsActive() })
 	if len(successors) == 0 {
 		c.opts.Log.Info("leadership not transferred: no other member is eligible")
 		return
@@ -74,10 +73,10 @@ func (c *Cluster) transferTo(ctx context.Context, successors []raft.Server) {
 	}
 }
 
-// eligibleSuccessors returns the members that can take over leadership: active voters that are
-// nearly caught up and whose disk level is at most maxLevel. They are sorted by most disk space,
-// then newest protocol, then highest applied index.
-func (c *Cluster) eligibleSuccessors(maxLevel disk.Level) []raft.Server {
+// eligibleSuccessors returns the members that can take over leadership: voters that are nearly
+// caught up and that isSuitable accepts. They are sorted by most disk space, then newest protocol,
+// then highest applied index.
+func (c *Cluster) eligibleSuccessors(isSuitable func(placement.Member) bool) []raft.Server {
 	type candidate struct {
 		raft.Server
 		placement.Member
@@ -85,7 +84,7 @@ func (c *Cluster) eligibleSuccessors(maxLevel disk.Level) []raft.Server {
 	}
 	active := map[string]placement.Member{}
 	for _, p := range c.opts.RPC.Peers() {
-		if p.IsActive() && p.Disk <= int(maxLevel) {
+		if isSuitable(p) {
 			active[p.Store] = p
 		}
 	}
