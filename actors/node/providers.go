@@ -62,8 +62,8 @@ type FederatedIdentity struct {
 	Tokens map[string]string
 	// Fault, if not empty, explains why no identity was obtained. Lost is true if a member may have
 	// used up the authorization code and then crashed.
-	Fault string
-	Lost  bool
+	Fault string `json:"Fault"`
+	Lost  bool   `json:"Lost"`
 }
 
 // FindScript is the effect that loads one of the realm's scripts by ID, for scripts that no tree

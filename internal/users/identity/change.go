@@ -13,7 +13,7 @@ import (
 
 // Change is one edit of an identity. The store applies it under that identity's lock. A change
 // carries any time that it needs, so its result depends only on the stored identity. Changes are
-// sent between members as JSON, so their field names must not change.
+// sent between members as JSON, so their JSON field names must not change.
 type Change interface {
 	apply(Identity) Identity
 }
@@ -71,7 +71,7 @@ type SetPassword struct {
 type ReplaceHash struct {
 	From, To Hash
 	Imported Digest `json:",omitzero"`
-	Chosen   bool   `json:",omitempty"`
+	Chosen   bool   `json:"Chosen,omitempty"`
 }
 
 // SetAttributes is a change that replaces the named attributes. An empty list removes the
@@ -219,7 +219,7 @@ func (c SetAttributes) apply(i Identity) Identity {
 // it (optimistic concurrency). Seen is the Fingerprint that the caller computed at the time At. The
 // store returns realm.ErrConflict unless Matches is true. Empty fields are left unchanged.
 type CompareAndSet struct {
-	Seen       Digest
+	Seen       Digest `json:"Seen"`
 	At         time.Time
 	Hash       Hash                `json:",omitempty"`
 	Imported   Digest              `json:",omitzero"` // replaces Identity.ImportedHash unless zero

@@ -158,11 +158,11 @@ const maxKnownAddresses = 4
 type ReservePermit struct {
 	Journey Digest
 	Attempt Attempt
-	Run     uint64 // unique, nonzero ID of this password check
+	Run     uint64 `json:"Run"` // unique, nonzero ID of this password check
 	At      time.Time
 	Policy  realm.Lockout
 	// Place is the client address of the guess (see RateLimitKey), or empty if it is unknown.
-	Place string `json:",omitempty"`
+	Place string `json:"Place,omitempty"`
 }
 
 // ReserveResult is the outcome of a ReservePermit change.
@@ -181,12 +181,12 @@ const (
 type SettlePermit struct {
 	Journey Digest
 	// Run is the ID of the password check, as given in ReservePermit.
-	Run     uint64
-	Verdict CheckResult
+	Run     uint64      `json:"Run"`
+	Verdict CheckResult `json:"Verdict"`
 	// Until is when the permit of a wrong guess expires. It applies only if Count is nil.
 	Until time.Time
 	// Place is the client address that a correct password adds to the user's KnownAddresses.
-	Place string `json:",omitempty"`
+	Place string `json:"Place,omitempty"`
 	// Count, if set, records a wrong guess as a failure immediately. A leader that runs release
 	// 0.3.0 ignores it.
 	Count *CountFailure `json:",omitempty"`
