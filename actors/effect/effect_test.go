@@ -24,10 +24,10 @@ func TestRunDoesAllEffects(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, found := range regexp.MustCompile(`(?m)^func \((\w+)\) nothing\(`).FindAllSubmatch(text, -1) {
+		for _, found := range regexp.MustCompile(`(?m)^func \((\w+)\) zeroResult\(`).FindAllSubmatch(text, -1) {
 			effects++
 			if name := string(found[1]); !strings.Contains(string(run), "case node."+name+":") {
-				t.Errorf("nobody does node.%s", name)
+				t.Errorf("Runner.Run does not handle node.%s", name)
 			}
 		}
 	}
