@@ -172,7 +172,7 @@ func TestForgedCookies(t *testing.T) {
 			t.Errorf("%s keeps out whom another cookie lets in: %+v", name, reply)
 		}
 	}
-	if text := fmt.Sprintf("%+v %#v", node.OpenCookie{Text: node.SealedText(good)}, node.SealedText(good)); strings.Contains(text, good) {
+	if text := fmt.Sprintf("%+v %#v", node.OpenCookie{Value: node.EncryptedCookie(good)}, node.EncryptedCookie(good)); strings.Contains(text, good) {
 		t.Error("the text of a cookie is printed")
 	}
 }

@@ -108,7 +108,7 @@ func sessionSatisfiesJourney(req journey.StartRequest, plan *journey.Plan) bool 
 	if req.Session == nil || req.ForceAuth || plan.MustRun || req.Session.Principal.Realm != req.Realm {
 		return false
 	}
-	if req.Wanted == nil && req.Tree == "" {
+	if req.Goal == nil && req.Tree == "" {
 		return true
 	}
 	return slices.Contains(req.Session.Trees, plan.Name)
@@ -118,7 +118,7 @@ func sessionSatisfiesJourney(req journey.StartRequest, plan *journey.Plan) bool 
 // session already has that level.
 func sessionSatisfiesLevel(req journey.StartRequest) bool {
 	return req.Session != nil && !req.ForceAuth && req.Session.Principal.Realm == req.Realm && len(req.Request.Parameters[journey.ParameterRequireMFA]) == 0 &&
-		req.Wanted != nil && req.Wanted.ByLevel && len(req.Wanted.Trees) == 0 && req.Session.AuthLevel >= req.Wanted.Level
+		req.Goal != nil && req.Goal.ByLevel && len(req.Goal.Trees) == 0 && req.Session.AuthLevel >= req.Goal.Level
 }
 
 // existingSessionReply returns the success reply for a request whose session makes a login

@@ -36,7 +36,7 @@ func choose(ref journey.Ref, i int) journey.ResumeRequest {
 // wants starts what an advice wants, and expects to be asked.
 func (m *testMember) wants(t *testing.T, w journey.Goal) journey.Reply {
 	t.Helper()
-	reply, err := m.Start(t.Context(), journey.StartRequest{Realm: realm.Root, Wanted: &w, ForceAuth: true})
+	reply, err := m.Start(t.Context(), journey.StartRequest{Realm: realm.Root, Goal: &w, ForceAuth: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -143,7 +143,7 @@ func TestWanted(t *testing.T) {
 		"a level that no tree reaches": {journey.Goal{Level: 6, ByLevel: true}, journey.ErrLevel},
 		"trees that are not there":     {journey.Goal{Trees: []string{"A", "B"}}, journey.ErrNoTree},
 	} {
-		if _, err := m.Start(t.Context(), journey.StartRequest{Realm: realm.Root, Wanted: &w.wanted}); !errors.Is(err, w.want) {
+		if _, err := m.Start(t.Context(), journey.StartRequest{Realm: realm.Root, Goal: &w.wanted}); !errors.Is(err, w.want) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -167,7 +167,7 @@ func TestStepUp(t *testing.T) {
 	start := func(x *session.Session, force bool) journey.Reply {
 		t.Helper()
 		reply, err := m.Start(t.Context(), journey.StartRequest{
-			Realm: realm.Root, Session: x, ForceAuth: force, Wanted: &journey.Goal{Level: 5, ByLevel: true},
+			Realm: realm.Root, Session: x, ForceAuth: force, Goal: &journey.Goal{Level: 5, ByLevel: true},
 		})
 		if err != nil {
 			t.Fatal(err)

@@ -99,8 +99,8 @@ func TestPlacesWithTheReleaseBefore(t *testing.T) {
 			guess := identity.Digest{byte(i + 1)}
 			var who identity.Identity
 			for _, change := range []identity.Change{
-				identity.ReservePermit{Journey: guess, Run: 1, At: time.Now(), Policy: realm.Lockout{Enabled: true, Failures: 5, Window: time.Minute}, Place: "192.0.2.1"},
-				identity.SettlePermit{Journey: guess, Run: 1, Verdict: identity.Correct, Until: time.Now().Add(time.Minute), Place: "192.0.2.1"},
+				identity.ReservePermit{Journey: guess, CheckID: 1, At: time.Now(), Policy: realm.Lockout{Enabled: true, Failures: 5, Window: time.Minute}, ClientAddress: "192.0.2.1"},
+				identity.SettlePermit{Journey: guess, CheckID: 1, Outcome: identity.Correct, Until: time.Now().Add(time.Minute), ClientAddress: "192.0.2.1"},
 			} {
 				var err error
 				if who, err = users.UpdateIdentity(t.Context(), realm.Root, "demo", change); err != nil {

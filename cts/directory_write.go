@@ -227,10 +227,10 @@ func (s *Directory) stripAddressIfUnsupported(c identity.Change) identity.Change
 	}
 	switch c := c.(type) {
 	case identity.ReservePermit:
-		c.Place = ""
+		c.ClientAddress = ""
 		return c
 	case identity.SettlePermit:
-		c.Place = ""
+		c.ClientAddress = ""
 		return c
 	}
 	return c

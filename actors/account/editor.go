@@ -143,7 +143,7 @@ func (e *Editor) Apply(ctx context.Context, r realm.Name, name string, edit Edit
 	for range maxAttempts {
 		op.edit.Change.Attributes = actor.TrackUnverifiedEmail(before, edit.Change.Attributes)
 		after, err := op.tryApply(ctx, before)
-		if !errors.Is(err, realm.ErrConflict) || edit.Change.Seen != (identity.Digest{}) {
+		if !errors.Is(err, realm.ErrConflict) || edit.Change.Fingerprint != (identity.Digest{}) {
 			return after, err
 		}
 		if before, err = e.Users.Lookup(ctx, r, name); err != nil {
@@ -169,7 +169,7 @@ type editOperation struct {
 // returns realm.ErrConflict if a concurrent change prevents that.
 func (op *editOperation) tryApply(ctx context.Context, before identity.Identity) (identity.Identity, error) {
 	change := op.edit.Change
-	if change.Seen != (identity.Digest{}) && !change.Matches(before) {
+	if change.Fingerprint != (identity.Digest{}) && !change.Matches(before) {
 		return identity.Identity{}, realm.ErrConflict
 	}
 	changes := Diff(before, identity.Apply(before, change))
@@ -257,7 +257,7 @@ func (op *editOperation) withNextMarker(attributes map[string][]string, user ide
 // are written in one compare-and-set.
 func (op *editOperation) writeEmbedded(ctx context.Context, before identity.Identity, changes Changes, revoked revocationScope) (identity.Identity, error) {
 	change := op.edit.Change
-	if revoked == revokeNothing && !changes.NeedStrongestLogin() && change.Seen == (identity.Digest{}) && change.Admin == nil {
+	if revoked == revokeNothing && !changes.NeedStrongestLogin() && change.Fingerprint == (identity.Digest{}) && change.Admin == nil {
 		return op.writeUnconditionally(ctx, before, change)
 	}
 	if op.edit.Password != "" {
@@ -281,7 +281,7 @@ func (op *editOperation) writeEmbedded(ctx context.Context, before identity.Iden
 		}
 	}
 	change.At = op.Now()
-	change.Seen = before.Fingerprint(change.At)
+	change.Fingerprint = before.Fingerprint(change.At)
 	after, err := op.Users.Update(ctx, op.realm, before.Name, change)
 	if err == nil && change.Hash != "" && after.MustChangePassword() && !identity.Apply(before, change).MustChangePassword() {
 		// A Raft leader of release 0.2.0 does not clear the must-change-password flag when the
@@ -347,11 +347,11 @@ func (op *editOperation) writeDirectory(ctx context.Context, before identity.Ide
 		if user, err = op.writeDirectoryPassword(ctx, user); err != nil {
 			return identity.Identity{}, err
 		}
-		change.Seen = identity.Digest{} // drop the precondition, because a password change also modifies the LDAP entry's attributes
+		change.Fingerprint = identity.Digest{} // drop the precondition, because a password change also modifies the LDAP entry's attributes
 	}
 	var after identity.Identity
-	if change.Seen != (identity.Digest{}) {
-		change.Seen = user.Fingerprint(change.At)
+	if change.Fingerprint != (identity.Digest{}) {
+		change.Fingerprint = user.Fingerprint(change.At)
 		after, err = op.Users.Update(ctx, op.realm, user.Name, change)
 	} else {
 		after, err = op.writeUnconditionally(ctx, user, change)

@@ -179,7 +179,7 @@ func TestEditorConflicts(t *testing.T) {
 	})
 	t.Run("a conditional edit is not retried", func(t *testing.T) {
 		w, change := embeddedWorld(), setAttributes("sn", "E")
-		change.Seen, change.At = w.who.Fingerprint(noon()), noon()
+		change.Fingerprint, change.At = w.who.Fingerprint(noon()), noon()
 		concurrently(w, setAttributes("sn", "D"))
 		for range 2 { // the second finds the conflict before it writes
 			if err := w.apply(t, account.Edit{Change: change}, keep); !errors.Is(err, realm.ErrConflict) {

@@ -104,7 +104,7 @@ func (e *Runner) changePassword(ctx context.Context, inv Invocation, r realm.Nam
 	}
 	switch {
 	case errors.Is(err, identity.ErrReadOnly), errors.Is(err, identity.ErrPassword):
-		return node.PasswordChanged{Verdict: identity.Expired, Refused: true}, nil
+		return node.PasswordChanged{Verdict: identity.Expired, NewPasswordRejected: true}, nil
 	case errors.Is(err, identity.ErrNotFound), errors.Is(err, identity.ErrAmbiguous):
 		return node.PasswordChanged{Verdict: identity.Unknown}, nil
 	case err != nil:

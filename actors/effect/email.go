@@ -34,13 +34,13 @@ type DocumentReader interface {
 // sent it can discard the duplicate.
 func (e *Runner) sendTemplateEmail(ctx context.Context, inv Invocation, r realm.Name, s node.SendMail) (node.MailSent, error) {
 	if e.config.Mail == nil {
-		return node.MailSent{Fault: "no SMTP server is configured: set mail.host"}, nil
+		return node.MailSent{ErrorMessage: "no SMTP server is configured: set mail.host"}, nil
 	}
 	template, err := e.readEmailTemplate(ctx, r, s.Template)
 	templateErr, isTemplateErr := errors.AsType[*templateError](err)
 	switch {
 	case isTemplateErr:
-		return node.MailSent{Fault: templateErr.Error()}, nil
+		return node.MailSent{ErrorMessage: templateErr.Error()}, nil
 	case err != nil:
 		return node.MailSent{}, err
 	}
@@ -59,20 +59,20 @@ func (e *Runner) sendTemplateEmail(ctx context.Context, inv Invocation, r realm.
 
 // sendTextMessage queues a message that a node has composed, such as a one-time code, for delivery
 // by webhook or email.
-func (e *Runner) sendTextMessage(ctx context.Context, inv Invocation, r realm.Name, s node.SendText) (node.MailSent, error) {
+func (e *Runner) sendTextMessage(ctx context.Context, inv Invocation, r realm.Name, s node.SendMessage) (node.MailSent, error) {
 	if e.config.Mail == nil {
-		return node.MailSent{Fault: "no SMTP server is configured: set mail.host"}, nil
+		return node.MailSent{ErrorMessage: "no SMTP server is configured: set mail.host"}, nil
 	}
 	id := inv.idempotencyKey("text", string(r), s.To)
 	if s.Webhook != "" {
 		_, err := e.config.Documents.Document(ctx, realm.KindWebhook, r, s.Webhook)
 		if errors.Is(err, realm.ErrNoDocument) {
-			return node.MailSent{Fault: fmt.Sprintf("the realm has no webhook %q to deliver the message: create it, or change smsGatewayImplementationClass", s.Webhook)}, nil
+			return node.MailSent{ErrorMessage: fmt.Sprintf("the realm has no webhook %q to deliver the message: create it, or change smsGatewayImplementationClass", s.Webhook)}, nil
 		}
 		if err != nil {
 			return node.MailSent{}, err
 		}
-		return e.enqueueMessage(mail.Message{To: s.To, Subject: s.Subject, Body: string(s.Text), Realm: string(r), Webhook: s.Webhook}, id)
+		return e.enqueueMessage(mail.Message{To: s.To, Subject: s.Subject, Body: string(s.Body), Realm: string(r), Webhook: s.Webhook}, id)
 	}
 	to, err := mail.NormalizeAddress(s.To)
 	if err != nil && s.To != "" {
@@ -83,7 +83,7 @@ func (e *Runner) sendTextMessage(ctx context.Context, inv Invocation, r realm.Na
 			s.Server.Password = mail.Secret(password)
 		}
 	}
-	body := string(s.Text)
+	body := string(s.Body)
 	return e.enqueueMessage(mail.Message{To: to, Subject: s.Subject, Body: body, HTML: htmlTagPattern.MatchString(body), Server: s.Server}, id)
 }
 
@@ -96,7 +96,7 @@ func (e *Runner) enqueueMessage(m mail.Message, id identity.Digest) (node.MailSe
 	m.ID = hex.EncodeToString(id[:])
 	err := e.config.Mail.Send(m)
 	if unsent, ok := errors.AsType[*mail.PermanentError](err); ok {
-		return node.MailSent{Fault: unsent.Reason}, nil
+		return node.MailSent{ErrorMessage: unsent.Reason}, nil
 	}
 	return node.MailSent{OK: err == nil && m.To != ""}, err
 }

@@ -104,7 +104,7 @@ func TestSendMail(t *testing.T) {
 		"two addresses":           {to("welcome", "ann@example.com, bob@example.com"), ""},
 	} {
 		sent, err := send(once, c.mail)
-		if err != nil || sent.OK || (c.fault == "") != (sent.Fault == "") || !strings.Contains(sent.Fault, c.fault) {
+		if err != nil || sent.OK || (c.fault == "") != (sent.ErrorMessage == "") || !strings.Contains(sent.ErrorMessage, c.fault) {
 			t.Errorf("%s: %+v, %v", name, sent, err)
 		}
 	}
@@ -117,7 +117,7 @@ func TestSendMail(t *testing.T) {
 		t.Errorf("a full queue: %v", err)
 	}
 	e.config.Mail = nil
-	if sent, err := send(once, to("welcome", "ann@example.com")); err != nil || !strings.Contains(sent.Fault, "mail.host") {
+	if sent, err := send(once, to("welcome", "ann@example.com")); err != nil || !strings.Contains(sent.ErrorMessage, "mail.host") {
 		t.Errorf("without a server: %+v, %v", sent, err)
 	}
 	e.config.Mail, e.config.Documents = box, failingDocuments{docs}
@@ -145,7 +145,7 @@ func TestSendText(t *testing.T) {
 	server := mail.Server{Host: "smtp.example.org", Password: "of the node"}
 	for text, html := range map[string]bool{"Code: 123456": false, "1 < 2 and 3 > 2": false, "123456.</p><p>Bye": true} {
 		for label, password := range map[string]mail.Secret{"": "of the node", "am.password": "of the file", "am.other": "of the node"} {
-			sent, err := e.Run(t.Context(), Invocation{}, realm.Root, node.SendText{To: " ann@example.com", Subject: "S", Text: mail.Secret(text), Server: server, PasswordLabel: label})
+			sent, err := e.Run(t.Context(), Invocation{}, realm.Root, node.SendMessage{To: " ann@example.com", Subject: "S", Body: mail.Secret(text), Server: server, PasswordLabel: label})
 			m := box.mails[len(box.mails)-1]
 			if err != nil || sent != (node.MailSent{OK: true}) || m.To != "ann@example.com" || m.Body != text || m.HTML != html || m.Server.Password != password {
 				t.Errorf("%s, %s: %+v, %v, HTML %v", text, label, sent, err, m.HTML)
@@ -153,21 +153,21 @@ func TestSendText(t *testing.T) {
 		}
 	}
 	for _, to := range []string{"", "ann", "ann@example.com, bob@example.com"} {
-		if sent, err := e.Run(t.Context(), Invocation{}, realm.Root, node.SendText{To: to}); err != nil || sent != (node.MailSent{}) || box.mails[len(box.mails)-1].To != "" {
+		if sent, err := e.Run(t.Context(), Invocation{}, realm.Root, node.SendMessage{To: to}); err != nil || sent != (node.MailSent{}) || box.mails[len(box.mails)-1].To != "" {
 			t.Errorf("to %q: %+v, %v", to, sent, err)
 		}
 	}
 	docs := &catalogtest.Store{}
 	docs.Put(realm.KindWebhook, "texts", `{}`)
 	e.config.Documents = docs
-	for webhook, want := range map[string]node.MailSent{"texts": {OK: true}, "others": {Fault: `the realm has no webhook "others" to deliver the message: create it, or change smsGatewayImplementationClass`}} {
-		sent, err := e.Run(t.Context(), Invocation{}, realm.Root, node.SendText{To: "+15550109999", Text: "x", Webhook: webhook})
+	for webhook, want := range map[string]node.MailSent{"texts": {OK: true}, "others": {ErrorMessage: `the realm has no webhook "others" to deliver the message: create it, or change smsGatewayImplementationClass`}} {
+		sent, err := e.Run(t.Context(), Invocation{}, realm.Root, node.SendMessage{To: "+15550109999", Body: "x", Webhook: webhook})
 		if m := box.mails[len(box.mails)-1]; err != nil || sent != want || m.Webhook != "texts" && want.OK || m.To != "+15550109999" && want.OK {
 			t.Errorf("by %s: %+v, %v", webhook, sent, err)
 		}
 	}
 	box.err = &mail.PermanentError{Reason: "no server"}
-	if sent, err := e.Run(t.Context(), Invocation{}, realm.Root, node.SendText{}); err != nil || sent != (node.MailSent{Fault: "no server"}) {
+	if sent, err := e.Run(t.Context(), Invocation{}, realm.Root, node.SendMessage{}); err != nil || sent != (node.MailSent{ErrorMessage: "no server"}) {
 		t.Errorf("%+v, %v", sent, err)
 	}
 }

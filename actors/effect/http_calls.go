@@ -14,32 +14,32 @@ import (
 // sendNodeRequest sends a node's outbound HTTP request with the same client and limits as requests
 // from scripts. If the node asks for it, the response is recorded in the store, so that a retried
 // step does not repeat the request.
-func (s *Scripts) sendNodeRequest(ctx context.Context, inv Invocation, r realm.Name, c node.CallServer) (node.CallResult, error) {
+func (s *Scripts) sendNodeRequest(ctx context.Context, inv Invocation, r realm.Name, c node.SendHTTPRequest) (node.HTTPResult, error) {
 	if s == nil {
-		return node.CallResult{Fault: "outgoing HTTP requests are not available"}, nil
+		return node.HTTPResult{ErrorMessage: "outgoing HTTP requests are not available"}, nil
 	}
-	result, failure, err := callWithRecord(ctx, s, inv, r, c.Request, c.Once, func(interrupted bool) node.CallResult {
+	result, failure, err := callWithRecord(ctx, s, inv, r, c.Request, c.RecordResponse, func(interrupted bool) node.HTTPResult {
 		if interrupted && !isSafeMethod(c.Request.Method) {
-			return node.CallResult{Fault: errResponseLost.Error()}
+			return node.HTTPResult{ErrorMessage: errResponseLost.Error()}
 		}
 		// Finish the request even if the caller has gone, so that a retry finds the recorded
 		// response.
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), c.Time)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), c.Timeout)
 		defer cancel()
 		resp, err := s.config.SendRequest(ctx, c.Request)
 		if scriptErr, ok := errors.AsType[*script.Error](err); ok {
-			return node.CallResult{Fault: scriptErr.Text}
+			return node.HTTPResult{ErrorMessage: scriptErr.Text}
 		}
 		if err != nil {
-			return node.CallResult{Fault: err.Error()}
+			return node.HTTPResult{ErrorMessage: err.Error()}
 		}
-		return node.CallResult{Answer: resp}
+		return node.HTTPResult{Response: resp}
 	})
 	if failure != "" {
-		result = node.CallResult{Fault: failure}
+		result = node.HTTPResult{ErrorMessage: failure}
 	}
-	if err == nil && result.Fault != "" {
-		s.config.Log.Warn("HTTP request from a node failed", "realm", r, "err", result.Fault)
+	if err == nil && result.ErrorMessage != "" {
+		s.config.Log.Warn("HTTP request from a node failed", "realm", r, "err", result.ErrorMessage)
 	}
 	return result, err
 }

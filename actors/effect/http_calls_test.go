@@ -41,22 +41,22 @@ func TestCallServer(t *testing.T) {
 					return nil
 				}
 			}
-			call := func() (got node.CallResult, err error) {
+			call := func() (got node.HTTPResult, err error) {
 				defer func() {
 					if lost := recover(); lost != nil {
 						err, _ = lost.(error)
 					}
 				}()
 				result, err := member(t, store, s, at).Run(t.Context(), Invocation{Journey: journey.ID{1}, Step: 2, Expires: at.Add(time.Hour)}, realm.Root,
-					node.CallServer{Request: script.Request{Method: tt.method, URL: "https://a/"}, Time: time.Second, Once: tt.once})
-				got, _ = result.(node.CallResult)
+					node.SendHTTPRequest{Request: script.Request{Method: tt.method, URL: "https://a/"}, Timeout: time.Second, RecordResponse: tt.once})
+				got, _ = result.(node.HTTPResult)
 				return got, err
 			}
-			if first, err := call(); errors.Is(err, errPower) != tt.dies || err == nil && first.Answer.Body != `{"n":1}` {
+			if first, err := call(); errors.Is(err, errPower) != tt.dies || err == nil && first.Response.Body != `{"n":1}` {
 				t.Fatalf("at first: %+v, %v", first, err)
 			}
 			again, err := call()
-			if err != nil || again.Fault != tt.fault || (again.Answer.Status == 200) != (tt.fault == "") || len(s.asked) != tt.asked {
+			if err != nil || again.ErrorMessage != tt.fault || (again.Response.Status == 200) != (tt.fault == "") || len(s.asked) != tt.asked {
 				t.Errorf("again: %+v, %v, asked %q", again, err, s.asked)
 			}
 			if kept := len(store.stored) > 0; kept != tt.once {
@@ -67,8 +67,8 @@ func TestCallServer(t *testing.T) {
 	for _, fault := range []error{&script.Error{Text: "it is not listed"}, errors.New("nobody is there")} {
 		e := member(t, &tokens{stored: map[token.ID]token.Token{}}, &server{}, at)
 		e.config.Scripts.config.SendRequest = func(context.Context, script.Request) (script.Response, error) { return script.Response{}, fault }
-		got, err := e.Run(t.Context(), Invocation{Expires: at}, realm.Root, node.CallServer{Time: time.Second, Once: true})
-		if called, _ := got.(node.CallResult); err != nil || called.Fault == "" || !strings.Contains(fault.Error(), called.Fault) {
+		got, err := e.Run(t.Context(), Invocation{Expires: at}, realm.Root, node.SendHTTPRequest{Timeout: time.Second, RecordResponse: true})
+		if called, _ := got.(node.HTTPResult); err != nil || called.ErrorMessage == "" || !strings.Contains(fault.Error(), called.ErrorMessage) {
 			t.Errorf("%v: %+v, %v", fault, got, err)
 		}
 	}

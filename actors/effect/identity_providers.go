@@ -16,7 +16,7 @@ import (
 // operators.
 type IdentityProviderClient interface {
 	Authorize(ctx context.Context, a node.Authorize) (authURL string, err error)
-	Redeem(ctx context.Context, r node.Redeem) (node.FederatedIdentity, error)
+	Redeem(ctx context.Context, r node.RedeemCredential) (node.FederatedIdentity, error)
 }
 
 const noProvidersMessage = "identity providers are not available"
@@ -25,31 +25,31 @@ const noProvidersMessage = "identity providers are not available"
 // redirected. A failure is logged and reported in the result.
 func (e *Runner) buildAuthorizationURL(ctx context.Context, r realm.Name, a node.Authorize) node.Authorization {
 	if e.config.Providers == nil {
-		return node.Authorization{Fault: noProvidersMessage}
+		return node.Authorization{ErrorMessage: noProvidersMessage}
 	}
 	authURL, err := e.config.Providers.Authorize(ctx, a)
-	return node.Authorization{URL: authURL, Fault: e.logProviderError(r, a.Provider, err)}
+	return node.Authorization{URL: authURL, ErrorMessage: e.logProviderError(r, a.Provider, err)}
 }
 
 // redeemAtProvider exchanges an authorization code or token for the user's identity at an identity
 // provider. The result is recorded in the store, because a code can be redeemed only once and the
 // step may be retried.
-func (e *Runner) redeemAtProvider(ctx context.Context, inv Invocation, r realm.Name, req node.Redeem) (node.FederatedIdentity, error) {
+func (e *Runner) redeemAtProvider(ctx context.Context, inv Invocation, r realm.Name, req node.RedeemCredential) (node.FederatedIdentity, error) {
 	if e.config.Providers == nil || e.config.Scripts == nil {
-		return node.FederatedIdentity{Fault: noProvidersMessage}, nil
+		return node.FederatedIdentity{ErrorMessage: noProvidersMessage}, nil
 	}
 	p := *req.Provider
 	req.Provider = &p
 	if p.Secret = e.resolveProviderSecret(p.Secret); node.HasPlaceholder(string(p.Secret)) {
-		return node.FederatedIdentity{Fault: e.logProviderError(r, &p, errors.New("the placeholder in clientSecret has no value: set it in scripts.values"))}, nil
+		return node.FederatedIdentity{ErrorMessage: e.logProviderError(r, &p, errors.New("the placeholder in clientSecret has no value: set it in scripts.values"))}, nil
 	}
-	result, failure, err := callWithRecord(ctx, e.config.Scripts, inv, r, []string{p.Name, req.Kind, req.Proof}, true, func(interrupted bool) node.FederatedIdentity {
+	result, failure, err := callWithRecord(ctx, e.config.Scripts, inv, r, []string{p.Name, req.Kind, req.Credential}, true, func(interrupted bool) node.FederatedIdentity {
 		federated, err := e.config.Providers.Redeem(ctx, req)
-		federated.Fault, federated.Lost = e.logProviderError(r, &p, err), interrupted && err != nil
+		federated.ErrorMessage, federated.Interrupted = e.logProviderError(r, &p, err), interrupted && err != nil
 		return federated
 	})
 	if failure != "" {
-		result = node.FederatedIdentity{Fault: failure}
+		result = node.FederatedIdentity{ErrorMessage: failure}
 	}
 	return result, err
 }

@@ -20,7 +20,7 @@ type onceOnly struct {
 	dies    bool
 }
 
-func (p *onceOnly) Redeem(_ context.Context, r node.Redeem) (node.FederatedIdentity, error) {
+func (p *onceOnly) Redeem(_ context.Context, r node.RedeemCredential) (node.FederatedIdentity, error) {
 	switch p.secrets = append(p.secrets, r.Provider.Secret); {
 	case len(p.secrets) > 1:
 		return node.FederatedIdentity{}, errors.New("invalid_grant")
@@ -37,13 +37,13 @@ func TestCodeIsRedeemedOnce(t *testing.T) {
 			defer func() { _ = recover() }()
 			e := member(t, store, &server{}, at)
 			e.config.Providers, e.config.LookupPlaceholder = p, func(string) (string, bool) { return "s3cret", true }
-			proof := node.Redeem{Authorize: node.Authorize{Provider: &realm.IdentityProvider{Name: "p", Secret: "&{esv.secret}"}}, Kind: node.AuthorizationCode, Proof: "c"}
+			proof := node.RedeemCredential{Authorize: node.Authorize{Provider: &realm.IdentityProvider{Name: "p", Secret: "&{esv.secret}"}}, Kind: node.AuthorizationCode, Credential: "c"}
 			v, _ = e.redeemAtProvider(t.Context(), Invocation{Journey: journey.ID{1}, Expires: at.Add(time.Hour)}, realm.Root, proof)
 			return v
 		}
 		redeem()
 		at = at.Add(time.Minute)
-		if again := redeem(); again.Lost != dies || (again.Subject == "1") == dies || p.secrets[0] != "s3cret" {
+		if again := redeem(); again.Interrupted != dies || (again.Subject == "1") == dies || p.secrets[0] != "s3cret" {
 			t.Errorf("the first member dies: %t; another finds %+v, and the provider was sent %q", dies, again, string(p.secrets[0]))
 		}
 	}

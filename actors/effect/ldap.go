@@ -20,14 +20,14 @@ type LDAPDirectories interface {
 // bindLDAP verifies or changes a password in the LDAP directory that a node specifies. The
 // directory does its own lockout counting. A password change has the usual consequences in the
 // realm, such as revoking sessions that were created with the old password.
-func (e *Runner) bindLDAP(ctx context.Context, inv Invocation, r realm.Name, b node.Bind) (node.BindResult, error) {
+func (e *Runner) bindLDAP(ctx context.Context, inv Invocation, r realm.Name, b node.LDAPBind) (node.LDAPBindResult, error) {
 	if e.config.Directories == nil {
-		return node.BindResult{Fault: "LDAP connections are not available"}, nil
+		return node.LDAPBindResult{ErrorMessage: "LDAP connections are not available"}, nil
 	}
 	var verdict identity.Verdict
 	var user identity.Identity
-	err := e.config.Directories.WithRepository(b.To, func(directory identity.DirectoryRepository) (err error) {
-		if b.New == "" {
+	err := e.config.Directories.WithRepository(b.Directory, func(directory identity.DirectoryRepository) (err error) {
+		if b.NewPassword == "" {
 			verdict, user, err = directory.Authenticate(ctx, r, b.User, b.Password, identity.Guess{})
 			return err
 		}
@@ -37,22 +37,22 @@ func (e *Runner) bindLDAP(ctx context.Context, inv Invocation, r realm.Name, b n
 	directoryErr, isDirectoryErr := errors.AsType[*identity.DirectoryError](err)
 	switch {
 	case isDirectoryErr:
-		return node.BindResult{Fault: directoryErr.Message}, nil
-	case b.New != "" && (errors.Is(err, identity.ErrReadOnly) || errors.Is(err, identity.ErrPassword)):
-		return node.BindResult{Verdict: identity.Expired, Refused: true}, nil
+		return node.LDAPBindResult{ErrorMessage: directoryErr.Message}, nil
+	case b.NewPassword != "" && (errors.Is(err, identity.ErrReadOnly) || errors.Is(err, identity.ErrPassword)):
+		return node.LDAPBindResult{Verdict: identity.Expired, NewPasswordRejected: true}, nil
 	case err != nil:
-		return node.BindResult{}, err
+		return node.LDAPBindResult{}, err
 	case verdict != identity.Match:
-		return node.BindResult{Verdict: verdict}, nil
+		return node.LDAPBindResult{Verdict: verdict}, nil
 	}
-	return node.BindResult{Verdict: verdict, Name: user.Name, UniversalID: r.UniversalID(user.Name, e.config.Suffix)}, nil
+	return node.LDAPBindResult{Verdict: verdict, Name: user.Name, UniversalID: r.UniversalID(user.Name, e.config.Suffix)}, nil
 }
 
 // changeLDAPPassword changes a password in the LDAP directory that a node specifies. If the realm
 // has an account with the same name, that account is the user's profile, and the rules for a
 // password change apply to it.
-func (e *Runner) changeLDAPPassword(ctx context.Context, inv Invocation, r realm.Name, directory identity.DirectoryPasswords, b node.Bind) (identity.Verdict, identity.Identity, error) {
-	if err := identity.CheckNewPassword(b.New, b.User, inv.Passwords); err != nil {
+func (e *Runner) changeLDAPPassword(ctx context.Context, inv Invocation, r realm.Name, directory identity.DirectoryPasswords, b node.LDAPBind) (identity.Verdict, identity.Identity, error) {
+	if err := identity.CheckNewPassword(b.NewPassword, b.User, inv.Passwords); err != nil {
 		return identity.Match, identity.Identity{}, err
 	}
 	profile, err := e.lookupUser(ctx, r, node.Lookup{User: b.User})
@@ -62,7 +62,7 @@ func (e *Runner) changeLDAPPassword(ctx context.Context, inv Invocation, r realm
 	if err != nil {
 		return identity.Mismatch, identity.Identity{}, err
 	}
-	verdict, user, err := directory.ChangePassword(ctx, r, b.User, b.Password, b.New, identity.Guess{})
+	verdict, user, err := directory.ChangePassword(ctx, r, b.User, b.Password, b.NewPassword, identity.Guess{})
 	if err != nil || verdict != identity.Match {
 		return verdict, user, err
 	}

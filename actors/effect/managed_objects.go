@@ -81,7 +81,7 @@ func (e *Runner) toWriteResult(r realm.Name, o node.Object, user identity.Identi
 	}
 	for _, permanentErr := range []error{identity.ErrNameTaken, identity.ErrName, identity.ErrPassword} {
 		if errors.Is(err, permanentErr) {
-			return node.UserResult{Refused: permanentErr}, nil
+			return node.UserResult{Rejection: permanentErr}, nil
 		}
 	}
 	return e.toFound(r, user, err)

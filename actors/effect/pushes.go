@@ -101,12 +101,12 @@ func pushTokenID(r realm.Name, name string) token.ID {
 // message.
 func (p *Pushes) createAndSend(ctx context.Context, inv Invocation, r realm.Name, m factor.PushMessage) (node.PushResult, error) {
 	if p == nil {
-		return node.PushResult{Fault: "push notifications are not available"}, nil
+		return node.PushResult{ErrorMessage: "push notifications are not available"}, nil
 	}
 	m.ID = p.signMessageID(uuid.UUID(inv.idempotencyKey("push", identity.Key(m.User))), m.IsRegistration)
 	if !m.IsRegistration {
 		if allowed, err := p.allowPush(ctx, r, m); err != nil || !allowed {
-			return node.PushResult{Fault: fmt.Sprintf("rate limit reached: the user approved none of %d push notifications within %v", maxUnapprovedPushes, unapprovedPushWindow)}, err
+			return node.PushResult{ErrorMessage: fmt.Sprintf("rate limit reached: the user approved none of %d push notifications within %v", maxUnapprovedPushes, unapprovedPushWindow)}, err
 		}
 	}
 	stored, _, err := p.putMessage(ctx, r, m, 0)
@@ -118,7 +118,7 @@ func (p *Pushes) createAndSend(ctx context.Context, inv Invocation, r realm.Name
 	}
 	pushed := node.PushResult{Message: m, Endpoint: p.config.BaseURL + "/json/realms/root" + strings.ReplaceAll(strings.TrimSuffix(string(r), "/"), "/", "/realms/") + "/push/sns/message"}
 	if !m.IsRegistration && m.ResponseHash == "" {
-		pushed.Fault = p.sendToGateway(ctx, r, m)
+		pushed.ErrorMessage = p.sendToGateway(ctx, r, m)
 	}
 	if ctx.Err() != nil {
 		return node.PushResult{}, unavailable.FromContextError(context.Cause(ctx))
@@ -231,7 +231,7 @@ func (p *Pushes) findMessage(ctx context.Context, r realm.Name, f node.FindPush)
 		return found, nil
 	}
 	var stored token.Token
-	if f.Last {
+	if f.Linearizable {
 		stored, err = p.config.Tokens.LatestToken(ctx, token.Push, pushTokenID(r, f.ID))
 	} else {
 		stored, err = p.config.Tokens.Token(ctx, token.Push, pushTokenID(r, f.ID), 0)

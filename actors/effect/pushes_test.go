@@ -108,7 +108,7 @@ func TestNobodyIsAskedWithoutEnd(t *testing.T) {
 	if len(p.sent) != maxUnapprovedPushes {
 		t.Fatalf("%d were sent", len(p.sent))
 	}
-	if err := p.says(realm.Root, p.sent[0], nil); err != nil || p.ask(100, "c").Fault != "" {
+	if err := p.says(realm.Root, p.sent[0], nil); err != nil || p.ask(100, "c").ErrorMessage != "" {
 		t.Errorf("after an approval: %v, %d sent", err, len(p.sent))
 	}
 }

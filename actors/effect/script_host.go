@@ -232,7 +232,7 @@ func (h *scriptHost) SendEmail(m script.Mail) error {
 			return struct{}{}, err
 		}
 		if !sent.OK {
-			msg := sent.Fault
+			msg := sent.ErrorMessage
 			if msg == "" {
 				msg = "the email address is invalid"
 			}

@@ -111,7 +111,7 @@ func visitsFor(ctx context.Context, e *Runner, text string, at time.Time, seed b
 	once := Invocation{Journey: journey.ID{1}, Step: 2, Expires: at.Add(time.Hour)}
 	got, err := e.Run(ctx, once, realm.Root, node.RunScript{
 		Program: &script.Program{Name: "S", Text: text, Next: true},
-		World:   script.Input{Realm: "/", Now: at, Seed: [32]byte{seed}},
+		Input:   script.Input{Realm: "/", Now: at, Seed: [32]byte{seed}},
 	})
 	r, _ = got.(node.ScriptResult)
 	return r, err
@@ -129,7 +129,7 @@ func TestScriptGoesOn(t *testing.T) {
 	at := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	calm := &server{}
 	want, err := visits(t, member(t, &tokens{stored: map[token.ID]token.Token{}}, calm, at), two, at, 1)
-	if err != nil || want.Fault != nil || want.Result.Outcome != "200-200" || len(calm.asked) != 3 {
+	if err != nil || want.Err != nil || want.Result.Outcome != "200-200" || len(calm.asked) != 3 {
 		t.Fatalf("undisturbed: %+v, %v, asked %q", want, err, calm.asked)
 	}
 	for n, tt := range map[int]struct {
@@ -152,7 +152,7 @@ func TestScriptGoesOn(t *testing.T) {
 		}
 		s.dies = nil
 		got, err := visits(t, member(t, store, s, at.Add(time.Minute)), two, at.Add(time.Minute), 2)
-		if err != nil || got.Fault != nil || got.Result.Outcome != tt.outcome {
+		if err != nil || got.Err != nil || got.Result.Outcome != tt.outcome {
 			t.Errorf("call %d: got %+v, %v, want %s", n, got, err, tt.outcome)
 		}
 		if !slices.EqualFunc(s.asked, tt.asked, strings.HasPrefix) {
@@ -174,7 +174,7 @@ func TestScriptTwice(t *testing.T) {
 		t.Errorf("%d calls were made: %q", posts, s.asked)
 	}
 	got, err := visits(t, member(t, store, s, at), `httpClient.send("https://a/other", {method: "POST"}); action.goTo("a")`, at, 1)
-	if err != nil || got.Fault == nil || !strings.Contains(got.Fault.Error(), "made a different call") {
+	if err != nil || got.Err == nil || !strings.Contains(got.Err.Error(), "made a different call") {
 		t.Errorf("one that changes its mind: %+v, %v", got, err)
 	}
 	store.down = true
@@ -203,7 +203,7 @@ func TestScriptGoesOnTwice(t *testing.T) {
 	s.dies = nil
 	later := at.Add(time.Hour)
 	got, err := visits(t, member(t, store, s, later), two, later, 9)
-	if err != nil || got.Fault != nil || got.Result.Outcome != "502-502" || len(s.asked) != 3 {
+	if err != nil || got.Err != nil || got.Result.Outcome != "502-502" || len(s.asked) != 3 {
 		t.Errorf("the third member: %+v, %v, asked %q", got, err, s.asked)
 	}
 }
@@ -223,7 +223,7 @@ func TestScriptOutlivesItsClient(t *testing.T) {
 		t.Fatal("the script went on without its client")
 	}
 	got, err := visits(t, member(t, store, s, at), two, at, 2)
-	if err != nil || got.Fault != nil || got.Result.Outcome != "200-200" {
+	if err != nil || got.Err != nil || got.Result.Outcome != "200-200" {
 		t.Errorf("asked again: %+v, %v", got, err)
 	}
 	if len(s.asked) != 3 {
@@ -249,7 +249,7 @@ func TestScriptWaitsElsewhere(t *testing.T) {
 		return r, err
 	}
 	r, err := visits(t, e, `logger.info("before"); `+two, at, 1)
-	if err != nil || r.Fault != nil || r.Result.Outcome != "200-200" {
+	if err != nil || r.Err != nil || r.Result.Outcome != "200-200" {
 		t.Fatalf("%+v, %v", r, err)
 	}
 	if runs != 4 || len(calm.asked) != 3 || strings.Count(log.String(), "before") != 1 {

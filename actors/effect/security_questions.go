@@ -37,7 +37,7 @@ func (e *Runner) hashAnswers(ctx context.Context, o node.Object) (node.Object, e
 		if err != nil {
 			return o, err
 		}
-		encoded, err := json.Marshal(node.KeptAnswer{Question: a.Question, Hash: hash})
+		encoded, err := json.Marshal(node.StoredAnswer{Question: a.Question, Hash: hash})
 		if err != nil {
 			return o, fmt.Errorf("encode a security answer: %w", err)
 		}
@@ -54,23 +54,23 @@ func (e *Runner) hashAnswers(ctx context.Context, o node.Object) (node.Object, e
 
 // checkAnswers verifies a user's answers to security questions. Wrong answers count toward the
 // lockout limit.
-func (e *Runner) checkAnswers(ctx context.Context, inv Invocation, r realm.Name, c node.CheckAnswers) (node.ProveResult, error) {
+func (e *Runner) checkAnswers(ctx context.Context, inv Invocation, r realm.Name, c node.CheckAnswers) (node.ProofResult, error) {
 	if e.config.AnswerHasher == nil {
-		return node.ProveResult{}, errNoHasher
+		return node.ProofResult{}, errNoHasher
 	}
 	guess := inv.authenticatorAttempt(r, c.User, identity.QuestionsAuthenticator, c.Lockout)
 	verdict, user, err := e.config.Users.AuthenticateFactor(ctx, r, c.User, guess, func(ctx context.Context, _ identity.Identity) (bool, error) {
 		return e.compareAnswers(ctx, c)
 	})
-	return node.ProveResult(e.toAuthenticated(r, verdict, user)), err
+	return node.ProofResult(e.toAuthenticated(r, verdict, user)), err
 }
 
 // compareAnswers reports whether all answers to the security questions are correct. It always
 // verifies every answer, so that timing does not reveal which one is wrong.
 func (e *Runner) compareAnswers(ctx context.Context, c node.CheckAnswers) (bool, error) {
-	allMatch := len(c.Kept) > 0 && len(c.Kept) == len(c.Given)
-	for i := range min(len(c.Kept), len(c.Given)) {
-		ok, err := e.config.AnswerHasher.Verify(ctx, c.Kept[i].Hash, c.Given[i])
+	allMatch := len(c.Stored) > 0 && len(c.Stored) == len(c.Submitted)
+	for i := range min(len(c.Stored), len(c.Submitted)) {
+		ok, err := e.config.AnswerHasher.Verify(ctx, c.Stored[i].Hash, c.Submitted[i])
 		if err != nil && !errors.Is(err, identity.ErrPassword) && !errors.Is(err, password.ErrHash) && !errors.Is(err, password.ErrCost) {
 			return false, err
 		}

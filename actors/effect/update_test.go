@@ -30,7 +30,7 @@ func TestUpdateTooLate(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	result, err := e.Run(t.Context(), Invocation{}, realm.Root, node.Update{User: "demo", Change: identity.CompareAndSet{Seen: identity.Digest{1}}})
+	result, err := e.Run(t.Context(), Invocation{}, realm.Root, node.Update{User: "demo", Change: identity.CompareAndSet{Fingerprint: identity.Digest{1}}})
 	if found, ok := result.(node.UserResult); err != nil || !ok || !found.OK || found.Identity.LoginCount != 3 {
 		t.Errorf("got %+v, %v", result, err)
 	}

@@ -32,11 +32,11 @@ func (a app) Verify(who identity.Identity, attempt string) (bool, identity.Chang
 	case a.typed != a.code || len(used) > 0:
 		return false, nil, nil
 	}
-	return true, identity.CompareAndSet{Seen: who.Fingerprint(time.Now()), At: time.Now(), Attributes: map[string][]string{"used": {attempt}}}, nil
+	return true, identity.CompareAndSet{Fingerprint: who.Fingerprint(time.Now()), At: time.Now(), Attributes: map[string][]string{"used": {attempt}}}, nil
 }
 
-func totpProof(phone app, lockout realm.Lockout) node.Prove {
-	return node.Prove{User: "demo", Authenticator: identity.TOTPAuthenticator, Proof: phone, Lockout: lockout}
+func totpProof(phone app, lockout realm.Lockout) node.VerifyProof {
+	return node.VerifyProof{User: "demo", Authenticator: identity.TOTPAuthenticator, Proof: phone, Lockout: lockout}
 }
 
 // Parallel guesses at a TOTP code get only as many checks as the limit allows, also while lockout is

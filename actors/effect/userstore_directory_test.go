@@ -64,7 +64,7 @@ func TestCodesOfADirectory(t *testing.T) {
 		t.Errorf("%d codes were compared, and %d are allowed", n, limit)
 	}
 	once := effect.Invocation{Journey: journey.ID{9}, Expires: time.Now().Add(time.Minute)}
-	if result, err := g.effects[0].Run(t.Context(), once, "/", node.Prove{User: "nobody", Proof: phone, Lockout: limited(limit)}); err != nil || result.(node.ProveResult).Verdict != identity.Unknown {
+	if result, err := g.effects[0].Run(t.Context(), once, "/", node.VerifyProof{User: "nobody", Proof: phone, Lockout: limited(limit)}); err != nil || result.(node.ProofResult).Verdict != identity.Unknown {
 		t.Errorf("nobody's code: %+v, %v", result, err)
 	}
 }

@@ -154,7 +154,7 @@ func TestARepeatedStepChangesAUserOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	now, told := time.Now(), map[string]int{}
-	device := identity.CompareAndSet{Seen: demo.Fingerprint(now), At: now, Attributes: map[string][]string{"webauthnDeviceProfiles": {"{}"}}}
+	device := identity.CompareAndSet{Fingerprint: demo.Fingerprint(now), At: now, Attributes: map[string][]string{"webauthnDeviceProfiles": {"{}"}}}
 	for i := range 4 {
 		editor := editorOf(g.members[i%2])
 		editor.OnChange = func(_ context.Context, c account.Event) {

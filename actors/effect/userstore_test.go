@@ -89,7 +89,7 @@ func (g *guessers) loginBy(ctx context.Context, n int, check any) (identity.Verd
 	if err != nil {
 		return identity.Mismatch, identity.Identity{}, err
 	}
-	if proven, is := result.(node.ProveResult); is {
+	if proven, is := result.(node.ProofResult); is {
 		result = node.AuthenticateResult(proven)
 	}
 	checked := result.(node.AuthenticateResult)

@@ -90,8 +90,8 @@ func provider(typ, more string) *realm.IdentityProvider {
 	return must(realm.DecodeIdentityProvider("p", fmt.Appendf(nil, `{"_type":{"_id":%q},"clientId":"shop","clientSecret":"s3cret"%s}`, typ, more)))
 }
 
-func code(p *realm.IdentityProvider) node.Redeem {
-	return node.Redeem{Authorize: node.Authorize{Provider: p, State: "s", Nonce: "n", Verifier: "v"}, Kind: node.AuthorizationCode, Proof: "c"}
+func code(p *realm.IdentityProvider) node.RedeemCredential {
+	return node.RedeemCredential{Authorize: node.Authorize{Provider: p, State: "s", Nonce: "n", Verifier: "v"}, Kind: node.AuthorizationCode, Credential: "c"}
 }
 
 func TestAuthorize(t *testing.T) {
@@ -107,7 +107,7 @@ func TestAuthorize(t *testing.T) {
 func TestIDTokens(t *testing.T) {
 	for name, tt := range map[string]struct {
 		claims map[string]any
-		spoil  func(*world, *node.Redeem)
+		spoil  func(*world, *node.RedeemCredential)
 		want   string
 	}{
 		"a good one":          {},
@@ -119,26 +119,30 @@ func TestIDTokens(t *testing.T) {
 		"another audience":    {claims: map[string]any{"aud": "other"}, want: "audience"},
 		"for another party":   {claims: map[string]any{"aud": []string{"shop", "other"}, "azp": "other"}, want: "issued to another client"},
 		"nobody":              {claims: map[string]any{"sub": ""}, want: `has no claim "sub"`},
-		"another key": {want: "signature", spoil: func(w *world, _ *node.Redeem) {
+		"another key": {want: "signature", spoil: func(w *world, _ *node.RedeemCredential) {
 			w.key = newKey()
 			w.gives(office, nil)
 		}},
-		"signed with a shared key": {want: "HS256", spoil: func(_ *world, r *node.Redeem) {
-			r.Kind, r.Proof = node.IDToken, idToken([]byte(strings.Repeat("s", 32)), jose.HS256, office, nil)
+		"signed with a shared key": {want: "HS256", spoil: func(_ *world, r *node.RedeemCredential) {
+			r.Kind, r.Credential = node.IDToken, idToken([]byte(strings.Repeat("s", 32)), jose.HS256, office, nil)
 		}},
-		"an application's": {spoil: func(w *world, r *node.Redeem) {
-			r.Kind, r.Proof = node.IDToken, idToken(w.key, jose.ES256, office, nil)
+		"an application's": {spoil: func(w *world, r *node.RedeemCredential) {
+			r.Kind, r.Credential = node.IDToken, idToken(w.key, jose.ES256, office, nil)
 		}},
-		"an access token alone":  {want: "cannot be verified", spoil: func(_ *world, r *node.Redeem) { r.Kind = node.AccessToken }},
-		"none":                   {want: "the token is missing", spoil: func(w *world, _ *node.Redeem) { w.answers[office+"/token"] = map[string]any{"access_token": "a"} }},
-		"sent back by another":   {want: "wrong issuer", spoil: func(_ *world, r *node.Redeem) { r.Issuer = "https://other.example" }},
-		"a code that is refused": {want: "status 404", spoil: func(w *world, _ *node.Redeem) { delete(w.answers, office+"/token") }},
-		"a profile of another": {want: "subject differs", spoil: func(w *world, r *node.Redeem) {
+		"an access token alone": {want: "cannot be verified", spoil: func(_ *world, r *node.RedeemCredential) { r.Kind = node.AccessToken }},
+		"none": {want: "the token is missing", spoil: func(w *world, _ *node.RedeemCredential) {
+			w.answers[office+"/token"] = map[string]any{"access_token": "a"}
+		}},
+		"sent back by another":   {want: "wrong issuer", spoil: func(_ *world, r *node.RedeemCredential) { r.Issuer = "https://other.example" }},
+		"a code that is refused": {want: "status 404", spoil: func(w *world, _ *node.RedeemCredential) { delete(w.answers, office+"/token") }},
+		"a profile of another": {want: "subject differs", spoil: func(w *world, r *node.RedeemCredential) {
 			r.Provider.UserInfoURL, w.answers[office+"/me"] = office+"/me", map[string]any{"sub": "2"}
 		}},
-		"a discovery of another": {want: "the configured issuer is", spoil: func(_ *world, r *node.Redeem) { r.Provider.Issuer = office + "/" }},
-		"one of several issuers": {claims: map[string]any{"iss": office + "/7"}, spoil: func(_ *world, r *node.Redeem) { r.Provider.Issuer, r.Provider.IssuerIsRegexp = office+`/\d`, true }},
-		"none of them": {claims: map[string]any{"iss": office + "/7.example"}, want: "unexpected issuer", spoil: func(_ *world, r *node.Redeem) {
+		"a discovery of another": {want: "the configured issuer is", spoil: func(_ *world, r *node.RedeemCredential) { r.Provider.Issuer = office + "/" }},
+		"one of several issuers": {claims: map[string]any{"iss": office + "/7"}, spoil: func(_ *world, r *node.RedeemCredential) {
+			r.Provider.Issuer, r.Provider.IssuerIsRegexp = office+`/\d`, true
+		}},
+		"none of them": {claims: map[string]any{"iss": office + "/7.example"}, want: "unexpected issuer", spoil: func(_ *world, r *node.RedeemCredential) {
 			r.Provider.Issuer, r.Provider.IssuerIsRegexp = office+`/\d`, true
 		}},
 	} {
@@ -312,7 +316,7 @@ func FuzzProfile(f *testing.F) {
 		if json.Unmarshal([]byte(text), &claims) != nil {
 			return
 		}
-		v, _ := IdentityFromClaims(node.Redeem{Authorize: node.Authorize{Provider: provider(realm.TypeApple, "")}, User: user}, claims)
+		v, _ := IdentityFromClaims(node.RedeemCredential{Authorize: node.Authorize{Provider: provider(realm.TypeApple, "")}, User: user}, claims)
 		if claims[claimEmailVerified] == false && (v.Profile[claimEmail] != nil || v.Raw[claimEmail] != nil) {
 			t.Errorf("%v", v.Profile)
 		}

@@ -23,7 +23,7 @@ const (
 
 // IdentityFromClaims builds the user's federated identity from an identity provider's claims. It
 // fails if the configured subject claim is missing.
-func IdentityFromClaims(req node.Redeem, claims map[string]any) (v node.FederatedIdentity, err error) {
+func IdentityFromClaims(req node.RedeemCredential, claims map[string]any) (v node.FederatedIdentity, err error) {
 	if v.Subject = claimString(claims, req.Provider.SubjectField); v.Subject == "" {
 		return v, fmt.Errorf("the user's profile has no claim %.80q: check authenticationIdKey", req.Provider.SubjectField)
 	}

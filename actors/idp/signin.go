@@ -66,7 +66,7 @@ func (c *Client) oauth2Config(p *realm.IdentityProvider, m *metadata) *oauth2.Co
 // Redeem verifies the authorization code or token in req with the identity provider, and returns
 // the user's identity. The caller must have resolved any placeholders in the provider's client
 // secret.
-func (c *Client) Redeem(ctx context.Context, req node.Redeem) (v node.FederatedIdentity, err error) {
+func (c *Client) Redeem(ctx context.Context, req node.RedeemCredential) (v node.FederatedIdentity, err error) {
 	p := req.Provider
 	err = c.withMetadata(ctx, p, func(ctx context.Context, m *metadata) error {
 		if req.Issuer != "" && m.IssuerURL != "" && !m.matchesIssuer(p, req.Issuer) {
@@ -109,14 +109,14 @@ func (m *metadata) matchesIssuer(p *realm.IdentityProvider, issuer string) bool 
 
 // obtainTokens returns the provider's tokens, keyed by type. It exchanges an authorization code, or
 // accepts a submitted ID token or Facebook access token.
-func (c *Client) obtainTokens(ctx context.Context, m *metadata, req node.Redeem) (map[string]string, error) {
+func (c *Client) obtainTokens(ctx context.Context, m *metadata, req node.RedeemCredential) (map[string]string, error) {
 	switch {
 	case req.Kind == node.AuthorizationCode:
 		return c.exchangeCode(ctx, m, req)
 	case req.Kind == node.IDToken && req.Provider.UsesOpenID():
-		return map[string]string{req.Kind: req.Proof}, nil
+		return map[string]string{req.Kind: req.Credential}, nil
 	case req.Kind == node.AccessToken && req.Provider.Type == realm.TypeFacebook:
-		return map[string]string{req.Kind: req.Proof}, c.introspectFacebookToken(ctx, req.Provider, req.Proof)
+		return map[string]string{req.Kind: req.Credential}, c.introspectFacebookToken(ctx, req.Provider, req.Credential)
 	}
 	// Reject other access tokens: without introspection, a token that was issued to another
 	// application could be used to log in.
@@ -125,7 +125,7 @@ func (c *Client) obtainTokens(ctx context.Context, m *metadata, req node.Redeem)
 
 // exchangeCode exchanges an authorization code for tokens at the provider's token endpoint, with
 // the PKCE verifier if there is one.
-func (c *Client) exchangeCode(ctx context.Context, m *metadata, req node.Redeem) (_ map[string]string, err error) {
+func (c *Client) exchangeCode(ctx context.Context, m *metadata, req node.RedeemCredential) (_ map[string]string, err error) {
 	client := c.oauth2Config(req.Provider, m)
 	if req.Provider.TeamID != "" {
 		if client.ClientSecret, err = signAppleClientSecret(req.Provider, m.IssuerURL, c.config.Now()); err != nil {
@@ -136,7 +136,7 @@ func (c *Client) exchangeCode(ctx context.Context, m *metadata, req node.Redeem)
 	if req.Verifier != "" {
 		options = append(options, oauth2.VerifierOption(req.Verifier))
 	}
-	issued, err := client.Exchange(ctx, req.Proof, options...)
+	issued, err := client.Exchange(ctx, req.Credential, options...)
 	if retrieveErr, ok := errors.AsType[*oauth2.RetrieveError](err); ok { // omit the response body, which may quote the code or the secret
 		return nil, fmt.Errorf("the token endpoint rejected the authorization code: status %d, error %.80q", retrieveErr.Response.StatusCode, retrieveErr.ErrorCode)
 	}
@@ -191,7 +191,7 @@ func (c *Client) introspectFacebookToken(ctx context.Context, p *realm.IdentityP
 
 // verifyIDToken checks an ID token's signature, issuer, audience, expiry and nonce, and returns its
 // claims.
-func (c *Client) verifyIDToken(ctx context.Context, m *metadata, req node.Redeem, raw string) (map[string]any, error) {
+func (c *Client) verifyIDToken(ctx context.Context, m *metadata, req node.RedeemCredential, raw string) (map[string]any, error) {
 	if raw == "" {
 		return nil, errors.New("the token is missing")
 	}

@@ -54,7 +54,7 @@ func (e *executor) recordEffectResult(result any) {
 	case node.AuthenticateResult:
 		e.recordVerifiedAccount(result.Verdict, result.Identity, result.UniversalID)
 		e.recordWrongPassword(result.Verdict, result.Identity)
-	case node.ProveResult:
+	case node.ProofResult:
 		e.recordVerifiedAccount(result.Verdict, result.Identity, result.UniversalID)
 		if result.Verdict != identity.Match && result.Verdict != identity.MatchButLocked {
 			e.state.Login.Counted = true
@@ -62,7 +62,7 @@ func (e *executor) recordEffectResult(result any) {
 	case node.PasswordChanged:
 		if result.Verdict == identity.Match {
 			e.lastAccount = &node.UserResult{OK: true, Identity: result.Identity, UniversalID: result.UniversalID}
-		} else if !result.Refused {
+		} else if !result.NewPasswordRejected {
 			e.state.Login.Counted = true
 		}
 	case node.UserResult:
@@ -70,8 +70,8 @@ func (e *executor) recordEffectResult(result any) {
 			e.lastAccount = &result
 		}
 	case node.CookieOpened:
-		if result.Found.OK {
-			e.lastAccount = &result.Found
+		if result.Account.OK {
+			e.lastAccount = &result.Account
 		}
 	default:
 		return

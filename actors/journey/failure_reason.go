@@ -86,7 +86,7 @@ func refusalFromEffect(effect, result any) node.Refusal {
 			return node.Refusal{Reason: node.PasswordExpired, Text: "the password must be changed"}
 		}
 		return refusalFromVerdict(result.Verdict)
-	case node.ProveResult:
+	case node.ProofResult:
 		if _, isAnswerCheck := effect.(node.CheckAnswers); isAnswerCheck && result.Verdict == identity.Mismatch {
 			return node.Refusal{Reason: node.WrongAnswer, Text: "wrong answer to a security question"}
 		}
@@ -95,7 +95,7 @@ func refusalFromEffect(effect, result any) node.Refusal {
 		}
 		return refusalFromEffect(effect, node.AuthenticateResult(result))
 	case node.PasswordChanged:
-		if result.Refused {
+		if result.NewPasswordRejected {
 			return node.Refusal{Reason: node.PasswordRejected, Text: "the new password is not accepted"}
 		}
 		return refusalFromVerdict(result.Verdict)
@@ -114,18 +114,18 @@ func refusalFromEffect(effect, result any) node.Refusal {
 		}
 	case node.MailSent:
 		switch {
-		case result.Fault != "":
-			return node.Refusal{Text: "the email could not be sent: " + result.Fault}
+		case result.ErrorMessage != "":
+			return node.Refusal{Text: "the email could not be sent: " + result.ErrorMessage}
 		case !result.OK:
 			return node.Refusal{Text: "the user has no valid email address or phone number"}
 		}
-	case node.CallResult:
-		if result.Fault != "" {
-			return node.Refusal{Text: "an HTTP request failed: " + result.Fault}
+	case node.HTTPResult:
+		if result.ErrorMessage != "" {
+			return node.Refusal{Text: "an HTTP request failed: " + result.ErrorMessage}
 		}
 	case node.ScriptResult:
-		if result.Fault != nil {
-			return node.Refusal{Text: result.Fault.Error()}
+		if result.Err != nil {
+			return node.Refusal{Text: result.Err.Error()}
 		}
 	}
 	return node.Refusal{}
@@ -213,12 +213,12 @@ func (e *executor) updateReasonFromEffect(effect, result any) {
 	case node.PasswordChanged:
 		e.reason = reasonFromVerdict(result.Verdict, result.Identity)
 	case node.MailSent:
-		if result.Fault != "" {
+		if result.ErrorMessage != "" {
 			e.reason = node.InternalError
 		}
 	case node.UserResult:
 		e.reason = reasonFromUserResult(effect, result, e.reason)
-	case node.ProveResult:
+	case node.ProofResult:
 		if _, isAnswerCheck := effect.(node.CheckAnswers); isAnswerCheck {
 			e.reason = reasonUnless(result.Verdict != identity.Mismatch, node.WrongAnswer)
 		}
@@ -230,9 +230,9 @@ func (e *executor) updateReasonFromEffect(effect, result any) {
 func reasonFromUserResult(effect any, result node.UserResult, previous node.Reason) node.Reason {
 	_, isLookup := effect.(node.Lookup)
 	switch {
-	case errors.Is(result.Refused, identity.ErrNameTaken):
+	case errors.Is(result.Rejection, identity.ErrNameTaken):
 		return node.NameTaken
-	case errors.Is(result.Refused, identity.ErrPassword):
+	case errors.Is(result.Rejection, identity.ErrPassword):
 		return node.PasswordRejected
 	case isLookup && !result.OK && previous == "":
 		return node.NoSuchUser

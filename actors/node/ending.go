@@ -95,8 +95,8 @@ type SettleTransaction struct {
 	Properties map[string]string
 }
 
-func (SealCookie) zeroResult() (zero SealedText)  { return zero }
-func (SettleTransaction) zeroResult() (zero bool) { return zero }
+func (SealCookie) zeroResult() (zero EncryptedCookie) { return zero }
+func (SettleTransaction) zeroResult() (zero bool)     { return zero }
 
 // SerializeEnding encodes or decodes an Ending in the binary format of the login state.
 func SerializeEnding(c *codec.Codec, e *Ending) {

@@ -20,18 +20,18 @@ func (a Authorize) GoString() string { return fmt.Sprintf("node.Authorize{%q}", 
 // String prints only the identity provider's name, like GoString.
 func (a Authorize) String() string { return a.GoString() }
 
-// Authorization is the result of Authorize: the URL to redirect to, or an error message in Fault.
-type Authorization struct{ URL, Fault string }
+// Authorization is the result of Authorize: the URL to redirect to, or an ErrorMessage.
+type Authorization struct{ URL, ErrorMessage string }
 
-// Redeem is the effect that exchanges an authorization code or token from an identity provider for
-// the user's identity. The exchange happens only once, even if the request is retried. Nonce and
-// Verifier are empty if they were not sent to the provider.
-type Redeem struct {
+// RedeemCredential is the effect that exchanges an authorization code or token from an identity
+// provider for the user's identity. The exchange happens only once, even if the request is retried.
+// Nonce and Verifier are empty if they were not sent to the provider.
+type RedeemCredential struct {
 	Authorize
 
-	// Proof is the credential from the identity provider. Kind is its type: AuthorizationCode,
+	// Credential is the credential from the identity provider. Kind is its type: AuthorizationCode,
 	// IDToken or AccessToken.
-	Kind, Proof string
+	Kind, Credential string
 	// Issuer is the iss parameter of the authorization response (RFC 9207), if present. User is the
 	// profile that Apple includes in that response on a user's first sign-in.
 	Issuer, User string
@@ -46,12 +46,15 @@ const (
 
 // GoString prints only the identity provider's name and the kind of credential, because the other
 // fields are secret.
-func (r Redeem) GoString() string { return fmt.Sprintf("node.Redeem{%q, %q}", r.Provider.Name, r.Kind) }
+func (r RedeemCredential) GoString() string {
+	return fmt.Sprintf("node.RedeemCredential{%q, %q}", r.Provider.Name, r.Kind)
+}
 
 // String prints only the identity provider's name and the kind of credential, like GoString.
-func (r Redeem) String() string { return r.GoString() }
+func (r RedeemCredential) String() string { return r.GoString() }
 
-// FederatedIdentity is the result of Redeem: what an identity provider asserts about a user.
+// FederatedIdentity is the result of RedeemCredential: what an identity provider asserts about a
+// user.
 type FederatedIdentity struct {
 	// Subject is the user's permanent ID at the identity provider. Raw holds all claims, and
 	// Profile holds them in PingAM's normalized form. Neither presents an unverified email address
@@ -60,16 +63,16 @@ type FederatedIdentity struct {
 	Raw, Profile map[string]any
 	// Tokens holds the tokens that the identity provider issued, by their OAuth 2.0 names.
 	Tokens map[string]string
-	// Fault, if not empty, explains why no identity was obtained. Lost is true if a member may have
-	// used up the authorization code and then crashed.
-	Fault string `json:"Fault"`
-	Lost  bool   `json:"Lost"`
+	// ErrorMessage, if not empty, explains why no identity was obtained. Interrupted is true if a
+	// member may have used up the authorization code and then crashed.
+	ErrorMessage string `json:"Fault"`
+	Interrupted  bool   `json:"Lost"`
 }
 
 // FindScript is the effect that loads one of the realm's scripts by ID, for scripts that no tree
 // refers to.
 type FindScript struct{ ID string }
 
-func (Authorize) zeroResult() (zero Authorization)    { return zero }
-func (Redeem) zeroResult() (zero FederatedIdentity)   { return zero }
-func (FindScript) zeroResult() (zero script.Resolved) { return zero }
+func (Authorize) zeroResult() (zero Authorization)            { return zero }
+func (RedeemCredential) zeroResult() (zero FederatedIdentity) { return zero }
+func (FindScript) zeroResult() (zero script.Resolved)         { return zero }

@@ -21,18 +21,19 @@ func (p Push) GoString() string {
 func (p Push) String() string { return p.GoString() }
 
 // FindPush is the effect that reads a push message, with the phone's response if it has arrived.
-// Only if Last is set is the read guaranteed to see a response that another member has just stored.
+// Only if Linearizable is set is the read guaranteed to see a response that another member has just
+// stored.
 type FindPush struct {
-	ID   string
-	Last bool
+	ID           string
+	Linearizable bool
 }
 
 // PushResult is the result of Push and FindPush. Message has no ID if it was not found. Endpoint is
-// the URL to which phones respond. Fault explains why the message was not sent.
+// the URL to which phones respond. ErrorMessage explains why the message was not sent.
 type PushResult struct {
-	Message  factor.PushMessage
-	Endpoint string
-	Fault    string
+	Message      factor.PushMessage
+	Endpoint     string
+	ErrorMessage string
 }
 
 func (Push) zeroResult() (zero PushResult)     { return zero }

@@ -157,10 +157,10 @@ func emailRecipient(user identity.Identity, attribute string) (address string, t
 
 // mailError returns an error if result reports that the email could not be sent, and nil otherwise.
 func mailError(result node.MailSent) error {
-	if result.Fault == "" {
+	if result.ErrorMessage == "" {
 		return nil
 	}
-	return errors.New("cannot send email: " + result.Fault)
+	return errors.New("cannot send email: " + result.ErrorMessage)
 }
 
 // emailTemplate is the node that sends a templated email to the user and continues without waiting.

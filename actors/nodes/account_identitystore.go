@@ -61,7 +61,7 @@ func (realmPasswordVerifier) verifyPassword(c *node.Context, username, password,
 	result := node.Do(c, node.ChangePassword{
 		User: username, Old: identity.Secret(password), New: identity.Secret(newPassword), Lockout: c.Settings.Lockout,
 	})
-	return passwordResult{result.Verdict, result.Refused, result.Identity.Name, result.UniversalID}, nil
+	return passwordResult{result.Verdict, result.NewPasswordRejected, result.Identity.Name, result.UniversalID}, nil
 }
 
 func identityStoreDecisionType() node.Type {

@@ -141,12 +141,12 @@ type ldapPasswordVerifier struct{ directory identity.Directory }
 // verifyPassword checks the password with an LDAP bind, and changes it if newPassword is not empty.
 // On success, it replaces the username in shared state with the name from the LDAP entry.
 func (v ldapPasswordVerifier) verifyPassword(c *node.Context, username, password, newPassword string) (passwordResult, error) {
-	result := node.Do(c, node.Bind{To: v.directory, User: username, Password: identity.Secret(password), New: identity.Secret(newPassword)})
-	if result.Fault != "" {
-		return passwordResult{}, errors.New("cannot query the LDAP directory: " + result.Fault)
+	result := node.Do(c, node.LDAPBind{Directory: v.directory, User: username, Password: identity.Secret(password), NewPassword: identity.Secret(newPassword)})
+	if result.ErrorMessage != "" {
+		return passwordResult{}, errors.New("cannot query the LDAP directory: " + result.ErrorMessage)
 	}
 	if result.Verdict == identity.Match {
 		c.State.PutShared(node.KeyUsername, result.Name)
 	}
-	return passwordResult{result.Verdict, result.Refused, result.Name, result.UniversalID}, nil
+	return passwordResult{result.Verdict, result.NewPasswordRejected, result.Name, result.UniversalID}, nil
 }

@@ -88,15 +88,15 @@ func (p *player) elsewhere(name, rest string) any {
 	switch name {
 	case "authorized":
 		if rest != "" {
-			return node.Authorization{Fault: rest}
+			return node.Authorization{ErrorMessage: rest}
 		}
 		return authorized(p.last.(node.Authorize))
 	case "vouched":
 		var claims map[string]any
 		if json.Unmarshal([]byte(rest), &claims) != nil {
-			return node.FederatedIdentity{Fault: rest, Lost: rest == "lost"}
+			return node.FederatedIdentity{ErrorMessage: rest, Interrupted: rest == "lost"}
 		}
-		vouched, err := idp.IdentityFromClaims(p.last.(node.Redeem), claims)
+		vouched, err := idp.IdentityFromClaims(p.last.(node.RedeemCredential), claims)
 		if err != nil {
 			p.t.Fatal(err)
 		}
@@ -105,7 +105,7 @@ func (p *player) elsewhere(name, rest string) any {
 	case "program":
 		return script.Resolved{Program: &script.Program{Name: "S"}}
 	case "transformed":
-		w := p.last.(node.RunScript).World
+		w := p.last.(node.RunScript).Input
 		return node.ScriptResult{Result: script.Result{Config: json.RawMessage(rest), Shared: w.Shared, Transient: w.Transient, Secure: w.Secure}}
 	case "pushed":
 		p.message = p.last.(node.Push).Message
@@ -114,7 +114,7 @@ func (p *player) elsewhere(name, rest string) any {
 			claims, err := userPhone().VerifyMessage(p.message.SignedToken)
 			p.said = fmt.Sprintf("the phone reads %s, %v\n", compact(claims), err)
 		}
-		return node.PushResult{Message: p.message, Endpoint: "https://login.example/push", Fault: rest}
+		return node.PushResult{Message: p.message, Endpoint: "https://login.example/push", ErrorMessage: rest}
 	case "phone":
 		return node.PushResult{Message: p.phone(rest)}
 	}

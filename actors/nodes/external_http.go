@@ -186,17 +186,17 @@ func (n httpClientNode) Process(c *node.Context) (node.Action, error) {
 	for name, value := range n.headers {
 		request.Headers[textproto.CanonicalMIMEHeaderKey(name)] = []string{expandTemplate(value, c.State, escapeHeaderValue)}
 	}
-	result := node.Do(c, node.CallServer{Request: request, Time: n.timeout, Once: true})
-	if result.Fault != "" {
+	result := node.Do(c, node.SendHTTPRequest{Request: request, Timeout: n.timeout, RecordResponse: true})
+	if result.ErrorMessage != "" {
 		return node.Goto(outcomeNoResponse), nil
 	}
 	if n.statusKey != "" {
-		c.State.PutShared(n.statusKey, float64(result.Answer.Status))
+		c.State.PutShared(n.statusKey, float64(result.Response.Status))
 	}
 	if n.bodyKey != "" {
-		c.State.PutShared(n.bodyKey, result.Answer.Body)
+		c.State.PutShared(n.bodyKey, result.Response.Body)
 	}
-	return node.Goto(n.handleResponse(c.State, result.Answer)), nil
+	return node.Goto(n.handleResponse(c.State, result.Response)), nil
 }
 
 // buildURL returns the request URL and query, with variables replaced by URL-escaped state values.

@@ -74,15 +74,15 @@ func (n pwnedPassword) Process(c *node.Context) (node.Action, error) {
 		return node.Goto(node.True), nil // treat a missing password as breached, like the published PingAM node
 	}
 	hash := fmt.Sprintf("%X", sha1.Sum([]byte(password))) //nolint:gosec // the Have I Been Pwned API identifies passwords by SHA-1 hash
-	result := node.Do(c, node.CallServer{Time: pwnedTimeout, Request: script.Request{
+	result := node.Do(c, node.SendHTTPRequest{Timeout: pwnedTimeout, Request: script.Request{
 		Method: "GET", URL: strings.TrimSuffix(n.url, "/") + "/" + hash[:5],
 		// Request a padded response, so that its size does not reveal which hash prefix was
 		// queried.
 		Headers: map[string][]string{"User-Agent": {n.userAgent}, "Hibp-Api-Key": {n.apiKey}, "Add-Padding": {"true"}},
 	}})
 	count := 0
-	if result.Answer.Status == 200 {
-		count = parseBreachCount(result.Answer.Body, hash[5:])
+	if result.Response.Status == 200 {
+		count = parseBreachCount(result.Response.Body, hash[5:])
 	} else {
 		c.Reason = "the password was not checked for data breaches: the request to the service failed"
 	}

@@ -16,14 +16,14 @@ import (
 )
 
 // server is a World that keeps what it is asked.
-type server struct{ asked node.CallServer }
+type server struct{ asked node.SendHTTPRequest }
 
 func (s *server) Do(effect any) any {
-	s.asked = effect.(node.CallServer)
-	return node.CallResult{Answer: script.Response{Status: 200}}
+	s.asked = effect.(node.SendHTTPRequest)
+	return node.HTTPResult{Response: script.Response{Status: 200}}
 }
 
-func callREST(t *testing.T, attributes map[string]any, shared node.Values) node.CallServer {
+func callREST(t *testing.T, attributes map[string]any, shared node.Values) node.SendHTTPRequest {
 	t.Helper()
 	raw, err := json.Marshal(attributes)
 	if err != nil {
@@ -102,7 +102,7 @@ func TestRESTRequest(t *testing.T) {
 		},
 	} {
 		got := callREST(t, tt.node, shared)
-		if a, b := fmt.Sprintf("%+v", got.Request), fmt.Sprintf("%+v", tt.want); a != b || !got.Once || got.Time > 10*time.Second {
+		if a, b := fmt.Sprintf("%+v", got.Request), fmt.Sprintf("%+v", tt.want); a != b || !got.RecordResponse || got.Timeout > 10*time.Second {
 			t.Errorf("%s:\n%s\nwant\n%s", name, a, b)
 		}
 		if text := fmt.Sprintf("%v %+v %#v", got, got, got); strings.Contains(text, "t1") || strings.Contains(text, "Ann") {

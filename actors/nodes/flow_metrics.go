@@ -35,7 +35,7 @@ func describeMeter() node.Help {
 }
 
 func (n meter) Process(c *node.Context) (node.Action, error) {
-	node.Do(c, node.Measure{Kind: node.Meter, Key: n.metric})
+	node.Do(c, node.RecordMetric{Kind: node.Meter, Key: n.metric})
 	return node.Goto(node.Next), nil
 }
 
@@ -101,7 +101,7 @@ func describeTimerStop() node.Help {
 
 func (n timerStop) Process(c *node.Context) (node.Action, error) {
 	if started := int64(c.State.GetNumber(n.startTimeKey)); started != 0 {
-		node.Do(c, node.Measure{Kind: node.Timer, Key: n.metric, Value: max(c.Now.Sub(time.UnixMilli(started)), 0)})
+		node.Do(c, node.RecordMetric{Kind: node.Timer, Key: n.metric, Value: max(c.Now.Sub(time.UnixMilli(started)), 0)})
 	}
 	return node.Goto(node.Next), nil
 }

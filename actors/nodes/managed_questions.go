@@ -33,9 +33,9 @@ func parseSecurityAnswers(value any) []node.SecretAnswer {
 		text, _ := entry["answer"].(string)
 		var a node.SecretAnswer
 		a.ID, _ = entry["questionId"].(string)
-		a.Own, _ = entry["customQuestion"].(string)
+		a.CustomText, _ = entry["customQuestion"].(string)
 		a.Answer = normalizeSecurityAnswer(text)
-		if identity.CheckPassword(a.Answer) == nil && (a.ID != "" || a.Own != "") {
+		if identity.CheckPassword(a.Answer) == nil && (a.ID != "" || a.CustomText != "") {
 			answers = append(answers, a)
 		}
 	}
@@ -44,10 +44,10 @@ func parseSecurityAnswers(value any) []node.SecretAnswer {
 
 // storedSecurityAnswers returns the hashed answers to security questions that are stored in the
 // given attribute of user. Entries without a hash are skipped.
-func storedSecurityAnswers(user identity.Identity, attribute string) []node.KeptAnswer {
-	var answers []node.KeptAnswer
+func storedSecurityAnswers(user identity.Identity, attribute string) []node.StoredAnswer {
+	var answers []node.StoredAnswer
 	for _, value := range userAttributeValues(user, attribute) {
-		var a node.KeptAnswer
+		var a node.StoredAnswer
 		if json.Unmarshal([]byte(value), &a) == nil && a.Hash != "" {
 			answers = append(answers, a)
 		}

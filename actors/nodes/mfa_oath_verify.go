@@ -153,8 +153,8 @@ func (n oathVerifier) verifyCode(c *node.Context) (node.Action, error) {
 		valid, _ := device.UseCode(code, "", n.policy, c.Now)
 		return n.outcomeFor(valid), putPendingOATHDevice(c, device)
 	}
-	result := node.Do(c, node.Prove{
-		User: c.User(), Authenticator: identity.TOTPAuthenticator, Proof: appCode{identity.Secret(code), n.policy, c.Now}, Lockout: c.Settings.Lockout,
+	result := node.Do(c, node.VerifyProof{
+		User: c.User(), Authenticator: identity.TOTPAuthenticator, Proof: oathCodeProof{identity.Secret(code), n.policy, c.Now}, Lockout: c.Settings.Lockout,
 	})
 	valid, err := applyProofResult(c, result, account.TOTP)
 	if valid {
@@ -172,18 +172,18 @@ func (oathVerifier) outcomeFor(valid bool) node.Goto {
 	return node.Goto(mfaFailure)
 }
 
-// appCode is a node.Proof that holds a TOTP or HOTP code entered by the user.
-type appCode struct {
-	Code identity.Secret
-	Rule factor.OTPPolicy
-	At   time.Time
+// oathCodeProof is a node.Proof that holds a TOTP or HOTP code entered by the user.
+type oathCodeProof struct {
+	Code   identity.Secret
+	Policy factor.OTPPolicy
+	At     time.Time
 }
 
 // Verify reports whether the entered code is valid for one of the user's authenticator apps. It
 // also returns the account change that marks the code as used. It implements node.Proof.
-func (p appCode) Verify(user identity.Identity, attemptID string) (valid bool, change identity.Change, err error) {
+func (p oathCodeProof) Verify(user identity.Identity, attemptID string) (valid bool, change identity.Change, err error) {
 	for _, device := range factor.Devices(user, factor.OATH) {
-		valid, changed := device.UseCode(string(p.Code), attemptID, p.Rule, p.At)
+		valid, changed := device.UseCode(string(p.Code), attemptID, p.Policy, p.At)
 		if changed {
 			change, err = device.StoreChange(user, factor.OATH, p.At)
 		}

@@ -159,7 +159,7 @@ func (n oneTimePasswordCollector) verifyCode(c *node.Context, code string) (vali
 	if c.User() == "" {
 		return valid, nil
 	}
-	prove := node.Prove{User: c.User(), Authenticator: identity.OtherCodeAuthenticator, Proof: comparedCode{valid}, Lockout: c.Settings.Lockout}
+	prove := node.VerifyProof{User: c.User(), Authenticator: identity.OtherCodeAuthenticator, Proof: otpProof{valid}, Lockout: c.Settings.Lockout}
 	method := account.EmailCode
 	switch c.State.GetString(keyOTPDelivery) {
 	case otpDeliveryTag(c.User(), account.EmailCode):
@@ -179,14 +179,14 @@ func (n oneTimePasswordCollector) verifyCode(c *node.Context, code string) (vali
 	return applyProofResult(c, result, method)
 }
 
-// comparedCode is a node.Proof for a one-time password that the node has already compared. The
+// otpProof is a node.Proof for a one-time password that the node has already compared. The
 // result counts only if the account's limit on wrong attempts has not been reached.
-type comparedCode struct{ Right bool }
+type otpProof struct{ Matched bool }
 
 // Verify returns the stored result of the one-time password comparison, and no account change. It
 // implements node.Proof.
-func (p comparedCode) Verify(identity.Identity, string) (bool, identity.Change, error) {
-	return p.Right, nil, nil
+func (p otpProof) Verify(identity.Identity, string) (bool, identity.Change, error) {
+	return p.Matched, nil, nil
 }
 
 // matchesGeneratedCode reports whether code equals the login's one-time password and that password

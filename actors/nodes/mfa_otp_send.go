@@ -163,10 +163,10 @@ func (n otpSender) Process(c *node.Context) (node.Action, error) {
 		recipient = c.User()
 	}
 	c.State.PutTransient(keyOTPDelivery, otpDeliveryTag(recipient, n.method))
-	sent := node.Do(c, node.SendText{
+	sent := node.Do(c, node.SendMessage{
 		To:      to,
 		Subject: c.Localize(n.subject, node.Localize(otpSubjects(), c.Request.Locales, "")),
-		Text:    insertOTP(c.Localize(n.body, n.defaultBody(c.Request.Locales)), code),
+		Body:    insertOTP(c.Localize(n.body, n.defaultBody(c.Request.Locales)), code),
 		Server:  n.server, PasswordLabel: n.passwordLabel, Webhook: n.webhook,
 	})
 	return node.Goto(node.Next), mailError(sent)

@@ -139,8 +139,8 @@ func (n recoveryCollector) Process(c *node.Context) (node.Action, error) {
 		return n.buildPrompt(c)
 	}
 	c.State.Remove(attemptIDKey(c.ID))
-	result := node.Do(c, node.Prove{
-		User: c.User(), Authenticator: identity.RecoveryAuthenticator, Proof: recoveryCode{identity.Secret(code), c.Now}, Lockout: c.Settings.Lockout,
+	result := node.Do(c, node.VerifyProof{
+		User: c.User(), Authenticator: identity.RecoveryAuthenticator, Proof: recoveryCodeProof{identity.Secret(code), c.Now}, Lockout: c.Settings.Lockout,
 	})
 	valid, err := applyProofResult(c, result, account.RecoveryCode)
 	if valid {
@@ -149,18 +149,18 @@ func (n recoveryCollector) Process(c *node.Context) (node.Action, error) {
 	return node.BoolOutcome(valid), err
 }
 
-// recoveryCode is a node.Proof that holds a recovery code entered by the user.
-type recoveryCode struct {
+// recoveryCodeProof is a node.Proof that holds a recovery code entered by the user.
+type recoveryCodeProof struct {
 	Code identity.Secret
 	At   time.Time
 }
 
 // Verify reports whether the entered code is one of the user's recovery codes. It also returns the
 // account change that marks the code as used. It implements node.Proof.
-func (p recoveryCode) Verify(user identity.Identity, attemptID string) (valid bool, change identity.Change, err error) {
+func (p recoveryCodeProof) Verify(user identity.Identity, attemptID string) (valid bool, change identity.Change, err error) {
 	valid, changed, err := factor.UseAccountRecoveryCode(user, string(p.Code), attemptID)
 	if len(changed) > 0 {
-		change = identity.CompareAndSet{Seen: user.Fingerprint(p.At), At: p.At, Attributes: changed}
+		change = identity.CompareAndSet{Fingerprint: user.Fingerprint(p.At), At: p.At, Attributes: changed}
 	}
 	return valid, change, err
 }

@@ -45,7 +45,7 @@ func readTwilioConfig(c *node.Config) twilioConfig {
 // postToTwilio sends form to a Twilio Verify endpoint with HTTP Basic credentials, and returns the
 // verification's status, such as "approved". The status is "" if the verification no longer exists.
 func (twilioConfig) postToTwilio(c *node.Context, endpoint, credentials string, form url.Values) (status string, err error) {
-	result := node.Do(c, node.CallServer{Time: twilioTimeout, Once: true, Request: script.Request{
+	result := node.Do(c, node.SendHTTPRequest{Timeout: twilioTimeout, RecordResponse: true, Request: script.Request{
 		Method: "POST", URL: endpoint, Body: form.Encode(),
 		Headers: map[string][]string{"Authorization": {"Basic " + credentials}, "Content-Type": {"application/x-www-form-urlencoded"}},
 	}})
@@ -53,15 +53,15 @@ func (twilioConfig) postToTwilio(c *node.Context, endpoint, credentials string, 
 		Status any `json:"status"`
 		Code   int `json:"code"`
 	}
-	decodeErr := json.Unmarshal([]byte(result.Answer.Body), &body)
+	decodeErr := json.Unmarshal([]byte(result.Response.Body), &body)
 	status, _ = body.Status.(string)
 	switch {
-	case result.Fault != "":
-		return "", fmt.Errorf("call Twilio: %s", result.Fault)
-	case form.Has("Code") && (result.Answer.Status == 404 || result.Answer.Status == 429): // the code was already used, has expired or had too many attempts
+	case result.ErrorMessage != "":
+		return "", fmt.Errorf("call Twilio: %s", result.ErrorMessage)
+	case form.Has("Code") && (result.Response.Status == 404 || result.Response.Status == 429): // the code was already used, has expired or had too many attempts
 		return "", nil
-	case result.Answer.Status/100 != 2 || decodeErr != nil:
-		return "", fmt.Errorf("call Twilio: HTTP status %d, Twilio error %d", result.Answer.Status, body.Code)
+	case result.Response.Status/100 != 2 || decodeErr != nil:
+		return "", fmt.Errorf("call Twilio: HTTP status %d, Twilio error %d", result.Response.Status, body.Code)
 	}
 	return status, nil
 }

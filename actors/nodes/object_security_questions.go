@@ -137,9 +137,9 @@ func findQuestionID(questions map[string]map[string]string, normalized string) (
 
 // usableSecurityQuestions returns the user's stored security answers and the corresponding
 // localized questions. It skips answers to questions that have been removed from the realm.
-func usableSecurityQuestions(c *node.Context, user identity.Identity, attribute string) (storedAnswers []node.KeptAnswer, questions []string) {
+func usableSecurityQuestions(c *node.Context, user identity.Identity, attribute string) (storedAnswers []node.StoredAnswer, questions []string) {
 	for _, a := range storedSecurityAnswers(user, attribute) {
-		if text := cmp.Or(a.Own, c.Localize(c.Settings.Questions.Texts[a.ID], "")); text != "" {
+		if text := cmp.Or(a.CustomText, c.Localize(c.Settings.Questions.Texts[a.ID], "")); text != "" {
 			storedAnswers, questions = append(storedAnswers, a), append(questions, text)
 		}
 	}
@@ -239,7 +239,7 @@ func (n verifyQuestions) Process(c *node.Context) (node.Action, error) {
 		return node.Goto(node.False), nil
 	}
 	if storedAnswers, questions = storedAnswers[:required], questions[:required]; slices.Equal(questions, asked) {
-		valid, err := applyProofResult(c, node.Do(c, node.CheckAnswers{User: user.Name, Kept: storedAnswers, Given: given, Lockout: c.Settings.Lockout}), account.SecurityQuestions)
+		valid, err := applyProofResult(c, node.Do(c, node.CheckAnswers{User: user.Name, Stored: storedAnswers, Submitted: given, Lockout: c.Settings.Lockout}), account.SecurityQuestions)
 		return node.BoolOutcome(valid), err
 	}
 	callbacks := make([]callback.Callback, required)

@@ -73,10 +73,10 @@ func generate(t *testing.T, attributes string, random io.Reader) (node.State, er
 }
 
 // outbox is a World in which texts are sent.
-type outbox struct{ sent []node.SendText }
+type outbox struct{ sent []node.SendMessage }
 
 func (o *outbox) Do(effect any) any {
-	o.sent = append(o.sent, effect.(node.SendText))
+	o.sent = append(o.sent, effect.(node.SendMessage))
 	return node.MailSent{OK: true}
 }
 
@@ -98,7 +98,7 @@ func TestOneTimePasswordMail(t *testing.T) {
 		if _, err := made.Node.Process(&node.Context{State: &state, Ending: &node.Ending{}, Request: &node.Request{Locales: []string{locale}}, Effects: world}); err != nil {
 			t.Fatal(err)
 		}
-		return world.sent[0].Subject + ": " + string(world.sent[0].Text)
+		return world.sent[0].Subject + ": " + string(world.sent[0].Body)
 	}
 	seen := map[string]string{}
 	for _, file := range languages {

@@ -96,7 +96,7 @@ func pollPushResponse(c *node.Context, messageID string) (msg factor.PushMessage
 	case msg.ID == "" || msg.ResponseHash != "":
 		return msg, false
 	case c.Now.After(msg.Until):
-		return node.Do(c, node.FindPush{ID: messageID, Last: true}).Message, false
+		return node.Do(c, node.FindPush{ID: messageID, Linearizable: true}).Message, false
 	}
 	return msg, true
 }
@@ -127,7 +127,7 @@ func (n pushRegistration) startRegistration(c *node.Context) (node.Action, error
 		IsRegistration: true, User: found.Identity.Name, Device: phone.WithExtraField(factor.FieldIssuer, n.issuer), Challenge: random[32:], Until: c.Now.Add(n.timeout),
 	}})
 	if pushed.Message.ID == "" {
-		return nil, errors.New("push: " + pushed.Fault)
+		return nil, errors.New("push: " + pushed.ErrorMessage)
 	}
 	uri, err := n.pushauthURI(c, pushed, cmp.Or(firstAttributeValue(found.Identity, n.accountNameAttribute), found.Identity.Name))
 	if err != nil {

@@ -135,7 +135,7 @@ func (n pushWait) Process(c *node.Context) (node.Action, error) {
 	if !isPrompt {
 		return action, err
 	}
-	if id := c.State.GetString(keyPushMessageID); c.Answers != nil && id != "" && node.Do(c, node.FindPush{ID: id, Last: true}).Message.ResponseHash != "" {
+	if id := c.State.GetString(keyPushMessageID); c.Answers != nil && id != "" && node.Do(c, node.FindPush{ID: id, Linearizable: true}).Message.ResponseHash != "" {
 		return n.finishWait(c, waitDone), nil
 	}
 	if number := c.State.GetString(keyPushNumber); number != "" {

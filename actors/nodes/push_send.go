@@ -120,8 +120,8 @@ func (n pushSender) Process(c *node.Context) (node.Action, error) {
 		return n.handleError(c, "TRANSMISSION_FAILURE", err)
 	}
 	pushed := node.Do(c, node.Push{Message: msg})
-	if msg = pushed.Message; pushed.Fault != "" || msg.ID == "" {
-		return n.handleError(c, "TRANSMISSION_FAILURE", errors.New("cannot send the push notification: "+pushed.Fault))
+	if msg = pushed.Message; pushed.ErrorMessage != "" || msg.ID == "" {
+		return n.handleError(c, "TRANSMISSION_FAILURE", errors.New("cannot send the push notification: "+pushed.ErrorMessage))
 	}
 	c.State.PutShared(keyPushMessageID, msg.ID)
 	c.State.PutShared(keyPushMechanismID, msg.Device.ExtraField(factor.FieldMechanismID))

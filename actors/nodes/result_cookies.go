@@ -165,7 +165,7 @@ func describePersistentCookieDecision() node.Help {
 func (n persistentCookieDecision) Process(c *node.Context) (node.Action, error) {
 	// A browser may send several cookies with the same name. Use the first valid one.
 	for _, value := range c.Request.Cookies(n.cookie.Name) {
-		opened := node.Do(c, node.OpenCookie{Text: node.SealedText(value)})
+		opened := node.Do(c, node.OpenCookie{Value: node.EncryptedCookie(value)})
 		if opened.OK && n.isValidCookie(opened.Cookie, c) {
 			c.State.PutShared(node.KeyUsername, opened.Cookie.User)
 			c.Verification = node.Verification{User: opened.Cookie.User, Methods: opened.Cookie.Methods.With(account.RememberMe, time.Time{})}

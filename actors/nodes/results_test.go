@@ -28,13 +28,13 @@ func (p *player) result(name, rest string) any {
 		}
 		return result
 	case "bound":
-		var bound node.BindResult
+		var bound node.LDAPBindResult
 		verdict, user, _ := strings.Cut(rest, " ")
 		switch verdict {
 		case "refused":
-			bound.Verdict, bound.Refused = identity.Expired, true
+			bound.Verdict, bound.NewPasswordRejected = identity.Expired, true
 		case "fault":
-			bound.Fault = user
+			bound.ErrorMessage = user
 		default:
 			if bound.Verdict = p.verdict(verdict); bound.Verdict == identity.Match {
 				who.Name = user
@@ -44,7 +44,7 @@ func (p *player) result(name, rest string) any {
 		return bound
 	case "found":
 		if refused, is := map[string]error{"": nil, "several": identity.ErrAmbiguous, "taken": identity.ErrNameTaken}[rest]; is {
-			return node.UserResult{Refused: refused}
+			return node.UserResult{Rejection: refused}
 		}
 		rest, who.InDirectory = strings.CutSuffix(rest, " in a directory")
 		p.decode(strings.NewReplacer(`"KEYS1"`, compact(thingKeys(p.t, 1)), `"PHONE"`, compact(storedPhone)).Replace(rest), &who)
@@ -52,7 +52,7 @@ func (p *player) result(name, rest string) any {
 		return node.UserResult{OK: true, Identity: who, UniversalID: p.universal(who)}
 	case "changed":
 		if rest == "refused" {
-			return node.PasswordChanged{Refused: true}
+			return node.PasswordChanged{NewPasswordRejected: true}
 		}
 		result := node.PasswordChanged{Verdict: p.verdict(rest)}
 		if result.Verdict == identity.Match {
@@ -66,7 +66,7 @@ func (p *player) result(name, rest string) any {
 		return p.judged(rest)
 	case "scripted":
 		if !strings.HasPrefix(rest, "{") {
-			return node.ScriptResult{Fault: &script.Error{Script: "S", Line: 3, Text: rest}}
+			return node.ScriptResult{Err: &script.Error{Script: "S", Line: 3, Text: rest}}
 		}
 		var came node.ScriptResult
 		p.decode(rest, &came.Result)
@@ -82,13 +82,13 @@ func (p *player) result(name, rest string) any {
 		if rest == "ok" || rest == "no" {
 			return node.MailSent{OK: rest == "ok"}
 		}
-		return node.MailSent{Fault: rest}
+		return node.MailSent{ErrorMessage: rest}
 	case "called":
 		status, body, _ := strings.Cut(rest, " ")
 		if code, err := strconv.Atoi(status); err == nil {
-			return node.CallResult{Answer: script.Response{Status: code, Body: body}}
+			return node.HTTPResult{Response: script.Response{Status: code, Body: body}}
 		}
-		return node.CallResult{Fault: rest}
+		return node.HTTPResult{ErrorMessage: rest}
 	case "value":
 		return strings.Replace(rest, "authorities", authorities(p.t), 1)
 	case "right", "wrong":
@@ -103,8 +103,8 @@ func (p *player) result(name, rest string) any {
 }
 
 // proven returns the result of a check of demo's code or answers, whatever they are.
-func (p *player) proven(verdict string) node.ProveResult {
-	result := node.ProveResult{Verdict: p.verdict(verdict)}
+func (p *player) proven(verdict string) node.ProofResult {
+	result := node.ProofResult{Verdict: p.verdict(verdict)}
 	if result.Verdict != identity.Unknown {
 		result.Identity = identity.Identity{Realm: "/alpha", Name: "demo"}
 		result.UniversalID = p.universal(result.Identity)
@@ -112,7 +112,7 @@ func (p *player) proven(verdict string) node.ProveResult {
 	return result
 }
 
-func (p *player) judged(rest string) node.ProveResult {
+func (p *player) judged(rest string) node.ProofResult {
 	if rest != "" {
 		p.who = identity.Identity{Realm: "/alpha", Name: "demo"}
 		p.decode(rest, &p.who)
@@ -129,7 +129,7 @@ func (p *player) judged(rest string) node.ProveResult {
 	if right {
 		verdict = identity.Match
 	}
-	return node.ProveResult{Verdict: verdict, Identity: p.who, UniversalID: p.universal(p.who)}
+	return node.ProofResult{Verdict: verdict, Identity: p.who, UniversalID: p.universal(p.who)}
 }
 
 func (p *player) verdict(name string) identity.Verdict {

@@ -68,8 +68,8 @@ func (n *scriptedDecision) Process(c *node.Context) (node.Action, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case run.Fault != nil:
-		return nil, run.Fault
+	case run.Err != nil:
+		return nil, run.Err
 	}
 	return n.applyResult(c, run.Result)
 }

@@ -120,11 +120,11 @@ func (n *designerNode) Process(c *node.Context) (node.Action, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case run.Fault != nil && n.hasErrorOutcome:
-		c.State.PutShared(node.KeyErrorMessage, run.Fault.Error())
+	case run.Err != nil && n.hasErrorOutcome:
+		c.State.PutShared(node.KeyErrorMessage, run.Err.Error())
 		return node.Goto(outcomeScriptError), nil
-	case run.Fault != nil:
-		return nil, run.Fault
+	case run.Err != nil:
+		return nil, run.Err
 	}
 	return n.applyResult(c, run.Result)
 }

@@ -91,8 +91,8 @@ func (n *configProvider) Process(c *node.Context) (node.Action, error) {
 		switch {
 		case err != nil:
 			return nil, err
-		case run.Fault != nil:
-			return n.failConfiguration(c, run.Fault), nil
+		case run.Err != nil:
+			return n.failConfiguration(c, run.Err), nil
 		}
 		c.State.PutTransient(key, string(run.Result.Config))
 	}

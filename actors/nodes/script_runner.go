@@ -77,7 +77,7 @@ func (n scriptRunner) runScript(c *node.Context, customize func(*script.Input)) 
 			return zero, err
 		}
 	}
-	return node.Do(c, node.RunScript{Program: n.script.Program, World: w}), nil
+	return node.Do(c, node.RunScript{Program: n.script.Program, Input: w}), nil
 }
 
 // visibleValues returns the values in scope that a legacy (version 1.0) script may read, which are

@@ -155,8 +155,8 @@ func (n scriptRunner) runProfileScript(c *node.Context, provider *realm.Identity
 	switch {
 	case err != nil:
 		return nil, err
-	case run.Fault != nil:
-		return nil, run.Fault
+	case run.Err != nil:
+		return nil, run.Err
 	case json.Unmarshal(run.Result.Config, &object) != nil:
 		return nil, n.newScriptError("the script must end with an object")
 	}

@@ -290,10 +290,10 @@ func (provisionAccount) Process(c *node.Context) (node.Action, error) {
 		created = createAccount(c, o)
 	}
 	switch {
-	case errors.Is(created.Refused, identity.ErrNameTaken):
+	case errors.Is(created.Rejection, identity.ErrNameTaken):
 		return nil, node.Refusal{Reason: node.NotLinked, Text: "cannot create the account: the username is in use"}
 	case !created.OK:
-		return nil, fmt.Errorf("cannot create the account: %w", cmp.Or(created.Refused, errors.New(cmp.Or(c.Reason, "the user store rejected the change"))))
+		return nil, fmt.Errorf("cannot create the account: %w", cmp.Or(created.Rejection, errors.New(cmp.Or(c.Reason, "the user store rejected the change"))))
 	}
 	setIdentifiedUser(c, created.Identity, created.UniversalID)
 	c.State.PutShared(node.KeyUsername, created.Identity.Name)

@@ -30,7 +30,7 @@ const keyCopiedLinks = "copiedLinks"
 func findLinkedAccount(c *node.Context, link string) (node.UserResult, error) {
 	for _, attribute := range identity.LinkAttributes() {
 		switch found := node.Do(c, node.Lookup{Attribute: attribute, Value: link}); {
-		case errors.Is(found.Refused, identity.ErrAmbiguous):
+		case errors.Is(found.Rejection, identity.ErrAmbiguous):
 			return found, fmt.Errorf("several accounts have %.200q in %s", link, attribute)
 		case slices.Contains(found.Identity.Links(), link):
 			return found, nil

@@ -30,9 +30,9 @@ func authenticateAtProvider(c *node.Context, provider *realm.IdentityProvider, n
 			return nil, node.FederatedIdentity{}, err
 		}
 		switch federated := node.Do(c, redeem); {
-		case federated.Lost: // a failed cluster member may have redeemed the code, so redirect to the identity provider again
+		case federated.Interrupted: // a failed cluster member may have redeemed the code, so redirect to the identity provider again
 		case federated.Subject == "":
-			return nil, federated, providerAuthError(provider, federated.Fault)
+			return nil, federated, providerAuthError(provider, federated.ErrorMessage)
 		default:
 			c.VerifiedEmail, _ = federated.Profile["email"].(string) // the profile has an email address only if the identity provider has verified it
 			return nil, federated, nil
@@ -48,7 +48,7 @@ func authenticateAtProvider(c *node.Context, provider *realm.IdentityProvider, n
 	if !nativeClient {
 		redirect := node.Do(c, authRequest)
 		if redirect.URL == "" {
-			return nil, node.FederatedIdentity{}, providerAuthError(provider, redirect.Fault)
+			return nil, node.FederatedIdentity{}, providerAuthError(provider, redirect.ErrorMessage)
 		}
 		prompt = callback.NewRedirect(redirect.URL)
 	}
@@ -76,13 +76,13 @@ func newAuthorizationRequest(provider *realm.IdentityProvider, seed string, nati
 // parseAuthorizationResponse extracts the authorization code from the identity provider's redirect,
 // and checks the state parameter with a constant-time comparison. For a native client, it reads the
 // submitted token instead.
-func parseAuthorizationResponse(c *node.Context, authRequest node.Authorize, nativeClient bool) (redeem node.Redeem, err error) {
+func parseAuthorizationResponse(c *node.Context, authRequest node.Authorize, nativeClient bool) (redeem node.RedeemCredential, err error) {
 	redeem.Authorize = authRequest
 	if nativeClient {
-		if redeem.Proof, err = c.Answer(0).Text(0); err != nil {
+		if redeem.Credential, err = c.Answer(0).Text(0); err != nil {
 			return redeem, err
 		}
-		if redeem.Kind, err = c.Answer(0).Text(1); err == nil && redeem.Proof == "" {
+		if redeem.Kind, err = c.Answer(0).Text(1); err == nil && redeem.Credential == "" {
 			err = providerAuthError(authRequest.Provider, "the app submitted no token")
 		}
 		return redeem, err
@@ -93,11 +93,11 @@ func parseAuthorizationResponse(c *node.Context, authRequest node.Authorize, nat
 		}
 		return ""
 	}
-	redeem.Kind, redeem.Proof, redeem.Issuer, redeem.User = node.AuthorizationCode, parameter("code"), parameter("iss"), parameter("user")
+	redeem.Kind, redeem.Credential, redeem.Issuer, redeem.User = node.AuthorizationCode, parameter("code"), parameter("iss"), parameter("user")
 	switch errorCode := parameter("error"); {
 	case errorCode != "":
 		err = providerAuthError(authRequest.Provider, fmt.Sprintf("the authorization response has the error %.80q", errorCode))
-	case redeem.Proof == "":
+	case redeem.Credential == "":
 		err = providerAuthError(authRequest.Provider, "the authorization response has no code")
 	case subtle.ConstantTimeCompare([]byte(parameter("state")), []byte(authRequest.State)) != 1:
 		err = providerAuthError(authRequest.Provider, "the state in the authorization response does not match this login")

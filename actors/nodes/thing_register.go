@@ -127,7 +127,7 @@ func (n thingRegistration) Process(c *node.Context) (node.Action, error) {
 		return node.Goto(outcomeFailure), nil
 	}
 	updated := node.Do(c, node.Update{User: found.Identity.Name, Change: identity.CompareAndSet{
-		Seen: found.Identity.Fingerprint(c.Now), At: c.Now, Attributes: n.buildAttributes(found.Identity, token, string(keySetJSON)),
+		Fingerprint: found.Identity.Fingerprint(c.Now), At: c.Now, Attributes: n.buildAttributes(found.Identity, token, string(keySetJSON)),
 	}})
 	if _, stored := findThingKey(updated.Identity, key.KeyID); !updated.OK || !stored {
 		return node.Goto(outcomeFailure), nil // the key was not stored, for example because of a concurrent update to the account

@@ -96,7 +96,7 @@ var errTooManyAttempts = node.Refusal{ //nolint:gochecknoglobals // sentinel err
 // applyProofResult reports whether a checked code or security answer was correct and, if so,
 // records method as verified. It returns errTooManyAttempts if the authenticator is locked. A
 // locked or disabled account passes here, and is rejected at the end of the journey.
-func applyProofResult(c *node.Context, result node.ProveResult, method account.Method) (valid bool, err error) {
+func applyProofResult(c *node.Context, result node.ProofResult, method account.Method) (valid bool, err error) {
 	switch result.Verdict {
 	case identity.Locked:
 		return false, errTooManyAttempts

@@ -51,7 +51,7 @@ func requests() []struct {
 		},
 		{
 			"create and release a permit", write(record.Create{Release: &record.UpdateIdentity{
-				Realm: "/", Name: "u", Change: identity.SettlePermit{Journey: identity.Digest{9}, Run: 258, Verdict: identity.Correct, Place: "p"},
+				Realm: "/", Name: "u", Change: identity.SettlePermit{Journey: identity.Digest{9}, CheckID: 258, Outcome: identity.Correct, ClientAddress: "p"},
 			}}),
 			"010112" + "012f" + "0175" + "0170" + "09000000000000000000000000000000" + "0000000000000102" +
 				"0301" + "00" + strings.Repeat("00", 32) + "80000000000000008000000000000000" + "00000000" + "00" + "000000" + "00" + "00",
@@ -130,7 +130,7 @@ func requests() []struct {
 			"010107012f0175087b2241747472696275746573223a7b226d61696c223a5b2278225d7d7d",
 		},
 		{
-			"update identity, matched", write(record.UpdateIdentity{Realm: "/", Name: "u", Change: identity.CompareAndSet{Seen: identity.Digest{1}, At: noon(), Status: identity.Inactive}}),
+			"update identity, matched", write(record.UpdateIdentity{Realm: "/", Name: "u", Change: identity.CompareAndSet{Fingerprint: identity.Digest{1}, At: noon(), Status: identity.Inactive}}),
 			"010107012f01750d7b225365656e223a223031303030303030303030303030303030303030303030303030303030303030222c224174223a22323032362d31312d32315431323a30303a30305a222c22537461747573223a22496e616374697665227d",
 		},
 		{
@@ -139,13 +139,13 @@ func requests() []struct {
 		},
 		{
 			"update identity, reserve", write(record.UpdateIdentity{Realm: "/", Name: "u", Change: identity.ReservePermit{
-				Journey: identity.Digest{1}, Run: 2, At: noon(), Policy: realm.Lockout{Failures: 3},
+				Journey: identity.Digest{1}, CheckID: 2, At: noon(), Policy: realm.Lockout{Failures: 3},
 			}}),
 			"010107012f01750b7b224a6f75726e6579223a223031303030303030303030303030303030303030303030303030303030303030222c22417474656d7074223a7b2273746570223a302c22616e7377657273223a223030303030303030303030303030303030303030303030303030303030303030227d2c2252756e223a322c224174223a22323032362d31312d32315431323a30303a30305a222c22506f6c696379223a7b22456e61626c6564223a66616c73652c224661696c75726573223a332c2257696e646f77223a302c224475726174696f6e223a302c224d756c7469706c696572223a302c225761726e4166746572223a307d7d",
 		},
 		{
 			"update identity, settle", write(record.UpdateIdentity{Realm: "/", Name: "u", Change: identity.SettlePermit{
-				Journey: identity.Digest{1}, Run: 2, Verdict: identity.Wrong, Until: noon(),
+				Journey: identity.Digest{1}, CheckID: 2, Outcome: identity.Wrong, Until: noon(),
 			}}),
 			"010107012f01750c7b224a6f75726e6579223a223031303030303030303030303030303030303030303030303030303030303030222c2252756e223a322c2256657264696374223a322c22556e74696c223a22323032362d31312d32315431323a30303a30305a227d",
 		},

@@ -175,14 +175,14 @@ func (o Create) serializeOperation(c *recordCodec) Operation {
 // attempt (a lockout permit) after a correct password. update is nil when decoding.
 func serializePermitRelease(c *recordCodec, update *UpdateIdentity) *UpdateIdentity {
 	var release UpdateIdentity
-	settle := identity.SettlePermit{Verdict: identity.Correct}
+	settle := identity.SettlePermit{Outcome: identity.Correct}
 	if update != nil {
 		release = *update
 		settle, _ = release.Change.(identity.SettlePermit)
 	}
-	c.Serialize((*string)(&release.Realm), &release.Name, &settle.Place)
+	c.Serialize((*string)(&release.Realm), &release.Name, &settle.ClientAddress)
 	c.SerializeBytes(settle.Journey[:])
-	c.SerializeUint64(&settle.Run)
+	c.SerializeUint64(&settle.CheckID)
 	release.Change = settle
 	return &release
 }

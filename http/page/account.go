@@ -56,7 +56,7 @@ func (p *Pages) requireSessionAndForm(v *view) (user wire.SessionInfo, fields ur
 	}
 	fields, err := p.readForm(v)
 	if err != nil {
-		v.renderNotice(http.StatusBadRequest, errorAlert(v.Say.NoPage), linkAction(v.Say.Account, v.Base+accountPath))
+		v.renderNotice(http.StatusBadRequest, errorAlert(v.Locale.PageUnavailable), linkAction(v.Locale.Account, v.Base+accountPath))
 		return user, nil, false
 	}
 	return user, fields, true
@@ -143,14 +143,14 @@ func (p *Pages) serveAccount(v *view) {
 	accountURL := v.Base + accountPath
 	v.Sections = []section{
 		{Rows: []row{
-			{What: v.Say.FullName, Facts: []rowDetail{{Text: profile.fullName()}}, Do: linkAction(v.Say.Change, accountURL+"/profile")},
-			{What: v.Say.TranslatePrompt("Email Address"), Facts: []rowDetail{{Text: profile.attribute("mail")}}},
+			{Label: v.Locale.FullName, Details: []rowDetail{{Text: profile.fullName()}}, Action: linkAction(v.Locale.Change, accountURL+"/profile")},
+			{Label: v.Locale.TranslatePrompt("Email Address"), Details: []rowDetail{{Text: profile.attribute("mail")}}},
 		}},
-		{Title: v.Say.HowYouSignIn},
-		{Title: v.Say.Remembered},
+		{Title: v.Locale.SignInMethods},
+		{Title: v.Locale.RememberedDevices},
 	}
 	if !profile.noPassword {
-		v.Sections[1].Rows = []row{{What: v.Say.TranslatePrompt("Password"), Do: linkAction(v.Say.Change, accountURL+"/password")}}
+		v.Sections[1].Rows = []row{{Label: v.Locale.TranslatePrompt("Password"), Action: linkAction(v.Locale.Change, accountURL+"/password")}}
 	}
 	saved, justAdded := v.r.Query.Get(paramSaved), false
 	for _, kind := range wire.DeviceKinds() {
@@ -164,8 +164,8 @@ func (p *Pages) serveAccount(v *view) {
 		}
 		for _, d := range devices {
 			justAdded = justAdded || isNewAuthenticator(kind, d, v.r.Now)
-			manage := linkAction(v.Say.Change, accountURL+"/device?"+url.Values{paramKind: {string(kind)}, paramID: {d.ID}}.Encode())
-			sec.Rows = append(sec.Rows, row{What: v.deviceName(kind, d), Facts: v.deviceDetails(kind, d), Do: manage})
+			manage := linkAction(v.Locale.Change, accountURL+"/device?"+url.Values{paramKind: {string(kind)}, paramID: {d.ID}}.Encode())
+			sec.Rows = append(sec.Rows, row{Label: v.deviceName(kind, d), Details: v.deviceDetails(kind, d), Action: manage})
 		}
 	}
 	applications, ok := p.applicationRows(v, user)
@@ -176,24 +176,24 @@ func (p *Pages) serveAccount(v *view) {
 	if !ok {
 		return
 	}
-	v.Sections = slices.Insert(v.Sections, 2, section{Title: v.Say.Linked, Rows: linked, About: v.Say.RemoveAbout})
-	v.Sections = append(v.Sections, section{Title: v.Say.Applications, Rows: applications})
-	v.Sections[1].Rows = append(v.Sections[1].Rows, row{What: v.Say.Sessions, Do: linkAction(v.Say.Show, v.Base+"/XUI/sessions")})
+	v.Sections = slices.Insert(v.Sections, 2, section{Title: v.Locale.LinkedAccounts, Rows: linked, Description: v.Locale.RemoveDeviceHelp})
+	v.Sections = append(v.Sections, section{Title: v.Locale.Applications, Rows: applications})
+	v.Sections[1].Rows = append(v.Sections[1].Rows, row{Label: v.Locale.Sessions, Action: linkAction(v.Locale.Show, v.Base+"/XUI/sessions")})
 	v.Sections = slices.DeleteFunc(v.Sections, func(s section) bool { return len(s.Rows) == 0 })
 	if saved == savedRemoval || saved == "" && justAdded {
-		v.Sections = slices.Insert(v.Sections, 0, section{Text: v.Say.EndOthersAbout, Do: v.endOthersButton()})
+		v.Sections = slices.Insert(v.Sections, 0, section{Text: v.Locale.EndOtherSessionsHelp, Action: v.endOthersButton()})
 	}
 	if saved != "" {
-		v.Alert, v.Address = infoAlert(v.Say.Saved), accountURL // drop the parameter from the address bar, so that a reload does not confirm again
+		v.Alert, v.DisplayURL = infoAlert(v.Locale.Saved), accountURL // drop the parameter from the address bar, so that a reload does not confirm again
 	}
 	if links := p.TreeLinks(v.r.Context(), v.r.Realm); links != nil {
-		v.Next = v.journeyLinks(links.Account, url.Values{"realm": {user.Realm}, "goto": {accountURL}}, unlinked)
+		v.Actions = v.journeyLinks(links.Account, url.Values{"realm": {user.Realm}, "goto": {accountURL}}, unlinked)
 	}
 	if v.r.Settings.Account.Deletable {
-		v.Next = append(v.Next, linkAction(v.Say.DeleteAccount, accountURL+"/delete"))
+		v.Actions = append(v.Actions, linkAction(v.Locale.DeleteAccount, accountURL+"/delete"))
 	}
-	v.Next = append(v.Next, action{Text: v.Say.SignOut, URL: v.Base + "/XUI/logout", Post: true})
-	v.Title, v.Who = v.Say.Account, user.Username
+	v.Actions = append(v.Actions, action{Text: v.Locale.SignOut, URL: v.Base + "/XUI/logout", Post: true})
+	v.Title, v.Username = v.Locale.Account, user.Username
 	v.render(http.StatusOK, "sections")
 }
 
@@ -210,16 +210,16 @@ func (p *Pages) revokeAccessOrUnlink(v *view, user wire.SessionInfo, fields url.
 	case name != "" && (resp.Status == http.StatusOK || resp.Status == http.StatusNotFound):
 		v.redirectSaved()
 	default:
-		v.renderNotice(http.StatusBadRequest, errorAlert(v.Say.NotSaved), linkAction(v.Say.Account, v.Base+accountPath))
+		v.renderNotice(http.StatusBadRequest, errorAlert(v.Locale.NotSaved), linkAction(v.Locale.Account, v.Base+accountPath))
 	}
 }
 
 // renderAccountForm renders one of the account page's forms. msg is an optional error message about
 // the previous submission.
 func (v *view) renderAccountForm(user wire.SessionInfo, title, submitLabel string, msg *alert, fields ...form.Field) {
-	v.Title, v.Who, v.Alert = title, user.Username, msg
-	v.Form = &form.Form{Fields: fields, Submit: submitLabel}
-	v.Next = append(v.Next, linkAction(v.Say.Account, v.Base+accountPath))
+	v.Title, v.Username, v.Alert = title, user.Username, msg
+	v.Form = &form.Form{Fields: fields, SubmitLabel: submitLabel}
+	v.Actions = append(v.Actions, linkAction(v.Locale.Account, v.Base+accountPath))
 	v.render(http.StatusOK, "entries")
 }
 

@@ -23,13 +23,13 @@ func (p *Pages) applicationRows(v *view, user wire.SessionInfo) (rows []row, ok 
 	}
 	ok = p.getUserResource(v, user, "/oauth2/applications", url.Values{"_queryFilter": {"true"}}, &page)
 	for _, app := range page.Result {
-		appRow := row{What: app.Name, Do: action{Text: v.Say.TakeBack, Post: true, Fields: map[string]string{fieldApplication: app.ID}}}
+		appRow := row{Label: app.Name, Action: action{Text: v.Locale.RevokeAccess, Post: true, Fields: map[string]string{fieldApplication: app.ID}}}
 		for _, scope := range slices.Sorted(maps.Keys(app.Scopes)) {
 			if description := v.scopeDescription(scope); description != "" {
-				appRow.Facts = append(appRow.Facts, rowDetail{Text: description})
+				appRow.Details = append(appRow.Details, rowDetail{Text: description})
 			}
 		}
-		appRow.Facts = append(appRow.Facts, rowDetail{v.Say.Since, app.Given})
+		appRow.Details = append(appRow.Details, rowDetail{v.Locale.Since, app.Given})
 		rows = append(rows, appRow)
 	}
 	return rows, ok

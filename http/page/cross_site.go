@@ -41,10 +41,10 @@ func (p *Pages) isCrossSiteNavigation(r *api.Request) bool {
 	return true
 }
 
-// Foreign reports whether the browser came from another site. The page's script needs to know,
+// IsCrossSite reports whether the browser came from another site. The page's script needs to know,
 // because it acts on parameters in the URL fragment and must not let a cross-site link sign the
 // user out.
-func (v *view) Foreign() bool { return v.p.isCrossSiteNavigation(v.r) }
+func (v *view) IsCrossSite() bool { return v.p.isCrossSiteNavigation(v.r) }
 
 // Reasons that are logged for a rejected form. Without Sec-Fetch-Site, the CSRF check compares
 // Origin with the Host header, which a proxy may have rewritten.

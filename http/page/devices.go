@@ -49,12 +49,12 @@ func (v *view) deviceName(kind wire.DeviceKind, d wire.Device) string {
 func (v *view) deviceKindLabel(kind wire.DeviceKind) string {
 	switch kind {
 	case wire.Passkey:
-		return v.Say.PasskeyDevice
+		return v.Locale.PasskeyDevice
 	case wire.AuthenticatorApp:
-		return v.Say.AppDevice
+		return v.Locale.AppDevice
 	case wire.PushPhone, wire.BoundApp, wire.RememberedDevice:
 	}
-	return v.Say.OtherDevice
+	return v.Locale.OtherDevice
 }
 
 // deviceDetails returns the details that are displayed for a device: its kind, when it was added
@@ -65,13 +65,13 @@ func (v *view) deviceDetails(kind wire.DeviceKind, d wire.Device) []rowDetail {
 		details = append(details, rowDetail{Text: v.deviceKindLabel(kind)})
 	}
 	if d.Created > 0 {
-		details = append(details, rowDetail{v.Say.Since, time.UnixMilli(d.Created)})
+		details = append(details, rowDetail{v.Locale.Since, time.UnixMilli(d.Created)})
 	}
 	if used := d.Used(); !used.IsZero() {
-		details = append(details, rowDetail{v.Say.LastUsed, used})
+		details = append(details, rowDetail{v.Locale.LastUsed, used})
 	}
 	if d.RecoveryCodesLeft != nil {
-		details = append(details, rowDetail{Text: language.Interpolate(v.Say.CodesLeft, "n", strconv.Itoa(*d.RecoveryCodesLeft))})
+		details = append(details, rowDetail{Text: language.Interpolate(v.Locale.CodesLeft, "n", strconv.Itoa(*d.RecoveryCodesLeft))})
 	}
 	return details
 }
@@ -126,7 +126,7 @@ func (p *Pages) serveDevice(v *view) {
 	case resp.Status == http.StatusOK, resp.Status == http.StatusNotFound:
 		v.redirectSaved()
 	default:
-		p.renderDevice(v, user, kind, devices[i], errorAlert(v.Say.NotSaved))
+		p.renderDevice(v, user, kind, devices[i], errorAlert(v.Locale.NotSaved))
 	}
 }
 
@@ -143,17 +143,17 @@ func (v *view) confirmRemoval(kind wire.DeviceKind) {
 // renderDevice renders the form for renaming or removing a device. msg is an optional error
 // message.
 func (p *Pages) renderDevice(v *view, user wire.SessionInfo, kind wire.DeviceKind, d wire.Device, msg *alert) {
-	v.Facts = v.deviceDetails(kind, d)
+	v.Details = v.deviceDetails(kind, d)
 	if d.RecoveryCodesLeft != nil {
-		v.Next = append(v.Next, action{Text: v.Say.NewCodes, Post: true, Fields: map[string]string{"codes": "1"}})
+		v.Actions = append(v.Actions, action{Text: v.Locale.NewCodes, Post: true, Fields: map[string]string{"codes": "1"}})
 	}
-	remove := action{Text: v.Say.Remove, Post: true, Fields: map[string]string{"remove": "1"}}
+	remove := action{Text: v.Locale.Remove, Post: true, Fields: map[string]string{"remove": "1"}}
 	if kind != wire.RememberedDevice {
-		remove.About = v.Say.RemoveAbout
+		remove.Description = v.Locale.RemoveDeviceHelp
 	}
-	v.Next = append(v.Next, remove)
-	v.renderAccountForm(user, v.deviceName(kind, d), v.Say.Save, msg, form.Field{
-		As: "text", ID: "name", Name: "name", Label: v.Say.FullName, Value: d.Called(), Required: true, Max: 100,
+	v.Actions = append(v.Actions, remove)
+	v.renderAccountForm(user, v.deviceName(kind, d), v.Locale.Save, msg, form.Field{
+		Widget: "text", ID: "name", Name: "name", Label: v.Locale.FullName, Value: d.Called(), Required: true, Max: 100,
 	})
 }
 
@@ -169,9 +169,9 @@ func (p *Pages) regenerateRecoveryCodes(v *view, user wire.SessionInfo, devicePa
 		v.redirectToAccount()
 		return
 	}
-	v.Title, v.Sub, v.Who = v.Say.TranslatePrompt("Your recovery codes"), v.Say.KeepCodes, user.Username
-	v.Form = &form.Form{Fields: []form.Field{{As: "codes", Value: strings.Join(generated.Codes, "\n")}}}
-	v.Next = []action{linkAction(v.Say.Account, v.Base+accountPath)}
+	v.Title, v.Subtitle, v.Username = v.Locale.TranslatePrompt("Your recovery codes"), v.Locale.SaveRecoveryCodes, user.Username
+	v.Form = &form.Form{Fields: []form.Field{{Widget: "codes", Value: strings.Join(generated.Codes, "\n")}}}
+	v.Actions = []action{linkAction(v.Locale.Account, v.Base+accountPath)}
 	v.render(http.StatusOK, "entries")
 }
 

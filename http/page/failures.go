@@ -52,18 +52,18 @@ func (p *Pages) renderFailure(v *view, failure *wire.Failure, resp *api.Internal
 		v.navigateTo(target)
 		return
 	}
-	lang := v.Say
+	lang := v.Locale
 	retry := linkAction(lang.TryAgain, v.restartURL())
 	msg := v.failureAlert(failure.Message)
 	switch {
 	case failure.Code == http.StatusServiceUnavailable || failure.Code == http.StatusRequestTimeout:
 		p.renderUnavailable(v, resp.Header().Get("Retry-After"))
 	case failure.Code >= http.StatusInternalServerError:
-		v.renderNotice(http.StatusInternalServerError, errorAlert(lang.Broken), v.restartAction())
+		v.renderNotice(http.StatusInternalServerError, errorAlert(lang.ServerError), v.restartAction())
 	case failure.Message == journey.ErrOtherUser.Error():
 		p.renderUserConflict(v)
 	case failure.Code != http.StatusUnauthorized:
-		v.renderBadLink(failure.Message, linkAction(lang.PageLink, v.loginURLWithout("authIndexType", "authIndexValue", "service", "suspendedId", "authlevel", "module")))
+		v.renderBadLink(failure.Message, linkAction(lang.SignInPageLink, v.loginURLWithout("authIndexType", "authIndexValue", "service", "suspendedId", "authlevel", "module")))
 	case v.failureReason == node.LoginRequired && v.isNonDefaultJourney():
 		v.redirect(v.defaultLoginURL())
 	case strings.Contains(failure.Message, "SuspendedAuthSessionException"), v.failureReason == node.Revoked && v.r.Query.Get("suspendedId") != "":
@@ -71,9 +71,9 @@ func (p *Pages) renderFailure(v *view, failure *wire.Failure, resp *api.Internal
 	case failure.Message == session.ErrQuotaExceeded.Error(), errorCode(failure) == "115":
 		v.renderNotice(http.StatusOK, errorAlert(lang.TooManyDevices), retry)
 	case failure.Message == "User Locked Out.", errorCode(failure) == "112", errorCode(failure) == "104":
-		v.renderNotice(http.StatusOK, errorAlert(v.lockoutNotice()), linkAction(lang.UseOther, v.restartURL()))
+		v.renderNotice(http.StatusOK, errorAlert(v.lockoutNotice()), linkAction(lang.UseOtherAccount, v.restartURL()))
 	case v.r.Query.Get(paramProvider) != "" && len(v.r.Settings.IdentityProviders) > 0: // an automatic restart would redirect to the same identity provider again
-		v.renderNotice(http.StatusOK, msg, linkAction(lang.OtherWay, v.loginURLWithout("authIndexType", "authIndexValue", "service", paramProvider)), retry)
+		v.renderNotice(http.StatusOK, msg, linkAction(lang.OtherSignInMethod, v.loginURLWithout("authIndexType", "authIndexValue", "service", paramProvider)), retry)
 	case v.r.HTTP.Method != http.MethodPost || v.fromProvider: // the user submitted no input that a new form would let them correct
 		v.renderNotice(http.StatusOK, msg, retry)
 	default:
@@ -102,18 +102,18 @@ func (v *view) defaultLoginURL() string {
 // replaced with localized ones, and custom messages are shown unchanged.
 func (v *view) failureAlert(message string) *alert {
 	if match := lockoutWarningPattern.FindStringSubmatch(message); match != nil {
-		return errorAlert(v.Say.LastTries.Interpolate("n", match[1]))
+		return errorAlert(v.Locale.AttemptsLeft.Interpolate("n", match[1]))
 	}
 	genericMessages := []string{"", "Login failure", "Invalid Password!!", "User name/password combination is invalid.", "Authentication Failed", "Authentication Failed!!"}
 	switch {
 	case message == "User Requires Profile to Login":
-		return errorAlert(v.Say.NoAccess)
+		return errorAlert(v.Locale.NoAccess)
 	case message == "The session is too large.", v.failureReason == node.InternalError && slices.Contains(genericMessages, message):
-		return &alert{Notice: v.Say.Broken, Bad: true, ID: v.r.TransactionID()}
+		return &alert{Notice: v.Locale.ServerError, IsError: true, ID: v.r.TransactionID()}
 	case slices.Contains(genericMessages, message), strings.Contains(message, "org.forgerock."), strings.Contains(message, "Exception"):
 		return errorAlert(v.reasonNotice())
 	}
-	return errorAlert(language.Notice{What: message})
+	return errorAlert(language.Notice{Summary: message})
 }
 
 // reasonNotice returns the localized message for the failure reason in the API's Sojourn-Reason
@@ -121,40 +121,40 @@ func (v *view) failureAlert(message string) *alert {
 func (v *view) reasonNotice() language.Notice {
 	switch v.failureReason {
 	case node.WrongCode:
-		return v.Say.WrongCode
+		return v.Locale.WrongCode
 	case node.WrongAnswer:
-		return v.Say.WrongAnswer
+		return v.Locale.WrongAnswer
 	case node.NoPasskey:
-		return v.Say.NoPasskey
+		return v.Locale.PasskeyFailed
 	case node.NoApproval:
-		return v.Say.NoApproval
+		return v.Locale.PushNotApproved
 	case node.NoProvider:
-		return v.Say.NoProvider
+		return v.Locale.ProviderFailed
 	case node.NotLinked:
-		return v.Say.NotLinked
+		return v.Locale.NotLinked
 	case node.LinkedElsewhere:
-		return v.Say.LinkedElsewhere
+		return v.Locale.LinkedElsewhere
 	case node.PasswordExpired:
-		return v.Say.Expired
+		return v.Locale.PasswordExpired
 	case node.NameTaken:
-		return v.Say.NameTaken
+		return v.Locale.NameTaken
 	case node.PasswordRejected:
-		return v.Say.UnfitPassword
+		return v.Locale.PasswordRejected
 	case node.AccountLocked, node.AccountInactive:
 		return v.lockoutNotice()
 	case node.NoSuchUser, node.Repeated:
-		return v.Say.WrongEntry
+		return v.Locale.WrongEntry
 	case node.TooManyAttempts:
-		return v.Say.TooManyCodes
+		return v.Locale.TooManyCodes
 	case node.Revoked:
-		return v.Say.Revoked
+		return v.Locale.Revoked
 	case node.MFARequired:
-		return v.Say.MFARequired
+		return v.Locale.MFARequired
 	case node.Denied, node.LoginRequired:
-		return v.Say.NotSignedIn
+		return v.Locale.NotSignedIn
 	case node.WrongPassword, node.InternalError:
 	}
-	return v.Say.Mismatch
+	return v.Locale.WrongCredentials
 }
 
 // alertForForm returns the alert to show above form f, or nil. That is msg if it is set, and
@@ -162,20 +162,20 @@ func (v *view) reasonNotice() language.Notice {
 // is adapted so that it never mentions an input that f does not have.
 func (v *view) alertForForm(msg *alert, f *form.Form) *alert {
 	if msg == nil && v.failureReason != "" && !f.HasExplanation && (f.HasTextInput || v.failureReason != node.Repeated) {
-		if v.failureReason == node.NoPasskey && f.Passkey == "" || v.failureReason == node.PasswordExpired && f.Chooses || v.failureReason == node.NotLinked && !isSignInForm(f) {
+		if v.failureReason == node.NoPasskey && f.Passkey == "" || v.failureReason == node.PasswordExpired && f.HasNewPassword || v.failureReason == node.NotLinked && !isSignInForm(f) {
 			return nil // no alert: the journey offers another method, asks for a new password or creates an account
 		}
 		msg = errorAlert(v.reasonNotice())
 	}
 	switch {
 	case msg == nil:
-	case msg.Notice == v.Say.NoPasskey && f.Passkey == "":
-		return errorAlert(language.Notice{What: msg.What})
-	case msg.Notice != v.Say.Mismatch || f.Names:
-	case f.Password:
-		return errorAlert(v.Say.WrongPassword)
+	case msg.Notice == v.Locale.PasskeyFailed && f.Passkey == "":
+		return errorAlert(language.Notice{Summary: msg.Summary})
+	case msg.Notice != v.Locale.WrongCredentials || f.HasUsername:
+	case f.HasPassword:
+		return errorAlert(v.Locale.WrongPassword)
 	default:
-		return errorAlert(v.Say.WrongEntry)
+		return errorAlert(v.Locale.WrongEntry)
 	}
 	return msg
 }
@@ -183,30 +183,30 @@ func (v *view) alertForForm(msg *alert, f *form.Form) *alert {
 // isSignInForm reports whether f is an initial sign-in form, which offers identity providers or
 // asks for a username and an existing password.
 func isSignInForm(f *form.Form) bool {
-	return f.Names && f.Password && !f.Chooses || slices.ContainsFunc(slices.Concat(f.Fields, f.Beside), func(field form.Field) bool { return field.As == form.AsProviders })
+	return f.HasUsername && f.HasPassword && !f.HasNewPassword || slices.ContainsFunc(slices.Concat(f.Fields, f.SecondaryActions), func(field form.Field) bool { return field.Widget == form.AsProviders })
 }
 
 // lockoutNotice returns the message for a locked account. It includes the lockout duration in
 // minutes, unless the lockout is indefinite or the account is disabled.
 func (v *view) lockoutNotice() language.Notice {
 	if d := v.r.Settings.Lockout.Duration; d > 0 && v.failureReason != node.AccountInactive {
-		return v.Say.LockedFor.Interpolate("n", strconv.Itoa(int((d+time.Minute-1)/time.Minute)))
+		return v.Locale.LockedFor.Interpolate("n", strconv.Itoa(int((d+time.Minute-1)/time.Minute)))
 	}
-	return v.Say.Locked
+	return v.Locale.Locked
 }
 
 // renderBadLink renders a 400 page for a link to a login page that does not exist, and logs reason.
 // The page shows the request ID, with which an operator can find the log entry.
 func (v *view) renderBadLink(reason string, next action) {
 	v.r.Logger().Log(v.r.Context(), v.r.WarnLevel(), "the requested login page does not exist: check the realm and journey in the link", "why", reason)
-	v.renderNotice(http.StatusBadRequest, errorAlert(v.Say.NoPage), next)
+	v.renderNotice(http.StatusBadRequest, errorAlert(v.Locale.PageUnavailable), next)
 }
 
 // renderUnavailable renders a 503 page with a retry button. The submitted form data is embedded in
 // encrypted form, so that the retry sends it again. retryAfter is the API's Retry-After header, if
 // any.
 func (p *Pages) renderUnavailable(v *view, retryAfter string) {
-	retry := action{Text: v.Say.TryAgain, Post: true}
+	retry := action{Text: v.Locale.TryAgain, Post: true}
 	if v.rawForm != nil {
 		retry.Fields = map[string]string{fieldResubmit: p.sealFormData(v.rawForm, v.r.Now)}
 	}
@@ -220,19 +220,19 @@ func (v *view) renderRetry(retryAfter string, retry action) {
 	if err != nil || seconds < 1 {
 		seconds = 1
 	}
-	v.Retry = int64(seconds) * time.Second.Milliseconds()
+	v.RetryDelayMillis = int64(seconds) * time.Second.Milliseconds()
 	v.r.Writer.Header().Set("Retry-After", strconv.Itoa(seconds))
-	v.renderNotice(http.StatusServiceUnavailable, errorAlert(v.Say.Busy), retry)
+	v.renderNotice(http.StatusServiceUnavailable, errorAlert(v.Locale.Busy), retry)
 }
 
 // renderUserConflict renders the page for a login as one user while the browser has a session of
 // another user. It offers to continue as the current user or to sign out.
 func (p *Pages) renderUserConflict(v *view) {
 	name := p.currentSession(v).Username
-	n := v.Say.SignedInOther.Interpolate("name", name)
+	n := v.Locale.SignedInAsOther.Interpolate("name", name)
 	v.renderNotice(http.StatusOK, errorAlert(n),
-		linkAction(language.Interpolate(v.Say.GoOnAs, "name", name), v.restartURL()),
-		action{Text: v.Say.SignOutAndUse, URL: v.Base + "/XUI/logout", Post: true, Fields: map[string]string{"goto": v.restartURL()}})
+		linkAction(language.Interpolate(v.Locale.ContinueAs, "name", name), v.restartURL()),
+		action{Text: v.Locale.SwitchAccount, URL: v.Base + "/XUI/logout", Post: true, Fields: map[string]string{"goto": v.restartURL()}})
 }
 
 // renderRequestError renders the error page for a request whose realm or settings could not be
@@ -243,9 +243,9 @@ func (p *Pages) renderRequestError(v *view, err error) {
 	case e.Status == http.StatusServiceUnavailable:
 		p.renderUnavailable(v, "")
 	case known:
-		v.renderBadLink(e.Message, linkAction(v.Say.PageLink, v.Base+"/XUI/"))
+		v.renderBadLink(e.Message, linkAction(v.Locale.SignInPageLink, v.Base+"/XUI/"))
 	default:
 		v.r.Logger().Error("cannot render a page", "err", err)
-		v.renderNotice(http.StatusInternalServerError, errorAlert(v.Say.Broken), v.restartAction())
+		v.renderNotice(http.StatusInternalServerError, errorAlert(v.Locale.ServerError), v.restartAction())
 	}
 }

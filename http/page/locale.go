@@ -18,10 +18,10 @@ func localeFromCookie(r *http.Request) string {
 // setLocaleCookie stores the page's language in a cookie if the request has a locale parameter, so
 // that later pages use the same language.
 func (v *view) setLocaleCookie() {
-	if v.r.Query.Get("locale") == "" || localeFromCookie(v.r.HTTP) == v.Say.Tag {
+	if v.r.Query.Get("locale") == "" || localeFromCookie(v.r.HTTP) == v.Locale.Tag {
 		return
 	}
-	c := http.Cookie{Name: localeCookie, Value: v.Say.Tag, Path: v.Base + "/", HttpOnly: true, SameSite: http.SameSiteLaxMode} //nolint:gosec // the cookie holds no secret
+	c := http.Cookie{Name: localeCookie, Value: v.Locale.Tag, Path: v.Base + "/", HttpOnly: true, SameSite: http.SameSiteLaxMode} //nolint:gosec // the cookie holds no secret
 	c.Secure = v.r.Settings != nil && v.r.Settings.Deployment.Cookies.Secure
 	v.cookies = append(v.cookies, c.String())
 }

@@ -21,12 +21,12 @@ func (p *Pages) serveLogin(v *view) {
 	if v.r.HTTP.Method == http.MethodPost {
 		fields, err := p.readForm(v)
 		if err != nil {
-			v.renderNotice(http.StatusBadRequest, errorAlert(v.Say.NoPage), v.restartAction())
+			v.renderNotice(http.StatusBadRequest, errorAlert(v.Locale.PageUnavailable), v.restartAction())
 			return
 		}
 		answers, err := form.ParseAnswers(fields)
 		if err != nil {
-			v.renderNotice(http.StatusBadRequest, errorAlert(v.Say.NoPage), v.restartAction())
+			v.renderNotice(http.StatusBadRequest, errorAlert(v.Locale.PageUnavailable), v.restartAction())
 			return
 		}
 		if answers.PasswordMismatch {
@@ -62,21 +62,21 @@ func (p *Pages) serveLogin(v *view) {
 			v.redirect(v.loginURLWithout("arg"))
 			return
 		}
-		v.renderNotice(http.StatusServiceUnavailable, errorAlert(v.Say.Busy), linkAction(v.Say.TryAgain, v.loginURLWithout()))
+		v.renderNotice(http.StatusServiceUnavailable, errorAlert(v.Locale.Busy), linkAction(v.Locale.TryAgain, v.loginURLWithout()))
 		return
 	case v.r.Query.Get("suspendedId") != "" && !isDocumentNavigation(v.r.HTTP):
 		// Email scanners also open links, and a resume link works only once. Show a confirmation
 		// page unless the request is a real browser navigation.
-		v.Title, v.Main = v.Say.Resume.What, "press"
-		v.Sub = v.Say.Resume.Do
-		v.Next = []action{{Text: v.Say.Continue, URL: v.loginURLWithout(), Post: true}}
+		v.Title, v.Template = v.Locale.Resume.Summary, "press"
+		v.Subtitle = v.Locale.Resume.Advice
+		v.Actions = []action{{Text: v.Locale.Continue, URL: v.loginURLWithout(), Post: true}}
 		v.render(http.StatusOK, "press")
 		return
 	}
 	var msg *alert
 	if len(v.r.CookieTokens()) > 0 {
 		if _, err := v.r.CallerSession(); errors.Is(err, session.ErrNotFound) {
-			msg = infoAlert(v.Say.Idle)
+			msg = infoAlert(v.Locale.SessionEnded)
 		}
 	}
 	p.startLogin(v, msg, form.Answers{})
@@ -96,7 +96,7 @@ func mayBeDocumentNavigation(r *http.Request) bool {
 // startLogin starts a new login and renders its first step. msg is an optional message about an
 // earlier attempt, and previous holds answers to prefill.
 func (p *Pages) startLogin(v *view, msg *alert, previous form.Answers) {
-	v.First = v.r.Query.Get("suspendedId") == "" // a login resumed from a single-use email link shows no links to other journeys
+	v.IsFirstStep = v.r.Query.Get("suspendedId") == "" // a login resumed from a single-use email link shows no links to other journeys
 	resp := p.postAPI(v, "authenticate", v.apiQuery(), apiVersion, nil)
 	if resp.Status == http.StatusOK {
 		v.links = p.TreeLinks(v.r.Context(), v.r.Realm)
@@ -114,7 +114,7 @@ func (p *Pages) startLogin(v *view, msg *alert, previous form.Answers) {
 	if reply.Failure != nil && msg != nil && resp.Status == http.StatusUnauthorized {
 		// The new login failed before any input. Show the message of the original failure, which is
 		// more useful.
-		v.renderNotice(http.StatusOK, msg, linkAction(v.Say.TryAgain, v.restartURL()))
+		v.renderNotice(http.StatusOK, msg, linkAction(v.Locale.TryAgain, v.restartURL()))
 		return
 	}
 	p.renderReply(v, reply, resp, msg, previous)
@@ -158,8 +158,8 @@ func (p *Pages) submitAnswers(v *view, answers form.Answers) {
 			reply, resp = p.authenticate(v, nil)
 		}
 	}
-	v.First = true
-	p.renderReply(v, reply, resp, errorAlert(v.Say.TooLong), answers)
+	v.IsFirstStep = true
+	p.renderReply(v, reply, resp, errorAlert(v.Locale.TimedOut), answers)
 }
 
 // renderReply responds to a reply of the authenticate endpoint with the next step's form, the
@@ -179,63 +179,63 @@ func (p *Pages) renderReply(v *view, reply wire.Reply, resp *api.InternalRespons
 // renderStep renders a login step as an HTML form. msg is an optional message above the form, and
 // previous holds answers to prefill.
 func (p *Pages) renderStep(v *view, step *wire.Step, msg *alert, previous form.Answers) {
-	f := form.New(step, v.Say, previous.WithLoginHint(v.r.Query.Get("login_hint")))
+	f := form.New(step, v.Locale, previous.WithLoginHint(v.r.Query.Get("login_hint")))
 	v.Form, v.Alert = &f, v.alertForForm(msg, &f)
 	if len(f.UnsupportedTypes) > 0 {
 		v.r.Logger().Warn("the login page does not support a callback type: change the journey, or use an SDK", "types", f.UnsupportedTypes)
-		if f.Texts {
-			v.renderNotice(http.StatusBadRequest, errorAlert(v.Say.NoPage), v.restartAction())
+		if f.MessagesOnly {
+			v.renderNotice(http.StatusBadRequest, errorAlert(v.Locale.PageUnavailable), v.restartAction())
 			return
 		}
 	}
 	if f.Redirect != nil && f.Redirect.Post && v.refusePostToSelf(f.Redirect.URL) {
 		return
 	}
-	v.Title = v.Say.SignIn
+	v.Title = v.Locale.SignIn
 	if v.r.Query.Get("ForceAuth") == "true" || v.r.Query.Get("authIndexType") == "composite_advice" {
-		v.Title = v.Say.Again
+		v.Title = v.Locale.ConfirmIdentity
 	}
 	switch {
-	case f.Chooses && f.Names:
-		v.Title = v.Say.Register
-	case f.Chooses:
-		v.Title = v.Say.TranslatePrompt("New Password")
-	case f.Texts && f.Redirect == nil:
-		v.Title = strings.TrimRight(v.Say.Mail.What, ".")
+	case f.HasNewPassword && f.HasUsername:
+		v.Title = v.Locale.Register
+	case f.HasNewPassword:
+		v.Title = v.Locale.TranslatePrompt("New Password")
+	case f.MessagesOnly && f.Redirect == nil:
+		v.Title = strings.TrimRight(v.Locale.CheckEmail.Summary, ".")
 	}
 	v.Title = cmp.Or(f.Title, v.Title)
-	if !f.Names {
-		v.Named = previous.Username()
-		if v.Who = v.Named; v.Who == "" && f.Password {
+	if !f.HasUsername {
+		v.EnteredUsername = previous.Username()
+		if v.Username = v.EnteredUsername; v.Username == "" && f.HasPassword {
 			// Prefill the signed-in user's name only within the same realm, because a realm's
 			// custom CSS can read the field.
 			if info := p.currentSession(v); info.Realm == string(v.r.Realm) {
-				v.Who = info.Username
+				v.Username = info.Username
 			}
 		}
 	}
 	destination := v.gotoHost()
 	if name := p.requestingClientName(v); name != "" {
-		destination, v.Cancel = name, v.r.Query.Get("goto")+"&decision=deny"
+		destination, v.CancelURL = name, v.r.Query.Get("goto")+"&decision=deny"
 	}
 	if destination != "" {
-		v.Sub = strings.ReplaceAll(v.Say.To, "{host}", destination)
+		v.Subtitle = strings.ReplaceAll(v.Locale.ContinueTo, "{host}", destination)
 	}
 	if v.r.Query.Get("suspendedId") != "" {
 		v.Action = v.loginURLWithout("suspendedId")
-		v.Address = v.Action
+		v.DisplayURL = v.Action
 	}
-	if f.Repeats {
-		v.Step = p.sealFormData(wire.AppendStep(nil, *step), v.r.Now)
+	if f.HasConfirmation {
+		v.EncryptedStep = p.sealFormData(wire.AppendStep(nil, *step), v.r.Now)
 	}
-	if f.Repeats || f.Redirect != nil {
+	if f.HasConfirmation || f.Redirect != nil {
 		v.cacheKey = nil // do not cache the page: the authId is not its only per-login content
 	}
 	if f.Redirect != nil {
 		v.setReturnCookie(step, f.Redirect)
 		v.allowExternalFormAction()
 		if !f.Redirect.Post && v.Alert == nil && len(f.Fields) == 0 && !v.fromProvider { // redirect automatically if there is nothing to read and no risk of a redirect loop
-			v.Leave = f.Redirect.URL
+			v.RedirectURL = f.Redirect.URL
 		}
 	}
 	v.render(http.StatusOK, "form")
@@ -247,7 +247,7 @@ func (p *Pages) redirectAfterLogin(v *view, success *wire.Success) {
 	target := success.SuccessURL
 	if target == "" || target == v.r.Settings.Deployment.ConsolePath {
 		if success.NoSession {
-			v.renderNotice(http.StatusOK, infoAlert(v.Say.Done), linkAction(v.Say.SignIn, v.restartURL()))
+			v.renderNotice(http.StatusOK, infoAlert(v.Locale.Done), linkAction(v.Locale.SignIn, v.restartURL()))
 			return
 		}
 		v.redirect(v.Base + "/console?" + paramSignedIn + "=1")

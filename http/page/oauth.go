@@ -19,9 +19,9 @@ import (
 
 // consentRequest holds what the consent page shows about an OAuth client's request.
 type consentRequest struct {
-	About string   // description of the OAuth client
-	Gets  []string // descriptions of the requested scopes
-	Host  string   // host of the redirect URI; empty for a native app with a custom scheme
+	Description string   // description of the OAuth client
+	Scopes      []string // descriptions of the requested scopes
+	Host        string   // host of the redirect URI; empty for a native app with a custom scheme
 }
 
 // ShowConsent renders the page that asks the user to grant scopes to an OAuth client. Each button
@@ -29,28 +29,28 @@ type consentRequest struct {
 // in the query.
 func (p *Pages) ShowConsent(r *api.Request, client *realm.Client, scopes []string, fields url.Values) {
 	v := p.newView(r)
-	v.Who = p.currentSession(v).Username
-	v.Title = language.Interpolate(v.Say.AsksAccess, "name", bidiIsolate(v.clientName(client)))
-	v.Wish = &consentRequest{About: v.localize(client.Description, "")}
+	v.Username = p.currentSession(v).Username
+	v.Title = language.Interpolate(v.Locale.RequestsAccess, "name", bidiIsolate(v.clientName(client)))
+	v.Consent = &consentRequest{Description: v.localize(client.Description, "")}
 	for _, scope := range scopes {
 		if text := v.scopeDescription(scope); text != "" {
-			v.Wish.Gets = append(v.Wish.Gets, text)
+			v.Consent.Scopes = append(v.Consent.Scopes, text)
 		}
 	}
 	if redirectURI, err := url.Parse(fields.Get("redirect_uri")); err == nil && (redirectURI.Scheme == "https" || redirectURI.Scheme == "http") {
-		v.Wish.Host = redirectURI.Hostname()
+		v.Consent.Host = redirectURI.Hostname()
 	}
 	authorizeURL := r.HTTP.URL.EscapedPath() + querySuffix(authorizeParams(r, fields).Encode())
-	v.Other = v.Base + "/XUI/logout?" + url.Values{"realm": {string(r.Realm)}, "goto": {authorizeURL}}.Encode()
+	v.SwitchUserURL = v.Base + "/XUI/logout?" + url.Values{"realm": {string(r.Realm)}, "goto": {authorizeURL}}.Encode()
 	target := r.HTTP.URL.EscapedPath()
 	if realmName := r.Query.Get("realm"); realmName != "" {
 		target += querySuffix(url.Values{"realm": {realmName}}.Encode())
 	}
-	for _, button := range [...]struct{ text, decision string }{{v.Say.Allow, "allow"}, {v.Say.Deny, "deny"}} {
+	for _, button := range [...]struct{ text, decision string }{{v.Locale.Allow, "allow"}, {v.Locale.Deny, "deny"}} {
 		formFields := firstValues(fields)
 		formFields["decision"] = button.decision
 		delete(formFields, "realm")
-		v.Next = append(v.Next, action{Text: button.text, URL: target, Post: true, Fields: formFields})
+		v.Actions = append(v.Actions, action{Text: button.text, URL: target, Post: true, Fields: formFields})
 	}
 	v.allowExternalFormAction()
 	v.render(http.StatusOK, "consent")
@@ -60,8 +60,8 @@ func (p *Pages) ShowConsent(r *api.Request, client *realm.Client, scopes []strin
 // redirected back to the client. reason is an English explanation for the client's developers.
 func (p *Pages) ShowAuthorizeError(r *api.Request, reason string) {
 	v := p.newView(r)
-	v.Title = v.Say.SignIn
-	v.Alert = &alert{Notice: v.Say.BadApplication, Bad: true, Why: reason, ID: r.TransactionID()}
+	v.Title = v.Locale.SignIn
+	v.Alert = &alert{Notice: v.Locale.BadApplication, IsError: true, Detail: reason, ID: r.TransactionID()}
 	v.render(http.StatusBadRequest, "notice")
 }
 
@@ -71,13 +71,13 @@ func (p *Pages) ShowAuthorizeError(r *api.Request, reason string) {
 func (p *Pages) ShowUnavailable(r *api.Request, err error, fields url.Values) {
 	v := p.newView(r)
 	v.allowExternalFormAction()
-	retry := action{Text: v.Say.TryAgain, URL: r.HTTP.URL.EscapedPath(), Get: true, Fields: firstValues(authorizeParams(r, fields))}
+	retry := action{Text: v.Locale.TryAgain, URL: r.HTTP.URL.EscapedPath(), Get: true, Fields: firstValues(authorizeParams(r, fields))}
 	if e, _ := r.ToAPIError(err); e.Status == http.StatusServiceUnavailable {
 		v.renderRetry("", retry)
 		return
 	}
 	r.Logger().Error("cannot process an OAuth request from a browser", "err", err)
-	v.renderNotice(http.StatusInternalServerError, errorAlert(v.Say.Broken), retry)
+	v.renderNotice(http.StatusInternalServerError, errorAlert(v.Locale.ServerError), retry)
 }
 
 // autoSubmitPause is the minimum interval between automatic form posts to an OAuth client. It
@@ -92,12 +92,12 @@ func (p *Pages) ShowFormPost(r *api.Request, target string, fields url.Values) {
 	if v.refusePostToSelf(target) {
 		return
 	}
-	v.Title, v.Sub = v.Say.SignedInAs, v.Say.OnYourWay
+	v.Title, v.Subtitle = v.Locale.SignedInAs, v.Locale.Redirecting
 	if fields.Has("error") {
-		v.Title, v.Sub = v.Say.Moment, ""
+		v.Title, v.Subtitle = v.Locale.PleaseWait, ""
 	}
-	v.Next = []action{{Text: v.Say.Continue, URL: target, Post: true, Fields: firstValues(fields)}}
-	v.Pause = autoSubmitPause.Milliseconds()
+	v.Actions = []action{{Text: v.Locale.Continue, URL: target, Post: true, Fields: firstValues(fields)}}
+	v.SubmitIntervalMillis = autoSubmitPause.Milliseconds()
 	v.allowExternalFormAction()
 	v.render(http.StatusOK, "press")
 }
@@ -142,13 +142,13 @@ func (v *view) scopeDescription(name string) string {
 	if custom := v.r.Settings.Provider.Scopes[name]; len(custom) > 0 {
 		return v.localize(custom, "")
 	}
-	return cmp.Or(v.Say.Scopes[name], name)
+	return cmp.Or(v.Locale.Scopes[name], name)
 }
 
 // localize picks the entry of translations that best matches the page's language, or fallback if
 // there is none.
 func (v *view) localize(translations map[string]string, fallback string) string {
-	return cmp.Or(node.Localize(translations, []string{v.Say.Tag}, ""), fallback)
+	return cmp.Or(node.Localize(translations, []string{v.Locale.Tag}, ""), fallback)
 }
 
 // authorizeParams returns the parameters that repeat the authorization request: fields without the

@@ -140,7 +140,7 @@ func (p *Pages) Serve(r *api.Request, realmErr error) {
 	case http.MethodPost:
 		if path != ReturnPath && p.csrf.Check(r.HTTP) != nil {
 			p.reportCrossOriginForm(r)
-			v.renderNotice(http.StatusForbidden, errorAlert(v.Say.Elsewhere), v.restartAction())
+			v.renderNotice(http.StatusForbidden, errorAlert(v.Locale.CrossSiteRequest), v.restartAction())
 			return
 		}
 	default:
@@ -234,5 +234,5 @@ func (p *Pages) serveNotFound(r *api.Request) {
 		return
 	}
 	v := p.newView(r)
-	v.renderNotice(http.StatusNotFound, errorAlert(v.Say.NoPage), linkAction(v.Say.PageLink, v.Base+"/XUI/"))
+	v.renderNotice(http.StatusNotFound, errorAlert(v.Locale.PageUnavailable), linkAction(v.Locale.SignInPageLink, v.Base+"/XUI/"))
 }

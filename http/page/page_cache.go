@@ -46,7 +46,7 @@ func (v *view) firstStepCacheKey(resp *api.InternalResponse) (key pageCacheKey, 
 		return key, "", false
 	}
 	authID, step, ok := strings.Cut(body, afterAuthID)
-	return pageCacheKey{v.compiledTheme, v.links, v.Say.Tag, v.r.HTTP.Host, v.r.HTTP.URL.Path, v.r.HTTP.URL.RawQuery, step, v.Foreign()}, authID, ok && strings.Trim(authID, authIDChars) == ""
+	return pageCacheKey{v.compiledTheme, v.links, v.Locale.Tag, v.r.HTTP.Host, v.r.HTTP.URL.Path, v.r.HTTP.URL.RawQuery, step, v.IsCrossSite()}, authID, ok && strings.Trim(authID, authIDChars) == ""
 }
 
 // serve writes the cached page for key with authID inserted. It returns false on a cache miss.

@@ -94,7 +94,7 @@ func (p *Pages) serveProfile(v *view) {
 			v.redirectSaved()
 			return
 		}
-		msg = errorAlert(v.Say.NotSaved)
+		msg = errorAlert(v.Locale.NotSaved)
 	}
 	var formFields []form.Field
 	for _, field := range profileFields {
@@ -105,9 +105,9 @@ func (p *Pages) serveProfile(v *view) {
 		if fields.Has(field.name) {
 			value = fields.Get(field.name)
 		}
-		formFields = append(formFields, form.Field{As: "text", ID: field.name, Name: field.name, Label: v.Say.TranslatePrompt(field.prompt), Complete: field.autocomplete, Value: value})
+		formFields = append(formFields, form.Field{Widget: "text", ID: field.name, Name: field.name, Label: v.Locale.TranslatePrompt(field.prompt), Autocomplete: field.autocomplete, Value: value})
 	}
-	v.renderAccountForm(user, v.Say.FullName, v.Say.Save, msg, formFields...)
+	v.renderAccountForm(user, v.Locale.FullName, v.Locale.Save, msg, formFields...)
 }
 
 // serveChangePassword serves the form in which users change their password. It requires the current
@@ -121,7 +121,7 @@ func (p *Pages) serveChangePassword(v *view) {
 	switch {
 	case fields == nil:
 	case fields.Get("repeat") != fields.Get("new"):
-		msg = errorAlert(v.Say.NotSaved)
+		msg = errorAlert(v.Locale.NotSaved)
 	default:
 		resp := p.callUserAPI(v, user, http.MethodPost, "", url.Values{"_action": {"changePassword"}}, map[string]string{
 			"currentpassword": fields.Get("old"), "userpassword": fields.Get("new"),
@@ -135,23 +135,23 @@ func (p *Pages) serveChangePassword(v *view) {
 		case resp.Header().Get(wire.ReasonHeader) == string(node.AccountLocked):
 			msg = errorAlert(v.lockoutNotice())
 		case resp.Status == http.StatusForbidden:
-			msg = errorAlert(v.Say.WrongPassword)
+			msg = errorAlert(v.Locale.WrongPassword)
 		default:
-			msg = errorAlert(v.Say.UnfitPassword)
+			msg = errorAlert(v.Locale.PasswordRejected)
 		}
 	}
 	rules := v.r.Settings.Passwords
-	newPassword := form.Field{As: "secret", ID: "new", Name: "new", Label: v.Say.TranslatePrompt("New Password"), Complete: "new-password", Required: true, Min: rules.MinLength}
+	newPassword := form.Field{Widget: "secret", ID: "new", Name: "new", Label: v.Locale.TranslatePrompt("New Password"), Autocomplete: "new-password", Required: true, Min: rules.MinLength}
 	if rules.MinLength > 0 {
-		newPassword.Rules = append(newPassword.Rules, v.Say.DescribeRule("MIN_LENGTH", map[string]any{"minLength": float64(rules.MinLength)}))
+		newPassword.Rules = append(newPassword.Rules, v.Locale.DescribeRule("MIN_LENGTH", map[string]any{"minLength": float64(rules.MinLength)}))
 	}
 	if rules.RejectCommon {
-		newPassword.Rules = append(newPassword.Rules, v.Say.DescribeRule("COMMON_PASSWORD", nil))
+		newPassword.Rules = append(newPassword.Rules, v.Locale.DescribeRule("COMMON_PASSWORD", nil))
 	}
-	v.renderAccountForm(user, v.Say.TranslatePrompt("Password"), v.Say.Save, msg,
-		form.Field{As: "secret", ID: "old", Name: "old", Label: v.Say.TranslatePrompt("Old Password"), Complete: "current-password", Required: true, Focus: true},
+	v.renderAccountForm(user, v.Locale.TranslatePrompt("Password"), v.Locale.Save, msg,
+		form.Field{Widget: "secret", ID: "old", Name: "old", Label: v.Locale.TranslatePrompt("Old Password"), Autocomplete: "current-password", Required: true, Focus: true},
 		newPassword,
-		form.Field{As: "secret", ID: "repeat", Name: "repeat", Label: v.Say.Repeat, Complete: "new-password", Required: true, Repeats: "new"},
+		form.Field{Widget: "secret", ID: "repeat", Name: "repeat", Label: v.Locale.RepeatPassword, Autocomplete: "new-password", Required: true, ConfirmsID: "new"},
 	)
 }
 
@@ -166,7 +166,7 @@ func (p *Pages) serveDeleteAccount(v *view) {
 	switch {
 	case fields == nil:
 	case fields.Get("name") != user.Username:
-		msg = errorAlert(v.Say.WrongEntry)
+		msg = errorAlert(v.Locale.WrongEntry)
 	default:
 		resp := p.callUserAPI(v, user, http.MethodDelete, "", nil, nil)
 		switch {
@@ -174,14 +174,14 @@ func (p *Pages) serveDeleteAccount(v *view) {
 			return
 		case resp.Status == http.StatusOK:
 			p.endCurrentSession(v)
-			v.Title = v.Say.DeleteAccount
-			v.renderNotice(http.StatusOK, infoAlert(v.Say.Deleted))
+			v.Title = v.Locale.DeleteAccount
+			v.renderNotice(http.StatusOK, infoAlert(v.Locale.Deleted))
 			return
 		}
-		msg = errorAlert(v.Say.NotSaved)
+		msg = errorAlert(v.Locale.NotSaved)
 	}
-	v.Sub = v.Say.DeleteAbout
-	v.renderAccountForm(user, v.Say.DeleteAccount, v.Say.DeleteAccount, msg, form.Field{
-		As: "text", ID: "name", Name: "name", Label: v.Say.TranslatePrompt("User Name"), Complete: "off", Exact: true, Required: true,
+	v.Subtitle = v.Locale.DeleteAccountHelp
+	v.renderAccountForm(user, v.Locale.DeleteAccount, v.Locale.DeleteAccount, msg, form.Field{
+		Widget: "text", ID: "name", Name: "name", Label: v.Locale.TranslatePrompt("User Name"), Autocomplete: "off", Verbatim: true, Required: true,
 	})
 }

@@ -83,13 +83,13 @@ func (p *Pages) resumeAfterRedirect(v *view, params url.Values) bool {
 	reply := decodeAuthReply(resp)
 	if resp.Status == http.StatusServiceUnavailable {
 		fields := map[string]string{fieldResubmit: p.sealFormData([]byte(params.Encode()), v.r.Now)}
-		v.renderRetry(resp.Header().Get("Retry-After"), action{Text: v.Say.TryAgain, URL: v.Base + ReturnPath, Post: true, Fields: fields})
+		v.renderRetry(resp.Header().Get("Retry-After"), action{Text: v.Locale.TryAgain, URL: v.Base + ReturnPath, Post: true, Fields: fields})
 		return true
 	}
-	v.Address = v.Action
+	v.DisplayURL = v.Action
 	v.cookies = append(v.cookies, (&http.Cookie{Name: name, Path: v.Base + "/XUI", MaxAge: -1}).String()) //nolint:gosec // this only deletes the cookie
 	if reply.Failure != nil && isStepExpired(reply.Failure) {
-		p.startLogin(v, errorAlert(v.Say.TooLong), form.Answers{})
+		p.startLogin(v, errorAlert(v.Locale.TimedOut), form.Answers{})
 		return true
 	}
 	p.renderReply(v, reply, resp, nil, form.Answers{})
@@ -110,6 +110,6 @@ func (p *Pages) serveReturn(v *view) {
 		v.redirect("//127.0.0.1:" + port + v.r.HTTP.URL.RequestURI()) // in local testing, the login may have started at 127.0.0.1, which then has the cookie
 		return
 	}
-	v.Address = v.Base + "/XUI/"
-	v.renderNotice(http.StatusForbidden, errorAlert(v.Say.Elsewhere), linkAction(v.Say.StartAgain, v.Address))
+	v.DisplayURL = v.Base + "/XUI/"
+	v.renderNotice(http.StatusForbidden, errorAlert(v.Locale.CrossSiteRequest), linkAction(v.Locale.StartAgain, v.DisplayURL))
 }

@@ -25,7 +25,7 @@ func (p *Pages) linkedProviderRows(v *view, user wire.SessionInfo) (linked []row
 	}
 	ok = p.getUserResource(v, user, "/providers", url.Values{"_queryFilter": {"true"}}, &page)
 	for _, provider := range page.Result {
-		linked = append(linked, row{What: provider.Name, Do: action{Text: v.Say.Remove, Post: true, Fields: map[string]string{paramProvider: provider.ID}}})
+		linked = append(linked, row{Label: provider.Name, Action: action{Text: v.Locale.Remove, Post: true, Fields: map[string]string{paramProvider: provider.ID}}})
 		unlinked = slices.DeleteFunc(unlinked, func(p *realm.IdentityProvider) bool { return p.Name == provider.ID })
 	}
 	return linked, unlinked, ok

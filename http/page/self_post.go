@@ -24,7 +24,7 @@ func (v *view) refusePostToSelf(target string) bool {
 	v.r.Logger().LogAttrs(v.r.Context(), v.r.WarnLevel(), "refused a POST redirect to this server, because it would act with the visitor's session: "+
 		"use GET, or the absolute URL of another application", slog.String("realm", string(v.r.Realm)), slog.String("url", address))
 	v.cacheKey = nil
-	v.renderNotice(http.StatusBadRequest, errorAlert(v.Say.NoPage), linkAction(v.Say.PageLink, v.Base+"/XUI/"))
+	v.renderNotice(http.StatusBadRequest, errorAlert(v.Locale.PageUnavailable), linkAction(v.Locale.SignInPageLink, v.Base+"/XUI/"))
 	return true
 }
 

@@ -48,14 +48,14 @@ func (p *Pages) serveLanding(v *view) {
 	case status == http.StatusServiceUnavailable:
 		p.renderUnavailable(v, "")
 	case info.Username != "":
-		v.Title, v.Who = v.Say.SignedInAs, info.Username
-		v.Next = []action{
-			linkAction(v.Say.Account, v.Base+accountPath),
-			{Text: v.Say.SignOut, URL: v.Base + "/XUI/logout", Post: true},
+		v.Title, v.Username = v.Locale.SignedInAs, info.Username
+		v.Actions = []action{
+			linkAction(v.Locale.Account, v.Base+accountPath),
+			{Text: v.Locale.SignOut, URL: v.Base + "/XUI/logout", Post: true},
 		}
 		v.render(http.StatusOK, "notice")
 	case v.r.Query.Get(paramSignedIn) != "":
-		v.renderNotice(http.StatusOK, errorAlert(v.Say.NotKept), v.restartAction())
+		v.renderNotice(http.StatusOK, errorAlert(v.Locale.CookieNotStored), v.restartAction())
 	default:
 		v.redirect(v.Base + "/XUI/")
 	}
@@ -68,8 +68,8 @@ func (p *Pages) serveLogout(v *view) {
 	if v.r.HTTP.Method != http.MethodPost {
 		info, status := p.fetchSession(v)
 		if info.Username != "" || status == http.StatusServiceUnavailable || v.r.HasPersistentCookie() {
-			v.Title, v.Who = v.Say.SignOutAsk, info.Username
-			v.Next = []action{{Text: v.Say.SignOut, Post: true}}
+			v.Title, v.Username = v.Locale.ConfirmSignOut, info.Username
+			v.Actions = []action{{Text: v.Locale.SignOut, Post: true}}
 			if v.r.Query.Get(paramConfirmLogout) != "" || p.isCrossSiteNavigation(v.r) {
 				v.render(http.StatusOK, "notice")
 				return
@@ -82,7 +82,7 @@ func (p *Pages) serveLogout(v *view) {
 	}
 	fields, err := p.readForm(v)
 	if err != nil {
-		v.renderNotice(http.StatusBadRequest, errorAlert(v.Say.NoPage), v.restartAction())
+		v.renderNotice(http.StatusBadRequest, errorAlert(v.Locale.PageUnavailable), v.restartAction())
 		return
 	}
 	if formGoto := fields.Get("goto"); formGoto != "" {
@@ -98,13 +98,13 @@ func (p *Pages) serveLogout(v *view) {
 // renderLoggedOut sends the browser to gotoURL after a logout if the realm allows that URL, and
 // otherwise shows a confirmation page.
 func (p *Pages) renderLoggedOut(v *view, gotoURL string) {
-	v.Title = v.Say.SignOut
+	v.Title = v.Locale.SignOut
 	if gotoURL != "" && v.r.AllowsRedirect(gotoURL) {
-		v.Sub = v.Say.SignedOut.What
+		v.Subtitle = v.Locale.SignedOut.Summary
 		v.navigateTo(gotoURL)
 		return
 	}
-	v.renderNotice(http.StatusOK, infoAlert(v.Say.SignedOut), linkAction(v.Say.SignInAgain, v.restartURL()))
+	v.renderNotice(http.StatusOK, infoAlert(v.Locale.SignedOut), linkAction(v.Locale.SignInAgain, v.restartURL()))
 }
 
 // endCurrentSession logs the browser out through the API. It reports success without a call if the

@@ -40,13 +40,13 @@ func (p *Pages) serveSessions(v *view) {
 	for i, sess := range sessions {
 		rows[i] = v.sessionRow(sess, sess.Handle == info.Handle)
 	}
-	v.Title, v.Sub, v.Sections = v.Say.Sessions, v.Say.SessionsAbout, []section{{Rows: rows}}
+	v.Title, v.Subtitle, v.Sections = v.Locale.Sessions, v.Locale.SessionsHelp, []section{{Rows: rows}}
 	if more {
-		v.Sections[0].About = v.Say.NotAllOfThem
+		v.Sections[0].Description = v.Locale.SessionsTruncated
 	}
-	v.Next = append(v.Next,
+	v.Actions = append(v.Actions,
 		v.endOthersButton(),
-		linkAction(v.Say.Account, v.Base+accountPath),
+		linkAction(v.Locale.Account, v.Base+accountPath),
 	)
 	v.render(http.StatusOK, "sections")
 }
@@ -54,16 +54,16 @@ func (p *Pages) serveSessions(v *view) {
 // sessionRow returns the row for one session in the session list. Every session except the current
 // one gets a button to end it.
 func (v *view) sessionRow(sess wire.SessionInfo, isCurrent bool) row {
-	r := row{What: cmp.Or(sess.Device, v.Say.UnknownPlace)}
+	r := row{Label: cmp.Or(sess.Device, v.Locale.UnknownDevice)}
 	if isCurrent {
-		r.Facts = append(r.Facts, rowDetail{Text: v.Say.ThisSession})
+		r.Details = append(r.Details, rowDetail{Text: v.Locale.ThisSession})
 	}
 	if sess.Address != "" {
-		r.Facts = append(r.Facts, rowDetail{Text: sess.Address})
+		r.Details = append(r.Details, rowDetail{Text: sess.Address})
 	}
-	r.Facts = append(r.Facts, rowDetail{v.Say.Since, sess.Created}, rowDetail{v.Say.LastUsed, sess.LatestAccessTime})
+	r.Details = append(r.Details, rowDetail{v.Locale.Since, sess.Created}, rowDetail{v.Locale.LastUsed, sess.LatestAccessTime})
 	if !isCurrent {
-		r.Do = action{Text: v.Say.End, Post: true, Fields: map[string]string{"handle": sess.Handle}}
+		r.Action = action{Text: v.Locale.EndSession, Post: true, Fields: map[string]string{"handle": sess.Handle}}
 	}
 	return r
 }
@@ -72,7 +72,7 @@ func (v *view) sessionRow(sess wire.SessionInfo, isCurrent bool) row {
 const fieldEndOtherSessions = "others"
 
 func (v *view) endOthersButton() action {
-	return action{Text: v.Say.EndOthers, Post: true, Fields: map[string]string{fieldEndOtherSessions: "1"}}
+	return action{Text: v.Locale.EndOtherSessions, Post: true, Fields: map[string]string{fieldEndOtherSessions: "1"}}
 }
 
 // endOtherSessions ends the user's other sessions, and the remembered logins that could create new ones.
@@ -93,7 +93,7 @@ func (p *Pages) endOtherSessions(v *view, user wire.SessionInfo) bool {
 func (p *Pages) endSelectedSessions(v *view, realmQuery string, user wire.SessionInfo) {
 	fields, err := p.readForm(v)
 	if err != nil {
-		v.renderNotice(http.StatusBadRequest, errorAlert(v.Say.NoPage), linkAction(v.Say.Sessions, v.Base+"/XUI/sessions"))
+		v.renderNotice(http.StatusBadRequest, errorAlert(v.Locale.PageUnavailable), linkAction(v.Locale.Sessions, v.Base+"/XUI/sessions"))
 		return
 	}
 	if fields.Get(fieldEndOtherSessions) != "" && !p.endOtherSessions(v, user) {

@@ -25,35 +25,35 @@ import (
 type view struct {
 	*compiledTheme
 
-	p   *Pages
-	r   *api.Request
-	Say *language.Language
+	p      *Pages
+	r      *api.Request
+	Locale *language.Language
 
-	Base  string // the server's context path, such as "/am"
-	Main  string // name of the template that renders the page's content
-	Title string
-	Sub   string // subtitle below the title
-	Alert *alert
-	Form  *form.Form
+	Base     string // the server's context path, such as "/am"
+	Template string // name of the template that renders the page's content
+	Title    string
+	Subtitle string // subtitle below the title
+	Alert    *alert
+	Form     *form.Form
 	// Action is the URL to which the form is posted. If empty, the form is posted to the page's own
 	// URL.
 	Action string
-	// Address is the URL that the script puts in the browser's address bar instead of the request's
-	// URL.
-	Address  string
-	Next     []action
-	Who      string // name of the user who is signed in or signing in
-	Named    string // username that was entered on an earlier page of this login
-	Leave    string // URL to which the page redirects automatically
-	Sections []section
-	Facts    []rowDetail // details of the item that the page shows, such as a device
-	Wish     *consentRequest
-	Other    string // URL of the consent page's link for signing in as a different user
-	Cancel   string // URL of the Cancel link, which denies the OAuth request
-	Pause    int64  // minimum time between automatic submissions of the form, in milliseconds
-	First    bool   // the page shows the first step of a login
-	Step     string // the encrypted login step, set if the form may have to be shown again
-	Retry    int64  // delay before an automatic retry, in milliseconds
+	// DisplayURL is the URL that the script puts in the browser's address bar instead of the
+	// request's URL.
+	DisplayURL           string
+	Actions              []action
+	Username             string // name of the user who is signed in or signing in
+	EnteredUsername      string // username that was entered on an earlier page of this login
+	RedirectURL          string // URL to which the page redirects automatically
+	Sections             []section
+	Details              []rowDetail // details of the item that the page shows, such as a device
+	Consent              *consentRequest
+	SwitchUserURL        string // URL of the consent page's link for signing in as a different user
+	CancelURL            string // URL of the Cancel link, which denies the OAuth request
+	SubmitIntervalMillis int64  // minimum time between automatic submissions of the form, in milliseconds
+	IsFirstStep          bool   // the page shows the first step of a login
+	EncryptedStep        string // the encrypted login step, set if the form may have to be shown again
+	RetryDelayMillis     int64  // delay before an automatic retry, in milliseconds
 
 	links         *realm.TreeLinks
 	failureReason node.Reason // why the API rejected the last answers
@@ -68,21 +68,21 @@ type view struct {
 type alert struct {
 	language.Notice
 
-	Bad bool
-	Why string // technical explanation for developers, in English
-	ID  string // request ID, with which an administrator can search the log
+	IsError bool
+	Detail  string // technical explanation for developers, in English
+	ID      string // request ID, with which an administrator can search the log
 }
 
-func errorAlert(notice language.Notice) *alert { return &alert{Notice: notice, Bad: true} }
+func errorAlert(notice language.Notice) *alert { return &alert{Notice: notice, IsError: true} }
 func infoAlert(notice language.Notice) *alert  { return &alert{Notice: notice} }
 
 // action is a link, or a button that submits a form.
 type action struct {
-	Text, URL string
-	About     string // explanatory text shown next to the button
-	Post, Get bool   // render a form with this HTTP method instead of a link
-	Fields    map[string]string
-	Lang      string
+	Text, URL   string
+	Description string // explanatory text shown next to the button
+	Post, Get   bool   // render a form with this HTTP method instead of a link
+	Fields      map[string]string
+	Lang        string
 }
 
 func linkAction(text, target string) action { return action{Text: text, URL: target} }
@@ -90,18 +90,18 @@ func linkAction(text, target string) action { return action{Text: text, URL: tar
 // section is a titled list of rows on a page.
 type section struct {
 	Title string
-	// Text and Do make a section without rows: an explanation and the button that it explains.
-	Text  string
-	Do    action
-	Rows  []row
-	About string // note shown below the rows
+	// Text and Action make a section without rows: an explanation and the button that it explains.
+	Text        string
+	Action      action
+	Rows        []row
+	Description string // note shown below the rows
 }
 
 // row is one item in a section: its name, its details and an optional action.
 type row struct {
-	What  string
-	Facts []rowDetail
-	Do    action
+	Label   string
+	Details []rowDetail
+	Action  action
 }
 
 // rowDetail is one piece of information about an item: a label and an optional timestamp, such as
@@ -120,7 +120,7 @@ func (p *Pages) newView(r *api.Request) *view {
 	}
 	l := p.languages.Negotiate(preferences...)
 	v.compiledTheme = p.themes.get(r.Settings)
-	v.Say = v.withCustomMessages(l)
+	v.Locale = v.withCustomMessages(l)
 	v.csp = v.compiledTheme.csp
 	v.setLocaleCookie()
 	return v
@@ -178,16 +178,16 @@ func (v *view) loginURLWithout(omit ...string) string {
 	return v.Base + "/XUI/" + querySuffix(query.Encode())
 }
 
-// Login returns the URL that restarts the login, for the template's link to sign in as a different
-// user.
-func (v *view) Login() string { return v.restartURL() }
+// RestartURL returns the URL that restarts the login, for the template's link to sign in as a
+// different user.
+func (v *view) RestartURL() string { return v.restartURL() }
 
 // restartURL returns the URL that starts a new login with the current realm and journey.
 func (v *view) restartURL() string {
 	return v.loginURLWithout("suspendedId", "arg", "ForceAuth", paramConfirmLogout)
 }
 
-func (v *view) restartAction() action { return linkAction(v.Say.StartAgain, v.restartURL()) }
+func (v *view) restartAction() action { return linkAction(v.Locale.StartAgain, v.restartURL()) }
 
 // bufferPool provides buffers for rendering, so that a template error does not send a partial page.
 var bufferPool = sync.Pool{New: func() any { return new(bytes.Buffer) }} //nolint:gochecknoglobals // a shared pool
@@ -222,7 +222,7 @@ func (v *view) redirect(target string) {
 // render executes the page template with templateName as its content and writes the response. It
 // also caches the page if v.cacheKey is set.
 func (v *view) render(status int, templateName string) {
-	v.Main = templateName
+	v.Template = templateName
 	buf := bufferPool.Get().(*bytes.Buffer) //nolint:errcheck,forcetypeassert // the pool contains only buffers
 	defer bufferPool.Put(buf)
 	buf.Reset()
@@ -245,7 +245,7 @@ func (v *view) writeHTML(status int, parts ...[]byte) {
 	}
 	h := v.setCommonHeaders()
 	h["Content-Type"] = []string{"text/html; charset=utf-8"}
-	h["Content-Language"] = []string{v.Say.Tag}
+	h["Content-Language"] = []string{v.Locale.Tag}
 	h["Content-Length"] = []string{strconv.Itoa(size)}
 	v.r.Writer.WriteHeader(status)
 	if v.r.HTTP.Method == http.MethodHead {
@@ -261,15 +261,15 @@ func (v *view) writeHTML(status int, parts ...[]byte) {
 // renderNotice renders a page with the message msg and the actions in next. For status 400 and
 // server errors, it adds the request ID to the message.
 func (v *view) renderNotice(status int, msg *alert, next ...action) {
-	v.Alert, v.Next = msg, append(v.Next, next...)
+	v.Alert, v.Actions = msg, append(v.Actions, next...)
 	if status >= http.StatusInternalServerError || status == http.StatusBadRequest {
 		msg.ID = v.r.TransactionID()
 	}
 	if v.Title == "" {
-		v.Title = v.Say.SignIn
+		v.Title = v.Locale.SignIn
 	}
-	if v.r.HTTP.Method == http.MethodPost && v.Retry == 0 { // replace the history entry, so that returning to the page does not resubmit the form
-		v.Address = v.restartURL()
+	if v.r.HTTP.Method == http.MethodPost && v.RetryDelayMillis == 0 { // replace the history entry, so that returning to the page does not resubmit the form
+		v.DisplayURL = v.restartURL()
 	}
 	v.render(status, "notice")
 }
@@ -281,7 +281,7 @@ func (v *view) navigateTo(target string) {
 		v.redirect(target)
 		return
 	}
-	v.Leave, v.Title, v.Sub = target, cmp.Or(v.Title, v.Say.SignedInAs), cmp.Or(v.Sub, v.Say.OnYourWay)
+	v.RedirectURL, v.Title, v.Subtitle = target, cmp.Or(v.Title, v.Locale.SignedInAs), cmp.Or(v.Subtitle, v.Locale.Redirecting)
 	v.render(http.StatusOK, "leave")
 }
 
@@ -302,33 +302,33 @@ func (v *view) gotoHost() string {
 // The templates call the exported methods below.
 
 // Failed reports whether the page shows an error message.
-func (v *view) Failed() bool { return v.Alert != nil && v.Alert.Bad }
+func (v *view) Failed() bool { return v.Alert != nil && v.Alert.IsError }
 
-// Leads reports whether the first action in v.Next is the page's main action and is styled as the
-// primary button. That is not the case on account lists and forms.
-func (v *view) Leads() bool { return v.Main != "sections" && v.Main != "entries" }
+// HasPrimaryAction reports whether the first action in v.Actions is the page's main action and is
+// styled as the primary button. That is not the case on account lists and forms.
+func (v *view) HasPrimaryAction() bool { return v.Template != "sections" && v.Template != "entries" }
 
-// Script returns the URL of the page's script, which includes a content hash for cache busting.
-func (v *view) Script() string { return v.Base + "/XUI/" + v.p.scriptName }
+// ScriptURL returns the URL of the page's script, which includes a content hash for cache busting.
+func (v *view) ScriptURL() string { return v.Base + "/XUI/" + v.p.scriptName }
 
 // Logo returns the URL of the theme's logo.
 func (v *view) Logo() template.URL { return template.URL(v.Theme.Logo) } //nolint:gosec // validated by realm.CheckLogo
 
-// Refresh returns the content attribute of a meta refresh tag that redirects to v.Leave
+// Refresh returns the content attribute of a meta refresh tag that redirects to v.RedirectURL
 // immediately.
 func (v *view) Refresh() template.HTMLAttr {
-	return template.HTMLAttr(`content="0;url=` + template.HTMLEscapeString(v.Leave) + `"`) //nolint:gosec // the URL is escaped
+	return template.HTMLAttr(`content="0;url=` + template.HTMLEscapeString(v.RedirectURL) + `"`) //nolint:gosec // the URL is escaped
 }
 
 // Footer returns the links at the bottom of the page: Cancel, links to other journeys such as
 // registration, and the theme's custom links.
 func (v *view) Footer() []action {
 	var links []action
-	if v.Cancel != "" {
-		links = append(links, linkAction(v.Say.TranslatePrompt("Cancel"), v.Cancel))
+	if v.CancelURL != "" {
+		links = append(links, linkAction(v.Locale.TranslatePrompt("Cancel"), v.CancelURL))
 	}
-	if v.First && (v.Form == nil || !v.Form.Chooses) {
-		offered := []action{linkAction(v.Say.Forgot, v.Theme.ForgotPasswordURL), linkAction(v.Say.Register, v.Theme.RegistrationURL)}
+	if v.IsFirstStep && (v.Form == nil || !v.Form.HasNewPassword) {
+		offered := []action{linkAction(v.Locale.ForgotPassword, v.Theme.ForgotPasswordURL), linkAction(v.Locale.Register, v.Theme.RegistrationURL)}
 		if v.links != nil {
 			query := v.reusableQuery()
 			if v.r.Query.Get("ForceAuth") == "true" { // keep ForceAuth, so that the user can re-authenticate with any of the offered journeys
@@ -358,7 +358,7 @@ func (v *view) journeyLinks(links []realm.TreeLink, query url.Values, providers 
 	query.Del("authIndexValue")
 	for _, l := range links {
 		query.Set("service", l.Tree)
-		text := l.Text(v.Say.Tag)
+		text := l.Text(v.Locale.Tag)
 		if !strings.Contains(text, "{{provider}}") {
 			actions = append(actions, linkAction(text, v.Base+"/XUI/?"+query.Encode()))
 			continue
@@ -401,12 +401,12 @@ func queryParam(target, name string) string {
 // Languages returns links to the same page in the other languages. It returns nil unless the page
 // shows the first step of a login.
 func (v *view) Languages() []action {
-	if !v.First {
+	if !v.IsFirstStep {
 		return nil
 	}
 	var links []action
 	for _, l := range v.p.languages.All {
-		if l.Tag == v.Say.Tag {
+		if l.Tag == v.Locale.Tag {
 			continue
 		}
 		query := v.r.HTTP.URL.Query()

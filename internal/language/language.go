@@ -25,130 +25,130 @@ type Language struct {
 
 // Notice is a two-part message for users: what happened, and what to do next.
 type Notice struct {
-	What string `json:"what"`
-	Do   string `json:"do"`
+	Summary string `json:"what"`
+	Advice  string `json:"do"`
 }
 
 // Texts holds the translated strings of the pages. A string can contain placeholders in braces,
 // which Interpolate replaces. See texts/en.json for the wording of each field.
 type Texts struct {
-	SignIn          string `json:"signIn"`
-	To              string `json:"to"` // placeholder: {host}
-	Again           string `json:"again"`
-	Continue        string `json:"continue"`
-	Show            string `json:"show"`
-	Hide            string `json:"hide"`
-	Or              string `json:"or"`
-	Moment          string `json:"moment"`
-	Error           string `json:"error"`
-	Forgot          string `json:"forgot"`
-	Register        string `json:"register"`
-	TryAgain        string `json:"tryAgain"`
-	StartAgain      string `json:"startAgain"`
-	UseOther        string `json:"useOther"`
-	OtherWay        string `json:"otherWay"`
-	Linked          string `json:"linked"`
-	GoOnAs          string `json:"goOnAs"` // placeholder: {name}
-	SignOut         string `json:"signOut"`
-	SignOutAndUse   string `json:"signOutAndUse"`
-	NotYou          string `json:"notYou"`
-	SignOutAsk      string `json:"signOutAsk"`
-	SignInAgain     string `json:"signInAgain"`
-	OnYourWay       string `json:"onYourWay"`
-	Confirmed       string `json:"confirmed"`
-	Passkey         string `json:"passkey"`
-	NewPasskey      string `json:"newPasskey"`
-	NeedsScript     string `json:"needsScript"`
-	Scan            string `json:"scan"`
-	OpenApp         string `json:"openApp"`
-	TypeKey         string `json:"typeKey"`
-	KeepCodes       string `json:"keepCodes"`
-	Repeat          string `json:"repeat"`
-	NotEqual        string `json:"notEqual"`
-	Question        string `json:"question"`
-	OtherQuestion   string `json:"otherQuestion"`
-	OwnQuestion     string `json:"ownQuestion"`
-	Answer          string `json:"answer"`
-	Choose          string `json:"choose"`
-	Terms           string `json:"terms"`
-	Agree           string `json:"agree"`
-	Allow           string `json:"allow"`
-	Deny            string `json:"deny"`
-	Provider        string `json:"with"` // placeholder: {name}
-	Language        string `json:"language"`
-	PageLink        string `json:"pageLink"`
-	ReferTo         string `json:"referTo"` // placeholder: {id}
-	SignedInAs      string `json:"signedInAs"`
-	Sessions        string `json:"sessions"`
-	SessionsAbout   string `json:"sessionsAbout"`
-	ThisSession     string `json:"thisSession"`
-	Since           string `json:"since"`
-	LastUsed        string `json:"lastUsed"`
-	UnknownPlace    string `json:"unknownPlace"`
-	End             string `json:"end"`
-	EndOthers       string `json:"endOthers"`
-	EndOthersAbout  string `json:"endOthersAbout"`
-	NotAllOfThem    string `json:"notAllOfThem"`
-	Account         string `json:"account"`
-	HowYouSignIn    string `json:"howYouSignIn"`
-	Remembered      string `json:"remembered"`
-	FullName        string `json:"fullName"`
-	Change          string `json:"change"`
-	Save            string `json:"save"`
-	PasskeyDevice   string `json:"passkeyDevice"`
-	AppDevice       string `json:"appDevice"`
-	OtherDevice     string `json:"otherDevice"`
-	CodesLeft       string `json:"codesLeft"` // placeholder: {n}
-	NewCodes        string `json:"newCodes"`
-	Remove          string `json:"remove"`
-	RemoveAbout     string `json:"removeAbout"`
-	DeleteAccount   string `json:"deleteAccount"`
-	DeleteAbout     string `json:"deleteAbout"`
-	AsksAccess      string `json:"asksAccess"` // placeholder: {name}
-	WhatItGets      string `json:"whatItGets"`
-	EitherWay       string `json:"eitherWay"` // placeholder: {host}
-	CanTakeBack     string `json:"canTakeBack"`
-	Applications    string `json:"applications"`
-	TakeBack        string `json:"takeBack"`
-	Mismatch        Notice `json:"mismatch"`
-	WrongPassword   Notice `json:"wrongPassword"`
-	WrongEntry      Notice `json:"wrongEntry"`
-	WrongCode       Notice `json:"wrongCode"`
-	WrongAnswer     Notice `json:"wrongAnswer"`
-	Expired         Notice `json:"expired"`
-	NameTaken       Notice `json:"nameTaken"`
-	UnfitPassword   Notice `json:"unfitPassword"`
-	NotSignedIn     Notice `json:"notSignedIn"`
-	NoAccess        Notice `json:"noAccess"`
-	LastTries       Notice `json:"lastTries"` // placeholder: {n}
-	LockedFor       Notice `json:"lockedFor"` // placeholder: {n}
-	Locked          Notice `json:"locked"`
-	TooManyCodes    Notice `json:"tooManyCodes"`
-	Revoked         Notice `json:"revoked"`
-	MFARequired     Notice `json:"mfaRequired"`
-	NoPasskey       Notice `json:"noPasskey"`
-	NoApproval      Notice `json:"noApproval"`
-	NoProvider      Notice `json:"noProvider"`
-	NotLinked       Notice `json:"notLinked"`
-	LinkedElsewhere Notice `json:"linkedElsewhere"`
-	TooLong         Notice `json:"tooLong"`
-	Mail            Notice `json:"mail"`
-	LinkUsed        Notice `json:"linkUsed"`
-	TooManyDevices  Notice `json:"tooManyDevices"`
-	SignedInOther   Notice `json:"signedInOther"` // placeholder: {name}
-	NoPage          Notice `json:"noPage"`
-	Busy            Notice `json:"busy"`
-	Broken          Notice `json:"broken"`
-	Elsewhere       Notice `json:"elsewhere"`
-	SignedOut       Notice `json:"signedOut"`
-	Idle            Notice `json:"idle"`
-	Resume          Notice `json:"resume"`
-	Done            Notice `json:"done"`
-	NotKept         Notice `json:"notKept"`
-	Saved           Notice `json:"saved"`
-	NotSaved        Notice `json:"notSaved"`
-	Deleted         Notice `json:"deleted"`
-	BadApplication  Notice `json:"badApplication"`
+	SignIn               string `json:"signIn"`
+	ContinueTo           string `json:"to"` // placeholder: {host}
+	ConfirmIdentity      string `json:"again"`
+	Continue             string `json:"continue"`
+	Show                 string `json:"show"`
+	Hide                 string `json:"hide"`
+	Or                   string `json:"or"`
+	PleaseWait           string `json:"moment"`
+	Error                string `json:"error"`
+	ForgotPassword       string `json:"forgot"`
+	Register             string `json:"register"`
+	TryAgain             string `json:"tryAgain"`
+	StartAgain           string `json:"startAgain"`
+	UseOtherAccount      string `json:"useOther"`
+	OtherSignInMethod    string `json:"otherWay"`
+	LinkedAccounts       string `json:"linked"`
+	ContinueAs           string `json:"goOnAs"` // placeholder: {name}
+	SignOut              string `json:"signOut"`
+	SwitchAccount        string `json:"signOutAndUse"`
+	NotYou               string `json:"notYou"`
+	ConfirmSignOut       string `json:"signOutAsk"`
+	SignInAgain          string `json:"signInAgain"`
+	Redirecting          string `json:"onYourWay"`
+	Confirmed            string `json:"confirmed"`
+	Passkey              string `json:"passkey"`
+	NewPasskey           string `json:"newPasskey"`
+	NeedsScript          string `json:"needsScript"`
+	ScanQRCode           string `json:"scan"`
+	OpenApp              string `json:"openApp"`
+	EnterKey             string `json:"typeKey"`
+	SaveRecoveryCodes    string `json:"keepCodes"`
+	RepeatPassword       string `json:"repeat"`
+	PasswordsDiffer      string `json:"notEqual"`
+	Question             string `json:"question"`
+	DuplicateQuestion    string `json:"otherQuestion"`
+	CustomQuestion       string `json:"ownQuestion"`
+	Answer               string `json:"answer"`
+	Choose               string `json:"choose"`
+	Terms                string `json:"terms"`
+	Agree                string `json:"agree"`
+	Allow                string `json:"allow"`
+	Deny                 string `json:"deny"`
+	SignInWith           string `json:"with"` // placeholder: {name}
+	Language             string `json:"language"`
+	SignInPageLink       string `json:"pageLink"`
+	RequestID            string `json:"referTo"` // placeholder: {id}
+	SignedInAs           string `json:"signedInAs"`
+	Sessions             string `json:"sessions"`
+	SessionsHelp         string `json:"sessionsAbout"`
+	ThisSession          string `json:"thisSession"`
+	Since                string `json:"since"`
+	LastUsed             string `json:"lastUsed"`
+	UnknownDevice        string `json:"unknownPlace"`
+	EndSession           string `json:"end"`
+	EndOtherSessions     string `json:"endOthers"`
+	EndOtherSessionsHelp string `json:"endOthersAbout"`
+	SessionsTruncated    string `json:"notAllOfThem"`
+	Account              string `json:"account"`
+	SignInMethods        string `json:"howYouSignIn"`
+	RememberedDevices    string `json:"remembered"`
+	FullName             string `json:"fullName"`
+	Change               string `json:"change"`
+	Save                 string `json:"save"`
+	PasskeyDevice        string `json:"passkeyDevice"`
+	AppDevice            string `json:"appDevice"`
+	OtherDevice          string `json:"otherDevice"`
+	CodesLeft            string `json:"codesLeft"` // placeholder: {n}
+	NewCodes             string `json:"newCodes"`
+	Remove               string `json:"remove"`
+	RemoveDeviceHelp     string `json:"removeAbout"`
+	DeleteAccount        string `json:"deleteAccount"`
+	DeleteAccountHelp    string `json:"deleteAbout"`
+	RequestsAccess       string `json:"asksAccess"` // placeholder: {name}
+	RequestedAccess      string `json:"whatItGets"`
+	ConsentRedirect      string `json:"eitherWay"` // placeholder: {host}
+	RevokeAccessHelp     string `json:"canTakeBack"`
+	Applications         string `json:"applications"`
+	RevokeAccess         string `json:"takeBack"`
+	WrongCredentials     Notice `json:"mismatch"`
+	WrongPassword        Notice `json:"wrongPassword"`
+	WrongEntry           Notice `json:"wrongEntry"`
+	WrongCode            Notice `json:"wrongCode"`
+	WrongAnswer          Notice `json:"wrongAnswer"`
+	PasswordExpired      Notice `json:"expired"`
+	NameTaken            Notice `json:"nameTaken"`
+	PasswordRejected     Notice `json:"unfitPassword"`
+	NotSignedIn          Notice `json:"notSignedIn"`
+	NoAccess             Notice `json:"noAccess"`
+	AttemptsLeft         Notice `json:"lastTries"` // placeholder: {n}
+	LockedFor            Notice `json:"lockedFor"` // placeholder: {n}
+	Locked               Notice `json:"locked"`
+	TooManyCodes         Notice `json:"tooManyCodes"`
+	Revoked              Notice `json:"revoked"`
+	MFARequired          Notice `json:"mfaRequired"`
+	PasskeyFailed        Notice `json:"noPasskey"`
+	PushNotApproved      Notice `json:"noApproval"`
+	ProviderFailed       Notice `json:"noProvider"`
+	NotLinked            Notice `json:"notLinked"`
+	LinkedElsewhere      Notice `json:"linkedElsewhere"`
+	TimedOut             Notice `json:"tooLong"`
+	CheckEmail           Notice `json:"mail"`
+	LinkUsed             Notice `json:"linkUsed"`
+	TooManyDevices       Notice `json:"tooManyDevices"`
+	SignedInAsOther      Notice `json:"signedInOther"` // placeholder: {name}
+	PageUnavailable      Notice `json:"noPage"`
+	Busy                 Notice `json:"busy"`
+	ServerError          Notice `json:"broken"`
+	CrossSiteRequest     Notice `json:"elsewhere"`
+	SignedOut            Notice `json:"signedOut"`
+	SessionEnded         Notice `json:"idle"`
+	Resume               Notice `json:"resume"`
+	Done                 Notice `json:"done"`
+	CookieNotStored      Notice `json:"notKept"`
+	Saved                Notice `json:"saved"`
+	NotSaved             Notice `json:"notSaved"`
+	Deleted              Notice `json:"deleted"`
+	BadApplication       Notice `json:"badApplication"`
 
 	// Rules maps AM's names of validation policies to sentences that explain them to users.
 	Rules map[string]string `json:"rules"`
@@ -170,7 +170,7 @@ func Interpolate(template string, pairs ...string) string {
 // Interpolate returns a copy of the notice with its placeholders replaced. pairs alternates
 // placeholder names and their values.
 func (n Notice) Interpolate(pairs ...string) Notice {
-	return Notice{Interpolate(n.What, pairs...), Interpolate(n.Do, pairs...)}
+	return Notice{Interpolate(n.Summary, pairs...), Interpolate(n.Advice, pairs...)}
 }
 
 // TranslatePrompt translates one of AM's built-in English prompts or messages. It returns any other

@@ -95,7 +95,7 @@ func TestWith(t *testing.T) {
 		t.Fatal(err)
 	}
 	own, err := all.All[0].WithOverrides([]byte(`{"signIn":"Log in","busy":{"what":"Later."},"prompts":{"User Name":"Email"}}`))
-	if err != nil || own.SignIn != "Log in" || own.Busy.What != "Later." || own.Busy.Do == "" || own.TranslatePrompt("User Name:") != "Email" || own.TranslatePrompt("Password") != "Password" {
+	if err != nil || own.SignIn != "Log in" || own.Busy.Summary != "Later." || own.Busy.Advice == "" || own.TranslatePrompt("User Name:") != "Email" || own.TranslatePrompt("Password") != "Password" {
 		t.Errorf("%+v, %v", own, err)
 	}
 	if again := all.All[0]; again.SignIn != "Sign in" || again.TranslatePrompt("User Name") != "User name" {

@@ -97,7 +97,7 @@ func filled[T any](t *testing.T) (v T, paths []string) {
 func TestEveryFieldCrosses(t *testing.T) {
 	start, paths := filled[ForwardedStart](t)
 	start.Request.Username, start.Request.Password, start.Request.Answers = nil, nil, nil // stay where they arrived
-	start.Request.Wanted = nil                                                            // has become a tree there
+	start.Request.Goal = nil                                                              // has become a tree there
 	crosses(t, &start)
 	advance, more := filled[ForwardedStep](t)
 	crosses(t, &advance)

@@ -62,7 +62,7 @@ func said(t *testing.T) []byte {
 		fmt.Fprintf(&b, "%T: %x\n", m, raw)
 	}
 	start, _ := filled[ForwardedStart](t)
-	start.Request.Username, start.Request.Password, start.Request.Wanted = nil, nil, nil
+	start.Request.Username, start.Request.Password, start.Request.Goal = nil, nil, nil
 	advance, _ := filled[ForwardedStep](t)
 	plain := advance
 	plain.Request.Ref = journey.Ref{Journey: journey.ID{1}, Step: 2, Realm: "/"}

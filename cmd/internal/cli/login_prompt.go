@@ -43,13 +43,13 @@ func (p *loginPrompter) answerStep(ctx context.Context, step *wire.Step) error {
 	if err := p.checkSupported(f); err != nil {
 		return err
 	}
-	values := url.Values{form.FieldAuthID: {f.AuthID}, form.FieldKinds: {f.Kinds}}
+	values := url.Values{form.FieldAuthID: {f.AuthID}, form.FieldKinds: {f.CallbackKinds}}
 	for _, field := range f.Fields {
 		if err := p.fillField(ctx, f, field, values); err != nil {
 			return err
 		}
 	}
-	if f.Wait > 0 {
+	if f.PollMillis > 0 {
 		if err := p.waitToPoll(ctx, f, values); err != nil {
 			return err
 		}
@@ -76,8 +76,8 @@ func (p *loginPrompter) printOnce(message string) {
 // waitToPoll waits for the polling interval of form f. If the form offers an alternative to
 // waiting, the user can press Enter to choose it, and the choice is stored in values.
 func (p *loginPrompter) waitToPoll(ctx context.Context, f form.Form, values url.Values) error {
-	wait := time.Duration(f.Wait) * time.Millisecond
-	if len(f.Beside) == 0 || p.terminal == nil {
+	wait := time.Duration(f.PollMillis) * time.Millisecond
+	if len(f.SecondaryActions) == 0 || p.terminal == nil {
 		select {
 		case <-time.After(wait):
 			return nil
@@ -85,7 +85,7 @@ func (p *loginPrompter) waitToPoll(ctx context.Context, f form.Form, values url.
 			return command.ErrPromptCanceled
 		}
 	}
-	alternative := f.Beside[0]
+	alternative := f.SecondaryActions[0]
 	p.printOnce("Press Enter for: " + alternative.Options[0].Label)
 	entered, err := p.terminal.WaitForEnter(ctx, wait)
 	if entered {
@@ -105,7 +105,7 @@ func (p *loginPrompter) checkSupported(f form.Form) error {
 	case f.Passkey != "":
 		p.unsupported = "a passkey"
 		return nil
-	case f.Native:
+	case f.NativeOnly:
 		p.unsupported = "a mobile app"
 		return nil
 	case f.Redirect != nil:
@@ -115,7 +115,7 @@ func (p *loginPrompter) checkSupported(f form.Form) error {
 		}
 	case len(f.UnsupportedTypes) > 0:
 		p.unsupported = command.Printable(strings.Join(f.UnsupportedTypes, ", "))
-	case f.Texts:
+	case f.MessagesOnly:
 		for _, field := range f.Fields {
 			p.printOnce(form.PlainText(field.Text))
 		}
@@ -137,11 +137,11 @@ func (e *unsupportedStepError) Error() string {
 // fillField shows one form field on the terminal. If the field takes input, fillField prompts for
 // it and stores the result in values.
 func (p *loginPrompter) fillField(ctx context.Context, f form.Form, field form.Field, values url.Values) (err error) {
-	for _, problem := range field.Faults {
+	for _, problem := range field.Errors {
 		p.printOnce(problem)
 	}
 	value := field.Value
-	switch field.As {
+	switch field.Widget {
 	case form.AsText:
 		value, err = p.promptText(ctx, field)
 	case form.AsPassword:
@@ -159,7 +159,7 @@ func (p *loginPrompter) fillField(ctx context.Context, f form.Form, field form.F
 		for _, option := range field.Options {
 			p.printOnce("  " + option.Label)
 		}
-		if !field.Last {
+		if !field.IsLastConsent {
 			return nil
 		}
 		field.Name = form.FieldConsent
@@ -169,7 +169,7 @@ func (p *loginPrompter) fillField(ctx context.Context, f form.Form, field form.F
 		return nil
 	case form.AsQRCode:
 		if field.Value == "" { // push registration has no key to type, only a URL
-			p.printOnce("Open this URL on your phone: " + string(field.App))
+			p.printOnce("Open this URL on your phone: " + string(field.AppURL))
 		} else {
 			p.printOnce("Type this key into your authenticator app: " + strings.ReplaceAll(field.Value, "\n", " "))
 		}
@@ -206,7 +206,7 @@ func (p *loginPrompter) promptLine(ctx context.Context, prompt string) (string, 
 // promptText returns the value for a text field. The first username field gets the value of --user,
 // if set; otherwise the user is prompted, with the field's current value as the default.
 func (p *loginPrompter) promptText(ctx context.Context, field form.Field) (string, error) {
-	if strings.HasPrefix(field.Complete, "username") && p.user != "" {
+	if strings.HasPrefix(field.Autocomplete, "username") && p.user != "" {
 		name := p.user
 		p.user = "" // use --user only once: a second username prompt means that it was rejected
 		return name, nil
@@ -244,7 +244,7 @@ func (p *loginPrompter) promptSecret(ctx context.Context, f form.Form, field for
 	p.printed = nil
 	for {
 		input, err := p.terminal.ReadPassword(ctx, command.Printable(field.Label)+": ")
-		if err != nil || !f.Chooses || countSecretFields(f) > 1 {
+		if err != nil || !f.HasNewPassword || countSecretFields(f) > 1 {
 			return input, err
 		}
 		repeated, err := p.terminal.ReadPassword(ctx, "Type it again: ")
@@ -259,7 +259,7 @@ func (p *loginPrompter) promptSecret(ctx context.Context, f form.Form, field for
 // asks the user to confirm a new password.
 func countSecretFields(f form.Form) (n int) {
 	for _, field := range f.Fields {
-		if field.As == form.AsPassword {
+		if field.Widget == form.AsPassword {
 			n++
 		}
 	}
@@ -271,7 +271,7 @@ func countSecretFields(f form.Form) (n int) {
 func (p *loginPrompter) promptChoice(ctx context.Context, field form.Field) (string, error) {
 	defaultIndex := 0
 	for i, option := range field.Options {
-		if option.Chosen && field.As != form.AsButtons { // for buttons, the default is always the first button
+		if option.Selected && field.Widget != form.AsButtons { // for buttons, the default is always the first button
 			defaultIndex = i
 		}
 	}

@@ -51,9 +51,9 @@ func (fakeProviders) Authorize(_ context.Context, a node.Authorize) (string, err
 	return "https://provider.example.com/?state=" + a.State, nil
 }
 
-func (fakeProviders) Redeem(_ context.Context, r node.Redeem) (node.FederatedIdentity, error) {
+func (fakeProviders) Redeem(_ context.Context, r node.RedeemCredential) (node.FederatedIdentity, error) {
 	var claims map[string]any
-	if err := json.Unmarshal([]byte(r.Proof), &claims); err != nil {
+	if err := json.Unmarshal([]byte(r.Credential), &claims); err != nil {
 		return node.FederatedIdentity{}, err
 	}
 	return idp.IdentityFromClaims(r, claims)

@@ -82,14 +82,14 @@ func (s Script) Run(ctx context.Context, in ScriptInput) (ScriptOutput, error) {
 	world := script.Input{Realm: string(f.Realm), Shared: in.State, Now: sb.now, ResumeURI: "https://login.example.com/?suspendedId=1"}
 	once := effect.Invocation{Expires: sb.now}
 	for {
-		result, err := sb.runner.Run(ctx, once, f.Realm, node.RunScript{Program: s.Program, World: world})
+		result, err := sb.runner.Run(ctx, once, f.Realm, node.RunScript{Program: s.Program, Input: world})
 		if err != nil {
 			return ScriptOutput{}, err
 		}
 		scripted, _ := result.(node.ScriptResult)
 		out := ScriptOutput{Result: scripted.Result, Log: sb.logLines()}
-		if scripted.Fault != nil {
-			out.RunError = scripted.Fault.Error()
+		if scripted.Err != nil {
+			out.RunError = scripted.Err.Error()
 			return out, nil
 		}
 		inputs := 0

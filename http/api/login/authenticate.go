@@ -85,7 +85,7 @@ func (h *handler) start(r *api.Request, answers []callback.Answer) error {
 	reply, err := h.Journeys.Start(r.Context(), journey.StartRequest{
 		Realm:       r.Realm,
 		Tree:        idx.tree,
-		Wanted:      idx.criteria,
+		Goal:        idx.criteria,
 		Transaction: txn,
 		IndexType:   idx.kind,
 		IndexValue:  idx.value,

@@ -181,7 +181,7 @@ func (im *importer) replaceUser(ctx context.Context, old identity.Identity, u wi
 	if err := im.unique.checkNew(ctx, next); err != nil {
 		return err
 	}
-	disable := identity.CompareAndSet{Seen: old.Fingerprint(im.r.Now), At: im.r.Now, Status: identity.Inactive}
+	disable := identity.CompareAndSet{Fingerprint: old.Fingerprint(im.r.Now), At: im.r.Now, Status: identity.Inactive}
 	if _, err := im.Editor.Apply(ctx, old.Realm, old.Name, account.Edit{Change: disable}, im.actor); err != nil {
 		return err
 	}
@@ -220,7 +220,7 @@ func (im *importer) overwriteUser(ctx context.Context, stored identity.Identity,
 	if len(edit.Changes()) == 0 && edit.Admin == nil {
 		return nil
 	}
-	edit.Seen, edit.At = stored.Fingerprint(im.r.Now), im.r.Now
+	edit.Fingerprint, edit.At = stored.Fingerprint(im.r.Now), im.r.Now
 	if _, err := im.Editor.Apply(ctx, stored.Realm, stored.Name, account.Edit{Change: edit}, im.actor); err != nil {
 		return err
 	}

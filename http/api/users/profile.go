@@ -40,7 +40,7 @@ func (c Config) editAttributes(r *api.Request, required realm.Role, change func(
 		if err != nil || len(attributes) == 0 {
 			return err
 		}
-		_, err = c.applyEdit(r, user.Name, account.Edit{Change: identity.CompareAndSet{Seen: user.Fingerprint(r.Now), At: r.Now, Attributes: attributes}})
+		_, err = c.applyEdit(r, user.Name, account.Edit{Change: identity.CompareAndSet{Fingerprint: user.Fingerprint(r.Now), At: r.Now, Attributes: attributes}})
 		if !errors.Is(err, realm.ErrConflict) {
 			return redactConflict(err, role)
 		}

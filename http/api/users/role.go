@@ -79,7 +79,7 @@ func (c Config) updateAsSupport(r *api.Request, name string, u wire.User, precon
 		if u.Password != "" {
 			// Set the must-change flag first. Otherwise an LDAP directory could accept the password
 			// but reject the flag, making the temporary password permanent.
-			reset := identity.CompareAndSet{Seen: stored.Fingerprint(r.Now), At: r.Now, Attributes: u.Attributes}
+			reset := identity.CompareAndSet{Fingerprint: stored.Fingerprint(r.Now), At: r.Now, Attributes: u.Attributes}
 			if stored, err = c.applyEdit(r, stored.Name, account.Edit{Change: reset}); errors.Is(err, realm.ErrConflict) {
 				continue
 			}

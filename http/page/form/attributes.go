@@ -10,7 +10,7 @@ import (
 // addAttribute adds the input field for a callback that asks for a profile attribute or a new
 // username, with the callback's validation policies.
 func (b *builder) addAttribute(f Field, c callback.Callback) {
-	f.As = AsText
+	f.Widget = AsText
 	f.Required, _ = c.Out("required").(bool)
 	f.Value = b.previousString(c)
 	if f.Value == "" {
@@ -21,19 +21,19 @@ func (b *builder) addAttribute(f Field, c callback.Callback) {
 	}
 	switch c.Type {
 	case callback.NumberAttribute:
-		f.Mode = "decimal"
+		f.InputMode = "decimal"
 	case callback.BooleanAttribute:
-		f.As, f.Required = AsCheckbox, false
+		f.Widget, f.Required = AsCheckbox, false
 		f.Checked, _ = c.Out("value").(bool)
 		if previous, ok := b.previous.previousValue(c.Type, b.typeCounts[c.Type]); ok {
 			f.Checked, _ = previous.(bool)
 		}
 		f.Value = "true"
 	case callback.CreateUsername:
-		f.Complete, f.Exact, b.Names = "username", true, true
+		f.Autocomplete, f.Verbatim, b.HasUsername = "username", true, true
 	default:
-		f.Complete = autocompleteFor(outputString(c, "name"), c)
-		f.Exact = slices.Contains([]string{"username", "email", "url"}, f.Complete)
+		f.Autocomplete = autocompleteFor(outputString(c, "name"), c)
+		f.Verbatim = slices.Contains([]string{"username", "email", "url"}, f.Autocomplete)
 	}
 	b.addField(b.withPolicies(f, c))
 }
@@ -41,9 +41,9 @@ func (b *builder) addAttribute(f Field, c callback.Callback) {
 // addNewPassword adds the input field for a callback that asks the user to choose a password, and a
 // confirmation field if the page is configured to have one.
 func (b *builder) addNewPassword(f Field, c callback.Callback) {
-	f.As, f.Complete = AsPassword, autocompleteNewPassword
+	f.Widget, f.Autocomplete = AsPassword, autocompleteNewPassword
 	if echo, _ := c.Out("echoOn").(bool); echo {
-		f.As = AsText
+		f.Widget = AsText
 	}
 	f = b.withPolicies(f, c)
 	b.addField(f)
@@ -98,11 +98,11 @@ func (b *builder) withPolicies(f Field, c callback.Callback) Field {
 		if json.Unmarshal([]byte(failed), &policy) != nil || policy.Requirement == "" {
 			continue
 		}
-		if msg := b.lang.DescribeRule(policy.Requirement, policy.Params); !slices.Contains(f.Faults, msg) {
-			f.Faults = append(f.Faults, msg)
+		if msg := b.lang.DescribeRule(policy.Requirement, policy.Params); !slices.Contains(f.Errors, msg) {
+			f.Errors = append(f.Errors, msg)
 		}
 	}
-	f.Live = (f.Live || len(f.Rules) > 0) && f.As != AsCheckbox
+	f.LiveValidation = (f.LiveValidation || len(f.Rules) > 0) && f.Widget != AsCheckbox
 	return f
 }
 
@@ -135,7 +135,7 @@ func (b *builder) applyRequirement(f *Field, requirement string, params map[stri
 	}
 	switch requirement {
 	case "REQUIRED":
-		f.Required = f.As != AsCheckbox
+		f.Required = f.Widget != AsCheckbox
 		return
 	case "MIN_LENGTH":
 		f.Min = length("minLength")
@@ -143,7 +143,7 @@ func (b *builder) applyRequirement(f *Field, requirement string, params map[stri
 		f.Max = length("maxLength")
 		return // no help text, because users rarely reach the maximum length
 	case "VALID_EMAIL_ADDRESS_FORMAT":
-		f.Type, f.Complete, f.Exact = "email", "email", true
+		f.Type, f.Autocomplete, f.Verbatim = "email", "email", true
 		return
 	case "VALID_PHONE_FORMAT":
 		f.Type = "tel"
@@ -151,10 +151,10 @@ func (b *builder) applyRequirement(f *Field, requirement string, params map[stri
 		f.Type = "date"
 		return
 	case "VALID_INT", "IS_NUMBER", "VALID_NUMBER":
-		f.Mode = "decimal"
+		f.InputMode = "decimal"
 	case "CANNOT_CONTAIN_CHARACTERS":
-		if f.As != AsPassword {
-			f.Live = true
+		if f.Widget != AsPassword {
+			f.LiveValidation = true
 			return // no help text, because users rarely pick a name with forbidden characters
 		}
 	case "VALID_TYPE", "VALID_USERNAME", "UNIQUE", "MATCH_REGEXP", "VALID_ARRAY_ITEMS":

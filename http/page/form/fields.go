@@ -16,7 +16,7 @@ import (
 // addUsername adds the input field for a NameCallback: a username field, or a one-time code field
 // if the prompt asks for a code.
 func (b *builder) addUsername(f Field, c callback.Callback) {
-	f.As, f.Required, f.Exact, f.Complete, f.Value = AsText, true, true, "username", cmp.Or(b.previousString(c), defaultInput(c))
+	f.Widget, f.Required, f.Verbatim, f.Autocomplete, f.Value = AsText, true, true, "username", cmp.Or(b.previousString(c), defaultInput(c))
 	if prompt := outputString(c, "prompt"); isOneTimeCodePrompt(prompt) {
 		b.addField(f.asOneTimeCode(prompt))
 		return
@@ -26,20 +26,20 @@ func (b *builder) addUsername(f Field, c callback.Callback) {
 	}
 	f.Value = cmp.Or(f.Value, b.previous.Username(), b.previous.loginHint)
 	if b.Passkey != "" {
-		f.Complete += " webauthn"
+		f.Autocomplete += " webauthn"
 	}
-	b.Names = true
+	b.HasUsername = true
 	b.addField(f)
 }
 
 // addPassword adds the input field for a PasswordCallback: a password field, or a one-time code
 // field if the prompt asks for a code.
 func (b *builder) addPassword(f Field, c callback.Callback) {
-	f.As, f.Required = AsPassword, true
+	f.Widget, f.Required = AsPassword, true
 	if prompt := outputString(c, "prompt"); isOneTimeCodePrompt(prompt) {
 		f = f.asOneTimeCode(prompt)
 	} else {
-		f.Complete = b.passwordAutocomplete(prompt)
+		f.Autocomplete = b.passwordAutocomplete(prompt)
 	}
 	b.addField(f)
 	b.addPasswordConfirmation(f, callback.Password)
@@ -51,11 +51,11 @@ func (b *builder) addPasswordConfirmation(f Field, typ callback.Type) {
 	if !b.stage.displayFor(typ, b.typeCounts[typ]).ConfirmPassword {
 		return
 	}
-	b.Repeats = true
-	f.Repeats, f.ID, f.Name = f.ID, f.ID+confirmSuffix, f.Name+confirmSuffix
-	f.Label, f.Rules, f.Faults, f.Live, f.Complete = b.lang.Repeat, nil, nil, false, autocompleteNewPassword
+	b.HasConfirmation = true
+	f.ConfirmsID, f.ID, f.Name = f.ID, f.ID+confirmSuffix, f.Name+confirmSuffix
+	f.Label, f.Rules, f.Errors, f.LiveValidation, f.Autocomplete = b.lang.RepeatPassword, nil, nil, false, autocompleteNewPassword
 	if b.previous.PasswordMismatch {
-		f.Faults = []string{b.lang.NotEqual}
+		f.Errors = []string{b.lang.PasswordsDiffer}
 	}
 	b.addField(f)
 }
@@ -64,19 +64,19 @@ func (b *builder) addPasswordConfirmation(f Field, typ callback.Type) {
 // value is an enrollment URI, or the number to match for a push challenge.
 func (b *builder) addHiddenValue(f Field, c callback.Callback) {
 	id, value := outputString(c, "id"), outputString(c, "value")
-	f.As, f.Value, f.Type = AsHidden, defaultInput(c), id
+	f.Widget, f.Value, f.Type = AsHidden, defaultInput(c), id
 	switch {
 	case id == "webAuthnOutcome":
 		f.Value = "unsupported" // the value that tells the journey that the browser has no WebAuthn support
 	case strings.HasPrefix(value, "otpauth://"), strings.HasPrefix(value, "pushauth://"):
 		if path, size, err := drawQRCode(value); err == nil {
 			b.addField(Field{
-				As: AsQRCode, Path: path, Max: size, App: template.URL(value), Value: formatSetupKey(value), //nolint:gosec // the scheme is otpauth or pushauth, which only authenticator apps handle
-				Explained: slices.ContainsFunc(b.Fields, func(f Field) bool { return f.As == AsNote }),
+				Widget: AsQRCode, Path: path, Max: size, AppURL: template.URL(value), Value: formatSetupKey(value), //nolint:gosec // the scheme is otpauth or pushauth, which only authenticator apps handle
+				HasInstructions: slices.ContainsFunc(b.Fields, func(f Field) bool { return f.Widget == AsNote }),
 			})
 		}
 	case id == "pushChallengeNumber":
-		b.addField(Field{As: AsChallengeNumber, Value: value})
+		b.addField(Field{Widget: AsChallengeNumber, Value: value})
 	}
 	b.addField(f)
 }
@@ -115,19 +115,19 @@ func (b *builder) addChoice(f Field, c callback.Callback) {
 		chosen, _ = previous.(float64)
 	}
 	for i, choice := range stringList(c.Out("choices")) {
-		f.Options = append(f.Options, Option{Value: strconv.Itoa(i), Label: b.lang.TranslatePrompt(choice), Chosen: i == int(chosen)})
+		f.Options = append(f.Options, Option{Value: strconv.Itoa(i), Label: b.lang.TranslatePrompt(choice), Selected: i == int(chosen)})
 	}
-	f.As = AsSelect
+	f.Widget = AsSelect
 	if len(f.Options) <= maxRadioChoices {
-		f.As = AsRadio
+		f.Widget = AsRadio
 	}
 	switch b.stage.displayFor(c.Type, b.typeCounts[c.Type]).DisplayType {
 	case "radio", "horizontalRadio":
-		f.As = AsRadio
+		f.Widget = AsRadio
 	case "select":
-		f.As = AsSelect
+		f.Widget = AsSelect
 	case "verticalButtons", "horizontalButtons":
-		f.As = AsButtons
+		f.Widget = AsButtons
 	}
 	b.addField(f)
 }
@@ -135,18 +135,18 @@ func (b *builder) addChoice(f Field, c callback.Callback) {
 // addConfirmationButtons adds one button for each option of a ConfirmationCallback.
 func (b *builder) addConfirmationButtons(f Field, c callback.Callback) {
 	display := b.stage.displayFor(c.Type, b.typeCounts[c.Type])
-	f.As, f.Links = AsButtons, display.ShowButtonsAsLinks
+	f.Widget, f.AsLinks = AsButtons, display.ShowButtonsAsLinks
 	defaultOption, _ := c.Out("defaultOption").(float64)
 	for i, option := range c.Options() {
 		if display.ShowOnlyPositiveAnswer && i > 0 {
 			break
 		}
 		f.DefaultLast = f.DefaultLast || i > 0 && option.Value == int(defaultOption)
-		f.Options = append(f.Options, Option{Value: strconv.Itoa(option.Value), Label: b.lang.TranslatePrompt(option.Text), Chosen: option.Value == int(defaultOption), Aside: i > 0})
+		f.Options = append(f.Options, Option{Value: strconv.Itoa(option.Value), Label: b.lang.TranslatePrompt(option.Text), Selected: option.Value == int(defaultOption), SkipValidation: i > 0})
 	}
-	if f.Beside = b.Wait > 0; f.Beside { // a polling step has its own submit button, so these buttons are secondary
+	if f.Secondary = b.PollMillis > 0; f.Secondary { // a polling step has its own submit button, so these buttons are secondary
 		f.DefaultLast = false
-		b.Beside = append(b.Beside, f)
+		b.SecondaryActions = append(b.SecondaryActions, f)
 		return
 	}
 	b.addField(f)
@@ -159,15 +159,15 @@ func (b *builder) addMessage(c callback.Callback) {
 	message := outputString(c, "message")
 	if outputString(c, "messageType") == "4" { // type 4 is JavaScript for PingAM's pages, which is never executed here
 		if codes := extractRecoveryCodes(message); len(codes) > 0 {
-			b.addField(Field{As: AsRecoveryCodes, Value: strings.Join(codes, "\n")})
-			b.Description = SanitizeHTML(b.lang.KeepCodes)
+			b.addField(Field{Widget: AsRecoveryCodes, Value: strings.Join(codes, "\n")})
+			b.Description = SanitizeHTML(b.lang.SaveRecoveryCodes)
 		}
 		if links := b.extractScriptHTML(message); links != "" {
-			b.addField(Field{As: AsNote, Text: links})
+			b.addField(Field{Widget: AsNote, Text: links})
 		}
 		return
 	}
-	b.addField(Field{As: AsNote, Kind: kind, Text: SanitizeHTML(b.lang.TranslatePrompt(message))})
+	b.addField(Field{Widget: AsNote, Kind: kind, Text: SanitizeHTML(b.lang.TranslatePrompt(message))})
 }
 
 // innerHTMLScriptPattern matches a PingAM script that only displays HTML, such as links to download
@@ -233,19 +233,19 @@ func (b *builder) setRedirect(c callback.Callback) {
 // addConsent displays what a ConsentMappingCallback asks the user to share. The Allow and Deny
 // buttons follow the last consent callback, because one decision applies to all of them.
 func (b *builder) addConsent(f Field, c callback.Callback) {
-	f.As, f.Text, f.Label = AsConsent, SanitizeHTML(outputString(c, "message")), outputString(c, "displayName")
+	f.Widget, f.Text, f.Label = AsConsent, SanitizeHTML(outputString(c, "message")), outputString(c, "displayName")
 	for _, name := range stringList(c.Out("fields")) {
 		f.Options = append(f.Options, Option{Label: name})
 	}
 	b.consentsLeft--
-	f.Last = b.consentsLeft == 0
+	f.IsLastConsent = b.consentsLeft == 0
 	b.addField(f)
 }
 
 // addProviderButtons adds a sign-in button for each identity provider that the callback offers. If
 // local login is also offered, the buttons go below the submit button.
 func (b *builder) addProviderButtons(f Field, c callback.Callback) {
-	f.As = AsProviders
+	f.Widget = AsProviders
 	items, _ := c.Out("providers").([]any)
 	local := false
 	for _, item := range items {
@@ -262,8 +262,8 @@ func (b *builder) addProviderButtons(f Field, c callback.Callback) {
 		}
 		f.Options = append(f.Options, Option{Value: name, Label: label})
 	}
-	if f.Beside = local; local {
-		b.Beside = append(b.Beside, f)
+	if f.Secondary = local; local {
+		b.SecondaryActions = append(b.SecondaryActions, f)
 		return
 	}
 	b.addField(f)
@@ -272,8 +272,8 @@ func (b *builder) addProviderButtons(f Field, c callback.Callback) {
 // addLanguageSelect answers a LanguageCallback with a drop-down whose only option is the page's
 // language.
 func (b *builder) addLanguageSelect(f Field) {
-	f.As, f.Name, f.Label = AsSelect, f.ID+"Language", b.lang.Language
-	f.Options = []Option{{Value: b.lang.Tag, Label: b.lang.Name, Chosen: true}}
+	f.Widget, f.Name, f.Label = AsSelect, f.ID+"Language", b.lang.Language
+	f.Options = []Option{{Value: b.lang.Tag, Label: b.lang.Name, Selected: true}}
 	b.addField(f)
 }
 

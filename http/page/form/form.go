@@ -13,37 +13,38 @@ import (
 
 // Form is the view model of one login step, which a template renders as an HTML form.
 type Form struct {
-	AuthID string
-	Kinds  string
-	Fields []Field
-	// Beside holds secondary actions, such as Cancel, that are shown below the submit button.
-	Beside []Field
-	// Repeats is true if the form has a password confirmation field.
-	Repeats bool
-	// Names is true if the form asks for a username, Password if it asks for any password, and
-	// Chooses if it asks for a new password.
-	Names, Password, Chooses bool
+	AuthID        string
+	CallbackKinds string
+	Fields        []Field
+	// SecondaryActions holds secondary actions, such as Cancel, that are shown below the submit
+	// button.
+	SecondaryActions []Field
+	// HasConfirmation is true if the form has a password confirmation field.
+	HasConfirmation bool
+	// HasUsername is true if the form asks for a username, HasPassword if it asks for any password,
+	// and HasNewPassword if it asks for a new password.
+	HasUsername, HasPassword, HasNewPassword bool
 	// HasTextInput is true if the form has a text or password field. HasExplanation is true if the
 	// step itself explains what went wrong, in a field error or a message from the journey.
 	HasTextInput, HasExplanation bool
-	// Submit is the label of the submit button. It is empty if a field provides the buttons.
-	Submit string
+	// SubmitLabel is the label of the submit button. It is empty if a field provides the buttons.
+	SubmitLabel string
 	// Header, Description and Footer are sanitized HTML from the journey. Title is the header as
 	// plain text.
 	Header, Description, Footer template.HTML
 	Title                       string
-	// Texts is true if the page shows only messages and no inputs, for example because the login
-	// waits for an emailed link.
-	Texts bool
-	// Wait is the polling interval in milliseconds after which the form submits itself. Zero
+	// MessagesOnly is true if the page shows only messages and no inputs, for example because the
+	// login waits for an emailed link.
+	MessagesOnly bool
+	// PollMillis is the polling interval in milliseconds after which the form submits itself. Zero
 	// disables polling.
-	Wait int
+	PollMillis int
 	// Passkey holds the WebAuthn options, as JSON, that the browser needs to use or register a
 	// passkey.
 	Passkey string
-	// Native is true if only a native app could answer the step. The form then submits itself
+	// NativeOnly is true if only a native app could answer the step. The form then submits itself
 	// immediately to report that the step is unsupported.
-	Native bool
+	NativeOnly bool
 	// Redirect is set if the browser must visit another URL, such as an identity provider, before
 	// the login continues.
 	Redirect *Redirect
@@ -59,47 +60,47 @@ type Redirect struct {
 	Data []Option
 }
 
-// Field is the view model of one form control, which represents a callback or a part of one. As
+// Field is the view model of one form control, which represents a callback or a part of one. Widget
 // selects how the template renders it.
 type Field struct {
-	As          string
-	ID, Name    string
-	Label       string
-	Text        template.HTML
-	Path        template.HTMLAttr // SVG path of a QR code that is Max units wide
-	Value       string
-	Type        string // HTML type attribute of the input
-	Complete    string // HTML autocomplete attribute
-	Mode        string // HTML inputmode attribute
-	Code        bool   // the field takes a one-time code
-	Exact       bool   // turn off auto-capitalization and spell checking, as for a username or email address
-	Required    bool
-	Min, Max    int
-	Rules       []string
-	Faults      []string
-	Live        bool   // the server validates the value while the user types
-	Repeats     string // ID of the password field that this field confirms
-	Options     []Option
-	Links       bool // style the buttons as links
-	Beside      bool // the buttons are secondary actions below the submit button
-	Last        bool // this is the last consent field, which shows the shared Allow and Deny buttons
-	Focus       bool
-	Kind        string // style of a message: "warning", "error", "wait" or empty
-	Checked     bool
-	DefaultLast bool         // the Enter key activates a button other than the first
-	App         template.URL // link that opens the authenticator app on the same device
-	Explained   bool         // the journey supplies its own instructions for the QR code
+	Widget          string
+	ID, Name        string
+	Label           string
+	Text            template.HTML
+	Path            template.HTMLAttr // SVG path of a QR code that is Max units wide
+	Value           string
+	Type            string // HTML type attribute of the input
+	Autocomplete    string // HTML autocomplete attribute
+	InputMode       string // HTML inputmode attribute
+	IsCode          bool   // the field takes a one-time code
+	Verbatim        bool   // turn off auto-capitalization and spell checking, as for a username or email address
+	Required        bool
+	Min, Max        int
+	Rules           []string
+	Errors          []string
+	LiveValidation  bool   // the server validates the value while the user types
+	ConfirmsID      string // ID of the password field that this field confirms
+	Options         []Option
+	AsLinks         bool // style the buttons as links
+	Secondary       bool // the buttons are secondary actions below the submit button
+	IsLastConsent   bool // this is the last consent field, which shows the shared Allow and Deny buttons
+	Focus           bool
+	Kind            string // style of a message: "warning", "error", "wait" or empty
+	Checked         bool
+	DefaultLast     bool         // the Enter key activates a button other than the first
+	AppURL          template.URL // link that opens the authenticator app on the same device
+	HasInstructions bool         // the journey supplies its own instructions for the QR code
 }
 
 // Option is one choice of a drop-down, radio group or set of buttons.
 type Option struct {
-	Value, Label string
-	Image        string
-	Chosen       bool
-	Aside        bool // the button is an alternative action that skips the browser's form validation
+	Value, Label   string
+	Image          string
+	Selected       bool
+	SkipValidation bool // the button is an alternative action that skips the browser's form validation
 }
 
-// Values of Field.As, which select how a field is rendered.
+// Values of Field.Widget, which select how a field is rendered.
 const (
 	AsText            = "text"
 	AsPassword        = "secret"
@@ -140,17 +141,17 @@ type builder struct {
 // earlier step, which are prefilled so that the user need not retype them.
 func New(step *wire.Step, lang *language.Language, previous Answers) Form {
 	b := &builder{
-		Form:       Form{AuthID: string(step.AuthID), Kinds: encodeKinds(step.Callbacks)},
+		Form:       Form{AuthID: string(step.AuthID), CallbackKinds: encodeKinds(step.Callbacks)},
 		step:       step,
 		lang:       lang,
 		stage:      parseStage(step.Stage, lang.Tag),
 		previous:   previous,
 		typeCounts: map[callback.Type]int{},
 	}
-	b.isRetry = previous.HasStep() && previous.kinds == b.Kinds
+	b.isRetry = previous.HasStep() && previous.kinds == b.CallbackKinds
 	b.Header, b.Description, b.Footer = SanitizeHTML(lang.TranslatePrompt(step.Header)), SanitizeHTML(step.Description), SanitizeHTML(b.stage.footer)
 	b.Title = PlainText(b.Header)
-	b.Submit = cmp.Or(b.stage.submitLabel, lang.Continue)
+	b.SubmitLabel = cmp.Or(b.stage.submitLabel, lang.Continue)
 	b.scanCallbacks()
 	for i, c := range step.Callbacks {
 		b.addCallback(i, c)
@@ -182,7 +183,7 @@ func (b *builder) scanCallbacks() {
 		}
 	}
 	if b.stage.submitLabel == "" && hasPassword && !b.collectsProfile && (hasName || len(b.step.Callbacks) == 1) {
-		b.Submit = b.lang.SignIn
+		b.SubmitLabel = b.lang.SignIn
 	}
 }
 
@@ -198,7 +199,7 @@ func (b *builder) addCallback(i int, c callback.Callback) {
 	case callback.Password:
 		b.addPassword(f, c)
 	case callback.TextInput:
-		f.As, f.Value = AsText, cmp.Or(b.previousString(c), outputString(c, "defaultText"), defaultInput(c))
+		f.Widget, f.Value = AsText, cmp.Or(b.previousString(c), outputString(c, "defaultText"), defaultInput(c))
 		if prompt := outputString(c, "prompt"); isOneTimeCodePrompt(prompt) {
 			f = f.asOneTimeCode(prompt)
 		}
@@ -212,10 +213,10 @@ func (b *builder) addCallback(i int, c callback.Callback) {
 	case callback.TextOutput, callback.SuspendedText:
 		b.addMessage(c)
 	case callback.PollingWait:
-		b.Wait, _ = strconv.Atoi(outputString(c, "waitTime"))
-		b.Wait = max(b.Wait, 1)
-		b.addField(Field{As: AsNote, Kind: "wait", Text: SanitizeHTML(b.lang.TranslatePrompt(outputString(c, "message")))})
-		b.Submit = b.lang.Confirmed
+		b.PollMillis, _ = strconv.Atoi(outputString(c, "waitTime"))
+		b.PollMillis = max(b.PollMillis, 1)
+		b.addField(Field{Widget: AsNote, Kind: "wait", Text: SanitizeHTML(b.lang.TranslatePrompt(outputString(c, "message")))})
+		b.SubmitLabel = b.lang.Confirmed
 	case callback.Metadata:
 	case callback.Redirect:
 		b.setRedirect(c)
@@ -236,15 +237,15 @@ func (b *builder) addExtendedCallback(f Field, c callback.Callback) {
 	case "KbaCreateCallback":
 		b.addSecurityQuestion(f, c)
 	case "TermsAndConditionsCallback":
-		f.As, f.Text, f.Value = AsTerms, SanitizeHTML(outputString(c, "terms")), "true"
-		b.Submit = b.lang.Agree
+		f.Widget, f.Text, f.Value = AsTerms, SanitizeHTML(outputString(c, "terms")), "true"
+		b.SubmitLabel = b.lang.Agree
 		b.addField(f)
 	case "ConsentMappingCallback":
 		b.addConsent(f, c)
 	case callback.ProviderChoice:
 		b.addProviderButtons(f, c)
 	case "DeviceProfileCallback":
-		f.As, f.Text, f.Value = AsDeviceProfile, SanitizeHTML(outputString(c, "message")), requestedProfileParts(c)
+		f.Widget, f.Text, f.Value = AsDeviceProfile, SanitizeHTML(outputString(c, "message")), requestedProfileParts(c)
 		b.addField(f)
 	case "LanguageCallback":
 		b.addLanguageSelect(f)
@@ -252,13 +253,13 @@ func (b *builder) addExtendedCallback(f Field, c callback.Callback) {
 		"PingOneProtectEvaluationCallback", callback.Provider, "ReCaptchaCallback", "ReCaptchaEnterpriseCallback", "NameValueOutputCallback":
 		// Only native apps or third-party scripts can answer these callbacks. The form reports them
 		// as unsupported, and the journey has an outcome for that.
-		b.Native = true
+		b.NativeOnly = true
 	default:
 		if f.Label == "" || len(c.Input) == 0 {
 			b.UnsupportedTypes = append(b.UnsupportedTypes, string(c.Type))
 			return
 		}
-		f.As, f.Name = AsText, f.ID+c.Input[0].Name
+		f.Widget, f.Name = AsText, f.ID+c.Input[0].Name
 		b.addField(f)
 	}
 }
@@ -269,25 +270,25 @@ func (b *builder) finish() {
 	hasButtons, answerable, hasNote := false, false, false
 	focus := -1
 	for i, f := range b.Fields {
-		b.HasExplanation = b.HasExplanation || len(f.Faults) > 0 || f.Kind == "warning" || f.Kind == "error"
-		b.Password = b.Password || f.Complete == autocompleteCurrentPassword || f.Complete == autocompleteNewPassword
-		b.Chooses = b.Chooses || f.Complete == autocompleteNewPassword
-		b.HasTextInput = b.HasTextInput || f.As == AsText || f.As == AsPassword
-		switch f.As {
+		b.HasExplanation = b.HasExplanation || len(f.Errors) > 0 || f.Kind == "warning" || f.Kind == "error"
+		b.HasPassword = b.HasPassword || f.Autocomplete == autocompleteCurrentPassword || f.Autocomplete == autocompleteNewPassword
+		b.HasNewPassword = b.HasNewPassword || f.Autocomplete == autocompleteNewPassword
+		b.HasTextInput = b.HasTextInput || f.Widget == AsText || f.Widget == AsPassword
+		switch f.Widget {
 		case AsButtons, AsConsent, AsProviders:
 			hasButtons = true
 		case AsNote:
 			hasNote = true
 			continue
 		case AsText, AsPassword, AsSelect:
-			if focus < 0 && (len(f.Faults) > 0 || f.Value == "") {
+			if focus < 0 && (len(f.Errors) > 0 || f.Value == "") {
 				focus = i
 			}
 		}
 		answerable = true
 	}
 	for i, f := range b.Fields {
-		if len(f.Faults) > 0 && (f.As == AsText || f.As == AsPassword || f.As == AsSelect) {
+		if len(f.Errors) > 0 && (f.Widget == AsText || f.Widget == AsPassword || f.Widget == AsSelect) {
 			focus = i
 			break
 		}
@@ -296,7 +297,7 @@ func (b *builder) finish() {
 		b.Fields[focus].Focus = true
 	}
 	if hasButtons {
-		b.Submit = ""
+		b.SubmitLabel = ""
 	}
 	b.HasExplanation = b.HasExplanation || hasNote && !b.HasTextInput
 	b.choosePrimaryButton()
@@ -304,8 +305,8 @@ func (b *builder) finish() {
 	for _, c := range b.step.Callbacks {
 		suspended = suspended || c.Type == callback.SuspendedText
 	}
-	b.Native = b.Native && !answerable
-	b.Texts = suspended || b.Redirect != nil || !answerable && b.Wait == 0 && len(b.UnsupportedTypes) > 0
+	b.NativeOnly = b.NativeOnly && !answerable
+	b.MessagesOnly = suspended || b.Redirect != nil || !answerable && b.PollMillis == 0 && len(b.UnsupportedTypes) > 0
 }
 
 // choosePrimaryButton makes the first button of each group the default if the form has no text
@@ -313,12 +314,12 @@ func (b *builder) finish() {
 // default is often the one that declines. Other forms keep the callback's default.
 func (b *builder) choosePrimaryButton() {
 	for i, f := range b.Fields {
-		if f.As != AsButtons || b.HasTextInput && !b.Chooses {
+		if f.Widget != AsButtons || b.HasTextInput && !b.HasNewPassword {
 			continue
 		}
 		b.Fields[i].DefaultLast = false
 		for j := range f.Options {
-			f.Options[j].Chosen = j == 0
+			f.Options[j].Selected = j == 0
 		}
 	}
 }
@@ -373,9 +374,9 @@ func isOneTimeCodePrompt(prompt string) bool {
 // asOneTimeCode returns f configured as an empty input for a one-time code, or for a recovery code
 // if the prompt mentions one.
 func (f Field) asOneTimeCode(prompt string) Field {
-	f.As, f.Code, f.Complete, f.Mode, f.Value = AsText, true, "one-time-code", "numeric", ""
+	f.Widget, f.IsCode, f.Autocomplete, f.InputMode, f.Value = AsText, true, "one-time-code", "numeric", ""
 	if hasWordWithPrefix(prompt, []string{"recovery", "backup"}) { // recovery codes contain letters and cannot be autofilled from a message
-		f.Complete, f.Mode, f.Exact = "off", "", true
+		f.Autocomplete, f.InputMode, f.Verbatim = "off", "", true
 	}
 	return f
 }

@@ -105,8 +105,8 @@ func TestPurposes(t *testing.T) {
 		}
 		var got []string
 		for _, f := range New(&step, english(t), Answers{}).Fields {
-			if f.As == AsPassword {
-				got = append(got, f.Complete)
+			if f.Widget == AsPassword {
+				got = append(got, f.Autocomplete)
 			}
 		}
 		if !slices.Equal(got, tc.want) {
@@ -127,7 +127,7 @@ func TestEnter(t *testing.T) {
 		}}}
 		fields := New(&step, english(t), Answers{}).Fields
 		buttons := fields[len(fields)-1]
-		at := slices.IndexFunc(buttons.Options, func(o Option) bool { return o.Chosen })
+		at := slices.IndexFunc(buttons.Options, func(o Option) bool { return o.Selected })
 		if got := buttons.Options[at].Label; !strings.EqualFold(got, tc.want) || buttons.DefaultLast != (at > 0) {
 			t.Errorf("%s: Enter means %s", name, got)
 		}
@@ -152,14 +152,14 @@ func TestQuestionsAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	l := english(t)
-	want := map[string]string{"IDToken2question": l.OtherQuestion, "IDToken3question": l.Choose, "IDToken3answer": l.DescribeRule("REQUIRED", nil)}
+	want := map[string]string{"IDToken2question": l.DuplicateQuestion, "IDToken3question": l.Choose, "IDToken3answer": l.DescribeRule("REQUIRED", nil)}
 	f := New(&step, l, given)
 	for _, field := range f.Fields {
-		if got := strings.Join(field.Faults, " "); got != want[field.ID] {
+		if got := strings.Join(field.Errors, " "); got != want[field.ID] {
 			t.Errorf("%s: %q, want %q", field.ID, got, want[field.ID])
 		}
 	}
-	if f.Fields[2].Value != "Rex" || !f.Fields[0].Options[1].Chosen || f.Fields[4].Value != "pet" || !f.HasExplanation {
+	if f.Fields[2].Value != "Rex" || !f.Fields[0].Options[1].Selected || f.Fields[4].Value != "pet" || !f.HasExplanation {
 		t.Errorf("what was given is not kept: %+v", f.Fields)
 	}
 }

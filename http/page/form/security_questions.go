@@ -15,7 +15,7 @@ func (b *builder) addSecurityQuestion(f Field, c callback.Callback) {
 	n := b.typeCounts[c.Type]
 	chosen, answer := b.previousQuestionAndAnswer(n)
 	questionField := f
-	questionField.As, questionField.ID, questionField.Name = AsSelect, f.ID+"question", f.ID+"question"
+	questionField.Widget, questionField.ID, questionField.Name = AsSelect, f.ID+"question", f.ID+"question"
 	questionField.Label = b.lang.TranslatePrompt(questionField.Label)
 	if questionField.Label == "" {
 		questionField.Label = b.lang.Question
@@ -24,31 +24,31 @@ func (b *builder) addSecurityQuestion(f Field, c callback.Callback) {
 	for i, question := range stringList(c.Out("predefinedQuestions")) {
 		isChosen := question == chosen
 		listed = listed || isChosen
-		questionField.Options = append(questionField.Options, Option{Value: question, Label: question, Chosen: isChosen || !b.isRetry && i == n})
+		questionField.Options = append(questionField.Options, Option{Value: question, Label: question, Selected: isChosen || !b.isRetry && i == n})
 	}
 	allowCustom, specified := c.Out("allowUserDefinedQuestions").(bool)
 	allowCustom = allowCustom || !specified
 	if allowCustom {
 		for i := range questionField.Options {
-			questionField.Options[i].Chosen = questionField.Options[i].Value == chosen
+			questionField.Options[i].Selected = questionField.Options[i].Value == chosen
 		}
-		questionField.Options = append([]Option{{Label: b.lang.Choose, Chosen: !listed}}, questionField.Options...)
+		questionField.Options = append([]Option{{Label: b.lang.Choose, Selected: !listed}}, questionField.Options...)
 	}
-	answerField := Field{As: AsText, ID: f.ID + "answer", Name: f.ID + "answer", Label: b.lang.Answer, Value: answer, Required: true, Complete: "off"}
+	answerField := Field{Widget: AsText, ID: f.ID + "answer", Name: f.ID + "answer", Label: b.lang.Answer, Value: answer, Required: true, Autocomplete: "off"}
 	if b.isRetry {
 		switch {
 		case normalizeForComparison(chosen) == "":
-			questionField.Faults = []string{b.lang.Choose}
+			questionField.Errors = []string{b.lang.Choose}
 		case slices.ContainsFunc(b.previousQuestionsBefore(n), func(other string) bool { return normalizeForComparison(other) == normalizeForComparison(chosen) }):
-			questionField.Faults = []string{b.lang.OtherQuestion}
+			questionField.Errors = []string{b.lang.DuplicateQuestion}
 		}
 		if normalizeForComparison(answer) == "" {
-			answerField.Faults = []string{b.lang.DescribeRule("REQUIRED", nil)}
+			answerField.Errors = []string{b.lang.DescribeRule("REQUIRED", nil)}
 		}
 	}
 	b.addField(questionField)
 	if allowCustom {
-		customField := Field{As: AsText, ID: f.ID + customQuestionSuffix, Name: f.ID + customQuestionSuffix, Label: b.lang.OwnQuestion}
+		customField := Field{Widget: AsText, ID: f.ID + customQuestionSuffix, Name: f.ID + customQuestionSuffix, Label: b.lang.CustomQuestion}
 		if !listed {
 			customField.Value = chosen
 		}

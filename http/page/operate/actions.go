@@ -63,7 +63,7 @@ func (v *view) runAction(realmName realm.Name, user userDetails) int {
 	case "password":
 		var password string
 		if password, resp = v.resetPassword(realmName, user); resp.Status == http.StatusOK {
-			v.Main, v.Title, v.Password = "password", "Temporary password for "+user.Name, &temporaryPassword{password, user.URL()}
+			v.Template, v.Title, v.Password = "password", "Temporary password for "+user.Name, &temporaryPassword{password, user.URL()}
 			return http.StatusOK
 		}
 	default:

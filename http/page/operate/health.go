@@ -23,7 +23,7 @@ const (
 type healthSummary struct {
 	Level healthLevel
 	Title string   // the most important finding
-	Also  []string // further warnings and notes
+	Notes []string // further warnings and notes
 }
 
 // healthInput holds the data from which assessHealth computes the cluster's health.
@@ -56,7 +56,7 @@ func assessHealth(input healthInput) healthSummary {
 	case aliveCount > 1:
 		s.Title += fmt.Sprintf(" All %d members are up.", aliveCount)
 	}
-	s.Also = slices.Concat(s.Also, mixedReleaseNotes(input.Members))
+	s.Notes = slices.Concat(s.Notes, mixedReleaseNotes(input.Members))
 	return s
 }
 

@@ -52,7 +52,7 @@ func TestJudge(t *testing.T) {
 		{"few fail", healthInput{Minutes: slices.Repeat([]logbook.Minute{{Failed: 1}}, 59)}, healthSummary{levelOK, "Logins work.", nil}},
 	} {
 		tc.k.Now = now
-		if got := assessHealth(tc.k); got.Level != tc.want.Level || got.Title != tc.want.Title || !slices.Equal(got.Also, tc.want.Also) {
+		if got := assessHealth(tc.k); got.Level != tc.want.Level || got.Title != tc.want.Title || !slices.Equal(got.Notes, tc.want.Notes) {
 			t.Errorf("%s:\n got %+v\nwant %+v", tc.name, got, tc.want)
 		}
 	}

@@ -18,13 +18,13 @@ import (
 type overview struct {
 	healthSummary
 
-	Members  []memberRow
-	Enough   string // sentence that states the number of voters and the quorum
-	Figures  logbook.Figures
-	Share    string // sentence that states how many of the last hour's logins failed
-	Reasons  []failureReason
-	Journeys []logbook.Count
-	Failures []logbook.Login
+	Members        []memberRow
+	QuorumSummary  string // sentence that states the number of voters and the quorum
+	Figures        logbook.Figures
+	FailureSummary string // sentence that states how many of the last hour's logins failed
+	Reasons        []failureReason
+	Journeys       []logbook.Count
+	Failures       []logbook.Login
 }
 
 // failureReason is one row in the table of reasons for failed logins.
@@ -48,19 +48,19 @@ func (v *view) showOverview() int {
 	input := healthInput{Now: v.r.Now}
 	var wg sync.WaitGroup
 	wg.Go(func() { input.NotReadyReason = v.notReadyReason() })
-	if v.Everything() {
+	if v.SeesCluster() {
 		wg.Go(func() { input.Members = fetchList[wire.ClusterMember](v.viewer, "global-config/sojourn/members", nil) })
 	}
-	wg.Go(func() { v.getJSON(realmPath(v.Home(), "realm-config/sojourn/figures"), nil, &o.Figures) })
+	wg.Go(func() { v.getJSON(realmPath(v.HomeRealm(), "realm-config/sojourn/figures"), nil, &o.Figures) })
 	wg.Go(func() {
 		q := logbook.Query{Failed: true, Limit: maxFailures}
-		o.Failures = fetchList[logbook.Login](v.viewer, realmPath(v.Home(), "realm-config/sojourn/logins"), q.Values())
+		o.Failures = fetchList[logbook.Login](v.viewer, realmPath(v.HomeRealm(), "realm-config/sojourn/logins"), q.Values())
 	})
 	wg.Wait()
 	input.Minutes = o.completeMinutes()
 	o.healthSummary = assessHealth(input)
 	o.summarize(input.Members)
-	v.Main, v.Title, v.Live, v.Overview = "overview", o.Title, true, o
+	v.Template, v.Title, v.AutoRefresh, v.Overview = "overview", o.Title, true, o
 	return http.StatusOK
 }
 
@@ -87,12 +87,12 @@ func (o *overview) summarize(members []wire.ClusterMember) {
 		}
 	}
 	if voters > 1 {
-		o.Enough = fmt.Sprintf("%d voting members, quorum is %d", voters, voters/2+1)
+		o.QuorumSummary = fmt.Sprintf("%d voting members, quorum is %d", voters, voters/2+1)
 	}
 	total := o.Figures.Total()
-	o.Share = "None in the last hour"
+	o.FailureSummary = "None in the last hour"
 	if total.Failed > 0 {
-		o.Share = fmt.Sprintf("%s of %s in the last hour", formatNumber(total.Failed), formatNumber(total.Failed+total.Succeeded))
+		o.FailureSummary = fmt.Sprintf("%s of %s in the last hour", formatNumber(total.Failed), formatNumber(total.Failed+total.Succeeded))
 	}
 	for _, count := range o.Figures.Most(maxReasons) {
 		o.Reasons = append(o.Reasons, failureReason{Count: count})
@@ -116,9 +116,9 @@ const (
 	sparklineHeight = 28
 )
 
-// Line returns the points of an SVG polyline that plots the last hour's logins per minute: the
+// Sparkline returns the points of an SVG polyline that plots the last hour's logins per minute: the
 // failed logins if failed is true, and otherwise the successful ones.
-func (o *overview) Line(failed bool) string {
+func (o *overview) Sparkline(failed bool) string {
 	value := func(m logbook.Minute) int {
 		if failed {
 			return m.Failed
@@ -136,25 +136,25 @@ func (o *overview) Line(failed bool) string {
 	return strings.TrimSpace(b.String())
 }
 
-// FailuresOf returns the relative URL of a search for the failed logins of the journey that c
+// FailuresURL returns the relative URL of a search for the failed logins of the journey that c
 // counts.
-func (o *overview) FailuresOf(c logbook.Count) string {
+func (o *overview) FailuresURL(c logbook.Count) string {
 	return "?" + url.Values{paramTree: {c.Name}, paramRealm: {c.Realm}, paramFailed: {"true"}}.Encode()
 }
 
 // memberRow is one row in the overview's table of cluster members.
 type memberRow struct {
-	Name, State, Version, Answers, Journeys string
+	Name, State, Version, Latency, Journeys string
 
-	Since *time.Time // when an unreachable member was last seen
-	Worry string     // problem that needs an operator's attention, such as "disk full"
+	Since   *time.Time // when an unreachable member was last seen
+	Warning string     // problem that needs an operator's attention, such as "disk full"
 }
 
 // newMemberRow formats a cluster member for the overview's table.
 func newMemberRow(m wire.ClusterMember) memberRow {
-	row := memberRow{Name: memberName(m), Version: cmp.Or(m.Release(), "–"), State: "non-voter", Answers: "–", Journeys: "–"}
+	row := memberRow{Name: memberName(m), Version: cmp.Or(m.Release(), "–"), State: "non-voter", Latency: "–", Journeys: "–"}
 	if m.Median != nil {
-		row.Answers = formatMilliseconds(*m.Median)
+		row.Latency = formatMilliseconds(*m.Median)
 	}
 	if m.Waiting != nil {
 		row.Journeys = formatNumber(int(*m.Waiting))
@@ -163,7 +163,7 @@ func newMemberRow(m wire.ClusterMember) memberRow {
 	case m.State == wire.MemberLeft:
 		row.State = "left"
 	case isUnreachable(m):
-		row.State, row.Worry, row.Since = "", "unreachable", m.LastSeen
+		row.State, row.Warning, row.Since = "", "unreachable", m.LastSeen
 	case m.Leader:
 		row.State = "leader"
 	case m.Voter:
@@ -176,9 +176,9 @@ func newMemberRow(m wire.ClusterMember) memberRow {
 	}
 	switch m.Disk {
 	case wire.DiskFull:
-		row.Worry = "disk full"
+		row.Warning = "disk full"
 	case wire.DiskLow:
-		row.Worry = "disk nearly full"
+		row.Warning = "disk nearly full"
 	}
 	return row
 }

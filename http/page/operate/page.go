@@ -86,22 +86,22 @@ func cspHash(content []byte) string {
 type view struct {
 	*viewer
 
-	random io.Reader
-	Style  template.CSS
-	Script template.JS
-	Host   string
-	Main   string // name of the template that renders the page's content
-	Title  string
-	Sub    string // subtitle below the title
-	Live   bool   // the script refreshes the page periodically
-	Alert  string // error message
-	Done   string // confirmation of a completed help desk action
+	random       io.Reader
+	Style        template.CSS
+	Script       template.JS
+	Host         string
+	Template     string // name of the template that renders the page's content
+	Title        string
+	Subtitle     string // subtitle below the title
+	AutoRefresh  bool   // the script refreshes the page periodically
+	Alert        string // error message
+	Confirmation string // confirmation of a completed help desk action
 
-	Overview *overview
-	Search   *searchResults
-	Login    *logbook.Login
-	Person   *userDetails
-	Password *temporaryPassword
+	Overview    *overview
+	Search      *searchResults
+	Login       *logbook.Login
+	UserDetails *userDetails
+	Password    *temporaryPassword
 }
 
 // refreshHeader marks the requests with which the script refreshes the page. The value refreshIdle
@@ -115,13 +115,13 @@ const (
 // there is no session, and requires a role. err is non-nil if the request's realm could not be
 // resolved.
 func (p *Page) Serve(r *api.Request, err error) {
-	v := &view{viewer: &viewer{r: r, api: p.API}, random: p.Rand, Style: p.style, Script: p.script, Host: r.HTTP.Host, Main: "notice"}
+	v := &view{viewer: &viewer{r: r, api: p.API}, random: p.Rand, Style: p.style, Script: p.script, Host: r.HTTP.Host, Template: "notice"}
 	isPost := false
 	switch r.HTTP.Method {
 	case http.MethodGet, http.MethodHead:
 	case http.MethodPost:
 		if isPost = true; p.csrf.Check(r.HTTP) != nil {
-			v.Title, v.Sub = "This form was sent by another site.", "Nothing was changed. Reload the page and try again."
+			v.Title, v.Subtitle = "This form was sent by another site.", "Nothing was changed. Reload the page and try again."
 			p.render(v, http.StatusForbidden)
 			return
 		}
@@ -148,7 +148,7 @@ func (p *Page) Serve(r *api.Request, err error) {
 		r.Writer.Header().Set("Location", v.signInURL(realmName, v.returnURL(isPost)))
 		r.Writer.WriteHeader(http.StatusFound)
 	case errors.Is(err, errNoRole):
-		v.Title, v.Sub = "This page is for operators and support staff.", "Ask an administrator to assign you a role."
+		v.Title, v.Subtitle = "This page is for operators and support staff.", "Ask an administrator to assign you a role."
 		p.render(v, http.StatusForbidden)
 	case err != nil:
 		v.Title = "This member cannot verify your session, because it cannot reach a quorum. Try another member."
@@ -196,8 +196,8 @@ func (v *viewer) signInURL(realmName, gotoURL string) string {
 	return v.r.Base + "/XUI/?" + query.Encode()
 }
 
-// SignIn returns the URL at which the viewer can log in again after the session expires.
-func (v *view) SignIn() string { return v.signInURL(string(v.Home()), v.returnURL(false)) }
+// SignInURL returns the URL at which the viewer can log in again after the session expires.
+func (v *view) SignInURL() string { return v.signInURL(string(v.HomeRealm()), v.returnURL(false)) }
 
 // redirect writes a 303 redirect to the console page with the given query, and returns that status.
 func (v *view) redirect(query string) int {

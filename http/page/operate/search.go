@@ -15,19 +15,19 @@ import (
 // searchResults is the view model of the search page: the filters and the matching users and
 // logins.
 type searchResults struct {
-	Spans  []timeRangeLink
-	Hidden map[string]string // other search parameters, which the time range form keeps as hidden fields
-	Since  string            // start of the time range, formatted for a datetime-local input
-	Until  string
-	People []userDetails
-	Logins []logbook.Login
+	TimeRanges []timeRangeLink
+	Hidden     map[string]string // other search parameters, which the time range form keeps as hidden fields
+	Since      string            // start of the time range, formatted for a datetime-local input
+	Until      string
+	Users      []userDetails
+	Logins     []logbook.Login
 }
 
 // timeRangeLink is a link that repeats the search for a preset time range, such as "Last hour".
 type timeRangeLink struct {
-	Text, URL string
-	Night     bool // this is the "Last night" link, which the script adjusts to the viewer's time zone
-	Chosen    bool
+	Text, URL   string
+	IsLastNight bool // this is the "Last night" link, which the script adjusts to the viewer's time zone
+	Selected    bool
 }
 
 // Query parameters of the search page.
@@ -64,7 +64,7 @@ func (v *view) showSearch(query url.Values) int {
 		q.Text, q.From, isNetwork = "", network, true
 	}
 	s := &searchResults{Hidden: map[string]string{}}
-	v.Main, v.Search = "search", s
+	v.Template, v.Search = "search", s
 	var err error
 	if q.Since, err = parseTimeParam(query.Get(paramSince), v.r.Now); err == nil {
 		q.Until, err = parseTimeParam(query.Get(paramUntil), v.r.Now)
@@ -73,14 +73,14 @@ func (v *view) showSearch(query url.Values) int {
 		v.Title, v.Alert = "Invalid time range", err.Error()
 		return http.StatusBadRequest
 	}
-	s.Logins = fetchList[logbook.Login](v.viewer, realmPath(v.Home(), "realm-config/sojourn/logins"), q.Values())
-	unavailable := v.Silent()
+	s.Logins = fetchList[logbook.Login](v.viewer, realmPath(v.HomeRealm(), "realm-config/sojourn/logins"), q.Values())
+	unavailable := v.IsIncomplete()
 	if term != "" && !isNetwork {
 		var exactMatches int
-		s.People, exactMatches = v.searchUsers(term, s.Logins)
+		s.Users, exactMatches = v.searchUsers(term, s.Logins)
 		unfiltered := q.Since.IsZero() && q.Until.IsZero() && q.Tree == "" && !q.Failed
 		if exactMatches == 1 && unfiltered && !query.Has(paramAll) {
-			return v.redirect(s.People[0].URL())
+			return v.redirect(s.Users[0].URL())
 		}
 	}
 	if unavailable {
@@ -94,7 +94,7 @@ func (v *view) showSearch(query url.Values) int {
 // showLoginsUnavailable fills v with a notice that the login history cannot be loaded, instead of
 // an empty result, and returns status 503.
 func (v *view) showLoginsUnavailable() int {
-	v.Main, v.Title, v.Sub = "notice", "Logins cannot be loaded right now.", "Try again in a moment."
+	v.Template, v.Title, v.Subtitle = "notice", "Logins cannot be loaded right now.", "Try again in a moment."
 	return http.StatusServiceUnavailable
 }
 
@@ -154,7 +154,7 @@ func (s *searchResults) fillTimeRanges(query url.Values, q logbook.Query, now ti
 		if preset.until != "" {
 			params.Set(paramUntil, preset.until)
 		}
-		s.Spans = append(s.Spans, timeRangeLink{preset.text, "?" + params.Encode(), preset.night, query.Get(paramSince) == preset.since && query.Get(paramUntil) == preset.until})
+		s.TimeRanges = append(s.TimeRanges, timeRangeLink{preset.text, "?" + params.Encode(), preset.night, query.Get(paramSince) == preset.since && query.Get(paramUntil) == preset.until})
 	}
 }
 
@@ -211,7 +211,7 @@ func searchTitle(total int, q logbook.Query, term string) string {
 // whose name is exactly term come first, from the viewer's realm and from every realm in which
 // logins shows that name. exactMatches is their number.
 func (v *view) searchUsers(term string, logins []logbook.Login) (users []userDetails, exactMatches int) {
-	realms := []realm.Name{v.Home()}
+	realms := []realm.Name{v.HomeRealm()}
 	for _, l := range logins {
 		if realmName := realm.Name(l.Realm); strings.EqualFold(l.User, term) && !slices.Contains(realms, realmName) {
 			realms = append(realms, realmName)
@@ -223,7 +223,7 @@ func (v *view) searchUsers(term string, logins []logbook.Login) (users []userDet
 		}
 	}
 	exactMatches = len(users)
-	for _, user := range v.findUsersContaining(v.Home(), term) {
+	for _, user := range v.findUsersContaining(v.HomeRealm(), term) {
 		if !slices.ContainsFunc(users, func(other userDetails) bool { return other.Name == user.Name && other.Realm == user.Realm }) {
 			users = append(users, user)
 		}
@@ -246,8 +246,8 @@ func (v *view) findUsersContaining(realmName realm.Name, term string) []userDeta
 // showLogin fills v with the step-by-step history of the login with the given ID, and returns the
 // HTTP status.
 func (v *view) showLogin(id string) int {
-	found := fetchList[logbook.Login](v.viewer, realmPath(v.Home(), "realm-config/sojourn/logins"), logbook.Query{ID: id, Limit: 1}.Values())
-	if v.Silent() {
+	found := fetchList[logbook.Login](v.viewer, realmPath(v.HomeRealm(), "realm-config/sojourn/logins"), logbook.Query{ID: id, Limit: 1}.Values())
+	if v.IsIncomplete() {
 		return v.showLoginsUnavailable()
 	}
 	if len(found) == 0 {
@@ -255,7 +255,7 @@ func (v *view) showLogin(id string) int {
 		return http.StatusNotFound
 	}
 	l := &found[0]
-	v.Main, v.Login = "login", l
+	v.Template, v.Login = "login", l
 	v.Title = "Somebody"
 	if l.User != "" {
 		v.Title = l.User
@@ -269,12 +269,12 @@ func (v *view) showLogin(id string) int {
 
 // loginTable is the argument of the template that renders a table of logins.
 type loginTable struct {
-	View   *view
-	Names  bool // show the user column, because the logins belong to different users
-	Logins []logbook.Login
+	View      *view
+	ShowUsers bool // show the user column, because the logins belong to different users
+	Logins    []logbook.Login
 }
 
-// Listed returns the template data for a table of logins with a user column. ListedOf does the same
-// without the column, for the logins of one user.
-func (v *view) Listed(logins []logbook.Login) loginTable   { return loginTable{v, true, logins} }
-func (v *view) ListedOf(logins []logbook.Login) loginTable { return loginTable{v, false, logins} }
+// LoginTable returns the template data for a table of logins with a user column. UserLoginTable
+// does the same without the column, for the logins of one user.
+func (v *view) LoginTable(logins []logbook.Login) loginTable     { return loginTable{v, true, logins} }
+func (v *view) UserLoginTable(logins []logbook.Login) loginTable { return loginTable{v, false, logins} }

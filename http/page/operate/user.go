@@ -18,23 +18,23 @@ import (
 // userDetails is the view model of a user's page: the user as the API returns it, plus the user's
 // logins, sessions and devices.
 type userDetails struct {
-	Name     string    `json:"username"`
-	Realm    string    `json:"realm"`
-	Status   []string  `json:"inetUserStatus"`
-	Locked   time.Time `json:"_lockedUntil"`
-	Role     string    `json:"_role"`
-	Reset    []string  `json:"pwdReset"`
-	FullName []string  `json:"cn"`
-	Mail     []string  `json:"mail"`
+	Name        string    `json:"username"`
+	Realm       string    `json:"realm"`
+	Status      []string  `json:"inetUserStatus"`
+	LockedUntil time.Time `json:"_lockedUntil"`
+	Role        string    `json:"_role"`
+	Reset       []string  `json:"pwdReset"`
+	FullName    []string  `json:"cn"`
+	Mail        []string  `json:"mail"`
 	// CodeLocks maps each authenticator that is locked after wrong codes to the end of its lockout.
 	CodeLocks map[string]time.Time `json:"_codeLocks"`
 
-	Logins   []logbook.Login    `json:"-"`
-	Sessions []wire.SessionInfo `json:"-"`
-	More     bool               `json:"-"` // the user has more sessions than are listed
-	Devices  []device           `json:"-"`
-	Help     bool               `json:"-"` // the viewer may perform help desk actions on this user
-	Self     bool               `json:"-"` // this user is the viewer
+	Logins          []logbook.Login    `json:"-"`
+	Sessions        []wire.SessionInfo `json:"-"`
+	HasMoreSessions bool               `json:"-"` // the user has more sessions than are listed
+	Devices         []device           `json:"-"`
+	CanManage       bool               `json:"-"` // the viewer may perform help desk actions on this user
+	IsViewer        bool               `json:"-"` // this user is the viewer
 	// Similar lists users with similar names if the requested user does not exist.
 	Similar []userDetails `json:"-"`
 }
@@ -52,20 +52,20 @@ func (u userDetails) isDisabled() bool {
 	return len(u.Status) > 0 && strings.EqualFold(u.Status[0], "Inactive")
 }
 
-// Barred reports whether the account is disabled or locked out, so that the user cannot log in.
-func (u userDetails) Barred() bool { return u.isDisabled() || !u.Locked.IsZero() }
+// IsBlocked reports whether the account is disabled or locked out, so that the user cannot log in.
+func (u userDetails) IsBlocked() bool { return u.isDisabled() || !u.LockedUntil.IsZero() }
 
 func (u userDetails) mustChangePassword() bool {
 	return len(u.Reset) > 0 && strings.EqualFold(u.Reset[0], "TRUE")
 }
 
-// May returns a phrase that says whether the user can log in and, if not, why. The page's heading
-// shows it after the username.
-func (u userDetails) May() string {
+// LoginStatus returns a phrase that says whether the user can log in and, if not, why. The page's
+// heading shows it after the username.
+func (u userDetails) LoginStatus() string {
 	switch {
 	case u.isDisabled():
 		return "cannot log in: the account is disabled"
-	case !u.Locked.IsZero():
+	case !u.LockedUntil.IsZero():
 		return "cannot log in: the account is locked after wrong passwords"
 	case len(u.CodeLocks) > 0:
 		return "may be unable to log in: an authenticator is locked"
@@ -87,17 +87,17 @@ func (userDetails) DescribeAttempts(authenticator string) string {
 	}[authenticator], "one-time codes")
 }
 
-// Failed returns the user's most recent login if it failed, and otherwise nil. The page shows it
-// because the cause may be something other than the account's state.
-func (u userDetails) Failed() *logbook.Login {
+// LastFailure returns the user's most recent login if it failed, and otherwise nil. The page shows
+// it because the cause may be something other than the account's state.
+func (u userDetails) LastFailure() *logbook.Login {
 	if len(u.Logins) == 0 || u.Logins[0].Reason == "" {
 		return nil
 	}
 	return &u.Logins[0]
 }
 
-// About returns the user's full name and email addresses, separated by commas.
-func (u userDetails) About() string {
+// Description returns the user's full name and email addresses, separated by commas.
+func (u userDetails) Description() string {
 	return strings.Join(slices.DeleteFunc(slices.Concat(u.FullName, u.Mail), func(s string) bool { return s == "" }), ", ")
 }
 
@@ -108,14 +108,14 @@ func userURL(realmName, name string) string {
 	return "?" + url.Values{"user": {name}, "realm": {cmp.Or(realmName, string(realm.Root))}}.Encode()
 }
 
-// PersonOf returns the relative URL of the console page for the user of login l.
-func (v *view) PersonOf(l logbook.Login) string { return userURL(l.Realm, l.User) }
+// UserURL returns the relative URL of the console page for the user of login l.
+func (v *view) UserURL(l logbook.Login) string { return userURL(l.Realm, l.User) }
 
-// Called returns the device's name, or the label of its kind if it has no name.
-func (d device) Called() string { return cmp.Or(d.Device.Called(), d.Sort()) }
+// DisplayName returns the device's name, or the label of its kind if it has no name.
+func (d device) DisplayName() string { return cmp.Or(d.Device.Called(), d.KindLabel()) }
 
-// Sort returns the label of the device's kind, such as "Passkey".
-func (d device) Sort() string {
+// KindLabel returns the label of the device's kind, such as "Passkey".
+func (d device) KindLabel() string {
 	switch d.Kind {
 	case wire.Passkey:
 		return "Passkey"
@@ -147,14 +147,14 @@ func (v *view) fetchUser(realmName realm.Name, name string) (user userDetails, s
 // showUser fills v with the page of the user in query, which explains whether the user can log in.
 // For a POST it first runs the help desk action. It returns the HTTP status.
 func (v *view) showUser(query url.Values, isPost bool) int {
-	realmName, err := realm.Parse(cmp.Or(query.Get("realm"), string(v.Home())))
+	realmName, err := realm.Parse(cmp.Or(query.Get("realm"), string(v.HomeRealm())))
 	if err != nil {
 		v.Title = "The realm does not exist."
 		return http.StatusNotFound
 	}
 	name := query.Get("user")
 	user, status := v.fetchUser(realmName, name)
-	v.Main, v.Person = "person", &user
+	v.Template, v.UserDetails = "person", &user
 	switch status {
 	case http.StatusOK:
 	case http.StatusNotFound:
@@ -162,25 +162,25 @@ func (v *view) showUser(query url.Values, isPost bool) int {
 		v.showUserNotFound(realmName, name)
 		return status
 	case http.StatusForbidden:
-		v.Main, v.Title = "notice", "You can only view users of realm "+string(v.Home())+"."
+		v.Template, v.Title = "notice", "You can only view users of realm "+string(v.HomeRealm())+"."
 		return status
 	default:
-		v.Main, v.Title = "notice", "The user cannot be loaded right now. Try again in a moment."
+		v.Template, v.Title = "notice", "The user cannot be loaded right now. Try again in a moment."
 		return http.StatusServiceUnavailable
 	}
 	principal := session.Principal{Realm: realmName, Username: user.Name}
 	_, authErr := v.r.AuthorizeOnUser(principal, realm.Support)
-	user.Self = api.IsSessionOf(v.session, principal)
-	user.Help = !user.Self && authErr == nil
+	user.IsViewer = api.IsSessionOf(v.session, principal)
+	user.CanManage = !user.IsViewer && authErr == nil
 	switch {
-	case isPost && user.Self:
+	case isPost && user.IsViewer:
 		v.Alert = "Use your account page to change your own account."
 	case isPost:
 		if status := v.runAction(realmName, user); status != 0 {
 			return status
 		}
 	}
-	v.Title, v.Done, v.Live = user.Name+" "+user.May(), actionConfirmations[query.Get("done")], !isPost
+	v.Title, v.Confirmation, v.AutoRefresh = user.Name+" "+user.LoginStatus(), actionConfirmations[query.Get("done")], !isPost
 	user.Logins = v.fetchLogins(realmName, user.Name)
 	v.loadSessions(realmName, &user)
 	for _, kind := range wire.DeviceKinds() {
@@ -198,16 +198,16 @@ func matchAllQuery() url.Values { return url.Values{"_queryFilter": {"true"}} }
 func (v *view) showUserNotFound(realmName realm.Name, name string) {
 	typed := strings.TrimSuffix(name, "…")
 	v.Title = "No user named “" + name + "”"
-	v.Sub = "The name is shown as it was entered. Realm " + string(realmName) + " has no user with this name."
-	v.Person.Similar = v.findUsersContaining(realmName, typed)
+	v.Subtitle = "The name is shown as it was entered. Realm " + string(realmName) + " has no user with this name."
+	v.UserDetails.Similar = v.findUsersContaining(realmName, typed)
 	const prefixLen = 3
-	if letters := []rune(typed); len(v.Person.Similar) == 0 && len(letters) > prefixLen {
-		v.Person.Similar = v.findUsersContaining(realmName, string(letters[:prefixLen]))
-		slices.SortStableFunc(v.Person.Similar, func(a, b userDetails) int {
+	if letters := []rune(typed); len(v.UserDetails.Similar) == 0 && len(letters) > prefixLen {
+		v.UserDetails.Similar = v.findUsersContaining(realmName, string(letters[:prefixLen]))
+		slices.SortStableFunc(v.UserDetails.Similar, func(a, b userDetails) int {
 			return cmp.Compare(commonPrefixLen(b.Name, typed), commonPrefixLen(a.Name, typed))
 		})
 	}
-	v.Person.Logins = v.fetchLogins(realmName, name)
+	v.UserDetails.Logins = v.fetchLogins(realmName, name)
 }
 
 // commonPrefixLen returns the number of leading runes that a and b have in common, ignoring case.
@@ -230,6 +230,6 @@ func (v *view) loadSessions(realmName realm.Name, user *userDetails) {
 	filter = wire.AppendString(append(filter, " and realm eq "...), string(realmName))
 	var page resultPage[wire.SessionInfo]
 	v.getJSON(realmPath(realmName, "sessions"), url.Values{"_queryFilter": {string(filter)}}, &page)
-	user.Sessions, user.More = page.Result, page.Cookie != nil
+	user.Sessions, user.HasMoreSessions = page.Result, page.Cookie != nil
 	slices.SortFunc(user.Sessions, func(a, b wire.SessionInfo) int { return b.LatestAccessTime.Compare(a.LatestAccessTime) })
 }

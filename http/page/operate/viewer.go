@@ -32,7 +32,7 @@ func (v *viewer) authorize(userActive bool) (err error) {
 	if v.session, err = v.r.CallerSession(); err != nil {
 		return err
 	}
-	switch allowed, err := v.r.HasRole(v.session, realm.Reader, v.Home()); {
+	switch allowed, err := v.r.HasRole(v.session, realm.Reader, v.HomeRealm()); {
 	case err != nil:
 		return err
 	case !allowed:
@@ -45,15 +45,15 @@ func (v *viewer) authorize(userActive bool) (err error) {
 	return nil
 }
 
-// Home returns the viewer's realm. The viewer's role applies to that realm and its sub-realms.
-func (v *viewer) Home() realm.Name { return v.session.Principal.Realm }
+// HomeRealm returns the viewer's realm. The viewer's role applies to that realm and its sub-realms.
+func (v *viewer) HomeRealm() realm.Name { return v.session.Principal.Realm }
 
-// Everything reports whether the viewer belongs to the top-level realm and can therefore see the
+// SeesCluster reports whether the viewer belongs to the top-level realm and can therefore see the
 // whole cluster.
-func (v *viewer) Everything() bool { return v.Home() == realm.Root }
+func (v *viewer) SeesCluster() bool { return v.HomeRealm() == realm.Root }
 
-// Who returns the viewer's username.
-func (v *viewer) Who() string { return v.session.Principal.Username }
+// Username returns the viewer's username.
+func (v *viewer) Username() string { return v.session.Principal.Username }
 
 // callAPI calls the REST API in-process with the viewer's credentials. A non-nil body is sent as
 // JSON.
@@ -69,7 +69,7 @@ func (v *viewer) callAPI(method, path string, query url.Values, body any) *api.I
 }
 
 // getJSON fetches path from the REST API, decodes a successful response into dst, and returns the
-// HTTP status. A server error is recorded for Silent.
+// HTTP status. A server error is recorded for IsIncomplete.
 func (v *viewer) getJSON(path string, query url.Values, dst any) int {
 	resp := v.callAPI(http.MethodGet, path, query, nil)
 	if resp.Status >= http.StatusInternalServerError {
@@ -87,12 +87,12 @@ type resultPage[T any] struct {
 	Cookie *string `json:"pagedResultsCookie"`
 }
 
-// Silent reports whether an API call for this page failed with a server error, in which case the
-// displayed data may be incomplete.
-func (v *viewer) Silent() bool { return v.apiFailed.Load() }
+// IsIncomplete reports whether an API call for this page failed with a server error, in which case
+// the displayed data may be incomplete.
+func (v *viewer) IsIncomplete() bool { return v.apiFailed.Load() }
 
 // fetchList returns the first page of results of an API query. The result is empty if the viewer
-// lacks permission or the API fails; v.Silent reports the latter case.
+// lacks permission or the API fails; v.IsIncomplete reports the latter case.
 func fetchList[T any](v *viewer, path string, query url.Values) []T {
 	var page resultPage[T]
 	v.getJSON(path, query, &page)

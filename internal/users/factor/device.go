@@ -165,7 +165,7 @@ func (d Device) StoreChange(user identity.Identity, kind Kind, now time.Time) (i
 	} else {
 		stored[index] = string(value)
 	}
-	return identity.CompareAndSet{Seen: user.Fingerprint(now), At: now, Attributes: map[string][]string{string(kind): stored}}, nil
+	return identity.CompareAndSet{Fingerprint: user.Fingerprint(now), At: now, Attributes: map[string][]string{string(kind): stored}}, nil
 }
 
 // Replaces reports whether d and other are versions of the same device: they have the same UUID or

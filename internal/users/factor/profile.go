@@ -64,5 +64,5 @@ func ReplaceProfiles(user identity.Identity, profiles []Profile, now time.Time) 
 		}
 		values = append(values, string(value))
 	}
-	return identity.CompareAndSet{Seen: user.Fingerprint(now), At: now, Attributes: map[string][]string{string(Profiles): values}}, nil
+	return identity.CompareAndSet{Fingerprint: user.Fingerprint(now), At: now, Attributes: map[string][]string{string(Profiles): values}}, nil
 }

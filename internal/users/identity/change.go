@@ -66,12 +66,12 @@ type SetPassword struct {
 
 // ReplaceHash is a change that stores the hash To only if the stored hash is still From, so it
 // cannot undo a concurrent password change. Imported is stored if Identity.ImportedHash is still
-// zero. Chosen means that To is the hash of a new password that the user chose, which clears a
-// forced password change.
+// zero. IsNewPassword means that To is the hash of a new password that the user chose, which clears
+// a forced password change.
 type ReplaceHash struct {
-	From, To Hash
-	Imported Digest `json:",omitzero"`
-	Chosen   bool   `json:"Chosen,omitempty"`
+	From, To      Hash
+	Imported      Digest `json:",omitzero"`
+	IsNewPassword bool   `json:"Chosen,omitempty"`
 }
 
 // SetAttributes is a change that replaces the named attributes. An empty list removes the
@@ -189,7 +189,7 @@ func (i Identity) withoutResetFlag() Identity {
 
 func (c ReplaceHash) apply(i Identity) Identity {
 	if i.Hash == c.From {
-		if c.Chosen {
+		if c.IsNewPassword {
 			i = i.withoutResetFlag()
 		}
 		i.Hash = c.To
@@ -216,22 +216,22 @@ func (c SetAttributes) apply(i Identity) Identity {
 }
 
 // CompareAndSet is a change that applies only if the identity has not changed since the caller read
-// it (optimistic concurrency). Seen is the Fingerprint that the caller computed at the time At. The
-// store returns realm.ErrConflict unless Matches is true. Empty fields are left unchanged.
+// it (optimistic concurrency). Fingerprint is the result of Identity.Fingerprint at the time At.
+// The store returns realm.ErrConflict unless Matches is true. Empty fields are left unchanged.
 type CompareAndSet struct {
-	Seen       Digest `json:"Seen"`
-	At         time.Time
-	Hash       Hash                `json:",omitempty"`
-	Imported   Digest              `json:",omitzero"` // replaces Identity.ImportedHash unless zero
-	Attributes map[string][]string `json:",omitempty"`
-	Status     Status              `json:",omitempty"`
+	Fingerprint Digest `json:"Seen"`
+	At          time.Time
+	Hash        Hash                `json:",omitempty"`
+	Imported    Digest              `json:",omitzero"` // replaces Identity.ImportedHash unless zero
+	Attributes  map[string][]string `json:",omitempty"`
+	Status      Status              `json:",omitempty"`
 	// Admin, if not nil, grants or removes administrator rights. Older releases ignore this field,
 	// so the caller must check the stored result.
 	Admin *bool `json:",omitempty"`
 }
 
 // Matches reports whether the identity still has the fingerprint that the caller read.
-func (c CompareAndSet) Matches(i Identity) bool { return i.Fingerprint(c.At) == c.Seen }
+func (c CompareAndSet) Matches(i Identity) bool { return i.Fingerprint(c.At) == c.Fingerprint }
 
 func (c CompareAndSet) apply(i Identity) Identity {
 	for _, change := range c.Changes() {

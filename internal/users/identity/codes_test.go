@@ -29,7 +29,7 @@ func TestCodePolicy(t *testing.T) {
 
 // settleWrong reports a wrong guess as this release does: it counts at once.
 func (g *guesser) settleWrong(s *store, p realm.Lockout, run uint64) SettlePermit {
-	c := SettlePermit{Journey: g.journey, Run: run, Verdict: Wrong, Count: &CountFailure{At: noon(), Policy: p}}
+	c := SettlePermit{Journey: g.journey, CheckID: run, Outcome: Wrong, Count: &CountFailure{At: noon(), Policy: p}}
 	s.update(Once{Key: g.key, Change: c})
 	return c
 }

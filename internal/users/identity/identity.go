@@ -119,8 +119,8 @@ const AttributeThing = "thingType"
 // AttributeEmail holds the user's email addresses. Emails go to the first.
 const AttributeEmail = "mail"
 
-// AttributeQuestions holds a user's answers to security questions. Each value is a node.KeptAnswer
-// in JSON.
+// AttributeQuestions holds a user's answers to security questions. Each value is a
+// node.StoredAnswer in JSON.
 const AttributeQuestions = "kbaInfo"
 
 // IsMachine reports whether the account belongs to an agent or an IoT device.

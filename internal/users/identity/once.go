@@ -79,7 +79,7 @@ func (CountLogin) recordResult(Identity) ([]byte, bool)       { return nil, true
 func (CountLogin) replay(current Identity, _ []byte) Identity { return current }
 
 //nolint:unparam // the recordable interface requires both results
-func (c SettlePermit) recordResult(Identity) ([]byte, bool) { return nil, c.Verdict == Wrong }
+func (c SettlePermit) recordResult(Identity) ([]byte, bool) { return nil, c.Outcome == Wrong }
 
 func (SettlePermit) replay(current Identity, _ []byte) Identity { return current }
 

@@ -158,11 +158,12 @@ const maxKnownAddresses = 4
 type ReservePermit struct {
 	Journey Digest
 	Attempt Attempt
-	Run     uint64 `json:"Run"` // unique, nonzero ID of this password check
+	CheckID uint64 `json:"Run"` // unique, nonzero ID of this password check
 	At      time.Time
 	Policy  realm.Lockout
-	// Place is the client address of the guess (see RateLimitKey), or empty if it is unknown.
-	Place string `json:"Place,omitempty"`
+	// ClientAddress is the client address of the guess (see RateLimitKey), or empty if it is
+	// unknown.
+	ClientAddress string `json:"Place,omitempty"`
 }
 
 // ReserveResult is the outcome of a ReservePermit change.
@@ -180,13 +181,14 @@ const (
 // wrong guess is stored under the guess's idempotency key.
 type SettlePermit struct {
 	Journey Digest
-	// Run is the ID of the password check, as given in ReservePermit.
-	Run     uint64      `json:"Run"`
-	Verdict CheckResult `json:"Verdict"`
+	// CheckID is the ID of the password check, as given in ReservePermit.
+	CheckID uint64      `json:"Run"`
+	Outcome CheckResult `json:"Verdict"`
 	// Until is when the permit of a wrong guess expires. It applies only if Count is nil.
 	Until time.Time
-	// Place is the client address that a correct password adds to the user's KnownAddresses.
-	Place string `json:"Place,omitempty"`
+	// ClientAddress is the client address that a correct password adds to the user's
+	// KnownAddresses.
+	ClientAddress string `json:"Place,omitempty"`
 	// Count, if set, records a wrong guess as a failure immediately. A leader that runs release
 	// 0.3.0 ignores it.
 	Count *CountFailure `json:",omitempty"`
@@ -213,7 +215,7 @@ const (
 // before, and the account is not inactive. A temporary lock does not block such guesses; they have
 // a separate limit.
 func (c ReservePermit) isFromKnownAddress(i Identity) bool {
-	return i.Status != Inactive && slices.Contains(i.KnownAddresses, c.Place)
+	return i.Status != Inactive && slices.Contains(i.KnownAddresses, c.ClientAddress)
 }
 
 // apply reserves an attempt for the login. It returns the identity unchanged if the account is
@@ -232,7 +234,7 @@ func (c ReservePermit) apply(i Identity) Identity {
 	}
 	n := permitIndex(permits, c.Journey)
 	switch {
-	case n >= 0 && permits[n].CheckID == c.Run: // this is a retry, and the permit is already granted
+	case n >= 0 && permits[n].CheckID == c.CheckID: // this is a retry, and the permit is already granted
 		return i
 	case n >= 0 && permits[n].Failed && permits[n].CheckID == 0 && c.Attempt.follows(permits[n].Attempt):
 		// The login reuses its failed permit for its next guess, because release 0.3.0 counts one
@@ -245,7 +247,7 @@ func (c ReservePermit) apply(i Identity) Identity {
 		permits = append(permits, Permit{Journey: c.Journey, Checks: 1})
 		n = len(permits) - 1
 	}
-	permits[n].CheckID, permits[n].Attempt, permits[n].FromKnownAddress = c.Run, c.Attempt, fromKnownAddress
+	permits[n].CheckID, permits[n].Attempt, permits[n].FromKnownAddress = c.CheckID, c.Attempt, fromKnownAddress
 	permits[n].Until = maxTime(permits[n].Until, c.At.Add(PermitTTL))
 	i.Permits = permits
 	return i
@@ -260,7 +262,7 @@ func (c ReservePermit) Result(i Identity) ReserveResult {
 		return KnownWrong
 	case i.Locked(c.At) && !c.isFromKnownAddress(i):
 		return PermitRefused
-	case n >= 0 && i.Permits[n].CheckID == c.Run:
+	case n >= 0 && i.Permits[n].CheckID == c.CheckID:
 		return PermitGranted
 	case i.Locked(c.At):
 		return PermitRefused
@@ -279,8 +281,8 @@ func (c ReservePermit) replay(current Identity, _ []byte) Identity {
 // adds the client address to the user's KnownAddresses.
 func (c SettlePermit) apply(i Identity) Identity {
 	n := permitIndex(i.Permits, c.Journey)
-	ownsPermit := n >= 0 && i.Permits[n].CheckID == c.Run // false if the permit has expired or another check has taken it over
-	if c.Verdict == Wrong && c.Count != nil {
+	ownsPermit := n >= 0 && i.Permits[n].CheckID == c.CheckID // false if the permit has expired or another check has taken it over
+	if c.Outcome == Wrong && c.Count != nil {
 		count := *c.Count
 		if ownsPermit {
 			count.Journey = c.Journey
@@ -293,7 +295,7 @@ func (c SettlePermit) apply(i Identity) Identity {
 	permits := slices.Clone(i.Permits)
 	p := &permits[n]
 	p.CheckID = 0
-	switch c.Verdict {
+	switch c.Outcome {
 	case Wrong:
 		p.Failed, p.Until = true, maxTime(p.Until, c.Until)
 	case Correct:
@@ -304,9 +306,9 @@ func (c SettlePermit) apply(i Identity) Identity {
 			// factor.
 			i.Failures.Until, i.Failures.Count = time.Time{}, i.Failures.FromKnownAddresses
 		}
-		if c.Place != "" && (len(i.KnownAddresses) == 0 || i.KnownAddresses[0] != c.Place) {
-			others := slices.DeleteFunc(slices.Clone(i.KnownAddresses), func(address string) bool { return address == c.Place })
-			i.KnownAddresses = append([]string{c.Place}, others[:min(len(others), maxKnownAddresses-1)]...)
+		if c.ClientAddress != "" && (len(i.KnownAddresses) == 0 || i.KnownAddresses[0] != c.ClientAddress) {
+			others := slices.DeleteFunc(slices.Clone(i.KnownAddresses), func(address string) bool { return address == c.ClientAddress })
+			i.KnownAddresses = append([]string{c.ClientAddress}, others[:min(len(others), maxKnownAddresses-1)]...)
 		}
 	case NotChecked:
 		if !p.Failed { // a failed permit was reused without incrementing Checks

@@ -44,12 +44,12 @@ type guesser struct {
 }
 
 func (g *guesser) reserve(s *store, p realm.Lockout, run uint64, at time.Time) ReserveResult {
-	c := ReservePermit{Journey: g.journey, Attempt: g.attempt, Run: run, At: at, Policy: p}
+	c := ReservePermit{Journey: g.journey, Attempt: g.attempt, CheckID: run, At: at, Policy: p}
 	return c.Result(s.update(Once{Key: g.key, Change: c}))
 }
 
 func (g *guesser) settle(s *store, run uint64, verdict CheckResult) {
-	s.update(Once{Key: g.key, Change: SettlePermit{Journey: g.journey, Run: run, Verdict: verdict, Until: noon().Add(time.Hour)}})
+	s.update(Once{Key: g.key, Change: SettlePermit{Journey: g.journey, CheckID: run, Outcome: verdict, Until: noon().Add(time.Hour)}})
 }
 
 func (g *guesser) fail(s *store, p realm.Lockout, at time.Time) {
@@ -294,7 +294,7 @@ func TestPermits(t *testing.T) {
 // holds nobody up.
 func TestALowerLimit(t *testing.T) {
 	i := Identity{Failures: Failures{Count: 3, Since: noon()}}
-	c := ReservePermit{Journey: Digest{1}, Run: 1, At: noon(), Policy: realm.Lockout{Enabled: true, Failures: 2}}
+	c := ReservePermit{Journey: Digest{1}, CheckID: 1, At: noon(), Policy: realm.Lockout{Enabled: true, Failures: 2}}
 	if p := c.Result(Apply(i, c)); p != PermitGranted {
 		t.Errorf("permission %d", p)
 	}
@@ -312,10 +312,10 @@ func TestOthersLockNobodyOut(t *testing.T) {
 			s.now.Admin = true
 			try := func(place string, verdict CheckResult) ReserveResult {
 				n++
-				c := ReservePermit{Journey: Digest{n}, Run: uint64(n), At: noon(), Policy: policy, Place: place}
+				c := ReservePermit{Journey: Digest{n}, CheckID: uint64(n), At: noon(), Policy: policy, ClientAddress: place}
 				p := c.Result(s.update(Once{Key: Digest{n}, Change: c}))
 				if p == PermitGranted {
-					s.update(Once{Key: Digest{n}, Change: SettlePermit{Journey: Digest{n}, Run: uint64(n), Verdict: verdict, Until: noon().Add(time.Hour), Place: place}})
+					s.update(Once{Key: Digest{n}, Change: SettlePermit{Journey: Digest{n}, CheckID: uint64(n), Outcome: verdict, Until: noon().Add(time.Hour), ClientAddress: place}})
 				}
 				if p == PermitGranted && verdict == Correct {
 					s.update(ClearFailures{})

@@ -100,7 +100,7 @@ func TestAttributeOptions(t *testing.T) {
 	for user, change := range map[string]func(identity.Identity) identity.Change{
 		"demo": func(identity.Identity) identity.Change { return identity.SetAttributes{Attributes: next} },
 		"scarter": func(who identity.Identity) identity.Change {
-			return identity.CompareAndSet{Seen: who.Fingerprint(now), At: now, Attributes: next}
+			return identity.CompareAndSet{Fingerprint: who.Fingerprint(now), At: now, Attributes: next}
 		},
 	} {
 		s.addAttributes(user, map[string]string{oath: device, oath + ";lang-en": `{"uuid":"2"}`, "mail;lang-en": "other@example.com"})

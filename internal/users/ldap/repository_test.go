@@ -232,7 +232,7 @@ func TestUpdate(t *testing.T) {
 		for i := range 8 {
 			all.Go(func() {
 				_, err := d.Update(t.Context(), realm.Root, "demo", identity.CompareAndSet{
-					Seen: seen.Fingerprint(now), At: now, Attributes: map[string][]string{"telephoneNumber": {"+1 556", fmt.Sprint("+1 60", i)}},
+					Fingerprint: seen.Fingerprint(now), At: now, Attributes: map[string][]string{"telephoneNumber": {"+1 556", fmt.Sprint("+1 60", i)}},
 				})
 				if err == nil {
 					first.Add(1)

@@ -49,7 +49,7 @@ func TestTemporaryPassword(t *testing.T) {
 			t.Fatal(err)
 		}
 		now := time.Now()
-		first := identity.CompareAndSet{Seen: seen.Fingerprint(now), At: now, Attributes: mark.Attributes}
+		first := identity.CompareAndSet{Fingerprint: seen.Fingerprint(now), At: now, Attributes: mark.Attributes}
 		if _, err := d.Update(t.Context(), realm.Root, "scarter", first); err != nil {
 			t.Fatalf("marked first: %v", err)
 		}

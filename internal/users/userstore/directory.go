@@ -113,7 +113,7 @@ func (d Directory) Update(ctx context.Context, r realm.Name, name string, c iden
 		if change.Attributes, err = d.storeUnverifiedEmail(ctx, r, name, change.Attributes); err != nil {
 			return identity.Identity{}, err
 		}
-		change.Seen = entry.Fingerprint(change.At)
+		change.Fingerprint = entry.Fingerprint(change.At)
 		c = change
 	}
 	user, err := d.LDAP.Update(ctx, r, name, c)
@@ -130,7 +130,7 @@ func (d Directory) moveMarker(ctx context.Context, r realm.Name, name string, to
 		}
 		next, now := record.Revocation().Next(to.Logins, to.By, to.Tokens.Before(to.Logins)), time.Now()
 		attributes := map[string][]string{identity.AttributeRevocation: next.Values()}
-		_, err = d.Local.updateAuxiliary(ctx, ldapUserKey(r, name), identity.CompareAndSet{Seen: record.Fingerprint(now), At: now, Attributes: attributes})
+		_, err = d.Local.updateAuxiliary(ctx, ldapUserKey(r, name), identity.CompareAndSet{Fingerprint: record.Fingerprint(now), At: now, Attributes: attributes})
 		if !errors.Is(err, realm.ErrConflict) {
 			return err
 		}

@@ -64,7 +64,7 @@ func (pc permitCheck) queueKey() string { return string(pc.realm) + "\x00" + ide
 
 // settleChange returns the change that records the result of the check in the user's permit.
 func (pc permitCheck) settleChange(result identity.CheckResult) identity.SettlePermit {
-	settle := identity.SettlePermit{Journey: pc.guess.Journey, Run: pc.id, Verdict: result, Until: pc.guess.Until, Place: pc.guess.ClientAddress}
+	settle := identity.SettlePermit{Journey: pc.guess.Journey, CheckID: pc.id, Outcome: result, Until: pc.guess.Until, ClientAddress: pc.guess.ClientAddress}
 	if result == identity.Wrong {
 		settle.Count = &identity.CountFailure{At: time.Now(), Policy: pc.guess.Policy}
 	}
@@ -134,7 +134,7 @@ func (g *lockoutGate) tryReserve(ctx context.Context, pc *permitCheck) (identity
 	pc.id = binary.BigEndian.Uint64(random[:]) | 1
 	at := time.Now()
 	pc.deadline = at.Add(identity.PermitTTL)
-	reserve := identity.ReservePermit{Journey: pc.guess.Journey, Attempt: pc.guess.Attempt, Run: pc.id, At: at, Policy: pc.guess.Policy, Place: pc.guess.ClientAddress}
+	reserve := identity.ReservePermit{Journey: pc.guess.Journey, Attempt: pc.guess.Attempt, CheckID: pc.id, At: at, Policy: pc.guess.Policy, ClientAddress: pc.guess.ClientAddress}
 	current, err := g.users.UpdateIdentity(ctx, pc.realm, pc.user, identity.Once{Key: pc.guess.Key, Until: pc.guess.Until, Change: reserve})
 	if unavailableErr, ok := errors.AsType[*unavailable.Error](err); ok && unavailableErr.Unknown {
 		g.settleAsync(ctx, *pc, identity.NotChecked) // the failed write may still have reserved a permit, so release it

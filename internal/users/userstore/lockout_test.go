@@ -160,7 +160,7 @@ func TestAGuessWaitsForItsRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGuessers(t, 1)
 		policy := limited(1)
-		hold := identity.ReservePermit{Journey: identity.Digest{9}, Run: 9, At: time.Now(), Policy: policy}
+		hold := identity.ReservePermit{Journey: identity.Digest{9}, CheckID: 9, At: time.Now(), Policy: policy}
 		if _, err := g.store.UpdateIdentity(t.Context(), "/", "demo", hold); err != nil {
 			t.Fatal(err)
 		}
@@ -185,7 +185,7 @@ func TestAGuessWaitsForItsRequest(t *testing.T) {
 			}
 		})
 		synctest.Wait()
-		settle := identity.SettlePermit{Journey: identity.Digest{9}, Run: 9, Verdict: identity.Correct}
+		settle := identity.SettlePermit{Journey: identity.Digest{9}, CheckID: 9, Outcome: identity.Correct}
 		if _, err := g.store.UpdateIdentity(t.Context(), "/", "demo", settle); err != nil {
 			t.Fatal(err)
 		}
@@ -199,8 +199,8 @@ func TestAGuessDoesNotWaitForPeople(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGuessers(t, 1)
 		policy := limited(1)
-		hold := identity.ReservePermit{Journey: identity.Digest{9}, Run: 9, At: time.Now(), Policy: policy}
-		for _, c := range []identity.Change{hold, identity.SettlePermit{Journey: identity.Digest{9}, Run: 9, Verdict: identity.Wrong, Until: time.Now().Add(time.Hour)}} {
+		hold := identity.ReservePermit{Journey: identity.Digest{9}, CheckID: 9, At: time.Now(), Policy: policy}
+		for _, c := range []identity.Change{hold, identity.SettlePermit{Journey: identity.Digest{9}, CheckID: 9, Outcome: identity.Wrong, Until: time.Now().Add(time.Hour)}} {
 			if _, err := g.store.UpdateIdentity(t.Context(), "/", "demo", c); err != nil {
 				t.Fatal(err)
 			}
