@@ -41,6 +41,9 @@ const (
 
 	flagStandby     = 1 << 5
 	flagClockSkewed = 1 << 6
+	// flagStarted cancels flagStarting. A standby member or one with a skewed clock sets both, so
+	// that 0.3.0 members, which know only flagStarting, assign it no keys either.
+	flagStarted = 1 << 7
 )
 
 // metadata is what a member gossips about itself: its placement.Member plus fields that only this
@@ -66,7 +69,7 @@ var errMetadata = errors.New("invalid member metadata")
 //
 //   - the format version (1 byte)
 //   - flags (bit 0 draining, bit 1 leaving, bit 2 starting, bits 3 and 4 disk level, bit 5
-//     standby, bit 6 clock skewed)
+//     standby, bit 6 clock skewed, bit 7 started)
 //   - the oldest and newest protocol versions (2 bytes each)
 //   - the expected cluster size (1 byte)
 //   - the cluster ID (16 bytes)
@@ -87,6 +90,8 @@ func (md metadata) encode() ([]byte, error) {
 	}
 	if m.Starting {
 		flags |= flagStarting
+	} else if !m.MayRunLogins() {
+		flags |= flagStarting | flagStarted
 	}
 	if m.Standby {
 		flags |= flagStandby
@@ -143,7 +148,7 @@ func decodeMetadata(id string, b []byte) (metadata, error) {
 		member: placement.Member{
 			ID:          placement.MemberID(id),
 			Draining:    b[1]&flagDraining != 0,
-			Starting:    b[1]&flagStarting != 0,
+			Starting:    b[1]&(flagStarting|flagStarted) == flagStarting,
 			Standby:     b[1]&flagStandby != 0,
 			ClockSkewed: b[1]&flagClockSkewed != 0,
 			Disk:        int(b[1] >> diskShift & maxDisk),

@@ -72,6 +72,22 @@ func TestRecordIsNeverTooLong(t *testing.T) {
 	})
 }
 
+// Release 0.3.0 ignores the flags for standby and clock skew, so it must see such members as
+// starting.
+func TestMemberWithoutKeysLooksStartingToOldReleases(t *testing.T) {
+	for _, standby := range []bool{false, true} {
+		want := sample()
+		want.member.Starting, want.member.Standby, want.member.ClockSkewed = false, standby, !standby
+		b, err := want.encode()
+		if err != nil || b[1]&flagStarting == 0 {
+			t.Fatalf("encoded %x, %v; want the starting flag", b, err)
+		}
+		if got, err := decodeMetadata(string(want.member.ID), b); err != nil || got != want {
+			t.Errorf("decoded %+v, %v\nwant %+v", got, err, want)
+		}
+	}
+}
+
 // A server with the longest name, address and zone that the configuration allows can gossip.
 func TestLongestServerMetadataFits(t *testing.T) {
 	md := sample()

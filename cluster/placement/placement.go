@@ -38,11 +38,13 @@ type Member struct {
 	// Disk is the member's disk space level: 0 if there is enough space, 1 if new data is rejected,
 	// and 2 if all writes are rejected.
 	Disk int
-	// Zone is the member's availability zone, or empty if the operator has not set one.
+	// Zone is the member's availability zone. A member without one counts as a zone of its own.
 	Zone string
-	// Standby is true for a member of a standby site for disaster recovery.
+	// Standby is true for a member of a standby site for disaster recovery. It neither owns keys
+	// nor holds replicas.
 	Standby bool
-	// ClockSkewed is true while the member's clock is far from that of the majority.
+	// ClockSkewed is true while the member's clock is far from that of the majority. It then owns
+	// no keys.
 	ClockSkewed bool
 
 	idHash uint64
@@ -52,11 +54,16 @@ type Member struct {
 // shutting down or on standby, and its clock is right.
 func (m *Member) IsActive() bool { return !m.Draining && !m.Starting && !m.Standby && !m.ClockSkewed }
 
+// MayRunLogins reports whether the member may run a login step, if only as a last resort.
+func (m *Member) MayRunLogins() bool { return !m.Standby && !m.ClockSkewed }
+
 // View is an immutable snapshot of the members that one member considers alive. The zero View has
 // no members.
 type View struct {
 	Version uint64
 	members []Member
+	primary []Member // the members that are not on standby
+	zoned   bool     // see usesZones
 }
 
 // NewView returns a view of the given members, which may be in any order.
@@ -68,26 +75,33 @@ func NewView(version uint64, members ...Member) View {
 		sorted[i].idHash = h.Sum64()
 	}
 	slices.SortFunc(sorted, func(a, b Member) int { return cmp.Compare(a.ID, b.ID) })
-	return View{Version: version, members: sorted}
+	primary := slices.DeleteFunc(slices.Clone(sorted), func(m Member) bool { return m.Standby })
+	return View{Version: version, members: sorted, primary: primary, zoned: usesZones(primary)}
 }
 
 // Members returns a copy of the view's members, sorted by ID.
 func (v View) Members() []Member { return slices.Clone(v.members) }
 
+// WithoutStandby returns the view of the members that are not on standby. It does not allocate.
+func (v View) WithoutStandby() View {
+	v.members = v.primary
+	return v
+}
+
 // Len returns the number of members in the view.
 func (v View) Len() int { return len(v.members) }
 
-// Owner returns the member that ranks first for key by rendezvous hashing, or false if the view is
-// empty. It does not allocate.
+// Owner returns the member that ranks first for key by rendezvous hashing, or false if no member
+// may run logins. Zones do not affect the owner. Owner does not allocate.
 func (v View) Owner(key [16]byte) (Member, bool) {
-	if len(v.members) == 0 {
-		return Member{}, false
-	}
-	best := &v.members[0]
-	for i := range v.members {
-		if m := &v.members[i]; m.ranksBefore(best, key) {
+	var best *Member
+	for i := range v.primary {
+		if m := &v.primary[i]; m.MayRunLogins() && (best == nil || m.ranksBefore(best, key)) {
 			best = m
 		}
+	}
+	if best == nil {
+		return Member{}, false
 	}
 	return *best, true
 }
@@ -113,59 +127,108 @@ const ProtocolOAuthGrants = 8
 // authentication methods and check revocation markers.
 const ProtocolAccountSecurity = 9
 
+// ProtocolZones is the first protocol version whose members spread replica sets over zones.
+const ProtocolZones = 9
+
 // AllSupport reports whether every member in the view supports the given protocol version.
 func (v View) AllSupport(protocol int) bool {
 	return !slices.ContainsFunc(v.members, func(m Member) bool { return m.Protocol < protocol })
 }
 
-// Replicas appends to set the IDs of up to n members that should hold replicas of key, in rank
-// order. It allocates only if set lacks capacity.
+// usualSetSize is the largest replica set that needs no allocation.
+const usualSetSize = 8
+
+// Replicas appends to set the IDs of up to n members that should hold replicas of key, the owner
+// first. It allocates only if set lacks capacity.
 //
-// Active members come first. If there are too few, starting members are added, because they can
-// store replicas and a set of one has no redundancy. Draining members are chosen only if all
-// members are draining, so that a replica set does not wait for a member that is about to exit.
+// Each replica comes from a zone that has the fewest so far. With three or more zones, the set
+// survives the loss of any one, even if it must have fewer than n members to do so.
+//
+// Starting members are chosen if active members are too few or cover too few zones, because they
+// can store replicas. Members with a skewed clock are chosen only to fill the set. Draining members
+// are chosen only if all members are draining, so that a replica set does not wait for a member
+// that is about to exit. Standby members are never chosen.
 func (v View) Replicas(set []MemberID, key [16]byte, n int) []MemberID {
-	allDraining := !slices.ContainsFunc(v.members, func(m Member) bool { return !m.Draining })
-	var last *Member
+	allDraining := true
+	for i := range v.primary {
+		allDraining = allDraining && v.primary[i].Draining
+	}
+	chosen := make([]*Member, 0, usualSetSize)
 	for range n {
-		var best *Member
-		for i := range v.members {
-			m := &v.members[i]
-			if m.Draining != allDraining || last != nil && !last.ranksBefore(m, key) { // Skip members that are ineligible or already in the set.
-				continue
-			}
-			if best == nil || m.ranksBefore(best, key) {
-				best = m
-			}
-		}
+		best := v.nextReplica(chosen, key, allDraining)
 		if best == nil {
 			break
 		}
-		set = append(set, best.ID)
-		last = best
+		chosen = append(chosen, best)
+	}
+	if v.zoned {
+		chosen = trimToSurviveZoneLoss(chosen)
+	}
+	for _, m := range chosen {
+		set = append(set, m.ID)
 	}
 	return set
 }
 
+// nextReplica returns the best member to add to the chosen replicas of key, or nil if none is left.
+// It considers either only draining members or only the others.
+func (v View) nextReplica(chosen []*Member, key [16]byte, draining bool) (best *Member) {
+	bestPenalty := 0
+	for i := range v.primary {
+		m := &v.primary[i]
+		if m.Draining != draining || slices.Contains(chosen, m) {
+			continue
+		}
+		penalty := 0
+		if v.zoned {
+			penalty = m.countInZone(chosen)
+		}
+		if m.ClockSkewed {
+			penalty += len(v.primary) // more than any zone's count
+		}
+		if best == nil || penalty < bestPenalty || penalty == bestPenalty && m.ranksBefore(best, key) {
+			best, bestPenalty = m, penalty
+		}
+	}
+	return best
+}
+
 // Member returns the member with the given ID, or false if it is not in the view.
 func (v View) Member(id MemberID) (Member, bool) {
-	i, ok := slices.BinarySearchFunc(v.members, id, func(m Member, id MemberID) int { return cmp.Compare(m.ID, id) })
+	i, ok := v.indexOf(id)
 	if !ok {
 		return Member{}, false
 	}
 	return v.members[i], true
 }
 
-// Rank returns all members in rendezvous hashing order for key: first the owner, then its standbys.
-// Members that are draining or starting come last.
+func (v View) indexOf(id MemberID) (int, bool) {
+	return slices.BinarySearchFunc(v.members, id, func(m Member, id MemberID) int { return cmp.Compare(m.ID, id) })
+}
+
+// Rank returns the members that may run logins, in the order in which to try them for key: first
+// the owner, then its other replicas. Zones alternate, so that a request does not try the members
+// of a failed zone one after another. Members that are draining or starting come last.
 func (v View) Rank(key [16]byte) []Member {
-	ranked := slices.Clone(v.members)
+	ranked, active := make([]Member, 0, len(v.primary)), 0
+	for i := range v.primary {
+		m := &v.primary[i]
+		if m.MayRunLogins() {
+			ranked = append(ranked, *m)
+		}
+		if m.IsActive() {
+			active++
+		}
+	}
 	slices.SortFunc(ranked, func(a, b Member) int {
 		if a.ranksBefore(&b, key) {
 			return -1
 		}
 		return 1
 	})
+	if v.zoned {
+		alternateZones(ranked[:active])
+	}
 	return ranked
 }
 

@@ -1,0 +1,90 @@
+package placement
+
+import "slices"
+
+// minZones is the number of zones that a replica set must span to keep a majority when any one of
+// them fails.
+const minZones = 3
+
+// usesZones reports whether placement among the members takes zones into account. Members before
+// ProtocolZones would undo the choices of the others, so zones apply only after the last upgrade.
+func usesZones(members []Member) bool {
+	return slices.ContainsFunc(members, func(m Member) bool { return m.Zone != "" }) &&
+		!slices.ContainsFunc(members, func(m Member) bool { return m.Protocol < ProtocolZones })
+}
+
+// SharesZone reports whether both members are in the same named zone. A member without a zone is
+// assumed to fail independently of all others.
+func (m *Member) SharesZone(other *Member) bool { return m.Zone != "" && m.Zone == other.Zone }
+
+// countInZone returns the number of members that share a zone with m.
+func (m *Member) countInZone(members []*Member) (n int) {
+	for _, other := range members {
+		if m.SharesZone(other) {
+			n++
+		}
+	}
+	return n
+}
+
+// SurvivesZoneLoss reports whether a majority of the replica set remains in the view after the loss
+// of any one zone. It returns false if the view does not use zones.
+func (v View) SurvivesZoneLoss(set []MemberID) bool {
+	if !v.zoned {
+		return false
+	}
+	present := make([]*Member, 0, usualSetSize)
+	for _, id := range set {
+		if i, ok := v.indexOf(id); ok {
+			present = append(present, &v.members[i])
+		}
+	}
+	return keepsMajority(present, len(set))
+}
+
+// keepsMajority reports whether the members outside any one zone are a majority of setSize.
+func keepsMajority(members []*Member, setSize int) bool {
+	largestZone := 1
+	for _, m := range members {
+		largestZone = max(largestZone, m.countInZone(members))
+	}
+	return 2*(len(members)-largestZone) > setSize
+}
+
+// trimToSurviveZoneLoss returns the longest prefix of set that survives the loss of any zone, or
+// all of set if no prefix does. For example, five members in zones of three, one and one yield a
+// set of three.
+func trimToSurviveZoneLoss(set []*Member) []*Member {
+	for size := len(set); size >= minZones; size-- {
+		if keepsMajority(set[:size], size) {
+			return set[:size]
+		}
+	}
+	return set
+}
+
+// alternateZones reorders ranked members so that the best member of every zone comes first, then
+// the second best of every zone, and so on.
+func alternateZones(ranked []Member) {
+	type entry struct {
+		member Member
+		turn   int // the number of better members in the same zone
+	}
+	entries := make([]entry, len(ranked))
+	for i := range ranked {
+		entries[i].member = ranked[i]
+		for k := range i {
+			if ranked[i].SharesZone(&ranked[k]) {
+				entries[i].turn++
+			}
+		}
+	}
+	for turn, next := 0, 0; next < len(ranked); turn++ {
+		for i := range entries {
+			if entries[i].turn == turn {
+				ranked[next] = entries[i].member
+				next++
+			}
+		}
+	}
+}
