@@ -36,7 +36,8 @@ type testCluster struct {
 	tokens   *memoryTokens
 	quorum   atomic.Pointer[unavailable.Error] // what Quorum says; nil: there is one
 	version  atomic.Uint64
-	change   func(*Config) // of every member; may be nil
+	change   func(*Config)           // of every member; may be nil
+	describe func(*placement.Member) // adds to each member of a new view; may be nil
 
 	mu sync.Mutex // guards members and dead of them while a test's clients run
 }
@@ -143,6 +144,9 @@ func (c *testCluster) sees(i int, ids ...placement.MemberID) {
 		name, starting := strings.CutSuffix(name, "+")
 		list[k] = placement.Member{
 			ID: placement.MemberID(name), Draining: draining, Starting: starting, Protocol: placement.Protocol,
+		}
+		if c.describe != nil {
+			c.describe(&list[k])
 		}
 	}
 	view := placement.NewView(c.version.Add(1), list...)

@@ -45,11 +45,11 @@ func (rs *Replicas) Drain(ctx context.Context) error {
 	}
 }
 
-// hasDrainTarget reports whether another member, which is neither draining nor starting, can take
-// over this member's logins.
+// hasDrainTarget reports whether another member is active, so that it can take over this
+// member's logins.
 func (rs *Replicas) hasDrainTarget() bool {
 	for _, m := range rs.config.View().Members() {
-		if m.ID != rs.config.Self && !m.Draining && !m.Starting {
+		if m.ID != rs.config.Self && m.IsActive() {
 			return true
 		}
 	}
@@ -60,7 +60,7 @@ func (rs *Replicas) hasDrainTarget() bool {
 // replica. An unreachable member counts as one record, because it may hold some.
 func (rs *Replicas) countReferences(ctx context.Context) int64 {
 	n := rs.repairer.countPending(rs.config.Self)
-	for _, m := range rs.config.View().Members() {
+	for _, m := range rs.config.View().WithoutStandby().Members() {
 		if m.ID == rs.config.Self {
 			continue
 		}

@@ -64,7 +64,7 @@ func (rs *Replicas) LocalLeadership(id journey.ID, replicaCount int, initialSet 
 // IsSoleReplica reports whether this member is the login's only replica, both now and for its next
 // record.
 func (rs *Replicas) IsSoleReplica(l *Leadership) bool {
-	if l.replicaCount > 1 && rs.config.View().Len() > 1 {
+	if l.replicaCount > 1 && rs.config.View().WithoutStandby().Len() > 1 {
 		return false
 	}
 	set := l.initialSet

@@ -175,7 +175,8 @@ func (d *failureDetector) endPing(m placement.MemberID) {
 // AllHealthy reports whether no member is suspected of having failed.
 func (p *Peers) AllHealthy() bool { return !p.detector.anySuspected.Load() }
 
-func (p *Peers) isSuspected(m placement.MemberID) bool {
+// IsSuspected reports whether the member m has recently failed to respond.
+func (p *Peers) IsSuspected(m placement.MemberID) bool {
 	if p.AllHealthy() { // fast path that avoids the lock
 		return false
 	}
@@ -236,15 +237,15 @@ func (p *Peers) CancelIfUnresponsive(ctx context.Context, m placement.Member) (c
 		cancel()
 		return ctx, cancel
 	}
-	wasSuspected := p.isSuspected(m.ID) // an already suspected member is a last resort, so suspicion alone does not cancel the call
+	wasSuspected := p.IsSuspected(m.ID) // an already suspected member is a last resort, so suspicion alone does not cancel the call
 	var check func()
 	check = func() {
 		switch {
 		case ctx.Err() != nil:
-		case p.config.Transport.Silent(m), !wasSuspected && p.isSuspected(m.ID):
+		case p.config.Transport.Silent(m), !wasSuspected && p.IsSuspected(m.ID):
 			cancel()
 		default:
-			p.ping(m)
+			p.pingZone(m)
 			time.AfterFunc(livenessInterval, check)
 		}
 	}
@@ -275,7 +276,7 @@ func (p *Peers) RoutingOrder(view placement.View, id [16]byte) []placement.Membe
 	penalty := make(map[placement.MemberID]int, len(members))
 	for _, m := range members {
 		switch {
-		case p.isSuspected(m.ID):
+		case p.IsSuspected(m.ID):
 			penalty[m.ID] = 2
 		case m.ID == p.config.Self && lacksLease:
 			penalty[m.ID] = 1
@@ -302,9 +303,10 @@ func (p *Peers) CanServeReads() bool {
 	return p.config.CanServeReads == nil || p.config.CanServeReads()
 }
 
-// runningCount returns the number of running members. It also consults the process registry,
-// because gossip drops unreachable members from the view.
+// runningCount returns the number of running members that are not on standby. It also consults the
+// process registry, because gossip drops unreachable members from the view.
 func (p *Peers) runningCount(view placement.View) int {
+	view = view.WithoutStandby()
 	if p.config.Registry == nil {
 		return view.Len()
 	}
@@ -323,11 +325,11 @@ func (p *Peers) LostQuorum(view placement.View) bool {
 		return false
 	}
 	reached := 0
-	for _, m := range view.Members() {
+	for _, m := range view.WithoutStandby().Members() {
 		switch {
 		case m.ID == p.config.Self:
 			reached++
-		case !p.isSuspected(m.ID) && !p.config.Transport.Silent(m):
+		case !p.IsSuspected(m.ID) && !p.config.Transport.Silent(m):
 			reached++
 			p.ping(m)
 		}
@@ -337,6 +339,19 @@ func (p *Peers) LostQuorum(view placement.View) bool {
 
 // pingTimeout is the time within which a healthy member responds to a ping, even under CPU load.
 const pingTimeout = 300 * time.Millisecond
+
+// pingZone pings the member m and the other members of its zone. If the whole zone is silent, they
+// all become suspected together.
+func (p *Peers) pingZone(m placement.Member) {
+	if m.Zone != "" {
+		for _, other := range p.config.View().WithoutStandby().Members() {
+			if other.SharesZone(&m) && other.ID != m.ID && other.ID != p.config.Self {
+				p.ping(other)
+			}
+		}
+	}
+	p.ping(m)
+}
 
 // ping checks in the background that the member m responds, and marks it as suspected if it does
 // not. At most one ping per member is in flight.

@@ -45,7 +45,8 @@ const (
 	maxWatchedLogins = 4096
 )
 
-// repairer runs in the background and gives logins new replicas when members drain or fail.
+// repairer runs in the background and gives logins new replicas when members drain or fail, and
+// when a zone returns.
 type repairer struct {
 	replicas *Replicas
 
@@ -109,7 +110,8 @@ type repairPlanner struct {
 	setBuf   [register.MaxSetSize]placement.MemberID
 }
 
-// statusOf classifies the member m as retired, unreachable, draining or alive.
+// statusOf classifies the member m as retired, unreachable, draining or alive. A member whose
+// clock is skewed counts as unreachable, so that it is replaced if another member is available.
 func (p *repairPlanner) statusOf(m placement.MemberID) register.MemberStatus {
 	if p.replicas.isRetired(m) {
 		return register.Retired
@@ -119,6 +121,8 @@ func (p *repairPlanner) statusOf(m placement.MemberID) register.MemberStatus {
 		return register.Unreachable
 	case member.Draining || m == p.leaving:
 		return register.Draining
+	case !member.MayRunLogins():
+		return register.Unreachable
 	}
 	return register.Alive
 }
@@ -136,6 +140,12 @@ func (p *repairPlanner) targetSet(id journey.ID, rec *register.Record) register.
 		return nil
 	}
 	return p.view.Replicas(p.setBuf[:0], id, n)
+}
+
+// isLopsided reports whether the loss of one zone would cost set its majority, but not target. That
+// happens to logins that were written while a zone was away.
+func (p *repairPlanner) isLopsided(set, target register.ReplicaSet) bool {
+	return p.view.SurvivesZoneLoss(target) && !p.view.SurvivesZoneLoss(set)
 }
 
 // repairRole is this member's role in repairing the replica set of one login.
@@ -158,9 +168,9 @@ func (p *repairPlanner) roleFor(id journey.ID, state LocalState) repairRole {
 	}
 	self, target := p.replicas.config.Self, p.targetSet(id, state.Record)
 	switch {
-	case !register.NeedsRepair(state.Record, p.statusOf, target):
+	case !register.NeedsRepair(state.Record, p.statusOf, target) && !p.isLopsided(state.Record.Replicas, target):
 	case !register.IsQuorum(state.Record, p.mayRespond, p.replicas.isRetired): // too many replicas have exited to commit a repair
-	case register.ShouldRepair(state.Record, self, p.statusOf, target):
+	case register.ChooseRepairer(state.Record, p.statusOf) == self:
 		return roleResponsible
 	case listsReplica(state.Record, self):
 		return roleFallback

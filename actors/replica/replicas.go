@@ -163,14 +163,15 @@ func (rs *Replicas) rankedSet(view placement.View, id journey.ID, replicaCount i
 // InitialSet returns the replica set for a new login, in rendezvous hashing order. A replicaCount
 // of 0 means the default. If too few members are reachable, it adds unreachable ones that have not
 // retired: this member may be on the minority side of a partition, and then only they can
-// continue the login.
+// continue the login. A set that survives the loss of a zone gets no such members, because their
+// zones are unknown.
 func (rs *Replicas) InitialSet(id journey.ID, replicaCount int) register.ReplicaSet {
 	if replicaCount == 0 {
 		replicaCount = rs.config.DefaultReplicas
 	}
 	view := rs.config.View()
 	set := rs.rankedSet(view, id, replicaCount)
-	if len(set) == replicaCount || view.Len() == 1 || rs.config.Registry == nil {
+	if len(set) == replicaCount || view.WithoutStandby().Len() == 1 || rs.config.Registry == nil || view.SurvivesZoneLoss(set) {
 		return set
 	}
 	for _, m := range rs.config.Registry.CachedLive() {

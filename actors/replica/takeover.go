@@ -242,7 +242,7 @@ func (rs *Replicas) candidateMembers(ctx context.Context, viewOnly bool) (member
 	}
 	members = register.ReplicaSet{rs.config.Self}
 	current = slices.Clip(current) // appending must not modify the registry's slice
-	for _, m := range rs.config.View().Members() {
+	for _, m := range rs.config.View().WithoutStandby().Members() {
 		current = append(current, m.ID)
 	}
 	for _, m := range current {

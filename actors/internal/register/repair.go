@@ -5,7 +5,7 @@ import "sojourn/cluster/placement"
 // MemberStatus is the state of a cluster member, as the local member currently sees it.
 type MemberStatus uint8
 
-// The member statuses, from least to most available. chooseRepairer depends on this order.
+// The member statuses, from least to most available. ChooseRepairer depends on this order.
 const (
 	// Unreachable members are missing from the membership view, but may come back.
 	Unreachable MemberStatus = iota
@@ -16,17 +16,6 @@ const (
 	// Alive members are reachable and are not shutting down.
 	Alive
 )
-
-// ShouldRepair reports whether the login with record r needs a new replica set (see NeedsRepair)
-// and the member self is responsible for writing it. target is the set that the login would get if
-// it started now.
-//
-// The responsible member calls BeginChange or, if a change is in progress, commits r and calls
-// SettleChange. Members with different records or views may both act, which is safe and costs one
-// extra round.
-func ShouldRepair(r *Record, self placement.MemberID, statusOf func(placement.MemberID) MemberStatus, target ReplicaSet) bool {
-	return r != nil && !r.IsStub() && chooseRepairer(r, statusOf) == self && needsNewSet(r, statusOf, target)
-}
 
 // NeedsRepair reports whether the login with record r needs a new replica set, regardless of which
 // member should write it. target is the set that the login would get if it started now. Stubs are
@@ -74,10 +63,13 @@ func needsNewSet(r *Record, statusOf func(placement.MemberID) MemberStatus, targ
 	return len(target) > len(r.Replicas)
 }
 
-// chooseRepairer returns the member that should give the record a new replica set: its leader if
+// ChooseRepairer returns the member that should give the record a new replica set: its leader if
 // reachable, otherwise the first alive replica, otherwise the first draining one. It returns "" if
 // none is reachable.
-func chooseRepairer(r *Record, statusOf func(placement.MemberID) MemberStatus) placement.MemberID {
+//
+// That member calls BeginChange or, if a change is in progress, commits r and calls SettleChange.
+// Members with different records or views may both act, which is safe and costs one extra round.
+func ChooseRepairer(r *Record, statusOf func(placement.MemberID) MemberStatus) placement.MemberID {
 	if leader := r.Epoch.Member; statusOf(leader) >= Draining {
 		return leader
 	}

@@ -207,10 +207,10 @@ func TestRepair(t *testing.T) {
 			}
 			r := &Record{Epoch: Epoch{3, "a"}, Seq: 2, Replicas: c.replicas, PrevReplicas: c.prev, Body: []byte("x")}
 			for _, m := range (ReplicaSet{"a", "b", "c", "d", "e"}) {
-				if got, want := ShouldRepair(r, m, standing, c.want), m == c.by; got != want {
+				if got, want := NeedsRepair(r, standing, c.want) && ChooseRepairer(r, standing) == m, m == c.by; got != want {
 					t.Errorf("%s acts: %v, want %v", m, got, want)
 				}
-				if ShouldRepair(r.WithoutBody(), m, standing, c.want) || ShouldRepair(nil, m, standing, c.want) {
+				if NeedsRepair(r.WithoutBody(), standing, c.want) || NeedsRepair(nil, standing, c.want) {
 					t.Errorf("%s acts on a stub, or on nothing", m)
 				}
 			}
