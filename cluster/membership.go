@@ -134,7 +134,6 @@ func Join(ctx context.Context, c Config) (*Membership, error) {
 	}
 
 	m := &Membership{config: c, slow: time.Duration(c.Slow), logs: newLogQueue(c.Log), keyring: keyring, updateLock: make(chan struct{}, 1)}
-	m.attempts.byKey = map[string]*attempt{}
 	m.table = newMemberTable(self, address.String(), m.logs)
 	m.table.addFormerPeers(c.FormerPeers)
 	m.ctx, m.cancel = context.WithCancelCause(context.WithoutCancel(ctx))

@@ -4,9 +4,10 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"maps"
 	"sync"
 	"time"
+
+	"sojourn/internal/cache"
 )
 
 const (
@@ -34,7 +35,7 @@ const (
 // attemptTracker allows one join attempt at a time per key, and counts the results.
 type attemptTracker struct {
 	mu    sync.Mutex
-	byKey map[string]*attempt
+	byKey cache.Map[string, *attempt]
 }
 
 // attempt is the state of the join attempts for one key.
@@ -133,18 +134,15 @@ func (m *Membership) startAttempt(key string, f func()) {
 }
 
 // start marks an attempt for key as running. It returns false if one is already running or the
-// retry delay has not passed. When the tracker is full, it forgets all keys that have no running
+// retry delay has not passed. When the tracker is full, it evicts a key that has no running
 // attempt.
 func (t *attemptTracker) start(key string, now time.Time) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	a := t.byKey[key]
 	if a == nil {
-		if len(t.byKey) >= maxTrackedAddresses {
-			maps.DeleteFunc(t.byKey, func(_ string, a *attempt) bool { return !a.inFlight })
-		}
 		a = &attempt{}
-		t.byKey[key] = a
+		t.byKey.PutEvicting(key, a, maxTrackedAddresses, func(other *attempt) bool { return !other.inFlight })
 	}
 	if a.inFlight || now.Before(a.notBefore) {
 		return false

@@ -12,6 +12,7 @@ import (
 
 	"sojourn/cts/internal/state"
 	"sojourn/cts/record"
+	"sojourn/internal/cache"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
@@ -32,7 +33,7 @@ const (
 // searchIndexes holds this member's in-memory indexes of user attributes.
 type searchIndexes struct {
 	mu    sync.Mutex
-	byKey map[indexKey]*searchIndex
+	byKey cache.Map[indexKey, *searchIndex]
 }
 
 // indexKey identifies an in-memory index by realm and attribute.
@@ -77,18 +78,15 @@ func (x *searchIndexes) clear() {
 }
 
 // getOrCreate returns the in-memory index for key, creating an empty one if necessary. If there are
-// already maxIndexes indexes, it drops all of them first.
+// already maxIndexes indexes, it drops one of them first.
 func (x *searchIndexes) getOrCreate(key indexKey) *searchIndex {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if idx, ok := x.byKey[key]; ok {
 		return idx
 	}
-	if x.byKey == nil || len(x.byKey) == maxIndexes {
-		x.byKey = map[indexKey]*searchIndex{}
-	}
 	idx := &searchIndex{indexKey: key, changed: map[string]struct{}{}, lock: make(chan struct{}, 1), candidates: map[uint64][]string{}}
-	x.byKey[key] = idx
+	x.byKey.Put(key, idx, maxIndexes)
 	return idx
 }
 

@@ -33,7 +33,6 @@ type Sessions struct {
 
 func newSessions(deps storeDeps) *Sessions {
 	s := &Sessions{storeDeps: deps, flushLock: make(chan struct{}, 1)}
-	s.idleExpired.lastAccess = map[session.ID]time.Time{}
 	s.touches.pending, s.touches.inFlight = map[session.ID]time.Time{}, map[session.ID]time.Time{}
 	s.cache = memory.NewSessionCache(sessionCacheSize(deps.config.HotSessions, debug.SetMemoryLimit(-1)), s.touches.add)
 	return s

@@ -10,6 +10,7 @@ import (
 	"sojourn/cts/internal/state"
 	"sojourn/cts/record"
 	"sojourn/cts/session"
+	"sojourn/internal/cache"
 )
 
 const (
@@ -28,12 +29,12 @@ const (
 // valid.
 
 // idleExpiredCache remembers sessions that are confirmed to have reached their idle timeout, to
-// avoid querying the other members again. It is emptied when it is full.
+// avoid querying the other members again.
 type idleExpiredCache struct {
 	mu sync.Mutex
 	// lastAccess maps each idle-expired session to the access time after which no member saw it
 	// used.
-	lastAccess map[session.ID]time.Time
+	lastAccess cache.Map[session.ID, time.Time]
 }
 
 // contains reports whether sess is confirmed to have reached its idle timeout, and its last access
@@ -45,15 +46,11 @@ func (c *idleExpiredCache) contains(sess session.Session) bool {
 	return ok && at.Equal(sess.LastAccess)
 }
 
-// add records that sess has reached its idle timeout on all members. If the cache is full, it is
-// emptied first.
+// add records that sess has reached its idle timeout on all members.
 func (c *idleExpiredCache) add(sess session.Session) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if len(c.lastAccess) >= maxIdleExpired {
-		clear(c.lastAccess)
-	}
-	c.lastAccess[sess.ID] = sess.LastAccess
+	c.lastAccess.Put(sess.ID, sess.LastAccess, maxIdleExpired)
 }
 
 // confirmExpiry asks the other members about a session that looks expired on this member. It

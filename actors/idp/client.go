@@ -16,6 +16,7 @@ import (
 	"github.com/coreos/go-oidc/v3/oidc"
 
 	"sojourn/actors/script"
+	"sojourn/internal/cache"
 	"sojourn/internal/realm"
 )
 
@@ -50,7 +51,7 @@ type Client struct {
 	httpClient *http.Client
 
 	mu            sync.Mutex
-	metadataCache map[providerKey]*metadata
+	metadataCache cache.Map[providerKey, *metadata]
 	inFlight      map[providerKey]int
 }
 
@@ -74,7 +75,7 @@ type metadata struct {
 // redirects.
 func New(c Config) *Client {
 	return &Client{
-		config: c, metadataCache: map[providerKey]*metadata{}, inFlight: map[providerKey]int{},
+		config: c, inFlight: map[providerKey]int{},
 		httpClient: &http.Client{Transport: outboundTransport(c.SendRequest), CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }},
 	}
 }
@@ -136,10 +137,7 @@ func (c *Client) cachedMetadata(ctx context.Context, p *realm.IdentityProvider) 
 	m.keys, m.expires = oidc.NewRemoteKeySet(context.WithoutCancel(ctx), m.JWKSURL), now.Add(metadataTTL)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if len(c.metadataCache) >= maxCachedProviders {
-		clear(c.metadataCache)
-	}
-	c.metadataCache[key] = m
+	c.metadataCache.Put(key, m, maxCachedProviders)
 	return m, nil
 }
 

@@ -12,6 +12,7 @@ import (
 	"sojourn/actors/internal/register"
 	"sojourn/actors/journey"
 	"sojourn/cluster/placement"
+	"sojourn/internal/cache"
 	"sojourn/internal/unavailable"
 )
 
@@ -365,11 +366,10 @@ func (t *table) all() iter.Seq2[journey.ID, LocalState] {
 // memberInterner interns member IDs, so that all decoded records share one string per member.
 type memberInterner struct {
 	internMu sync.RWMutex
-	interned map[string]placement.MemberID
+	interned cache.Map[string, placement.MemberID]
 }
 
-// maxInternedIDs limits the interned member IDs. When the limit is reached, the map is cleared and
-// fills again.
+// maxInternedIDs limits the interned member IDs.
 const maxInternedIDs = 1024
 
 // InternMemberID decodes a member ID, and returns the same string for every occurrence to avoid
@@ -384,9 +384,6 @@ func (in *memberInterner) InternMemberID(encoded []byte) placement.MemberID {
 	id = register.DecodeMemberID(encoded)
 	in.internMu.Lock()
 	defer in.internMu.Unlock()
-	if in.interned == nil || len(in.interned) >= maxInternedIDs {
-		in.interned = map[string]placement.MemberID{}
-	}
-	in.interned[string(encoded)] = id
+	in.interned.Put(string(encoded), id, maxInternedIDs)
 	return id
 }

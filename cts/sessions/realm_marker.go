@@ -9,6 +9,7 @@ import (
 
 	"sojourn/cts/session"
 	"sojourn/cts/token"
+	"sojourn/internal/cache"
 	"sojourn/internal/realm"
 	"sojourn/internal/unavailable"
 )
@@ -26,7 +27,7 @@ type markerCache struct {
 	mu sync.Mutex
 	// recheckAt holds, for each realm, the time at which its marker token must be checked in the
 	// store again.
-	recheckAt map[realm.Name]time.Time
+	recheckAt cache.Map[realm.Name, time.Time]
 	// restores counts how often the store's data has been replaced, so that a check that overlaps a
 	// restore is not cached.
 	restores int
@@ -35,8 +36,8 @@ type markerCache struct {
 const (
 	markerRefreshInterval = 12 * time.Hour
 	markerLifetime        = session.MaxClientSideLifetime + 3*markerRefreshInterval
-	// maxCachedMarkers limits the number of realms in markerCache. A full cache is cleared, and the
-	// markers are read from the store again.
+	// maxCachedMarkers limits the number of realms in markerCache. An evicted realm's marker is
+	// read from the store again.
 	maxCachedMarkers = 10_000
 	// maxMarkerAttempts limits the compare-and-set attempts to write a realm's marker token while
 	// other members are writing it too.
@@ -82,10 +83,7 @@ func (s *Service) ensureRealmMarker(ctx context.Context, r realm.Name) error {
 	if restores != s.markers.restores {
 		return nil // do not cache the result: a restore may have deleted the marker token
 	}
-	if len(s.markers.recheckAt) >= maxCachedMarkers {
-		clear(s.markers.recheckAt)
-	}
-	s.markers.recheckAt[r] = now.Add(markerRefreshInterval)
+	s.markers.recheckAt.Put(r, now.Add(markerRefreshInterval), maxCachedMarkers)
 	return nil
 }
 

@@ -131,7 +131,7 @@ type Config struct {
 type Service struct {
 	config     Config
 	codec      *clientside.Codec
-	tokenCache *tokenCache
+	tokenCache tokenCache
 	markers    markerCache
 
 	serverSideCounts, clientSideCounts lifecycleCounters
@@ -153,7 +153,7 @@ func New(config Config) (*Service, error) {
 		config.Grants = noGrants{}
 	}
 	return &Service{
-		config: config, codec: clientside.New(config.ClientSideKeys, config.Rand), tokenCache: newTokenCache(maxCachedTokens), markers: markerCache{recheckAt: map[realm.Name]time.Time{}},
+		config: config, codec: clientside.New(config.ClientSideKeys, config.Rand),
 	}, nil
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"sojourn/cts/clientside"
 	"sojourn/cts/session"
+	"sojourn/internal/cache"
 )
 
 // maxCachedTokens limits the size of the token cache. Each entry takes about a kilobyte.
@@ -16,10 +17,8 @@ const maxCachedTokens = 10_000
 // expiry and revocation. An entry is ignored once the key set changes, because the token's key may
 // have been revoked.
 type tokenCache struct {
-	capacity int
-
 	mu      sync.RWMutex
-	entries map[tokenHash]cachedSession
+	entries cache.Map[tokenHash, cachedSession]
 }
 
 type tokenHash [sha256.Size]byte
@@ -27,10 +26,6 @@ type tokenHash [sha256.Size]byte
 type cachedSession struct {
 	keys *clientside.Keys
 	session.Session
-}
-
-func newTokenCache(capacity int) *tokenCache {
-	return &tokenCache{capacity: capacity, entries: map[tokenHash]cachedSession{}}
 }
 
 // hashToken returns the SHA-256 hash of jwt without allocating. jwt must not be longer than
@@ -54,11 +49,5 @@ func (c *tokenCache) get(hash tokenHash, keys *clientside.Keys) (session.Session
 func (c *tokenCache) put(hash tokenHash, keys *clientside.Keys, sess session.Session) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if _, exists := c.entries[hash]; !exists && len(c.entries) >= c.capacity {
-		for other := range c.entries { // random eviction: map iteration order is unspecified
-			delete(c.entries, other)
-			break
-		}
-	}
-	c.entries[hash] = cachedSession{keys, sess}
+	c.entries.Put(hash, cachedSession{keys, sess}, maxCachedTokens)
 }

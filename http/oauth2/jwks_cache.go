@@ -15,6 +15,7 @@ import (
 	"github.com/go-jose/go-jose/v4"
 
 	"sojourn/actors/script"
+	"sojourn/internal/cache"
 	"sojourn/internal/realm"
 	"sojourn/internal/unavailable"
 )
@@ -25,11 +26,11 @@ type jwksCache struct {
 	call func(context.Context, script.Request) (script.Response, error) // Config.Call, which makes the HTTP requests
 
 	mu      sync.Mutex
-	entries map[string]*jwksEntry // keyed by JWKS URI
+	entries cache.Map[string, *jwksEntry] // keyed by JWKS URI
 }
 
 func newJWKSCache(call func(context.Context, script.Request) (script.Response, error)) *jwksCache {
-	return &jwksCache{call: call, entries: map[string]*jwksEntry{}}
+	return &jwksCache{call: call}
 }
 
 // jwksEntry holds the cached keys of one JWKS URI. The channel lock is a mutex that guards the
@@ -53,11 +54,11 @@ const (
 // clientKeys returns a client's public keys, from its JWKS URI if it has one and otherwise from its
 // configuration. If keyID is not empty and not in the cache, the key set is fetched again, subject
 // to jwksMinFetchInterval.
-func (cache *jwksCache) clientKeys(ctx context.Context, client *realm.Client, keyID string, now time.Time) ([]jose.JSONWebKey, error) {
+func (c *jwksCache) clientKeys(ctx context.Context, client *realm.Client, keyID string, now time.Time) ([]jose.JSONWebKey, error) {
 	if client.JWKSURL == "" {
 		return parsePublicKeys(client.KeySet)
 	}
-	entry := cache.entryFor(client.JWKSURL)
+	entry := c.entryFor(client.JWKSURL)
 	select {
 	case entry.lock <- struct{}{}:
 		defer func() { <-entry.lock }()
@@ -69,7 +70,7 @@ func (cache *jwksCache) clientKeys(ctx context.Context, client *realm.Client, ke
 		entry.attemptedAt = now
 		// Finish the fetch even if this request is canceled, because other requests share the
 		// result.
-		keys, err := cache.fetch(context.WithoutCancel(ctx), client.JWKSURL)
+		keys, err := c.fetch(context.WithoutCancel(ctx), client.JWKSURL)
 		if entry.err = err; err == nil {
 			entry.keys, entry.fetchedAt = keys, now
 		}
@@ -94,30 +95,24 @@ func hasKeyID(keys []jose.JSONWebKey, keyID string) bool {
 
 // entryFor returns the cache entry for jwksURI, creating it if necessary. If the cache is full, an
 // arbitrary entry is evicted.
-func (cache *jwksCache) entryFor(jwksURI string) *jwksEntry {
-	cache.mu.Lock()
-	defer cache.mu.Unlock()
-	entry := cache.entries[jwksURI]
+func (c *jwksCache) entryFor(jwksURI string) *jwksEntry {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	entry := c.entries[jwksURI]
 	if entry == nil {
-		for other := range cache.entries {
-			if len(cache.entries) < maxJWKSEntries {
-				break
-			}
-			delete(cache.entries, other)
-		}
 		entry = &jwksEntry{lock: make(chan struct{}, 1)}
-		cache.entries[jwksURI] = entry
+		c.entries.Put(jwksURI, entry, maxJWKSEntries)
 	}
 	return entry
 }
 
 // fetch downloads and parses the key set at jwksURI. A failed download returns *unavailable.Error,
 // because it does not prove that the client's credentials are wrong.
-func (cache *jwksCache) fetch(ctx context.Context, jwksURI string) ([]jose.JSONWebKey, error) {
-	if cache.call == nil {
+func (c *jwksCache) fetch(ctx context.Context, jwksURI string) ([]jose.JSONWebKey, error) {
+	if c.call == nil {
 		return nil, errInvalidClient
 	}
-	resp, err := cache.call(ctx, script.Request{Method: http.MethodGet, URL: jwksURI, Headers: map[string][]string{"Accept": {"application/json"}}})
+	resp, err := c.call(ctx, script.Request{Method: http.MethodGet, URL: jwksURI, Headers: map[string][]string{"Accept": {"application/json"}}})
 	if err == nil && resp.Status != http.StatusOK {
 		err = fmt.Errorf("status %d", resp.Status)
 	}

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"sojourn/http/api"
+	"sojourn/internal/cache"
 	"sojourn/internal/realm"
 )
 
@@ -15,7 +16,7 @@ import (
 // the login.
 type pageCache struct {
 	mu    sync.RWMutex
-	pages map[pageCacheKey][2][]byte
+	pages cache.Map[pageCacheKey, [2][]byte]
 }
 
 // pageCacheKey holds everything that the first page of a login depends on, except for the authId.
@@ -27,8 +28,8 @@ type pageCacheKey struct {
 	crossSite            bool
 }
 
-// maxCachedPages limits the size of the pageCache, which is cleared when full. A page takes about 8
-// KiB, and its query string at most 16 KiB.
+// maxCachedPages limits the size of the pageCache. A page takes about 8 KiB, and its query string
+// at most 16 KiB.
 const maxCachedPages = 64
 
 // These constants locate and validate the authId in the JSON of a step without parsing the JSON.
@@ -69,8 +70,5 @@ func (c *pageCache) store(key pageCacheKey, authID string, page []byte) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.pages == nil || len(c.pages) >= maxCachedPages {
-		c.pages = map[pageCacheKey][2][]byte{}
-	}
-	c.pages[key] = [2][]byte{bytes.Clone(before), bytes.Clone(after)}
+	c.pages.Put(key, [2][]byte{bytes.Clone(before), bytes.Clone(after)}, maxCachedPages)
 }

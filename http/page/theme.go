@@ -7,6 +7,7 @@ import (
 	"html/template"
 	"sync"
 
+	"sojourn/internal/cache"
 	"sojourn/internal/language"
 	"sojourn/internal/realm"
 )
@@ -26,7 +27,7 @@ type compiledTheme struct {
 	translations map[string]*language.Language // by language tag, with the theme's custom messages applied
 }
 
-// maxCachedThemes limits the size of the themeCache, which is cleared when full.
+// maxCachedThemes limits the size of the themeCache.
 const maxCachedThemes = 1000
 
 // themeCache caches the compiled themes of all realms. It is keyed by the settings pointer, so a
@@ -34,7 +35,7 @@ const maxCachedThemes = 1000
 type themeCache struct {
 	baseCSS string // the built-in stylesheet that all themes share
 	mu      sync.RWMutex
-	themes  map[*realm.Settings]*compiledTheme
+	themes  cache.Map[*realm.Settings, *compiledTheme]
 }
 
 // get returns the compiled theme for a realm's settings, and compiles it on a cache miss. settings
@@ -49,10 +50,7 @@ func (c *themeCache) get(settings *realm.Settings) *compiledTheme {
 	theme = c.compile(settings)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.themes == nil || len(c.themes) >= maxCachedThemes {
-		c.themes = map[*realm.Settings]*compiledTheme{}
-	}
-	c.themes[settings] = theme
+	c.themes.Put(settings, theme, maxCachedThemes)
 	return theme
 }
 

@@ -3,16 +3,18 @@ package telemetry
 import (
 	"sync"
 	"time"
+
+	"sojourn/internal/cache"
 )
 
-// maxMinutelyKeys is how many keys a LogMinutely tracks. When the limit is reached, all keys are
-// forgotten.
+// maxMinutelyKeys is how many keys a LogMinutely tracks. An evicted key may be logged again
+// before its minute is over.
 const maxMinutelyKeys = 1024
 
 // LogMinutely rate-limits log messages to one per key per minute. The zero value is ready to use.
 type LogMinutely struct {
 	mu         sync.Mutex
-	lastLogged map[string]time.Time
+	lastLogged cache.Map[string, time.Time]
 }
 
 // ShouldLog reports whether the caller should log the message for key now. It returns true once a
@@ -24,9 +26,6 @@ func (m *LogMinutely) ShouldLog(key string) bool {
 	if at, ok := m.lastLogged[key]; ok && now.Sub(at) < time.Minute {
 		return false
 	}
-	if m.lastLogged == nil || len(m.lastLogged) >= maxMinutelyKeys {
-		m.lastLogged = map[string]time.Time{}
-	}
-	m.lastLogged[key] = now
+	m.lastLogged.Put(key, now, maxMinutelyKeys)
 	return true
 }

@@ -3,34 +3,41 @@ package telemetry
 import (
 	"sync"
 	"time"
+
+	"sojourn/internal/cache"
 )
 
 // maxKeysPerHour limits how many distinct keys a LogOnce admits per hour, because remote clients
 // can invent any number of them.
 const maxKeysPerHour = 100
 
+// maxOnceKeys is how many keys a LogOnce remembers. An evicted key may be logged again.
+const maxOnceKeys = 1024
+
 // LogOnce deduplicates log messages by key, so that each is logged once. The zero value is ready to
 // use.
 type LogOnce struct {
 	mu          sync.Mutex
-	logged      map[string]struct{}
+	logged      cache.Map[string, struct{}]
 	windowStart time.Time
+	windowCount int // keys admitted since windowStart
 }
 
 // ShouldLog reports whether key is new and should be logged. After maxKeysPerHour distinct keys, it
-// returns false until the hour is over, and then forgets all keys.
+// returns false until the hour is over.
 func (o *LogOnce) ShouldLog(key string) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if _, known := o.logged[key]; known {
 		return false
 	}
-	if now := time.Now(); len(o.logged) == 0 || len(o.logged) >= maxKeysPerHour && now.Sub(o.windowStart) >= time.Hour {
-		o.logged, o.windowStart = map[string]struct{}{}, now
+	if now := time.Now(); now.Sub(o.windowStart) >= time.Hour {
+		o.windowStart, o.windowCount = now, 0
 	}
-	if len(o.logged) >= maxKeysPerHour {
+	if o.windowCount >= maxKeysPerHour {
 		return false
 	}
-	o.logged[key] = struct{}{}
+	o.windowCount++
+	o.logged.Put(key, struct{}{}, maxOnceKeys)
 	return true
 }

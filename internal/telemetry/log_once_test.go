@@ -25,5 +25,8 @@ func TestOnce(t *testing.T) {
 		if time.Sleep(time.Hour); o.ShouldLog("a") || !o.ShouldLog("b") || o.ShouldLog("b") {
 			t.Error("an hour later b is not told once")
 		}
+		if o.ShouldLog("a") {
+			t.Error("a new hour made LogOnce forget a logged key")
+		}
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"sojourn/internal/cache"
 	"sojourn/internal/unavailable"
 )
 
@@ -24,8 +25,8 @@ type scheduler struct {
 	workers      map[*worker]struct{}
 	idle         []*worker // idle workers, with the most recently used last
 	waiting      []*slot
-	slowScripts  map[uint64]struct{} // hashes of the scripts whose last run exceeded slowThreshold
-	slowRunning  int                 // number of workers that are running slow scripts
+	slowScripts  cache.Map[uint64, struct{}] // hashes of the scripts whose last run exceeded slowThreshold
+	slowRunning  int                         // number of workers that are running slow scripts
 	starting     bool
 	idleTimerSet bool // true if a call of stopIdleWorkers is scheduled
 	closed       bool
@@ -46,7 +47,7 @@ type slot struct {
 const (
 	slowThreshold  = 20 * time.Millisecond // a script that holds a worker for longer counts as slow
 	idleTimeout    = time.Minute           // a worker that is idle for this long is stopped
-	maxSlowScripts = 10000                 // scheduler.slowScripts is cleared at this size
+	maxSlowScripts = 10000                 // capacity of scheduler.slowScripts
 )
 
 var scriptHashSeed = maphash.MakeSeed() //nolint:gochecknoglobals // one seed per process for slot.scriptHash
@@ -123,10 +124,7 @@ func (s *scheduler) markSlow(sl *slot) {
 	if sl.released {
 		return
 	}
-	if len(s.slowScripts) >= maxSlowScripts {
-		clear(s.slowScripts)
-	}
-	s.slowScripts[sl.scriptHash] = struct{}{}
+	s.slowScripts.Put(sl.scriptHash, struct{}{}, maxSlowScripts)
 	if !sl.isSlow {
 		sl.isSlow = true
 		s.slowRunning++

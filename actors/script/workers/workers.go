@@ -43,7 +43,7 @@ func New(c Config) *Pool {
 		}
 	}
 	return &Pool{config: c, scheduler: scheduler{
-		newCommand: c.Command, warnUnconfined: warn, maxWorkers: c.MaxWorkers, maxQueued: c.MaxQueued, workers: map[*worker]struct{}{}, slowScripts: map[uint64]struct{}{},
+		newCommand: c.Command, warnUnconfined: warn, maxWorkers: c.MaxWorkers, maxQueued: c.MaxQueued, workers: map[*worker]struct{}{},
 	}}
 }
 

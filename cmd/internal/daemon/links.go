@@ -20,6 +20,7 @@ import (
 	"sojourn/cmd/internal/secret"
 	"sojourn/cmd/internal/textfile"
 	"sojourn/cts"
+	"sojourn/internal/cache"
 )
 
 // The oldest and newest versions of the protocol between members that this binary supports.
@@ -92,9 +93,9 @@ type memberLinks struct {
 	// membership is closed.
 	watcher sync.WaitGroup
 
-	mu       sync.Mutex            // guards changes to the fields below
-	self     placement.Member      // this member's state, as announced to the other members
-	lastSeen map[string]seenMember // last known state of each member, by store ID
+	mu       sync.Mutex                    // guards changes to the fields below
+	self     placement.Member              // this member's state, as announced to the other members
+	lastSeen cache.Map[string, seenMember] // last known state of each member, by store ID
 }
 
 type seenMember struct {
@@ -110,7 +111,7 @@ var errStandalone = &link.DownError{Err: errors.New("this member has no cluster 
 // openLinks creates a random ID for this process and binds the cluster port, if one is configured.
 // The member stays unknown to the cluster until Join is called.
 func openLinks(c linksConfig) (_ *memberLinks, err error) {
-	l := &memberLinks{config: c, lastSeen: map[string]seenMember{}}
+	l := &memberLinks{config: c}
 	l.config.Log = slog.New(memberLogHandler{c.Log.Handler(), l.findMemberName})
 	id := make([]byte, 16)
 	_, _ = rand.Read(id) // crypto/rand.Read never fails
@@ -253,9 +254,7 @@ func (l *memberLinks) rememberMembers(v placement.View) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, m := range v.Members() {
-		if _, known := l.lastSeen[m.Store]; known || len(l.lastSeen) < maxSeenMembers {
-			l.lastSeen[m.Store] = seenMember{Member: m, at: time.Now()}
-		}
+		l.lastSeen.Put(m.Store, seenMember{Member: m, at: time.Now()}, maxSeenMembers)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"sojourn/cluster/placement"
+	"sojourn/internal/cache"
 )
 
 // maxMemberNames limits the IDs that memberNames retains. Each restart of a member adds one.
@@ -15,20 +16,17 @@ const maxMemberNames = 1024
 // It has a separate lock, because code that holds the lock of memberLinks may log.
 type memberNames struct {
 	mu   sync.Mutex
-	byID map[string]string
+	byID cache.Map[string, string]
 }
 
 // addView records the names of a view's members. They stay known after a member has left the view.
 func (n *memberNames) addView(view placement.View) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.byID == nil || len(n.byID) > maxMemberNames {
-		n.byID = map[string]string{}
-	}
 	for _, m := range view.Members() {
-		n.byID[string(m.ID)] = m.Name
+		n.byID.Put(string(m.ID), m.Name, maxMemberNames)
 		if m.Store != "" {
-			n.byID[m.Store] = m.Name
+			n.byID.Put(m.Store, m.Name, maxMemberNames)
 		}
 	}
 }

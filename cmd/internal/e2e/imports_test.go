@@ -49,7 +49,7 @@ func allRules() importRules {
 
 // alwaysAllowed lists the packages that any package may import without an entry in its rules.
 func alwaysAllowed() []string {
-	return []string{"internal/redact", "internal/unavailable"}
+	return []string{"internal/cache", "internal/redact", "internal/unavailable"}
 }
 
 // pureCore lists the pure packages that define journeys, users and realms.

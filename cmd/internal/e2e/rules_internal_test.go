@@ -21,6 +21,7 @@ func internalRules() importRules {
 		},
 		pure: []string{
 			"internal/amjson",
+			"internal/cache",
 			"internal/filter",
 			"internal/language",
 			"internal/mail",

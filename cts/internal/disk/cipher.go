@@ -11,6 +11,8 @@ import (
 	"fmt"
 	"sync"
 	"sync/atomic"
+
+	"sojourn/internal/cache"
 )
 
 const (
@@ -53,7 +55,7 @@ type Cipher struct {
 	counter atomic.Uint64
 
 	mu         sync.Mutex
-	aeadBySalt map[[saltLen]byte]cipher.AEAD
+	aeadBySalt cache.Map[[saltLen]byte, cipher.AEAD]
 }
 
 // NewCipher returns a Cipher whose keys are derived from secret and purpose.
@@ -62,7 +64,7 @@ func NewCipher(secret []byte, purpose string) (*Cipher, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Cipher{secret: key, aeadBySalt: map[[saltLen]byte]cipher.AEAD{}}
+	c := &Cipher{secret: key}
 	if _, err := rand.Read(c.salt[:]); err != nil {
 		return nil, fmt.Errorf("salt: %w", err)
 	}
@@ -70,8 +72,7 @@ func NewCipher(secret []byte, purpose string) (*Cipher, error) {
 	return c, err
 }
 
-// aeadForSalt returns the AES-GCM instance whose key is derived from salt. Instances are cached,
-// and the cache is emptied when it is full.
+// aeadForSalt returns the AES-GCM instance whose key is derived from salt. Instances are cached.
 func (c *Cipher) aeadForSalt(salt [saltLen]byte) (cipher.AEAD, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -90,10 +91,7 @@ func (c *Cipher) aeadForSalt(salt [saltLen]byte) (cipher.AEAD, error) {
 	if err != nil {
 		return nil, fmt.Errorf("record cipher: %w", err)
 	}
-	if len(c.aeadBySalt) >= maxCachedKeys {
-		clear(c.aeadBySalt)
-	}
-	c.aeadBySalt[salt] = aead
+	c.aeadBySalt.Put(salt, aead, maxCachedKeys)
 	return aead, nil
 }
 

@@ -3,6 +3,7 @@ package memory
 import (
 	"sync"
 
+	"sojourn/internal/cache"
 	"sojourn/internal/users/identity"
 )
 
@@ -13,13 +14,13 @@ type IdentityCache struct {
 	limit int
 
 	mu         sync.RWMutex
-	byKey      map[string]identity.Identity
+	byKey      cache.Map[string, identity.Identity]
 	generation uint64
 }
 
 // NewIdentityCache returns an empty cache that holds at most limit identities.
 func NewIdentityCache(limit int) *IdentityCache {
-	return &IdentityCache{limit: limit, byKey: map[string]identity.Identity{}}
+	return &IdentityCache{limit: limit}
 }
 
 // Get returns the cached identity for a database key, and whether it was found.
@@ -46,13 +47,7 @@ func (c *IdentityCache) Fill(key []byte, user identity.Identity, generation uint
 	if c.generation != generation {
 		return
 	}
-	if len(c.byKey) >= c.limit {
-		for victim := range c.byKey {
-			delete(c.byKey, victim)
-			break
-		}
-	}
-	c.byKey[string(key)] = user
+	c.byKey.Put(string(key), user, c.limit)
 }
 
 // Invalidate drops the cached identity for a database key, after the stored identity was changed or

@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"sojourn/internal/cache"
 	"sojourn/internal/mail"
 	"sojourn/internal/redact"
 	"sojourn/internal/unavailable"
@@ -132,7 +133,7 @@ type Sender struct {
 	recent          []acceptedMessage   // messages accepted in the last hour, oldest first
 	recentIDs       map[string]struct{} // IDs of the messages in recent
 	recipientCounts map[string]int      // number of messages in recent per recipient
-	journeyServers  map[mail.Server]*server
+	journeyServers  cache.Map[mail.Server, *server]
 
 	waiting, sent, failed atomic.Int64
 }
@@ -157,7 +158,7 @@ func New(c Config) (*Sender, error) {
 	if c.Log == nil {
 		return nil, errors.New("smtp: a logger is required")
 	}
-	s := &Sender{config: c, queue: make(chan queuedMessage, maxQueued), recentIDs: map[string]struct{}{}, recipientCounts: map[string]int{}, journeyServers: map[mail.Server]*server{}}
+	s := &Sender{config: c, queue: make(chan queuedMessage, maxQueued), recentIDs: map[string]struct{}{}, recipientCounts: map[string]int{}}
 	if c.Host != "" || c.From != "" {
 		var err error
 		if s.server, err = newServer(c); err != nil {
@@ -239,10 +240,7 @@ func (s *Sender) serverFor(requested mail.Server) (*server, error) {
 		s.config.Log.Warn("cannot use the SMTP server that a journey specifies: sending through mail.host instead", "err", err)
 		srv = s.server
 	}
-	if len(s.journeyServers) == maxJourneyServers {
-		clear(s.journeyServers)
-	}
-	s.journeyServers[requested] = srv
+	s.journeyServers.Put(requested, srv, maxJourneyServers)
 	return srv, nil
 }
 

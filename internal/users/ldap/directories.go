@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"sojourn/internal/cache"
 	"sojourn/internal/users/identity"
 )
 
@@ -28,7 +29,7 @@ type Directories struct {
 	config DirectoriesConfig
 
 	mu     sync.Mutex
-	open   map[identity.Directory]*cachedRepository
+	open   cache.Map[identity.Directory, *cachedRepository]
 	closed bool
 }
 
@@ -61,7 +62,7 @@ type cachedRepository struct {
 // NewDirectories returns an empty cache without connecting to any server. The caller must call
 // Close.
 func NewDirectories(c DirectoriesConfig) *Directories {
-	return &Directories{config: c, open: map[identity.Directory]*cachedRepository{}}
+	return &Directories{config: c}
 }
 
 // WithRepository calls use with the repository for an LDAP directory, and opens it if necessary. It
@@ -98,7 +99,7 @@ func (d *Directories) acquire(directory identity.Directory) (*cachedRepository, 
 			return nil, &identity.DirectoryError{Message: err.Error()}
 		}
 		cached = &cachedRepository{Repository: r}
-		d.open[directory] = cached
+		d.open.Put(directory, cached, maxDirectories)
 	}
 	if cached.refs++; cached.idleTimer != nil {
 		cached.idleTimer.Stop()
@@ -109,15 +110,12 @@ func (d *Directories) acquire(directory identity.Directory) (*cachedRepository, 
 // evictIdle closes one cached repository that is not in use, and reports whether it found one. d.mu
 // must be held.
 func (d *Directories) evictIdle() bool {
-	for directory, cached := range d.open {
-		if cached.refs == 0 {
-			cached.idleTimer.Stop()
-			delete(d.open, directory)
-			cached.Close()
-			return true
-		}
+	cached, ok := d.open.Evict(func(r *cachedRepository) bool { return r.refs == 0 })
+	if ok {
+		cached.idleTimer.Stop()
+		cached.Close()
 	}
-	return false
+	return ok
 }
 
 // release decrements a repository's reference count, and starts its idle timer when the count
