@@ -173,9 +173,9 @@ func New(c Config) (*Sender, error) {
 }
 
 // Send queues m for delivery. It returns an *unavailable.Error if the queue is full or closed, and
-// a *mail.PermanentError if no SMTP server is usable. It silently drops a message whose ID was
-// queued recently, or whose recipient has reached the rate limit. A message without a recipient is
-// dropped too, but only after the checks for shutdown and for a usable server.
+// a *mail.PermanentError if no SMTP server is usable. It silently drops a message that has no
+// recipient, whose ID was queued recently, or whose recipient has reached the rate limit. Errors do
+// not depend on the recipient, so they cannot reveal whether an account has an address.
 func (s *Sender) Send(m mail.Message) error {
 	if err := s.ctx.Err(); err != nil {
 		return &unavailable.Error{Reason: "this member is shutting down", RetryAfter: time.Second}
@@ -189,6 +189,9 @@ func (s *Sender) Send(m mail.Message) error {
 			return err
 		}
 	}
+	if s.waiting.Load() >= maxQueued {
+		return &unavailable.Error{Reason: "the email queue is full", RetryAfter: 5 * time.Second}
+	}
 	if m.To == "" {
 		return nil
 	}
@@ -196,9 +199,6 @@ func (s *Sender) Send(m mail.Message) error {
 	s.pruneRecent(now)
 	if _, duplicate := s.recentIDs[m.ID]; duplicate || s.recipientCounts[recipient] >= s.hourlyLimit() {
 		return nil
-	}
-	if s.waiting.Load() >= maxQueued {
-		return &unavailable.Error{Reason: "the email queue is full", RetryAfter: 5 * time.Second}
 	}
 	s.waiting.Add(1)
 	s.queue <- queuedMessage{msg: m, server: srv}

@@ -405,6 +405,33 @@ func TestCloseWithMailsAside(t *testing.T) {
 	})
 }
 
+// The result of Send must not reveal whether an account has an email address.
+func TestFullQueueRejectsEveryMessage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		sender, _ := newSender(t, nil, func(c *smtp.Config) {
+			c.Log = slog.New(slog.DiscardHandler)
+			c.Dial = func(context.Context, string, string) (net.Conn, error) { return nil, syscall.ECONNREFUSED }
+		})
+		for i := range 20 {
+			send(t, sender, message(fmt.Sprint("ann", i)))
+		}
+		for i := 0; sender.Metrics().Waiting < 1024; i++ {
+			send(t, sender, mail.Message{ID: fmt.Sprint("fill", i), To: fmt.Sprintf("user%d@example.org", i)})
+		}
+		for name, m := range map[string]mail.Message{
+			"new recipient":          {ID: "a", To: "bob@example.org"},
+			"no recipient":           {ID: "b"},
+			"rate-limited recipient": message("c"),
+			"duplicate":              {ID: "fill0", To: "user0@example.org"},
+		} {
+			var full *unavailable.Error
+			if err := sender.Send(m); !errors.As(err, &full) {
+				t.Errorf("%s: got %v, want the error for a full queue", name, err)
+			}
+		}
+	})
+}
+
 // A mail that was taken is not taken again, and no more wait than may.
 func TestOnceAndBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
