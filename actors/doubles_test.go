@@ -95,7 +95,7 @@ func (u *testUsers) Create(_ context.Context, who identity.Identity, _ identity.
 }
 
 func testKeys() session.TokenKeys {
-	return session.TokenKeys{Secret: make([]byte, 32), MACKey: make([]byte, 32)}
+	return session.NewTokenKeys(make([]byte, 32), make([]byte, 32))
 }
 
 // memorySessions keeps one session for each journey, as the token store does.

@@ -6,6 +6,8 @@ import (
 	"crypto/sha256"
 	"crypto/subtle"
 	"encoding/binary"
+
+	"sojourn/internal/hmacpool"
 )
 
 // Sizes for A128CBC-HS256 (RFC 7518 section 5.2.3), in bytes.
@@ -15,36 +17,17 @@ const (
 	tagSize        = 16
 )
 
-// macHeadroom is the number of scratch bytes that hmacInPlace needs in front of a message.
-const macHeadroom = sha256.BlockSize
-
-// hmacInPlace returns the HMAC-SHA-256 (RFC 2104) of buf[macHeadroom:], for a key of at most 64
-// bytes. It overwrites the first macHeadroom bytes of buf with the padded key, to avoid the cost of
-// setting up a hash.Hash for each token.
-func hmacInPlace(key, buf []byte) [sha256.Size]byte {
-	var outer [macHeadroom + sha256.Size]byte
-	inner := buf[:macHeadroom]
-	clear(inner)
-	copy(inner, key)
-	copy(outer[:], key)
-	for i := range macHeadroom {
-		inner[i] ^= 0x36
-		outer[i] ^= 0x5c
-	}
-	sum := sha256.Sum256(buf)
-	copy(outer[macHeadroom:], sum[:])
-	return sha256.Sum256(outer[:])
-}
-
 // contentCipher implements the JWE content encryption algorithm A128CBC-HS256 for one key.
 type contentCipher struct {
-	macKey []byte
+	macKey hmacpool.Key
 	block  cipher.Block
 }
 
-func newContentCipher(key []byte) (contentCipher, error) {
+// newContentCipher returns the cipher for a content encryption key. newMACKey is hmacpool.NewKey
+// for a key that encrypts many tokens, and hmacpool.NewSingleUseKey otherwise.
+func newContentCipher(key []byte, newMACKey func([]byte) hmacpool.Key) (contentCipher, error) {
 	block, err := aes.NewCipher(key[contentKeySize/2:])
-	return contentCipher{key[:contentKeySize/2], block}, err
+	return contentCipher{newMACKey(key[:contentKeySize/2]), block}, err
 }
 
 // seal encrypts claims with AES-CBC and returns the ciphertext and the untruncated HMAC tag. The
@@ -58,7 +41,7 @@ func (c contentCipher) seal(header string, iv, claims []byte) (ciphertext []byte
 		ciphertext[i] = byte(padding)
 	}
 	cipher.NewCBCEncrypter(c.block, iv).CryptBlocks(ciphertext, ciphertext)
-	return ciphertext, hmacInPlace(c.macKey, buf)
+	return ciphertext, c.macKey.Sum(buf)
 }
 
 // open verifies the authentication tag in constant time, and then decrypts a ciphertext of size
@@ -73,7 +56,7 @@ func (c contentCipher) open(header string, size int, tag []byte, fill func(iv, c
 	if !fill(iv, ciphertext) {
 		return nil, false
 	}
-	want := hmacInPlace(c.macKey, buf)
+	want := c.macKey.Sum(buf)
 	if subtle.ConstantTimeCompare(want[:tagSize], tag) != 1 {
 		return nil, false
 	}
@@ -95,11 +78,11 @@ func (c contentCipher) open(header string, size int, tag []byte, fill func(iv, c
 // newMACBuffer allocates the HMAC input of A128CBC-HS256 for size bytes of ciphertext, and returns
 // the offset of the ciphertext in it. The caller fills in the IV and the ciphertext. The layout is:
 //
-//	headroom | header | IV | ciphertext | length of the header in bits
+//	header | IV | ciphertext | length of the header in bits
 func newMACBuffer(header string, size int) (buf []byte, offset int) {
-	offset = macHeadroom + len(header) + ivSize
+	offset = len(header) + ivSize
 	buf = make([]byte, offset+size+8)
-	copy(buf[macHeadroom:], header)
+	copy(buf, header)
 	binary.BigEndian.PutUint64(buf[offset+size:], 8*uint64(len(header)))
 	return buf, offset
 }

@@ -4,11 +4,11 @@ import (
 	"bytes"
 	"crypto/aes"
 	"crypto/cipher"
-	"crypto/hmac"
-	"crypto/sha256"
 	"testing"
 
 	josecipher "github.com/go-jose/go-jose/v4/cipher"
+
+	"sojourn/internal/hmacpool"
 )
 
 // FuzzContent compares the encryption of contents with that of go-jose: what one
@@ -20,7 +20,7 @@ func FuzzContent(f *testing.F) {
 		key, nonce := make([]byte, contentKeySize), make([]byte, ivSize)
 		copy(key, secret)
 		copy(nonce, iv)
-		ours, err := newContentCipher(key)
+		ours, err := newContentCipher(key, hmacpool.NewKey)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -53,23 +53,10 @@ func FuzzContent(f *testing.F) {
 	})
 }
 
-// FuzzMac compares mac with crypto/hmac.
-func FuzzMac(f *testing.F) {
-	f.Add([]byte("key"), []byte("message"))
-	f.Fuzz(func(t *testing.T, key, message []byte) {
-		key = key[:min(len(key), macHeadroom)]
-		sum := hmac.New(sha256.New, key)
-		sum.Write(message)
-		if got := hmacInPlace(key, append(bytes.Repeat([]byte{0xa5}, macHeadroom), message...)); !bytes.Equal(got[:], sum.Sum(nil)) {
-			t.Fatalf("mac of %x is %x", message, got)
-		}
-	})
-}
-
 // What has the right tag and the wrong padding is refused: its maker holds the
 // key, but is not us.
 func TestWrongPadding(t *testing.T) {
-	c, err := newContentCipher(secretOf("padding", contentKeySize))
+	c, err := newContentCipher(secretOf("padding", contentKeySize), hmacpool.NewKey)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -87,7 +74,7 @@ func TestWrongPadding(t *testing.T) {
 		frame, at := newMACBuffer("h", len(tc.plain))
 		ciphertext := frame[at : len(frame)-8]
 		cipher.NewCBCEncrypter(c.block, frame[at-ivSize:at]).CryptBlocks(ciphertext, tc.plain)
-		tag := hmacInPlace(c.macKey, frame)
+		tag := c.macKey.Sum(frame)
 		_, ok := c.open("h", len(ciphertext), tag[:tagSize], func(_, into []byte) bool { copy(into, ciphertext); return true })
 		if ok != tc.good {
 			t.Errorf("%s: opened %v, want %v", name, ok, tc.good)

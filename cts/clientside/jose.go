@@ -15,27 +15,29 @@ import (
 	"math/big"
 
 	josecipher "github.com/go-jose/go-jose/v4/cipher"
+
+	"sojourn/internal/hmacpool"
 )
 
 // signJWS signs payload and returns it in JWS compact serialization.
 func (k *preparedKey) signJWS(kind payloadKind, payload []byte) ([]byte, error) {
 	header := k.headers[kind]
-	out := make([]byte, macHeadroom, macHeadroom+len(header)+1+b64.EncodedLen(len(payload))+1+b64.EncodedLen(maxSignatureBytes))
+	out := make([]byte, 0, len(header)+1+b64.EncodedLen(len(payload))+1+b64.EncodedLen(maxSignatureBytes))
 	out = append(out, header...)
 	out = append(out, '.')
 	out = b64.AppendEncode(out, payload)
 	var sum [sha256.Size]byte
 	signature := sum[:]
 	if k.Algorithm == HS256 {
-		sum = hmacInPlace(k.Secret, out)
+		sum = k.hs256Key.Sum(out)
 	} else {
 		var err error
-		if signature, err = k.computeSignature(out[macHeadroom:]); err != nil {
+		if signature, err = k.computeSignature(out); err != nil {
 			return nil, err
 		}
 	}
 	out = append(out, '.')
-	return b64.AppendEncode(out, signature)[macHeadroom:], nil
+	return b64.AppendEncode(out, signature), nil
 }
 
 // maxSignatureBytes is the size of the longest expected signature, that of a 4096-bit RSA key.
@@ -90,18 +92,17 @@ func (k *preparedKey) computeSignature(signingInput []byte) ([]byte, error) {
 
 func halfOrder(n *big.Int) *big.Int { return new(big.Int).Rsh(n, 1) }
 
-// verifySignature reports whether signature, in base64url, is valid for buf[macHeadroom:]. It
-// accepts only canonical signatures, and may overwrite the first macHeadroom bytes of buf.
-func (k *preparedKey) verifySignature(buf, signature []byte) bool {
+// verifySignature reports whether signature, in base64url, is valid for signingInput. It
+// accepts only canonical signatures.
+func (k *preparedKey) verifySignature(signingInput, signature []byte) bool {
 	raw := make([]byte, b64.DecodedLen(len(signature)))
 	if len(raw) > 2*maxSignatureBytes || !decodeCanonical(raw, signature) {
 		return false
 	}
 	if k.Algorithm == HS256 {
-		sum := hmacInPlace(k.Secret, buf)
+		sum := k.hs256Key.Sum(signingInput)
 		return subtle.ConstantTimeCompare(sum[:], raw) == 1
 	}
-	signingInput := buf[macHeadroom:]
 	hashID, newHash := k.Algorithm.hashFunc()
 	if k.Algorithm.Symmetric() {
 		sum := hmac.New(newHash, k.Secret)
@@ -150,7 +151,7 @@ func (k *preparedKey) encryptJWE(compressed bool, claims []byte, random io.Reade
 	default:
 	}
 	if err == nil && k.Algorithm != Direct {
-		enc, err = newContentCipher(key)
+		enc, err = newContentCipher(key, hmacpool.NewSingleUseKey)
 	}
 	if err != nil {
 		return nil, err
@@ -215,5 +216,5 @@ func (k *preparedKey) unwrapContentKey(wrapped []byte) (contentCipher, error) {
 	if err != nil || len(key) != contentKeySize {
 		return contentCipher{}, ErrInvalidToken
 	}
-	return newContentCipher(key)
+	return newContentCipher(key, hmacpool.NewSingleUseKey)
 }

@@ -16,6 +16,7 @@ import (
 	"strconv"
 	"strings"
 
+	"sojourn/internal/hmacpool"
 	"sojourn/internal/realm"
 	"sojourn/internal/redact"
 )
@@ -160,6 +161,7 @@ type preparedKey struct {
 	headers      [numPayloadKinds]string // encoded JWT header for each payload kind; "" if unsupported
 	wrapCipher   cipher.Block            // AES cipher that wraps content keys; set only for KeyWrap
 	directCipher contentCipher           // cipher that encrypts the claims; set only for Direct
+	hs256Key     hmacpool.Key            // set only for HS256
 }
 
 // NewKeys builds a key set from list. It returns an error if a key does not match its algorithm, if
@@ -212,6 +214,9 @@ func prepareKey(k Key) (*preparedKey, error) {
 		return nil, errKeyMismatch
 	}
 	prepared := &preparedKey{Key: k}
+	if k.Algorithm == HS256 {
+		prepared.hs256Key = hmacpool.NewKey(k.Secret)
+	}
 	kid := headerPrefix + k.ID() + `"`
 	alg := `,"alg":"` + string(k.Algorithm) + `"}`
 	encodeHeader := func(extraFields string) string { return b64.EncodeToString([]byte(kid + extraFields + alg)) }
@@ -219,7 +224,7 @@ func prepareKey(k Key) (*preparedKey, error) {
 	var err error
 	switch k.Algorithm {
 	case Direct:
-		prepared.directCipher, err = newContentCipher(k.Secret)
+		prepared.directCipher, err = newContentCipher(k.Secret, hmacpool.NewKey)
 	case KeyWrap:
 		prepared.wrapCipher, err = aes.NewCipher(k.Secret)
 	case OAEP:
@@ -282,8 +287,7 @@ func (k *Keys) selectActiveKeys(purpose Purpose, settings realm.ClientSide) (sig
 // open verifies and decrypts a token and returns its claims. If compressed is true, the caller must
 // still decompress them.
 func (k *Keys) open(purpose Purpose, token string) (claims []byte, compressed bool, err error) {
-	buf := make([]byte, macHeadroom+len(token))
-	outer := buf[macHeadroom : macHeadroom+copy(buf[macHeadroom:], token)]
+	outer := []byte(token)
 	header, rest, _ := bytes.Cut(outer, dot)
 	info, known := k.headers[string(header)]
 	switch {
@@ -296,7 +300,7 @@ func (k *Keys) open(purpose Purpose, token string) (claims []byte, compressed bo
 		return claims, info.payload == payloadCompressed, err
 	}
 	signedLen := bytes.LastIndexByte(outer, '.')
-	if signedLen <= len(header) || !info.verifySignature(buf[:macHeadroom+signedLen], outer[signedLen+1:]) {
+	if signedLen <= len(header) || !info.verifySignature(outer[:signedLen], outer[signedLen+1:]) {
 		return nil, false, ErrInvalidToken
 	}
 	payload := outer[len(header)+1 : signedLen]

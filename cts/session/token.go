@@ -7,6 +7,8 @@ import (
 	"encoding/binary"
 	"errors"
 	"strings"
+
+	"sojourn/internal/hmacpool"
 )
 
 // ErrInvalidToken means that a session token is malformed, forged or authenticated with an unknown
@@ -15,15 +17,28 @@ var ErrInvalidToken = errors.New("not a session token")
 
 // TokenKeys holds the HMAC keys that create and verify the tokens of server-side sessions.
 type TokenKeys struct {
-	// Secret is the key that derives the unguessable part of a session token from the login's ID. A
-	// retried login therefore gets the same token.
-	Secret []byte
-	// MACKey authenticates session tokens, so that a forged token is rejected without a database
-	// lookup. Tokens with a MAC from one of AcceptedMACKeys are also valid, which allows key
+	// secret derives the unguessable part of a session token from the login's ID. A retried login
+	// therefore gets the same token.
+	secret hmacpool.Key
+	// macKey authenticates session tokens, so that a forged token is rejected without a database
+	// lookup. Tokens with a MAC from one of acceptedMACKeys are also valid, which allows key
 	// rotation. If a token is issued again after a rotation, only its MAC changes.
-	MACKey          []byte
-	AcceptedMACKeys [][]byte
+	macKey          hmacpool.Key
+	acceptedMACKeys []hmacpool.Key
 }
+
+// NewTokenKeys returns keys that derive tokens from secret and authenticate them with macKey. They
+// also accept tokens that were authenticated with one of acceptedMACKeys.
+func NewTokenKeys(secret, macKey []byte, acceptedMACKeys ...[]byte) TokenKeys {
+	k := TokenKeys{secret: hmacpool.NewKey(secret), macKey: hmacpool.NewKey(macKey)}
+	for _, key := range acceptedMACKeys {
+		k.acceptedMACKeys = append(k.acceptedMACKeys, hmacpool.NewKey(key))
+	}
+	return k
+}
+
+// MinKeyLen returns the length in bytes of the shorter of the two keys that create tokens.
+func (k TokenKeys) MinKeyLen() int { return min(k.secret.Len(), k.macKey.Len()) }
 
 // Session tokens follow PingAM's syntax, random*extensions*tail, and use its "c66" variant of
 // base64. The token of a server-side session is
@@ -59,7 +74,7 @@ func (k TokenKeys) NewToken(journeyID [16]byte, index uint64, serverID string) T
 	secret := k.deriveSecret(journeyID)
 	var storage [secretLen]byte
 	binary.BigEndian.PutUint64(storage[:], index)
-	tag := tokenMAC(k.MACKey, secret[:secretLen], index)
+	tag := tokenMAC(k.macKey, secret[:secretLen], index)
 	copy(storage[8:], tag[:macLen])
 
 	var extBuf, tokenBuf, keyBuf [maxExtensionsBytes]byte // stack buffers; append moves longer values to the heap
@@ -115,11 +130,11 @@ func (k TokenKeys) Parse(token TokenID) (ID, uint64, error) {
 // verifyMAC reports whether got is the MAC of secret and index under the current key or another
 // accepted key. It uses constant-time comparison.
 func (k TokenKeys) verifyMAC(got, secret []byte, index uint64) bool {
-	want := tokenMAC(k.MACKey, secret, index)
+	want := tokenMAC(k.macKey, secret, index)
 	if subtle.ConstantTimeCompare(got, want[:macLen]) == 1 {
 		return true
 	}
-	for _, key := range k.AcceptedMACKeys {
+	for _, key := range k.acceptedMACKeys {
 		want = tokenMAC(key, secret, index)
 		if subtle.ConstantTimeCompare(got, want[:macLen]) == 1 {
 			return true
@@ -129,36 +144,15 @@ func (k TokenKeys) verifyMAC(got, secret []byte, index uint64) bool {
 }
 
 func (k TokenKeys) deriveSecret(journeyID [16]byte) [sha256.Size]byte {
-	return hmacSHA256(k.Secret, journeyID[:])
+	return k.secret.Sum(journeyID[:])
 }
 
 // tokenMAC returns the HMAC that authenticates a session token's secret and raft index.
-func tokenMAC(key, secret []byte, index uint64) [sha256.Size]byte {
+func tokenMAC(key hmacpool.Key, secret []byte, index uint64) [sha256.Size]byte {
 	var message [secretLen + 8]byte
 	copy(message[:], secret)
 	binary.BigEndian.PutUint64(message[secretLen:], index)
-	return hmacSHA256(key, message[:])
-}
-
-// hmacSHA256 computes HMAC-SHA-256 (RFC 2104) for a message of at most 64 bytes. Unlike
-// crypto/hmac, which allocates three hash states for each message, it does not allocate, so parsing
-// a token creates no garbage.
-func hmacSHA256(key, message []byte) [sha256.Size]byte {
-	var inner, outer [2 * sha256.BlockSize]byte
-	if len(key) > sha256.BlockSize {
-		short := sha256.Sum256(key)
-		key = short[:]
-	}
-	copy(inner[:], key)
-	copy(outer[:], key)
-	for i := range sha256.BlockSize {
-		inner[i] ^= 0x36
-		outer[i] ^= 0x5c
-	}
-	n := copy(inner[sha256.BlockSize:], message)
-	sum := sha256.Sum256(inner[:sha256.BlockSize+n])
-	n = copy(outer[sha256.BlockSize:], sum[:])
-	return sha256.Sum256(outer[:sha256.BlockSize+n])
+	return key.Sum(message[:])
 }
 
 func idFromSecret(secret []byte) ID {

@@ -17,7 +17,7 @@ import (
 )
 
 func testKeys() session.TokenKeys {
-	return session.TokenKeys{Secret: bytes.Repeat([]byte{1}, 32), MACKey: bytes.Repeat([]byte{2}, 32)}
+	return session.NewTokenKeys(bytes.Repeat([]byte{1}, 32), bytes.Repeat([]byte{2}, 32))
 }
 
 func TestTokenIsGolden(t *testing.T) {
@@ -31,17 +31,15 @@ func TestTokenIsGolden(t *testing.T) {
 // The slow twin makes both halves of a token with crypto/hmac.
 func TestTokenAgreesWithHMAC(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		keys := session.TokenKeys{
-			Secret: rapid.SliceOfN(rapid.Byte(), 1, 200).Draw(rt, "secret"),
-			MACKey: rapid.SliceOfN(rapid.Byte(), 1, 200).Draw(rt, "mark"),
-		}
+		secretKey, macKey := rapid.SliceOfN(rapid.Byte(), 1, 200).Draw(rt, "secret"), rapid.SliceOfN(rapid.Byte(), 1, 200).Draw(rt, "MAC key")
+		keys := session.NewTokenKeys(secretKey, macKey)
 		journey := [16]byte(rapid.SliceOfN(rapid.Byte(), 16, 16).Draw(rt, "journey"))
 		index := rapid.Uint64().Draw(rt, "index")
 
-		h := hmac.New(sha256.New, keys.Secret)
+		h := hmac.New(sha256.New, secretKey)
 		h.Write(journey[:])
 		secret := h.Sum(nil)[:20]
-		h = hmac.New(sha256.New, keys.MACKey)
+		h = hmac.New(sha256.New, macKey)
 		h.Write(secret)
 		h.Write(binary.BigEndian.AppendUint64(nil, index))
 		mark := h.Sum(nil)[:12]
@@ -87,7 +85,7 @@ func TestParseRefuses(t *testing.T) {
 		"extensions cut":       first + "*" + rest[:8] + "*",
 		"empty extensions":     first + "**",
 		"other journey's mark": string(keys.NewToken([16]byte{2}, 1, "01"))[:28] + good[28:],
-		"other key":            string(session.TokenKeys{Secret: keys.Secret, MACKey: []byte("x")}.NewToken([16]byte{1}, 1, "01")),
+		"other key":            string(session.NewTokenKeys(bytes.Repeat([]byte{1}, 32), []byte("x")).NewToken([16]byte{1}, 1, "01")),
 		"secret not canonical": first[:26] + "h.*" + rest,
 	}
 	for name, token := range tests {

@@ -68,7 +68,7 @@ func (f foreign) Open(token string, _ time.Time) (session.Session, error) {
 }
 
 func tokenKeys() session.TokenKeys {
-	return session.TokenKeys{Secret: bytes.Repeat([]byte{1}, 32), MACKey: bytes.Repeat([]byte{2}, 32)}
+	return session.NewTokenKeys(bytes.Repeat([]byte{1}, 32), bytes.Repeat([]byte{2}, 32))
 }
 
 // holderKeys are those of generations first to last, of which the last seals.

@@ -10,7 +10,7 @@ import (
 // FuzzFindTokens checks that no surrounding text and no depth of URL encoding hides a session
 // token.
 func FuzzFindTokens(f *testing.F) {
-	token := string(session.TokenKeys{Secret: []byte("secret"), MACKey: []byte("mark")}.NewToken([16]byte{1}, 7, "01"))
+	token := string(session.NewTokenKeys([]byte("secret"), []byte("mark")).NewToken([16]byte{1}, 7, "01"))
 	f.Add("", "", uint8(0))
 	f.Add("https://app.example.com/?a=%zz&t", "&b=%", uint8(3))
 	f.Add("*AAJTSQACMDEAAlNLABxBQUFBQUFB*", "*AAJTS", uint8(1))

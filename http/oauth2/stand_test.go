@@ -128,7 +128,7 @@ func (s *stand) Session(ctx context.Context, token session.TokenID) (session.Ses
 func (s *stand) Touch(x session.Session, now time.Time) { s.sessions.Touch(x, now) }
 
 func sessionKeys() session.TokenKeys {
-	return session.TokenKeys{Secret: bytes.Repeat([]byte{1}, 32), MACKey: bytes.Repeat([]byte{2}, 32)}
+	return session.NewTokenKeys(bytes.Repeat([]byte{1}, 32), bytes.Repeat([]byte{2}, 32))
 }
 
 // login makes a session as a journey does.

@@ -149,7 +149,7 @@ func (k *keyManager) buildKeySet(rings map[clientside.RingID]clientside.Ring, ch
 			keys.authIDs = &wire.AuthIDKeys{Active: s.Active, Older: s.Others}
 		case clientside.TokenMAC:
 			s := ring.DeriveSecrets(purpose, k.derive, now)
-			keys.sessionKeys = session.TokenKeys{Secret: k.cfg.Secret.Original().Derive(secret.TokenSecret), MACKey: s.Active, AcceptedMACKeys: s.Others}
+			keys.sessionKeys = session.NewTokenKeys(k.cfg.Secret.Original().Derive(secret.TokenSecret), s.Active, s.Others...)
 		case clientside.GrantEncryption:
 			keys.grants, err = grant.NewKeys(ring.DeriveSecrets(purpose, k.derive, now))
 		case clientside.GrantSigning:

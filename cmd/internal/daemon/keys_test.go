@@ -21,6 +21,7 @@ import (
 	"sojourn/cts"
 	"sojourn/cts/clientside"
 	"sojourn/cts/ctstest"
+	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
@@ -449,7 +450,7 @@ func TestFirstGenerationIsOfBefore(t *testing.T) {
 	if !bytes.Equal(k.AuthIDKeys().Active, s.Derive(secret.AuthID)) {
 		t.Error("authIds have another key")
 	}
-	if m := k.SessionKeys(); !bytes.Equal(m.MACKey, s.Derive(secret.TokenMark)) || !bytes.Equal(m.Secret, s.Derive(secret.TokenSecret)) {
+	if want := session.NewTokenKeys(s.Derive(secret.TokenSecret), s.Derive(secret.TokenMark)); k.SessionKeys().NewToken([16]byte{1}, 7, "01") != want.NewToken([16]byte{1}, 7, "01") {
 		t.Error("tokens have other keys")
 	}
 }

@@ -3,9 +3,9 @@ package e2e
 func ctsRules() importRules {
 	return importRules{
 		imports: map[string][]string{
-			"cts/session":    {"internal/users/identity", "internal/realm"},
+			"cts/session":    {"internal/hmacpool", "internal/users/identity", "internal/realm"},
 			"cts/token":      {},
-			"cts/clientside": {"cts/session", "internal/realm"},
+			"cts/clientside": {"cts/session", "internal/hmacpool", "internal/realm"},
 			"cts/sessions":   {"cts/session", "cts/token", "cts/clientside", "internal/realm"},
 			"cts/grant":      {"cts/session", "cts/token", "cts/clientside", "internal/codec", "internal/users/identity", "internal/realm"},
 			"cts/record":     {"cts/session", "cts/token", "internal/codec", "internal/users/identity", "internal/realm"},

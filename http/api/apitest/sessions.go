@@ -39,7 +39,7 @@ type Sessions struct {
 }
 
 func testKeys() session.TokenKeys {
-	return session.TokenKeys{Secret: []byte("a secret for tests, 32 bytes long"), MACKey: []byte("a mark for tests, 32 bytes long..")}
+	return session.NewTokenKeys([]byte("a secret for tests, 32 bytes long"), []byte("a mark for tests, 32 bytes long.."))
 }
 
 func newSessions() *Sessions { return &Sessions{All: map[session.ID]session.Session{}} }

@@ -22,7 +22,7 @@ import (
 var (
 	at      = time.Date(2026, 3, 1, 10, 0, 0, 0, time.UTC)
 	authIDs = wire.AuthIDKeys{Active: bytes.Repeat([]byte{1}, wire.MinKey)}
-	tokens  = session.TokenKeys{Secret: []byte("secret"), MACKey: []byte("mark")}
+	tokens  = session.NewTokenKeys([]byte("secret"), []byte("mark"))
 )
 
 // journeys is a Journeys of functions.
