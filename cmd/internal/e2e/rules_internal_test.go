@@ -4,7 +4,7 @@ func internalRules() importRules {
 	return importRules{
 		imports: map[string][]string{
 			"internal/*":                             {},
-			"internal/mail/smtp":                     {"internal/mail"},
+			"internal/mail/smtp":                     {"internal/mail", "internal/ratelimit", "internal/telemetry"},
 			"internal/realm":                         {"internal/amjson", "internal/stringprep"},
 			"internal/realm/settings":                {"internal/realm", "internal/amjson", "internal/language"},
 			"internal/users/argon2":                  {},
@@ -16,7 +16,7 @@ func internalRules() importRules {
 			"internal/users/passkey/passkeytest":     {"internal/users/passkey"},
 			"internal/users/password":                {"internal/users/identity"},
 			"internal/users/userfile":                {"internal/users/identity", "internal/users/password", "internal/amjson"},
-			"internal/users/userstore":               {"internal/users/identity", "internal/users/password", "internal/realm", "internal/telemetry"},
+			"internal/users/userstore":               {"internal/users/identity", "internal/users/password", "internal/ratelimit", "internal/realm", "internal/telemetry"},
 			"internal/users/userstore/userstoretest": {"internal/realm", "internal/users/identity"},
 		},
 		pure: []string{

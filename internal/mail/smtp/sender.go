@@ -17,7 +17,9 @@ import (
 
 	"sojourn/internal/cache"
 	"sojourn/internal/mail"
+	"sojourn/internal/ratelimit"
 	"sojourn/internal/redact"
+	"sojourn/internal/telemetry"
 	"sojourn/internal/unavailable"
 )
 
@@ -95,12 +97,14 @@ const (
 	maxQueued         = 1024 // includes messages that await a retry; Send fails beyond this
 	numWorkers        = 4
 	shutdownGrace     = 5 * time.Second // how long Close waits for deliveries in progress
-	maxRecent         = 1 << 15         // messages tracked for deduplication and the rate limit
+	maxRecent         = 1 << 15         // messages tracked for deduplication
+	maxRecipients     = 1 << 16         // recipients that the rate limiter counts separately
 	maxJourneyServers = 100             // size of the cache of SMTP servers that journeys specify
 	// maxPerRecipientHourly is the cluster-wide rate limit per recipient, because anonymous users
 	// can trigger emails. Further messages are dropped silently. Logins are spread randomly across
 	// members, so each member enforces an equal share of the limit, but at least
-	// minPerMemberHourly.
+	// minPerMemberHourly. The share is a burst, of which one message recovers per hour: any faster
+	// recovery would allow more than the share within one hour.
 	maxPerRecipientHourly = 18
 	minPerMemberHourly    = 5
 )
@@ -129,11 +133,13 @@ type Sender struct {
 
 	closeOnce sync.Once
 
-	mu              sync.Mutex
-	recent          []acceptedMessage   // messages accepted in the last hour, oldest first
-	recentIDs       map[string]struct{} // IDs of the messages in recent
-	recipientCounts map[string]int      // number of messages in recent per recipient
-	journeyServers  cache.Map[mail.Server, *server]
+	rateLimiter  *ratelimit.Limiter[string] // messages per recipient
+	rateLimitLog telemetry.LogMinutely
+
+	mu             sync.Mutex
+	recent         []acceptedMessage   // messages accepted in the last hour, oldest first
+	recentIDs      map[string]struct{} // IDs of the messages in recent
+	journeyServers cache.Map[mail.Server, *server]
 
 	waiting, sent, failed atomic.Int64
 }
@@ -145,11 +151,10 @@ type queuedMessage struct {
 	failures int     // number of failed delivery attempts
 }
 
-// acceptedMessage records a message that Send queued, for deduplication and the sliding-window rate
-// limit.
+// acceptedMessage records a message that Send queued, for deduplication.
 type acceptedMessage struct {
-	id, recipient string
-	at            time.Time
+	id string
+	at time.Time
 }
 
 // New starts a Sender and its workers. It does not connect, so an unreachable SMTP server does not
@@ -158,7 +163,7 @@ func New(c Config) (*Sender, error) {
 	if c.Log == nil {
 		return nil, errors.New("smtp: a logger is required")
 	}
-	s := &Sender{config: c, queue: make(chan queuedMessage, maxQueued), recentIDs: map[string]struct{}{}, recipientCounts: map[string]int{}}
+	s := &Sender{config: c, queue: make(chan queuedMessage, maxQueued), recentIDs: map[string]struct{}{}, rateLimiter: ratelimit.New[string](maxRecipients)}
 	if c.Host != "" || c.From != "" {
 		var err error
 		if s.server, err = newServer(c); err != nil {
@@ -197,16 +202,19 @@ func (s *Sender) Send(m mail.Message) error {
 	}
 	now, recipient := time.Now(), cmp.Or(m.Account, recipientKey(m.To))
 	s.pruneRecent(now)
-	if _, duplicate := s.recentIDs[m.ID]; duplicate || s.recipientCounts[recipient] >= s.hourlyLimit() {
+	if _, duplicate := s.recentIDs[m.ID]; duplicate {
+		return nil
+	}
+	if limit := (ratelimit.Limit{Burst: s.hourlyLimit(), Interval: time.Hour}); !s.rateLimiter.Try(recipient, limit, now).Allowed {
+		if s.rateLimitLog.ShouldLog("") {
+			s.config.Log.Warn("email rate limit reached for a recipient: further emails are blocked for up to an hour", "mails", limit.Burst)
+		}
 		return nil
 	}
 	s.waiting.Add(1)
 	s.queue <- queuedMessage{msg: m, server: srv}
-	s.recent = append(s.recent, acceptedMessage{m.ID, recipient, now})
+	s.recent = append(s.recent, acceptedMessage{m.ID, now})
 	s.recentIDs[m.ID] = struct{}{}
-	if s.recipientCounts[recipient]++; s.recipientCounts[recipient] == s.hourlyLimit() {
-		s.config.Log.Warn("email rate limit reached for a recipient: further emails are blocked for up to an hour", "mails", s.recipientCounts[recipient])
-	}
 	return nil
 }
 
@@ -244,16 +252,13 @@ func (s *Sender) serverFor(requested mail.Server) (*server, error) {
 	return srv, nil
 }
 
-// pruneRecent removes messages older than an hour from the rate limit window, and evicts the oldest
-// ones if the window is full. The caller must hold s.mu.
+// pruneRecent removes messages older than an hour from the deduplication window, and evicts the
+// oldest ones if the window is full. The caller must hold s.mu.
 func (s *Sender) pruneRecent(now time.Time) {
 	for len(s.recent) > 0 && (len(s.recent) >= maxRecent || now.Sub(s.recent[0].at) >= time.Hour) {
 		oldest := s.recent[0]
 		s.recent = s.recent[1:]
 		delete(s.recentIDs, oldest.id)
-		if s.recipientCounts[oldest.recipient]--; s.recipientCounts[oldest.recipient] == 0 {
-			delete(s.recipientCounts, oldest.recipient)
-		}
 	}
 }
 

@@ -137,23 +137,6 @@ func TestRefusalsTakeTheSameTime(t *testing.T) {
 	})
 }
 
-// TestPlacesAreBounded: a place is forgotten once it has nothing left, and beyond the limit
-// none is counted.
-func TestPlacesAreBounded(t *testing.T) {
-	p, now := addressRateLimiter{drainedAt: map[string]time.Time{}}, time.Now()
-	for n := range maxTrackedAddresses + 10 {
-		if !p.allow(fmt.Sprint(n), false, now) {
-			t.Fatalf("place %d is refused", n)
-		}
-	}
-	if len(p.drainedAt) != maxTrackedAddresses {
-		t.Errorf("%d places", len(p.drainedAt))
-	}
-	if now = now.Add(time.Minute); !p.allow("later", false, now) || len(p.drainedAt) != 1 {
-		t.Errorf("%d places after a minute", len(p.drainedAt))
-	}
-}
-
 // A guess waits while others have all permits, no longer than its request, and
 // is told that nothing is known.
 func TestAGuessWaitsForItsRequest(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"sojourn/internal/ratelimit"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 	"sojourn/internal/users/password"
@@ -61,8 +62,8 @@ type Embedded struct {
 	decoyCostRecorded atomic.Bool
 	nameKey           []byte
 	lockout           lockoutGate
-	rateLimiter       addressRateLimiter
-	minFailureTime    atomic.Int64 // minimum duration of a failed password check, in nanoseconds
+	rateLimiter       *ratelimit.Limiter[string] // wrong passwords per client address
+	minFailureTime    atomic.Int64               // minimum duration of a failed password check, in nanoseconds
 
 	rehashed, notRehashed, unusable, checked atomic.Uint64
 }
@@ -90,7 +91,7 @@ func NewEmbedded(c EmbeddedConfig) (*Embedded, error) {
 	return &Embedded{
 		users: c.Users, hashPool: c.HashPool, rehash: c.Rehash, digestImportedHash: c.DigestImportedHash, decoy: decoy, nameKey: c.NameKey,
 		lockout:     lockoutGate{users: c.Users, rand: c.Rand, queues: map[string]*waitQueue{}},
-		rateLimiter: addressRateLimiter{drainedAt: map[string]time.Time{}},
+		rateLimiter: ratelimit.New[string](maxTrackedAddresses),
 	}, nil
 }
 
@@ -191,12 +192,13 @@ func (e *Embedded) checkWithLimits(
 	ctx context.Context, r realm.Name, name string, user identity.Identity, unknown bool, check identity.CheckFunc, g identity.Guess,
 ) (verdict identity.Verdict, current identity.Identity, err error) {
 	if g.ClientAddress != "" && !slices.Contains(user.KnownAddresses, g.ClientAddress) {
-		if !e.rateLimiter.allow(g.ClientAddress, IsNewLogin(ctx), time.Now()) {
+		attempt := e.rateLimiter.Try(g.ClientAddress, addressRateLimit(IsNewLogin(ctx)), time.Now())
+		if !attempt.Allowed {
 			return identity.Mismatch, identity.Identity{}, errRateLimited
 		}
 		defer func() {
 			if err != nil || verdict == identity.Match || verdict == identity.MatchButLocked {
-				e.rateLimiter.refund(g.ClientAddress)
+				e.rateLimiter.Refund(attempt)
 			}
 		}()
 	}
