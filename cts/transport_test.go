@@ -112,7 +112,7 @@ func TestNothingWaitsForTheAbsentForEver(t *testing.T) {
 // awaiting reports whether any request is held back.
 func awaiting() bool {
 	stacks := make([]byte, 4<<20)
-	return bytes.Contains(stacks[:runtime.Stack(stacks, true)], []byte("(*transport).await("))
+	return bytes.Contains(stacks[:runtime.Stack(stacks, true)], []byte("(*transport).awaitRetry("))
 }
 
 // Members that nobody asks say little to each other: their leader's heartbeats alone.
