@@ -38,7 +38,7 @@ func newRig(t testing.TB, edit ...func(*sessions.Config)) *rig {
 	r := &rig{t: t, store: &store{live: map[session.ID]session.Session{}, tokens: map[token.ID]token.Token{}}, realms: realms{}, holders: holderKeys(t, 1, 1), now: noon, log: &lines{}}
 	r.store.now = func() time.Time { return r.now }
 	c := sessions.Config{
-		Store: r.store, Realms: r.realms, Keys: tokenKeys, ClientSideKeys: func() *clientside.Keys { return r.holders },
+		Store: r.store, Realms: r.realms, Keys: sync.OnceValue(tokenKeys), ClientSideKeys: func() *clientside.Keys { return r.holders },
 		ServerID: "01", Audit: slog.New(slog.NewJSONHandler(r.log, nil)),
 		CheckKeysCurrent: func(context.Context) error { return r.cutOff },
 		Now:              func() time.Time { return r.now },
