@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"sync"
 
 	"golang.org/x/crypto/chacha20poly1305"
 
@@ -88,18 +89,28 @@ func (k *Keys) seal(t Token) string {
 	return b64.EncodeToString(k.ciphers[0].Seal(out, out[1:], plaintext, out[:1]))
 }
 
+// openBuffer is the scratch space for decrypting one token. A decoded token does not refer to it.
+type openBuffer struct {
+	text [maxTokenBytes]byte // the encoded token, and later its plaintext
+	raw  [maxTokenBytes]byte
+}
+
+var openBuffers = sync.Pool{New: func() any { return new(openBuffer) }} //nolint:gochecknoglobals // holds only scratch space
+
 // open decrypts and decodes a token, trying each accepted key. It returns errUnknownKey if no key
 // fits, and ErrInvalidToken if the token is malformed.
 func (k *Keys) open(encoded string) (t Token, err error) {
 	if len(encoded) > maxTokenBytes {
 		return Token{}, ErrInvalidToken
 	}
-	raw, err := b64.DecodeString(encoded)
+	buf, _ := openBuffers.Get().(*openBuffer)
+	defer openBuffers.Put(buf)
+	raw, err := b64.AppendDecode(buf.raw[:0], append(buf.text[:0], encoded...))
 	if err != nil || len(raw) <= 1+nonceSize || raw[0] != tokenVersion {
 		return Token{}, ErrInvalidToken
 	}
 	for _, key := range k.ciphers {
-		plaintext, err := key.Open(nil, raw[1:1+nonceSize], raw[1+nonceSize:], raw[:1])
+		plaintext, err := key.Open(buf.text[:0], raw[1:1+nonceSize], raw[1+nonceSize:], raw[:1])
 		if err != nil {
 			continue
 		}

@@ -26,11 +26,8 @@ func parseURLEncoded(raw string) (Query, error) {
 	if strings.Count(raw, "&") >= maxParams {
 		return "", BadRequest("Too many query parameters")
 	}
-	for i := 0; i < len(raw); i++ {
-		if raw[i] != '%' {
-			continue
-		}
-		if i+2 >= len(raw) || !isHex(raw[i+1]) || !isHex(raw[i+2]) {
+	for _, rest, found := strings.Cut(raw, "%"); found; _, rest, found = strings.Cut(rest, "%") {
+		if len(rest) < 2 || !isHex(rest[0]) || !isHex(rest[1]) {
 			return "", BadRequest("The query string has an invalid percent-encoding")
 		}
 	}
@@ -99,7 +96,7 @@ func (q Query) All(exclude func(name string) bool) map[string][]string {
 
 // unescape decodes a query key or value and replaces invalid UTF-8 with U+FFFD.
 func unescape(s string) string {
-	if !strings.ContainsAny(s, "%+") {
+	if strings.IndexByte(s, '%') < 0 && strings.IndexByte(s, '+') < 0 { // much faster than ContainsAny for a long token
 		return s
 	}
 	decoded, err := url.QueryUnescape(s)

@@ -125,8 +125,11 @@ func (r *Request) Form() (Query, error) {
 	if err := r.readBody(); err != nil || len(r.body) == 0 {
 		return "", err
 	}
-	if mediaType, _, err := mime.ParseMediaType(r.HTTP.Header.Get("Content-Type")); err != nil || mediaType != "application/x-www-form-urlencoded" {
-		return "", errMediaType
+	const formType = "application/x-www-form-urlencoded"
+	if contentType := r.HTTP.Header.Get("Content-Type"); contentType != formType { // the usual value needs no parsing
+		if mediaType, _, err := mime.ParseMediaType(contentType); err != nil || mediaType != formType {
+			return "", errMediaType
+		}
 	}
 	return parseURLEncoded(string(r.body))
 }

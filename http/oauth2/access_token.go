@@ -130,7 +130,7 @@ func (s *Server) appendIntrospection(b []byte, r *api.Request, t grant.Token) []
 	addString("iss", s.issuer(r))
 	addInt("iat", t.Issued.Unix())
 	addInt("auth_level", int64(t.AuthLevel))
-	addString("authGrantId", hex.EncodeToString(t.ID[:]))
+	b = append(hex.AppendEncode(append(b, `,"authGrantId":"`...), t.ID[:]), '"')
 	addInt("expires_in", int64(t.Expires.Sub(r.Now).Seconds()))
 	return append(b, '}')
 }

@@ -42,7 +42,6 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 
 	"github.com/go-jose/go-jose/v4"
@@ -242,7 +241,7 @@ func (s *Server) dispatch(r *api.Request, path string, routeErr error) error {
 		return routeErr
 	case !ok:
 		return api.NotFound(path)
-	case !slices.Contains(strings.Split(e.methods, ", "), r.HTTP.Method):
+	case !allowsMethod(e.methods, r.HTTP.Method):
 		r.Writer.Header()["Allow"] = []string{e.methods}
 		return api.ErrMethod
 	case path == pathAuthorize: // authorize checks for a provider itself, so that it can render an error page
@@ -252,6 +251,16 @@ func (s *Server) dispatch(r *api.Request, path string, routeErr error) error {
 		return err
 	}
 	return e.serve(s, r)
+}
+
+// allowsMethod reports whether method is in allow, the value of an Allow header.
+func allowsMethod(allow, method string) bool {
+	for allowed := range strings.SplitSeq(allow, ", ") {
+		if allowed == method {
+			return true
+		}
+	}
+	return false
 }
 
 // checkProviderEnabled returns a 404 error if the realm has no OpenID provider settings or no

@@ -36,10 +36,21 @@ func (p *paramReader) get(name string, maxBytes int) string {
 		p.err = invalidRequest("The parameter " + name + " must be sent only once")
 	case len(value) > maxBytes:
 		p.err = invalidRequest("The parameter " + name + " is too long")
-	case strings.ContainsFunc(value, isInvalidParamRune):
+	case hasInvalidParamRune(value):
 		p.err = invalidRequest("The parameter " + name + " contains invalid characters")
 	}
 	return value
+}
+
+// hasInvalidParamRune reports whether value contains an invalid character. It skips printable ASCII
+// without decoding it, because tokens are long.
+func hasInvalidParamRune(value string) bool {
+	for i := range len(value) {
+		if c := value[i]; c < ' ' || c > '~' {
+			return strings.ContainsFunc(value[i:], isInvalidParamRune)
+		}
+	}
+	return false
 }
 
 // isInvalidParamRune reports whether c is a control character or the result of invalid UTF-8. Such

@@ -123,12 +123,7 @@ func (c *Codec) Serialize(values ...any) {
 				*v = math.Float64frombits(bits)
 			}
 		case *time.Time:
-			seconds, nanos := v.Unix(), uint64(v.Nanosecond()) //nolint:gosec // nanoseconds are never negative
-			if c.Serialize(&seconds, &nanos); nanos >= 1e9 {
-				c.Fail("invalid value")
-			} else if !c.encoding {
-				*v = time.Unix(seconds, int64(nanos)).UTC()
-			}
+			c.serializeTime(v)
 		case *string:
 			c.serializeString(v)
 		case *[]byte: // decoded bytes are copied from the input
@@ -227,6 +222,17 @@ func (c *Codec) ReadN(n int) []byte {
 	b := c.buf[:n:n]
 	c.buf = c.buf[n:]
 	return b
+}
+
+// serializeTime encodes or decodes a time as its Unix seconds and nanoseconds.
+func (c *Codec) serializeTime(v *time.Time) {
+	seconds, nanos := v.Unix(), uint64(v.Nanosecond()) //nolint:gosec // nanoseconds are never negative
+	serializeVarint(c, &seconds)
+	if c.serializeUvarint(&nanos); nanos >= 1e9 {
+		c.Fail("invalid value")
+	} else if !c.encoding {
+		*v = time.Unix(seconds, int64(nanos)).UTC()
+	}
 }
 
 // serializeString encodes or decodes a length-prefixed string.

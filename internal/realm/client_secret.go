@@ -64,33 +64,39 @@ func HashClientSecret(secret string, salt [16]byte) (SecretHash, error) {
 		return "", fmt.Errorf("hash client secret: %w", err)
 	}
 	b64 := base64.RawStdEncoding.EncodeToString
-	return SecretHash(strconv.Itoa(rounds) + "$" + b64(salt[:]) + "$" + b64(digest)), nil
+	return SecretHash(strconv.Itoa(rounds) + "$" + b64(salt[:]) + "$" + b64(digest[:])), nil
 }
 
 // computeSecretDigest hashes secret with PBKDF2-SHA256, or with a single salted SHA-256 if rounds
 // is 0.
-func computeSecretDigest(secret string, salt []byte, rounds int) ([]byte, error) {
+func computeSecretDigest(secret string, salt []byte, rounds int) (digest [sha256.Size]byte, err error) {
 	if rounds > 0 {
-		return pbkdf2.Key(sha256.New, secret, salt, rounds, sha256.Size)
+		key, err := pbkdf2.Key(sha256.New, secret, slices.Clone(salt), rounds, sha256.Size) // the copy keeps the caller's salt on the stack
+		copy(digest[:], key)
+		return digest, err
 	}
-	sum := sha256.Sum256(slices.Concat(salt, []byte(secret)))
-	return sum[:], nil
+	var buf [128]byte // avoids an allocation for a generated secret
+	return sha256.Sum256(append(append(buf[:0], salt...), secret...)), nil
 }
 
 // Verify reports whether h is the hash of secret, using a constant-time comparison.
 func (h SecretHash) Verify(secret string) bool {
-	parts := strings.Split(string(h), "$")
-	if len(parts) != 3 || len(secret) > maxSecretBytes {
+	if len(secret) > maxSecretBytes {
 		return false
 	}
-	rounds, err := strconv.Atoi(parts[0])
-	salt, saltErr := base64.RawStdEncoding.DecodeString(parts[1])
-	want, wantErr := base64.RawStdEncoding.DecodeString(parts[2])
+	// Every token introspection verifies a secret, so the hash is parsed without allocations. A
+	// missing or an extra "$" makes the digest invalid.
+	roundsText, rest, _ := strings.Cut(string(h), "$")
+	saltText, digestText, _ := strings.Cut(rest, "$")
+	var saltBuf, digestBuf [2 * sha256.Size]byte
+	rounds, err := strconv.Atoi(roundsText)
+	salt, saltErr := base64.RawStdEncoding.AppendDecode(saltBuf[:0], []byte(saltText))
+	want, wantErr := base64.RawStdEncoding.AppendDecode(digestBuf[:0], []byte(digestText))
 	if errors.Join(err, saltErr, wantErr) != nil || rounds < 0 || rounds > pbkdf2Rounds || len(want) != sha256.Size {
 		return false
 	}
 	got, err := computeSecretDigest(secret, salt, rounds)
-	return err == nil && subtle.ConstantTimeCompare(got, want) == 1
+	return err == nil && subtle.ConstantTimeCompare(got[:], want) == 1
 }
 
 // isGuessable reports whether h is the hash of a short secret, which a person may have chosen.
