@@ -38,9 +38,7 @@ type Sessions struct {
 	Stuck session.ID
 }
 
-func testKeys() session.TokenKeys {
-	return session.NewTokenKeys([]byte("a secret for tests, 32 bytes long"), []byte("a mark for tests, 32 bytes long.."))
-}
+var testKeys = session.NewTokenKeys([]byte("a secret for tests, 32 bytes long"), []byte("a mark for tests, 32 bytes long..")) //nolint:gochecknoglobals // never modified; shared so that parsing reuses the HMAC pools
 
 func newSessions() *Sessions { return &Sessions{All: map[session.ID]session.Session{}} }
 
@@ -54,13 +52,13 @@ func (r *Rig) Login(realmName realm.Name, name string, edit ...func(*session.Ses
 	s := session.New(
 		session.Policy{MaxSession: 2 * time.Hour, MaxIdle: 30 * time.Minute, TouchInterval: time.Minute},
 		session.Principal{Realm: realmName, Username: name, UniversalID: realmName.UniversalID(name, "dc=example")}, r.Now)
-	s.Journey, s.ID = journeyID, testKeys().SessionID(journeyID)
+	s.Journey, s.ID = journeyID, testKeys.SessionID(journeyID)
 	s.Properties = map[string]string{"AMCtxId": "ctx-" + name}
 	for _, e := range edit {
 		e(&s)
 	}
 	r.Store.put(s)
-	return testKeys().NewToken(journeyID, uint64(n), "01"), s //nolint:gosec // n is a small positive count
+	return testKeys.NewToken(journeyID, uint64(n), "01"), s //nolint:gosec // n is a small positive count
 }
 
 // FailWith makes all later calls return err. It is safe to call while requests are running.
@@ -87,7 +85,7 @@ func (m *Sessions) put(s session.Session) {
 }
 
 func (m *Sessions) Session(_ context.Context, token session.TokenID) (session.Session, error) {
-	id, _, err := testKeys().Parse(token)
+	id, _, err := testKeys.Parse(token)
 	if err != nil {
 		return session.Session{}, session.ErrNotFound
 	}
@@ -126,7 +124,7 @@ func (m *Sessions) End(_ context.Context, _ session.Cause, all ...session.Sessio
 }
 
 func (m *Sessions) EndByToken(ctx context.Context, cause session.Cause, token session.TokenID) error {
-	id, _, err := testKeys().Parse(token)
+	id, _, err := testKeys.Parse(token)
 	if err == nil {
 		_, err = m.End(ctx, cause, session.Session{ID: id})
 		return err
@@ -202,7 +200,7 @@ func (m *Sessions) ReissueToken(_ context.Context, sess session.Session) (sessio
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.All[sess.ID] = sess
-	return testKeys().NewToken(sess.Journey, 1, "01"), m.Fail
+	return testKeys.NewToken(sess.Journey, 1, "01"), m.Fail
 }
 
 func (m *Sessions) SetProperties(_ context.Context, sess session.Session, changes map[string]string, _ string) (session.Session, error) {
