@@ -126,6 +126,9 @@ func TestTokenPrintsRedacted(t *testing.T) {
 }
 
 func TestParseAllocatesNothing(t *testing.T) {
+	if testing.Short() { // the race run passes -short, also with LONG=1
+		t.Skip("the race detector makes sync.Pool drop items at random")
+	}
 	keys := testKeys()
 	token := keys.NewToken([16]byte{1}, 1, "01")
 	if n := testing.AllocsPerRun(100, func() { _, _, _ = keys.Parse(token) }); n != 0 {
