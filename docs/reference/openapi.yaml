@@ -3626,6 +3626,7 @@ components:
         lag: {type: [integer, 'null'], description: Number of raft log entries behind the leader.}
         waiting: {type: [integer, 'null'], description: 'Logins in progress in the member''s memory, including replicas.'}
         outstanding: {type: [integer, 'null'], description: Logins that the member still has to replicate.}
+        zone: {type: string, description: The member's availability zone. Omitted if it has none or it is unknown.}
         lastSeen: {type: [string, 'null'], format: date-time}
         sees: {type: [array, 'null'], items: {type: string}, description: Members that this member considers alive.}
         protocol: {type: integer, description: Cluster protocol version.}

@@ -21,6 +21,8 @@ type ClusterMember struct {
 	HTTP    string `json:"http"`
 	Voter   bool   `json:"voter"`
 	Leader  bool   `json:"leader"`
+	// Zone is the member's availability zone. It is empty if the member has none or it is unknown.
+	Zone string `json:"zone,omitempty"`
 	// Self is true for the member that served this request.
 	Self bool `json:"self"`
 	// State is MemberAlive, MemberLeft, MemberDead or MemberUnknown.

@@ -38,6 +38,7 @@ any member, not only the leader. A dash marks an unknown value.
   RELEASE   the release that the member runs
   MEDIAN    median login time in the last minutes: password check plus session write
   FLUSH     median time of a disk flush
+  ZONE      availability zone; the column appears only if a member has a zone
 
 A slow processor, a slow network and queued logins all raise the median login time (column
 MEDIAN). The median excludes logins that verify an imported password hash. A slow disk on
@@ -97,6 +98,7 @@ type memberRow struct {
 	Version     string     `json:"version"`
 	Median      *float64   `json:"median"` // median login time in seconds; Flush is the median disk flush time
 	Flush       *float64   `json:"flush"`
+	Zone        string     `json:"zone,omitempty"`
 
 	release string
 }
@@ -108,7 +110,7 @@ func printMembers(env Env, asJSON bool, members []wire.ClusterMember) error {
 	for i, m := range members {
 		rows[i] = memberRow{
 			m.ID, m.Process, m.Name, m.Address, m.HTTP, raftRole(m), m.Self, m.State, m.Disk,
-			m.Lease, m.Lag, m.Waiting, m.Outstanding, m.LastSeen, m.Sees, m.Protocol, m.Version, m.Median, m.Flush, m.Release(),
+			m.Lease, m.Lag, m.Waiting, m.Outstanding, m.LastSeen, m.Sees, m.Protocol, m.Version, m.Median, m.Flush, m.Zone, m.Release(),
 		}
 	}
 	for _, f := range doctor.CheckCluster(members) {
@@ -116,6 +118,10 @@ func printMembers(env Env, asJSON bool, members []wire.ClusterMember) error {
 	}
 	idLength := uniqueIDPrefixLength(members)
 	header := []string{"NAME", "ID", "ADDRESS", "HTTP", "ROLE", "STATE", "LEASE", "LAG", "WAITING", "REPAIRS", "SEES", "DISK", "RELEASE", "MEDIAN", "FLUSH"}
+	hasZones := slices.ContainsFunc(members, func(m wire.ClusterMember) bool { return m.Zone != "" })
+	if hasZones {
+		header = append(header, "ZONE")
+	}
 	return command.WriteList(env, asJSON, rows, header, func(m memberRow) []string {
 		lease, lag, waiting, repairs, median, flush := "", "", "", "", "", ""
 		if m.Lease != nil {
@@ -132,7 +138,11 @@ func printMembers(env Env, asJSON bool, members []wire.ClusterMember) error {
 				*cell = strconv.FormatFloat(*seconds, 'f', 3, 64) + "s"
 			}
 		}
-		return dashIfEmpty(m.Name, m.ID[:min(idLength, len(m.ID))], m.Address, m.HTTP, m.Role, m.State, lease, lag, waiting, repairs, strings.Join(m.Sees, ","), m.Disk, m.release, median, flush)
+		cells := dashIfEmpty(m.Name, m.ID[:min(idLength, len(m.ID))], m.Address, m.HTTP, m.Role, m.State, lease, lag, waiting, repairs, strings.Join(m.Sees, ","), m.Disk, m.release, median, flush)
+		if hasZones {
+			cells = append(cells, cmp.Or(m.Zone, "-"))
+		}
+		return cells
 	})
 }
 

@@ -60,9 +60,11 @@ func (m memberAdmin) Members(ctx context.Context) ([]wire.ClusterMember, error) 
 		}
 		if alive {
 			member.State, member.Name, member.Address, member.LastSeen = wire.MemberAlive, p.Name, p.Address, now
-			member.Disk = diskLevelName(p.Disk)
+			member.Disk, member.Zone = diskLevelName(p.Disk), p.Zone
 		} else {
 			member.State, member.Name, member.LastSeen = m.describeAbsent(s)
+			previous, _, _ := m.links.LastSeen(s.ID)
+			member.Zone = previous.Zone
 		}
 		if s.Self {
 			member.Disk, member.Mail = diskLevelName(m.store.Metrics().DiskLevel), &m.canSendEmail
