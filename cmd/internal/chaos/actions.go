@@ -22,7 +22,7 @@ func (r *runner) resolveTarget(ctx context.Context, target Target) ([]int, error
 		return all, nil
 	case SameMembers:
 		return r.lastTargets, nil
-	case Leader, Follower, Minority, AnyMember:
+	case Leader, Follower, Minority, AnyMember, LeaderZone:
 	}
 	leader, err := r.waitUntilHealthy(ctx)
 	if err != nil {
@@ -35,6 +35,8 @@ func (r *runner) resolveTarget(ctx context.Context, target Target) ([]int, error
 	switch target {
 	case Leader:
 		return []int{leader}, nil
+	case LeaderZone:
+		return r.fleet.MembersInZoneOf(leader), nil
 	case Follower:
 		return []int{followers[r.random.IntN(len(followers))]}, nil
 	case Minority:
@@ -215,6 +217,9 @@ func (r *runner) checkHealth(ctx context.Context, clients []*client.Client) (lea
 			return 0, fmt.Errorf("%s cannot list the members: %w", name, err)
 		}
 		leaderName, err := checkMembership(members, len(clients))
+		if err == nil && r.scenario.losesZone() {
+			err = checkZoneBalance(members)
+		}
 		if err != nil {
 			return 0, fmt.Errorf("%s reports that %w", name, err)
 		}

@@ -30,13 +30,13 @@ const (
 )
 
 type chaosFlags struct {
-	members, replicas, journeys, idle, repeat int
-	scenarios, attach                         []string
-	seed                                      uint64
-	duration, every                           time.Duration
-	asJSON                                    bool
-	store, sessions, previous, against        string
-	member                                    command.Member
+	members, zones, replicas, journeys, idle, repeat int
+	scenarios, attach                                []string
+	seed                                             uint64
+	duration, every                                  time.Duration
+	asJSON                                           bool
+	store, sessions, previous, against               string
+	member                                           command.Member
 }
 
 // Command returns the "sojourn chaos" command.
@@ -49,6 +49,7 @@ func Command(env command.Env) *cobra.Command {
 	}
 	fs := cmd.Flags()
 	fs.IntVar(&f.members, "members", 5, "number of cluster members, 1 to 9")
+	fs.IntVar(&f.zones, "zones", 0, "number of availability zones to spread the members over (default: 3 in the zone scenarios, otherwise none)")
 	fs.StringSliceVar(&f.scenarios, "scenario", []string{"kill"}, "scenarios to run in sequence; \"kills\" selects all kill scenarios, \"all\" selects every scenario")
 	fs.Uint64Var(&f.seed, "seed", 0, "random seed `number` (0 picks one, which the report shows)")
 	fs.DurationVar(&f.duration, "for", time.Minute, "`time` for which each scenario injects faults")
@@ -133,6 +134,10 @@ Scenarios (each starts a new cluster):
 Two test runs with the same --seed generate the same load and inject faults into the same
 members.
 
+In the zone scenarios, no request may pause for more than 1 s. With --previous or --against,
+they use five replicas and support only zones that the cluster can lose without knowing them:
+3, 5 or 6 members in three zones.
+
 With --previous, every second member runs the binary of another release, as in a
 half-finished rolling upgrade. A cluster with mixed releases must pass the same checks as
 any other cluster.
@@ -160,6 +165,10 @@ func (f *chaosFlags) validate(scenarioFlagSet bool) ([]Scenario, error) {
 	switch {
 	case f.members < 1 || f.members > 9:
 		return nil, command.UsageErrorf("--members must be 1 to 9")
+	case f.zones < 0 || f.zones > f.members:
+		return nil, command.UsageErrorf("--zones must be 0 to the number of members")
+	case f.zones > 0 && len(f.attach) > 0:
+		return nil, command.UsageErrorf("--attach uses the cluster unchanged, so it cannot be combined with --zones")
 	case f.repeat < 1 || f.repeat > 1000:
 		return nil, command.UsageErrorf("--repeat must be 1 to 1000")
 	case !slices.Contains([]int{0, 1, 3, 5}, f.replicas):
@@ -181,7 +190,7 @@ func (f *chaosFlags) validate(scenarioFlagSet bool) ([]Scenario, error) {
 	case len(f.attach) > 0:
 		return nil, nil
 	}
-	plan := Plan{Members: f.members, Duration: f.duration, FaultInterval: f.every, Replicas: f.replicas}
+	plan := Plan{Members: f.members, Duration: f.duration, FaultInterval: f.every, Replicas: f.replicas, Zones: f.zones, MixedReleases: f.previous != "" || f.against != ""}
 	scenarios, err := plan.Scenarios(f.scenarios...)
 	if err != nil {
 		return nil, command.UsageErrorf("--scenario: %w; see sojourn chaos --help for the list", err)
@@ -252,7 +261,8 @@ func (f *chaosFlags) runScenarios(ctx context.Context, env command.Env, scenario
 // uses a temporary directory, which it keeps for inspection if the run fails.
 func (f *chaosFlags) runScenario(ctx context.Context, env command.Env, executable string, seed uint64, s Scenario) (report *Report, err error) {
 	var currentBinaryArgs []string
-	if executable == "" {
+	otherRelease := executable != ""
+	if !otherRelease {
 		currentBinaryArgs = []string{"--set", "argon2.keepImported=true"} // otherwise logins would upgrade the cheap hashes to argon2
 		if executable, err = os.Executable(); err != nil {
 			return nil, fmt.Errorf("locate this binary: %w", err)
@@ -285,7 +295,7 @@ func (f *chaosFlags) runScenario(ctx context.Context, env command.Env, executabl
 	progress := command.NewProgress(env)
 	defer progress.Done()
 	return Run(ctx, Config{
-		Binary: executable, PreviousBinary: f.previous, SecretFile: secretFile, Dir: dir,
+		Binary: executable, PreviousBinary: f.previous, HideZones: otherRelease, SecretFile: secretFile, Dir: dir,
 		Operator: operator,
 		Args:     []string{"--set", "limits.minFreeDisk=64MiB"}, CurrentBinaryArgs: currentBinaryArgs,
 		Seed: seed, Load: f.loadConfig(), Timeout: time.Minute, // a graceful shutdown alone may take 30 s

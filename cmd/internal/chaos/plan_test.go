@@ -20,12 +20,15 @@ func TestPlan(t *testing.T) {
 		want  []string
 		err   string
 	}{
-		"one":           {five, []string{"kill"}, []string{"kill"}, ""},
-		"some":          {five, []string{"roll", "leave"}, []string{"leave", "roll"}, ""},
-		"kills":         {five, []string{"kills"}, []string{"kill", "kill-two"}, ""},
-		"no such":       {five, []string{"kill", "flood"}, nil, `unknown scenario "flood"`},
-		"too few":       {Plan{Members: 3, Duration: time.Minute, FaultInterval: time.Second}, []string{"all"}, nil, `"kill-two" requires 5 members`},
-		"enough of one": {Plan{Members: 1, Duration: time.Minute, FaultInterval: time.Second}, []string{"join"}, []string{"join"}, ""},
+		"one":                {five, []string{"kill"}, []string{"kill"}, ""},
+		"some":               {five, []string{"roll", "leave"}, []string{"leave", "roll"}, ""},
+		"kills":              {five, []string{"kills"}, []string{"kill", "kill-two"}, ""},
+		"no such":            {five, []string{"kill", "flood"}, nil, `unknown scenario "flood"`},
+		"two zones":          {Plan{Members: 6, Zones: 2}, []string{"zone-kill"}, nil, "requires 3 zones"},
+		"zones, mixed":       {Plan{Members: 6, MixedReleases: true}, []string{"zone-kill"}, []string{"zone-kill"}, ""},
+		"large zones, mixed": {Plan{Members: 9, MixedReleases: true}, []string{"zone-kill"}, nil, "cannot lose 3 of 9 members"},
+		"too few":            {Plan{Members: 3, Duration: time.Minute, FaultInterval: time.Second}, []string{"all"}, nil, `"kill-two" requires 5 members`},
+		"enough of one":      {Plan{Members: 1, Duration: time.Minute, FaultInterval: time.Second}, []string{"join"}, []string{"join"}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			scenarios, err := tc.plan.Scenarios(tc.names...)

@@ -24,6 +24,8 @@ type Config struct {
 	Binary, SecretFile, Dir string
 	// PreviousBinary, if set, is the executable of another release, which every second member runs.
 	PreviousBinary string
+	// HideZones omits the setting cluster.zone, for a Binary that may not support it.
+	HideZones bool
 	// Operator is the administrative token that is derived from the cluster secret.
 	Operator client.OperatorToken
 	// Args are extra command-line arguments for every member. CurrentBinaryArgs are left out for
@@ -91,7 +93,7 @@ func Run(ctx context.Context, cfg Config, s Scenario) (report *Report, err error
 	start := time.Now()
 	fleetCfg := fleet.Config{
 		Binary: cfg.Binary, PreviousBinary: cfg.PreviousBinary, Dir: cfg.Dir, SecretFile: cfg.SecretFile, Members: s.Members, Standalone: s.isStandalone(), Args: cfg.Args, CurrentBinaryArgs: cfg.CurrentBinaryArgs, Timeout: r.cfg.Timeout,
-		Namespaces: s.hasPartitions(), Mount: s.Mount,
+		Namespaces: s.hasPartitions(), Mount: s.Mount, Zones: s.Zones, HideZones: cfg.HideZones,
 	}
 	if cfg.Load.UseApp {
 		fleetCfg.Args = append(slices.Clip(fleetCfg.Args), "--set", "http.publicURL=http://login.example.com")

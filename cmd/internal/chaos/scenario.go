@@ -82,6 +82,8 @@ func (s Step) String() string {
 type Scenario struct {
 	Name    string `json:"name"`
 	Members int    `json:"members"`
+	// Zones is the number of availability zones that the members are spread over, or zero for none.
+	Zones int `json:"zones,omitempty"`
 	// Rounds is how many times Steps is run; zero means once. RoundInterval is the minimum time
 	// between the starts of two rounds.
 	Rounds        int           `json:"rounds,omitempty"`
@@ -123,6 +125,11 @@ func (s Scenario) NeedsRoot() bool { return s.hasPartitions() || s.Mount != nil 
 type Plan struct {
 	// Members is the size of the cluster. It must be at least 1.
 	Members int
+	// Zones is the number of availability zones. With zero, only the scenarios that need zones have
+	// them.
+	Zones int
+	// MixedReleases is true if some members run an older release.
+	MixedReleases bool
 	// Duration is how long each scenario keeps injecting faults. FaultInterval is the time between
 	// two faults, unless a fault itself takes longer.
 	Duration, FaultInterval time.Duration
@@ -170,7 +177,7 @@ func (p Plan) templates() []scenarioTemplate {
 	killTwo := scenario("kill-two", killMaxStall, Step{Action: Kill, Target: Minority, Hold: downtime}, Step{Action: Restart, Target: SameMembers, Hold: recoveryTime})
 	minority := partitionScenario("minority", "partition a minority that includes the leader, with five replicas (root)", Isolate, Minority)
 	killTwo.Replicas, minority.Replicas = 5, 5
-	return []scenarioTemplate{
+	return append([]scenarioTemplate{
 		{kill, "kill -9 one member, then restart it", 3, 0},
 		{killTwo, "kill -9 the leader and a journey owner together, with five replicas", 5, 0},
 		{leader, "kill -9 the leader repeatedly, and measure the outage of login, logout and validation", 3, 0},
@@ -183,7 +190,7 @@ func (p Plan) templates() []scenarioTemplate {
 		partitionScenario("mute", "drop one member's outgoing cluster traffic (root)", DropOutgoing, AnyMember),
 		partitionScenario("deafen", "drop one member's incoming cluster traffic (root)", DropIncoming, AnyMember),
 		minority,
-	}
+	}, p.zoneTemplates()...)
 }
 
 // ScenarioDescriptions returns the name and a one-line description of each standard scenario.
@@ -196,7 +203,7 @@ func ScenarioDescriptions() [][2]string {
 }
 
 // Scenarios returns the standard scenarios with the given names. "kills" selects those whose name
-// starts with "kill", and "all" selects every scenario. It returns an error if a name is unknown or
+// starts with "kill", and "all" selects every scenario that the zones allow. It returns an error if a name is unknown or
 // a scenario needs more members.
 func (p Plan) Scenarios(names ...string) ([]Scenario, error) {
 	templates := p.templates()
@@ -209,6 +216,12 @@ func (p Plan) Scenarios(names ...string) ([]Scenario, error) {
 		}
 		if p.Members < template.minMembers {
 			return nil, fmt.Errorf("chaos: %q requires %d members", template.Name, template.minMembers)
+		}
+		if err := p.checkZoneLossTolerable(template.Scenario); err != nil {
+			if slices.Contains(names, template.Name) {
+				return nil, err
+			}
+			continue
 		}
 		out = append(out, p.instantiate(template))
 	}
@@ -224,7 +237,7 @@ func (p Plan) Scenarios(names ...string) ([]Scenario, error) {
 // rounds as fit into p.Duration.
 func (p Plan) instantiate(template scenarioTemplate) Scenario {
 	s := template.Scenario
-	s.Replicas = cmp.Or(p.Replicas, s.Replicas)
+	s.Replicas, s.Zones = cmp.Or(p.Replicas, s.Replicas), cmp.Or(p.Zones, s.Zones)
 	roundTime := p.FaultInterval
 	for _, step := range s.Steps {
 		roundTime = max(roundTime, step.Hold)

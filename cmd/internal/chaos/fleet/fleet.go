@@ -25,6 +25,11 @@ type Config struct {
 	SecretFile string
 	// Members is the number of members to start. It must be at least 1.
 	Members int
+	// Zones is the number of availability zones, which are assigned to the members in turn. Zero
+	// means none. Members that run PreviousBinary do not get the setting cluster.zone, and with
+	// HideZones no member does.
+	Zones     int
+	HideZones bool
 	// Standalone starts a single member without a cluster port. Members must be 1.
 	Standalone bool
 	// Namespaces runs each member in a separate network namespace, which allows partitions. It
@@ -145,7 +150,7 @@ func (f *Fleet) launchMember(ctx context.Context, i, expect int) error {
 	if i == 0 {
 		args = append(args, f.cfg.FirstMemberArgs...)
 	}
-	binary, extraArgs := f.cfg.Binary, f.cfg.CurrentBinaryArgs
+	binary, extraArgs := f.cfg.Binary, slices.Concat(f.cfg.CurrentBinaryArgs, f.zoneArgs(i))
 	if f.cfg.PreviousBinary != "" && i%2 == 1 {
 		binary, extraArgs = f.cfg.PreviousBinary, nil
 	}
