@@ -109,6 +109,17 @@ func simulate(t *testing.T, seed uint64, dir string) told {
 	draw := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // faults, not secrets
 	network := simnet.New(seed, simnet.Options{Latency: 200 * time.Microsecond, Jitter: 300 * time.Microsecond})
 	c := newCluster(t, network, least+draw.IntN(4)/3*(most-least), dir)
+	return c.runUnderLoad(seed, func(ctx context.Context) []string {
+		within, over := context.WithTimeout(ctx, loadTime)
+		defer over()
+		return c.trouble(within, draw)
+	})
+}
+
+// runUnderLoad starts the cluster and its load, calls injectFaults, lets the cluster recover, and
+// returns the responses that the clients received.
+func (c *cluster) runUnderLoad(seed uint64, injectFaults func(context.Context) (story []string)) told {
+	t := c.t
 	defer c.end()
 	c.begin()
 
@@ -125,13 +136,11 @@ func simulate(t *testing.T, seed uint64, dir string) told {
 	running, end := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() { ended <- load.Run(running) }()
-	within, over := context.WithTimeout(running, loadTime)
-	defer over()
-	story := c.trouble(within, draw)
+	story := injectFaults(running)
 	end()
 	must(t, <-ended)
 
-	network.Heal()
+	c.network.Heal()
 	well, give := context.WithTimeout(t.Context(), healTime)
 	defer give()
 	must(t, c.all(func(m *member) error {

@@ -1,0 +1,143 @@
+package sim
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"sojourn/cluster/simnet"
+	"sojourn/cmd/internal/chaos/history"
+	"sojourn/cmd/internal/config"
+	"sojourn/http/client"
+	"sojourn/http/wire"
+	"sojourn/internal/testenv"
+)
+
+const (
+	zoneCount = 3
+	// maxZoneOutage is how long logins may pause when a zone fails.
+	maxZoneOutage = time.Second
+)
+
+// TestSimulatedZoneLoss runs 5, 6 or 9 members in three zones under load. The leader's zone crashes
+// or falls silent and returns, and then another zone does.
+func TestSimulatedZoneLoss(t *testing.T) {
+	testenv.SkipUnlessLong(t, "runs up to nine members")
+	eachSeed(t, 1, func(t *testing.T, seed uint64, dir string) {
+		var seen told
+		var failures []time.Duration
+		synctest.Test(t, func(t *testing.T) {
+			draw := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // faults, not secrets
+			network := simnet.New(seed, simnet.Options{Latency: 500 * time.Microsecond, Jitter: 500 * time.Microsecond})
+			c := newCluster(t, network, []int{5, 6, 9}[draw.IntN(3)], dir)
+			replicas := []int{3, 5}[draw.IntN(2)]
+			c.edit = func(s *config.Config) {
+				s.Cluster.Zone, s.Journeys.Replicas = zoneName(c.indexOf(s.Name)), replicas
+			}
+			seen = c.runUnderLoad(seed, func(context.Context) (story []string) {
+				story = append(story, fmt.Sprintf("%d members, %d replicas", len(c.members), replicas))
+				zone := 0
+				for round := range 2 {
+					c.waitUntilRebalanced()
+					if zone++; round == 0 {
+						zone = c.leaderIndex()
+					}
+					failures = append(failures, c.load.Now())
+					f := c.failZone(zone%zoneCount, draw.IntN(2) == 0)
+					story = append(story, f.what)
+					time.Sleep(noticeTime)
+					must(t, f.mend())
+				}
+				return story
+			})
+		})
+		seen.judge(t, seed)
+		for _, at := range failures {
+			outage := history.Summarize(seen.sessions, history.Login, at, at+noticeTime).Gap
+			stall := history.SummarizeStalls(history.StepWaits(seen.journeys), at, at+noticeTime).Max
+			t.Logf("zone lost at %v: no login for %v, longest wait for a step %v", at, outage, stall)
+			if outage > maxZoneOutage {
+				t.Errorf("no login succeeded for %v, the limit is %v", outage, maxZoneOutage)
+			}
+		}
+	})
+}
+
+func zoneName(memberIndex int) string { return fmt.Sprint("zone-", memberIndex%zoneCount) }
+
+// listMembers returns the members as the first member sees them.
+func (c *cluster) listMembers() []wire.ClusterMember {
+	first, err := client.New(client.Config{Base: c.bases()[0], Operator: c.operator(), Transport: &http.Transport{DialContext: c.dial}})
+	must(c.t, err)
+	defer first.Close()
+	members, err := first.Members(c.t.Context())
+	must(c.t, err)
+	return members
+}
+
+func (c *cluster) indexOf(name string) int {
+	return slices.IndexFunc(c.members, func(m *member) bool { return m.name == name })
+}
+
+func (c *cluster) leaderIndex() int {
+	members := c.listMembers()
+	return c.indexOf(members[slices.IndexFunc(members, func(m wire.ClusterMember) bool { return m.Leader })].Name)
+}
+
+// waitUntilRebalanced waits until all logins are repaired and no zone has half of the voters.
+func (c *cluster) waitUntilRebalanced() {
+	ctx, cancel := context.WithTimeout(c.t.Context(), healTime)
+	defer cancel()
+	for c.whole(ctx) {
+		voters, perZone := 0, make([]int, zoneCount)
+		for _, m := range c.listMembers() {
+			if m.Zone != zoneName(c.indexOf(m.Name)) {
+				c.t.Fatalf("%s is listed in zone %q", m.Name, m.Zone)
+			}
+			if m.Voter {
+				voters++
+				perZone[c.indexOf(m.Name)%zoneCount]++
+			}
+		}
+		if 2*slices.Max(perZone) < voters {
+			return
+		}
+		time.Sleep(time.Second)
+	}
+	c.t.Fatal("the cluster has not spread its logins and voters over the zones")
+}
+
+// failZone crashes all members of a zone, or cuts them off from the other members.
+func (c *cluster) failZone(zone int, crash bool) fault {
+	var inside, outside []int
+	for i := range c.members {
+		if i%zoneCount == zone {
+			inside = append(inside, i)
+		} else {
+			outside = append(outside, i)
+		}
+	}
+	if !crash {
+		c.part(inside, outside)
+		return fault{what: fmt.Sprintf("zone %d falls silent", zone), mend: func() error {
+			c.network.Heal()
+			return nil
+		}}
+	}
+	for _, i := range inside {
+		c.members[i].crash()
+	}
+	return fault{what: fmt.Sprintf("zone %d crashes", zone), mend: func() error {
+		return c.all(func(m *member) error {
+			if !m.crashed {
+				return nil
+			}
+			return m.restart()
+		})
+	}}
+}
