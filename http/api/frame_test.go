@@ -247,7 +247,7 @@ func TestNewReportsEveryFault(t *testing.T) {
 		t.Fatal("taken")
 	}
 	for _, want := range []string{
-		"Sessions", "Realms", "Log", `Path "am/"`, "Cookies", `Origins: "*"`, "Journeys", "AuthIDs", "session:", "users:", "admin:",
+		"Sessions", "Realms", "Log", `Path "am/"`, "Cookies", `Origins: "*"`, "Journeys", "AuthIDKeys", "session:", "users:", "admin:",
 	} {
 		if !strings.Contains(err.Error(), want) {
 			t.Errorf("%s is not in %v", want, err)

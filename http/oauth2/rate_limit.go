@@ -24,15 +24,16 @@ type clientSecretRateLimiter struct {
 	verified cache.Map[realm.SecretHash, [sha256.Size]byte]
 }
 
-// Each client allows secretAttemptBurst wrong secrets, and then one per secretAttemptInterval.
+// Each client allows maxSecretAttempts wrong secrets per secretAttemptWindow.
 const (
-	secretAttemptBurst    = 10
-	secretAttemptInterval = time.Minute
-	maxTrackedClients     = 1000
+	maxSecretAttempts   = 10
+	secretAttemptWindow = time.Minute
+	maxTrackedClients   = 1000
 )
 
 func newClientSecretRateLimiter() *clientSecretRateLimiter {
-	return &clientSecretRateLimiter{attempts: ratelimit.New[realm.SecretHash](maxTrackedClients)}
+	refill := ratelimit.Refill{Attempts: maxSecretAttempts, Interval: secretAttemptWindow}
+	return &clientSecretRateLimiter{attempts: ratelimit.New[realm.SecretHash](maxTrackedClients, refill)}
 }
 
 // verifySecret reports whether secret is valid for client c. It returns *unavailable.Error if the
@@ -45,7 +46,7 @@ func (l *clientSecretRateLimiter) verifySecret(c *realm.Client, secret string, n
 	if l.isVerified(c.Secret, digest) {
 		return true, nil
 	}
-	attempt := l.attempts.Try(c.Secret, ratelimit.Limit{Burst: secretAttemptBurst, Interval: secretAttemptInterval}, now)
+	attempt := l.attempts.Try(c.Secret, maxSecretAttempts, now)
 	if !attempt.Allowed {
 		return false, &unavailable.Error{Reason: "too many wrong secrets for a client: give the client a longer secret", RetryAfter: attempt.RetryAfter}
 	}

@@ -1,5 +1,4 @@
-// Package ratelimit provides a rate limiter per key with bounded memory. It uses the generic cell
-// rate algorithm (GCRA), which is equivalent to a token bucket but stores only one time per key.
+// Package ratelimit provides a token bucket rate limiter per key, with bounded memory.
 package ratelimit
 
 import (
@@ -13,10 +12,10 @@ import (
 // flood of new keys does not cause a scan per attempt.
 const sweepInterval = time.Second
 
-// Limit allows Burst attempts at once, and restores one attempt per Interval. No period shorter
-// than Interval therefore has more than Burst attempts.
-type Limit struct {
-	Burst    int
+// Refill restores Attempts attempts at the end of each Interval. The first interval begins with the
+// first attempt. If Attempts is at least the burst, the result is a fixed-window rate limit.
+type Refill struct {
+	Attempts int
 	Interval time.Duration
 }
 
@@ -24,24 +23,41 @@ type Limit struct {
 //
 // A key is dropped only after it has recovered its full burst, so a flood of other keys cannot
 // reset its count. While the table is full, further keys are counted in shared buckets, chosen by a
-// hash with a secret seed. Sharing can only make a limit stricter, and an attacker must exhaust
-// every bucket to block all new keys.
+// hash with a secret seed. An attacker must exhaust every shared bucket to block all new keys.
 type Limiter[K comparable] struct {
 	capacity int
+	refill   Refill
 	seed     maphash.Seed
 
-	mu sync.Mutex
-	// recoveredAt holds the time at which each key has its full burst again (GCRA's theoretical
-	// arrival time).
-	recoveredAt map[K]time.Time
-	shared      []time.Time // the same for each shared bucket; nil until the table first overflows
-	nextSweep   time.Time
+	mu        sync.Mutex
+	buckets   map[K]bucket
+	shared    []bucket // nil until the table first overflows
+	nextSweep time.Time
+}
+
+// bucket counts the attempts that have not been restored yet. The zero value has the full burst.
+type bucket struct {
+	used       int
+	nextRefill time.Time
+}
+
+// at returns the bucket after all refills that are due at now.
+func (b bucket) at(now time.Time, r Refill) bucket {
+	if b.used > 0 && !now.Before(b.nextRefill) {
+		refills := now.Sub(b.nextRefill)/r.Interval + 1
+		b.used -= int(refills) * r.Attempts
+		b.nextRefill = b.nextRefill.Add(refills * r.Interval)
+	}
+	if b.used <= 0 {
+		return bucket{nextRefill: now.Add(r.Interval)}
+	}
+	return b
 }
 
 // New returns a Limiter that counts up to capacity keys separately, and has as many shared buckets.
-// capacity must be positive.
-func New[K comparable](capacity int) *Limiter[K] {
-	return &Limiter[K]{capacity: capacity, seed: maphash.MakeSeed(), recoveredAt: map[K]time.Time{}}
+// capacity and both fields of refill must be positive.
+func New[K comparable](capacity int, refill Refill) *Limiter[K] {
+	return &Limiter[K]{capacity: capacity, refill: refill, seed: maphash.MakeSeed(), buckets: map[K]bucket{}}
 }
 
 // Attempt is the result of Limiter.Try.
@@ -50,62 +66,60 @@ type Attempt[K comparable] struct {
 	RetryAfter time.Duration // if not allowed, the time until the key has an attempt again
 
 	key      K
-	cost     time.Duration
 	isShared bool // counted in a shared bucket
 }
 
-// Try counts an attempt for key if limit allows one. A rejected attempt is not counted. Callers can
-// reserve part of a burst for some attempts by passing a smaller Burst for the others.
-func (l *Limiter[K]) Try(key K, limit Limit, now time.Time) Attempt[K] {
+// Try counts an attempt for key if fewer than burst attempts are in use. A rejected attempt is not
+// counted. Callers can reserve part of a burst for some attempts by passing a smaller burst for the
+// others.
+func (l *Limiter[K]) Try(key K, burst int, now time.Time) Attempt[K] {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	recoveredAt, tracked := l.recoveredAt[key]
+	b, tracked := l.buckets[key]
 	if !tracked && l.shared != nil {
-		recoveredAt = *l.sharedBucket(key) // the key's earlier attempts may have been counted there
+		b = *l.sharedBucket(key) // the key's earlier attempts may have been counted there
 	}
-	if recoveredAt.Before(now) {
-		recoveredAt = now
+	if b = b.at(now, l.refill); b.used >= burst {
+		furtherRefills := time.Duration((b.used - burst) / l.refill.Attempts)
+		return Attempt[K]{RetryAfter: b.nextRefill.Sub(now) + furtherRefills*l.refill.Interval}
 	}
-	recoveredAt = recoveredAt.Add(limit.Interval)
-	if wait := recoveredAt.Sub(now) - time.Duration(limit.Burst)*limit.Interval; wait > 0 {
-		return Attempt[K]{RetryAfter: wait}
-	}
+	b.used++
 	isShared := !tracked && !l.makeRoom(now)
 	if isShared {
-		*l.sharedBucket(key) = recoveredAt
+		*l.sharedBucket(key) = b
 	} else {
-		l.recoveredAt[key] = recoveredAt
+		l.buckets[key] = b
 	}
-	return Attempt[K]{Allowed: true, key: key, cost: limit.Interval, isShared: isShared}
+	return Attempt[K]{Allowed: true, key: key, isShared: isShared}
 }
 
-// Refund gives an attempt back, for limits that count only failures. Counting first and refunding
-// later keeps concurrent attempts within the limit. Call Refund at most once per attempt, and
-// promptly: it also returns the part of the attempt that has recovered in the meantime.
+// Refund returns an allowed attempt, for limits that count only failures. Counting first and
+// refunding later keeps concurrent attempts within the limit. Call Refund at most once per attempt,
+// and promptly: it returns the attempt even if a refill has restored it in the meantime.
 func (l *Limiter[K]) Refund(a Attempt[K]) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if a.isShared {
-		bucket := l.sharedBucket(a.key)
-		*bucket = bucket.Add(-a.cost)
-	} else if recoveredAt, tracked := l.recoveredAt[a.key]; tracked {
-		l.recoveredAt[a.key] = recoveredAt.Add(-a.cost)
+		l.sharedBucket(a.key).used--
+	} else if b, tracked := l.buckets[a.key]; tracked {
+		b.used--
+		l.buckets[a.key] = b
 	}
 }
 
 // makeRoom drops recovered keys if the table is full, and reports whether another key fits.
 func (l *Limiter[K]) makeRoom(now time.Time) bool {
-	if len(l.recoveredAt) >= l.capacity && !now.Before(l.nextSweep) {
+	if len(l.buckets) >= l.capacity && !now.Before(l.nextSweep) {
 		l.nextSweep = now.Add(sweepInterval)
-		maps.DeleteFunc(l.recoveredAt, func(_ K, recoveredAt time.Time) bool { return !now.Before(recoveredAt) })
+		maps.DeleteFunc(l.buckets, func(_ K, b bucket) bool { return b.at(now, l.refill).used == 0 })
 	}
-	return len(l.recoveredAt) < l.capacity
+	return len(l.buckets) < l.capacity
 }
 
-// sharedBucket returns the recovery time of the bucket that counts key while the table is full.
-func (l *Limiter[K]) sharedBucket(key K) *time.Time {
+// sharedBucket returns the bucket that counts key while the table is full.
+func (l *Limiter[K]) sharedBucket(key K) *bucket {
 	if l.shared == nil {
-		l.shared = make([]time.Time, l.capacity)
+		l.shared = make([]bucket, l.capacity)
 	}
 	return &l.shared[maphash.Comparable(l.seed, key)%uint64(len(l.shared))]
 }

@@ -103,8 +103,7 @@ const (
 	// maxPerRecipientHourly is the cluster-wide rate limit per recipient, because anonymous users
 	// can trigger emails. Further messages are dropped silently. Logins are spread randomly across
 	// members, so each member enforces an equal share of the limit, but at least
-	// minPerMemberHourly. The share is a burst, of which one message recovers per hour: any faster
-	// recovery would allow more than the share within one hour.
+	// minPerMemberHourly. The hour begins with the first message.
 	maxPerRecipientHourly = 18
 	minPerMemberHourly    = 5
 )
@@ -163,7 +162,10 @@ func New(c Config) (*Sender, error) {
 	if c.Log == nil {
 		return nil, errors.New("smtp: a logger is required")
 	}
-	s := &Sender{config: c, queue: make(chan queuedMessage, maxQueued), recentIDs: map[string]struct{}{}, rateLimiter: ratelimit.New[string](maxRecipients)}
+	s := &Sender{
+		config: c, queue: make(chan queuedMessage, maxQueued), recentIDs: map[string]struct{}{},
+		rateLimiter: ratelimit.New[string](maxRecipients, ratelimit.Refill{Attempts: maxPerRecipientHourly, Interval: time.Hour}),
+	}
 	if c.Host != "" || c.From != "" {
 		var err error
 		if s.server, err = newServer(c); err != nil {
@@ -205,9 +207,9 @@ func (s *Sender) Send(m mail.Message) error {
 	if _, duplicate := s.recentIDs[m.ID]; duplicate {
 		return nil
 	}
-	if limit := (ratelimit.Limit{Burst: s.hourlyLimit(), Interval: time.Hour}); !s.rateLimiter.Try(recipient, limit, now).Allowed {
+	if limit := s.hourlyLimit(); !s.rateLimiter.Try(recipient, limit, now).Allowed {
 		if s.rateLimitLog.ShouldLog("") {
-			s.config.Log.Warn("email rate limit reached for a recipient: further emails are blocked for up to an hour", "mails", limit.Burst)
+			s.config.Log.Warn("email rate limit reached for a recipient: further emails are blocked for up to an hour", "mails", limit)
 		}
 		return nil
 	}

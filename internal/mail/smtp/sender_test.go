@@ -312,8 +312,8 @@ func TestNobodyIsFlooded(t *testing.T) {
 				time.Sleep(time.Hour - time.Second)
 				send(t, sender, message(fmt.Sprint("early", hour)))
 				time.Sleep(time.Second)
-				if n := sender.Metrics().Sent; n != most+1+2*hour {
-					t.Errorf("hour %d: %d mails, want %d to ann, and then one each to ann and bob per hour", hour, n, most)
+				if n := sender.Metrics().Sent; n != (hour+1)*(most+1) {
+					t.Errorf("hour %d: %d mails, want %d to ann and one to bob each hour", hour, n, most)
 				}
 			}
 			if text := out.String(); strings.Count(text, "rate limit reached") != 3 || strings.Contains(text, "@") {

@@ -23,12 +23,17 @@ const reservedAttempts = 30
 
 var errRateLimited = fmt.Errorf("too many wrong passwords from this IP address: %w", identity.ErrOverloaded)
 
-// addressRateLimit returns the rate limit on wrong passwords per client address, which slows down
-// password spraying. Each member counts separately. A new login cannot use the reservedAttempts.
-func addressRateLimit(newLogin bool) ratelimit.Limit {
-	limit := ratelimit.Limit{Burst: rateLimitBurst, Interval: rateLimitInterval}
+// newAddressRateLimiter returns the rate limiter for wrong passwords per client address, which slows
+// down password spraying. Each member counts separately.
+func newAddressRateLimiter() *ratelimit.Limiter[string] {
+	return ratelimit.New[string](maxTrackedAddresses, ratelimit.Refill{Attempts: 1, Interval: rateLimitInterval})
+}
+
+// addressBurst returns how many of its address's attempts a login may use. A new login cannot use
+// the reservedAttempts.
+func addressBurst(newLogin bool) int {
 	if newLogin {
-		limit.Burst -= reservedAttempts
+		return rateLimitBurst - reservedAttempts
 	}
-	return limit
+	return rateLimitBurst
 }

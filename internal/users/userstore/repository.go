@@ -91,7 +91,7 @@ func NewEmbedded(c EmbeddedConfig) (*Embedded, error) {
 	return &Embedded{
 		users: c.Users, hashPool: c.HashPool, rehash: c.Rehash, digestImportedHash: c.DigestImportedHash, decoy: decoy, nameKey: c.NameKey,
 		lockout:     lockoutGate{users: c.Users, rand: c.Rand, queues: map[string]*waitQueue{}},
-		rateLimiter: ratelimit.New[string](maxTrackedAddresses),
+		rateLimiter: newAddressRateLimiter(),
 	}, nil
 }
 
@@ -192,7 +192,7 @@ func (e *Embedded) checkWithLimits(
 	ctx context.Context, r realm.Name, name string, user identity.Identity, unknown bool, check identity.CheckFunc, g identity.Guess,
 ) (verdict identity.Verdict, current identity.Identity, err error) {
 	if g.ClientAddress != "" && !slices.Contains(user.KnownAddresses, g.ClientAddress) {
-		attempt := e.rateLimiter.Try(g.ClientAddress, addressRateLimit(IsNewLogin(ctx)), time.Now())
+		attempt := e.rateLimiter.Try(g.ClientAddress, addressBurst(IsNewLogin(ctx)), time.Now())
 		if !attempt.Allowed {
 			return identity.Mismatch, identity.Identity{}, errRateLimited
 		}
