@@ -78,8 +78,17 @@ func TestReplicaSetSize(t *testing.T) {
 		zones   string
 		n, want int
 	}{
-		{"aaaaabc", 3, 3}, {"aabbc", 5, 5}, {"aaaabbc", 5, 5}, {"aabcd", 5, 5}, {"aaab--", 5, 5},
-		{"aaabc", 5, 3}, {"aabc", 5, 3}, {"aaabb", 5, 5}, {"aaaa", 3, 3}, {"aabb", 3, 3}, {"abc", 1, 1},
+		{"aaaaabc", 3, 3},
+		{"aabbc", 5, 5},
+		{"aaaabbc", 5, 5},
+		{"aabcd", 5, 5},
+		{"aaab--", 5, 5},
+		{"aaabc", 5, 3},
+		{"aabc", 5, 3},
+		{"aaabb", 5, 5},
+		{"aaaa", 3, 3},
+		{"aabb", 3, 3},
+		{"abc", 1, 1},
 	} {
 		view := placement.NewView(1, inZones(c.zones)...)
 		for k := range uint64(100) {
@@ -97,8 +106,15 @@ func TestSurvivesZoneLoss(t *testing.T) {
 		indexes []int // -1 is a member that is not in the view
 		want    bool
 	}{
-		{[]int{0, 2, 4}, true}, {[]int{0, 5, 6}, true}, {[]int{0, 1, 2, 3, 4}, true}, {[]int{0, 2, 4, 5, -1}, true},
-		{[]int{0, 1, 4}, false}, {[]int{0, 2, -1}, false}, {[]int{0, 1, 2, 4}, false}, {[]int{0, 2}, false}, {nil, false},
+		{[]int{0, 2, 4}, true},
+		{[]int{0, 5, 6}, true},
+		{[]int{0, 1, 2, 3, 4}, true},
+		{[]int{0, 2, 4, 5, -1}, true},
+		{[]int{0, 1, 4}, false},
+		{[]int{0, 2, -1}, false},
+		{[]int{0, 1, 2, 4}, false},
+		{[]int{0, 2}, false},
+		{nil, false},
 	} {
 		var set []placement.MemberID
 		for _, i := range c.indexes {

@@ -75,18 +75,23 @@ func (DeleteIdentity) operationCode() byte { return opDeleteIdentity }
 func (cmd DeleteSessions) serializeOperation(c *recordCodec) Operation {
 	return serializeTrailingCommand(c, cmd)
 }
+
 func (cmd Touch) serializeOperation(c *recordCodec) Operation {
 	return serializeTrailingCommand(c, cmd)
 }
+
 func (cmd PutToken) serializeOperation(c *recordCodec) Operation {
 	return serializeTrailingCommand(c, cmd)
 }
+
 func (cmd RevokeSessions) serializeOperation(c *recordCodec) Operation {
 	return serializeTrailingCommand(c, cmd)
 }
+
 func (cmd RevokeBefore) serializeOperation(c *recordCodec) Operation {
 	return serializeTrailingCommand(c, cmd)
 }
+
 func (cmd DeleteIdentity) serializeOperation(c *recordCodec) Operation {
 	return serializeTrailingCommand(c, cmd)
 }

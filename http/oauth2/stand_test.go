@@ -208,9 +208,11 @@ func show(r *api.Request, status int, text string) { r.Write(status, []byte(text
 func (pages) ShowConsent(r *api.Request, _ *realm.Client, scopes []string, fields url.Values) {
 	show(r, http.StatusOK, "consent "+strings.Join(scopes, " ")+"\n"+fields.Encode())
 }
+
 func (pages) ShowAuthorizeError(r *api.Request, why string) {
 	show(r, http.StatusBadRequest, "fault: "+why)
 }
+
 func (pages) ShowUnavailable(r *api.Request, err error, _ url.Values) {
 	show(r, r.PrepareError(err).Status, "busy")
 }

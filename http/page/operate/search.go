@@ -276,5 +276,6 @@ type loginTable struct {
 
 // LoginTable returns the template data for a table of logins with a user column. UserLoginTable
 // does the same without the column, for the logins of one user.
-func (v *view) LoginTable(logins []logbook.Login) loginTable     { return loginTable{v, true, logins} }
+func (v *view) LoginTable(logins []logbook.Login) loginTable { return loginTable{v, true, logins} }
+
 func (v *view) UserLoginTable(logins []logbook.Login) loginTable { return loginTable{v, false, logins} }
