@@ -83,6 +83,7 @@ type Membership struct {
 	table     *memberTable
 	logs      *logQueue
 	attempts  attemptTracker
+	seeds     seedTracker
 	transport *transport
 	keyring   *memberlist.Keyring
 	list      *memberlist.Memberlist

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -94,6 +95,9 @@ func (m *Membership) joinSeed(seed string) {
 		}
 		return
 	}
+	if slices.Contains(m.config.Seeds, seed) {
+		m.seeds.setAddresses(seed, addresses)
+	}
 	for _, a := range addresses {
 		m.joinAddress(a.String())
 	}
@@ -110,6 +114,7 @@ func (m *Membership) joinAddress(address string) {
 		if m.ctx.Err() != nil {
 			return
 		}
+		m.seeds.setAnswered(address, err == nil)
 		failures := m.attempts.recordResult(address, err == nil, m.table.hasLiveMember(address), time.Now().Add(aliasRetryInterval*m.slow))
 		if failures >= warnAfterFailures {
 			m.logs.addThrottled(slog.LevelWarn, "cannot join member: check that it is running and that its cluster port is reachable", "join "+address, "address", address, "err", flattenErrors(err))

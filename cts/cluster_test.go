@@ -29,7 +29,8 @@ type cluster struct {
 	dir string
 
 	expect  int
-	change  func(*Config) // of a member's configuration; may be nil
+	zones   map[string]string // by host; may be nil
+	change  func(*Config)     // of a member's configuration; may be nil
 	closing sync.WaitGroup
 
 	mu      sync.Mutex
@@ -80,7 +81,7 @@ func (c *cluster) start(name string) *member {
 
 func (c *cluster) open(name, folder string) (*member, error) {
 	host := c.net.Host(name)
-	n := &simNetwork{of: c, host: host, process: crand.Text(), expect: c.expect}
+	n := &simNetwork{of: c, host: host, process: crand.Text(), expect: c.expect, zone: c.zones[name]}
 	config := Config{
 		Dir: filepath.Join(c.dir, folder), DiskMin: 64 << 20, DiskFree: func(string) (uint64, error) { return 1 << 40, nil },
 		Log:     slog.New(slog.NewTextHandler(c.t.Output(), nil)).With("member", name),
@@ -259,14 +260,16 @@ const (
 
 // simNetwork is a Network on a simulated host. A call is a stream of its own.
 type simNetwork struct {
-	of      *cluster
-	host    *simnet.Host
-	process string // which no other one is named
-	store   string
-	expect  int
-	mu      sync.Mutex
-	cluster [16]byte
-	disk    int
+	of       *cluster
+	host     *simnet.Host
+	process  string // which no other one is named
+	store    string
+	expect   int
+	mu       sync.Mutex
+	cluster  [16]byte
+	disk     int
+	zone     string
+	draining bool
 	// lose, when set, says which calls are lost: their answers never come.
 	lose func(to string, body []byte) bool
 }
@@ -398,6 +401,7 @@ func (n *simNetwork) Peers() []placement.Member {
 		all = append(all, placement.Member{
 			Store: m.network.store, Address: m.host.Addr(raftPort), Name: name, Cluster: m.network.cluster, Expect: m.network.expect,
 			Protocol: placement.Protocol, Disk: m.network.disk,
+			ID: placement.MemberID(m.network.process), Zone: m.network.zone, Draining: m.network.draining,
 		})
 		if protocol, old := n.of.old[name]; old {
 			all[len(all)-1].Protocol = protocol

@@ -71,6 +71,9 @@ type Config struct {
 	// a majority of the planned members. If Join is set and Expect is at most 1, this member never
 	// bootstraps and waits for a cluster to add it.
 	Expect int
+	// UnansweredSeeds, if set, returns the configured seed addresses at which no member has
+	// responded. They delay a bootstrap, because an existing cluster may be there.
+	UnansweredSeeds func() []string
 	// Slow multiplies all timeouts between members, for slow or overloaded machines. It ranges from
 	// 1 to 10, and 0 means 1.
 	Slow int
@@ -116,6 +119,9 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	if c.OnDocument == nil {
 		c.OnDocument = func(realm.DocumentKind, realm.Name) {}
+	}
+	if c.UnansweredSeeds == nil {
+		c.UnansweredSeeds = func() []string { return nil }
 	}
 	if c.Network == nil {
 		if c.Join || c.Expect > 1 {

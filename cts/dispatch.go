@@ -58,6 +58,8 @@ func (s *Store) handlePeerRequest(ctx context.Context, from string, request reco
 		return s.leases.HandleRequest(ctx, from, r)
 	case record.BootstrapVoteRequest, record.StatusRequest, record.LeaderLostRequest:
 		return s.Cluster.HandleMembershipRequest(ctx, r)
+	case record.DepartureRequest:
+		return s.Cluster.HandleDeparture(from, r)
 	case record.LastAccessRequest:
 		return s.handleAccessQuery(r)
 	default:

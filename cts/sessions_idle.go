@@ -96,7 +96,7 @@ func (s *Sessions) queryPeerAccessTimes(ctx context.Context, ids ...session.ID) 
 	var wg sync.WaitGroup
 	for _, server := range members.Servers {
 		store := string(server.ID)
-		if store == s.rpc.Self {
+		if store == s.rpc.Self || s.rpc.HasExited(store) { // a member writes its access times when it shuts down
 			continue
 		}
 		wg.Go(func() {

@@ -15,6 +15,7 @@ const (
 	kindTermRequest       = 8
 	kindLeaderLostRequest = 9
 	kindLeaseRelease      = 10
+	kindDepartureRequest  = 14
 
 	kindResult                 = 65
 	kindTermResponse           = 66
@@ -27,6 +28,7 @@ const (
 	kindLastAccessResponse     = 74
 	kindTermResponseWithLeader = 75 // a TermResponse that names the previous leader
 	kindLeaderLostResponse     = 76
+	kindDepartureResponse      = 80
 )
 
 // Maximum lengths of the lists in one message. Decoding enforces them, so senders must not exceed
@@ -58,6 +60,8 @@ func zeroMessage(kind byte) Message {
 		kindLastAccessRequest:      LastAccessRequest{},
 		kindLeaderLostRequest:      LeaderLostRequest{},
 		kindLeaseRelease:           LeaseReleaseRequest{},
+		kindDepartureRequest:       DepartureRequest{},
+		kindDepartureResponse:      DepartureResponse{},
 		kindResult:                 OperationResult{},
 		kindResultWithEnded:        OperationResult{},
 		kindResultWithToken:        OperationResult{},

@@ -210,6 +210,16 @@ func requests() []struct {
 			record.LeaseReleaseRequest{From: "A", Term: 7},
 			"010a00000000000000070141",
 		},
+		{
+			"departure",
+			record.DepartureRequest{From: "A"},
+			"010e0141",
+		},
+		{
+			"departure pending",
+			record.DepartureResponse{Pending: true},
+			"015001",
+		},
 	}
 }
 

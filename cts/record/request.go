@@ -164,3 +164,15 @@ func (req LeaseReleaseRequest) serialize(c *recordCodec) Message {
 	c.Serialize(&req.From)
 	return req
 }
+
+// DepartureRequest notifies the leader that the sending process is shutting down, and asks whether
+// it may exit. The response is a DepartureResponse, or a refusal if its exit costs the quorum. It
+// requires protocol 9 on the leader.
+type DepartureRequest struct{ From string }
+
+func (DepartureRequest) kind() byte { return kindDepartureRequest }
+
+func (req DepartureRequest) serialize(c *recordCodec) Message {
+	c.Serialize(&req.From)
+	return req
+}

@@ -223,3 +223,15 @@ func (resp LeaderLostResponse) serialize(c *recordCodec) Message {
 	c.SerializeUint64(&resp.Term, &resp.LastTerm, &resp.LastIndex)
 	return resp
 }
+
+// DepartureResponse is the leader's response to a DepartureRequest.
+type DepartureResponse struct {
+	Pending bool // true if the member should wait and ask again, because votes are still moving
+}
+
+func (DepartureResponse) kind() byte { return kindDepartureResponse }
+
+func (resp DepartureResponse) serialize(c *recordCodec) Message {
+	c.Serialize(&resp.Pending)
+	return resp
+}

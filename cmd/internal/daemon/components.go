@@ -38,23 +38,24 @@ func (d *Daemon) storeConfig(storeKey []byte, events *storeEventDispatcher) cts.
 	c := d.config
 	backups := backupKeys(c.Secret)
 	return cts.Config{
-		Dir:           filepath.Join(c.Data, storeDir),
-		Key:           storeKey,
-		BackupKey:     backups[0],
-		OldBackupKeys: backups[1:],
-		Release:       c.Build.Version,
-		HotSessions:   c.Limits.Sessions,
-		DiskMin:       uint64(c.Limits.MinFreeDisk), //nolint:gosec // validated to be positive
-		Log:           c.componentLog("cts"),
-		Network:       d.links.StoreNetwork(),
-		Address:       d.links.Address(),
-		Name:          c.Name,
-		Join:          len(c.Cluster.Join) > 0,
-		Expect:        c.Cluster.Expect,
-		Slow:          c.Cluster.TimeoutFactor,
-		Boottime:      c.Boottime,
-		OnDocument:    events.onDocumentChange,
-		OnSession:     events.onSessionEvent,
+		Dir:             filepath.Join(c.Data, storeDir),
+		Key:             storeKey,
+		BackupKey:       backups[0],
+		OldBackupKeys:   backups[1:],
+		Release:         c.Build.Version,
+		HotSessions:     c.Limits.Sessions,
+		DiskMin:         uint64(c.Limits.MinFreeDisk), //nolint:gosec // validated to be positive
+		Log:             c.componentLog("cts"),
+		Network:         d.links.StoreNetwork(),
+		Address:         d.links.Address(),
+		Name:            c.Name,
+		Join:            len(c.Cluster.Join) > 0,
+		Expect:          c.Cluster.Expect,
+		UnansweredSeeds: d.links.UnansweredSeeds,
+		Slow:            c.Cluster.TimeoutFactor,
+		Boottime:        c.Boottime,
+		OnDocument:      events.onDocumentChange,
+		OnSession:       events.onSessionEvent,
 	}
 }
 

@@ -258,6 +258,14 @@ func (l *memberLinks) rememberMembers(v placement.View) {
 	}
 }
 
+// UnansweredSeeds returns the addresses in cluster.join at which no member has responded.
+func (l *memberLinks) UnansweredSeeds() []string {
+	if m := l.membership.Load(); m != nil {
+		return m.UnansweredSeeds()
+	}
+	return l.config.Cluster.Join
+}
+
 // LastSeen returns the last known state of the member with the given store ID, and the time when it
 // was last in a membership view.
 func (l *memberLinks) LastSeen(storeID string) (m placement.Member, seen time.Time, ok bool) {

@@ -60,8 +60,9 @@ func (d *Daemon) run(ctx context.Context, store storeHealth) error {
 	return errors.Join(store.Failure(), removedErr, err, d.Close())
 }
 
-// drain announces this member's shutdown, and hands over raft leadership and its logins while it
-// still serves requests. It takes at least limits.noticeTime, unless listenCtx is canceled.
+// drain announces this member's shutdown, and hands over raft leadership, its vote and its logins
+// while it still serves requests. It takes at least limits.noticeTime, unless listenCtx is
+// canceled.
 func (d *Daemon) drain(listenCtx context.Context) {
 	d.draining.Store(true)
 	d.server.DisableKeepAlives()
@@ -71,6 +72,9 @@ func (d *Daemon) drain(listenCtx context.Context) {
 	ctx, cancel := context.WithTimeout(listenCtx, d.config.Limits.HandoverTime)
 	defer cancel()
 	d.store.Cluster.TransferLeadership(ctx)
+	var handover sync.WaitGroup
+	defer handover.Wait()
+	handover.Go(func() { d.store.Cluster.HandOverVote(ctx) })
 	start, held := time.Now(), d.journeys.Metrics().Waiting
 	switch err := d.journeys.Drain(ctx); {
 	case err == nil:

@@ -5,6 +5,7 @@ func clusterRules() importRules {
 		imports: map[string][]string{
 			"cluster/link":        {"internal/telemetry"},
 			"cluster/placement":   {},
+			"cluster/quorum":      {},
 			"cluster/incarnation": {"cluster/placement"},
 			"cluster":             {"cluster/placement", "internal/telemetry"},
 			"cluster/simnet":      {},

@@ -140,6 +140,7 @@ func (c *Cluster) bootstrapLoop() {
 // tryBootstrap collects bootstrap votes if this member is the candidate, and creates the cluster if
 // it wins. It returns "" on success, and otherwise the reason for the log.
 func (c *Cluster) tryBootstrap() string {
+	unanswered := c.opts.UnansweredSeeds() // read before the peers, which then include the members of every seed that has responded
 	var alive []roster.BootstrapMember
 	for _, p := range c.opts.RPC.Peers() {
 		alive = append(alive, roster.BootstrapMember{Store: p.Store, Expect: p.Expect, InCluster: p.Cluster != [16]byte{}})
@@ -147,6 +148,13 @@ func (c *Cluster) tryBootstrap() string {
 	self := c.bootstrapSelf()
 	ballot, err := roster.PlanBootstrap(self, c.opts.Join, alive)
 	if err != nil {
+		c.ballotSince = time.Time{}
+		return err.Error()
+	}
+	if c.ballotSince.IsZero() {
+		c.ballotSince = time.Now()
+	}
+	if err := roster.CheckSeeds(unanswered, c.opts.Expect, time.Since(c.ballotSince)/c.opts.RPC.Scale(1)); err != nil {
 		return err.Error()
 	}
 	votes := []string{c.opts.RPC.Self}
@@ -199,8 +207,7 @@ func (c *Cluster) finishForming(applied raft.Configuration) {
 	if !c.forming.Load() {
 		return
 	}
-	voters := len(replication.Voters(applied))
-	if voters < votersFor(c.opts.Expect) {
+	if state, _ := c.rosterState(); !c.policy.IsFormed(state, c.opts.Expect) {
 		return
 	}
 	if err := c.vote.clear(); err != nil {
@@ -210,15 +217,7 @@ func (c *Cluster) finishForming(applied raft.Configuration) {
 	c.forming.Store(false)
 	c.opts.Gate.Set(coherence.Forming, "")
 	c.startGrantingLeases()
-	c.opts.Log.Info("cluster formed", "voters", voters)
-}
-
-// votersFor returns the number of voters in a cluster with the given number of members.
-func votersFor(members int) int {
-	if members <= 2 {
-		return members
-	}
-	return min(members-1+members%2, roster.DefaultPolicy().MaxVoters)
+	c.opts.Log.Info("cluster formed", "voters", len(replication.Voters(applied)))
 }
 
 // RestoreStartupState keeps the store unavailable if a restart interrupted the cluster's bootstrap

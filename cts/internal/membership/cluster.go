@@ -1,5 +1,5 @@
 // Package membership manages the members and the leader of the raft cluster: bootstrap, adding,
-// promoting and removing members, leader failover, leadership transfer, and the initialization of a
+// promoting, demoting and removing members, leader failover, leadership transfer, and the initialization of a
 // new leader. Package roster has the rules.
 package membership
 
@@ -37,6 +37,8 @@ type Options struct {
 	// Join and Expect control how the cluster is bootstrapped, as described in cts.Config.
 	Join   bool
 	Expect int
+	// UnansweredSeeds returns the seed addresses at which no member has responded.
+	UnansweredSeeds func() []string
 	// VoteFile is the path of the file that stores this member's bootstrap vote.
 	VoteFile string
 }
@@ -74,14 +76,26 @@ type Cluster struct {
 
 	transferMu sync.Mutex // held during a leadership transfer
 	// changeMu is held during a raft configuration change. It also guards evicting, the member
-	// whose read lease must expire before it is removed.
+	// whose read lease must expire before it is removed, and lastSeen, which roster.State describes.
 	changeMu sync.Mutex
 	evicting string
+	lastSeen map[string]time.Duration
+	// operatorTerm is the raft term in which an operator made the latest vote change, or 0.
+	operatorTerm atomic.Uint64
+	// departing maps a store ID to the process that has announced its shutdown to this member.
+	departing sync.Map
+	// reconcileNow wakes reconcileLoop before its next tick.
+	reconcileNow chan struct{}
+	// ballotSince is when this member became the bootstrap candidate. Only bootstrapLoop uses it.
+	ballotSince time.Time
 }
 
 // New returns a Cluster. Call LoadBootstrapVote and RestoreStartupState before Run.
 func New(opts Options) *Cluster {
-	return &Cluster{opts: opts, policy: roster.DefaultPolicy(), vote: bootstrapVote{path: opts.VoteFile}, idChanged: make(chan struct{}, 1), fitnessChanged: make(chan struct{}, 1)}
+	return &Cluster{
+		opts: opts, policy: roster.DefaultPolicy(), vote: bootstrapVote{path: opts.VoteFile}, lastSeen: map[string]time.Duration{},
+		idChanged: make(chan struct{}, 1), fitnessChanged: make(chan struct{}, 1), reconcileNow: make(chan struct{}, 1),
+	}
 }
 
 // BootstrapsAlone reports whether a member with an empty data directory creates a one-member

@@ -4,10 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
 
+	"sojourn/cts/internal/replication"
 	"sojourn/cts/internal/roster"
 	"sojourn/cts/record"
 )
@@ -18,38 +21,37 @@ import (
 func (c *Cluster) reconcileLoop() {
 	tick := time.NewTicker(c.opts.RPC.Scale(reconcileInterval))
 	defer tick.Stop()
-	lastSeen := map[string]time.Duration{}
 	for {
 		select {
 		case <-c.opts.RPC.Ctx.Done():
 			return
 		case <-tick.C:
+		case <-c.reconcileNow:
 		}
 		applied, _ := c.opts.Raft.AppliedConfiguration()
 		c.finishForming(applied)
 		c.opts.RPC.RefreshPeers(applied, c.readRegistryEntry)
-		if c.opts.Writes.LeaderTerm() == 0 {
-			clear(lastSeen)
-			continue
-		}
-		now := c.opts.Clock()
-		for _, p := range c.opts.RPC.Peers() {
-			lastSeen[p.Store] = now
-		}
-		if err := c.reconcileOnce(lastSeen); err != nil {
+		c.forgetDepartures()
+		if err := c.reconcileOnce(); err != nil {
 			c.opts.Log.Warn("cannot change the cluster membership", "err", err)
 		}
 	}
 }
 
-// reconcileOnce makes the next automatic membership change, if one is due. It cancels a pending
-// eviction that is no longer needed.
-func (c *Cluster) reconcileOnce(lastSeen map[string]time.Duration) error {
+// reconcileOnce makes the next automatic membership change, if this member is the leader and one is
+// due. It cancels a pending eviction that is no longer needed.
+func (c *Cluster) reconcileOnce() error {
 	if !c.changeMu.TryLock() {
 		return nil // skip this round, because an operator's membership change is in progress
 	}
 	defer c.changeMu.Unlock()
-	state, index := c.rosterState(lastSeen)
+	if c.opts.Writes.LeaderTerm() == 0 {
+		clear(c.lastSeen)
+		return nil
+	}
+	state, index := c.rosterState()
+	c.recordLastSeen(state)
+	state.LastSeen = c.lastSeen
 	change, ok := c.policy.Reconcile(state)
 	if remove, isRemoval := change.(roster.Remove); !ok || !isRemoval || remove.ID != c.evicting {
 		c.cancelEviction()
@@ -60,17 +62,30 @@ func (c *Cluster) reconcileOnce(lastSeen map[string]time.Duration) error {
 	return c.applyChange(change, index)
 }
 
+// recordLastSeen records that the peers in state are alive, and forgets members that are no longer
+// in the raft configuration. The caller must hold c.changeMu.
+func (c *Cluster) recordLastSeen(state roster.State) {
+	maps.DeleteFunc(c.lastSeen, func(id string, _ time.Duration) bool {
+		return !slices.ContainsFunc(state.Servers, func(s roster.Server) bool { return s.ID == id })
+	})
+	for _, p := range state.Peers {
+		c.lastSeen[p.Store] = state.Now
+	}
+}
+
 // rosterState collects the leader's input for membership decisions, and returns it with the log
-// index of the raft configuration that it is based on.
-func (c *Cluster) rosterState(lastSeen map[string]time.Duration) (roster.State, uint64) {
+// index of the raft configuration that it is based on. It leaves LastSeen empty.
+func (c *Cluster) rosterState() (roster.State, uint64) {
 	applied, index := c.opts.Raft.AppliedConfiguration()
 	cluster, last := c.id.Load(), c.opts.Raft.LastIndex()
 	state := roster.State{
 		Self: c.opts.RPC.Self, Committed: c.opts.Raft.IsLatestConfiguration(applied, index),
-		Now: c.opts.Clock(), ElectedAt: time.Duration(c.electedAt.Load()), LastSeen: lastSeen, Lag: map[string]uint64{},
+		Now: c.opts.Clock(), ElectedAt: time.Duration(c.electedAt.Load()), Exited: map[string]bool{}, Lag: map[string]uint64{},
+		OperatorPromoted: c.operatorTerm.Load() == c.opts.Raft.CurrentTerm(),
 	}
 	for _, p := range c.opts.RPC.Peers() {
 		if p.Cluster == [16]byte{} || cluster != nil && p.Cluster == *cluster {
+			p.Draining = p.Draining || c.isDeparting(p)
 			state.Peers = append(state.Peers, p)
 		}
 	}
@@ -80,6 +95,7 @@ func (c *Cluster) rosterState(lastSeen map[string]time.Duration) (roster.State, 
 		state.Servers = append(state.Servers, roster.Server{
 			ID: id, Address: string(server.Address), Voter: server.Suffrage == raft.Voter,
 		})
+		state.Exited[id] = c.opts.RPC.HasExited(id)
 		if appliedIndex, ok := progress[id]; ok {
 			state.Lag[id] = last - min(last, appliedIndex)
 		}
@@ -98,8 +114,16 @@ func (c *Cluster) applyChange(change roster.Change, configIndex uint64) error {
 		future = c.opts.Raft.AddNonvoter(raft.ServerID(change.ID), raft.ServerAddress(change.Address), configIndex, 0)
 	case roster.AddVoter:
 		c.opts.Leases.EndUnlimitedLease()
+		c.operatorTerm.Store(0)
 		c.opts.Log.Info("promoting member to voter", "member", change.ID)
 		future = c.opts.Raft.AddVoter(raft.ServerID(change.ID), raft.ServerAddress(change.Address), configIndex, 0)
+	case roster.Demote:
+		c.operatorTerm.Store(0)
+		c.opts.Log.Info("demoting member to non-voter", "member", change.ID, "why", change.Why)
+		future = c.opts.Raft.DemoteVoter(raft.ServerID(change.ID), configIndex, 0)
+	case roster.StepDown:
+		c.TransferLeadership(c.opts.RPC.Ctx)
+		return nil
 	case roster.ChangeAddress:
 		c.opts.Log.Info("updating member address", "member", change.ID, "address", change.Address)
 		if change.Voter {
@@ -122,6 +146,7 @@ func (c *Cluster) applyChange(change roster.Change, configIndex uint64) error {
 	if err != nil {
 		return fmt.Errorf("change cluster membership: %w", err)
 	}
+	replication.Signal(c.reconcileNow) // continue at once, because half of a vote's move leaves an even number of voters
 	return nil
 }
 
@@ -162,7 +187,7 @@ func (c *Cluster) applyOperatorChange(ctx context.Context, decide func(roster.St
 		if c.opts.Writes.LeaderTerm() == 0 {
 			return record.NotLeader("no leader")
 		}
-		state, index := c.rosterState(nil)
+		state, index := c.rosterState()
 		change, err := decide(state)
 		if refused, ok := errors.AsType[*roster.RefusedError](err); ok {
 			return record.Refused(refused.Reason)
@@ -175,7 +200,9 @@ func (c *Cluster) applyOperatorChange(ctx context.Context, decide func(roster.St
 		}
 		remove, isRemoval := change.(roster.Remove)
 		if !isRemoval {
-			return translateRaftError(c.applyChange(change, index))
+			err := c.applyChange(change, index)
+			c.operatorTerm.Store(c.opts.Raft.CurrentTerm())
+			return translateRaftError(err)
 		}
 		wait := c.evict(remove.ID) - c.opts.Clock()
 		if wait <= 0 {

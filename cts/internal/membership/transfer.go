@@ -84,7 +84,7 @@ func (c *Cluster) eligibleSuccessors(isSuitable func(placement.Member) bool) []r
 	}
 	active := map[string]placement.Member{}
 	for _, p := range c.opts.RPC.Peers() {
-		if isSuitable(p) {
+		if isSuitable(p) && !c.isDeparting(p) {
 			active[p.Store] = p
 		}
 	}

@@ -21,7 +21,8 @@ type peerTracker struct {
 	// entry counts as seen at startedAt.
 	lastSeen    map[string]time.Duration
 	startedAt   time.Duration
-	minProtocol atomic.Int64 // lowest protocol version of all members in the raft configuration
+	exited      map[string]bool // stores that are not alive and whose last process has recorded its exit
+	minProtocol atomic.Int64    // lowest protocol version of all members in the raft configuration
 }
 
 // RefreshPeers records which stores are alive, and recomputes the lowest protocol version of the
@@ -36,10 +37,29 @@ func (e *Endpoint) RefreshPeers(applied raft.Configuration, lookupEntry func(sto
 		t.lastSeen[p.Store], t.protocols[p.Store] = now, p.Protocol
 	}
 	oldest := placement.Protocol
+	t.exited = map[string]bool{}
 	for _, s := range applied.Servers {
+		if !slices.ContainsFunc(peers, func(p placement.Member) bool { return p.Store == string(s.ID) }) {
+			entry, found := lookupEntry(string(s.ID))
+			t.exited[string(s.ID)] = found && entry.Current == ""
+		}
 		oldest = min(oldest, t.findProtocol(string(s.ID), peers, lookupEntry))
 	}
 	t.minProtocol.Store(int64(oldest))
+	for store, seen := range t.lastSeen {
+		if seen < now && !slices.ContainsFunc(applied.Servers, func(s raft.Server) bool { return string(s.ID) == store }) {
+			delete(t.lastSeen, store)
+			delete(t.protocols, store)
+		}
+	}
+}
+
+// HasExited reports whether a store in the raft configuration was not alive at the last
+// RefreshPeers, and the process registry shows that its last process has exited.
+func (e *Endpoint) HasExited(store string) bool {
+	e.peerInfo.mu.Lock()
+	defer e.peerInfo.mu.Unlock()
+	return e.peerInfo.exited[store]
 }
 
 // findProtocol returns a store's protocol version from the best available source: its running

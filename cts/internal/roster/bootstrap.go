@@ -3,6 +3,8 @@ package roster
 import (
 	"fmt"
 	"slices"
+	"strings"
+	"time"
 )
 
 // BootstrapMember holds the facts about a member that decide which member bootstraps the cluster.
@@ -61,6 +63,27 @@ func PlanBootstrap(self BootstrapMember, join bool, alive []BootstrapMember) (Ba
 		return Ballot{}, WaitingError("member " + electors[0] + " will bootstrap the cluster")
 	}
 	return Ballot{Electors: electors, VotesNeeded: self.Expect}, nil
+}
+
+// SeedTimeout is how long a bootstrap candidate waits for the last few of its seed addresses. It is
+// longer than one attempt to join an address.
+const SeedTimeout = 3 * time.Second
+
+// CheckSeeds returns a WaitingError if a candidate must not bootstrap yet, because an existing
+// cluster may be behind the seed addresses that have not responded. waited is the time since the
+// candidate first had a ballot. If there are expect such addresses, they could be a whole cluster,
+// and the candidate waits indefinitely.
+func CheckSeeds(unanswered []string, expect int, waited time.Duration) error {
+	switch {
+	case expect < 2 || len(unanswered) == 0:
+		return nil
+	case len(unanswered) >= expect:
+		return WaitingError("not bootstrapping, because an existing cluster may be at the addresses that do not respond: " +
+			strings.Join(unanswered, ", ") + "; start those members, or remove the addresses from --join")
+	case waited < SeedTimeout:
+		return WaitingError("checking for an existing cluster at " + strings.Join(unanswered, ", "))
+	}
+	return nil
 }
 
 // Promise is a member's vote for the candidate that may bootstrap the cluster. It must be saved to

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"pgregory.net/rapid"
 )
@@ -187,4 +188,21 @@ func TestOneCluster(t *testing.T) {
 			rt.Fatalf("%d clusters", begun)
 		}
 	})
+}
+
+func TestCheckSeeds(t *testing.T) {
+	for name, c := range map[string]struct {
+		unanswered []string
+		waited     time.Duration
+		wait       bool
+	}{
+		"all have responded":           {nil, 0, false},
+		"one may be slow":              {[]string{"a"}, SeedTimeout - 1, true},
+		"two have not been started":    {[]string{"a", "b"}, SeedTimeout, false},
+		"three may be a whole cluster": {[]string{"a", "b", "c"}, time.Hour, true},
+	} {
+		if err := CheckSeeds(c.unanswered, 3, c.waited); (err != nil) != c.wait {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
 }

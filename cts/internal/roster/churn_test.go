@@ -21,6 +21,8 @@ func applied(servers []Server, c Change) []Server {
 		return append(servers, Server{ID: c.ID, Address: c.Address})
 	case AddVoter:
 		servers[at(c.ID)].Voter = true
+	case Demote:
+		servers[at(c.ID)].Voter = false
 	case ChangeAddress:
 		servers[at(c.ID)].Address = c.Address
 	case Remove:
@@ -55,8 +57,8 @@ func (w *world) start(address string) {
 	w.alive[id], w.lag[id] = address, 1000
 }
 
-// quorum says whether of the voters a majority is as is wanted.
-func quorum(servers []Server, is func(id string) bool) bool {
+// hasQuorum says whether of the voters a majority is as is wanted.
+func hasQuorum(servers []Server, is func(id string) bool) bool {
 	voters, yes := 0, 0
 	for _, s := range servers {
 		if s.Voter {
@@ -75,7 +77,7 @@ func (w *world) seems(id string) bool { return w.lives(id) && (!w.hidden[id] || 
 
 // lead elects the first living voter when the leader is gone.
 func (w *world) lead() bool {
-	if !quorum(w.servers, w.lives) {
+	if !hasQuorum(w.servers, w.lives) {
 		return false
 	}
 	if _, ok := w.alive[w.leader]; !ok || !slices.ContainsFunc(w.servers, func(s Server) bool { return s.ID == w.leader && s.Voter }) {
@@ -156,7 +158,7 @@ func (w *world) check(s State, c Change) error {
 		if !in || w.seems(c.ID) || e.Voter && len(w.living(c.ID)) < 2 {
 			return errors.New("removed though alive, or fewer than two copies stay")
 		}
-		if e.Voter && !quorum(applied(w.servers, c), w.seems) {
+		if e.Voter && !hasQuorum(applied(w.servers, c), w.seems) {
 			return errors.New("no living majority as far as is known")
 		}
 	}
@@ -171,10 +173,10 @@ func (w *world) check(s State, c Change) error {
 			voters++
 		}
 	}
-	if voters > w.policy.MaxVoters {
+	if voters > w.policy.MaxVoters+1 { // one more while a vote moves
 		return fmt.Errorf("%d voters", voters)
 	}
-	if !quorum(next, w.lives) {
+	if !hasQuorum(next, w.lives) {
 		return errors.New("no living majority")
 	}
 	return nil

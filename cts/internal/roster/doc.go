@@ -1,6 +1,6 @@
 // Package roster holds the membership rules of the store's raft group: which member bootstraps the
-// cluster, which members are added, promoted or removed, and when a follower starts an early
-// election.
+// cluster, which members are added, promoted, demoted or removed, and when a follower starts an
+// early election.
 //
 // The package is pure: its functions take the current state and return the next action. A server is
 // identified by its store ID, the random ID of its data directory, so a member with an empty disk
@@ -23,16 +23,37 @@
 // voters can have switched, and two winners would need two disjoint sets of Expect members. Expect
 // must therefore be more than half of all members that are started with it.
 //
+// Many new members that start next to an existing cluster could find each other before they find
+// the cluster. A candidate therefore also waits for its seed addresses to respond ([CheckSeeds]).
+//
 // # Membership changes
 //
 // The leader compares the raft configuration with the live members and makes one change at a time
-// ([Policy.Reconcile]). All live members are added, and up to Policy.MaxVoters of them become
-// voters. An odd number of voters is preferred, because one more voter increases the quorum without
-// tolerating another failure. Four members are therefore three voters and one non-voter. Two
-// members are both voters: each has all data, and writes need both.
+// ([Policy.Reconcile]). All live members are added. The leader then chooses the target set of
+// voters among the members that are caught up, are not shutting down and are not standby members:
 //
-// A dead voter is removed only if a quorum of the remaining voters, and at least two of them, are
-// alive.
+//   - The set has the largest odd size up to Policy.MaxVoters, because one more voter increases the
+//     quorum without tolerating another failure. Two members are both voters.
+//   - If the members span three zones, no zone gets a majority, even if the set is then smaller.
+//     A member without a zone is not limited, and does not count towards the three zones.
+//   - The leader and the current voters are preferred, so that few votes move.
+//   - Voters that are down or leaving stay in the set if it would otherwise have fewer than three.
+//
+// A vote moves by a promotion followed by a demotion. It moves at once if its voter is shutting
+// down, and after Policy.MoveVoteAfter if its voter is down. A vote without a successor is given up
+// only if the cluster then tolerates more failures or the loss of a zone, or if its voter is
+// permanently gone. The restart of one of three or five members therefore changes nothing.
+//
+// No vote moves if the members that stay would be no quorum of the target set, as when the whole
+// cluster shuts down. The leader never demotes itself, so a leader that stops in the middle of a
+// change has the longest log and a vote in both configurations, and can be elected again.
+//
+// A member that shuts down asks the leader whether it may exit ([Policy.AssessDeparture]). The
+// leader sees these requests in one order, so that members that stop together cannot each rely on
+// the others' votes.
+//
+// A non-voter is removed once it is permanently gone. One of the last three voters is removed only
+// after Policy.RemoveVoterAfter, and only if the other two are alive.
 //
 // # Leader failover
 //

@@ -3,6 +3,9 @@ package roster
 import (
 	"errors"
 	"fmt"
+	"slices"
+
+	"sojourn/cluster/quorum"
 )
 
 // ErrUnknownMember is wrapped when an operator names a server that is not in the raft
@@ -22,7 +25,7 @@ func refusedf(format string, args ...any) error { return &RefusedError{fmt.Sprin
 // A live member must be stopped first, because the leader would add it again. Neither of two voters
 // can be removed, because the other one alone is not a quorum.
 func (p Policy) PlanRemoval(s State, id string) (Change, error) {
-	v := indexState(s)
+	v := p.index(s)
 	server, known := v.servers[id]
 	switch {
 	case !known:
@@ -41,10 +44,10 @@ func (p Policy) PlanRemoval(s State, id string) (Change, error) {
 }
 
 // PlanPromotion returns the raft configuration change for an operator's request to make a member a
-// voter. The number of voters may become even, but cannot exceed MaxVoters. The error wraps
-// ErrUnknownMember or is a *RefusedError.
+// voter. The number of voters may become even, but cannot exceed MaxVoters or break the zone rule.
+// The error wraps ErrUnknownMember or is a *RefusedError.
 func (p Policy) PlanPromotion(s State, id string) (Change, error) {
-	v := indexState(s)
+	v := p.index(s)
 	server, known := v.servers[id]
 	lag, reported := v.Lag[id]
 	switch {
@@ -54,14 +57,22 @@ func (p Policy) PlanPromotion(s State, id string) (Change, error) {
 		return nil, refusedf("member %s is already a voter", id)
 	case !v.isAlive(id):
 		return nil, refusedf("member %s is not alive: start it first, because an unreachable voter makes quorum harder to reach", id)
+	case v.live[id].Standby:
+		return nil, refusedf("member %s is a standby member, which never votes", id)
+	case v.live[id].Draining:
+		return nil, refusedf("member %s is shutting down", id)
+	case v.live[id].ClockSkewed:
+		return nil, refusedf("the clock of member %s is far from that of the other members: synchronize it first", id)
 	case !s.Committed:
 		return nil, errChangeInProgress()
 	case !reported:
 		return nil, refusedf("member %s has not reported its replication progress yet: try again", id)
 	case lag > p.MaxPromoteLag:
 		return nil, refusedf("member %s is %d log entries behind, and the limit is %d: try again when it has caught up", id, lag, p.MaxPromoteLag)
-	case v.countVoters() >= p.MaxVoters:
-		return nil, refusedf("the cluster has %d voters, and the limit is %d: remove one first", v.countVoters(), p.MaxVoters)
+	case len(v.voters()) >= p.MaxVoters:
+		return nil, refusedf("the cluster has %d voters, and the limit is %d: remove one first", len(v.voters()), p.MaxVoters)
+	case spansEnoughZones(v.readyMembers()) && slices.Contains(quorum.CriticalZones(v.describe(append(v.voters(), id))), v.live[id].Zone):
+		return nil, refusedf("with member %s as a voter, the loss of zone %s would cost the quorum: add members in the other zones instead", id, v.live[id].Zone)
 	}
 	return AddVoter{ID: id, Address: server.Address}, nil
 }

@@ -27,27 +27,40 @@ type State struct {
 	// LastSeen maps a store ID to the time at which the member was last alive. For a member without
 	// an entry, downtime counts from ElectedAt.
 	LastSeen map[string]time.Duration
-	// Lag maps a non-voter to the number of log entries that it has yet to apply. A non-voter
-	// without an entry has not reported its progress and is not promoted.
+	// Exited holds the members whose last process is known to have exited, as after a graceful
+	// shutdown. Any other member that is not alive may only be partitioned.
+	Exited map[string]bool
+	// Lag maps a member to the number of log entries that it has yet to apply. A member without an
+	// entry has not reported its progress recently.
 	Lag map[string]uint64
+	// OperatorPromoted is true if this leader's last vote change was a promotion by an operator. An
+	// even number of voters is then intended.
+	OperatorPromoted bool
 }
 
 // Policy holds the limits and timeouts for automatic membership changes.
 type Policy struct {
-	MaxVoters           int           // must be odd
-	ReplaceVoterAfter   time.Duration // downtime after which a voter is removed if a non-voter can replace it
-	RemoveVoterAfter    time.Duration // downtime after which a voter is removed even without a replacement
-	RemoveNonvoterAfter time.Duration // downtime after which a non-voter is removed
-	MaxPromoteLag       uint64        // a non-voter that is more log entries behind is not promoted
+	MaxVoters     int           // must be odd; exceeded by one while a vote moves
+	MoveVoteAfter time.Duration // downtime after which a voter's vote can move to another member
+	// RemoveExitedAfter and RemoveDeadAfter are the downtimes after which a member counts as
+	// permanently gone. The first applies to members in State.Exited. The second is longer, because
+	// a partitioned member may still hold logins in progress.
+	RemoveExitedAfter, RemoveDeadAfter time.Duration
+	RemoveVoterAfter                   time.Duration // downtime after which one of the last three voters is removed
+	MaxServers                         int           // above this many servers, RemoveExitedAfter applies to all
+	MaxPromoteLag                      uint64        // a non-voter that is more log entries behind is not promoted
 }
 
-// DefaultPolicy returns the default limits and timeouts, which assume that an operator monitors the
-// cluster.
+// DefaultPolicy returns the default limits and timeouts.
 func DefaultPolicy() Policy {
-	return Policy{MaxVoters: 5, ReplaceVoterAfter: 10 * time.Minute, RemoveVoterAfter: 72 * time.Hour, RemoveNonvoterAfter: time.Hour, MaxPromoteLag: 500}
+	return Policy{
+		MaxVoters: 5, MoveVoteAfter: 5 * time.Second, RemoveExitedAfter: time.Minute, RemoveDeadAfter: 10 * time.Minute,
+		RemoveVoterAfter: 72 * time.Hour, MaxServers: 64, MaxPromoteLag: 500,
+	}
 }
 
-// Change is one raft configuration change: AddNonvoter, AddVoter, Remove or ChangeAddress.
+// Change is one step of the leader: AddNonvoter, AddVoter, Demote, StepDown, Remove or
+// ChangeAddress.
 type Change interface{ change() }
 
 type (
@@ -55,6 +68,10 @@ type (
 	AddNonvoter struct{ ID, Address string }
 	// AddVoter promotes a non-voter to voter.
 	AddVoter struct{ ID, Address string }
+	// Demote makes a voter other than the leader a non-voter. The member keeps its read lease.
+	Demote struct{ ID, Why string }
+	// StepDown transfers leadership, so that the next leader can demote this one.
+	StepDown struct{}
 	// Remove removes a server once its read lease has expired. Until then, Reconcile keeps
 	// returning the same Remove unless the reason for it goes away.
 	Remove struct{ ID, Why string }
@@ -68,6 +85,8 @@ type (
 
 func (AddNonvoter) change()   {}
 func (AddVoter) change()      {}
+func (Demote) change()        {}
+func (StepDown) change()      {}
 func (Remove) change()        {}
 func (ChangeAddress) change() {}
 
@@ -78,12 +97,12 @@ func (ChangeAddress) change() {}
 // stay unchanged. This is harmless, because members dial the addresses from gossip and those in the
 // configuration are only hints.
 func (p Policy) Reconcile(s State) (Change, bool) {
-	v := indexState(s)
+	v := p.index(s)
 	if _, in := v.servers[s.Self]; !in || !s.Committed {
 		return nil, false
 	}
-	for _, step := range []func(Policy) (Change, bool){v.planAddressChange, v.planReplacement, v.planAutoPromotion, v.planAddition, v.planDeadRemoval} {
-		if c, ok := step(p); ok {
+	for _, step := range []func() (Change, bool){v.planAddressChange, v.planReplacement, v.planAddition, v.planVoteChange, v.planDeadRemoval} {
+		if c, ok := step(); ok {
 			return c, true
 		}
 	}
@@ -93,36 +112,65 @@ func (p Policy) Reconcile(s State) (Change, bool) {
 // indexedState is a State with lookup maps, and with servers and peers sorted by ID.
 type indexedState struct {
 	State
-	sorted        []Server
-	servers       map[string]Server
-	liveAddresses map[string]string // addresses of the live members, by store ID
-	idByAddress   map[string]string // store IDs in the raft configuration, by address
+	policy      Policy
+	sorted      []Server
+	servers     map[string]Server
+	live        map[string]placement.Member // the live members, by store ID
+	idByAddress map[string]string           // store IDs in the raft configuration, by address
 }
 
-func indexState(s State) indexedState {
-	v := indexedState{State: s, servers: map[string]Server{}, liveAddresses: map[string]string{}, idByAddress: map[string]string{}}
+func (p Policy) index(s State) indexedState {
+	v := indexedState{State: s, policy: p, servers: map[string]Server{}, live: map[string]placement.Member{}, idByAddress: map[string]string{}}
 	v.sorted = slices.SortedFunc(slices.Values(s.Servers), func(a, b Server) int { return cmp.Compare(a.ID, b.ID) })
 	for _, server := range v.sorted {
 		v.servers[server.ID], v.idByAddress[server.Address] = server, server.ID
 	}
-	for _, p := range s.Peers {
-		v.liveAddresses[p.Store] = p.Address
-	}
-	if _, ok := v.liveAddresses[s.Self]; !ok {
-		v.liveAddresses[s.Self] = v.servers[s.Self].Address
+	v.live[s.Self] = placement.Member{Store: s.Self, Address: v.servers[s.Self].Address}
+	for _, peer := range s.Peers {
+		v.live[peer.Store] = peer
 	}
 	v.Peers = slices.SortedFunc(slices.Values(s.Peers), func(a, b placement.Member) int { return cmp.Compare(a.Store, b.Store) })
 	return v
 }
 
-func (v indexedState) isAlive(id string) bool { _, ok := v.liveAddresses[id]; return ok }
+func (v indexedState) isAlive(id string) bool { _, ok := v.live[id]; return ok }
+
+// voters returns the IDs of the voters, sorted.
+func (v indexedState) voters() []string {
+	var ids []string
+	for _, server := range v.sorted {
+		if server.Voter {
+			ids = append(ids, server.ID)
+		}
+	}
+	return ids
+}
+
+// downtime returns how long a member has not been alive, as far as this leader has observed.
+func (v indexedState) downtime(id string) time.Duration {
+	if v.isAlive(id) {
+		return 0
+	}
+	if since, ok := v.LastSeen[id]; ok {
+		return v.Now - since
+	}
+	return v.Now - v.ElectedAt
+}
+
+// isGone reports whether a member has been down for so long that it is not expected to return.
+func (v indexedState) isGone(id string) bool {
+	if v.Exited[id] || len(v.sorted) > v.policy.MaxServers {
+		return v.downtime(id) >= v.policy.RemoveExitedAfter
+	}
+	return v.downtime(id) >= v.policy.RemoveDeadAfter
+}
 
 // planAddressChange returns a change that updates the address of a live server that has moved,
 // unless another entry has the new address.
-func (v indexedState) planAddressChange(Policy) (Change, bool) {
+func (v indexedState) planAddressChange() (Change, bool) {
 	for _, server := range v.sorted {
-		address, ok := v.liveAddresses[server.ID]
-		if !ok || address == "" || address == server.Address || v.idByAddress[address] != "" {
+		address := v.live[server.ID].Address
+		if address == "" || address == server.Address || v.idByAddress[address] != "" {
 			continue
 		}
 		return ChangeAddress{ID: server.ID, Address: address, Voter: server.Voter}, true
@@ -132,7 +180,7 @@ func (v indexedState) planAddressChange(Policy) (Change, bool) {
 
 // planReplacement returns a change that removes a dead server whose address a new member has taken
 // over.
-func (v indexedState) planReplacement(Policy) (Change, bool) {
+func (v indexedState) planReplacement() (Change, bool) {
 	for _, peer := range v.Peers {
 		old, taken := v.servers[v.idByAddress[peer.Address]]
 		if _, known := v.servers[peer.Store]; known || !taken || v.isAlive(old.ID) || v.removalBlocker(old) != "" {
@@ -143,44 +191,9 @@ func (v indexedState) planReplacement(Policy) (Change, bool) {
 	return nil, false
 }
 
-// planAutoPromotion returns a change that promotes a caught-up non-voter. With three or more
-// voters, it does so only if this promotion or the next one makes their number odd.
-func (v indexedState) planAutoPromotion(p Policy) (Change, bool) {
-	ready := v.promotable(p)
-	n := v.countVoters()
-	switch {
-	case len(ready) == 0 || n+1 > p.MaxVoters:
-		return nil, false
-	case n%2 == 1 && n > 1 && (len(ready) < 2 || n+2 > p.MaxVoters):
-		return nil, false
-	}
-	return AddVoter{ID: ready[0].ID, Address: v.servers[ready[0].ID].Address}, true
-}
-
-// promotable returns the live non-voters that have caught up enough to become voters.
-func (v indexedState) promotable(p Policy) []Server {
-	var ready []Server
-	for _, server := range v.sorted {
-		if lag, known := v.Lag[server.ID]; !server.Voter && v.isAlive(server.ID) && known && lag <= p.MaxPromoteLag {
-			ready = append(ready, server)
-		}
-	}
-	return ready
-}
-
-func (v indexedState) countVoters() int {
-	n := 0
-	for _, server := range v.sorted {
-		if server.Voter {
-			n++
-		}
-	}
-	return n
-}
-
 // planAddition returns a change that adds a live member to the raft configuration as a non-voter,
 // if one is missing.
-func (v indexedState) planAddition(Policy) (Change, bool) {
+func (v indexedState) planAddition() (Change, bool) {
 	for _, peer := range v.Peers {
 		if _, known := v.servers[peer.Store]; known || peer.Store == "" || peer.Address == "" || v.idByAddress[peer.Address] != "" {
 			continue
@@ -190,25 +203,13 @@ func (v indexedState) planAddition(Policy) (Change, bool) {
 	return nil, false
 }
 
-// planDeadRemoval returns a change that removes a server that has been down for longer than the
-// policy allows.
-func (v indexedState) planDeadRemoval(p Policy) (Change, bool) {
+// planDeadRemoval returns a change that removes a server that is permanently gone. A voter usually
+// loses its vote first, so only one of the last three voters is removed as a voter.
+func (v indexedState) planDeadRemoval() (Change, bool) {
 	for _, server := range v.sorted {
-		if v.isAlive(server.ID) {
-			continue
-		}
-		since, ok := v.LastSeen[server.ID]
-		if !ok {
-			since = v.ElectedAt
-		}
-		limit := p.RemoveNonvoterAfter
-		if server.Voter {
-			if limit = p.RemoveVoterAfter; len(v.promotable(p)) > 0 {
-				limit = min(p.ReplaceVoterAfter, p.RemoveVoterAfter)
-			}
-		}
-		if dead := v.Now - since; dead >= limit && v.removalBlocker(server) == "" {
-			return Remove{ID: server.ID, Why: "not seen for " + dead.Round(time.Second).String()}, true
+		down := v.downtime(server.ID)
+		if v.isGone(server.ID) && (!server.Voter || down >= v.policy.RemoveVoterAfter) && v.removalBlocker(server) == "" {
+			return Remove{ID: server.ID, Why: "not seen for " + down.Round(time.Second).String()}, true
 		}
 	}
 	return nil, false

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -38,6 +39,50 @@ func (s State) after(d time.Duration) State             { s.Now += d; return s }
 func (s State) seen(id string, ago time.Duration) State { s.LastSeen[id] = s.Now - ago; return s }
 func (s State) uncommitted() State                      { s.Committed = false; return s }
 
+func (s State) exited(id string) State { s.Exited = map[string]bool{id: true}; return s }
+func (s State) byOperator() State      { s.OperatorPromoted = true; return s }
+
+func (s State) with(change func(*placement.Member), ids ...string) State {
+	for i := range s.Peers {
+		if slices.Contains(ids, s.Peers[i].Store) {
+			change(&s.Peers[i])
+		}
+	}
+	return s
+}
+
+func (s State) draining(ids ...string) State {
+	return s.with(func(m *placement.Member) { m.Draining = true }, ids...)
+}
+
+// zones puts the nth live member into the zone named by the nth letter.
+func (s State) zones(letters string) State {
+	for i := range s.Peers {
+		s.Peers[i].Zone = letters[i : i+1]
+	}
+	return s
+}
+
+func TestIsFormed(t *testing.T) {
+	for name, c := range map[string]struct {
+		s      State
+		expect int
+		want   bool
+	}{
+		"all vote":                   {cluster("a+ b+ c+", "a b c"), 3, true},
+		"one is catching up":         {cluster("a+ b+ c-", "a b c").silent("c"), 3, false},
+		"one is missing":             {cluster("a+ b+", "a b"), 3, false},
+		"three of five":              {cluster("a+ b+ c+ d- e-", "a b c d e"), 5, false},
+		"the zones allow only three": {cluster("a+ b+ c+ d- e-", "a b c d e").zones("xyzxx"), 5, true},
+		"one clock is skewed":        {cluster("a+ b+ c-", "a b c").with(func(m *placement.Member) { m.ClockSkewed = true }, "c"), 3, true},
+		"a single copy":              {cluster("a+ b-", "a b").with(func(m *placement.Member) { m.ClockSkewed = true }, "b"), 2, false},
+	} {
+		if got := DefaultPolicy().IsFormed(c.s, c.expect); got != c.want {
+			t.Errorf("%s: formed is %v", name, got)
+		}
+	}
+}
+
 func TestReconcile(t *testing.T) {
 	const minute = time.Minute
 	gone := func(id, ago string) Change { return Remove{ID: id, Why: "not seen for " + ago} }
@@ -55,7 +100,7 @@ func TestReconcile(t *testing.T) {
 		"a second is gone":              {cluster("a+ b-", "a"), nil},
 		"two are two voters":            {cluster("a+ b+", "a b"), nil},
 		"a third":                       {cluster("a+ b+ c-", "a b c"), AddVoter{"c", "at-c"}},
-		"promotion before addition":     {cluster("a+ b-", "a b c"), AddVoter{"b", "at-b"}},
+		"addition before promotion":     {cluster("a+ b-", "a b c"), AddNonvoter{"c", "at-c"}},
 		"addition while one catches up": {cluster("a+ b-", "a b c").behind("b", 9999), AddNonvoter{"c", "at-c"}},
 		"a fourth stays a non-voter":    {cluster("a+ b+ c+ d-", "a b c d"), nil},
 		"a fourth and a fifth":          {cluster("a+ b+ c+ d- e-", "a b c d e"), AddVoter{"d", "at-d"}},
@@ -69,20 +114,40 @@ func TestReconcile(t *testing.T) {
 		"a voter is away for a while":          {cluster("a+ b+ c+", "a b").after(9 * minute), nil},
 		"a voter is away, no spare":            {cluster("a+ b+ c+", "a b").after(71 * time.Hour), nil},
 		"a voter is away for days":             {cluster("a+ b+ c+", "a b").after(72 * time.Hour), gone("c", "72h0m0s")},
-		"a voter is away, a spare":             {cluster("a+ b+ c+ d-", "a b d").after(10 * minute), gone("c", "10m0s")},
+		"a voter may be restarting":            {cluster("a+ b+ c+ d-", "a b d").after(4 * time.Second), nil},
+		"a voter is away, a spare":             {cluster("a+ b+ c+ d-", "a b d").after(5 * time.Second), AddVoter{"d", "at-d"}},
+		"then the voter is demoted":            {cluster("a+ b+ c+ d+", "a b d").after(5 * time.Second), Demote{"c", "it is down"}},
 		"a voter is away, a spare behind":      {cluster("a+ b+ c+ d-", "a b d").behind("d", 9999).after(10 * minute), nil},
-		"then the spare takes its place":       {cluster("a+ b+ d-", "a b d").after(10 * minute), AddVoter{"d", "at-d"}},
-		"no hurry with a spare":                {cluster("a+ b+ c+ d-", "a b d").after(9 * minute), nil},
-		"seen since the election":              {cluster("a+ b+ c+ d-", "a b d").after(11*minute).seen("c", 9*minute), nil},
-		"last seen before the election":        {cluster("a+ b+ c+ d-", "a b d").after(minute).seen("c", 10*minute), gone("c", "10m0s")},
-		"one of five is away":                  {cluster("a+ b+ c+ d+ e+ f-", "a b c d f").after(10 * minute), gone("e", "10m0s")},
-		"two of five are away":                 {cluster("a+ b+ c+ d+ e+", "a b c").after(72 * time.Hour), gone("d", "72h0m0s")},
+		"seen since the election":              {cluster("a+ b+ c+ d-", "a b d").after(11*minute).seen("c", time.Second), nil},
+		"one of five is away, a spare":         {cluster("a+ b+ c+ d+ e+ f-", "a b c d f").after(minute), AddVoter{"f", "at-f"}},
+		"one of five is away":                  {cluster("a+ b+ c+ d+ e+", "a b c d").after(9 * minute), nil},
+		"one of five is gone":                  {cluster("a+ b+ c+ d+ e+", "a b c d").after(10 * minute), Demote{"e", "it is down"}},
+		"two of five are away":                 {cluster("a+ b+ c+ d+ e+", "a b c").after(minute), Demote{"d", "it is down"}},
 		"two of three are away":                {cluster("a+ b+ c+", "a").after(999 * time.Hour), nil},
 		"two of three are away, spares":        {cluster("a+ b+ c+ d- e-", "a d e").after(999 * time.Hour), AddVoter{"d", "at-d"}},
 		"one of two is away":                   {cluster("a+ b+", "a").after(999 * time.Hour), nil},
-		"a non-voter is away":                  {cluster("a+ b+ c+ d-", "a b c").after(59 * minute), nil},
-		"a non-voter is away for an hour":      {cluster("a+ b+ c+ d-", "a b c").after(time.Hour), gone("d", "1h0m0s")},
+		"a non-voter is away":                  {cluster("a+ b+ c+ d-", "a b c").after(9 * minute), nil},
+		"a non-voter is gone":                  {cluster("a+ b+ c+ d-", "a b c").after(10 * minute), gone("d", "10m0s")},
+		"a non-voter has exited":               {cluster("a+ b+ c+ d-", "a b c").exited("d").after(minute), gone("d", "1m0s")},
 		"the last copy but one is a non-voter": {cluster("a+ b-", "a").after(time.Hour), gone("b", "1h0m0s")},
+
+		"one of three leaves":                 {cluster("a+ b+ c+", "a b c").draining("c"), nil},
+		"one of five leaves":                  {cluster("a+ b+ c+ d+ e+", "a b c d e").draining("e"), nil},
+		"one of five leaves, with zones":      {cluster("a+ b+ c+ d+ e+", "a b c d e").zones("xyzxy").draining("e"), nil},
+		"two of five leave":                   {cluster("a+ b+ c+ d+ e+", "a b c d e").draining("d", "e"), Demote{"d", "it is shutting down"}},
+		"a voter leaves, a spare":             {cluster("a+ b+ c+ d-", "a b c d").draining("c"), AddVoter{"d", "at-d"}},
+		"the spare leaves too":                {cluster("a+ b+ c+ d-", "a b c d").draining("c", "d"), nil},
+		"all leave":                           {cluster("a+ b+ c+ d+ e+", "a b c d e").draining("a", "b", "c", "d", "e"), nil},
+		"the leader leaves":                   {cluster("a+ b+ c+ d+", "a b c d").draining("a"), StepDown{}},
+		"a dead voter loses its vote first":   {cluster("a+ b+ c+ d+", "a b d").draining("b"), Demote{"c", "it is down"}},
+		"the remaining voters are silent":     {cluster("a+ b+ c+ d+", "a b c d").draining("b").silent("c").silent("d"), nil},
+		"a standby member":                    {cluster("a+ b+ c-", "a b c").with(func(m *placement.Member) { m.Standby = true }, "c"), nil},
+		"a skewed clock":                      {cluster("a+ b+ c-", "a b c").with(func(m *placement.Member) { m.ClockSkewed = true }, "c"), nil},
+		"a zone has a majority":               {cluster("a+ b+ c+ d-", "a b c d").zones("xxyz"), AddVoter{"d", "at-d"}},
+		"two zones":                           {cluster("a+ b+ c+ d-", "a b c d").zones("xxxy"), nil},
+		"five voters would favor a zone":      {cluster("a+ b+ c+ d- e-", "a b c d e").zones("xyzxx"), nil},
+		"the third zone is catching up":       {cluster("a+ b+ c- d-", "a b c d").zones("xyxz").silent("d"), nil},
+		"four voters promoted by an operator": {cluster("a+ b+ c+ d+", "a b c d").byOperator(), nil},
 
 		"a replaced disk":                         {cluster("a+ b+ c+", "a b x@at-c"), Remove{"c", "member x has taken over its address at-c"}},
 		"a replaced disk, the old is removed":     {cluster("a+ b+", "a b x@at-c"), AddNonvoter{"x", "at-c"}},
@@ -120,7 +185,7 @@ func TestCap(t *testing.T) {
 		"two":                          {2, cluster("a+ b-", "a b"), AddVoter{"b", "at-b"}},
 		"two, reached":                 {2, cluster("a+ b+ c-", "a b c"), nil},
 		"four stays odd":               {4, cluster("a+ b+ c+ d- e-", "a b c d e"), nil},
-		"four, reached by an operator": {4, cluster("a+ b+ c+ d+ e-", "a b c d e"), nil},
+		"four, reached by an operator": {4, cluster("a+ b+ c+ d+ e-", "a b c d e").byOperator(), nil},
 		"seven":                        {7, cluster("a+ b+ c+ d+ e+ f- g-", "a b c d e f g"), AddVoter{"f", "at-f"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -154,6 +219,9 @@ func TestOperator(t *testing.T) {
 
 		"promote":                    {p.PlanPromotion, cluster("a+ b+ c-", "a b c"), "c", AddVoter{"c", "at-c"}, ""},
 		"promote to an even number":  {p.PlanPromotion, cluster("a+ b+ c+ d-", "a b c d"), "d", AddVoter{"d", "at-d"}, ""},
+		"promote a standby member":   {p.PlanPromotion, cluster("a+ b-", "a b").with(func(m *placement.Member) { m.Standby = true }, "b"), "b", nil, "never votes"},
+		"promote a skewed member":    {p.PlanPromotion, cluster("a+ b-", "a b").with(func(m *placement.Member) { m.ClockSkewed = true }, "b"), "b", nil, "synchronize"},
+		"promote in a full zone":     {p.PlanPromotion, cluster("a+ b+ c+ d-", "a b c d").zones("xyzx"), "d", nil, "loss of zone x"},
 		"promote nobody":             {p.PlanPromotion, cluster("a+", "a x"), "x", nil, "promote x: no such member"},
 		"promote a voter":            {p.PlanPromotion, cluster("a+ b+", "a b"), "b", nil, "already a voter"},
 		"promote a dead one":         {p.PlanPromotion, cluster("a+ b-", "a"), "b", nil, "not alive"},
@@ -191,11 +259,11 @@ func Example_growth() {
 	}
 	// Output:
 	// roster.AddNonvoter {b at-b}
-	// roster.AddVoter {b at-b}
 	// roster.AddNonvoter {c at-c}
-	// roster.AddVoter {c at-c}
 	// roster.AddNonvoter {d at-d}
 	// roster.AddNonvoter {e at-e}
+	// roster.AddVoter {b at-b}
+	// roster.AddVoter {c at-c}
 	// roster.AddVoter {d at-d}
 	// roster.AddVoter {e at-e}
 }

@@ -1,0 +1,82 @@
+package cluster
+
+import (
+	"net/netip"
+	"slices"
+	"sync"
+)
+
+// seedTracker records what the configured seeds resolve to, and which of those addresses have
+// responded. The zero value is ready to use.
+type seedTracker struct {
+	mu        sync.Mutex
+	addresses map[string][]seedAddress // by seed; a seed that has never resolved has no entry
+}
+
+type seedAddress struct {
+	netip.AddrPort
+	answered bool // the latest attempt to join the address succeeded
+}
+
+// setAddresses records the addresses that a seed has resolved to.
+func (t *seedTracker) setAddresses(seed string, resolved []netip.AddrPort) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.addresses == nil {
+		t.addresses = map[string][]seedAddress{}
+	}
+	next := make([]seedAddress, len(resolved))
+	for i, a := range resolved {
+		next[i] = seedAddress{a, slices.Contains(t.addresses[seed], seedAddress{a, true})}
+	}
+	t.addresses[seed] = next
+}
+
+// setAnswered records the result of an attempt to join an address.
+func (t *seedTracker) setAnswered(address string, answered bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, addresses := range t.addresses {
+		for i := range addresses {
+			if addresses[i].String() == address {
+				addresses[i].answered = answered
+			}
+		}
+	}
+}
+
+// unanswered returns the addresses of a seed that have neither responded nor belong to a live
+// member, or the seed itself if it has not resolved. A name with IPv4 and IPv6 addresses lists each
+// member twice, so only the address family with fewer unanswered addresses counts.
+func (t *seedTracker) unanswered(seed string, hasLiveMember func(address string) bool) []string {
+	t.mu.Lock()
+	addresses := slices.Clone(t.addresses[seed])
+	t.mu.Unlock()
+	if len(addresses) == 0 {
+		return []string{seed}
+	}
+	byFamily := map[bool][]string{}
+	for _, a := range addresses {
+		missing := byFamily[a.Addr().Is4()]
+		if !a.answered && !hasLiveMember(a.String()) {
+			missing = append(missing, a.String())
+		}
+		byFamily[a.Addr().Is4()] = missing
+	}
+	v4, hasV4 := byFamily[true]
+	if v6, hasV6 := byFamily[false]; !hasV4 || hasV6 && len(v6) < len(v4) {
+		return v6
+	}
+	return v4
+}
+
+// UnansweredSeeds returns the seed addresses at which no member has responded, sorted. The members
+// behind all other seed addresses are already in the view.
+func (m *Membership) UnansweredSeeds() []string {
+	var all []string
+	for _, seed := range m.config.Seeds {
+		all = append(all, m.seeds.unanswered(seed, m.table.hasLiveMember)...)
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}

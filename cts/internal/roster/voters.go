@@ -1,0 +1,140 @@
+package roster
+
+import (
+	"cmp"
+	"slices"
+
+	"sojourn/cluster/placement"
+)
+
+const (
+	// minVoters is the number of voters below which no vote is given up. With fewer voters, a write
+	// could be acknowledged by a single disk, or would need every voter.
+	minVoters = 3
+	// minZones is the number of zones from which the voters can survive the loss of any one zone.
+	minZones = 3
+)
+
+// isStaying reports whether a member is alive and can keep a vote, because it is neither shutting
+// down nor a standby member.
+func (v indexedState) isStaying(id string) bool {
+	member, alive := v.live[id]
+	return alive && !member.Draining && !member.Standby
+}
+
+// isCaughtUp reports whether a live member has recently reported that it has nearly all of the log.
+// The report also shows that the member has not crashed without gossip having noticed.
+func (v indexedState) isCaughtUp(id string) bool {
+	lag, reported := v.Lag[id]
+	return id == v.Self || v.isAlive(id) && reported && lag <= v.policy.MaxPromoteLag
+}
+
+// eligibleMembers returns the live members that may be voters once they have been added and have
+// caught up, sorted by ID. A skewed clock prevents a promotion, but does not cost a vote.
+func (v indexedState) eligibleMembers() []placement.Member {
+	var eligible []placement.Member
+	for id, member := range v.live {
+		if v.isStaying(id) && (v.servers[id].Voter || !member.ClockSkewed) {
+			eligible = append(eligible, member)
+		}
+	}
+	slices.SortFunc(eligible, func(a, b placement.Member) int { return cmp.Compare(a.Store, b.Store) })
+	return eligible
+}
+
+// readyMembers returns the eligible members that are voters or can be promoted now.
+func (v indexedState) readyMembers() []placement.Member {
+	return slices.DeleteFunc(v.eligibleMembers(), func(m placement.Member) bool {
+		server, known := v.servers[m.Store]
+		return !known || !server.Voter && !v.isCaughtUp(m.Store)
+	})
+}
+
+// countByZone returns the number of members in each zone. It omits members without a zone.
+func countByZone(members []placement.Member) map[string]int {
+	counts := map[string]int{}
+	for _, m := range members {
+		if m.Zone != "" {
+			counts[m.Zone]++
+		}
+	}
+	return counts
+}
+
+// spansEnoughZones reports whether the zone rule applies to the members.
+func spansEnoughZones(members []placement.Member) bool { return len(countByZone(members)) >= minZones }
+
+// chooseVoters returns the best set of voters among the candidates: the largest odd number up to
+// MaxVoters, or both of two. If the candidates span three zones, no zone gets a majority, even if
+// the set is then smaller.
+func (v indexedState) chooseVoters(candidates []placement.Member) []placement.Member {
+	size := min(len(candidates), v.policy.MaxVoters)
+	if size > 2 && size%2 == 0 {
+		size--
+	}
+	if size < minVoters || !spansEnoughZones(candidates) {
+		return v.pickVoters(candidates, size, size)
+	}
+	for ; ; size -= 2 { // ends at three voters, one from each of three zones
+		if chosen := v.pickVoters(candidates, size, size/2); len(chosen) == size {
+			return chosen
+		}
+	}
+}
+
+// pickVoters picks up to size candidates, and at most maxPerZone from each zone. It prefers the
+// leader and the current voters, so that few votes move, and then the zone with the fewest picks.
+func (v indexedState) pickVoters(candidates []placement.Member, size, maxPerZone int) []placement.Member {
+	var picked []placement.Member
+	candidates = slices.Clone(candidates)
+	for len(picked) < size && len(candidates) > 0 {
+		perZone := countByZone(picked)
+		best := slices.MinFunc(candidates, func(a, b placement.Member) int {
+			return cmp.Or(
+				trueFirst(a.Store == v.Self, b.Store == v.Self), trueFirst(v.servers[a.Store].Voter, v.servers[b.Store].Voter),
+				cmp.Compare(a.Disk, b.Disk), cmp.Compare(perZone[a.Zone], perZone[b.Zone]), cmp.Compare(a.Store, b.Store))
+		})
+		picked = append(picked, best)
+		zoneIsFull := best.Zone != "" && perZone[best.Zone]+1 == maxPerZone
+		candidates = slices.DeleteFunc(candidates, func(m placement.Member) bool { return m.Store == best.Store || zoneIsFull && m.Zone == best.Zone })
+	}
+	return picked
+}
+
+// trueFirst compares two booleans so that true sorts before false.
+func trueFirst(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return -1
+	}
+	return 1
+}
+
+// targetVoters returns the IDs of the members that should be voters, given the candidates. If there
+// are fewer than minVoters candidates, it fills up with voters that are leaving or down. It prefers
+// those seen last, because raft refuses to vote for a member whose promotion it has missed.
+func (v indexedState) targetVoters(candidates []placement.Member) []string {
+	var target []string
+	for _, m := range v.chooseVoters(candidates) {
+		target = append(target, m.Store)
+	}
+	others := slices.DeleteFunc(v.voters(), v.isStaying)
+	slices.SortStableFunc(others, func(a, b string) int {
+		return cmp.Or(trueFirst(v.isAlive(a), v.isAlive(b)), trueFirst(a == v.Self, b == v.Self), cmp.Compare(v.downtime(a), v.downtime(b)))
+	})
+	return append(target, others[:min(len(others), max(0, minVoters-len(target)))]...)
+}
+
+// IsFormed reports whether a new cluster that expects the given number of members has all the
+// voters that it can have, so that it may accept writes. Zones, standby members and skewed clocks
+// can leave it with fewer voters than usual, but it needs at least two.
+func (p Policy) IsFormed(s State, expect int) bool {
+	v := p.index(s)
+	usual, voters := min(expect, p.MaxVoters), len(v.voters())
+	if usual > 2 && usual%2 == 0 {
+		usual--
+	}
+	return voters >= usual || len(v.live) >= expect && voters >= max(2, len(v.chooseVoters(v.eligibleMembers())))
+}
