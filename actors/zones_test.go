@@ -1,6 +1,7 @@
 package actors
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"testing"
@@ -9,6 +10,7 @@ import (
 
 	"sojourn/actors/journey"
 	"sojourn/cluster/placement"
+	"sojourn/internal/realm"
 )
 
 // newZonedCluster starts one member for each letter of zones, which names the member's zone.
@@ -137,6 +139,25 @@ func TestSilentZoneDelaysRequestOnce(t *testing.T) {
 		}
 		if took := time.Since(start); took > 500*time.Millisecond {
 			t.Errorf("the step took %v", took)
+		}
+	})
+}
+
+// Gossip on a partitioned zone drops the other members one by one. A first page from that time would
+// name a replica set whose majority is in the partitioned zone.
+func TestPartitionedZoneStartsNoLogins(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		runs := newTestRuns()
+		c := newZonedCluster(t, "abcabc", func(own *Config) {
+			own.Registry, own.IsLeaseOverdue = runs, func() bool { return true }
+		})
+		defer c.close()
+		runs.begin(c.ids()...)
+		c.members[0].start(t, "Steps") // An overdue lease is no reason to refuse while the majority responds.
+		c.sees(0, "member-0", "member-3", "member-1", "member-4")
+		c.net.quiet("member-1", "member-4")
+		if _, err := c.members[0].Start(t.Context(), journey.StartRequest{Realm: realm.Root, Tree: "Steps"}); !errors.Is(err, errInMinority) {
+			t.Errorf("got %v, want %v", err, errInMinority)
 		}
 	})
 }

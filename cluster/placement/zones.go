@@ -13,6 +13,9 @@ func usesZones(members []Member) bool {
 		!slices.ContainsFunc(members, func(m Member) bool { return m.Protocol < ProtocolZones })
 }
 
+// UsesZones reports whether the view spreads replica sets over zones.
+func (v View) UsesZones() bool { return v.zoned }
+
 // SharesZone reports whether both members are in the same named zone. A member without a zone is
 // assumed to fail independently of all others.
 func (m *Member) SharesZone(other *Member) bool { return m.Zone != "" && m.Zone == other.Zone }
