@@ -134,7 +134,7 @@ Scenarios (each starts a new cluster):
 Two test runs with the same --seed generate the same load and inject faults into the same
 members.
 
-In the zone scenarios, no request may pause for more than 1 s. With --previous or --against,
+In the zone scenarios, logins must not pause for more than 1 s. With --previous or --against,
 they use five replicas and support only zones that the cluster can lose without knowing them:
 3, 5 or 6 members in three zones.
 

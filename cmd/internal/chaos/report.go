@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -94,11 +95,15 @@ func (r *Row) summarizeJourneys(steps []history.Step, waits []history.StepWait, 
 	}
 }
 
-// missedLimits returns a message for each violation of the step's MaxGap or ForbidFailures limit.
+// missedLimits returns a message for each violation of the step's limits.
 func (r *Row) missedLimits() []string {
 	var out []string
 	for _, stats := range r.OpStats {
-		if limit := r.limits.MaxGap; limit > 0 && stats.Gap > limit {
+		limit := r.limits.MaxGap
+		if stats.Name == history.Login.String() {
+			limit = cmp.Or(r.limits.MaxLoginGap, limit)
+		}
+		if limit > 0 && stats.Gap > limit {
 			out = append(out, fmt.Sprintf("%s: for %v no %s succeeded, the limit is %v", r.label(), roundDuration(stats.Gap), stats.Name, limit))
 		}
 		if r.limits.ForbidFailures && stats.Failed > 0 {

@@ -65,6 +65,8 @@ type Step struct {
 	// MaxGap is the longest allowed time without a successful request of each kind, from this
 	// action until the next step. Zero means no limit.
 	MaxGap time.Duration `json:"gap,omitempty"`
+	// MaxLoginGap replaces MaxGap for logins, unless it is zero.
+	MaxLoginGap time.Duration `json:"loginGap,omitempty"`
 	// ForbidFailures fails the run if any request fails before the next step, other than with a
 	// broken or refused connection.
 	ForbidFailures bool `json:"quiet,omitempty"`

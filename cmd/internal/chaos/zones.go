@@ -15,8 +15,9 @@ const LeaderZone Target = "zone"
 const (
 	// minZones is the number of zones that a cluster needs to survive the loss of one.
 	minZones = 3
-	// maxZoneGap is how long requests of any kind may pause when a zone is lost.
-	maxZoneGap = time.Second
+	// maxZoneLoginGap is how long logins may pause when a zone is lost. Logouts pause longer,
+	// because they wait for the read leases of the lost members to expire.
+	maxZoneLoginGap = time.Second
 	// zoneDowntime is long enough for the other members to declare a zone dead and to replace its
 	// replicas.
 	zoneDowntime = 12 * time.Second
@@ -27,8 +28,8 @@ func (p Plan) zoneTemplates() []scenarioTemplate {
 	template := func(name, description string, fault Action, repair Step) scenarioTemplate {
 		repair.Hold = time.Second
 		s := Scenario{
-			Name: name, Members: p.Members, Zones: cmp.Or(p.Zones, minZones), RoundInterval: p.FaultInterval,
-			Steps: []Step{{Action: fault, Target: LeaderZone, Hold: zoneDowntime, MaxGap: maxZoneGap}, repair},
+			Name: name, Members: p.Members, Zones: cmp.Or(p.Zones, minZones), RoundInterval: p.FaultInterval, MaxStall: faultMaxStall,
+			Steps: []Step{{Action: fault, Target: LeaderZone, Hold: zoneDowntime, MaxLoginGap: maxZoneLoginGap}, repair},
 		}
 		if p.MixedReleases { // Older releases ignore zones, but five replicas tolerate a zone of two.
 			s.Replicas = 5

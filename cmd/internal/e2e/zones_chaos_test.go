@@ -17,7 +17,7 @@ func TestClusterSurvivesZoneLoss(t *testing.T) {
 		scenarios, err := chaos.Plan{Members: members, Duration: time.Second, FaultInterval: time.Second}.Scenarios("zone-kill", "zone-cut")
 		must(t, err)
 		for _, s := range scenarios {
-			s.Steps[0].MaxGap = 0
+			s.Steps[0].MaxLoginGap, s.MaxStall = 0, 0
 			t.Run(fmt.Sprint(s.Name, "/", members), func(t *testing.T) { judge(t, runTrips(t, s)) })
 		}
 	}
