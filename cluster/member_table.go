@@ -336,7 +336,10 @@ func (t *memberTable) publish() {
 	ours := t.self.member.Cluster
 	for _, p := range t.peers {
 		foreign := ours != ([16]byte{}) && p.member.Cluster != ([16]byte{}) && p.member.Cluster != ours
-		if !p.stale && !p.refused && !foreign {
+		// A promotion has left members of an earlier epoch behind. They still see this member, and
+		// so learn of the promotion.
+		leftBehind := p.member.Cluster != ([16]byte{}) && p.member.Epoch < t.self.member.Epoch
+		if !p.stale && !p.refused && !foreign && !leftBehind {
 			members = append(members, p.member)
 		}
 	}

@@ -28,6 +28,7 @@ const (
 
 	metadataVersion   = 1
 	metadataFixedSize = 1 + 1 + 2 + 2 + 1 + 16 + 8
+	epochSize         = 8
 	maxMetadataSize   = memberlist.MetaMaxSize
 )
 
@@ -75,7 +76,8 @@ var errMetadata = errors.New("invalid member metadata")
 //   - the cluster ID (16 bytes)
 //   - the start time in microseconds since 1970 (8 bytes)
 //   - the store ID, name, address and HTTP address, each prefixed with a one-byte length
-//   - the zone with a one-byte length, only if the member has a zone
+//   - the zone with a one-byte length, only if the member has a zone or an epoch
+//   - the epoch (8 bytes), only if it is not 0
 func (md metadata) encode() ([]byte, error) {
 	if err := md.validate(); err != nil {
 		return nil, err
@@ -111,6 +113,9 @@ func (md metadata) encode() ([]byte, error) {
 		b = append(b, byte(len(s))) //nolint:gosec // validate has checked the length
 		b = append(b, s...)
 	}
+	if m.Epoch != 0 {
+		b = binary.BigEndian.AppendUint64(b, m.Epoch)
+	}
 	return b, nil
 }
 
@@ -118,7 +123,7 @@ func (md metadata) encode() ([]byte, error) {
 func (md metadata) stringFields() []string {
 	m := md.member
 	fields := []string{m.Store, m.Name, m.Address, m.HTTP}
-	if m.Zone != "" {
+	if m.Zone != "" || m.Epoch != 0 {
 		fields = append(fields, m.Zone)
 	}
 	return fields
@@ -128,6 +133,9 @@ func (md metadata) encodedSize() int {
 	size := metadataFixedSize
 	for _, s := range md.stringFields() {
 		size += 1 + len(s)
+	}
+	if md.member.Epoch != 0 {
+		size += epochSize
 	}
 	return size
 }
@@ -167,6 +175,9 @@ func decodeMetadata(id string, b []byte) (metadata, error) {
 		}
 		end := 1 + int(b[0])
 		*s, b = string(b[1:end]), b[end:]
+	}
+	if len(b) >= epochSize {
+		md.member.Epoch = binary.BigEndian.Uint64(b)
 	}
 	return md, md.validate()
 }

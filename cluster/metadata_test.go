@@ -45,6 +45,20 @@ func TestRecordTravels(t *testing.T) {
 	}
 }
 
+func TestEpochIsGossipedWithAndWithoutZone(t *testing.T) {
+	for _, zone := range []string{"", "a"} {
+		want := sample()
+		want.member.Zone, want.member.Epoch = zone, 1<<37+5
+		b, err := want.encode()
+		if err != nil || len(b) != want.encodedSize() {
+			t.Fatalf("encoded %d bytes, %v; want %d", len(b), err, want.encodedSize())
+		}
+		if got, err := decodeMetadata(string(want.member.ID), b); err != nil || got != want {
+			t.Errorf("decoded %+v, %v\nwant %+v", got, err, want)
+		}
+	}
+}
+
 // TestRecordIsNeverTooLong: memberlist panics at 513 bytes.
 func TestRecordIsNeverTooLong(t *testing.T) {
 	if maxMetadataSize > memberlist.MetaMaxSize {

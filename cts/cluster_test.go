@@ -417,6 +417,8 @@ func (n *simNetwork) AnnounceDiskLevel(disk int) {
 	n.disk = disk
 }
 
+func (*simNetwork) AnnounceEpoch(uint64, bool) {}
+
 func (n *simNetwork) AnnounceClusterID(cluster [16]byte) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -74,6 +74,9 @@ type Config struct {
 	// UnansweredSeeds, if set, returns the configured seed addresses at which no member has
 	// responded. They delay a bootstrap, because an existing cluster may be there.
 	UnansweredSeeds func() []string
+	// Standby makes this member a standby member until its site is promoted. It then receives the
+	// raft log, but serves no requests and never bootstraps a cluster.
+	Standby bool
 	// Slow multiplies all timeouts between members, for slow or overloaded machines. It ranges from
 	// 1 to 10, and 0 means 1.
 	Slow int
@@ -122,6 +125,9 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	if c.UnansweredSeeds == nil {
 		c.UnansweredSeeds = func() []string { return nil }
+	}
+	if c.Standby {
+		c.Join, c.Expect = true, 0
 	}
 	if c.Network == nil {
 		if c.Join || c.Expect > 1 {

@@ -60,6 +60,8 @@ func (s *Store) handlePeerRequest(ctx context.Context, from string, request reco
 		return s.Cluster.HandleMembershipRequest(ctx, r)
 	case record.DepartureRequest:
 		return s.Cluster.HandleDeparture(from, r)
+	case record.SiteRequest, record.TakeOverRequest:
+		return s.Site.HandleRequest(ctx, r)
 	case record.LastAccessRequest:
 		return s.handleAccessQuery(r)
 	default:

@@ -4,6 +4,7 @@ import (
 	"math"
 	"time"
 
+	"sojourn/cts/internal/site"
 	"sojourn/internal/telemetry"
 )
 
@@ -42,7 +43,7 @@ type WorkStats struct {
 	Sweeps, FailedSweeps telemetry.Snapshot
 	Swept                uint64
 
-	Term uint64 // current raft term
+	Term uint64 // current raft term, counted from the last promotion of a standby site
 	// LeaseRemaining is the time until this member's read lease expires, or UnlimitedLease if it
 	// needs no lease.
 	LeaseRemaining time.Duration
@@ -65,7 +66,7 @@ func (s *Store) WorkStats() WorkStats {
 	stats := s.Sessions.stats()
 	w := WorkStats{
 		Operations: s.opStats.Snapshot(), Sweeps: stats.Sweeps, FailedSweeps: stats.FailedSweeps, Swept: stats.Swept,
-		Term: s.raft.CurrentTerm(), LeaseRemaining: s.leases.Remaining(), DiskFree: s.files.SpaceMonitor.FreeBytes(), CacheMisses: stats.Misses,
+		Term: site.TermInEpoch(s.raft.CurrentTerm()), LeaseRemaining: s.leases.Remaining(), DiskFree: s.files.SpaceMonitor.FreeBytes(), CacheMisses: stats.Misses,
 	}
 	w.Flushes = s.files.Log.FlushLatency.Snapshot()
 	w.QueuedWrites, w.QueueLatency = s.actor.QueueStats()

@@ -99,6 +99,9 @@ func (s *Sessions) queryPeerAccessTimes(ctx context.Context, ids ...session.ID) 
 		if store == s.rpc.Self || s.rpc.HasExited(store) { // a member writes its access times when it shuts down
 			continue
 		}
+		if s.Site.IsStandbyStore(store) { // a standby member serves no sessions
+			continue
+		}
 		wg.Go(func() {
 			alive := slices.ContainsFunc(s.rpc.Peers(), func(p placement.Member) bool { return p.Store == store })
 			var resp record.Message

@@ -46,6 +46,11 @@ type Entry struct {
 	// It is zero for release 0.3.0 and earlier, which also drop the field when a member is rolled
 	// back.
 	Protocol int `json:"protocol,omitempty"`
+	// Epoch is the epoch (see placement.Member.Epoch) in which the latest process registered.
+	Epoch uint64 `json:"epoch,omitempty"`
+	// Standby is true if a standby member uses the directory. The leader sets it, because a standby
+	// member does not register.
+	Standby bool `json:"standby,omitempty"`
 	// Retired lists the processes that have exited, oldest first.
 	Retired []Retired `json:"retired,omitempty"`
 }

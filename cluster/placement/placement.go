@@ -43,6 +43,9 @@ type Member struct {
 	// Standby is true for a member of a standby site for disaster recovery. It neither owns keys
 	// nor holds replicas.
 	Standby bool
+	// Epoch identifies the promotion of a standby site that the member's data comes from. It is
+	// higher for a later promotion, and 0 if there was none.
+	Epoch uint64
 	// ClockSkewed is true while the member's clock is far from that of the majority. It then owns
 	// no keys.
 	ClockSkewed bool
@@ -129,6 +132,9 @@ const ProtocolAccountSecurity = 9
 
 // ProtocolZones is the first protocol version whose members spread replica sets over zones.
 const ProtocolZones = 9
+
+// ProtocolStandby is the first protocol version whose members know standby members and epochs.
+const ProtocolStandby = 9
 
 // AllSupport reports whether every member in the view supports the given protocol version.
 func (v View) AllSupport(protocol int) bool {

@@ -16,6 +16,8 @@ const (
 	kindLeaderLostRequest = 9
 	kindLeaseRelease      = 10
 	kindDepartureRequest  = 14
+	kindSiteRequest       = 20
+	kindTakeOverRequest   = 21
 
 	kindResult                 = 65
 	kindTermResponse           = 66
@@ -29,6 +31,7 @@ const (
 	kindTermResponseWithLeader = 75 // a TermResponse that names the previous leader
 	kindLeaderLostResponse     = 76
 	kindDepartureResponse      = 80
+	kindSiteResponse           = 90
 )
 
 // Maximum lengths of the lists in one message. Decoding enforces them, so senders must not exceed
@@ -40,7 +43,7 @@ const (
 )
 
 // Message is a request or response between the stores of two members. The types are defined in
-// request.go and response.go.
+// request.go, response.go and site.go.
 type Message interface {
 	kind() byte
 	// serialize encodes or decodes the message's payload, depending on the direction of c. It
@@ -62,6 +65,9 @@ func zeroMessage(kind byte) Message {
 		kindLeaseRelease:           LeaseReleaseRequest{},
 		kindDepartureRequest:       DepartureRequest{},
 		kindDepartureResponse:      DepartureResponse{},
+		kindSiteRequest:            SiteRequest{},
+		kindTakeOverRequest:        TakeOverRequest{},
+		kindSiteResponse:           SiteResponse{},
 		kindResult:                 OperationResult{},
 		kindResultWithEnded:        OperationResult{},
 		kindResultWithToken:        OperationResult{},

@@ -205,6 +205,12 @@ func requests() []struct {
 			record.StatusRequest{},
 			"0106",
 		},
+		{"site", record.SiteRequest{PauseFor: time.Second}, "0114" + "000000003b9aca00"},
+		{
+			"take over",
+			record.TakeOverRequest{Epoch: 1, PrimaryIndex: 2, SyncedAt: noon(), Members: []string{"A"}},
+			"0115" + "0000000000000001" + "0000000000000002" + "18ea0da41e9d8000" + "010141",
+		},
 		{
 			"parted",
 			record.LeaseReleaseRequest{From: "A", Term: 7},
@@ -286,6 +292,19 @@ func answers() []struct {
 			"term, who led before",
 			record.TermResponse{Term: 7, ConfigIndex: 3, QuietFor: time.Second, PrevTerm: 5, PrevLeader: "A"},
 			"014b00000000000000070000000000000003000000003b9aca0000000000000000050141",
+		},
+		{
+			"site",
+			record.SiteResponse{
+				Store: "A", Name: "a", Role: record.RolePrimary, Epoch: 1, PrimaryIndex: 3, LogEnd: record.EntryID{Term: 4, Index: 5}, LeaderSilence: 6, SyncedAt: noon(),
+				Promotion: record.Promotion{
+					Epoch: 1, MissingEntries: 7, At: noon(), SyncedAt: noon(), Source: "B", SourceName: "b",
+					Applied: record.EntryID{Term: 8, Index: 9}, Inherited: []record.EntryID{{Term: 10, Index: 11}}, Members: []string{"A"},
+				},
+			},
+			"015a" + "0141" + "0161" + "0000000000000002" + "0000000000000001" + "0000000000000003" + "00000000000000040000000000000005" + "0000000000000006" + "18ea0da41e9d8000" +
+				"0000000000000001" + "0000000000000007" + "18ea0da41e9d800018ea0da41e9d8000" + "0142" + "0162" +
+				"00000000000000080000000000000009" + "01000000000000000a000000000000000b" + "010141",
 		},
 		{
 			"lost",

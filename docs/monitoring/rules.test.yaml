@@ -237,6 +237,20 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: sojourn, instance: b}
             exp_annotations: {summary: "The disk of b is nearly full"}
+  - name: the standby site stops receiving the log
+    interval: 1m
+    input_series:
+      - {series: 'sojourn_standby{job="sojourn",instance="a"}', values: '0x5'}
+      - {series: 'sojourn_standby{job="sojourn",instance="s"}', values: '1x5'}
+      - {series: 'sojourn_standby_lag_seconds{job="sojourn",instance="a"}', values: '0x5'}
+      - {series: 'sojourn_standby_lag_seconds{job="sojourn",instance="s"}', values: '0+60x5'}
+    alert_rule_test:
+      - {alertname: SojournStandbyBehind, eval_time: 1m, exp_alerts: []}
+      - alertname: SojournStandbyBehind
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: sojourn}
+            exp_annotations: {summary: "The standby site is 2m 0s behind the primary site"}
   - name: a certificate expires in ten days, another in thirty
     interval: 15s
     input_series:

@@ -54,6 +54,12 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "The disk of {{ $labels.instance }} takes {{ $value | humanizeDuration }} to flush a write"}
 
+      # A promotion continues from the best standby member, so one that has caught up is enough.
+      - alert: SojournStandbyBehind
+        expr: min by (job) (sojourn_standby_lag_seconds and sojourn_standby == 1) > 60
+        labels: {severity: warning}
+        annotations: {summary: "The standby site is {{ $value | humanizeDuration }} behind the primary site"}
+
       - alert: SojournReleasesDiffer
         expr: count by (job) (count by (job, version) (sojourn_build_info)) > 1
         for: 1d

@@ -2616,6 +2616,25 @@ paths:
         '409': {$ref: '#/components/responses/Conflict'}
         default: {$ref: '#/components/responses/Error'}
 
+  /json/global-config/sojourn/standby:
+    post:
+      tags: [Operations]
+      operationId: promoteStandby
+      summary: Promote the standby site
+      description: Send the request to a standby member, with the operator token. The request is safe to repeat.
+      parameters:
+        - {name: _action, in: query, required: true, schema: {type: string, enum: [promote]}}
+        - {name: force, in: query, description: Promote even if the primary site is alive., schema: {type: boolean}}
+      responses:
+        '200':
+          description: The site is promoted and serves requests.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Promotion'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        default: {$ref: '#/components/responses/Error'}
+
   /json/global-config/sojourn/keys:
     get:
       tags: [Operations]
@@ -3619,6 +3638,7 @@ components:
         http: {type: string, description: HTTP address.}
         voter: {type: boolean}
         leader: {type: boolean}
+        standby: {type: boolean, description: Present and true for a member of a standby site.}
         self: {type: boolean, description: Whether this member sent the response.}
         state: {type: string, enum: [alive, left, dead, unknown]}
         disk: {type: string, description: '`plenty`, `low`, `full`, or empty if unknown.'}
@@ -3634,6 +3654,17 @@ components:
         median: {type: number, description: Median login latency in seconds.}
         flush: {type: number, description: Median disk flush time in seconds.}
         mail: {type: boolean, description: Whether the member can send email.}
+    Promotion:
+      type: object
+      required: [alreadyPromoted, promotedAt, source, members, syncedAt, behind, missingEntries]
+      properties:
+        alreadyPromoted: {type: boolean, description: Whether an earlier request promoted the site.}
+        promotedAt: {type: string, format: date-time}
+        source: {type: string, description: 'Member with the most advanced raft log, which the site continues.'}
+        members: {type: array, items: {type: string}, description: Standby members that took part.}
+        syncedAt: {type: [string, 'null'], format: date-time, description: Last time at which the site had every write of the former primary site.}
+        behind: {type: [number, 'null'], description: Seconds from `syncedAt` until the promotion.}
+        missingEntries: {type: integer, description: Raft log entries that are known to be lost.}
     KeyGeneration:
       type: object
       required: [number, state, since, until]

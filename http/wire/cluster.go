@@ -23,6 +23,9 @@ type ClusterMember struct {
 	Leader  bool   `json:"leader"`
 	// Zone is the member's availability zone. It is empty if the member has none or it is unknown.
 	Zone string `json:"zone,omitempty"`
+	// Standby is true for a member of a standby site, which receives the raft log but serves no
+	// clients.
+	Standby bool `json:"standby,omitempty"`
 	// Self is true for the member that served this request.
 	Self bool `json:"self"`
 	// State is MemberAlive, MemberLeft, MemberDead or MemberUnknown.

@@ -103,6 +103,9 @@ sojourn login --status`,
 		"members promote": `sojourn members promote m4`,
 		"members remove":  `sojourn members remove 5f2c91aa`,
 
+		"standby":         `sojourn standby promote --server http://10.1.0.1:8080/am --secret cluster.secret`,
+		"standby promote": `sojourn standby promote --config /etc/sojourn/sojourn.yaml`,
+
 		"realms":          `sojourn realms settings /alpha --changed`,
 		"realms list":     `sojourn realms list`,
 		"realms create":   `sojourn realms create /alpha`,

@@ -82,7 +82,7 @@ type memberRow struct {
 	Name    string `json:"name"`
 	Address string `json:"address"`
 	HTTP    string `json:"http"`
-	Role    string `json:"role"` // raft role: "leader", "voter" or "non-voter"
+	Role    string `json:"role"` // raft role: "leader", "voter", "non-voter" or "standby"
 	Self    bool   `json:"self"`
 	State   string `json:"state"`
 	Disk    string `json:"disk"` // free disk space: "plenty", "low" or "full"
@@ -160,6 +160,8 @@ func raftRole(m wire.ClusterMember) string {
 		return "leader"
 	case m.Voter:
 		return "voter"
+	case m.Standby:
+		return "standby"
 	}
 	return "non-voter"
 }

@@ -65,7 +65,7 @@ server's ports are bound, and the "ready" line means that the server accepts req
 
 On a cluster member, the "listening" and "ready" lines also have the field "cluster". Until
 a starting member prints "ready", the member looks for the other members and responds to
-requests with 503.
+requests with 503. A standby member prints "ready" only after its site is promoted.
 
 To bootstrap a cluster, start its members with --join and --expect. The value of --expect
 must be the same on all initial members, and more than half of the planned cluster size. To
@@ -119,7 +119,11 @@ func serve(ctx context.Context, env command.Env, c config.Config) (err error) {
 		return errors.Join(err, d.Close())
 	}
 	notify := newSystemdNotifier(env, daemonConfig.Log)
-	notify(systemdStarting)
+	if d.IsStandby() { // otherwise "systemctl start" would wait for the promotion
+		notify(systemdStandby)
+	} else {
+		notify(systemdStarting)
+	}
 	defer context.AfterFunc(ctx, func() { notify(systemdStopping) })()
 	return runMember(ctx, d, func(ctx context.Context) error {
 		event.Event = "ready"

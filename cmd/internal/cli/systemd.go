@@ -14,6 +14,7 @@ const envNotifySocket = "NOTIFY_SOCKET"
 const (
 	systemdStarting = "STATUS=Starting; in a cluster, waiting for the other members"
 	systemdReady    = "READY=1\nSTATUS=Serving requests"
+	systemdStandby  = "READY=1\nSTATUS=Standby member; serves requests only after a promotion"
 	systemdStopping = "STOPPING=1\nSTATUS=Shutting down; handing over to the other members"
 )
 

@@ -52,6 +52,7 @@ func (d *Daemon) storeConfig(storeKey []byte, events *storeEventDispatcher) cts.
 		Join:            len(c.Cluster.Join) > 0,
 		Expect:          c.Cluster.Expect,
 		UnansweredSeeds: d.links.UnansweredSeeds,
+		Standby:         c.Cluster.Standby,
 		Slow:            c.Cluster.TimeoutFactor,
 		Boottime:        c.Boottime,
 		OnDocument:      events.onDocumentChange,

@@ -68,6 +68,7 @@ func (c Config) componentLog(component string) *slog.Logger { return c.Log.With(
 // Daemon is one member of a cluster, with its files open and its ports bound.
 type Daemon struct {
 	config      Config
+	startedAt   time.Time
 	rootCAs     *x509.CertPool // CAs trusted for outbound TLS; nil for only the system's CAs
 	links       *memberLinks
 	store       *cts.Store
@@ -128,7 +129,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &Daemon{config: c, rootCAs: rootCAs, sessionFeed: sessions.NewFeed(sessionFeedCapacity), stopBackground: func() {}, removed: make(chan struct{}), directories: map[realm.Name]realmDirectory{}}
+	d := &Daemon{config: c, startedAt: time.Now(), rootCAs: rootCAs, sessionFeed: sessions.NewFeed(sessionFeedCapacity), stopBackground: func() {}, removed: make(chan struct{}), directories: map[realm.Name]realmDirectory{}}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, d.Close())
@@ -175,6 +176,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 		}
 	}
 	d.registry = newIncarnationRegistry(d.store.Configuration, d.links.ID(), d.store.ID(), d.configuredStores, c.componentLog("runs"), func() { close(d.removed) })
+	d.registry.epoch = d.store.Site.Epoch
 	d.keys, err = newKeyManager(keysConfig{
 		Documents: d.store.Configuration, CheckQuorum: d.store.AwaitReadLease, Secret: c.Secret, Realms: catalog, Log: c.componentLog("keys"),
 	})

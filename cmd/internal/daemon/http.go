@@ -225,6 +225,7 @@ func (d *Daemon) newAPIHandler(
 		admin.Cluster{
 			Health:  d.newHealthChecker(),
 			Members: d.newMemberAdmin(),
+			Standby: standbyAdmin{d},
 			Keys:    d.keys,
 			Backups: stores,
 			Logins:  d.logins,

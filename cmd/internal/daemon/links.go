@@ -438,6 +438,10 @@ func (l storeNetwork) AnnounceDiskLevel(disk int) {
 	l.Announce(func(m *placement.Member) { m.Disk = disk })
 }
 
+func (l storeNetwork) AnnounceEpoch(epoch uint64, promoted bool) {
+	l.Announce(func(m *placement.Member) { m.Epoch, m.Standby = max(m.Epoch, epoch), m.Standby && !promoted })
+}
+
 func (l storeNetwork) Peers() []placement.Member {
 	// Omit this member until Join has set its store ID.
 	return slices.DeleteFunc(l.View().Members(), func(m placement.Member) bool { return m.Store == "" })

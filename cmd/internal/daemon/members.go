@@ -66,6 +66,7 @@ func (m memberAdmin) Members(ctx context.Context) ([]wire.ClusterMember, error) 
 			previous, _, _ := m.links.LastSeen(s.ID)
 			member.Zone = previous.Zone
 		}
+		member.Standby = m.store.Site.IsStandbyStore(s.ID)
 		if s.Self {
 			member.Disk, member.Mail = diskLevelName(m.store.Metrics().DiskLevel), &m.canSendEmail
 		}

@@ -53,8 +53,12 @@ func CheckCluster(members []wire.ClusterMember) []Finding {
 		}
 	}
 	if voters > 0 && 2*aliveVoters <= voters {
+		remedy := "stop this member, run \"sojourn backup FILE --data DIR\" and restore the backup into a new cluster"
+		if slices.ContainsFunc(members, func(m wire.ClusterMember) bool { return m.Standby }) {
+			remedy = "run \"sojourn standby promote\" on a standby member"
+		}
 		findings = append(findings, newFinding(check, "no quorum: %d of %d voting members are reachable, and %d are required", aliveVoters, voters, voters/2+1).
-			withRemedy(Failure, "start the other members; if they are permanently lost, stop this member, run \"sojourn backup FILE --data DIR\" and restore the backup into a new cluster"))
+			withRemedy(Failure, "start the other members; if they are permanently lost, "+remedy))
 	}
 	for _, name := range slices.Sorted(maps.Keys(names)) {
 		if names[name] > 1 {

@@ -16,6 +16,7 @@ func ctsRules() importRules {
 		pure: []string{
 			"cts/internal/lease",
 			"cts/internal/roster",
+			"cts/internal/site",
 			"cts/session",
 			"cts/token",
 			"cts/clientside",

@@ -17,6 +17,8 @@ type Reason int
 const (
 	failed     Reason = iota // a raft log entry could not be applied
 	Closing                  // the store is shutting down
+	Standby                  // this member belongs to a standby site
+	Returning                // this member has restarted, and does not know yet whether the standby site was promoted
 	Restoring                // a restore from backup is incomplete
 	Installing               // a snapshot from another member is replacing the local data
 	Forming                  // a cluster that this member bootstrapped does not have enough members yet
@@ -45,6 +47,13 @@ func (g *Gate) Set(r Reason, msg string) {
 	g.closed.Store(g.firstError(numReasons))
 	g.mu.Unlock()
 	g.changed.Notify()
+}
+
+// IsSet reports whether reason r makes the store unavailable.
+func (g *Gate) IsSet(r Reason) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.reasons[r] != ""
 }
 
 // firstError returns the error for the first reason that is set, other than ignore, or nil. The

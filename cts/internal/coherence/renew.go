@@ -29,7 +29,7 @@ func (l *Leases) renewLoop() {
 			starting = false
 			tick.Reset(l.timing.RenewInterval())
 		}
-		if due {
+		if due && !l.o.Gate.IsSet(Standby) { // a lease would make every logout wait for the standby site
 			wg.Go(l.renew)
 		}
 		due = true

@@ -116,5 +116,5 @@
 // delays or wall clocks. Two limits remain. If a machine's clock is stopped, for example by a
 // hypervisor, the member serves reads after it resumes for the remainder of D on its clock. The
 // proofs also do not cover raft.RecoverCluster, before which every member must have been stopped
-// for Wait.
+// for Wait, or the promotion of a standby site, which the former primary site's leases can outlast.
 package lease

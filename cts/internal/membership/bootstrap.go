@@ -143,6 +143,9 @@ func (c *Cluster) tryBootstrap() string {
 	unanswered := c.opts.UnansweredSeeds() // read before the peers, which then include the members of every seed that has responded
 	var alive []roster.BootstrapMember
 	for _, p := range c.opts.RPC.Peers() {
+		if p.Standby {
+			p.Expect = 0 // a standby member takes no part in the vote
+		}
 		alive = append(alive, roster.BootstrapMember{Store: p.Store, Expect: p.Expect, InCluster: p.Cluster != [16]byte{}})
 	}
 	self := c.bootstrapSelf()

@@ -118,6 +118,9 @@ func (c *Cluster) announceClusterIDLoop() {
 		id, err := c.readClusterID()
 		if known := c.id.Load(); err == nil && id != [16]byte{} && (known == nil || *known != id) {
 			c.id.Store(&id)
+			if epoch := c.opts.Raft.Epoch(); epoch != 0 { // announced first, or the others would take this member for a fenced one
+				c.opts.RPC.AnnounceEpoch(epoch, false)
+			}
 			c.opts.RPC.AnnounceClusterID(id)
 			if !c.forming.Load() {
 				if err := c.vote.clear(); err != nil {

@@ -19,13 +19,13 @@ func (c *Cluster) AllSupport(protocol int) bool {
 
 func (c *Cluster) refreshProtocols() {
 	applied, _ := c.opts.Raft.AppliedConfiguration()
-	c.opts.RPC.RefreshPeers(applied, c.readRegistryEntry)
+	c.opts.RPC.RefreshPeers(applied, c.RegistryEntry)
 }
 
-// readRegistryEntry returns a store's entry in the local copy of the process registry. It returns
+// RegistryEntry returns a store's entry in the local copy of the process registry. It returns
 // false if there is none, or if the database cannot be read, in which case the member serves no
 // requests anyway.
-func (c *Cluster) readRegistryEntry(store string) (incarnation.Entry, bool) {
+func (c *Cluster) RegistryEntry(store string) (incarnation.Entry, bool) {
 	value, found, err := c.readKey(record.DocumentKey(realm.KindIncarnation, realm.Root, store))
 	if err != nil || !found {
 		return incarnation.Entry{}, false

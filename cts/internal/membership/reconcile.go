@@ -30,7 +30,7 @@ func (c *Cluster) reconcileLoop() {
 		}
 		applied, _ := c.opts.Raft.AppliedConfiguration()
 		c.finishForming(applied)
-		c.opts.RPC.RefreshPeers(applied, c.readRegistryEntry)
+		c.opts.RPC.RefreshPeers(applied, c.RegistryEntry)
 		c.forgetDepartures()
 		if err := c.reconcileOnce(); err != nil {
 			c.opts.Log.Warn("cannot change the cluster membership", "err", err)

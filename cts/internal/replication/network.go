@@ -43,6 +43,9 @@ type Network interface {
 	// AnnounceDiskLevel reports a change of this member's disk space level (see
 	// placement.Member.Disk) to the network.
 	AnnounceDiskLevel(level int)
+	// AnnounceEpoch reports this member's epoch (see placement.Member.Epoch) to the network, which
+	// keeps the highest value. If promoted is true, the member has stopped being a standby member.
+	AnnounceEpoch(epoch uint64, promoted bool)
 }
 
 var errStandalone = errors.New("there is no other member")
@@ -76,3 +79,6 @@ func (StandaloneNetwork) AnnounceClusterID([16]byte) {}
 
 // AnnounceDiskLevel implements Network. It does nothing, because there are no members to notify.
 func (StandaloneNetwork) AnnounceDiskLevel(int) {}
+
+// AnnounceEpoch implements Network. It does nothing, because there are no members to notify.
+func (StandaloneNetwork) AnnounceEpoch(uint64, bool) {}

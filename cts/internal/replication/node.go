@@ -60,9 +60,10 @@ type Node struct {
 	// leader has failed.
 	StreamClosed chan struct{}
 
-	opts      Options
-	transport *transport
-	decoded   atomic.Pointer[decodedConfiguration]
+	opts       Options
+	transport  *transport
+	savedEpoch uint64
+	decoded    atomic.Pointer[decodedConfiguration]
 }
 
 // New returns a Node. Call Start to start raft.
@@ -216,8 +217,7 @@ func (n *Node) LastLogPosition() roster.LogPosition {
 // is gone.
 func (n *Node) StartElection() error {
 	id, addr := raft.ServerID(n.opts.RPC.Self), raft.ServerAddress(n.address())
-	header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(id), Addr: []byte(addr)}
-	return n.transport.TimeoutNow(id, addr, &raft.TimeoutNowRequest{RPCHeader: header}, new(raft.TimeoutNowResponse)) //nolint:wrapcheck // the caller only logs the error
+	return n.transport.TimeoutNow(id, addr, &raft.TimeoutNowRequest{RPCHeader: n.rpcHeader()}, new(raft.TimeoutNowResponse)) //nolint:wrapcheck // the caller only logs the error
 }
 
 // TransferLeadership transfers raft leadership to the given server, and waits for the result or

@@ -155,6 +155,16 @@ func (s *streamLayer) Close() error {
 	return errors.Join(errs...)
 }
 
+// closeStreams closes the open streams, and keeps accepting new ones.
+func (s *streamLayer) closeStreams() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for c := range s.open {
+		_ = c.Close() // the stream is unusable even if closing it fails
+	}
+	clear(s.open)
+}
+
 // Addr implements net.Listener.
 func (s *streamLayer) Addr() net.Addr { return streamAddr(s.address) }
 

@@ -28,7 +28,9 @@ import (
 type transport struct {
 	*raft.NetworkTransport
 
-	log *observedLog
+	streams *streamLayer
+	filter  epochFilter
+	log     *observedLog
 	// onHeartbeat is called before each raft heartbeat and must not block.
 	onHeartbeat func(store string)
 	// eager is true while pipelines must also send requests that contain nothing new.
@@ -54,15 +56,22 @@ const (
 // Raft closes the transport when it shuts down.
 func (n *Node) newTransport(log *observedLog, onHeartbeat func(store string)) *transport {
 	ctx, cancel := context.WithCancel(context.Background())
-	return &transport{log: log, onHeartbeat: onHeartbeat, pipelines: map[*pipeline]struct{}{}, notifiers: map[raft.ServerID]*Notifier{}, NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
+	streams := &streamLayer{
+		network: n.opts.RPC, listener: n.opts.RPC.Listen(), address: n.address(), incomingClosed: n.StreamClosed,
+		ctx: ctx, cancel: cancel, accepted: make(chan acceptResult), open: map[net.Conn]struct{}{},
+	}
+	t := &transport{streams: streams, log: log, onHeartbeat: onHeartbeat, pipelines: map[*pipeline]struct{}{}, notifiers: map[raft.ServerID]*Notifier{}, NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		ServerAddressProvider: storeAddressProvider{selfID: n.opts.RPC.Self, selfAddress: n.address()},
 		Logger:                disk.NewHCLogger(n.opts.Log),
-		Stream: &streamLayer{
-			network: n.opts.RPC, listener: n.opts.RPC.Listen(), address: n.address(), incomingClosed: n.StreamClosed,
-			ctx: ctx, cancel: cancel, accepted: make(chan acceptResult), open: map[net.Conn]struct{}{},
-		},
-		MaxPool: transportPoolSize, MaxRPCsInFlight: 2, Timeout: n.opts.RPC.Scale(transportTimeout),
+		Stream:                streams,
+		MaxPool:               transportPoolSize, MaxRPCsInFlight: 2, Timeout: n.opts.RPC.Scale(transportTimeout),
 	})}
+	t.filter.admitted, t.filter.local = make(chan raft.RPC), make(chan raft.RPC)
+	if n.savedEpoch != 0 {
+		t.filter.epoch.Store(&n.savedEpoch)
+	}
+	go t.filterLoop(ctx)
+	return t
 }
 
 // A failed AppendEntries request may have used a stale connection from before a restart, so it is

@@ -11,6 +11,7 @@ import (
 type Cluster struct {
 	Health  Health
 	Members Members
+	Standby Standby
 	Keys    Keys
 	Backups Backups
 	Logins  Logins
@@ -35,6 +36,9 @@ func (c Cluster) Mount() (api.RouteTable, error) {
 		addOperation(api.Reader, http.MethodGet, "sojourn/members", "", c.listMembers)
 		addOperation(api.Admin, http.MethodPost, "sojourn/members/{id}", "remove", memberAction(c.Members.Remove))
 		addOperation(api.Admin, http.MethodPost, "sojourn/members/{id}", "promote", memberAction(c.Members.Promote))
+	}
+	if c.Standby != nil {
+		addOperation(api.Admin, http.MethodPost, "sojourn/standby", "promote", c.promoteStandby)
 	}
 	if c.Keys != nil {
 		addOperation(api.Admin, http.MethodGet, "sojourn/keys", "", c.listKeys)

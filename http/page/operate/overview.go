@@ -168,6 +168,8 @@ func newMemberRow(m wire.ClusterMember) memberRow {
 		row.State = "leader"
 	case m.Voter:
 		row.State = "voter"
+	case m.Standby:
+		row.State = "standby"
 	case m.Lag != nil && *m.Lag > joiningLagThreshold:
 		row.State = "joining, " + formatNumber(int(*m.Lag)) + " entries behind" //nolint:gosec // a raft log lag fits in an int
 	}

@@ -190,6 +190,12 @@ func clusterFamilies() []family {
 		{"sojourn_members_voting", "Voting members of the cluster, including those that are down.", gauge, nil, singleValue(func(s *Sample) float64 { return float64(s.Members.Voting) })},
 		{"sojourn_views_total", "Changes of the cluster membership that this member has observed.", counter, nil, singleValue(func(s *Sample) float64 { return float64(s.Members.ViewChanges) })},
 		{"sojourn_raft_term", "Current raft term. It increases with each leader election.", gauge, nil, singleValue(func(s *Sample) float64 { return float64(s.StoreWork.Term) })},
+		{"sojourn_standby", "1 if this member is a standby member, and otherwise 0.", gauge, nil, singleValue(func(s *Sample) float64 { return s.Standby.Flag })},
+		{
+			"sojourn_standby_lag_seconds", "Time since this standby member last had every write of the primary site. A promotion would lose the writes of this period. 0 on other members.",
+			gauge, nil, singleValue(func(s *Sample) float64 { return s.Standby.Lag.Seconds() }),
+		},
+		{"sojourn_standby_lag_entries", "Raft log entries that this standby member is known to lack. 0 on other members.", gauge, nil, singleValue(func(s *Sample) float64 { return float64(s.Standby.LagEntries) })},
 		{"sojourn_raft_last_index", "Index of the last entry in this member's raft log.", gauge, nil, singleValue(func(s *Sample) float64 { return float64(s.Store.LastIndex) })},
 		{
 			"sojourn_raft_applied_index", "Index of the last raft log entry that this member has applied. The replication lag is the difference from the highest value in the cluster.",

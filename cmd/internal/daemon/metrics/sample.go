@@ -19,6 +19,7 @@ import (
 
 // Sample is a snapshot of the counters of all components of a member.
 type Sample struct {
+	Standby StandbySample
 	// Version is the version of the Sojourn binary.
 	Version   string
 	Members   MemberCounts
@@ -88,4 +89,11 @@ func (w *slidingWindow[T]) advance(now time.Time, current T) (oldest T) {
 		return oldest
 	}
 	return w.snapshots[0]
+}
+
+// StandbySample holds the replication lag of a standby member. It is zero for other members.
+type StandbySample struct {
+	Flag       float64 // 1 for a standby member
+	Lag        time.Duration
+	LagEntries uint64
 }

@@ -20,6 +20,7 @@ var mutants = flag.Int("mutants", 0, "check that broken builds are caught, withi
 const (
 	undead = "were valid after their acknowledged logout"
 	torn   = "journeys (were (lost|doubled|rolled back|refused)|have a history that is not linearizable)"
+	fenced = "was not fenced|want it fenced"
 	begun  = "a page was answered with .*, and then with"
 )
 
@@ -70,6 +71,18 @@ func TestMutantsAreCaught(t *testing.T) {
 			"return journey.ErrGone",
 			torn,
 		},
+		"raft requests from another epoch": {
+			"cts/internal/replication/epoch.go",
+			"if site.EpochOf(term) != *f.epoch.Load() {",
+			"if false {",
+			fenced,
+		},
+		"a standby member that is ahead follows": {
+			"cts/internal/standby/epoch.go",
+			"i < 0 || !site.CanFollow(states[i].Promotion, applied)",
+			"i < 0",
+			fenced,
+		},
 		"a set is changed in one step": {
 			"actors/internal/register/record.go",
 			"next.PrevReplicas = r.Replicas",
@@ -119,6 +132,9 @@ func mutate(t *testing.T, file, text, instead string) (overlay string) {
 func runMutant(t *testing.T, overlay, symptom string) ([]byte, error) {
 	t.Helper()
 	test, passes := "TestSimulatedFaults", "1"
+	if symptom == fenced {
+		test = "TestSimulatedSiteLoss"
+	}
 	if symptom == begun {
 		// This race also depends on goroutine scheduling, which the seed does not control.
 		test, passes = "TestPagesOfTheRestarted", "10"

@@ -1,0 +1,88 @@
+package standby
+
+import (
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"sojourn/cts/record"
+)
+
+const (
+	// lagInterval is how often a standby member asks the leader for its applied index.
+	lagInterval = 250 * time.Millisecond
+	// maxLagSamples limits the leader's responses that wait for this member to catch up. Dropping
+	// further ones can only overstate the lag.
+	maxLagSamples = 256
+)
+
+// Lag describes how far a standby member is behind the primary site.
+type Lag struct {
+	// SyncedAt is the last time at which the member had every acknowledged write, or zero if that
+	// is unknown.
+	SyncedAt time.Time
+	// PrimaryIndex is the leader's applied index when it last responded, and Entries is the number
+	// of log entries up to that index that the member lacks.
+	PrimaryIndex, Entries uint64
+}
+
+// lagSample records that no write that was acknowledged before at has a log index above index.
+type lagSample struct {
+	at    time.Time
+	index uint64
+}
+
+// lagTracker computes a Lag from the leader's responses.
+type lagTracker struct {
+	mu      sync.Mutex
+	lag     Lag
+	pending []lagSample // samples that the local log has not reached, oldest first
+}
+
+func (t *lagTracker) add(sample lagSample) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.lag.PrimaryIndex = max(t.lag.PrimaryIndex, sample.index)
+	if len(t.pending) < maxLagSamples {
+		t.pending = append(t.pending, sample)
+	}
+}
+
+// at returns the lag of a member whose log ends at lastIndex.
+func (t *lagTracker) at(lastIndex uint64) Lag {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for len(t.pending) > 0 && t.pending[0].index <= lastIndex {
+		t.lag.SyncedAt, t.pending = t.pending[0].at, t.pending[1:]
+	}
+	t.lag.Entries = t.lag.PrimaryIndex - min(t.lag.PrimaryIndex, lastIndex)
+	return t.lag
+}
+
+// Lag returns how far this standby member is behind. If the member has not caught up since it
+// started, SyncedAt is the time at which the leader wrote the last entry in its log.
+func (s *Site) Lag() Lag {
+	last := s.opts.Raft.LastIndex()
+	lag := s.lag.at(last)
+	var entry raft.Log
+	if lag.SyncedAt.IsZero() && s.opts.Files.Log.GetLog(last, &entry) == nil {
+		lag.SyncedAt = entry.AppendedAt
+	}
+	return lag
+}
+
+// measureLagLoop asks the leader for its applied index for as long as this is a standby member.
+func (s *Site) measureLagLoop() {
+	for s.IsStandby() && s.sleep(s.opts.RPC.Ctx, lagInterval) {
+		s.lag.at(s.opts.Raft.LastIndex()) // discards the samples that the log has reached
+		leader, askedAt := s.opts.Raft.RemoteLeader(), time.Now()
+		if leader == "" {
+			continue
+		}
+		resp, _ := s.opts.RPC.Request(s.opts.RPC.Ctx, leader, record.StatusRequest{}, s.opts.RPC.Scale(requestTimeout))
+		if status, ok := resp.(record.StatusResponse); ok && status.Leader == leader {
+			s.lag.add(lagSample{at: askedAt, index: status.Applied})
+		}
+	}
+}
