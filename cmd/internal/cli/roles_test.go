@@ -163,6 +163,7 @@ func tried(o *office) [][]string {
 		{"members"},
 		{"members list"},
 		{"members remove", "m1"},
+		{"standby promote"},
 		{"keys list"},
 		{"keys rotate"},
 		{"backup", filepath.Join(o.dir, "all")},
