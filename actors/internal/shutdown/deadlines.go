@@ -11,9 +11,11 @@ import (
 // context of base.
 type deadlinePool struct {
 	base context.Context // parent of all contexts in the pool
+	// origin has a monotonic reading, so that a jump of the wall clock moves no deadline.
+	origin time.Time
 
 	mu              sync.Mutex
-	active          map[int64]sharedContext // keyed by the deadline, in units of Granularity since the Unix epoch
+	active          map[int64]sharedContext // keyed by the deadline, in units of Granularity since origin
 	startWatchdog   func()                  // starts the goroutine that may cancel the contexts early; may be nil
 	watchdogRunning bool
 }
@@ -28,19 +30,19 @@ type sharedContext struct {
 const Granularity = 100 * time.Millisecond
 
 func newDeadlinePool(base context.Context) *deadlinePool {
-	return &deadlinePool{base: base, active: map[int64]sharedContext{}}
+	return &deadlinePool{base: base, origin: time.Now(), active: map[int64]sharedContext{}}
 }
 
 // contextFor returns a shared context that expires at t or up to Granularity later. It starts the
 // watchdog if one is set and is not running.
 func (p *deadlinePool) contextFor(t time.Time) context.Context {
-	bucket := t.UnixNano()/int64(Granularity) + 1
+	bucket := int64(t.Sub(p.origin)/Granularity) + 1
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if shared, ok := p.active[bucket]; ok {
 		return shared.Context
 	}
-	timed, release := context.WithDeadline(p.base, time.Unix(0, bucket*int64(Granularity)))
+	timed, release := context.WithDeadline(p.base, p.origin.Add(time.Duration(bucket)*Granularity))
 	ctx, cancel := context.WithCancelCause(timed)
 	p.active[bucket] = sharedContext{ctx, cancel}
 	context.AfterFunc(ctx, func() {
