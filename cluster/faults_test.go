@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"sojourn/cluster"
+	"sojourn/cluster/placement"
 )
 
 // deaths is how many of each kind are timed.
@@ -171,6 +172,26 @@ func TestReturnAtSameAddress(t *testing.T) {
 			}
 		}
 	})
+}
+
+// The new process looks older than the one that it replaces, until it is heard from.
+func TestRestartWithClockSetBack(t *testing.T) {
+	for name, limit := range map[string]time.Duration{"probe": 1500 * time.Millisecond, "request": 0} {
+		inBubble(t, func(w *world) {
+			runs := w.form(3)
+			w.kill(runs[2])
+			var id placement.MemberID
+			runs[2] = w.start(3, func(c *cluster.Config) {
+				id, c.Now = c.Self.ID, func() time.Time { return time.Now().Add(-3 * time.Hour) }
+			})
+			time.Sleep(50 * time.Millisecond)
+			if name == "request" {
+				runs[0].NotifyHeard(id)
+				runs[1].NotifyHeard(id)
+			}
+			w.until(limit, "the new process after a "+name, agree(runs...))
+		})
+	}
 }
 
 // TestFind: who met a stranger at a member's address knows at once who that is, also when

@@ -37,6 +37,7 @@ type memberTable struct {
 	peers       map[string]*peer      // by memberlist node name, which is the member ID
 	lost        map[string]lostMember // dead members to rejoin, by address
 	lastMembers []placement.Member
+	events      uint64 // logical clock for peer.firstSeen and peer.lastHeard
 
 	published atomic.Pointer[publishedView]
 }
@@ -50,6 +51,9 @@ type peer struct {
 	refused bool
 	// stale is true if a newer process has the same address or data directory.
 	stale bool
+	// firstSeen is when gossip first reported the process, and lastHeard is when it last proved to
+	// be running, or 0. Both are values of memberTable.events.
+	firstSeen, lastHeard uint64
 }
 
 // lostMember is a member that crashed or was cut off by a network partition.
@@ -125,6 +129,7 @@ func (t *memberTable) NotifyPingComplete(n *memberlist.Node, _ time.Duration, pa
 	if err := t.checkCompatible(current); err != nil {
 		t.rejectPeer(n, p.member.Name, err)
 	}
+	t.markHeard(p)
 }
 
 // NotifyMerge implements memberlist.MergeDelegate. It rejects a peer's whole gossip state if any
@@ -224,7 +229,12 @@ func (t *memberTable) storePeer(n *memberlist.Node) bool {
 	if err != nil {
 		return false
 	}
-	t.peers[n.Name] = &peer{metadata: r, address: n.Address()}
+	t.events++
+	p := &peer{metadata: r, address: n.Address(), firstSeen: t.events}
+	if known := t.peers[n.Name]; known != nil {
+		p.firstSeen, p.lastHeard = known.firstSeen, known.lastHeard
+	}
+	t.peers[n.Name] = p
 	delete(t.lost, n.Address())
 	for address, l := range t.lost {
 		if l.store != "" && l.store == r.member.Store {
@@ -357,30 +367,6 @@ func (t *memberTable) publish() {
 	if last != nil {
 		close(last.superseded)
 	}
-}
-
-// markStale flags the peers whose address or data directory a newer process uses. Gossip takes
-// several more seconds to declare such peers dead.
-func (t *memberTable) markStale() {
-	for _, p := range t.peers {
-		wasStale := p.stale
-		p.stale = p.address == t.address || p.member.Store != "" && p.member.Store == t.self.member.Store
-		for _, q := range t.peers {
-			same := p.address == q.address || p.member.Store != "" && p.member.Store == q.member.Store
-			p.stale = p.stale || same && q.startedAfter(p)
-		}
-		if p.stale && !wasStale {
-			t.logs.add(slog.LevelInfo, "member superseded by a newer process", "member", p.member.ID, "name", p.member.Name, "address", p.member.Address)
-		}
-	}
-}
-
-// startedAfter reports whether p started later than q. Member IDs break ties.
-func (p *peer) startedAfter(q *peer) bool {
-	if !p.started.Equal(q.started) {
-		return p.started.After(q.started)
-	}
-	return p.member.ID > q.member.ID
 }
 
 func (t *memberTable) latest() *publishedView { return t.published.Load() }

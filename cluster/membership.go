@@ -70,6 +70,8 @@ type Config struct {
 	// Slow multiplies all intervals and timeouts, for slow machines. It ranges from 1 to 10, and
 	// zero means 1.
 	Slow int
+	// Now is the clock for this process's start time. If it is nil, time.Now is used.
+	Now func() time.Time
 	// Lookup resolves a host name to IP addresses. If it is nil, Go's default resolver is used.
 	Lookup func(ctx context.Context, host string) ([]string, error)
 	Log    *slog.Logger
@@ -111,9 +113,12 @@ func Join(ctx context.Context, c Config) (*Membership, error) {
 	if c.Lookup == nil {
 		c.Lookup = net.DefaultResolver.LookupHost
 	}
+	if c.Now == nil {
+		c.Now = time.Now
+	}
 	c.Slow = cmp.Or(c.Slow, 1)
 	c.OldestProtocol = cmp.Or(c.OldestProtocol, c.Self.Protocol)
-	self := metadata{member: c.Self, oldestProtocol: c.OldestProtocol, started: time.Now()}
+	self := metadata{member: c.Self, oldestProtocol: c.OldestProtocol, started: c.Now()}
 	if err := c.validate(self); err != nil {
 		return nil, fmt.Errorf("join cluster: %w", err)
 	}

@@ -54,8 +54,8 @@ type metadata struct {
 	// oldestProtocol is the oldest protocol version that the member supports. The newest is
 	// member.Protocol.
 	oldestProtocol int
-	// started is when the process joined, by its own clock. If two members have the same address or
-	// data directory, only the one that started later counts as alive.
+	// started is when the process joined, by its own clock. It orders two processes with the same
+	// address or data directory until one of them is heard from.
 	started time.Time
 	// leaving is set only by Leave. It is separate from Draining, because a member can drain for
 	// minutes and then crash.
