@@ -100,7 +100,7 @@ func (s *Store) restoreFrom(ctx context.Context, r io.Reader) error {
 	if leader, id := s.raft.LeaderWithID(); leader != "" && string(id) != s.rpc.Self {
 		return record.Unavailable("this member is not the leader: run the restore on the leader, whose cluster address is %s", leader)
 	}
-	if err := errors.Join(s.gate.ErrExcept(coherence.Restoring), s.files.CheckDiskSpace(true)); err != nil {
+	if err := errors.Join(s.gate.ErrExcept(coherence.Restoring), s.gate.ClockErr(), s.files.CheckDiskSpace(true)); err != nil {
 		return err
 	}
 	spool, err := s.spoolBackup(ctx, r)
@@ -231,7 +231,7 @@ func (s *Store) replicateBackup(ctx context.Context, backup *spooledBackup) erro
 // commitRestoreCommand commits one raft command of a restore. Unlike normal writes, it is allowed
 // while the store is unavailable because of the restore.
 func (s *Store) commitRestoreCommand(ctx context.Context, cmd record.Command, term uint64) (record.AppliedResult, error) {
-	if err := errors.Join(s.gate.ErrExcept(coherence.Restoring), s.files.CheckDiskSpace(true)); err != nil {
+	if err := errors.Join(s.gate.ErrExcept(coherence.Restoring), s.gate.ClockErr(), s.files.CheckDiskSpace(true)); err != nil {
 		return record.AppliedResult{}, err
 	}
 	done, err := s.actor.ForceCommit(ctx, term, cmd)

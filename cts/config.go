@@ -35,6 +35,9 @@ type Config struct {
 	Log *slog.Logger
 	// Now is the clock for session expiry. If it is nil, time.Now is used.
 	Now func() time.Time
+	// CheckClock returns an error while this member must not act on Now, as clock.Guard.Err does.
+	// Call Store.NotifyClockChanged when the result changes. If it is nil, Now is always trusted.
+	CheckClock func() error
 	// HotSessions is the maximum number of sessions cached in memory, at about 250 bytes each. The
 	// cache is also limited to a quarter of the Go memory limit. 0 means 1,000,000.
 	HotSessions int
@@ -116,6 +119,9 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	if c.Now == nil {
 		c.Now = time.Now
+	}
+	if c.CheckClock == nil {
+		c.CheckClock = func() error { return nil }
 	}
 	if c.bootID == nil {
 		c.bootID = state.BootID

@@ -12,6 +12,9 @@ import (
 // write is committed and applied locally, and, where the operation requires it, visible on every
 // member that serves reads.
 func (s *Store) execute(ctx context.Context, op record.Operation) (record.OperationResult, error) {
+	if err := s.checkLeaderClock(); err != nil {
+		return record.OperationResult{}, err
+	}
 	switch op := op.(type) {
 	case record.Create:
 		return s.executeCreate(ctx, op)

@@ -195,7 +195,7 @@ func BenchmarkDenied(b *testing.B) {
 // Whoever looked at denials that a snapshot of another member has replaced meanwhile is
 // not told that nothing is denied.
 func TestReplacedWhileRead(t *testing.T) {
-	d := newRevocations(storeDeps{gate: coherence.NewGate()})
+	d := newRevocations(storeDeps{gate: coherence.NewGate(func() error { return nil })})
 	all := d.list.Load()
 	if err := d.checkListCurrent(all); err != nil {
 		t.Errorf("nothing has happened: %v", err)

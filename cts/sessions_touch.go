@@ -134,7 +134,7 @@ func (s *Sessions) flushAccessTimes() {
 // whether more may remain. Reads check expiry themselves, so a late sweep never extends a session.
 func (s *Sessions) sweepExpired() bool {
 	term := s.actor.LeaderTerm()
-	if term == 0 {
+	if term == 0 || s.gate.ClockErr() != nil {
 		return false
 	}
 	now := s.config.Now()

@@ -76,6 +76,8 @@ type Config struct {
 	Tasks                *shutdown.Group
 	Logger               *slog.Logger
 	Now                  func() time.Time
+	// CheckClock, if set, returns an error while Now may be wrong. No login expires in the meantime.
+	CheckClock func() error
 }
 
 // Replicas is this member's part in the replication of logins. It acts as Paxos acceptor and
@@ -104,7 +106,11 @@ func New(c Config) (*Replicas, error) {
 // Run starts the background tasks, which expire logins, repair replica sets and fetch the other
 // members' login filters. It returns immediately, and the tasks stop at shutdown.
 func (rs *Replicas) Run() {
-	rs.config.Tasks.RunEvery(time.Second, func() { rs.expireDue(rs.config.Now()) })
+	rs.config.Tasks.RunEvery(time.Second, func() {
+		if rs.config.CheckClock == nil || rs.config.CheckClock() == nil {
+			rs.expireDue(rs.config.Now())
+		}
+	})
 	rs.config.Tasks.Go(rs.repairer.run)
 	if rs.config.Registry != nil && rs.Peers.HasTransport() {
 		rs.config.Tasks.Go(rs.successor.run)

@@ -136,6 +136,10 @@ const ProtocolZones = 9
 // ProtocolStandby is the first protocol version whose members know standby members and epochs.
 const ProtocolStandby = 9
 
+// ProtocolClockComparison is the first protocol version whose members report their time to each
+// other.
+const ProtocolClockComparison = 9
+
 // AllSupport reports whether every member in the view supports the given protocol version.
 func (v View) AllSupport(protocol int) bool {
 	return !slices.ContainsFunc(v.members, func(m Member) bool { return m.Protocol < protocol })

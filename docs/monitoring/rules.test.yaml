@@ -251,6 +251,26 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: sojourn}
             exp_annotations: {summary: "The standby site is 2m 0s behind the primary site"}
+  - name: one clock is three hours ahead, another ten seconds behind
+    interval: 15s
+    input_series:
+      - {series: 'sojourn_clock_skewed{job="sojourn",instance="a"}', values: '1x60'}
+      - {series: 'sojourn_clock_offset_seconds{job="sojourn",instance="a"}', values: '10800x60'}
+      - {series: 'sojourn_clock_skewed{job="sojourn",instance="b"}', values: '0x60'}
+      - {series: 'sojourn_clock_offset_seconds{job="sojourn",instance="b"}', values: '-10x60'}
+      - {series: 'sojourn_clock_skewed{job="sojourn",instance="c"}', values: '0x60'}
+      - {series: 'sojourn_clock_offset_seconds{job="sojourn",instance="c"}', values: '0.01x60'}
+    alert_rule_test:
+      - alertname: SojournClockSkewed
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: sojourn, instance: a}
+            exp_annotations: {summary: "a serves no requests because its clock is off by 3h 0m 0s"}
+      - alertname: SojournClockDrifts
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: sojourn, instance: b}
+            exp_annotations: {summary: "The clock of b differs from the other members' clocks by 10s"}
   - name: a certificate expires in ten days, another in thirty
     interval: 15s
     input_series:

@@ -77,6 +77,19 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "Token store operations on {{ $labels.instance }} take {{ $value | humanizeDuration }} on average"}
 
+      # The delay covers the moment in which the clocks of all members are stepped one after another.
+      - alert: SojournClockSkewed
+        expr: sojourn_clock_offset_seconds and sojourn_clock_skewed == 1
+        for: 30s
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.instance }} serves no requests because its clock is off by {{ $value | humanizeDuration }}"}
+
+      - alert: SojournClockDrifts
+        expr: abs(sojourn_clock_offset_seconds) > 2 unless sojourn_clock_skewed == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "The clock of {{ $labels.instance }} differs from the other members' clocks by {{ $value | humanizeDuration }}"}
+
       # A member below limits.minFreeDisk gives up leadership. If all members are below it, logins fail.
       - alert: SojournDiskLow
         expr: max by (job, instance) (sojourn_disk_level) > 0

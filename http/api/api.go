@@ -94,6 +94,9 @@ type Config struct {
 	// Log receives messages for the operator. Now is the clock and defaults to time.Now.
 	Log *slog.Logger
 	Now func() time.Time
+	// AwaitClock, if not nil, returns an *unavailable.Error while Now may be wrong. The member then
+	// serves only health checks and the operator's global requests.
+	AwaitClock func(context.Context) error
 }
 
 // Observer is notified of each request: OnRequest runs after routing, and OnResponse after the

@@ -152,6 +152,9 @@ func (h *Handler) resolveRealm(r *Request, parsed pathRealm, override string) (r
 // loadRealm sets r.Realm and r.Settings for an endpoint. It returns 400 for an unknown realm, or
 // 404 if the path named the realm in the short form.
 func (h *Handler) loadRealm(r *Request, parsed pathRealm, e *endpoint) error {
+	if err := h.awaitClock(r, e); err != nil {
+		return err
+	}
 	if e.Scope != InRealm {
 		r.Realm = realm.Root
 		return nil

@@ -32,6 +32,7 @@ import (
 // API. It converts store errors to API errors.
 type apiStore struct {
 	normalizingStore
+	now            func() time.Time
 	hashing        *userstore.HashPool
 	fingerprintKey fingerprintKey
 	// keepImported stores imported password hashes unchanged, instead of wrapping them in a
@@ -64,7 +65,7 @@ func toAPIError(err error) error {
 // PutIdentity creates a user or, unless createOnly is set, replaces an existing user. It reports
 // whether the user was created.
 func (s apiStore) PutIdentity(ctx context.Context, user identity.Identity, createOnly bool) (bool, error) {
-	user, err := user.WithNewID(rand.Reader, time.Now())
+	user, err := user.WithNewID(rand.Reader, s.now())
 	if err == nil {
 		user.Hash, user.ImportedHash, err = s.prepareImportedHash(ctx, user.Hash)
 	}

@@ -24,6 +24,7 @@ func (d *Daemon) startBackgroundTasks(catalog *catalog.Catalog) (stop func()) {
 	if d.realmsDir != nil {
 		wg.Go(func() { d.realmsDir.Watch(ctx, isLeader) })
 	}
+	wg.Go(func() { d.compareClocks(ctx) })
 	listener := d.sessionFeed.Listen()
 	wg.Go(func() { d.auditSessionEvents(ctx, listener) })
 	wg.Go(func() { catalog.RunVersionGC(ctx) })

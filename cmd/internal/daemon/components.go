@@ -12,7 +12,6 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
-	"time"
 
 	"github.com/google/uuid"
 
@@ -55,6 +54,8 @@ func (d *Daemon) storeConfig(storeKey []byte, events *storeEventDispatcher) cts.
 		Standby:         c.Cluster.Standby,
 		Slow:            c.Cluster.TimeoutFactor,
 		Boottime:        c.Boottime,
+		Now:             d.clock.Now,
+		CheckClock:      d.clock.Err,
 		OnDocument:      events.onDocumentChange,
 		OnSession:       events.onSessionEvent,
 	}
@@ -73,7 +74,7 @@ func (d *Daemon) sessionsConfig(catalog *catalog.Catalog, amTokens sessions.Fore
 		OnClientSideEnded: d.webhooks.Ended,
 		ServerID:          c.Cookie.LBValue,
 		Audit:             audit,
-		Now:               time.Now,
+		Now:               d.clock.Now,
 		Rand:              rand.Reader,
 	}
 }
@@ -95,6 +96,7 @@ func (d *Daemon) journeysConfig(
 		View:            d.links.View,
 		Transport:       d.links.JourneyPeers(),
 		CheckQuorum:     d.store.AwaitReadLease,
+		CheckClock:      d.clock.Err,
 		InMinority:      d.isPartitioned,
 		IsMixedCluster:  d.isMixedCluster,
 		CanServeReads:   d.store.CanServeReads,
@@ -117,7 +119,7 @@ func (d *Daemon) journeysConfig(
 		Keys:       d.keys.SessionIDKeys(),
 		DigestKey:  c.Secret.Original().Derive(secret.AnswerDigest),
 		Logger:     c.componentLog("journeys"),
-		Now:        time.Now,
+		Now:        d.clock.Now,
 		Rand:       rand.Reader,
 		MaxWaiting: int64(c.Limits.Journeys),
 		MaxStored:  4 * int64(c.Limits.Journeys), // stored logins use disk instead of memory, so their limit is higher
@@ -133,7 +135,7 @@ func (d *Daemon) openAudit() (*slog.Logger, error) {
 		opts.Output = os.Stdout
 	}
 	var err error
-	if d.audit, err = audit.Open(opts, uuid.NewString(), time.Now, d.config.componentLog("audit")); err != nil {
+	if d.audit, err = audit.Open(opts, uuid.NewString(), d.clock.Now, d.config.componentLog("audit")); err != nil {
 		return nil, err
 	}
 	d.addCleanup(d.audit.Close)
@@ -217,8 +219,9 @@ const loginsDir = "logins"
 func (d *Daemon) openLoginHistory(storeKey []byte) error {
 	c := d.config
 	cfg := logins.Config{
-		Member: c.Name, Dir: filepath.Join(c.Data, loginsDir), MaxLogins: c.Logins.MaxRecords, Retention: c.Logins.Retention, Now: time.Now, Log: c.componentLog("logins"),
-		IsDiskLow: func() bool { return d.store.Metrics().DiskLevel > 0 },
+		Member: c.Name, Dir: filepath.Join(c.Data, loginsDir), MaxLogins: c.Logins.MaxRecords, Retention: c.Logins.Retention, Now: d.clock.Now, Log: c.componentLog("logins"),
+		CheckClock: d.clock.Err,
+		IsDiskLow:  func() bool { return d.store.Metrics().DiskLevel > 0 },
 	}
 	if storeKey != nil {
 		var err error

@@ -21,6 +21,7 @@ import (
 	"sojourn/actors/nodes"
 	"sojourn/actors/notify"
 	"sojourn/actors/script/workers"
+	"sojourn/cluster/clock"
 	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/daemon/audit"
 	"sojourn/cmd/internal/daemon/logins"
@@ -58,6 +59,8 @@ type Config struct {
 	// Boottime is the clock for read leases, which must keep running while the machine is
 	// suspended. If it is nil, the kernel's CLOCK_BOOTTIME is used.
 	Boottime func() time.Duration
+	// WallClock lets tests give a member a wrong clock. If it is nil, time.Now is used.
+	WallClock func() time.Time
 	// Hashing holds the parameters for hashing new passwords. The zero value selects
 	// password.DefaultParams.
 	Hashing password.Params
@@ -70,6 +73,7 @@ type Daemon struct {
 	config      Config
 	startedAt   time.Time
 	rootCAs     *x509.CertPool // CAs trusted for outbound TLS; nil for only the system's CAs
+	clock       *clock.Guard   // the source of the current time for all components
 	links       *memberLinks
 	store       *cts.Store
 	realmsDir   *realmdir.Syncer // realm configuration files; nil if realmsDir is not set
@@ -129,7 +133,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &Daemon{config: c, startedAt: time.Now(), rootCAs: rootCAs, sessionFeed: sessions.NewFeed(sessionFeedCapacity), stopBackground: func() {}, removed: make(chan struct{}), directories: map[realm.Name]realmDirectory{}}
+	d := &Daemon{config: c, clock: newClockGuard(c), startedAt: time.Now(), rootCAs: rootCAs, sessionFeed: sessions.NewFeed(sessionFeedCapacity), stopBackground: func() {}, removed: make(chan struct{}), directories: map[realm.Name]realmDirectory{}}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, d.Close())
@@ -142,11 +146,12 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 
 	// Bind the cluster port. Other members can connect from now on, but their requests are not
 	// served yet.
-	d.links, err = openLinks(linksConfig{Cluster: c.Cluster, Name: c.Name, Secret: c.Secret, Net: c.Net, Log: c.Log})
+	d.links, err = openLinks(linksConfig{Cluster: c.Cluster, Name: c.Name, Secret: c.Secret, Net: c.Net, Now: d.clock.Now, Log: c.Log})
 	if err != nil {
 		return nil, err
 	}
 	d.addCleanup(d.links.Close)
+	d.links.ServeClock(d.clock)
 	c.Log = d.links.config.Log // this logger replaces member IDs with member names
 	d.config.Log = c.Log
 
@@ -167,7 +172,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 		return nil, err
 	}
 	d.addCleanup(withNilError(d.sessionFeed.Close))
-	catalog := catalog.New(d.store.Configuration, nodes.Builtin(), deploymentSettings(c.Config), c.Log, time.Now)
+	catalog := catalog.New(d.store.Configuration, nodes.Builtin(), deploymentSettings(c.Config), c.Log, d.clock.Now)
 	values := configuredValues{c.Scripts.Values, c.componentLog("scripts"), publicHost(c.HTTP)}
 	catalog.LookupPlaceholder = values.resolvePlaceholder
 	if c.RealmsDir != "" {
@@ -176,6 +181,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 		}
 	}
 	d.registry = newIncarnationRegistry(d.store.Configuration, d.links.ID(), d.store.ID(), d.configuredStores, c.componentLog("runs"), func() { close(d.removed) })
+	d.registry.now = d.clock.Now
 	d.registry.epoch = d.store.Site.Epoch
 	d.keys, err = newKeyManager(keysConfig{
 		Documents: d.store.Configuration, CheckQuorum: d.store.AwaitReadLease, Secret: c.Secret, Realms: catalog, Log: c.componentLog("keys"),
@@ -183,6 +189,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("create keys: %w", err)
 	}
+	d.keys.now = d.clock.Now
 	d.grants = d.newGrantService(catalog)
 	d.webhooks, err = outbound.NewWebhooks(outbound.WebhooksConfig{
 		Documents: d.store.Configuration, Hosts: c.Webhooks.Hosts, Dial: dial, TLS: d.clientTLSConfig(), Log: c.componentLog("webhooks"),
@@ -227,7 +234,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	if err := d.openLoginHistory(storeKey); err != nil {
 		return nil, err
 	}
-	transactions := effect.NewTransactions(d.store.Tokens, users, rand.Reader, time.Now)
+	transactions := effect.NewTransactions(d.store.Tokens, users, rand.Reader, d.clock.Now)
 	scripts, err := d.openScripts(client, values)
 	if err != nil {
 		return nil, err

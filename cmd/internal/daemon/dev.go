@@ -50,7 +50,7 @@ func (d *Daemon) Seed(ctx context.Context) (Demo, error) {
 			user.Attributes = map[string][]string{"mail": {"demo@example.com"}, "givenName": {"Demo"}, "sn": {"User"}}
 		}
 		if err := retryUnavailable(ctx, func() error {
-			_, err := apiStore{normalizingStore: normalizingStore{d.store}, hashing: d.hashing}.PutIdentity(ctx, user, false)
+			_, err := apiStore{normalizingStore: normalizingStore{d.store}, now: d.clock.Now, hashing: d.hashing}.PutIdentity(ctx, user, false)
 			return err
 		}); err != nil {
 			return Demo{}, fmt.Errorf("store the user %s of realm %s: %w", user.Name, user.Realm, err)

@@ -7,7 +7,6 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"time"
 
 	"sojourn/actors/effect"
 	"sojourn/actors/idp"
@@ -33,7 +32,7 @@ func (d *Daemon) openIdentityProviders(dial outbound.Dial, listenAddr net.Addr) 
 	}
 	client := outbound.NewClient(outbound.NewHosts(hosts), dial, d.clientTLSConfig())
 	d.addCleanup(withNilError(client.Close))
-	return idp.New(idp.Config{SendRequest: client.Call, DefaultRedirectURI: providerRedirectURI(c.HTTP, listenAddr), Now: time.Now})
+	return idp.New(idp.Config{SendRequest: client.Call, DefaultRedirectURI: providerRedirectURI(c.HTTP, listenAddr), Now: d.clock.Now})
 }
 
 // providerRedirectURI returns the OAuth redirect URI to which external identity providers send
@@ -53,7 +52,7 @@ func (d *Daemon) openPushService(users identity.Repository, listenAddr net.Addr)
 	c := d.config
 	d.pushes, err = effect.NewPushes(effect.PushesConfig{
 		Tokens: d.store.Tokens, Key: c.Secret.Original().Derive(secret.AnswerDigest), Users: users, Gateway: d.webhooks.Call,
-		BaseURL: serverBaseURL(c.HTTP, listenAddr, hostname()) + c.HTTP.Path, Now: time.Now, Rand: rand.Reader,
+		BaseURL: serverBaseURL(c.HTTP, listenAddr, hostname()) + c.HTTP.Path, Now: d.clock.Now, Rand: rand.Reader,
 	})
 	if err != nil {
 		return fmt.Errorf("set up push notifications: %w", err)

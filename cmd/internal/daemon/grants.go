@@ -18,7 +18,7 @@ import (
 // newGrantService creates the service that issues and revokes OAuth codes and tokens.
 func (d *Daemon) newGrantService(catalog *catalog.Catalog) *grant.Service {
 	return grant.New(grant.Config{
-		Store: d.store, Keys: d.keys.GrantKeys, CheckKeysCurrent: d.keys.Sync, OnGrantChange: d.auditGrantChange, Now: time.Now, Rand: rand.Reader,
+		Store: d.store, Keys: d.keys.GrantKeys, CheckKeysCurrent: d.keys.Sync, OnGrantChange: d.auditGrantChange, Now: d.clock.Now, Rand: rand.Reader,
 		MaxLifetime: func(ctx context.Context, r realm.Name) (time.Duration, error) {
 			if r == "" { // the realm is unknown when a client-side session is revoked by its handle
 				return realm.MaxGrantLifetime, nil

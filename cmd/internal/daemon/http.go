@@ -152,7 +152,7 @@ func (d *Daemon) newAPIHandler(
 ) (*api.Handler, error) {
 	c := d.config
 	stores, shared := auditedStore{apiStore{
-		normalizingStore{d.store}, d.hashing, d.userHMACKey(), c.Argon2.KeepImported, c.RealmsDir,
+		normalizingStore{d.store}, d.clock.Now, d.hashing, d.userHMACKey(), c.Argon2.KeepImported, c.RealmsDir,
 	}, d.audit, c.UserSuffix}, deploymentSettings(c.Config)
 	allUsers := accountStore{stores, d.directories, userStore, d.newEditor(userStore)}
 	var operatorTokens [2]api.OperatorToken // the second token is set only during a rotation of the cluster secret
@@ -178,6 +178,8 @@ func (d *Daemon) newAPIHandler(
 			MaxAdminBody:       int(c.Limits.AdminBody),
 			TransactionID:      server.TransactionID,
 			ClientIP:           clientIP,
+			Now:                d.clock.Now,
+			AwaitClock:         d.awaitClock,
 			OnRoute:            server.SetRoute,
 			Observer:           d.requestObserver(),
 			Log:                c.componentLog("http"),

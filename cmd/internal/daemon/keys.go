@@ -78,6 +78,7 @@ type keyManager struct {
 type keySet struct {
 	rings      map[clientside.RingID]clientside.Ring
 	changes    uint64    // value of keyManager.changes before the rings were read
+	builtAt    time.Time // has no monotonic reading, so that it reveals a clock that was set back
 	validUntil time.Time // time of the next scheduled change of a key ring; zero if there is none
 
 	authIDs        *wire.AuthIDKeys
@@ -126,7 +127,7 @@ func (k *keyManager) Sync(ctx context.Context) error {
 // first key generation. changeCount is the value of k.changes before the rings were read.
 func (k *keyManager) buildKeySet(rings map[clientside.RingID]clientside.Ring, changeCount uint64) (*keySet, error) {
 	now := k.now()
-	keys := &keySet{rings: map[clientside.RingID]clientside.Ring{}, changes: changeCount}
+	keys := &keySet{rings: map[clientside.RingID]clientside.Ring{}, changes: changeCount, builtAt: now.Round(0)}
 	var tokens []clientside.Key
 	var err error
 	for _, purpose := range clientside.RingIDs() {
@@ -232,9 +233,10 @@ func (c keyCodec) Open(p clientside.Purpose, token string) (clientside.Content, 
 }
 
 // isUpToDate reports whether a key set is still current: no key ring has changed since it was
-// built, and no scheduled key change is due.
+// built, no scheduled key change is due, and the clock has not been set back.
 func (k *keyManager) isUpToDate(keys *keySet) bool {
-	return keys.changes == k.changes.Load() && (keys.validUntil.IsZero() || k.now().Before(keys.validUntil))
+	now := k.now()
+	return keys.changes == k.changes.Load() && !now.Before(keys.builtAt) && (keys.validUntil.IsZero() || now.Before(keys.validUntil))
 }
 
 // reloadIfStale rebuilds the key set if it is out of date, and reads the key rings from the store

@@ -34,6 +34,7 @@ const (
 	serviceStore    byte = 1
 	serviceJourneys byte = 2
 	serviceLogins   byte = 3
+	serviceClock    byte = 4
 )
 
 // Net is the TCP and UDP network that a member uses. Tests replace it with a simulated network.
@@ -67,6 +68,7 @@ type linksConfig struct {
 	Name   string
 	Secret secret.Secret
 	Net    Net
+	Now    func() time.Time
 	Log    *slog.Logger
 }
 
@@ -230,6 +232,7 @@ func (l *memberLinks) Join(ctx context.Context, httpAddr net.Addr, storeID strin
 			return l.link.DialGossip(ctx, addr)
 		},
 		Packets: l.udp,
+		Now:     l.config.Now,
 		Slow:    l.config.TimeoutFactor,
 		Log:     l.config.Log.With("part", "cluster"),
 	})

@@ -40,7 +40,7 @@ func (m *monitoring) countEmails() (total smtp.Metrics) {
 // sampleMetrics collects the current counters of all components for a scrape.
 func (d *Daemon) sampleMetrics() metrics.Sample {
 	s := metrics.Sample{
-		Version: d.config.Build.Version, Members: d.countMembers(),
+		Version: d.config.Build.Version, Members: d.countMembers(), Clock: d.clock.Status(),
 		Store: d.store.Metrics(), StoreWork: d.store.WorkStats(), Sessions: d.sessions.Metrics(), Grants: d.grants.Metrics(),
 		Journeys: d.journeys.Metrics(), Logins: d.monitoring.logins.Counts(), ByJourney: d.logins.History.JourneyCounts(),
 		Hashing: d.hashing.Metrics(), PasswordChecks: d.passwords.Metrics(),

@@ -4,7 +4,6 @@ import (
 	"crypto/rand"
 	"fmt"
 	"runtime"
-	"time"
 
 	"sojourn/actors/effect"
 	"sojourn/actors/script/machine"
@@ -28,7 +27,7 @@ func (d *Daemon) openScripts(client *outbound.Client, values configuredValues) (
 		SendRequest: client.Call, Tokens: d.store.Tokens, Key: c.Secret.Original().Derive(secret.AnswerDigest),
 		Variable: values.lookupVariable, Secret: values.readValueFile, CookieName: c.Cookie.Name,
 		Run: d.scripts.Run,
-		Log: c.componentLog("scripts"), Now: time.Now, Rand: rand.Reader,
+		Log: c.componentLog("scripts"), Now: d.clock.Now, Rand: rand.Reader,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("prepare scripts: %w", err)

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
-	"time"
 
 	"sojourn/actors/account"
 	"sojourn/cluster/placement"
@@ -23,7 +22,7 @@ import (
 // and the embedded store for all other realms.
 func (d *Daemon) openUsers() (userstore.ByRealm, error) {
 	embedded, err := userstore.NewEmbedded(userstore.EmbeddedConfig{
-		Users: normalizingStore{d.store}, HashPool: d.hashing, Rand: rand.Reader,
+		Users: normalizingStore{d.store}, HashPool: d.hashing, Rand: rand.Reader, Now: d.clock.Now,
 		NameKey: d.userHMACKey(), Rehash: !d.config.Argon2.KeepImported, DigestImportedHash: d.userHMACKey().fingerprint,
 	})
 	if err != nil {
@@ -64,7 +63,7 @@ func (d *Daemon) isMixedCluster() bool {
 // newEditor returns the editor through which journeys and the REST API change accounts.
 func (d *Daemon) newEditor(users userstore.ByRealm) *account.Editor {
 	return &account.Editor{
-		Users: users, Hash: users.Default.HashPassword, Directory: users, SetDirectoryMarker: users.MoveDirectoryMarker, Sessions: d.sessions, Now: time.Now,
+		Users: users, Hash: users.Default.HashPassword, Directory: users, SetDirectoryMarker: users.MoveDirectoryMarker, Sessions: d.sessions, Now: d.clock.Now,
 		OnChange: func(_ context.Context, e account.Event) {
 			auditAccountChange(d.audit, d.config.UserSuffix, e)
 			if d.notifier != nil {

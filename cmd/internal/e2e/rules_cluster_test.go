@@ -8,6 +8,7 @@ func clusterRules() importRules {
 			"cluster/quorum":      {},
 			"cluster/incarnation": {"cluster/placement"},
 			"cluster":             {"cluster/placement", "internal/telemetry"},
+			"cluster/clock":       {"cluster/placement"},
 			"cluster/simnet":      {},
 		},
 		pure: []string{

@@ -24,6 +24,7 @@ func cmdRules() importRules {
 			"cmd/internal/daemon/traces": {"actors", "http/api", "internal/telemetry"},
 			"cmd/internal/daemon/logins": {"actors", "actors/journey", "actors/node", "internal/realm", "cluster/placement", "cts/session", "http/logbook", "internal/codec"},
 			"cmd/internal/daemon/metrics": {
+				"cluster/clock",
 				"actors", "actors/effect", "actors/journey", "actors/node", "internal/users/ldap", "internal/realm", "internal/mail/smtp", "internal/users/userstore",
 				"cts", "cts/grant", "cts/session", "cts/sessions", "http/logbook", "http/server", "http/outbound", "internal/telemetry",
 			},

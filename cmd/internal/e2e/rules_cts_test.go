@@ -10,7 +10,7 @@ func ctsRules() importRules {
 			"cts/grant":      {"cts/session", "cts/token", "cts/clientside", "internal/codec", "internal/users/identity", "internal/realm"},
 			"cts/record":     {"cts/session", "cts/token", "internal/codec", "internal/users/identity", "internal/realm"},
 			"cts":            {"cluster/placement", "cts/session", "cts/token", "cts/record", "cts/internal/*", "internal/users/identity", "internal/users/password", "internal/realm", "internal/actorsystem", "internal/telemetry"},
-			"cts/internal/*": {"cluster/placement", "cluster/quorum", "cluster/incarnation", "internal/codec", "internal/actorsystem", "internal/telemetry", "cts/session", "cts/token", "cts/record", "cts/internal/*", "internal/users/identity", "internal/realm"},
+			"cts/internal/*": {"cluster/placement", "cluster/quorum", "cluster/clock", "cluster/incarnation", "internal/codec", "internal/actorsystem", "internal/telemetry", "cts/session", "cts/token", "cts/record", "cts/internal/*", "internal/users/identity", "internal/realm"},
 			"cts/ctstest":    {"cts"},
 		},
 		pure: []string{

@@ -1,10 +1,12 @@
 package coherence
 
 import (
+	"errors"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"sojourn/cluster/clock"
 	"sojourn/cts/internal/replication"
 	"sojourn/internal/unavailable"
 )
@@ -31,13 +33,33 @@ type Gate struct {
 	failure atomic.Pointer[error]             // the fatal error that made the store permanently unavailable
 	failed  chan struct{}                     // closed when failure is set
 	changed *replication.Notifier
+	// checkClock is separate from the reasons, because it must be evaluated at every use and does
+	// not block access to the local data.
+	checkClock func() error
 
 	mu      sync.Mutex
 	reasons [numReasons]string
 }
 
-// NewGate returns an open Gate, which means that the store is available.
-func NewGate() *Gate { return &Gate{failed: make(chan struct{}), changed: replication.NewNotifier()} }
+// NewGate returns an open Gate, which means that the store is available. checkClock returns an
+// error while this member must not act on its wall clock.
+func NewGate(checkClock func() error) *Gate {
+	return &Gate{failed: make(chan struct{}), changed: replication.NewNotifier(), checkClock: checkClock}
+}
+
+// ClockErr returns an error while this member must not act on its wall clock.
+func (g *Gate) ClockErr() error { return g.checkClock() }
+
+// ClockSkew is like ClockErr, but returns nil while the clock merely waits to be compared.
+func (g *Gate) ClockSkew() error {
+	if err := g.checkClock(); !errors.Is(err, clock.ErrPending) {
+		return err
+	}
+	return nil
+}
+
+// Notify wakes the callers of Next, after the result of ClockErr has changed.
+func (g *Gate) Notify() { g.changed.Notify() }
 
 // Set makes the store unavailable for reason r, with msg as the error message. An empty msg clears
 // the reason.

@@ -1,6 +1,7 @@
 package coherence
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -20,22 +21,23 @@ const (
 )
 
 // AwaitLease returns nil once this member may serve a read that starts now. It waits up to
-// leaseWaitTimeout for a read lease, and otherwise returns a *unavailable.Error.
+// leaseWaitTimeout for a read lease and a confirmed wall clock, and otherwise returns a
+// *unavailable.Error.
 func (l *Leases) AwaitLease(ctx context.Context) error {
 	if err := l.o.Gate.Err(); err != nil {
 		return err
 	}
-	if l.CanRead() {
+	if l.CanRead() && l.o.Gate.ClockErr() == nil {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, l.o.RPC.Scale(leaseWaitTimeout))
 	defer cancel()
 	for {
 		changed, gateChanged := l.changed.Next(), l.o.Gate.Next()
-		if err := l.o.Gate.Err(); err != nil {
+		if err := cmp.Or(l.o.Gate.Err(), l.o.Gate.ClockSkew()); err != nil {
 			return err
 		}
-		if l.CanRead() {
+		if l.CanRead() && l.o.Gate.ClockErr() == nil {
 			return nil
 		}
 		l.triggerRenewal()
@@ -51,7 +53,7 @@ func (l *Leases) AwaitLease(ctx context.Context) error {
 // CanReadSoon reports whether the store is available and its read lease is valid or expired less
 // than LeaseGracePeriod ago. It does not block, and triggers a renewal if the lease has expired.
 func (l *Leases) CanReadSoon() bool {
-	if l.o.Gate.Err() != nil {
+	if l.o.Gate.Err() != nil || l.o.Gate.ClockErr() != nil {
 		return false
 	}
 	if l.CanRead() {
@@ -76,8 +78,14 @@ func (l *Leases) triggerRenewal() {
 	}
 }
 
-// NoLeaseError returns an "unavailable" error that explains why this member has no read lease.
+// NoLeaseError returns an "unavailable" error that explains why this member cannot serve reads.
 func (l *Leases) NoLeaseError() error {
+	if err := l.o.Gate.ClockSkew(); err != nil {
+		return err
+	}
+	if err := l.o.Gate.ClockErr(); err != nil && l.CanRead() {
+		return err
+	}
 	if msg := l.o.Raft.DescribeQuorumLoss(); msg != "" {
 		return record.Unavailable("%s", msg)
 	}

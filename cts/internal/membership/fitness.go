@@ -9,8 +9,13 @@ import (
 	"sojourn/cts/internal/replication"
 )
 
-// fitnessInterval is how often a leader checks whether it is still fit to lead.
-const fitnessInterval = time.Second
+const (
+	// fitnessInterval is how often a leader checks whether it is still fit to lead.
+	fitnessInterval = time.Second
+	// successorInterval is how often an unfit leader looks for a successor. A newly elected leader
+	// knows none until the other members have asked it for read leases.
+	successorInterval = 50 * time.Millisecond
+)
 
 // handicap is a reason why this member should not be the leader.
 type handicap struct {
@@ -24,6 +29,9 @@ type handicap struct {
 // if it is fit to lead.
 func (c *Cluster) findHandicap() (handicap, bool) {
 	switch level := c.opts.DiskLevel(); {
+	case c.opts.Gate.ClockSkew() != nil:
+		// A member that is still starting qualifies, because it cannot finish without a write.
+		return handicap{"this member's clock is wrong", func(p placement.Member) bool { return !p.ClockSkewed && !p.Draining && !p.Standby }}, true
 	case level != disk.Plenty:
 		return handicap{"this member is low on disk space", func(p placement.Member) bool { return p.IsActive() && p.Disk < int(level) }}, true
 	default:
@@ -37,15 +45,16 @@ func (c *Cluster) RecheckFitness() { replication.Signal(c.fitnessChanged) }
 // fitnessLoop moves leadership away from this member whenever it leads with a handicap, until the
 // store shuts down.
 func (c *Cluster) fitnessLoop() {
-	tick := time.NewTicker(fitnessInterval)
-	defer tick.Stop()
 	for {
 		leaderChanged := c.opts.Raft.LeaderChanged.Next()
-		c.transferIfUnfit(c.opts.RPC.Ctx)
+		wait := fitnessInterval
+		if lacksSuccessor := c.transferIfUnfit(c.opts.RPC.Ctx); lacksSuccessor {
+			wait = successorInterval
+		}
 		select {
 		case <-c.opts.RPC.Ctx.Done():
 			return
-		case <-tick.C:
+		case <-time.After(wait):
 		case <-c.fitnessChanged:
 		case <-leaderChanged:
 		}
@@ -54,18 +63,20 @@ func (c *Cluster) fitnessLoop() {
 
 // transferIfUnfit transfers leadership if this member leads with a handicap and a better voter is
 // eligible. Otherwise this member stays the leader, because the others still need one.
-func (c *Cluster) transferIfUnfit(ctx context.Context) {
+func (c *Cluster) transferIfUnfit(ctx context.Context) (lacksSuccessor bool) {
 	if !c.opts.Raft.IsLeader() {
-		return
+		return false
 	}
 	h, unfit := c.findHandicap()
 	if !unfit {
-		return
+		return false
 	}
 	c.transferMu.Lock()
 	defer c.transferMu.Unlock()
-	if successors := c.eligibleSuccessors(h.isBetter); len(successors) > 0 && c.opts.Raft.IsLeader() {
+	successors := c.eligibleSuccessors(h.isBetter)
+	if len(successors) > 0 && c.opts.Raft.IsLeader() {
 		c.opts.Log.Warn("transferring leadership because " + h.reason) //nolint:sloglint // the reasons are constants
 		c.transferTo(ctx, successors)
 	}
+	return len(successors) == 0
 }

@@ -51,7 +51,7 @@ func (e *Embedded) verifyCode(ctx context.Context, lookup lookupFunc, r realm.Na
 			return identity.Mismatch, identity.Identity{}, err
 		}
 	}
-	if user.Locked(time.Now()) {
+	if user.Locked(e.now()) {
 		return identity.MatchButLocked, user, nil
 	}
 	return identity.Match, user, nil

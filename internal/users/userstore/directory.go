@@ -3,7 +3,6 @@ package userstore
 import (
 	"context"
 	"errors"
-	"time"
 
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
@@ -128,7 +127,7 @@ func (d Directory) moveMarker(ctx context.Context, r realm.Name, name string, to
 		if err != nil {
 			return err
 		}
-		next, now := record.Revocation().Next(to.Logins, to.By, to.Tokens.Before(to.Logins)), time.Now()
+		next, now := record.Revocation().Next(to.Logins, to.By, to.Tokens.Before(to.Logins)), d.Local.now()
 		attributes := map[string][]string{identity.AttributeRevocation: next.Values()}
 		_, err = d.Local.updateAuxiliary(ctx, ldapUserKey(r, name), identity.CompareAndSet{Fingerprint: record.Fingerprint(now), At: now, Attributes: attributes})
 		if !errors.Is(err, realm.ErrConflict) {

@@ -38,6 +38,7 @@ const (
 type lockoutGate struct {
 	users         Users
 	rand          io.Reader
+	now           func() time.Time
 	pendingWrites sync.WaitGroup
 
 	mu      sync.Mutex
@@ -63,10 +64,10 @@ type permitCheck struct {
 func (pc permitCheck) queueKey() string { return string(pc.realm) + "\x00" + identity.Key(pc.user) }
 
 // settleChange returns the change that records the result of the check in the user's permit.
-func (pc permitCheck) settleChange(result identity.CheckResult) identity.SettlePermit {
+func (pc permitCheck) settleChange(result identity.CheckResult, now time.Time) identity.SettlePermit {
 	settle := identity.SettlePermit{Journey: pc.guess.Journey, CheckID: pc.id, Outcome: result, Until: pc.guess.Until, ClientAddress: pc.guess.ClientAddress}
 	if result == identity.Wrong {
-		settle.Count = &identity.CountFailure{At: time.Now(), Policy: pc.guess.Policy}
+		settle.Count = &identity.CountFailure{At: now, Policy: pc.guess.Policy}
 	}
 	return settle
 }
@@ -132,8 +133,8 @@ func (g *lockoutGate) tryReserve(ctx context.Context, pc *permitCheck) (identity
 		return identity.PermitsExhausted, identity.Identity{}, fmt.Errorf("generate password check ID: %w", err)
 	}
 	pc.id = binary.BigEndian.Uint64(random[:]) | 1
-	at := time.Now()
-	pc.deadline = at.Add(identity.PermitTTL)
+	at := g.now()
+	pc.deadline = time.Now().Add(identity.PermitTTL) // a context deadline, so it needs the monotonic clock
 	reserve := identity.ReservePermit{Journey: pc.guess.Journey, Attempt: pc.guess.Attempt, CheckID: pc.id, At: at, Policy: pc.guess.Policy, ClientAddress: pc.guess.ClientAddress}
 	current, err := g.users.UpdateIdentity(ctx, pc.realm, pc.user, identity.Once{Key: pc.guess.Key, Until: pc.guess.Until, Change: reserve})
 	if unavailableErr, ok := errors.AsType[*unavailable.Error](err); ok && unavailableErr.Unknown {
@@ -170,7 +171,7 @@ func (g *lockoutGate) settleAsync(ctx context.Context, pc permitCheck, result id
 	g.pendingWrites.Go(func() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), settleTimeout)
 		defer cancel()
-		settle := pc.settleChange(result)
+		settle := pc.settleChange(result, g.now())
 		current, err := g.users.UpdateIdentity(ctx, pc.realm, pc.user, identity.Once{Key: pc.guess.Key, Until: pc.guess.Until, Change: settle})
 		if err == nil && result == identity.Wrong && !settle.WasCounted(current) { // a leader of release 0.3.0 did not count the failure, so count it separately
 			key := pc.guess.Key
@@ -267,7 +268,7 @@ func (e *Embedded) checkWithPermit(ctx context.Context, r realm.Name, user ident
 	}
 	e.checked.Add(1)
 	if ok && guess.Defer != nil && current.Failures == (identity.Failures{}) { // with no failures stored, deferring the release changes nothing that the login reads
-		guess.Defer(identity.Release{Realm: r, User: pc.user, Settle: pc.settleChange(identity.Correct), Done: func(stored bool) {
+		guess.Defer(identity.Release{Realm: r, User: pc.user, Settle: pc.settleChange(identity.Correct, e.now()), Done: func(stored bool) {
 			if stored {
 				e.lockout.notifyPermitFreed(pc.queueKey())
 			} else {
@@ -285,7 +286,7 @@ func (e *Embedded) checkWithPermit(ctx context.Context, r realm.Name, user ident
 	} else if ctx.Err() != nil {
 		return identity.Mismatch, identity.Identity{}, err
 	}
-	if ok && current.Locked(time.Now()) {
+	if ok && current.Locked(e.now()) {
 		verdict = identity.MatchButLocked
 	}
 	return verdict, current, nil

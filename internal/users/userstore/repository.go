@@ -34,6 +34,8 @@ type EmbeddedConfig struct {
 	// Rand generates the decoy hash and the IDs of password checks. It is required and must be safe
 	// for concurrent use.
 	Rand io.Reader
+	// Now is the clock for lockouts and revocation markers. If it is nil, time.Now is used.
+	Now func() time.Time
 	// NameKey is the HMAC key from which the names of failure counters for unknown usernames and
 	// one-time codes are derived. All members must use the same key.
 	NameKey []byte
@@ -54,6 +56,7 @@ type EmbeddedConfig struct {
 // check to match the slowest such hash.
 type Embedded struct {
 	users              Users
+	now                func() time.Time
 	hashPool           *HashPool
 	rehash             bool
 	digestImportedHash func(identity.Hash) identity.Digest
@@ -88,9 +91,12 @@ func NewEmbedded(c EmbeddedConfig) (*Embedded, error) {
 	if err != nil {
 		return nil, fmt.Errorf("embedded repository: %w", err)
 	}
+	if c.Now == nil {
+		c.Now = time.Now
+	}
 	return &Embedded{
-		users: c.Users, hashPool: c.HashPool, rehash: c.Rehash, digestImportedHash: c.DigestImportedHash, decoy: decoy, nameKey: c.NameKey,
-		lockout:     lockoutGate{users: c.Users, rand: c.Rand, queues: map[string]*waitQueue{}},
+		users: c.Users, now: c.Now, hashPool: c.HashPool, rehash: c.Rehash, digestImportedHash: c.DigestImportedHash, decoy: decoy, nameKey: c.NameKey,
+		lockout:     lockoutGate{users: c.Users, rand: c.Rand, now: c.Now, queues: map[string]*waitQueue{}},
 		rateLimiter: newAddressRateLimiter(),
 	}, nil
 }
@@ -180,7 +186,7 @@ func (e *Embedded) lookupAndCheck(ctx context.Context, r realm.Name, name string
 		return identity.Unknown, identity.Identity{}, nil
 	case !ok:
 		return mismatchVerdict(user), user, nil
-	case user.Locked(time.Now()):
+	case user.Locked(e.now()):
 		return identity.MatchButLocked, user, nil
 	}
 	return identity.Match, user, nil

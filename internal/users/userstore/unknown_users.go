@@ -23,9 +23,9 @@ func unknownUserPolicy(p realm.Lockout) realm.Lockout {
 
 // disguiseAsUser converts the failure counter of an unknown username to a nameless identity with
 // the lockout state that a real user would have under the policy.
-func disguiseAsUser(record identity.Identity, p realm.Lockout) identity.Identity {
+func disguiseAsUser(record identity.Identity, p realm.Lockout, now time.Time) identity.Identity {
 	user := identity.Identity{Status: identity.Active, Failures: record.Failures}
-	if p.Duration == 0 && record.Locked(time.Now()) {
+	if p.Duration == 0 && record.Locked(now) {
 		user.Status = identity.Inactive
 	}
 	return user
@@ -43,7 +43,7 @@ func (e *Embedded) checkUnknownUser(ctx context.Context, r realm.Name, name stri
 	case verdict != identity.Locked:
 		verdict = identity.Unknown
 	}
-	return verdict, disguiseAsUser(current, policy), nil
+	return verdict, disguiseAsUser(current, policy, e.now()), nil
 }
 
 // countUnknownUserFailure applies an identity.CountFailure change to the failure counter of an
@@ -64,5 +64,5 @@ func (e *Embedded) countUnknownUserFailure(ctx context.Context, r realm.Name, na
 		c = once
 	}
 	current, err := e.updateAuxiliary(ctx, e.unknownUserKey(r, name), c)
-	return disguiseAsUser(current, policy), err
+	return disguiseAsUser(current, policy, e.now()), err
 }

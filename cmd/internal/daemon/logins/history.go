@@ -30,8 +30,10 @@ type Config struct {
 	// IsDiskLow reports whether the disk is nearly full. While it is, the history stops writing and
 	// deletes its oldest files.
 	IsDiskLow func() bool
-	Now       func() time.Time
-	Log       *slog.Logger
+	// CheckClock, if set, returns an error while Now may be wrong. Nothing expires in the meantime.
+	CheckClock func() error
+	Now        func() time.Time
+	Log        *slog.Logger
 
 	wrapWriter func(io.Writer) io.Writer // lets tests simulate a full disk
 }

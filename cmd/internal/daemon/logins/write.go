@@ -117,6 +117,9 @@ func (h *History) reportWriteError(err error) {
 // removeExpired archives the logins in progress that have timed out, and deletes the history files
 // that exceed the age, count or size limits.
 func (h *History) removeExpired() {
+	if h.config.CheckClock != nil && h.config.CheckClock() != nil {
+		return
+	}
 	now := h.config.Now()
 	var evicted []fileInfo
 	h.mu.Lock()

@@ -177,6 +177,8 @@ func clusterFamilies() []family {
 	return []family{
 		{"sojourn_build_info", "Always 1. The label version is the Sojourn version.", gauge, []string{"version"}, func(r *rowSet, cur, _ *Sample) { r.addValue(1, cur.Version) }},
 		{"sojourn_leader", "1 if this member is the raft leader and can write, otherwise 0.", gauge, nil, singleValue(func(s *Sample) float64 { return boolToFloat(s.Store.Leader) })},
+		{"sojourn_clock_skewed", "1 while this member serves no requests because its clock is far from the other members' clocks, otherwise 0.", gauge, nil, singleValue(func(s *Sample) float64 { return boolToFloat(s.Clock.Skewed) })},
+		{"sojourn_clock_offset_seconds", "How far this member's clock is ahead of the other members' clocks. It is negative if the clock is behind.", gauge, nil, singleValue(func(s *Sample) float64 { return s.Clock.Offset.Seconds() })},
 		{
 			"sojourn_members", "Cluster members by state, as seen by this member.",
 			gauge,

@@ -6,6 +6,7 @@ import (
 
 	"sojourn/actors"
 	"sojourn/actors/effect"
+	"sojourn/cluster/clock"
 	"sojourn/cts"
 	"sojourn/cts/grant"
 	"sojourn/cts/sessions"
@@ -23,6 +24,7 @@ type Sample struct {
 	// Version is the version of the Sojourn binary.
 	Version   string
 	Members   MemberCounts
+	Clock     clock.Status
 	Store     cts.Metrics
 	StoreWork cts.WorkStats
 	Sessions  sessions.Metrics

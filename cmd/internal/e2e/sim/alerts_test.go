@@ -67,6 +67,10 @@ func TestAlerts(t *testing.T) {
 			must(t, c.all((*member).close))
 			time.Sleep(2 * time.Minute)
 		}},
+		"a clock is hours ahead": {"SojournClockSkewed", func(_ *testing.T, c *cluster, _ *guesser) {
+			c.leader().setClock(3 * time.Hour)
+			time.Sleep(2 * time.Minute)
+		}},
 		"journeys had one replica": {"SojournJourneysLost", loseJourneys},
 		"somebody guesses passwords": {"SojournLoginsFail", func(t *testing.T, _ *cluster, g *guesser) {
 			g.all(400, func(int) string { return g.demo.Password }, nil)

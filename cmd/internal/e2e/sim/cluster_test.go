@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -90,6 +91,7 @@ type member struct {
 	host    *simnet.Host
 	running *daemon.Daemon
 	crashed bool
+	skew    atomic.Int64 // how far its wall clock is ahead; it outlasts a restart
 	stop    context.CancelFunc
 	ended   chan error
 }
@@ -153,8 +155,9 @@ func (m *member) start() error {
 	log := slog.New(slog.NewTextHandler(c.t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn})).With("at", m.name)
 	d, err := daemon.New(context.Background(), daemon.Config{
 		Config: settings, Secret: c.secret, Log: log, Net: &fabric{Host: m.host},
-		Boottime: func() time.Duration { return time.Since(c.begun) },
-		Hashing:  password.Params{Memory: 8, Time: 1, Threads: 1},
+		Boottime:  func() time.Duration { return time.Since(c.begun) },
+		WallClock: m.wallClock,
+		Hashing:   password.Params{Memory: 8, Time: 1, Threads: 1},
 	})
 	if err != nil {
 		return fmt.Errorf("start %s: %w", m.name, err)

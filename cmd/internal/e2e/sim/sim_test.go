@@ -198,6 +198,8 @@ const (
 	loss
 	leaves
 	crashes
+	clockJumps
+	restartsWithWrongClock
 	parts
 	joins
 	restarts
@@ -248,6 +250,8 @@ func (c *cluster) fault(draw *rand.Rand, kind int) fault {
 		return fault{what: a.name + " leaves", mend: a.restart}
 	case crashes:
 		return crash()
+	case clockJumps, restartsWithWrongClock:
+		return c.clockFault(draw, a, kind == restartsWithWrongClock)
 	case parts:
 		if len(c.members) < most {
 			return crash()
