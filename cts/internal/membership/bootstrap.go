@@ -157,7 +157,7 @@ func (c *Cluster) tryBootstrap() string {
 	if c.ballotSince.IsZero() {
 		c.ballotSince = time.Now()
 	}
-	if err := roster.CheckSeeds(unanswered, c.opts.Expect, time.Since(c.ballotSince)/c.opts.RPC.Scale(1)); err != nil {
+	if err := ballot.CheckSeeds(unanswered, time.Since(c.ballotSince)/c.opts.RPC.Scale(1)); err != nil {
 		return err.Error()
 	}
 	votes := []string{c.opts.RPC.Self}

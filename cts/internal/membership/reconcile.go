@@ -32,7 +32,7 @@ func (c *Cluster) reconcileLoop() {
 		c.finishForming(applied)
 		c.opts.RPC.RefreshPeers(applied, c.RegistryEntry)
 		c.forgetDepartures()
-		if err := c.reconcileOnce(); err != nil {
+		if err := c.reconcileOnce(); err != nil && !errors.Is(err, raft.ErrLeadershipTransferInProgress) && !errors.Is(err, raft.ErrNotLeader) {
 			c.opts.Log.Warn("cannot change the cluster membership", "err", err)
 		}
 	}

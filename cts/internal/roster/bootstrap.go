@@ -65,22 +65,26 @@ func PlanBootstrap(self BootstrapMember, join bool, alive []BootstrapMember) (Ba
 	return Ballot{Electors: electors, VotesNeeded: self.Expect}, nil
 }
 
-// SeedTimeout is how long a bootstrap candidate waits for the last few of its seed addresses. It is
-// longer than one attempt to join an address.
-const SeedTimeout = 3 * time.Second
+// A bootstrap candidate waits seedTimeout for the last few of its seed addresses, which is longer
+// than one attempt to join an address. It waits scaleOutSeedTimeout if there are at least twice as
+// many members as expected, which suggests that they are being added to an existing cluster.
+const (
+	seedTimeout         = 3 * time.Second
+	scaleOutSeedTimeout = time.Minute
+)
 
-// CheckSeeds returns a WaitingError if a candidate must not bootstrap yet, because an existing
+// CheckSeeds returns a WaitingError if the candidate must not bootstrap yet, because an existing
 // cluster may be behind the seed addresses that have not responded. waited is the time since the
-// candidate first had a ballot. If there are expect such addresses, they could be a whole cluster,
-// and the candidate waits indefinitely.
-func CheckSeeds(unanswered []string, expect int, waited time.Duration) error {
+// candidate first had a ballot. If there are as many such addresses as expected members, they could
+// be a whole cluster, and the candidate waits indefinitely.
+func (b Ballot) CheckSeeds(unanswered []string, waited time.Duration) error {
 	switch {
-	case expect < 2 || len(unanswered) == 0:
+	case b.VotesNeeded < 2 || len(unanswered) == 0:
 		return nil
-	case len(unanswered) >= expect:
+	case len(unanswered) >= b.VotesNeeded:
 		return WaitingError("not bootstrapping, because an existing cluster may be at the addresses that do not respond: " +
 			strings.Join(unanswered, ", ") + "; start those members, or remove the addresses from --join")
-	case waited < SeedTimeout:
+	case waited < seedTimeout, waited < scaleOutSeedTimeout && len(b.Electors)+len(unanswered) >= 2*b.VotesNeeded:
 		return WaitingError("checking for an existing cluster at " + strings.Join(unanswered, ", "))
 	}
 	return nil

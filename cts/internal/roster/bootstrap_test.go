@@ -192,16 +192,19 @@ func TestOneCluster(t *testing.T) {
 
 func TestCheckSeeds(t *testing.T) {
 	for name, c := range map[string]struct {
-		unanswered []string
-		waited     time.Duration
-		wait       bool
+		electors, unanswered int
+		waited               time.Duration
+		wait                 bool
 	}{
-		"all have responded":           {nil, 0, false},
-		"one may be slow":              {[]string{"a"}, SeedTimeout - 1, true},
-		"two have not been started":    {[]string{"a", "b"}, SeedTimeout, false},
-		"three may be a whole cluster": {[]string{"a", "b", "c"}, time.Hour, true},
+		"all have responded":           {9, 0, 0, false},
+		"one may be slow":              {3, 1, seedTimeout - 1, true},
+		"two have not been started":    {3, 2, seedTimeout, false},
+		"three may be a whole cluster": {3, 3, time.Hour, true},
+		"six may be new members":       {6, 1, seedTimeout, true},
+		"one of seven does not start":  {6, 1, scaleOutSeedTimeout, false},
 	} {
-		if err := CheckSeeds(c.unanswered, 3, c.waited); (err != nil) != c.wait {
+		ballot := Ballot{Electors: make([]string, c.electors), VotesNeeded: 3}
+		if err := ballot.CheckSeeds(make([]string, c.unanswered), c.waited); (err != nil) != c.wait {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

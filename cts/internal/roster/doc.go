@@ -24,7 +24,8 @@
 // must therefore be more than half of all members that are started with it.
 //
 // Many new members that start next to an existing cluster could find each other before they find
-// the cluster. A candidate therefore also waits for its seed addresses to respond ([CheckSeeds]).
+// the cluster. A candidate therefore also waits for its seed addresses to respond
+// ([Ballot.CheckSeeds]).
 //
 // # Membership changes
 //
