@@ -81,6 +81,12 @@ func (r *runner) performAction(ctx context.Context, action Action, members []int
 			return err
 		}
 		return r.load.AddMember(r.fleet.BaseURL(r.fleet.Len() - 1))
+	case ReplaceMachines:
+		return r.replaceMachines(ctx, members)
+	case ScaleOut:
+		return r.scaleOut(ctx, scaleStep)
+	case ScaleIn:
+		return r.scaleIn()
 	case Isolate, DropOutgoing, DropIncoming:
 		r.partitions = append(r.partitions, partition{members: members, from: r.load.Now()})
 		return r.partitionMembers(ctx, action, members)
@@ -177,7 +183,7 @@ func (r *runner) waitUntilHealthy(ctx context.Context) (leader int, err error) {
 	ctx, cancel := context.WithTimeout(ctx, r.cfg.Timeout)
 	defer cancel()
 	var clients []*client.Client
-	for i := range r.fleet.Len() {
+	for _, i := range r.fleet.AllMembers() {
 		c, err := client.New(client.Config{Base: r.fleet.BaseURL(i), Operator: r.cfg.Operator, Timeout: healthRequestTimeout})
 		if err != nil {
 			return 0, err
@@ -201,8 +207,9 @@ func (r *runner) waitUntilHealthy(ctx context.Context) (leader int, err error) {
 // leader.
 func (r *runner) checkHealth(ctx context.Context, clients []*client.Client) (leader int, err error) {
 	leader = -1
-	for i, c := range clients {
-		name := r.fleet.Name(i)
+	all := r.fleet.AllMembers()
+	for n, i := range all {
+		c, name := clients[n], r.fleet.Name(i)
 		if !r.fleet.Running(i) {
 			return 0, fmt.Errorf("%s has exited", name)
 		}
@@ -223,11 +230,11 @@ func (r *runner) checkHealth(ctx context.Context, clients []*client.Client) (lea
 		if err != nil {
 			return 0, fmt.Errorf("%s reports that %w", name, err)
 		}
-		leaderIndex := slices.IndexFunc(r.fleet.AllMembers(), func(i int) bool { return r.fleet.Name(i) == leaderName })
-		if leaderIndex < 0 || leader >= 0 && leader != leaderIndex {
+		leaderIndex := slices.IndexFunc(all, func(i int) bool { return r.fleet.Name(i) == leaderName })
+		if leaderIndex < 0 || leader >= 0 && leader != all[leaderIndex] {
 			return 0, fmt.Errorf("%s reports that %s is the leader", name, leaderName)
 		}
-		leader = leaderIndex
+		leader = all[leaderIndex]
 	}
 	return leader, nil
 }
@@ -258,7 +265,7 @@ func checkMembership(members []wire.ClusterMember, wantMembers int) (leader stri
 	switch {
 	case leader == "":
 		return "", errors.New("there is no leader")
-	case voters != min(wantMembers, maxVoters):
+	case voters != min(wantMembers, maxVoters) && (wantMembers != 4 || voters != 3): // four members have three voters
 		return "", fmt.Errorf("%d members are voters", voters)
 	case alive != wantMembers:
 		return "", fmt.Errorf("%d members are alive", alive)

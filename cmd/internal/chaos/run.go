@@ -249,7 +249,7 @@ func (r *runner) repairCluster(ctx context.Context) error {
 	if err := r.healPartitions(ctx); err != nil {
 		return err
 	}
-	for i := range r.fleet.Len() {
+	for _, i := range r.fleet.AllMembers() {
 		if err := r.fleet.Thaw(i); err != nil {
 			return err
 		}

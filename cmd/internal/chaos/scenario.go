@@ -192,7 +192,7 @@ func (p Plan) templates() []scenarioTemplate {
 		partitionScenario("mute", "drop one member's outgoing cluster traffic (root)", DropOutgoing, AnyMember),
 		partitionScenario("deafen", "drop one member's incoming cluster traffic (root)", DropIncoming, AnyMember),
 		minority,
-	}, p.zoneTemplates()...)
+	}, slices.Concat(p.zoneTemplates(), p.resizeTemplates())...)
 }
 
 // ScenarioDescriptions returns the name and a one-line description of each standard scenario.

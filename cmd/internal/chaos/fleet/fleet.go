@@ -66,6 +66,8 @@ type member struct {
 	log                   *os.File
 	process               *Process // nil before the first start and after the member was stopped
 	frozen                bool
+	previous              bool // runs Config.PreviousBinary
+	retired               bool // was shut down for good
 }
 
 // Start starts the members and waits until all are ready. If it fails, no process is left running.
@@ -91,7 +93,7 @@ func (f *Fleet) start(ctx context.Context) error {
 		}
 	}
 	for range f.cfg.Members {
-		if err := f.addMember(ctx, f.cfg.Members); err != nil {
+		if err := f.addMember(ctx, f.cfg.Members, true); err != nil {
 			return err
 		}
 	}
@@ -100,17 +102,18 @@ func (f *Fleet) start(ctx context.Context) error {
 
 // Add starts a new member, which joins the cluster, and waits until it is ready.
 func (f *Fleet) Add(ctx context.Context) error {
-	if err := f.addMember(ctx, 1); err != nil {
+	if err := f.addMember(ctx, 1, true); err != nil {
 		return err
 	}
 	return f.WaitReady(ctx, len(f.members)-1)
 }
 
 // addMember creates a new member's directory, log file and network, and starts its process. expect
-// is passed as --expect, the number of members needed to bootstrap the cluster.
-func (f *Fleet) addMember(ctx context.Context, expect int) error {
+// is passed as --expect, the number of members needed to bootstrap the cluster. If mixReleases is
+// true, every second member runs Config.PreviousBinary.
+func (f *Fleet) addMember(ctx context.Context, expect int, mixReleases bool) error {
 	i := len(f.members)
-	m := &member{name: "m" + strconv.Itoa(i)}
+	m := &member{name: "m" + strconv.Itoa(i), previous: mixReleases && f.cfg.PreviousBinary != "" && i%2 == 1}
 	m.dir = filepath.Join(f.cfg.Dir, m.name)
 	f.members = append(f.members, m)
 	if err := os.MkdirAll(m.dir, 0o700); err != nil {
@@ -151,7 +154,7 @@ func (f *Fleet) launchMember(ctx context.Context, i, expect int) error {
 		args = append(args, f.cfg.FirstMemberArgs...)
 	}
 	binary, extraArgs := f.cfg.Binary, slices.Concat(f.cfg.CurrentBinaryArgs, f.zoneArgs(i))
-	if f.cfg.PreviousBinary != "" && i%2 == 1 {
+	if m.previous {
 		binary, extraArgs = f.cfg.PreviousBinary, nil
 	}
 	p, err := startProcess(f.net.command(i, binary, slices.Concat(args, extraArgs, f.cfg.Args)), m.log)
@@ -175,23 +178,26 @@ func (m *member) dataDir() string { return filepath.Join(m.dir, "data") }
 func (f *Fleet) seedAddrs(self int) []string {
 	var seeds []string
 	for i, m := range f.members {
-		if i != self && m.clusterAddr != "" && !strings.HasSuffix(m.clusterAddr, ":0") {
+		if i != self && !m.retired && m.clusterAddr != "" && !strings.HasSuffix(m.clusterAddr, ":0") {
 			seeds = append(seeds, m.clusterAddr)
 		}
 	}
 	return seeds
 }
 
-// AllMembers returns the indexes of all members, whether they are running or not.
+// AllMembers returns the indexes of all members that are not retired, whether they are running or
+// not.
 func (f *Fleet) AllMembers() []int {
-	all := make([]int, len(f.members))
-	for i := range all {
-		all[i] = i
+	var all []int
+	for i, m := range f.members {
+		if !m.retired {
+			all = append(all, i)
+		}
 	}
 	return all
 }
 
-// Len returns the number of members, whether they are running or not.
+// Len returns the number of members, including those that are stopped or retired.
 func (f *Fleet) Len() int { return len(f.members) }
 
 // Name returns the name of member i, as it appears in the cluster's member list.

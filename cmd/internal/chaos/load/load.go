@@ -111,6 +111,7 @@ type Load struct {
 type target struct {
 	baseURL  string
 	inFlight atomic.Int64 // number of requests that are waiting for this member
+	removed  atomic.Bool  // set by RemoveMember
 	watched  bool         // whether its watchers have started; only runWatchers accesses it
 }
 
@@ -157,6 +158,21 @@ func (l *Load) AddMember(baseURL string) error {
 	defer l.mu.Unlock()
 	l.members = append(l.members, &target{baseURL: baseURL})
 	return nil
+}
+
+// RemoveMember stops sending load to a member that is gone for good. The other members keep their
+// indexes. It may be called while the load is running.
+func (l *Load) RemoveMember(member int) { l.targets()[member].removed.Store(true) }
+
+// activeMembers returns the indexes of the members that have not been removed.
+func (l *Load) activeMembers() []int {
+	var active []int
+	for i, m := range l.targets() {
+		if !m.removed.Load() {
+			active = append(active, i)
+		}
+	}
+	return active
 }
 
 func (l *Load) targets() []*target {
@@ -257,7 +273,7 @@ func (l *Load) Run(ctx context.Context) error {
 }
 
 // Members returns the number of members that receive load.
-func (l *Load) Members() int { return len(l.targets()) }
+func (l *Load) Members() int { return len(l.activeMembers()) }
 
 // Now returns the time since the Load was created. All timestamps in the history use this clock.
 func (l *Load) Now() time.Duration { return time.Since(l.startedAt) }
@@ -374,8 +390,8 @@ func (l *Load) ReadAllSessions(ctx context.Context) error {
 				if i >= len(sessions) || ctx.Err() != nil {
 					return ctx.Err()
 				}
-				for member, c := range clients {
-					l.finalRead(ctx, c, member, sessions[i])
+				for _, member := range l.activeMembers() {
+					l.finalRead(ctx, clients[member], member, sessions[i])
 				}
 			}
 		})

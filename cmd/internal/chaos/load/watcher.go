@@ -46,7 +46,7 @@ func (l *Load) runWatchers(ctx context.Context, stop context.CancelCauseFunc) {
 func (l *Load) runWatcher(ctx context.Context, member int, baseURL string, random *rand.Rand, stop context.CancelCauseFunc) {
 	c := l.newClient(baseURL)
 	defer c.Close()
-	for ; ctx.Err() == nil; sleep(ctx, l.cfg.WatchPause) {
+	for target := l.targets()[member]; ctx.Err() == nil && !target.removed.Load(); sleep(ctx, l.cfg.WatchPause) {
 		l.mu.Lock()
 		s, hasSession := l.sessions.pickForWatcher(random)
 		req, hasStep := l.accepted.pickForWatcher(random)

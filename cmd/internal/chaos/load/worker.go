@@ -57,10 +57,14 @@ func (w *worker) nextMember() int {
 		w.clients = append(w.clients, w.load.newClient(m.baseURL))
 	}
 	workers := w.load.cfg.Writers + w.load.cfg.Readers + w.load.cfg.Journeys
-	fairShare := int64((workers + len(members) - 1) / len(members))
+	active := w.load.Members()
+	fairShare := int64((workers + active - 1) / active)
 	best, fewest := 0, int64(math.MaxInt64)
 	for i := range members {
 		next := (w.lastMember + 1 + i) % len(members)
+		if members[next].removed.Load() {
+			continue
+		}
 		inFlight := members[next].inFlight.Load()
 		if inFlight < fewest {
 			best, fewest = next, inFlight

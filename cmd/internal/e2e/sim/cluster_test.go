@@ -23,6 +23,7 @@ import (
 	"sojourn/cmd/internal/daemon"
 	"sojourn/cmd/internal/secret"
 	"sojourn/http/client"
+	"sojourn/http/wire"
 	"sojourn/internal/testenv"
 	"sojourn/internal/users/password"
 )
@@ -79,6 +80,7 @@ type cluster struct {
 	dir     string
 	begun   time.Time
 	members []*member
+	retired int                  // members that have left for good
 	load    *load.Load           // is told of members that join
 	edit    func(*config.Config) // changes what members are started with; may be nil
 }
@@ -117,7 +119,7 @@ const (
 
 // grow starts one more member, which joins those that are there.
 func (c *cluster) grow() (*member, error) {
-	m := &member{cluster: c, name: fmt.Sprint("m", len(c.members)+1), expect: 1} // founds nothing
+	m := &member{cluster: c, name: fmt.Sprint("m", len(c.members)+c.retired+1), expect: 1} // founds nothing
 	c.members = append(c.members, m)
 	return m, errors.Join(m.start(), c.load.AddMember(c.bases()[len(c.members)-1]))
 }
@@ -259,6 +261,7 @@ func (c *cluster) agreed(ctx context.Context, clients []*client.Client) bool {
 	processes, voters := map[string]bool{}, map[string]bool{}
 	for _, one := range clients {
 		all, err := one.Members(ctx)
+		all = slices.DeleteFunc(all, func(m wire.ClusterMember) bool { return m.State != wire.MemberAlive && !m.Voter }) // may be retired
 		if err != nil || len(all) != len(clients) {
 			return false
 		}

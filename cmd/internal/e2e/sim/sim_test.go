@@ -203,6 +203,7 @@ const (
 	parts
 	joins
 	restarts
+	replaced
 	faultKinds
 )
 
@@ -267,6 +268,10 @@ func (c *cluster) fault(draw *rand.Rand, kind int) fault {
 			c.t.Error(err)
 		}
 		return fault{what: m.name + " joins", mend: func() error { return nil }}
+	case replaced:
+		c.scaleOut(1)
+		c.retire(a)
+		return fault{what: a.name + " is replaced", mend: func() error { return nil }}
 	case restarts: // at its address, while what it knew is with one of two that do not reach each other
 		again := c.members[order[2]]
 		c.network.Cut(a.name, b.name)

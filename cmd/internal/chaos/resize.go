@@ -1,0 +1,94 @@
+package chaos
+
+import (
+	"context"
+	"slices"
+	"time"
+)
+
+// The actions that add and remove machines, as an autoscaler does. Nobody runs "members remove".
+//   - ReplaceMachines starts a new member and then shuts a target down, for each target in turn.
+//   - ScaleOut starts scaleStep new members at once.
+//   - ScaleIn shuts the scaleStep oldest members down at once.
+const (
+	ReplaceMachines Action = "replace machines"
+	ScaleOut        Action = "scale out"
+	ScaleIn         Action = "scale in"
+)
+
+// scaleStep is the number of members that ScaleOut adds and ScaleIn removes.
+const scaleStep = 6
+
+// resizeTemplates returns the scenarios in which all machines are exchanged. No request may fail.
+func (p Plan) resizeTemplates() []scenarioTemplate {
+	const (
+		hold      = 2 * time.Second
+		maxRounds = 3 // each round leaves data directories behind
+	)
+	template := func(name, description string, steps ...Step) scenarioTemplate {
+		for i := range steps {
+			steps[i].Hold, steps[i].ForbidFailures = hold, true
+		}
+		s := Scenario{Name: name, Members: p.Members, RoundInterval: p.FaultInterval, MaxStall: faultMaxStall, Steps: steps}
+		return scenarioTemplate{Scenario: s, description: description, minMembers: 3, maxRounds: maxRounds}
+	}
+	return []scenarioTemplate{
+		template("replace", "replace every machine: start a new member, then shut an old one down", Step{Action: ReplaceMachines, Target: AllMembers}),
+		template("resize", "start six members at once, then shut the six oldest down at once", Step{Action: ScaleOut}, Step{Action: ScaleIn}),
+	}
+}
+
+// scaleOut starts n new members and adds them to the load.
+func (r *runner) scaleOut(ctx context.Context, n int) error {
+	added, err := r.fleet.Grow(ctx, n)
+	if err != nil {
+		return err
+	}
+	for _, i := range added {
+		if err := r.load.AddMember(r.fleet.BaseURL(i)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// retire shuts members down at once and for good. They receive load until they have exited.
+func (r *runner) retire(members ...int) error {
+	err := r.fleet.Retire(members...)
+	for _, i := range members {
+		r.load.RemoveMember(i)
+	}
+	return err
+}
+
+// splitByRelease separates the members that run the previous release from the others. The former
+// must be retired first and one at a time, because that release does not hand over votes.
+func (r *runner) splitByRelease(members []int) (previous, current []int) {
+	runsCurrent := func(i int) bool { return !r.fleet.RunsPreviousBinary(i) }
+	return slices.DeleteFunc(slices.Clone(members), runsCurrent), slices.DeleteFunc(slices.Clone(members), r.fleet.RunsPreviousBinary)
+}
+
+// replaceMachines replaces each of the members with a new one.
+func (r *runner) replaceMachines(ctx context.Context, members []int) error {
+	previous, current := r.splitByRelease(members)
+	for _, i := range slices.Concat(previous, current) {
+		if err := r.scaleOut(ctx, 1); err != nil {
+			return err
+		}
+		if err := r.retire(i); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// scaleIn retires the scaleStep oldest members.
+func (r *runner) scaleIn() error {
+	previous, current := r.splitByRelease(r.fleet.AllMembers()[:scaleStep])
+	for _, i := range previous {
+		if err := r.retire(i); err != nil {
+			return err
+		}
+	}
+	return r.retire(current...)
+}
