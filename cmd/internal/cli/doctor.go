@@ -266,6 +266,7 @@ func checkCluster(ctx context.Context, member *command.Member) []doctor.Finding 
 		return findings
 	}
 	findings = append(findings, doctor.CheckMembers(members)...)
+	findings = append(findings, doctor.CheckTolerance(members)...)
 	tlsConfig, err := member.TLS()
 	if err != nil {
 		return findings // member.With has already loaded the same TLS settings without error

@@ -40,13 +40,16 @@ any member, not only the leader. A dash marks an unknown value.
   FLUSH     median time of a disk flush
   ZONE      availability zone; the column appears only if a member has a zone
 
+The command also reports on standard error how many more failures the cluster tolerates.
+
 A slow processor, a slow network and queued logins all raise the median login time (column
 MEDIAN). The median excludes logins that verify an imported password hash. A slow disk on
 the leader slows down logins on all members.
 
 During a rolling restart, restart the next member only when the previous member is alive and
 the column REPAIRS shows 0 for all members. With --wait, the command waits until the next
-member can be restarted, and then prints the member list.`,
+member can be restarted, and then prints the member list. It does not wait for a non-voter
+that has been down for 30 seconds.`,
 	}
 	command.Group(cmd, list, newMembersRemoveCommand(env, member), newMembersPromoteCommand(env, member))
 	command.AddHint(cmd, `to add a member, start it with "sojourn serve --join ADDRESS"`, "add", "create", "join")
@@ -116,6 +119,7 @@ func printMembers(env Env, asJSON bool, members []wire.ClusterMember) error {
 	for _, f := range doctor.CheckCluster(members) {
 		fmt.Fprintf(env.Stderr, "%s: %s; %s\n", f.Severity, command.Printable(f.Message), f.Remedy)
 	}
+	printTolerance(env, asJSON, members)
 	idLength := uniqueIDPrefixLength(members)
 	header := []string{"NAME", "ID", "ADDRESS", "HTTP", "ROLE", "STATE", "LEASE", "LAG", "WAITING", "REPAIRS", "SEES", "DISK", "RELEASE", "MEDIAN", "FLUSH"}
 	hasZones := slices.ContainsFunc(members, func(m wire.ClusterMember) bool { return m.Zone != "" })
@@ -144,6 +148,19 @@ func printMembers(env Env, asJSON bool, members []wire.ClusterMember) error {
 		}
 		return cells
 	})
+}
+
+// printTolerance reports on standard error how many more failures the cluster tolerates. With JSON
+// output, it prints only warnings.
+func printTolerance(env Env, asJSON bool, members []wire.ClusterMember) {
+	for _, f := range doctor.CheckTolerance(members) {
+		switch {
+		case f.Severity != doctor.OK:
+			fmt.Fprintf(env.Stderr, "%s: %s; %s\n", f.Severity, command.Printable(f.Message), f.Remedy)
+		case !asJSON:
+			fmt.Fprintln(env.Stderr, f.Message)
+		}
+	}
 }
 
 // dashIfEmpty replaces each empty table cell with "-" and returns the cells.
@@ -206,7 +223,8 @@ func newMembersPromoteCommand(env Env, member *command.Member) *cobra.Command {
 		Use: "promote ID", Short: "Make a member a voter immediately",
 		Long: `Make a member a raft voter immediately. Without this command, a member becomes a voter when
 it has caught up with the raft log and the cluster needs another voter. Specify the member
-by its name, its ID or the first characters of its ID.`,
+by its name, its ID or the first characters of its ID. An even number of voters lasts only
+until the leader changes.`,
 		Args: command.RequireArgs("ID"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return withTargetMember(cmd.Context(), member, args[0], func(ctx context.Context, c *client.Client, m wire.ClusterMember) error {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -95,6 +96,7 @@ func describeMemberProblems(members []wire.ClusterMember) string {
 	var problems []string
 	for _, m := range members {
 		switch {
+		case isDispensable(m, members):
 		case m.State != wire.MemberAlive:
 			problems = append(problems, formatMemberName(m)+": "+m.State)
 		case m.Disk == wire.DiskLow || m.Disk == wire.DiskFull:
@@ -106,4 +108,15 @@ func describeMemberProblems(members []wire.ClusterMember) string {
 		}
 	}
 	return strings.Join(problems, ", ")
+}
+
+// nonVoterRestartTime is how long "members --wait" expects a non-voter that is down to return.
+const nonVoterRestartTime = 30 * time.Second
+
+// isDispensable reports whether m is a non-voter that has been down for longer than a restart
+// takes. It compares only times from the server's clock: live members were last seen just now.
+func isDispensable(m wire.ClusterMember, members []wire.ClusterMember) bool {
+	return !m.Voter && m.State != wire.MemberAlive && m.LastSeen != nil && slices.ContainsFunc(members, func(other wire.ClusterMember) bool {
+		return other.LastSeen != nil && other.LastSeen.Sub(*m.LastSeen) >= nonVoterRestartTime
+	})
 }

@@ -56,3 +56,19 @@ func TestUntilWhole(t *testing.T) {
 		})
 	}
 }
+
+func TestWaitSkipsNonVoterThatIsGone(t *testing.T) {
+	none, lag, now := int64(0), uint64(0), time.Now()
+	alive := wire.ClusterMember{State: wire.MemberAlive, Lag: &lag, Outstanding: &none, LastSeen: &now}
+	for _, c := range []struct {
+		voter bool
+		down  time.Duration
+		waits bool
+	}{{false, time.Second, true}, {false, nonVoterRestartTime, false}, {true, time.Hour, true}} {
+		seen := now.Add(-c.down)
+		problems := describeMemberProblems([]wire.ClusterMember{alive, {State: wire.MemberLeft, Voter: c.voter, LastSeen: &seen}})
+		if (problems != "") != c.waits {
+			t.Errorf("%+v: the problems are %q", c, problems)
+		}
+	}
+}

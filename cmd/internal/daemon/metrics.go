@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"sojourn/actors/effect"
+	"sojourn/cluster/quorum"
 	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/daemon/logins"
 	"sojourn/cmd/internal/daemon/metrics"
@@ -88,8 +89,10 @@ func (d *Daemon) countMembers() metrics.MemberCounts {
 	for _, m := range view.Members() {
 		alive = append(alive, m.Store)
 	}
+	quorumVoters := d.describeVoters()
 	all, voters := d.store.Cluster.ConfiguredStores()
 	count := metrics.MemberCounts{Voting: len(voters), ViewChanges: view.Version}
+	count.Tolerance, count.CriticalZones = quorum.Tolerance(quorumVoters), len(quorum.CriticalZones(quorumVoters))
 	for _, id := range all {
 		last, _, _ := d.links.LastSeen(id)
 		switch {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"sojourn/cluster/placement"
+	"sojourn/cluster/quorum"
 )
 
 // errRemoved is returned by Run if the cluster has declared this process ended while it was still
@@ -140,13 +141,19 @@ func (d *Daemon) isPartitioned() bool {
 // lacksQuorum reports whether at most half of the raft voters are in this member's gossip view. It
 // returns false if no voters are known yet.
 func (d *Daemon) lacksQuorum() bool {
-	_, voters := d.store.Cluster.ConfiguredStores()
-	view := d.links.View()
-	visible := 0
-	for _, m := range view.Members() {
-		if slices.Contains(voters, m.Store) {
-			visible++
+	voters := d.describeVoters()
+	return len(voters) > 0 && quorum.Tolerance(voters) < 0
+}
+
+// describeVoters returns the raft voters with their zones. A voter is up if it is in this member's
+// gossip view.
+func (d *Daemon) describeVoters() []quorum.Voter {
+	_, ids := d.store.Cluster.ConfiguredStores()
+	voters := make([]quorum.Voter, len(ids))
+	for _, m := range d.links.View().Members() {
+		if i := slices.Index(ids, m.Store); i >= 0 {
+			voters[i] = quorum.Voter{Zone: m.Zone, Up: true}
 		}
 	}
-	return len(voters) > 0 && 2*visible <= len(voters)
+	return voters
 }

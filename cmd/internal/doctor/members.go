@@ -21,6 +21,8 @@ func CheckMembers(members []wire.ClusterMember) []Finding {
 			finding = newFinding(check, "%s is the only member", m.Name)
 		}
 		switch {
+		case m.State == wire.MemberLeft && !m.Voter:
+			finding = newFinding(check, "%s at %s has left, and is removed automatically unless it returns", m.Name, m.Address)
 		case m.State != wire.MemberAlive && quorumLost:
 			finding = finding.withRemedy(Warning, "restart it")
 		case m.State != wire.MemberAlive:

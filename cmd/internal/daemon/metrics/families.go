@@ -190,6 +190,8 @@ func clusterFamilies() []family {
 			},
 		},
 		{"sojourn_members_voting", "Voting members of the cluster, including those that are down.", gauge, nil, singleValue(func(s *Sample) float64 { return float64(s.Members.Voting) })},
+		{"sojourn_failure_tolerance", "Voters that can still fail before the cluster loses its quorum, as seen by this member. Negative if the quorum is lost.", gauge, nil, singleValue(func(s *Sample) float64 { return float64(s.Members.Tolerance) })},
+		{"sojourn_critical_zones", "Availability zones whose loss would cost the quorum. 0 if the cluster survives the loss of any zone, or has no zones.", gauge, nil, singleValue(func(s *Sample) float64 { return float64(s.Members.CriticalZones) })},
 		{"sojourn_views_total", "Changes of the cluster membership that this member has observed.", counter, nil, singleValue(func(s *Sample) float64 { return float64(s.Members.ViewChanges) })},
 		{"sojourn_raft_term", "Current raft term. It increases with each leader election.", gauge, nil, singleValue(func(s *Sample) float64 { return float64(s.StoreWork.Term) })},
 		{"sojourn_standby", "1 if this member is a standby member, and otherwise 0.", gauge, nil, singleValue(func(s *Sample) float64 { return s.Standby.Flag })},

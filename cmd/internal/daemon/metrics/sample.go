@@ -58,6 +58,8 @@ type Sample struct {
 type MemberCounts struct {
 	Alive, Dead, Left int
 	Voting            int    // voting members, including those that are down
+	Tolerance         int    // voters that can fail before the quorum is lost; negative if it is lost
+	CriticalZones     int    // zones whose loss would cost the quorum
 	ViewChanges       uint64 // number of membership changes that this member has observed
 }
 
