@@ -110,6 +110,15 @@
 // By the argument of the previous section, any lease that F granted itself in an older term ends
 // LeaderLease after x.
 //
+// # Promotions and demotions
+//
+// Two configurations are adjacent if they differ in one server, so a promotion or a demotion leads
+// to an adjacent configuration, and any two of their quorums share a voter. A vote moves in two
+// such changes, and the second starts only after the first is committed. A demoted member remains a
+// possible lease holder, so its lease need not expire first. Its earlier responses stop counting
+// towards a quorum ([Granter.SetConfiguration]). If it is promoted again, its quiet period starts
+// anew, because it has applied a new configuration.
+//
 // # Assumptions
 //
 // The proofs assume nothing about election timeouts, heartbeats, votes after a restart, message
