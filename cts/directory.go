@@ -17,7 +17,7 @@ const identityCacheSize = 10_000
 // are serialized, so that no update is lost.
 type Directory struct {
 	storeDeps
-	cache   *memory.IdentityCache
+	cache   *memory.ReadCache[identity.Identity]
 	indexes searchIndexes
 }
 

@@ -8,7 +8,7 @@ import (
 )
 
 func TestIdentitiesForgetWhatChanged(t *testing.T) {
-	m, key := NewIdentityCache(10), []byte("demo")
+	m, key := NewReadCache[identity.Identity](10), []byte("demo")
 	m.Fill(key, identity.Identity{Name: "demo", LoginCount: 1}, m.Generation())
 	if who, ok := m.Get(key); !ok || who.LoginCount != 1 {
 		t.Fatalf("filled in, but read %+v %v", who, ok)
@@ -22,11 +22,11 @@ func TestIdentitiesForgetWhatChanged(t *testing.T) {
 // TestIdentitiesRefuseWhatIsOld: a reader that was overtaken by a change must
 // not bring the old value back.
 func TestIdentitiesRefuseWhatIsOld(t *testing.T) {
-	for name, change := range map[string]func(*IdentityCache){
-		"changed": func(m *IdentityCache) { m.Invalidate([]byte("demo")) },
-		"cleared": func(m *IdentityCache) { m.Clear() },
+	for name, change := range map[string]func(*ReadCache[identity.Identity]){
+		"changed": func(m *ReadCache[identity.Identity]) { m.Invalidate([]byte("demo")) },
+		"cleared": func(m *ReadCache[identity.Identity]) { m.Clear() },
 	} {
-		m := NewIdentityCache(10)
+		m := NewReadCache[identity.Identity](10)
 		generation := m.Generation()
 		change(m)
 		m.Fill([]byte("demo"), identity.Identity{Name: "old"}, generation)
@@ -37,7 +37,7 @@ func TestIdentitiesRefuseWhatIsOld(t *testing.T) {
 }
 
 func TestIdentitiesAreBounded(t *testing.T) {
-	m := NewIdentityCache(3)
+	m := NewReadCache[identity.Identity](3)
 	for i := range 10 {
 		m.Fill(fmt.Append(nil, i), identity.Identity{}, m.Generation())
 	}
