@@ -27,6 +27,7 @@ type Sessions struct {
 	idleExpired    idleExpiredCache
 	touchesWritten atomic.Uint64
 
+	expiryCursor         atomic.Value // holds an expiryCursor after the first sweep
 	sweeps, failedSweeps telemetry.Histogram
 	swept                atomic.Uint64 // expired sessions deleted while this member was the leader
 }

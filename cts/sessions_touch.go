@@ -137,27 +137,40 @@ func (s *Sessions) sweepExpired() bool {
 	if term == 0 || s.gate.ClockErr() != nil {
 		return false
 	}
-	now := s.config.Now()
-	candidates, err := s.scanExpiryIndex(now)
-	if err == nil && len(candidates) > 0 {
-		candidates, err = s.filterStillInUse(candidates, now, term)
-	}
-	if err != nil || len(candidates) == 0 {
+	now, start := s.config.Now(), time.Now()
+	cursor, _ := s.expiryCursor.Load().(expiryCursor)
+	due, err := s.scanExpiryIndex(now, cursor.position)
+	if err != nil {
 		return false
 	}
-	if _, err := s.actor.Commit(s.rpc.Ctx, writeOptions{term: term}, record.Expire{At: now, Entries: candidates}); err != nil {
+	cursor = cursor.advance(due, record.UnixMinute(now), time.Now(), time.Since(start))
+	if err := s.deleteExpired(due, now, term); err != nil {
 		s.config.Log.Debug("cannot delete expired sessions", "err", err)
 		return false
 	}
-	return len(candidates) == record.MaxExpire
+	s.expiryCursor.Store(cursor)
+	return len(due) == record.MaxExpire
+}
+
+// deleteExpired deletes the records of the due expiry index entries, except for sessions that are
+// still in use.
+func (s *Sessions) deleteExpired(due []record.ExpiryEntry, now time.Time, term uint64) error {
+	if len(due) == 0 {
+		return nil
+	}
+	expired, err := s.filterStillInUse(due, now, term)
+	if err == nil && len(expired) > 0 {
+		_, err = s.actor.Commit(s.rpc.Ctx, writeOptions{term: term}, record.Expire{At: now, Entries: expired})
+	}
+	return err
 }
 
 // scanExpiryIndex returns up to record.MaxExpire entries of the expiry index that are due at now,
-// and records the duration of the scan.
-func (s *Sessions) scanExpiryIndex(now time.Time) (candidates []record.ExpiryEntry, err error) {
+// beginning at position, and records the duration of the scan.
+func (s *Sessions) scanExpiryIndex(now time.Time, position []byte) (candidates []record.ExpiryEntry, err error) {
 	start, minute := time.Now(), record.UnixMinute(now)
 	err = s.leases.LocalView(func(v state.View) error {
-		return v.Keys(record.ExpiryPrefix(), nil, func(key []byte) (bool, error) {
+		return v.Keys(record.ExpiryPrefix(), position, func(key []byte) (bool, error) {
 			d, ok := record.ParseExpiryKey(key)
 			if ok && d.Minute <= minute {
 				candidates = append(candidates, d)

@@ -124,6 +124,10 @@ func ChangeKey(minute uint64, idempotencyKey [16]byte) []byte {
 // chronological order.
 func ExpiryPrefix() []byte { return []byte{tagExpiry} }
 
+// ExpiryPositionAfter returns the position directly after entry in the expiry index, relative to
+// ExpiryPrefix.
+func ExpiryPositionAfter(entry ExpiryEntry) []byte { return append(expiryKey(entry)[1:], 0) }
+
 // ParseExpiryKey decodes a key of the expiry index. It returns false for any other key.
 func ParseExpiryKey(key []byte) (ExpiryEntry, bool) {
 	if len(key) != 26 || key[0] != tagExpiry {
