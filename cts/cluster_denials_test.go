@@ -152,8 +152,8 @@ func TestDenialsInASnapshot(t *testing.T) {
 		for _, d := range []*denial{one, all, over} {
 			d.read(t, back)
 		}
-		if n := back.Revocations.stats(); n.Sessions != 2 || n.Users != 1 {
-			t.Errorf("%d sessions and %d users are denied", n.Sessions, n.Users)
+		if n := back.Revocations.stats(); n.Sessions != 2 || n.Cutoffs != 1 {
+			t.Errorf("%d sessions and %d users are denied", n.Sessions, n.Cutoffs)
 		}
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"runtime/debug"
 	"time"
 
 	"sojourn/cts/internal/coherence"
@@ -95,9 +96,12 @@ type Config struct {
 	// beforeLogFlush, if set, is called before entries are written to the raft log. Tests use it to
 	// simulate a stalled disk.
 	beforeLogFlush func()
-	// backgroundCheckKeys is the number of keys at or above which the startup integrity check runs
-	// in the background, or 0 for the default. Tests lower it.
+	// backgroundCheckKeys is the number of keys at or above which the startup integrity check and
+	// the first scan of the revocation list run in the background, or 0 for the default. Tests lower it.
 	backgroundCheckKeys uint64
+	// revocationFilterBytes limits the Bloom filter of the revocation list, or is 0 for the default.
+	// Tests lower it.
+	revocationFilterBytes int
 }
 
 // maxSlow is the largest allowed value of the timeout multiplier Config.Slow.
@@ -149,6 +153,7 @@ func (c Config) withDefaults() (Config, error) {
 		errs = append(errs, fmt.Errorf("the timeout multiplier is %d, must be 1 to %d", c.Slow, maxSlow))
 	}
 	c.HotSessions = orDefault(c.HotSessions, 1_000_000)
+	c.revocationFilterBytes = orDefault(c.revocationFilterBytes, revocationFilterBytes(debug.SetMemoryLimit(-1)))
 	c.SweepInterval = orDefault(c.SweepInterval, 5*time.Second)
 	c.FlushInterval = orDefault(c.FlushInterval, 5*time.Second)
 	c.DiskMin = orDefault(c.DiskMin, 512<<20)

@@ -42,7 +42,7 @@ func (s *Store) watchMemory() {
 		case <-s.ctx.Done():
 			return
 		case <-gcTicker.C:
-			tuner.adjust(s.cacheBytes())
+			tuner.adjust(s.cacheBytes() + uint64(s.index.Load().FilterBytes())) //nolint:gosec // a size is never negative
 			if err := s.fsm.ReleaseMappedPages(); err != nil {
 				s.config.Log.Debug("cannot release the memory of cached tables", "err", err)
 			}
@@ -56,7 +56,8 @@ func (s *Store) watchMemory() {
 
 // gcTuner lowers the process-wide GOGC setting so that garbage is collected as early as it would be
 // without the session cache. Go lets garbage grow in proportion to the live heap to amortize the
-// cost of scanning, but cached sessions have no pointers to scan.
+// cost of scanning, but cached sessions have no pointers to scan. The revocation list's Bloom filter
+// has none either, and counts as part of the cache.
 type gcTuner struct {
 	basePercent int // the original GOGC value; 0 until the tuner takes over
 }

@@ -14,11 +14,11 @@ type Metrics struct {
 	Entries  uint64 // raft log entries into which those writes were batched
 	Touches  uint64 // session access times written since the store was opened
 
-	Leader          bool
-	Applied         uint64 // index of the last applied raft log entry
-	LastIndex       uint64 // index of the last entry in the raft log
-	RevokedSessions int    // number of sessions on the revocation list
-	DiskLevel       int    // free disk space: 0 plenty, 1 low, 2 full
+	Leader      bool
+	Applied     uint64 // index of the last applied raft log entry
+	LastIndex   uint64 // index of the last entry in the raft log
+	Revocations RevocationStats
+	DiskLevel   int // free disk space: 0 plenty, 1 low, 2 full
 }
 
 // Metrics returns the store's current counters and gauges.
@@ -27,7 +27,7 @@ func (s *Store) Metrics() Metrics {
 	return Metrics{
 		Commands: commands, Entries: entries, Touches: s.Sessions.stats().Touches,
 		Leader: s.actor.LeaderTerm() != 0, Applied: s.fsm.Applied(), LastIndex: s.raft.LastIndex(),
-		RevokedSessions: s.Revocations.stats().Sessions, DiskLevel: int(s.files.SpaceMonitor.Level()),
+		Revocations: s.Revocations.stats(), DiskLevel: int(s.files.SpaceMonitor.Level()),
 	}
 }
 

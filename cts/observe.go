@@ -10,9 +10,12 @@ import (
 // observe passes the effects of applied log entries to the in-memory caches and to the OnSession
 // and OnDocument callbacks.
 func (s *Store) observe(effects []record.Effect) {
+	reloaded := false // a reload of the revocations covers all of these effects
 	for _, effect := range effects {
 		s.Sessions.observe(effect)
-		s.Revocations.observe(effect)
+		if !reloaded {
+			s.Revocations.observe(effect)
+		}
 		s.Directory.observe(effect)
 		switch e := effect.(type) {
 		case record.SessionStored:
@@ -33,6 +36,7 @@ func (s *Store) observe(effects []record.Effect) {
 		case record.RestoreCompleted:
 			if !s.installingSnapshot {
 				s.reloadRevocations()
+				reloaded = true
 			}
 			s.gate.Set(coherence.Restoring, "")
 			s.config.OnDocument("", "")
@@ -77,10 +81,10 @@ func (s *Store) onSnapshotInstall(running bool) {
 	s.gate.Set(coherence.Installing, "")
 }
 
-// reloadRevocations rebuilds the in-memory revocation list after a restore or a snapshot has
+// reloadRevocations replaces the revocation index after a restore or a snapshot has
 // replaced all data. An error is fatal for the store.
 func (s *Store) reloadRevocations() {
-	if err := s.Revocations.load(); err != nil {
+	if err := s.resetIndex(); err != nil {
 		s.gate.Fail(err)
 	}
 }

@@ -3,41 +3,47 @@ package cts
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sync/atomic"
 	"time"
 
+	"sojourn/cluster/placement"
+	"sojourn/cts/internal/membership"
 	"sojourn/cts/internal/memory"
 	"sojourn/cts/internal/state"
 	"sojourn/cts/record"
 	"sojourn/cts/session"
+	"sojourn/internal/unavailable"
 )
 
-// Revocations is the revocation list for client-side sessions. It revokes individual sessions, or
-// all sessions that a user created before a cutoff time. The whole list is held in memory, because
-// every request checks it.
+// Revocations is the revocation list. It revokes individual client-side sessions, or everything
+// that was issued under a session.RevocationKey before a cutoff time. The list is stored in Badger.
+// Every request with a token checks it, so an index in memory answers most lookups.
 type Revocations struct {
 	storeDeps
-	list atomic.Pointer[memory.Revocations]
+	cluster *Cluster
+	// index is replaced whenever a restore or a snapshot replaces the data.
+	index atomic.Pointer[memory.RevocationIndex]
+	// firstScan holds the scan of a new index until maintainIndex runs it.
+	firstScan atomic.Pointer[revocationScan]
+	scanDue   chan struct{} // wakes maintainIndex
+	diskReads atomic.Uint64 // lookups that the index could not answer
 }
 
-// newRevocations returns a store's revocation list, which is empty until load is called.
-func newRevocations(deps storeDeps) *Revocations {
-	rev := &Revocations{storeDeps: deps}
-	rev.list.Store(memory.NewRevocations())
+// newRevocations returns a store's revocation list, which reads every lookup from Badger until
+// resetIndex is called.
+func newRevocations(deps storeDeps, cluster *Cluster) *Revocations {
+	rev := &Revocations{storeDeps: deps, cluster: cluster, scanDue: make(chan struct{}, 1)}
+	rev.index.Store(memory.NewRevocationIndex(deps.config.revocationFilterBytes))
 	return rev
 }
 
 const (
 	// maxClockSkew is how far another member's clock may lag behind this member's clock.
 	maxClockSkew = time.Minute
-	// maxRevokedSessions limits the number of individually revoked sessions, each of which uses 11
-	// to 22 bytes of memory.
-	maxRevokedSessions = 4 << 20
-	// maxRevokedUsers limits the number of revocation cutoffs, at about 50 bytes each. Every
-	// password change adds one for the lifetime of a persistent cookie. Every logout that revokes
-	// OAuth grants adds one for the lifetime of a refresh token.
-	maxRevokedUsers = 16 << 20
+	// Members of release 0.3.0 hold all revocations in memory. While the cluster has such a member,
+	// the leader enforces that release's limits, so that the member does not run out of memory.
+	legacyMaxRevokedSessions = 4 << 20
+	legacyMaxCutoffs         = 16 << 20
 )
 
 // ErrNoExpiry means that a revocation has no expiry time, so it would have to be stored forever.
@@ -76,8 +82,9 @@ func (s *Revocations) RevokeBefore(ctx context.Context, key session.RevocationKe
 	return err
 }
 
-// IsRevoked reports whether a client-side session is on the in-memory revocation list. It uses only
-// the session's ID, Principal and Created fields. Any error is a *unavailable.Error.
+// IsRevoked reports whether a client-side session has been revoked, individually or by its user's
+// cutoff. It uses only the session's ID, Principal and Created fields. Any error is a
+// *unavailable.Error.
 func (s *Revocations) IsRevoked(ctx context.Context, sess session.Session) (_ bool, err error) {
 	defer s.opStats.Observe(ctx, kindRevocation, opRead, time.Now(), &err)
 	if err := s.leases.AwaitLease(ctx); err != nil {
@@ -88,11 +95,12 @@ func (s *Revocations) IsRevoked(ctx context.Context, sess session.Session) (_ bo
 	if s.leases.HasTombstone(sess.ID) {
 		return true, nil
 	}
-	list := s.list.Load()
-	if list.Has(sess.ID) || list.RevokedByCutoff(sess) {
-		return true, nil
+	index := s.index.Load()
+	if rev, err := s.lookup(index, record.RevocationKey(sess.ID)); err != nil || rev.Found {
+		return rev.Found, err
 	}
-	return false, s.checkListCurrent(list)
+	cutoff, err := s.lookupCutoff(index, session.UserKey(sess.Principal.Realm, sess.Principal.Username))
+	return sess.Created.Before(cutoff), err
 }
 
 // RevokedBefore returns the cutoff that RevokeBefore last set for key, or the zero time if there is
@@ -101,28 +109,90 @@ func (s *Revocations) RevokedBefore(ctx context.Context, key session.RevocationK
 	if err := s.leases.AwaitLease(ctx); err != nil {
 		return time.Time{}, err
 	}
-	list := s.list.Load()
-	return list.Cutoff(key), s.checkListCurrent(list)
+	return s.lookupCutoff(s.index.Load(), key)
 }
 
-// checkListCurrent returns an error if a lookup in list may have missed a revocation because a
+// lookupCutoff returns the cutoff of key, or the zero time if there is none. It fails if the data
+// was replaced since the caller loaded index, so it must be a caller's last lookup.
+func (s *Revocations) lookupCutoff(index *memory.RevocationIndex, key session.RevocationKey) (time.Time, error) {
+	if index.IsEmpty() { // saves hashing the key
+		return time.Time{}, s.checkIndexCurrent(index)
+	}
+	rev, err := s.lookup(index, record.CutoffKey(record.HashRevocationKey(key)))
+	if err != nil {
+		return time.Time{}, err
+	}
+	return rev.Cutoff, s.checkIndexCurrent(index)
+}
+
+// lookup returns the revocation with the given database key. It tries the Bloom filter and the cache
+// before it reads Badger.
+func (s *Revocations) lookup(index *memory.RevocationIndex, key []byte) (memory.Revocation, error) {
+	if !index.MayContain(key) {
+		return memory.Revocation{}, nil
+	}
+	if rev, ok := index.Get(key); ok {
+		return rev, nil
+	}
+	s.diskReads.Add(1)
+	generation := index.Generation()
+	rev, err := s.readRevocation(append([]byte(nil), key...)) // the copy keeps the caller's key on the stack
+	if err != nil {
+		if _, ok := errors.AsType[*unavailable.Error](err); !ok {
+			err = record.Unavailable("cannot read the revocation list: %v", err)
+		}
+		return memory.Revocation{}, err
+	}
+	index.Fill(key, rev, generation)
+	return rev, nil
+}
+
+// readRevocation reads the revocation with the given database key from Badger.
+func (s *Revocations) readRevocation(key []byte) (rev memory.Revocation, err error) {
+	err = s.leases.LocalView(func(v state.View) error {
+		value, found, err := v.Get(key)
+		switch {
+		case err != nil:
+			return err
+		case !found:
+			return checkNotRestoring(v)
+		case record.IsCutoffKey(key):
+			rev.Cutoff, err = record.DecodeCutoff(value)
+		}
+		rev.Found = true
+		return err
+	})
+	return rev, err
+}
+
+// checkNotRestoring returns an error if a restore has emptied the store. Readers see the empty store
+// a moment before the gate closes, and must not conclude that nothing is revoked.
+func checkNotRestoring(v state.View) error {
+	_, restoring, err := v.Get(record.RestoreKey())
+	if restoring {
+		return record.Unavailable("%s", membership.RestoreIncomplete)
+	}
+	return err
+}
+
+// checkIndexCurrent returns an error if a lookup in index may have missed a revocation because a
 // snapshot was being installed. Installing a snapshot removes the tombstones that it covers before
-// it replaces the revocation list.
-func (s *Revocations) checkListCurrent(list *memory.Revocations) error {
+// it replaces the index.
+func (s *Revocations) checkIndexCurrent(index *memory.RevocationIndex) error {
 	if err := s.gate.Err(); err != nil {
 		return err
 	}
-	if s.list.Load() != list {
+	if s.index.Load() != index {
 		return record.Unavailable("this member was catching up")
 	}
 	return nil
 }
 
 // executeRevoke runs Revoke on the leader. It commits the revocations and waits until every member
-// rejects the sessions. It fails if the revocation list is full.
+// rejects the sessions.
 func (s *Revocations) executeRevoke(ctx context.Context, op record.RevokeSessions) error {
-	if n := s.list.Load().SessionCount(); n+len(op.Revocations) > maxRevokedSessions {
-		return record.Unavailable("the session denylist is full (%d entries): shorten the lifetime of client-side sessions", n)
+	if counts, _ := s.index.Load().Counts(); counts.Sessions+len(op.Revocations) > legacyMaxRevokedSessions && s.hasLegacyLimits() {
+		return legacyLimitError("session denylist", counts.Sessions)
 	}
 	op.At = s.config.Now()
 	done, err := s.actor.Commit(ctx, writeOptions{term: s.actor.LeaderTerm()}, op)
@@ -136,15 +206,15 @@ func (s *Revocations) executeRevoke(ctx context.Context, op record.RevokeSession
 	return s.leases.AwaitSessionsInvalidated(ctx, done.Position, ids...)
 }
 
-// executeRevokeBefore runs RevokeBefore on the leader. It commits the user's revocation cutoff and
-// waits until every member has applied it. It fails if the revocation list is full.
+// executeRevokeBefore runs RevokeBefore on the leader. It commits the revocation cutoff and waits
+// until every member has applied it.
 func (s *Revocations) executeRevokeBefore(ctx context.Context, op record.RevokeBefore) error {
 	err := errors.Join(record.CheckNameLength("a user name", op.Key.Username), record.CheckNameLength("a realm name", string(op.Key.Realm)))
 	if err != nil {
 		return err
 	}
-	if n := s.list.Load().UserCount(); n >= maxRevokedUsers {
-		return record.Unavailable("the denylist of users, logouts and OAuth clients is full (%d entries): shorten the refresh token lifetime", n)
+	if counts, _ := s.index.Load().Counts(); counts.Cutoffs >= legacyMaxCutoffs && s.hasLegacyLimits() {
+		return legacyLimitError("denylist of users, logouts and OAuth clients", counts.Cutoffs)
 	}
 	done, err := s.actor.Commit(ctx, writeOptions{term: s.actor.LeaderTerm()}, op)
 	if err != nil {
@@ -153,59 +223,38 @@ func (s *Revocations) executeRevokeBefore(ctx context.Context, op record.RevokeB
 	return s.leases.AwaitAppliedEverywhere(ctx, done.Position)
 }
 
-// load rebuilds the in-memory revocation list from Badger. No log entries may be applied while it
-// runs.
-func (s *Revocations) load() error {
-	list := memory.NewRevocations()
-	err := s.fsm.View(func(v state.View) error {
-		err := v.Keys(record.RevocationsPrefix(), nil, func(key []byte) (bool, error) {
-			if id, ok := record.SessionIDFromKey(key); ok {
-				list.Add(id)
-			}
-			return true, nil
-		})
-		if err != nil {
-			return err
-		}
-		return v.Scan(record.CutoffsPrefix(), nil, func(key, value []byte) (bool, error) {
-			cutoff, err := record.DecodeCutoff(value)
-			if user, ok := record.SessionIDFromKey(key); ok && err == nil {
-				list.AddUser(record.CutoffID(user), cutoff)
-			}
-			return true, err
-		})
-	})
-	if err != nil {
-		return fmt.Errorf("load the session denylist: %w", err)
-	}
-	s.list.Store(list)
-	return nil
+// hasLegacyLimits reports whether the cluster has a member that holds all revocations in memory.
+func (s *Revocations) hasLegacyLimits() bool {
+	return !s.cluster.AllSupport(placement.ProtocolUnlimitedRevocations)
 }
 
-// observe updates the in-memory revocation list with one effect of an applied log entry.
-func (s *Revocations) observe(effect record.Effect) {
-	switch e := effect.(type) {
-	case record.SessionRevoked:
-		if !e.Extended {
-			s.list.Load().Add(e.ID)
-		}
-	case record.RevocationExpired:
-		s.list.Load().Remove(e.ID)
-	case record.CutoffStored:
-		s.list.Load().AddUser(e.ID, e.Before)
-	case record.CutoffExpired:
-		s.list.Load().RemoveUser(e.ID)
-	}
+func legacyLimitError(list string, entries int) error {
+	return record.Unavailable("the %s is full (%d entries), because a member of an older release holds it in memory: finish the rolling upgrade", list, entries)
 }
 
-// revocationStats describes the current size of the revocation list.
-type revocationStats struct {
-	Sessions, Users int
-	Bytes           int // memory used by the revoked sessions
+// RevocationStats describes the revocation list of a member.
+type RevocationStats struct {
+	// Counted is false while the member scans a large list after a start, a snapshot or a restore.
+	// Sessions, Cutoffs and Fill are then zero.
+	Counted bool
+	// Sessions and Cutoffs are the numbers of revoked client-side sessions and of revocation cutoffs.
+	Sessions, Cutoffs int
+	// Fill is the number of revocations divided by the capacity of the largest Bloom filter. In a
+	// cluster with a member of release 0.3.0, it also reaches 1 at the limits of that release.
+	Fill        float64
+	FilterBytes int    // memory used by the Bloom filter
+	DiskReads   uint64 // lookups that read Badger since the store was opened
 }
 
 // stats returns the current size of the revocation list.
-func (s *Revocations) stats() revocationStats {
-	list := s.list.Load()
-	return revocationStats{Sessions: list.SessionCount(), Users: list.UserCount(), Bytes: list.Bytes()}
+func (s *Revocations) stats() RevocationStats {
+	index := s.index.Load()
+	counts, known := index.Counts()
+	fill := float64(counts.Total()) / float64(index.Capacity())
+	if counts.Total() > 0 && s.hasLegacyLimits() {
+		fill = max(fill, float64(counts.Sessions)/legacyMaxRevokedSessions, float64(counts.Cutoffs)/legacyMaxCutoffs)
+	}
+	return RevocationStats{
+		Counted: known, Sessions: counts.Sessions, Cutoffs: counts.Cutoffs, Fill: fill, FilterBytes: index.FilterBytes(), DiskReads: s.diskReads.Load(),
+	}
 }

@@ -50,7 +50,7 @@ func TestDenialsShrinkToNothing(t *testing.T) {
 		}
 	}
 	all := s.Revocations.stats()
-	if got := keys(t, s); got['n'] != n || got['b'] != 16 || got['k'] != 50 || all.Sessions != n || all.Users != 16 || all.Bytes == 0 {
+	if got := keys(t, s); got['n'] != n || got['b'] != 16 || got['k'] != 50 || all.Sessions != n || all.Cutoffs != 16 {
 		t.Fatalf("%v, in memory %+v", got, all)
 	}
 	clock.advance(59 * time.Minute)
@@ -59,9 +59,7 @@ func TestDenialsShrinkToNothing(t *testing.T) {
 	}
 	clock.advance(time.Hour)
 	until(t, "everything swept", func() bool { return len(keys(t, s)) == 0 })
-	if all = s.Revocations.stats(); all.Sessions != 0 || all.Users != 0 || all.Bytes != 0 {
-		t.Errorf("left in memory: %+v", all)
-	}
+	until(t, "the counts to drop to zero", func() bool { all = s.Revocations.stats(); return all.Sessions == 0 && all.Cutoffs == 0 })
 	if yes, err := s.IsRevoked(t.Context(), newDenial(3, false).session); err != nil || yes {
 		t.Errorf("after all: denied %v, %v", yes, err)
 	}
@@ -86,8 +84,8 @@ func TestDenialsSurvive(t *testing.T) {
 	}
 	same := func(what string, s *Store) {
 		t.Helper()
-		if all := s.Revocations.stats(); all.Sessions != 200 || all.Users != 2 {
-			t.Errorf("%s: %d sessions and %d users are denied", what, all.Sessions, all.Users)
+		if all := s.Revocations.stats(); all.Sessions != 200 || all.Cutoffs != 2 {
+			t.Errorf("%s: %d sessions and %d users are denied", what, all.Sessions, all.Cutoffs)
 		}
 		one := newDenial(100, false).session
 		one.ID, one.Created = session.ID{1}, time.Now().Add(-time.Hour)
@@ -161,23 +159,6 @@ func TestDeniedDuringASnapshot(t *testing.T) {
 	}
 }
 
-// BenchmarkOpenWithDenials tells what denials add to a start.
-func BenchmarkOpenWithDenials(b *testing.B) {
-	for _, n := range []uint64{0, 100_000} {
-		b.Run(fmt.Sprint(n), func(b *testing.B) {
-			c := testConfig(b, b.TempDir())
-			s := openStore(b, c)
-			denySome(b, s, n, time.Now().Add(time.Hour))
-			b.ReportMetric(float64(s.Revocations.stats().Bytes)/float64(max(n, 1)), "B/denial")
-			for b.Loop() {
-				if err := s.Revocations.load(); err != nil {
-					b.Fatal(err)
-				}
-			}
-		})
-	}
-}
-
 // BenchmarkDenied is the question that each request with a client-side session
 // asks, answered no.
 func BenchmarkDenied(b *testing.B) {
@@ -195,13 +176,13 @@ func BenchmarkDenied(b *testing.B) {
 // Whoever looked at denials that a snapshot of another member has replaced meanwhile is
 // not told that nothing is denied.
 func TestReplacedWhileRead(t *testing.T) {
-	d := newRevocations(storeDeps{gate: coherence.NewGate(func() error { return nil })})
-	all := d.list.Load()
-	if err := d.checkListCurrent(all); err != nil {
+	d := newRevocations(storeDeps{gate: coherence.NewGate(func() error { return nil }), config: &Config{}}, nil)
+	all := d.index.Load()
+	if err := d.checkIndexCurrent(all); err != nil {
 		t.Errorf("nothing has happened: %v", err)
 	}
-	d.list.Store(memory.NewRevocations())
-	if err := d.checkListCurrent(all); err == nil {
+	d.index.Store(memory.NewRevocationIndex(8))
+	if err := d.checkIndexCurrent(all); err == nil {
 		t.Error("a snapshot came, and went unnoticed")
 	}
 }

@@ -130,6 +130,10 @@ const ProtocolOAuthGrants = 8
 // authentication methods and check revocation markers.
 const ProtocolAccountSecurity = 9
 
+// ProtocolUnlimitedRevocations is the first protocol version whose members do not hold all
+// revocations in memory.
+const ProtocolUnlimitedRevocations = 9
+
 // ProtocolZones is the first protocol version whose members spread replica sets over zones.
 const ProtocolZones = 9
 

@@ -293,7 +293,7 @@ func (s *Service) revokeEach(ctx context.Context, grants []Grant, stored []token
 
 // revokeAllForUser revokes all grants and client-side sessions of the user who owns grants, as a
 // password change does. It stores a single revocation, so that a user who creates and revokes
-// thousands of grants cannot fill the revocation list.
+// thousands of grants cannot flood the revocation list.
 func (s *Service) revokeAllForUser(ctx context.Context, grants []Grant) error {
 	now := s.config.Now()
 	cutoff := now

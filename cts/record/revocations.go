@@ -35,10 +35,12 @@ type SessionRevoked struct {
 	Index    uint64 // raft index of the log entry that revoked the session
 }
 
-// CutoffStored is the effect of storing a revocation cutoff.
+// CutoffStored is the effect of storing a revocation cutoff. Replaced is true if the key already had
+// a cutoff.
 type CutoffStored struct {
-	ID     CutoffID
-	Before time.Time
+	ID       CutoffID
+	Before   time.Time
+	Replaced bool
 }
 
 // RevocationExpired is the effect of deleting a session's expired entry from the revocation list.
@@ -61,7 +63,11 @@ func CutoffsPrefix() []byte     { return []byte{tagCutoff} }
 // the minute in which the revocation expires.
 func RevocationKey(id session.ID) []byte { return taggedKey(tagRevocation, id) }
 
-func cutoffKey(id CutoffID) []byte { return taggedKey(tagCutoff, id) }
+// CutoffKey returns the database key of a revocation cutoff.
+func CutoffKey(id CutoffID) []byte { return taggedKey(tagCutoff, id) }
+
+// IsCutoffKey reports whether key is the database key of a revocation cutoff.
+func IsCutoffKey(key []byte) bool { return len(key) > 0 && key[0] == tagCutoff }
 
 // revocationExpiryMinute returns the minute in which a revocation may be deleted, given the expiry
 // time of the revoked session. It adds a full minute, so that a member whose clock is a minute
@@ -173,8 +179,9 @@ func (cmd RevokeSessions) apply(a *applier) Result {
 func (cmd RevokeBefore) apply(a *applier) Result {
 	id := HashRevocationKey(cmd.Key)
 	next := storedCutoff{minute: revocationExpiryMinute(cmd.Until), before: cmd.Before}
-	key := cutoffKey(id)
-	if old, ok := a.Get(key); ok {
+	key := CutoffKey(id)
+	old, replaced := a.Get(key)
+	if replaced {
 		prev, err := decodeStoredCutoff(old)
 		if a.failed(err) {
 			return Result{}
@@ -194,7 +201,7 @@ func (cmd RevokeBefore) apply(a *applier) Result {
 		a.Insert(key, next.encode())
 		a.Insert(expiryKey(ExpiryEntry{Minute: next.minute, Kind: ExpiryCutoff, ID: id}), []byte{presenceMarker})
 	}
-	a.report(CutoffStored{ID: id, Before: next.before})
+	a.report(CutoffStored{ID: id, Before: next.before, Replaced: replaced})
 	return Result{}
 }
 
@@ -217,7 +224,7 @@ func (a *applier) expireRevocation(entry ExpiryEntry) {
 // expireCutoff deletes a revocation cutoff and its expiry index entry, unless the
 // revocation has been extended since the entry was read.
 func (a *applier) expireCutoff(entry ExpiryEntry) {
-	key := cutoffKey(entry.ID)
+	key := CutoffKey(entry.ID)
 	value, ok := a.Get(key)
 	if !ok {
 		return

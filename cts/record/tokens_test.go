@@ -146,7 +146,7 @@ func TestDenialsEnd(t *testing.T) {
 	whole := record.RevokeBefore{Key: session.UserKey("/a", "Demo"), Before: start, Until: start.Add(time.Minute)}
 	count(whole, record.CutoffStored{ID: user, Before: start})
 	whole.Before, whole.Until = start.Add(-time.Hour), start.Add(2*time.Minute)
-	count(whole, record.CutoffStored{ID: user, Before: start}) // the later instant includes the earlier
+	count(whole, record.CutoffStored{ID: user, Before: start, Replaced: true}) // the later instant includes the earlier
 	if len(tx.rows) != 4 {
 		t.Errorf("stored: %q", tx.rows)
 	}

@@ -63,7 +63,7 @@ type Store interface {
 	// time. The revocation may be deleted after until. When it returns, no member accepts the
 	// sessions.
 	RevokeBefore(ctx context.Context, key session.RevocationKey, before, until time.Time) error
-	// IsRevoked reports whether a client-side session has been revoked. It reads local memory and
+	// IsRevoked reports whether a client-side session has been revoked. It reads local data and
 	// does not contact other members.
 	IsRevoked(ctx context.Context, sess session.Session) (bool, error)
 	// RevokedBefore returns the user's revocation cutoff time: client-side sessions that were

@@ -218,6 +218,17 @@ tests:
         eval_time: 15m
         exp_samples:
           - {labels: '{alertname="SojournStoreSlow"}', value: 1}
+  - name: revocations approach the capacity of the filter
+    interval: 1m
+    input_series:
+      - {series: 'sojourn_store_revocations_fill_ratio{job="sojourn",instance="a"}', values: '0.7x20 0.9x20'}
+    promql_expr_test:
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples: []
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples: [{labels: '{alertname="SojournRevocationsHigh"}', value: 1}]
   - name: a member's disk fills up, by 40 MB a minute
     interval: 1m
     input_series:

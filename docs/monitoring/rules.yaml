@@ -90,6 +90,13 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "The clock of {{ $labels.instance }} differs from the other members' clocks by {{ $value | humanizeDuration }}"}
 
+      # Above 1, more token checks read the disk. While a member runs 0.3.0, logouts fail at 1.
+      - alert: SojournRevocationsHigh
+        expr: max by (job, instance) (sojourn_store_revocations_fill_ratio) > 0.8
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "The revocation list on {{ $labels.instance }} is at {{ $value | humanizePercentage }} of its capacity"}
+
       # A member below limits.minFreeDisk gives up leadership. If all members are below it, logins fail.
       - alert: SojournDiskLow
         expr: max by (job, instance) (sojourn_disk_level) > 0

@@ -343,7 +343,7 @@ func (d *Daemon) ClusterAddr() string { return d.links.Address() }
 
 // RevokedSessionCount returns the number of client-side sessions that this member knows to be
 // revoked before their expiry.
-func (d *Daemon) RevokedSessionCount() int { return d.store.Metrics().RevokedSessions }
+func (d *Daemon) RevokedSessionCount() int { return d.store.Metrics().Revocations.Sessions }
 
 // PasswordMetrics returns the counters of password checks against the embedded store on this
 // member.

@@ -1,234 +1,140 @@
 package memory
 
 import (
-	"encoding/binary"
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"sojourn/cts/record"
-	"sojourn/cts/session"
 )
 
-// Revocations is the complete in-memory revocation list: a session or user that is not listed is
-// not revoked. It is safe for concurrent use.
+// revocationCacheSize limits the number of cached revocation lookups, which take about 130 bytes
+// each.
+const revocationCacheSize = 50_000
+
+// Revocation is the result of looking up the database key of a revocation.
+type Revocation struct {
+	Found bool
+	// Cutoff is set if the key holds a revocation cutoff.
+	Cutoff time.Time
+}
+
+// RevocationCounts holds the number of stored revocations of each type.
+type RevocationCounts struct{ Sessions, Cutoffs int }
+
+// Total returns the number of revocations of both types.
+func (c RevocationCounts) Total() int { return c.Sessions + c.Cutoffs }
+
+// RevocationIndex answers most revocation lookups from a bounded amount of memory. A Bloom filter
+// rules out nearly all keys that are not stored, and a cache holds the results of recent database
+// reads. It is safe for concurrent use, but only one filter may be built at a time.
 //
-// Each revoked session is stored as a 64-bit fingerprint in a pointer-free table. Session IDs are
-// hashes, so with n revoked sessions, a valid session is mistaken for a revoked one with
-// probability n/2^64. Such a session ends early.
-type Revocations struct {
-	shards       [shardCount]fingerprintSet
-	sessionCount atomic.Int64
+// The filter has every stored key whose write has been reported to Changed. A filter that is being
+// built receives the keys that are reported after StartFilter, and the caller adds the keys of a
+// database view that it opens after StartFilter. A write is committed before it is reported, so each
+// key is in at least one of the two sets.
+type RevocationIndex struct {
+	*ReadCache[Revocation]
 
-	userCount atomic.Int64
-	mu        sync.RWMutex
-	cutoffs   map[record.CutoffID]int64 // revocation cutoff per user, in Unix nanoseconds
+	maxWords int
+	filter   atomic.Pointer[bloomFilter] // nil until the first filter is complete
+
+	mu       sync.Mutex
+	building *bloomFilter // nil unless a filter is being built
+	counts   RevocationCounts
 }
 
-// NewRevocations returns an empty revocation list.
-func NewRevocations() *Revocations { return &Revocations{cutoffs: map[record.CutoffID]int64{}} }
-
-// fingerprintSet is an open-addressing hash set of session fingerprints, with linear probing. A
-// slot that holds 0 is free.
-type fingerprintSet struct {
-	mu    sync.RWMutex
-	slots []uint64
-	count int
-	// collisions counts, for each fingerprint, the additional sessions that share it. It is nil
-	// until the first collision.
-	collisions map[uint64]int
-	_          [64]byte // padding against false sharing between shards
+// NewRevocationIndex returns an index whose Bloom filter takes at most maxFilterBytes. It rules out
+// no key until its first filter has been built.
+func NewRevocationIndex(maxFilterBytes int) *RevocationIndex {
+	return &RevocationIndex{ReadCache: NewReadCache[Revocation](revocationCacheSize), maxWords: max(1, maxFilterBytes/8)}
 }
 
-// minFingerprintSlots is the smallest size of a non-empty fingerprintSet.
-const minFingerprintSlots = 16
-
-// fingerprint returns a nonzero 64-bit hash of a session ID.
-func fingerprint(id session.ID) uint64 {
-	return max(binary.BigEndian.Uint64(id[:8])*0x9E3779B97F4A7C15+binary.BigEndian.Uint64(id[8:]), 1)
+// MayContain returns false only if the database key of a revocation is certainly not stored.
+func (x *RevocationIndex) MayContain(key []byte) bool {
+	f := x.filter.Load()
+	return f == nil || f.mayContain(key)
 }
 
-func (rev *Revocations) shard(id session.ID) *fingerprintSet {
-	return &rev.shards[int(id[15])%shardCount]
+// IsEmpty returns true only if it is certain that no revocation is stored.
+func (x *RevocationIndex) IsEmpty() bool {
+	f := x.filter.Load()
+	return f != nil && f.added.Load() == 0
 }
 
-// Add adds a session to the revocation list. The session must not already be on the list.
-func (rev *Revocations) Add(id session.ID) {
-	s := rev.shard(id)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.add(fingerprint(id))
-	rev.sessionCount.Add(1)
-}
-
-// Remove removes a session from the revocation list.
-func (rev *Revocations) Remove(id session.ID) {
-	s := rev.shard(id)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.remove(fingerprint(id)) {
-		rev.sessionCount.Add(-1)
-	}
-}
-
-// Has reports whether the session with this ID has been revoked individually.
-func (rev *Revocations) Has(id session.ID) bool {
-	if rev.sessionCount.Load() == 0 {
-		return false
-	}
-	s := rev.shard(id)
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	if s.count == 0 {
-		return false
-	}
-	return s.slots[s.findSlot(fingerprint(id))] != 0
-}
-
-// AddUser revokes all sessions of a user that were created before cutoff.
-func (rev *Revocations) AddUser(user record.CutoffID, cutoff time.Time) {
-	rev.mu.Lock()
-	defer rev.mu.Unlock()
-	rev.cutoffs[user] = cutoff.UnixNano()
-	rev.userCount.Store(int64(len(rev.cutoffs)))
-}
-
-// RemoveUser removes the revocation cutoff that AddUser set for a user.
-func (rev *Revocations) RemoveUser(user record.CutoffID) {
-	rev.mu.Lock()
-	defer rev.mu.Unlock()
-	delete(rev.cutoffs, user)
-	rev.userCount.Store(int64(len(rev.cutoffs)))
-}
-
-// RevokedByCutoff reports whether sess was created before its user's revocation cutoff, which
-// AddUser sets.
-func (rev *Revocations) RevokedByCutoff(sess session.Session) bool {
-	cutoff, ok := rev.cutoffNanos(session.UserKey(sess.Principal.Realm, sess.Principal.Username))
-	return ok && sess.Created.UnixNano() < cutoff
-}
-
-// Cutoff returns a user's revocation cutoff: sessions created before that time are revoked. It
-// returns the zero time if the user has no cutoff.
-func (rev *Revocations) Cutoff(key session.RevocationKey) time.Time {
-	cutoff, ok := rev.cutoffNanos(key)
-	if !ok {
-		return time.Time{}
-	}
-	return time.Unix(0, cutoff).UTC()
-}
-
-// cutoffNanos returns the time, in Unix nanoseconds, before which a user's sessions are revoked,
-// and whether such a time is set.
-func (rev *Revocations) cutoffNanos(key session.RevocationKey) (int64, bool) {
-	if rev.userCount.Load() == 0 {
-		return 0, false
-	}
-	user := record.HashRevocationKey(key)
-	rev.mu.RLock()
-	defer rev.mu.RUnlock()
-	cutoff, ok := rev.cutoffs[user]
-	return cutoff, ok
-}
-
-// SessionCount returns the number of individually revoked sessions. UserCount returns the number of
-// users with a revocation cutoff.
-func (rev *Revocations) SessionCount() int { return int(rev.sessionCount.Load()) }
-func (rev *Revocations) UserCount() int    { return int(rev.userCount.Load()) }
-
-// Bytes returns the memory used by the fingerprints of revoked sessions.
-func (rev *Revocations) Bytes() int {
-	n := 0
-	for i := range rev.shards {
-		s := &rev.shards[i]
-		s.mu.RLock()
-		n += 8 * len(s.slots)
-		s.mu.RUnlock()
-	}
-	return n
-}
-
-// homeSlot returns the hash table slot at which linear probing for the fingerprint fp starts.
-func (s *fingerprintSet) homeSlot(fp uint64) int {
-	return int((fp * 0x9E3779B97F4A7C15) >> 32 & uint64(len(s.slots)-1)) //nolint:gosec // masked to the table's length
-}
-
-// findSlot returns the slot that holds the fingerprint fp, or else the free slot where fp would be
-// inserted. The table must have a free slot.
-func (s *fingerprintSet) findSlot(fp uint64) int {
-	i := s.homeSlot(fp)
-	for s.slots[i] != 0 && s.slots[i] != fp {
-		i = (i + 1) & (len(s.slots) - 1)
-	}
-	return i
-}
-
-// add inserts the fingerprint fp, doubling the table when it would be more than three quarters
-// full.
-func (s *fingerprintSet) add(fp uint64) {
-	if 4*(s.count+1) > 3*len(s.slots) {
-		s.resize(max(minFingerprintSlots, 2*len(s.slots)))
-	}
-	i := s.findSlot(fp)
-	if s.slots[i] == fp {
-		if s.collisions == nil {
-			s.collisions = map[uint64]int{}
-		}
-		s.collisions[fp]++
+// Changed reports a committed write to the database key of a revocation. delta is the resulting
+// change of the counts: positive for a new key, negative for a deleted key, and zero for an update.
+func (x *RevocationIndex) Changed(key []byte, delta RevocationCounts) {
+	x.Invalidate(key)
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.addCounts(delta)
+	if delta.Total() <= 0 {
 		return
 	}
-	s.slots[i] = fp
-	s.count++
+	for _, f := range [...]*bloomFilter{x.filter.Load(), x.building} {
+		if f != nil {
+			f.add(key)
+		}
+	}
 }
 
-// remove deletes one occurrence of the fingerprint fp and reports whether it was present. It
-// shrinks the table when it is less than one eighth full.
-func (s *fingerprintSet) remove(fp uint64) bool {
-	if s.count == 0 {
-		return false
-	}
-	i := s.findSlot(fp)
-	if s.slots[i] == 0 {
-		return false
-	}
-	switch n := s.collisions[fp]; {
-	case n > 1:
-		s.collisions[fp]--
-		return true
-	case n == 1:
-		delete(s.collisions, fp)
-		return true
-	}
-	s.count--
-	// Backward-shift deletion: move later entries of the probe sequence into the freed slot, so
-	// that lookups still find them.
-	for j := i; ; {
-		j = (j + 1) & (len(s.slots) - 1)
-		if s.slots[j] == 0 {
-			break
-		}
-		if home := s.homeSlot(s.slots[j]); (j-home)&(len(s.slots)-1) >= (j-i)&(len(s.slots)-1) {
-			s.slots[i] = s.slots[j]
-			i = j
-		}
-	}
-	s.slots[i] = 0
-	switch {
-	case s.count == 0:
-		s.slots = nil
-	case 8*s.count < len(s.slots) && len(s.slots) > minFingerprintSlots:
-		s.resize(len(s.slots) / 2)
-	}
-	return true
+func (x *RevocationIndex) addCounts(delta RevocationCounts) {
+	x.counts.Sessions += delta.Sessions
+	x.counts.Cutoffs += delta.Cutoffs
 }
 
-// resize rehashes all fingerprints into a new table of size slots, which must be a power of two.
-func (s *fingerprintSet) resize(size int) {
-	old := s.slots
-	s.slots = make([]uint64, size)
-	for _, fp := range old {
-		if fp != 0 {
-			s.slots[s.findSlot(fp)] = fp
+// StartFilter begins a new Bloom filter for about the given number of keys. The caller must then
+// pass every stored key to add, and call FinishFilter.
+func (x *RevocationIndex) StartFilter(keys int) (add func(key []byte)) {
+	f := newBloomFilter(filterWords(keys, x.maxWords))
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.building = f
+	return f.add
+}
+
+// FinishFilter puts the filter that StartFilter began into use. uncounted holds the number of
+// revocations that were stored before the index was created, so it is zero for all but the first
+// filter.
+func (x *RevocationIndex) FinishFilter(uncounted RevocationCounts) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.addCounts(uncounted)
+	x.filter.Store(x.building)
+	x.building = nil
+}
+
+// NeedsRebuild reports whether the Bloom filter has become too small, too large or too full of
+// expired keys.
+func (x *RevocationIndex) NeedsRebuild() bool {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	f := x.filter.Load()
+	return f != nil && x.building == nil && shouldRebuildFilter(len(f.words), int(f.added.Load()), x.counts.Total(), x.maxWords)
+}
+
+// Counts returns the number of stored revocations. It returns zero counts and false until the first
+// filter has been built.
+func (x *RevocationIndex) Counts() (counts RevocationCounts, known bool) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if x.filter.Load() == nil {
+		return RevocationCounts{}, false
+	}
+	return x.counts, true
+}
+
+// Capacity returns the number of revocations that the largest Bloom filter is designed for. With
+// more revocations, a growing share of lookups reads the database.
+func (x *RevocationIndex) Capacity() int { return x.maxWords * keysPerWord }
+
+// FilterBytes returns the memory that the Bloom filters use.
+func (x *RevocationIndex) FilterBytes() (n int) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	for _, f := range [...]*bloomFilter{x.filter.Load(), x.building} {
+		if f != nil {
+			n += 8 * len(f.words)
 		}
 	}
+	return n
 }

@@ -1,6 +1,10 @@
 package memory
 
-import "sojourn/cts/session"
+import (
+	"encoding/binary"
+
+	"sojourn/cts/session"
+)
 
 // sessionIndex maps session IDs to slots in a cache shard's ring of entries. It is an
 // open-addressing hash table with linear probing, and needs about seven bytes per session.
@@ -13,7 +17,8 @@ const minIndexBuckets = 16
 
 // homeBucket returns the hash table bucket at which linear probing for id starts.
 func (idx *sessionIndex) homeBucket(id session.ID) int {
-	return int(fingerprint(id) * 0x9E3779B97F4A7C15 >> 32 & uint64(len(idx.buckets)-1)) //nolint:gosec // masked to the table's length
+	hash := binary.BigEndian.Uint64(id[:8])*0x9E3779B97F4A7C15 + binary.BigEndian.Uint64(id[8:])
+	return int(hash * 0x9E3779B97F4A7C15 >> 32 & uint64(len(idx.buckets)-1)) //nolint:gosec // masked to the table's length
 }
 
 // findBucket returns the bucket that holds id, or else the free bucket where id would be inserted.

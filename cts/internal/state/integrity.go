@@ -10,9 +10,9 @@ import (
 )
 
 const (
-	// defaultBackgroundCheckKeys is the number of keys at or above which the startup integrity
+	// DefaultBackgroundCheckKeys is the number of keys at or above which the startup integrity
 	// check runs in the background. Checking fewer keys delays startup by at most 0.1 s.
-	defaultBackgroundCheckKeys = 200_000
+	DefaultBackgroundCheckKeys = 200_000
 	// checkBatchKeys is how many keys the integrity check reads before it releases the read lock,
 	// so that Close or a snapshot installation can proceed.
 	checkBatchKeys = 10_000

@@ -31,7 +31,7 @@ func (f *Machine) Recover(writesIntact bool) (err error) {
 		if err == nil && newest.Applied < checkpoint.State.Applied {
 			err = fmt.Errorf("%v is older than the checkpoint at %v", newest, checkpoint.State)
 		}
-		if err == nil && f.gapFree && newest.Totals.Count >= cmp.Or(f.opts.BackgroundCheckKeys, defaultBackgroundCheckKeys) {
+		if err == nil && f.gapFree && newest.Totals.Count >= cmp.Or(f.opts.BackgroundCheckKeys, DefaultBackgroundCheckKeys) {
 			f.setRecoveredMeta(newest)
 			f.verifyInBackground(newest)
 			return nil

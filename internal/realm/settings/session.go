@@ -94,7 +94,7 @@ func statelessAttributes(b *builder) []attribute {
 			withDescription("Enables the session denylist, so that logout revokes a client-side session. If " +
 				"`false`, the token stays valid until it expires. AM's default is `false`."),
 		ignoredAttr(group, "statelessLogoutByUser", false, "The `logoutByUser` action always revokes client-side sessions too."),
-		ignoredAttr(group, "openam-session-stateless-blacklist-cache-size", 10000, "Every member holds the complete denylist."),
+		ignoredAttr(group, "openam-session-stateless-blacklist-cache-size", 10000, "Every member stores the complete denylist and sizes its cache automatically."),
 		ignoredAttr(group, "openam-session-stateless-blacklist-poll-interval", 60, "There is no polling. A logout returns only after every member knows about it."),
 		ignoredAttr(group, "openam-session-stateless-blacklist-purge-delay", 1, "A denylist entry is retained as long as any member could accept its session."),
 		ignoredAttr(group, "openam-session-stateless-logout-poll-interval", 60, "There is no polling. A logout returns only after every member knows about it."),

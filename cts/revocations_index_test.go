@@ -1,0 +1,191 @@
+package cts
+
+import (
+	"bytes"
+	"encoding/binary"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"sojourn/cluster/placement"
+	"sojourn/cts/internal/coherence"
+	"sojourn/cts/internal/memory"
+	"sojourn/cts/record"
+	"sojourn/cts/session"
+)
+
+func logoutKey(n uint64) session.RevocationKey {
+	var id session.ID
+	binary.BigEndian.PutUint64(id[:], n)
+	return session.OIDCSessionKey(id)
+}
+
+// revokeLogouts stores the cutoffs of the keys logoutKey(0) to logoutKey(count-1).
+func revokeLogouts(t *testing.T, s *Store, count uint64, until time.Time) {
+	t.Helper()
+	var group errgroup.Group
+	for n := range count {
+		group.Go(func() error { return s.RevokeBefore(t.Context(), logoutKey(n), until, until) })
+	}
+	if err := group.Wait(); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// checkLogouts verifies that the first count keys are revoked, and that as many other keys are not.
+func checkLogouts(t *testing.T, s *Store, count uint64) {
+	t.Helper()
+	for n := range 2 * count {
+		if cutoff, err := s.RevokedBefore(t.Context(), logoutKey(n)); err != nil || cutoff.IsZero() == (n < count) {
+			t.Fatalf("key %d of %d revoked keys has the cutoff %v (%v)", n, count, cutoff, err)
+		}
+	}
+}
+
+func TestRevocationsBeyondTheFilterCapacity(t *testing.T) {
+	c := testConfig(t, t.TempDir())
+	c.revocationFilterBytes = 8
+	s := openStore(t, c)
+	end := time.Now().Add(90 * 24 * time.Hour)
+	revokeLogouts(t, s, 200, end)
+	checkLogouts(t, s, 200)
+	// The cache holds "not revoked" for the next 200 keys, and must not return that after the write.
+	revokeLogouts(t, s, 400, end.Add(time.Hour))
+	checkLogouts(t, s, 400)
+	before := s.Revocations.stats()
+	if cutoff, err := s.RevokedBefore(t.Context(), logoutKey(0)); err != nil || !cutoff.Equal(end.Add(time.Hour)) {
+		t.Errorf("a replaced cutoff is %v (%v)", cutoff, err)
+	}
+	if stats := s.Revocations.stats(); stats.Cutoffs != 400 || stats.Fill < 1 || stats.FilterBytes > 16 || stats.DiskReads != before.DiskReads {
+		t.Errorf("%+v, and before a repeated lookup %+v", stats, before)
+	}
+}
+
+func TestRevocationFilterGrows(t *testing.T) {
+	s := openStore(t, testConfig(t, t.TempDir()))
+	initial := s.Revocations.stats().FilterBytes
+	const count, probes = 8000, 2000
+	revocations := make([]session.Revocation, record.MaxRevocations)
+	for n := range uint64(count) {
+		revocations[n%record.MaxRevocations] = session.Revocation{ID: newDenial(n, false).session.ID, Until: time.Now().Add(time.Hour)}
+		if (n+1)%record.MaxRevocations != 0 {
+			continue
+		}
+		if err := s.Revoke(t.Context(), session.Logout, revocations...); err != nil {
+			t.Fatal(err)
+		}
+	}
+	until(t, "a larger filter", func() bool { return s.index.Load().FilterBytes() > initial })
+	for n := range uint64(count + probes) {
+		if revoked, err := s.IsRevoked(t.Context(), newDenial(n, false).session); err != nil || revoked != (n < count) {
+			t.Fatalf("session %d is revoked: %t (%v)", n, revoked, err)
+		}
+	}
+	if stats := s.Revocations.stats(); stats.Sessions != count || stats.DiskReads > count+probes/2 {
+		t.Errorf("the filter did not rule out valid sessions: %+v", stats)
+	}
+}
+
+// A large store serves lookups and writes before its first scan has run, and counts each revocation
+// once.
+func TestRevocationsBeforeTheFirstScan(t *testing.T) {
+	s := openStore(t, testConfig(t, t.TempDir()))
+	end := time.Now().Add(time.Hour)
+	revokeLogouts(t, s, 20, end)
+	s.index.Store(memory.NewRevocationIndex(1 << 20))
+	scan, err := s.startScan(s.index.Load(), 20)
+	if err != nil {
+		t.Fatal(err)
+	}
+	checkLogouts(t, s, 20)
+	revokeLogouts(t, s, 30, end)
+	checkLogouts(t, s, 30)
+	if stats := s.Revocations.stats(); stats.Counted {
+		t.Errorf("before the scan: %+v", stats)
+	}
+	if err := scan.run(t.Context(), true); err != nil {
+		t.Fatal(err)
+	}
+	checkLogouts(t, s, 30)
+	if stats := s.Revocations.stats(); stats.Cutoffs != 30 {
+		t.Errorf("after the scan: %+v", stats)
+	}
+}
+
+func TestRevocationsAreScannedInTheBackground(t *testing.T) {
+	c := testConfig(t, t.TempDir())
+	c.backgroundCheckKeys = 1
+	s := openStore(t, c)
+	end := time.Now().Add(time.Hour)
+	revokeLogouts(t, s, 20, end)
+	var backup bytes.Buffer
+	if err := s.Backup(t.Context(), &backup); err != nil {
+		t.Fatal(err)
+	}
+	revokeLogouts(t, s, 30, end)
+	if err := s.Close(); err != nil {
+		t.Fatal(err)
+	}
+	s = openStore(t, c)
+	checkLogouts(t, s, 30)
+	until(t, "the count after a restart", func() bool { return s.Revocations.stats().Cutoffs == 30 })
+	if err := s.Restore(t.Context(), &backup); err != nil {
+		t.Fatal(err)
+	}
+	checkLogouts(t, s, 20)
+	until(t, "the count after a restore", func() bool { return s.Revocations.stats().Cutoffs == 20 })
+}
+
+func TestUnreadableRevocationIsUnavailable(t *testing.T) {
+	s := openStore(t, testConfig(t, t.TempDir()))
+	revokeLogouts(t, s, 1, time.Now().Add(time.Hour))
+	commit := func(cmd record.Command) {
+		t.Helper()
+		if _, err := s.commitRestoreCommand(t.Context(), cmd, s.actor.LeaderTerm()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	checkUnavailable := func(when string) {
+		t.Helper()
+		if cutoff, err := s.RevokedBefore(t.Context(), logoutKey(0)); unavailableReason(err) == "" {
+			t.Errorf("%s: the cutoff is %v (%v)", when, cutoff, err)
+		}
+	}
+	commit(record.Wipe{})
+	s.gate.Set(coherence.Restoring, "") // as it is between the commit of the wipe and its effects
+	checkUnavailable("after a restore emptied the store")
+	commit(record.RestoreChunk{Pairs: []record.KeyValue{{Key: record.CutoffKey(record.HashRevocationKey(logoutKey(0))), Value: []byte{1}}}})
+	commit(record.RestoreDone{Totals: s.fsm.Meta().Totals})
+	checkUnavailable("with a truncated record")
+}
+
+func TestRevocationLimitsApplyOnlyWithOlderMembers(t *testing.T) {
+	inCluster(t, 3, "", func(t *testing.T, c *cluster) {
+		for _, name := range []string{"a", "b", "c"} {
+			c.start(name)
+		}
+		c.formed(3)
+		name, leader := c.leader()
+		leader.index.Load().Changed(nil, memory.RevocationCounts{Sessions: legacyMaxRevokedSessions, Cutoffs: legacyMaxCutoffs})
+		for _, old := range []map[string]int{{c.others(name)[0]: placement.ProtocolUnlimitedRevocations - 1}, nil} {
+			c.mu.Lock()
+			c.old = old
+			c.mu.Unlock()
+			time.Sleep(time.Second)
+			end := time.Now().Add(time.Hour)
+			for _, err := range []error{
+				leader.RevokeBefore(t.Context(), logoutKey(1), end, end),
+				leader.Revoke(t.Context(), session.Logout, session.Revocation{ID: session.ID{1}, Until: end}),
+			} {
+				if old == nil && err != nil || old != nil && !strings.Contains(unavailableReason(err), "finish the rolling upgrade") {
+					t.Errorf("with members of protocols %v: %v", old, err)
+				}
+			}
+			if fill := leader.Revocations.stats().Fill; fill >= 1 != (old != nil) {
+				t.Errorf("with members of protocols %v, the fill level is %v", old, fill)
+			}
+		}
+	})
+}
