@@ -11,7 +11,7 @@ func ctsRules() importRules {
 			"cts/record":     {"cts/session", "cts/token", "internal/codec", "internal/users/identity", "internal/realm"},
 			"cts":            {"cluster/placement", "cts/session", "cts/token", "cts/record", "cts/internal/*", "internal/users/identity", "internal/users/password", "internal/realm", "internal/actorsystem", "internal/telemetry"},
 			"cts/internal/*": {"cluster/placement", "cluster/quorum", "cluster/clock", "cluster/incarnation", "internal/codec", "internal/actorsystem", "internal/telemetry", "cts/session", "cts/token", "cts/record", "cts/internal/*", "internal/users/identity", "internal/realm"},
-			"cts/ctstest":    {"cts"},
+			"cts/ctstest":    {"cts", "cts/session", "cts/record", "cts/internal/state"},
 		},
 		pure: []string{
 			"cts/internal/lease",
@@ -24,7 +24,7 @@ func ctsRules() importRules {
 		},
 		libraries: map[string][]string{
 			"github.com/asynkron/protoactor-go": {"cts"},
-			"github.com/hashicorp/raft":         {"cts", "cts/internal/*"},
+			"github.com/hashicorp/raft":         {"cts", "cts/ctstest", "cts/internal/*"},
 			"github.com/hashicorp/raft-wal":     {"cts", "cts/internal/*"},
 			"github.com/dgraph-io/badger/v4":    {"cts", "cts/internal/*"},
 		},
