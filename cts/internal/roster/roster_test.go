@@ -69,13 +69,14 @@ func TestIsFormed(t *testing.T) {
 		expect int
 		want   bool
 	}{
-		"all vote":                   {cluster("a+ b+ c+", "a b c"), 3, true},
-		"one is catching up":         {cluster("a+ b+ c-", "a b c").silent("c"), 3, false},
-		"one is missing":             {cluster("a+ b+", "a b"), 3, false},
-		"three of five":              {cluster("a+ b+ c+ d- e-", "a b c d e"), 5, false},
-		"the zones allow only three": {cluster("a+ b+ c+ d- e-", "a b c d e").zones("xyzxx"), 5, true},
-		"one clock is skewed":        {cluster("a+ b+ c-", "a b c").with(func(m *placement.Member) { m.ClockSkewed = true }, "c"), 3, true},
-		"a single copy":              {cluster("a+ b-", "a b").with(func(m *placement.Member) { m.ClockSkewed = true }, "b"), 2, false},
+		"all vote":                        {cluster("a+ b+ c+", "a b c"), 3, true},
+		"one is catching up":              {cluster("a+ b+ c-", "a b c").silent("c"), 3, false},
+		"one is missing":                  {cluster("a+ b+", "a b"), 3, false},
+		"a standby member does not count": {cluster("a+ b+ c-", "a b c").with(func(m *placement.Member) { m.Standby = true }, "c"), 3, false},
+		"three of five":                   {cluster("a+ b+ c+ d- e-", "a b c d e"), 5, false},
+		"the zones allow only three":      {cluster("a+ b+ c+ d- e-", "a b c d e").zones("xyzxx"), 5, true},
+		"one clock is skewed":             {cluster("a+ b+ c-", "a b c").with(func(m *placement.Member) { m.ClockSkewed = true }, "c"), 3, true},
+		"a single copy":                   {cluster("a+ b-", "a b").with(func(m *placement.Member) { m.ClockSkewed = true }, "b"), 2, false},
 	} {
 		if got := DefaultPolicy().IsFormed(c.s, c.expect); got != c.want {
 			t.Errorf("%s: formed is %v", name, got)

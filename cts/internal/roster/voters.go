@@ -136,5 +136,6 @@ func (p Policy) IsFormed(s State, expect int) bool {
 	if usual > 2 && usual%2 == 0 {
 		usual--
 	}
-	return voters >= usual || len(v.live) >= expect && voters >= max(2, len(v.chooseVoters(v.eligibleMembers())))
+	found := slices.DeleteFunc(v.Peers, func(m placement.Member) bool { return m.Standby })
+	return voters >= usual || len(found) >= expect && voters >= max(2, len(v.chooseVoters(v.eligibleMembers())))
 }
