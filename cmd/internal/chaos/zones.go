@@ -21,12 +21,18 @@ const (
 	// zoneDowntime is long enough for the other members to declare a zone dead and to replace its
 	// replicas.
 	zoneDowntime = 12 * time.Second
+	// formSubmitTime is how long the idle users of the load may take to submit a login form. A form
+	// that was loaded during an outage names replicas in only two zones, and cannot be rebalanced.
+	formSubmitTime = 15 * time.Second
 )
 
 // zoneTemplates returns the scenarios in which the leader's zone fails and returns.
 func (p Plan) zoneTemplates() []scenarioTemplate {
 	template := func(name, description string, fault Action, repair Step) scenarioTemplate {
 		repair.Hold = time.Second
+		if p.Duration >= 2*max(p.FaultInterval, zoneDowntime) { // There is a next round.
+			repair.Hold = formSubmitTime
+		}
 		s := Scenario{
 			Name: name, Members: p.Members, Zones: cmp.Or(p.Zones, minZones), RoundInterval: p.FaultInterval, MaxStall: faultMaxStall,
 			Steps: []Step{{Action: fault, Target: LeaderZone, Hold: zoneDowntime, MaxLoginGap: maxZoneLoginGap}, repair},

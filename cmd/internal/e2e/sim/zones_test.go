@@ -22,6 +22,9 @@ const (
 	zoneCount = 3
 	// maxZoneOutage is how long logins may pause when a zone fails.
 	maxZoneOutage = time.Second
+	// maxZoneStall is how long one login step may wait. A client may spend a second on a member of
+	// the silent zone before it tries another.
+	maxZoneStall = 1500 * time.Millisecond
 )
 
 // TestSimulatedZoneLoss runs 5, 6 or 9 members in three zones under load. The leader's zone crashes
@@ -41,6 +44,7 @@ func TestSimulatedZoneLoss(t *testing.T) {
 			}
 			seen = c.runUnderLoad(seed, func(context.Context) (story []string) {
 				story = append(story, fmt.Sprintf("%d members, %d replicas", len(c.members), replicas))
+				time.Sleep(2 * time.Second) // A first login rehashes the password, and such a write waits for read leases.
 				zone := 0
 				for round := range 2 {
 					c.waitUntilRebalanced()
@@ -59,13 +63,29 @@ func TestSimulatedZoneLoss(t *testing.T) {
 		seen.judge(t, seed)
 		for _, at := range failures {
 			outage := history.Summarize(seen.sessions, history.Login, at, at+noticeTime).Gap
-			stall := history.SummarizeStalls(history.StepWaits(seen.journeys), at, at+noticeTime).Max
+			stall := history.SummarizeStalls(history.StepWaits(withoutFormsLoadedBetween(seen.journeys, failures[0], at)), at, at+noticeTime).Max
 			t.Logf("zone lost at %v: no login for %v, longest wait for a step %v", at, outage, stall)
+			if stall > maxZoneStall {
+				t.Errorf("a login step waited %v, the limit is %v", stall, maxZoneStall)
+			}
 			if outage > maxZoneOutage {
 				t.Errorf("no login succeeded for %v, the limit is %v", outage, maxZoneOutage)
 			}
 		}
 	})
+}
+
+// withoutFormsLoadedBetween removes the first step of the logins whose form was loaded in a period.
+// A form from a zone outage names replicas in only two zones, and has no record that repair could
+// move, so it waits if one of those zones fails next.
+func withoutFormsLoadedBetween(steps []history.Step, from, to time.Duration) []history.Step {
+	loaded := map[int]bool{}
+	for _, s := range steps {
+		if s.Number == 0 && from < s.End && s.End < to {
+			loaded[s.Journey] = true
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(steps), func(s history.Step) bool { return s.Number == 1 && loaded[s.Journey] })
 }
 
 func zoneName(memberIndex int) string { return fmt.Sprint("zone-", memberIndex%zoneCount) }
