@@ -111,7 +111,7 @@ func TestLeadersDiskHangs(t *testing.T) {
 		c := newCluster(t, time.Millisecond, 3, "")
 		c.change = func(config *Config) {
 			name := config.Name
-			config.beforeLogFlush = func() {
+			config.BeforeLogFlush = func() {
 				if stuck.Load() == name {
 					<-mended
 				}

@@ -87,15 +87,15 @@ type Config struct {
 	// Boottime is the clock for read leases. It returns the time since the machine booted,
 	// including time spent suspended. If it is nil, CLOCK_BOOTTIME is used.
 	Boottime func() time.Duration
+	// BeforeLogFlush, if set, is called before entries are written to the raft log. Tests use it to
+	// simulate a slow or stalled disk.
+	BeforeLogFlush func()
 
 	// bootID returns the kernel's boot ID. Tests override it to simulate a reboot.
 	bootID func() (string, error)
 	// segmentSize is the size of a raft log segment file, or 0 for the default. Tests use small
 	// segments.
 	segmentSize int
-	// beforeLogFlush, if set, is called before entries are written to the raft log. Tests use it to
-	// simulate a stalled disk.
-	beforeLogFlush func()
 	// backgroundCheckKeys is the number of keys at or above which the startup integrity check and
 	// the first scan of the revocation list run in the background, or 0 for the default. Tests lower it.
 	backgroundCheckKeys uint64

@@ -34,7 +34,7 @@ func (a *Actor) Write(ctx context.Context, op record.Operation) (record.Operatio
 	if !isRetryable(op, err) {
 		return result, err
 	}
-	deadline := time.NewTimer(a.opts.Calls.Scale(leaderWaitTimeout))
+	deadline := time.NewTimer(a.opts.Calls.Timeout(leaderWaitTimeout))
 	defer deadline.Stop()
 	maybeApplied := record.IsUnknownOutcome(err) // true once any attempt may have been applied
 	for {
@@ -155,7 +155,7 @@ func (a *Actor) awaitLeaderReady(ctx context.Context) error {
 	if a.LeaderTerm() != 0 {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, a.opts.Calls.Scale(leaderWaitTimeout))
+	ctx, cancel := context.WithTimeout(ctx, a.opts.Calls.Timeout(leaderWaitTimeout))
 	defer cancel()
 	for {
 		changed := a.opts.Raft.LeaderChanged.Next()

@@ -47,7 +47,13 @@ type WorkStats struct {
 	// LeaseRemaining is the time until this member's read lease expires, or UnlimitedLease if it
 	// needs no lease.
 	LeaseRemaining time.Duration
-	DiskFree       uint64 // free disk space in bytes
+	// RoundTrip is the round trip to the leader or, on the leader, to the nearest quorum of voters.
+	// It is 0 if it is unknown.
+	RoundTrip time.Duration
+	// ReadIndex is true if this member is too slow for a read lease, and confirms its reads with the
+	// leader instead.
+	ReadIndex bool
+	DiskFree  uint64 // free disk space in bytes
 	// Flushes records the fsync latency of this member's raft log. Every write waits for an fsync
 	// on the leader and on enough other members to form a quorum.
 	Flushes     telemetry.Snapshot
@@ -61,6 +67,14 @@ type WorkStats struct {
 // needs no lease.
 const UnlimitedLease = time.Duration(math.MaxInt64)
 
+// Distance returns the values of WorkStats.RoundTrip and WorkStats.ReadIndex.
+func (s *Store) Distance() (roundTrip time.Duration, readIndex bool) {
+	if s.raft.IsLeader() {
+		return s.rpc.QuorumRoundTrip(), false
+	}
+	return s.rpc.RoundTrip(s.raft.RemoteLeader()), s.leases.UsesReadIndex()
+}
+
 // WorkStats returns the store's performance statistics since it was opened.
 func (s *Store) WorkStats() WorkStats {
 	stats := s.Sessions.stats()
@@ -68,6 +82,7 @@ func (s *Store) WorkStats() WorkStats {
 		Operations: s.opStats.Snapshot(), Sweeps: stats.Sweeps, FailedSweeps: stats.FailedSweeps, Swept: stats.Swept,
 		Term: site.TermInEpoch(s.raft.CurrentTerm()), LeaseRemaining: s.leases.Remaining(), DiskFree: s.files.SpaceMonitor.FreeBytes(), CacheMisses: stats.Misses,
 	}
+	w.RoundTrip, w.ReadIndex = s.Distance()
 	w.Flushes = s.files.Log.FlushLatency.Snapshot()
 	w.QueuedWrites, w.QueueLatency = s.actor.QueueStats()
 	w.Tables, w.TableBytes = s.fsm.TableStats()

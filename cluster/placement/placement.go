@@ -144,6 +144,10 @@ const ProtocolStandby = 9
 // other.
 const ProtocolClockComparison = 9
 
+// ProtocolReadIndex is the protocol version that added read indexes for slow members and extended
+// read leases for distant leaders.
+const ProtocolReadIndex = 9
+
 // AllSupport reports whether every member in the view supports the given protocol version.
 func (v View) AllSupport(protocol int) bool {
 	return !slices.ContainsFunc(v.members, func(m Member) bool { return m.Protocol < protocol })

@@ -13,7 +13,8 @@
 // Streams behave like TCP. Bytes arrive in order, one latency after they were written. A write
 // blocks only when the peer is a full buffer behind. Bytes that a partition (a cut) holds back
 // arrive one latency after it heals. A one-way partition holds back the bytes of that direction.
-// The other direction continues until its buffer is full, because acknowledgments are blocked.
+// The other direction continues until its buffer is full, because acknowledgments are blocked. A lost
+// segment (Network.LoseSegments) and everything behind it arrive one retransmission timeout late.
 //
 // Connecting takes one round trip, blocks while either direction is cut, and times out after 127 s.
 // It is refused if the port has no listener. A connection is established once it is in the

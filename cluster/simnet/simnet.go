@@ -43,11 +43,12 @@ type path struct {
 	seed    uint64 // seed of this path's random decisions
 	local   bool   // true for loopback traffic, which has no latency or faults
 
-	cut     bool
-	delay   time.Duration
-	loss    float64
-	streams uint64 // counter that numbers the path's streams and handshake packets
-	packets uint64
+	cut         bool
+	delay       time.Duration
+	loss        float64
+	segmentLoss float64
+	streams     uint64 // counter that numbers the path's streams and handshake packets
+	packets     uint64
 }
 
 // machine is a host name and IP address, which outlive a crash of the Host that uses them.
@@ -137,7 +138,7 @@ func (n *Network) Heal() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, p := range n.paths {
-		p.delay, p.loss = 0, 0
+		p.delay, p.loss, p.segmentLoss = 0, 0, 0
 	}
 	for _, p := range n.paths {
 		n.heal(p)
@@ -149,7 +150,7 @@ func (n *Network) HealBetween(a, b string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, p := range []*path{n.path(a, b), n.path(b, a)} {
-		p.delay, p.loss = 0, 0
+		p.delay, p.loss, p.segmentLoss = 0, 0, 0
 		n.heal(p)
 	}
 }
@@ -184,11 +185,19 @@ func (n *Network) Delay(a, b string, d time.Duration) {
 }
 
 // Loss drops packets between two hosts with probability p. Zero stops the loss. Streams are not
-// affected, so use Cut for them.
+// affected, so use LoseSegments or Cut for them.
 func (n *Network) Loss(a, b string, p float64) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.path(a, b).loss, n.path(b, a).loss = p, p
+}
+
+// LoseSegments makes streams between two hosts lose each segment with probability p, which must be
+// below 1. A lost segment stalls its stream until TCP would retransmit it. Zero stops the loss.
+func (n *Network) LoseSegments(a, b string, p float64) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.path(a, b).segmentLoss, n.path(b, a).segmentLoss = p, p
 }
 
 // Break resets all streams between two hosts, as a restarting firewall would.
@@ -251,6 +260,7 @@ const (
 	forStream uint64 = iota + 1
 	forPacket
 	forLoss
+	forSegmentLoss // must be last, because each retransmission uses the next value
 )
 
 // mix64 is the splitmix64 finalizer, which scrambles the bits of x.

@@ -60,13 +60,27 @@ func (n *Network) connect(from, to *Host, fromPort, toPort int) *stream {
 // segments.
 func (p *pipe) send(seg segment) {
 	p.sent++
-	seg.arrival = time.Now().Add(p.path.transitTime(forStream, p.number, p.sent))
+	seg.arrival = time.Now().Add(p.path.transitTime(forStream, p.number, p.sent) + p.retransmissionDelay())
 	if seg.arrival.Before(p.lastArrival) {
 		seg.arrival = p.lastArrival
 	}
 	p.lastArrival = seg.arrival
 	p.segments = append(p.segments, seg)
 	p.used += len(seg.data)
+}
+
+// minRetransmissionTimeout is the time that Linux adds to the round trip before it resends a
+// segment.
+const minRetransmissionTimeout = 200 * time.Millisecond
+
+// retransmissionDelay returns how long the latest segment is delayed by loss. The timeout doubles
+// with each lost attempt.
+func (p *pipe) retransmissionDelay() (delay time.Duration) {
+	timeout := minRetransmissionTimeout + 2*(p.path.network.opts.Latency+p.path.delay)
+	for attempt := forSegmentLoss; !p.path.local && p.path.random(attempt, p.number, p.sent) < p.path.segmentLoss; attempt++ {
+		delay, timeout = delay+timeout, 2*timeout
+	}
+	return delay
 }
 
 // end queues an end marker (io.EOF or errReset) behind all data that has been sent.

@@ -19,6 +19,9 @@ const (
 	kindSiteRequest       = 20
 	kindTakeOverRequest   = 21
 
+	kindTermRequestWithExtension = 30 // a TermRequest that asks for an extended lease
+	kindLeaseRequestWithDelays   = 31 // a LeaseRequest that reports measurements and accepts a read index
+
 	kindResult                 = 65
 	kindTermResponse           = 66
 	kindLeaseResponse          = 67
@@ -32,6 +35,8 @@ const (
 	kindLeaderLostResponse     = 76
 	kindDepartureResponse      = 80
 	kindSiteResponse           = 90
+
+	kindReadIndexResponse = 85 // a LeaseResponse that grants only a read index
 )
 
 // Maximum lengths of the lists in one message. Decoding enforces them, so senders must not exceed
@@ -78,6 +83,10 @@ func zeroMessage(kind byte) Message {
 		kindStatusResponse:         StatusResponse{},
 		kindLastAccessResponse:     LastAccessResponse{},
 		kindLeaderLostResponse:     LeaderLostResponse{},
+
+		kindTermRequestWithExtension: TermRequest{},
+		kindLeaseRequestWithDelays:   LeaseRequest{},
+		kindReadIndexResponse:        LeaseResponse{},
 	}
 	switch {
 	case kind == kindFailure:

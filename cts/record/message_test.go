@@ -181,6 +181,21 @@ func requests() []struct {
 			"01080000000000000007000000003b9aca0000000000000f42400141",
 		},
 		{
+			"term with extension",
+			record.TermRequest{Term: 7, LeaseDuration: time.Second, LeaderLeaseDuration: time.Millisecond, Extend: true},
+			"011e0000000000000007000000003b9aca0000000000000f424000",
+		},
+		{
+			"renew with delays",
+			record.LeaseRequest{From: "A", Applied: 5, LeaseDuration: time.Second, AcceptsReadIndex: true, LeaderRoundTrip: 1, QuorumRoundTrip: 2, Flush: 3},
+			"011f0000000000000005000000003b9aca000141000000000000000100000000000000020000000000000003",
+		},
+		{
+			"read index",
+			record.LeaseResponse{Term: 7, RequiredIndex: 9, ReadIndexOnly: true},
+			"015500000000000000070000000000000009",
+		},
+		{
 			"lost",
 			record.LeaderLostRequest{Leader: "A", Term: 7},
 			"010900000000000000070141",

@@ -38,11 +38,20 @@ type TermRequest struct {
 	// duration of that leader's own read lease.
 	From                string
 	LeaderLeaseDuration time.Duration
+	// Extend is true if the leader extends its own read lease to LeaseDuration. It requires
+	// protocol 9.
+	Extend bool
 }
 
-func (TermRequest) kind() byte { return kindTermRequest }
+func (req TermRequest) kind() byte {
+	if req.Extend {
+		return kindTermRequestWithExtension
+	}
+	return kindTermRequest
+}
 
 func (req TermRequest) serialize(c *recordCodec) Message {
+	req.Extend = c.Version == kindTermRequestWithExtension
 	c.SerializeUint64(&req.Term)
 	c.serializeDuration(&req.LeaseDuration)
 	c.serializeDuration(&req.LeaderLeaseDuration)
@@ -57,14 +66,29 @@ type LeaseRequest struct {
 	From          string
 	Applied       uint64
 	LeaseDuration time.Duration
+	// AcceptsReadIndex is true if the sender accepts a read index instead of a lease. It requires
+	// protocol 9. Only then does the request carry the sender's measurements: its round trips to the
+	// leader and to the nearest quorum, and the duration of its disk flushes.
+	AcceptsReadIndex                        bool
+	LeaderRoundTrip, QuorumRoundTrip, Flush time.Duration
 }
 
-func (LeaseRequest) kind() byte { return kindLeaseRequest }
+func (req LeaseRequest) kind() byte {
+	if req.AcceptsReadIndex {
+		return kindLeaseRequestWithDelays
+	}
+	return kindLeaseRequest
+}
 
 func (req LeaseRequest) serialize(c *recordCodec) Message {
 	c.SerializeUint64(&req.Applied)
 	c.serializeDuration(&req.LeaseDuration)
 	c.Serialize(&req.From)
+	if req.AcceptsReadIndex = c.Version == kindLeaseRequestWithDelays; req.AcceptsReadIndex {
+		c.serializeDuration(&req.LeaderRoundTrip)
+		c.serializeDuration(&req.QuorumRoundTrip)
+		c.serializeDuration(&req.Flush)
+	}
 	return req
 }
 

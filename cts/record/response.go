@@ -145,11 +145,20 @@ func (resp TermResponse) serialize(c *recordCodec) Message {
 // RequiredIndex.
 type LeaseResponse struct {
 	Term, RequiredIndex uint64
+	// ReadIndexOnly is true if the lease has length zero, so that it covers only the reads that
+	// started before the request.
+	ReadIndexOnly bool
 }
 
-func (LeaseResponse) kind() byte { return kindLeaseResponse }
+func (resp LeaseResponse) kind() byte {
+	if resp.ReadIndexOnly {
+		return kindReadIndexResponse
+	}
+	return kindLeaseResponse
+}
 
 func (resp LeaseResponse) serialize(c *recordCodec) Message {
+	resp.ReadIndexOnly = c.Version == kindReadIndexResponse
 	c.SerializeUint64(&resp.Term, &resp.RequiredIndex)
 	return resp
 }

@@ -327,6 +327,19 @@ tests:
         exp_samples:
           - {labels: '{alertname="SojournDiskSlow",instance="b"}', value: 1}
           - {labels: '{alertname="SojournMemberSlow",instance="c"}', value: 1}
+  - name: one member has no read lease for a long time
+    interval: 1m
+    input_series:
+      - {series: 'sojourn_lease_withheld{job="sojourn",instance="a"}', values: '0x20 1x5 0x35'}
+      - {series: 'sojourn_lease_withheld{job="sojourn",instance="b"}', values: '0x20 1x40'}
+    promql_expr_test:
+      - expr: group by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 25m
+        exp_samples: []
+      - expr: group by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 50m
+        exp_samples:
+          - {labels: '{alertname="SojournLeaseWithheld",instance="b"}', value: 1}
   - name: a rolling upgrade stays unfinished for a day
     interval: 1m
     input_series:

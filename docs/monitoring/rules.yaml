@@ -60,6 +60,12 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "The standby site is {{ $value | humanizeDuration }} behind the primary site"}
 
+      - alert: SojournLeaseWithheld
+        expr: sojourn_lease_withheld == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} is too slow or too distant for a read lease, so each of its reads waits for the leader"}
+
       - alert: SojournReleasesDiffer
         expr: count by (job) (count by (job, version) (sojourn_build_info)) > 1
         for: 1d

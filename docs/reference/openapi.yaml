@@ -3653,6 +3653,8 @@ components:
         version: {type: string, description: Release.}
         median: {type: number, description: Median login latency in seconds.}
         flush: {type: number, description: Median disk flush time in seconds.}
+        roundTrip: {type: number, description: 'Round trip to the leader in seconds. For the leader, round trip to the nearest quorum.'}
+        readIndex: {type: boolean, description: Whether the member is too slow for a read lease and confirms its reads with the leader.}
         mail: {type: boolean, description: Whether the member can send email.}
     Promotion:
       type: object

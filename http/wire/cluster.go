@@ -60,6 +60,12 @@ type ClusterMember struct {
 	// Flush is the median duration of a disk flush (fsync) over the last few minutes, in seconds.
 	// It is nil if there were no flushes or the value is unknown.
 	Flush *float64 `json:"flush,omitempty"`
+	// RoundTrip is the member's network round trip to the leader or, for the leader, to the nearest
+	// quorum of voters, in seconds. It is nil if it is unknown.
+	RoundTrip *float64 `json:"roundTrip,omitempty"`
+	// ReadIndex is true if the member is too slow for a read lease, and confirms each batch of reads
+	// with the leader instead.
+	ReadIndex bool `json:"readIndex,omitempty"`
 	// Mail reports whether the member's journeys can send email. It is set only for the member that
 	// served this request.
 	Mail *bool `json:"mail,omitempty"`

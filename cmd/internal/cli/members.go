@@ -39,12 +39,14 @@ any member, not only the leader. A dash marks an unknown value.
   MEDIAN    median login time in the last minutes: password check plus session write
   FLUSH     median time of a disk flush
   ZONE      availability zone; the column appears only if a member has a zone
+  RTT       network round trip to the leader; for the leader, to the nearest quorum
 
 The command also reports on standard error how many more failures the cluster tolerates.
 
 A slow processor, a slow network and queued logins all raise the median login time (column
 MEDIAN). The median excludes logins that verify an imported password hash. A slow disk on
-the leader slows down logins on all members.
+the leader slows down logins on all members. A member that is much slower or more distant
+than the quorum gets no lease, and each of its reads takes one round trip to the leader.
 
 During a rolling restart, restart the next member only when the previous member is alive and
 the column REPAIRS shows 0 for all members. With --wait, the command waits until the next
@@ -102,6 +104,8 @@ type memberRow struct {
 	Median      *float64   `json:"median"` // median login time in seconds; Flush is the median disk flush time
 	Flush       *float64   `json:"flush"`
 	Zone        string     `json:"zone,omitempty"`
+	RoundTrip   *float64   `json:"roundTrip,omitempty"` // in seconds
+	ReadIndex   bool       `json:"readIndex,omitempty"`
 
 	release string
 }
@@ -113,7 +117,7 @@ func printMembers(env Env, asJSON bool, members []wire.ClusterMember) error {
 	for i, m := range members {
 		rows[i] = memberRow{
 			m.ID, m.Process, m.Name, m.Address, m.HTTP, raftRole(m), m.Self, m.State, m.Disk,
-			m.Lease, m.Lag, m.Waiting, m.Outstanding, m.LastSeen, m.Sees, m.Protocol, m.Version, m.Median, m.Flush, m.Zone, m.Release(),
+			m.Lease, m.Lag, m.Waiting, m.Outstanding, m.LastSeen, m.Sees, m.Protocol, m.Version, m.Median, m.Flush, m.Zone, m.RoundTrip, m.ReadIndex, m.Release(),
 		}
 	}
 	for _, f := range doctor.CheckCluster(members) {
@@ -125,6 +129,10 @@ func printMembers(env Env, asJSON bool, members []wire.ClusterMember) error {
 	hasZones := slices.ContainsFunc(members, func(m wire.ClusterMember) bool { return m.Zone != "" })
 	if hasZones {
 		header = append(header, "ZONE")
+	}
+	hasRoundTrips := slices.ContainsFunc(members, func(m wire.ClusterMember) bool { return m.RoundTrip != nil })
+	if hasRoundTrips {
+		header = append(header, "RTT")
 	}
 	return command.WriteList(env, asJSON, rows, header, func(m memberRow) []string {
 		lease, lag, waiting, repairs, median, flush := "", "", "", "", "", ""
@@ -146,6 +154,9 @@ func printMembers(env Env, asJSON bool, members []wire.ClusterMember) error {
 		if hasZones {
 			cells = append(cells, cmp.Or(m.Zone, "-"))
 		}
+		if hasRoundTrips {
+			cells = append(cells, formatRoundTrip(m.RoundTrip))
+		}
 		return cells
 	})
 }
@@ -161,6 +172,14 @@ func printTolerance(env Env, asJSON bool, members []wire.ClusterMember) {
 			fmt.Fprintln(env.Stderr, f.Message)
 		}
 	}
+}
+
+// formatRoundTrip formats a number of seconds in milliseconds, or nil as "-".
+func formatRoundTrip(seconds *float64) string {
+	if seconds == nil {
+		return "-"
+	}
+	return strconv.FormatFloat(*seconds*1000, 'f', 1, 64) + "ms"
 }
 
 // dashIfEmpty replaces each empty table cell with "-" and returns the cells.

@@ -56,6 +56,7 @@ func (d *Daemon) storeConfig(storeKey []byte, events *storeEventDispatcher) cts.
 		Boottime:        c.Boottime,
 		Now:             d.clock.Now,
 		CheckClock:      d.clock.Err,
+		BeforeLogFlush:  c.BeforeLogFlush,
 		OnDocument:      events.onDocumentChange,
 		OnSession:       events.onSessionEvent,
 	}

@@ -61,6 +61,8 @@ type Config struct {
 	Boottime func() time.Duration
 	// WallClock lets tests give a member a wrong clock. If it is nil, time.Now is used.
 	WallClock func() time.Time
+	// BeforeLogFlush, if set, is called before each write to the raft log, to simulate a slow disk.
+	BeforeLogFlush func()
 	// Hashing holds the parameters for hashing new passwords. The zero value selects
 	// password.DefaultParams.
 	Hashing password.Params
@@ -344,6 +346,9 @@ func (d *Daemon) ClusterAddr() string { return d.links.Address() }
 // RevokedSessionCount returns the number of client-side sessions that this member knows to be
 // revoked before their expiry.
 func (d *Daemon) RevokedSessionCount() int { return d.store.Metrics().Revocations.Sessions }
+
+// RaftTerm returns this member's current raft term, which increases with each election.
+func (d *Daemon) RaftTerm() uint64 { return d.store.WorkStats().Term }
 
 // PasswordMetrics returns the counters of password checks against the embedded store on this
 // member.

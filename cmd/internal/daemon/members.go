@@ -54,6 +54,7 @@ func (m memberAdmin) Members(ctx context.Context) ([]wire.ClusterMember, error) 
 			ID: s.ID, Process: string(p.ID), Name: s.Name, Address: s.Address, HTTP: p.HTTP,
 			Voter: s.Voter, Leader: s.Leader, Self: s.Self, Protocol: p.Protocol, Sees: []string{},
 			Version: statuses[p.ID].Version, Median: statuses[p.ID].Median, Flush: statuses[p.ID].Flush,
+			RoundTrip: statuses[p.ID].RoundTrip, ReadIndex: statuses[p.ID].ReadIndex,
 		}
 		if s, ok := journeys[p.ID]; alive && ok {
 			member.Waiting, member.Outstanding = &s.Waiting, &s.PendingRepairs

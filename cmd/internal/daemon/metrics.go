@@ -78,6 +78,9 @@ func (d *Daemon) readLatencies() metrics.Latencies {
 func (d *Daemon) localStatus() logins.MemberStatus {
 	m := logins.MemberStatus{ID: d.links.ID(), Version: d.config.Build.Version}
 	m.Median, m.Flush = d.monitoring.latency.Medians()
+	if roundTrip, readIndex := d.store.Distance(); roundTrip > 0 {
+		m.RoundTrip, m.ReadIndex = new(roundTrip.Seconds()), readIndex
+	}
 	return m
 }
 

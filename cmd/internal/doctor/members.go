@@ -33,7 +33,7 @@ func CheckMembers(members []wire.ClusterMember) []Finding {
 		}
 		findings = append(findings, finding)
 	}
-	return findings
+	return append(findings, describeRoundTrip(members)...)
 }
 
 // CheckCluster checks for a lost quorum, duplicate member names and slow members. It returns no
@@ -68,7 +68,7 @@ func CheckCluster(members []wire.ClusterMember) []Finding {
 				withRemedy(Warning, "give each member a unique name with --name"))
 		}
 	}
-	return append(findings, checkSlowMembers(members)...)
+	return slices.Concat(findings, checkSlowMembers(members), checkDistance(members))
 }
 
 // CheckVersions warns if the live members run different versions of Sojourn. A member that reports

@@ -15,6 +15,7 @@ func ctsRules() importRules {
 		},
 		pure: []string{
 			"cts/internal/lease",
+			"cts/internal/latency",
 			"cts/internal/roster",
 			"cts/internal/site",
 			"cts/session",

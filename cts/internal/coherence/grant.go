@@ -7,6 +7,8 @@ import (
 	"sync"
 	"time"
 
+	"sojourn/cluster/placement"
+	"sojourn/cts/internal/latency"
 	"sojourn/cts/internal/lease"
 	"sojourn/cts/internal/replication"
 	"sojourn/cts/record"
@@ -14,7 +16,8 @@ import (
 
 // confirmLoop asks the voters to confirm this member's term while it is the leader. While the
 // leader serves reads, it queries all voters frequently. Otherwise it queries each voter together
-// with a raft heartbeat, which wakes both members anyway.
+// with a raft heartbeat, which wakes both members anyway. A distant leader also queries all voters
+// at the idle interval, because much of a confirmation's validity is over when it arrives.
 func (l *Leases) confirmLoop() {
 	var wg sync.WaitGroup
 	defer wg.Wait()
@@ -24,14 +27,16 @@ func (l *Leases) confirmLoop() {
 		term := l.granter.Term()
 		l.mu.Unlock()
 		servingReads := term != 0 && l.used.Swap(false)
-		if servingReads || voter == "" {
-			voter, nextRound = "", nil
-		}
-		if servingReads {
-			nextRound = time.After(l.timing.ConfirmInterval())
+		switch {
+		case servingReads:
+			voter, nextRound = "", time.After(l.timing.ConfirmInterval())
+		case term != 0 && l.isDistant() && (voter == "" || nextRound == nil):
+			voter, nextRound = "", time.After(l.timing.IdleConfirmInterval())
+		case voter == "":
+			nextRound = nil
 		}
 		if term != 0 {
-			l.queryTerms(&wg, term, voter)
+			l.queryTerms(&wg, voter)
 		}
 		select {
 		case <-l.o.RPC.Ctx.Done():
@@ -60,43 +65,62 @@ func (l *Leases) OnHeartbeat(voter string) {
 	}
 }
 
+// UnconfirmedFor returns for how long no quorum has confirmed this leader's term. It returns 0 if
+// this member is not the leader or needs no confirmation.
+func (l *Leases) UnconfirmedFor() time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.granter.Term() == 0 || l.o.Raft.IsSoleVoter() {
+		l.leadingSince = l.o.Clock()
+	}
+	return l.o.Clock() - max(l.granter.ConfirmedAt(), l.leadingSince)
+}
+
+// isDistant reports whether this member is too far from a quorum for a short leader lease.
+func (l *Leases) isDistant() bool { return l.timing.NeedsExtension(l.o.RPC.QuorumRoundTrip()) }
+
 // queryTerms sends a term query to voter and to this member itself, or to all voters if voter is
 // empty. Remote queries run in goroutines that wg tracks.
-func (l *Leases) queryTerms(wg *sync.WaitGroup, term uint64, voter string) {
+func (l *Leases) queryTerms(wg *sync.WaitGroup, voter string) {
 	self := l.o.RPC.Self
-	query := record.TermRequest{Term: term, LeaseDuration: l.timing.Lease, LeaderLeaseDuration: l.timing.LeaderLease, From: self}
+	extend := l.isDistant() && l.o.RPC.AllSupport(placement.ProtocolReadIndex)
 	applied, _ := l.o.Raft.AppliedConfiguration()
 	for _, id := range replication.Voters(applied) {
 		if voter != "" && id != voter && id != self {
 			continue
 		}
-		sentAt := l.o.Clock()
-		if id == self {
-			if resp, ok := l.respondAsVoter(query); ok {
-				l.recordTermResponse(id, sentAt, resp)
-			}
-			continue
-		}
 		l.mu.Lock()
+		sentAt := l.o.Clock()
+		query := l.granter.BeginQuery(sentAt, extend)
 		l.queriedAt[id] = sentAt
 		l.mu.Unlock()
+		req := record.TermRequest{Term: query.Term, LeaseDuration: l.timing.Lease, LeaderLeaseDuration: l.timing.LeaderLease, From: query.Leader, Extend: query.Extension > 0}
+		if id == self {
+			resp, ok := l.respondAsVoter(req)
+			l.finishTermQuery(id, sentAt, query, resp, ok)
+			continue
+		}
 		wg.Go(func() {
-			msg, err := l.o.RPC.Request(l.o.RPC.Ctx, id, query, l.timing.MaxConfirmationAge())
-			if resp, ok := msg.(record.TermResponse); err == nil && ok {
-				l.recordTermResponse(id, sentAt, lease.TermResponse(resp))
-			}
+			msg, _ := l.o.RPC.Request(l.o.RPC.Ctx, id, req, l.timing.MaxConfirmationAge()) // msg is nil after a failure, and the next query retries
+			resp, ok := msg.(record.TermResponse)
+			l.finishTermQuery(id, sentAt, query, lease.TermResponse(resp), ok)
 		})
 	}
 }
 
-// recordTermResponse records a voter's response to a term query, and renews the leader's own read
-// lease if a quorum has now confirmed the term more recently.
-func (l *Leases) recordTermResponse(voter string, sentAt time.Duration, resp lease.TermResponse) {
+// finishTermQuery records the end of a term query, and the voter's response if it responded. It
+// renews the leader's own read lease if a quorum has now confirmed the term more recently.
+func (l *Leases) finishTermQuery(voter string, sentAt time.Duration, query lease.TermQuery, resp lease.TermResponse, responded bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	l.granter.EndQuery(query)
+	if !responded {
+		return
+	}
 	before := l.granter.ConfirmedAt()
 	l.syncConfiguration()
 	l.granter.RecordTermResponse(voter, sentAt, l.o.Clock(), resp)
+	l.granter.RecordExtension(voter, sentAt, query, resp)
 	if l.granter.ConfirmedAt() > before {
 		l.renewLeaderLease()
 	}
@@ -115,6 +139,7 @@ func (l *Leases) renewLeaderLease() {
 	}
 	l.progress[l.o.RPC.Self] = progressReport{applied: applied, at: l.o.Clock()}
 	l.holder.AddLeaderGrant(since, grant)
+	l.holder.AddExtendedGrant(l.granter.ExtendedAt(), grant)
 	l.publishExpiry()
 }
 
@@ -163,7 +188,11 @@ func (l *Leases) respondAsVoter(query record.TermRequest) (lease.TermResponse, b
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	term, config := l.o.Raft.CurrentTerm(), l.o.State.Meta().ConfigIndex
-	return l.voter.Respond(l.o.Clock(), term, config, lease.TermQuery{Term: query.Term, Leader: query.From})
+	q := lease.TermQuery{Term: query.Term, Leader: query.From}
+	if query.Extend {
+		q.Extension = query.LeaseDuration
+	}
+	return l.voter.Respond(l.o.Clock(), term, config, q)
 }
 
 // handleRenew handles a follower's request for a read lease, and records the follower's replication
@@ -177,14 +206,21 @@ func (l *Leases) handleRenew(req record.LeaseRequest, incarnation string) (recor
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.syncConfiguration()
-	g, err := l.granter.Grant(req.From, incarnation, l.o.Clock(), applied)
+	report := progressReport{applied: req.Applied, at: l.o.Clock(), delays: latency.Delays{Leader: req.LeaderRoundTrip, Quorum: req.QuorumRoundTrip, Flush: req.Flush}}
+	report.tooSlow = req.AcceptsReadIndex && l.granter.Term() != 0 && l.isTooSlowForLease(req.From, report.delays)
+	indexOnly := report.tooSlow || req.AcceptsReadIndex && l.granter.IsFrozen(req.From, report.at)
+	grant := l.granter.Grant
+	if indexOnly {
+		grant = l.granter.GrantIndex
+	}
+	g, err := grant(req.From, incarnation, l.o.Clock(), applied)
 	if !errors.Is(err, lease.ErrNotMember) {
-		l.progress[req.From] = progressReport{applied: req.Applied, at: l.o.Clock()}
+		l.progress[req.From] = report
 	}
 	if err != nil {
 		return nil, record.Unavailable("%v", err)
 	}
-	return record.LeaseResponse{Term: g.Term, RequiredIndex: g.MinIndex}, nil
+	return record.LeaseResponse{Term: g.Term, RequiredIndex: g.MinIndex, ReadIndexOnly: indexOnly}, nil
 }
 
 // handleRelease records that a member's process has given up its read lease. The release is valid

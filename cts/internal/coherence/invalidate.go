@@ -80,7 +80,7 @@ func (l *Leases) awaitTermConfirmed(ctx context.Context) {
 			return
 		}
 		if timeout == nil {
-			timeout = time.After(l.timing.LeaderLease)
+			timeout = time.After(l.o.RPC.Timeout(LeaderLeaseDuration))
 		}
 		select {
 		case <-changed:
@@ -148,7 +148,10 @@ func (v *invalidator) deliver(l *Leases, member string) {
 			return
 		}
 		remaining := batch[0].holder.Until - l.o.Clock()
-		resp, err := l.o.RPC.Request(l.o.RPC.Ctx, member, barrier, max(invalidationRetryDelay, remaining))
+		timeout := max(invalidationRetryDelay, remaining)
+		ctx, cancel := context.WithTimeout(l.o.RPC.Ctx, timeout) // no allowance for distance, because the wait ends with the lease
+		resp, err := l.o.RPC.Request(ctx, member, barrier, timeout)
+		cancel()
 		if _, acknowledged := resp.(record.Ack); err == nil && acknowledged {
 			v.completeBatch(member, batch)
 			continue

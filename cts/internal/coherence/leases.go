@@ -6,6 +6,7 @@ package coherence
 
 import (
 	"context"
+	"iter"
 	"log/slog"
 	"math"
 	"slices"
@@ -16,6 +17,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"sojourn/cluster/placement"
+	"sojourn/cts/internal/latency"
 	"sojourn/cts/internal/lease"
 	"sojourn/cts/internal/replication"
 	"sojourn/cts/internal/state"
@@ -66,6 +68,11 @@ type Leases struct {
 	// used records that a read has checked the lease since the last round of term queries (leader)
 	// or the last renewal check (follower). Idle members renew their leases less often.
 	used atomic.Bool
+	// usesReadIndex is true if the leader's last grant was a read index, and renewalFailed is true
+	// if the last request got no grant.
+	usesReadIndex, renewalFailed atomic.Bool
+	// requestedAt is the Options.Clock reading at which this member last sent a lease request.
+	requestedAt atomic.Int64
 	// changed is notified when the lease is extended or a grant arrives.
 	changed *replication.Notifier
 	// renewNow wakes renewLoop to request a read lease immediately.
@@ -84,7 +91,8 @@ type Leases struct {
 	granter       *lease.Granter
 	voter         *lease.Voter
 	soleVoter     bool
-	noLeaseReason string // why the last lease renewal failed, for error messages
+	leadingSince  time.Duration // since when this member has led a cluster with several voters
+	noLeaseReason string        // why the last lease renewal failed, for error messages
 	// lastGrantStart is the start time of the newest lease that this member was granted, and
 	// lastGrantIndex is the log index that this lease requires.
 	lastGrantStart time.Duration
@@ -100,6 +108,8 @@ type Leases struct {
 type progressReport struct {
 	applied uint64
 	at      time.Duration
+	delays  latency.Delays
+	tooSlow bool // true if the member was too slow for a read lease
 }
 
 // New returns Leases for a member that holds no read lease yet. Call Init before any other method.
@@ -178,6 +188,9 @@ func (l *Leases) BecomeLeader(term uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.holder.BecomeLeader()
+	l.usesReadIndex.Store(false)
+	l.leadingSince = l.o.Clock()
+	l.noLeaseReason = "it is the leader, but a quorum of voters has not confirmed its term in time"
 	l.granter.BecomeLeader(term, l.o.Clock())
 	l.publishExpiry()
 }
@@ -214,6 +227,19 @@ func (l *Leases) EndUnlimitedLease() {
 	l.publishExpiry()
 }
 
+// PrepareConfigurationChange replaces the leader's own read lease with one that rests on the
+// current voters. Call it before each change of the raft configuration (see package lease).
+func (l *Leases) PrepareConfigurationChange() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.syncConfiguration()
+	if l.granter.Term() != 0 {
+		l.holder.BecomeLeader()
+		l.renewLeaderLease()
+		l.publishExpiry()
+	}
+}
+
 // Evict stops granting read leases to a member, and returns the time by which its last lease has
 // expired.
 func (l *Leases) Evict(store string) time.Duration {
@@ -238,13 +264,23 @@ const progressMaxAgeRenewals = 5
 func (l *Leases) Progress() map[string]uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	applied, now := map[string]uint64{}, l.o.Clock()
-	for store, report := range l.progress {
-		if now-report.at < progressMaxAgeRenewals*l.timing.RenewInterval() {
-			applied[store] = report.applied
-		}
+	applied := map[string]uint64{}
+	for store, report := range l.recentProgress() {
+		applied[store] = report.applied
 	}
 	return applied
+}
+
+// recentProgress yields the progress reports that are not too old. The caller must hold l.mu.
+func (l *Leases) recentProgress() iter.Seq2[string, progressReport] {
+	return func(yield func(string, progressReport) bool) {
+		now := l.o.Clock()
+		for store, report := range l.progress {
+			if now-report.at < progressMaxAgeRenewals*l.timing.RenewInterval()+l.o.RPC.Allowance(store) && !yield(store, report) {
+				return
+			}
+		}
+	}
 }
 
 // TombstoneCount returns the number of session deletions that are committed but not yet applied on

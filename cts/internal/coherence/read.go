@@ -6,6 +6,7 @@ import (
 	"errors"
 	"time"
 
+	"sojourn/cts/internal/latency"
 	"sojourn/cts/internal/replication"
 	"sojourn/cts/internal/state"
 	"sojourn/cts/record"
@@ -20,8 +21,9 @@ const (
 	LeaseGracePeriod = 200 * time.Millisecond
 )
 
-// AwaitLease returns nil once this member may serve a read that starts now. It waits up to
-// leaseWaitTimeout for a read lease and a confirmed wall clock, and otherwise returns a
+// AwaitLease returns nil once this member may serve a read that starts now. That takes a lease that
+// ends after now, even if it has expired by the time it is usable. AwaitLease waits up to
+// leaseWaitTimeout for one and for a confirmed wall clock, and otherwise returns a
 // *unavailable.Error.
 func (l *Leases) AwaitLease(ctx context.Context) error {
 	if err := l.o.Gate.Err(); err != nil {
@@ -30,17 +32,20 @@ func (l *Leases) AwaitLease(ctx context.Context) error {
 	if l.CanRead() && l.o.Gate.ClockErr() == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, l.o.RPC.Scale(leaseWaitTimeout))
+	start := int64(l.o.Clock())
+	ctx, cancel := context.WithTimeout(ctx, l.readTimeout())
 	defer cancel()
 	for {
 		changed, gateChanged := l.changed.Next(), l.o.Gate.Next()
 		if err := cmp.Or(l.o.Gate.Err(), l.o.Gate.ClockSkew()); err != nil {
 			return err
 		}
-		if l.CanRead() && l.o.Gate.ClockErr() == nil {
+		if start < l.until.Load() && l.o.Gate.ClockErr() == nil {
 			return nil
 		}
-		l.triggerRenewal()
+		if !l.UsesReadIndex() || l.requestedAt.Load() <= start || l.renewalFailed.Load() { // one read index request covers all earlier reads
+			l.triggerRenewal()
+		}
 		select {
 		case <-changed:
 		case <-gateChanged:
@@ -50,23 +55,47 @@ func (l *Leases) AwaitLease(ctx context.Context) error {
 	}
 }
 
-// CanReadSoon reports whether the store is available and its read lease is valid or expired less
-// than LeaseGracePeriod ago. It does not block, and triggers a renewal if the lease has expired.
+// readTimeout returns how long a read waits for a lease. A slow disk lengthens it, because a lease
+// is usable only after up to two pending flushes.
+func (l *Leases) readTimeout() time.Duration {
+	return l.o.RPC.Timeout(leaseWaitTimeout) + latency.Allowance(l.o.Raft.Delays().Flush, 2)
+}
+
+// CanReadSoon reports whether the store is available, the wall clock is confirmed and
+// HasRecentLease is true.
 func (l *Leases) CanReadSoon() bool {
-	if l.o.Gate.Err() != nil || l.o.Gate.ClockErr() != nil {
-		return false
-	}
+	return l.o.Gate.Err() == nil && l.o.Gate.ClockErr() == nil && l.HasRecentLease()
+}
+
+// HasRecentLease reports whether a read that starts now can be expected to succeed, because the
+// read lease is valid or has only just expired. A member that uses read indexes never has a valid
+// lease, so it must have applied a recent read index. HasRecentLease does not block, and triggers a
+// renewal of an expired lease.
+func (l *Leases) HasRecentLease() bool {
 	if l.CanRead() {
 		return true
 	}
+	if l.UsesReadIndex() {
+		return l.expiredWithin(l.readTimeout() * 2 / 3)
+	}
 	l.triggerRenewal()
-	return int64(l.o.Clock()-l.o.RPC.Scale(LeaseGracePeriod)) < l.until.Load()
+	return l.expiredWithin(l.o.RPC.Timeout(LeaseGracePeriod))
 }
+
+// expiredWithin reports whether the read lease is valid or expired less than d ago.
+func (l *Leases) expiredWithin(d time.Duration) bool { return int64(l.o.Clock()-d) < l.until.Load() }
 
 // IsRenewalOverdue reports whether the read lease has not been renewed on time, which suggests that
 // this member is partitioned from the leader or from its followers.
 func (l *Leases) IsRenewalOverdue() bool {
-	return !l.CanRead() || !l.o.Raft.IsLeader() && l.Remaining() < l.timing.Lease/2
+	valid, distance := l.CanRead(), l.o.RPC.Timeout(0)
+	switch {
+	case l.UsesReadIndex():
+		return !l.expiredWithin(l.timing.Lease/2 + distance + latency.Allowance(l.o.Raft.Delays().Flush, 2))
+	case l.o.Raft.IsLeader():
+		return !valid && !l.expiredWithin(distance)
+	}
+	return !l.expiredWithin(distance - l.timing.Lease/2)
 }
 
 // triggerRenewal starts a renewal of the read lease at once, without waiting for the result.
@@ -83,7 +112,7 @@ func (l *Leases) NoLeaseError() error {
 	if err := l.o.Gate.ClockSkew(); err != nil {
 		return err
 	}
-	if err := l.o.Gate.ClockErr(); err != nil && l.CanRead() {
+	if err := l.o.Gate.ClockErr(); err != nil && l.HasRecentLease() {
 		return err
 	}
 	if msg := l.o.Raft.DescribeQuorumLoss(); msg != "" {

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"sojourn/cluster/placement"
 	"sojourn/cts/internal/lease"
 	"sojourn/cts/internal/replication"
 	"sojourn/cts/record"
@@ -25,7 +26,7 @@ func (l *Leases) renewLoop() {
 			l.o.Log.Warn("clock jump detected: giving up the read lease")
 			l.dropLeases()
 		}
-		if starting && l.Remaining() > 0 {
+		if starting && (l.Remaining() > 0 || l.UsesReadIndex()) {
 			starting = false
 			tick.Reset(l.timing.RenewInterval())
 		}
@@ -38,13 +39,13 @@ func (l *Leases) renewLoop() {
 		case <-l.o.RPC.Ctx.Done():
 			return
 		case <-tick.C:
-			due = !l.o.Raft.IsLeader() && (l.used.Swap(false) || l.Remaining() <= l.timing.IdleRenewThreshold())
+			due = !l.o.Raft.IsLeader() && (l.used.Swap(false) || l.Remaining() <= l.timing.IdleRenewThreshold()+l.o.RPC.Timeout(0))
 		case <-changed:
 		case <-l.renewNow:
 			select { // rate limit the renewals, because many waiting readers may request one
 			case <-l.o.RPC.Ctx.Done():
 				return
-			case <-time.After(replication.PollInterval):
+			case <-time.After(l.renewalDelay()):
 			}
 		}
 	}
@@ -86,22 +87,31 @@ func (l *Leases) renew() {
 		return // the leader grants its own lease in renewLeaderLease
 	}
 	requestedAt := l.o.Clock()
-	grant, err := l.requestGrant()
+	l.requestedAt.Store(int64(requestedAt))
+	resp, err := l.requestGrant()
+	l.renewalFailed.Store(err != nil)
 	if err != nil {
 		l.recordRenewFailure(err)
 		return
 	}
+	grant := lease.Grant{Term: resp.Term, MinIndex: resp.RequiredIndex}
 	l.mu.Lock()
 	if requestedAt > l.lastGrantStart {
 		l.lastGrantStart, l.lastGrantIndex = requestedAt, grant.MinIndex
+		l.usesReadIndex.Store(resp.ReadIndexOnly)
+		l.noLeaseReason = "it has not caught up with the leader"
 	}
-	l.holder.AddGrant(requestedAt, l.o.Raft.CurrentTerm(), grant)
+	if resp.ReadIndexOnly {
+		l.holder.AddIndexGrant(requestedAt, l.o.Raft.CurrentTerm(), grant)
+	} else {
+		l.holder.AddGrant(requestedAt, l.o.Raft.CurrentTerm(), grant)
+	}
 	l.publishExpiry()
 	l.mu.Unlock()
 	if grant.MinIndex <= l.o.State.Applied() {
 		return
 	}
-	ctx, cancel := context.WithTimeout(l.o.RPC.Ctx, l.timing.Lease)
+	ctx, cancel := context.WithTimeout(l.o.RPC.Ctx, l.readTimeout())
 	defer cancel()
 	if l.o.State.WaitApplied(ctx, grant.MinIndex) == nil {
 		l.mu.Lock()
@@ -120,7 +130,7 @@ func (l *Leases) recordRenewFailure(err error) {
 	if changed {
 		l.o.Log.Debug("cannot get a read lease", "why", err)
 	}
-	if l.Remaining() > 0 { // a new leader may not be ready yet, so retry before the current lease expires
+	if l.Remaining() > 0 || l.UsesReadIndex() && l.HasRecentLease() { // a new leader may not be ready yet, so retry before the current lease expires
 		replication.Signal(l.renewNow)
 	}
 }
@@ -129,16 +139,16 @@ var errNoLeader = errors.New("no leader")
 
 // requestGrant requests a read lease from the leader, or from all other members if the leader is
 // unknown. This lets a restarted member and the leader find each other before the next heartbeat.
-func (l *Leases) requestGrant() (lease.Grant, error) {
+func (l *Leases) requestGrant() (record.LeaseResponse, error) {
 	if leader := l.o.Raft.RemoteLeader(); leader != "" {
 		return l.requestGrantFrom(l.o.RPC.Ctx, leader)
 	}
 	if !l.o.Raft.InCluster() {
-		return lease.Grant{}, errNoLeader
+		return record.LeaseResponse{}, errNoLeader
 	}
 	ctx, cancel := context.WithCancel(l.o.RPC.Ctx)
 	others := l.otherMembers()
-	grants := make(chan *lease.Grant, len(others))
+	grants := make(chan *record.LeaseResponse, len(others))
 	var wg sync.WaitGroup
 	defer func() { cancel(); wg.Wait() }()
 	for _, p := range others {
@@ -156,20 +166,24 @@ func (l *Leases) requestGrant() (lease.Grant, error) {
 			return *g, nil
 		}
 	}
-	return lease.Grant{}, errNoLeader
+	return record.LeaseResponse{}, errNoLeader
 }
 
-func (l *Leases) requestGrantFrom(ctx context.Context, leader string) (lease.Grant, error) {
+func (l *Leases) requestGrantFrom(ctx context.Context, leader string) (record.LeaseResponse, error) {
 	req := record.LeaseRequest{From: l.o.RPC.Self, Applied: l.o.State.Applied(), LeaseDuration: l.timing.Lease}
+	if l.o.RPC.Supports(leader, placement.ProtocolReadIndex) {
+		delays := l.o.Raft.Delays()
+		req.AcceptsReadIndex, req.LeaderRoundTrip, req.QuorumRoundTrip, req.Flush = true, l.o.RPC.RoundTrip(leader), delays.Quorum, delays.Flush
+	}
 	resp, err := l.o.RPC.Request(ctx, leader, req, l.timing.Lease)
 	if err != nil {
-		return lease.Grant{}, err
+		return record.LeaseResponse{}, err
 	}
 	grant, ok := resp.(record.LeaseResponse)
 	if !ok {
-		return lease.Grant{}, replication.ErrBadResponse
+		return record.LeaseResponse{}, replication.ErrBadResponse
 	}
-	return lease.Grant{Term: grant.Term, MinIndex: grant.RequiredIndex}, nil
+	return grant, nil
 }
 
 // releaseTimeout limits how long Release waits for a leader to acknowledge the release.
@@ -180,7 +194,7 @@ const releaseTimeout = 500 * time.Millisecond
 func (l *Leases) Release() {
 	l.EndUnlimitedLease()
 	l.dropLeases()
-	timeout := l.o.RPC.Scale(releaseTimeout)
+	timeout := l.o.RPC.Timeout(releaseTimeout)
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	for ctx.Err() == nil && !l.o.Raft.IsLeader() {

@@ -12,8 +12,12 @@
 // Every member, including non-voters and the leader, has a [Holder]. Every [Timing.RenewInterval],
 // the member reads its clock and requests a [Grant] from the leader. The grant is a lease of
 // duration D from that clock reading. It is usable once the member has applied the log index
-// MinIndex. The member serves local reads only while it has a usable lease. An idle member renews
-// half as often ([Timing.IdleRenewThreshold]).
+// MinIndex. The member serves a read only if it has a usable lease that ends after the read started.
+// A read may wait for such a lease, and may use it even if it has expired since. An idle member
+// renews half as often ([Timing.IdleRenewThreshold]).
+//
+// A member that would slow down writes gets a read index instead ([Granter.GrantIndex]): a lease
+// with D = 0, which covers only the reads that started before the request. No write waits for it.
 //
 // The leader has a [Granter]. It grants leases while a quorum of voters has confirmed its term
 // within the last V. Every [Timing.ConfirmInterval], it reads its clock and asks each voter,
@@ -23,6 +27,8 @@
 // The voters' responses also give the leader its own lease, which lasts for [Timing.LeaderLease]
 // from the latest instant after which a quorum confirmed the term ([Granter.GrantSelf]). Before a
 // new leader asks any voter, it gives up all leases from other leaders ([Holder.BecomeLeader]).
+// A leader that is far from its quorum asks the voters for an extended lease, which lasts for D
+// ([Granter.BeginQuery]).
 //
 // A [Voter] holds the state that a voter needs to respond to these term queries.
 //
@@ -44,13 +50,14 @@
 // # Proof: a read that starts after the acknowledgment does not see the session
 //
 // Suppose that leader L of term T has acknowledged the logout, and that member N reads under a
-// lease that leader L' granted in term T'. Suppose also that N has neither the tombstone nor index
-// i.
+// lease that leader L' granted in term T'. The lease ends after the read started, and so after the
+// acknowledgment. Suppose also that N has neither the tombstone nor index i.
 //
 // Case T' = T. If the lease was granted after the call to [Granter.Holders], its MinIndex is at
 // least i, so N cannot use it. If it was granted before, Holders listed N and L waited for the
 // lease to expire. N counts D from before it sent the request, and L counts D plus clock drift from
-// after it received the request, so N's lease ended first.
+// after it received the request, so N's lease ended first. A read index was requested after the
+// read started, so it was granted after the call to Holders.
 //
 // Case T' > T. Before it granted leases, L' applied an entry from term T', which follows all
 // earlier committed entries including i. So MinIndex is at least i.
@@ -108,7 +115,25 @@
 // raft's current term.
 //
 // By the argument of the previous section, any lease that F granted itself in an older term ends
-// LeaderLease after x.
+// LeaderLease after x, unless it is an extended lease.
+//
+// # Proof: an extended lease has expired before its holder is reported
+//
+// An extended lease ends D after tv, so Wait covers it. It remains to show that if L identifies F
+// as above, F's extended leases ended before x. F gave up those of earlier terms when it became the
+// leader of B. In term B, a quorum M' of F's configuration C' agreed to the extension after tv. C
+// was written in term B or earlier, and F replaces its leases before each configuration change, so
+// C is C' or adjacent to it. M and M' therefore share a voter, and that voter reported F. So after
+// it agreed, it accepted F's name from another query, and x is not before its response.
+//
+//   - If F sent that query after it asked for the extension, the lease had expired, because F does
+//     not name itself earlier.
+//   - If F sent it before, the call had returned when F asked for the extension, so the query
+//     cannot reach a later process of the voter. The process that agreed ignores names until the
+//     lease has expired.
+//
+// A release that predates extended leases rejects the request for one, so it is never in M'. As L,
+// it needs no change, because the voters withhold F's name. It is never granted a read index.
 //
 // # Promotions and demotions
 //

@@ -12,32 +12,35 @@ import (
 // restarts that forget, partitions, and members that are added, promoted, demoted and
 // removed. No member that may read lacks an acknowledged end of a session; at rest all may read.
 func TestNoSessionAfterItsEnd(t *testing.T) {
-	var elections, acked, reads, passed, partings int
+	var elections, acked, reads, passed, partings, extended int
 	rapid.Check(t, func(rt *rapid.T) {
 		of := func(name string, d ...time.Duration) time.Duration { return rapid.SampledFrom(d).Draw(rt, name) }
 		p := profile{
-			members:  rapid.IntRange(3, 6).Draw(rt, "members"),
-			length:   of("length", 2*time.Second, 5*time.Second, 10*time.Second),
-			delay:    of("delay", 100*time.Microsecond, 2*ms, 20*ms),
-			slow:     rapid.SampledFrom([]float64{0, 0.02, 0.2}).Draw(rt, "slow"),
-			loss:     rapid.SampledFrom([]float64{0, 0.02, 0.2}).Draw(rt, "loss"),
-			campaign: of("campaign", 50*ms, 300*ms, time.Second, 3*time.Second),
-			fault:    of("fault", 0, 100*ms, 500*ms, 2*time.Second),
-			change:   of("change", 0, 10*ms, 200*ms),
-			logout:   of("logout", 5*ms, 30*ms),
-			apply:    of("apply", 5*ms, 20*ms, 400*ms),
-			notice:   of("notice", ms, 50*ms, time.Second),
-			leave:    of("leave", 0, 200*ms, time.Second),
-			own:      of("own", 20*ms, lease/8, lease/4, lease),
+			members:   rapid.IntRange(3, 6).Draw(rt, "members"),
+			length:    of("length", 2*time.Second, 5*time.Second, 10*time.Second),
+			delay:     of("delay", 100*time.Microsecond, 2*ms, 20*ms),
+			slow:      rapid.SampledFrom([]float64{0, 0.02, 0.2}).Draw(rt, "slow"),
+			loss:      rapid.SampledFrom([]float64{0, 0.02, 0.2}).Draw(rt, "loss"),
+			campaign:  of("campaign", 50*ms, 300*ms, time.Second, 3*time.Second),
+			fault:     of("fault", 0, 100*ms, 500*ms, 2*time.Second),
+			change:    of("change", 0, 10*ms, 200*ms),
+			logout:    of("logout", 5*ms, 30*ms),
+			apply:     of("apply", 5*ms, 20*ms, 400*ms),
+			notice:    of("notice", ms, 50*ms, time.Second),
+			leave:     of("leave", 0, 200*ms, time.Second),
+			own:       of("own", 20*ms, lease/8, lease/4, lease),
+			distant:   of("distant", 0, 30*ms, 300*ms),
+			indexOnly: rapid.SampledFrom([]float64{0, 0.5, 1}).Draw(rt, "indexOnly"),
 		}
 		s := simulate(p, broken{}, rapid.Uint64().Draw(rt, "seed"))
 		elections, acked, reads, passed, partings = elections+s.elections, acked+len(s.acked), reads+s.reads, passed+s.passed, partings+s.partings
+		extended += s.extended
 		if s.err != nil {
 			rt.Fatal(s.err)
 		}
 	})
 	t.Logf("%d elections, %d ends acknowledged, %d of them early as for a former leader, %d looks of members that might read", elections, acked, passed, reads)
-	if elections == 0 || acked == 0 || reads == 0 || passed == 0 || partings == 0 {
+	if elections == 0 || acked == 0 || reads == 0 || passed == 0 || partings == 0 || extended == 0 {
 		t.Error("nothing happened")
 	}
 }
@@ -64,6 +67,8 @@ func TestBrokenVariants(t *testing.T) {
 	stale.fault, stale.notice = 300*ms, 300*ms
 	leaving := deadly
 	leaving.campaign, leaving.fault, leaving.leave, leaving.slow = time.Second, time.Second, 100*ms, 0.1
+	indexed, distant := lagging, deadly
+	indexed.indexOnly, distant.distant = 1, 100*ms
 	for name, c := range map[string]struct {
 		broken
 		profile
@@ -87,6 +92,8 @@ func TestBrokenVariants(t *testing.T) {
 		"a member that leaves and reads on":        {broken{readsOn: true}, leaving, 0},
 		"a word for the next process":              {broken{runless: true}, leaving, 160},
 		"leases of terms that are over":            {broken{anyGrant: true}, stale, 355},
+		"a read index that lasts like a lease":     {broken{longIndex: true}, indexed, 0},
+		"an extended leader that names itself":     {broken{namedExtension: true}, distant, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for seed := c.from; seed < c.from+2000; seed++ {

@@ -73,6 +73,8 @@ type Cluster struct {
 	electedAt      atomic.Int64  // when this member became the leader, on Options.Clock
 	challengedTerm atomic.Uint64 // the last term whose leader this member tried to replace with an early election
 	fitnessChanged chan struct{} // receives a signal when this member may have become unfit to lead
+	// bestLeaderAt is when no other voter was last a much faster leader. Only fitnessLoop uses it.
+	bestLeaderAt time.Duration
 
 	transferMu sync.Mutex // held during a leadership transfer
 	// changeMu is held during a raft configuration change. It also guards evicting, the member

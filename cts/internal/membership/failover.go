@@ -47,14 +47,19 @@ func (c *Cluster) stillFollows(leader leaderInfo) bool {
 	return c.opts.Raft.State() == raft.Follower && c.currentLeader() == leader
 }
 
+// failoverTiming returns the failover timeouts for this member's distance to the quorum.
+func (c *Cluster) failoverTiming() roster.Failover {
+	rpc := c.opts.RPC
+	return roster.Failover{SilenceTimeout: rpc.SilenceTimeout(SilenceTimeout), TurnDuration: rpc.Timeout(turnDuration), CandidacyTimeout: rpc.Timeout(candidacyTimeout)}
+}
+
 // failoverLoop watches for a failed leader and triggers an election sooner than raft's timeout
 // would. It reacts to a closed raft stream, a silent leader, or an election without a winner.
 func (c *Cluster) failoverLoop() {
-	timing := roster.Failover{SilenceTimeout: c.opts.RPC.Scale(SilenceTimeout), TurnDuration: c.opts.RPC.Scale(turnDuration), CandidacyTimeout: c.opts.RPC.Scale(candidacyTimeout)}
-	electionWait := timing.TurnDuration // how long to wait for a running election before starting another
+	electionWait := c.failoverTiming().TurnDuration // how long to wait for a running election before starting another
 	for c.opts.RPC.Ctx.Err() == nil {
 		changed := c.opts.Raft.LeaderChanged.Next()
-		leader := c.currentLeader()
+		leader, timing := c.currentLeader(), c.failoverTiming()
 		wait := electionWait
 		if leader.store != "" {
 			electionWait = timing.TurnDuration
@@ -138,7 +143,7 @@ func (c *Cluster) leaderLooksDown(ctx context.Context, leader leaderInfo, isDown
 // connections or reports another leader or term. A timeout, or a different store at its address,
 // does not count as proof.
 func (c *Cluster) probeLeaderGone(ctx context.Context, leader leaderInfo) bool {
-	ctx, cancel := context.WithTimeout(ctx, c.opts.RPC.Scale(probeTimeout))
+	ctx, cancel := context.WithTimeout(ctx, c.opts.RPC.Scale(probeTimeout)+c.opts.RPC.Allowance(leader.store)/2)
 	defer cancel()
 	for ctx.Err() == nil {
 		resp, err := c.opts.RPC.Request(ctx, leader.store, record.StatusRequest{}, c.opts.RPC.Scale(probeTimeout))
@@ -165,7 +170,7 @@ func (c *Cluster) isVoter() bool {
 func (c *Cluster) surveyVoters(leader leaderInfo) (roster.Survey, []roster.VoterReport) {
 	applied, _ := c.opts.Raft.AppliedConfiguration()
 	voters := replication.Voters(applied)
-	ctx, cancel := context.WithTimeout(c.opts.RPC.Ctx, c.opts.RPC.Scale(surveyTimeout))
+	ctx, cancel := context.WithCancel(c.opts.RPC.Ctx) // each request has its own timeout, which depends on the voter's distance
 	survey := roster.Survey{Leader: leader.store, Self: c.opts.RPC.Self, LogEnd: c.opts.Raft.LastLogPosition(), Voters: len(voters)}
 	results := make(chan roster.VoterReport, len(voters))
 	var wg sync.WaitGroup
@@ -218,8 +223,7 @@ func (c *Cluster) handleSurvey(ctx context.Context, req record.LeaderLostRequest
 	case current.store == "": // raft's own timeout has already dropped the leader
 		resp.Lost = true
 	case current.store == req.Leader:
-		timing := roster.Failover{SilenceTimeout: c.opts.RPC.Scale(SilenceTimeout)}
-		resp.Lost = c.leaderLooksDown(ctx, current, timing.ConfirmsLoss)
+		resp.Lost = c.leaderLooksDown(ctx, current, c.failoverTiming().ConfirmsLoss)
 	}
 	return resp
 }

@@ -23,19 +23,24 @@ type handicap struct {
 	reason string
 	// isBetter reports whether another member would be a better leader.
 	isBetter func(placement.Member) bool
+	// acceptsSilent is true if a voter qualifies even though it has not reported its progress.
+	acceptsSilent bool
 }
 
 // findHandicap returns the most serious reason why this member should not be the leader, or false
 // if it is fit to lead.
 func (c *Cluster) findHandicap() (handicap, bool) {
+	if h, unfit := c.findServingHandicap(); unfit {
+		return h, true
+	}
 	switch level := c.opts.DiskLevel(); {
 	case c.opts.Gate.ClockSkew() != nil:
 		// A member that is still starting qualifies, because it cannot finish without a write.
-		return handicap{"this member's clock is wrong", func(p placement.Member) bool { return !p.ClockSkewed && !p.Draining && !p.Standby }}, true
+		return handicap{reason: "this member's clock is wrong", isBetter: func(p placement.Member) bool { return !p.ClockSkewed && !p.Draining && !p.Standby }}, true
 	case level != disk.Plenty:
-		return handicap{"this member is low on disk space", func(p placement.Member) bool { return p.IsActive() && p.Disk < int(level) }}, true
+		return handicap{reason: "this member is low on disk space", isBetter: func(p placement.Member) bool { return p.IsActive() && p.Disk < int(level) }}, true
 	default:
-		return handicap{}, false
+		return c.findDistanceHandicap()
 	}
 }
 
@@ -73,7 +78,7 @@ func (c *Cluster) transferIfUnfit(ctx context.Context) (lacksSuccessor bool) {
 	}
 	c.transferMu.Lock()
 	defer c.transferMu.Unlock()
-	successors := c.eligibleSuccessors(h.isBetter)
+	successors := c.eligibleSuccessors(h)
 	if len(successors) > 0 && c.opts.Raft.IsLeader() {
 		c.opts.Log.Warn("transferring leadership because " + h.reason) //nolint:sloglint // the reasons are constants
 		c.transferTo(ctx, successors)

@@ -107,6 +107,7 @@ func (c *Cluster) rosterState() (roster.State, uint64) {
 // be removed may still hold a read lease, it only starts the eviction and returns nil, and a later
 // call completes the removal.
 func (c *Cluster) applyChange(change roster.Change, configIndex uint64) error {
+	c.opts.Leases.PrepareConfigurationChange()
 	var future raft.IndexFuture
 	switch change := change.(type) {
 	case roster.AddNonvoter:

@@ -32,7 +32,7 @@ func (c *Cluster) TransferLeadership(ctx context.Context) {
 	if !c.opts.Raft.IsLeader() || c.opts.Raft.IsSoleVoter() {
 		return
 	}
-	successors := c.eligibleSuccessors(func(p placement.Member) bool { return p.IsActive() })
+	successors := c.eligibleSuccessors(handicap{isBetter: isActive})
 	if len(successors) == 0 {
 		c.opts.Log.Info("leadership not transferred: no other member is eligible")
 		return
@@ -46,14 +46,14 @@ func (c *Cluster) transferTo(ctx context.Context, successors []raft.Server) {
 	start := time.Now()
 	drained := c.opts.Writes.SuspendWrites()
 	defer c.opts.Writes.ResumeWrites()
-	finish := time.NewTimer(c.opts.RPC.Scale(writeDrainTimeout))
+	finish := time.NewTimer(c.opts.RPC.Timeout(writeDrainTimeout))
 	defer finish.Stop()
 	select {
 	case <-drained:
 	case <-finish.C:
 	case <-ctx.Done():
 	}
-	ctx, cancel := context.WithTimeout(ctx, c.opts.RPC.Scale(replication.ElectionTimeout))
+	ctx, cancel := context.WithTimeout(ctx, c.opts.RPC.Timeout(replication.ElectionTimeout))
 	defer cancel()
 	for attempt := 0; ; attempt++ {
 		successor := successors[attempt%len(successors)]
@@ -74,9 +74,9 @@ func (c *Cluster) transferTo(ctx context.Context, successors []raft.Server) {
 }
 
 // eligibleSuccessors returns the members that can take over leadership: voters that are nearly
-// caught up and that isSuitable accepts. They are sorted by most disk space, then newest protocol,
-// then highest applied index.
-func (c *Cluster) eligibleSuccessors(isSuitable func(placement.Member) bool) []raft.Server {
+// caught up and that h accepts. They are sorted by most disk space, then newest protocol,
+// then fastest commits, then highest applied index.
+func (c *Cluster) eligibleSuccessors(h handicap) []raft.Server {
 	type candidate struct {
 		raft.Server
 		placement.Member
@@ -84,7 +84,7 @@ func (c *Cluster) eligibleSuccessors(isSuitable func(placement.Member) bool) []r
 	}
 	active := map[string]placement.Member{}
 	for _, p := range c.opts.RPC.Peers() {
-		if isSuitable(p) && !c.isDeparting(p) {
+		if h.isBetter(p) && !c.isDeparting(p) {
 			active[p.Store] = p
 		}
 	}
@@ -94,13 +94,15 @@ func (c *Cluster) eligibleSuccessors(isSuitable func(placement.Member) bool) []r
 		peer, isActive := active[string(server.ID)]
 		applied, reported := progress[string(server.ID)]
 		if server.Suffrage != raft.Voter || server.ID == raft.ServerID(c.opts.RPC.Self) || !isActive ||
-			!reported || applied+maxSuccessorLag < last {
+			!h.acceptsSilent && (!reported || applied+maxSuccessorLag < last) {
 			continue
 		}
 		candidates = append(candidates, candidate{server, peer, applied})
 	}
+	delays := c.opts.Leases.ReportedDelays()
+	commit := func(c candidate) time.Duration { return delays[c.Store].AsLeader().Truncate(successorDelayStep) }
 	slices.SortFunc(candidates, func(a, b candidate) int {
-		return cmp.Or(cmp.Compare(a.Disk, b.Disk), cmp.Compare(b.Protocol, a.Protocol), cmp.Compare(b.applied, a.applied), cmp.Compare(a.Store, b.Store))
+		return cmp.Or(cmp.Compare(a.Disk, b.Disk), cmp.Compare(b.Protocol, a.Protocol), cmp.Compare(commit(a), commit(b)), cmp.Compare(b.applied, a.applied), cmp.Compare(a.Store, b.Store))
 	})
 	servers := make([]raft.Server, len(candidates))
 	for i, cand := range candidates {
@@ -108,3 +110,5 @@ func (c *Cluster) eligibleSuccessors(isSuitable func(placement.Member) bool) []r
 	}
 	return servers
 }
+
+func isActive(p placement.Member) bool { return p.IsActive() }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"sojourn/cluster/placement"
+	"sojourn/cts/internal/latency"
 	"sojourn/cts/record"
 )
 
@@ -23,9 +24,10 @@ type Endpoint struct {
 	// Ctx is canceled when the store shuts down and stops waiting for other members.
 	Ctx context.Context //nolint:containedctx // the context has the lifetime of the store
 
-	slow     time.Duration
-	clock    func() time.Duration
-	peerInfo peerTracker
+	slow       time.Duration
+	clock      func() time.Duration
+	peerInfo   peerTracker
+	roundTrips roundTrips
 
 	mu      sync.Mutex
 	closed  bool
@@ -37,7 +39,8 @@ type Endpoint struct {
 func NewEndpoint(ctx context.Context, network Network, self string, slow int, clock func() time.Duration) *Endpoint {
 	e := &Endpoint{
 		Network: network, Self: self, Ctx: ctx, slow: time.Duration(slow), clock: clock,
-		peerInfo: peerTracker{protocols: map[string]int{}, lastSeen: map[string]time.Duration{}, startedAt: clock()},
+		peerInfo:   peerTracker{protocols: map[string]int{}, lastSeen: map[string]time.Duration{}, startedAt: clock()},
+		roundTrips: roundTrips{windows: map[string]*latency.Window{}},
 	}
 	e.peerInfo.minProtocol.Store(placement.Protocol)
 	return e
@@ -46,18 +49,22 @@ func NewEndpoint(ctx context.Context, network Network, self string, slow int, cl
 // Scale multiplies d by the configured timing multiplier (cluster.slow).
 func (e *Endpoint) Scale(d time.Duration) time.Duration { return d * e.slow }
 
-// Request sends req to the member with the given store ID and waits up to timeout for the response.
-// A record.Failure response is returned as an error.
+// Request sends req to the member with the given store ID and waits for the response, for up to
+// timeout plus the Allowance for that member. A record.Failure response is returned as an error.
 func (e *Endpoint) Request(ctx context.Context, store string, req record.Message, timeout time.Duration) (record.Message, error) {
 	body, err := record.AppendMessage(nil, req)
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := context.WithTimeout(ctx, timeout+e.Allowance(store))
 	defer cancel()
+	sentAt := e.clock()
 	body, err = e.Call(ctx, store, body)
 	if err != nil {
 		return nil, err
+	}
+	if measuresRoundTrip(req) {
+		e.recordRoundTrip(store, sentAt)
 	}
 	resp, err := record.DecodeMessage(body)
 	if err != nil {

@@ -1,13 +1,16 @@
 package replication
 
 import (
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"sojourn/cts/internal/latency"
 )
 
-// observedLog wraps the raft log store to signal appends and to detect a stalled disk.
+// observedLog wraps the raft log store to signal appends and to detect a slow or stalled disk.
 type observedLog struct {
 	*raft.LogCache
 	appended *Notifier
@@ -15,6 +18,9 @@ type observedLog struct {
 	beforeWrite func()
 	createdAt   time.Time
 	writeStart  atomic.Int64 // start of the running write in nanoseconds since createdAt, or 0 if no write is running
+
+	mu      sync.Mutex
+	flushes latency.Window
 }
 
 func newObservedLog(cache *raft.LogCache, beforeWrite func()) *observedLog {
@@ -28,9 +34,32 @@ func newObservedLog(cache *raft.LogCache, beforeWrite func()) *observedLog {
 func (l *observedLog) StoreLogs(logs []*raft.Log) error {
 	defer l.appended.Notify()
 	l.writeStart.Store(max(1, int64(time.Since(l.createdAt))))
-	defer l.writeStart.Store(0)
+	defer l.finishWrite()
 	l.beforeWrite()
 	return l.LogCache.StoreLogs(logs) //nolint:wrapcheck // the error is passed through to raft
+}
+
+// finishWrite records the duration of the write that has just ended.
+func (l *observedLog) finishWrite() {
+	now := time.Since(l.createdAt)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.flushes.Add(now, now-time.Duration(l.writeStart.Swap(0)))
+}
+
+// flushMaxAge is how long after the last write its duration still describes the disk.
+const flushMaxAge = time.Minute
+
+// flushTime returns the median duration of the recent writes, or 0 if it is unknown. For a stalled
+// disk, it returns diskStallTimeout.
+func (l *observedLog) flushTime() time.Duration {
+	if l.isStalled() {
+		return diskStallTimeout
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	median, _ := l.flushes.Median(time.Since(l.createdAt) - flushMaxAge)
+	return median
 }
 
 // diskStallTimeout is how long a log write may take before the disk counts as stalled.

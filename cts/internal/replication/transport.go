@@ -17,17 +17,18 @@ import (
 	"sojourn/cts/internal/disk"
 )
 
-// transport wraps raft's network transport to work around two problems in raft v1.7.3.
+// transport wraps raft's network transport to work around three problems in raft v1.7.3.
 //
 // After each failed request, raft doubles its backoff for that member, up to ten seconds, and keeps
 // waiting even when the member is back. This transport therefore hides failures from raft for as
 // long as the member needs the log. It retries the request as soon as one of raft's heartbeats
 // succeeds. This is safe because raft tolerates delayed and duplicate requests.
 //
-// The other problem is described at the type pipeline.
+// The other problems are described at the type pipeline and in heartbeats.go.
 type transport struct {
 	*raft.NetworkTransport
 
+	rpc     *Endpoint
 	streams *streamLayer
 	filter  epochFilter
 	log     *observedLog
@@ -38,10 +39,11 @@ type transport struct {
 	// raft is nil until Node.Start has created the raft instance.
 	raft atomic.Pointer[raft.Raft]
 
-	mu        sync.Mutex
-	pipelines map[*pipeline]struct{}
-	closed    bool
-	notifiers map[raft.ServerID]*Notifier
+	mu         sync.Mutex
+	pipelines  map[*pipeline]struct{}
+	closed     bool
+	notifiers  map[raft.ServerID]*Notifier
+	heartbeats map[raft.ServerID]*heartbeatState
 }
 
 const (
@@ -49,7 +51,7 @@ const (
 	// size.
 	transportTimeout = 2 * time.Second
 	// transportPoolSize is the number of idle raft streams that stay open to each member.
-	transportPoolSize = 3
+	transportPoolSize = maxHeartbeats + 1
 )
 
 // newTransport returns the raft transport on the node's Network, which may be a StandaloneNetwork.
@@ -60,7 +62,7 @@ func (n *Node) newTransport(log *observedLog, onHeartbeat func(store string)) *t
 		network: n.opts.RPC, listener: n.opts.RPC.Listen(), address: n.address(), incomingClosed: n.StreamClosed,
 		ctx: ctx, cancel: cancel, accepted: make(chan acceptResult), open: map[net.Conn]struct{}{},
 	}
-	t := &transport{streams: streams, log: log, onHeartbeat: onHeartbeat, pipelines: map[*pipeline]struct{}{}, notifiers: map[raft.ServerID]*Notifier{}, NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
+	t := &transport{rpc: n.opts.RPC, heartbeats: map[raft.ServerID]*heartbeatState{}, streams: streams, log: log, onHeartbeat: onHeartbeat, pipelines: map[*pipeline]struct{}{}, notifiers: map[raft.ServerID]*Notifier{}, NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		ServerAddressProvider: storeAddressProvider{selfID: n.opts.RPC.Self, selfAddress: n.address()},
 		Logger:                disk.NewHCLogger(n.opts.Log),
 		Stream:                streams,
@@ -87,21 +89,12 @@ const (
 var errDiskStalled = errors.New("this member's disk is not responding: heartbeats are paused so that another member can become leader")
 
 // AppendEntries implements raft.Transport. It retries a failed request until it succeeds or this
-// member no longer replicates to the target. Heartbeats are not retried, and are suppressed while
-// the local disk is stalled.
+// member no longer replicates to the target. Heartbeats are not retried.
 func (t *transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
-	notifier := t.reachableNotifier(id)
 	if isHeartbeat(args) {
-		if t.log.isStalled() {
-			return errDiskStalled
-		}
-		t.onHeartbeat(string(id))
-		err := t.NetworkTransport.AppendEntries(id, target, args, resp)
-		if err == nil || !t.shouldReplicate(id, args.Term) {
-			notifier.Notify()
-		}
-		return err //nolint:wrapcheck // the error is passed through to raft
+		return t.sendHeartbeat(id, target, *args, resp)
 	}
+	notifier := t.reachableNotifier(id)
 	for delay := minRetryDelay; ; delay *= 2 {
 		reachable := notifier.Next()
 		*resp = raft.AppendEntriesResponse{} // a failed attempt may have filled in part of the response

@@ -15,6 +15,9 @@ type MemberStatus struct {
 	// Each is nil if there are no recent measurements.
 	Median *float64 `json:"median,omitempty"`
 	Flush  *float64 `json:"flush,omitempty"`
+	// RoundTrip and ReadIndex are described at wire.ClusterMember.
+	RoundTrip *float64 `json:"roundTrip,omitempty"`
+	ReadIndex bool     `json:"readIndex,omitempty"`
 }
 
 // MemberStatuses returns the status of every member that responds. Members of releases that do not

@@ -206,6 +206,24 @@ func clusterFamilies() []family {
 			gauge, nil, singleValue(func(s *Sample) float64 { return float64(s.Store.Applied) }),
 		},
 		{
+			"sojourn_round_trip_seconds", "Median network round trip from this member to the leader or, on the leader, to the nearest quorum of voters. Absent if unknown.",
+			gauge, nil, func(r *rowSet, cur, _ *Sample) {
+				if cur.StoreWork.RoundTrip > 0 {
+					r.addValue(cur.StoreWork.RoundTrip.Seconds())
+				}
+			},
+		},
+		{
+			"sojourn_lease_withheld", "1 if this member is too slow or too distant for a read lease and confirms its reads with the leader, otherwise 0.",
+			gauge, nil, func(r *rowSet, cur, _ *Sample) {
+				withheld := 0.0
+				if cur.StoreWork.ReadIndex {
+					withheld = 1
+				}
+				r.addValue(withheld)
+			},
+		},
+		{
 			"sojourn_lease_seconds", "Remaining time of this member's read lease. Absent if this member is the only voter and needs no lease.",
 			gauge, nil, func(r *rowSet, cur, _ *Sample) {
 				if cur.StoreWork.LeaseRemaining < cts.UnlimitedLease {

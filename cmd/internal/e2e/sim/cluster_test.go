@@ -87,15 +87,16 @@ type cluster struct {
 
 // member is one of them, running or not.
 type member struct {
-	cluster *cluster
-	name    string
-	expect  int // founders of the cluster
-	host    *simnet.Host
-	running *daemon.Daemon
-	crashed bool
-	skew    atomic.Int64 // how far its wall clock is ahead; it outlasts a restart
-	stop    context.CancelFunc
-	ended   chan error
+	cluster    *cluster
+	name       string
+	expect     int // founders of the cluster
+	host       *simnet.Host
+	running    *daemon.Daemon
+	crashed    bool
+	skew       atomic.Int64 // how far its wall clock is ahead; it outlasts a restart
+	stop       context.CancelFunc
+	ended      chan error
+	flushDelay atomic.Int64 // added to each write to the raft log, in nanoseconds
 }
 
 func newCluster(t *testing.T, network *simnet.Network, members int, dir string) *cluster {
@@ -157,9 +158,10 @@ func (m *member) start() error {
 	log := slog.New(slog.NewTextHandler(c.t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn})).With("at", m.name)
 	d, err := daemon.New(context.Background(), daemon.Config{
 		Config: settings, Secret: c.secret, Log: log, Net: &fabric{Host: m.host},
-		Boottime:  func() time.Duration { return time.Since(c.begun) },
-		WallClock: m.wallClock,
-		Hashing:   password.Params{Memory: 8, Time: 1, Threads: 1},
+		Boottime:       func() time.Duration { return time.Since(c.begun) },
+		WallClock:      m.wallClock,
+		Hashing:        password.Params{Memory: 8, Time: 1, Threads: 1},
+		BeforeLogFlush: func() { time.Sleep(time.Duration(m.flushDelay.Load())) },
 	})
 	if err != nil {
 		return fmt.Errorf("start %s: %w", m.name, err)

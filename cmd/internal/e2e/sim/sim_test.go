@@ -72,6 +72,7 @@ const (
 	// noticeTime is more than two members take to leave two others out of their
 	// view, whom they cannot ask.
 	noticeTime = 9 * time.Second
+	adaptTime  = 2 * time.Second        // for members to measure a new round trip or flush time
 	restTime   = 2 * time.Second        // of an idle journey between two steps, on average
 	faultGap   = 500 * time.Millisecond // between faults, on average
 	faultTime  = 1200 * time.Millisecond
@@ -196,6 +197,9 @@ const (
 	mute
 	slow
 	loss
+	distant
+	spread
+	slowDisk
 	leaves
 	crashes
 	clockJumps
@@ -244,6 +248,20 @@ func (c *cluster) fault(draw *rand.Rand, kind int) fault {
 		c.network.Loss(a.name, b.name, 0.5)
 		c.network.Break(a.name, b.name)
 		return fault{what: fmt.Sprintf("%s / %s", a.name, b.name), mend: heal}
+	case distant:
+		c.moveAway(a, farRoundTrip, lossRate)
+		return fault{what: a.name + " distant", least: adaptTime, mend: heal}
+	case spread:
+		d := time.Duration(draw.Int64N(int64(farRoundTrip)))
+		for _, m := range c.members {
+			c.moveAway(m, d, lossRate)
+		}
+		time.Sleep(adaptTime)
+		c.part(order[:1], order[1:])
+		return fault{what: fmt.Sprintf("all %v apart, then %s alone", d.Round(time.Millisecond), a.name), mend: heal}
+	case slowDisk:
+		a.flushDelay.Store(int64(slowFlush))
+		return fault{what: a.name + " flushes slowly", least: adaptTime, mend: func() error { a.flushDelay.Store(0); return nil }}
 	case leaves:
 		if err := a.close(); err != nil {
 			c.t.Error(err)

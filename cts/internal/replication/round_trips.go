@@ -1,0 +1,176 @@
+package replication
+
+import (
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"sojourn/cts/internal/latency"
+	"sojourn/cts/record"
+)
+
+const (
+	// sampleInterval is the minimum time between two samples of one member's round trip. A
+	// retransmission delays all requests on a connection, and should spoil only one sample.
+	sampleInterval = 150 * time.Millisecond
+	// probeInterval is how often a voter measures the round trip to a voter that it has no other
+	// traffic with, and probeTimeout limits that request.
+	probeInterval = time.Second
+	probeTimeout  = 3 * time.Second
+	// roundTripMaxAge is how long a member's round trip stays known after its last response.
+	roundTripMaxAge = 5 * time.Second
+	// timeoutRoundTrips is the number of round trips that a timeout allows for: three to connect,
+	// and one for the request.
+	timeoutRoundTrips = 4
+)
+
+// roundTrips holds the measured round trips to other members.
+type roundTrips struct {
+	mu      sync.Mutex
+	windows map[string]*latency.Window // by store ID
+	quorum  atomic.Int64               // round trip to the nearest quorum of voters
+}
+
+// measuresRoundTrip reports whether the receiver responds to req without waiting for anything.
+func measuresRoundTrip(req record.Message) bool {
+	switch req.(type) {
+	case record.TermRequest, record.LeaseRequest, record.StatusRequest:
+		return true
+	}
+	return false
+}
+
+// recordRoundTrip records that store has just responded to a request that was sent at sentAt.
+func (e *Endpoint) recordRoundTrip(store string, sentAt time.Duration) {
+	now := e.clock()
+	e.roundTrips.mu.Lock()
+	defer e.roundTrips.mu.Unlock()
+	w := e.roundTrips.windows[store]
+	if w == nil {
+		w = &latency.Window{}
+		e.roundTrips.windows[store] = w
+	}
+	if !w.HasSampleSince(now - sampleInterval) {
+		w.Add(now, max(now-sentAt, 1)) // 0 would mean unknown
+	}
+}
+
+// RoundTrip returns the median of the recent round trips to a member, or 0 if it is unknown.
+func (e *Endpoint) RoundTrip(store string) time.Duration {
+	e.roundTrips.mu.Lock()
+	defer e.roundTrips.mu.Unlock()
+	w := e.roundTrips.windows[store]
+	if w == nil {
+		return 0
+	}
+	median, _ := w.Median(e.clock() - e.Scale(roundTripMaxAge))
+	return median
+}
+
+// QuorumRoundTrip returns the round trip to the nearest quorum of voters, as last measured while a
+// quorum responded. It is 0 if it is unknown or this member is the only voter.
+func (e *Endpoint) QuorumRoundTrip() time.Duration { return time.Duration(e.roundTrips.quorum.Load()) }
+
+// Timeout returns the timeout for an operation that involves a quorum and needs base on a local
+// network. It allows for cluster.slow and for the distance to the quorum.
+func (e *Endpoint) Timeout(base time.Duration) time.Duration {
+	return e.Scale(base) + latency.Allowance(e.QuorumRoundTrip(), timeoutRoundTrips)
+}
+
+// Allowance returns the time to add to a timeout because of the distance to a member.
+func (e *Endpoint) Allowance(store string) time.Duration {
+	return latency.Allowance(e.RoundTrip(store), timeoutRoundTrips)
+}
+
+// SilenceTimeout returns how long this member tolerates silence from the leader, given the value
+// for a local network. A retransmission stalls a connection for about two more round trips.
+func (e *Endpoint) SilenceTimeout(base time.Duration) time.Duration {
+	return e.Scale(base) + latency.Allowance(e.QuorumRoundTrip(), 2)
+}
+
+// forgetOldRoundTrips discards the samples of members that have stopped responding, and returns the
+// members that responded after since.
+func (e *Endpoint) forgetOldRoundTrips(since time.Duration) (recent []string) {
+	oldest := e.clock() - e.Scale(roundTripMaxAge)
+	e.roundTrips.mu.Lock()
+	defer e.roundTrips.mu.Unlock()
+	maps.DeleteFunc(e.roundTrips.windows, func(_ string, w *latency.Window) bool { return !w.HasSampleSince(oldest) })
+	for store, w := range e.roundTrips.windows {
+		if w.HasSampleSince(since) {
+			recent = append(recent, store)
+		}
+	}
+	return recent
+}
+
+// MeasureRoundTrips keeps the round trips between voters known, and adapts raft's timeouts to them.
+// A non-voter measures only its round trip to the leader. It runs until the store shuts down.
+func (n *Node) MeasureRoundTrips() {
+	rpc := n.opts.RPC
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	tick := time.NewTicker(probeInterval / 2)
+	defer tick.Stop()
+	for {
+		select {
+		case <-rpc.Ctx.Done():
+			return
+		case <-tick.C:
+		}
+		applied, _ := n.AppliedConfiguration()
+		voters := Voters(applied)
+		n.updateQuorumRoundTrip(voters)
+		n.adaptTimeouts()
+		recent := rpc.forgetOldRoundTrips(rpc.clock() - probeInterval)
+		if !slices.Contains(voters, rpc.Self) {
+			continue
+		}
+		for _, p := range rpc.Peers() {
+			known := slices.Contains(recent, p.Store) && rpc.RoundTrip(p.Store) > 0
+			if p.Store != rpc.Self && slices.Contains(voters, p.Store) && !known {
+				wg.Go(func() { _, _ = rpc.Request(rpc.Ctx, p.Store, record.StatusRequest{}, rpc.Scale(probeTimeout)) }) // Request records the round trip
+			}
+		}
+	}
+}
+
+// updateQuorumRoundTrip recomputes the round trip to the nearest quorum. A non-voter reaches the
+// quorum through the leader, so it uses its round trip to the leader.
+func (n *Node) updateQuorumRoundTrip(voters []string) {
+	rpc := n.opts.RPC
+	var known []time.Duration
+	for _, id := range voters {
+		if d := rpc.RoundTrip(id); d > 0 {
+			known = append(known, d)
+		}
+	}
+	d, ok := latency.Quorum(known, len(voters))
+	if !slices.Contains(voters, rpc.Self) {
+		d = rpc.RoundTrip(n.RemoteLeader())
+		ok = d > 0
+	}
+	if ok {
+		rpc.roundTrips.quorum.Store(int64(d))
+	}
+}
+
+// adaptTimeouts lengthens raft's timeouts by the distance to the quorum. It ignores small changes,
+// because raft restarts its timers whenever the heartbeat timeout shrinks.
+func (n *Node) adaptTimeouts() {
+	config, heartbeat := n.ReloadableConfig(), n.opts.RPC.SilenceTimeout(ElectionTimeout)
+	if (heartbeat - config.HeartbeatTimeout).Abs() < config.HeartbeatTimeout/32 {
+		return
+	}
+	config.HeartbeatTimeout, config.ElectionTimeout = heartbeat, n.opts.RPC.Timeout(ElectionTimeout)
+	if err := n.ReloadConfig(config); err != nil {
+		n.opts.Log.Warn("cannot adapt raft's timeouts to the measured round trip", "err", err)
+	}
+}
+
+// Delays returns this member's current measurements.
+func (n *Node) Delays() latency.Delays {
+	rpc := n.opts.RPC
+	return latency.Delays{Leader: rpc.RoundTrip(n.RemoteLeader()), Quorum: rpc.QuorumRoundTrip(), Flush: n.transport.log.flushTime()}
+}
