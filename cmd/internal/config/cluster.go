@@ -47,7 +47,7 @@ func (c Config) validateCluster(v *validator) {
 		return
 	}
 	c.validateAddresses(v)
-	if planned := cluster.countPlannedMembers(); cluster.Expect > 1 && 2*cluster.Expect <= planned {
+	if planned := cluster.countPlannedMembers(); !cluster.Standby && cluster.Expect > 1 && 2*cluster.Expect <= planned {
 		v.addProblem("cluster.expect", "%d is not more than half of the %d planned members, so two groups could each bootstrap a cluster: use %d",
 			cluster.Expect, planned, planned/2+1)
 	}

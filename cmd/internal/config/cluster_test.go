@@ -56,6 +56,7 @@ func TestValidateCluster(t *testing.T) {
 		"zone on a single server":     {Cluster{Zone: strings.Repeat("z", 63)}, "", ""},
 		"zone too long":               {Cluster{Zone: strings.Repeat("z", 64)}, "cluster.zone", "is not a zone name"},
 		"zone with a space":           {Cluster{Zone: "eu west"}, "cluster.zone", "is not a zone name"},
+		"standby ignores expect":      {Cluster{Addr: "10.0.0.9:7946", Join: three, Expect: 2, Standby: true}, "", ""},
 		"standby":                     {Cluster{Addr: "10.0.0.9:7946", Join: three, Standby: true}, "", ""},
 		"standby without address":     {Cluster{Standby: true}, "cluster.addr", "is required to connect"},
 		"too slow":                    {Cluster{TimeoutFactor: 11}, "cluster.slow", "11 is not between 1 and 10"},
