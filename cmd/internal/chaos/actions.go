@@ -90,6 +90,8 @@ func (r *runner) performAction(ctx context.Context, action Action, members []int
 	case Isolate, DropOutgoing, DropIncoming:
 		r.partitions = append(r.partitions, partition{members: members, from: r.load.Now()})
 		return r.partitionMembers(ctx, action, members)
+	case AddStandbySite, KillPrimarySite, PromoteStandbySite, ReturnPrimarySite:
+		return r.performFailoverAction(ctx, action)
 	case Heal:
 		return r.healPartitions(ctx)
 	}

@@ -83,6 +83,9 @@ func (r *Report) WriteSummary(w io.Writer) error {
 	if err := t.Flush(); err != nil {
 		return fmt.Errorf("chaos: write the report: %w", err)
 	}
+	if r.Failover != nil {
+		fmt.Fprintf(w, "failover: %v\n", r.Failover)
+	}
 	for _, m := range r.Missed {
 		fmt.Fprintf(w, "MISSED %s\n", m)
 	}

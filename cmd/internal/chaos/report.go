@@ -33,6 +33,8 @@ type Report struct {
 	Stalls   history.StallStats     `json:"stalls"`
 	// Partition is nil unless the scenario partitioned the network.
 	Partition *PartitionStats `json:"apart,omitempty"`
+	// Failover is nil unless the scenario promoted a standby site.
+	Failover *FailoverReport `json:"failover,omitempty"`
 	// FailedJourneys holds the histories of up to five logins that violated a guarantee, and of the
 	// slowest login if it missed the limit.
 	FailedJourneys []FailedJourney `json:"suspects,omitempty"`

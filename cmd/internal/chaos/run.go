@@ -58,6 +58,7 @@ type runner struct {
 	random      *rand.Rand
 	lastTargets []int // members that the most recent step with a target acted on
 	partitions  []partition
+	failover    failover
 	hostStalls  hostStalls
 	report      *Report
 }

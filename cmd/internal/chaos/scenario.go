@@ -102,6 +102,9 @@ type Scenario struct {
 	// over the whole run. Zero means no limit.
 	P99Stall time.Duration `json:"p99,omitempty"`
 	MaxStall time.Duration `json:"worst,omitempty"`
+	// MaxFailoverTime limits the time from the promotion of a standby site until the first login.
+	// Zero means no limit.
+	MaxFailoverTime time.Duration `json:"failover,omitempty"`
 	// Mount, if set, is called to mount a file system on the directory of each new member.
 	Mount func(ctx context.Context, dir string) error `json:"-"`
 }
@@ -115,7 +118,7 @@ func (s Scenario) hasPartitions() bool {
 // isStandalone reports whether the scenario has a single member throughout, which therefore needs
 // no cluster port.
 func (s Scenario) isStandalone() bool {
-	return s.Members == 1 && !slices.ContainsFunc(s.Steps, func(step Step) bool { return step.Action == AddMember })
+	return s.Members == 1 && !s.hasStandbySite() && !slices.ContainsFunc(s.Steps, func(step Step) bool { return step.Action == AddMember })
 }
 
 // NeedsRoot reports whether the scenario requires root, to create network namespaces or to mount
@@ -192,6 +195,7 @@ func (p Plan) templates() []scenarioTemplate {
 		partitionScenario("mute", "drop one member's outgoing cluster traffic (root)", DropOutgoing, AnyMember),
 		partitionScenario("deafen", "drop one member's incoming cluster traffic (root)", DropIncoming, AnyMember),
 		minority,
+		p.standbyTemplate(),
 	}, slices.Concat(p.zoneTemplates(), p.resizeTemplates())...)
 }
 
@@ -219,7 +223,7 @@ func (p Plan) Scenarios(names ...string) ([]Scenario, error) {
 		if p.Members < template.minMembers {
 			return nil, fmt.Errorf("chaos: %q requires %d members", template.Name, template.minMembers)
 		}
-		if err := p.checkZoneLossTolerable(template.Scenario); err != nil {
+		if err := cmp.Or(p.checkZoneLossTolerable(template.Scenario), p.checkStandbySupported(template.Scenario)); err != nil {
 			if slices.Contains(names, template.Name) {
 				return nil, err
 			}

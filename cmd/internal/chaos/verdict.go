@@ -15,6 +15,7 @@ import (
 func (r *runner) evaluateHistory(ops []history.Op, steps []history.Step, members int, end time.Duration, finalReadsDone bool) {
 	report := r.report
 	report.Requests = len(ops) + len(steps)
+	ops, steps = r.evaluateFailover(ops, steps, finalReadsDone)
 	report.Sessions = history.CheckSessions(ops, members)
 	report.Journeys = history.CheckJourneys(steps)
 	if !finalReadsDone {

@@ -55,6 +55,8 @@ type Fleet struct {
 	cfg     Config
 	net     network
 	members []*member
+	// firstStandby is the index of the first standby member, or 0 if there is none.
+	firstStandby int
 }
 
 // member holds the state of one cluster member that persists across restarts of its process.
@@ -150,6 +152,9 @@ func (f *Fleet) launchMember(ctx context.Context, i, expect int) error {
 			args = append(args, "--join", strings.Join(seeds, ","))
 		}
 	}
+	if f.isStandby(i) {
+		args = append(args, "--set", "cluster.standby=true")
+	}
 	if i == 0 {
 		args = append(args, f.cfg.FirstMemberArgs...)
 	}
@@ -178,6 +183,9 @@ func (m *member) dataDir() string { return filepath.Join(m.dir, "data") }
 func (f *Fleet) seedAddrs(self int) []string {
 	var seeds []string
 	for i, m := range f.members {
+		if f.isStandby(i) && !f.isStandby(self) { // --expect must be more than half of the seeds
+			continue
+		}
 		if i != self && !m.retired && m.clusterAddr != "" && !strings.HasSuffix(m.clusterAddr, ":0") {
 			seeds = append(seeds, m.clusterAddr)
 		}
