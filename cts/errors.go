@@ -2,6 +2,7 @@ package cts
 
 import (
 	"sojourn/cts/internal/disk"
+	"sojourn/cts/internal/standby"
 	"sojourn/cts/internal/state"
 	"sojourn/cts/record"
 )
@@ -19,6 +20,8 @@ var (
 	// ErrRefused means that a membership change was rejected because it would harm the cluster. The
 	// message explains why, and what to do instead.
 	ErrRefused = record.ErrRefused
+	// ErrFenced is the failure of a store that the promotion of a standby site has left behind.
+	ErrFenced = standby.ErrFenced
 	// ErrBackup means that a backup is truncated, modified or encrypted with a different key. The
 	// message specifies the cause.
 	ErrBackup = state.ErrFormat

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"sojourn/cluster/placement"
+	"sojourn/cts"
 	"sojourn/cluster/quorum"
 )
 
@@ -46,7 +47,9 @@ func (d *Daemon) run(ctx context.Context, store storeHealth) error {
 		case <-ctx.Done():
 		}
 		stop()
-		d.drain(listenCtx)
+		if !errors.Is(store.Failure(), cts.ErrFenced) { // a fenced member must hand nothing to the promoted site
+			d.drain(listenCtx)
+		}
 		stopServing()
 	})
 	err := d.server.Run(serveCtx)

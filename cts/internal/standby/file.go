@@ -54,8 +54,11 @@ func (s *Site) save(file siteFile) error {
 	return nil
 }
 
+// ErrFenced means that a promotion has left this member behind, so it must never serve again.
+var ErrFenced = errors.New("this member is fenced and refuses to serve")
+
 // fencedError returns the error with which a fenced member stops and refuses to start.
 func fencedError(promotedMember string) error {
-	return fmt.Errorf("this member is fenced and refuses to serve: the standby site with member %s was promoted, and this member's data is not part of its history. "+
-		`To save that data, run "sojourn backup FILE --data DIR". To rejoin, start this member with an empty data directory, and with cluster.standby unless it belongs to the promoted site`, promotedMember)
+	return fmt.Errorf("%w: the standby site with member %s was promoted, and this member's data is not part of its history. "+
+		`To save that data, run "sojourn backup FILE --data DIR". To rejoin, start this member with an empty data directory, and with cluster.standby unless it belongs to the promoted site`, ErrFenced, promotedMember)
 }
