@@ -312,6 +312,12 @@ func TestKeysEnd(t *testing.T) {
 		if good() {
 			t.Error("a generation does not end")
 		}
+		for _, m := range l.managers {
+			m.now = func() time.Time { return time.Now().Add(-time.Minute) }
+		}
+		if !good() {
+			t.Error("the keys do not follow a clock that was set back")
+		}
 		fresh, err := codec.Seal(clientside.Session, how, clientside.Content{Subject: "demo"})
 		if err != nil {
 			t.Fatal(err)
