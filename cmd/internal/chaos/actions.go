@@ -28,6 +28,9 @@ func (r *runner) resolveTarget(ctx context.Context, target Target) ([]int, error
 	if err != nil {
 		return nil, err
 	}
+	if r.scenario.ShiftsClocks() {
+		return r.resolveClockTarget(ctx, target, leader)
+	}
 	if target == AnyMember {
 		return []int{all[r.random.IntN(len(all))]}, nil
 	}
@@ -92,6 +95,8 @@ func (r *runner) performAction(ctx context.Context, action Action, members []int
 		return r.partitionMembers(ctx, action, members)
 	case AddStandbySite, KillPrimarySite, PromoteStandbySite, ReturnPrimarySite:
 		return r.performFailoverAction(ctx, action)
+	case ClockAhead, ClockBehind, RestartAhead, RestartBehind, CorrectClock:
+		return each(func(i int) error { return r.performClockAction(ctx, action, i) })
 	case Heal:
 		return r.healPartitions(ctx)
 	}

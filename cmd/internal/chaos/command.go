@@ -18,6 +18,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"sojourn/cmd/internal/chaos/fleet"
 	"sojourn/cmd/internal/chaos/load"
 	"sojourn/cmd/internal/cli/command"
 )
@@ -138,6 +139,10 @@ In the zone scenarios, logins must not pause for more than 1 s. With --previous 
 they use five replicas and support only zones that the cluster can lose without knowing them:
 3, 5 or 6 members in three zones.
 
+The clock scenario never changes this machine's clock. It changes a constant in a member's
+memory, or in a temporary copy of the binary. With --previous, it shifts only the clocks of
+members that run this release.
+
 With --previous, every second member runs the binary of another release, as in a
 half-finished rolling upgrade. A cluster with mixed releases must pass the same checks as
 any other cluster.
@@ -205,6 +210,12 @@ func (f *chaosFlags) validate(scenarioFlagSet bool) ([]Scenario, error) {
 		if err != nil {
 			return nil, command.UsageErrorf("--%s: %w", flag, err)
 		}
+	}
+	if !fleet.CanShiftClocks {
+		if slices.Contains(f.scenarios, clockScenario) {
+			return nil, command.UsageErrorf("--scenario: %q requires Linux on amd64, to shift a member's clock", clockScenario)
+		}
+		scenarios = slices.DeleteFunc(scenarios, Scenario.ShiftsClocks)
 	}
 	if os.Geteuid() == 0 && runtime.GOOS == "linux" {
 		return scenarios, nil

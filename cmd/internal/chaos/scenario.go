@@ -195,6 +195,7 @@ func (p Plan) templates() []scenarioTemplate {
 		partitionScenario("mute", "drop one member's outgoing cluster traffic (root)", DropOutgoing, AnyMember),
 		partitionScenario("deafen", "drop one member's incoming cluster traffic (root)", DropIncoming, AnyMember),
 		minority,
+		p.clockTemplate(),
 		p.standbyTemplate(),
 	}, slices.Concat(p.zoneTemplates(), p.resizeTemplates())...)
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"sojourn/cmd/internal/chaos"
+	"sojourn/cmd/internal/chaos/fleet"
 	"sojourn/cmd/internal/chaos/load"
 	"sojourn/cmd/internal/secret"
 	"sojourn/http/client"
@@ -45,6 +46,9 @@ func chaosReport(t *testing.T, s chaos.Scenario, of load.Config) *chaos.Report {
 	t.Helper()
 	if s.NeedsRoot() {
 		needsMachine(t)
+	}
+	if s.ShiftsClocks() && !fleet.CanShiftClocks {
+		t.Skip("clocks cannot be shifted on this platform")
 	}
 	binary, err := build()
 	must(t, err)

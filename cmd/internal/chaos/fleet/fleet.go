@@ -68,8 +68,9 @@ type member struct {
 	log                   *os.File
 	process               *Process // nil before the first start and after the member was stopped
 	frozen                bool
-	previous              bool // runs Config.PreviousBinary
-	retired               bool // was shut down for good
+	previous              bool          // runs Config.PreviousBinary
+	retired               bool          // was shut down for good
+	clockShift            time.Duration // how far the member's wall clock is ahead of this machine's
 }
 
 // Start starts the members and waits until all are ready. If it fails, no process is left running.
@@ -161,6 +162,10 @@ func (f *Fleet) launchMember(ctx context.Context, i, expect int) error {
 	binary, extraArgs := f.cfg.Binary, slices.Concat(f.cfg.CurrentBinaryArgs, f.zoneArgs(i))
 	if m.previous {
 		binary, extraArgs = f.cfg.PreviousBinary, nil
+	}
+	binary, err := m.withShiftedClock(binary)
+	if err != nil {
+		return fmt.Errorf("fleet: shift the clock of %s: %w", m.name, err)
 	}
 	p, err := startProcess(f.net.command(i, binary, slices.Concat(args, extraArgs, f.cfg.Args)), m.log)
 	if err != nil {
