@@ -441,8 +441,17 @@ func (l storeNetwork) AnnounceDiskLevel(disk int) {
 	l.Announce(func(m *placement.Member) { m.Disk = disk })
 }
 
+// AnnounceEpoch also contacts each member directly. Gossip sends an update only a few times, to
+// random members, and after the loss of a site most of those are dead.
 func (l storeNetwork) AnnounceEpoch(epoch uint64, promoted bool) {
+	members := l.View().Members() // the new view omits the members of the earlier epoch
 	l.Announce(func(m *placement.Member) { m.Epoch, m.Standby = max(m.Epoch, epoch), m.Standby && !promoted })
+	membership := l.membership.Load()
+	for _, m := range members {
+		if membership != nil && m.ID != l.ID() {
+			membership.Find(m.Address)
+		}
+	}
 }
 
 func (l storeNetwork) Peers() []placement.Member {

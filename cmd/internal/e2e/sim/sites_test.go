@@ -169,7 +169,7 @@ func (s *sites) wantStatus(err error, status int, text string) {
 }
 
 // wantFenced checks that the members stop by themselves, and refuse to start even if they cannot
-// reach any other member.
+// reach any other member. It leaves them cut off.
 func (s *sites) wantFenced(members ...*member) {
 	s.t.Helper()
 	for _, m := range members {
@@ -189,7 +189,6 @@ func (s *sites) wantFenced(members ...*member) {
 			s.t.Errorf("start of the fenced member %s: %v", m.name, err)
 		}
 	}
-	s.connect()
 }
 
 func (s *sites) deleteData(m *member) {

@@ -140,6 +140,7 @@ func TestStandbyForcedPromotionAndFailback(t *testing.T) {
 		second := s.login(away)
 
 		s.deleteData(home)
+		s.connect()
 		s.runsAsStandby[home.name] = true
 		must(t, home.start())
 		s.wantRoles(away, "standby voter")
@@ -234,15 +235,19 @@ func (s *sites) simulateSiteLoss(draw *rand.Rand) {
 	}
 
 	if draw.IntN(2) == 0 { // a member crashes at some point of the first attempt
-		victim, done := present[draw.IntN(len(present))], make(chan struct{})
+		victim, done := present[draw.IntN(len(present))], make(chan wire.Promotion)
 		go func() {
-			defer close(done)
-			_, _ = s.clients[present[0]].PromoteStandby(t.Context(), true) // the outcome does not matter
+			p, _ := s.clients[present[0]].PromoteStandby(t.Context(), true) // the attempt may fail
+			done <- p
 		}()
 		time.Sleep(time.Duration(draw.Int64N(int64(5 * time.Second))))
 		victim.crash()
-		<-done
+		p := <-done
 		must(t, victim.restart())
+		if len(p.Members) > 0 && !slices.Contains(p.Members, victim.name) { // it missed the promotion, and may be ahead
+			s.wantFencedOrJoined(victim)
+			present = slices.DeleteFunc(slices.Clone(present), func(m *member) bool { return m == victim })
+		}
 	}
 	s.promote(false, present...)
 	fresh := s.login(present[0])
@@ -256,8 +261,8 @@ func (s *sites) simulateSiteLoss(draw *rand.Rand) {
 	if lateIsAhead {
 		s.wantFenced(append(slices.Clone(s.primary), late)...)
 	} else {
-		s.wantFencedOrJoined(late)
 		s.wantFenced(s.primary...)
+		s.wantFencedOrJoined(late)
 	}
 	s.wantLogins(10*time.Second, present...)
 	for what, want := range map[string]struct {
