@@ -418,7 +418,7 @@ paths:
           in: query
           required: true
           schema: {type: string, enum: [create, import, export, idFromSession, validateGoto]}
-        - {name: overwrite, in: query, description: 'For `import`: replace existing users.', schema: {type: boolean}}
+        - {name: overwrite, in: query, description: 'For `import`: replace existing users. If an import fails with 503, `detail.newLines` lists the comma-separated numbers of the lines whose users it may have created.', schema: {type: boolean}}
         - name: secrets
           in: query
           description: 'For `export`: include password hashes and the secrets of second factors.'

@@ -22,6 +22,7 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"sojourn/http/wire"
@@ -52,6 +53,10 @@ type Config struct {
 	// Transport sends the requests. If it is nil, the client creates a transport that reuses
 	// connections and uses no proxy. The TLS field applies only to that default transport.
 	Transport http.RoundTripper
+	// Retry repeats idempotent administrative calls during an outage: those that read, those that
+	// store a whole document, ImportUsers, ExportUsers, and Backup until it has written data.
+	// Timeout applies to each attempt. If Retry is nil, no call is repeated.
+	Retry *Retry
 }
 
 // OperatorToken is the secret bearer token of the cluster's operator. It prints as [redacted].
@@ -66,6 +71,8 @@ type Client struct {
 	cfg  Config
 	base string
 	http *http.Client
+	// responded is true once the server has sent any response.
+	responded atomic.Bool
 }
 
 const (
@@ -142,6 +149,7 @@ type request struct {
 	token        wire.TokenID
 	admin        bool
 	header       map[string]string
+	idempotent   bool // Config.Retry applies; implied for administrative GET requests
 }
 
 // protocolVersion is the CREST protocol version that every request sends in Accept-API-Version.
@@ -206,8 +214,12 @@ func (c *Client) send(ctx context.Context, req request) (*http.Response, error) 
 	}
 	resp, err := c.http.Do(httpReq)
 	if err != nil {
-		return nil, fmt.Errorf("client: %w", stripURL(err))
+		if err = stripURL(err); c.responded.Load() && req.stream == nil { // an error may also come from reading the stream
+			err = connectionError{err}
+		}
+		return nil, fmt.Errorf("client: %w", err)
 	}
+	c.responded.Store(true)
 	return resp, nil
 }
 
@@ -218,7 +230,7 @@ func readResponse(resp *http.Response) (response, error) {
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponseBytes+1))
 	switch {
 	case err != nil:
-		return response{}, fmt.Errorf("client: read the response to %s %s: %w", resp.Request.Method, resp.Request.URL.Path, err)
+		return response{}, fmt.Errorf("client: read the response to %s %s: %w", resp.Request.Method, resp.Request.URL.Path, connectionError{err})
 	case len(body) > maxResponseBytes:
 		return response{}, fmt.Errorf("client: the response to %s %s is larger than %d bytes", resp.Request.Method, resp.Request.URL.Path, maxResponseBytes)
 	}
@@ -248,13 +260,24 @@ func (c *Client) openStream(ctx context.Context, req request) (io.ReadCloser, er
 		return nil, err
 	}
 	if resp.StatusCode == http.StatusOK {
-		return resp.Body, nil
+		return streamBody{resp.Body}, nil
 	}
 	errResp, err := readResponse(resp)
 	if err != nil {
 		return nil, err
 	}
 	return nil, errorFromResponse(errResp)
+}
+
+// streamBody is a response body whose read errors are marked as connection failures.
+type streamBody struct{ io.ReadCloser }
+
+func (b streamBody) Read(p []byte) (int, error) {
+	n, err := b.ReadCloser.Read(p)
+	if err != nil && !errors.Is(err, io.EOF) {
+		err = connectionError{err}
+	}
+	return n, err
 }
 
 // stripURL removes the request URL that net/http adds to its errors, because the query string may
@@ -267,12 +290,18 @@ func stripURL(err error) error {
 }
 
 // doChecked performs req and reads the whole response. It returns an *Error if the status is 400 or
-// higher.
-func (c *Client) doChecked(ctx context.Context, req request) (response, error) {
-	resp, err := c.do(ctx, req)
-	if err == nil && resp.status >= http.StatusBadRequest {
-		err = errorFromResponse(resp)
+// higher. Config.Retry applies if req is idempotent.
+func (c *Client) doChecked(ctx context.Context, req request) (resp response, err error) {
+	var retry *Retry
+	if req.idempotent || req.admin && req.method == http.MethodGet {
+		retry = c.cfg.Retry
 	}
+	err = retry.Do(ctx, func() (err error) {
+		if resp, err = c.do(ctx, req); err == nil && resp.status >= http.StatusBadRequest {
+			err = errorFromResponse(resp)
+		}
+		return err
+	})
 	return resp, err
 }
 

@@ -18,7 +18,7 @@ import (
 
 // Configuration documents are sent and returned in PingAM's JSON format. The methods in this file
 // URL-escape names. A Put method replaces an existing document, and its result reports whether the
-// document was new.
+// document was new. After a retry, it reports false if the failed attempt created the document.
 
 const treesPath = "/realm-config/authentication/authenticationtrees/"
 
@@ -27,7 +27,7 @@ func (c *Client) getDocument(ctx context.Context, path string) (json.RawMessage,
 }
 
 func (c *Client) putDocument(ctx context.Context, path string, body []byte) (created bool, err error) {
-	resp, err := c.doChecked(ctx, request{method: http.MethodPut, path: path, admin: true, body: body})
+	resp, err := c.doChecked(ctx, request{method: http.MethodPut, path: path, admin: true, body: body, idempotent: true})
 	return resp.status == http.StatusCreated, err
 }
 
@@ -79,7 +79,7 @@ func nodePath(realm, nodeType, id string) string {
 // Nodes lists all journey nodes of a realm, including their secret attributes.
 func (c *Client) Nodes(ctx context.Context, realm string) ([]json.RawMessage, error) {
 	return fetchResults[json.RawMessage](ctx, c, request{
-		method: http.MethodPost, path: realmPath(realm) + treesPath + "nodes", body: []byte("{}"),
+		method: http.MethodPost, path: realmPath(realm) + treesPath + "nodes", body: []byte("{}"), idempotent: true,
 		query: url.Values{"_action": {"nextdescendents"}, "includeSecrets": {"true"}},
 	})
 }
@@ -180,15 +180,17 @@ const backupPath = "/json/global-config/sojourn/backup"
 // Backup streams a backup of the whole replicated store to w. If Backup returns an error, the data
 // written so far is incomplete and must be discarded.
 func (c *Client) Backup(ctx context.Context, w io.Writer) error {
-	body, err := c.openStream(ctx, request{method: http.MethodGet, path: backupPath, admin: true})
-	if err != nil {
-		return err
-	}
-	defer func() { _ = body.Close() }()
-	if _, err := io.Copy(w, body); err != nil {
-		return fmt.Errorf("client: backup: %w", err)
-	}
-	return nil
+	return c.cfg.Retry.Do(ctx, func() error {
+		body, err := c.openStream(ctx, request{method: http.MethodGet, path: backupPath, admin: true})
+		if err != nil {
+			return err
+		}
+		defer func() { _ = body.Close() }()
+		if _, err := io.Copy(w, body); err != nil {
+			return partialOutputError{fmt.Errorf("client: backup: %w", err)}
+		}
+		return nil
+	})
 }
 
 // Restore replaces the contents of the whole replicated store with a backup.

@@ -200,44 +200,60 @@ func (c *Client) ImportUsers(ctx context.Context, realm string, r io.Reader, ove
 // ExportUsers yields the users of a realm, sorted by name, in the form that ImportUsers accepts. If
 // includeSecrets is set, it includes password hashes and devices. An error ends the sequence and
 // means that the export is incomplete. Older servers respond with an *Error with status 501.
+//
+// With Config.Retry, an interrupted export continues after the last user that it yielded.
 func (c *Client) ExportUsers(ctx context.Context, realm string, includeSecrets bool) iter.Seq2[wire.User, error] {
 	return func(yield func(wire.User, error) bool) {
-		body, err := c.openStream(ctx, request{
-			method: http.MethodPost, path: realmPath(realm) + "/users", version: usersVersion, admin: true,
-			query: url.Values{"_action": {"export"}, "secrets": {strconv.FormatBool(includeSecrets)}},
+		last := ""
+		err := c.cfg.Retry.Do(ctx, func() error {
+			skipping := last != ""
+			err := c.streamUsers(ctx, realm, includeSecrets, func(u wire.User) bool {
+				if skipping {
+					skipping = u.Name != last
+					return true
+				}
+				last = u.Name
+				return yield(u, nil)
+			})
+			if err == nil && skipping {
+				return fmt.Errorf("client: export users: cannot continue after user %q, who was deleted meanwhile: export again", last)
+			}
+			return err
 		})
 		if err != nil {
 			yield(wire.User{}, err)
-			return
-		}
-		defer func() { _ = body.Close() }()
-		lines := bufio.NewScanner(body)
-		lines.Buffer(nil, maxResponseBytes)
-		for lines.Scan() {
-			var u wire.User
-			if err := u.UnmarshalJSON(lines.Bytes()); err != nil {
-				yield(u, fmt.Errorf("client: export users: %w", err))
-				return
-			}
-			if !yield(u, nil) {
-				return
-			}
-		}
-		if err := lines.Err(); err != nil {
-			yield(wire.User{}, fmt.Errorf("client: export users: the response was interrupted: %w", err))
 		}
 	}
 }
 
-func (c *Client) importBatch(ctx context.Context, realm string, lines []byte, overwrite bool) (wire.ImportReport, error) {
-	query := url.Values{"_action": {"import"}}
-	if overwrite {
-		query.Set("overwrite", "true")
-	}
-	return doJSON[wire.ImportReport](ctx, c, request{
-		method: http.MethodPost, path: realmPath(realm) + "/users", query: query, version: usersVersion, admin: true,
-		body: lines, contentType: "application/x-ndjson",
+// streamUsers requests an export and calls visit for each user, until visit returns false.
+func (c *Client) streamUsers(ctx context.Context, realm string, includeSecrets bool, visit func(wire.User) bool) error {
+	body, err := c.openStream(ctx, request{
+		method: http.MethodPost, path: realmPath(realm) + "/users", version: usersVersion, admin: true,
+		query: url.Values{"_action": {"export"}, "secrets": {strconv.FormatBool(includeSecrets)}},
 	})
+	if err != nil {
+		return err
+	}
+	defer func() { _ = body.Close() }()
+	lines := bufio.NewScanner(body)
+	lines.Buffer(nil, maxResponseBytes)
+	for lines.Scan() {
+		var u wire.User
+		if err := u.UnmarshalJSON(lines.Bytes()); err != nil {
+			if lines.Err() != nil { // the interruption truncated this line
+				break
+			}
+			return fmt.Errorf("client: export users: %w", err)
+		}
+		if !visit(u) {
+			return nil
+		}
+	}
+	if err := lines.Err(); err != nil {
+		return fmt.Errorf("client: export users: the response was interrupted: %w", err)
+	}
+	return nil
 }
 
 const maxImportErrors = 100
@@ -248,6 +264,7 @@ func mergeImportReport(total *wire.ImportReport, batch wire.ImportReport, firstL
 	total.Created += batch.Created
 	total.Replaced += batch.Replaced
 	total.Existing += batch.Existing
+	total.Uncertain += batch.Uncertain
 	total.Failed += batch.Failed
 	for _, e := range batch.Errors {
 		if len(total.Errors) < maxImportErrors {

@@ -293,7 +293,15 @@ type ImportReport struct {
 	Failed   int `json:"failed"`
 	// Errors describes the first lines that failed to import.
 	Errors []ImportError `json:"errors"`
+	// Uncertain is how many of the Existing and Replaced users may have been created by an attempt
+	// whose outcome is unknown. The client sets it after a retry.
+	Uncertain int `json:"-"`
 }
+
+// DetailNewLines is a field in the "detail" object of the error response to an interrupted import.
+// It lists the lines whose users the request created or may have created, as comma-separated line
+// numbers.
+const DetailNewLines = "newLines"
 
 // ImportError explains why one line of a user import failed. Line numbers start at 1.
 type ImportError struct {

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -23,6 +24,9 @@ func newBackupCommand(env Env) *cobra.Command {
 output). FILE is created only after the whole backup has been written. The backup is
 encrypted with the cluster secret and cannot be restored without it.
 
+With --keep N, FILE is a directory. The command writes sojourn-TIME.backup there, verifies
+it, and then deletes all but the newest N backups with such a name.
+
 With --data, the command reads the data directory of a stopped member instead of contacting
 a server. Use --data for disaster recovery after a permanent loss of quorum, and restore the
 backup into a new cluster. The data directory is not changed. With --data, the directory
@@ -32,29 +36,47 @@ that contains FILE needs enough free space for a copy of the data directory.`,
 	member := command.AddMemberFlags(env, cmd)
 	dataDir := cmd.PersistentFlags().String("data", "", "back up the data `directory` of a stopped member")
 	keyFile := cmd.PersistentFlags().String("encryption-key", "", "with --data: the member's encryption.keyFile `file`, if it uses one")
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+	keep := cmd.Flags().Int("keep", 0, "treat FILE as a directory, and retain this `number` of backups in it")
+	backUp := func(ctx context.Context, file string) error {
 		if *dataDir == "" {
 			if *keyFile != "" {
 				return command.UsageErrorf("--encryption-key requires --data")
 			}
-			return member.WithClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
-				return writeBackup(ctx, env, args[0], c.Backup)
+			return member.WithClient(ctx, func(ctx context.Context, c *client.Client) error {
+				if file == "-" {
+					return writeBackup(ctx, env, file, c.Backup)
+				}
+				return member.Retry.Do(ctx, func() error { return writeBackup(ctx, env, file, c.Backup) }) // each attempt starts a new temporary file
 			})
 		}
 		secret, err := member.Secret()
 		if err != nil {
 			return err
 		}
-		return writeBackup(cmd.Context(), env, args[0], func(ctx context.Context, w io.Writer) error {
+		return writeBackup(ctx, env, file, func(ctx context.Context, w io.Writer) error {
 			tempDir := ""
-			if args[0] != "-" {
-				tempDir = filepath.Dir(args[0])
+			if file != "-" {
+				tempDir = filepath.Dir(file)
 			}
 			return daemon.BackupDataDir(ctx, *dataDir, secret, readVersion().Version, *keyFile, tempDir, w)
 		})
 	}
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if !cmd.Flags().Changed("keep") {
+			return backUp(cmd.Context(), args[0])
+		}
+		return rotateBackups(env, args[0], *keep, time.Now(), func(file string) error {
+			if err := backUp(cmd.Context(), file); err != nil {
+				return err
+			}
+			if _, err := verifyBackup(env, member, file); err != nil {
+				return errors.Join(fmt.Errorf("check %s: %w", file, err), os.Remove(file))
+			}
+			return nil
+		})
+	}
 	cmd.AddCommand(newBackupCheckCommand(env, member, cmd.RunE))
-	return cmd
+	return member.AddRetryFlag(cmd)
 }
 
 // writeBackup calls write to produce a backup, and saves the backup in file. If file is "-", the
@@ -74,11 +96,14 @@ func writeBackup(ctx context.Context, env Env, file string, write func(context.C
 	return nil
 }
 
+// partialFileMarker follows the final name in the name of a file that is still being written.
+const partialFileMarker = ".part-"
+
 // writeFileAtomically calls write to fill a temporary file in the directory of path, syncs the file
 // and renames it to path, so path never holds partial content. It shows a progress line and returns
 // the number of bytes written.
 func writeFileAtomically(ctx context.Context, env Env, write func(context.Context, io.Writer) error, path string) (size int64, err error) {
-	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".part-")
+	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+partialFileMarker)
 	if err != nil {
 		return 0, fmt.Errorf("create file: %w", err)
 	}

@@ -46,7 +46,7 @@ file with "sojourn journeys import", or put the file in the directory of "sojour
 			return addMissingJourneys(ctx, env, c, realmPath, export)
 		})
 	}
-	return cmd
+	return member.AddRetryFlag(cmd)
 }
 
 // formatBuiltInJourneyTable returns one line with the name and description of each built-in journey

@@ -64,7 +64,7 @@ are imported.`,
 			return storeJourneys(ctx, env, c, realmPath, export, valid, *force)
 		})
 	}
-	return cmd
+	return member.AddRetryFlag(cmd)
 }
 
 // fetchInnerJourneys fetches the stored journeys that the journeys in export call as inner

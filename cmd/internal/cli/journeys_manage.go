@@ -112,7 +112,7 @@ pass --include-secrets.`,
 			return nil
 		})
 	}
-	return cmd
+	return member.AddRetryFlag(cmd)
 }
 
 func addIncludeSecretsFlag(cmd *cobra.Command) *bool {

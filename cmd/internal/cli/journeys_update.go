@@ -83,7 +83,7 @@ journeys export". Then run these commands, with FILE, REALM and NAME from the ou
 			return err
 		})
 	}
-	return cmd
+	return member.AddRetryFlag(cmd)
 }
 
 func (r updateRow) formatCells() []string {

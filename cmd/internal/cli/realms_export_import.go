@@ -77,11 +77,11 @@ func newRealmsExportCommand(env Env, member *command.Member) *cobra.Command {
 	}
 	cmd.Flags().StringVar(&dir, "to", "", "`directory` to export all realms to")
 	includeSecrets = addIncludeSecretsFlag(cmd)
-	return cmd
+	return member.AddRetryFlag(cmd)
 }
 
 func newRealmsImportCommand(env Env, member *command.Member) *cobra.Command {
-	return &cobra.Command{
+	cmd := &cobra.Command{
 		Use: "import REALM FILE", Short: "Import a realm's settings from an export", Args: command.RequireArgs("REALM", "FILE"),
 		Long: `Import settings into an existing realm from FILE ("-" for standard input). FILE is the
 output of "sojourn realms export", or a settings export from frodo, a command-line tool for
@@ -122,6 +122,7 @@ use "sojourn journeys import".
 			})
 		},
 	}
+	return member.AddRetryFlag(cmd)
 }
 
 // sortServerSettingsFirst returns the settings document IDs with the server properties first.

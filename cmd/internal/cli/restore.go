@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"os"
 	"slices"
 	"strconv"
 
@@ -37,7 +38,8 @@ changes a user's password, that user's sessions end. Add --user to restore only 
 
 You can restore a single realm through any member, and the cluster stays available
 meanwhile. Without --yes, a realm restore is a dry run that shows what would change. If a
-realm restore is interrupted, run it again.`,
+realm restore is interrupted, run it again. The command retries a realm restore from a file
+by itself. It never retries a full restore, which could discard writes made in between.`,
 	}
 	member := command.AddMemberFlags(env, cmd)
 	yes := cmd.Flags().Bool("yes", false, "confirm the restore")
@@ -71,7 +73,7 @@ realm restore is interrupted, run it again.`,
 			return nil
 		})
 	}
-	return cmd
+	return member.AddRetryFlag(cmd)
 }
 
 // sendBackup opens backupFile and passes it to send while showing progress. If oldSecretFile is
@@ -109,10 +111,20 @@ func sendBackup(env Env, member *command.Member, backupFile, oldSecretFile strin
 func restoreRealm(ctx context.Context, env Env, member *command.Member, backupFile, oldSecretFile, realm, user string, apply, asJSON bool) error {
 	return member.WithClient(ctx, func(ctx context.Context, c *client.Client) error {
 		var result wire.RealmRestore
-		err := sendBackup(env, member, backupFile, oldSecretFile, func(input io.Reader) (err error) {
-			result, err = c.RestoreRealm(ctx, input, realm, user, apply)
-			return err
+		retry, attempts := member.Retry, 0
+		if info, err := os.Stat(backupFile); backupFile == "-" || err != nil || !info.Mode().IsRegular() {
+			retry = nil // a pipe cannot be read twice
+		}
+		err := retry.Do(ctx, func() error {
+			attempts++
+			return sendBackup(env, member, backupFile, oldSecretFile, func(input io.Reader) (err error) {
+				result, err = c.RestoreRealm(ctx, input, realm, user, apply)
+				return err
+			})
 		})
+		if err == nil && apply && attempts > 1 {
+			fmt.Fprintln(env.Stderr, "the counts omit changes that the interrupted attempts had already made")
+		}
 		switch {
 		case client.IsStatus(err, http.StatusNotImplemented):
 			return fmt.Errorf("%w: this member's release cannot restore a single realm: upgrade it, or select an upgraded member with --server", err)

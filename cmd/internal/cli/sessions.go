@@ -70,7 +70,7 @@ func newSessionsListCommand(env Env, member *command.Member) *cobra.Command {
 			})
 		})
 	}
-	return cmd
+	return member.AddRetryFlag(cmd)
 }
 
 func formatUTC(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05Z") }

@@ -160,7 +160,7 @@ func newUsersListCommand(env Env, member *command.Member) *cobra.Command {
 			})
 		})
 	}
-	return cmd
+	return member.AddRetryFlag(cmd)
 }
 
 // newUsersStatusCommand returns the "users enable" or "users disable" command. verb is the

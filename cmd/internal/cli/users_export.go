@@ -70,7 +70,7 @@ If the realm's users are in an LDAP directory, the export contains no password h
 			return nil
 		})
 	}
-	return cmd
+	return member.AddRetryFlag(cmd)
 }
 
 // userExporter writes a stream of users to an export file and counts them for the summary.

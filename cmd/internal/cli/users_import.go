@@ -95,7 +95,7 @@ imported.`,
 			return importUsers(ctx, env, c, realm, input, size, *overwrite)
 		})
 	}
-	return cmd
+	return member.AddRetryFlag(cmd)
 }
 
 // importUsers parses users from input, streams them to the server and prints a report. size is the
@@ -117,6 +117,9 @@ func importUsers(ctx context.Context, env Env, c *client.Client, realm string, i
 	progress.Done()
 	failed := report.Failed + entries.failed
 	fmt.Fprintf(env.Stderr, "%d added, %d replaced, %d there already, %d failed\n", report.Created, report.Replaced, report.Existing, failed)
+	if report.Uncertain > 0 {
+		fmt.Fprintf(env.Stderr, "up to %d of the users counted as replaced or there already were added by a request that had to be repeated\n", report.Uncertain)
+	}
 	for _, e := range report.Errors { // the server's line numbers equal the entry numbers in the input file
 		entries.failures = append(entries.failures, importFailure{e.Line, fmt.Sprintf("entry %d: %s", e.Line, e.Message)})
 	}

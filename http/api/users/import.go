@@ -6,14 +6,17 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 
 	"golang.org/x/sync/errgroup"
 
 	"sojourn/actors/account"
+	"sojourn/actors/callback"
 	"sojourn/http/api"
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
@@ -54,7 +57,7 @@ func (c Config) importUsers(r *api.Request) error {
 		group.Go(func() error { return im.importLine(ctx, lineNum, line) })
 	}
 	if err := group.Wait(); err != nil {
-		return err
+		return im.describeInterruption(err)
 	}
 	switch err := lines.Err(); {
 	case errors.Is(err, bufio.ErrTooLong):
@@ -77,19 +80,35 @@ type importer struct {
 
 	mu     sync.Mutex
 	report wire.ImportReport
+	// newLines are the numbers of the lines whose users were created, or may have been.
+	newLines []string
+}
+
+// describeInterruption adds the lines of new users to the error response for err, so that a client
+// that repeats the import can still count those users as created.
+func (im *importer) describeInterruption(err error) error {
+	apiErr, known := im.r.ToAPIError(err)
+	if !known {
+		return err
+	}
+	apiErr.Detail = []callback.Entry{{Name: wire.DetailNewLines, Value: strings.Join(im.newLines, ",")}}
+	return fmt.Errorf("%w (%w)", apiErr, err)
 }
 
 // importLine imports one line and records the result in the report. It returns an error only if the
 // whole import must stop, because of an outage, overload or cancellation.
 func (im *importer) importLine(ctx context.Context, lineNum int, line []byte) error {
 	created, err := im.storeLine(ctx, line)
+	im.mu.Lock()
+	defer im.mu.Unlock()
+	if created {
+		im.newLines = append(im.newLines, strconv.Itoa(lineNum))
+	}
 	var outage *unavailable.Error
 	if errors.As(err, &outage) || errors.Is(err, identity.ErrUnavailable) ||
 		errors.Is(err, identity.ErrOverloaded) || ctx.Err() != nil {
 		return err
 	}
-	im.mu.Lock()
-	defer im.mu.Unlock()
 	switch {
 	case err != nil:
 		im.report.Failed++
@@ -117,7 +136,8 @@ func (im *importer) errorMessage(err error) string {
 }
 
 // storeLine parses one import line and creates the user, or updates an existing user if overwriting
-// is enabled. It retries after concurrent changes.
+// is enabled. It retries after concurrent changes. If it returns an error and created is true, the
+// user did not exist and may have been stored.
 func (im *importer) storeLine(ctx context.Context, line []byte) (created bool, err error) {
 	var u wire.User
 	if err := u.UnmarshalJSON(line); err != nil {
@@ -142,7 +162,7 @@ func (im *importer) storeLine(ctx context.Context, line []byte) (created bool, e
 				return false, err
 			}
 			if created, err := im.unique.create(ctx, user); created || err != nil {
-				return created, err
+				return true, err
 			}
 		case err != nil || !im.overwrite:
 			return false, err
@@ -221,9 +241,20 @@ func (im *importer) overwriteUser(ctx context.Context, stored identity.Identity,
 		return nil
 	}
 	edit.Fingerprint, edit.At = stored.Fingerprint(im.r.Now), im.r.Now
+	// A repeated import finds nothing to change, so it would not end the sessions that an
+	// interruption after the change leaves behind.
+	if err := im.endRevokedSessions(ctx, stored, edit); err != nil {
+		return err
+	}
 	if _, err := im.Editor.Apply(ctx, stored.Realm, stored.Name, account.Edit{Change: edit}, im.actor); err != nil {
 		return err
 	}
+	return im.endRevokedSessions(ctx, stored, edit)
+}
+
+// endRevokedSessions ends the user's sessions if edit disables the account, replaces the password
+// or removes the administrator role.
+func (im *importer) endRevokedSessions(ctx context.Context, stored identity.Identity, edit identity.CompareAndSet) error {
 	switch {
 	case edit.Status == identity.Inactive:
 		return im.Sessions.EndForDisabledAccount(im.r.AuditContext(ctx), sessionEndCause(im.r), im.r.Realm, stored.Name)

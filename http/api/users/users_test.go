@@ -255,7 +255,7 @@ func TestImport(t *testing.T) {
 	}
 	r.Users.Fail = &unavailable.Error{Reason: "no leader"}
 	r.Expect("unavailable", apitest.Request{Path: "/users?_action=import", Body: lines[0], Header: apitest.Bearer(apitest.OperatorToken)}, 503,
-		`{"code":503,"reason":"Service Unavailable","message":"no leader"}`)
+		`{"code":503,"reason":"Service Unavailable","message":"no leader","detail":{"newLines":""}}`)
 	r.Users.Fail = nil
 	if w := r.Do(apitest.Request{Path: "/users?_action=import", Body: `{"username":"` + strings.Repeat("x", (256<<10)) + `"}`, Header: apitest.Bearer(apitest.OperatorToken)}); w.Code != 413 {
 		t.Errorf("a line too long: %d %s", w.Code, w.Body)

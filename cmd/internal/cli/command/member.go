@@ -43,8 +43,10 @@ type Member struct {
 	// CAFile is a PEM file with CA certificates to trust in addition to the system's. If it is
 	// empty, SOJOURN_CA applies.
 	CAFile string
-	realm  string
-	login  *SavedLogin // caches the user's saved login; nil until it is loaded
+	// Retry is set while a command with --retry-for runs, and is nil otherwise.
+	Retry *client.Retry
+	realm string
+	login *SavedLogin // caches the user's saved login; nil until it is loaded
 
 	configFile                   string       // the value of --config
 	hasConfigFlag, hasSecretFlag bool         // whether the command defines --config and --secret
@@ -241,6 +243,7 @@ func (m *Member) NewClient(cfg client.Config, credentialName string) (*client.Cl
 		return nil, err
 	}
 	cfg.Base, cfg.Agent = m.URL(), "sojourn/commands ("+userAgentOS()+")"
+	cfg.Retry = m.Retry
 	return client.New(cfg)
 }
 
