@@ -102,7 +102,16 @@ func (f *configFlags) load(env command.Env) (config.Loaded, error) {
 		}
 		return "--set " + key
 	}
-	return config.Load(sources)
+	loaded, err := config.Load(sources)
+	if cluster := loaded.Config.Cluster; cluster.ZoneFile != "" && cluster.Zone == "" {
+		zone, err := command.ReadFile(cluster.ZoneFile, config.MaxFileBytes)
+		if err != nil {
+			return config.Loaded{}, fmt.Errorf("cluster.zoneFile: %w", err)
+		}
+		sources.Flags["cluster.zone"], flagNames["cluster.zone"] = strings.TrimSpace(string(zone)), cluster.ZoneFile
+		return config.Load(sources)
+	}
+	return loaded, err
 }
 
 // loadAndValidate loads the configuration and also validates the cluster secret and the files that
@@ -141,7 +150,7 @@ func validateSecret(c config.Config) []config.Problem {
 // subcommand, because that subcommand needs access to the whole command tree.
 func newConfigCommand(env command.Env, reference *cobra.Command) *cobra.Command {
 	return command.Group(&cobra.Command{Use: "config", Short: "Validate and inspect the server's configuration"},
-		newConfigCheckCommand(env), newConfigShowCommand(env), newConfigSampleCommand(env), reference)
+		newConfigCheckCommand(env), newConfigShowCommand(env), newConfigSampleCommand(env), newConfigNodeZoneCommand(env), reference)
 }
 
 func newConfigCheckCommand(env command.Env) *cobra.Command {

@@ -16,6 +16,7 @@ sojourn users list --config sojourn.yaml
 sojourn login --server https://login.example.com/am`,
 
 		"backup": `sojourn backup sojourn.backup
+sojourn backup backups --keep 14
 sojourn backup rescue.backup --data data --secret secret`,
 		"backup check": `sojourn backup check sojourn.backup
 sojourn backup check sojourn.backup --max-age 26h --json`,
@@ -69,6 +70,7 @@ sojourn mfa require --client grafana`,
 		"config check":     `sojourn config check sojourn.yaml --http 0.0.0.0:8080`,
 		"config show":      `sojourn config show sojourn.yaml | grep -v default`,
 		"config sample":    `sojourn config sample > sojourn.yaml`,
+		"config node-zone": `sojourn config node-zone worker-1 /zone/zone`,
 		"config reference": `sojourn config reference man --to /usr/local/share/man/man1`,
 
 		"journeys":       `sojourn journeys import journeys.json`,

@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/netip"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -26,8 +27,35 @@ func (c Cluster) AdvertisedAddr(boundPort string) string {
 	return net.JoinHostPort(host, port)
 }
 
+// BootstrapRole returns how this member behaves with an empty data directory. expect is the number
+// of members that bootstrap a new cluster together. If expect is 1, the member bootstraps alone,
+// unless join is true: then it waits for an existing cluster.
+func (c Config) BootstrapRole() (expect int, join bool) {
+	initial := c.Cluster.InitialMembers
+	switch {
+	case len(initial) == 0:
+		return c.Cluster.Expect, len(c.Cluster.Join) > 0
+	case slices.Contains(initial, c.Name):
+		return len(initial), len(initial) > 1
+	}
+	return 1, true
+}
+
+func (c Cluster) validateInitialMembers(v *validator) {
+	switch initial := c.InitialMembers; {
+	case len(initial) == 0:
+	case len(initial) > maxExpect || len(slices.Compact(slices.Sorted(slices.Values(initial)))) < len(initial):
+		v.addProblem("cluster.initialMembers", "must list at most %d members, each only once", maxExpect)
+	case c.Expect > 1:
+		v.addProblem("cluster.initialMembers", "replaces cluster.expect: set only one of them")
+	case len(c.Join) == 0:
+		v.addProblem("cluster.join", "is required with cluster.initialMembers: list the addresses of those members")
+	}
+}
+
 func (c Config) validateCluster(v *validator) {
 	cluster := c.Cluster
+	cluster.validateInitialMembers(v)
 	v.checkRange("cluster.expect", cluster.Expect, 1, maxExpect)
 	v.checkRange("cluster.slow", cluster.TimeoutFactor, 1, maxTimeoutFactor)
 	if !regexp.MustCompile(`^[A-Za-z0-9._:-]{0,63}$`).MatchString(cluster.Zone) {

@@ -142,9 +142,14 @@ type Cluster struct {
 	// list, it waits for an existing cluster. A member whose data directory already belongs to a
 	// cluster never bootstraps. Default 1.
 	Expect int `yaml:"expect"`
+	// InitialMembers lists the names of the only members that may bootstrap a new cluster. All of
+	// them must take part, so the list replaces Expect. Default: none.
+	InitialMembers []string `yaml:"initialMembers"`
 	// Zone is the member's availability zone: up to 63 letters, digits and the characters . _ : and
 	// -. Default: none.
 	Zone string `yaml:"zone"`
+	// ZoneFile is the path of a file that contains the zone, for use if Zone is empty. Default: none.
+	ZoneFile string `yaml:"zoneFile"`
 	// Standby makes this member part of a standby site for disaster recovery. Default false.
 	Standby bool `yaml:"standby"`
 	// TimeoutFactor multiplies all timeouts and intervals between members, from 1 to 10, for hosts

@@ -106,9 +106,15 @@ cluster:
   # With 1 and a cluster.join list, it waits to join an existing cluster. A member
   # that already belongs to a cluster never bootstraps a new one.
   expect: 1
+  # Names of the members that bootstrap a new cluster together, instead of
+  # cluster.expect. Members with other names only join. Use it if members that are
+  # added later have the same configuration, as with autoscaling.
+  initialMembers: []
   # Availability zone of this member, such as eu-west-1a. With members in three or
   # more zones, the cluster survives the loss of one zone.
   zone: ""
+  # File that contains the zone, read at startup if cluster.zone is empty.
+  zoneFile: ""
   # Run this member in a standby site for disaster recovery. It receives all stored
   # data, but does not vote or serve logins.
   standby: false

@@ -36,7 +36,8 @@ func bootstrapMarkerPath(c config.Config) string { return filepath.Join(c.Data, 
 // createBootstrapMarker creates the bootstrap marker file if this member has no store yet and may
 // bootstrap a new cluster. It must be called before the store is opened.
 func createBootstrapMarker(c config.Config) error {
-	joinsOnly := c.Cluster.Standby || c.Cluster.Addr != "" && len(c.Cluster.Join) > 0 && c.Cluster.Expect == 1
+	expect, join := c.BootstrapRole()
+	joinsOnly := c.Cluster.Standby || c.Cluster.Addr != "" && join && expect == 1
 	if _, err := os.Stat(filepath.Join(c.Data, "store")); c.Dev || joinsOnly || !errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}

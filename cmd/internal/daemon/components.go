@@ -36,6 +36,7 @@ import (
 func (d *Daemon) storeConfig(storeKey []byte, events *storeEventDispatcher) cts.Config {
 	c := d.config
 	backups := backupKeys(c.Secret)
+	expect, join := c.BootstrapRole()
 	return cts.Config{
 		Dir:             filepath.Join(c.Data, storeDir),
 		Key:             storeKey,
@@ -48,8 +49,8 @@ func (d *Daemon) storeConfig(storeKey []byte, events *storeEventDispatcher) cts.
 		Network:         d.links.StoreNetwork(),
 		Address:         d.links.Address(),
 		Name:            c.Name,
-		Join:            len(c.Cluster.Join) > 0,
-		Expect:          c.Cluster.Expect,
+		Join:            join,
+		Expect:          expect,
 		UnansweredSeeds: d.links.UnansweredSeeds,
 		Standby:         c.Cluster.Standby,
 		Slow:            c.Cluster.TimeoutFactor,

@@ -148,7 +148,9 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 
 	// Bind the cluster port. Other members can connect from now on, but their requests are not
 	// served yet.
-	d.links, err = openLinks(linksConfig{Cluster: c.Cluster, Name: c.Name, Secret: c.Secret, Net: c.Net, Now: d.clock.Now, Log: c.Log})
+	clusterConfig := c.Cluster
+	clusterConfig.Expect, _ = c.BootstrapRole()
+	d.links, err = openLinks(linksConfig{Cluster: clusterConfig, Name: c.Name, Secret: c.Secret, Net: c.Net, Now: d.clock.Now, Log: c.Log})
 	if err != nil {
 		return nil, err
 	}
