@@ -146,9 +146,15 @@ func TestContents(t *testing.T) {
 			func() io.Reader { return unzipped(t, open(t, made["chart"])) },
 			`0644 0:0 sojourn/Chart.yaml
 0644 0:0 sojourn/templates/NOTES.txt
+0644 0:0 sojourn/templates/_env.tpl
 0644 0:0 sojourn/templates/_names.tpl
+0644 0:0 sojourn/templates/_pod.tpl
+0644 0:0 sojourn/templates/backup.yaml
+0644 0:0 sojourn/templates/checks.yaml
+0644 0:0 sojourn/templates/config.yaml
 0644 0:0 sojourn/templates/disruption.yaml
 0644 0:0 sojourn/templates/members.yaml
+0644 0:0 sojourn/templates/node-access.yaml
 0644 0:0 sojourn/templates/secret.yaml
 0644 0:0 sojourn/templates/services.yaml
 0644 0:0 sojourn/values.yaml

@@ -1,4 +1,5 @@
-# Number of cluster members: 3 tolerate one failure, 5 tolerate two. See docs/guides/containers.md.
+# Number of cluster members: 3 tolerate one failure, 5 tolerate two. Changing it restarts no pod.
+# See docs/guides/containers.md.
 replicas: 3
 
 image:
@@ -22,7 +23,70 @@ secureCookie: true
 
 # Additional configuration as environment variables, such as SOJOURN_LOG_FORMAT: json.
 # See docs/reference/configuration.md for all variables.
+# A value can also be a reference, such as {valueFrom: {secretKeyRef: {name: api, key: token}}}.
 settings: {}
+
+# Content of the configuration file, for keys that have no environment variable, such as ldap.
+# Environment variables take precedence. Changing it restarts the pods one at a time.
+config: {}
+
+# Names of existing Secrets to mount. Each key becomes the file /secrets/NAME/KEY, for settings
+# such as mail.passwordFile and ldap.caFile.
+secretFiles: []
+
+# Additions to the members' pods, in the format of the Kubernetes API.
+extraEnv: []
+extraEnvFrom: []
+extraVolumes: []
+extraVolumeMounts: []
+
+# How each member learns its availability zone. By default, it reads the pod label
+# topology.kubernetes.io/zone, which Kubernetes 1.35 and later copy from the node.
+zone:
+  # Read the node's label in an init container, for older Kubernetes versions. This creates a
+  # ServiceAccount, and a ClusterRole that allows it to get nodes.
+  fromNode: false
+  # A fixed zone for all members of this release.
+  name: ""
+
+# Spread the members evenly over zones and nodes. ScheduleAnyway is a preference, and
+# DoNotSchedule is a requirement.
+spread:
+  zones: ScheduleAnyway
+  nodes: ScheduleAnyway
+
+# If not empty, replaces the constraints that "spread" creates.
+topologySpreadConstraints: []
+
+nodeSelector: {}
+affinity: {}
+tolerations: []
+priorityClassName: ""
+podAnnotations: {}
+podLabels: {}
+
+# Omit the user and group ID 65532, for platforms that assign their own, such as OpenShift.
+platformAssignsUser: false
+
+# Scheduled backups. The backup pods use the members' nodeSelector and tolerations.
+backup:
+  # A cron schedule, such as "0 3 * * *". If empty, there are no backups.
+  schedule: ""
+  # Time zone of the schedule, such as Europe/Paris. Defaults to that of the Kubernetes controller.
+  timeZone: ""
+  # Number of backups to retain.
+  keep: 14
+  # The volume for the backups, such as {persistentVolumeClaim: {claimName: login-backups}}.
+  volume: {}
+  podAnnotations: {}
+  podLabels: {}
+  resources: {}
+
+# Run this release as a standby site for disaster recovery. Requires existingSecret, with the
+# cluster secret of the primary site.
+standby:
+  # Cluster addresses of the primary site, as HOST:PORT. If empty, this release is no standby site.
+  join: []
 
 # Name of an existing Secret whose key "secret" holds the cluster secret, as written by
 # "sojourn keys new". If empty, the chart generates a secret at the first installation and
@@ -49,6 +113,13 @@ resources:
 service:
   type: ClusterIP
   port: 80
+  annotations: {}
+  labels: {}
+
+# The headless Service through which the members find each other.
+membersService:
+  annotations: {}
+  labels: {}
 
 # DNS domain of the Kubernetes cluster.
 clusterDomain: cluster.local

@@ -15,8 +15,10 @@ import (
 	"helm.sh/helm/v4/pkg/chart/v2/loader"
 	"helm.sh/helm/v4/pkg/engine"
 	apps "k8s.io/api/apps/v1"
+	batch "k8s.io/api/batch/v1"
 	core "k8s.io/api/core/v1"
 	policy "k8s.io/api/policy/v1"
+	rbac "k8s.io/api/rbac/v1"
 	"k8s.io/apimachinery/pkg/api/errors"
 	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -27,10 +29,12 @@ import (
 
 // objects are what the chart makes, decoded by Kubernetes' own types.
 type objects struct {
-	members  apps.StatefulSet
-	budget   policy.PodDisruptionBudget
-	secret   core.Secret
-	services []core.Service
+	members    apps.StatefulSet
+	budget     policy.PodDisruptionBudget
+	secret     core.Secret
+	services   []core.Service
+	backup     batch.CronJob
+	configMaps []core.ConfigMap
 }
 
 // kubernetes is a cluster that has this secret already, or none.
@@ -40,7 +44,7 @@ type kubernetes struct {
 }
 
 func (k kubernetes) GetClientFor(apiVersion, kind string) (dynamic.NamespaceableResourceInterface, bool, error) {
-	if apiVersion != "v1" || kind != "Secret" {
+	if kind != "Secret" && kind != "StatefulSet" {
 		return nil, false, fmt.Errorf("the chart asks for %s %s", apiVersion, kind)
 	}
 	return k, true, nil
@@ -100,6 +104,17 @@ func (o *objects) read(t *testing.T, name, document string) {
 	case "v1 Service":
 		o.services = append(o.services, core.Service{})
 		into = &o.services[len(o.services)-1]
+	case "v1 ConfigMap":
+		o.configMaps = append(o.configMaps, core.ConfigMap{})
+		into = &o.configMaps[len(o.configMaps)-1]
+	case "batch/v1 CronJob":
+		into = &o.backup
+	case "v1 ServiceAccount":
+		into = &core.ServiceAccount{}
+	case "rbac.authorization.k8s.io/v1 ClusterRole":
+		into = &rbac.ClusterRole{}
+	case "rbac.authorization.k8s.io/v1 ClusterRoleBinding":
+		into = &rbac.ClusterRoleBinding{}
 	case " ":
 		return // a template that has nothing to say
 	default:
@@ -108,6 +123,16 @@ func (o *objects) read(t *testing.T, name, document string) {
 	if err := yaml.UnmarshalStrict([]byte(document), into); err != nil {
 		t.Errorf("%s: %v\n%s", name, err, document)
 	}
+}
+
+// configValue returns one value of a ConfigMap, or "" if it is missing.
+func (o *objects) configValue(name, key string) string {
+	for _, configMap := range o.configMaps {
+		if configMap.Name == name {
+			return configMap.Data[key]
+		}
+	}
+	return ""
 }
 
 func TestChart(t *testing.T) {
@@ -156,15 +181,19 @@ func environment(o objects, name string) map[string]string {
 	all := map[string]string{}
 	for _, e := range o.members.Spec.Template.Spec.Containers[0].Env {
 		all[e.Name] = strings.ReplaceAll(e.Value, "$(SOJOURN_NAME)", name)
+		if e.ValueFrom != nil && e.ValueFrom.ConfigMapKeyRef != nil {
+			all[e.Name] = o.configValue(e.ValueFrom.ConfigMapKeyRef.Name, e.ValueFrom.ConfigMapKeyRef.Key)
+		}
 	}
 	all["SOJOURN_NAME"] = name
 	return all
 }
 
 func TestChartMembers(t *testing.T) {
-	for replicas, expect := range map[int]string{1: "", 2: "2", 3: "3", 5: "5", 12: "9"} {
+	const three = "login-0,login-1,login-2"
+	for replicas, initial := range map[int]string{1: "login-0", 2: "login-0,login-1", 3: three, 5: three, 12: three} {
 		made := environment(render(t, kubernetes{}, map[string]any{"replicas": replicas}), "login-1")
-		if made["SOJOURN_CLUSTER_EXPECT"] != expect || (made["SOJOURN_CLUSTER_JOIN"] != "") != (replicas > 1) {
+		if made["SOJOURN_CLUSTER_INITIAL_MEMBERS"] != initial || made["SOJOURN_CLUSTER_JOIN"] == "" {
 			t.Errorf("%d members: %v", replicas, made)
 		}
 		if want := "login-1.login-members.apps.svc.cluster.local:7946"; made["SOJOURN_CLUSTER_ADVERTISE"] != want {

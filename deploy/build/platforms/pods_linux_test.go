@@ -12,16 +12,13 @@ import (
 	"testing"
 )
 
-// programVariable tells the process inside where the program is.
-const programVariable = "PODS_PROGRAM"
-
 // TestPods: members with the chart's environment find each other as pods do, by names whose
 // addresses change whenever one is replaced. An upgrade is done as Kubernetes does it.
 func TestPods(t *testing.T) {
 	if os.Getenv("LONG") == "" {
 		t.Skip("makes a network of hosts, which needs root; LONG=1 asks for it")
 	}
-	if os.Getenv(programVariable) != "" {
+	if os.Getpid() == 1 {
 		testPods(t)
 		return
 	}
@@ -45,8 +42,7 @@ func testPods(t *testing.T) {
 	n.leave(t, 0)
 	for i := len(n.pods) - 1; i >= 0; i-- { // in the order of a StatefulSet
 		n.leave(t, i)
-		must(t, n.pods[i].Process.Signal(syscall.SIGTERM))
-		must(t, n.pods[i].Wait())
+		n.stop(t, i)
 		n.place(t, i)
 		n.start(t, i)
 	}
@@ -62,20 +58,56 @@ func testPods(t *testing.T) {
 		n.start(t, i)
 	}
 	n.leave(t, 0)
+	testScaling(t, n)
+}
+
+// testScaling adds four pods while the cluster is down and has no DNS records, and then removes
+// them all at once, as a StatefulSet with parallel pod management does.
+func testScaling(t *testing.T, n *network) {
+	n.stop(t, 0, 1, 2)
+	n.pods, n.addresses = make([]*exec.Cmd, 7), make([]string, 7)
+	for i := 3; i < 7; i++ {
+		n.place(t, i)
+		n.start(t, i)
+	}
+	if out, err := n.command(3, "members", "--wait", "--timeout=8s", "--secret-shared").CombinedOutput(); err == nil {
+		t.Fatalf("the new pods bootstrapped a second cluster:\n%s", out)
+	}
+	for i := range 3 {
+		n.place(t, i)
+		n.start(t, i)
+	}
+	n.leave(t, 6)
+	n.stop(t, 3, 4, 5, 6)
+	n.stop(t, 2) // the quorum must survive the next restart
+	if out, err := n.command(0, "users", "list", "--retry-for=10s", "--secret-shared").CombinedOutput(); err != nil {
+		t.Fatalf("after scaling down: %v\n%s", err, out)
+	}
+}
+
+// stop sends SIGTERM to all the given pods and waits until they have exited.
+func (n *network) stop(t *testing.T, pods ...int) {
+	t.Helper()
+	for _, i := range pods {
+		must(t, n.pods[i].Process.Signal(syscall.SIGTERM))
+	}
+	for _, i := range pods {
+		must(t, n.pods[i].Wait())
+	}
 }
 
 // network has a host for each pod, and the names that Kubernetes would give them.
 type network struct {
 	dir       string
 	made      objects
-	pods      [3]*exec.Cmd
-	addresses [3]string
+	pods      []*exec.Cmd
+	addresses []string
 	given     int // addresses so far
 }
 
 func newNetwork(t *testing.T) *network {
 	t.Helper()
-	n := &network{dir: t.TempDir(), made: render(t, kubernetes{}, nil)}
+	n := &network{dir: t.TempDir(), made: render(t, kubernetes{}, nil), pods: make([]*exec.Cmd, 3), addresses: make([]string, 3)}
 	must(t, syscall.Mount("", "/", "", syscall.MS_REC|syscall.MS_PRIVATE, ""))
 	must(t, syscall.Mount("proc", "/proc", "proc", 0, ""))
 	must(t, syscall.Mount("tmpfs", "/run", "tmpfs", 0, ""))
@@ -148,12 +180,5 @@ func run(t *testing.T, line string) {
 	command := strings.Fields(line)
 	if out, err := exec.Command(command[0], command[1:]...).CombinedOutput(); err != nil {
 		t.Fatalf("%s: %v\n%s", line, err, out)
-	}
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
 	}
 }

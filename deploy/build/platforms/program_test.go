@@ -25,7 +25,13 @@ func TestMain(m *testing.M) {
 	}())
 }
 
+// programVariable passes the built binary to a test process that runs in its own namespaces.
+const programVariable = "PODS_PROGRAM"
+
 var program = sync.OnceValues(func() (string, error) {
+	if built := os.Getenv(programVariable); built != "" {
+		return built, nil
+	}
 	built := filepath.Join(workshop, "sojourn")
 	cmd := exec.Command("go", "build", "-o", built, "./cmd/sojourn")
 	cmd.Dir, cmd.Stderr = "../../..", os.Stderr
@@ -86,5 +92,12 @@ func accepted(t *testing.T, environment map[string]string) {
 	}
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Errorf("%v with %s\n%s", err, strings.Join(cmd.Env, " "), out)
+	}
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
 	}
 }

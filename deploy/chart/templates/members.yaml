@@ -1,4 +1,6 @@
-{{- $replicas := int .Values.replicas }}
+{{- /* Only spec.replicas may depend on .Values.replicas. Any change of the pod template restarts all pods. */}}
+{{- $fromNode := include "sojourn.zoneFromNode" . }}
+{{- $spread := .Values.spread | default dict }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -6,90 +8,69 @@ metadata:
   labels: {{- include "sojourn.labels" . | nindent 4 }}
 spec:
   serviceName: {{ .Release.Name }}-members
-  replicas: {{ $replicas }}
+  replicas: {{ int .Values.replicas }}
   # The initial members must start together to bootstrap the cluster. Upgrades still replace one pod at a time.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {{- include "sojourn.labels" . | nindent 6 }}
   template:
     metadata:
-      labels: {{- include "sojourn.labels" . | nindent 8 }}
+      {{- $annotations := deepCopy (.Values.podAnnotations | default dict) }}
+      {{- with .Values.config }}
+      {{- $_ := set $annotations "checksum/config" (toYaml . | sha256sum) }}
+      {{- end }}
+      {{- include "sojourn.metadata" (dict "labels" (include "sojourn.labels" .) "extra" (dict "labels" .Values.podLabels "annotations" $annotations)) | nindent 6 }}
     spec:
       # Covers the preStop hook plus limits.noticeTime, limits.handoverTime and limits.drainTime.
       terminationGracePeriodSeconds: 240
-      automountServiceAccountToken: false
-      enableServiceLinks: false
-      {{- with .Values.image.pullSecrets }}
-      imagePullSecrets:
-        {{- range . }}
-        - name: {{ . }}
-        {{- end }}
+      {{- include "sojourn.pod" . | nindent 6 }}
+      {{- with .Values.priorityClassName }}
+      priorityClassName: {{ . | quote }}
       {{- end }}
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
-        fsGroup: 65532
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile:
-          type: RuntimeDefault
-      # Spread the members across Kubernetes nodes where possible.
+      {{- with .Values.affinity }}
+      affinity: {{- toYaml . | nindent 8 }}
+      {{- end }}
       topologySpreadConstraints:
+        {{- with .Values.topologySpreadConstraints }}
+        {{- toYaml . | nindent 8 }}
+        {{- else }}
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
-          whenUnsatisfiable: ScheduleAnyway
+          whenUnsatisfiable: {{ $spread.nodes | default "ScheduleAnyway" }}
           labelSelector:
             matchLabels: {{- include "sojourn.labels" . | nindent 14 }}
-      containers:
-        - name: sojourn
-          image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop: [ALL]
+        - maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: {{ $spread.zones | default "ScheduleAnyway" }}
+          labelSelector:
+            matchLabels: {{- include "sojourn.labels" . | nindent 14 }}
+        {{- end }}
+      {{- if $fromNode }}
+      serviceAccountName: {{ .Release.Name }}
+      initContainers:
+        - name: zone
+          {{- include "sojourn.container" . | nindent 10 }}
+          args: [config, node-zone, $(NODE_NAME), /zone/zone]
           env:
-            - name: SOJOURN_NAME
+            - name: NODE_NAME
               valueFrom:
                 fieldRef:
-                  fieldPath: metadata.name
-            - name: SOJOURN_HTTP_ADDR
-              value: ":8080"
-            - name: SOJOURN_SECRET_FILE
-              value: /secret/secret
-            - name: SOJOURN_SECRET_SHARED # Kubernetes makes the file readable by the pod's group
-              value: "true"
-            - name: SOJOURN_COOKIE_SECURE
-              value: {{ .Values.secureCookie | quote }}
-            - name: SOJOURN_CLUSTER_ADDR
-              value: ":7946"
-            - name: SOJOURN_CLUSTER_ADVERTISE
-              value: $(SOJOURN_NAME).{{ include "sojourn.members" . }}
-            {{- if gt $replicas 1 }}
-            - name: SOJOURN_CLUSTER_JOIN
-              value: {{ include "sojourn.members" . }}
-            # Bootstrapping requires all replicas (at most 9, the limit of cluster.expect), so members
-            # that are added later are too few to bootstrap a second cluster.
-            - name: SOJOURN_CLUSTER_EXPECT
-              value: {{ min $replicas 9 | quote }}
-            {{- end }}
-            {{- with .Values.publicURL }}
-            - name: SOJOURN_HTTP_PUBLIC_URL
-              value: {{ . | quote }}
-            {{- end }}
-            {{- with .Values.proxies }}
-            - name: SOJOURN_HTTP_PROXIES
-              value: {{ join "," . | quote }}
-            {{- end }}
-            {{- if .Values.authorities }}
-            - name: SOJOURN_CA
-              value: /authorities/ca.crt
-            {{- end }}
-            {{- range $name, $value := .Values.settings }}
-            - name: {{ $name }}
-              value: {{ $value | quote }}
-            {{- end }}
+                  fieldPath: spec.nodeName
+          resources: {{- toYaml .Values.resources | nindent 12 }}
+          volumeMounts:
+            - name: zone
+              mountPath: /zone
+            - name: kubernetes-api # only this container gets the service account's token
+              mountPath: /var/run/secrets/kubernetes.io/serviceaccount
+              readOnly: true
+      {{- end }}
+      containers:
+        - name: sojourn
+          {{- include "sojourn.container" . | nindent 10 }}
+          env: {{- include "sojourn.env" . | trim | nindent 12 }}
+          {{- with .Values.extraEnvFrom }}
+          envFrom: {{- toYaml . | nindent 12 }}
+          {{- end }}
           # Wait until the cluster is fully replicated before stopping, so that a rolling upgrade or
           # a node drain loses no login. Kubernetes has already stopped routing requests to the pod.
           lifecycle:
@@ -135,16 +116,57 @@ spec:
               mountPath: /authorities
               readOnly: true
             {{- end }}
+            {{- if .Values.config }}
+            - name: config
+              mountPath: /config
+              readOnly: true
+            {{- end }}
+            {{- if $fromNode }}
+            - name: zone
+              mountPath: /zone
+              readOnly: true
+            {{- end }}
+            {{- range $i, $name := .Values.secretFiles }}
+            - name: secret-files-{{ $i }}
+              mountPath: /secrets/{{ $name }}
+              readOnly: true
+            {{- end }}
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
       volumes:
-        - name: secret
-          secret:
-            secretName: {{ include "sojourn.secret" . }}
-            defaultMode: 0440
+        {{- include "sojourn.secretVolume" . | nindent 8 }}
         {{- with .Values.authorities }}
         - name: authorities
           configMap:
             name: {{ . }}
         {{- end }}
+        {{- if .Values.config }}
+        - name: config
+          configMap:
+            name: {{ .Release.Name }}-config
+        {{- end }}
+        {{- if $fromNode }}
+        - name: zone
+          emptyDir: {}
+        - name: kubernetes-api
+          projected:
+            sources:
+              - serviceAccountToken:
+                  path: token
+              - configMap:
+                  name: kube-root-ca.crt
+        {{- end }}
+        {{- range $i, $name := .Values.secretFiles }}
+        - name: secret-files-{{ $i }}
+          secret:
+            secretName: {{ $name | quote }}
+            defaultMode: 0440
+        {{- end }}
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+  # Kubernetes rejects any change to these templates in an upgrade, including new labels.
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -3,7 +3,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ .Release.Name }}
-  labels: {{- include "sojourn.labels" . | nindent 4 }}
+  {{- include "sojourn.metadata" (dict "labels" (include "sojourn.labels" .) "extra" .Values.service) | nindent 2 }}
 spec:
   type: {{ .Values.service.type }}
   selector: {{- include "sojourn.labels" . | nindent 4 }}
@@ -17,7 +17,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ .Release.Name }}-members
-  labels: {{- include "sojourn.labels" . | nindent 4 }}
+  {{- include "sojourn.metadata" (dict "labels" (include "sojourn.labels" .) "extra" .Values.membersService) | nindent 2 }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
