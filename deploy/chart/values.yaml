@@ -84,9 +84,11 @@ backup:
 
 # Run this release as a standby site for disaster recovery. Requires existingSecret, with the
 # cluster secret of the primary site.
-standby:
-  # Cluster addresses of the primary site, as HOST:PORT. If empty, this release is no standby site.
-  join: []
+standby: false
+
+# Cluster addresses of the other site, as HOST:PORT: of the primary site for a standby site, and
+# the reverse. Members read them at their next start.
+otherSite: []
 
 # Name of an existing Secret whose key "secret" holds the cluster secret, as written by
 # "sojourn keys new". If empty, the chart generates a secret at the first installation and

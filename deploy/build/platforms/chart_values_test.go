@@ -63,8 +63,12 @@ func TestOperatorControlsBootstrap(t *testing.T) {
 }
 
 func TestStandbyValues(t *testing.T) {
-	env := environment(render(t, kubernetes{}, readValues(t, "standby.yaml")), "login-0")
-	if env["SOJOURN_CLUSTER_STANDBY"] != "true" || env["SOJOURN_CLUSTER_INITIAL_MEMBERS"] != "" {
+	made := render(t, kubernetes{}, readValues(t, "standby.yaml"))
+	if path := made.members.Spec.Template.Spec.Containers[0].ReadinessProbe.HTTPGet.Path; !strings.HasSuffix(path, "/live") {
+		t.Errorf("a standby pod never passes the probe %s", path)
+	}
+	env := environment(made, "login-0")
+	if env["SOJOURN_CLUSTER_STANDBY"] != "true" || !strings.Contains(env["SOJOURN_CLUSTER_JOIN"], "primary.example") || env["SOJOURN_CLUSTER_INITIAL_MEMBERS"] != "" {
 		t.Errorf("environment: %v", env)
 	}
 	accepted(t, env)

@@ -167,7 +167,7 @@ func testInvalidValues(t *testing.T, s *apiServer) {
 	for values, want := range map[string]string{
 		"affinity.misspelled=1":             "unknown field",
 		"backup.schedule=@daily":            "set backup.volume",
-		"standby.join={primary:7946}":       "set existingSecret",
+		"standby=true":                      "set existingSecret",
 		"image.tag=0.3.0,zone.name=eu-west": "raise image.tag",
 	} {
 		manifest, err := s.helm("invalid", "template", "login", chartDir, "--set="+values)

@@ -70,8 +70,9 @@ func testScaling(t *testing.T, n *network) {
 		n.place(t, i)
 		n.start(t, i)
 	}
-	if out, err := n.command(3, "members", "--wait", "--timeout=8s", "--secret-shared").CombinedOutput(); err == nil {
-		t.Fatalf("the new pods bootstrapped a second cluster:\n%s", out)
+	_ = n.command(3, "members", "--wait", "--timeout=10s", "--secret-shared").Run() // the pods find each other
+	if out, _ := n.command(3, "users", "list", "--retry-for=3s", "--secret-shared").CombinedOutput(); !strings.Contains(string(out), "gave up") {
+		t.Fatalf("the new pods must stay unavailable instead of bootstrapping a second cluster:\n%s", out)
 	}
 	for i := range 3 {
 		n.place(t, i)

@@ -73,7 +73,7 @@ overrides settings, and settings override the chart's own variables.
     fieldRef:
       fieldPath: metadata.labels['topology.kubernetes.io/zone']
 {{- end }}
-{{- if (.Values.standby).join }}
+{{- if .Values.standby }}
 - name: SOJOURN_CLUSTER_STANDBY
   value: "true"
 {{- end }}
@@ -103,11 +103,11 @@ later can never form a second cluster. cluster.expect applies instead if the ima
 */}}
 {{- define "sojourn.bootstrap" -}}
 {{- $replicas := max (int .Values.replicas) 1 | int }}
-{{- $members := include "sojourn.members" . }}
+{{- $members := prepend (.Values.otherSite | default list) (include "sojourn.members" .) | join "," }}
 {{- $names := keys (.Values.settings | default dict) }}
 {{- range .Values.extraEnv }}{{ $names = append $names .name }}{{ end }}
-{{- if (.Values.standby).join }}
-SOJOURN_CLUSTER_JOIN: {{ append .Values.standby.join $members | join "," | quote }}
+{{- if .Values.standby }}
+SOJOURN_CLUSTER_JOIN: {{ $members | quote }}
 {{- else if or (include "sojourn.oldImage" .) (has "SOJOURN_CLUSTER_EXPECT" $names) (has "SOJOURN_CLUSTER_JOIN" $names) }}
 SOJOURN_CLUSTER_JOIN: {{ gt $replicas 1 | ternary $members "" | quote }}
 SOJOURN_CLUSTER_EXPECT: {{ min $replicas 9 | quote }}

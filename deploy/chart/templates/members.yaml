@@ -99,7 +99,8 @@ spec:
             failureThreshold: 6
           readinessProbe:
             httpGet:
-              path: /am/json/health/ready
+              {{- /* A standby member is never ready, which would block upgrades and node drains. */}}
+              path: /am/json/health/{{ if .Values.standby }}live{{ else }}ready{{ end }}
               port: http
             periodSeconds: 2
             timeoutSeconds: 2

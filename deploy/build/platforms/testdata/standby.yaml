@@ -1,6 +1,7 @@
 existingSecret: primary
 clusterDomain: standby.example
-standby: {join: ["login-members.apps.svc.primary.example:7946"]}
+standby: true
+otherSite: ["login-members.apps.svc.primary.example:7946"]
 zone: {name: eu-central-1}
 platformAssignsUser: true
 topologySpreadConstraints:
