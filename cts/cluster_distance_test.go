@@ -157,8 +157,23 @@ func TestFailoverAtDistance(t *testing.T) {
 		start := time.Now()
 		c.crash(name)
 		login(t, c.member(c.names()[0]), 1)
-		if took := time.Since(start); took > 2*time.Second {
+		if took := time.Since(start); took > time.Second {
 			t.Errorf("the first login after the leader's crash took %v", took)
+		}
+	})
+}
+
+// With two voters, a leader steps down as soon as raft misses the heartbeats of one connection.
+func TestRetransmissionsCauseNoElection(t *testing.T) {
+	inCluster(t, 2, "ab", func(t *testing.T, c *cluster) {
+		c.formed(2)
+		c.net.Delay("a", "b", 2*farDelay) // raft's streams stay open, so they need twice the delay
+		before := c.terms()
+		time.Sleep(3 * time.Second)
+		c.net.LoseSegments("a", "b", 0.02)
+		time.Sleep(30 * time.Second)
+		if after := c.terms(); after != before {
+			t.Errorf("the term went from %d to %d", before, after)
 		}
 	})
 }

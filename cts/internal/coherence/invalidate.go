@@ -217,7 +217,7 @@ func (l *Leases) checkHolderExpired(inv *invalidation, now time.Duration) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	inv.holder.Until = l.granter.CurrentExpiry(inv.holder)
-	if inv.holder.Until <= now {
+	if inv.holder.Until <= now && !l.isDistant() { // at a distance, one retransmission can outlast a healthy member's lease
 		l.granter.RecordExpiry(inv.holder, now)
 	}
 	return inv.holder.Until <= now
