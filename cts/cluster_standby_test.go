@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"sojourn/cluster/placement"
+	"sojourn/cts/internal/site"
 )
 
 func TestStandbyMemberStopsWithAnOlderRelease(t *testing.T) {
@@ -30,6 +31,29 @@ func TestStandbyMembersNeverBootstrap(t *testing.T) {
 		time.Sleep(time.Minute)
 		if first.raft.InCluster() || second.raft.InCluster() {
 			t.Error("standby members bootstrapped a cluster")
+		}
+	})
+}
+
+// This network gossips no epochs, so nothing fences the primary site, and its leader keeps sending
+// its log to the promoted member.
+func TestSitesExchangeNoRaftTerms(t *testing.T) {
+	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
+		c.formed(3)
+		c.change = func(config *Config) { config.Standby = true }
+		standby := c.start("s")
+		time.Sleep(2 * time.Second)
+		if _, _, err := standby.Site.Promote(t.Context(), true); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(5 * time.Second)
+		for _, name := range c.others("s") {
+			if term := c.member(name).raft.CurrentTerm(); site.EpochOf(term) != 0 {
+				t.Errorf("%s has adopted term %d of the promoted site", name, term)
+			}
+		}
+		if err := standby.Ready(); err != nil || !standby.raft.IsLeader() {
+			t.Errorf("the promoted member does not lead: %v", err)
 		}
 	})
 }

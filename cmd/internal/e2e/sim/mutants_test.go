@@ -71,12 +71,6 @@ func TestMutantsAreCaught(t *testing.T) {
 			"return journey.ErrGone",
 			torn,
 		},
-		"raft requests from another epoch": {
-			"cts/internal/replication/epoch.go",
-			"if site.EpochOf(term) != *f.epoch.Load() {",
-			"if false {",
-			fenced,
-		},
 		"a standby member that is ahead follows": {
 			"cts/internal/standby/epoch.go",
 			"i < 0 || !site.CanFollow(states[i].Promotion, applied)",
