@@ -43,6 +43,9 @@ func TestSitesExchangeNoRaftTerms(t *testing.T) {
 		c.change = func(config *Config) { config.Standby = true }
 		standby := c.start("s")
 		time.Sleep(2 * time.Second)
+		if standby.leases.Remaining() > 0 {
+			t.Error("the standby member holds a read lease")
+		}
 		if _, _, err := standby.Site.Promote(t.Context(), true); err != nil {
 			t.Fatal(err)
 		}
