@@ -18,10 +18,11 @@ const (
 	// protoactor's bounded mailboxes block the sender or drop a message, so send enforces the
 	// limit.
 	mailboxSize = 64
-	// shardCount is the number of independently locked parts of activations.
+	// shardCount is the number of independently locked parts into which the map of active login
+	// actors is split.
 	shardCount = 64
-	// maxSpareActors limits the passivated actors that a shard retains for reuse. Reuse saves
-	// spawning and stopping an actor for every step.
+	// maxSpareActors limits the idle actors that each shard pools for reuse by other logins. Reuse
+	// saves spawning and stopping an actor for every step.
 	maxSpareActors = 16
 )
 
@@ -76,13 +77,11 @@ func (a *activations) close() {
 
 func (a *activations) shardOf(id journey.ID) *shard { return &a.shards[id[0]%shardCount] }
 
-// send puts a message in the mailbox of a login's actor, activating the actor if necessary, and
-// reports whether other messages are ahead of it. It returns errMailboxFull if limit messages are
-// already pending, so with a limit of 1 only an idle login receives the message. It returns
-// errClosing during shutdown.
-//
-// The shard stays locked until the message is in the mailbox. Otherwise a blocking step could
-// overtake a message whose sender relies on an idle actor.
+// send puts a message in the mailbox of a login's actor, which it starts if necessary, and reports
+// whether other messages are ahead of it. It returns errMailboxFull if the login already has the
+// given limit of pending messages, and errClosing during shutdown. A limit of 1 thus delivers only
+// to an idle login. The count and the delivery happen under one lock, so that no slow step can get
+// ahead of such a message.
 func (a *activations) send(e *envelope, limit int) (queued bool, err error) {
 	s := a.shardOf(e.id)
 	s.mu.Lock()
@@ -103,7 +102,8 @@ func (a *activations) send(e *envelope, limit int) (queued bool, err error) {
 	return current.pending > 1, nil
 }
 
-// takeActor returns a spare actor of the locked shard, or spawns one.
+// takeActor returns an idle actor from the shard's pool for reuse, or spawns a new one. The caller
+// must hold the shard's lock.
 func (a *activations) takeActor(s *shard) *actor.PID {
 	last := len(s.spare) - 1
 	if last < 0 {
@@ -115,7 +115,8 @@ func (a *activations) takeActor(s *shard) *actor.PID {
 }
 
 // release records that a login's actor has finished a message and cleared its state. If no other
-// message is pending, release passivates the actor: it becomes a spare or is stopped.
+// message is pending, the actor is detached from the login, and is either pooled for reuse or
+// stopped.
 func (a *activations) release(id journey.ID) {
 	defer a.tasks.Leave()
 	s := a.shardOf(id)
@@ -140,8 +141,7 @@ func (a *activations) TrySend(ctx context.Context, id journey.ID, message any) b
 	return err == nil
 }
 
-// Active implements replica.Actors. It returns the number of journey actors that have pending
-// messages.
+// Active returns the number of logins whose actor is handling a message or has one queued.
 func (a *activations) Active() int {
 	n := 0
 	for i := range a.shards {

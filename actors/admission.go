@@ -19,8 +19,8 @@ type admissionLimiter struct {
 	byExpiry map[int64]int64 // number of tokens by expiry, as Unix time in seconds
 }
 
-// tryAdd counts a new token that expires at the given time. It returns false if the limit has been
-// reached.
+// tryAdd counts a new login token, which expires at the given time, toward this member's limit of
+// stored tokens. It returns false and counts nothing if the limit has been reached.
 func (l *admissionLimiter) tryAdd(expires time.Time) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -32,7 +32,8 @@ func (l *admissionLimiter) tryAdd(expires time.Time) bool {
 	return true
 }
 
-// remove undoes tryAdd for a token with the given expiry time.
+// remove stops counting one login token with the given expiry time, which frees its place under the
+// limit of stored tokens.
 func (l *admissionLimiter) remove(expires time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -53,8 +54,9 @@ func (l *admissionLimiter) changeExpiry(from, to time.Time) {
 	}
 }
 
-// undoIfNotCreated undoes tryAdd if the results of PutToken (swapped and err) show that the call
-// did not create a new token. If the outcome is unknown, the token stays counted.
+// undoIfNotCreated frees the place that was reserved for a new token under the limit, if the write
+// of that token certainly failed. swapped and err are the results of the PutToken call. If the
+// outcome is unknown, the token stays counted.
 func (l *admissionLimiter) undoIfNotCreated(put token.Put, swapped bool, err error) {
 	outage, ok := errors.AsType[*unavailable.Error](err)
 	notWritten := err == nil || ok && !outage.Unknown || errors.Is(err, token.ErrNotFound)

@@ -24,8 +24,10 @@ func (j *Journey) hasClientState() bool { return j.clientPayload != nil }
 // set holds a guard record in memory to prevent replay.
 type clientStore struct{ memoryStore }
 
-// fetch makes this member the leader of the login's guard record. If the guard's replicas have
-// retired, the login gets new ones and continues from the state that the client sent.
+// fetch loads the guard record of a client-side login, and makes this member its Paxos leader. The
+// guard is the replicated record that prevents replay of an older state. If the members that held
+// the guard have exited, the login gets new replicas and continues from the state that the client
+// sent.
 func (s clientStore) fetch(ctx context.Context, j *Journey) error {
 	if !j.hasClientState() {
 		return s.memoryStore.fetch(ctx, j)
@@ -43,10 +45,10 @@ func (s clientStore) fetch(ctx context.Context, j *Journey) error {
 	return err
 }
 
-// latestBody returns the login's guard record, with the client's state filled in if that matches
-// the guard's digest. If the guard's replicas were lost and the client's state is at least as
-// recent as any surviving copy, it builds a new guard from that state. This is safe because clients
-// receive only committed steps.
+// latestBody returns the encoded status of a client-side login, or false if it has no record. The
+// replicated record identifies the login's state by a digest, so the client's state is filled in if
+// it matches. If the replicas were lost, the status is rebuilt from the client's state, unless a
+// surviving copy is newer. That is safe because clients receive only committed steps.
 func (s clientStore) latestBody(j *Journey) ([]byte, bool) {
 	raw, written := s.memoryStore.latestBody(j)
 	status, err := record.DecodeStatus(raw)
@@ -75,13 +77,12 @@ func (s clientStore) latestBody(j *Journey) ([]byte, bool) {
 	return status.Encode(), true
 }
 
-// advanceAllowlist records the answers to the current step of an allowlisted client-side login in
-// the replicated store. This prevents replay of an older authId even after the in-memory guard is
-// lost.
-//
-// The stored token holds the next step's allowlist value, as in PingAM, and the digest of the
-// answers. A retry with the same answers succeeds. Different answers get journey.ErrGone, even if
-// an outage kept the first ones from being processed.
+// advanceAllowlist marks the current step of a client-side login as answered in the replicated
+// store, if the login uses allowlisting (PingAM's replay protection). An older authId then cannot
+// be replayed, even after the login's in-memory record is lost. The stored token holds the next
+// step's allowlist value and the digest of the answers, so a retry with the same answers succeeds.
+// Different answers get journey.ErrGone, even if an outage kept the first ones from being
+// processed.
 func (s clientStore) advanceAllowlist(ctx context.Context, j *Journey) error {
 	if !j.needsAllowlistToken() || j.allowlistAdvanced {
 		return nil
@@ -121,6 +122,9 @@ func (j *Journey) needsAllowlistToken() bool {
 	return j.start == nil && j.ref.Store == realm.JWT && j.ref.Allowlist != [16]byte{}
 }
 
+// commitAnswers commits the digest of a client-side login's final answers before the session is
+// created, so that no other answers can complete the login. If the login uses allowlisting (replay
+// protection), it first marks the step as answered in the replicated store.
 func (s clientStore) commitAnswers(ctx context.Context, j *Journey) error {
 	if err := s.advanceAllowlist(ctx, j); err != nil {
 		return err
@@ -128,6 +132,10 @@ func (s clientStore) commitAnswers(ctx context.Context, j *Journey) error {
 	return s.memoryStore.commitAnswers(ctx, j)
 }
 
+// commit replicates status as the next record of a client-side login. If the login is still
+// waiting, the record gets a digest of its state, against which the client's copy is verified
+// later. If the login uses allowlisting (replay protection), commit first marks the step as
+// answered in the replicated store.
 func (s clientStore) commit(ctx context.Context, j *Journey, status *record.Status) error {
 	if err := s.advanceAllowlist(ctx, j); err != nil {
 		return err

@@ -33,15 +33,16 @@ import (
 type Journey struct {
 	journeys *Journeys
 
-	// current is the message that Receive is handling. It and the step's state below are zero
-	// between messages.
+	// current is the message that Receive is handling. Between messages, current and the fields
+	// after it are zero.
 	current *envelope
 	stepRequest
 	stepState
 	stepResult
 }
 
-// Receive implements actor.Actor.
+// Receive handles one message from the mailbox of a login's actor and replies to it. If the handler
+// panics, the reply is an error, and is sent while the actor restarts.
 func (j *Journey) Receive(c actor.Context) {
 	switch m := c.Message().(type) {
 	case *envelope:
@@ -56,7 +57,8 @@ func (j *Journey) Receive(c actor.Context) {
 	}
 }
 
-// handleMessage dispatches a start, answer, resume, repair or settle message to its handler.
+// handleMessage dispatches a message to its handler. A message starts a login, answers a step,
+// resumes a suspended login, or begins or completes a change of the login's replica set.
 func (j *Journey) handleMessage(ctx context.Context, message any) {
 	j.id = j.current.id
 	switch m := message.(type) {
@@ -116,8 +118,8 @@ func (j *Journey) handleAnswer(ctx context.Context, m *answerMessage) {
 	j.reportStep()
 }
 
-// decodeRef decodes the trace and the client-side state from the request's authId, if it contains
-// them.
+// decodeRef decodes the optional parts of the request's authId into j: the data for replaying a
+// first page that was not stored (the trace), and the state of a client-side login.
 func (j *Journey) decodeRef() (err error) {
 	if len(j.ref.Trace) > 0 {
 		j.trace, err = record.DecodeTrace(j.ref.Trace, j.journeys.replicas.InternMemberID)
@@ -135,9 +137,9 @@ func (j *Journey) handlePanic(info *panicInfo) {
 	j.err = fmt.Errorf("a step of journey %s panicked", j.treeName())
 }
 
-// completeMessage clears the actor's state and replies to the current message. It releases the
-// activation before it replies, so that the sender's next message does not count as queued. It must
-// not block: after the release, the actor may already have another login's message in its mailbox.
+// completeMessage clears the actor's state and replies to the current message. It marks the message
+// as finished before it replies, so that the sender's next message does not count as queued. It
+// must not block, because from then on the actor may be reused for another login.
 func (j *Journey) completeMessage() {
 	e, leadership := j.current, j.leadership
 	if j.err != nil {
@@ -165,8 +167,9 @@ type stepRequest struct {
 	callerSession *session.Session
 	// suspended is the stored state that a resumeMessage continues from, and otherwise nil.
 	suspended *suspendedLogin
-	// settings and replicaCount come from the login's realm. trace and clientPayload are decoded
-	// from the authId, if it contains them.
+	// settings and replicaCount come from the login's realm. trace (the data for replaying an
+	// unstored first page) and clientPayload (a client-side login's state) are decoded from the
+	// authId, if it contains them.
 	settings      *realm.Settings
 	replicaCount  int
 	trace         record.Trace
@@ -201,8 +204,8 @@ type stepResult struct {
 	ask          *journey.Ask
 	done         *journey.Done
 	sessionToken session.TokenID
-	// needsCommit is true if a successful login's result must be committed in its own record,
-	// because the session store cannot decide it. That applies to client-side sessions, and to
+	// needsCommit is true if a successful login's final record must be committed before the reply,
+	// because no stored session proves the result. That applies to client-side sessions, and to
 	// sessions that a quota could deny.
 	needsCommit bool
 	// deniedSession identifies the session that the user's session quota prevented this login from
@@ -211,8 +214,9 @@ type stepResult struct {
 	// replacedSession is the old session of a session upgrade. It is revoked after the login's
 	// result is committed.
 	replacedSession *session.Session
-	// pendingRelease releases the lockout permit (a reserved password attempt) after a correct
-	// password. It is deferred so that it can share a write with the new session.
+	// pendingRelease gives back the password attempt that was reserved against the lockout limit,
+	// after the password proved correct. It is postponed so that it can share a write with the new
+	// session.
 	pendingRelease *identity.Release
 
 	// reply or err is returned to the sender. delegatedRecord is the login's next record, if the

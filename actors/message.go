@@ -19,8 +19,8 @@ type startMessage struct {
 	ID      journey.ID
 	Store   realm.JourneyStore
 	Request journey.StartRequest
-	// plan, state and step are the result of running the first nodes without side effects. step is
-	// nil if a node needs a side effect.
+	// plan is the compiled journey. state and step result from running its first nodes without side
+	// effects; step is nil if a node needs one.
 	plan  *catalog.Plan
 	state journey.State
 	step  journey.Step
@@ -47,8 +47,8 @@ type resumeMessage struct {
 type stepOptions struct {
 	// Deadline is the time at which the running step is canceled.
 	Deadline time.Time
-	// NewLogin is true if the login started in the same client request. Under overload, such steps
-	// yield to logins in progress.
+	// NewLogin is true if the client request that causes this step also started the login. Under
+	// overload, logins that were already in progress have priority over such steps.
 	NewLogin bool
 	Settings *realm.Settings
 }
@@ -72,7 +72,8 @@ func (o *stepOptions) options() *stepOptions { return o }
 type envelope struct {
 	id      journey.ID
 	message any
-	// ctx limits the work on the message. It is not the client's context.
+	// ctx sets the deadline for handling the message. It is separate from the client's context, so
+	// that a step continues after the client disconnects.
 	ctx context.Context
 
 	claimed atomic.Bool
@@ -97,12 +98,11 @@ func (e *envelope) awaitReply() record.Response {
 	return e.reply
 }
 
-// askActor sends a request to the login's actor on this member and returns the reply.
-//
-// Canceling ctx withdraws a request that is still queued. A step that has begun runs until its
-// deadline (plus at most shutdown.Granularity), so that a client's retry finds the result. askActor
-// waits for such a step, because the limit on concurrent requests is also what limits running
-// steps.
+// askActor sends a request to the login's actor on this member and returns the reply. Canceling ctx
+// withdraws a request that is still queued, but not a step that has begun. Such a step runs until
+// its deadline (plus at most shutdown.Granularity), so that a client's retry finds the result.
+// askActor keeps waiting for it, so that the step still counts toward the limit on concurrent
+// requests.
 func (js *Journeys) askActor(ctx context.Context, r request) record.Response {
 	stepCtx := js.tasks.ContextUntil(r.options().Deadline)
 	if r.options().NewLogin {

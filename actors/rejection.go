@@ -41,9 +41,9 @@ func (j *Journey) describeRejection() string {
 	return general
 }
 
-// findRejection returns the failure message for the last visited node that reported one of the
-// reasons, or "". It is the message that the login would have failed with, had it ended at that
-// node.
+// findRejection returns the operator's description of the most recent node visit that failed for
+// one of the given reasons, or "" if there is none. The text is the same as if the login had failed
+// at that node.
 func findRejection(visits []journey.Visit, reasons ...node.Reason) string {
 	var failure journey.Done
 	for i := range slices.Backward(visits) {

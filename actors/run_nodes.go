@@ -78,9 +78,9 @@ func (j *Journey) newEffectFunc(ctx context.Context) journey.EffectFunc {
 	}
 }
 
-// releasePermit completes the pending release of the lockout permit (a reserved password attempt)
-// that a correct password used, if there is one. stored is true if the release was already written
-// together with the session.
+// releasePermit gives back the password attempt that was reserved against the lockout limit, after
+// the password proved correct. It does nothing if no such release is pending. stored is true if the
+// release was already written together with the session.
 func (j *Journey) releasePermit(stored bool) {
 	if j.pendingRelease != nil {
 		j.pendingRelease.Done(stored)
@@ -124,9 +124,9 @@ func (j *Journey) createSession(ctx context.Context) error {
 	if j.settings.UpgradeReference && sess.Properties[session.PropertyReference] == "" {
 		sess = sess.WithProperties(map[string]string{session.PropertyReference: sess.Property(session.PropertyContextID)})
 	}
-	// In two cases the session store cannot decide the login's result, so the login's own record
-	// must. A client-side session is never stored. A quota that denies access may reject one
-	// member's attempt and allow another's.
+	// In two cases a stored session cannot prove the login's result, so the login's final record
+	// must be committed. A client-side session is never stored. And if a step is retried on another
+	// member, a session quota may deny one attempt and allow the other.
 	quotaMayDeny := creation.Quota.Limit > 0 && creation.Quota.Action == realm.DenyAccess
 	j.needsCommit = creation.ClientSide || quotaMayDeny
 	if !creation.ClientSide {
@@ -233,8 +233,9 @@ func (j *Journey) logResult() {
 	j.journeys.logger.Log(context.Background(), level, "journey ended", attrs...)
 }
 
-// mayApproveTransaction returns false if effectReq would approve a transaction that was started in
-// a different session than the request's. It returns true for all other effects.
+// mayApproveTransaction reports whether a node's side effect, effectReq, may run in a login that
+// authorizes the transaction t. It returns false only for an approval of t that comes from a
+// different session than the one in which the login started.
 func (j *Journey) mayApproveTransaction(t *journey.Transaction, effectReq any) bool {
 	settle, ok := effectReq.(node.SettleTransaction)
 	if !ok || !settle.Approved || t == nil || !t.Known {

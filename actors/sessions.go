@@ -21,9 +21,9 @@ type SessionStore interface {
 	// token for the same session. It returns a *session.TokenSizeError if the session does not fit
 	// into a token.
 	Create(ctx context.Context, c session.CreateRequest) (session.CreateResult, error)
-	// End revokes sessions and reports which of them existed. The variant that takes handles
-	// reports for each handle whether its session is now gone. Both return only when no member
-	// accepts the sessions any more.
+	// End revokes sessions and reports which of them existed. EndByHandle revokes sessions by their
+	// handles, and reports for each whether it is now gone. Both return only when no member accepts
+	// the sessions any more.
 	End(ctx context.Context, cause session.Cause, sessions ...session.Session) ([]bool, error)
 	EndByHandle(ctx context.Context, cause session.Cause, handles ...session.Handle) ([]bool, error)
 }
@@ -32,9 +32,9 @@ type SessionStore interface {
 const msgSessionTooLarge = "The session is too large."
 
 // isAccountRevoked reports whether the login's account was deleted, or had its access revoked,
-// while the session was being created. Both operations revoke the user's sessions afterward, so
-// either they find the new session or this check detects them. A deletion in an LDAP directory is
-// not detected.
+// while the session was being created. This closes a race: a deletion or revocation first changes
+// the account and then ends its sessions, so if it misses the new session, this check sees the
+// changed account. A deletion in an LDAP directory is not detected.
 func (j *Journey) isAccountRevoked(ctx context.Context) (bool, error) {
 	account := j.state.Account
 	users, ok := j.journeys.config.Effects.Users.(revocationReader)
@@ -65,9 +65,10 @@ func (j *Journey) revokeReplacedSession(ctx context.Context) error {
 	return err
 }
 
-// revokeReplacedOnRetry revokes the session that a finished login's stored reply names, because the
-// member that committed the result may have failed before doing so. That session is the old one of
-// a session upgrade or, if a quota denied the login, one that another member may have created.
+// revokeReplacedOnRetry revokes the session in reply.Replaced when a client retries a finished
+// login, because the member that committed the result may have crashed before revoking it. After a
+// session upgrade, that is the old session. After a denial by the session quota, it is the login's
+// own session, which another member may have created.
 func (js *Journeys) revokeReplacedOnRetry(ctx context.Context, reply *record.FinalReply) error {
 	if reply == nil || reply.Replaced == "" {
 		return nil

@@ -14,9 +14,10 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// startStateless tries to start a login without storing anything. If only pure nodes run before the
-// first prompt, it returns that prompt, with a trace from which any member can rebuild the state.
-// Otherwise it returns a startMessage, which the caller must route to a journey actor.
+// startStateless tries to start a login without storing anything. If the nodes before the first
+// prompt depend only on the request, it returns that prompt, with an authId from which any member
+// can rebuild the state. Otherwise it returns a startMessage, which the caller must route to a
+// journey actor.
 func (js *Journeys) startStateless(id journey.ID, req journey.StartRequest, plan *catalog.Plan, settings *realm.Settings) (journey.Reply, *startMessage, error) {
 	msg := js.newStartMessage(id, req, plan, settings)
 	js.counts.started.Add(1)

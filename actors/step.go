@@ -14,8 +14,8 @@ import (
 )
 
 // runStep executes one login step: it loads the record, runs the nodes and commits the result. If a
-// concurrent request commits first, it classifies the answers again. It leaves the reply or the
-// error in j.
+// concurrent request commits first, runStep checks against the new record whether this request is a
+// duplicate or outdated. It leaves the reply or the error in j.
 func (j *Journey) runStep(ctx context.Context) {
 	j.startedAt, j.replicaCount, j.store = j.journeys.config.Now(), j.settings.JourneyReplicas, storeFor(j.ref.Store)
 	if j.replicaCount == 0 {
@@ -38,8 +38,8 @@ func (j *Journey) runStep(ctx context.Context) {
 	}
 }
 
-// loadRecord fetches the login's newest record, classifies the request's answers against it, and
-// restores the login's state.
+// loadRecord fetches the login's newest record, and sets j.verdict to whether the request is new, a
+// retry, outdated or ahead of that record. For a new request it also restores the login's state.
 func (j *Journey) loadRecord(ctx context.Context) error {
 	if len(j.ref.Trace) > 0 { // do not take the login over if this member lacks its journey version
 		if err := j.loadTracePlan(ctx); err != nil {
@@ -73,8 +73,8 @@ func (j *Journey) treeName() string {
 // loaded, and the request must be classified again.
 var errWriteConflict = errors.New("another request answered the step first")
 
-// applyVerdict acts on the classification of the request: it runs and commits a new step, repeats
-// the stored reply for a retry, or sets an error.
+// applyVerdict handles the request according to j.verdict. For new answers it runs and commits a
+// step, for a retry it repeats the stored reply, and otherwise it sets j.err.
 func (j *Journey) applyVerdict(ctx context.Context) {
 	switch j.verdict {
 	case verdictAdvance:
@@ -107,9 +107,9 @@ func (j *Journey) applyVerdict(ctx context.Context) {
 // path fails with it, before any side effect, if it would have to wait.
 var errWouldBlock = errors.New("the step has to wait")
 
-// checkMayBlock returns the cancellation cause of ctx, or nil if ctx is not done. A step calls it
-// before each blocking operation, so that it stops at its deadline, or with errWouldBlock on the
-// non-blocking fast path.
+// checkMayBlock returns nil if a login step may begin a blocking operation, and otherwise the
+// cancellation cause of ctx. This stops a step at its deadline. A step that must never block runs
+// under a context that is already canceled, and so gets errWouldBlock.
 func checkMayBlock(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -138,11 +138,10 @@ func (j *Journey) replyFromRecord() {
 	j.journeys.counts.replayed.Add(1)
 }
 
-// commitStep commits the result of a step as the login's next record, and builds the reply.
-//
-// A success with a server-side session does not wait for a quorum. Its answers were committed
-// before (commitAnswers) and the stored session decides the rest, so a retry gives the same result.
-// This does not apply to a client-side session, or to one that a quota could deny.
+// commitStep commits the result of a step as the login's next record, and builds the reply. If the
+// login succeeded with a server-side session, commitStep does not wait for a quorum: the answers
+// and the session are already stored, so a retry gives the same result. It does wait if a session
+// quota could have denied that session.
 func (j *Journey) commitStep(ctx context.Context) error {
 	if j.err != nil { // the login authenticated a different user than the request's session, so it fails
 		return j.storeResult(ctx, record.Ended, &record.FinalReply{Message: j.err.Error()})
@@ -208,8 +207,9 @@ func (j *Journey) newRef(status *record.Status) journey.Ref {
 	return ref
 }
 
-// storeResult writes the final record of a finished login. It commits the record, unless a stored
-// session has already decided the result, in which case the write is best effort.
+// storeResult writes the final record of a finished login and commits it. For the kind
+// record.SessionCreated the write is only best effort, because the stored session already proves
+// the result.
 func (j *Journey) storeResult(ctx context.Context, kind record.Kind, reply *record.FinalReply) error {
 	if j.start != nil { // the login ended in its first request, so no authId exists that could be retried
 		return nil
@@ -274,9 +274,9 @@ func (j *Journey) reportStep() {
 	j.journeys.config.OnStep(r)
 }
 
-// classifyAndRestore sets j.verdict by comparing the request with the loaded record. If the step
-// should run, it also restores the login's state from the record, the first page's trace or the
-// suspended state.
+// classifyAndRestore compares the request with the loaded record, and sets j.verdict to whether it
+// is new, a retry, outdated or ahead. For a new request it also restores the login's state: from
+// the record, from the saved state of a suspended login, or by replaying the login's start.
 func (j *Journey) classifyAndRestore(ctx context.Context) {
 	raw, written := j.store.latestBody(j)
 	if written && j.suspended == nil {
@@ -305,8 +305,8 @@ func (j *Journey) classifyAndRestore(ctx context.Context) {
 }
 
 // validateFirstAnswers checks the answers to a login's first page, as far as that is possible
-// without side effects. It runs before a takeover, so that invalid requests do not make members
-// store Paxos promises, which are retained as long as the page is valid.
+// without side effects. It runs before Paxos phase 1, so that invalid requests cannot fill the
+// members' memory with promises, which are retained until the page expires.
 func (j *Journey) validateFirstAnswers(ctx context.Context) error {
 	err := j.replayStart(ctx)
 	if err == nil {
@@ -377,9 +377,9 @@ func (js *Journeys) stateFormat() journey.Format {
 	return journey.FormatJSON
 }
 
-// loadTracePlan loads the compiled journey version that is named in the trace of the login's first
-// page. If this member lacks that version, it returns record.ErrLoginNotFound, so that the router
-// tries other members.
+// loadTracePlan loads the compiled journey version that the authId of the login's first page names,
+// into j.plan. If this member lacks that version, it returns record.ErrLoginNotFound, so that the
+// request is tried on other members.
 func (j *Journey) loadTracePlan(ctx context.Context) error {
 	if j.catalogPlan != nil {
 		j.plan = j.catalogPlan.Plan
@@ -395,8 +395,8 @@ func (j *Journey) loadTracePlan(ctx context.Context) error {
 	return err
 }
 
-// replayStart rebuilds the state of a login's first page, which is not stored, by running the first
-// nodes again with the data in the authId's trace.
+// replayStart rebuilds the state of a login's first page, which is not stored. It runs the first
+// nodes again, with the journey version and request data that the authId carries.
 func (j *Journey) replayStart(ctx context.Context) error {
 	if len(j.ref.Trace) == 0 {
 		return record.ErrLoginNotFound

@@ -24,14 +24,14 @@ type loginStore interface {
 	// it.
 	ensureCommitted(ctx context.Context, j *Journey) error
 	// commitAnswers commits the digest of the login's final answers before the session is created,
-	// so that no other answers can complete the login. It may do nothing if the session or the
-	// final record decides between competing answers.
+	// so that no other answers can complete the login. It may skip the write if storing the session
+	// or the final record is enough to exclude other answers.
 	commitAnswers(ctx context.Context, j *Journey) error
 	// commit writes status as the login's next record. The record is committed on return, or else
 	// the forwarding member commits it before it replies to the client.
 	commit(ctx context.Context, j *Journey, status *record.Status) error
-	// writeBestEffort writes the final record of a login whose result the stored session has
-	// already decided. A failure is harmless.
+	// writeBestEffort writes the final record of a login whose session is already stored. A failure
+	// is harmless, because the session proves the result.
 	writeBestEffort(ctx context.Context, j *Journey, status *record.Status)
 }
 
@@ -55,8 +55,9 @@ func (s memoryStore) initNew(j *Journey) {
 	j.leadership = j.journeys.replicas.LeadNewLogin(j.id, j.replicaCount)
 }
 
-// useLocalLeadership sets j.leadership from local state, and reports whether this member can run
-// the step without a takeover. It returns false if the local record is known to be stale.
+// useLocalLeadership reports whether local state shows that this member is the login's Paxos
+// leader, so that the step can skip phase 1. If so, it sets j.leadership. It returns false if the
+// local record is known to be stale.
 func (s memoryStore) useLocalLeadership(j *Journey) (bool, error) {
 	if j.localCopyStale {
 		return false, nil
@@ -66,8 +67,9 @@ func (s memoryStore) useLocalLeadership(j *Journey) (bool, error) {
 	return l != nil, err
 }
 
-// fetch makes this member the login's Paxos leader, by a takeover if necessary. The answers to a
-// first page are validated before other members are asked for promises.
+// fetch loads the login's newest record and makes this member its Paxos leader, by running phase 1
+// if necessary. The answers to a first page are validated before that, so that invalid requests
+// cost other members nothing.
 func (s memoryStore) fetch(ctx context.Context, j *Journey) error {
 	if leads, err := s.useLocalLeadership(j); leads || err != nil {
 		return err
@@ -90,8 +92,9 @@ func (s memoryStore) takeOver(ctx context.Context, j *Journey, req replica.Takeo
 	return err
 }
 
-// latestBody returns the body of the login's newest replicated record, or false if there is none. A
-// record that reports a stored session counts as committed.
+// latestBody returns the body of the login's newest replicated record, or false if there is none.
+// If the record says that the login has created its session, latestBody also marks it as committed,
+// because the stored session proves the result.
 func (s memoryStore) latestBody(j *Journey) ([]byte, bool) {
 	if j.leadership.Record == nil {
 		return nil, false
@@ -107,9 +110,10 @@ func (s memoryStore) ensureCommitted(ctx context.Context, j *Journey) error {
 }
 
 // commitAnswers makes a majority of the replicas accept the digest of the final answers before the
-// session is created. The session store knows only the login ID, so it could not reject a session
-// from a deposed leader with different answers. The write is skipped for a sole replica, and for a
-// login without a record, which the first session or final record decides.
+// session is created. Otherwise a deposed leader could create the session from different answers,
+// because the session store knows only the login ID. The write is skipped if this member is the
+// only replica. It is also skipped if the login has no record yet, in which case the first session
+// or final record to be stored wins.
 func (s memoryStore) commitAnswers(ctx context.Context, j *Journey) error {
 	if j.journeys.replicas.IsSoleReplica(j.leadership) || j.leadership.Record == nil && !j.leadership.Reassigned || j.status.AnswersChosen && j.leadership.OwnRecord && j.leadership.Committed {
 		return nil
@@ -120,8 +124,9 @@ func (s memoryStore) commitAnswers(ctx context.Context, j *Journey) error {
 	return err
 }
 
-// commit replicates status as the login's next record. If only the reply remains to be sent, it may
-// delegate the last vote to the member that forwarded the request.
+// commit replicates status as the login's next record. For a forwarded request with no work left
+// but the reply, it may put the record in j.delegatedRecord instead of waiting for a quorum. The
+// forwarding member then completes the quorum by accepting the record.
 func (s memoryStore) commit(ctx context.Context, j *Journey, status *record.Status) (err error) {
 	if status.Kind == record.Waiting && j.leadership.Record == nil && j.journeys.replicas.IsFull() {
 		return replica.ErrFull

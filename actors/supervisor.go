@@ -17,8 +17,9 @@ type panicInfo struct {
 	stack     string
 }
 
-// HandleFailure implements actor.SupervisorStrategy. protoactor calls it on the actor's goroutine
-// while recovering, so the stack still shows where the panic occurred.
+// HandleFailure restarts a login's actor after a panic, and attaches the panic's type and stack to
+// the message that caused it. protoactor calls it on the actor's goroutine while recovering, so the
+// stack still shows where the panic occurred.
 func (supervisor) HandleFailure(_ *actor.ActorSystem, parent actor.Supervisor, child *actor.PID, _ *actor.RestartStatistics, reason, message any) {
 	if e, ok := message.(*envelope); ok {
 		e.panicInfo = &panicInfo{valueType: fmt.Sprintf("%T", reason), stack: string(debug.Stack())}

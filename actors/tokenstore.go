@@ -17,8 +17,8 @@ import (
 // Every member can read what another has written.
 type TokenBackend interface {
 	// Token reads a token from this member's copy of the store, after waiting for the given Raft
-	// log index. token.ErrNotFound is accurate as of that index. With index zero it is accurate as
-	// of now, which costs a write.
+	// log index. token.ErrNotFound means that the token did not exist at that index. With index
+	// zero, the absence of a token is confirmed against the latest state, which costs a Raft write.
 	Token(ctx context.Context, kind token.Kind, id token.ID, index uint64) (token.Token, error)
 	// LatestToken returns the latest version of a token that any member has acknowledged. This
 	// linearizable read costs a write.
@@ -49,10 +49,10 @@ var (
 
 func (s tokenStore) initNew(j *Journey) { j.storedToken = &loginToken{} }
 
-// fetch reads the login's token, at least as recent as the write that the authId names. If the
-// token is missing, the login has ended, unless the request is for its first page or resumes it
-// from another store. A stale read is safe in those cases, because the later compare-and-swap
-// detects it.
+// fetch loads the login's token into j, in a version at least as recent as the write that the
+// authId names. A missing token is an error, unless none need exist yet: the request answers the
+// first page, or resumes a login that was suspended in another store. If a stale read misses the
+// token in those cases, the later compare-and-swap detects it.
 func (s tokenStore) fetch(ctx context.Context, j *Journey) error {
 	if j.journeys.config.Tokens == nil {
 		return errNoStore

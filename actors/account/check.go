@@ -76,11 +76,10 @@ func Check(user identity.Identity, proof Proof, required Requirement) Gap {
 }
 
 // secondFactorMethods returns the methods that count as a second factor for this account. It
-// returns nil if the account has no authenticator app, passkey or phone for push approval.
-//
-// A device key counts only in addition to one of those. Browsers cannot use a device key and it has
-// no recovery codes, so requiring it would lock its owner out. If a device key is not required, it
-// must not count either, because an attacker with only the password could bind a new one.
+// returns nil if the account has no authenticator app, passkey or phone for push approval. A device
+// key (of a bound mobile app) counts only if the account also has one of those. If it made a second
+// factor mandatory on its own, its owner could not log in from a browser. If it counted without
+// being mandatory, an attacker with only the password could bind a new key.
 func secondFactorMethods(user identity.Identity) []Method {
 	var methods []Method
 	hasDeviceKey := false
@@ -115,9 +114,9 @@ func PolicyRequiresMFA(settings *realm.Settings, user identity.Identity) bool {
 	return settings.MFA.IsRequiredForAnyUser() && !user.IsMachine() && settings.MFA.IsRequired(user.Role(settings.Roles), user.Groups())
 }
 
-// ChangeRequirement returns how strong and how recent a login must be, at the time now, for users
-// to change the security settings of their account. It applies if Changes.NeedStrongestLogin is
-// true.
+// ChangeRequirement returns how strong and how recent a login must be for users to change the
+// security settings of their account, such as the password or authenticators. The login's maximum
+// age is counted back from the time now.
 func ChangeRequirement(settings *realm.Settings, now time.Time) Requirement {
 	required := Requirement{Strongest: settings.Account.StrongestLogin}
 	if settings.Account.MaxAuthAge > 0 {

@@ -43,8 +43,8 @@ type Editor struct {
 	Hash func(ctx context.Context, user identity.Identity, password identity.Secret) (identity.SetPassword, error)
 	// Directory writes the passwords of LDAP users. It may be nil if there are none.
 	Directory identity.DirectoryPasswords
-	// SetDirectoryMarker stores the revocation marker of an LDAP user without contacting the LDAP
-	// directory. It may be nil if there are no LDAP users.
+	// SetDirectoryMarker stores the timestamp that revokes an LDAP user's earlier logins and
+	// tokens, without contacting the LDAP directory. It may be nil if there are no LDAP users.
 	SetDirectoryMarker func(ctx context.Context, r realm.Name, name string, to identity.Revocation) error
 	// Sessions revokes the sessions that an edit invalidates. It may be nil if there are no
 	// sessions.
@@ -165,8 +165,9 @@ type editOperation struct {
 	verifiedHash identity.Hash
 }
 
-// tryApply makes one attempt to authorize and store the edit, based on the account state before. It
-// returns realm.ErrConflict if a concurrent change prevents that.
+// tryApply makes one attempt to authorize and store the edit, and returns the stored account. The
+// parameter before is the account as it was last read. tryApply returns realm.ErrConflict if the
+// account has changed concurrently.
 func (op *editOperation) tryApply(ctx context.Context, before identity.Identity) (identity.Identity, error) {
 	change := op.edit.Change
 	if change.Fingerprint != (identity.Digest{}) && !change.Matches(before) {
@@ -240,8 +241,9 @@ func (op *editOperation) revocationScopeFor(before identity.Identity, changes Ch
 	return revokeNothing
 }
 
-// withNextMarker returns a copy of attributes with a new revocation marker for the account. The
-// marker invalidates earlier logins and, depending on revoked, earlier tokens.
+// withNextMarker returns a copy of attributes with a new revocation marker, the timestamp that
+// invalidates the account's earlier logins. If the scope revoked includes tokens, the marker also
+// invalidates earlier remember-me cookies and OAuth grants.
 func (op *editOperation) withNextMarker(attributes map[string][]string, user identity.Identity, revoked revocationScope) map[string][]string {
 	next := user.Revocation().Next(op.Now(), op.actor.Login, revoked < revokeTokens)
 	if !user.InDirectory { // an LDAP user's marker is written separately, so it cannot prove that the edit was stored
@@ -253,8 +255,9 @@ func (op *editOperation) withNextMarker(attributes map[string][]string, user ide
 	return merged
 }
 
-// writeEmbedded stores the edit of a user in the embedded store. The edit and the revocation marker
-// are written in one compare-and-set.
+// writeEmbedded stores the edit of a user in the server's own user store, as opposed to LDAP. If
+// the edit revokes logins, the timestamp that invalidates them is written in the same
+// compare-and-set.
 func (op *editOperation) writeEmbedded(ctx context.Context, before identity.Identity, changes Changes, revoked revocationScope) (identity.Identity, error) {
 	change := op.edit.Change
 	if revoked == revokeNothing && !changes.NeedStrongestLogin() && change.Fingerprint == (identity.Digest{}) && change.Admin == nil {
@@ -272,9 +275,9 @@ func (op *editOperation) writeEmbedded(ctx context.Context, before identity.Iden
 	if revoked != revokeNothing {
 		change.Attributes = op.withNextMarker(change.Attributes, before, revoked)
 	}
-	// Revoke sessions before the write as well as after it. If this member crashed right after the
-	// write, the request could not be retried with the old password, and the sessions would stay
-	// valid.
+	// Revoke sessions before the write as well as after it. Otherwise a crash right after the write
+	// would leave them valid, and the client could not retry, because its old password no longer
+	// works.
 	if changes.Password && revoked == revokeSessions && op.Sessions != nil && !op.actor.Bulk {
 		if err := op.Sessions.EndServerSide(ctx, op.actor.Cause, op.realm, before.Name, op.actor.Session); err != nil {
 			return identity.Identity{}, err
@@ -328,11 +331,11 @@ func (op *editOperation) preparePassword(ctx context.Context, user identity.Iden
 	return err
 }
 
-// writeDirectory stores the edit of an LDAP user, whose revocation marker is in the embedded store.
-// The two writes cannot be atomic, so the marker advances twice. It advances before the LDAP write,
-// so that a crash revokes too much instead of too little. It advances again afterwards, to revoke
-// logins that used the old password in between. An edit with a current password skips the first
-// advance, because a wrong guess must revoke nothing.
+// writeDirectory stores the edit of an LDAP user. The timestamp that revokes the user's earlier
+// logins is in the server's own store, and cannot be written atomically with LDAP, so it is updated
+// twice. The update before the LDAP write makes a crash revoke too much instead of too little. The
+// update afterward revokes logins that used the old password in between. An edit with a current
+// password skips the first update, because a wrong guess must revoke nothing.
 func (op *editOperation) writeDirectory(ctx context.Context, before identity.Identity, _ Changes, revoked revocationScope) (identity.Identity, error) {
 	change, user := op.edit.Change, before
 	var err error

@@ -7,9 +7,10 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// TrackUnverifiedEmail returns the attributes that the actor sets on an account, plus an updated
-// list of unverified email addresses if that list changes. An address that the account already has
-// keeps its verification status.
+// TrackUnverifiedEmail returns the attributes to write to an account, extended by its list of
+// unverified email addresses if that list changes. A new address is unverified if a self-service
+// actor adds it without having verified it. An address that the account already has keeps its
+// status.
 func (actor Actor) TrackUnverifiedEmail(before identity.Identity, attributes map[string][]string) map[string][]string {
 	changed := identity.Identity{Attributes: attributes}
 	if _, explicit := attributes[identity.AttributeUnverifiedEmail]; explicit && !actor.SelfService || changed.Values(identity.AttributeEmail) == nil {

@@ -21,8 +21,8 @@ const (
 	// DeviceKey is the key of a bound mobile app or of an IoT device.
 	DeviceKey
 	RememberMe
-	// Unrecorded represents the unknown methods of the login that issued a remember-me cookie.
-	// Methods were not recorded while any member ran release 0.3.0 or earlier.
+	// Unrecorded stands for the unknown methods of the login that issued a remember-me cookie. They
+	// are unknown if the cookie was issued while any member ran release 0.3.0 or earlier.
 	Unrecorded
 	TOTP
 	Push

@@ -171,10 +171,10 @@ func (c *Catalog) CurrentPlan(ctx context.Context, r realm.Name, name string) (*
 }
 
 // PlanAtVersion returns the compiled journey version that a login in progress started with. It
-// looks in memory and then among the stored versions. Finally it rereads the journey, because the
-// login may have started on a member that saw the change first and does not store versions.
-//
-// It returns journey.ErrGone if the version has been deleted or has not reached this member yet.
+// looks in memory and then among the stored versions. Finally it rereads the current journey,
+// because the login may have started on a member that saw an edit first and did not store the new
+// version. It returns journey.ErrGone if the version has been deleted or has not reached this
+// member yet.
 func (c *Catalog) PlanAtVersion(ctx context.Context, r realm.Name, name string, version journey.Version) (*Plan, error) {
 	if p, isChoice, err := c.planForChoice(ctx, r, name); isChoice {
 		return p, err
@@ -241,8 +241,9 @@ func (c *Catalog) loadRealm(ctx context.Context, r realm.Name) (*realmCache, *re
 	return cache, realmSettings, err
 }
 
-// cachedPlan returns the plan for a version of the named tree if it is in memory, either as the
-// most recently loaded plan or as a retired one. Otherwise it returns nil.
+// cachedPlan returns the given version of the named journey, compiled, or nil if it is not in
+// memory. It finds the most recently loaded version, and older ones that are retained for logins in
+// progress.
 func (r *realmCache) cachedPlan(name string, version journey.Version) *Plan {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -257,7 +258,8 @@ func (r *realmCache) cachedPlan(name string, version journey.Version) *Plan {
 	return nil
 }
 
-// loadActiveRealm is like loadRealm, but also returns journey.ErrNoRealm if the realm is inactive.
+// loadActiveRealm returns a realm's cache and its current settings. It returns journey.ErrNoRealm
+// if the realm does not exist or is inactive.
 func (c *Catalog) loadActiveRealm(ctx context.Context, r realm.Name) (*realmCache, *realm.Settings, error) {
 	cache, realmSettings, err := c.loadRealm(ctx, r)
 	if err == nil && !realmSettings.Enabled {

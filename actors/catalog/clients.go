@@ -95,6 +95,8 @@ func (c *Catalog) loadClients(ctx context.Context, cache *realmCache, r realm.Na
 	})
 }
 
+// add puts an OAuth client in the set, and updates the set's longest token lifetime and allowed
+// CORS origins. A disabled client adds no origins.
 func (c *clientSet) add(client cachedClient) {
 	c.byID[client.ID] = client
 	c.maxTokenLifetime = max(c.maxTokenLifetime, client.RefreshTokenLifetime, client.AccessTokenLifetime)

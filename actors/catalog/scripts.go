@@ -24,9 +24,10 @@ func (c *Catalog) runsScript(config tree.Config) bool {
 	return ok && slices.ContainsFunc(t.Properties(), func(p node.Property) bool { return p.Name == script.ProgramAttribute })
 }
 
-// embedScript stores a script's program in the node's attributes. If the script was not found or is
-// unsupported, it stores an error message instead. libraries must hold the realm's libraries if the
-// script may require any.
+// embedScript turns the script def into a runnable program and stores it in the attributes of the
+// node that runs it. If found is false or the script is unsupported, it stores an error message
+// instead. libraries maps the realm's library scripts to their source code, and is needed only if
+// the script loads any.
 func embedScript(config *tree.Config, def script.Definition, found bool, libraries map[string]string) error {
 	resolved := script.Resolved{Fault: fmt.Sprintf("script %.80q not found", nodeScriptID(*config))}
 	if found {

@@ -51,8 +51,9 @@ func (c *Catalog) loadTree(ctx context.Context, cache *realmCache, r realm.Name,
 	return compiled, nil
 }
 
-// recompileTree reads and compiles the named tree. It reuses old if none of its documents has
-// changed. A replaced plan stays in memory for logins in progress.
+// recompileTree reads and compiles the named journey. It reuses the previous result, old, if none
+// of the journey's documents has changed. Otherwise the previous version stays in memory for logins
+// in progress.
 func (c *Catalog) recompileTree(ctx context.Context, cache *realmCache, r realm.Name, name string, old *compiledTree) (*compiledTree, error) {
 	result := &compiledTree{readAt: c.now()}
 	err := c.documents.ViewDocuments(ctx, func(get realm.DocumentGetter) error {
@@ -97,6 +98,7 @@ func (r *realmCache) treeEntry(name string) *cached[compiledTree] {
 	return t
 }
 
+// removeTreeEntry removes the named journey from the cache, unless its entry is no longer t.
 func (r *realmCache) removeTreeEntry(name string, t *cached[compiledTree]) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -191,6 +193,8 @@ type treeList struct {
 	links realm.TreeLinks
 }
 
+// loadTreeList returns the sorted names of a realm's journeys and the links to them that its pages
+// show, from the cache if possible.
 func (c *Catalog) loadTreeList(ctx context.Context, cache *realmCache, r realm.Name) (*treeList, error) {
 	return cache.treeList.get(ctx, func(*treeList) (*treeList, error) {
 		documents, err := c.documents.Documents(ctx, realm.KindTree, r)
@@ -207,9 +211,9 @@ func (c *Catalog) loadTreeList(ctx context.Context, cache *realmCache, r realm.N
 	})
 }
 
-// TreeLinks returns the links from a realm's pages to its journeys. If the store is unavailable, it
-// returns the last known links, or nil. The returned pointer stays the same until a journey
-// changes.
+// TreeLinks returns the links to journeys that a realm's login page and account page show. If the
+// store is unavailable, it returns the last known links, or nil. The returned pointer stays the
+// same until a journey changes.
 func (c *Catalog) TreeLinks(ctx context.Context, r realm.Name) *realm.TreeLinks {
 	cache, _, err := c.loadActiveRealm(ctx, r)
 	if err != nil {
@@ -224,8 +228,9 @@ func (c *Catalog) TreeLinks(ctx context.Context, r realm.Name) *realm.TreeLinks 
 	return &list.links
 }
 
-// retirePlan keeps a replaced plan in memory for as long as a login may be using it. If the realm
-// has more than maxRetiredPlans, the plan that expires first is evicted.
+// retirePlan keeps an outdated version of a compiled journey in memory for as long as a login may
+// be using it. If the realm has more than maxRetiredPlans such versions, the one that expires first
+// is evicted.
 func (r *realmCache) retirePlan(p *Plan, now time.Time, settings *realm.Settings) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -123,8 +123,9 @@ func (c *Catalog) collectRealm(ctx context.Context, r realm.Name) error {
 	return errors.Join(append(errs, c.evictExcessVersions(ctx, r, oldVersions))...)
 }
 
-// updateVersionExpiry sets the expiry time of a version that is no longer current, or clears it if
-// the version is current again. It reports whether it changed stored.
+// updateVersionExpiry sets the expiry time of a stored journey version that is no longer current,
+// or clears it if the version is current again. It modifies only the struct that the parameter
+// stored points to, and reports whether it did.
 func (c *Catalog) updateVersionExpiry(current *compiledTree, r realm.Name, settings *realm.Settings, id string, stored *storedVersion) bool {
 	switch isCurrent := current.plan != nil && current.plan.Version.String() == id; {
 	case isCurrent && !stored.Until.IsZero():

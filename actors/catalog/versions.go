@@ -221,7 +221,8 @@ func decodeStoredVersion(d realm.Document) (storedVersion, error) {
 	return v, nil
 }
 
-// compile compiles the stored definitions to a plan. It fails if their hash differs from version.
+// compile turns the stored definitions of a journey into a form that can run. A version is the hash
+// of the definitions, so compile fails if they do not hash to the given version.
 func (v storedVersion) compile(r realm.Name, version string, types *node.Registry) (*journey.Plan, error) {
 	set := &tree.Set{Realm: r, Trees: map[string]*tree.Tree{}, Nodes: map[tree.NodeID]tree.Config{}}
 	for name, raw := range v.Trees {

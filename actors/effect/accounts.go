@@ -49,8 +49,9 @@ func withClientInfo(ctx context.Context, inv Invocation) context.Context {
 	return session.WithClient(ctx, inv.Request.ClientIP, inv.Request.TransactionID())
 }
 
-// applyChange applies the change that a node.Update requests. Counters are written directly to the
-// user store with an idempotency key. All other changes go through the account.Editor.
+// applyChange applies a node's change to the named account and returns the stored account. Counter
+// updates go directly to the user store, with an idempotency key. Changes of status or attributes
+// go through account.Editor, which authorizes them and revokes sessions if necessary.
 func (e *Runner) applyChange(ctx context.Context, inv Invocation, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
 	switch change := c.(type) {
 	case identity.CountLogin, identity.CountRetry, identity.SetRetries, identity.ClearFailures:

@@ -17,17 +17,16 @@ import (
 type ClaimsRunner struct {
 	Scripts *Scripts
 	Users   identity.Repository
-	// Suffix is the suffix of universal IDs, as in Config.Suffix.
+	// Suffix is the DN suffix of users' universal IDs, such as "ou=am-config".
 	Suffix string
 	// Program loads one of a realm's scripts by ID. It returns nil if the script does not exist.
 	Program func(ctx context.Context, r realm.Name, id string) (*script.Program, error)
 }
 
-// Claims runs the claims script with the given ID and returns its claims. If id names a built-in
-// script that the realm has not overridden, found is false. Any other missing script is an error,
-// because its claims cannot be guessed.
-//
-// The script runs within one request, so its calls are not recorded in the store.
+// Claims runs the realm's OpenID Connect claims script with the given ID and returns its claims. If
+// id names a built-in script that the realm has not overridden, nothing runs and found is false.
+// Any other missing script is an error. Unlike a node's script, a claims script runs within one
+// request, so its calls are not stored for replay.
 func (c ClaimsRunner) Claims(ctx context.Context, r realm.Name, id string, input script.ClaimsInput, loadSession func(context.Context) (map[string]string, error)) (claims map[string]json.RawMessage, found bool, err error) {
 	p, err := c.Program(ctx, r, id)
 	if err != nil {

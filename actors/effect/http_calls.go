@@ -44,10 +44,10 @@ func (s *Scripts) sendNodeRequest(ctx context.Context, inv Invocation, r realm.N
 	return result, err
 }
 
-// callWithRecord runs perform as a node's external call. If durable is set, the result is recorded
-// in the store, and a retried step gets that result without calling perform. perform's argument is
-// true if an earlier attempt started the call but recorded no result. failure is set if the call
-// could not be recorded or replayed.
+// callWithRecord makes a node's external call by running the function perform. If durable is set,
+// the result is stored, and a retried step gets that result without another call. perform receives
+// true if an earlier attempt started the call but stored no result. failure describes why the call
+// could not be stored or replayed, and is otherwise empty.
 func callWithRecord[T any](ctx context.Context, s *Scripts, inv Invocation, r realm.Name, arguments any, durable bool, perform func(interrupted bool) T) (result T, failure string, err error) {
 	h := &scriptHost{scripts: s, ctx: ctx, invocation: inv, realm: r, program: &script.Program{Name: "of a node"}}
 	for {

@@ -43,8 +43,8 @@ type Invocation struct {
 	// Authorize returns an error if the login may not make a change to an account. See
 	// journey.State.AuthorizeChange.
 	Authorize func(identity.Identity, account.Changes) error
-	// DeferRelease, if set, lets the caller postpone releasing the lockout permit of a password
-	// check. See identity.Guess.Defer.
+	// DeferRelease, if set, receives the write that gives back a password attempt reserved against
+	// the lockout limit, so that the caller can postpone it. See identity.Guess.Defer.
 	DeferRelease func(identity.Release)
 }
 
@@ -52,9 +52,9 @@ type Invocation struct {
 // covers clock skew, and steps that started just before that time.
 const idempotencyKeyMargin = time.Minute
 
-// makeIdempotent attaches an idempotency key to a change that increments a counter. The key
-// includes the counter and the user, because a retried step may see different data and request a
-// different change.
+// makeIdempotent attaches an idempotency key to a change that increments a user's counter, so that
+// a retried step counts only once. Other changes are returned as they are. The key names the
+// counter and the user, because a retry that sees different data may increment a different counter.
 func (inv Invocation) makeIdempotent(r realm.Name, user string, c identity.Change) identity.Change {
 	var purpose string
 	switch change := c.(type) {
@@ -101,8 +101,9 @@ func (inv Invocation) clientAddressKey() string {
 	return identity.RateLimitKey(inv.Request.ClientIP)
 }
 
-// idempotencyKey hashes the invocation's identity together with parts, which specify the purpose
-// and target of the effect.
+// idempotencyKey returns a key for a node's side effect that stays the same when the login step is
+// retried. It hashes the login ID, the step, the answers and the effect's position in the step,
+// together with parts, which name the effect's purpose and target.
 func (inv Invocation) idempotencyKey(parts ...string) identity.Digest {
 	b := append(make([]byte, 0, 192), "sojourn effect\x00"...)
 	b = append(b, inv.Journey[:]...)

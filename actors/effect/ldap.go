@@ -48,9 +48,9 @@ func (e *Runner) bindLDAP(ctx context.Context, inv Invocation, r realm.Name, b n
 	return node.LDAPBindResult{Verdict: verdict, Name: user.Name, UniversalID: r.UniversalID(user.Name, e.config.Suffix)}, nil
 }
 
-// changeLDAPPassword changes a password in the LDAP directory that a node specifies. If the realm
-// has an account with the same name, that account is the user's profile, and the rules for a
-// password change apply to it.
+// changeLDAPPassword changes a password in the LDAP directory that a node specifies, and revokes
+// the user's sessions unless the realm keeps them. If the realm has an account with the same name,
+// the login must also be authorized to change that account's password.
 func (e *Runner) changeLDAPPassword(ctx context.Context, inv Invocation, r realm.Name, directory identity.DirectoryPasswords, b node.LDAPBind) (identity.Verdict, identity.Identity, error) {
 	if err := identity.CheckNewPassword(b.NewPassword, b.User, inv.Passwords); err != nil {
 		return identity.Match, identity.Identity{}, err

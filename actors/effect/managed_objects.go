@@ -56,9 +56,10 @@ func (e *Runner) patchObject(ctx context.Context, inv Invocation, r realm.Name, 
 	return e.toWriteResult(r, p.Object, user, err)
 }
 
-// diffAccount returns the attributes and status in o that differ from the user's, because an LDAP
-// directory may forbid writing even an unchanged value. The status Inactive is always included,
-// because an interrupted earlier attempt may not have revoked the user's sessions.
+// diffAccount returns the change that gives the user the attributes and status in o. It omits
+// unchanged values, because an LDAP directory may forbid writing even those. The status Inactive is
+// never omitted, because an interrupted earlier attempt may have stored it without revoking the
+// user's sessions.
 func diffAccount(user identity.Identity, o node.Object) identity.CompareAndSet {
 	change := identity.CompareAndSet{Attributes: maps.Clone(o.Attributes)}
 	maps.DeleteFunc(change.Attributes, func(name string, values []string) bool { return slices.Equal(values, user.Attributes[name]) })

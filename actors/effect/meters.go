@@ -38,6 +38,8 @@ func (m *Meters) Count(key string) { m.add(key, 0) }
 // Observe records one event of duration d for key.
 func (m *Meters) Observe(key string, d time.Duration) { m.add(key, d) }
 
+// add records one event of duration d for key. If the key is new and maxMeterKeys is reached, the
+// event is only counted as dropped.
 func (m *Meters) add(key string, d time.Duration) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -96,9 +96,9 @@ func pushTokenID(r realm.Name, name string) token.ID {
 	return token.ID(sum[:16])
 }
 
-// createAndSend stores a push message and, unless it is a registration, applies the rate limit and
-// sends it to the phone. The message ID is derived from inv, so a retried step reuses the stored
-// message.
+// createAndSend stores a push message and sends it to the user's phone, subject to a rate limit. A
+// message that registers a phone is only stored. The message ID is derived from inv, so a retried
+// step reuses the stored message.
 func (p *Pushes) createAndSend(ctx context.Context, inv Invocation, r realm.Name, m factor.PushMessage) (node.PushResult, error) {
 	if p == nil {
 		return node.PushResult{ErrorMessage: "push notifications are not available"}, nil
@@ -302,12 +302,11 @@ func (p *Pushes) UpdateDeviceToken(ctx context.Context, r realm.Name, username, 
 	return newContentionError("a user")
 }
 
-// retireAddress records the device token that a phone is replacing. It returns
-// factor.ErrNoPendingPush if the new token was retired earlier, which is the only way to detect a
-// replay: a refresh message has no nonce or timestamp.
-//
-// The list is not stored with the device, because a PingAM server that shares the LDAP directory
-// rejects devices with unknown fields.
+// retireAddress adds a phone's old push device token (in before) to its list of former tokens. It
+// returns factor.ErrNoPendingPush if the new token (in after) is already on that list. That is the
+// only way to detect a replayed token update, which has no nonce or timestamp. The list is not
+// stored with the device, because a PingAM server that shares the LDAP directory rejects devices
+// with unknown fields.
 func (p *Pushes) retireAddress(ctx context.Context, r realm.Name, before, after factor.Device) error {
 	id := pushTokenID(r, "retired addresses "+before.UUID+" "+before.ExtraField(factor.FieldMechanismID))
 	for range maxCASAttempts {

@@ -44,9 +44,9 @@ func hashArguments(arguments any) ([16]byte, error) {
 	return [16]byte(sum[:16]), err
 }
 
-// saveReplayLog compresses and encrypts the replay log and writes it to the store with a
-// compare-and-set. If another run of the step has written a log, it loads that log instead and
-// returns errReplayStored.
+// saveReplayLog stores the script's calls and their results, compressed and encrypted, so that a
+// retried step can replay them. The write is a compare-and-set. If another run of the step has
+// written its log first, saveReplayLog loads that log instead and returns errReplayStored.
 func (h *scriptHost) saveReplayLog(ctx context.Context) error {
 	if h.inMemoryOnly {
 		return nil
@@ -84,7 +84,8 @@ func (h *scriptHost) saveReplayLog(ctx context.Context) error {
 	return errReplayStored
 }
 
-// loadReplayLog replaces the host's replay log with the one that is stored in t.
+// loadReplayLog replaces the in-memory log of the script's calls and results with the log that is
+// stored in the token t.
 func (h *scriptHost) loadReplayLog(t token.Token) error {
 	compressed, err := h.scripts.sealer.Open(t)
 	if err != nil {

@@ -95,8 +95,8 @@ func (e *executor) approveWithoutProfile(name string) Done {
 	return e.approveAndSucceed(name, "")
 }
 
-// lookupProfile returns the named user's account. It skips the lookup if an effect in this request
-// has just returned that account.
+// lookupProfile returns the named user's account. It skips the lookup if an earlier operation in
+// this request, such as a password check, has just returned that account.
 func (e *executor) lookupProfile(name string) node.UserResult {
 	if e.lastAccount != nil && identity.SameName(e.lastAccount.Identity.Name, name) {
 		return *e.lastAccount

@@ -6,8 +6,10 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Do implements node.EffectRunner. It executes an effect and records what the result reveals about
-// the login's user. It returns nil if the result is unavailable or the node must be interrupted.
+// Do executes a side effect for the running node, such as a password check, and returns its result.
+// It also records what the result reveals about the login's user. It returns nil if the effect
+// could not be completed, or if the node must stop because the login is refused or needs step-up
+// authentication.
 func (e *executor) Do(effect any) any {
 	e.recordVerification()
 	switch {
@@ -47,8 +49,8 @@ func (e *executor) Do(effect any) any {
 	return result
 }
 
-// recordEffectResult remembers the account that an effect returned, and whether the effect counted
-// a failed attempt.
+// recordEffectResult remembers the account that a node's side effect returned, and whether the
+// effect counted a failed attempt toward lockout.
 func (e *executor) recordEffectResult(result any) {
 	switch result := result.(type) {
 	case node.AuthenticateResult:

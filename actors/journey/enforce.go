@@ -56,9 +56,10 @@ func (*WeakLoginError) Error() string {
 	return "this change requires a recent login with the account's strongest authenticator"
 }
 
-// AuthorizeChange decides whether the login may make the given changes to an account. It returns
-// nil, a node.Refusal or a *WeakLoginError. An EffectFunc must call it for each change and return
-// its error unchanged.
+// AuthorizeChange returns nil if the login may make the given changes to an account. It returns a
+// *WeakLoginError if the user must complete step-up authentication first, and a node.Refusal if the
+// change is forbidden. Code that runs side effects for nodes must call it for each change and
+// return its error unchanged.
 func (s *State) AuthorizeChange(p *Plan, env Env, user identity.Identity, changes account.Changes) error {
 	if !s.Account.Matches(user) || s.isRevoked(env.JourneyID, user) {
 		return errRevoked
@@ -76,12 +77,13 @@ func (s *State) AuthorizeChange(p *Plan, env Env, user identity.Identity, change
 	}
 	gap := account.Check(user, s.combinedProof(env, user.Name), account.ChangeRequirement(env.Settings, env.Now))
 	if gap == account.Satisfied && changes.Password && p.managesAccount {
-		// Enforce the MFA policy before the password changes. A new password revokes a client-side
-		// session, so no step-up can follow.
+		// Enforce the MFA policy before the password changes. Afterward would be too late: the new
+		// password revokes a client-side session, which step-up authentication needs.
 		gap = account.Check(user, s.combinedProof(env, user.Name), account.Requirement{MFA: account.PolicyRequiresMFA(env.Settings, user)})
 	}
-	// A password reset that has verified the second factor must not prompt for the forgotten
-	// password. The journey's check, such as a script, serves as the first factor.
+	// In a password reset, a user who has passed the second factor must not be prompted for the
+	// forgotten password. Whatever the journey used to identify the user, such as a script, serves
+	// as the first factor.
 	if gap == account.Satisfied || gap == account.NeedsPassword && changes.Password && account.HasSecondFactor(user) {
 		return nil
 	}
@@ -177,8 +179,8 @@ func (e *executor) mayCreateSession(username string) bool {
 	return !e.state.NoSession && !e.plan.NoSession && (isLogin || hasSession(&e.request, username))
 }
 
-// checkLinkNotRevoked runs when an emailed link resumes a login. It fails the login immediately if
-// a change of the account has revoked it.
+// checkLinkNotRevoked fails a login that an emailed link resumes, if the login was revoked in the
+// meantime, for example by a password change.
 func (e *executor) checkLinkNotRevoked() {
 	if e.state.Account == nil {
 		return

@@ -71,8 +71,8 @@ func (e *executor) recordVisit(v *vertex, outcome tree.Outcome) {
 	e.updateReasonFromOutcome(v.typ, outcome)
 }
 
-// refusalFromEffect describes for the operator what went wrong in an effect, such as a wrong
-// password. It returns the zero Refusal if there is nothing to report.
+// refusalFromEffect describes for the operator what went wrong in a node's side effect, such as a
+// wrong password in a password check. It returns the zero Refusal if there is nothing to report.
 func refusalFromEffect(effect, result any) node.Refusal {
 	switch result := result.(type) {
 	case node.AuthenticateResult:
@@ -204,8 +204,8 @@ func (v *Visit) explain() node.Refusal {
 // Title returns the node's display name, or its type without the suffix "Node" if it has no name.
 func (v *Visit) Title() string { return cmp.Or(v.Name, strings.TrimSuffix(v.Type, "Node")) }
 
-// updateReasonFromEffect sets the failure reason for the client from an effect's result. A
-// successful check clears the reason of an earlier failed one.
+// updateReasonFromEffect sets the failure reason for the client from the result of a node's side
+// effect, such as a password check. A successful check clears the reason of an earlier failed one.
 func (e *executor) updateReasonFromEffect(effect, result any) {
 	switch result := result.(type) {
 	case node.AuthenticateResult:
@@ -225,8 +225,8 @@ func (e *executor) updateReasonFromEffect(effect, result any) {
 	}
 }
 
-// reasonFromUserResult returns the login's failure reason after an effect that looked up or stored
-// a user. previous is the reason before that effect.
+// reasonFromUserResult returns the login's failure reason after a node looked up or stored a user.
+// effect is the node's request, and previous is the reason until then.
 func reasonFromUserResult(effect any, result node.UserResult, previous node.Reason) node.Reason {
 	_, isLookup := effect.(node.Lookup)
 	switch {
@@ -275,8 +275,8 @@ func reasonUnless(ok bool, reason node.Reason) node.Reason {
 	return reason
 }
 
-// updateReasonFromOutcome sets the failure reason for the client from a node's outcome, if the
-// node's type declares Refusals.
+// updateReasonFromOutcome sets the failure reason for the client to the one that the node type t
+// declares for the outcome. It does nothing if t declares no failure reasons at all.
 func (e *executor) updateReasonFromOutcome(t *node.Type, outcome tree.Outcome) {
 	if t.Refusals == nil {
 		return

@@ -8,8 +8,8 @@ import (
 	"sojourn/actors/tree"
 )
 
-// enterInnerTree calls the inner tree of v. The inner tree sees only the transient values that its
-// nodes declare as inputs.
+// enterInnerTree starts the inner tree that the node v calls. Of the caller's transient
+// (single-request) values, the inner tree sees only those that its nodes declare as inputs.
 func (e *executor) enterInnerTree(v *vertex) error {
 	if len(e.state.Frames) == maxFrames {
 		return &nodeError{v, fmt.Errorf("inner journeys are nested more than %d levels deep", maxFrames)}
@@ -25,9 +25,9 @@ func (e *executor) enterInnerTree(v *vertex) error {
 	return nil
 }
 
-// returnToFrame leaves inner trees and continues in the calling tree at index frame, with the given
-// outcome. It restores the caller's transient values, and adds those of the inner tree that later
-// nodes declare as inputs.
+// returnToFrame unwinds the call stack of trees to the index frame, and continues there with the
+// given outcome of the calling node. It restores that tree's transient (single-request) values, and
+// adds those of the inner tree that later nodes declare as inputs.
 func (e *executor) returnToFrame(frame int, outcome tree.Outcome) error {
 	innerValues := e.state.Values.Transient
 	e.state.Values.Transient = e.popCallerTransients(frame)
@@ -40,8 +40,9 @@ func (e *executor) returnToFrame(frame int, outcome tree.Outcome) error {
 	return err
 }
 
-// popCallerTransients removes and returns the saved transient values of the calling tree at index
-// frame. It returns nil if they were dropped because a response was sent since the call.
+// popCallerTransients removes and returns the transient values that were saved when the tree at the
+// given index of the call stack called an inner tree. Such values last only for one request, so it
+// returns nil if the call was made in an earlier request.
 func (e *executor) popCallerTransients(frame int) (transient node.Values) {
 	kept := len(e.callerTransients) - (len(e.state.Frames) - 1 - frame)
 	if kept < 0 {

@@ -20,12 +20,13 @@ type Login struct {
 	// if there is no user yet.
 	User    string          `json:"user,omitempty"`
 	Methods account.Methods `json:"methods,omitzero"`
-	// Seen is the account's revocation marker (a time) when the login began to rely on the account.
-	// If the account was not read then, Seen is that moment or an earlier one.
+	// Seen is the time of the account's last revocation, as read when the login began to rely on
+	// the account. A later revocation invalidates the login. If the account was not read then, Seen
+	// is a time no later than when that reliance began.
 	Seen time.Time `json:"seen,omitzero"`
 	// ID is the account's ID and Email a digest of its email addresses; both are empty if unknown.
-	// Email detects a change made directly in an LDAP directory, which does not update the
-	// revocation marker.
+	// Email detects an address that is changed directly in an LDAP directory, for which the server
+	// records no revocation.
 	ID    string `json:"id,omitempty"`
 	Email string `json:"email,omitempty"`
 	// FirstAnswer is when the client first submitted answers, if the login had neither read nor
@@ -104,8 +105,9 @@ func emailDigest(user identity.Identity) string {
 }
 
 // earliestReadTime returns the earliest time at which the login may have read anything about an
-// account. For a replayed start, Started would be too early, because the authId token rounds it
-// down to a second.
+// account, for comparison with the account's last revocation. It is the time of the first answers
+// if the login read nothing before them, and otherwise the start time. The former is more exact,
+// because the authId rounds the start time down to a second.
 func (s *State) earliestReadTime() time.Time {
 	if s.Login.FirstAnswer.IsZero() {
 		return s.Started.Add(s.startTolerance)
@@ -113,10 +115,11 @@ func (s *State) earliestReadTime() time.Time {
 	return s.Login.FirstAnswer
 }
 
-// tolerateRoundedStart prevents a cluster with members of release 0.3.0 from revoking a login that
-// began right after a revocation. Such a cluster stores no Login, so the revocation marker is
-// compared with the start time, which the authId token rounds down to a second. The tolerance costs
-// little, because the older members check no marker at all.
+// tolerateRoundedStart allows one second of tolerance on the login's start time while the cluster
+// has members of release 0.3.0. Such a cluster detects revoked logins by their start time, which
+// the authId rounds down to a second. Without the tolerance, a login that began just after a
+// revocation would count as revoked. The risk is small, because the older members do not check for
+// revocation at all.
 func (s *State) tolerateRoundedStart(env Env) {
 	s.startTolerance = 0
 	if env.MixedCluster && s.Started.Nanosecond() == 0 {
@@ -124,8 +127,9 @@ func (s *State) tolerateRoundedStart(env Env) {
 	}
 }
 
-// loginOf returns what the login has established about the named user. For any user other than the
-// login's, the result has no authentication methods and dates from the start of the login.
+// loginOf returns how the named user has authenticated in this login, and the state of the account
+// at that time. For any other user than the login's own, the result has no authentication methods,
+// and any revocation since the login began applies to it.
 func (s *State) loginOf(name string) *Login {
 	if s.Login.isForUser(name) {
 		return &s.Login
@@ -145,8 +149,9 @@ func (s *State) IsRevokedBy(id ID, name string, marker identity.Revocation) bool
 	return marker.Logins.After(seen) && marker.RevokesLogin(id.Mark(), seen)
 }
 
-// isRevoked reports whether the account's current state revokes the login: the account was
-// replaced, its email address was changed elsewhere, or its revocation marker has advanced.
+// isRevoked reports whether the login with the given ID is no longer valid for the user's account.
+// That is the case if, since the login began to rely on the account, the account was replaced, its
+// email address was changed outside this login, or its logins were revoked.
 func (s *State) isRevoked(id ID, user identity.Identity) bool {
 	l, marker := s.loginOf(user.Name), user.Revocation()
 	replaced := l.ID != "" && l.ID != user.AccountID()
@@ -154,21 +159,24 @@ func (s *State) isRevoked(id ID, user identity.Identity) bool {
 	return replaced || emailChanged || s.IsRevokedBy(id, user.Name, marker)
 }
 
-// observeAccount handles an account that an effect returned. It interrupts the login if the account
-// has revoked it, and associates a login that has no authenticated user with the account.
+// observeAccount checks the login against an account that a node has just read or written. If the
+// login has authenticated that user and has been revoked since, it is interrupted. A login that has
+// not authenticated any user yet is associated with the account, so that later revocations apply to
+// it.
 func (e *executor) observeAccount(user identity.Identity) {
 	l := &e.state.Login
 	switch {
 	case l.isForUser(user.Name):
-		// A login that has not authenticated the user yet may continue, because the user can still
-		// enter the new password.
+		// Check for revocation only once the login has authenticated the user. Until then a
+		// password change does not matter, because the user can still enter the new password.
 		if !l.Methods.IsZero() && e.state.isRevoked(e.env.JourneyID, user) {
 			e.interrupt = errRevoked
 		}
 	case !l.Methods.IsZero():
 	case e.earlierUser != "" && identity.SameName(user.Name, e.earlierUser):
-		// An earlier step named this user without reading the account, or ran on release 0.3.0. It may
-		// have authenticated the user in a way that is not recorded.
+		// An earlier step named this user without reading the account, or ran on release 0.3.0.
+		// That step may have authenticated the user without recording it, so any revocation since
+		// the login began must apply.
 		l.bindByTime(user.Name, e.state.earliestReadTime())
 	default:
 		l.bindToAccount(user)

@@ -30,8 +30,9 @@ type Plan struct {
 
 	maxDuration, maxSession, maxIdle time.Duration
 
-	// builtIn and managesAccount cache the main tree's BuiltIn and ManagesAccount. unlocks is true
-	// if any node may activate an inactive account.
+	// builtIn is true if the journey ships with the server, and managesAccount if it lets a
+	// logged-in user manage their account. unlocks is true if any node may activate an inactive
+	// account.
 	builtIn, managesAccount, unlocks bool
 	// stepUps holds the server's step-up trees by name, and stepUpTrees names the tree that prompts
 	// for each missing factor.
@@ -40,8 +41,8 @@ type Plan struct {
 
 	main  *compiledTree
 	trees map[string]*compiledTree
-	// choices holds the plans from which the user may choose, by name. It is nil unless
-	// NewChoicePlan created this plan.
+	// choices holds the compiled journeys from which the user may choose, by name. It is nil unless
+	// NewChoicePlan generated this journey.
 	choices map[string]*Plan
 }
 
@@ -67,7 +68,8 @@ type vertex struct {
 	err   error
 
 	// neededInputs is the set of state keys that this node and all possible later nodes declare as
-	// inputs. Only these transient values survive while a login waits here.
+	// inputs. While a login waits here for the client, transient values with other keys are
+	// dropped.
 	neededInputs keySet
 }
 
@@ -115,9 +117,10 @@ func (set *keySet) merge(other keySet) bool {
 	return changed
 }
 
-// Compile builds the plan for the named tree. It returns an error that wraps ErrNoTree if PingAM
-// would not start the tree: it is missing, disabled or inner-only, lacks its entry node, or has
-// node IDs that are not UUIDs. An invalid node fails only the logins that reach it.
+// Compile turns the named journey and its inner trees into a Plan, the form in which logins run it.
+// It returns an error that wraps ErrNoTree if PingAM would not start the journey: it is missing,
+// disabled or inner-only, lacks its entry node, or has node IDs that are not UUIDs. An invalid node
+// fails only the logins that reach it.
 func Compile(set *tree.Set, name string, types *node.Registry) (*Plan, error) {
 	main, ok := set.Trees[name]
 	switch {
@@ -294,9 +297,9 @@ func newKeySet(keys []string) keySet {
 	return set
 }
 
-// propagateInputs computes neededInputs for every vertex, as in a liveness analysis. It copies each
-// node's inputs to its predecessors, and an inner tree's inputs to the calling node, until it
-// reaches a fixed point.
+// propagateInputs computes, for every node, the state keys that it or any later node declares as
+// inputs, as in a liveness analysis. It copies each node's inputs to its predecessors, and an inner
+// tree's inputs to the calling node, until it reaches a fixed point.
 func (c *compiler) propagateInputs() {
 	for changed := true; changed; {
 		changed = false
@@ -322,9 +325,10 @@ func (c *compiler) propagateInputs() {
 // maxLoginDuration caps the result of LongestTimeout at one year.
 const maxLoginDuration = 366 * 24 * time.Hour
 
-// LongestTimeout returns how long a login on this plan can last, at most one year. It takes the
-// longest timeout that the tree (or else the realm) or any node sets, and adds each node's
-// extension once. A login that loops through an extending node can last longer.
+// LongestTimeout returns how long a login on this journey can last, at most one year. The base is
+// the journey's timeout (by default realmTimeout), or a longer one that a node sets. Each node that
+// extends the timeout adds its time once, so a login that loops through such a node can last
+// longer.
 func (p *Plan) LongestTimeout(realmTimeout time.Duration) time.Duration {
 	longest, added := cmp.Or(p.maxDuration, realmTimeout), time.Duration(0)
 	for _, compiled := range p.trees {
@@ -358,8 +362,9 @@ func (p *Plan) MaxLevel(start int) (level int, ok bool) {
 	for name := range p.trees {
 		g.byTree[name] = treeGains{unreachableLevel, unreachableLevel}
 	}
-	// A tree's gain depends on the trees that it calls, so iterate to a fixed point. Mutually
-	// recursive trees whose gain keeps growing are unbounded.
+	// How much a tree can raise the authentication level depends on the trees that it calls, so
+	// iterate to a fixed point. If the amount keeps growing, the trees are recursive and the level
+	// is unbounded.
 	for round := 0; ; round++ {
 		changed := false
 		for name, compiled := range p.trees {
@@ -387,8 +392,9 @@ func (p *Plan) MaxLevel(start int) (level int, ok bool) {
 	}
 }
 
-// unboundedIfGrowing returns UnboundedLevel if a level gain has grown since the previous iteration,
-// and otherwise current.
+// unboundedIfGrowing compares two successive estimates of how much a tree can raise the
+// authentication level. It returns UnboundedLevel if the estimate is still growing, which indicates
+// recursion, and otherwise the current estimate.
 func unboundedIfGrowing(previous, current int) int {
 	if current > previous && previous != unreachableLevel {
 		return UnboundedLevel
@@ -405,9 +411,9 @@ type levelAnalysis struct {
 	byTree map[string]treeGains
 }
 
-// maxGains computes the largest increase of the authentication level on the paths through one tree,
-// using the known gains of its inner trees. It finds longest paths in a graph with cycles, by
-// Bellman-Ford relaxation.
+// maxGains returns how much one tree can raise the authentication level at most, separately for
+// paths to Success and to Failure. For inner trees it uses the results computed so far. It finds
+// longest paths in a graph with cycles, by Bellman-Ford relaxation.
 func (g levelAnalysis) maxGains(p *compiledTree) treeGains {
 	best := map[tree.NodeID]int{p.entry: 0}
 	relax := func(id tree.NodeID, gain int) bool {
@@ -418,8 +424,9 @@ func (g levelAnalysis) maxGains(p *compiledTree) treeGains {
 		best[id] = min(gain, UnboundedLevel)
 		return best[id] != previous || !known
 	}
-	// A path without cycles has fewer edges than there are vertices. A gain that still grows after
-	// that many rounds is unbounded, and so are the gains of its successors.
+	// A path without cycles has fewer edges than there are nodes. If a node's authentication level
+	// still grows after that many rounds, a cycle raises it, so it is unbounded there and at all
+	// later nodes.
 	for round := 0; ; round++ {
 		changed := false
 		for id, v := range p.vertices {

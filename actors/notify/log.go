@@ -47,6 +47,8 @@ type throttledHandler struct {
 	throttle *throttle
 }
 
+// Handle logs r unless the same message was logged within logInterval. A logged record gets the
+// attribute "suppressed" with the number of lines dropped since the last one, if there were any.
 func (h throttledHandler) Handle(ctx context.Context, r slog.Record) error {
 	suppressed, ok := h.throttle.admit(r.Message, r.Time)
 	if !ok {

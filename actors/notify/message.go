@@ -26,7 +26,8 @@ var translationFiles embed.FS
 type translation struct {
 	Subject string   `json:"subject"`
 	Body    []string `json:"body"` // one element per line
-	// Changes holds a sentence for each name that changeNames returns.
+	// Changes maps each kind of account change, such as "password", to the sentence that describes
+	// it in the email.
 	Changes   map[string]string `json:"changes"`
 	ChangedBy map[origin]string `json:"changedBy"`
 }
@@ -101,7 +102,8 @@ func removeBidiControls(s string) string {
 	}, s)
 }
 
-// changeNames returns the names of the changes, in the order in which the email lists them.
+// changeNames returns a translation key, such as "password" or "passkeyAdded", for each account
+// change in c, in the order in which the email lists them.
 func changeNames(c account.Changes) []string {
 	var names []string
 	add := func(name string, changed bool) {

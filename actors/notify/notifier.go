@@ -102,7 +102,9 @@ func (n *Notifier) Close() {
 	<-n.done
 }
 
-// Notify queues the notification for a stored change, if it needs one. It never blocks.
+// Notify queues an email that notifies a user of a security-relevant change of their account. It
+// ignores other changes, new accounts and imports. It never blocks, and drops the email if the
+// queue is full.
 func (n *Notifier) Notify(e account.Event) {
 	if e.Actor.Bulk || e.Before.Name == "" || !e.Changes.NeedStrongestLogin() {
 		return
@@ -154,6 +156,7 @@ func (n *Notifier) originOf(e account.Event) origin {
 	return byAdministrator
 }
 
+// run delivers the queued notifications one at a time until ctx ends, and logs those that fail.
 func (n *Notifier) run(ctx context.Context) {
 	defer close(n.done)
 	for {

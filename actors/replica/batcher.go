@@ -38,8 +38,9 @@ func newWriteBatcher(rs *Replicas) *writeBatcher {
 	return b
 }
 
-// add queues a record for delayed delivery to the members in to, without blocking. done is called
-// with each member's result, and must not block.
+// add queues a login record, given as p and in encoded form, for delayed delivery to a set of
+// members. It does not block. The callback done receives each member's result, and must not block
+// either.
 func (b *writeBatcher) add(to register.ReplicaSet, p proposal, encoded []byte, done func(batchResult)) {
 	if len(to) == 0 {
 		return
@@ -96,9 +97,10 @@ func (b *writeBatcher) flush() {
 	})
 }
 
-// delayBeyondQuorum splits the writes of one record. It returns the first batches, which form a
-// quorum with this member and must be sent now, and queues the rest for delayed delivery. Nothing
-// is delayed while any member is suspected of having failed.
+// delayBeyondQuorum delays the writes of a record that its quorum does not need, so that they can
+// share a message with other records. batches has one entry per receiving member. The first ones,
+// which form a quorum with this member, are returned to be sent now, and the rest are queued.
+// Nothing is delayed while any member is suspected of having failed.
 func (b *writeBatcher) delayBeyondQuorum(batches []batch, p proposal, encoded []byte, done func(batchResult)) []batch {
 	if !b.replicas.Peers.AllHealthy() {
 		return batches

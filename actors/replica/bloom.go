@@ -68,7 +68,7 @@ func (b bloomFilter) mayContain(id journey.ID) bool {
 var errIncompleteFilter = errors.New("some logins were evicted before they expired")
 
 // BuildFilter returns a Bloom filter of all login IDs in the table. It returns errIncompleteFilter
-// while any evicted login could still be valid.
+// if a login was evicted early and has not expired yet, because the filter would miss it.
 func (t *table) BuildFilter(now time.Time) (bloomFilter, error) {
 	if now.Unix() < t.evictedUntil.Load() {
 		return nil, errIncompleteFilter

@@ -75,9 +75,9 @@ func (rs *Replicas) countReferences(ctx context.Context) int64 {
 
 // LoginStats counts the logins that one member holds.
 type LoginStats struct {
-	// Waiting counts the logins that wait for their client, including those that other members
-	// lead. PendingRepairs counts the logins that need a new replica set. Referencing counts the
-	// records that must still move off the draining member that the caller named.
+	// Waiting counts the logins that wait for their client, including those whose Paxos leader is
+	// another member. PendingRepairs counts the logins that need a new replica set. Referencing
+	// counts the records that still list a given draining member as a replica.
 	Waiting, PendingRepairs, Referencing int64
 }
 

@@ -19,12 +19,12 @@ type Leadership struct {
 	replicaCount int
 	epoch        register.Epoch
 	// Record is the login's newest record, or nil if none has been written. In that case,
-	// initialSet is the replica set named in the login's first page, or nil if no other member
+	// initialSet is the replica set that the client's first authId names, or nil if no other member
 	// knows the login.
 	Record     *register.Record
 	initialSet register.ReplicaSet
-	// Prepared is true if this Leadership results from a takeover, in which a majority promised the
-	// epoch (Paxos phase 1). It is false if it is based only on local state.
+	// Prepared is true if this member has just run Paxos phase 1, in which a majority promised its
+	// epoch. It is false if the leadership is based only on local state.
 	Prepared bool
 	// OwnRecord is true if Record was proposed under this leader's epoch, not just adopted from an
 	// earlier leader. Committed is true if a majority is known to have accepted Record.
@@ -40,10 +40,10 @@ func (rs *Replicas) LeadNewLogin(id journey.ID, replicaCount int) *Leadership {
 	return &Leadership{id: id, replicaCount: replicaCount, epoch: register.InitialEpoch(rs.config.Self), OwnRecord: true}
 }
 
-// LocalLeadership returns the Leadership of a login if local state shows that this member is its
-// Paxos leader, or may write its first record without phase 1. It returns nil if a takeover is
-// needed, and journey.ErrGone if the login has finished. initialSet is the replica set named in the
-// login's first page, if known.
+// LocalLeadership returns the right to propose a login's next record, if this member has it without
+// running Paxos phase 1: it is already the leader, or may write the first record. It returns nil if
+// phase 1 is needed, and journey.ErrGone if the login has finished. initialSet is the replica set
+// that the client's first authId names, if known.
 func (rs *Replicas) LocalLeadership(id journey.ID, replicaCount int, initialSet register.ReplicaSet) (*Leadership, error) {
 	l, state := rs.LeadNewLogin(id, replicaCount), rs.Lookup(id)
 	switch {
@@ -109,8 +109,8 @@ func (rs *Replicas) CommitNext(ctx context.Context, l *Leadership, e Entry, forw
 }
 
 // WriteNextAsync stores e as the login's next record and sends it to the other replicas without
-// waiting for a quorum. Use it only for a result that is already decided elsewhere, such as by a
-// session in the token store.
+// waiting for a quorum. Use it only if losing the record cannot change the login's result, for
+// example because its session is already stored.
 func (rs *Replicas) WriteNextAsync(l *Leadership, e Entry) {
 	r := rs.nextRecord(l, e)
 	result := rs.accept(l.id, r, r.Encode(), true, rs.config.Now())
@@ -121,10 +121,11 @@ func (rs *Replicas) WriteNextAsync(l *Leadership, e Entry) {
 	l.Committed = false // the record may change the replica set, and that change is not committed
 }
 
-// delegateCommit accepts r locally and returns it encoded, to be sent with the reply. The forwarder
-// completes the quorum by accepting the record before it responds to the client. This saves one
-// round trip, about a quarter of the cost of a forwarded step. The other replicas get the record in
-// a delayed batch, and this member marks it as committed once their responses show a quorum.
+// delegateCommit leaves the last Paxos vote on r to the member that forwarded the request. It
+// accepts r locally and returns it encoded, to be sent with the reply; the forwarder must accept it
+// before responding to the client. This saves one round trip, about a quarter of the cost of a
+// forwarded step. The other replicas get the record in a delayed batch, and this member marks it as
+// committed once their responses show a quorum.
 func (rs *Replicas) delegateCommit(l *Leadership, r *register.Record, forwarder placement.MemberID) ([]byte, error) {
 	raw, p := r.Encode(), proposal{id: l.id, record: r}
 	if err := acceptError(rs.accept(l.id, r, raw, false, rs.config.Now())); err != nil {
@@ -163,9 +164,9 @@ func (rs *Replicas) AcceptDelegated(id journey.ID, raw []byte) error {
 	return nil
 }
 
-// nextRecord builds the login's next record from e. The record also begins a change of the replica
-// set if the membership calls for one, or settles a committed change. It never expires earlier than
-// the previous record.
+// nextRecord builds the login's next record from e. The record also begins a joint-consensus change
+// of the replica set if the membership calls for one, or completes such a change once its first
+// record is committed. It never expires earlier than the previous record.
 func (rs *Replicas) nextRecord(l *Leadership, e Entry) *register.Record {
 	chooseSet := rs.targetSet
 	if l.Record == nil && l.initialSet == nil && l.replicaCount > 1 {
@@ -186,7 +187,7 @@ func (rs *Replicas) nextRecord(l *Leadership, e Entry) *register.Record {
 }
 
 // commit makes a majority accept r (Paxos phase 2), and updates l to hold r as the login's newest
-// record. If r settles a change of the replica set, commit also notifies the removed members.
+// record. If r completes a change of the replica set, commit also notifies the removed members.
 func (rs *Replicas) commit(ctx context.Context, l *Leadership, r *register.Record) error {
 	if members := r.Members(); ctx.Err() != nil && (len(members) > 1 || members[0] != rs.config.Self) {
 		return context.Cause(ctx) // give up before any replica has seen the record
@@ -203,8 +204,9 @@ func (rs *Replicas) commit(ctx context.Context, l *Leadership, r *register.Recor
 	return nil
 }
 
-// notifyRemovedReplicas sends a stub of r, which points to the new replica set, to the members of
-// oldSet that no longer hold the login. It does not wait for responses.
+// notifyRemovedReplicas reports a login's new replica set to the members of oldSet that are no
+// longer in it, so that they can drop its state. It sends them r without its body, and does not
+// wait for responses.
 func (rs *Replicas) notifyRemovedReplicas(id journey.ID, oldSet register.ReplicaSet, r *register.Record) {
 	var removed register.ReplicaSet
 	for _, m := range oldSet {

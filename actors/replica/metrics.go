@@ -12,9 +12,9 @@ type counters struct {
 // Metrics describes login replication on this member. Waiting, Ended and PendingRepairs are gauges.
 // The other fields count since the process started.
 type Metrics struct {
-	// Waiting counts the logins in progress that this member holds, including those that other
-	// members lead. Ended counts all other entries: finished and suspended logins, stubs and bare
-	// promises.
+	// Waiting counts the logins in progress that this member holds, as Paxos leader or as another
+	// replica. Ended counts all other entries: logins that have finished, are suspended or have
+	// moved to other members, and Paxos promises without a record.
 	Waiting, Ended int64
 	// TimedOut counts the server-side logins that expired while this member was their leader, and
 	// TimedOutClientSide counts the client-side ones. A login is counted one minute after it

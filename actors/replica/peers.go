@@ -71,8 +71,8 @@ var (
 // HasTransport reports whether this member can communicate with other members at all.
 func (p *Peers) HasTransport() bool { return p.config.Transport != nil }
 
-// CallByID looks up a member in the membership view and sends it a request, like Call. It returns
-// ErrNotDelivered if the member is not in the view.
+// CallByID sends an encoded request to the member with the given ID and waits for the response. It
+// returns ErrNotDelivered if the member is not in the membership view.
 func (p *Peers) CallByID(ctx context.Context, to placement.MemberID, body []byte) (record.Response, error) {
 	member, ok := p.config.View().Member(to)
 	if !ok {
@@ -256,9 +256,9 @@ func (p *Peers) CancelIfUnresponsive(ctx context.Context, m placement.Member) (c
 	}
 }
 
-// RoutingOrder returns the members in the order in which to try them for the login id. It uses
-// rendezvous hashing, but moves suspected members to the end. If this member lacks a read lease, it
-// comes just before them.
+// RoutingOrder returns the members in the order in which to try them for a login. The order comes
+// from rendezvous hashing, except that members suspected of having failed come last. If this member
+// lacks a read lease, it comes after all healthy members.
 func (p *Peers) RoutingOrder(view placement.View, id [16]byte) []placement.Member {
 	members := view.Rank(id)
 	if p.config.Transport == nil {
@@ -303,8 +303,9 @@ func (p *Peers) CanServeReads() bool {
 	return p.config.CanServeReads == nil || p.config.CanServeReads()
 }
 
-// runningCount returns the number of running members that are not on standby. It also consults the
-// process registry, because gossip drops unreachable members from the view.
+// runningCount returns the number of running members, not counting standby members, which run no
+// logins. Gossip drops unreachable members from the view, so it uses the store's list of running
+// processes if that is longer.
 func (p *Peers) runningCount(view placement.View) int {
 	view = view.WithoutStandby()
 	if p.config.Registry == nil {
@@ -313,9 +314,10 @@ func (p *Peers) runningCount(view placement.View) int {
 	return max(view.Len(), len(p.config.Registry.CachedLive()))
 }
 
-// LostQuorum reports whether this member cannot reach a majority of the running members. Gossip and
-// the transport detect a partition too slowly for a waiting client. While the store's read lease is
-// overdue, each call therefore also pings the other members.
+// LostQuorum reports whether this member cannot reach a majority of the running members. It returns
+// false unless the store's read lease is overdue for renewal. While the lease is overdue, each call
+// also pings the other members, because gossip and the transport detect a partition too slowly for
+// a waiting client.
 func (p *Peers) LostQuorum(view placement.View) bool {
 	overdue := !p.CanServeReads()
 	if p.config.IsLeaseOverdue != nil {

@@ -20,8 +20,8 @@ import (
 const reassignmentEpoch = 1 << 32
 
 // isMajorityLost reports whether so many members of the set have exited that the rest can never
-// form a quorum. One survivor of two is still a quorum. The result is always false if
-// Config.ReplicaChoices is nil.
+// form a quorum. In a set of two, the survivor alone counts as a quorum. It always returns false if
+// there is no store for replacement replica sets (Config.ReplicaChoices).
 func (rs *Replicas) isMajorityLost(set register.ReplicaSet) bool {
 	if len(set) == 0 || rs.config.ReplicaChoices == nil {
 		return false
@@ -35,12 +35,11 @@ func (rs *Replicas) isMajorityLost(set register.ReplicaSet) bool {
 	return alive == 0 || 2*alive <= len(set) && len(set) != 2
 }
 
-// mayReassign reports whether the responses to a takeover allow the login to get a new replica set.
-// That is the case if no acceptor has a record, or the only record is a first record that can no
-// longer be committed.
-//
-// A client-side login may be reassigned at any step, because the client holds the committed state.
-// All members must have promised, and none may have a usable record.
+// mayReassign reports whether the Paxos phase 1 responses in t allow a login whose replicas have
+// exited to get a new replica set. A server-side login qualifies if no acceptor has a record, or
+// only a first record that can no longer be committed. A client-side login qualifies at any step,
+// because the client holds the committed state, but only if all members have promised and none has
+// a record whose replicas can still form a quorum.
 func (rs *Replicas) mayReassign(t *register.Takeover, req *TakeoverRequest) bool {
 	newest, allPromised := t.Newest()
 	if req.ClientSide {
@@ -61,9 +60,10 @@ func (rs *Replicas) isQuorumLost(r *register.Record) bool {
 	return rs.isMajorityLost(r.Replicas) || rs.isMajorityLost(r.PrevReplicas)
 }
 
-// filterOrphan returns the record that a takeover should count for an acceptor that reported r.
-// After the login has a new replica set, it returns nil for a record whose old replicas have lost
-// their quorum, and saves the newest such record in req.orphan.
+// filterOrphan hides leftover records of a lost replica set from Paxos phase 1. It returns nil if
+// the login has been given a new replica set and r is an orphan, a record whose own replicas can no
+// longer form a quorum. Otherwise it returns r. For a server-side login, only a first record can be
+// an orphan. The newest hidden record is saved in req.orphan.
 func (rs *Replicas) filterOrphan(req *TakeoverRequest, r *register.Record) *register.Record {
 	if r == nil {
 		return nil
@@ -89,10 +89,10 @@ func withReplicaSet(r *register.Record, set register.ReplicaSet) *register.Recor
 	return &moved
 }
 
-// reassignReplicas returns a replacement for a login's initial replica set, most of which has
-// retired. It uses the set that is recorded in the replicated store. If there is none, or that
-// set is lost too, it chooses and stores a new one, but only if noCopyExists says that every member
-// has reported no usable record. It returns nil if there is no set other than req.InitialSet.
+// reassignReplicas returns a replacement for a login's initial replica set, most of whose members
+// have exited. It uses the set that is recorded in the replicated store. If that is missing or lost
+// too, it chooses and stores a new one, provided that noCopyExists is true, meaning that no member
+// has a usable record. It returns nil if there is no set other than req.InitialSet.
 func (rs *Replicas) reassignReplicas(ctx context.Context, req TakeoverRequest, noCopyExists bool) (register.ReplicaSet, error) {
 	set, err := rs.config.ReplicaChoices.ChosenReplicas(ctx, req.ID)
 	if err != nil {

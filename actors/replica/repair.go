@@ -26,8 +26,9 @@ const (
 	// repairBatchTimeout limits the time for repairing one batch of logins. Those logins cannot run
 	// steps in the meantime.
 	repairBatchTimeout = time.Second
-	// repairFallbackDelay is how long a replica waits for the responsible member to repair a login
-	// before doing so itself. Concurrent takeovers would fence each other.
+	// repairFallbackDelay is how long a replica waits for the responsible member to give a login
+	// new replicas before doing so itself. If both tried at once, their Paxos ballots would preempt
+	// each other.
 	repairFallbackDelay = 3 * time.Second
 	// drainFallbackDelay replaces repairFallbackDelay on a draining member, whose shutdown waits
 	// for the repairs.
@@ -110,8 +111,9 @@ type repairPlanner struct {
 	setBuf   [register.MaxSetSize]placement.MemberID
 }
 
-// statusOf classifies the member m as retired, unreachable, draining or alive. A member whose
-// clock is skewed counts as unreachable, so that it is replaced if another member is available.
+// statusOf classifies the member m as retired (its process has exited), unreachable, draining or
+// alive. A member that may not run logins, for example because its clock is skewed, counts as
+// unreachable, so that it is replaced if another member is available.
 func (p *repairPlanner) statusOf(m placement.MemberID) register.MemberStatus {
 	if p.replicas.isRetired(m) {
 		return register.Retired
@@ -129,8 +131,9 @@ func (p *repairPlanner) statusOf(m placement.MemberID) register.MemberStatus {
 
 func (p *repairPlanner) mayRespond(m placement.MemberID) bool { return !p.replicas.isRetired(m) }
 
-// targetSet returns the replica set that the login would get if it started now, or nil if rec is a
-// stub or cannot be decoded. The result is valid only until the next call.
+// targetSet returns the replica set that the login would get if it started now. It returns nil if
+// the body of rec, which holds the replica count, is missing or cannot be decoded. The result is
+// valid only until the next call.
 func (p *repairPlanner) targetSet(id journey.ID, rec *register.Record) register.ReplicaSet {
 	if len(rec.Body) == 0 { // skip stubs, because decoding one would allocate an error in every scan
 		return nil
@@ -153,15 +156,16 @@ type repairRole byte
 
 const (
 	roleNone repairRole = iota
-	// roleFallback means that another member should repair the login. This member is a replica too,
-	// and steps in after a delay.
+	// roleFallback means that another member should give the login new replicas. This member is a
+	// replica too, and steps in after a delay.
 	roleFallback
-	// roleResponsible means that this member should repair the login now.
+	// roleResponsible means that this member should give the login new replicas now.
 	roleResponsible
 )
 
-// roleFor returns this member's role in repairing the login id. It returns roleNone if the login
-// needs no repair, or has lost too many replicas to be repaired.
+// roleFor returns whether this member should give a login a new replica set now (roleResponsible),
+// or only if another member fails to (roleFallback). It returns roleNone if the login needs no new
+// set, has lost too many replicas to get one, or is not this member's concern.
 func (p *repairPlanner) roleFor(id journey.ID, state LocalState) repairRole {
 	if state.Record == nil || state.Finished || record.KindOf(state.Record.Body) == record.SessionCreated {
 		return roleNone // no record to repair, or the login's result no longer depends on it
@@ -187,10 +191,10 @@ func (r *repairer) newPlanner() *repairPlanner {
 	return &repairPlanner{replicas: r.replicas, view: r.replicas.config.View()}
 }
 
-// scan repairs all logins for which this member is responsible, and returns the number of local
-// logins that still need repair by any member. It also repairs up to one batch of logins that the
-// responsible member has left unrepaired for too long. That member may lack the record, or this
-// member's copy may be stale.
+// scan gives a new replica set to each login that needs one and for which this member is
+// responsible. It also does so for up to one batch of logins that another responsible member has
+// left for too long, perhaps because that member lacks the record or the local copy is stale. It
+// returns the number of local logins that still need a new set.
 func (r *repairer) scan(ctx context.Context) (remaining int64) {
 	select {
 	case r.scanLock <- struct{}{}:
@@ -262,10 +266,10 @@ func (r *repairer) scan(ctx context.Context) (remaining int64) {
 	return missed.Load() + watched
 }
 
-// repairBatch moves the given logins to their target replica sets, and returns the number that
-// still need repair. It commits two records per login: one to both the old and the new set (joint
-// consensus), then one to only the new set. Logins for which this member's role is below minRole
-// are skipped.
+// repairBatch moves the given logins to the replica sets that they should have, and returns the
+// number that still need moving. It commits two records per login: one to both the old and the new
+// set (joint consensus), then one to only the new set. minRole selects whether to move only the
+// logins for which this member is responsible, or also those for which it is the fallback.
 func (r *repairer) repairBatch(ctx context.Context, ids []journey.ID, minRole repairRole) (remaining int64) {
 	ctx, cancel := context.WithTimeout(ctx, repairBatchTimeout)
 	defer cancel()
@@ -308,8 +312,9 @@ type repairResult struct {
 	ok       bool
 }
 
-// HandleRepair proposes a record with a new replica set for the login, and blocks until its batch
-// has been written, so that no step runs in between. Only the login's actor may call it.
+// HandleRepair builds a record that gives the login a new replica set, and returns it to the sender
+// of m, which replicates it in a batch with other logins. It blocks until that batch has been
+// written, so that no login step runs in between. Only the login's actor may call it.
 func (rs *Replicas) HandleRepair(ctx context.Context, id journey.ID, m RepairMessage) {
 	var result repairResult
 	defer func() { // the sender needs a reply even after a panic
@@ -322,8 +327,10 @@ func (rs *Replicas) HandleRepair(ctx context.Context, id journey.ID, m RepairMes
 	result = repairResult{proposal: p, ok: err == nil}
 }
 
-// collectProposals sends a RepairMessage to each login's actor, at most maxConcurrentTakeovers at a
-// time. It returns the proposed records, and the number of logins that were busy or failed.
+// collectProposals asks each login's actor, at most maxConcurrentTakeovers at a time, for a record
+// that gives the login a new replica set. It returns the proposed records, and the number of logins
+// that were busy or failed. The actors that proposed a record stay blocked until the channel
+// written is closed.
 func (r *repairer) collectProposals(ctx context.Context, ids []journey.ID, minRole repairRole, written <-chan struct{}) (proposals []proposal, remaining int64) {
 	results := make(chan repairResult, maxConcurrentTakeovers)
 	message := RepairMessage{minRole: minRole, replyTo: results, written: written}
@@ -349,9 +356,9 @@ func (r *repairer) collectProposals(ctx context.Context, ids []journey.ID, minRo
 	return proposals, remaining
 }
 
-// proposeRepair returns the proposal that moves a login to its target replica set. It first takes
-// the login over if this member is not its leader. The proposal is empty if the login has finished
-// or this member's role is below minRole.
+// proposeRepair returns the record that moves a login to the replica set that it should have. It
+// first runs Paxos phase 1 if this member is not the login's leader. The proposal is empty if the
+// login has finished, or if this member's responsibility for the repair is lower than minRole.
 func (r *repairer) proposeRepair(ctx context.Context, id journey.ID, minRole repairRole) (proposal, error) {
 	planner, state := r.newPlanner(), r.replicas.Lookup(id)
 	if planner.roleFor(id, state) < minRole {
@@ -390,9 +397,9 @@ func (r *repairer) commitAll(ctx context.Context, proposals []proposal) (committ
 	return committed, remaining
 }
 
-// sendStubs lets the members that a repair removed from a replica set drop the login's state, by
-// sending them a stub that points to the new set. It does not wait. A member that misses the stub
-// retains the state until the login expires.
+// sendStubs lets the members that were removed from a login's replica set drop its state. It sends
+// them the record without its body, which points to the new set, and does not wait. A member that
+// misses the message retains the state until the login expires.
 func (r *repairer) sendStubs(settled []proposal, oldSets map[journey.ID]register.ReplicaSet) {
 	var (
 		encoded = make([][]byte, len(settled))

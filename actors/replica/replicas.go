@@ -64,9 +64,9 @@ type Config struct {
 	CanServeReads, IsLeaseOverdue func() bool
 	// DefaultReplicas is the number of members that hold a login if its realm does not specify one.
 	DefaultReplicas int
-	// Registry reports which member processes have exited; if it is nil, none is assumed to
-	// have. ReplicaChoices stores new replica sets for logins whose replicas have exited; if it
-	// is nil, such logins get none.
+	// Registry reports which member processes have exited; if it is nil, none is assumed to have.
+	// ReplicaChoices stores the new replica set of a login whose replicas have exited; if it is
+	// nil, such a login gets no new replicas.
 	Registry       ProcessRegistry
 	ReplicaChoices ReplicaChoices
 	// MaxWaiting limits the logins in progress that this member holds in memory. MaxEnded limits
@@ -103,8 +103,9 @@ func New(c Config) (*Replicas, error) {
 	return rs, err
 }
 
-// Run starts the background tasks, which expire logins, repair replica sets and fetch the other
-// members' login filters. It returns immediately, and the tasks stop at shutdown.
+// Run starts the background tasks, which expire logins, replace failed replicas, and fetch Bloom
+// filters of the logins that other members hold. It returns immediately, and the tasks stop at
+// shutdown.
 func (rs *Replicas) Run() {
 	rs.config.Tasks.RunEvery(time.Second, func() {
 		if rs.config.CheckClock == nil || rs.config.CheckClock() == nil {
@@ -141,9 +142,9 @@ func (rs *Replicas) HandlePrepare(req *record.PrepareRequest) (record.PromiseRes
 	return rs.promise(req.ID, req.Epoch, req.Expires)
 }
 
-// targetSet returns the replica set, of up to replicaCount members, for a login that this member
-// leads. It returns nil, which leaves the current set unchanged, if rendezvous hashing does not
-// select this member.
+// targetSet returns the replica set, of up to replicaCount members, that a login should have while
+// this member is its Paxos leader. If rendezvous hashing does not select this member, it returns
+// nil, meaning that the current set should stay.
 func (rs *Replicas) targetSet(id journey.ID, replicaCount int) register.ReplicaSet {
 	if replicaCount == 1 {
 		return rs.selfOnly
@@ -168,9 +169,8 @@ func (rs *Replicas) rankedSet(view placement.View, id journey.ID, replicaCount i
 
 // InitialSet returns the replica set for a new login, in rendezvous hashing order. A replicaCount
 // of 0 means the default. If too few members are reachable, it adds unreachable ones that have not
-// retired: this member may be on the minority side of a partition, and then only they can
-// continue the login. A set that survives the loss of a zone gets no such members, because their
-// zones are unknown.
+// exited, so that the login can continue on the other side of a partition. It adds none to a set
+// that already survives the loss of an availability zone, because their zones are unknown.
 func (rs *Replicas) InitialSet(id journey.ID, replicaCount int) register.ReplicaSet {
 	if replicaCount == 0 {
 		replicaCount = rs.config.DefaultReplicas

@@ -66,8 +66,9 @@ const (
 	substituteTimeout  = 250 * time.Millisecond
 )
 
-// run fetches the other members' Bloom filters of login IDs. It retries with backoff until all
-// members respond within one round, or this member shuts down.
+// run fetches the other members' Bloom filters of login IDs, from which this process learns for
+// which logins it may vote in place of the process that ran before a restart. It retries with
+// backoff until all members respond within one round, or this member shuts down.
 func (s *successor) run() {
 	for pause := minFilterBackoff; s.replicas.config.Tasks.Ctx.Err() == nil; pause = min(2*pause, maxFilterBackoff) {
 		filters, err := s.fetchFilters(s.replicas.config.Tasks.Ctx)
@@ -121,8 +122,8 @@ func (s *successor) fetchFilters(ctx context.Context) ([]bloomFilter, error) {
 }
 
 // LoginFilter returns a Bloom filter of the logins that this member holds, for a member that has
-// restarted. It first refreshes the process registry, so that this member rejects later records
-// from retired processes, which the filter would miss.
+// restarted. It first rereads from the store which processes have exited. This member then rejects
+// late records from those processes, which would be missing from the filter.
 func (rs *Replicas) LoginFilter(ctx context.Context) (bloomFilter, error) {
 	if rs.config.Registry == nil {
 		return nil, ErrNotDelivered
@@ -133,8 +134,9 @@ func (rs *Replicas) LoginFilter(ctx context.Context) (bloomFilter, error) {
 	return rs.table.BuildFilter(rs.config.Now())
 }
 
-// CanSubstitute reports whether this member may vote on the login id in place of its previous
-// process. That is safe only if no other member knew the login when this process started.
+// CanSubstitute reports whether this member may act as a Paxos acceptor for a login in place of the
+// process that it ran before a restart. That process's promises are lost, so this is safe only if
+// no other member knew the login when this process started.
 func (rs *Replicas) CanSubstitute(id journey.ID) bool {
 	filters := rs.successor.filters.Load()
 	if filters == nil {
@@ -143,8 +145,10 @@ func (rs *Replicas) CanSubstitute(id journey.ID) bool {
 	return !slices.ContainsFunc(*filters, func(f bloomFilter) bool { return f.mayContain(id) })
 }
 
-// substituteSuccessors returns a login's initial replica set with each retired member replaced
-// by its restarted process, if that process confirms that it can substitute for this login.
+// substituteSuccessors returns a login's initial replica set with each exited process replaced by
+// the one that was restarted on its data directory. A process is replaced only if the new one
+// confirms that no other member knew the login at the restart, so that no lost Paxos promise
+// matters.
 func (rs *Replicas) substituteSuccessors(ctx context.Context, id journey.ID, set register.ReplicaSet) register.ReplicaSet {
 	if !rs.needsSubstitute(set) {
 		return set

@@ -38,13 +38,13 @@ type table struct {
 	isRetired func(placement.MemberID) bool
 
 	// waiting counts the logins in progress, and ended counts all other entries. bare counts the
-	// ended entries that hold only a promise or a stub.
+	// ended entries that hold only a Paxos promise, or only a pointer to the login's new replicas.
 	waiting, ended, bare         atomic.Int64
 	shards                       [shardCount]tableShard
 	timedOut, timedOutClientSide atomic.Int64
 	memberInterner
-	// evictedUntil is the Unix time in seconds until which the table may lack a login that was
-	// evicted early.
+	// evictedUntil is the Unix time in seconds by which all logins that were evicted early have
+	// expired. Until then, the table is incomplete.
 	evictedUntil atomic.Int64
 
 	// mu guards due, which maps a Unix time in seconds to the logins whose expiry must be checked
@@ -153,9 +153,9 @@ func (t *table) promise(id journey.ID, e register.Epoch, expires int64) (record.
 	return record.PromiseResponse{OK: resp.OK, Finished: state.Finished, Epoch: resp.Epoch, Record: before.record}, err
 }
 
-// promiseNextEpoch picks a Paxos ballot for a takeover by this member, higher than its current
-// promise and all epochs in seen, and promises it locally. It returns the epoch and the updated
-// acceptor state, or ErrFull if there is no room for the promise.
+// promiseNextEpoch begins Paxos phase 1 for this member: it picks an epoch (ballot) higher than the
+// current promise and all epochs in the list seen, and promises it locally. It returns the epoch
+// and the updated acceptor state, or ErrFull if there is no room for the promise.
 func (t *table) promiseNextEpoch(id journey.ID, self placement.MemberID, expires int64, seen ...register.Epoch) (e register.Epoch, state LocalState, err error) {
 	_, state, err = t.updatePromise(id, expires, func(acceptor register.Acceptor) (register.Acceptor, bool) {
 		acceptor, e = acceptor.PromiseNextEpoch(self, seen...)
@@ -196,8 +196,9 @@ func (t *table) updatePromise(id journey.ID, expires int64, update func(register
 }
 
 // accept is the Paxos acceptor's phase 2: it stores the record r, whose encoding is raw, unless a
-// higher epoch was promised. This member's own record is accepted only if the member still leads
-// the login or is starting it. If committed is true, the record needs no votes from other replicas.
+// higher epoch was promised. This member's own record is accepted only if the member is still the
+// login's leader or is starting the login. If committed is true, r is marked as committed without
+// waiting for other replicas.
 func (t *table) accept(id journey.ID, r *register.Record, raw []byte, committed bool, now time.Time) record.AcceptResult {
 	kind, trimAt := record.KindOf(r.Body), uint32(0)
 	if record.HasRetryData(r.Body) {
@@ -210,8 +211,9 @@ func (t *table) accept(id journey.ID, r *register.Record, raw []byte, committed 
 		return record.AcceptResult{Finished: true}
 	}
 	before := shard.byID[id]
-	// Check for a retired proposer while holding the shard lock. Otherwise its record could be
-	// stored after BuildFilter has listed this shard's logins for a restarted member.
+	// Reject records from a proposer that has exited, and check this under the shard lock.
+	// Otherwise such a record could be stored just after BuildFilter has told a restarted member
+	// that the login is unknown here.
 	own := r.Epoch.Member == t.config.Self
 	if !own && (t.isRetired(r.Epoch.Member) || t.lacksRoomFor(before, kind)) {
 		shard.Unlock()
@@ -289,8 +291,8 @@ func (t *table) markCommitted(id journey.ID, r *register.Record) {
 }
 
 // replaceWithStub drops the state of a login that has moved to other members, and retains only the
-// pointer to its new replica set. r is the committed record that settled the move. Nothing changes
-// unless r is still the stored record.
+// pointer to its new replica set. r is the committed record that completed the move. Nothing
+// changes unless r is still the stored record.
 func (t *table) replaceWithStub(id journey.ID, r *register.Record) {
 	shard := t.shard(id)
 	shard.Lock()
@@ -327,7 +329,8 @@ func (t *table) markFinished(id journey.ID) {
 
 func (e tableEntry) isEmpty() bool { return e.record == nil && e.promise == nil }
 
-// updateCounts adjusts the table's gauges after the entry before was replaced by the entry after.
+// updateCounts adjusts the table's counts of waiting and ended logins when an entry is replaced.
+// The parameters are the old and the new entry.
 func (t *table) updateCounts(before, after tableEntry) {
 	delta := int64(-1)
 	for _, e := range [...]tableEntry{before, after} {

@@ -155,9 +155,9 @@ type prepareResult struct {
 	resp *record.PromiseResponse // nil if the member did not respond or returned an error
 }
 
-// collectPromises sends Paxos prepare requests concurrently to the members that the takeover
-// selects, and waits until the takeover has an outcome. It returns record.ErrNoQuorum if ctx ends
-// first.
+// collectPromises runs Paxos phase 1: it sends prepare requests concurrently to the members that t
+// selects, and waits until their responses decide whether this member becomes the login's leader.
+// It returns record.ErrNoQuorum if ctx ends first.
 func (rs *Replicas) collectPromises(ctx context.Context, t *register.Takeover, req *TakeoverRequest) (register.Outcome, error) {
 	body, err := record.Encode(&record.PrepareRequest{ID: req.ID, Epoch: t.Epoch(), Expires: req.Expires})
 	if err != nil {
@@ -196,8 +196,8 @@ func (rs *Replicas) collectPromises(ctx context.Context, t *register.Takeover, r
 	}
 }
 
-// addPrepareResult passes one member's response to the takeover. It returns journey.ErrGone, which
-// ends the takeover, if that member knows that the login has finished.
+// addPrepareResult records one member's response to a Paxos prepare request in t. It returns
+// journey.ErrGone, which ends phase 1, if that member knows that the login has finished.
 func (rs *Replicas) addPrepareResult(t *register.Takeover, req *TakeoverRequest, result prepareResult) error {
 	if result.resp == nil {
 		t.AddFailure(result.from)
@@ -220,9 +220,10 @@ func (rs *Replicas) addPrepareResult(t *register.Takeover, req *TakeoverRequest,
 	return nil
 }
 
-// contactAllMembers extends a takeover to every member that might hold the login. For a server-side
-// login with one replica, only reachable members count. A client-side login needs all running
-// members, because its replica may have handed it over before leaving.
+// contactAllMembers makes t send Paxos prepare requests to every running member, not just the
+// login's known replicas. For a server-side login with one replica, unreachable members are left
+// out. For a client-side login they never are, because its replica may have moved it to one of them
+// before leaving.
 func (rs *Replicas) contactAllMembers(ctx context.Context, t *register.Takeover, req *TakeoverRequest) error {
 	candidates, err := rs.candidateMembers(ctx, req.ReplicaCount == 1 && !req.ClientSide)
 	if err == nil {
@@ -232,7 +233,7 @@ func (rs *Replicas) contactAllMembers(ctx context.Context, t *register.Takeover,
 }
 
 // candidateMembers returns every member that might hold a login: those in the membership view and,
-// unless viewOnly is true, the unreachable ones that the process registry lists as running.
+// unless viewOnly is true, the unreachable ones that the replicated store still lists as running.
 func (rs *Replicas) candidateMembers(ctx context.Context, viewOnly bool) (members register.ReplicaSet, err error) {
 	var current []placement.MemberID
 	if rs.config.Registry != nil && !viewOnly {

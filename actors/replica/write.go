@@ -18,8 +18,8 @@ import (
 type proposal struct {
 	id     journey.ID
 	record *register.Record
-	// isRepair is true for a background repair. A lost message is then resent, because no later
-	// step would deliver the record.
+	// isRepair is true if the record changes the replica set in the background, outside a login
+	// step. A lost message is then resent, because no later step would deliver the record.
 	isRepair bool
 	// stableSet is true if the replica set is not changing, so that writes beyond the quorum may be
 	// delayed for batching. Such a proposal must be replicated on its own.
@@ -229,9 +229,10 @@ func (rs *Replicas) sendBatches(batches []batch, proposals []proposal, encoded [
 	}
 }
 
-// resend retries a repair batch with backoff until the member responds, leaves the view, or ctx
-// ends. If maxConcurrentResends batches are already being resent, it gives up, and the member
-// repairs its stale copies later.
+// resend retries an accept request that moves logins to new replicas, with backoff, until the
+// receiving member responds, leaves the membership view, or ctx ends. It gives up at once if
+// maxConcurrentResends requests are already being resent; the member then repairs its stale copies
+// later.
 func (rs *Replicas) resend(ctx context.Context, to placement.MemberID, body []byte) {
 	select {
 	case rs.resendSlots <- struct{}{}:
@@ -250,8 +251,8 @@ func (rs *Replicas) resend(ctx context.Context, to placement.MemberID, body []by
 	}
 }
 
-// sendAsync sends a login's record to the other members in to, and ignores their responses. Use it
-// only for a record whose content is already decided.
+// sendAsync sends a login's record to the given members, except this one, and ignores their
+// responses. Use it only for a record that needs no quorum, such as one that is already committed.
 func (rs *Replicas) sendAsync(to register.ReplicaSet, id journey.ID, r *register.Record) {
 	proposals := []proposal{{id: id, record: r}}
 	var batches []batch

@@ -101,8 +101,9 @@ type Transaction struct {
 	Request Request    `json:"request"`
 	State   State      `json:"state"`
 	Result  Result     `json:"result"`
-	// Account is the ID of the subject's account at the time Initiated. Both fields are empty if
-	// the transaction has no subject or was created by release 0.1.0.
+	// Account is the ID that the subject's account had when the transaction was created, and
+	// Initiated is that time. Both are empty if the transaction has no subject or was created by
+	// release 0.1.0.
 	Account   string    `json:"account,omitempty"`
 	Initiated time.Time `json:"initiated,omitzero"`
 	// Properties are the session properties that the approval journey set.

@@ -31,7 +31,7 @@ func (p ClientPayload) Encode() journey.ClientState {
 }
 
 // DecodeClientPayload parses the state that a client-side login's authId carries. It rejects an
-// empty replica set or state. decodeID may be nil.
+// empty replica set or state. decodeID decodes member IDs; nil selects the default decoder.
 func DecodeClientPayload(raw journey.ClientState, decodeID register.MemberDecoder) (*ClientPayload, error) {
 	c, p := codec.NewDecoder(raw, errMalformedPayload), &ClientPayload{}
 	var version byte

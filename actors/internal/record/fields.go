@@ -13,6 +13,9 @@ import (
 // The functions in this file each encode or decode the fields of one type. A field that is missing
 // here does not reach the other member, which TestEveryFieldCrosses detects.
 
+// serializeRef encodes or decodes the reference to a login step, which is the content of an authId.
+// The store, log index, client-side state and allowlist value are included only in messages of
+// format Version3.
 func serializeRef(c *codec.Codec, r *journey.Ref) {
 	c.SerializeBytes(r.Journey[:])
 	c.Serialize(&r.Step, (*string)(&r.Realm), &r.IndexType, &r.IndexValue, &r.Started, &r.Expires, (*[]byte)(&r.Trace))
@@ -33,6 +36,7 @@ func serializeRequest(c *codec.Codec, req *node.Request) {
 	c.Serialize(&req.Locales, &req.Parameters, (*map[string][]string)(&req.Headers), &req.ClientIP, &req.Session)
 }
 
+// serializeSession encodes or decodes a session, for a message between members.
 func serializeSession(c *codec.Codec, s *session.Session) {
 	c.SerializeBytes(s.ID[:])
 	c.Serialize((*string)(&s.Principal.Realm), &s.Principal.Username, &s.Principal.UniversalID, &s.Policy.MaxSession, &s.Policy.MaxIdle, &s.Policy.TouchInterval, &s.Created, &s.LastAccess, &s.AuthLevel, &s.Trees)
@@ -63,7 +67,8 @@ func serializeDone(c *codec.Codec, d *journey.Done) {
 }
 
 // serializeCookies encodes or decodes the cookies of a reply, together with a failure reason that
-// travels as an extra cookie. It does nothing unless the message has Version3.
+// travels as an extra cookie. It does nothing unless the message format is Version3, because the
+// older format has no cookies.
 func serializeCookies(c *codec.Codec, cookies *[]node.Cookie, reason *node.Reason) {
 	if c.Version != Version3 {
 		return
@@ -74,6 +79,8 @@ func serializeCookies(c *codec.Codec, cookies *[]node.Cookie, reason *node.Reaso
 	}
 }
 
+// serializeTransaction encodes or decodes the transaction that a login authorizes, for a message
+// between members.
 func serializeTransaction(c *codec.Codec, t *journey.Transaction) {
 	data := any(t.Data)
 	c.SerializeBytes(t.Key[:])

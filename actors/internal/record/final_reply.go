@@ -17,9 +17,9 @@ type FinalReply struct {
 	Details      map[string]string // extra fields for the response; usually nil
 	Cookies      []node.Cookie     // usually nil; a failure's reason is encoded as one of the cookies
 	Token        session.TokenID
-	// Replaced is a session that must be revoked before the reply is sent. It is empty if there is
-	// none, or if the token store has already revoked it. If the session quota rejected the login,
-	// Replaced is the login's own session, which another member may have created.
+	// Replaced is a session that must be revoked before the reply is sent, normally the old session
+	// of a session upgrade. If the session quota rejected the login, it is the login's own session,
+	// which another member may have created. It is empty if nothing remains to be revoked.
 	Replaced session.Handle
 }
 

@@ -30,8 +30,8 @@ const MaxSize = 4 << 20
 // *ForwardedStep, *PrepareRequest, *AcceptRequest, *StatsRequest, *LoginFilterRequest and
 // *SubstituteRequest. The only response type is *Response.
 type Message interface {
-	// kind returns the message's type code, which is its second byte, and whether it must be
-	// encoded as Version3.
+	// kind returns the message's type code, which is its second byte, and whether it has data that
+	// only the newer format, Version3, can carry.
 	kind() (kind byte, needsVersion3 bool)
 	serialize(c *codec.Codec)
 }
@@ -68,6 +68,8 @@ type Response struct {
 
 func (s *ForwardedStart) kind() (byte, bool) { return kindStart, s.Request.Transaction != nil }
 
+// serialize encodes or decodes the new login's ID and start request, without its credentials and
+// answers. The transaction is included only in the message format Version3.
 func (s *ForwardedStart) serialize(c *codec.Codec) {
 	r := &s.Request
 	c.SerializeBytes(s.ID[:])
@@ -205,8 +207,9 @@ func DecodeResponse(raw []byte) (Response, error) {
 	return Response{}, cmp.Or(err, ErrMalformed)
 }
 
-// kind derives the response's type code from the field that is set, and reports whether a reply has
-// fields that need Version3.
+// kind returns the response's type code on the wire, which depends on the field that is set.
+// needsVersion3 is true if the response has data that only the newer message format can carry, such
+// as cookies.
 func (r *Response) kind() (kind byte, needsVersion3 bool) {
 	switch {
 	case r.Err != nil:
@@ -281,11 +284,11 @@ func (r *Response) serialize(c *codec.Codec) {
 type ForwardedStep struct {
 	// Digest is the keyed hash of the answers, by which a retry is recognized.
 	Digest [16]byte
-	// Forwarder is the sending member, if it is willing to accept the login's next record along
-	// with the reply. Otherwise it is empty.
+	// Forwarder is the sending member, if it offers to vote as a Paxos acceptor on the login's next
+	// record, which then comes back with the reply. Otherwise it is empty.
 	Forwarder placement.MemberID
-	// NewLogin is true if the login started in the same client request. Under overload, such steps
-	// yield to logins in progress.
+	// NewLogin is true if the client request that causes this step also started the login. Under
+	// overload, logins that were already in progress have priority over such steps.
 	NewLogin bool
 	Request  journey.ResumeRequest
 }
@@ -336,6 +339,8 @@ type AcceptResult struct {
 	Full bool
 }
 
+// kind returns the message's type code on the wire, which also encodes NewLogin. The second result
+// is true if the message has data that only the newer format, Version3, can carry.
 func (s *ForwardedStep) kind() (byte, bool) {
 	needsVersion3 := refNeedsVersion3(&s.Request.Ref)
 	if s.NewLogin {
@@ -366,6 +371,8 @@ func (a *AcceptRequest) LogValue() slog.Value { return slog.StringValue(a.String
 // maxAcceptEntries limits the number of records in one AcceptRequest.
 const maxAcceptEntries = 1 << 14
 
+// serialize encodes or decodes the fields of the forwarded login step, except NewLogin, which the
+// message's type code carries.
 func (s *ForwardedStep) serialize(c *codec.Codec) {
 	c.SerializeBytes(s.Digest[:])
 	c.Serialize((*string)(&s.Forwarder))
@@ -382,6 +389,8 @@ func (p *PrepareRequest) serialize(c *codec.Codec) {
 	c.Serialize(&p.Expires)
 }
 
+// serialize encodes or decodes the entries of a Paxos accept request, each a login ID and an
+// encoded record.
 func (a *AcceptRequest) serialize(c *codec.Codec) {
 	serializeAcceptList(c, &a.Entries, func(c *codec.Codec, entry *AcceptEntry) {
 		c.SerializeBytes(entry.ID[:])
@@ -427,9 +436,9 @@ type StatsRequest struct {
 
 // StatsResponse is the response to a StatsRequest.
 type StatsResponse struct {
-	// Waiting counts the logins that wait for their client, including those that other members
-	// lead. PendingRepairs counts the logins that need a new replica set. Referencing counts the
-	// records that must still move off the member in StatsRequest.Leaving.
+	// Waiting counts the logins that wait for their client, including those whose Paxos leader is
+	// another member. PendingRepairs counts the logins that need a new replica set. Referencing
+	// counts the records that still list the draining member in StatsRequest.Leaving as a replica.
 	Waiting, PendingRepairs, Referencing int64
 }
 

@@ -50,9 +50,9 @@ const (
 	// SessionCreated marks a login that finished by creating a server-side session. The session in
 	// the token store is authoritative, so this record needs no quorum.
 	SessionCreated Kind = 2
-	// Ended marks a finished login whose result only this record decides: a failure, or a success
-	// without a session, with a client-side session, or with a session that a quota could have
-	// denied.
+	// Ended marks a finished login whose result no stored session proves, so this record needs a
+	// quorum. That covers a failure, and a success with no session, a client-side session, or a
+	// session that a quota could have denied.
 	Ended Kind = 3
 	// Suspended marks a login that is paused until the user opens a resume link. The record retains
 	// the state for only one minute, to serve retries.
@@ -123,7 +123,9 @@ func DecodeStatus(raw []byte) (Status, error) {
 	return s, nil
 }
 
-// serialize encodes or decodes the status, in the layout that is documented at bodyVersion.
+// serialize encodes or decodes the status in binary form: a header with the format version, kind,
+// step, digests, expiry and replica count, and then the state of an unfinished login or the reply
+// of a finished one.
 func (s *Status) serialize(c *codec.Codec) {
 	version, expires, replicas := byte(bodyVersion), s.Expires.UnixNano(), byte(s.ReplicaCount) //nolint:gosec // the replica count is small
 	if s.ClientSide && s.Kind == Waiting {
@@ -163,6 +165,8 @@ func (s *Status) serialize(c *codec.Codec) {
 	}
 }
 
+// serialize encodes or decodes a finished login's reply in binary form. Leading flags mark which
+// optional fields are present.
 func (r *FinalReply) serialize(c *codec.Codec) {
 	details, replaced, cookies := r.Details != nil, r.Replaced != "", len(r.Cookies) > 0
 	c.SerializeFlags(&r.Success, &r.NoSession, &r.Lockout, &details, &replaced, &cookies, &r.Transaction)

@@ -37,7 +37,8 @@ const (
 
 var errMalformedTrace = errors.New("not a journey's trace")
 
-// Encode returns the binary form of the trace, for the authId of a login's first page.
+// Encode returns the binary form of the trace, the data from which any member can replay a login's
+// start. It goes into the authId of the login's first page.
 func (t Trace) Encode() ([]byte, error) {
 	var request []byte
 	if len(t.Request.Locales) > 0 || len(t.Request.Parameters) > 0 {
@@ -52,8 +53,9 @@ func (t Trace) Encode() ([]byte, error) {
 	return append(raw, request...), err
 }
 
-// DecodeTrace parses the output of Trace.Encode, and rejects input longer than MaxTraceBytes.
-// decodeID may be nil.
+// DecodeTrace parses the data from which a login's start is replayed, as Trace.Encode wrote it into
+// the first authId. It rejects input longer than MaxTraceBytes. decodeID decodes member IDs; nil
+// selects the default decoder.
 func DecodeTrace(raw []byte, decodeID register.MemberDecoder) (Trace, error) {
 	var t Trace
 	c := codec.NewDecoder(raw, errMalformedTrace)
@@ -71,8 +73,9 @@ func DecodeTrace(raw []byte, decodeID register.MemberDecoder) (Trace, error) {
 	return t, nil
 }
 
-// serialize encodes or decodes all fields of the trace except Request. The parameter hasRequest
-// (when encoding) and the result (when decoding) specify whether the request's JSON follows.
+// serialize encodes or decodes all fields of t except Request, which the caller handles as trailing
+// JSON. When encoding, hasRequest sets the flag that announces that JSON. The result is the value
+// of that flag.
 func (t *Trace) serialize(c *codec.Codec, decodeID register.MemberDecoder, hasRequest bool) bool {
 	version, flags := byte(1), byte(0)
 	if len(t.Set) > 0 {

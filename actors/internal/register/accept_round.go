@@ -20,8 +20,8 @@ func NewAcceptRound(r *Record, retired func(placement.MemberID) bool) AcceptRoun
 	return AcceptRound{record: r, retired: jointMask{r.Replicas.maskOf(retired), r.PrevReplicas.maskOf(retired)}}
 }
 
-// AddResponse counts the response of the acceptor m. A rejection counts as a failure, and its
-// higher epoch is reported by Fenced.
+// AddResponse counts the response of the acceptor m to a Paxos accept request. A rejection counts
+// as a failure, and the higher epoch (ballot) that caused it is saved for the method Fenced.
 func (round *AcceptRound) AddResponse(m placement.MemberID, resp AcceptResponse) {
 	if !resp.OK {
 		if resp.Epoch.Compare(round.higherEpoch) > 0 {

@@ -22,8 +22,8 @@ type PromiseResponse struct {
 	// Epoch is the acceptor's highest promise: the requested epoch if OK is true, and otherwise the
 	// higher epoch that caused the rejection.
 	Epoch Epoch
-	// Record is the newest record that the acceptor has accepted, possibly a stub. It is nil if
-	// there is none or OK is false.
+	// Record is the newest record that the acceptor has accepted. It has no body if the login has
+	// moved to other members. It is nil if there is no record or OK is false.
 	Record *Record
 }
 
@@ -75,9 +75,10 @@ func (a Acceptor) PromiseNextEpoch(self placement.MemberID, seen ...Epoch) (Acce
 	return a, a.Promised
 }
 
-// PromiseInitialEpoch promises InitialEpoch(self), which lets the first member of a login's initial
-// replica set skip Paxos phase 1. It returns false if the acceptor has already promised or accepted
-// anything.
+// PromiseInitialEpoch promises the epoch (Paxos ballot) with which the member self starts a new
+// login, and returns it with the updated acceptor. That epoch lets the first member of the login's
+// initial replica set skip phase 1. The result is false if the acceptor has already promised or
+// accepted anything.
 func (a Acceptor) PromiseInitialEpoch(self placement.MemberID) (Acceptor, Epoch, bool) {
 	if !a.Promised.IsZero() || a.Record != nil {
 		return a, Epoch{}, false
@@ -88,8 +89,8 @@ func (a Acceptor) PromiseInitialEpoch(self placement.MemberID) (Acceptor, Epoch,
 
 // Propose accepts the local member's own record, before it is sent to other acceptors. The record
 // must have the promised epoch, and must be the first under that epoch or directly follow the
-// stored one. Two local writers, such as an actor and leftover work of its predecessor, therefore
-// cannot propose different records with the same Epoch and Seq.
+// stored one. This keeps two goroutines of one member from proposing different records with the
+// same Epoch and Seq.
 func (a Acceptor) Propose(r *Record) (Acceptor, AcceptResponse) {
 	if r.Epoch != a.Promised || a.Record != nil && a.Record.Epoch == r.Epoch && a.Record.Seq+1 != r.Seq {
 		return a, AcceptResponse{Epoch: a.Promised}

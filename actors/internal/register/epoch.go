@@ -113,8 +113,8 @@ func (s ReplicaSet) hasMajority(votes, retired memberMask) bool {
 	return 2*n > len(s) || len(s) == 2 && n == 1 && retired&^votes != 0
 }
 
-// Serialize encodes or decodes the epoch: the counter as a varint, then the member ID. decodeID may
-// be nil.
+// Serialize encodes or decodes the epoch: the counter as a varint, then the member ID. decodeID
+// decodes that ID; nil selects the default decoder.
 func (e *Epoch) Serialize(c *codec.Codec, decodeID MemberDecoder) {
 	if c.Serialize(&e.Counter); e.Counter > maxCounter {
 		c.Fail("no room for a later epoch")

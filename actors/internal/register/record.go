@@ -38,7 +38,8 @@ type Record struct {
 }
 
 // Compare orders records by Epoch and then Seq, and returns a negative number if r is older than
-// other. A nil record is the oldest. A stub compares equal to the record that it was made from.
+// other. A nil record is the oldest. The body is ignored, so a copy without its body compares equal
+// to the original.
 func (r *Record) Compare(other *Record) int {
 	switch {
 	case r == nil && other == nil:
@@ -75,9 +76,9 @@ func (r *Record) Members() ReplicaSet {
 }
 
 // FirstRecord returns the first record of a login, without Expires and Body. initial is the replica
-// set named in the login's first page, or nil if no other member knows the login yet. target is the
-// set that should hold the login. If the two differ, the record begins a joint-consensus change
-// from initial to target.
+// set that the client's first authId names, or nil if no other member knows the login yet. target
+// is the set that should hold the login. If the two differ, the record begins a joint-consensus
+// change from initial to target.
 func FirstRecord(e Epoch, initial, target ReplicaSet) *Record {
 	r := &Record{Epoch: e, Seq: 1, Replicas: target}
 	switch {
@@ -97,10 +98,10 @@ func (r *Record) Next(e Epoch) *Record {
 	return &next
 }
 
-// BeginChange returns the record after r, which moves the login to the target replica set by joint
-// consensus. The sets stay unchanged if target is empty or r is already in the middle of a change.
-// The caller may set Epoch and Body, so that one record both changes the set and commits a step or
-// a takeover.
+// BeginChange returns the record that follows r and begins moving the login to the target replica
+// set by joint consensus. The sets stay unchanged if target is empty or r is already in the middle
+// of a change. The caller may set Epoch and Body, so that the same record also commits a login step
+// or a new leader's epoch.
 func BeginChange(r *Record, target ReplicaSet) *Record {
 	next := r.Next(r.Epoch)
 	if len(r.PrevReplicas) > 0 || len(target) == 0 {
@@ -179,7 +180,7 @@ func DecodeRecord(raw []byte, decodeID MemberDecoder) (*Record, error) {
 }
 
 // serialize encodes or decodes the record in this order: version, Epoch, Seq, Replicas,
-// PrevReplicas, Expires, the body's length plus one (0 for a stub), and the body. Numbers are
+// PrevReplicas, Expires, the body's length plus one (0 for a nil body), and the body. Numbers are
 // varints.
 func (r *Record) serialize(c *codec.Codec, decodeID MemberDecoder) {
 	version := byte(Version)

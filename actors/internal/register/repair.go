@@ -24,15 +24,12 @@ func NeedsRepair(r *Record, statusOf func(placement.MemberID) MemberStatus, targ
 	return r != nil && !r.IsStub() && needsNewSet(r, statusOf, target)
 }
 
-// needsNewSet reports whether the replica set of r must be rewritten, which is the case if:
-//   - a change of the set is unfinished;
-//   - a replica is draining or has exited;
-//   - a replica is unreachable and target has a replacement for it; or
-//   - the set is smaller than target.
-//
-// A set does not shrink for a member that may come back, because a majority is two members in a set
-// of three and in a set of two. A set whose members are all alive stays even if a new member ranks
-// higher. The new member takes the login over when it receives a request for it.
+// needsNewSet reports whether the replica set of r must be rewritten, given the ideal set target.
+// That is the case if a change of the set is unfinished, the set is smaller than target, or a
+// replica is draining or has exited. An unreachable replica is dropped only if target has a
+// replacement: it may come back, and a set of two needs as many votes as a set of three. A set of
+// live members stays even if target prefers a new member, which moves the login when it receives a
+// request for it.
 func needsNewSet(r *Record, statusOf func(placement.MemberID) MemberStatus, target ReplicaSet) bool {
 	if len(r.PrevReplicas) > 0 {
 		return true

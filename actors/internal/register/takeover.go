@@ -9,12 +9,12 @@ import "sojourn/cluster/placement"
 type Takeover struct {
 	self  placement.MemberID
 	epoch Epoch
-	// initial is the replica set named in the login's first page. candidates lists all members that
-	// might hold a record of the login. Either may be empty.
+	// initial is the replica set that the client's first authId names. candidates lists all members
+	// that might hold a record of the login. Either may be empty.
 	initial, candidates ReplicaSet
 	retired             func(placement.MemberID) bool
-	// retiredCache stores the first result of the retired function for each member, so that
-	// the result cannot change during the takeover.
+	// retiredCache remembers whether each member was known to have exited when it was first
+	// checked, so that the result cannot change during Paxos phase 1.
 	retiredCache map[placement.MemberID]bool
 
 	contacted, promised, failed ReplicaSet
@@ -86,8 +86,9 @@ func (t *Takeover) NextTargets() []placement.MemberID {
 	return targets
 }
 
-// forEachTarget calls visit for the local member, the newest known replica set and all candidates.
-// A member may be visited more than once.
+// forEachTarget calls visit for each member that should get a Paxos prepare request: the local
+// member, the newest known replica set, and any members added by SetCandidates. A member may be
+// visited more than once.
 func (t *Takeover) forEachTarget(visit func(placement.MemberID)) {
 	visit(t.self)
 	replicas := t.initial
@@ -102,8 +103,8 @@ func (t *Takeover) forEachTarget(visit func(placement.MemberID)) {
 	}
 }
 
-// isRetired reports whether the member m was known to have exited when this takeover first
-// checked it.
+// isRetired reports whether the member m is known to have exited. The first result for each member
+// is cached, so that it cannot change during this round of Paxos phase 1.
 func (t *Takeover) isRetired(m placement.MemberID) bool {
 	retired, ok := t.retiredCache[m]
 	if !ok {
@@ -138,7 +139,8 @@ func (t *Takeover) AddFailure(m placement.MemberID) {
 	}
 }
 
-// Outcome returns the state of the takeover, based on the responses so far.
+// Outcome returns the state of this attempt to become the login's leader (Paxos phase 1), based on
+// the responses so far.
 func (t *Takeover) Outcome() Outcome {
 	switch {
 	case !t.higherEpoch.IsZero():
@@ -174,7 +176,8 @@ func (t *Takeover) Outcome() Outcome {
 }
 
 // Newest returns the newest record that any acceptor has reported, or nil. allPromised is true if
-// SetCandidates was called and every replica and candidate has promised or has exited.
+// SetCandidates has extended the search to all members that might hold the login, and each of them
+// and each replica has promised or has exited.
 func (t *Takeover) Newest() (newest *Record, allPromised bool) {
 	allPromised = len(t.candidates) > 0
 	count := func(m placement.MemberID) { allPromised = allPromised && (t.promised.Has(m) || t.isRetired(m)) }
@@ -186,8 +189,9 @@ func (t *Takeover) Newest() (newest *Record, allPromised bool) {
 }
 
 // hasQuorum reports whether a quorum of the newest record's replicas has promised, or of the
-// initial set if there is no record. A stub is never enough, because a majority of the set that it
-// names holds the body or a newer record.
+// initial set if there is no record. It returns false while the newest record is only a pointer to
+// a new replica set, without a body. A majority of that set holds the body or a newer record, which
+// must be fetched first.
 func (t *Takeover) hasQuorum() bool {
 	if t.newest != nil {
 		return !t.newest.IsStub() && IsQuorum(t.newest, t.promised.Has, t.isRetired)

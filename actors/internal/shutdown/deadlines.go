@@ -33,8 +33,9 @@ func newDeadlinePool(base context.Context) *deadlinePool {
 	return &deadlinePool{base: base, origin: time.Now(), active: map[int64]sharedContext{}}
 }
 
-// contextFor returns a shared context that expires at t or up to Granularity later. It starts the
-// watchdog if one is set and is not running.
+// contextFor returns a shared context that expires at t or up to Granularity later. If the pool has
+// a watchdog, a goroutine that may cancel its contexts early, contextFor makes sure that it is
+// running.
 func (p *deadlinePool) contextFor(t time.Time) context.Context {
 	bucket := int64(t.Sub(p.origin)/Granularity) + 1
 	p.mu.Lock()
@@ -60,8 +61,9 @@ func (p *deadlinePool) contextFor(t time.Time) context.Context {
 	return ctx
 }
 
-// stopWatchdogIfIdle reports whether the pool has no active context. If so, it marks the watchdog
-// as stopped, and the watchdog's goroutine must exit.
+// stopWatchdogIfIdle reports whether the pool has no active context left to watch. If so, it marks
+// the watchdog (the goroutine that may cancel the contexts early) as stopped, and that goroutine
+// must exit.
 func (p *deadlinePool) stopWatchdogIfIdle() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

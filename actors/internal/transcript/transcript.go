@@ -50,8 +50,8 @@ func Play(t *testing.T, pattern string, rewrite bool, newRunner func(t *testing.
 	return played == len(files)
 }
 
-// renderTranscript executes the commands of a transcript, and returns the transcript with the
-// actual output in place of the expected output.
+// renderTranscript executes the commands in the text of a golden file, and returns that text with
+// the actual output in place of the expected output.
 func renderTranscript(transcript string, run CommandFunc) string {
 	var out strings.Builder
 	for i, block := range strings.Split(strings.TrimRight(transcript, "\n"), "\n\n") {
