@@ -180,8 +180,9 @@ func (t *memberTable) checkCompatible(md metadata) error {
 	return nil
 }
 
-// clusterID returns this member's cluster ID. If it has none yet, clusterID returns the cluster ID
-// of its accepted peers other than exclude, so that a new member cannot bridge two clusters.
+// clusterID returns the cluster ID that peers must match, or zero if none is known. This is the
+// member's own cluster ID or, until it has one, that of any accepted peer other than exclude. The
+// fallback keeps a new member from accepting peers of two different clusters.
 func (t *memberTable) clusterID(exclude placement.MemberID) [16]byte {
 	if t.self.member.Cluster != ([16]byte{}) {
 		return t.self.member.Cluster
@@ -339,7 +340,8 @@ func (t *memberTable) updateSelf(update func(*metadata)) error {
 	return nil
 }
 
-// publish publishes a new view if the live members have changed. The caller must hold t.mu.
+// publish rebuilds the view (the list of live members that callers see) and wakes its watchers,
+// unless the list is unchanged. The caller must hold t.mu.
 func (t *memberTable) publish() {
 	t.markStale()
 	members := []placement.Member{t.self.member}

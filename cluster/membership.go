@@ -52,13 +52,14 @@ type Config struct {
 	// Keys holds one or two gossip keys of KeySize bytes. The first key encrypts, and either can
 	// decrypt.
 	Keys [][]byte
-	// Seeds lists up to MaxMembers addresses (HOST:PORT) to join, and may include this member.
-	// Absent seeds are resolved and retried every second, times Slow. Without seeds, this member
-	// waits for others to contact it.
+	// Seeds lists up to MaxMembers addresses (HOST:PORT) to join, and may include this member. A
+	// seed without a live member is resolved and tried again every second (multiplied by Slow).
+	// Without seeds, this member waits for others to contact it.
 	Seeds []string
-	// FormerPeers maps store IDs to the addresses (HOST:PORT) of this member's peers before its
-	// last restart. Each address is retried like that of a dead member, until a member with that
-	// store ID appears at any address.
+	// FormerPeers lists the peers that this member had before its last restart. It maps each peer's
+	// store ID (the ID of its data directory) to its HOST:PORT. This member keeps trying to join
+	// each address, as it does for a dead member, until a member with that store ID appears at any
+	// address.
 	FormerPeers map[string]string
 	// Stream and DialStream carry gossip's TCP traffic: full state exchanges, and fallback probes
 	// of members that do not respond over UDP. DialStream receives IP:PORT. Membership.Close closes
@@ -154,6 +155,8 @@ func Join(ctx context.Context, c Config) (*Membership, error) {
 	return m, nil
 }
 
+// validate checks the gossip configuration and this member's metadata self, and returns all
+// problems in one error.
 func (c Config) validate(self metadata) error {
 	var errs []error
 	addError := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
@@ -226,10 +229,10 @@ func (m *Membership) Watch(ctx context.Context) iter.Seq[placement.View] {
 	}
 }
 
-// Announce applies change to this member's metadata and gossips the result. The local view is
-// updated at once, and other members learn of it within a few gossip intervals (100 ms times Slow).
-// Changes to ID and Address are ignored. If a field exceeds its size limit, Announce returns an
-// error and changes nothing.
+// Announce applies change to this member's metadata and gossips the result. This member sees the
+// change at once, and other members within a few gossip intervals (each 100 ms multiplied by
+// Config.Slow). Changes to ID and Address are ignored. If a field exceeds its size limit, Announce
+// returns an error and changes nothing.
 func (m *Membership) Announce(change func(*placement.Member)) error {
 	if err := m.table.updateSelf(func(r *metadata) { change(&r.member) }); err != nil {
 		return fmt.Errorf("announce: %w", err)
@@ -245,8 +248,9 @@ func (m *Membership) Announce(change func(*placement.Member)) error {
 }
 
 // Leave announces a graceful departure, so that other members do not treat this one as failed. It
-// gossips the draining state and then the leave message, and returns when both are sent or after
-// two seconds times Slow. The member keeps responding to gossip until Close.
+// gossips that this member is shutting down, and then sends memberlist's leave message. It returns
+// when both are sent, or after two seconds multiplied by Config.Slow. The member keeps responding
+// to gossip until Close.
 func (m *Membership) Leave(ctx context.Context) error {
 	if err := m.table.updateSelf(func(r *metadata) { r.member.Draining, r.leaving = true, true }); err != nil {
 		return fmt.Errorf("leave cluster: %w", err)

@@ -42,8 +42,9 @@ const (
 
 	flagStandby     = 1 << 5
 	flagClockSkewed = 1 << 6
-	// flagStarted cancels flagStarting. A standby member or one with a skewed clock sets both, so
-	// that 0.3.0 members, which know only flagStarting, assign it no keys either.
+	// flagStarted cancels flagStarting. A standby member, or one with a skewed clock, sets both
+	// flags. Members of release 0.3.0 know only flagStarting, so they see it as still starting and,
+	// like newer members, assign it no work.
 	flagStarted = 1 << 7
 )
 

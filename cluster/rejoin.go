@@ -12,20 +12,20 @@ import (
 )
 
 const (
-	// rejoinInterval is how often we try to join each absent address. It is multiplied by
-	// Config.Slow.
+	// rejoinInterval is how often we try to join the address of each seed or dead member at which
+	// no member is alive. It is multiplied by Config.Slow.
 	rejoinInterval = time.Second
-	// findInterval is the minimum time between two Find attempts for one address. It is multiplied
-	// by Config.Slow.
+	// findInterval is the minimum time between two attempts by Membership.Find to identify the
+	// process at one address. It is multiplied by Config.Slow.
 	findInterval = 50 * time.Millisecond
 	// lookupTimeout limits one DNS lookup of a seed. It is multiplied by Config.Slow.
 	lookupTimeout = 2 * time.Second
 	// warnAfterFailures is the number of consecutive failed joins after which we log a warning. A
 	// few failures are normal while a cluster starts.
 	warnAfterFailures = 3
-	// aliasThreshold is the number of consecutive successful joins after which an address that no
-	// member advertises counts as an alias or load balancer. Such an address is retried only every
-	// aliasRetryInterval. Healing a partition takes two successful joins.
+	// aliasThreshold detects addresses that are an alias or load balancer, which are retried only
+	// every aliasRetryInterval. It is the number of consecutive successful joins to an address that
+	// no member advertises. It must exceed the two successful joins that healing a partition takes.
 	aliasThreshold     = 5
 	aliasRetryInterval = 10 * time.Second
 	// maxTrackedAddresses limits the addresses whose join attempts are tracked, because DNS names
@@ -138,9 +138,9 @@ func (m *Membership) startAttempt(key string, f func()) {
 	}()
 }
 
-// start marks an attempt for key as running. It returns false if one is already running or the
-// retry delay has not passed. When the tracker is full, it evicts a key that has no running
-// attempt.
+// start marks a join attempt or DNS lookup, identified by key, as running. It returns false if that
+// attempt is already running or its retry delay has not passed. When the tracker is full, it evicts
+// a key that has no running attempt.
 func (t *attemptTracker) start(key string, now time.Time) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -169,9 +169,10 @@ func (t *attemptTracker) delayUntil(key string, next time.Time) {
 	t.byKey[key].notBefore = next
 }
 
-// recordResult records the outcome of the running join attempt for key and returns the number of
-// consecutive failures. present says whether a live member has the address. An address that keeps
-// responding without being present is delayed until aliasRetryAt.
+// recordResult records the outcome of an attempt to join the address key, and returns the number of
+// consecutive failures. present is true if a live member advertises the address. If joins keep
+// succeeding although no member advertises it, the address is an alias or load balancer, and the
+// next attempt is delayed until aliasRetryAt.
 func (t *attemptTracker) recordResult(key string, succeeded, present bool, aliasRetryAt time.Time) int {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -30,8 +30,9 @@ const (
 	// one raft log entry.
 	maxBatchWrites = 256
 	maxBatchBytes  = 256 << 10
-	// enqueueTimeout is how long the actor, which runs on a sender's goroutine, blocks until raft
-	// accepts a log entry. After that, a background goroutine retries.
+	// enqueueTimeout limits how long the actor waits for raft to accept a log entry. It is short
+	// because the actor runs on the goroutine of the caller that sent it a message. After the
+	// timeout, a background goroutine retries.
 	enqueueTimeout = time.Millisecond
 )
 
@@ -136,7 +137,8 @@ func (a *Actor) Close() {
 func (a *Actor) sendMessage(message any) { a.system.Root.Send(a.self, message) }
 
 // enqueue queues commands for a single raft log entry and returns the pending write to wait on. If
-// it returns an error, it has not called opts.release.
+// it returns an error, the caller must free the write's locks itself, because the callback
+// opts.release will not run.
 func (a *Actor) enqueue(opts writeOptions, commands ...record.Command) (*pendingWrite, error) {
 	if opts.term == 0 {
 		return nil, record.NotLeader("no leader")

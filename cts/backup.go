@@ -71,6 +71,7 @@ type ctxWriter struct {
 	w   io.Writer
 }
 
+// Write writes p to the underlying writer, or fails if the context is done.
 func (w ctxWriter) Write(p []byte) (int, error) {
 	if err := context.Cause(w.ctx); err != nil {
 		return 0, err
@@ -197,6 +198,8 @@ type spaceCheckingWriter struct {
 	store *Store
 }
 
+// Write writes p to the underlying writer, or fails if the disk is too full for new data or the
+// context is done.
 func (w spaceCheckingWriter) Write(p []byte) (int, error) {
 	w.store.files.SpaceMonitor.Refresh()
 	if err := w.store.files.CheckDiskSpace(true); err != nil {

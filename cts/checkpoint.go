@@ -15,8 +15,9 @@ const (
 	// limits how much of the raft log must be replayed after a power loss.
 	checkpointCommands = 20_000
 	checkpointInterval = 30 * time.Second
-	// These constants limit the number and total size of raft log entries that are retained before
-	// a checkpoint, so that lagging members can catch up without a snapshot.
+	// These constants limit the number and total size of the raft log entries that are retained
+	// although a checkpoint (raft snapshot) already covers them. The entries let lagging members
+	// catch up without a snapshot.
 	maxTrailingLogs  = 20_000
 	minTrailingLogs  = 256
 	maxTrailingBytes = 64 << 20

@@ -76,7 +76,8 @@ type Config struct {
 	// bootstraps and waits for a cluster to add it.
 	Expect int
 	// UnansweredSeeds, if set, returns the configured seed addresses at which no member has
-	// responded. They delay a bootstrap, because an existing cluster may be there.
+	// responded. Bootstrapping a new cluster is delayed while there are any, because an existing
+	// cluster may be running at those addresses.
 	UnansweredSeeds func() []string
 	// Standby makes this member a standby member until its site is promoted. It then receives the
 	// raft log, but serves no requests and never bootstraps a cluster.

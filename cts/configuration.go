@@ -234,9 +234,10 @@ func matchesRevision(ifMatch string, current realm.Document, exists bool) bool {
 	return exists && (ifMatch == "*" || ifMatch == current.Rev)
 }
 
-// nextRevision returns a new revision for the document current. A revision is the time in
-// microseconds, raised if necessary above the current revision and every revision that this member
-// has assigned, so it increases even if the document was deleted in between.
+// nextRevision returns the revision for the next version of the stored document current. A revision
+// is the time in microseconds. If necessary, it is raised above the document's revision and above
+// every revision that this member has assigned, so revisions increase even if a document is deleted
+// and recreated.
 func (s *Configuration) nextRevision(current realm.Document) string {
 	currentRev, _ := strconv.ParseUint(current.Rev, 10, 64) // 0 for a new document
 	now := uint64(max(0, s.config.Now().UnixMicro()))       //nolint:gosec // the value is never negative

@@ -21,8 +21,8 @@ type Directory struct {
 	indexes searchIndexes
 }
 
-// observe updates the identity cache and the search indexes with one effect of an applied log
-// entry.
+// observe keeps the user cache and the search indexes in sync with the database. effect describes
+// one change made by an applied raft log entry.
 func (s *Directory) observe(effect record.Effect) {
 	switch e := effect.(type) {
 	case record.IdentityChanged:
@@ -71,8 +71,9 @@ func readIdentity(v state.View, key []byte) (identity.Identity, error) {
 	return record.DecodeIdentity(value)
 }
 
-// Identities returns up to limit users of realm r, sorted by identity.Key. The page starts after
-// the username after, or at the beginning if after is empty.
+// Identities returns one page of up to limit users of realm r, sorted by normalized username
+// (identity.Key). Pass the last username of the previous page as the parameter after, or "" for the
+// first page.
 func (s *Directory) Identities(ctx context.Context, r realm.Name, after string, limit int) (users []identity.Identity, err error) {
 	prefix, afterKey := record.IdentitiesPrefix(r), identity.Key(after)
 	err = s.leases.ConsistentView(ctx, func(v state.View) error {

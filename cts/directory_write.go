@@ -37,12 +37,10 @@ func (s *Directory) CheckHashSupported(h identity.Hash) error {
 }
 
 // UpdateIdentity applies change to a stored user and returns the updated user. Changes to one user
-// are serialized, so none is lost.
-//
-// An identity.Once carries an idempotency key: it can be retried on any member and is applied only
-// once. The key is retained until one or two minutes after its Until time. An
-// identity.CompareAndSet fails with realm.ErrConflict if the user has changed since the caller read
-// it.
+// are serialized, so none is lost. A change of type identity.Once has an idempotency key, so it can
+// be retried on any member and is applied only once. The key is retained for one to two minutes
+// beyond Once.Until. A change of type identity.CompareAndSet fails with realm.ErrConflict if the
+// user has changed since the caller read it.
 func (s *Directory) UpdateIdentity(ctx context.Context, r realm.Name, name string, change identity.Change) (identity.Identity, error) {
 	if p, ok := change.(identity.SetPassword); ok {
 		if err := s.CheckHashSupported(p.Hash); err != nil {
@@ -218,9 +216,9 @@ func (s *Directory) planUpdate(op record.UpdateIdentity) (updatePlan, error) {
 	return plan, nil
 }
 
-// stripAddressIfUnsupported removes the client address from a lockout change
-// (identity.ReservePermit or identity.SettlePermit) if some member runs a release that cannot store
-// it.
+// stripAddressIfUnsupported removes the client IP address from a change that records a password
+// attempt for account lockout, if some member runs a release that cannot store the address. Other
+// changes are returned as they are.
 func (s *Directory) stripAddressIfUnsupported(c identity.Change) identity.Change {
 	if s.rpc.AllSupport(wrappedHashProtocol) {
 		return c
@@ -236,8 +234,9 @@ func (s *Directory) stripAddressIfUnsupported(c identity.Change) identity.Change
 	return c
 }
 
-// isLeaderOnlyChange reports whether change reserves or settles a password attempt. Only the leader
-// reads those permits, so the write need not wait for other members.
+// isLeaderOnlyChange reports whether change records the start or the result of a password attempt,
+// for account lockout. Only the leader reads the attempts in progress, so such a write need not
+// wait for other members to apply it.
 func isLeaderOnlyChange(change identity.Change) bool {
 	switch change.(type) {
 	case identity.ReservePermit, identity.SettlePermit:

@@ -58,9 +58,10 @@ func (a *Actor) Write(ctx context.Context, op record.Operation) (record.Operatio
 	}
 }
 
-// noLeaderError returns the error for a write that gave up waiting for a leader. The error reports
-// an unknown outcome if maybeApplied is set, and otherwise "unavailable". Its reason is the loss of
-// quorum, or else is taken from lastErr.
+// noLeaderError returns the error for a write that gave up waiting for a leader. If maybeApplied is
+// true, the error reports an unknown outcome, and otherwise that the store is unavailable. The
+// message describes the loss of quorum if there is one, and otherwise repeats the reason in
+// lastErr.
 func (a *Actor) noLeaderError(maybeApplied bool, lastErr error) error {
 	reason := a.opts.Raft.DescribeQuorumLoss()
 	if unavailableErr, ok := errors.AsType[*unavailable.Error](lastErr); ok && reason == "" {

@@ -7,8 +7,8 @@ import (
 	"sojourn/cts/session"
 )
 
-// observe passes the effects of applied log entries to the in-memory caches and to the OnSession
-// and OnDocument callbacks.
+// observe passes the data changes (effects) that applied raft log entries made to the in-memory
+// caches, and to the OnSession and OnDocument callbacks.
 func (s *Store) observe(effects []record.Effect) {
 	reloaded := false // a reload of the revocations covers all of these effects
 	for _, effect := range effects {
@@ -68,9 +68,9 @@ func (s *Store) notifySessionEnded(e record.SessionDeleted) {
 	}
 }
 
-// onSnapshotInstall marks the store as unavailable while a snapshot from another member is being
-// installed. When running is false, it reloads the revocation list and makes the store available
-// again.
+// onSnapshotInstall is called before (running is true) and after (running is false) a raft snapshot
+// from another member is installed. The first call makes the store unavailable. The second reloads
+// the revocation list and makes the store available again.
 func (s *Store) onSnapshotInstall(running bool) {
 	s.installingSnapshot = running
 	if running {

@@ -25,7 +25,8 @@ const (
 	numRecordKinds
 )
 
-// kindOfToken returns the metrics label for a kind of generic token.
+// kindOfToken returns the metrics label for a kind of stored token, such as the state of a journey
+// or a transaction.
 func kindOfToken(k token.Kind) recordKind {
 	switch k {
 	case token.Journey:
@@ -99,8 +100,8 @@ func (r *operationRecorder) Snapshot() []OperationStats {
 }
 
 // isReported reports whether metrics are published for this combination of record kind and
-// operation. Revocations are only created and read, and generic tokens are ended by an update
-// instead of a deletion.
+// operation. Sessions report all operations. Revocations report only creates and reads. Other
+// records also report updates, but no deletions, because an update ends them.
 func isReported(kind recordKind, op operationType) bool {
 	switch kind {
 	case kindSession:

@@ -70,9 +70,10 @@ func (s *Revocations) Revoke(ctx context.Context, reason session.EndReason, revo
 	return err
 }
 
-// RevokeBefore revokes everything that was issued under key before cutoff. The revocation expires
-// at until, so nothing that it revokes may outlive that time. After a successful call, every member
-// has the cutoff.
+// RevokeBefore revokes the client-side sessions and OAuth tokens that were issued before cutoff and
+// belong to key, which identifies a user, grant, access token or OIDC session. The parameter until
+// is when the revocation is discarded, so everything that it revokes must have expired by then.
+// After a successful call, every member enforces the revocation.
 func (s *Revocations) RevokeBefore(ctx context.Context, key session.RevocationKey, cutoff, until time.Time) (err error) {
 	defer s.opStats.Observe(ctx, kindRevocation, opCreate, time.Now(), &err)
 	if until.IsZero() {
@@ -90,8 +91,9 @@ func (s *Revocations) IsRevoked(ctx context.Context, sess session.Session) (_ bo
 	if err := s.leases.AwaitLease(ctx); err != nil {
 		return false, err
 	}
-	// Check the tombstones before the revocation list: a tombstone is removed once the list has the
-	// revocation, so the opposite order could miss both.
+	// A tombstone is the leader's notice of a revocation that this member has not applied yet.
+	// Check the tombstones first: each is removed once the revocation list has the entry, so the
+	// opposite order could miss both.
 	if s.leases.HasTombstone(sess.ID) {
 		return true, nil
 	}
@@ -103,8 +105,9 @@ func (s *Revocations) IsRevoked(ctx context.Context, sess session.Session) (_ bo
 	return sess.Created.Before(cutoff), err
 }
 
-// RevokedBefore returns the cutoff that RevokeBefore last set for key, or the zero time if there is
-// none. Any error is a *unavailable.Error.
+// RevokedBefore returns the revocation cutoff for key, which identifies a user, grant, access token
+// or OIDC session. Its sessions and tokens that were issued before that time are revoked. The
+// result is the zero time if there is no cutoff. Any error is a *unavailable.Error.
 func (s *Revocations) RevokedBefore(ctx context.Context, key session.RevocationKey) (time.Time, error) {
 	if err := s.leases.AwaitLease(ctx); err != nil {
 		return time.Time{}, err

@@ -146,10 +146,10 @@ func (s *Directory) SearchIdentity(ctx context.Context, r realm.Name, attribute,
 	return match, err
 }
 
-// searchWithIndex brings the in-memory index idx up to date and finds the user who has value.
-// current is false if idx has been dropped, and the caller must then retry with a new index.
-// Changes are reported only once they are readable, so the view that it opens afterward includes
-// them.
+// searchWithIndex updates the in-memory attribute index idx, and uses it to find the only user
+// whose attribute has the given value. The result current is false if idx has been dropped, and the
+// caller must then retry with a new index. It collects the pending user changes before it opens a
+// database view, so that the view includes them all.
 func (s *Directory) searchWithIndex(ctx context.Context, idx *searchIndex, value string) (match identity.Identity, current bool, err error) {
 	changed, current := s.indexes.takeChanges(idx)
 	if !current {

@@ -187,8 +187,9 @@ func (s *Sessions) SetProperties(ctx context.Context, id session.ID, changes map
 	return *result.Session, nil
 }
 
-// ListUserSessions returns up to limit valid sessions of a user, sorted by ID. The page starts
-// after the ID after, or at the beginning if after is zero. Usernames are case-insensitive.
+// ListUserSessions returns one page of up to limit valid sessions of a user, sorted by ID. Pass the
+// last session ID of the previous page as the parameter after, or the zero ID for the first page.
+// Usernames are case-insensitive.
 func (s *Sessions) ListUserSessions(
 	ctx context.Context, r realm.Name, username string, after session.ID, limit int,
 ) ([]session.Session, error) {
@@ -208,8 +209,9 @@ func (s *Sessions) ListAllUserSessions(
 	return s.listUserSessions(ctx, r, username, after, limit, readSession)
 }
 
-// listUserSessions returns up to limit sessions of a user whose IDs sort after the ID after. It
-// loads each session with read, which can exclude a session by returning false.
+// listUserSessions returns one page of up to limit sessions of a user, sorted by ID. The parameter
+// after is the last session ID of the previous page, or zero. Each session is loaded with the
+// function read, which can exclude it by returning false.
 func (s *Sessions) listUserSessions(
 	ctx context.Context, r realm.Name, username string, after session.ID, limit int,
 	read func(state.View, session.ID) (session.Session, bool, error),
@@ -250,9 +252,9 @@ func (s *Sessions) lookupSession(v state.View, id session.ID) (session.Session, 
 	return readSession(v, id)
 }
 
-// ListRealmSessions returns up to limit valid sessions of realm r, sorted by ID. The page starts
-// after the ID after, or at the beginning if after is zero. There is no index by realm, so it may
-// scan the sessions of all realms.
+// ListRealmSessions returns one page of up to limit valid sessions of realm r, sorted by ID. Pass
+// the last session ID of the previous page as the parameter after, or the zero ID for the first
+// page. There is no index by realm, so it may scan the sessions of all realms.
 func (s *Sessions) ListRealmSessions(ctx context.Context, r realm.Name, after session.ID, limit int) (sessions []session.Session, err error) {
 	defer s.opStats.Observe(ctx, kindSession, opQuery, time.Now(), &err)
 	now := s.config.Now()

@@ -44,7 +44,8 @@ func (s *Sessions) flushAllAccessTimes() {
 	s.flushAccessTimes()
 }
 
-// observe updates the session cache with one effect of an applied log entry.
+// observe keeps the session cache in sync with the database. effect describes one change made by an
+// applied raft log entry.
 func (s *Sessions) observe(effect record.Effect) {
 	switch e := effect.(type) {
 	case record.SessionStored:

@@ -32,8 +32,8 @@ const (
 // avoid querying the other members again.
 type idleExpiredCache struct {
 	mu sync.Mutex
-	// lastAccess maps each idle-expired session to the access time after which no member saw it
-	// used.
+	// lastAccess maps each session that has reached its idle timeout to its last access time when
+	// the timeout was confirmed.
 	lastAccess cache.Map[session.ID, time.Time]
 }
 
@@ -66,8 +66,9 @@ func (s *Sessions) confirmExpiry(ctx context.Context, sess session.Session, now 
 		s.Touch(sess.ID, used.LastAccess)
 		return used, nil
 	}
-	// A member that did not respond matters only if it was seen within the idle timeout. After
-	// record.SweepTime, any access that it served would already have been replicated.
+	// A member that did not respond may know of a later access, so the expiry is uncertain. That is
+	// possible only if the member was alive within the idle timeout, and only until
+	// record.SweepTime, by when the access would have been replicated.
 	if peers.incomplete && s.leases.Now()-peers.missingLastSeen < sess.Policy.MaxIdle && now.Before(record.SweepTime(sess)) {
 		return session.Session{}, record.Unavailable("cannot check the idle timeout: a member that may have seen the session more recently is not responding")
 	}
@@ -159,10 +160,10 @@ func (s *Sessions) localLastAccess(id session.ID) (time.Time, error) {
 	return at, nil
 }
 
-// filterStillInUse checks the sessions that are due for idle expiry against the unreplicated access
-// times on all members, and returns the candidates to pass to record.Expire. It commits any newer
-// access times first, so that sessions still in use are not deleted. If a live member does not
-// respond, it omits the sessions that look idle.
+// filterStillInUse returns the expiry candidates to propose for deletion, after protecting sessions
+// that only look idle. It asks all members for access times that are not replicated yet, and
+// commits the newer ones, so that the deletion skips those sessions. If a live member does not
+// respond, the sessions that still look idle are left out of the result.
 func (s *Sessions) filterStillInUse(candidates []record.ExpiryEntry, now time.Time, term uint64) (expired []record.ExpiryEntry, err error) {
 	var ids []session.ID
 	var idle []session.Session

@@ -46,9 +46,10 @@ func (q *touchQueue) clearInFlight() {
 	clear(q.inFlight)
 }
 
-// Touch records that a session was accessed at now. The access takes effect on this member
-// immediately. It is replicated a few seconds later, at most once per touch interval of the
-// session, so a crash loses at most that delay plus the interval.
+// Touch records now as a session's last access time, which resets its idle timeout. This member
+// sees the new time at once. It is replicated a few seconds later, and at most once per the
+// session's Policy.TouchInterval. After a crash, the stored time is therefore behind by at most
+// those seconds plus that interval.
 func (s *Sessions) Touch(id session.ID, now time.Time) {
 	due, found := s.cache.Touch(id, now)
 	if !found {

@@ -35,8 +35,9 @@ func (s *Store) executeCreate(ctx context.Context, op record.Create) (record.Ope
 	return creationOutcome(done), nil
 }
 
-// putSession commits a new session. If op also releases the login's password attempt permit, the
-// updated user is written in the same log entry, which saves the login one raft commit.
+// putSession commits a new session through raft. If op.Release is set, the same log entry also
+// updates the user's lockout state with the result of the login's password attempt, which saves the
+// login one raft commit.
 func (s *Store) putSession(ctx context.Context, op record.Create) (record.AppliedResult, error) {
 	cmd := record.PutSession{Session: op.Session, Replaces: op.Replaces}
 	if op.Release == nil {

@@ -17,12 +17,12 @@ import (
 // read a token, and updates use compare-and-set.
 type Tokens struct{ storeDeps }
 
-// Token returns an unexpired token. A member that has not yet applied the raft log index waits for
-// it until ctx is done. The error is token.ErrNotFound or a *unavailable.Error.
-//
-// If index is 0, the token may be stale, in which case a PutToken based on it fails its
-// compare-and-set. token.ErrNotFound is reliable even then, because the member first catches up
-// with the leader, at the cost of one write.
+// Token returns the stored token with the given kind and ID, unless it has expired. The error is
+// token.ErrNotFound or a *unavailable.Error. index is the raft log index of a write that the result
+// must reflect, and Token waits until this member has applied it or ctx is done. If index is 0, the
+// token may be stale, and a PutToken based on a stale token fails. token.ErrNotFound is never
+// stale, because with index 0 the member confirms it by catching up with the leader, which costs
+// one raft write.
 func (s *Tokens) Token(ctx context.Context, k token.Kind, id token.ID, index uint64) (_ token.Token, err error) {
 	defer s.opStats.Observe(ctx, kindOfToken(k), opRead, time.Now(), &err)
 	requestedAt := s.leases.Now()
@@ -43,7 +43,8 @@ func (s *Tokens) Token(ctx context.Context, k token.Kind, id token.ID, index uin
 	return s.checkUnexpired(tok, ok, err)
 }
 
-// LatestToken is like Token, but reflects every write that any member acknowledged before the call
+// LatestToken returns the stored token with the given kind and ID, or token.ErrNotFound if it is
+// missing or expired. The result reflects every write that any member acknowledged before the call
 // (a linearizable read). It costs one raft write.
 func (s *Tokens) LatestToken(ctx context.Context, k token.Kind, id token.ID) (_ token.Token, err error) {
 	defer s.opStats.Observe(ctx, kindOfToken(k), opRead, time.Now(), &err)
@@ -53,8 +54,9 @@ func (s *Tokens) LatestToken(ctx context.Context, k token.Kind, id token.ID) (_ 
 	return s.checkUnexpired(s.readToken(k, id))
 }
 
-// checkUnexpired passes through the result of readToken, but returns token.ErrNotFound for a
-// missing or expired token.
+// checkUnexpired converts the result of a token lookup, in which ok means found, for the caller. It
+// returns err if that is set, token.ErrNotFound if the token is missing or expired, and otherwise
+// tok.
 func (s *Tokens) checkUnexpired(tok token.Token, ok bool, err error) (token.Token, error) {
 	switch {
 	case err != nil:

@@ -148,8 +148,9 @@ func (a *Actor) ForceCommit(ctx context.Context, term uint64, cmd record.Command
 	return w.wait(ctx)
 }
 
-// ProposeNoop appends a no-op entry to the raft log, unless one is already pending. Followers learn
-// promptly that an entry is committed only when they receive the next entry.
+// ProposeNoop appends a no-op entry to the raft log, unless one is already pending. This makes
+// followers apply the preceding entries sooner, because each new entry carries the leader's commit
+// index.
 func (a *Actor) ProposeNoop() {
 	if !a.noopPending.CompareAndSwap(false, true) {
 		return

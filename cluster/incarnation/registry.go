@@ -24,8 +24,9 @@ const (
 	// RetiredRetention is how long the registry retains the record of an exited process. It is
 	// longer than any login that may refer to the process.
 	RetiredRetention = 24 * time.Hour
-	// MaxRetired limits the exited processes that are recorded per data directory. Dropping a
-	// record can make logins wait, but never gives a wrong result.
+	// MaxRetired limits the exited processes that are recorded per data directory. If a record is
+	// dropped, logins may wait for a process that has already exited, but they never get a wrong
+	// result.
 	MaxRetired = 64
 
 	// maxIDBytes limits the length of a member ID. Package cluster has the same limit.
@@ -62,7 +63,8 @@ type Retired struct {
 	At time.Time          `json:"at"`
 }
 
-// Decode parses and validates the registry entry of a data directory. Errors wrap ErrFormat.
+// Decode parses and validates a registry entry, which records the process that uses a data
+// directory and the processes that used it before. Errors wrap ErrFormat.
 func Decode(body []byte) (Entry, error) {
 	var e Entry
 	if err := json.Unmarshal(body, &e); err != nil {
@@ -98,9 +100,9 @@ func (e Entry) IsRetired(id placement.MemberID) bool {
 	return slices.ContainsFunc(e.Retired, func(r Retired) bool { return r.ID == id })
 }
 
-// Register makes self the current process of the data directory and retires the previous one, which
-// is safe because only one process can lock a directory. It returns the entry unchanged and false
-// if self is already current or is retired. A retired process never becomes current again.
+// Register records that the process self now uses the data directory, and that the previous process
+// has exited. The exit is certain, because only one process can lock a directory. Register returns
+// the entry unchanged and false if self is already the current process or is recorded as exited.
 func (e Entry) Register(self placement.MemberID, now time.Time) (Entry, bool) {
 	if e.Current == self || e.IsRetired(self) {
 		return e, false
@@ -207,7 +209,8 @@ type ReplicaChoice struct {
 // hex.
 func ReplicaChoiceID(journeyID [16]byte) string { return hex.EncodeToString(journeyID[:]) }
 
-// DecodeReplicaChoice parses and validates a stored ReplicaChoice. Errors wrap ErrFormat.
+// DecodeReplicaChoice parses and validates the stored record of which members replicate a login's
+// state. Errors wrap ErrFormat.
 func DecodeReplicaChoice(body []byte) (ReplicaChoice, error) {
 	var c ReplicaChoice
 	if err := json.Unmarshal(body, &c); err != nil {

@@ -41,6 +41,8 @@ type tlsConfigs struct {
 	server, client *tls.Config
 }
 
+// newTLSConfigs returns the server and client configurations for mutual TLS 1.3 between members.
+// Both present cert and trust the CAs in roots.
 func newTLSConfigs(cert tls.Certificate, roots *x509.CertPool) *tlsConfigs {
 	base := tls.Config{
 		MinVersion:                  tls.VersionTLS13,
@@ -67,10 +69,10 @@ func verifyPeer(s tls.ConnectionState) error {
 	return s.PeerCertificates[0].VerifyHostname(ServerName)
 }
 
-// DeriveCredentials derives the cluster's CA from a 32-byte seed that all members share, and issues
-// a certificate for memberID with a new key from random. The CAs of otherSeeds are trusted too. The
-// certificate never expires, because it is discarded when the process exits, so verifying it needs
-// no correct clock.
+// DeriveCredentials creates the mutual TLS credentials for memberID. It derives the cluster's CA
+// from a 32-byte seed that all members share, and issues a certificate for a newly generated key.
+// The CAs of otherSeeds are trusted too. The certificate is discarded when the process exits, so it
+// has no expiry, and verifying it needs no correct clock.
 func DeriveCredentials(seed []byte, memberID string, random io.Reader, otherSeeds ...[]byte) (*Credentials, error) {
 	for _, s := range append([][]byte{seed}, otherSeeds...) {
 		if len(s) != ed25519.SeedSize {

@@ -45,6 +45,7 @@ type frame struct {
 	body []byte
 }
 
+// append appends the frame's wire format, a header followed by the body, to b.
 func (f frame) append(b []byte) []byte {
 	b = binary.BigEndian.AppendUint32(b, uint32(frameHeaderAfterLength+len(f.body))) //nolint:gosec // callers have checked the length against MaxBody
 	b = binary.BigEndian.AppendUint64(b, f.id)

@@ -17,8 +17,9 @@ const authFailureHint = "all members need the same cluster secret, or certificat
 
 var errHandshakeTimeout = errors.New("handshake timed out")
 
-// connect dials addr and performs the TLS handshake and preamble exchange. If it fails, the peer
-// has received at most the preamble.
+// connect opens an authenticated stream of the given kind (gossip, raft or RPC) to addr. It dials,
+// performs the TLS handshake and exchanges the preamble, the opening message that identifies each
+// member. If it fails, the peer has received no request.
 func (l *Link) connect(ctx context.Context, kind Kind, addr string) (*stream, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -44,8 +45,9 @@ func (l *Link) connect(ctx context.Context, kind Kind, addr string) (*stream, er
 	return s, err
 }
 
-// clientHandshake performs the dialing side of the TLS handshake and preamble exchange within
-// setupTimeout, and logs failures.
+// clientHandshake turns the dialed connection raw into an authenticated stream. It performs the TLS
+// handshake and exchanges the preamble, the opening message that identifies each member. It gives
+// up after setupTimeout, and logs failures.
 func (l *Link) clientHandshake(ctx context.Context, kind Kind, addr string, raw net.Conn) (*stream, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, setupTimeout*l.slow, errHandshakeTimeout)
 	defer cancel()
@@ -71,8 +73,9 @@ func (l *Link) clientHandshake(ctx context.Context, kind Kind, addr string, raw 
 	return nil, err
 }
 
-// exchangePreamble completes the TLS handshake and sends the preamble. It then checks the protocol
-// version, member ID and cluster ID in the response.
+// exchangePreamble completes the TLS handshake and sends the preamble, the opening message that
+// identifies this member and the kind of connection. It then checks the protocol version, member ID
+// and cluster ID in the response.
 func (l *Link) exchangePreamble(ctx context.Context, conn *tls.Conn, raw net.Conn, kind Kind) (preambleResponse, error) {
 	if err := conn.HandshakeContext(ctx); err != nil {
 		return preambleResponse{}, fmt.Errorf("handshake: %w", err)
@@ -81,8 +84,8 @@ func (l *Link) exchangePreamble(ctx context.Context, conn *tls.Conn, raw net.Con
 	cluster := l.cluster
 	l.mu.Unlock()
 	p := preamble{min: protocolMin, max: protocolMax, kind: kind, cluster: cluster, member: l.config.Member}
-	// In TLS 1.3, a peer that rejects our certificate reports it only now. Read its alert even if
-	// writing the preamble fails.
+	// In TLS 1.3, the client's handshake succeeds even if the peer rejects our certificate, and the
+	// peer's alert arrives only with the next read. So read the response even if this write fails.
 	_, writeErr := conn.Write(p.encode())
 	b, err := readBlock(conn)
 	if err != nil && writeErr != nil && isDisconnect(err) {
@@ -166,8 +169,10 @@ func (l *Link) handleConn(raw net.Conn) {
 	}
 }
 
-// serverHandshake performs the accepting side of the TLS handshake and preamble exchange. On
-// failure it logs the reason, closes the connection and returns a nil stream.
+// serverHandshake turns the accepted connection raw into an authenticated stream. It also returns
+// the peer's opening message (preamble), and the gossip or raft listener that the stream is for,
+// which is nil for RPC. On failure it logs the reason, closes the connection and returns a nil
+// stream.
 func (l *Link) serverHandshake(raw net.Conn) (*stream, preamble, *listener) {
 	if !l.track(raw) {
 		_ = raw.Close()
@@ -197,8 +202,9 @@ func (l *Link) serverHandshake(raw net.Conn) (*stream, preamble, *listener) {
 	return nil, p, nil
 }
 
-// respondToPreamble completes the TLS handshake, reads and validates the preamble, and writes the
-// response. It returns the listener for the connection's kind, which is nil for RPC.
+// respondToPreamble completes the TLS handshake, reads the peer's opening message (preamble), and
+// responds by accepting or refusing the connection. It returns the gossip or raft listener that the
+// connection is for, or nil for RPC.
 func (l *Link) respondToPreamble(conn *tls.Conn, raw net.Conn) (preamble, *listener, error) {
 	if err := conn.HandshakeContext(l.ctx); err != nil {
 		return preamble{}, nil, fmt.Errorf("handshake: %w", err)
@@ -229,9 +235,9 @@ func (l *Link) respondToPreamble(conn *tls.Conn, raw net.Conn) (preamble, *liste
 	return p, ln, nil
 }
 
-// validatePreamble checks a preamble's protocol versions, member ID and kind, and returns the
-// listener for that kind. certMember is the member ID in the peer's certificate, if any. The caller
-// checks the cluster ID.
+// validatePreamble checks the protocol versions, member ID and connection kind in a peer's opening
+// message p. It returns the gossip or raft listener for that kind, or nil for RPC. certMember is
+// the member ID in the peer's certificate, if any. The caller checks the cluster ID.
 func (l *Link) validatePreamble(p preamble, certMember string) (*listener, *RefusedError) {
 	l.mu.Lock()
 	closed, ln := l.closed, l.listeners[p.kind]

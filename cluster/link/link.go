@@ -150,7 +150,8 @@ func (l *Link) Handle(service byte, h Handler) { l.handlers.add(service, h) }
 // the fast path when more requests are waiting to be read.
 func (l *Link) HandleInline(service byte, h InlineHandler) { l.handlers.addInline(service, h) }
 
-// Dial opens a raft stream to a member. All errors are DownErrors.
+// Dial opens a raft stream to a member. Any error is a *DownError, which means that the member
+// received no data from the caller.
 func (l *Link) Dial(ctx context.Context, to Member) (net.Conn, error) {
 	conn, err := l.connect(ctx, Raft, to.Addr)
 	if err != nil {
@@ -164,7 +165,8 @@ func (l *Link) Dial(ctx context.Context, to Member) (net.Conn, error) {
 }
 
 // DialGossip opens a gossip stream to addr without checking the peer's member ID, which gossip
-// discovers itself. All errors are DownErrors.
+// discovers itself. Any error is a *DownError, which means that the peer received no data from the
+// caller.
 func (l *Link) DialGossip(ctx context.Context, addr string) (net.Conn, error) {
 	conn, err := l.connect(ctx, Gossip, addr)
 	if err != nil {

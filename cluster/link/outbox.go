@@ -62,9 +62,9 @@ func (o *outbox) enqueue(f frame) bool {
 	return true
 }
 
-// flush writes one batch on the calling goroutine, unless another goroutine is already writing.
-// This saves waking the background writer, but blocks while the peer's buffers are full. After an
-// error, the caller must close the connection.
+// flush writes one batch of queued frames to the connection on the calling goroutine, unless
+// another goroutine is already writing. This saves waking the background writer, but blocks while
+// the peer's buffers are full. After an error, the caller must close the connection.
 func (o *outbox) flush() error {
 	more, err := o.writeBatch()
 	if more {
@@ -121,6 +121,7 @@ func (o *outbox) close() []frame {
 // to release a peer's request quota.
 type responseStats struct{ responses, bytes int }
 
+// add counts f and its body size if f is an RPC response or error. It ignores other frames.
 func (s *responseStats) add(f frame) {
 	if f.kind == frameResponse || f.kind == frameError {
 		s.responses++
@@ -128,6 +129,8 @@ func (s *responseStats) add(f frame) {
 	}
 }
 
+// countResponses returns the number and total body size of the RPC responses and errors among
+// frames.
 func countResponses(frames []frame) (stats responseStats) {
 	for _, f := range frames {
 		stats.add(f)

@@ -18,8 +18,9 @@ const (
 	lateTicks     = 3  // checks without incoming data until the peer is reported as unresponsive
 	idleTicks     = 20 // checks without incoming data until an idle connection is pinged
 
-	// maxInlineBytes limits the request bytes that may be unread at the peer when a caller writes
-	// its request directly. Any socket buffer can hold this much, so the write cannot block.
+	// maxInlineBytes limits when a caller may write its request on its own goroutine: only while at
+	// most this many request bytes may still be unread by the peer. Any socket buffer can hold this
+	// much, so the write cannot block.
 	maxInlineBytes = 4 << 10
 )
 
@@ -163,8 +164,9 @@ func (c *rpcClient) abandon(id uint64, pc *pendingCall, cause error) callResult 
 	return callResult{err: &LostError{c.addr, cause}}
 }
 
-// registerCall assigns an ID to pc and adds it to the pending calls. If pc is nil, it registers a
-// synchronous call. It returns a nil call if the connection is closed.
+// registerCall assigns a call ID to pc and adds pc to the calls that await a response. If pc is
+// nil, it creates or reuses a pendingCall whose result is delivered on a channel. It returns a nil
+// call if the connection is closed.
 func (c *rpcClient) registerCall(pc *pendingCall) (uint64, *pendingCall) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -326,6 +328,8 @@ type countingReader struct {
 	reads *atomic.Uint32
 }
 
+// Read reads from the connection and counts each read that returns data, which shows the keepalive
+// check that the peer is alive.
 func (r countingReader) Read(b []byte) (int, error) {
 	n, err := r.r.Read(b)
 	if n > 0 {

@@ -34,6 +34,7 @@ type handlerRegistry struct {
 	stopping bool
 }
 
+// add registers f as the handler of an RPC service. It panics if the service already has one.
 func (h *handlerRegistry) add(service byte, f Handler) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -49,9 +50,9 @@ func (h *handlerRegistry) addInline(service byte, f InlineHandler) {
 	h.inline[service] = f
 }
 
-// beginRequest returns the handler and optional inline handler of a service, and counts the request
-// as running. It returns a nonzero refusal code instead if the link is closing or the service has
-// no handler.
+// beginRequest counts a request as running, and returns the service's handler and its optional
+// non-blocking fast path (InlineHandler). It returns a nonzero refusal code instead if the link is
+// closing or the service has no handler.
 func (h *handlerRegistry) beginRequest(service byte) (Handler, InlineHandler, byte) {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
@@ -84,7 +85,8 @@ type rpcServer struct {
 	loadBytes int // total body size of the outstanding requests and their queued responses
 }
 
-// serve handles RPC requests from the member with the ID from until the connection breaks.
+// serve handles the RPC requests on conn until the connection breaks. The parameter from is the
+// member ID of the peer.
 func (l *Link) serve(conn *stream, from string) {
 	s := &rpcServer{link: l, conn: conn, from: from}
 	s.out = newOutbox(conn, l.slow, s.releaseQuota)
@@ -127,8 +129,9 @@ func (s *rpcServer) readRequests(ctx context.Context) error {
 	}
 }
 
-// dispatch passes a request to a worker, or refuses it. If no further request is buffered (isLast),
-// it tries the inline handler first, which saves waking a goroutine.
+// dispatch passes a request to a worker goroutine, or refuses it. isLast is true if no further
+// request is buffered. In that case dispatch first tries the service's non-blocking handler on the
+// current goroutine, which saves waking a worker.
 func (s *rpcServer) dispatch(ctx context.Context, req frame, isLast bool) {
 	h, inline, refusalCode := s.link.handlers.beginRequest(req.sub)
 	if refusalCode == 0 && !s.reserveQuota(len(req.body)) {
@@ -148,8 +151,9 @@ func (s *rpcServer) dispatch(ctx context.Context, req frame, isLast bool) {
 	s.link.workers.submit(&s.link.wg, job{s, ctx, h, req})
 }
 
-// tryInline runs an inline handler and converts a panic to an error reply. ok is false if the
-// handler declined the request.
+// tryInline runs the non-blocking handler h on the goroutine that reads the connection, and
+// converts a panic to an error reply. ok is false if h declined the request, which must then go to
+// a worker.
 func (s *rpcServer) tryInline(ctx context.Context, h InlineHandler, req frame) (reply frame, ok bool) {
 	defer func() {
 		if v := recover(); v != nil {
@@ -224,8 +228,9 @@ func errorFrame(request frame, code uint32, msg string) frame {
 	return frame{id: request.id, kind: frameError, sub: request.sub, arg: code, body: []byte(msg[:min(len(msg), maxErrorBytes)])}
 }
 
-// sendReply queues and flushes a reply. In the peer's quota, the size of the reply replaces
-// requestSize until the reply is written.
+// sendReply writes a reply to the peer. It also updates the bytes that count against the peer's
+// backpressure limit: the request's requestSize bytes stop counting, and the reply's bytes count
+// until they are written.
 func (s *rpcServer) sendReply(reply frame, requestSize int) {
 	s.mu.Lock()
 	s.loadBytes += len(reply.body) - requestSize
@@ -262,6 +267,9 @@ type keepaliveReader struct {
 	bytes         int       // bytes read since the last pong
 }
 
+// Read reads from the connection, and fails if no data arrives within the idle timeout. It sends a
+// pong after every pongEveryBytes bytes, so that a peer that is still sending sees that this member
+// is alive.
 func (r *keepaliveReader) Read(b []byte) (int, error) {
 	if now := time.Now(); now.Sub(r.deadlineSetAt) > r.idleTimeout/16 {
 		if err := r.conn.SetReadDeadline(now.Add(r.idleTimeout)); err != nil {

@@ -33,15 +33,15 @@ type Member struct {
 	// Protocol is the newest version of the cluster protocol that the member supports.
 	Protocol int
 	// Draining is true while the member shuts down, and Starting is true until it is ready for
-	// work. In both states the member ranks last for every key.
+	// work. In both states the member is the last choice for running a login.
 	Draining, Starting bool
 	// Disk is the member's disk space level: 0 if there is enough space, 1 if new data is rejected,
 	// and 2 if all writes are rejected.
 	Disk int
 	// Zone is the member's availability zone. A member without one counts as a zone of its own.
 	Zone string
-	// Standby is true for a member of a standby site for disaster recovery. It neither owns keys
-	// nor holds replicas.
+	// Standby is true for a member of a standby site for disaster recovery. It neither runs logins
+	// nor holds replicas of them.
 	Standby bool
 	// Epoch identifies the promotion of a standby site that the member's data comes from. It is
 	// higher for a later promotion, and 0 if there was none.
@@ -156,16 +156,13 @@ func (v View) AllSupport(protocol int) bool {
 // usualSetSize is the largest replica set that needs no allocation.
 const usualSetSize = 8
 
-// Replicas appends to set the IDs of up to n members that should hold replicas of key, the owner
-// first. It allocates only if set lacks capacity.
-//
-// Each replica comes from a zone that has the fewest so far. With three or more zones, the set
-// survives the loss of any one, even if it must have fewer than n members to do so.
-//
-// Starting members are chosen if active members are too few or cover too few zones, because they
-// can store replicas. Members with a skewed clock are chosen only to fill the set. Draining members
-// are chosen only if all members are draining, so that a replica set does not wait for a member
-// that is about to exit. Standby members are never chosen.
+// Replicas chooses up to n members to hold the replicas of key, and appends their IDs to set, the
+// key's owner first. It allocates only if set lacks capacity. Each replica comes from an
+// availability zone that has the fewest so far. With three or more zones, it may choose fewer than
+// n members, so that a majority of them survives the loss of any zone. Members that are still
+// starting are chosen if active members are too few or cover too few zones. Members with a skewed
+// clock are chosen last. Members that are shutting down are chosen only if all members are, so that
+// writes do not wait for a member that is about to exit. Standby members are never chosen.
 func (v View) Replicas(set []MemberID, key [16]byte, n int) []MemberID {
 	allDraining := true
 	for i := range v.primary {
@@ -189,7 +186,8 @@ func (v View) Replicas(set []MemberID, key [16]byte, n int) []MemberID {
 }
 
 // nextReplica returns the best member to add to the chosen replicas of key, or nil if none is left.
-// It considers either only draining members or only the others.
+// If draining is true, it considers only members that are shutting down, and otherwise only members
+// that are not.
 func (v View) nextReplica(chosen []*Member, key [16]byte, draining bool) (best *Member) {
 	bestPenalty := 0
 	for i := range v.primary {
@@ -224,9 +222,10 @@ func (v View) indexOf(id MemberID) (int, bool) {
 	return slices.BinarySearchFunc(v.members, id, func(m Member, id MemberID) int { return cmp.Compare(m.ID, id) })
 }
 
-// Rank returns the members that may run logins, in the order in which to try them for key: first
-// the owner, then its other replicas. Zones alternate, so that a request does not try the members
-// of a failed zone one after another. Members that are draining or starting come last.
+// Rank returns the members that may run logins, in the order in which to try them for a request
+// with the placement key key. The key's owner comes first, followed by the members that hold its
+// other replicas. Availability zones alternate, so that a request does not try the members of a
+// failed zone one after another. Members that are shutting down or starting come last.
 func (v View) Rank(key [16]byte) []Member {
 	ranked, active := make([]Member, 0, len(v.primary)), 0
 	for i := range v.primary {

@@ -45,7 +45,8 @@ func (v View) SurvivesZoneLoss(set []MemberID) bool {
 	return keepsMajority(present, len(set))
 }
 
-// keepsMajority reports whether the members outside any one zone are a majority of setSize.
+// keepsMajority reports whether, after the loss of any one availability zone, the remaining members
+// are still a majority of a replica set of setSize members.
 func keepsMajority(members []*Member, setSize int) bool {
 	largestZone := 1
 	for _, m := range members {
@@ -54,9 +55,9 @@ func keepsMajority(members []*Member, setSize int) bool {
 	return 2*(len(members)-largestZone) > setSize
 }
 
-// trimToSurviveZoneLoss returns the longest prefix of set that survives the loss of any zone, or
-// all of set if no prefix does. For example, five members in zones of three, one and one yield a
-// set of three.
+// trimToSurviveZoneLoss shortens a replica set so that a majority of it remains after the loss of
+// any availability zone. It returns the longest such prefix, or all of set if there is none. For
+// example, five members in zones of three, one and one are cut to three members, one per zone.
 func trimToSurviveZoneLoss(set []*Member) []*Member {
 	for size := len(set); size >= minZones; size-- {
 		if keepsMajority(set[:size], size) {

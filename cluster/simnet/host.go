@@ -22,8 +22,8 @@ var (
 	errTimedOut  = os.NewSyscallError("connect", syscall.ETIMEDOUT)
 	errPortInUse = os.NewSyscallError("bind", syscall.EADDRINUSE)
 
-	// ErrCrashed is returned when a crashed Host tries to listen or dial. Call Network.Host to get
-	// the host's next incarnation.
+	// ErrCrashed is returned when a crashed Host tries to listen or dial. Call Network.Host to
+	// restart the host.
 	ErrCrashed = errors.New("host has crashed")
 )
 
@@ -69,6 +69,7 @@ func (h *Host) Listen(port int) (net.Listener, error) {
 	return l, nil
 }
 
+// nextPort returns the next ephemeral port that no listener or UDP socket on this host uses.
 func (h *Host) nextPort() int {
 	for {
 		h.lastPort++
@@ -194,6 +195,8 @@ func (h *Host) sleep(ctx context.Context, s *signal, deadline time.Time) error {
 	return h.checkAlive(ctx)
 }
 
+// resolve returns the simulated machine and the port for addr, which is HOST:PORT with a host name
+// or an IP address.
 func (n *Network) resolve(addr string) (*machine, int, error) {
 	name, portString, err := net.SplitHostPort(addr)
 	if err != nil {

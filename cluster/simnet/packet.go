@@ -143,6 +143,8 @@ func (p *packetConn) SetDeadline(t time.Time) error      { return p.setDeadlines
 func (p *packetConn) SetReadDeadline(t time.Time) error  { return p.setDeadlines(&t, nil) }
 func (p *packetConn) SetWriteDeadline(t time.Time) error { return p.setDeadlines(nil, &t) }
 
+// setDeadlines sets the read and write deadlines and wakes blocked calls. A nil argument leaves
+// that deadline unchanged.
 func (p *packetConn) setDeadlines(read, write *time.Time) error {
 	p.host.network.mu.Lock()
 	defer p.host.network.mu.Unlock()

@@ -75,8 +75,9 @@ func New(seed uint64, opts Options) *Network {
 	}
 }
 
-// Host returns the running incarnation of the named host, starting one if there is none. Hosts get
-// the IP addresses 10.0.0.1, 10.0.0.2 and so on, in order of first use.
+// Host returns the simulated process that runs on the named host. It starts a new one on first use
+// and after a crash. Hosts get the IP addresses 10.0.0.1, 10.0.0.2 and so on, in order of first
+// use.
 func (n *Network) Host(name string) *Host {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -87,6 +88,8 @@ func (n *Network) Host(name string) *Host {
 	return m.host
 }
 
+// machine returns the simulated machine with the given name. On first use, it creates the machine
+// and assigns it the next IP address.
 func (n *Network) machine(name string) *machine {
 	m := n.machines[name]
 	if m == nil {
@@ -98,6 +101,7 @@ func (n *Network) machine(name string) *machine {
 	return m
 }
 
+// path returns the simulated one-way route from one host to another, creating it on first use.
 func (n *Network) path(from, to string) *path {
 	d := direction{from, to}
 	p := n.paths[d]
@@ -282,8 +286,10 @@ func pathKey(seed uint64, from, to string) uint64 {
 	return mix64(seed ^ mix64(h.Sum64()))
 }
 
-// random returns a deterministic pseudorandom number in [0, 1) for the given purpose, series (such
-// as a stream) and event number.
+// random returns a pseudorandom number in [0, 1) for simulating jitter or packet loss. The result
+// depends only on the path's seed and the arguments, so runs are reproducible. purpose identifies
+// what the number is for, series identifies a sequence such as one stream, and event is the
+// position in that sequence.
 func (p *path) random(purpose, series, event uint64) float64 {
 	x := p.seed
 	for _, part := range [...]uint64{purpose, series, event} {

@@ -96,7 +96,8 @@ func (p *pipe) markArrived(now time.Time) {
 	}
 }
 
-// retransmit reschedules the segments that a partition held back, to arrive one latency after now.
+// retransmit simulates TCP retransmission after a partition heals at the time now. The segments
+// that were held back arrive no earlier than one network latency later.
 func (p *pipe) retransmit(now time.Time) {
 	p.sent++
 	arrival := now.Add(p.path.transitTime(forStream, p.number, p.sent))
@@ -183,6 +184,7 @@ func (c *conn) opError(op string, err error) error {
 	return &net.OpError{Op: op, Net: "tcp", Source: c.local, Addr: c.remote, Err: err}
 }
 
+// peer returns the other end of the stream.
 func (c *conn) peer() *conn {
 	if c.stream.ends[0] == c {
 		return c.stream.ends[1]
@@ -326,6 +328,8 @@ func (c *conn) SetDeadline(t time.Time) error      { return c.setDeadlines(&t, &
 func (c *conn) SetReadDeadline(t time.Time) error  { return c.setDeadlines(&t, nil) }
 func (c *conn) SetWriteDeadline(t time.Time) error { return c.setDeadlines(nil, &t) }
 
+// setDeadlines sets the read and write deadlines and wakes blocked calls. A nil argument leaves
+// that deadline unchanged.
 func (c *conn) setDeadlines(read, write *time.Time) error {
 	c.network.mu.Lock()
 	defer c.network.mu.Unlock()

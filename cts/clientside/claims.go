@@ -67,6 +67,7 @@ func appendJSONString(out []byte, s string) []byte {
 	return append(out, '"')
 }
 
+// ceilUnixSeconds returns t in Unix seconds, rounded up.
 func ceilUnixSeconds(t time.Time) int64 {
 	seconds := t.Unix()
 	if t.Nanosecond() > 0 {

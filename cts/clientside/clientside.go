@@ -133,14 +133,11 @@ type Codec struct {
 func New(keys func() *Keys, random io.Reader) *Codec { return &Codec{keys, random} }
 
 // Seal returns a JWT with the given content, signed and encrypted as settings specify. It rejects
-// settings that fail ValidateSettings.
-//
-// Login state and persistent cookies are always encrypted, with DIRECT if the settings specify
-// NONE, because they contain secrets that the client must not read, such as an expected one-time
-// password.
-//
-// The error is a *MissingKeyError if a private key must be generated first, and ErrTooLarge if the
-// content is too large.
+// settings that fail ValidateSettings. Login state and persistent cookies contain secrets that the
+// client must not read, such as an expected one-time password. They are therefore always encrypted,
+// using direct symmetric encryption if the settings disable encryption. The error is a
+// *MissingKeyError if a private key must be generated first, and ErrTooLarge if the content is too
+// large.
 func (c *Codec) Seal(purpose Purpose, settings realm.ClientSide, content Content) (string, error) {
 	if err := ValidateSettings(settings); err != nil {
 		return "", err

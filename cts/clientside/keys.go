@@ -148,6 +148,8 @@ const (
 	numPayloadKinds
 )
 
+// claimsPayloadKind returns the kind of a JWT payload that holds the claims directly, either
+// compressed or as plain JSON.
 func claimsPayloadKind(compressed bool) payloadKind {
 	if compressed {
 		return payloadCompressed
@@ -341,6 +343,7 @@ func (k *Keys) unknownHeaderError(purpose Purpose, header []byte) error {
 	return &NewerKeyError{purpose}
 }
 
+// isAlgorithm reports whether name is a supported JOSE signing or encryption algorithm.
 func isAlgorithm(name string) bool {
 	for _, a := range AllAlgorithms() {
 		if string(a) == name {

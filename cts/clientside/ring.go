@@ -28,7 +28,8 @@ const (
 	GrantSigning      RingID = "oauth2-signing"    // signs tokens that applications verify, such as ID tokens
 )
 
-// RingIDs returns the IDs of all key rings.
+// RingIDs returns the IDs of all key rings. A key ring holds the current and previous keys for one
+// use, such as signing session tokens.
 func RingIDs() []RingID {
 	return []RingID{
 		AuthID, TokenMAC, SessionSigning, SessionEncryption, JourneySigning, JourneyEncryption, CookieSigning, CookieEncryption,
@@ -201,10 +202,11 @@ func (r Ring) NextGeneration() uint32 {
 	return r.Active + 1
 }
 
-// Announce performs the first step of a key rotation: it adds a generation that is accepted but not
-// active yet, and drops expired generations. The new generation's symmetric keys are derived from
-// the cluster secret secretID. If a generation is already announced, Announce returns the ring
-// unchanged, and the caller must still write it to the store. The error is ErrRingFull.
+// Announce performs the first step of a key rotation: it returns the ring with a new key generation
+// that is accepted but does not protect new tokens yet, and without expired generations. secretID
+// identifies the cluster secret from which the new symmetric keys are derived. If a generation is
+// already announced, Announce returns the ring unchanged, and the caller must still write it to the
+// store. It returns ErrRingFull if MaxGenerations are already accepted.
 func (r Ring) Announce(now time.Time, secretID string, privateKeys map[Algorithm][]byte) (Ring, error) {
 	if _, announced := r.Announced(); announced {
 		return r, nil
@@ -248,8 +250,9 @@ func (r Ring) Accepted(now time.Time) []Generation {
 	return generations
 }
 
-// NextChange returns the next time at which a key generation expires or completes its
-// PublicationDelay. It returns the zero time if no such change is pending.
+// NextChange returns the next time at which the keys in use change: either an old key generation
+// expires, or a new one has been in the JWKS long enough to sign ID tokens. It returns the zero
+// time if no such change is pending.
 func (r Ring) NextChange(now time.Time) time.Time {
 	var next time.Time
 	for _, g := range r.Accepted(now) {

@@ -57,8 +57,9 @@ func (Secrets) Format(f fmt.State, _ rune)   { _, _ = io.WriteString(f, redact.M
 func (Secrets) LogValue() slog.Value         { return slog.StringValue(redact.Mark) }
 func (Secrets) MarshalText() ([]byte, error) { return []byte(redact.Mark), nil }
 
-// DeriveSecrets derives the symmetric keys of all generations that are accepted at now. id must be
-// AuthID, TokenMAC or GrantEncryption.
+// DeriveSecrets derives the symmetric keys of all key generations that are valid at the time now.
+// id must name the ring that signs login authIds (AuthID), authenticates server-side session tokens
+// (TokenMAC) or encrypts OAuth tokens (GrantEncryption).
 func (r Ring) DeriveSecrets(id RingID, derive DeriveFunc, now time.Time) Secrets {
 	label := map[RingID]string{AuthID: labelAuthID, TokenMAC: labelTokenMAC, GrantEncryption: labelGrants}[id]
 	var s Secrets

@@ -10,8 +10,9 @@ import (
 // signing. Applications may cache the JWKS for less than this time.
 const PublicationDelay = time.Hour
 
-// publicationEnd returns the time at which the generation's public keys have been published for
-// PublicationDelay. It returns the zero time for the first generation.
+// publicationEnd returns the time from which the generation's keys may sign ID tokens, which is
+// PublicationDelay after they appeared in the JWKS. It returns the zero time for the first
+// generation, which needs no delay.
 func (g Generation) publicationEnd() time.Time {
 	if g.Since.IsZero() {
 		return time.Time{}
@@ -50,9 +51,9 @@ func (r Ring) SigningKeys(derive DeriveFunc, now time.Time) ([]SigningKey, error
 }
 
 // SigningGeneration returns the number of the key generation that signs ID tokens with algorithm a,
-// or zero if there is none. This is the newest activated generation that has been published for
-// PublicationDelay. If no generation qualifies, as with the first key or after older keys were
-// revoked, it is the oldest accepted one.
+// or zero if there is none. It picks the newest activated generation whose public key has been in
+// the JWKS for PublicationDelay. If none has, as after older keys were revoked, it picks the oldest
+// generation that is still accepted.
 func (r Ring) SigningGeneration(a Algorithm, now time.Time) uint32 {
 	var signing uint32
 	for _, g := range r.Accepted(now) {
@@ -63,9 +64,10 @@ func (r Ring) SigningGeneration(a Algorithm, now time.Time) uint32 {
 	return signing
 }
 
-// DropOldestIfFull removes the oldest generation from a full GrantSigning ring, provided that it
-// stopped signing more than tokenLifetime ago. Old generations are otherwise retained, because a
-// logout request may carry an old ID token.
+// DropOldestIfFull makes room for a rotation of the ID token signing keys. If the ring is full, it
+// removes the oldest key generation, provided that this generation stopped signing more than
+// tokenLifetime ago. Old generations are otherwise retained, because a logout request may carry an
+// old ID token.
 func (r Ring) DropOldestIfFull(now time.Time, tokenLifetime time.Duration) Ring {
 	generations := r.Accepted(now)
 	if len(generations) == MaxGenerations && now.After(generations[1].publicationEnd().Add(tokenLifetime)) {

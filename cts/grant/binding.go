@@ -34,9 +34,10 @@ func (g Grant) IssuedTo(client *realm.Client) bool {
 	return g.Client == client.ID && g.ClientID == client.StableID && g.ClientCreated.Equal(client.Created)
 }
 
-// RevokedBy reports whether the current state of the user's account invalidates the grant: either
-// userID shows that the username now belongs to another account, or marker shows that access was
-// revoked after the grant was issued. An empty userID is not compared.
+// RevokedBy reports whether the grant is invalid because of a change to its user's account. userID
+// is the account's current stable ID: if it differs from the grant's, the username now belongs to
+// another account. An empty ID is not compared. marker records when the account's access was last
+// revoked, which invalidates grants issued earlier.
 func (g Grant) RevokedBy(userID string, marker identity.Revocation) bool {
 	seen := g.RevocationMarker
 	if g.ClientID == "" {
@@ -48,9 +49,10 @@ func (g Grant) RevokedBy(userID string, marker identity.Revocation) bool {
 // bindingPrefix starts an encoded Binding. Its second byte is the format version.
 const bindingPrefix = "\x00\x01"
 
-// serialize encodes or decodes the binding as one length-prefixed string. Release 0.3.0 stores a
-// journey name in that field, which it copies to new tokens but never reads. Both releases
-// therefore accept each other's tokens, and a refresh on a 0.3.0 member preserves the binding.
+// serialize encodes or decodes the client and account that a grant is bound to, as one
+// length-prefixed string. The string takes the place of a journey name in the token format of
+// release 0.3.0, which copies that field to new tokens but never reads it. Both releases therefore
+// accept each other's tokens, and a refresh on a 0.3.0 member preserves the binding.
 func (b *Binding) serialize(c *codec.Codec) {
 	var part []byte
 	if c.IsEncoding() {

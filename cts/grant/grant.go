@@ -55,8 +55,9 @@ type Token struct {
 	Grant
 	Kind            Kind
 	Issued, Expires time.Time
-	// Seq is the grant's sequence number when this refresh token was issued, and is used to detect
-	// reuse. In a token of kind AuthRequest, it holds the progress of the authorization request.
+	// Seq detects the reuse of a refresh token: it is the grant's sequence number when the token
+	// was issued, and each refresh increments that number. In a token of kind AuthRequest, Seq
+	// instead holds the progress of the authorization request.
 	Seq uint64
 	// RedirectURI and CodeChallenge (PKCE) come from the authorization request for which a code was
 	// issued.

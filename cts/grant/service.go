@@ -27,8 +27,9 @@ type Store interface {
 	// ListTokens returns up to limit stored tokens whose IDs start with prefix. It reads this
 	// member's local copy.
 	ListTokens(ctx context.Context, kind token.Kind, prefix []byte, limit int) ([]token.Token, error)
-	// RevokeBefore revokes everything that was issued under key before the given time, and retains
-	// the revocation until the time until. It returns once all members have the revocation.
+	// RevokeBefore revokes the tokens that belong to key (a user, grant, access token or session)
+	// and were issued earlier than the cutoff time in the parameter before. The parameter until is
+	// when the revocation may be discarded. It returns once all members have the revocation.
 	RevokeBefore(ctx context.Context, key session.RevocationKey, before, until time.Time) error
 	// RevokedBefore returns the revocation cutoff time for key, or the zero time if there is none.
 	// It does not contact other members.
@@ -69,8 +70,8 @@ const maxClockSkew = time.Minute
 // NewGrant returns g with a new ID and with GrantedAt set to the current time. It stores nothing.
 // It returns ErrInvalidToken if the grants of g's session have been revoked.
 func (s *Service) NewGrant(ctx context.Context, g Grant) (Grant, error) {
-	// The user's revocation cutoff can be slightly in the future. Date the new grant no earlier
-	// than the cutoff, so that it is not revoked immediately.
+	// Revoking all of a user's grants stores a cutoff time, which can be slightly in the future.
+	// Date the new grant no earlier than that cutoff, so that it is not revoked immediately.
 	cutoff, err := s.config.Store.RevokedBefore(ctx, session.UserKey(g.Realm, g.Username))
 	if err != nil {
 		return Grant{}, err
@@ -216,9 +217,10 @@ func (s *Service) RotateRefreshToken(ctx context.Context, t Token, lifetime, gra
 	return s.revokeOnReuse(ctx, t.Grant)
 }
 
-// advanceSequence writes the grant's record by compare-and-set, which increments its sequence
-// number if it still equals seq. The record is retained until the time until. If swapped is false,
-// stored is the current record.
+// advanceSequence uses up a grant's authorization code or refresh token. It increments the stored
+// grant's sequence number by compare-and-set, provided that the number still equals seq. The
+// parameter until sets when the stored grant expires. If the number did not match, swapped is false
+// and stored is the current record.
 func (s *Service) advanceSequence(ctx context.Context, g Grant, seq uint64, until time.Time) (stored token.Token, swapped bool, err error) {
 	now := s.config.Now().UTC()
 	if maxUntil := now.Add(realm.MaxGrantLifetime + maxClockSkew); until.After(maxUntil) {
@@ -246,9 +248,9 @@ func (s *Service) revokeOnReuse(ctx context.Context, g Grant) error {
 // concurrent writes into one log entry (group commit).
 const maxConcurrentRevocations = 64
 
-// Revoke revokes grants, which must all belong to the same user, and all their tokens. When it
-// returns, no member accepts those tokens. If the user has maxGrantsPerScan grants or more, it
-// revokes all of them.
+// Revoke revokes the given OAuth grants and all their tokens. The grants must belong to one user.
+// When it returns, no member accepts those tokens. If the user has maxGrantsPerScan grants or more,
+// Revoke revokes every grant of the user, not only the given ones.
 func (s *Service) Revoke(ctx context.Context, grants ...Grant) error {
 	if len(grants) == 0 {
 		return nil
@@ -353,9 +355,10 @@ func (s *Service) maxExpiry(ctx context.Context, r realm.Name) (time.Time, error
 	return s.config.Now().Add(min(lifetime, realm.MaxGrantLifetime)), err
 }
 
-// revokeUntilExpiry revokes a grant or a session's grants until all their tokens have expired. It
-// uses the later of two expiry times: one from the realm's current settings, and one from the
-// settings when the tokens were issued.
+// revokeUntilExpiry revokes the grant, or the session's grants, that key identifies, and retains
+// the revocation until all their tokens have expired. That is the later of currentExpiry, computed
+// from the realm's current settings, and originalExpiry, computed from the settings when the tokens
+// were issued.
 func (s *Service) revokeUntilExpiry(ctx context.Context, key session.RevocationKey, currentExpiry, originalExpiry time.Time) error {
 	until := currentExpiry
 	if originalExpiry.After(until) {
@@ -397,8 +400,9 @@ func (s *Service) ListByUser(ctx context.Context, r realm.Name, username string)
 // reaches this limit can only be revoked all together.
 const maxGrantsPerScan = 10_000
 
-// forEachGrant calls fn with the record and expiry time of each of the user's grants that expires
-// later than after. It reads this member's local copy, and stops at the first error from fn.
+// forEachGrant calls fn with the stored record and expiry time of each of a user's grants. It skips
+// grants that expire at or before the time given by the parameter after. It reads this member's
+// local copy, and stops at the first error from fn.
 func (s *Service) forEachGrant(ctx context.Context, r realm.Name, username string, after time.Time, fn func(*grantRecord, time.Time) error) error {
 	found, err := s.config.Store.ListTokens(ctx, token.Grant, userPrefix(r, username), maxGrantsPerScan)
 	if err != nil {

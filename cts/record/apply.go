@@ -38,8 +38,9 @@ type Result struct {
 	// raft index at which that session was created.
 	Session session.Session
 	Index   uint64
-	// Existed is true if the command found an existing record: the login's session for PutSession,
-	// the idempotency key for ChangeIdentity, or the user or document that was replaced or deleted.
+	// Existed is true if the command found an existing record. For PutSession, the same login had
+	// already created a session. For ChangeIdentity, the change had already been applied. For other
+	// commands, the user or document to replace or delete existed.
 	Existed bool
 	// Found reports, for each session that DeleteSessions or CreateSession was to end, whether it
 	// existed. EndedWithGrants lists the sessions that DeleteSessions ended and that had OAuth

@@ -15,6 +15,7 @@ func (cmd PutDocument) serialize(c *recordCodec) Command {
 	return cmd
 }
 
+// apply creates or replaces the configuration document, and reports whether it existed.
 func (cmd PutDocument) apply(a *applier) Result {
 	doc := cmd.Document
 	key := DocumentKey(doc.Kind, doc.Realm, doc.ID)
@@ -48,6 +49,7 @@ func (cmd DeleteDocument) serialize(c *recordCodec) Command {
 	return cmd
 }
 
+// apply deletes the configuration document, and reports whether it existed.
 func (cmd DeleteDocument) apply(a *applier) Result {
 	key := DocumentKey(cmd.Kind, cmd.Realm, cmd.ID)
 	old, ok := a.Get(key)

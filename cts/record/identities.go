@@ -70,6 +70,8 @@ func (cmd ChangeIdentity) serialize(c *recordCodec) Command {
 	return cmd
 }
 
+// apply stores the updated user together with the change's idempotency key. If that key is already
+// stored, it changes nothing and sets Result.Existed.
 func (cmd ChangeIdentity) apply(a *applier) Result {
 	key := ChangeKey(cmd.Minute, cmd.IdempotencyKey)
 	if _, alreadyApplied := a.Get(key); alreadyApplied {
@@ -93,6 +95,8 @@ func (cmd DeleteIdentity) serialize(c *recordCodec) Command {
 	return cmd
 }
 
+// apply deletes the user and the user's attribute index entries, and reports whether the user
+// existed.
 func (cmd DeleteIdentity) apply(a *applier) Result {
 	key := IdentityKey(cmd.Realm, cmd.Name)
 	old, ok := a.Get(key)

@@ -71,6 +71,8 @@ func AccessKey(id session.ID) []byte { return taggedKey(tagAccess, id) }
 // given ID.
 func JourneyKey(id [16]byte) []byte { return taggedKey(tagJourney, id) }
 
+// taggedKey returns the database key that consists of tag, which identifies the type of record,
+// followed by id.
 func taggedKey(tag byte, id [16]byte) []byte {
 	b := make([]byte, 17)
 	b[0] = tag

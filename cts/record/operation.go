@@ -144,11 +144,14 @@ type Create struct {
 	Session  session.Session
 	Replaces *session.ID
 	Quota    realm.Quota
-	// Release, if set, holds an identity.SettlePermit that releases the login's reserved password
-	// attempt in the same raft log entry. It cannot be combined with a quota.
+	// Release, if set, is a user update (an identity.SettlePermit) that records, for account
+	// lockout, that the login's pending password attempt succeeded. It is written in the same raft
+	// log entry as the session, and cannot be combined with a quota.
 	Release *UpdateIdentity
 }
 
+// operationCode returns the code that identifies this session creation on the wire. The code
+// differs if the operation has a session quota, or also updates the user's lockout state.
 func (o Create) operationCode() byte {
 	if o.Quota.Limit > 0 {
 		return opCreateWithQuota
@@ -176,8 +179,9 @@ func (o Create) serializeOperation(c *recordCodec) Operation {
 	return o
 }
 
-// serializePermitRelease encodes or decodes the user update that releases a reserved password
-// attempt (a lockout permit) after a correct password. update is nil when decoding.
+// serializePermitRelease encodes or decodes the user update that accompanies a new session. The
+// update records, for account lockout, that the login's pending password attempt succeeded. update
+// is nil when decoding.
 func serializePermitRelease(c *recordCodec, update *UpdateIdentity) *UpdateIdentity {
 	var release UpdateIdentity
 	settle := identity.SettlePermit{Outcome: identity.Correct}

@@ -15,8 +15,8 @@ type OperationResult struct {
 	Session  *session.Session
 	Document *realm.Document
 	Identity *identity.Identity
-	// Index is the raft index at which the session was created or, for a Touch, at which the access
-	// times were written.
+	// Index is the raft index of the log entry that created the session. For an operation that
+	// writes last access times (Touch), it is the index of that write.
 	Index uint64
 	// Existed is true if the login's session, the user or the document already existed before the
 	// operation.
@@ -33,6 +33,8 @@ type OperationResult struct {
 	Swapped bool
 }
 
+// kind returns the message type byte for the wire, which also shows whether the result includes a
+// token or ended sessions.
 func (resp OperationResult) kind() byte {
 	switch {
 	case resp.Token != nil:
@@ -123,6 +125,8 @@ type TermResponse struct {
 	PrevLeader        string
 }
 
+// kind returns the message type byte for the wire, which also shows whether the response names the
+// previous leader.
 func (resp TermResponse) kind() byte {
 	if resp.PrevLeader != "" {
 		return kindTermResponseWithLeader

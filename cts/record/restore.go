@@ -20,6 +20,7 @@ func (cmd SetClusterID) serialize(c *recordCodec) Command {
 	return cmd
 }
 
+// apply stores the cluster ID, unless one is already stored.
 func (cmd SetClusterID) apply(a *applier) Result {
 	if _, ok := a.Get(ClusterKey()); !ok {
 		a.Insert(ClusterKey(), cmd.ID[:])
@@ -39,6 +40,8 @@ func (cmd Wipe) serialize(c *recordCodec) Command {
 	return cmd
 }
 
+// apply begins a restore from backup. It marks the restore as incomplete and deletes all data
+// except the store's metadata.
 func (cmd Wipe) apply(a *applier) Result {
 	if currentID, ok := a.Get(RestoreKey()); ok {
 		a.Replace(RestoreKey(), currentID, cmd.RestoreID[:])
@@ -83,6 +86,8 @@ func (cmd RestoreChunk) serialize(c *recordCodec) Command {
 	return cmd
 }
 
+// apply writes one chunk of a backup's keys and values. It fails with ErrRestoreIncomplete if the
+// chunk does not belong to the restore in progress.
 func (cmd RestoreChunk) apply(a *applier) Result {
 	if !a.isCurrentRestore(cmd.RestoreID) {
 		return Result{Err: ErrRestoreIncomplete}

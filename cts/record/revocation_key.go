@@ -24,7 +24,9 @@ var revocationKinds = [...]struct {
 	session.RevokedOIDCSession: {"session", 16},
 }
 
-// encodeRevocationKey returns the two strings that represent key in a command.
+// encodeRevocationKey returns the two strings that represent key in a raft command. For a user,
+// they are the realm and the username. For a grant, token or session, they are a label for that
+// kind and the ID in hex.
 func encodeRevocationKey(key session.RevocationKey) (scope, name string) {
 	if key.Kind == session.RevokedUser {
 		return string(key.Realm), key.Username
@@ -33,8 +35,9 @@ func encodeRevocationKey(key session.RevocationKey) (scope, name string) {
 	return kind.label, hex.EncodeToString(key.ID[:kind.idSize])
 }
 
-// decodeRevocationKey is the inverse of encodeRevocationKey. It accepts any two strings, so that
-// every release applies the same commands.
+// decodeRevocationKey converts the two strings in a raft command to a revocation key. A known label
+// with a hex ID identifies a grant, token or session. Any other pair is read as a realm and a
+// username, so decoding never fails and every release applies the same commands.
 func decodeRevocationKey(scope, name string) session.RevocationKey {
 	id, _ := hex.DecodeString(name) // an invalid ID fails the comparison below
 	for kind := session.RevokedGrant; int(kind) < len(revocationKinds); kind++ {
@@ -50,8 +53,9 @@ func decodeRevocationKey(scope, name string) session.RevocationKey {
 // CutoffID identifies a revocation cutoff in the database. It is a hash of the cutoff's key.
 type CutoffID [16]byte
 
-// HashRevocationKey returns the ID under which the cutoff of key is stored. A username is
-// normalized with identity.Key.
+// HashRevocationKey returns the fixed-size ID under which the store keeps key's revocation cutoff,
+// the time before which its sessions and tokens are revoked. A username is normalized with
+// identity.Key before hashing.
 func HashRevocationKey(key session.RevocationKey) CutoffID {
 	var buf [128]byte // avoids an allocation for all but very long names
 	b := append(buf[:0], tagUser)

@@ -80,8 +80,8 @@ func encodeRevocation(minute uint64) []byte {
 	return c.Bytes()
 }
 
-// DecodeRevocation decodes the value of a RevocationKey and returns the minute in which the
-// revocation may be deleted.
+// DecodeRevocation decodes the stored record of a revoked client-side session, and returns the Unix
+// minute in which the record may be deleted.
 func DecodeRevocation(value []byte) (minute uint64, err error) {
 	c, err := newRecordDecoder("a denylist entry", revocationVersion, value)
 	if err != nil {
@@ -174,8 +174,8 @@ func (cmd RevokeSessions) apply(a *applier) Result {
 	return Result{}
 }
 
-// apply stores the revocation cutoff. If the key already has a cutoff, it keeps
-// the later cutoff time and the longer retention.
+// apply stores the cutoff time before which the key's sessions and tokens are revoked. If the key
+// already has a cutoff, it keeps the later cutoff time and the longer retention.
 func (cmd RevokeBefore) apply(a *applier) Result {
 	id := HashRevocationKey(cmd.Key)
 	next := storedCutoff{minute: revocationExpiryMinute(cmd.Until), before: cmd.Before}
@@ -221,8 +221,9 @@ func (a *applier) expireRevocation(entry ExpiryEntry) {
 	a.report(RevocationExpired{ID: entry.ID})
 }
 
-// expireCutoff deletes a revocation cutoff and its expiry index entry, unless the
-// revocation has been extended since the entry was read.
+// expireCutoff deletes an expired revocation cutoff (a record that revokes everything issued before
+// a given time) and its expiry index entry. It keeps a cutoff that has been extended since the
+// entry was read.
 func (a *applier) expireCutoff(entry ExpiryEntry) {
 	key := CutoffKey(entry.ID)
 	value, ok := a.Get(key)

@@ -51,6 +51,7 @@ func malformedf(format string, args ...any) error {
 // zeroTimeNanos encodes the zero time.Time, which cannot be represented in Unix nanoseconds.
 const zeroTimeNanos = math.MinInt64
 
+// timeToNanos returns t in Unix nanoseconds, or the sentinel zeroTimeNanos for the zero time.
 func timeToNanos(t time.Time) int64 {
 	if t.IsZero() {
 		return zeroTimeNanos
@@ -58,6 +59,8 @@ func timeToNanos(t time.Time) int64 {
 	return t.UnixNano()
 }
 
+// nanosToTime converts Unix nanoseconds to a UTC time, and the sentinel zeroTimeNanos to the zero
+// time.
 func nanosToTime(n int64) time.Time {
 	if n == zeroTimeNanos {
 		return time.Time{}

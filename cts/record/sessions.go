@@ -96,6 +96,8 @@ func (cmd CreateSession) serialize(c *recordCodec) Command {
 	return cmd
 }
 
+// apply stores the new session and deletes the sessions that the user's quota evicts. If the login
+// has already created a session, it changes nothing.
 func (cmd CreateSession) apply(a *applier) Result {
 	result := cmd.Put.apply(a)
 	if result.Existed {
@@ -142,6 +144,8 @@ func (cmd DeleteSessions) serialize(c *recordCodec) Command {
 	return cmd
 }
 
+// apply deletes the sessions. The result reports which of them existed, and lists those that had
+// OAuth grants.
 func (cmd DeleteSessions) apply(a *applier) Result {
 	result := Result{Found: make([]bool, len(cmd.IDs))}
 	for i, id := range cmd.IDs {
@@ -174,6 +178,8 @@ func (cmd Touch) serialize(c *recordCodec) Command {
 	return cmd
 }
 
+// apply advances the stored last access times of the sessions. It skips missing sessions and times
+// that are not newer.
 func (cmd Touch) apply(a *applier) Result {
 	for _, access := range cmd.Accesses {
 		stored, ok := a.loadSession(access.ID)
@@ -201,11 +207,12 @@ type ExpiryKind byte
 const (
 	ExpirySession ExpiryKind = 1
 	ExpiryJourney ExpiryKind = 2
-	// ExpiryChange entries are the idempotency keys of changes to users. They refer to no other
-	// record, and are deleted when their minute begins.
+	// ExpiryChange marks an expiry index entry that is itself the record to expire: the idempotency
+	// key of a change to a user. It is deleted when the minute in its key begins.
 	ExpiryChange ExpiryKind = 3
-	// ExpiryRevocation entries refer to the revocation of one client-side session, and
-	// ExpiryCutoff entries to a revocation cutoff.
+	// ExpiryRevocation marks an expiry index entry for one revoked client-side session.
+	// ExpiryCutoff marks an entry for a cutoff, which revokes all sessions and tokens of a user or
+	// grant that were issued before a given time.
 	ExpiryRevocation ExpiryKind = 4
 	ExpiryCutoff     ExpiryKind = 5
 )
@@ -229,6 +236,8 @@ func (cmd Expire) serialize(c *recordCodec) Command {
 	return cmd
 }
 
+// apply processes the given entries of the expiry index, and deletes each session, token,
+// revocation or other record that has really expired.
 func (cmd Expire) apply(a *applier) Result {
 	for _, entry := range cmd.Entries {
 		switch entry.Kind {
@@ -269,6 +278,8 @@ func (cmd SetProperties) serialize(c *recordCodec) Command {
 	return cmd
 }
 
+// apply replaces all properties of the session. It fails with ErrNoSession if the session does not
+// exist.
 func (cmd SetProperties) apply(a *applier) Result {
 	stored, ok := a.loadSession(cmd.ID)
 	if !ok {
@@ -354,6 +365,8 @@ func (a *applier) loadSession(id session.ID) (storedSession, bool) {
 	return stored, true
 }
 
+// putLastAccess creates or replaces the record that holds a session's last access time, which is
+// stored separately from the session.
 func (a *applier) putLastAccess(stored storedSession, access accessRecord) {
 	if stored.encodedAccess == nil {
 		a.Insert(AccessKey(stored.session.ID), access.encode())
@@ -384,8 +397,8 @@ func (a *applier) deleteSession(id session.ID, reason session.EndReason, now tim
 	return s, true
 }
 
-// scheduleJourneyExpiry schedules the deletion of the link from a login to its ended session, by
-// adding the link to the expiry index.
+// scheduleJourneyExpiry schedules the deletion of the record that maps a login to the session s,
+// which has ended. Until then, the record keeps a retry of that login from recreating the session.
 func (a *applier) scheduleJourneyExpiry(s session.Session, now time.Time) {
 	value, ok := a.Get(JourneyKey(s.Journey))
 	if !ok {
@@ -430,8 +443,8 @@ func (a *applier) expireSession(entry ExpiryEntry, now time.Time) {
 	a.putLastAccess(stored, accessRecord{at: stored.session.LastAccess, minute: nextMinute})
 }
 
-// expireJourney deletes the link from a login to its ended session, together with the link's expiry
-// index entry.
+// expireJourney deletes the record that maps a login to its ended session, together with that
+// record's expiry index entry. The record kept retries of the login from recreating the session.
 func (a *applier) expireJourney(entry ExpiryEntry) {
 	value, ok := a.Get(JourneyKey(entry.ID))
 	if !ok {

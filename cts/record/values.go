@@ -125,6 +125,7 @@ func (a accessRecord) encode() []byte {
 	return c.Bytes()
 }
 
+// decodeAccess decodes the stored record of a session's last access time.
 func decodeAccess(value []byte) (a accessRecord, err error) {
 	c, err := newRecordDecoder("a last access time", accessVersion, value)
 	if err != nil {
@@ -163,6 +164,7 @@ func (link journeyLink) encode() []byte {
 	return c.Bytes()
 }
 
+// decodeJourneyLink decodes the stored record that maps a login to the session that it created.
 func decodeJourneyLink(value []byte) (link journeyLink, err error) {
 	c, err := newRecordDecoder("a journey's session", journeyLinkVersion, value)
 	if err != nil {

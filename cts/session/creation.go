@@ -19,8 +19,8 @@ type CreateRequest struct {
 	// replicated store.
 	ClientSide bool
 	Quota      realm.Quota
-	// Release, if set, releases the login's reserved password attempt (its lockout permit). The
-	// store may write the release in the same raft log entry as the session, and
+	// Release, if set, records, for account lockout, that the login's pending password attempt
+	// succeeded. The store may write this in the same raft log entry as the session, and
 	// CreateResult.Released reports whether it did. The caller must still call the release's Done
 	// function.
 	Release *identity.Release
@@ -36,8 +36,8 @@ type StoreResult struct {
 	// Evicted lists the sessions that were ended, atomically with the creation, to enforce the
 	// user's session quota.
 	Evicted []Session
-	// Released is true if the store also wrote CreateRequest.Release, which releases the login's
-	// reserved password attempt.
+	// Released is true if the store also recorded, for account lockout, that the login's password
+	// attempt succeeded (see CreateRequest.Release).
 	Released bool
 }
 
@@ -47,8 +47,8 @@ type CreateResult struct {
 	Token   TokenID
 	// Existed is true if an earlier request for the same login already created the session.
 	Existed bool
-	// Released is true if the store also wrote CreateRequest.Release, which releases the login's
-	// reserved password attempt.
+	// Released is true if the store also recorded, for account lockout, that the login's password
+	// attempt succeeded (see CreateRequest.Release).
 	Released bool
 }
 

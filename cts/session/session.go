@@ -154,11 +154,11 @@ func (s Session) WithProperties(changes map[string]string) Session {
 	return s
 }
 
-// UpgradedFrom returns a copy of s that inherits from old, following PingAM's rules for a session
-// upgrade (step-up authentication). The copy has the logout webhooks and journeys of both sessions,
-// old's first, and the higher authentication level. It inherits old's OAuth grants, and each
-// property of old that s does not set, such as PropertyReference. PropertyAuthTime is not
-// inherited.
+// UpgradedFrom returns a copy of the new session s that inherits from the session old, following
+// PingAM's rules for a session upgrade (step-up authentication). The copy has the higher
+// authentication level, and the logout webhooks and completed journeys of both sessions, with those
+// of the old session first. It inherits the old session's OAuth grants and each property that s
+// does not set, except the authentication time.
 func (s Session) UpgradedFrom(old Session) Session {
 	properties := maps.Clone(old.Properties)
 	if properties == nil {

@@ -27,8 +27,9 @@ type TokenKeys struct {
 	acceptedMACKeys []hmacpool.Key
 }
 
-// NewTokenKeys returns keys that derive tokens from secret and authenticate them with macKey. They
-// also accept tokens that were authenticated with one of acceptedMACKeys.
+// NewTokenKeys returns the keys for server-side session tokens. secret derives each token's
+// unguessable part, and macKey authenticates the token. Tokens that were authenticated with one of
+// acceptedMACKeys are also valid, which allows key rotation.
 func NewTokenKeys(secret, macKey []byte, acceptedMACKeys ...[]byte) TokenKeys {
 	k := TokenKeys{secret: hmacpool.NewKey(secret), macKey: hmacpool.NewKey(macKey)}
 	for _, key := range acceptedMACKeys {
@@ -160,8 +161,9 @@ func idFromSecret(secret []byte) ID {
 	return ID(sum[:16])
 }
 
-// decodeStorageKey finds the SK (storage key) entry in a token's encoded extensions and decodes it
-// into dst. It returns the decoded length, or -1 if the entry is missing or malformed.
+// decodeStorageKey extracts a session token's raft index and MAC into dst. They are in the SK
+// (storage key) entry of ext, the encoded key-value section of PingAM's token format. It returns
+// the decoded length, or -1 if the entry is missing or malformed.
 func decodeStorageKey(dst []byte, ext string) int {
 	var raw [maxExtensionsBytes]byte
 	n := decodeC66(raw[:], ext)

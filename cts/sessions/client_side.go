@@ -77,9 +77,10 @@ func (s *Service) createClientSide(ctx context.Context, sess session.Session) (s
 	return session.CreateResult{Session: sess, Token: token}, nil
 }
 
-// adjustCreationTime returns the creation time to put into a new client-side token. After all of a
-// user's sessions are revoked, the cutoff time lies up to maxClockSkew in the future. A token that
-// is created in that window is dated at the cutoff, so that it is not revoked immediately.
+// adjustCreationTime returns the creation time to put into a new client-side token. Revoking all of
+// a user's sessions rejects tokens created before a cutoff time, which is set up to maxClockSkew in
+// the future. A session that is created within maxClockSkew before the cutoff is therefore dated at
+// the cutoff, so that it is not revoked immediately.
 func (s *Service) adjustCreationTime(ctx context.Context, sess session.Session) (time.Time, error) {
 	cutoff, err := s.config.Store.RevokedBefore(ctx, session.UserKey(sess.Principal.Realm, sess.Principal.Username))
 	if err == nil && sess.Created.Before(cutoff) && !sess.Created.Before(cutoff.Add(-maxClockSkew)) {

@@ -140,8 +140,8 @@ func earlier(a, b time.Time) time.Time {
 }
 
 // EndAllForUser revokes all of a user's server-side sessions, client-side sessions and persistent
-// cookies, apart from the server-side session except. Later logins are not affected. The username
-// is normalized with identity.Key.
+// cookies. The parameter except is the ID of a server-side session to keep, or zero. Later logins
+// are not affected. The username is normalized with identity.Key.
 func (s *Service) EndAllForUser(ctx context.Context, cause session.Cause, r realm.Name, username string, except session.ID) error {
 	if err := s.deleteAllForUsers(ctx, cause, r, except, username); err != nil {
 		return err
@@ -173,8 +173,8 @@ func (s *Service) ReissueToken(ctx context.Context, sess session.Session) (sessi
 }
 
 // EndForDisabledAccount revokes all sessions and persistent cookies of a user whose account has
-// been disabled. It sets the revocation cutoff further in the future than EndAllForUser does, so
-// that a login in progress cannot get a valid session through adjustCreationTime.
+// been disabled. The revocation covers tokens dated up to twice maxClockSkew in the future, so that
+// a login that is still in progress cannot get a valid client-side session.
 func (s *Service) EndForDisabledAccount(ctx context.Context, cause session.Cause, r realm.Name, username string) error {
 	if err := s.deleteAllForUsers(ctx, cause, r, session.ID{}, username); err != nil {
 		return err
@@ -207,8 +207,8 @@ func (s *Service) EndForDeletedAccounts(ctx context.Context, cause session.Cause
 const maxClockSkew = 2 * time.Second
 
 // revokeAllForUsers revokes the users' client-side sessions, persistent cookies and OAuth grants
-// that were created before now plus cutoffOffset. The store keeps each revocation for the duration
-// retention.
+// that were created before a cutoff, which is the current time plus cutoffOffset. retention is how
+// long after the cutoff the store keeps each revocation.
 func (s *Service) revokeAllForUsers(ctx context.Context, cause session.Cause, r realm.Name, cutoffOffset, retention time.Duration, usernames ...string) error {
 	for _, username := range usernames {
 		cutoff := s.config.Now().Add(cutoffOffset)
@@ -220,9 +220,10 @@ func (s *Service) revokeAllForUsers(ctx context.Context, cause session.Cause, r 
 	return nil
 }
 
-// EndByToken ends the server-side session of a token for which Session returned
-// session.ErrNotFound. The session may look idle on this member while another member knows of a
-// later access. When EndByToken returns, no member accepts the session.
+// EndByToken ends the server-side session of a token even if the session looks expired on this
+// member. Use it at logout when the lookup returned session.ErrNotFound, because another member may
+// know of a later access and still accept the session. When EndByToken returns, no member accepts
+// the session.
 func (s *Service) EndByToken(ctx context.Context, cause session.Cause, token session.TokenID) error {
 	if _, ok := token.ClientSideJWT(); ok {
 		return nil
@@ -235,9 +236,9 @@ func (s *Service) EndByToken(ctx context.Context, cause session.Cause, token ses
 	return err
 }
 
-// deleteAllForUsers ends the users' server-side sessions, apart from the session except. It first
-// catches up with the leader, so that it also finds sessions that were just created on other
-// members.
+// deleteAllForUsers ends the users' server-side sessions. The parameter except is the ID of a
+// session to keep, or zero. It first catches up with the leader, so that it also finds sessions
+// that were just created on other members.
 func (s *Service) deleteAllForUsers(ctx context.Context, cause session.Cause, r realm.Name, except session.ID, usernames ...string) error {
 	if err := s.config.Store.CatchUp(ctx); err != nil {
 		return err
@@ -250,8 +251,8 @@ func (s *Service) deleteAllForUsers(ctx context.Context, cause session.Cause, r 
 	return nil
 }
 
-// deleteUserSessions ends one user's server-side sessions in batches, apart from the session
-// except.
+// deleteUserSessions ends one user's server-side sessions in batches. The parameter except is the
+// ID of a session to keep, or zero.
 func (s *Service) deleteUserSessions(ctx context.Context, cause session.Cause, r realm.Name, except session.ID, username string) error {
 	for after := (session.ID{}); ; {
 		found, err := s.config.Store.ListAllUserSessions(ctx, r, username, after, MaxEndBatch)

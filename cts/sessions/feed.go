@@ -25,8 +25,8 @@ func (p Position) before(other Position) bool {
 // String formats the position as "index.seq", such as "1042.0". ParsePosition reverses it.
 func (p Position) String() string { return fmt.Sprintf("%d.%d", p.Index, p.Seq) }
 
-// ParsePosition parses a feed position in the form "index.seq". ok is false if s is not exactly in
-// the form that Position.String returns.
+// ParsePosition parses a position in the feed of session events. The form is "index.seq": a raft
+// index and the event's number within that log entry. ok is false unless s is exactly in that form.
 func ParsePosition(s string) (p Position, ok bool) {
 	index, seq, found := strings.Cut(s, ".")
 	a, err := strconv.ParseUint(index, 10, 64)
@@ -133,8 +133,8 @@ func (f *Feed) Close() {
 type Listener struct {
 	feed *Feed
 	next uint64 // number of the next event to read
-	// resumed is true if Feed.Resume created the listener. The listener then skips all events up to
-	// and including the position after.
+	// resumed is true if Feed.Resume created the listener. The listener then skips the events that
+	// the caller already has, up to and including the position in the field named after.
 	resumed bool
 	after   Position
 }
@@ -146,10 +146,10 @@ func (f *Feed) Listen() *Listener {
 	return &Listener{feed: f, next: f.count}
 }
 
-// Resume returns a listener that starts at the first event following the position after. If events
-// may have been lost since that position, it returns ErrMissed and a listener that starts at the
-// next new event. This includes a position that is ahead of this member's events, because it could
-// come from a raft log that a restore has replaced.
+// Resume returns a listener that continues the feed of session events from the position of the last
+// event that the caller received. If events may have been lost since then, it returns ErrMissed and
+// a listener that starts at the next new event. A position that is ahead of this member's events
+// also gives ErrMissed, because it could come from a raft log that a restore has replaced.
 func (f *Feed) Resume(after Position) (*Listener, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

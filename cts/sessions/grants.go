@@ -32,9 +32,10 @@ func (s *Service) revokeGrants(ctx context.Context, cause session.Cause, list ..
 	return group.Wait()
 }
 
-// withNewGrants returns the sessions in deleted whose OAuth grants still need to be revoked: those
-// that got their first grant, or a different OIDC session ID, after the copies in before were read.
-// It filters deleted in place.
+// withNewGrants finds the sessions that authorized an OAuth grant while they were being ended, so
+// that those grants can be revoked too. It compares each session's final state (deleted) with the
+// copy that was read earlier (before). It returns those that have gained their first grant or a
+// different OIDC session ID, filtering the slice deleted in place.
 func withNewGrants(before, deleted []session.Session) []session.Session {
 	return slices.DeleteFunc(deleted, func(sess session.Session) bool {
 		sid, _ := sess.OIDCSessionID()

@@ -36,6 +36,8 @@ type lifecycleCounters struct {
 	lifetimeSum            atomic.Int64
 }
 
+// countersFor returns the metrics counters for client-side or for server-side sessions, depending
+// on the kind of sess.
 func (s *Service) countersFor(sess session.Session) *lifecycleCounters {
 	if sess.ClientSide {
 		return &s.clientSideCounts
@@ -44,8 +46,8 @@ func (s *Service) countersFor(sess session.Session) *lifecycleCounters {
 }
 
 // recordEnd counts an ended session, and adds its lifetime to the total if its creation time is
-// known. That time may be unknown for a session that was ended by its handle, or by a token that
-// looked idle.
+// known. That time may be unknown if the session was ended by its handle or token without being
+// loaded.
 func (c *lifecycleCounters) recordEnd(sess session.Session, reason session.EndReason, now time.Time) {
 	c.ended[min(reason, session.MaxTimeout)].Add(1)
 	if age := now.Sub(sess.Created); !sess.Created.IsZero() && age >= 0 {

@@ -22,9 +22,10 @@ func cookieAsSession(content clientside.Content) session.Session {
 	return sess
 }
 
-// PersistentCookieIssueTime returns the issue time to put into a new persistent cookie. This is
-// content.Issued, unless the user's sessions were just revoked. In that case it is the revocation
-// cutoff, rounded up to a second, so that the new cookie is valid.
+// PersistentCookieIssueTime returns the issue time to put into a new persistent (remember-me)
+// cookie, which is normally content.Issued. If the user's sessions were just revoked, cookies
+// issued before a cutoff time slightly in the future are rejected. It then returns that cutoff,
+// rounded up to a second, so that the new cookie is valid.
 func (s *Service) PersistentCookieIssueTime(ctx context.Context, content clientside.Content) (time.Time, error) {
 	issued, err := s.adjustCreationTime(ctx, cookieAsSession(content))
 	if err == nil && issued.Equal(content.Issued) { // the cookie stores whole seconds, which could fall before the revocation cutoff

@@ -25,8 +25,8 @@ import (
 // before it creates the first session, and refreshes it twice a day.
 type markerCache struct {
 	mu sync.Mutex
-	// recheckAt holds, for each realm, the time at which its marker token must be checked in the
-	// store again.
+	// recheckAt holds, for each realm, when to check again that the store still has the marker that
+	// shows that the realm has client-side sessions.
 	recheckAt cache.Map[realm.Name, time.Time]
 	// restores counts how often the store's data has been replaced, so that a check that overlaps a
 	// restore is not cached.
@@ -36,11 +36,11 @@ type markerCache struct {
 const (
 	markerRefreshInterval = 12 * time.Hour
 	markerLifetime        = session.MaxClientSideLifetime + 3*markerRefreshInterval
-	// maxCachedMarkers limits the number of realms in markerCache. An evicted realm's marker is
-	// read from the store again.
+	// maxCachedMarkers limits the cache of realms that the store is known to have marked as having
+	// client-side sessions. An evicted realm's marker is read from the store again.
 	maxCachedMarkers = 10_000
-	// maxMarkerAttempts limits the compare-and-set attempts to write a realm's marker token while
-	// other members are writing it too.
+	// maxMarkerAttempts limits the compare-and-set attempts to record that a realm has client-side
+	// sessions, while other members are writing the same record.
 	maxMarkerAttempts = 3
 )
 
@@ -51,8 +51,8 @@ func markerTokenID(r realm.Name) token.ID {
 	return token.ID(sum[:16])
 }
 
-// ensureRealmMarker records in the store that the realm has client-side sessions. It writes the
-// marker token only if the token is missing or due for a refresh.
+// ensureRealmMarker stores an expiring record, the marker, which shows that the realm has issued
+// client-side sessions. It writes the marker only if it is missing or due to be extended.
 func (s *Service) ensureRealmMarker(ctx context.Context, r realm.Name) error {
 	now := s.config.Now()
 	s.markers.mu.Lock()
@@ -69,8 +69,9 @@ func (s *Service) ensureRealmMarker(ctx context.Context, r realm.Name) error {
 		if attempts == maxMarkerAttempts {
 			return &unavailable.Error{Reason: "several members are updating the realm's session lifetime record", RetryAfter: time.Second}
 		}
-		// If another member wins this compare-and-set, its marker token serves as well, unless that
-		// member's clock is far behind. The loop condition checks for that case.
+		// Store the marker that shows that the realm has client-side sessions. If another member
+		// wins the compare-and-set, its marker is just as good, unless that member's clock is far
+		// behind and the marker expires too soon. The loop then tries again.
 		marker, _, err = s.config.Store.PutToken(ctx, token.Put{
 			Kind: token.ClientSideRealm, ID: markerTokenID(r), Seq: marker.Seq, Expires: now.Add(markerLifetime), Body: []byte(r),
 		})
@@ -87,8 +88,8 @@ func (s *Service) ensureRealmMarker(ctx context.Context, r realm.Name) error {
 	return nil
 }
 
-// HandleRestore clears the service's cache of realm marker tokens. Call it after the store's data
-// has been replaced. It does not block.
+// HandleRestore clears the cache of which realms are recorded in the store as having client-side
+// sessions. Call it after the store's data has been replaced. It does not block.
 func (s *Service) HandleRestore() {
 	s.markers.mu.Lock()
 	defer s.markers.mu.Unlock()
@@ -96,9 +97,9 @@ func (s *Service) HandleRestore() {
 	clear(s.markers.recheckAt)
 }
 
-// mayHaveClientSideSessions reports whether the realm may have unexpired client-side sessions. It
-// is always true if tokens from another system are accepted, because their sessions leave no marker
-// in the store.
+// mayHaveClientSideSessions reports whether the realm may have unexpired client-side sessions,
+// based on a marker that is stored when it issues them. It is always true if tokens from another
+// system, such as PingAM, are accepted, because that system stores no marker.
 func (s *Service) mayHaveClientSideSessions(ctx context.Context, r realm.Name) (bool, error) {
 	if s.config.Foreign != nil {
 		return true, nil

@@ -40,28 +40,28 @@ type Store interface {
 	// CatchUp waits until this member has applied every write that any member acknowledged before
 	// the call.
 	CatchUp(ctx context.Context) error
-	// ListUserSessions returns up to limit server-side sessions of a user in ID order, starting
-	// after the ID after.
+	// ListUserSessions returns one page of up to limit server-side sessions of a user, in ID order.
+	// The parameter after is the last session ID of the previous page, or zero.
 	ListUserSessions(ctx context.Context, r realm.Name, username string, after session.ID, limit int) ([]session.Session, error)
-	// ListRealmSessions returns up to limit server-side sessions of a realm in ID order, starting
-	// after the ID after.
+	// ListRealmSessions returns one page of up to limit server-side sessions of a realm, in ID
+	// order. The parameter after is the last session ID of the previous page, or zero.
 	ListRealmSessions(ctx context.Context, r realm.Name, after session.ID, limit int) ([]session.Session, error)
 	// ListAllUserSessions returns up to limit server-side sessions of a user in ID order. It
 	// includes sessions that look expired on this member, because another member may know of a
 	// later access.
 	ListAllUserSessions(ctx context.Context, r realm.Name, username string, after session.ID, limit int) ([]session.Session, error)
 
-	// Token reads a generic token. The Service uses such tokens to mark the realms that have
-	// client-side sessions.
+	// Token reads a stored record with an expiry time (a token.Token). The Service uses such
+	// records to mark the realms that have client-side sessions.
 	Token(ctx context.Context, kind token.Kind, id token.ID, index uint64) (token.Token, error)
-	// PutToken creates or replaces a generic token by compare-and-set, and returns the stored
-	// token.
+	// PutToken creates or replaces a stored record with an expiry time (a token.Token) by
+	// compare-and-set, and returns the record as now stored.
 	PutToken(ctx context.Context, put token.Put) (current token.Token, swapped bool, err error)
 	// Revoke revokes client-side sessions. When it returns, no member accepts the sessions.
 	Revoke(ctx context.Context, reason session.EndReason, revocations ...session.Revocation) error
-	// RevokeBefore revokes all of a user's client-side sessions that were created before the given
-	// time. The revocation may be deleted after until. When it returns, no member accepts the
-	// sessions.
+	// RevokeBefore revokes a user's client-side sessions that were created earlier than the cutoff
+	// time in the parameter before. The parameter until is when the revocation may be discarded.
+	// When it returns, no member accepts the sessions.
 	RevokeBefore(ctx context.Context, key session.RevocationKey, before, until time.Time) error
 	// IsRevoked reports whether a client-side session has been revoked. It reads local data and
 	// does not contact other members.

@@ -116,8 +116,8 @@ func (g *Gate) Err() error {
 	return nil
 }
 
-// ErrExcept returns a *unavailable.Error if the store is unavailable for any reason other than
-// ignore, and nil otherwise.
+// ErrExcept returns a *unavailable.Error if the store is unavailable, and nil otherwise. The reason
+// passed as ignore does not count.
 func (g *Gate) ErrExcept(ignore Reason) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()

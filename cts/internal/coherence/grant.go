@@ -50,8 +50,9 @@ func (l *Leases) confirmLoop() {
 	}
 }
 
-// OnHeartbeat schedules a term query to a voter that is about to get a raft heartbeat, unless the
-// voter was queried recently. It does not block.
+// OnHeartbeat is called before the leader sends a raft heartbeat to voter. Unless that voter was
+// asked recently, it schedules a request for the voter's raft term, to confirm that this member is
+// still the leader. It does not block.
 func (l *Leases) OnHeartbeat(voter string) {
 	l.mu.Lock()
 	last, queried := l.queriedAt[voter]
@@ -126,8 +127,8 @@ func (l *Leases) finishTermQuery(voter string, sentAt time.Duration, query lease
 	}
 }
 
-// renewLeaderLease grants the leader its own read lease, based on the latest confirmation of its
-// term. The caller must hold l.mu.
+// renewLeaderLease grants the leader its own read lease, counted from the last time a quorum of
+// voters confirmed that it still leads. The caller must hold l.mu.
 func (l *Leases) renewLeaderLease() {
 	applied := l.o.State.Applied()
 	since, grant, err := l.granter.GrantSelf(applied)
@@ -143,8 +144,9 @@ func (l *Leases) renewLeaderLease() {
 	l.publishExpiry()
 }
 
-// HandleRequest handles the read lease messages from other members: term queries, lease renewals,
-// invalidations and lease releases. from is the member ID of the calling process.
+// HandleRequest handles the messages of the read lease protocol. A leader asks for this member's
+// raft term, or asks it to stop serving data that a write has changed. A follower requests or gives
+// up a read lease. The parameter from is the member ID of the calling process.
 func (l *Leases) HandleRequest(ctx context.Context, from string, request record.Message) (record.Message, error) {
 	switch r := request.(type) {
 	case record.TermRequest:
@@ -160,8 +162,8 @@ func (l *Leases) HandleRequest(ctx context.Context, from string, request record.
 	}
 }
 
-// handleTermQuery responds to a leader's term query. It fails if the two members use different
-// lease durations.
+// handleTermQuery reports this member's raft term to a leader that is checking whether it still
+// leads. It fails if the two members use different lease durations.
 func (l *Leases) handleTermQuery(query record.TermRequest) (record.Message, error) {
 	if query.LeaseDuration != l.timing.Lease {
 		return nil, timingMismatchError(l.timing.Lease, query.LeaseDuration)
@@ -182,8 +184,9 @@ func timingMismatchError(ours, theirs time.Duration) error {
 	return record.Unavailable("members use different lease durations (%v and %v): set cluster.slow to the same value on all members", ours, theirs)
 }
 
-// respondAsVoter returns this member's response to a term query. It returns false if the member has
-// already responded in a higher term.
+// respondAsVoter builds the response that reports this member's raft term to a leader that is
+// checking whether it still leads. It returns false if this member has already reported a term
+// higher than its current one.
 func (l *Leases) respondAsVoter(query record.TermRequest) (lease.TermResponse, bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -223,8 +226,10 @@ func (l *Leases) handleRenew(req record.LeaseRequest, incarnation string) (recor
 	return record.LeaseResponse{Term: g.Term, RequiredIndex: g.MinIndex, ReadIndexOnly: indexOnly}, nil
 }
 
-// handleRelease records that a member's process has given up its read lease. The release is valid
-// only in the term that it names, because the member accepts no leases from earlier terms.
+// handleRelease records on the leader that a member has given up its read lease, so that writes
+// need not wait for that member. incarnation is the member ID of the calling process. The release
+// is valid only in the raft term that it names, so it fails unless this member leads in req.Term.
+// The caller no longer accepts leases from earlier terms.
 func (l *Leases) handleRelease(req record.LeaseReleaseRequest, incarnation string) (record.Message, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -11,9 +11,9 @@ import (
 	"sojourn/cts/session"
 )
 
-// AwaitSessionsInvalidated waits until no other member can accept the sessions that the log entry
-// at pos ended. Each member must acknowledge the tombstones, or its read lease must expire. This
-// member must already have applied the entry.
+// AwaitSessionsInvalidated waits until no other member can accept the sessions ids, which the log
+// entry at pos ended. It notifies each member that may hold a read lease, and waits until the
+// member acknowledges or its lease expires. This member must already have applied the entry.
 func (l *Leases) AwaitSessionsInvalidated(ctx context.Context, pos record.LogPosition, ids ...session.ID) error {
 	stones := make([]record.Tombstone, len(ids))
 	for i, id := range ids {
@@ -32,9 +32,10 @@ func (l *Leases) AwaitAppliedEverywhere(ctx context.Context, pos record.LogPosit
 // this member may not have applied yet.
 func (l *Leases) HasTombstone(id session.ID) bool { return l.tombstones.has(id) }
 
-// invalidateEverywhere sends barrier to every member that may hold a read lease, and waits until
-// each has acknowledged it or its lease has expired. pos is the position of the committed write. An
-// error means that the write may not be visible everywhere yet.
+// invalidateEverywhere waits until no member can serve data from before the committed write at pos.
+// barrier lists the sessions that members must reject, or the log index that they must apply. The
+// queue via sends it to every member that may hold a read lease, and each must acknowledge it or
+// let its lease expire. An error means that the write may not be visible everywhere yet.
 func (l *Leases) invalidateEverywhere(ctx context.Context, pos record.LogPosition, via *invalidator, barrier record.BarrierRequest) error {
 	l.awaitTermConfirmed(ctx)
 	l.mu.Lock()
@@ -66,9 +67,9 @@ func (l *Leases) invalidateEverywhere(ctx context.Context, pos record.LogPositio
 	return nil
 }
 
-// awaitTermConfirmed waits, for at most one leader lease, until a quorum has confirmed this
-// member's term. The confirmations identify the previous leader, which shortens the wait for its
-// read lease.
+// awaitTermConfirmed waits until a quorum of voters has confirmed that this member is the leader,
+// for at most the duration of a leader's read lease. The voters' responses name the previous
+// leader, whose lease is shorter than a follower's, so writes then wait less for that member.
 func (l *Leases) awaitTermConfirmed(ctx context.Context) {
 	var timeout <-chan time.Time
 	for {
@@ -92,8 +93,9 @@ func (l *Leases) awaitTermConfirmed(ctx context.Context) {
 	}
 }
 
-// handleInvalidation stores the barrier's tombstones and waits until its log index is applied. It
-// acknowledges only when no later read on this member can return the old data.
+// handleInvalidation handles the leader's request to stop serving data that a write has changed. It
+// marks the sessions listed in barrier as ended, and waits until the log index in barrier is
+// applied. It acknowledges only when no later read on this member can return the old data.
 func (l *Leases) handleInvalidation(ctx context.Context, barrier record.BarrierRequest) (record.Message, error) {
 	if !l.tombstones.add(barrier.Tombstones, l.o.State.Applied()) {
 		return nil, record.Unavailable("this member is too far behind in applying ended sessions")
@@ -125,8 +127,9 @@ type invalidation struct {
 	done   chan struct{} // closed when the member has acknowledged or its lease has expired
 }
 
-// send queues an invalidation for a lease holder, and starts a delivery goroutine for that member
-// if none is running.
+// send queues barrier, a request to stop serving outdated data, for a member that may hold a read
+// lease. It starts that member's delivery goroutine if none is running. The result's done channel
+// is closed when the member acknowledges or its lease expires.
 func (v *invalidator) send(l *Leases, holder lease.PossibleHolder, barrier record.BarrierRequest) *invalidation {
 	inv := &invalidation{BarrierRequest: barrier, holder: holder, done: make(chan struct{})}
 	v.mu.Lock()
@@ -139,8 +142,8 @@ func (v *invalidator) send(l *Leases, holder lease.PossibleHolder, barrier recor
 	return inv
 }
 
-// deliver sends batches of pending invalidations to member, with retries, until none are left or
-// the store shuts down.
+// deliver sends member its queued invalidations (requests to stop serving outdated data) in
+// batches. It retries until none are left or the store shuts down.
 func (v *invalidator) deliver(l *Leases, member string) {
 	for l.o.RPC.Ctx.Err() == nil {
 		batch, barrier := v.nextBatch(l, member)
@@ -165,8 +168,10 @@ func (v *invalidator) deliver(l *Leases, member string) {
 	}
 }
 
-// nextBatch merges a member's pending invalidations into one message, and completes those whose
-// lease has expired. If none remain, it returns an empty batch and marks the delivery as finished.
+// nextBatch merges a member's queued invalidations (requests to stop serving outdated data) into
+// one message. An invalidation needs no delivery once the member's read lease has expired, so
+// nextBatch completes it instead. If none remain, it returns an empty batch, and the delivery
+// goroutine must exit.
 func (v *invalidator) nextBatch(l *Leases, member string) (batch []*invalidation, barrier record.BarrierRequest) {
 	now := l.o.Clock()
 	v.mu.Lock()
@@ -211,8 +216,10 @@ func (v *invalidator) completeBatch(member string, batch []*invalidation) {
 	v.waiting[member] = remaining
 }
 
-// checkHolderExpired reports whether the read lease that inv waits for has expired. It first
-// updates inv with the best known expiry time, and records an expiry with the granter.
+// checkHolderExpired reports whether the member that must acknowledge inv has let its read lease
+// expire, so that the write can stop waiting for it. It first updates inv with the best known
+// expiry time. An expiry is recorded, so that a non-voter that keeps delaying writes can be denied
+// leases.
 func (l *Leases) checkHolderExpired(inv *invalidation, now time.Duration) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -236,6 +243,8 @@ type tombstones struct {
 	index map[session.ID]uint64 // log index of the entry that deletes each session
 }
 
+// has reports whether the leader has announced the end of this session ahead of the log entry that
+// ends it.
 func (t *tombstones) has(id session.ID) bool {
 	if t.count.Load() == 0 {
 		return false
@@ -246,7 +255,8 @@ func (t *tombstones) has(id session.ID) bool {
 	return ok
 }
 
-// add stores the tombstones whose log index is greater than applied. It returns false, and stores
+// add stores tombstones, which mark sessions as ended until this member applies the log entries
+// that end them. It skips those at or below the log index applied. It returns false, and stores
 // none, if they would exceed maxTombstones.
 func (t *tombstones) add(stones []record.Tombstone, applied uint64) bool {
 	t.mu.Lock()
@@ -267,7 +277,8 @@ func (t *tombstones) add(stones []record.Tombstone, applied uint64) bool {
 	return true
 }
 
-// prune removes the tombstones whose log entries have been applied.
+// prune removes the markers for ended sessions (tombstones) at or below the log index applied,
+// because the database now shows those sessions as ended.
 func (t *tombstones) prune(applied uint64) {
 	if t.count.Load() == 0 {
 		return

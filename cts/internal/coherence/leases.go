@@ -53,8 +53,8 @@ type Writes interface {
 	LeaderTerm() uint64
 	// Write executes a write operation on the leader, forwarding it if necessary.
 	Write(ctx context.Context, o record.Operation) (record.OperationResult, error)
-	// ProposeNoop appends an empty entry to an idle raft log. Followers learn at once that an entry
-	// is committed only when they receive the next entry.
+	// ProposeNoop appends an empty entry to an idle raft log. This makes followers apply the
+	// preceding entries sooner, because each new entry carries the leader's commit index.
 	ProposeNoop()
 }
 
@@ -65,8 +65,8 @@ type Leases struct {
 	timing lease.Timing
 	// until is the Options.Clock reading at which the usable read lease expires.
 	until atomic.Int64
-	// used records that a read has checked the lease since the last round of term queries (leader)
-	// or the last renewal check (follower). Idle members renew their leases less often.
+	// used is true if a read has checked the lease since the last round of lease renewal. Idle
+	// members renew their leases less often.
 	used atomic.Bool
 	// usesReadIndex is true if the leader's last grant was a read index, and renewalFailed is true
 	// if the last request got no grant.
@@ -82,7 +82,8 @@ type Leases struct {
 	heartbeats chan string // voters that should get a term query together with a raft heartbeat
 
 	tombstones tombstones
-	// tombstoneSender sends tombstones to other members, and appliedSender asks them to apply a log
+	// These queues make a write visible on the members that hold read leases. tombstoneSender
+	// notifies them of ended sessions, and appliedSender asks them to apply the raft log up to an
 	// index.
 	tombstoneSender, appliedSender *invalidator
 
@@ -99,7 +100,7 @@ type Leases struct {
 	lastGrantIndex uint64
 	// progress holds the applied log index that each member reported in its last lease request.
 	progress map[string]progressReport
-	// queriedAt holds the time of the last term query to each voter.
+	// queriedAt holds the time at which this leader last asked each voter for its raft term.
 	queriedAt map[string]time.Duration
 }
 
@@ -169,8 +170,8 @@ func (l *Leases) publishExpiry() {
 	l.changed.Notify()
 }
 
-// syncConfiguration passes the applied raft configuration to the granter. The caller must hold
-// l.mu.
+// syncConfiguration updates the lists of voters and non-voters that are used to grant read leases,
+// from the applied raft configuration. The caller must hold l.mu.
 func (l *Leases) syncConfiguration() {
 	applied, index := l.o.Raft.AppliedConfiguration()
 	c := lease.Configuration{Index: index, Committed: l.o.Raft.IsLatestConfiguration(applied, index), Voters: replication.Voters(applied)}
@@ -182,8 +183,8 @@ func (l *Leases) syncConfiguration() {
 	l.granter.SetConfiguration(c)
 }
 
-// BecomeLeader drops the read leases from earlier leaders and resets the granter for leading in
-// term.
+// BecomeLeader is called when this member becomes the leader of term. It drops the read leases that
+// this member got from earlier leaders, and resets its record of granted leases.
 func (l *Leases) BecomeLeader(term uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -259,8 +260,8 @@ func (l *Leases) CancelEviction(store string) {
 // report is ignored.
 const progressMaxAgeRenewals = 5
 
-// Progress returns the applied log index of each member that recently requested a read lease, by
-// store ID.
+// Progress returns the applied log index of each member that recently requested a read lease. The
+// map's keys are store IDs, which identify the members' data directories.
 func (l *Leases) Progress() map[string]uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()

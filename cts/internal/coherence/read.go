@@ -161,9 +161,10 @@ func (l *Leases) conclusiveGrantTime(since time.Duration) time.Duration {
 	return since + l.timing.Wait() - l.timing.LeaseWithDrift()
 }
 
-// AwaitIndexIfWritten waits until the log entry at index is applied and returns true. It returns
-// false once it is certain that no write with that index was acknowledged before since, which is a
-// result of Now.
+// AwaitIndexIfWritten waits until this member has applied the log entry at index, and returns true.
+// The index comes from a client's token and may never have been written. The result is false once
+// it is certain that no write at index had been acknowledged when the read began. The parameter
+// since is that start time, as returned by Leases.Now.
 func (l *Leases) AwaitIndexIfWritten(ctx context.Context, index uint64, since time.Duration) (written bool, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -13,7 +13,8 @@ import (
 )
 
 // renewLoop renews this member's read lease until the store shuts down. It also drops the lease
-// after a clock jump, and discards tombstones that have been applied.
+// after a clock jump, and discards the leader's notices of ended sessions (tombstones) once their
+// log entries are applied.
 func (l *Leases) renewLoop() {
 	var wg sync.WaitGroup
 	defer wg.Wait()
@@ -51,6 +52,8 @@ func (l *Leases) renewLoop() {
 	}
 }
 
+// dropLeases discards this member's read leases, so that it serves no reads until it gets a new
+// one.
 func (l *Leases) dropLeases() {
 	l.mu.Lock()
 	defer l.mu.Unlock()

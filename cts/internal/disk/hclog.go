@@ -20,7 +20,8 @@ func NewHCLogger(log *slog.Logger) hclog.Logger {
 
 type slogSink struct{ log *slog.Logger }
 
-// Accept implements hclog.SinkAdapter.
+// Accept forwards a library's hclog message to slog. Errors are logged as errors, unless they are
+// routine or only report an unreachable member. All other messages are logged at debug level.
 func (s slogSink) Accept(name string, level hclog.Level, msg string, args ...any) {
 	slogLevel := slog.LevelDebug
 	if level == hclog.Error && !isUnreachableMessage(msg) && !hasBenignError(args) {

@@ -100,8 +100,8 @@ func (m *SpaceMonitor) Level() Level { return Level(m.level.Load()) }
 func (m *SpaceMonitor) FreeBytes() uint64 { return m.free.Load() }
 
 // Refresh queries the free disk space and returns the new level. A failed query counts as a full
-// disk. If the disk really is full, Refresh removes the ballast file. A call takes about a
-// microsecond.
+// disk. If the query succeeds and shows a full disk, Refresh deletes the ballast file, which
+// reserves space for that case. A call takes about a microsecond.
 func (m *SpaceMonitor) Refresh() Level {
 	m.mu.Lock()
 	defer m.mu.Unlock()

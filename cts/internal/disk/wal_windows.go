@@ -23,6 +23,8 @@ func openWAL(dir string, log hclog.Logger, segmentSize int) (*wal.WAL, error) {
 
 type noDirSyncFS struct{ *walfs.FS }
 
+// Create creates a raft log segment file whose Sync method does not fsync the directory, because
+// Windows does not support that.
 func (f noDirSyncFS) Create(dir, name string, size uint64) (types.WritableFile, error) {
 	created, err := f.FS.Create(dir, name, size)
 	if err != nil {

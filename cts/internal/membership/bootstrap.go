@@ -45,8 +45,9 @@ type bootstrapVote struct {
 	promise roster.Promise
 }
 
-// LoadBootstrapVote loads the vote that an earlier process saved, if any. It returns a
-// *disk.DamagedError if the file is unreadable or corrupt.
+// LoadBootstrapVote loads this member's saved vote for the member that may bootstrap a new cluster,
+// if it voted before a restart. It returns a *disk.DamagedError if the file is unreadable or
+// corrupt.
 func (c *Cluster) LoadBootstrapVote() error {
 	path := c.vote.path
 	data, err := os.ReadFile(path) //nolint:gosec // the path is inside our own data directory
@@ -67,8 +68,9 @@ func (c *Cluster) LoadBootstrapVote() error {
 	return nil
 }
 
-// cast votes for the requesting candidate if the rules allow it, and saves the vote to disk before
-// it returns. The caller must hold v.mu.
+// cast votes for the candidate in req to bootstrap a new cluster, and saves the vote to disk before
+// it returns. It fails if this member already belongs to a cluster, expects a different cluster
+// size, or is bound by a vote for another candidate. The caller must hold v.mu.
 func (v *bootstrapVote) cast(self roster.BootstrapMember, req roster.VoteRequest) error {
 	next, err := v.promise.Vote(self, req)
 	if err != nil || next == v.promise {
@@ -137,8 +139,10 @@ func (c *Cluster) bootstrapLoop() {
 	}
 }
 
-// tryBootstrap collects bootstrap votes if this member is the candidate, and creates the cluster if
-// it wins. It returns "" on success, and otherwise the reason for the log.
+// tryBootstrap makes one attempt to create a new cluster. If this member is the one that should
+// create it, which is the one with the smallest store ID, it collects the other members' votes and
+// bootstraps raft if it has enough. It returns "" on success, and otherwise a message that explains
+// why it is still waiting.
 func (c *Cluster) tryBootstrap() string {
 	unanswered := c.opts.UnansweredSeeds() // read before the peers, which then include the members of every seed that has responded
 	var alive []roster.BootstrapMember

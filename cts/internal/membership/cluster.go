@@ -34,7 +34,8 @@ type Options struct {
 	Name string
 	// DiskLevel returns how full this member's disk is.
 	DiskLevel func() disk.Level
-	// Join and Expect control how the cluster is bootstrapped, as described in cts.Config.
+	// Join means that this member joins other members instead of starting a cluster alone. Expect
+	// is the number of members that bootstrap a new cluster together. See cts.Config.
 	Join   bool
 	Expect int
 	// UnansweredSeeds returns the seed addresses at which no member has responded.
@@ -78,17 +79,21 @@ type Cluster struct {
 
 	transferMu sync.Mutex // held during a leadership transfer
 	// changeMu is held during a raft configuration change. It also guards evicting, the member
-	// whose read lease must expire before it is removed, and lastSeen, which roster.State describes.
+	// whose read lease must expire before it is removed, and lastSeen, the time at which each
+	// member was last alive.
 	changeMu sync.Mutex
 	evicting string
 	lastSeen map[string]time.Duration
-	// operatorTerm is the raft term in which an operator made the latest vote change, or 0.
+	// operatorTerm is the raft term in which an operator last promoted a member to voter. An
+	// automatic promotion or demotion resets it to 0.
 	operatorTerm atomic.Uint64
-	// departing maps a store ID to the process that has announced its shutdown to this member.
+	// departing holds the members that have notified this one that they are shutting down. It maps
+	// each store ID to the member ID of the exiting process.
 	departing sync.Map
 	// reconcileNow wakes reconcileLoop before its next tick.
 	reconcileNow chan struct{}
-	// ballotSince is when this member became the bootstrap candidate. Only bootstrapLoop uses it.
+	// ballotSince is when this member first qualified to request votes for bootstrapping a new
+	// cluster. Only bootstrapLoop uses it.
 	ballotSince time.Time
 }
 
@@ -117,8 +122,8 @@ func (c *Cluster) Run() {
 // NotifyClusterID signals that the stored cluster ID may have changed. It does not block.
 func (c *Cluster) NotifyClusterID() { replication.Signal(c.idChanged) }
 
-// HandleMembershipRequest handles bootstrap vote requests, status requests and failover surveys
-// from other members.
+// HandleMembershipRequest handles another member's request for a vote to bootstrap a new cluster,
+// for this member's status, or for whether this member has lost contact with the leader.
 func (c *Cluster) HandleMembershipRequest(ctx context.Context, request record.Message) (record.Message, error) {
 	switch r := request.(type) {
 	case record.BootstrapVoteRequest:

@@ -25,9 +25,10 @@ var (
 	errLeaderTooOld    = errors.New("the leader runs a release that does not move votes")
 )
 
-// HandOverVote notifies the leader that this member is shutting down, and waits until the leader
-// has moved this member's vote or has decided that it stays. It gives up when ctx is done or no
-// leader responds. It logs a warning if this member's exit costs the quorum.
+// HandOverVote notifies the leader that this member is shutting down, so that the leader can make
+// another member a raft voter in its place. It waits until the leader has done so or has decided
+// against it. It gives up when ctx is done or no leader responds. It logs a warning if the cluster
+// will have no quorum after this member exits.
 func (c *Cluster) HandOverVote(ctx context.Context) {
 	if len(c.opts.Raft.LatestConfiguration().Servers) < 2 {
 		return
@@ -81,8 +82,9 @@ func (c *Cluster) requestDeparture(ctx context.Context) error {
 }
 
 // HandleDeparture handles a member's request to exit, on the leader. process is the member ID of
-// the sender. The leader treats that process as draining from now on, without waiting for gossip.
-// It returns record.ErrRefused if the member's exit costs the quorum and waiting would not help.
+// the sender. The leader treats that process as shutting down from now on, without waiting for
+// gossip. It returns record.ErrRefused if the cluster would have no quorum after the exit and
+// waiting would not help.
 func (c *Cluster) HandleDeparture(process string, req record.DepartureRequest) (record.Message, error) {
 	c.departing.Store(req.From, placement.MemberID(process))
 	if c.opts.Writes.LeaderTerm() == 0 {
@@ -110,7 +112,8 @@ func (c *Cluster) isDeparting(p placement.Member) bool {
 	return ok && process == p.ID
 }
 
-// forgetDepartures forgets the departures of processes that gossip no longer lists.
+// forgetDepartures discards the shutdown announcements of processes that gossip no longer lists as
+// alive.
 func (c *Cluster) forgetDepartures() {
 	for store, process := range c.departing.Range {
 		if !slices.ContainsFunc(c.opts.RPC.Peers(), func(p placement.Member) bool { return process == p.ID }) {
@@ -129,6 +132,7 @@ func (c *Cluster) quorumStays() bool {
 	return quorum.Tolerance(voters) >= 0
 }
 
+// findPeer returns the live member with the given store ID, or false if there is none.
 func (c *Cluster) findPeer(store string) (placement.Member, bool) {
 	for _, p := range c.opts.RPC.Peers() {
 		if p.Store == store {

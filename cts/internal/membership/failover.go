@@ -15,8 +15,10 @@ import (
 )
 
 const (
-	// SilenceTimeout, turnDuration and candidacyTimeout are the leader failover timeouts, which
-	// roster.Failover describes.
+	// SilenceTimeout is how long a follower goes without a message from the leader before it asks
+	// the other voters whether they have lost the leader too. turnDuration is how long it then
+	// waits for each better candidate to start an election. candidacyTimeout limits the whole
+	// attempt, not counting those waits.
 	SilenceTimeout   = 400 * time.Millisecond
 	turnDuration     = 100 * time.Millisecond
 	candidacyTimeout = replication.ElectionTimeout
@@ -84,8 +86,9 @@ func (c *Cluster) failoverLoop() {
 	}
 }
 
-// tryFailover starts an election if a quorum of voters has lost the leader and no better candidate
-// starts one in time. It returns when the leader changes or recovers, or the attempt times out.
+// tryFailover starts a raft election early if a quorum of voters has lost contact with the leader.
+// It first gives voters with a more up-to-date log time to start the election themselves. It
+// returns when the leader changes or recovers, or the attempt times out.
 func (c *Cluster) tryFailover(leader leaderInfo, timing roster.Failover) {
 	var candidacy *roster.Candidacy
 	for c.isVoter() && c.opts.RPC.Ctx.Err() == nil {
@@ -125,8 +128,9 @@ func (c *Cluster) waitForChange(changed <-chan struct{}, timeout time.Duration) 
 	}
 }
 
-// leaderLooksDown reports whether isDown accepts this member's evidence of a leader failure. It
-// probes the leader only if the time since the last contact is not evidence enough.
+// leaderLooksDown reports whether the leader appears to have failed, according to the predicate
+// isDown. It first passes isDown only the time since the last contact. If that is not enough, it
+// probes the leader and calls isDown again with the result.
 func (c *Cluster) leaderLooksDown(ctx context.Context, leader leaderInfo, isDown func(roster.LeaderHealth) bool) bool {
 	if leader.store == "" { // there is no leader, because the last election had no winner
 		return true
@@ -210,9 +214,9 @@ func (c *Cluster) requestReport(ctx context.Context, voter string, leader leader
 	return report
 }
 
-// handleSurvey responds to a voter that asks whether this member has lost the leader. If this
-// member has just started an election, it reports the next term early, because raft first writes
-// that term to disk.
+// handleSurvey responds to a voter that asks whether this member has lost contact with the leader.
+// If this member has just started an election, the response already has the election's term, which
+// raft itself reports only after writing it to disk.
 func (c *Cluster) handleSurvey(ctx context.Context, req record.LeaderLostRequest) record.LeaderLostResponse {
 	end, current := c.opts.Raft.LastLogPosition(), c.currentLeader()
 	resp := record.LeaderLostResponse{Term: current.term, LastTerm: end.Term, LastIndex: end.Index}

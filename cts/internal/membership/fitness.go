@@ -27,8 +27,8 @@ type handicap struct {
 	acceptsSilent bool
 }
 
-// findHandicap returns the most serious reason why this member should not be the leader, or false
-// if it is fit to lead.
+// findHandicap returns the reason why this member should not be the leader, or false if it is fit
+// to lead. Currently the only reason is low disk space.
 func (c *Cluster) findHandicap() (handicap, bool) {
 	if h, unfit := c.findServingHandicap(); unfit {
 		return h, true
@@ -47,8 +47,8 @@ func (c *Cluster) findHandicap() (handicap, bool) {
 // RecheckFitness makes a leader check at once whether it is still fit to lead. It does not block.
 func (c *Cluster) RecheckFitness() { replication.Signal(c.fitnessChanged) }
 
-// fitnessLoop moves leadership away from this member whenever it leads with a handicap, until the
-// store shuts down.
+// fitnessLoop transfers leadership away from this member whenever it is unfit to lead, such as when
+// it is low on disk space. It runs until the store shuts down.
 func (c *Cluster) fitnessLoop() {
 	for {
 		leaderChanged := c.opts.Raft.LeaderChanged.Next()

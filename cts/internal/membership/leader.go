@@ -112,7 +112,8 @@ func (c *Cluster) readKey(key []byte) (value []byte, ok bool, err error) {
 }
 
 // announceClusterIDLoop reports the cluster ID to the network as soon as it is known, and whenever
-// it changes. It also deletes the bootstrap vote, unless the cluster is still forming.
+// it changes. It also deletes this member's saved vote for bootstrapping the cluster, unless the
+// new cluster is still waiting for its expected voters.
 func (c *Cluster) announceClusterIDLoop() {
 	for {
 		id, err := c.readClusterID()

@@ -39,7 +39,8 @@ func (c *Cluster) reconcileLoop() {
 }
 
 // reconcileOnce makes the next automatic membership change, if this member is the leader and one is
-// due. It cancels a pending eviction that is no longer needed.
+// due. If a member was being denied read leases ahead of a removal that is no longer needed, it
+// lets that member get leases again.
 func (c *Cluster) reconcileOnce() error {
 	if !c.changeMu.TryLock() {
 		return nil // skip this round, because an operator's membership change is in progress
@@ -103,9 +104,9 @@ func (c *Cluster) rosterState() (roster.State, uint64) {
 	return state, index
 }
 
-// applyChange applies one change to the raft configuration at configIndex. If a member that is to
-// be removed may still hold a read lease, it only starts the eviction and returns nil, and a later
-// call completes the removal.
+// applyChange applies one change to the raft configuration at configIndex. A member cannot be
+// removed while it may still hold a read lease. In that case applyChange only stops granting it
+// leases and returns nil, and a later call completes the removal.
 func (c *Cluster) applyChange(change roster.Change, configIndex uint64) error {
 	c.opts.Leases.PrepareConfigurationChange()
 	var future raft.IndexFuture
@@ -158,8 +159,8 @@ func (c *Cluster) evict(id string) time.Duration {
 	return c.opts.Leases.Evict(id)
 }
 
-// cancelEviction lets the member that is being evicted, if any, get read leases again. The caller
-// must hold c.changeMu.
+// cancelEviction resumes granting read leases to the member that was about to be removed, if there
+// is one. The caller must hold c.changeMu.
 func (c *Cluster) cancelEviction() {
 	if c.evicting != "" {
 		c.opts.Leases.CancelEviction(c.evicting)

@@ -40,8 +40,8 @@ func (c *Cluster) TransferLeadership(ctx context.Context) {
 	c.transferTo(ctx, successors)
 }
 
-// transferTo suspends writes and tries the successors in turn, until one takes over leadership or
-// the election timeout passes. The caller must hold c.transferMu.
+// transferTo suspends writes and offers raft leadership to each of the given servers in turn, until
+// one becomes the leader or the election timeout passes. The caller must hold c.transferMu.
 func (c *Cluster) transferTo(ctx context.Context, successors []raft.Server) {
 	start := time.Now()
 	drained := c.opts.Writes.SuspendWrites()

@@ -67,9 +67,9 @@ type entry struct {
 	storedAccess  atomic.Int64 // last access time that was written to the store or queued for writing
 }
 
-// NewSessionCache returns an empty cache for at most limit sessions. onUnwrittenAccess receives
-// each last access time that would be lost because its session leaves the cache before Touch has
-// reported a write as due. The callback must not block or call the cache.
+// NewSessionCache returns an empty cache for at most limit sessions. If a session leaves the cache
+// with a last access time that has not been saved, the cache passes that time to onUnwrittenAccess,
+// so that it is not lost. The callback must not block or call the cache.
 func NewSessionCache(limit int, onUnwrittenAccess func(session.ID, time.Time)) *SessionCache {
 	n := shardCount
 	if limit <= singleShardLimit {
@@ -118,8 +118,9 @@ func (c *SessionCache) Generation(id session.ID) uint64 {
 	return s.generation
 }
 
-// Fill caches a session that was read from the store, unless its shard has changed since Generation
-// returned generation.
+// Fill caches a session that was read from the store. Pass the result of calling Generation before
+// that read. If the session's cache shard has changed since then, Fill does nothing, because the
+// session may be stale.
 func (c *SessionCache) Fill(sess session.Session, generation uint64) {
 	s := c.shard(sess.ID)
 	var buf, encodeBuf [typicalRecordSize]byte

@@ -34,8 +34,9 @@ type Endpoint struct {
 	running sync.WaitGroup
 }
 
-// NewEndpoint returns the endpoint for the store with the ID self. slow multiplies all timeouts,
-// and clock must be the clock that measures read leases.
+// NewEndpoint returns the Endpoint through which a store exchanges RPC requests with other members.
+// self is this member's store ID. slow multiplies all timeouts, and clock must be the clock that
+// measures read leases.
 func NewEndpoint(ctx context.Context, network Network, self string, slow int, clock func() time.Duration) *Endpoint {
 	e := &Endpoint{
 		Network: network, Self: self, Ctx: ctx, slow: time.Duration(slow), clock: clock,
@@ -76,7 +77,7 @@ func (e *Endpoint) Request(ctx context.Context, store string, req record.Message
 	return resp, nil
 }
 
-// Serve registers handler for requests from other members. The handler's argument from is the
+// Serve registers handler for RPC requests from other members. The handler's second argument is the
 // member ID of the calling process.
 func (e *Endpoint) Serve(handler func(ctx context.Context, from string, req record.Message) (record.Message, error)) {
 	e.Handle(func(ctx context.Context, from string, body []byte) ([]byte, error) {

@@ -23,6 +23,8 @@ type observedLog struct {
 	flushes latency.Window
 }
 
+// newObservedLog wraps the raft log so that other goroutines can wait for new entries and detect a
+// stalled disk. beforeWrite, if not nil, is called before each write.
 func newObservedLog(cache *raft.LogCache, beforeWrite func()) *observedLog {
 	if beforeWrite == nil {
 		beforeWrite = func() {}
@@ -30,7 +32,8 @@ func newObservedLog(cache *raft.LogCache, beforeWrite func()) *observedLog {
 	return &observedLog{LogCache: cache, appended: NewNotifier(), beforeWrite: beforeWrite, createdAt: time.Now()}
 }
 
-// StoreLogs implements raft.LogStore.
+// StoreLogs appends entries to the raft log and then wakes the goroutines that wait for new
+// entries. It records when the write began, so that a stalled disk can be detected.
 func (l *observedLog) StoreLogs(logs []*raft.Log) error {
 	defer l.appended.Notify()
 	l.writeStart.Store(max(1, int64(time.Since(l.createdAt))))

@@ -71,6 +71,8 @@ func New(opts Options) *Node {
 	return &Node{opts: opts, LeaderChanged: NewNotifier(), StreamClosed: make(chan struct{}, 1)}
 }
 
+// raftConfig returns the raft library's settings for this member, with Sojourn's timeouts and with
+// automatic snapshots disabled.
 func (n *Node) raftConfig() *raft.Config {
 	c := raft.DefaultConfig()
 	c.LocalID = raft.ServerID(n.opts.RPC.Self)

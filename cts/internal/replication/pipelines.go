@@ -30,8 +30,10 @@ type pipeline struct {
 // restarted still learns the commit index.
 const maxPipelineIdle = time.Second
 
-// AppendEntries implements raft.AppendPipeline. It returns a nil future for a suppressed request,
-// which is safe because raft checks only the error. Raft never calls it concurrently.
+// AppendEntries sends a raft replication request to a follower. A request with no new entries and
+// no new commit index is delayed and usually dropped, to reduce idle traffic. A dropped request
+// returns a nil future, which is safe because raft checks only the error. Raft never calls it
+// concurrently.
 func (p *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
 	if len(args.Entries) == 0 && args.LeaderCommitIndex == p.sentCommitIndex && args.PrevLogEntry == p.sentCommitIndex && p.waitForEntries(p.sentCommitIndex) {
 		return nil, nil //nolint:nilnil // raft ignores the future of a suppressed request
@@ -43,8 +45,9 @@ func (p *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.App
 	return future, err //nolint:wrapcheck // the error is passed through to raft
 }
 
-// waitForEntries blocks an empty request until the log grows beyond lastIndex or maxPipelineIdle
-// passes. It returns true if the request can be skipped, and false if it must be sent.
+// waitForEntries delays a replication request that has nothing new for the follower, until the raft
+// log grows beyond lastIndex or maxPipelineIdle passes. It returns true if the request can be
+// dropped, and false if it must be sent.
 func (p *pipeline) waitForEntries(lastIndex uint64) bool {
 	appended := p.transport.log.appended.Next()
 	if p.transport.eager.Load() {
@@ -65,8 +68,9 @@ func (p *pipeline) waitForEntries(lastIndex uint64) bool {
 	return false
 }
 
-// setEager turns the suppression of empty requests off (true) or back on (false). A leadership
-// transfer needs eager pipelines, because raft waits for them to send a request.
+// setEager controls whether replication requests that have nothing new for a follower are sent at
+// once (true) or held back (false). A leadership transfer needs them sent, because raft waits for
+// such a request to complete.
 func (t *transport) setEager(eager bool) {
 	t.eager.Store(eager)
 	if eager {
@@ -74,8 +78,8 @@ func (t *transport) setEager(eager bool) {
 	}
 }
 
-// AppendEntriesPipeline implements raft.Transport. It returns a pipeline that closePipelines can
-// close.
+// AppendEntriesPipeline opens a pipeline for replicating the raft log to a follower. The pipeline
+// holds back requests that contain nothing new, and is tracked so that the transport can close it.
 func (t *transport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAddress) (raft.AppendPipeline, error) {
 	inner, err := t.NetworkTransport.AppendEntriesPipeline(id, target)
 	if err != nil {

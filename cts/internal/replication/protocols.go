@@ -25,9 +25,10 @@ type peerTracker struct {
 	minProtocol atomic.Int64    // lowest protocol version of all members in the raft configuration
 }
 
-// RefreshPeers records which stores are alive, and recomputes the lowest protocol version of the
-// members in the applied raft configuration. lookupEntry returns a store's entry in the process
-// registry, or false if it has none.
+// RefreshPeers records which members are alive, and recomputes the lowest protocol version of the
+// members in the applied raft configuration. lookupEntry supplies the versions of members that are
+// down: it returns the stored record of the last process that used a store ID, or false if there is
+// none.
 func (e *Endpoint) RefreshPeers(applied raft.Configuration, lookupEntry func(store string) (incarnation.Entry, bool)) {
 	t := &e.peerInfo
 	t.mu.Lock()
@@ -62,9 +63,10 @@ func (e *Endpoint) HasExited(store string) bool {
 	return e.peerInfo.exited[store]
 }
 
-// findProtocol returns a store's protocol version from the best available source: its running
-// process, its entry in the process registry, or the process that was last seen. Without any of
-// these, it assumes this release's version.
+// findProtocol returns the cluster protocol version of the member with the given store ID. It
+// tries, in order: the live members in peers, the stored record of the member's last process
+// (lookupEntry), and the version that the member had when it was last seen. Without any of these,
+// it assumes this release's version.
 func (t *peerTracker) findProtocol(store string, peers []placement.Member, lookupEntry func(string) (incarnation.Entry, bool)) int {
 	sameStore := func(p placement.Member) bool { return p.Store == store }
 	older := func(p placement.Member) bool { return sameStore(p) && p.Protocol < placement.Protocol }

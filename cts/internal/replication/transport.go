@@ -34,7 +34,8 @@ type transport struct {
 	log     *observedLog
 	// onHeartbeat is called before each raft heartbeat and must not block.
 	onHeartbeat func(store string)
-	// eager is true while pipelines must also send requests that contain nothing new.
+	// eager is true while replication requests must be sent even if they have nothing new for the
+	// follower, as during a leadership transfer.
 	eager atomic.Bool
 	// raft is nil until Node.Start has created the raft instance.
 	raft atomic.Pointer[raft.Raft]
@@ -54,8 +55,9 @@ const (
 	transportPoolSize = maxHeartbeats + 1
 )
 
-// newTransport returns the raft transport on the node's Network, which may be a StandaloneNetwork.
-// Raft closes the transport when it shuts down.
+// newTransport returns the raft transport, which reaches other members through the node's Network.
+// onHeartbeat is called before each heartbeat to a member. Raft closes the transport when it shuts
+// down.
 func (n *Node) newTransport(log *observedLog, onHeartbeat func(store string)) *transport {
 	ctx, cancel := context.WithCancel(context.Background())
 	streams := &streamLayer{

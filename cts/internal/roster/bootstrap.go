@@ -27,9 +27,10 @@ type Ballot struct {
 	VotesNeeded int
 }
 
-// PlanBootstrap decides whether self may become the bootstrap candidate, and returns its ballot or
-// a WaitingError. join is true if self is configured to join other members. alive lists the live
-// members and may include self.
+// PlanBootstrap decides whether the member self should try to bootstrap a new cluster. If so, it
+// returns the members to request votes from and the number of votes needed. Otherwise it returns a
+// WaitingError with the reason. join is true if self is configured to join other members. alive
+// lists the live members and may include self.
 func PlanBootstrap(self BootstrapMember, join bool, alive []BootstrapMember) (Ballot, error) {
 	if self.InCluster {
 		return Ballot{}, WaitingError("this member already belongs to a cluster")
@@ -108,9 +109,10 @@ type VoteDeniedError struct{ Reason string }
 
 func (e *VoteDeniedError) Error() string { return e.Reason }
 
-// Vote returns the promise of self after handling req, which may be its own request, or a
-// *VoteDeniedError. The caller must hold one lock from reading p until the new promise is on disk,
-// and the same lock from HasWon until self has a cluster ID.
+// Vote decides whether the member self, whose vote so far is p, votes for the candidate in req to
+// bootstrap a new cluster. It returns the new vote or a *VoteDeniedError. The candidate may be
+// self. The caller must hold one lock from reading p until the new vote is on disk, and the same
+// lock from calling HasWon until self has a cluster ID.
 func (p Promise) Vote(self BootstrapMember, req VoteRequest) (Promise, error) {
 	switch {
 	case req.Candidate == "":
@@ -130,8 +132,8 @@ func (p Promise) Vote(self BootstrapMember, req VoteRequest) (Promise, error) {
 	}
 }
 
-// HasWon reports whether self may bootstrap the cluster, given its own promise p and the members
-// that voted for it.
+// HasWon reports whether the member self has enough votes to bootstrap a new cluster. p is its own
+// vote, which must be for itself, and votes lists the store IDs of the members that voted for it.
 func (p Promise) HasWon(self BootstrapMember, votes []string) bool {
 	if self.InCluster || p.To != self.Store {
 		return false

@@ -8,11 +8,12 @@ import (
 // Failover holds the timeouts with which followers detect a failed leader and start an early
 // election.
 type Failover struct {
-	// SilenceTimeout is how long a follower goes without a message from the leader before it
-	// surveys the other voters. They confirm the loss after half this time, which must be longer
-	// than the heartbeat interval.
+	// SilenceTimeout is how long a follower goes without a message from the leader before it asks
+	// the other voters whether they have lost the leader too. A voter agrees if it has had no
+	// message for half this time, which must be longer than the heartbeat interval.
 	SilenceTimeout time.Duration
-	// TurnDuration is how long a follower waits for each better candidate to start an election.
+	// TurnDuration is how long a follower that has lost the leader delays its own election for each
+	// voter that is a better candidate, such as one with a more up-to-date log.
 	TurnDuration time.Duration
 	// CandidacyTimeout limits how long a follower tries to start an early election before it falls
 	// back to raft's election timeout.
@@ -105,9 +106,10 @@ type Decision struct {
 	Wait          time.Duration // otherwise, survey the voters again after this delay
 }
 
-// Next decides, from a survey's reports, whether to start an election, give up or survey again. It
-// repeats the survey while waiting for better candidates, because the leader's last entries may
-// still have been arriving, so that two voters each considered the other better.
+// Next decides what a follower that has lost the leader does next: start an election, give up, or
+// ask the other voters again. reports holds their latest responses. The follower keeps asking while
+// it waits for a voter with a better log to start the election. The leader's last entries may still
+// have been arriving, so two voters could each be waiting for the other.
 func (c *Candidacy) Next(now time.Duration, s Survey, reports []VoterReport) Decision {
 	for _, report := range reports {
 		switch {

@@ -44,8 +44,9 @@ func (p Policy) PlanRemoval(s State, id string) (Change, error) {
 }
 
 // PlanPromotion returns the raft configuration change for an operator's request to make a member a
-// voter. The number of voters may become even, but cannot exceed MaxVoters or break the zone rule.
-// The error wraps ErrUnknownMember or is a *RefusedError.
+// voter. The number of voters may become even, but cannot exceed MaxVoters. If the members span
+// enough availability zones, the promotion is also refused if losing the member's zone would then
+// leave no quorum. The error wraps ErrUnknownMember or is a *RefusedError.
 func (p Policy) PlanPromotion(s State, id string) (Change, error) {
 	v := p.index(s)
 	server, known := v.servers[id]

@@ -33,8 +33,8 @@ type State struct {
 	// Lag maps a member to the number of log entries that it has yet to apply. A member without an
 	// entry has not reported its progress recently.
 	Lag map[string]uint64
-	// OperatorPromoted is true if this leader's last vote change was a promotion by an operator. An
-	// even number of voters is then intended.
+	// OperatorPromoted is true if this leader's last change to the set of voters was a promotion by
+	// an operator. An even number of voters is then intended, and is not corrected.
 	OperatorPromoted bool
 }
 
@@ -51,7 +51,8 @@ type Policy struct {
 	MaxPromoteLag                      uint64        // a non-voter that is more log entries behind is not promoted
 }
 
-// DefaultPolicy returns the default limits and timeouts.
+// DefaultPolicy returns the default limits and timeouts for automatic changes to the raft
+// membership.
 func DefaultPolicy() Policy {
 	return Policy{
 		MaxVoters: 5, MoveVoteAfter: 5 * time.Second, RemoveExitedAfter: time.Minute, RemoveDeadAfter: 10 * time.Minute,
@@ -70,7 +71,8 @@ type (
 	AddVoter struct{ ID, Address string }
 	// Demote makes a voter other than the leader a non-voter. The member keeps its read lease.
 	Demote struct{ ID, Why string }
-	// StepDown transfers leadership, so that the next leader can demote this one.
+	// StepDown is the change that makes the current leader transfer leadership, so that the next
+	// leader can demote it to non-voter.
 	StepDown struct{}
 	// Remove removes a server once its read lease has expired. Until then, Reconcile keeps
 	// returning the same Remove unless the reason for it goes away.
@@ -90,12 +92,10 @@ func (StepDown) change()      {}
 func (Remove) change()        {}
 func (ChangeAddress) change() {}
 
-// Reconcile compares the raft configuration with the live members and returns the next change, or
-// false if none is due.
-//
-// Raft rejects two servers with the same address. If members have swapped addresses, their entries
-// stay unchanged. This is harmless, because members dial the addresses from gossip and those in the
-// configuration are only hints.
+// Reconcile compares the raft configuration with the live members and returns the next membership
+// change, or false if none is due. If members have swapped addresses, it leaves their entries
+// unchanged, because raft rejects two servers with the same address. The outdated addresses are
+// harmless, because members dial the addresses that they learn from gossip.
 func (p Policy) Reconcile(s State) (Change, bool) {
 	v := p.index(s)
 	if _, in := v.servers[s.Self]; !in || !s.Committed {
@@ -119,6 +119,8 @@ type indexedState struct {
 	idByAddress map[string]string           // store IDs in the raft configuration, by address
 }
 
+// index combines the cluster state s with this policy, and adds lookup maps for the raft servers
+// and the live members.
 func (p Policy) index(s State) indexedState {
 	v := indexedState{State: s, policy: p, servers: map[string]Server{}, live: map[string]placement.Member{}, idByAddress: map[string]string{}}
 	v.sorted = slices.SortedFunc(slices.Values(s.Servers), func(a, b Server) int { return cmp.Compare(a.ID, b.ID) })
@@ -203,8 +205,10 @@ func (v indexedState) planAddition() (Change, bool) {
 	return nil, false
 }
 
-// planDeadRemoval returns a change that removes a server that is permanently gone. A voter usually
-// loses its vote first, so only one of the last three voters is removed as a voter.
+// planDeadRemoval returns a change that removes a server that has been down for so long that it is
+// not expected to return. Such a server has usually been demoted to non-voter already. Demotions
+// stop at three voters, so one of those three is removed directly, after the separate timeout
+// RemoveVoterAfter.
 func (v indexedState) planDeadRemoval() (Change, bool) {
 	for _, server := range v.sorted {
 		down := v.downtime(server.ID)

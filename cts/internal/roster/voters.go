@@ -8,10 +8,11 @@ import (
 )
 
 const (
-	// minVoters is the number of voters below which no vote is given up. With fewer voters, a write
-	// could be acknowledged by a single disk, or would need every voter.
+	// minVoters is the number of raft voters below which the leader demotes no voter. With one
+	// voter, a write would be acknowledged by a single disk. With two, a write would need both.
 	minVoters = 3
-	// minZones is the number of zones from which the voters can survive the loss of any one zone.
+	// minZones is the smallest number of availability zones for which a quorum of voters can
+	// survive the loss of any one zone.
 	minZones = 3
 )
 
@@ -29,8 +30,9 @@ func (v indexedState) isCaughtUp(id string) bool {
 	return id == v.Self || v.isAlive(id) && reported && lag <= v.policy.MaxPromoteLag
 }
 
-// eligibleMembers returns the live members that may be voters once they have been added and have
-// caught up, sorted by ID. A skewed clock prevents a promotion, but does not cost a vote.
+// eligibleMembers returns the live members that may be raft voters, now or once they have caught
+// up, sorted by ID. It omits standby members and members that are shutting down. A member with a
+// skewed clock is included only if it is already a voter.
 func (v indexedState) eligibleMembers() []placement.Member {
 	var eligible []placement.Member
 	for id, member := range v.live {
@@ -42,7 +44,8 @@ func (v indexedState) eligibleMembers() []placement.Member {
 	return eligible
 }
 
-// readyMembers returns the eligible members that are voters or can be promoted now.
+// readyMembers returns the members that can serve as raft voters now: the current voters that are
+// alive and not leaving, and the eligible non-voters that have caught up with the log.
 func (v indexedState) readyMembers() []placement.Member {
 	return slices.DeleteFunc(v.eligibleMembers(), func(m placement.Member) bool {
 		server, known := v.servers[m.Store]
@@ -64,9 +67,10 @@ func countByZone(members []placement.Member) map[string]int {
 // spansEnoughZones reports whether the zone rule applies to the members.
 func spansEnoughZones(members []placement.Member) bool { return len(countByZone(members)) >= minZones }
 
-// chooseVoters returns the best set of voters among the candidates: the largest odd number up to
-// MaxVoters, or both of two. If the candidates span three zones, no zone gets a majority, even if
-// the set is then smaller.
+// chooseVoters returns the best set of raft voters among the candidates. It picks the largest odd
+// number up to MaxVoters, except that it picks both if there are only two. If the candidates span
+// three or more availability zones, no zone gets a majority of the voters, even if the set is then
+// smaller.
 func (v indexedState) chooseVoters(candidates []placement.Member) []placement.Member {
 	size := min(len(candidates), v.policy.MaxVoters)
 	if size > 2 && size%2 == 0 {
@@ -82,8 +86,9 @@ func (v indexedState) chooseVoters(candidates []placement.Member) []placement.Me
 	}
 }
 
-// pickVoters picks up to size candidates, and at most maxPerZone from each zone. It prefers the
-// leader and the current voters, so that few votes move, and then the zone with the fewest picks.
+// pickVoters picks up to size candidates to be raft voters, and at most maxPerZone from each
+// availability zone. It prefers the leader and the current voters, to minimize membership changes.
+// It then prefers more disk space, and then the zone with the fewest picks.
 func (v indexedState) pickVoters(candidates []placement.Member, size, maxPerZone int) []placement.Member {
 	var picked []placement.Member
 	candidates = slices.Clone(candidates)
@@ -112,9 +117,10 @@ func trueFirst(a, b bool) int {
 	return 1
 }
 
-// targetVoters returns the IDs of the members that should be voters, given the candidates. If there
-// are fewer than minVoters candidates, it fills up with voters that are leaving or down. It prefers
-// those seen last, because raft refuses to vote for a member whose promotion it has missed.
+// targetVoters returns the IDs of the members that should be raft voters, chosen from candidates.
+// If that gives fewer than minVoters, it keeps enough current voters that are shutting down or
+// down. It prefers those that were alive most recently, because a member that was down during
+// another's promotion refuses to vote for that member.
 func (v indexedState) targetVoters(candidates []placement.Member) []string {
 	var target []string
 	for _, m := range v.chooseVoters(candidates) {
@@ -127,9 +133,10 @@ func (v indexedState) targetVoters(candidates []placement.Member) []string {
 	return append(target, others[:min(len(others), max(0, minVoters-len(target)))]...)
 }
 
-// IsFormed reports whether a new cluster that expects the given number of members has all the
-// voters that it can have, so that it may accept writes. Zones, standby members and skewed clocks
-// can leave it with fewer voters than usual, but it needs at least two.
+// IsFormed reports whether a newly bootstrapped cluster has enough raft voters to start accepting
+// writes. expect is its configured number of members. Once all of them are alive, fewer voters than
+// usual suffice if zones, standby members or skewed clocks allow no more, but at least two are then
+// required.
 func (p Policy) IsFormed(s State, expect int) bool {
 	v := p.index(s)
 	usual, voters := min(expect, p.MaxVoters), len(v.voters())

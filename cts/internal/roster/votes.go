@@ -8,8 +8,9 @@ import (
 	"sojourn/cluster/quorum"
 )
 
-// planVoteChange returns the next promotion or demotion that moves the voters towards targetVoters.
-// A vote moves by a promotion followed by a demotion, so the number of working voters never dips.
+// planVoteChange returns the next promotion or demotion that brings the raft voters closer to the
+// desired set, or false if none is due. To replace a voter, it promotes the new one before it
+// demotes the old one, so the number of working voters never drops.
 func (v indexedState) planVoteChange() (Change, bool) {
 	voters, ready := v.voters(), v.readyMembers()
 	target := v.targetVoters(ready)
@@ -41,9 +42,9 @@ func (v indexedState) awaitsThirdZone(target []string, ready []placement.Member)
 		!spansEnoughZones(ready) && spansEnoughZones(v.eligibleMembers()) && v.allStaying(v.voters())
 }
 
-// shouldShrink reports whether votes should be given up without a replacement, to reach target. A
-// voter that is down keeps its vote for as long as that does no harm, so that a restart changes
-// nothing.
+// shouldShrink reports whether voters should be demoted without replacement, to reach the smaller
+// set of voters target. ready lists the members that can serve as voters now. A voter that is down
+// stays a voter as long as that does no harm, so that a restart causes no membership change.
 func (v indexedState) shouldShrink(target []string, ready []placement.Member) bool {
 	voters := v.voters()
 	if len(voters) > v.policy.MaxVoters || v.tolerance(target) > v.tolerance(voters) {
@@ -71,9 +72,10 @@ func (v indexedState) planPromotion(candidates []string) (Change, bool) {
 	return AddVoter{ID: id, Address: v.servers[id].Address}, true
 }
 
-// planDemotion returns a change that demotes one of the candidates: first those that are down, then
-// those that are leaving, then one from the zone with the most voters. The remaining voters must be
-// able to commit the change. A working voter is demoted only if all of target is caught up.
+// planDemotion returns a change that demotes one of the voters in candidates to non-voter. It
+// prefers one that is down, then one that is leaving, then one from the zone with the most voters.
+// The remaining voters must be able to commit the change. A healthy voter is demoted only if all
+// the desired voters, listed in target, have caught up with the log.
 func (v indexedState) planDemotion(candidates, target []string) (Change, bool) {
 	slices.SortStableFunc(candidates, func(a, b string) int {
 		return cmp.Or(trueFirst(!v.isAlive(a), !v.isAlive(b)), trueFirst(!v.isStaying(a), !v.isStaying(b)),
@@ -95,6 +97,7 @@ func (v indexedState) planDemotion(candidates, target []string) (Change, bool) {
 	return nil, false
 }
 
+// demotionReason returns the text for the log that explains why the voter id is being demoted.
 func (v indexedState) demotionReason(id string) string {
 	switch {
 	case !v.isAlive(id):
@@ -109,16 +112,18 @@ func (v indexedState) demotionReason(id string) string {
 
 // Departure is the leader's verdict on a member that is shutting down.
 type Departure struct {
-	// Pending is true while the leader can still make the member's exit safer.
+	// Pending is true if the member should wait before it exits, because a membership change, such
+	// as promoting a replacement voter, can still make the exit safer.
 	Pending bool
-	// Tolerance is the number of failures that the cluster tolerates after the exit of all members
-	// that are shutting down. It is negative if they take the quorum with them.
+	// Tolerance is how many more voters can fail once all members that are shutting down have
+	// exited. It is negative if those exits already leave no quorum.
 	Tolerance int
 }
 
-// AssessDeparture reports whether the member id, which must be marked as draining in s, should wait
-// before it exits. A voter waits while a vote change is due. If its exit would cost the quorum, it
-// also waits for members that are catching up and could then save the quorum.
+// AssessDeparture reports whether the member id, which is shutting down, should wait before it
+// exits. The member must be marked as Draining in s. A raft voter waits while a promotion or
+// demotion is due. If its exit would leave no quorum, it also waits for members that could restore
+// the quorum once they have caught up.
 func (p Policy) AssessDeparture(s State, id string) Departure {
 	v := p.index(s)
 	d := Departure{Pending: !s.Committed, Tolerance: v.tolerance(v.voters())}
@@ -130,7 +135,8 @@ func (p Policy) AssessDeparture(s State, id string) Departure {
 	return d
 }
 
-// describe returns the members as voters. Only those that are staying count as up.
+// describe converts store IDs to quorum.Voter values, for computing fault tolerance. A member
+// counts as up only if it is alive, not shutting down and not a standby member.
 func (v indexedState) describe(ids []string) []quorum.Voter {
 	voters := make([]quorum.Voter, len(ids))
 	for i, id := range ids {

@@ -160,8 +160,8 @@ func (b *batch) applyCommands(l *raft.Log, e record.Entry) (any, error) {
 	return Results{Each: results}, nil
 }
 
-// commit commits the batch's transaction to Badger, reports its effects to the Observe callback,
-// and then publishes the new applied index.
+// commit commits the batch's transaction to Badger, reports the resulting data changes to the
+// Observe callback, and then publishes the new applied log index.
 func (b *batch) commit() error {
 	if b.tx == nil {
 		return nil

@@ -62,9 +62,10 @@ type Checkpoints struct {
 
 var _ raft.SnapshotStore = (*Checkpoints)(nil)
 
-// OpenCheckpoints loads the latest checkpoint from dir. spoolKey (32 bytes) encrypts the temporary
-// files of snapshots that are sent to or received from other members. If it is nil, those files are
-// not encrypted.
+// OpenCheckpoints opens raft's snapshot store in dir and loads the latest checkpoint, which records
+// the log index up to which the database is safely on disk. spoolKey (32 bytes) encrypts the
+// temporary files of snapshots that are sent to or received from other members. If it is nil, those
+// files are not encrypted.
 func OpenCheckpoints(dir string, spoolKey []byte) (*Checkpoints, error) {
 	c := &Checkpoints{dir: dir, spoolKey: spoolKey}
 	path := filepath.Join(dir, checkpointFile)
@@ -185,8 +186,9 @@ func (f *Machine) Sync() error {
 	return nil
 }
 
-// Snapshot implements raft.FSM. It copies no data: persisting the result writes a checkpoint. It
-// fails until the startup integrity check has passed.
+// Snapshot implements raft.FSM without copying any data. Persisting the result flushes the database
+// to disk and records the applied log index as a checkpoint. Snapshot fails until the startup
+// integrity check has passed.
 func (f *Machine) Snapshot() (raft.FSMSnapshot, error) {
 	if err := f.Err(); err != nil {
 		return nil, err
@@ -195,7 +197,8 @@ func (f *Machine) Snapshot() (raft.FSMSnapshot, error) {
 		return nil, errors.New("the store's integrity check has not finished yet")
 	}
 	if f.meta.Applied > f.lastSeenIndex {
-		// Raft would label this snapshot with an index that is older than its data.
+		// After a restart, the database can be ahead of raft. Refuse the snapshot, because raft
+		// would label it with a log index that is older than its data.
 		return nil, fmt.Errorf("entries up to %d are applied, but raft is at %d", f.meta.Applied, f.lastSeenIndex)
 	}
 	return &checkpointSnapshot{fsm: f, state: Summary{Applied: f.meta.Applied, Totals: f.meta.Totals}}, nil
@@ -246,6 +249,7 @@ type snapshotSink struct {
 
 func (s *snapshotSink) ID() string { return snapshotID(s.checkpoint) }
 
+// Write appends p to the snapshot's temporary file, which it creates on the first call.
 func (s *snapshotSink) Write(p []byte) (int, error) {
 	if s.file == nil {
 		var err error
@@ -260,8 +264,9 @@ func (s *snapshotSink) Write(p []byte) (int, error) {
 	return s.spool.Write(p)
 }
 
-// Close implements raft.SnapshotSink. It is idempotent, because raft calls it twice. A snapshot
-// that was received through Write becomes the checkpoint only later, when it is installed.
+// Close finishes a raft snapshot. A local snapshot, which has no data, is saved as the latest
+// checkpoint. A snapshot that was received through Write is only flushed to disk, and becomes the
+// checkpoint when it is installed. Close is idempotent, because raft calls it twice.
 func (s *snapshotSink) Close() error {
 	if s.done {
 		return nil
@@ -276,6 +281,7 @@ func (s *snapshotSink) Close() error {
 	return s.checkpoints.save(s.checkpoint)
 }
 
+// Cancel abandons an unfinished snapshot and deletes its temporary file, if there is one.
 func (s *snapshotSink) Cancel() error {
 	if s.done || s.file == nil {
 		s.done = true
@@ -297,7 +303,8 @@ func (c Checkpoint) snapshotMeta() *raft.SnapshotMeta {
 	return m
 }
 
-// List implements raft.SnapshotStore.
+// List returns the latest checkpoint as raft's only snapshot, or nothing if there is no checkpoint
+// yet.
 func (c *Checkpoints) List() ([]*raft.SnapshotMeta, error) {
 	last := c.Last()
 	if last.Index == 0 {

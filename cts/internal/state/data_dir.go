@@ -260,9 +260,10 @@ type shutdownState struct {
 	Doubted bool `json:",omitempty"`
 }
 
-// readShutdownState reads how the previous process ended from the RUN file. writesIntact is true if
-// no unflushed write can have been lost, because the process shut down cleanly or the machine has
-// not rebooted since. integrityFailed is true if that process found its data corrupt.
+// readShutdownState reads the data directory's RUN file, which records how the previous process
+// ended. writesIntact is true if no unflushed write can have been lost, because the process shut
+// down cleanly or the machine has not rebooted since. integrityFailed is true if that process found
+// its data corrupt.
 func (d *dataDir) readShutdownState(bootID string) (writesIntact, integrityFailed bool, err error) {
 	data, err := os.ReadFile(d.path(runFile))
 	if errors.Is(err, os.ErrNotExist) {

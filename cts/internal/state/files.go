@@ -22,8 +22,9 @@ type Options struct {
 	// Key encrypts all stored data. If it is nil, the data is not encrypted.
 	Key []byte
 	Log *slog.Logger
-	// DiskMin, DiskBallast and DiskFree set MinFree, BallastSize and FreeSpace in
-	// disk.SpaceMonitorOptions.
+	// DiskMin is the free disk space, in bytes, below which new data is rejected. DiskBallast is
+	// the size of a reserve file that is deleted when the disk is full. DiskFree, if set, replaces
+	// the operating system's query for free space.
 	DiskMin, DiskBallast uint64
 	DiskFree             func(dir string) (uint64, error)
 	// BootID returns an ID that changes whenever the machine reboots.
@@ -170,7 +171,8 @@ func (f *Files) Recover() error {
 		lastIndex = 0
 	}
 	if 0 < lastIndex && lastIndex < checkpointIndex {
-		// No data is lost, but raft could never append to a log that ends before the checkpoint.
+		// Report the raft log as damaged although no data is lost, because raft could never append
+		// to a log that ends before the checkpoint.
 		return &disk.DamagedError{Path: path, Err: fmt.Errorf("ends at entry %d, but the checkpoint includes entry %d", lastIndex, checkpointIndex)}
 	}
 	if lastIndex = max(lastIndex, checkpointIndex); lastIndex < newestIndex {

@@ -6,12 +6,12 @@ import (
 	"path/filepath"
 )
 
-// requiredMemTableSize returns the memtable size that Badger needs to replay the memtable files in
-// dir. Badger exits the process if a file does not fit in one memtable.
-//
-// A memtable file is created at twice the memtable size, but Badger truncates it on opening, so a
-// shorter file may come from a release with larger memtables. A file of up to half the current size
-// is safe, because that leaves enough space for the memtable's index.
+// requiredMemTableSize returns the memtable size with which to open Badger: the larger size of
+// earlier releases if a memtable file in dir may need it, and otherwise the current size. This
+// matters because Badger exits the process if a file does not fit in one memtable. A file of
+// exactly twice the current size was created by this release. A file of up to half the current size
+// always fits, including the memtable's index. Any other file may be from an earlier release,
+// because Badger truncates the files when it opens them.
 func requiredMemTableSize(dir string) (int64, error) {
 	paths, err := filepath.Glob(filepath.Join(dir, "*.mem"))
 	if err != nil {

@@ -102,6 +102,8 @@ func (f *Machine) verifyTotalsAt(index uint64, want Meta) error {
 	return compareTotals(got, want)
 }
 
+// compareTotals returns an integrity check error if the computed key count and checksum differ from
+// those recorded in want.
 func compareTotals(got record.Totals, want Meta) error {
 	if got == want.Totals {
 		return nil

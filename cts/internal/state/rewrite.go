@@ -29,13 +29,12 @@ func valueLogSize(dir string) (total int64, err error) {
 	return total, nil
 }
 
-// RewriteIfNeeded rebuilds the database by exporting and reinstalling a snapshot. Call it after
-// Recover and before raft starts. It rebuilds in two cases:
-//
-//   - An earlier release left a large value log, which nothing else shrinks. If checkSpace, which
-//     is called before each write of the copy, returns an error, the store is left unchanged.
-//   - integrityFailed is set, so data newer than the recovered checkpoint may be wrong. An error
-//     from checkSpace is then returned.
+// RewriteIfNeeded rebuilds the database by exporting and reinstalling a snapshot, if
+// integrityFailed is set or an earlier release left a large Badger value log. After a failed
+// integrity check, data newer than the recovered checkpoint may be wrong, and nothing else shrinks
+// a value log. Call it after Recover and before raft starts. checkSpace is called before each write
+// of the snapshot, and an error from it leaves the store unchanged. That error is returned only if
+// integrityFailed is set.
 func (f *Machine) RewriteIfNeeded(integrityFailed bool, checkSpace func() error) error {
 	if f.valueLogBytes < maxValueLogBytes && !integrityFailed || f.meta.Applied == 0 {
 		return nil
@@ -70,6 +69,7 @@ type spaceCheckingWriter struct {
 	checkSpace func() error
 }
 
+// Write writes p to the underlying writer, unless the disk space check returns an error.
 func (w *spaceCheckingWriter) Write(p []byte) (int, error) {
 	if err := w.checkSpace(); err != nil {
 		return 0, err

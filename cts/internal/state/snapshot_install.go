@@ -109,8 +109,8 @@ func (c *Checkpoints) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error)
 	return snapMeta, src, nil
 }
 
-// spoolCurrentState writes a snapshot of the store's current state to file, and returns the
-// snapshot's metadata and a reader for it.
+// spoolCurrentState writes a snapshot of the store's current state to the temporary file that it is
+// given, and returns the snapshot's metadata and a reader for it.
 func (c *Checkpoints) spoolCurrentState(file *os.File) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	dst, err := newSpoolWriter(file, c.spoolKey)
 	if err != nil {
@@ -213,8 +213,9 @@ type snapshotLoader struct {
 	restoring bool
 }
 
-// effect returns the event to publish after loading the snapshot: record.RestoreStarted if it was
-// taken during an unfinished restore from backup, and otherwise record.RestoreCompleted.
+// effect returns the event that notifies caches and listeners that a raft snapshot has replaced the
+// data. It is record.RestoreCompleted, or record.RestoreStarted if the snapshot was taken during an
+// unfinished restore from backup.
 func (l *snapshotLoader) effect() record.Effect {
 	if l.restoring {
 		return record.RestoreStarted{}

@@ -20,6 +20,7 @@ type spool struct {
 	reader io.Reader
 }
 
+// newKeyStream returns the AES-CTR stream that encrypts or decrypts a temporary snapshot file.
 func (s *spool) newKeyStream(iv []byte) (cipher.Stream, error) {
 	block, err := aes.NewCipher(s.key)
 	if err != nil {
@@ -47,7 +48,7 @@ func newSpoolWriter(file *os.File, key []byte) (*spool, error) {
 	return s, nil
 }
 
-// Write implements io.Writer.
+// Write appends p to the temporary snapshot file, encrypting it if there is a key.
 func (s *spool) Write(p []byte) (int, error) {
 	n, err := s.writer.Write(p)
 	if err != nil {

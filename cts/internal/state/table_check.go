@@ -22,12 +22,10 @@ import (
 
 // CheckTables verifies Badger's manifest and the checksums of all tables in it, before Badger opens
 // dir. Badger itself would crash in a background goroutine on a corrupt table, skip a table with a
-// corrupt index, and delete all tables if the manifest is missing.
-//
-// gapFree reports that the files hold a past state of the store: the latest writes may be missing,
-// but no write that followed a missing one is present. A memtable file is written sequentially and
-// replayed up to its first error, so a single one can at worst end early. With two memtable files,
-// there may be a gap between them.
+// corrupt index, and delete all tables if the manifest is missing. gapFree is true if the files
+// certainly hold a consistent past state, in which only the latest writes can be missing. That
+// requires at most one memtable file: a single file is replayed in order and can at worst end
+// early, but writes may be missing between two files.
 func CheckTables(dir string, key []byte) (gapFree bool, err error) {
 	path := filepath.Join(dir, badger.ManifestFilename)
 	defer disk.RecoverAsDamaged(path, &err)

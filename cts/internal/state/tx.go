@@ -37,7 +37,8 @@ func (t *tx) fail(err error) {
 	}
 }
 
-// Get implements record.Tx.
+// Get returns the value of key, including this transaction's own changes, and whether the key
+// exists. A read error fails the transaction and is reported as a missing key.
 func (t *tx) Get(key []byte) ([]byte, bool) {
 	if i, ok := t.latest[string(key)]; ok {
 		return t.changes[i].value, !t.changes[i].deleted
@@ -94,7 +95,7 @@ func (t *tx) hasSpilled() bool { return t != nil && t.latest != nil }
 
 func (t *tx) set(key, value []byte) { t.addChange(change{key: key, value: value}) }
 
-// Insert implements record.Tx.
+// Insert adds a key that must not exist yet, and updates the store's key count and checksum.
 func (t *tx) Insert(key, value []byte) {
 	if !record.IsMetadataKey(key) {
 		AddToTotals(t.totals, key, value)
@@ -102,7 +103,8 @@ func (t *tx) Insert(key, value []byte) {
 	t.set(key, value)
 }
 
-// Replace implements record.Tx.
+// Replace sets an existing key to value. old must be its current value, which is needed to update
+// the store's checksum.
 func (t *tx) Replace(key, old, value []byte) {
 	if !record.IsMetadataKey(key) {
 		removeFromTotals(t.totals, key, old)
@@ -111,7 +113,8 @@ func (t *tx) Replace(key, old, value []byte) {
 	t.set(key, value)
 }
 
-// Remove implements record.Tx.
+// Remove deletes an existing key. old must be its current value, which is needed to update the
+// store's checksum.
 func (t *tx) Remove(key, old []byte) {
 	if !record.IsMetadataKey(key) {
 		removeFromTotals(t.totals, key, old)
@@ -122,8 +125,9 @@ func (t *tx) Remove(key, old []byte) {
 // Totals implements record.Tx.
 func (t *tx) Totals() record.Totals { return *t.totals }
 
-// RemoveAll implements record.Tx. It writes the deletions directly to Badger instead of buffering
-// them like other changes, so its log entry must not share a transaction with other entries.
+// RemoveAll deletes all keys except the store's metadata keys. It writes the deletions directly to
+// Badger instead of buffering them like other changes, so its log entry must not share a
+// transaction with other entries.
 func (t *tx) RemoveAll() {
 	view := t.db.NewTransactionAt(t.readIndex, false)
 	defer view.Discard()
