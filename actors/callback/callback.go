@@ -114,8 +114,8 @@ func Match(sent []Callback, answers []Answer) error {
 // submitting it.
 const validateOnly = "validateOnly"
 
-// OnlyJudged reports whether the answer sets the callback's validateOnly input, which requests
-// validation of the value without advancing the login.
+// OnlyJudged reports whether the client asks only to have its value validated, without advancing
+// the login. The client does so by setting the callback's validateOnly input in its answer.
 func (c Callback) OnlyJudged(a Answer) bool {
 	for i, in := range c.Input {
 		if in.Name == validateOnly {
@@ -160,8 +160,8 @@ func (c Callback) Faultless() Callback {
 	return c
 }
 
-// Pass encodes or decodes a callback in the binary format that is used for storage and between
-// cluster members.
+// Pass serializes a callback: depending on the direction of enc, it either encodes c or decodes
+// into c. The binary format is used for storage and between cluster members.
 func Pass(enc *codec.Codec, c *Callback) {
 	enc.Serialize((*string)(&c.Type))
 	for _, entries := range []*[]Entry{&c.Output, &c.Input} {

@@ -32,8 +32,8 @@ func NewTextInput(prompt, value string) Callback {
 	}
 }
 
-// NewTextOutput returns a TextOutputCallback, which displays a message. The kind is encoded as a
-// string.
+// NewTextOutput returns a TextOutputCallback, which displays a message. kind is the message type,
+// such as information or error, and is sent as a number in a string.
 func NewTextOutput(kind MessageKind, message string) Callback {
 	return Callback{
 		Type:   TextOutput,
@@ -86,7 +86,7 @@ func NewConfirmation(kind MessageKind, options []string, defaultIndex, selected 
 }
 
 // NewPollingWait returns a PollingWaitCallback, which instructs the client to poll again after
-// waitMillis milliseconds. The number is encoded as a string.
+// waitMillis milliseconds. The client receives the waiting time as a string.
 func NewPollingWait(waitMillis int64, message string) Callback {
 	return Callback{
 		Type:   PollingWait,

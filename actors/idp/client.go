@@ -71,8 +71,8 @@ type metadata struct {
 	expires time.Time
 }
 
-// New returns a Client that sends all its requests through c.SendRequest and does not follow
-// redirects.
+// New returns a Client for logging users in at external identity providers. The Client sends all
+// its HTTP requests through c.SendRequest and does not follow redirects.
 func New(c Config) *Client {
 	return &Client{
 		config: c, inFlight: map[providerKey]int{},
@@ -80,9 +80,10 @@ func New(c Config) *Client {
 	}
 }
 
-// withMetadata calls f with the provider's metadata, subject to maxConcurrentLogins and
-// stepTimeout. It ignores cancellation of ctx, so that the result can still be recorded for a retry
-// of the step.
+// withMetadata runs f, which calls an identity provider, and passes it the provider's endpoints and
+// signing keys. It limits the call to stepTimeout, and fails immediately if maxConcurrentLogins
+// logins are already waiting for that provider. It ignores cancellation of ctx, so that the result
+// can still be recorded for a retry of the login step.
 func (c *Client) withMetadata(ctx context.Context, p *realm.IdentityProvider, f func(context.Context, *metadata) error) error {
 	key := newProviderKey(p)
 	c.mu.Lock()
@@ -203,7 +204,9 @@ func stripURLFromError(err error) error {
 // subject to the same host allowlist and limits as scripts.
 type outboundTransport func(ctx context.Context, r script.Request) (script.Response, error)
 
-// RoundTrip implements http.RoundTripper.
+// RoundTrip sends an HTTP request by calling the function send, so that OAuth and OpenID Connect
+// libraries are subject to the operator's allowlist of hosts. Errors from send are returned without
+// the URL, which may contain a token.
 func (send outboundTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	var body []byte
 	if r.Body != nil {

@@ -31,9 +31,10 @@ func IdentityFromClaims(req node.RedeemCredential, claims map[string]any) (v nod
 	return v, nil
 }
 
-// normalizeProfile returns an identity provider's claims in two forms: raw, with unverified email
-// addresses moved to claimUnverifiedEmail, and as a profile in PingAM's normalized format.
-// appleUser is Apple's "user" parameter. It comes from the browser, so only the name in it is used.
+// normalizeProfile converts an identity provider's claims to a profile in PingAM's
+// provider-independent format. It also returns the raw claims, with an unverified email address
+// moved to "unverified_email". appleUser is the "user" parameter from Sign in with Apple; only the
+// name in it is used, because it comes from the browser.
 func normalizeProfile(p *realm.IdentityProvider, claims map[string]any, appleUser string) (raw, profile map[string]any) {
 	raw = maps.Clone(claims)
 	if p.Type == realm.TypeApple {

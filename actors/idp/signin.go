@@ -52,6 +52,8 @@ func (c *Client) Authorize(ctx context.Context, a node.Authorize) (authURL strin
 	return authURL, err
 }
 
+// oauth2Config returns the OAuth client configuration for an identity provider: the client
+// credentials, the redirect URI and the endpoints in m.
 func (c *Client) oauth2Config(p *realm.IdentityProvider, m *metadata) *oauth2.Config {
 	style := oauth2.AuthStyleInParams // auto-detection would send the single-use code twice
 	if p.BasicAuth && p.Secret != "" {

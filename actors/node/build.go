@@ -16,8 +16,9 @@ type Instance struct {
 	// Config.Inputs and Config.Outcomes.
 	Inputs   []string
 	Outcomes []tree.Outcome
-	// Pure is true if the node's type is pure (see Type.Pure) and its constructor did not call
-	// Config.MarkImpure.
+	// Pure is true if the node can safely be run again with the same result, so that a login need
+	// not be stored for it. That requires that its type sets Type.Pure and that its constructor did
+	// not call Config.MarkImpure.
 	Pure bool
 }
 
@@ -45,8 +46,9 @@ func (t *Type) readConfig(raw tree.Config) (*Config, Node, error) {
 	return c, n, err
 }
 
-// outcomesFor returns the outcomes that were declared in c. If there are none, it returns only
-// Next, except for a Page node.
+// outcomesFor returns the outcomes that a node's constructor declared in c. A node that declared
+// none gets the single default outcome Next. A Page node gets no default, because it has the
+// outcomes of its last child.
 func (t *Type) outcomesFor(c *Config) []tree.Outcome {
 	if c.outcomes == nil && t.Name != PageType {
 		return []tree.Outcome{Next}
@@ -61,9 +63,10 @@ func (t *Type) Properties() []Property {
 	return c.properties
 }
 
-// DefaultInputsAndOutcomes returns the state keys that a node of this type reads by default, and
-// the outcomes that it has with its boolean attributes at their defaults, all false or all true.
-// There are no outcomes if each configuration defines its own.
+// DefaultInputsAndOutcomes returns the state keys that a node of this type reads and the outcomes
+// that it can take, for when its configuration is not known yet. The keys are those of the default
+// configuration. The outcomes also include those that appear when all boolean attributes are false,
+// or all true. There are no outcomes if each configuration names its own.
 func (t *Type) DefaultInputsAndOutcomes(id tree.NodeID) (inputs []string, outcomes []tree.Outcome) {
 	for _, boolOverride := range []*bool{nil, new(false), new(true)} {
 		c := &Config{ID: id, boolOverride: boolOverride}

@@ -135,8 +135,8 @@ func (e *Ending) SetPersistentCookie(p PersistentCookieSpec) {
 	e.Persist = append(kept, p)
 }
 
-// NewCookie returns the content of a remember-me cookie that is issued to the user at now, and the
-// cookie's Max-Age.
+// NewCookie returns the content of a new remember-me cookie for the user, and the cookie's Max-Age.
+// The parameter now is the time of issue.
 func (p PersistentCookieSpec) NewCookie(now time.Time, username string, r realm.Name, clientIP string) (PersistentCookie, time.Duration) {
 	c := PersistentCookie{Realm: r, User: username, Issued: now, Ends: p.Ends, Key: p.Key, ClientIP: clientIP}
 	if c.Ends.IsZero() {
@@ -158,7 +158,8 @@ type PersistentCookie struct {
 	// Methods holds the authentication methods of the login that created the cookie, without their
 	// times.
 	Methods account.Methods
-	// Seen is the account's revocation marker when the cookie was created.
+	// Seen is the time of the account's latest revocation of logins, as read when the cookie was
+	// created. It lets the server detect revocations that happened afterwards.
 	Seen time.Time
 	// Issued is when the cookie was created. Expires is its idle expiry, which using the cookie
 	// extends, and Ends is its absolute expiry.

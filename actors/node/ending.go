@@ -40,7 +40,8 @@ type Ending struct {
 	// User and UniversalID name the user that a node has identified.
 	User        string `json:"user,omitempty"`
 	UniversalID string `json:"universalId,omitempty"`
-	// NodeTypes lists the names to put in the session property NodeType, as PingAM does.
+	// NodeTypes lists the names by which some nodes record that they took part in the login, such
+	// as "AuthenticatorPush". As in PingAM, they become the session property NodeType.
 	NodeTypes []string `json:"nodeTypes,omitempty"`
 }
 
@@ -89,7 +90,8 @@ type SealCookie struct {
 type SettleTransaction struct {
 	Transaction [16]byte // the transaction's key in the store
 	Approved    bool
-	// By is the user who approves the transaction.
+	// By is the user who approves the transaction, an operation for which this login was started to
+	// obtain authorization.
 	By identity.Identity
 	// Properties holds the session properties that the login's nodes have set.
 	Properties map[string]string
@@ -98,7 +100,8 @@ type SettleTransaction struct {
 func (SealCookie) zeroResult() (zero EncryptedCookie) { return zero }
 func (SettleTransaction) zeroResult() (zero bool)     { return zero }
 
-// SerializeEnding encodes or decodes an Ending in the binary format of the login state.
+// SerializeEnding encodes or decodes an Ending, the settings that nodes have made for a login's
+// final response and new session. It uses the binary format of the login state.
 func SerializeEnding(c *codec.Codec, e *Ending) {
 	nonEmpty := e.MaxSession != 0 || e.MaxIdle != 0 || e.MaxDuration != 0 ||
 		e.FailureMessage != "" || e.ErrorMessage != "" || e.User != "" || e.UniversalID != "" ||

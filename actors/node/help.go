@@ -8,14 +8,16 @@ type Help struct {
 	Category Category
 	// Purpose explains what the node does and what it requires.
 	Purpose string
-	// Attributes describes every attribute by name, with its unit. It does not repeat what the
-	// attribute's rules declare: the default, OneOf, AtLeast, Required and Secret.
+	// Attributes holds the help text for each configuration attribute, by name, including its unit.
+	// The text omits what the attribute's declaration already specifies: the default, allowed
+	// values, minimum, and whether it is required or secret.
 	Attributes map[string]string
 	// Outcomes describes every fixed outcome by name. It may be empty if the only outcome is
 	// Next, or if Purpose explains True and False.
 	Outcomes map[string]string
-	// Example has the YAML lines of a typical node, without "type". It needs "then" only if the
-	// first outcome is not the one that should continue the login.
+	// Example holds the YAML lines that configure a typical node for the documentation, without the
+	// key "type". Include the key "then", which connects outcomes to nodes, only if the login
+	// should not continue with the first outcome.
 	Example []string
 }
 
@@ -40,7 +42,8 @@ const (
 	CategoryScripts   Category = "Scripts"
 )
 
-// ListCategories returns all categories in the order of the reference.
+// ListCategories returns all categories of node types, in the order in which the reference
+// documentation lists them.
 func ListCategories() []Category {
 	return []Category{
 		CategoryInput, CategoryAccounts, CategoryMFA, CategoryProfile, CategoryProviders, CategoryDevices,

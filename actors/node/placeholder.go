@@ -16,10 +16,10 @@ import (
 // a default "&{am.platform.url|https://login.example.com}".
 var placeholderPattern = regexp.MustCompile(`&\{([^{}|]+)(\|[^{}]*)?\}`)
 
-// ResolvePlaceholders returns a copy of a node's configuration with placeholders replaced by their
-// values from lookup. It also returns the names of the placeholders that have neither a value nor a
-// default, and leaves their attributes unchanged. Store the original configuration, not the
-// resolved one.
+// ResolvePlaceholders returns a copy of a node's configuration in which placeholders such as
+// "&{esv.retries}" are replaced by their values from the function lookup. The result missing names
+// the placeholders that have neither a value nor a default; their attributes stay unchanged. Store
+// the original configuration, not the resolved one.
 func ResolvePlaceholders(c tree.Config, lookup func(name string) (string, bool)) (_ tree.Config, missing []string) {
 	resolved, cloned := c, false
 	for _, name := range slices.Sorted(maps.Keys(c.Attributes)) {
@@ -52,8 +52,8 @@ func ResolvePlaceholders(c tree.Config, lookup func(name string) (string, bool))
 	return resolved, slices.Compact(missing)
 }
 
-// ResolveDocument replaces the placeholders in any JSON object, like ResolvePlaceholders. It
-// returns raw unchanged if lookup is nil.
+// ResolveDocument returns a JSON object with placeholders such as "&{esv.retries}" replaced by
+// their values from the function lookup. It returns raw unchanged if lookup is nil.
 func ResolveDocument(raw json.RawMessage, lookup func(name string) (string, bool)) json.RawMessage {
 	var c tree.Config
 	if lookup == nil || json.Unmarshal(raw, &c.Attributes) != nil {
@@ -152,8 +152,9 @@ func jsonHasPlaceholder(raw []byte) bool {
 	return placeholderPattern.Match(bytes.ReplaceAll(raw, []byte(`\u0026`), []byte("&")))
 }
 
-// dropUnresolvedAttributes returns a copy of c without the attributes that still contain
-// placeholders. missing is the list from ResolvePlaceholders.
+// dropUnresolvedAttributes returns a copy of a node's configuration without the attributes that
+// still contain placeholders such as "&{name}". The parameter missing names the placeholders that
+// could not be resolved.
 func dropUnresolvedAttributes(c tree.Config, missing []string) tree.Config {
 	if len(missing) == 0 {
 		return c

@@ -63,8 +63,9 @@ type FederatedIdentity struct {
 	Raw, Profile map[string]any
 	// Tokens holds the tokens that the identity provider issued, by their OAuth 2.0 names.
 	Tokens map[string]string
-	// ErrorMessage, if not empty, explains why no identity was obtained. Interrupted is true if a
-	// member may have used up the authorization code and then crashed.
+	// ErrorMessage, if not empty, explains why the identity provider did not authenticate the user.
+	// Interrupted is true if a member may have redeemed the single-use authorization code and then
+	// crashed, so that the user must sign in at the provider again.
 	ErrorMessage string `json:"Fault"`
 	Interrupted  bool   `json:"Lost"`
 }

@@ -42,8 +42,9 @@ const (
 // that does not know reasons sends it to the browser, where it expires immediately.
 const reasonCookieName = "sojourn-reason"
 
-// AppendToCookies returns a response's cookies plus a pseudo-cookie that carries the reason to
-// other cluster members. An empty reason adds nothing.
+// AppendToCookies returns a response's cookies plus a pseudo-cookie that holds r, the code for why
+// a login failed or prompts again. The code travels between cluster members as a cookie because all
+// releases pass cookies on. An empty r adds nothing.
 func (r Reason) AppendToCookies(cookies []Cookie) []Cookie {
 	if r == "" {
 		return cookies
@@ -55,8 +56,8 @@ func (r Reason) toCookie() Cookie {
 	return Cookie{Name: reasonCookieName, Value: string(r), MaxAge: -1}
 }
 
-// ExtractReason removes the pseudo-cookie that Reason.AppendToCookies added, and returns the reason
-// and the remaining cookies.
+// ExtractReason returns the code for why a login failed or prompts again, which travels between
+// members as a pseudo-cookie among a response's cookies. It also returns the other cookies.
 func ExtractReason(cookies []Cookie) (Reason, []Cookie) {
 	last := len(cookies) - 1
 	if last < 0 {

@@ -33,8 +33,8 @@ func NewRegistry(types ...Type) *Registry {
 	return r
 }
 
-// Type returns the node type with the given name, ignoring a "product-" prefix. All Node Designer
-// types map to one registered type.
+// Type returns the node type with the given name, ignoring the prefix "product-". All custom types
+// from PingAM's Node Designer map to one registered type, which runs their scripts.
 func (r *Registry) Type(name string) (*Type, bool) {
 	if name = tree.BaseType(name); tree.IsDesignerType(name) {
 		name = tree.DesignerTypePrefix
@@ -85,8 +85,9 @@ func (p Property) IsInternal() bool { return strings.HasPrefix(p.Name, "_") }
 
 var _ tree.Types = (*Registry)(nil)
 
-// Describe implements tree.Types. It returns the node's title, its invalid and unknown attributes,
-// and its outcomes if the configuration is valid.
+// Describe validates a node's configuration, and returns the node's title, its invalid and unknown
+// attributes and, if the configuration is valid, its outcomes. It returns false if the node's type
+// is unknown.
 func (r *Registry) Describe(c tree.Config) (tree.Description, bool) {
 	t, ok := r.Type(c.Type)
 	if !ok {

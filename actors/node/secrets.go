@@ -24,16 +24,17 @@ func Secret(destination ...string) Rule {
 var (
 	// secretEntryName matches the names of headers and query parameters that carry secrets.
 	secretEntryName = regexp.MustCompile(`(?i)auth|cookie|credential|key|passw|secret|signature|token|^(code|sig)$`)
-	// secretAttributeName matches attributes that no type declares and that hold secrets: those
-	// of Node Designer types and unknown types, and the encrypted copies in AM's exports.
+	// secretAttributeName recognizes by name the secrets among attributes that no node type
+	// declares. These are attributes of custom (Node Designer) and unknown types, and the
+	// "-encrypted" copies in PingAM's exports.
 	secretAttributeName = regexp.MustCompile(`(?i)(password|secret|token|(api|secret|private|signing)[_-]?key|-encrypted)$`)
 	// secretReference matches a value that only refers to a secret: a placeholder without a
 	// default, or a variable of the login's state.
 	secretReference = regexp.MustCompile(`(?i)^((basic|bearer|token) )?(&\{[^{}|]+\}|\$\{[^{}]+\}|\{\{[^{}]+\}\})$`)
 )
 
-// OmitSecrets returns c with null instead of each secret, as AM shows passwords, and the names
-// of these secrets.
+// OmitSecrets returns a node's configuration with each secret, such as a password, replaced by
+// null, as PingAM displays it. It also returns the names of the omitted secrets.
 func (r *Registry) OmitSecrets(c tree.Config) (_ tree.Config, omitted []string) {
 	for _, s := range findSecrets(c, r.listProperties(c.Type)) {
 		c = s.set(c, json.RawMessage("null"))
@@ -42,9 +43,10 @@ func (r *Registry) OmitSecrets(c tree.Config) (_ tree.Config, omitted []string) 
 	return c, omitted
 }
 
-// KeepSecrets returns c with its omitted secrets copied from stored, the configuration that c
-// replaces. An empty string does not count as omitted, and removes the secret. A secret is not
-// copied if c would send it to another destination; dropped names those secrets.
+// KeepSecrets lets a node be updated without resending its secrets: it returns the new
+// configuration c with omitted secrets copied from the old configuration, stored. An empty string
+// removes a secret. If c would send a secret to a different server, the secret is not copied and
+// its name is returned in dropped.
 func (r *Registry) KeepSecrets(c, stored tree.Config) (_ tree.Config, dropped []string) {
 	if tree.BaseType(c.Type) != tree.BaseType(stored.Type) {
 		return c, nil
@@ -52,8 +54,9 @@ func (r *Registry) KeepSecrets(c, stored tree.Config) (_ tree.Config, dropped []
 	properties := r.listProperties(c.Type)
 	secrets, merged := findSecrets(stored, properties), c
 	for _, s := range secrets {
-		// If a map entry or an undeclared attribute is missing instead of null, the author deleted
-		// the secret.
+		// Copy the stored secret only if the new configuration omits it. A map entry or undeclared
+		// attribute counts as omitted only if it is null; if it is missing entirely, the author has
+		// deleted it.
 		value, present := s.get(c)
 		if !amjson.IsAbsent(value) || !present && (s.inMap || !s.declared) {
 			continue
@@ -72,7 +75,9 @@ func (r *Registry) KeepSecrets(c, stored tree.Config) (_ tree.Config, dropped []
 // DroppedSecretReason explains why KeepSecrets has dropped a secret, and what to do.
 const DroppedSecretReason = "the node's destination server may have changed: set the secret again"
 
-// KeepDocumentSecrets is KeepSecrets for nodes in their stored form. stored is nil for a new node.
+// KeepDocumentSecrets returns body, a node's new JSON configuration, with omitted secrets copied
+// from its old JSON configuration, stored, which is nil for a new node. If the node would now send
+// a secret to a different server, the secret is not copied and its name is returned in dropped.
 func (r *Registry) KeepDocumentSecrets(body, stored json.RawMessage) (_ json.RawMessage, dropped []string, err error) {
 	before, err := tree.DecodeNode(stored)
 	if err != nil {
@@ -117,7 +122,8 @@ func (s secret) String() string {
 	return s.attribute
 }
 
-// get returns c's value for the secret's attribute or entry.
+// get returns the value that the node configuration c has at the secret's location, which is an
+// attribute or an entry of a map attribute.
 func (s secret) get(c tree.Config) (value json.RawMessage, present bool) {
 	if value, present = c.Attributes[s.attribute]; s.inMap {
 		entries, _ := amjson.Object(value) // a value that is not a JSON object has no entries
@@ -126,8 +132,8 @@ func (s secret) get(c tree.Config) (value json.RawMessage, present bool) {
 	return value, present
 }
 
-// set returns a copy of c with value for the secret's attribute or entry.
-// An entry must exist already.
+// set returns a copy of the node configuration c with the given value at the secret's location,
+// which is an attribute or an entry of a map attribute. A map entry must already exist in c.
 func (s secret) set(c tree.Config, value json.RawMessage) tree.Config {
 	if s.inMap {
 		entries, _ := amjson.Object(c.Attributes[s.attribute])
@@ -165,8 +171,8 @@ func findSecrets(c tree.Config, properties map[string]Property) (found []secret)
 	return found
 }
 
-// isLiteralSecret reports whether the value of a secret attribute reveals anything: it is not
-// empty, not the default, and not a reference.
+// isLiteralSecret reports whether the value of a secret attribute contains an actual secret. An
+// empty value, the default value and a reference such as "&{esv.password}" do not.
 func isLiteralSecret(value json.RawMessage, defaultValue any) bool {
 	s, err := parseString(value)
 	if err != nil {
@@ -179,8 +185,9 @@ func isLiteralSecret(value json.RawMessage, defaultValue any) bool {
 	return s != "" && s != defaultValue && !secretReference.MatchString(s)
 }
 
-// hasSameDestination reports whether every server that c names in the given attributes is also
-// named in stored.
+// hasSameDestination reports whether a node's new configuration c sends a secret only to servers
+// that its old configuration, stored, already used. The parameter attributes names the attributes
+// that specify those servers.
 func hasSameDestination(c, stored tree.Config, attributes []string, properties map[string]Property) bool {
 	for _, name := range attributes {
 		before := listDestinations(stored, properties[name])
@@ -193,9 +200,9 @@ func hasSameDestination(c, stored tree.Config, attributes []string, properties m
 	return true
 }
 
-// listDestinations returns the servers that attribute p names in c, or in its default. URLs are
-// reduced to scheme, host and port. A URL with a placeholder or a variable in these parts does not
-// parse, and is returned whole.
+// listDestinations returns the servers to which a node sends a secret, as specified by attribute p
+// of its configuration c or by that attribute's default. URLs are reduced to scheme, host and port.
+// A URL with a placeholder or variable in these parts is returned whole.
 func listDestinations(c tree.Config, p Property) []string {
 	raw := c.Attributes[p.Name]
 	if amjson.IsAbsent(raw) {
@@ -216,8 +223,9 @@ func listDestinations(c tree.Config, p Property) []string {
 	return values
 }
 
-// differsOnlyInSecrets reports whether c has the attributes of stored, apart from its secrets.
-// For an undeclared secret, any attribute may decide where it is sent.
+// differsOnlyInSecrets reports whether a node's new configuration c equals its old configuration,
+// stored, apart from the given secrets. This is the condition for retaining a secret that the
+// node's type does not declare, because any attribute might determine where such a secret is sent.
 func differsOnlyInSecrets(c, stored tree.Config, secrets []secret) bool {
 	decode := func(c tree.Config) map[string]any {
 		values := map[string]any{}

@@ -40,8 +40,9 @@ type State struct {
 	Secure    Values `json:"secure,omitempty"`
 }
 
-// Get returns the value of key from the first scope that has it (transient, secure, shared), or
-// nil. For KeyAttributes it merges the maps of all scopes.
+// Get returns the value of key in the login state, or nil. It searches the transient, secure and
+// shared scopes, in that order. For KeyAttributes, the map of collected user attributes, it merges
+// the maps of all three scopes.
 func (s *State) Get(key string) any {
 	if key == KeyAttributes {
 		return s.mergedAttributes()

@@ -10,8 +10,8 @@ import (
 // tree ends in Success once the user has supplied the factor. The trees are built in and belong to
 // no realm.
 type StepUps struct {
-	// Trees maps each missing authentication step to the name of the tree in Set that prompts for
-	// it.
+	// Trees maps each authentication step that a user may still have to complete, such as a second
+	// factor, to the name of the journey that prompts for it. The field Set holds these journeys.
 	Trees map[account.Gap]string
 	Set   *tree.Set
 	// Types holds the node types that the step-up trees use, including some that ordinary journeys
@@ -25,8 +25,9 @@ func (r *Registry) WithStepUps(makeTrees func(map[tree.NodeID]tree.Config) StepU
 	return &Registry{types: r.types, makeStepUps: makeTrees}
 }
 
-// StepUps returns the step-up trees for a journey with the given nodes. ok is false if the registry has
-// none.
+// StepUps returns the built-in step-up authentication journeys, which prompt for a missing second
+// factor or password. They inherit settings from nodes, the configuration of the calling journey.
+// ok is false if the registry provides no step-up journeys.
 func (r *Registry) StepUps(nodes map[tree.NodeID]tree.Config) (trees StepUps, ok bool) {
 	if r.makeStepUps == nil {
 		return StepUps{}, false

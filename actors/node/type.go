@@ -16,24 +16,26 @@ type Type struct {
 	Name, Title string
 	// Help documents the type for the authors of journeys.
 	Help Help
-	// Pure is true if Process depends only on the configuration, settings, locale and state, and
-	// uses no effects, randomness, headers or clock. If only pure nodes run before the first
-	// prompt, the server stores nothing for the login until the client answers.
+	// Pure is true if the node can safely be run again: Process depends only on the configuration,
+	// settings, locale and state, and uses no side effects, randomness, headers or clock. If only
+	// pure nodes run before the first prompt, the server stores nothing for the login until the
+	// client answers.
 	Pure bool
 	// Suspends is true if the node may return Suspend, which gives it access to Context.ResumeURI.
 	// Such a node must not be Pure.
 	Suspends bool
-	// SkipPageOutcome, if set, is an outcome with which the last node on a page leaves the page,
-	// even if the other nodes still need input.
+	// SkipPageOutcome, if set, is an outcome that ends a Page node (a form of several nodes) even
+	// if the page's other nodes still need input. It applies only if this node is the last on the
+	// page.
 	SkipPageOutcome tree.Outcome
 	// AllowsExtraAttributes is true if the type accepts attributes that it does not declare. See
 	// Config.ExtraAttributes.
 	AllowsExtraAttributes bool
 	// CustomOutcomes is true if the node's configuration defines the names of its outcomes.
 	CustomOutcomes bool
-	// Refusals explains the negative outcomes of a node that verifies something itself.
-	// CountsRetries marks a node that only counts retries, so that a failure is attributed to an
-	// earlier node.
+	// Refusals gives the reason to report for each failure outcome of a node that checks something
+	// itself, such as a wrong code. CountsRetries marks a node that only counts retries, so that a
+	// failed login is attributed to an earlier node.
 	Refusals      Refusals
 	CountsRetries bool
 	// New reads the node's attributes, declares its inputs and outcomes, and builds the node. It

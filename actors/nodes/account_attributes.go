@@ -11,6 +11,8 @@ import (
 // its hash.
 type attributePresentDecision struct{ attributeName, identityAttribute string }
 
+// attributePresentDecisionType returns the Attribute Present Decision node type, which checks
+// whether the user's stored profile has a value for a configured attribute.
 func attributePresentDecisionType() node.Type {
 	return node.Type{
 		Name:  "AttributePresentDecisionNode",
@@ -38,6 +40,8 @@ func describeAttributePresentDecision() node.Help {
 	}
 }
 
+// Process takes the outcome "true" if the user's stored profile has a value for the configured
+// attribute, and "false" otherwise. An unknown user ends the login with an error.
 func (n attributePresentDecision) Process(c *node.Context) (node.Action, error) {
 	user, err := findIdentifiedUser(c, n.identityAttribute)
 	if err != nil {
@@ -56,6 +60,8 @@ type attributeValueDecision struct {
 	checkPresence                           bool
 }
 
+// attributeValueDecisionType returns the Attribute Value Decision node type, which compares an
+// attribute of the user's stored profile with a fixed value, or checks that it is present.
 func attributeValueDecisionType() node.Type {
 	return node.Type{
 		Name:  "AttributeValueDecisionNode",
@@ -89,6 +95,9 @@ func describeAttributeValueDecision() node.Help {
 	}
 }
 
+// Process takes the outcome "true" if the user's attribute has the configured value, and "false"
+// otherwise. With the operation PRESENT, any value matches. An unknown user ends the login with an
+// error.
 func (n attributeValueDecision) Process(c *node.Context) (node.Action, error) {
 	user, err := findIdentifiedUser(c, n.identityAttribute)
 	if err != nil {

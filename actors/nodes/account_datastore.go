@@ -16,6 +16,8 @@ import (
 // lock.
 type dataStoreDecision struct{ agentsOnly bool }
 
+// dataStoreDecisionType returns the Data Store Decision node type, which verifies the collected
+// username and password against the realm's user store.
 func dataStoreDecisionType() node.Type {
 	return node.Type{
 		Name:  "DataStoreDecisionNode",
@@ -62,6 +64,9 @@ func describeAgentDataStoreDecision() node.Help {
 	}
 }
 
+// Process verifies the collected username and password against the realm's user store. On a match,
+// it records the user as authenticated and takes the outcome "true"; otherwise it takes "false". If
+// n.agentsOnly is set, the account must also belong to an agent, such as a gateway.
 func (n dataStoreDecision) Process(c *node.Context) (node.Action, error) {
 	if !c.State.Has(node.KeyPassword) {
 		return nil, node.ErrMissingInput
@@ -74,9 +79,9 @@ func (n dataStoreDecision) Process(c *node.Context) (node.Action, error) {
 		c.DefaultToSessionUser()
 	}
 	result := node.Do(c, node.Authenticate{User: c.State.GetString(node.KeyUsername), Password: identity.Secret(password), Lockout: c.Settings.Lockout})
-	// Without account lockout, an account that may not log in (Barred) passes this node, as in
-	// PingAM. The login is rejected at the end of the journey, so only a user who knows the
-	// password learns the reason.
+	// If account lockout is off, the correct password passes this node even for an account that may
+	// not log in (MatchButLocked), as in PingAM. The login is rejected at the end of the journey,
+	// so only a user who knows the password learns the reason.
 	if result.Verdict != identity.Match && result.Verdict != identity.MatchButLocked {
 		return node.Goto(node.False), nil
 	}

@@ -31,6 +31,8 @@ type emailSuspend struct {
 	duration                                      time.Duration
 }
 
+// emailSuspendType returns the Email Suspend node type, which emails a magic link and suspends the
+// login until the link is opened.
 func emailSuspendType() node.Type {
 	return node.Type{
 		Name:     "EmailSuspendNode",
@@ -74,6 +76,9 @@ func describeEmailSuspend() node.Help {
 	}
 }
 
+// Process emails a magic link and suspends the login. When the link is opened, it records the user
+// or the email address as verified and continues. An unknown recipient gets no email but sees the
+// same message, which prevents account enumeration.
 func (n emailSuspend) Process(c *node.Context) (node.Action, error) {
 	recipient := c.State.GetString(keyLinkRecipient)
 	c.State.Remove(keyLinkRecipient)
@@ -111,9 +116,9 @@ func (n emailSuspend) Process(c *node.Context) (node.Action, error) {
 	return suspend, mailError(sent)
 }
 
-// findUnrecordedRecipient returns the username to which a magic link was emailed, for logins
-// suspended by release 0.3.0, which did not record the recipient. It returns "" if the lookup now
-// finds no user, or a user other than the login's.
+// findUnrecordedRecipient looks up the user to whom a magic link was emailed, and returns the
+// username. It is needed for logins that release 0.3.0 suspended, because that release did not
+// record the recipient. It returns "" if the user is not found or is not the login's user.
 func (n emailSuspend) findUnrecordedRecipient(c *node.Context) string {
 	user, err := findUser(c, n.identityAttribute)
 	if err != nil || !identity.SameName(user.Name, c.User()) {
@@ -173,6 +178,8 @@ const (
 	emailNotSent tree.Outcome = "EMAIL_NOT_SENT"
 )
 
+// emailTemplateType returns the Email Template node type, which sends a templated email to the user
+// and continues without waiting.
 func emailTemplateType() node.Type {
 	return node.Type{
 		Name:  "EmailTemplateNode",
@@ -207,6 +214,8 @@ func describeEmailTemplate() node.Help {
 	}
 }
 
+// Process sends the configured email template to the address in the user's profile, and takes the
+// outcome EMAIL_SENT. It takes EMAIL_NOT_SENT if the user is unknown or has no valid email address.
 func (n emailTemplate) Process(c *node.Context) (node.Action, error) {
 	user, err := findIdentifiedUser(c, n.identityAttribute)
 	if err != nil {

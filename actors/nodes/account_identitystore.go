@@ -64,6 +64,9 @@ func (realmPasswordVerifier) verifyPassword(c *node.Context, username, password,
 	return passwordResult{result.Verdict, result.NewPasswordRejected, result.Identity.Name, result.UniversalID}, nil
 }
 
+// identityStoreDecisionType returns the Identity Store Decision node type, which verifies the
+// collected username and password, with separate outcomes for locked accounts and expired
+// passwords.
 func identityStoreDecisionType() node.Type {
 	return node.Type{
 		Name:  "IdentityStoreDecisionNode",
@@ -96,6 +99,9 @@ func describeIdentityStoreDecision() node.Help {
 	}
 }
 
+// Process verifies the collected username and password, and takes the outcome TRUE, FALSE or
+// LOCKED. If the password has expired, it prompts for a new one, which can also end in CANCELLED or
+// EXPIRED.
 func (n identityStoreDecision) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) > 0 {
 		return n.changePassword(c)

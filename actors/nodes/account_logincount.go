@@ -12,6 +12,8 @@ import (
 // rejects the update. If the store's response is lost, the login may or may not have been counted.
 type incrementLoginCount struct{ identityAttribute string }
 
+// incrementLoginCountType returns the Increment Login Count node type, which adds one to the login
+// count stored in the user's account.
 func incrementLoginCountType() node.Type {
 	return node.Type{
 		Name:  "IncrementLoginCountNode",
@@ -34,6 +36,8 @@ func describeIncrementLoginCount() node.Help {
 	}
 }
 
+// Process adds one to the user's stored login count. The login continues even if the user is
+// unknown or the count cannot be stored.
 func (n incrementLoginCount) Process(c *node.Context) (node.Action, error) {
 	lookup, ok := buildIdentifiedUserLookup(c, n.identityAttribute)
 	if lookup.Attribute != "" {
@@ -54,6 +58,8 @@ type loginCountDecision struct {
 	identityAttribute string
 }
 
+// loginCountDecisionType returns the Login Count Decision node type, which branches on how many
+// times the user has logged in.
 func loginCountDecisionType() node.Type {
 	return node.Type{
 		Name:  "LoginCountDecisionNode",
@@ -83,6 +89,8 @@ func describeLoginCountDecision() node.Help {
 	}
 }
 
+// Process takes the outcome "true" if the user's login count equals n.amount, and "false"
+// otherwise. If n.every is set, any positive multiple of n.amount matches.
 func (n loginCountDecision) Process(c *node.Context) (node.Action, error) {
 	user, err := findIdentifiedUser(c, n.identityAttribute)
 	if err != nil {

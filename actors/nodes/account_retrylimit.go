@@ -27,6 +27,8 @@ type retryLimitDecision struct {
 	saveToUser bool
 }
 
+// retryLimitDecisionType returns the Retry Limit Decision node type, which limits how often a user
+// may try again, for example after a wrong password.
 func retryLimitDecisionType() node.Type {
 	return node.Type{
 		Name:          "RetryLimitDecisionNode",
@@ -67,6 +69,9 @@ func describeRetryLimitDecision() node.Help {
 // far.
 const retryCountSuffix = ".retryCount"
 
+// Process counts one retry and takes the outcome Retry, or takes Reject if all retries have been
+// used. If n.saveToUser is set, the count is stored in the user's account, so that it outlives the
+// login.
 func (n retryLimitDecision) Process(c *node.Context) (node.Action, error) {
 	id, key := string(c.ID), string(c.ID)+retryCountSuffix
 	count := int(c.State.GetNumber(key))

@@ -9,6 +9,8 @@ import (
 // neither disabled nor currently locked out.
 type accountActiveDecision struct{}
 
+// accountActiveDecisionType returns the Account Active Decision node type, which checks that the
+// user's account is neither disabled nor locked out.
 func accountActiveDecisionType() node.Type {
 	return node.Type{
 		Name:     "AccountActiveDecisionNode",
@@ -31,6 +33,8 @@ func describeAccountActiveDecision() node.Help {
 	}
 }
 
+// Process takes the outcome "true" if the user's account is neither disabled nor locked out, and
+// "false" otherwise. An unknown user ends the login with an error.
 func (accountActiveDecision) Process(c *node.Context) (node.Action, error) {
 	if c.User() == "" {
 		return nil, errNoUser
@@ -47,6 +51,8 @@ func (accountActiveDecision) Process(c *node.Context) (node.Action, error) {
 // between.
 type accountLockout struct{ status identity.Status }
 
+// accountLockoutType returns the Account Lockout node type, which locks or unlocks the user's
+// account by setting its status.
 func accountLockoutType() node.Type {
 	return node.Type{
 		Name:  "AccountLockoutNode",
@@ -76,6 +82,8 @@ func describeAccountLockout() node.Help {
 // implements node.Unlocker.
 func (n accountLockout) Unlocks() bool { return n.status == identity.Active }
 
+// Process sets the user's account to the configured status, active or inactive, and continues. The
+// login ends with an error if the account cannot be found or updated.
 func (n accountLockout) Process(c *node.Context) (node.Action, error) {
 	if c.User() == "" {
 		return nil, errNoUser

@@ -42,6 +42,8 @@ func describeAnonymousUser() node.Help {
 // the user by the identity attribute.
 type displayUserName struct{ nameAttribute, identityAttribute string }
 
+// displayUserNameType returns the Display Username node type, which shows users their username, for
+// example in a forgotten-username journey.
 func displayUserNameType() node.Type {
 	return node.Type{
 		Name:  "DisplayUserNameNode",
@@ -70,6 +72,8 @@ func describeDisplayUserName() node.Help {
 	}
 }
 
+// Process shows the username, and continues when the client submits the page. If no username has
+// been collected, it reads the name from the user's account.
 func (n displayUserName) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) > 0 {
 		return node.Goto(node.Next), nil
@@ -96,6 +100,8 @@ func (n displayUserName) Process(c *node.Context) (node.Action, error) {
 // address, and continues the login as that user.
 type identifyExistingUser struct{ identifier, identityAttribute string }
 
+// identifyExistingUserType returns the Identify Existing User node type, which finds a user by a
+// collected attribute, such as an email address, without verifying any credential.
 func identifyExistingUserType() node.Type {
 	return node.Type{
 		Name:  "IdentifyExistingUserNode",
@@ -124,6 +130,9 @@ func describeIdentifyExistingUser() node.Help {
 	}
 }
 
+// Process looks up a user by a collected attribute, such as an email address. If there is one, the
+// login continues as that user with the outcome "true"; otherwise the outcome is "false". No
+// credential is verified.
 func (n identifyExistingUser) Process(c *node.Context) (node.Action, error) {
 	lookup, ok := buildUserLookup(c, n.identityAttribute)
 	if !ok {

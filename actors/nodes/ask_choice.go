@@ -17,6 +17,8 @@ type choiceCollector struct {
 	defaultIndex int
 }
 
+// choiceCollectorType returns the Choice Collector node type, which asks the user to choose one of
+// several options. Each option is an outcome.
 func choiceCollectorType() node.Type {
 	return node.Type{
 		Name:           "ChoiceCollectorNode",
@@ -52,6 +54,8 @@ func describeChoiceCollector() node.Help {
 	}
 }
 
+// Process prompts the user to choose an option, and takes the outcome of the same name. A single
+// option is selected without prompting.
 func (n choiceCollector) Process(c *node.Context) (node.Action, error) {
 	switch len(n.choices) {
 	case 0: // like PingAM, accept a node without choices in the configuration, but fail the login
@@ -75,6 +79,7 @@ type messageNode struct {
 	stateKey      string
 }
 
+// messageType returns the Message node type, which shows a message with a yes and a no button.
 func messageType() node.Type {
 	return node.Type{
 		Name:  "MessageNode",
@@ -111,6 +116,8 @@ func describeMessage() node.Help {
 	}
 }
 
+// Process shows a message with two buttons, and takes the outcome "true" for the positive button
+// and "false" for the negative one.
 func (n messageNode) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) == 0 {
 		options := []string{c.Localize(n.yes, "Yes"), c.Localize(n.no, "No")}

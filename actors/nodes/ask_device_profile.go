@@ -16,6 +16,8 @@ type deviceProfileCollector struct {
 	message            map[string]string
 }
 
+// deviceProfileCollectorType returns the Device Profile Collector node type, which asks the browser
+// or app for a device profile (device fingerprint).
 func deviceProfileCollectorType() node.Type {
 	return node.Type{
 		Name:  "DeviceProfileCollectorNode",
@@ -56,6 +58,9 @@ const (
 	maxProfileKB = 64
 )
 
+// Process asks the client for a device profile (device fingerprint), saves it in shared state and
+// continues. A profile that is too large, is not a JSON object or has no identifier is rejected as
+// malformed input.
 func (n deviceProfileCollector) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) == 0 {
 		message := c.Localize(n.message, "Collecting information about your device")

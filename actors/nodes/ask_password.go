@@ -12,6 +12,8 @@ import (
 
 type passwordCollector struct{}
 
+// passwordCollectorType returns the Password Collector node type, which prompts for a password that
+// a later node verifies.
 func passwordCollectorType() node.Type {
 	return node.Type{
 		Name:  "PasswordCollectorNode",
@@ -30,6 +32,8 @@ func describePasswordCollector() node.Help {
 	}
 }
 
+// Process prompts until the user enters a password, saves it in transient state for a later node to
+// verify, and continues.
 func (passwordCollector) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) > 0 {
 		password, err := c.Answers[0].Text(0)
@@ -46,6 +50,8 @@ func (passwordCollector) Process(c *node.Context) (node.Action, error) {
 
 type createPassword struct{ minLength int }
 
+// createPasswordType returns the Create Password node type, which prompts for a new password twice
+// and checks it against the realm's password policy.
 func createPasswordType() node.Type {
 	return node.Type{
 		Name:  "CreatePasswordNode",
@@ -69,6 +75,8 @@ func describeCreatePassword() node.Help {
 	}
 }
 
+// Process prompts for a new password twice, until both entries match and meet the password policy.
+// It saves the password in transient state, for a later node to store in the account.
 func (n createPassword) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) == 0 {
 		return n.buildPrompt(""), nil
@@ -117,6 +125,8 @@ type validatedPassword struct {
 	validate  bool
 }
 
+// validatedPasswordType returns the Platform Password node type, which prompts for a password and
+// can check it against the realm's password policy.
 func validatedPasswordType() node.Type {
 	return node.Type{
 		Name:  "ValidatedPasswordNode",
@@ -132,6 +142,7 @@ func validatedPasswordType() node.Type {
 	}
 }
 
+// describeValidatedPassword returns the reference documentation of the Platform Password node type.
 func describeValidatedPassword() node.Help {
 	return node.Help{
 		Category: node.CategoryInput,
@@ -144,6 +155,9 @@ func describeValidatedPassword() node.Help {
 	}
 }
 
+// Process prompts for a password, saves it in transient state and continues. If validation is
+// enabled, it prompts again when the password violates a policy or the client requests only
+// validation.
 func (n validatedPassword) Process(c *node.Context) (node.Action, error) {
 	policies := passwordPolicies(n.attribute, c.State.GetString(node.KeyUsername), c.Settings.Passwords)
 	if len(c.Answers) == 0 {

@@ -29,6 +29,8 @@ type pollingWait struct {
 	waitMessage, exitLabel map[string]string
 }
 
+// pollingWaitType returns the Polling Wait node type, which makes the client wait and then submit
+// again, for example to poll for an external event.
 func pollingWaitType() node.Type {
 	return node.Type{
 		Name:  "PollingWaitNode",
@@ -83,6 +85,9 @@ const (
 	earlyCountSuffix = ".spam_count"
 )
 
+// Process makes the client wait and poll, and takes the outcome DONE once the waiting time has
+// passed. If so configured, it takes EXITED when the user cancels, and SPAM when the client polls
+// too early too often.
 func (n pollingWait) Process(c *node.Context) (node.Action, error) {
 	endKey, earlyCountKey := string(c.ID)+waitEndSuffix, string(c.ID)+earlyCountSuffix
 	if n.exitable && len(c.Answers) > 0 {

@@ -15,6 +15,8 @@ import (
 // from completing.
 type stateMetadata struct{ attributes []string }
 
+// stateMetadataType returns the State Metadata node type, which sends selected values from the
+// login's shared state to the client.
 func stateMetadataType() node.Type {
 	return node.Type{
 		Name:  "MetadataNode",
@@ -41,6 +43,8 @@ func describeStateMetadata() node.Help {
 	}
 }
 
+// Process sends the configured shared state values to the client in a MetadataCallback. It never
+// takes an outcome, so the node must be placed inside a Page node.
 func (n stateMetadata) Process(c *node.Context) (node.Action, error) {
 	data := map[string]any{}
 	for _, key := range n.attributes {
@@ -56,6 +60,8 @@ func (n stateMetadata) Process(c *node.Context) (node.Action, error) {
 // one-time codes, are redacted.
 type debugNode struct{ popup bool }
 
+// debugType returns the Debug node type, which shows the login's state in a browser popup, to help
+// debug a journey.
 func debugType() node.Type {
 	return node.Type{
 		Name:  "DebugNode",
@@ -96,6 +102,8 @@ const debugScript = `window.debugNode = {
   }
 };`
 
+// Process sends JavaScript that submits the page automatically, and continues on that submission.
+// If the popup is enabled, the script first shows the login's state, with secrets redacted.
 func (n debugNode) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) > 0 {
 		return node.Goto(node.Next), nil

@@ -7,6 +7,8 @@ import (
 
 type usernameCollector struct{}
 
+// usernameCollectorType returns the Username Collector node type, which prompts for a username and
+// saves it for later nodes.
 func usernameCollectorType() node.Type {
 	return node.Type{
 		Name:  "UsernameCollectorNode",
@@ -30,6 +32,7 @@ func describeUsernameCollector() node.Help {
 	}
 }
 
+// Process prompts until the user enters a username, saves it in shared state and continues.
 func (usernameCollector) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) > 0 {
 		name, err := c.Answers[0].Text(0)
@@ -56,6 +59,8 @@ type validatedUsername struct {
 	policies          policySet
 }
 
+// validatedUsernameType returns the Platform Username node type, which prompts for a username and
+// can check that it is valid and unused.
 func validatedUsernameType() node.Type {
 	return node.Type{
 		Name:  "ValidatedUsernameNode",
@@ -77,6 +82,7 @@ func validatedUsernameType() node.Type {
 	}
 }
 
+// describeValidatedUsername returns the reference documentation of the Platform Username node type.
 func describeValidatedUsername() node.Help {
 	return node.Help{
 		Category: node.CategoryInput,
@@ -91,6 +97,9 @@ func describeValidatedUsername() node.Help {
 	}
 }
 
+// Process prompts for a username, saves it in shared state and continues. If validation is enabled,
+// it prompts again when the name violates a policy or is in use, or when the client requests only
+// validation.
 func (n validatedUsername) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) == 0 {
 		name := ""

@@ -18,6 +18,8 @@ type zeroPageLogin struct {
 	allowedReferers                []string
 }
 
+// zeroPageLoginType returns the Zero Page Login Collector node type, which reads the username and
+// password from HTTP headers, so that a client can log in with one request.
 func zeroPageLoginType() node.Type {
 	return node.Type{
 		Name:  "ZeroPageLoginNode",
@@ -53,6 +55,9 @@ func describeZeroPageLogin() node.Help {
 	}
 }
 
+// Process copies the username and password from the request's headers into the login state, and
+// takes the outcome "true". It takes "false" if both headers are missing or the Referer is not
+// allowed.
 func (n zeroPageLogin) Process(c *node.Context) (node.Action, error) {
 	names, passwords := c.Request.Headers[n.usernameHeader], c.Request.Headers[n.passwordHeader]
 	if len(names)+len(passwords) == 0 || !n.isRefererAllowed(c.Request.Headers["Referer"]) {

@@ -91,6 +91,8 @@ type deviceBinding struct {
 	postponeStorage    bool
 }
 
+// deviceBindingType returns the Device Binding node type, which registers a public key, generated
+// by a mobile app, in the user's account.
 func deviceBindingType() node.Type {
 	return node.Type{
 		Name:     "DeviceBindingNode",
@@ -143,6 +145,9 @@ func describeDeviceBinding() node.Help {
 	}
 }
 
+// Process asks a mobile app to create a key pair and sign a challenge, and registers the public key
+// as a device of the user. The outcome is "success", "failure", "exceedDeviceLimit", or the name of
+// an error that the app reported.
 func (n deviceBinding) Process(c *node.Context) (node.Action, error) {
 	var inputs [4]string
 	for i := range inputs {
@@ -179,9 +184,9 @@ func (n deviceBinding) isAtDeviceLimit(user identity.Identity) bool {
 	return n.maxDevices > 0 && len(factor.Devices(user, factor.Bound)) >= n.maxDevices
 }
 
-// bindDevice verifies the app's signed response to the challenge, and registers the public key from
-// the JWS header as a device of user. With postponeStorage, it leaves the device in transient state
-// instead.
+// bindDevice verifies the app's signed response to the challenge, and stores the public key from
+// the JWS header as a device in the user's account. If n.postponeStorage is set, it leaves the
+// device in transient state for a later node to store.
 func (n deviceBinding) bindDevice(c *node.Context, user node.UserResult, jws, deviceName, deviceID string) (node.Action, error) {
 	token, challenge, ok := parseChallengeResponse(c, jws)
 	if !ok || !n.hasValidClaims(c, token, challenge) {

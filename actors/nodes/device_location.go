@@ -33,6 +33,8 @@ type geofence struct {
 	radiusKm  float64
 }
 
+// geofenceType returns the Device Geofencing node type, which checks whether the device reports a
+// location near a trusted one.
 func geofenceType() node.Type {
 	return node.Type{
 		Name:     "DeviceGeoFencingNode",
@@ -81,6 +83,8 @@ func (n geofence) Process(c *node.Context) (node.Action, error) {
 // profile.
 type locationMatch struct{ radiusKm float64 }
 
+// locationMatchType returns the Device Location Match node type, which checks whether the device is
+// near the location in its saved profile.
 func locationMatchType() node.Type {
 	return node.Type{
 		Name:     "DeviceLocationMatchNode",
@@ -113,6 +117,9 @@ func describeLocationMatch() node.Help {
 	}
 }
 
+// Process takes the outcome "true" if the device's reported location is within the configured
+// radius of its saved location, and "false" otherwise. It takes "unknownDevice" if either location
+// is missing.
 func (n locationMatch) Process(c *node.Context) (node.Action, error) {
 	profile, _ := collectedDeviceProfile(c) // a missing device profile gives the outcome unknownDevice below
 	location, hasLocation := profile.Location()
@@ -131,6 +138,8 @@ func (n locationMatch) Process(c *node.Context) (node.Action, error) {
 // mobile app with a threshold.
 type tamperingCheck struct{ maxScore float64 }
 
+// tamperingCheckType returns the Device Tampering Verification node type, which checks the
+// jailbreak (root detection) score that a mobile app reports.
 func tamperingCheckType() node.Type {
 	return node.Type{
 		Name:     "DeviceTamperingVerificationNode",
@@ -146,6 +155,8 @@ func tamperingCheckType() node.Type {
 	}
 }
 
+// describeTamperingCheck returns the reference documentation of the Device Tampering Verification
+// node type.
 func describeTamperingCheck() node.Help {
 	return node.Help{
 		Category: node.CategoryDevices,
@@ -161,6 +172,8 @@ func describeTamperingCheck() node.Help {
 	}
 }
 
+// Process takes the outcome "true" if the jailbreak (root detection) score in the collected device
+// profile is at most n.maxScore. It takes "false" if the score is higher or missing.
 func (n tamperingCheck) Process(c *node.Context) (node.Action, error) {
 	profile, err := collectedDeviceProfile(c)
 	metadata, _ := profile[factor.ProfileMetadata].(map[string]any)

@@ -60,6 +60,8 @@ type deviceMatch struct {
 	maxAge         time.Duration
 }
 
+// deviceMatchType returns the Device Match node type, which recognizes a known device by comparing
+// the collected device profile (fingerprint) with the user's saved profiles.
 func deviceMatchType() node.Type {
 	return node.Type{
 		Name:     "DeviceMatchNode",
@@ -104,6 +106,9 @@ func describeDeviceMatch() node.Help {
 	}
 }
 
+// Process compares the collected device profile with the one saved for that device, and takes the
+// outcome "true" if they match. It takes "false" if they differ too much or the saved profile has
+// expired, and "unknownDevice" if none is saved.
 func (n deviceMatch) Process(c *node.Context) (node.Action, error) {
 	collected, err := collectedDeviceProfile(c)
 	if err != nil {
@@ -176,6 +181,8 @@ type deviceSave struct {
 // maxSavedProfiles caps the configurable number of device profiles per user.
 const maxSavedProfiles = 20
 
+// deviceSaveType returns the Device Profile Save node type, which stores the collected device
+// profile (fingerprint) in the user's account.
 func deviceSaveType() node.Type {
 	return node.Type{
 		Name:  "DeviceSaveNode",
@@ -211,6 +218,8 @@ func describeDeviceSave() node.Help {
 	}
 }
 
+// Process stores the collected device profile in the user's account and continues. If the account
+// then has too many profiles, the least recently used ones are removed.
 func (n deviceSave) Process(c *node.Context) (node.Action, error) {
 	collected, err := collectedDeviceProfile(c)
 	if err != nil {

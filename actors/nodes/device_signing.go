@@ -35,6 +35,8 @@ type deviceSigning struct {
 	dataKey string // state key of the value that the device must sign; if empty, it signs a random challenge
 }
 
+// deviceSigningType returns the Device Signing Verifier node type, which authenticates a user by a
+// signature from a mobile device that is bound to the account.
 func deviceSigningType() node.Type {
 	return node.Type{
 		Name:     "DeviceSigningVerifierNode",
@@ -86,6 +88,9 @@ func describeDeviceSigning() node.Help {
 	}
 }
 
+// Process asks the mobile app to sign a challenge with a key that is bound to the user's account,
+// and verifies the signature. The outcome is "success", "failure", "noDeviceRegistered",
+// "keyNotFound", or the name of an error that the app reported.
 func (n deviceSigning) Process(c *node.Context) (node.Action, error) {
 	var jws, clientError string
 	if len(c.Answers) > 0 {

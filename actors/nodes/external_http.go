@@ -175,6 +175,9 @@ func parseJSONPaths(expressions map[string]string) (map[string]jp.Expr, error) {
 	return paths, nil
 }
 
+// Process sends the configured HTTP request, filled in with values from the login state, and saves
+// parts of the response in shared state. The response's body or status code selects the outcome.
+// Without a response, the outcome is ERROR.
 func (n httpClientNode) Process(c *node.Context) (node.Action, error) {
 	request := script.Request{Method: n.method, URL: n.buildURL(c.State), Body: n.format.expandBody(n.body, c.State), Headers: map[string][]string{}, Certificate: restorePEMLineBreaks(expandTemplate(n.clientCertPEM, c.State, noEscape))}
 	if n.body != "" {

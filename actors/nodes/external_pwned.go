@@ -23,6 +23,8 @@ type pwnedPassword struct {
 	threshold                   int
 }
 
+// pwnedPasswordType returns the Have I Been Pwned Password node type, which checks whether the
+// collected password appears in known data breaches.
 func pwnedPasswordType() node.Type {
 	return node.Type{
 		Name:     "HaveIBeenPwnedPasswordNode",
@@ -68,6 +70,9 @@ func describePwnedPassword() node.Help {
 	}
 }
 
+// Process asks Have I Been Pwned how often the collected password appears in data breaches. It
+// takes the outcome "true" if the count exceeds the threshold or no password was collected.
+// Otherwise, even if the service fails, it takes "false".
 func (n pwnedPassword) Process(c *node.Context) (node.Action, error) {
 	password := c.State.GetString(n.passwordKey)
 	if password == "" {

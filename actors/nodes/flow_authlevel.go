@@ -6,6 +6,8 @@ import "sojourn/actors/node"
 // minLevel. A login without a level fails the check even if minLevel is negative.
 type authLevelDecision struct{ minLevel int }
 
+// authLevelDecisionType returns the Auth Level Decision node type, which checks whether the login's
+// authentication level is at least a configured value.
 func authLevelDecisionType() node.Type {
 	return node.Type{
 		Name:  "AuthLevelDecisionNode",
@@ -38,6 +40,8 @@ func (n authLevelDecision) Process(c *node.Context) (node.Action, error) {
 
 type modifyAuthLevel struct{ increment int }
 
+// modifyAuthLevelType returns the Modify Auth Level node type, which raises or lowers the login's
+// authentication level by a configured amount.
 func modifyAuthLevelType() node.Type {
 	return node.Type{
 		Name:  "ModifyAuthLevelNode",

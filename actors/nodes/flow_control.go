@@ -18,6 +18,8 @@ const (
 // outcome B.
 type flowControl struct{ percentageA int }
 
+// flowControlType returns the Flow Control node type, which splits logins at random between two
+// outcomes, for A/B tests and gradual rollouts.
 func flowControlType() node.Type {
 	return node.Type{
 		Name:  "FlowControlNode",
@@ -53,6 +55,7 @@ func describeFlowControl() node.Help {
 	}
 }
 
+// Process randomly takes the outcome A for the configured percentage of logins, and B for the rest.
 func (n flowControl) Process(c *node.Context) (node.Action, error) {
 	digits, err := randomDigits(c.Rand, 2)
 	if err != nil {

@@ -11,6 +11,8 @@ import (
 // member's counts are lost when it stops. Use it to observe load, never to make decisions.
 type meter struct{ metric string }
 
+// meterType returns the Meter node type, which increments a counter in the member's metrics each
+// time a login reaches the node.
 func meterType() node.Type {
 	return node.Type{
 		Name:  "MeterNode",
@@ -73,6 +75,8 @@ func describeTimerStart() node.Help {
 // records nothing if no timer was started. A retried step is recorded again.
 type timerStop struct{ startTimeKey, metric string }
 
+// timerStopType returns the Timer Stop node type, which records the time since a Timer Start node
+// ran as a metric.
 func timerStopType() node.Type {
 	return node.Type{
 		Name:  "TimerStopNode",
@@ -99,6 +103,8 @@ func describeTimerStop() node.Help {
 	}
 }
 
+// Process records the time since the Timer Start node ran as a metric, and continues. It records
+// nothing if no timer was started.
 func (n timerStop) Process(c *node.Context) (node.Action, error) {
 	if started := int64(c.State.GetNumber(n.startTimeKey)); started != 0 {
 		node.Do(c, node.RecordMetric{Kind: node.Timer, Key: n.metric, Value: max(c.Now.Sub(time.UnixMilli(started)), 0)})

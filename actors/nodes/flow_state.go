@@ -31,9 +31,9 @@ func describeSetState() node.Help {
 	}
 }
 
-// sessionDataType returns the node type that copies a property of the request's existing session
-// into shared state, if both exist. Unless a username has been collected, later nodes then act on
-// the session's user.
+// sessionDataType returns the Get Session Data node type, which copies a property of the request's
+// existing session into shared state. Nothing is copied if the session or the property is missing.
+// If no username has been collected, the node also makes later nodes act on the session's user.
 func sessionDataType() node.Type {
 	return node.Type{
 		Name:  "SessionDataNode",

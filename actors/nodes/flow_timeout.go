@@ -13,6 +13,8 @@ type updateJourneyTimeout struct {
 	value time.Duration
 }
 
+// updateJourneyTimeoutType returns the Update Journey Timeout node type, which changes how long the
+// current login may take.
 func updateJourneyTimeoutType() node.Type {
 	return node.Type{
 		Name:  "UpdateJourneyTimeoutNode",
@@ -44,6 +46,8 @@ func describeUpdateJourneyTimeout() node.Help {
 	}
 }
 
+// Process sets the login's timeout to the configured duration, or adds that duration to it, and
+// continues. It returns an error if the resulting timeout is not positive.
 func (n updateJourneyTimeout) Process(c *node.Context) (node.Action, error) {
 	limit := n.value
 	if n.add {

@@ -61,9 +61,9 @@ func objectStateKeys() []string {
 	return []string{node.KeyAttributes, node.KeyPassword, node.KeyTerms, keyPendingLink}
 }
 
-// buildCollectedObject returns the user data collected in the login state, including accepted terms
-// and omitting ignoredAttributes. A password is never returned as an ordinary attribute, whatever
-// the journey names it.
+// buildCollectedObject returns the user data that the login has collected, including accepted
+// terms, for creating or updating an account. It omits ignoredAttributes. A password is never
+// included among the ordinary attributes, whatever the journey names it.
 func buildCollectedObject(state *node.State, ignoredAttributes []string) node.Object {
 	o := node.Object{Attributes: map[string][]string{}}
 	attributes, _ := state.Get(node.KeyAttributes).(map[string]any)
@@ -121,9 +121,10 @@ func parseAccountStatus(value string) identity.Status {
 	return identity.Inactive
 }
 
-// flattenAttribute adds an attribute to dst, storing the fields of a nested object under paths such
-// as "preferences/updates". It skips ignored attributes and those that a journey must not set: the
-// username, system attributes, secrets, the agent type and the role.
+// flattenAttribute adds a user attribute to dst, storing the fields of a nested object under paths
+// such as "preferences/updates". It skips the attributes listed in the parameter ignored, and those
+// that a journey must not set: the username, system attributes, secrets, the agent type and the
+// role.
 func flattenAttribute(dst map[string][]string, name string, value any, ignored []string) {
 	if slices.Contains(ignored, name) || isUsernameAttribute(name) || name == "_rev" || identity.IsSystemAttribute(name) ||
 		isSecretAttribute(name) || strings.EqualFold(name, identity.AttributeAgent) || strings.EqualFold(name, identity.AttributeRole) {

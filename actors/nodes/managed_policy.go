@@ -55,9 +55,9 @@ func passwordPolicies(attribute, username string, rules realm.PasswordPolicy) po
 	return newPolicySet(attribute, policies...)
 }
 
-// validationPolicies returns the policies for values of the attribute; required adds the rule that
-// a value must be present. If validate is false, the only other rules are the length limits of the
-// user store, and no rules are described to the client.
+// validationPolicies returns the rules that an entered value of this user attribute must meet. The
+// user store's length limits always apply, and the flag required forbids an empty value. The flag
+// validate adds the format check for email addresses, and has the rules described to the client.
 func (a schemaAttribute) validationPolicies(required, validate bool) policySet {
 	var rules []policy
 	if required {
@@ -158,6 +158,8 @@ func emailFormatPolicy() policy {
 	}
 }
 
+// uncommonPasswordPolicy returns the policy that rejects passwords that are easy to guess for the
+// given username, such as well-known passwords.
 func uncommonPasswordPolicy(username string) policy {
 	return policy{
 		id:            "common-password",

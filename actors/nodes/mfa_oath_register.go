@@ -66,7 +66,8 @@ func describeAppRegistrationAttributes() map[string]string {
 }
 
 // promptWithQRCode returns a prompt that shows uri as a QR code for an authenticator app to scan.
-// The last callback, next, is a button or polling wait that continues the login.
+// The parameter next becomes the prompt's last callback: a button or polling wait that continues
+// the login.
 func (cfg appRegistrationConfig) promptWithQRCode(c *node.Context, uri string, next callback.Callback) (node.Action, error) {
 	script, err := qrCodeScript(uri)
 	if err != nil {
@@ -95,6 +96,8 @@ type oathRegistration struct {
 	postponeStorage  bool
 }
 
+// oathRegistrationType returns the OATH Registration node type, which enrolls an authenticator app
+// (TOTP or HOTP) by showing a QR code.
 func oathRegistrationType() node.Type {
 	return node.Type{
 		Name:  "OathRegistrationNode",
@@ -146,6 +149,9 @@ func describeOATHRegistration() node.Help {
 	}
 }
 
+// Process shows a new TOTP or HOTP secret as a QR code. When the user continues, it stores the
+// authenticator app in the account, or leaves it for a later node if n.postponeStorage is set. The
+// outcome reports success or failure.
 func (n oathRegistration) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) == 0 {
 		return n.startRegistration(c)

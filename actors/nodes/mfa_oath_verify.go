@@ -46,6 +46,8 @@ type oathVerifier struct {
 	storedOnly bool
 }
 
+// oathVerifierType returns the OATH Token Verifier node type, which prompts for a TOTP or HOTP code
+// from the user's authenticator app and verifies it.
 func oathVerifierType() node.Type {
 	return node.Type{
 		Name:     "OathTokenVerifierNode",
@@ -100,6 +102,9 @@ func readTOTPHash(c *node.Config) factor.Hash {
 		node.OneOf(string(factor.SHA1), string(factor.SHA256), string(factor.SHA512))))
 }
 
+// Process prompts for a code from the user's authenticator app, verifies it, and takes the success
+// or failure outcome. There are separate outcomes for a user who has no app and for one who chooses
+// to enter a recovery code.
 func (n oathVerifier) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) > 0 {
 		return n.verifyCode(c)

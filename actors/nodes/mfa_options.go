@@ -35,6 +35,8 @@ type registrationOption struct {
 	outcome      tree.Outcome
 }
 
+// registrationOptionsType returns the MFA Registration Options node type, which asks a user without
+// a second factor whether to register one.
 func registrationOptionsType() node.Type {
 	return node.Type{
 		Name:  "MultiFactorRegistrationOptionsNode",
@@ -92,6 +94,8 @@ func describeRegistrationOptions() node.Help {
 	}
 }
 
+// Process asks a user without a second factor whether to register a device, get the app, skip or
+// opt out, and takes the matching outcome.
 func (n registrationOptions) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) > 0 {
 		chosen, err := c.Answer(1).Index(0, len(n.options))
@@ -120,6 +124,8 @@ func (n registrationOptions) Process(c *node.Context) (node.Action, error) {
 // nothing for a user whose registered devices have all been removed.
 type optOut struct{}
 
+// optOutType returns the Opt-out Multi-Factor Authentication node type, which records in the user's
+// profile that the user declines a second factor.
 func optOutType() node.Type {
 	return node.Type{
 		Name:  "OptOutMultiFactorAuthenticationNode",
@@ -141,6 +147,9 @@ func describeOptOut() node.Help {
 	}
 }
 
+// Process records in the user's profile that the user declines the kind of second factor that an
+// earlier node found missing, and continues. As in PingAM, it records nothing if the user once
+// registered devices of that kind and all have been removed.
 func (optOut) Process(c *node.Context) (node.Action, error) {
 	kind, err := missingFactorKind(c)
 	if err != nil {
@@ -165,6 +174,8 @@ type appLinks struct {
 	appleURL, googleURL    string
 }
 
+// appLinksType returns the Get Authenticator App node type, which shows app store links for
+// downloading an authenticator app.
 func appLinksType() node.Type {
 	return node.Type{
 		Name:  "GetAuthenticatorAppNode",
@@ -182,6 +193,7 @@ func appLinksType() node.Type {
 	}
 }
 
+// describeAppLinks returns the reference documentation of the Get Authenticator App node type.
 func describeAppLinks() node.Help {
 	return node.Help{
 		Category: node.CategoryMFA,
@@ -195,6 +207,8 @@ func describeAppLinks() node.Help {
 	}
 }
 
+// Process shows app store links for downloading an authenticator app, and continues when the user
+// presses the button.
 func (n appLinks) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) > 0 {
 		return node.Goto(node.Next), nil

@@ -26,6 +26,8 @@ const (
 // step generates a different code, and only the code in the committed login state is valid.
 type oneTimePasswordGenerator struct{ length int }
 
+// oneTimePasswordGeneratorType returns the HOTP Generator node type, which generates a random
+// numeric one-time password for later nodes to send and verify.
 func oneTimePasswordGeneratorType() node.Type {
 	return node.Type{
 		Name:  "OneTimePasswordGeneratorNode",
@@ -41,6 +43,8 @@ func oneTimePasswordGeneratorType() node.Type {
 	}
 }
 
+// describeOneTimePasswordGenerator returns the reference documentation of the HOTP Generator node
+// type.
 func describeOneTimePasswordGenerator() node.Help {
 	return node.Help{
 		Category: node.CategoryMFA,
@@ -52,6 +56,8 @@ func describeOneTimePasswordGenerator() node.Help {
 	}
 }
 
+// Process generates a random numeric one-time password, saves it and the current time in transient
+// state, and continues. It replaces any earlier code of this login.
 func (n oneTimePasswordGenerator) Process(c *node.Context) (node.Action, error) {
 	code, err := randomDigits(c.Rand, n.length)
 	if err != nil {
@@ -72,6 +78,8 @@ func (n oneTimePasswordGenerator) Process(c *node.Context) (node.Action, error) 
 // after this node counts each attempt exactly once.
 type oneTimePasswordCollector struct{ lifetime time.Duration }
 
+// oneTimePasswordCollectorType returns the OTP Collector Decision node type, which prompts for the
+// one-time password that was sent to the user and verifies it.
 func oneTimePasswordCollectorType() node.Type {
 	return node.Type{
 		Name:     "OneTimePasswordCollectorDecisionNode",
@@ -99,6 +107,9 @@ func describeOneTimePasswordCollector() node.Help {
 	}
 }
 
+// Process prompts for the one-time password that an earlier node generated. It takes the outcome
+// "true" if the code is correct and has not expired, and "false" otherwise. A correct code is
+// discarded, so that it cannot be used again.
 func (n oneTimePasswordCollector) Process(c *node.Context) (node.Action, error) {
 	code := ""
 	if len(c.Answers) > 0 {

@@ -28,11 +28,14 @@ type otpSender struct {
 const (
 	// placeholderSMTPHost is the host name in nodes whose SMTP server was never configured.
 	placeholderSMTPHost = "mail.example.com"
-	// defaultGatewayClass is PingAM's Java class for sending codes by email. Any other value of the
-	// gateway attribute is treated as the name of a webhook.
+	// defaultGatewayClass is PingAM's Java class for sending codes by email, and the default of the
+	// node attribute smsGatewayImplementationClass. Any other value of that attribute is treated as
+	// the name of a webhook.
 	defaultGatewayClass = "com.sun.identity.authentication.modules.hotp.DefaultSMSGatewayImpl"
 )
 
+// otpEmailSenderType returns the OTP Email Sender node type, which emails the login's one-time
+// password to the user.
 func otpEmailSenderType() node.Type {
 	return node.Type{
 		Name:  "OneTimePasswordSmtpSenderNode",
@@ -152,6 +155,8 @@ func describeOTPSenderAttributes() map[string]string {
 	}
 }
 
+// Process sends the login's one-time password by email or SMS, and continues. If there is no
+// recipient, it continues as if the code had been sent, which prevents account enumeration.
 func (n otpSender) Process(c *node.Context) (node.Action, error) {
 	code := c.State.GetString(node.KeyOTP)
 	if code == "" {
@@ -179,18 +184,19 @@ func findEmailRecipient(c *node.Context, attribute string) (to string, stored bo
 	storedAddress := firstAttributeValue(user, attribute)
 	collected, _ := c.State.Attribute(attribute).(string)
 	if to = cmp.Or(c.State.GetString(node.KeyEmail), collected); to == "" && storedAddress != "" {
-		// Use transient state here, where PingAM uses shared state. Otherwise the size of a login
-		// state stored on the client would reveal that the user has an email address.
+		// Save the account's email address in transient state, although PingAM uses shared state.
+		// Shared state may be stored on the client, where its size would reveal that the user has
+		// an email address.
 		c.State.PutTransient(node.KeyEmail, storedAddress)
 		to = storedAddress
 	}
 	return to, storedAddress != "" && strings.EqualFold(to, storedAddress) && identity.SameName(user.Name, c.User())
 }
 
-// findSMSRecipient returns the phone number in the user's profile, or "number@carrier" if
-// viaEmailGateway is set. The carrier comes from carrierAttribute, or else from the stored number
-// itself. It returns "" if the number or a needed carrier is missing. stored reports whether the
-// number belongs to the login's user.
+// findSMSRecipient returns the destination for an SMS code: the phone number in the user's profile,
+// or "" if it is missing. If viaEmailGateway is set, the destination is "number@carrier", or ""
+// without a carrier. The carrier's domain comes from carrierAttribute, or else from an "@" suffix
+// of the number. The result stored reports whether the number belongs to the login's user.
 func findSMSRecipient(c *node.Context, numberAttribute, carrierAttribute string, viaEmailGateway bool) (to string, stored bool) {
 	user, _ := findIdentifiedUser(c, "userName")
 	stored = identity.SameName(user.Name, c.User())

@@ -18,6 +18,8 @@ import (
 // removes the codes from the login state, so they are shown only once.
 type recoveryDisplay struct{}
 
+// recoveryDisplayType returns the Recovery Code Display node type, which shows the recovery codes
+// that an earlier node has generated.
 func recoveryDisplayType() node.Type {
 	return node.Type{
 		Name:  "RecoveryCodeDisplayNode",
@@ -40,6 +42,9 @@ func describeRecoveryDisplay() node.Help {
 	}
 }
 
+// Process shows newly generated recovery codes and removes them from the login state, so that they
+// are shown only once. It continues when the user submits the page, or immediately if there are no
+// codes.
 func (recoveryDisplay) Process(c *node.Context) (node.Action, error) {
 	codes, _ := c.State.Get(keyRecoveryCodes).([]any)
 	if len(c.Answers) > 0 || len(codes) == 0 {
@@ -98,6 +103,8 @@ func sanitizeRecoveryCode(code string) string {
 // It accepts any recovery code of the account, regardless of the code type configured in the node.
 type recoveryCollector struct{}
 
+// recoveryCollectorType returns the Recovery Code Collector Decision node type, which prompts for a
+// single-use recovery code and verifies it.
 func recoveryCollectorType() node.Type {
 	return node.Type{
 		Name:     "RecoveryCodeCollectorDecisionNode",
@@ -124,6 +131,8 @@ func describeRecoveryCollector() node.Help {
 	}
 }
 
+// Process prompts for a recovery code. If the code is valid, it marks the code as used and takes
+// the outcome "true"; otherwise it takes "false".
 func (n recoveryCollector) Process(c *node.Context) (node.Action, error) {
 	code := ""
 	if len(c.Answers) > 0 {
@@ -169,8 +178,8 @@ func (p recoveryCodeProof) Verify(user identity.Identity, attemptID string) (val
 // only if a cluster member that runs release 0.3.0 receives the user's answer.
 func attemptIDKey(id tree.NodeID) string { return string(id) + ".passkey" }
 
-// buildPrompt returns the prompt for a recovery code, and saves a new random attempt ID in shared
-// state.
+// buildPrompt returns the prompt for a recovery code. It also saves a random attempt ID in shared
+// state, which a member that runs release 0.3.0 needs if it receives the user's answer.
 func (recoveryCollector) buildPrompt(c *node.Context) (node.Action, error) {
 	attemptID, err := randomBytes(c, 16, "an attempt ID")
 	if err != nil {

@@ -25,6 +25,8 @@ type passkeyStorage struct {
 	maxDevices            int
 }
 
+// passkeyStorageType returns the WebAuthn Device Storage node type, which stores a passkey that an
+// earlier registration node left in the login state.
 func passkeyStorageType() node.Type {
 	return node.Type{
 		Name:  "WebAuthnDeviceStorageNode",
@@ -45,6 +47,8 @@ func passkeyStorageType() node.Type {
 	}
 }
 
+// describePasskeyStorage returns the reference documentation of the WebAuthn Device Storage node
+// type.
 func describePasskeyStorage() node.Help {
 	return node.Help{
 		Category: node.CategoryMFA,
@@ -62,6 +66,8 @@ func describePasskeyStorage() node.Help {
 	}
 }
 
+// Process reads the passkey that an earlier registration node left in the login state, and stores
+// it in the user's account. The outcome is "success", "failure" or "exceedDeviceLimit".
 func (n passkeyStorage) Process(c *node.Context) (node.Action, error) {
 	var device factor.Device
 	if json.Unmarshal([]byte(c.State.GetString(keyPendingPasskey)), &device) != nil || device.CredentialID == "" {
@@ -113,6 +119,9 @@ func describeOATHStorage() node.Help {
 
 type oathStorage struct{}
 
+// Process saves the authenticator app that an earlier node has enrolled to the user's account, and
+// takes the success outcome. It takes the failure outcome if there is no such app or it cannot be
+// stored.
 func (oathStorage) Process(c *node.Context) (node.Action, error) {
 	device, ok := pendingOATHDevice(c)
 	if !ok {
@@ -148,6 +157,9 @@ func describeDeviceBindingStorage() node.Help {
 
 type deviceBindingStorage struct{}
 
+// Process saves the mobile device that an earlier Device Binding node has verified to the user's
+// account, and takes the outcome "true". It takes "false" if there is no such device or it cannot
+// be stored.
 func (deviceBindingStorage) Process(c *node.Context) (node.Action, error) {
 	var device factor.Device
 	if json.Unmarshal([]byte(c.State.GetString(keyPendingBinding)), &device) != nil || device.UUID == "" {
@@ -249,8 +261,8 @@ func storeDevice(c *node.Context, user node.UserResult, device factor.Device, ki
 	return outcome, nil
 }
 
-// enrollmentMethod returns the authentication method that a user is credited with for enrolling a
-// device of the given kind.
+// enrollmentMethod returns the authentication method, such as TOTP, that counts as verified for the
+// current login once the user has enrolled a device of the given kind.
 func enrollmentMethod(kind factor.Kind) account.Method {
 	switch kind {
 	case factor.OATH:

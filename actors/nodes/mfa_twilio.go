@@ -84,6 +84,8 @@ type twilioSender struct {
 	promptForRecipient               bool
 }
 
+// twilioSenderType returns the Twilio Verify Sender node type, which has Twilio send a one-time
+// code by SMS, voice call, email or WhatsApp.
 func twilioSenderType() node.Type {
 	return node.Type{
 		Name:  "VerifyAuthSenderNode",
@@ -135,6 +137,9 @@ func describeTwilioSender() node.Help {
 	}
 }
 
+// Process has Twilio Verify send a one-time code to the phone number or email address in the login
+// state, and continues. If there is no recipient, it can prompt for one. A failure takes the
+// outcome "error" if the node has one, and otherwise ends the login.
 func (n twilioSender) Process(c *node.Context) (node.Action, error) {
 	to, prompt := c.State.GetString(n.recipientKey), "Telephone Number"
 	if to == "" && len(c.Answers) > 0 {
@@ -180,6 +185,8 @@ type twilioCollector struct {
 	hideCode bool
 }
 
+// twilioCollectorType returns the Twilio Verify Collector Decision node type, which prompts for the
+// one-time code that Twilio has sent and has Twilio verify it.
 func twilioCollectorType() node.Type {
 	return node.Type{
 		Name:     "VerifyAuthCollectorDecisionNode",
@@ -213,6 +220,9 @@ func describeTwilioCollector() node.Help {
 	}
 }
 
+// Process prompts for the one-time code, and takes the outcome "true" if Twilio Verify approves it
+// and "false" if not. A failed request takes the outcome "error" if the node has one, and otherwise
+// ends the login.
 func (n twilioCollector) Process(c *node.Context) (node.Action, error) {
 	credentials, serviceURL, sent := strings.Cut(c.State.GetString(keyTwilioVerification), " ")
 	if !sent {
@@ -244,6 +254,8 @@ func (n twilioCollector) Process(c *node.Context) (node.Action, error) {
 // into shared state.
 type twilioRecipient struct{ attribute, recipientKey string }
 
+// twilioRecipientType returns the Twilio Verify Identifier node type, which reads the phone number
+// or email address for a one-time code from the user's profile.
 func twilioRecipientType() node.Type {
 	return node.Type{
 		Name:  "VerifyAuthIdentifierNode",
@@ -257,6 +269,8 @@ func twilioRecipientType() node.Type {
 	}
 }
 
+// describeTwilioRecipient returns the reference documentation of the Twilio Verify Identifier node
+// type.
 func describeTwilioRecipient() node.Help {
 	return node.Help{
 		Category: node.CategoryExternal,
@@ -273,6 +287,9 @@ func describeTwilioRecipient() node.Help {
 	}
 }
 
+// Process copies the user's phone number or email address from the profile into shared state, for
+// the Twilio sender node. The outcome is "true" if there is a value, "false" if there is none, and
+// "error" if the user is unknown.
 func (n twilioRecipient) Process(c *node.Context) (node.Action, error) {
 	found := node.Do(c, node.Lookup{User: c.User()})
 	to := firstAttributeValue(found.Identity, n.attribute)

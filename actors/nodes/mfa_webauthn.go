@@ -47,6 +47,8 @@ type webAuthnConfig struct {
 	requireResidentKey bool
 }
 
+// readWebAuthnConfig reads the attributes that the WebAuthn Registration and WebAuthn
+// Authentication nodes share, such as the relying party ID and the allowed origins.
 func readWebAuthnConfig(c *node.Config) webAuthnConfig {
 	n := webAuthnConfig{
 		relyingPartyID: c.String("relyingPartyDomain", "Relying party identifier"),
@@ -83,10 +85,10 @@ func describeWebAuthnAttributes() map[string]string {
 	}
 }
 
-// relyingParty returns the WebAuthn relying party for this request. If the node configures no
-// origins, it accepts the server's public URL, the allowed CORS origins and the realm's login page.
-// Without a public URL, it accepts the request's Origin header, or else the Referer, because the
-// built-in login pages name their origin only there.
+// relyingParty returns the WebAuthn relying party ID and the origins from which this request may
+// use a passkey. The origins default to the server's public URL, the allowed CORS origins and the
+// realm's login page. If there is no public URL either, the request's Origin header is used, or
+// else its Referer, which is the only header in which the built-in login pages name their origin.
 func (n webAuthnConfig) relyingParty(c *node.Context) passkey.RelyingParty {
 	p := passkey.RelyingParty{ID: n.relyingPartyID, Origins: n.origins, RequireUserVerification: n.userVerification == "required"}
 	if len(p.Origins) > 0 {
@@ -116,8 +118,9 @@ func setWebAuthnFailureReason(c *node.Context, response passkey.Response, relyin
 	}
 }
 
-// buildPrompt returns the callbacks that start a WebAuthn ceremony in the browser. Depending on the
-// node's configuration, they carry either script or the options as JSON.
+// buildPrompt returns the callbacks that start a WebAuthn ceremony in the browser, followed by
+// extraCallbacks. Depending on the node's configuration, the client receives either the JavaScript
+// in the parameter script, or the WebAuthn options as JSON.
 func (n webAuthnConfig) buildPrompt(options map[string]any, script string, extraCallbacks ...callback.Callback) node.Ask {
 	var callbacks []callback.Callback
 	if n.asScript {

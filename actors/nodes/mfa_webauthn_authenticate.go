@@ -25,6 +25,8 @@ type webAuthnAuthentication struct {
 	allowRecoveryCode, detectSignCountMismatch bool
 }
 
+// webAuthnAuthenticationType returns the WebAuthn Authentication node type, which authenticates the
+// user with a passkey or security key.
 func webAuthnAuthenticationType() node.Type {
 	return node.Type{
 		Name:  "WebAuthnAuthenticationNode",
@@ -76,6 +78,9 @@ func describeWebAuthnAuthentication() node.Help {
 	}
 }
 
+// Process asks the browser to sign a challenge with a passkey, and verifies the response. The main
+// outcomes are "success" and "failure". If the node does not use discoverable credentials, a user
+// without a passkey gets "noDevice" and no prompt.
 func (n webAuthnAuthentication) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) > 0 {
 		return n.verifyAssertion(c)

@@ -26,6 +26,8 @@ type webAuthnRegistration struct {
 	maxDevices                                int
 }
 
+// webAuthnRegistrationType returns the WebAuthn Registration node type, which registers a passkey
+// or security key for the user.
 func webAuthnRegistrationType() node.Type {
 	return node.Type{
 		Name:     "WebAuthnRegistrationNode",
@@ -111,6 +113,9 @@ func newWebAuthnRegistration(c *node.Config) (node.Node, error) {
 	return n, nil
 }
 
+// Process asks the browser to create a passkey, verifies the response and registers the passkey for
+// the user. The main outcomes are "success" and "failure". A user who already has the maximum
+// number of passkeys gets "exceedDeviceLimit" and no prompt.
 func (n webAuthnRegistration) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) > 0 {
 		return n.registerCredential(c)
@@ -168,8 +173,8 @@ func (n webAuthnRegistration) requestCredential(c *node.Context, devices []facto
 }
 
 // registerCredential verifies the new WebAuthn credential that the browser submitted, and stores it
-// as a device of the user. With postponeStorage, it leaves the device in transient state for a
-// later node.
+// as a device of the user. If n.postponeStorage is set, it leaves the device in transient state for
+// a later node to store.
 func (n webAuthnRegistration) registerCredential(c *node.Context) (node.Action, error) {
 	response, err := parseWebAuthnResponse(c)
 	if err != nil {

@@ -17,6 +17,8 @@ type attributeCollector struct {
 	required, validate bool
 }
 
+// attributeCollectorType returns the Attribute Collector node type, which prompts for several
+// profile attributes in one form.
 func attributeCollectorType() node.Type {
 	return node.Type{
 		Name:  "AttributeCollectorNode",
@@ -60,6 +62,9 @@ func describeAttributeCollector() node.Help {
 	}
 }
 
+// Process prompts for the configured profile attributes until all values are valid, saves them in
+// shared state and continues. The form is prefilled with values collected earlier, or else from the
+// profile of an identified user.
 func (n attributeCollector) Process(c *node.Context) (node.Action, error) {
 	if len(n.attributes) == 0 {
 		return node.Goto(node.Next), nil

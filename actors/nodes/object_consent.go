@@ -15,6 +15,8 @@ type consentCollector struct {
 	message  map[string]string
 }
 
+// consentCollectorType returns the Consent Collector node type, which asks the user for consent to
+// share data with the third parties configured in the realm.
 func consentCollectorType() node.Type {
 	return node.Type{
 		Name:  "ConsentNode",
@@ -42,6 +44,9 @@ func describeConsentCollector() node.Help {
 	}
 }
 
+// Process asks for consent to share the user's data with each third party configured in the realm,
+// and saves the consents for a later node to store. If all consents are required, it prompts until
+// the user gives them all.
 func (n consentCollector) Process(c *node.Context) (node.Action, error) {
 	var agreed []any
 	for i := range c.Asked {

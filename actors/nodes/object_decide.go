@@ -14,6 +14,8 @@ type queryFilterDecision struct {
 	identityAttribute string
 }
 
+// queryFilterDecisionType returns the Query Filter Decision node type, which checks whether the
+// user's stored profile matches a query filter, such as "/mail pr" (has an email address).
 func queryFilterDecisionType() node.Type {
 	return node.Type{
 		Name:  "QueryFilterDecisionNode",
@@ -45,6 +47,8 @@ func describeQueryFilterDecision() node.Help {
 	}
 }
 
+// Process takes the outcome "true" if the user's stored profile matches the configured query
+// filter, and "false" otherwise. An unknown user ends the login with an error.
 func (n queryFilterDecision) Process(c *node.Context) (node.Action, error) {
 	user, err := findIdentifiedUser(c, n.identityAttribute)
 	if err != nil {
@@ -57,6 +61,8 @@ func (n queryFilterDecision) Process(c *node.Context) (node.Action, error) {
 // that a new account requires.
 type requiredAttributesDecision struct{}
 
+// requiredAttributesDecisionType returns the Required Attributes Present node type, which checks
+// whether the login has collected all attributes that a new account requires.
 func requiredAttributesDecisionType() node.Type {
 	return node.Type{
 		Name:  "RequiredAttributesDecisionNode",

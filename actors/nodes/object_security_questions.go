@@ -21,9 +21,10 @@ type defineQuestions struct {
 	allowCustomQuestions bool
 }
 
-// defineQuestionsType returns the KBA Definition node type, which asks the user to set up security
-// questions. The type is not marked Pure, because a pure node's first page is recomputed on
-// submission, when the realm's questions may have changed.
+// defineQuestionsType returns the KBA (knowledge-based authentication) Definition node type, which
+// asks the user to set up security questions. The type does not set Pure, which would let the
+// server rebuild the first page on submission instead of storing it: the realm's questions may have
+// changed by then.
 func defineQuestionsType() node.Type {
 	return node.Type{
 		Name:  "KbaCreateNode",
@@ -38,6 +39,8 @@ func defineQuestionsType() node.Type {
 	}
 }
 
+// describeDefineQuestions returns the reference documentation of the KBA Definition node, which
+// sets up security questions.
 func describeDefineQuestions() node.Help {
 	return node.Help{
 		Category: node.CategoryProfile,
@@ -51,6 +54,8 @@ func describeDefineQuestions() node.Help {
 	}
 }
 
+// Process prompts the user to choose and answer security questions, until the entries are valid. It
+// saves the entries in transient state for a later node to store, and continues.
 func (n defineQuestions) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) > 0 {
 		entries, err := n.collectAnswers(c)
@@ -150,6 +155,8 @@ func usableSecurityQuestions(c *node.Context, user identity.Identity, attribute 
 // questions.
 type questionsDecision struct{ identityAttribute string }
 
+// questionsDecisionType returns the KBA Decision node type, which checks whether the user has set
+// up enough security questions.
 func questionsDecisionType() node.Type {
 	return node.Type{
 		Name:  "KbaDecisionNode",
@@ -162,6 +169,7 @@ func questionsDecisionType() node.Type {
 	}
 }
 
+// describeQuestionsDecision returns the reference documentation of the KBA Decision node type.
 func describeQuestionsDecision() node.Help {
 	return node.Help{
 		Category: node.CategoryProfile,
@@ -173,6 +181,8 @@ func describeQuestionsDecision() node.Help {
 	}
 }
 
+// Process takes the outcome "true" if the user has stored answers to as many security questions as
+// the realm requires, and "false" otherwise.
 func (n questionsDecision) Process(c *node.Context) (node.Action, error) {
 	user, err := findIdentifiedUser(c, n.identityAttribute)
 	if err != nil {
@@ -187,6 +197,8 @@ func (n questionsDecision) Process(c *node.Context) (node.Action, error) {
 // appears.
 type verifyQuestions struct{ answersAttribute, identityAttribute string }
 
+// verifyQuestionsType returns the KBA Verification node type, which asks the user's security
+// questions and verifies the answers.
 func verifyQuestionsType() node.Type {
 	return node.Type{
 		Name:  "KbaVerifyNode",
@@ -202,6 +214,7 @@ func verifyQuestionsType() node.Type {
 	}
 }
 
+// describeVerifyQuestions returns the reference documentation of the KBA Verification node type.
 func describeVerifyQuestions() node.Help {
 	return node.Help{
 		Category: node.CategoryProfile,
@@ -216,6 +229,8 @@ func describeVerifyQuestions() node.Help {
 	}
 }
 
+// Process asks the user's security questions, and takes the outcome "true" if all answers are
+// correct. It takes "false" if an answer is wrong or the user has stored too few answers.
 func (n verifyQuestions) Process(c *node.Context) (node.Action, error) {
 	var given []identity.Secret
 	var asked []string

@@ -31,6 +31,8 @@ type patchObject struct {
 	identityAttribute string
 }
 
+// patchObjectType returns the Patch Object node type, which updates the user's account with the
+// data that the login has collected.
 func patchObjectType() node.Type {
 	return node.Type{
 		Name:  "PatchObjectNode",
@@ -66,6 +68,8 @@ func describePatchObject() node.Help {
 	}
 }
 
+// Process updates the user's account with the data that the login has collected. It takes the
+// outcome PATCHED, or FAILURE if the change is rejected.
 func (n patchObject) Process(c *node.Context) (node.Action, error) {
 	lookup, ok := buildIdentifiedUserLookup(c, n.identityAttribute)
 	if !ok {
@@ -75,8 +79,9 @@ func (n patchObject) Process(c *node.Context) (node.Action, error) {
 	if object.Name == lookup.User || object.Name == c.State.GetString(node.KeyUsername) {
 		object.Name = "" // the name only identified the user and may be an alias, so do not treat it as a rename
 	}
-	// Do not write back an unchanged copy of the account's identity provider links. That would
-	// restore links that were removed during this login.
+	// An earlier node may have copied the account's identity provider links into the login state.
+	// If that copy is unchanged, do not write it back: that would restore links that were removed
+	// from the account in the meantime.
 	if copied := toStrings(c.State.Get(keyCopiedLinks)); len(copied) > 0 && slices.Equal(object.Attributes[identity.AttributeLinks], copied) {
 		delete(object.Attributes, identity.AttributeLinks)
 	}
@@ -90,6 +95,8 @@ func (n patchObject) Process(c *node.Context) (node.Action, error) {
 // required attributes are present.
 type createObject struct{}
 
+// createObjectType returns the Create Object node type, which creates a user account from the data
+// that the login has collected (self-registration).
 func createObjectType() node.Type {
 	return node.Type{
 		Name:  "CreateObjectNode",
@@ -119,6 +126,8 @@ func describeCreateObject() node.Help {
 	}
 }
 
+// Process creates a user account from the data that the login has collected. It takes the outcome
+// CREATED, or FAILURE if a required attribute is missing or the account is rejected.
 func (createObject) Process(c *node.Context) (node.Action, error) {
 	object := buildCollectedObject(c.State, nil)
 	if !hasRequiredAttributes(c.State.Attribute) || !addPendingLink(c, &object, node.Lookup{}) {
@@ -140,8 +149,8 @@ func createAccount(c *node.Context, object node.Object) node.UserResult {
 	return created
 }
 
-// storeOutcome returns success if the user store accepted the write, and the outcome FAILURE
-// otherwise.
+// storeOutcome returns the outcome for an attempt to create or update an account: the one passed as
+// success if the user store accepted the write, and FAILURE otherwise.
 func storeOutcome(result node.UserResult, success tree.Outcome) node.Goto {
 	if result.OK {
 		return node.Goto(success)

@@ -15,9 +15,9 @@ type acceptTerms struct{}
 // keyTermsVersion is the state key for the version of the terms that the user was shown.
 const keyTermsVersion = "termsVersion"
 
-// acceptTermsType returns the Accept Terms and Conditions node type. The type is not marked Pure,
-// because a pure node's first page is recomputed on submission, which could record newer terms than
-// the user saw.
+// acceptTermsType returns the Accept Terms and Conditions node type, which asks the user to accept
+// the realm's terms. The type does not set Pure, which would let the server rebuild the first page
+// on submission instead of storing it: that could record newer terms than the user saw.
 func acceptTermsType() node.Type {
 	return node.Type{
 		Name:  "AcceptTermsAndConditionsNode",
@@ -39,6 +39,8 @@ func describeAcceptTerms() node.Help {
 	}
 }
 
+// Process shows the realm's terms and conditions until the user accepts them. It saves the accepted
+// version and the time in shared state, for a later node to store in the account.
 func (acceptTerms) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) > 0 {
 		accepted, err := c.Answer(0).Bool(0)
@@ -70,6 +72,8 @@ func (acceptTerms) Process(c *node.Context) (node.Action, error) {
 // conditions.
 type termsDecision struct{ identityAttribute string }
 
+// termsDecisionType returns the Terms and Conditions Decision node type, which checks whether the
+// user has accepted the realm's current terms.
 func termsDecisionType() node.Type {
 	return node.Type{
 		Name:  "TermsAndConditionsDecisionNode",
@@ -93,6 +97,8 @@ func describeTermsDecision() node.Help {
 	}
 }
 
+// Process takes the outcome "true" if the user has accepted the current terms and conditions or the
+// realm has none, and "false" otherwise.
 func (n termsDecision) Process(c *node.Context) (node.Action, error) {
 	version := c.Settings.Terms.Version
 	if version == "" {

@@ -30,6 +30,8 @@ type pushRegistration struct {
 	timeout time.Duration
 }
 
+// pushRegistrationType returns the Push Registration node type, which registers the user's phone
+// for push notifications by showing a QR code.
 func pushRegistrationType() node.Type {
 	return node.Type{
 		Name:  "PushRegistrationNode",
@@ -65,6 +67,8 @@ func describePushRegistration() node.Help {
 	}
 }
 
+// Process shows a registration QR code, and makes the client poll until the phone responds. It then
+// stores the phone in the user's account. The outcome reports success, failure or a timeout.
 func (n pushRegistration) Process(c *node.Context) (node.Action, error) {
 	messageID := c.State.GetString(challengeKey(c.ID))
 	if c.Answers == nil || messageID == "" {

@@ -25,6 +25,8 @@ const (
 // response can be used once, and only by the login that sent the notification.
 type pushResult struct{}
 
+// pushResultType returns the Push Result Verifier node type, which checks whether the user has
+// approved the login's push notification.
 func pushResultType() node.Type {
 	return node.Type{
 		Name:  "PushResultVerifierNode",
@@ -56,6 +58,9 @@ func describePushResult() node.Help {
 	}
 }
 
+// Process checks the phone's response to the login's push notification. It takes the outcome TRUE
+// if the user's registered phone approved, FALSE for any other response, WAITING if there is no
+// response yet, and EXPIRED if none came in time.
 func (pushResult) Process(c *node.Context) (node.Action, error) {
 	id := c.State.GetString(keyPushMessageID)
 	if id == "" {
@@ -93,6 +98,8 @@ type pushWait struct {
 	challengeMessage map[string]string
 }
 
+// pushWaitType returns the Push Wait node type, which makes the client wait for the phone's
+// response to a push notification.
 func pushWaitType() node.Type {
 	return node.Type{
 		Name:  "PushWaitNode",
@@ -129,6 +136,9 @@ func describePushWait() node.Help {
 	}
 }
 
+// Process makes the client wait for the response to a push notification, and shows the number to
+// select on the phone, if any. It takes the outcome DONE when the waiting time has passed or the
+// phone has responded, and EXITED if the user cancels.
 func (n pushWait) Process(c *node.Context) (node.Action, error) {
 	action, err := n.pollingWait.Process(c)
 	prompt, isPrompt := action.(node.Ask)

@@ -44,6 +44,8 @@ type pushSender struct {
 	pushType                                  string
 }
 
+// pushSenderType returns the Push Sender node type, which sends a push notification that asks the
+// user to approve the login.
 func pushSenderType() node.Type {
 	return node.Type{
 		Name:     "PushAuthenticationSenderNode",
@@ -97,6 +99,9 @@ func describePushSender() node.Help {
 	}
 }
 
+// Process sends a push notification that asks the user to approve the login, and takes the outcome
+// SENT. It takes NOT_REGISTERED if the user has no phone, and SKIPPED if push is optional and the
+// user has opted out.
 func (n pushSender) Process(c *node.Context) (node.Action, error) {
 	switch {
 	case c.User() == "":
@@ -131,8 +136,9 @@ func (n pushSender) Process(c *node.Context) (node.Action, error) {
 	return node.Goto(pushSent), nil
 }
 
-// handleError returns err, which ends the login, unless captureFailure is set. In that case it
-// saves reasonCode in shared state and takes the outcome FAILURE.
+// handleError handles a failure to send the push notification. By default it returns err, which
+// ends the login. If n.captureFailure is set, it saves reasonCode in shared state and takes the
+// outcome FAILURE.
 func (n pushSender) handleError(c *node.Context, reasonCode string, err error) (node.Action, error) {
 	if !n.captureFailure {
 		return nil, err

@@ -112,10 +112,10 @@ func describePersistentCookieAttributes() map[string]string {
 	}
 }
 
-// signingKeyID returns an identifier for the signing key configured in a remember-me cookie node.
-// As in PingAM, journeys accept each other's cookies only if they specify the same key, although
-// Sojourn encrypts all cookies with the cluster's keys. hmacKey is hashed because the identifier is
-// included in the cookie.
+// signingKeyID returns the identifier that separates the remember-me cookies of different journeys:
+// as in PingAM, a node accepts only cookies issued with the same key setting. The identifier is the
+// key's label (purpose), or else a hash of hmacKey, because it is included in the cookie. The key
+// itself signs nothing; Sojourn encrypts all cookies with the cluster's keys.
 func signingKeyID(hmacKey, purpose string) string {
 	switch {
 	case purpose != "":
@@ -134,6 +134,8 @@ type persistentCookieDecision struct {
 	enforceIP bool
 }
 
+// persistentCookieDecisionType returns the Persistent Cookie Decision node type, which
+// authenticates the user with a remember-me cookie.
 func persistentCookieDecisionType() node.Type {
 	return node.Type{
 		Name:  "PersistentCookieDecisionNode",
@@ -162,6 +164,8 @@ func describePersistentCookieDecision() node.Help {
 	}
 }
 
+// Process authenticates the user named in a valid remember-me cookie and takes the outcome "true",
+// or takes "false" if the request has no such cookie. The cookie is renewed if the login succeeds.
 func (n persistentCookieDecision) Process(c *node.Context) (node.Action, error) {
 	// A browser may send several cookies with the same name. Use the first valid one.
 	for _, value := range c.Request.Cookies(n.cookie.Name) {

@@ -22,6 +22,8 @@ type scriptedDecision struct {
 	outputKeys []string // state keys that the script must set; nil keeps all of its changes
 }
 
+// scriptedDecisionType returns the Scripted Decision node type, which runs JavaScript that chooses
+// an outcome, prompts the user or suspends the login.
 func scriptedDecisionType() node.Type {
 	return node.Type{
 		Name:           "ScriptedDecisionNode",
@@ -32,8 +34,9 @@ func scriptedDecisionType() node.Type {
 		New: func(c *node.Config) (node.Node, error) {
 			id := c.String("script", "Script")
 			n := scriptedDecision{outcomes: c.StringList("outcomes", "Outcomes")}
-			// The wildcard input "*" declares no keys, so it does not cause transient state values
-			// to be retained between requests.
+			// inputs lists the state keys that the script may read. Transient values of listed keys
+			// are retained between requests. The wildcard "*" allows reading all keys but lists
+			// none, so it retains nothing.
 			inputs := explicitKeys(c.StringList("inputs", "Script Inputs", node.Default([]string{allKeys})))
 			n.outputKeys = explicitKeys(c.StringList("outputs", "Script Outputs", node.Default([]string{allKeys})))
 			c.Inputs(inputs...)
@@ -141,8 +144,9 @@ func (n *scriptedDecision) saveScriptState(state *node.State, result script.Resu
 	return nil
 }
 
-// mergeScope returns a copy of the state scope in which the script's declared inputs are replaced
-// by scriptValues, the values as the script left them.
+// mergeScope returns a copy of one scope of the login state (shared or transient) with a script's
+// changes applied. scriptValues holds the values after the script has run. A declared input key
+// that is missing from scriptValues is removed, and keys that the script could not see are kept.
 func (n *scriptedDecision) mergeScope(scope, scriptValues node.Values) node.Values {
 	merged := node.Values{}
 	for key, value := range scope {

@@ -32,6 +32,8 @@ type designerDefinition struct {
 	Properties       map[string]struct{ DefaultValue any }
 }
 
+// readDesignerDefinition parses the definition of a custom node type from PingAM's Node Designer
+// (script, inputs, outcomes and defaults), which is embedded in the node's configuration.
 func readDesignerDefinition(c *node.Config) (designerDefinition, error) {
 	raw := c.Raw(tree.TypeDefinitionAttribute, "Definition")
 	if len(raw) == 0 {

@@ -21,8 +21,8 @@ type scriptRunner struct {
 	isDeviceMatch bool // the script belongs to a Device Match node, and gets that node's bindings
 }
 
-// newScriptRunner returns a runner for the node's script. It reads the program from the node's
-// configuration, in which scriptID has already been resolved.
+// newScriptRunner returns a runner for the node's script. The script has already been loaded into
+// the node's configuration, so scriptID serves only to identify it.
 func newScriptRunner(c *node.Config, scriptID string) (scriptRunner, error) {
 	resolved, err := script.DecodeResolved(c.Raw(script.ProgramAttribute, "Program"))
 	if err != nil {
@@ -34,8 +34,8 @@ func newScriptRunner(c *node.Config, scriptID string) (scriptRunner, error) {
 // allKeys is the wildcard that selects every state key in a script's list of inputs or outputs.
 const allKeys = "*"
 
-// explicitKeys returns a script's list of input or output keys, or nil, meaning all keys, if the
-// list is empty or contains the wildcard "*".
+// explicitKeys returns a script's list of input or output state keys unchanged, unless the list is
+// empty or contains the wildcard "*". In those cases it returns nil, which means all keys.
 func explicitKeys(keys []string) []string {
 	if len(keys) == 0 || slices.Contains(keys, allKeys) {
 		return nil
@@ -80,9 +80,9 @@ func (n scriptRunner) runScript(c *node.Context, customize func(*script.Input)) 
 	return node.Do(c, node.RunScript{Program: n.script.Program, Input: w}), nil
 }
 
-// visibleValues returns the values in scope that a legacy (version 1.0) script may read, which are
-// its declared inputs. Next-generation scripts get the whole scope, because their bindings do the
-// filtering.
+// visibleValues returns the part of one login state scope, such as shared state, that is passed to
+// the script. A legacy (version 1.0) script that declares input keys gets only those. A
+// next-generation script gets everything, because its JavaScript API does the filtering.
 func (n scriptRunner) visibleValues(scope node.Values) node.Values {
 	if n.inputKeys == nil || n.script.Next {
 		return scope

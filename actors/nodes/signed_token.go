@@ -61,6 +61,7 @@ type signedClaims struct {
 // audience is the JWT "aud" claim, which is either a string or an array of strings.
 type audience []string
 
+// UnmarshalJSON decodes a JWT "aud" claim, which is either a string or an array of strings.
 func (a *audience) UnmarshalJSON(raw []byte) error {
 	var single string
 	if json.Unmarshal(raw, &single) == nil {

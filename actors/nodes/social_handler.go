@@ -66,6 +66,8 @@ func providerHandlerType(name, title string, isV2 bool) node.Type {
 	}
 }
 
+// describeProviderHandler returns the reference documentation of the Social Provider Handler node:
+// the current version if isV2 is true, and otherwise the legacy one.
 func describeProviderHandler(isV2 bool) node.Help {
 	help := describeLegacyProviderHandler()
 	if isV2 {
@@ -99,6 +101,10 @@ func describeLegacyProviderHandler() node.Help {
 	}
 }
 
+// Process authenticates the user at the identity provider chosen earlier, maps the provider's
+// claims to user attributes, and looks up the linked account. The outcome is ACCOUNT_EXISTS or
+// NO_ACCOUNT. If authentication at the provider fails, the current node version takes
+// SOCIAL_AUTH_INTERRUPTED and the legacy version ends the login.
 func (n providerHandler) Process(c *node.Context) (node.Action, error) {
 	name := c.State.GetString(keySelectedProvider)
 	if name == "" {
@@ -179,9 +185,10 @@ func (n providerHandler) saveProviderData(c *node.Context, provider *realm.Ident
 	}
 }
 
-// finishSocialLogin saves the mapped attributes in the login state for Create Object or Patch
-// Object, and returns ACCOUNT_EXISTS or NO_ACCOUNT. The attributes cannot rename an existing user
-// or add account links, and empty values do not remove anything.
+// finishSocialLogin saves the attributes from an identity provider in the login state, for a later
+// node to store. It returns the outcome ACCOUNT_EXISTS if a linked account was found, and otherwise
+// NO_ACCOUNT. The attributes cannot rename an existing user or add account links, and empty values
+// do not remove anything.
 func (n providerHandler) finishSocialLogin(c *node.Context, linked node.UserResult, link string, attributes map[string]any) (node.Action, error) {
 	name := cmp.Or(firstString(c.State.Attribute(n.usernameAttribute)), firstString(attributes[n.usernameAttribute]))
 	isExistingUser := linked.OK || c.Ending.User != ""

@@ -189,6 +189,9 @@ func (m claimMapping) apply(claims map[string]any) map[string]any {
 	return mapped
 }
 
+// Process authenticates the user at the identity provider configured in the node, and searches for
+// an account that matches the provider's claims. It takes the outcome ACCOUNT_EXISTS, or else saves
+// the profile for a later node and takes NO_ACCOUNT.
 func (n legacySocialNode) Process(c *node.Context) (node.Action, error) {
 	if params := c.Request.Parameters; n.requireIssuer && c.Answers != nil && len(params["code"]) > 0 && len(params["iss"]) == 0 {
 		return nil, providerAuthError(n.provider, "the authorization response has no iss parameter, which cfgMixUpMitigation requires")
@@ -240,6 +243,8 @@ func findAccountByAttribute(c *node.Context, attribute, value string) (node.User
 // provider (just-in-time provisioning).
 type provisionAccount struct{}
 
+// provisionAccountType returns the Provision Dynamic Account node type, which creates an account
+// from the profile that an identity provider has returned (just-in-time provisioning).
 func provisionAccountType() node.Type {
 	return node.Type{
 		Name:  "ProvisionDynamicAccountNode",
@@ -266,6 +271,9 @@ func describeProvisionAccount() node.Help {
 	}
 }
 
+// Process creates an account from the profile that an identity provider has returned, and continues
+// the login as that user. The login fails if the account cannot be created, for example because the
+// username is in use.
 func (provisionAccount) Process(c *node.Context) (node.Action, error) {
 	o := buildCollectedObject(c.State, nil)
 	userInfo, _ := c.State.Get(keyUserInfo).(map[string]any)
@@ -280,8 +288,9 @@ func (provisionAccount) Process(c *node.Context) (node.Action, error) {
 			}
 		}
 	}
-	// If the provider supplied no username, use the email address or else the account link. PingAM
-	// instead generates a random name, which users could not type.
+	// If the identity provider supplied no username, use the email address, or else the ID that
+	// links the account to the provider. PingAM instead generates a random name, which users could
+	// not type.
 	user := identity.Identity{Attributes: o.Attributes}
 	o.Name = cmp.Or(o.Name, firstAttributeValue(user, "mail"), firstString(toAnySlice(user.Links())))
 	o.Password = cmp.Or(o.Password, identity.Secret(c.State.GetString(node.KeyPassword)))

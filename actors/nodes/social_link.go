@@ -26,7 +26,8 @@ const keyPendingLink = "socialLink"
 const keyCopiedLinks = "copiedLinks"
 
 // findLinkedAccount returns the account that is linked to an external identity, or an error if
-// several are. Unlike most attribute values, link must match exactly.
+// several are. The parameter link identifies a user at an identity provider and, unlike most
+// attribute values, must match exactly.
 func findLinkedAccount(c *node.Context, link string) (node.UserResult, error) {
 	for _, attribute := range identity.LinkAttributes() {
 		switch found := node.Do(c, node.Lookup{Attribute: attribute, Value: link}); {
@@ -52,10 +53,11 @@ func acceptLinkedAccount(c *node.Context, linked node.UserResult) (node.Action, 
 	return node.Goto(accountExists), nil
 }
 
-// addPendingLink adds the login's pending identity provider link, if any, to object. It starts from
-// the stored links of the account that lookup finds, because other nodes may have changed the list
-// in the login state. Pass a zero lookup for a new account. It returns false if another account has
-// acquired the link in the meantime.
+// addPendingLink links the account being saved (object) to the external identity that this login
+// has authenticated, if that identity had no account. It returns false if another account has been
+// linked to the identity in the meantime. Existing links are reloaded from the account that lookup
+// finds, because other nodes may have changed the list in the login state. Pass a zero lookup for a
+// new account.
 func addPendingLink(c *node.Context, object *node.Object, lookup node.Lookup) bool {
 	link := c.State.GetString(keyPendingLink)
 	if link == "" {

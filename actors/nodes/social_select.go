@@ -27,6 +27,8 @@ type providerChoice struct {
 	allowedProviders       []string
 }
 
+// providerChoiceType returns the Select Identity Provider node type, which lets the user choose an
+// external identity provider or a local login.
 func providerChoiceType() node.Type {
 	return node.Type{
 		Name:            "SelectIdPNode",
@@ -53,6 +55,8 @@ func providerChoiceType() node.Type {
 	}
 }
 
+// describeProviderChoice returns the reference documentation of the Select Identity Provider node
+// type.
 func describeProviderChoice() node.Help {
 	return node.Help{
 		Category: node.CategoryProviders,
@@ -74,6 +78,9 @@ func describeProviderChoice() node.Help {
 	}
 }
 
+// Process lets the user choose an identity provider or a local login, and takes the outcome
+// "socialAuthentication" or "localAuthentication". It saves the chosen provider's name in shared
+// state. A single option is selected without prompting.
 func (n providerChoice) Process(c *node.Context) (node.Action, error) {
 	chosen := ""
 	if len(c.Answers) > 0 {
@@ -118,6 +125,8 @@ func (n providerChoice) offeredProviders(c *node.Context) (offered realm.Identit
 	return offered, n.offerLocal && user.HasPassword()
 }
 
+// newProviderChoiceCallback returns the callback that shows a button for each offered identity
+// provider. If offerLocal is true, it adds the option of a local login.
 func newProviderChoiceCallback(offered realm.IdentityProviders, offerLocal bool) callback.Callback {
 	var choices []any
 	for _, p := range offered {

@@ -34,6 +34,8 @@ const (
 // prompting, unless alwaysAsk is set.
 type secondFactorChoice struct{ alwaysAsk bool }
 
+// secondFactorChoiceType returns the node type that lets the user choose which second factor to
+// use. Only the built-in step-up authentication journeys use it.
 func secondFactorChoiceType() node.Type {
 	return node.Type{
 		Name: secondFactorChoiceName,
@@ -48,6 +50,9 @@ func secondFactorChoiceType() node.Type {
 // keyOfferedFactors is the state key for the outcomes that the user was offered, in display order.
 const keyOfferedFactors = "offeredSecondFactors"
 
+// Process lets the user choose one of the account's second factors or a recovery code, and takes
+// the outcome "passkey", "totp", "push" or "recovery". If the account has only one kind of second
+// factor, it is selected without prompting, unless n.alwaysAsk is set.
 func (n secondFactorChoice) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) > 0 {
 		offered, _ := c.State.Get(keyOfferedFactors).([]any)
@@ -103,6 +108,8 @@ func storedOATHVerifierType() node.Type {
 // appEnrollment is an OATH Registration node that uses the server's host name as the issuer.
 type appEnrollment struct{ oathRegistration }
 
+// appEnrollmentType returns the node type that enrolls an authenticator app during step-up
+// authentication. The app shows the server's host name as the issuer.
 func appEnrollmentType() node.Type {
 	t := oathRegistrationType()
 	newRegistration := t.New
@@ -115,6 +122,8 @@ func appEnrollmentType() node.Type {
 	return t
 }
 
+// Process enrolls an authenticator app by showing a QR code that names the server's host as the
+// issuer. The outcome reports success or failure.
 func (n appEnrollment) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) == 0 {
 		n.issuer = cmp.Or(node.Do(c, node.ReadValue{Name: "am.server.fqdn"}), "Account")
@@ -127,6 +136,8 @@ func (n appEnrollment) Process(c *node.Context) (node.Action, error) {
 // about to store.
 type passwordConfirmation struct{}
 
+// passwordConfirmationType returns the node type that asks for the user's current password and
+// verifies it during step-up authentication.
 func passwordConfirmationType() node.Type {
 	return node.Type{
 		Name: passwordConfirmationName,
@@ -137,6 +148,8 @@ func passwordConfirmationType() node.Type {
 	}
 }
 
+// Process prompts for the user's current password, and takes the outcome "true" if it is correct
+// and "false" otherwise. The password is not saved in the login state.
 func (passwordConfirmation) Process(c *node.Context) (node.Action, error) {
 	password := ""
 	if len(c.Answers) > 0 {
@@ -164,6 +177,8 @@ func secondFactorPrompts() map[string]string {
 	}
 }
 
+// secondFactorLabels returns the label of each option in the choice of a second factor, by outcome
+// and then by language.
 func secondFactorLabels() map[tree.Outcome]map[string]string {
 	return map[tree.Outcome]map[string]string{
 		choosePasskey: {
@@ -180,6 +195,7 @@ func secondFactorLabels() map[tree.Outcome]map[string]string {
 	}
 }
 
+// recoveryCodeLabels returns the label "Use a recovery code", by language.
 func recoveryCodeLabels() map[string]string {
 	return map[string]string{
 		"en": "Use a recovery code", "de": "Wiederherstellungscode verwenden", "fr": "Utiliser un code de récupération",

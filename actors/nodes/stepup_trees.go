@@ -151,6 +151,8 @@ func pushMessages() map[string]string {
 	}
 }
 
+// enrollmentMessages returns the message that is shown with the QR code when a user must enroll an
+// authenticator app, by language.
 func enrollmentMessages() map[string]string {
 	return map[string]string{
 		"en": "Your account needs two-factor authentication. Scan this code with your authenticator app.",

@@ -41,6 +41,8 @@ type thingLogin struct {
 	extraAudiences     []string // additional accepted values of the JWT's "aud" claim
 }
 
+// thingLoginType returns the Authenticate Thing node type, which authenticates an IoT device by a
+// JWT that the device has signed.
 func thingLoginType() node.Type {
 	return node.Type{
 		Name:     "IotAuthenticationNode",
@@ -60,6 +62,7 @@ func thingLoginType() node.Type {
 	}
 }
 
+// describeThingLogin returns the reference documentation of the Authenticate Thing node type.
 func describeThingLogin() node.Help {
 	return node.Help{
 		Category: node.CategoryThings,
@@ -82,6 +85,8 @@ func describeThingLogin() node.Help {
 	}
 }
 
+// Process asks an IoT device for a signed JWT and verifies it with the device's registered key. It
+// takes the outcome "success" or "failure", or "register" if the device or its key is unknown.
 func (n thingLogin) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) == 0 {
 		if n.useClientAssertion {

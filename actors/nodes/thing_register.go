@@ -27,6 +27,8 @@ type thingRegistration struct {
 	namePattern                                     *regexp.Regexp    // pattern that device names must match; nil allows any name
 }
 
+// thingRegistrationType returns the Register Thing node type, which registers the public key of an
+// IoT device.
 func thingRegistrationType() node.Type {
 	return node.Type{
 		Name:     "IotRegistrationNode",
@@ -83,6 +85,9 @@ func describeThingRegistration() node.Help {
 	}
 }
 
+// Process has an IoT device sign a challenge, and stores the device's public key in its account.
+// Depending on the configuration, it also requires a trusted certificate and creates a missing
+// account. The outcome is "success" or "failure".
 func (n thingRegistration) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) == 0 {
 		return challengeThing(c, "jwt-pop-registration")

@@ -12,10 +12,10 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// buildUserLookup returns a lookup for the user that the login state refers to (PingAM's "identity
-// in state"). It searches attribute for the value collected for that attribute, or else for the
-// collected username, or else uses the existing session's user. It returns false if none of these
-// is set.
+// buildUserLookup returns the query that finds the account of the user named in the login state
+// (PingAM's "identity in state"). The query matches the given profile attribute against the value
+// collected for it, or else against the collected username. Without either, it selects the existing
+// session's user. It returns false if there is no session either.
 func buildUserLookup(c *node.Context, attribute string) (node.Lookup, bool) {
 	value, _ := c.State.Attribute(attribute).(string)
 	byUsername := isUsernameAttribute(attribute)
@@ -33,9 +33,10 @@ func buildUserLookup(c *node.Context, attribute string) (node.Lookup, bool) {
 	return node.Lookup{Attribute: attribute, Value: value}, true
 }
 
-// buildIdentifiedUserLookup returns a lookup for the user whom an earlier node has identified,
-// ignoring anything collected since. If no user has been identified, it falls back to
-// buildUserLookup.
+// buildIdentifiedUserLookup returns the query that finds the account of the user whom an earlier
+// node has identified, ignoring anything collected since. If no user has been identified, the query
+// uses the collected value of the given attribute, the collected username or the existing session's
+// user.
 func buildIdentifiedUserLookup(c *node.Context, attribute string) (node.Lookup, bool) {
 	if c.Ending.User != "" {
 		return node.Lookup{User: c.Ending.User}, true
@@ -118,6 +119,7 @@ func randomBytes(c *node.Context, size int, purpose string) ([]byte, error) {
 	return buf, nil
 }
 
+// toAnySlice converts strings to []any, the type in which the login state holds JSON arrays.
 func toAnySlice(values []string) []any {
 	list := make([]any, len(values))
 	for i, value := range values {

@@ -134,8 +134,9 @@ type Resolved struct {
 // Encode returns r as the JSON value of a node's ProgramAttribute.
 func (r Resolved) Encode() (json.RawMessage, error) { return json.Marshal(r) }
 
-// DecodeResolved parses the output of Resolved.Encode. For empty input, the result's Fault reports
-// that the script was not loaded.
+// DecodeResolved parses the JSON that embeds a loaded script in a node's configuration. The result
+// holds either the program or, in Fault, the reason why it could not be loaded. Empty input gives
+// such a Fault.
 func DecodeResolved(raw json.RawMessage) (Resolved, error) {
 	if len(raw) == 0 {
 		return Resolved{Fault: "the script was not loaded"}, nil

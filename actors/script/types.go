@@ -14,10 +14,11 @@ type Program struct {
 	// Name is the script's name, which appears in logs and is visible to the script.
 	Name string
 	Text string
-	// Context is the script's PingAM context (script type). It is empty for DecisionContext.
+	// Context is PingAM's name for the kind of script, such as an OpenID Connect claims script. It
+	// is empty for the usual kind, a journey's decision script (DecisionContext).
 	Context string `json:",omitempty"`
-	// Next is true for a next-generation script (evaluator version 2.0), which has different
-	// bindings than a legacy script.
+	// Next is true for one of PingAM's next-generation scripts (evaluator version 2.0), which gets
+	// different global objects (bindings) than a legacy script.
 	Next bool
 	// Libraries maps the name of each library that the script can require to its source code.
 	Libraries map[string]string
@@ -54,15 +55,16 @@ type Input struct {
 	ResumeURI string
 	// IsConfigProvider is true if the script returns a node configuration instead of an outcome.
 	IsConfigProvider bool
-	// IsDeviceMatch is true for a device match script, to which PingAM gives different bindings.
+	// IsDeviceMatch is true for the script of a Device Match node, to which PingAM gives different
+	// global objects (bindings).
 	IsDeviceMatch bool
 	// Claims is set only for an OpenID Connect claims script, which runs outside any journey.
 	Claims *ClaimsInput
 	// Profile is set only for a script that transforms an identity provider's profile. Such a
 	// script must evaluate to an object.
 	Profile *Profile
-	// Now and Seed are the script's clock and random seed. They stay the same when the script is
-	// replayed.
+	// Now and Seed are the script's clock and random seed. They stay the same when an aborted
+	// script is run again (replayed), so that it behaves identically.
 	Now  time.Time
 	Seed [32]byte
 }
@@ -179,7 +181,8 @@ type Host interface {
 	SearchUser(attribute, value string) (*Identity, error)
 	// UpdateUser replaces the given attributes of a user and returns the updated user.
 	UpdateUser(name string, attributes map[string][]string) (*Identity, error)
-	// Env returns the value of an environment variable (ESV), such as esv.mail.host.
+	// Env returns the value of an operator-configured variable, such as esv.mail.host, and whether
+	// it is set. PingAM calls these environment secrets and variables (ESVs).
 	Env(name string) (string, bool)
 	// Secret returns the value of the secret with the given label.
 	Secret(label string) (string, error)

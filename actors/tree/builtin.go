@@ -19,8 +19,10 @@ func DerivedID(journey string, names ...string) NodeID {
 // legacyLoginEntry is the entry node of the built-in Login of release 0.2.0, which was written in JSON.
 const legacyLoginEntry NodeID = "5050501e-0000-4000-8000-000000000003"
 
-// BuiltIn reports whether the tree is one of Sojourn's built-in journeys, of any release and edited or
-// not: it has a built-in name and was written in YAML. Journeys that AM exports have random IDs.
+// BuiltIn reports whether the tree is one of Sojourn's built-in journeys, even if it has been
+// edited or comes from another release. Such a tree has a built-in name and an entry node ID
+// derived from that name, as in all journeys written in YAML. Journeys exported from PingAM have
+// random node IDs.
 func (t *Tree) BuiltIn() bool {
 	if t.Name == "Login" && t.Entry == legacyLoginEntry {
 		return true

@@ -67,9 +67,9 @@ func DecodeTree(name string, raw []byte) (*Tree, error) {
 	return t, nil
 }
 
-// DecodeTreeStrict parses a tree that was sent to the REST API. In addition to the checks of
-// DecodeTree, it rejects unknown attributes (*AttributeError), nodes without a type (*ValueError)
-// and a missing entry node (*EntryError).
+// DecodeTreeStrict parses and checks the JSON of a tree (journey) that was sent to the REST API.
+// Unlike the lenient DecodeTree, it also rejects unknown attributes (*AttributeError), nodes
+// without a type (*ValueError) and a missing entry node (*EntryError).
 func DecodeTreeStrict(name string, raw []byte) (*Tree, error) {
 	t, err := DecodeTree(name, raw)
 	if err != nil {

@@ -68,8 +68,8 @@ func (s *Set) transitiveClosure(name string) (trees map[string]struct{}, nodes m
 	return trees, nodes
 }
 
-// RecursiveCallers returns the named tree and those of its inner trees, at any depth, that call it
-// back directly or indirectly.
+// RecursiveCallers finds the trees that form a call cycle with the named tree: those that it calls
+// and that also call it, directly or indirectly. The result always includes the named tree itself.
 func (s *Set) RecursiveCallers(name string) map[string]struct{} {
 	calledBy := map[string][]string{}
 	trees, _ := s.transitiveClosure(name)
@@ -107,6 +107,8 @@ func (s *Set) Version(name string) Version {
 // prefixed with its length or a marker, so that different definitions cannot produce the same input
 // to the hash.
 
+// computeVersion returns a hash of the definitions of all trees and nodes in deps, which the named
+// tree depends on. The hash changes whenever an edit could affect how that tree runs.
 func (s *Set) computeVersion(name string, deps Dependencies) Version {
 	d := digest{sha256.New()}
 	d.writeString("sojourn tree 1")

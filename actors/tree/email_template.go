@@ -34,8 +34,8 @@ func (j *Journey) addEmailTemplates(raw json.RawMessage) error {
 	return nil
 }
 
-// encodeEmailTemplates returns the journey's email templates by name, in the format of frodo's
-// exports.
+// encodeEmailTemplates returns the journey's email templates by name, in the export format of
+// frodo, a command-line tool for PingAM.
 func (j Journey) encodeEmailTemplates() (map[string]json.RawMessage, error) {
 	out := make(map[string]json.RawMessage, len(j.EmailTemplates))
 	for name, raw := range j.EmailTemplates {

@@ -49,8 +49,8 @@ func (m ExportMeta) toDocument() map[string]string {
 	return doc
 }
 
-// encode returns one journey in frodo's export format, with its nodes, scripts, email templates and
-// identity providers.
+// encode returns one journey with its nodes, scripts, email templates and identity providers, in
+// the export format of frodo, a command-line tool for PingAM.
 func (j Journey) encode(types Types) (json.RawMessage, error) {
 	definition, err := j.Tree.Encode()
 	if err != nil {
@@ -93,7 +93,8 @@ func (j Journey) encode(types Types) (json.RawMessage, error) {
 
 		"emailTemplates": templates,
 		providersSection: providers,
-		// frodo's importer expects the following sections to exist, even if they are empty.
+		// The importer of frodo, a command-line tool for PingAM, expects the following sections to
+		// exist, even if they are empty.
 		"circlesOfTrust": emptyObject,
 		"saml2Entities":  emptyObject,
 		"themes":         []any{},

@@ -69,8 +69,9 @@ func (e *AmbiguousRealmError) Error() string {
 // errNoJourneys reports that an import directory contains no journey.
 var errNoJourneys = errors.New("no journeys found")
 
-// Add detects the format of an exported file and records the journeys and parts in it. In a
-// directory, files that are unrelated to journeys are skipped. An error concerns only this file.
+// Add detects the format of an exported file, and records the journeys, nodes, scripts and
+// templates in it for a later call to Export. When a directory is imported, files that are
+// unrelated to journeys are skipped. An error concerns only this file.
 func (f *Files) Add(file File) error {
 	file.Text = bytes.TrimPrefix(file.Text, []byte("\ufeff"))
 	standalone := file.Name == ""
@@ -138,8 +139,9 @@ func looksLikeJourneyData(data []byte) bool {
 	return false
 }
 
-// forRealm returns the files of the named realm, creating the entry if necessary. An empty name
-// means the root realm if forJourneys is true, and otherwise the parts that all realms share.
+// forRealm returns the collection of imported content for the named realm, creating it if
+// necessary. If name is empty and forJourneys is true, it selects the root realm. Otherwise an
+// empty name selects the nodes, scripts and templates that all realms share.
 func (f *Files) forRealm(name string, forJourneys bool) *realmFiles {
 	if name == "" && forJourneys {
 		name = string(realm.Root)
@@ -178,8 +180,9 @@ func realmKey(name realm.Name) string {
 	return strings.ToLower(strings.ReplaceAll(string(name), "/", "-"))
 }
 
-// addSections records the content of frodo's export of one realm, {trees, script, emailTemplate},
-// and returns the names of the sections that it handled.
+// addSections records the journeys, scripts and email templates in an export of one realm by the
+// tool frodo. fields holds the export's top-level JSON sections, and the result names the sections
+// that were handled.
 func (f *Files) addSections(file File, realmName string, fields map[string]json.RawMessage) (handled []string, err error) {
 	trees, err := amjson.Object(fields["trees"])
 	if err != nil {
@@ -253,8 +256,9 @@ func (f *Files) addDeployment(file File, fields map[string]json.RawMessage) (fou
 	return found, nil
 }
 
-// addAmsterEntity records a file from Amster or from PingAM's file-based configuration, which has
-// the form {"metadata": {"realm", "entityType", "entityId"}, "data": {...}}.
+// addAmsterEntity records one configuration object, such as a tree or node, from PingAM's export
+// tool Amster or from its file-based configuration. The file has the form {"metadata": {"realm",
+// "entityType", "entityId"}, "data": {...}}.
 func (f *Files) addAmsterEntity(file File, fields map[string]json.RawMessage) error {
 	metadata, err := amjson.Object(fields["metadata"])
 	if err != nil {
@@ -315,9 +319,10 @@ func (f *Files) Realms() []realm.Name {
 	return names
 }
 
-// Export assembles the journeys of one realm. If several realms have journeys, it selects wanted,
-// or returns an *AmbiguousRealmError if wanted is not among them. If names are given, only those
-// journeys are read, so the other journeys cannot conflict with them.
+// Export assembles the journeys of one realm from the files added so far. If several realms have
+// journeys, the parameter wanted must name one of them, or the error is an *AmbiguousRealmError. If
+// journey names are given, only those journeys are read, so the other journeys cannot conflict with
+// them.
 func (f *Files) Export(wanted realm.Name, names ...string) (Export, error) {
 	realms := f.Realms()
 	if len(realms) > 1 {

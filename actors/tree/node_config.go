@@ -23,8 +23,8 @@ func DecodeNode(raw []byte) (Config, error) {
 	return decodeConfig(raw)
 }
 
-// decodeConfig parses a node's configuration like DecodeNode, but skips amjson.Check, which the
-// enclosing document has already passed.
+// decodeConfig parses a node's JSON configuration into its ID, type and attributes. The caller must
+// already have checked the enclosing document for size, depth and duplicate keys with amjson.Check.
 func decodeConfig(raw json.RawMessage) (Config, error) {
 	fields, err := amjson.Object(raw)
 	if err != nil {
@@ -162,8 +162,9 @@ func (o Outcome) displayName() string {
 	return b.String()
 }
 
-// Describe returns the description of a node from types. For a Page node it adds the outcomes,
-// which are those of the page's last child.
+// Describe returns the title, outcomes and configuration errors of a node, as the node type
+// registry (types) reports them, or false if the node's type is unknown. For a Page node it adds
+// the outcomes, which are those of the page's last child.
 func (s *Set) Describe(c Config, types Types) (Description, bool) {
 	d, ok := types.Describe(c)
 	if !ok || BaseType(c.Type) != PageType {

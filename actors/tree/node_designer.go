@@ -22,8 +22,9 @@ const (
 // IsDesignerType reports whether typeName is a custom node type from PingAM's Node Designer.
 func IsDesignerType(typeName string) bool { return strings.HasPrefix(typeName, DesignerTypePrefix) }
 
-// addNodeTypes copies the definitions of Node Designer types into the nodes that use them. raw is
-// the export's "nodeTypes" object, whose keys are "<serviceName>-<version>".
+// addNodeTypes copies the definitions of custom node types from PingAM's Node Designer into the
+// nodes that use them. raw is the export's "nodeTypes" object, whose keys are
+// "<serviceName>-<version>".
 func (j *Journey) addNodeTypes(raw json.RawMessage) error {
 	fields, err := amjson.Object(raw)
 	if err != nil {
@@ -59,8 +60,8 @@ func (f *Files) addNodeType(file File, id string, raw json.RawMessage) {
 	f.forRealm("", false).addPart(kindNodeType, serviceNameOf(id), &part{file: file.Name, raw: raw})
 }
 
-// addNodeTypes adds missing Node Designer type definitions to the journey's nodes, from definitions
-// that were exported separately.
+// addNodeTypes completes the journey's custom nodes (from PingAM's Node Designer) that lack the
+// definition of their type, using definitions that were exported separately.
 func (p partIndex) addNodeTypes(j *Journey) error {
 	for _, id := range slices.Sorted(maps.Keys(j.Nodes)) {
 		c := j.Nodes[id]
@@ -81,8 +82,9 @@ func (p partIndex) addNodeTypes(j *Journey) error {
 	return nil
 }
 
-// extractTypeDefinition prepares a node for export. If c embeds the definition of a Node Designer
-// type, it adds that definition to definitions and returns c without it.
+// extractTypeDefinition prepares a node for export. If c embeds the definition of a custom node
+// type from PingAM's Node Designer, it moves that definition into the map definitions and returns c
+// without it.
 func extractTypeDefinition(c Config, definitions map[string]json.RawMessage) Config {
 	definition, ok := c.Attributes[TypeDefinitionAttribute]
 	if !ok {

@@ -64,8 +64,8 @@ func newPartIndex(read func(name string) ([]byte, error), realmParts, sharedPart
 	return p
 }
 
-// find returns the part with the given kind and ID, preferring the realm's part to a shared one. It
-// returns nil if there is none.
+// find returns the separately exported node, script or template with the given kind and ID, or nil
+// if there is none. One that belongs to the realm takes precedence over one that all realms share.
 func (p partIndex) find(kind realm.DocumentKind, id string) *part {
 	key := partKey{kind, id}
 	if found := p.realmParts[key]; found != nil {
@@ -74,8 +74,9 @@ func (p partIndex) find(kind realm.DocumentKind, id string) *part {
 	return p.sharedParts[key]
 }
 
-// findValid returns a part that a journey refers to, or nil if it was not exported. It returns an
-// error if the part is malformed, too large or defined differently in two files.
+// findValid returns the separately exported node, script or template with the given kind and ID, or
+// nil if there is none. It returns an error if that item is malformed, too large or defined
+// differently in two files.
 func (p partIndex) findValid(kind realm.DocumentKind, id string) (*part, error) {
 	found := p.find(kind, id)
 	if found != nil && found.conflictingFile != "" {

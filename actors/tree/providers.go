@@ -36,8 +36,8 @@ func (j Journey) ProviderDocuments(r realm.Name) (docs []realm.Document) {
 	return docs
 }
 
-// encodeProviders returns the journey's identity providers by name, in the format of frodo's
-// exports.
+// encodeProviders returns the journey's identity providers by name, in the export format of frodo,
+// a command-line tool for PingAM.
 func (j Journey) encodeProviders() (map[string]json.RawMessage, error) {
 	out := make(map[string]json.RawMessage, len(j.Providers))
 	for name, raw := range j.Providers {

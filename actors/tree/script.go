@@ -23,7 +23,7 @@ type Script struct {
 }
 
 // DecodeScript parses a script from JSON. The source code may be an array of lines, base64 (as in
-// PingAM's API), or a string that is JSON-quoted twice (as frodo writes it without string arrays).
+// PingAM's API), or a string that is JSON-quoted twice (as the export tool frodo can write it).
 func DecodeScript(raw []byte) (Script, error) {
 	if err := amjson.Check(raw, realm.MaxDocumentBytes); err != nil {
 		return Script{}, err
@@ -31,8 +31,9 @@ func DecodeScript(raw []byte) (Script, error) {
 	return decodeScript(raw)
 }
 
-// decodeScript parses a script like DecodeScript, but skips amjson.Check, which the enclosing
-// document has already passed.
+// decodeScript parses a script's JSON into its ID, name, language, source code and other
+// attributes. The caller must already have checked the enclosing document for size, depth and
+// duplicate keys with amjson.Check.
 func decodeScript(raw json.RawMessage) (Script, error) {
 	fields, err := amjson.Object(raw)
 	if err != nil {

@@ -82,9 +82,9 @@ func parseChildString(s string) (Child, error) {
 	return Child{NodeID(parts[0]), parts[1], "", strings.Join(parts[2:], ":")}, nil
 }
 
-// PageOutcome returns a Page node's name for the outcome o of its last child. Pages of version 2.x
-// prefix the child's ID, as in "843dd22b-…-outcome" in frodo's exports from PingAM 8. Other pages
-// use the name unchanged.
+// PageOutcome returns the name under which a Page node, which shows several nodes in one form,
+// exposes the outcome o of its last child. Pages of version 2.x (PingAM 8) prefix the child's ID,
+// as in "843dd22b-…-outcome". Other pages use the name unchanged.
 func PageOutcome(pageVersion string, lastChild NodeID, o Outcome) Outcome {
 	if strings.HasPrefix(pageVersion, "2.") {
 		return Outcome(lastChild) + "-" + o
@@ -109,7 +109,9 @@ func IsUUID(id NodeID) bool { return len(id) == 36 && uuid.Validate(string(id)) 
 // IsStatic reports whether id is the Start, Success or Failure node, which every tree has.
 func (id NodeID) IsStatic() bool { return id == Success || id == Failure || id == startNodeID }
 
-// PageOutcomes returns a Page node's names for the outcomes of its last child. See PageOutcome.
+// PageOutcomes returns the names under which a Page node, which shows several nodes in one form,
+// exposes the outcomes of its last child. Pages of version 2.x prefix each name with the child's
+// ID.
 func PageOutcomes(pageVersion string, lastChild NodeID, outcomes []Outcome) []Outcome {
 	named := slices.Clone(outcomes)
 	for i, o := range named {

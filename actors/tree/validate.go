@@ -44,6 +44,8 @@ type location struct {
 	name string
 }
 
+// addProblem adds an error or warning about the node at loc, or about the whole tree if loc is
+// empty, to the validation report.
 func (v *validator) addProblem(severity Severity, kind Kind, loc location, format string, args ...any) {
 	p := Problem{Severity: severity, Kind: kind, Node: loc.id, DisplayName: loc.name, Text: fmt.Sprintf(format, args...)}
 	if v.tree != nil {

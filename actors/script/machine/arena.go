@@ -43,6 +43,7 @@ func allocatorAddress() uintptr {
 	return uintptr(unsafe.Pointer(&allocator)) //nolint:gosec // package-level variables never move
 }
 
+// newArena allocates the contiguous memory region that holds all allocations of one QuickJS engine.
 func newArena(tls *libc.TLS) (*arena, error) {
 	base := libc.Xmalloc(tls, arenaBytes)
 	if base == 0 {
@@ -59,8 +60,9 @@ func (a *arena) takeSnapshot() {
 	a.snapshot = slices.Clone(bytesAt(a.base, headerAt(a.base).next-a.base))
 }
 
-// restoreSnapshot resets the arena to its snapshot. If the last script used more than
-// maxRetainedBytes, it also returns those pages to the operating system.
+// restoreSnapshot resets the JavaScript engine's memory to the copy taken after initialization,
+// which undoes everything that the last script did. If that script used more than maxRetainedBytes,
+// it also returns those pages to the operating system.
 func (a *arena) restoreSnapshot() {
 	end := a.base + uintptr(len(a.snapshot))
 	if highWater := headerAt(a.base).highWater; highWater > end+maxRetainedBytes {
@@ -119,8 +121,8 @@ func allocate(_ *libc.TLS, state uintptr, bytes libquickjs.Size_t) uintptr {
 	return block
 }
 
-// freeBlock implements free for QuickJS. The arena's last block becomes unused space again, and any
-// other block goes on its free list.
+// freeBlock implements free for QuickJS. The last block in the engine's memory region (arena)
+// becomes unused space again. Any other block is added to the free list of its size class.
 func freeBlock(_ *libc.TLS, state, block uintptr) {
 	if block == 0 {
 		return

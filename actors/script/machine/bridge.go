@@ -9,9 +9,10 @@ import (
 	"sojourn/actors/script"
 )
 
-// withBuiltinCalls returns a HostFunc that forwards I/O calls to host and handles all other calls
-// locally. The local calls depend only on their arguments and on the job, including its random
-// seed, so they are deterministic.
+// withBuiltinCalls returns the handler for a script's calls to Go. It forwards calls that need I/O,
+// such as HTTP requests, to the function host, and computes the others, such as hashes, itself. The
+// computed results are deterministic: they depend only on the arguments and on the job, including
+// its random seed.
 func withBuiltinCalls(job Job, host HostFunc) HostFunc {
 	random := rand.NewChaCha8(job.Seed)
 	return func(op, argsJSON string) (string, error) {
@@ -44,8 +45,8 @@ func randomBytes(random *rand.ChaCha8, n int) []byte {
 	return raw
 }
 
-// newHostFunc returns a HostFunc that dispatches each call from a script to the matching method of
-// h.
+// newHostFunc returns a handler that dispatches a script's calls to Go, such as HTTP requests and
+// user lookups, to the matching methods of h.
 func newHostFunc(h script.Host) HostFunc {
 	return func(op, argsJSON string) (string, error) {
 		return handleJSONCall(argsJSON, func(args arguments) (any, error) {
@@ -79,9 +80,9 @@ func newHostFunc(h script.Host) HostFunc {
 
 type arguments []json.RawMessage
 
-// handleJSONCall decodes the arguments of a host call, passes them to handle, and encodes the
-// result as JSON. A *script.Exception is encoded too, so that the script can catch it. Any other
-// error is returned and aborts the script.
+// handleJSONCall serves one call from a script to Go: it decodes the JSON arguments, passes them to
+// the function handle, and encodes the result as JSON. A *script.Exception is encoded too, so that
+// the script can catch it. Any other error is returned and aborts the script.
 func handleJSONCall(argsJSON string, handle func(arguments) (any, error)) (string, error) {
 	var args arguments
 	err := json.Unmarshal([]byte(argsJSON), &args)

@@ -21,6 +21,8 @@ import (
 // toJavaBytes converts bytes to the form that scripts use: signed numbers from -128 to 127, as in
 // Java.
 
+// toJavaBytes converts bytes to signed numbers from -128 to 127, which is how scripts see a Java
+// byte array.
 func toJavaBytes(raw []byte) []int {
 	out := make([]int, len(raw))
 	for i, c := range raw {
@@ -29,6 +31,7 @@ func toJavaBytes(raw []byte) []int {
 	return out
 }
 
+// fromJavaBytes converts a script's Java byte array, whose elements are signed numbers, to bytes.
 func fromJavaBytes(numbers []int) []byte {
 	out := make([]byte, len(numbers))
 	for i, n := range numbers {
@@ -39,8 +42,9 @@ func fromJavaBytes(numbers []int) []byte {
 
 func (args arguments) bytes(i int) []byte { return fromJavaBytes(arg[[]int](args, i)) }
 
-// computeBuiltin handles the host calls that need no I/O, such as encoding, hashing and encryption.
-// Its results depend only on args and random, so a replayed script generates the same keys.
+// computeBuiltin performs the operation op for a script. It covers the operations that need no I/O,
+// such as encoding, hashing or encryption. Its results depend only on args and the reader random,
+// so a script that is run again with the same seed generates the same keys.
 func computeBuiltin(op string, args arguments, random io.Reader) (any, error) {
 	switch op {
 	case "bytes":
@@ -130,6 +134,8 @@ func decodeBase64Strict(urlSafe bool, encoded string) (any, error) {
 	return toJavaBytes(raw), nil
 }
 
+// computeDigest hashes data with the algorithm of the given Java name, such as SHA-256, and returns
+// the hash as signed Java bytes.
 func computeDigest(algorithm string, data []byte) (any, error) {
 	newHash, err := hashByJavaName(algorithm)
 	if err != nil {
@@ -138,6 +144,8 @@ func computeDigest(algorithm string, data []byte) (any, error) {
 	return hashToJavaBytes(newHash(), data), nil
 }
 
+// computeHMAC returns the HMAC of data as signed Java bytes. algorithm is a Java name, such as
+// HmacSHA256.
 func computeHMAC(algorithm string, key, data []byte) (any, error) {
 	newHash, err := hashByJavaName(algorithm)
 	if err != nil {

@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// WatchCPUTime calls onLimit once a process has used limit of additional CPU time, regardless of
-// elapsed time. cpuTime must return the total CPU time of that process. onLimit is never called
-// after stop has returned.
+// WatchCPUTime calls onLimit once a process's CPU time reaches the given limit, counted from this
+// call and regardless of elapsed time. The function cpuTime must return the total CPU time of that
+// process. onLimit is never called after the returned function stop has returned.
 func WatchCPUTime(cpuTime func() time.Duration, limit time.Duration, onLimit func()) (stop func()) {
 	var mu sync.Mutex
 	start, done := cpuTime(), false

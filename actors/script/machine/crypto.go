@@ -52,6 +52,9 @@ func verifyBcrypt(hash, password string) (any, error) {
 	return bcrypt.CompareHashAndPassword([]byte(hash), []byte(password)) == nil, nil
 }
 
+// derivePBKDF2Key derives a key of the given size in bits from password with PBKDF2, and returns it
+// as signed Java bytes. It rejects iteration counts that would exceed the work limit
+// maxPBKDF2Rounds.
 func derivePBKDF2Key(hash string, password, salt []byte, rounds, bits int) (any, error) {
 	newHash, err := hashByJavaName(hash)
 	if err != nil {
@@ -86,6 +89,8 @@ func generateKeyPair(kind string, bits int, random io.Reader) (any, error) {
 	return nil, invalidKey("%s does not support key pairs", kind)
 }
 
+// generateECDSAKeyPair returns a DER-encoded key pair on the NIST curve of the given size: 256, 384
+// or 521 bits. The key depends only on the bytes that it reads from the reader random.
 func generateECDSAKeyPair(bits int, random io.Reader) (any, error) {
 	curve, ok := map[int]elliptic.Curve{256: elliptic.P256(), 384: elliptic.P384(), 521: elliptic.P521()}[bits]
 	if !ok {
@@ -132,6 +137,8 @@ func marshalECKeyPair(key *ecdsa.PrivateKey, scalar []byte) (any, error) {
 	return keyPair{toJavaBytes(private), toJavaBytes(public)}, err
 }
 
+// generateRSAKeyPair returns a DER-encoded RSA key pair with a modulus of the given size. It
+// generates the primes itself, from the reader random, so that the same seed gives the same key.
 func generateRSAKeyPair(bits int, random io.Reader) (any, error) {
 	if bits < 1024 || bits > maxRSABits || bits%16 != 0 {
 		return nil, invalidKey("an RSA key must have 1024 to %d bits", maxRSABits)
@@ -182,6 +189,8 @@ func generateRSAPrime(bits int, random io.Reader) (*big.Int, error) {
 	}
 }
 
+// parsePrivateKey parses a DER-encoded PKCS #8 private key, and returns an error unless the key has
+// type T.
 func parsePrivateKey[T any](der []byte) (key T, err error) {
 	parsed, err := x509.ParsePKCS8PrivateKey(der)
 	key, ok := parsed.(T)
@@ -191,6 +200,8 @@ func parsePrivateKey[T any](der []byte) (key T, err error) {
 	return key, nil
 }
 
+// parsePublicKey parses a DER-encoded PKIX public key, and returns an error unless the key has type
+// T.
 func parsePublicKey[T any](der []byte) (key T, err error) {
 	parsed, err := x509.ParsePKIXPublicKey(der)
 	key, ok := parsed.(T)
@@ -239,6 +250,8 @@ func signECDSA(hash string, keyDER, data []byte) (any, error) {
 
 func curveSizeBytes(curve elliptic.Curve) int { return (curve.Params().BitSize + 7) / 8 }
 
+// verifyECDSA returns true if signature, the concatenation of r and s (IEEE P1363 format), is valid
+// for data and the public key in keyDER, and false otherwise.
 func verifyECDSA(hash string, keyDER, data, signature []byte) (any, error) {
 	key, err := parsePublicKey[*ecdsa.PublicKey](keyDER)
 	if err != nil {
@@ -260,6 +273,8 @@ func verifyECDSA(hash string, keyDER, data, signature []byte) (any, error) {
 // encryptAES encrypts data in ECB mode with PKCS #7 padding, which is what PingAM's algorithm "AES"
 // means.
 
+// encryptAES encrypts data with AES in ECB mode and PKCS #7 padding, which is Java's default for
+// AES. It returns signed Java bytes, and may overwrite data.
 func encryptAES(key, data []byte) (any, error) {
 	block, err := aes.NewCipher(key)
 	if err != nil {
@@ -275,6 +290,8 @@ func encryptAES(key, data []byte) (any, error) {
 	return toJavaBytes(data), nil
 }
 
+// decryptAES decrypts data in place with AES in ECB mode, removes the PKCS #7 padding, and returns
+// the plaintext as signed Java bytes.
 func decryptAES(key, data []byte) (any, error) {
 	block, err := aes.NewCipher(key)
 	if err != nil {
@@ -326,6 +343,8 @@ func encryptRSA(keyDER, plaintext []byte, random io.Reader) (any, error) {
 	return toJavaBytes(ciphertext.FillBytes(block)), nil
 }
 
+// decryptRSA decrypts ciphertext that has PKCS #1 v1.5 padding with the private key in keyDER, and
+// returns the plaintext as signed Java bytes.
 func decryptRSA(keyDER, ciphertext []byte) (any, error) {
 	key, err := parsePrivateKey[*rsa.PrivateKey](keyDER)
 	if err != nil {

@@ -18,10 +18,11 @@ type engine struct {
 	*arena
 
 	runtime, context uintptr
-	// host handles the calls that the bindings make to Go. If it returns an error, the script is
-	// aborted without running its catch or finally blocks.
+	// host handles the script's calls to Go, such as HTTP requests. If it returns an error, the
+	// script is aborted without running its catch or finally blocks.
 	host HostFunc
-	// abortErr is the error from host that aborted the script, if any.
+	// abortErr is the error, if any, from a failed call to Go (the field host) that aborted the
+	// script.
 	abortErr error
 	// unhandledRejections maps each rejected promise that has no handler to its error.
 	unhandledRejections map[jsValue]error
@@ -44,6 +45,8 @@ type jsError struct{ message, stack string }
 
 func (e *jsError) Error() string { return e.message }
 
+// newEngine creates a QuickJS runtime and context that allocate all their memory from one private
+// region (arena).
 func newEngine() (*engine, error) {
 	tls := libc.NewTLS()
 	m, err := newArena(tls)
@@ -156,8 +159,9 @@ func jsLoadLibrary(tls *libc.TLS, context uintptr, _ jsValue, _ int32, argv uint
 	return libquickjs.XJS_Eval(tls, context, cSource, libquickjs.Size_t(len(src)), file, 0)
 }
 
-// jsCallHost implements the JavaScript function __host(op, argsJSON) by calling the engine's
-// HostFunc. If that fails, it aborts the script with an uncatchable exception.
+// jsCallHost implements the JavaScript function __host(op, argsJSON), through which scripts call
+// Go, for example to send an HTTP request. If the Go handler fails, it aborts the script with an
+// uncatchable exception.
 func jsCallHost(tls *libc.TLS, context uintptr, _ jsValue, _ int32, argv uintptr) jsValue {
 	found, _ := enginesByContext.Load(context)
 	e, _ := found.(*engine)
@@ -222,6 +226,8 @@ func (e *engine) compile(file, src string) (jsValue, error) {
 	return e.evalWithFlags(file, src, libquickjs.MJS_EVAL_FLAG_COMPILE_ONLY)
 }
 
+// evalWithFlags runs or only compiles the JavaScript in src, as QuickJS's JS_Eval flags specify.
+// file is the name that appears in stack traces. An exception is returned as an error.
 func (e *engine) evalWithFlags(file, src string, flags int32) (jsValue, error) {
 	raw, name := e.newCString(src), e.newCString(file)
 	defer e.freeCString(raw)
@@ -242,6 +248,7 @@ func (e *engine) marshalBytecode(program jsValue) []byte {
 	return slices.Clone(bytesAt(raw, *(*uintptr)(toPointer(length))))
 }
 
+// unmarshalBytecode loads a compiled program from serialized QuickJS bytecode, without running it.
 func (e *engine) unmarshalBytecode(bytecode []byte) jsValue {
 	raw := libc.Xmalloc(e.tls, libc.Tsize_t(len(bytecode)))
 	defer libc.Xfree(e.tls, raw)
@@ -258,8 +265,9 @@ func (e *engine) call(f jsValue, argument string) (jsValue, error) {
 	return e.checkException(libquickjs.XJS_Call(e.tls, e.context, f, jsValue{Ftag: libquickjs.EJS_TAG_UNDEFINED}, 1, argv))
 }
 
-// checkException returns an error if v is the value by which QuickJS signals an exception. A host
-// error that aborted the script takes precedence over the JavaScript exception.
+// checkException returns v, the result of a QuickJS call, or an error if that call threw an
+// exception. If the script was aborted because one of its calls to Go failed, it returns that Go
+// error instead of the JavaScript exception.
 func (e *engine) checkException(v jsValue) (jsValue, error) {
 	if v.Ftag != libquickjs.EJS_TAG_EXCEPTION {
 		return v, nil

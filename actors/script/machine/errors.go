@@ -7,8 +7,9 @@ import (
 	"sojourn/actors/script"
 )
 
-// translateError converts a JavaScript exception to a *script.Error that gives the script's
-// position or reports the time limit. Other errors come from the host and are returned unchanged.
+// translateError converts a JavaScript exception to a *script.Error that gives the position in the
+// script or reports the time limit. Other errors, which come from the script's calls to Go, are
+// returned unchanged.
 func (e *engine) translateError(limits Limits, src string, err error) error {
 	jsErr, isJSError := err.(*jsError) //nolint:errorlint // checkException never wraps a *jsError
 	switch {

@@ -32,6 +32,8 @@ func jwtKeyArg(args arguments, i int) any {
 	return raw
 }
 
+// signJWT signs payload with key and returns the compact JWT as a string. The given headers are
+// added to the JWT's header.
 func signJWT(algorithm jose.SignatureAlgorithm, key any, payload string, headers map[string]any) (any, error) {
 	options := (&jose.SignerOptions{}).WithType("JWT")
 	for name, value := range headers {
@@ -66,8 +68,8 @@ func verifyJWT(compact string, key any) []byte {
 }
 
 // encryptJWT creates a compact JWE with "dir" and A128CBC-HS256, the only combination that scripts
-// use. It builds the JWE by hand so that the IV comes from random: go-jose would generate a fresh
-// IV, and a replayed script would send a different token.
+// use. It builds the JWE by hand to take the IV from the script's seeded reader, random. With an IV
+// from go-jose, a script that is run again would send a different token.
 func encryptJWT(key []byte, payload string, headers map[string]any, random io.Reader) (any, error) {
 	aead, err := josecipher.NewCBCHMAC(key, aes.NewCipher)
 	if err != nil || len(key) != 32 {
@@ -90,8 +92,8 @@ func encryptJWT(key []byte, payload string, headers map[string]any, random io.Re
 	return header + ".." + encode(iv) + "." + encode(body) + "." + encode(tag), nil
 }
 
-// decryptJWT returns the payload of a JWE in the format of encryptJWT as a string, or nil if
-// decryption fails.
+// decryptJWT decrypts a compact JWE that uses "dir" and A128CBC-HS256. It returns the payload as a
+// string, or nil if decryption fails.
 func decryptJWT(compact string, key []byte) any {
 	sealed, err := jose.ParseEncryptedCompact(compact, []jose.KeyAlgorithm{jose.DIRECT}, []jose.ContentEncryption{jose.A128CBC_HS256})
 	if err != nil {

@@ -18,9 +18,9 @@ var preludeFS embed.FS
 // is reset after each, so scripts share no state.
 type Machine struct {
 	engine *engine
-	// beginFunc passes a job's input to the bindings. collectResult reads the script's output; it
-	// is a program and not a function, because only a program can see the script's top-level "let"
-	// variables.
+	// beginFunc is the JavaScript function that loads a job's input before the script runs.
+	// collectResult reads the script's output afterwards. It is a top-level program and not a
+	// function, because only a program can see the script's top-level "let" variables.
 	beginFunc, collectResult jsValue
 }
 
@@ -35,8 +35,8 @@ const (
 // bindings.
 const collectResultSource = `__end(typeof outcome === "undefined" ? undefined : outcome, typeof action === "undefined" ? undefined : action, typeof auditEntryDetail === "undefined" ? undefined : auditEntryDetail, typeof config === "undefined" ? undefined : config, __value)`
 
-// preludeFiles returns the base names of the JavaScript files in prelude, in the order in which
-// they are concatenated.
+// preludeFiles returns the base names of the JavaScript files that implement PingAM's script API
+// and run before any script (the prelude), in the order in which they are concatenated.
 func preludeFiles() []string {
 	return []string{
 		"values", "classes", "rhino_errors", "strings", "numbers", "lists", "maps", "json", "streams", "big_numbers",
@@ -46,8 +46,8 @@ func preludeFiles() []string {
 	}
 }
 
-// New creates a Machine. That takes about as long as running a hundred scripts, so callers should
-// reuse it.
+// New creates a Machine, a JavaScript engine with PingAM's script API loaded. That takes about as
+// long as running a hundred scripts, so callers should reuse it.
 func New() (*Machine, error) {
 	e, err := newEngine()
 	if err != nil {
@@ -87,8 +87,8 @@ var bindingsBytecode = sync.OnceValues(func() ([]byte, error) { //nolint:gocheck
 	return e.marshalBytecode(program), nil
 })
 
-// loadBindings runs the prelude in the engine and takes the memory snapshot from which every script
-// starts.
+// loadBindings runs the JavaScript that defines PingAM's script API (the bindings), and then takes
+// the memory snapshot from which every script starts.
 func (m *Machine) loadBindings() error {
 	program, err := bindingsBytecode()
 	if err != nil {
@@ -129,8 +129,9 @@ type Job struct {
 // arguments and the result are JSON.
 type HostFunc func(op, argsJSON string) (string, error)
 
-// RunJob runs a script and returns its output as JSON. It returns a *script.Error if the script
-// itself fails. An error from host aborts the script and is returned unchanged.
+// RunJob runs a script and returns its output as JSON. The function host handles the script's I/O
+// calls; an error from it aborts the script and is returned unchanged. If the script itself fails,
+// the error is a *script.Error.
 func (m *Machine) RunJob(limits Limits, job Job, host HostFunc) (string, error) {
 	defer m.engine.reset()
 	m.engine.setLimits(limits)
@@ -151,8 +152,8 @@ func (m *Machine) RunJob(limits Limits, job Job, host HostFunc) (string, error) 
 	return m.engine.toGoString(result), nil
 }
 
-// evalJob passes the job's input to the bindings, runs the script and its pending promise jobs, and
-// returns the script's output.
+// evalJob loads the job's input into the script API's global objects, runs the script and its
+// pending promise jobs, and returns the script's output.
 func (m *Machine) evalJob(job Job) (jsValue, error) {
 	if result, err := m.engine.call(m.beginFunc, job.Input); err != nil {
 		return result, err

@@ -18,8 +18,9 @@ func translateRhino(src string, nextGen bool) string {
 	return planRhinoEdits(src, nextGen).applyEdits()
 }
 
-// planRhinoEdits tokenizes a script and collects the edits for translateRhino without applying
-// them.
+// planRhinoEdits collects, without applying them, the source edits that make a script written for
+// Rhino, PingAM's JavaScript engine, behave the same in QuickJS. If nextGen is true (evaluator
+// version 2.0), string comparisons are not rewritten.
 func planRhinoEdits(src string, nextGen bool) *rewriter {
 	r := &rewriter{src: src}
 	r.tokenize()
@@ -32,8 +33,8 @@ func planRhinoEdits(src string, nextGen bool) *rewriter {
 	return r
 }
 
-// originalColumn maps a position in the output of translateRhino back to its column in the original
-// script src.
+// originalColumn maps a position in a script that has been rewritten from Rhino's JavaScript
+// dialect for QuickJS back to its column in the original source code, src.
 func originalColumn(src string, nextGen bool, line, column int) int {
 	r := planRhinoEdits(src, nextGen)
 	offset := byteOffset(r.applyEdits(), line, column)
@@ -169,8 +170,8 @@ func (r *rewriter) matchBracket(open []int) []int {
 	return open
 }
 
-// skipPast returns the offset just after the next occurrence of end, or the length of the source
-// code if there is none.
+// skipPast searches the source code from offset for the string end, and returns the offset just
+// after it. It returns the length of the source code if the string does not occur.
 func (r *rewriter) skipPast(offset int, end string) int {
 	if i := strings.Index(r.src[offset:], end); i >= 0 {
 		return offset + i + len(end)
@@ -207,7 +208,8 @@ func (r *rewriter) scanToken(offset, size int, c rune) (tokenKind, int) {
 	return tokenPunctuation, offset + size
 }
 
-// scanWhile returns the offset of the first character, at or after offset, that accept rejects.
+// scanWhile skips characters, starting at offset, while the function accept returns true, and
+// returns the offset at which it stopped.
 func (r *rewriter) scanWhile(offset int, accept func(rune) bool) int {
 	for offset < len(r.src) {
 		c, size := utf8.DecodeRuneInString(r.src[offset:])

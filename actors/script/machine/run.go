@@ -21,10 +21,10 @@ func DefaultLimits() Limits {
 	return Limits{Time: time.Second, Memory: 32 << 20, Stack: 2000}
 }
 
-// Run encodes a script and its input as a Job, executes the job with runJob, and decodes the
-// result. runJob may use a Machine in this process or in a worker process. A *script.Error means
-// that the script failed. Any other error comes from h or runJob, and the script's outcome is then
-// unknown.
+// Run runs a script with the given input and returns its decoded result. The function runJob does
+// the execution, in this process or in a worker process, and h serves the script's I/O calls. A
+// *script.Error means that the script failed. Any other error comes from h or runJob, and the
+// script's outcome is then unknown.
 func Run(runJob func(Job, HostFunc) (string, error), p *script.Program, input *script.Input, h script.Host) (script.Result, error) {
 	inputJSON, err := encodeInput(input, p)
 	var output string
@@ -79,8 +79,8 @@ func (l Limits) CheckSyntax(ctx context.Context, p *script.Program) error {
 	return CheckSyntax(func(job Job, host HostFunc) (string, error) { return l.runJob(ctx, job, host) }, p)
 }
 
-// runJob runs job on a pooled machine. It interrupts the script when the CPU time limit is reached
-// or ctx is canceled.
+// runJob runs a script on a JavaScript engine from the pool, and returns its output as JSON. It
+// interrupts the script when the CPU time limit is reached or ctx is canceled.
 func (l Limits) runJob(ctx context.Context, job Job, host HostFunc) (string, error) {
 	m, err := acquireMachine()
 	if err != nil {

@@ -19,7 +19,8 @@ type wireCallback struct {
 	Values []any    `json:"values,omitempty"`
 }
 
-// encodeInput returns the JSON that passes a script's input, name and libraries to the bindings.
+// encodeInput returns a script's input, name and libraries as the JSON that the JavaScript side of
+// the engine reads before the script runs.
 func encodeInput(input *script.Input, p *script.Program) (string, error) {
 	callbacks := make([]wireCallback, 0, len(input.Answers))
 	for i, answer := range input.Answers {
@@ -45,6 +46,8 @@ func encodeInput(input *script.Input, p *script.Program) (string, error) {
 	return string(raw), nil
 }
 
+// entriesToPairs converts a callback's inputs or outputs to the [name, value] pairs in which
+// JavaScript receives them.
 func entriesToPairs(entries []callback.Entry) [][2]any {
 	out := make([][2]any, len(entries))
 	for i, e := range entries {
@@ -53,6 +56,7 @@ func entriesToPairs(entries []callback.Entry) [][2]any {
 	return out
 }
 
+// pairsToEntries converts [name, value] pairs from JavaScript to a callback's inputs or outputs.
 func pairsToEntries(pairs [][2]any) []callback.Entry {
 	var all []callback.Entry
 	for _, pair := range pairs {

@@ -21,7 +21,8 @@ import (
 // Checker finds syntax errors and references to missing libraries, Java classes and bindings in
 // scripts.
 type Checker struct {
-	// Engine parses the scripts, and runs probes that detect which classes and bindings exist.
+	// Engine is the JavaScript engine that parses the scripts. It also runs generated test scripts
+	// that detect which Java classes and global objects exist.
 	Engine interface {
 		Run(ctx context.Context, p *script.Program, input *script.Input, h script.Host) (script.Result, error)
 		CheckSyntax(ctx context.Context, p *script.Program) error
@@ -32,8 +33,9 @@ type Checker struct {
 func NewInProcess() Checker { return Checker{Engine: machine.DefaultLimits()} }
 
 // Check returns the problems that would prevent a script from running as it does in PingAM: syntax
-// errors and references to missing libraries, classes or bindings. The script may load libraries
-// from others, and those are checked too. Check does not detect run-time errors.
+// errors and references to missing libraries, Java classes or global objects (bindings). The
+// parameter others holds the scripts that s may load as libraries; those that it loads are checked
+// too. Check does not detect run-time errors.
 func (c Checker) Check(ctx context.Context, s tree.Script, others []tree.Script) ([]*script.Error, error) {
 	run := checkRun{Checker: c, libraries: map[string]tree.Script{}, librarySources: map[string]string{}, seen: map[string]bool{}}
 	for _, other := range others {
@@ -45,9 +47,10 @@ func (c Checker) Check(ctx context.Context, s tree.Script, others []tree.Script)
 	return run.problems, err
 }
 
-// CheckDraft is like Check for a script that has not been stored yet. If the script specifies
-// neither a context nor an evaluator version, it is checked as both a legacy and a next-generation
-// script, and the result with fewer problems is returned.
+// CheckDraft returns the syntax errors and the references to missing libraries, classes or global
+// objects in a script that has not been stored yet. If the script specifies neither its kind
+// (context) nor its evaluator version, it is checked as both version 1.0 and 2.0, and the result
+// with fewer problems is returned.
 func (c Checker) CheckDraft(ctx context.Context, s tree.Script, others []tree.Script) ([]*script.Error, error) {
 	legacyProblems, err := c.Check(ctx, s, others)
 	if len(legacyProblems) == 0 || err != nil || s.Attributes["context"] != nil || s.Attributes["evaluatorVersion"] != nil {
@@ -148,9 +151,9 @@ func (c Checker) checkSyntax(ctx context.Context, p *script.Program, isLibrary b
 	return problem
 }
 
-// findMissingNames returns a problem for each Java class or binding that the script uses but the
-// engine does not provide. It detects them by running a probe script. An unknown class name
-// evaluates to a Java package in the engine.
+// findMissingNames returns a problem for each Java class or global object (binding) that the script
+// uses but the engine does not provide. It detects them by running a generated script that
+// evaluates each name. An unknown class is recognized because it evaluates to a Java package.
 func (c Checker) findMissingNames(ctx context.Context, p *script.Program, isLibrary bool) ([]*script.Error, error) {
 	names := findReferences(p.Text, isLibrary)
 	if len(names) == 0 {
@@ -177,8 +180,8 @@ func (c Checker) findMissingNames(ctx context.Context, p *script.Program, isLibr
 	return problems, nil
 }
 
-// buildProbeScript returns JavaScript that collects the names that the engine does not provide in
-// the array "answer".
+// buildProbeScript returns JavaScript that tests whether the engine provides each of the given Java
+// classes and global objects. The script lists the missing ones in its array variable "answer".
 func buildProbeScript(names map[string]reference) string {
 	var src strings.Builder
 	src.WriteString("var answer = [];\n")
@@ -188,8 +191,8 @@ func buildProbeScript(names map[string]reference) string {
 	return src.String()
 }
 
-// runProbe runs the probe script src with the same evaluator version as p, and decodes the probe's
-// variable "answer" into result.
+// runProbe runs src, a generated script that inspects the JavaScript engine, and decodes its
+// variable "answer" into result. It uses the same evaluator version as p, the script being checked.
 func (c Checker) runProbe(ctx context.Context, p *script.Program, src string, result any) error {
 	input := &script.Input{Realm: "/", Session: map[string]string{}}
 	if p.Context == script.ClaimsContext {

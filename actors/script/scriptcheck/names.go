@@ -30,8 +30,8 @@ var (
 	importerCallPattern       = regexp.MustCompile(`\bJavaImporter\(([\w.,\s]*)\)`)
 	importerAssignmentPattern = regexp.MustCompile(`(\w+)\s*=\s*(?:new\s+)?JavaImporter\(([\w.,\s]*)\)`)
 	withPattern               = regexp.MustCompile(`\bwith\s*\(\s*(\w+)\s*\)`)
-	// bindingPattern matches the bindings that PingAM provides to legacy or next-generation
-	// scripts.
+	// bindingPattern matches the names of the global objects (bindings) that PingAM provides to
+	// scripts of either evaluator version.
 	bindingPattern = regexp.MustCompile(`(?:^|[^.\w$])(action|callbacks|callbacksBuilder|cookieName|existingSession|httpClient|idRepository|JavaImporter|jwtAssertion|jwtValidator|` +
 		`logger|nodeState|openidm|policy|realm|requestCookies|requestHeaders|requestParameters|require|resumedFromSuspend|` +
 		`scriptName|secrets|sharedState|systemEnv|transientState|utils)\b`)
@@ -128,8 +128,8 @@ func findImporters(src string) (importerArgs, importerByClass map[string]string)
 	return importerArgs, importerByClass
 }
 
-// definesOrTests reports whether a script declares or assigns name, or tests it with typeof. Such a
-// name need not exist as a binding.
+// definesOrTests reports whether a script declares or assigns the given name, or tests it with
+// typeof. The script then does not depend on the engine to provide that name.
 func definesOrTests(src, name string) bool {
 	return regexp.MustCompile(`\b(?:var|let|const|function|typeof)\s+` + name + `\b` + // a declaration or typeof test
 		`|\b` + name + `\s*(?:=[^=]|:)` + // an assignment or object key

@@ -76,8 +76,8 @@ func (s *scheduler) acquire(ctx context.Context, source string) (*slot, error) {
 	return nil, unavailable.FromContextError(context.Cause(ctx))
 }
 
-// enqueue adds sl to the queue. It returns an *unavailable.Error if the queue is full
-// (backpressure) or the scheduler is closed.
+// enqueue adds sl, a script's request for a worker process, to the queue. It returns an
+// *unavailable.Error if the queue is full (backpressure) or the scheduler is closed.
 func (s *scheduler) enqueue(sl *slot) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -92,8 +92,9 @@ func (s *scheduler) enqueue(sl *slot) error {
 	return nil
 }
 
-// assignWorkers gives idle workers to waiting scripts in FIFO order. It skips slow scripts while
-// they occupy their share of the workers. The caller must hold s.mu.
+// assignWorkers gives idle workers to waiting scripts in FIFO order. It skips scripts that are
+// known to be slow while slow scripts already occupy half of the maximum number of workers. The
+// caller must hold s.mu.
 func (s *scheduler) assignWorkers() {
 	if len(s.workers) == 0 && len(s.waiting) > 0 {
 		s.addWorker()
@@ -134,8 +135,9 @@ func (s *scheduler) markSlow(sl *slot) {
 	}
 }
 
-// release returns the slot's worker to the pool. A script that finished within slowThreshold no
-// longer counts as slow.
+// release returns the worker that a finished script used (in sl) to the pool. A script that
+// finished within slowThreshold is removed from the set of slow scripts, which may use only some of
+// the workers.
 func (s *scheduler) release(sl *slot) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -212,6 +214,7 @@ func (s *scheduler) stopIdleWorkers() {
 	}
 }
 
+// close kills all worker processes and makes the scheduler reject further scripts.
 func (s *scheduler) close() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -21,8 +21,8 @@ const Subcommand = "run-scripts"
 // and returns the exit code.
 func Main() int { return runWorker(machine.DefaultLimits(), confine) }
 
-// runWorker serves jobs on standard input and output, and returns the process's exit code. confine
-// installs the sandbox.
+// runWorker is the main loop of a script worker process: it serves jobs on standard input and
+// output, and returns the process's exit code. The function confine installs the sandbox.
 func runWorker(limits machine.Limits, confine func() error) int {
 	signal.Ignore(os.Interrupt, syscall.SIGTERM, syscall.SIGHUP) // logins still need workers during a graceful shutdown; the member stops them
 	raiseOOMScore()
@@ -68,8 +68,9 @@ func serve(member *conn, limits machine.Limits, confine func() error) error {
 	}
 }
 
-// serveJob runs one script, forwards its host calls to the member, and sends back the result or the
-// script's error. A returned error, such as a broken pipe, is fatal to the worker.
+// serveJob runs one script in the worker process, and sends the result or the script's error to the
+// member. The script's I/O calls, such as HTTP requests, are forwarded to the member. A returned
+// error, such as a broken pipe, is fatal to the worker.
 func serveJob(m *machine.Machine, member *conn, limits machine.Limits, job machine.Job) error {
 	var connErr error
 	out, err := runWithDemotion(func() (string, error) {

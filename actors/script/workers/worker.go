@@ -80,9 +80,9 @@ func (w *worker) stopWithError(err error) error {
 	return &workerError{message: strings.TrimSpace(fmt.Sprintf("the script worker process exited: %v, %s %s", err, w.cmd.ProcessState, w.stderr.String()))}
 }
 
-// runJob sends a job to the worker, handles the script's host calls with host, and returns the
-// script's output. An error from host aborts the script. If host reports released, the worker has
-// already been returned to the pool, and runJob returns without using it again.
+// runJob runs a script in the worker process and returns its output. The function host serves the
+// script's I/O calls, and an error from it aborts the script. If host returns released as true, the
+// worker has already been returned to the pool, and runJob returns without using it again.
 func (w *worker) runJob(job machine.Job, host func(op, argsJSON string) (result string, released bool, err error)) (string, error) {
 	if err := w.send(msgJob, job.Source, job.Input, string(job.Seed[:])); err != nil {
 		return "", w.stopWithError(err)

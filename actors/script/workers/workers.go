@@ -75,8 +75,9 @@ func (pool *Pool) CheckSyntax(ctx context.Context, p *script.Program) error {
 	return machine.CheckSyntax(func(job machine.Job, host machine.HostFunc) (string, error) { return pool.runJob(ctx, job, host) }, p)
 }
 
-// runJob runs job in a worker. If the worker dies before the script's first host call, the script
-// may not be the cause, so the job is retried once in another worker.
+// runJob runs a script in a worker process and returns its output. If the worker dies before the
+// script's first I/O call to the function host, the script may not be the cause, so it is retried
+// once in another worker.
 func (pool *Pool) runJob(ctx context.Context, job machine.Job, host machine.HostFunc) (string, error) {
 	calledHost := false
 	out, err := pool.runJobOnce(ctx, job, func(op, argsJSON string) (string, error) {
@@ -97,15 +98,17 @@ const (
 	// killed. Most scripts are interrupted earlier by the worker itself, which keeps the process
 	// alive.
 	killGracePeriod = 100 * time.Millisecond
-	// minHostCallWait is the minimum time that a worker waits for the result of a host call before
-	// the script is aborted. A script that has already run for longer waits as long as it has run,
-	// because a replay would cost that much.
+	// minHostCallWait is the minimum time that a worker waits for a script's I/O call, such as an
+	// HTTP request. After that, the script is aborted to free the worker, and is run again later. A
+	// script that has already run for longer waits as long as it has run, because running it again
+	// would cost that much.
 	minHostCallWait = 10 * time.Millisecond
 )
 
-// runJobOnce acquires a worker and runs job in it. It kills the worker if the script exceeds its
-// CPU time or ctx ends. During a slow host call, it aborts the script, releases the worker, and
-// returns script.ErrReplay when the call has finished.
+// runJobOnce runs a script in a worker process from the pool, and kills the worker if the script
+// exceeds its CPU time or ctx ends. If one of the script's I/O calls to the function host is slow,
+// the script is aborted to free the worker. Once that call finishes, runJobOnce returns
+// script.ErrReplay, and the caller must run the script again.
 func (pool *Pool) runJobOnce(ctx context.Context, job machine.Job, host machine.HostFunc) (string, error) {
 	sl, err := pool.scheduler.acquire(ctx, job.Source)
 	if err != nil {
