@@ -19,7 +19,8 @@ type PoolDispatcher struct {
 // Throughput implements actor.Dispatcher.
 func (*PoolDispatcher) Throughput() int { return messagesPerTurn }
 
-// Schedule implements actor.Dispatcher. It never blocks.
+// Schedule runs task on an idle worker goroutine, or starts a new worker if none is idle. It never
+// blocks.
 func (d *PoolDispatcher) Schedule(task func()) {
 	if worker := d.takeIdle(); worker != nil {
 		worker <- task
@@ -28,7 +29,8 @@ func (d *PoolDispatcher) Schedule(task func()) {
 	}
 }
 
-// runWorker runs task and then further tasks, until the pool is full or closed.
+// runWorker runs task, and then waits in the pool of idle workers for further tasks. It exits if
+// that pool is already full or is closed.
 func (d *PoolDispatcher) runWorker(task func()) {
 	tasks := make(chan func(), 1)
 	for task != nil {

@@ -60,8 +60,8 @@ func (h *redactingHandler) Handle(ctx context.Context, record slog.Record) error
 	return h.Handler.Handle(ctx, redacted)
 }
 
-// WithAttrs implements slog.Handler. It drops the "message" and "reason" attributes, which may
-// contain secrets.
+// WithAttrs returns a handler that adds attrs to every log record, except for the attributes
+// "message" and "reason", which may contain secrets.
 func (h *redactingHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
 	allowed := make([]slog.Attr, 0, len(attrs))
 	for _, a := range attrs {

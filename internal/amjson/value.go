@@ -94,9 +94,9 @@ func Int(raw json.RawMessage, low, high int64) (int64, error) {
 	return 0, fmt.Errorf("expected an integer from %d to %d", low, high)
 }
 
-// DurationUnits decodes a duration setting as a number of time units, which must be at least low.
-// Values above MaxCount are clamped to MaxCount, because AM administrators write the largest 32-bit
-// or 64-bit integer to mean "never expires".
+// DurationUnits decodes a duration setting as a count of its unit, such as minutes, and rejects a
+// count below low. Counts above MaxCount are clamped to MaxCount, because AM administrators write
+// the largest 32-bit or 64-bit integer to mean "never expires".
 func DurationUnits(raw json.RawMessage, low int64) (int64, error) {
 	n, err := Int(raw, low, math.MaxInt64)
 	if err != nil {
@@ -149,8 +149,8 @@ func Duration(count int64, unit time.Duration) time.Duration {
 	return time.Duration(min(count, int64(MaxDuration/unit))) * unit
 }
 
-// CountUnits returns d as a number of units, rounded up. It returns MaxCount if d is MaxDuration or
-// longer.
+// CountUnits returns d divided by unit, rounded up. For MaxDuration or longer, which means
+// "forever", it returns MaxCount, the largest number that AM accepts for a duration.
 func CountUnits(d, unit time.Duration) int64 {
 	if d >= MaxDuration {
 		return MaxCount

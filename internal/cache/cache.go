@@ -14,8 +14,9 @@ func (m *Map[K, V]) Put(key K, value V, capacity int) {
 	m.PutEvicting(key, value, capacity, func(V) bool { return true })
 }
 
-// PutEvicting is like Put, but evicts only entries for which canEvict returns true. The map exceeds
-// its capacity if there are too few such entries, and shrinks again on later calls.
+// PutEvicting stores value under key. To make room for a new key in a full map, it evicts random
+// entries for which canEvict returns true. If there are too few such entries, the map exceeds
+// capacity, and shrinks again on later calls.
 func (m *Map[K, V]) PutEvicting(key K, value V, capacity int, canEvict func(V) bool) {
 	if *m == nil {
 		*m = Map[K, V]{}

@@ -23,15 +23,15 @@ import (
 // error. A decoder never reads past its input, and allocates little more than the size of the
 // input.
 type Codec struct {
-	// Version and Kind are scratch fields for callers. A type whose encoded fields depend on its
-	// format version or kind stores those here.
+	// Version and Kind are not used by the Codec itself. If a type's fields depend on its format
+	// version or kind, its serialize function stores those here for the functions that it calls.
 	Version, Kind byte
 
 	buf          []byte // the output so far, or the input that is left to decode
 	encoding     bool
 	err, baseErr error
-	// shared, if not empty, is a string copy of the input that ends where buf ends. Decoded strings
-	// are then substrings of shared and need no allocation.
+	// shared, if not empty, is a copy of the input as one string, whose tail equals the unread
+	// input in buf. Decoded strings are then substrings of shared and need no allocation.
 	shared string
 	depth  int // nesting depth of the JSON value being serialized
 }
@@ -68,7 +68,8 @@ func (c *Codec) Fail(format string, args ...any) {
 	c.Abort(fmt.Errorf("%w: %s", c.baseErr, fmt.Sprintf(format, args...)))
 }
 
-// Abort is like Fail, but records err as it is, without wrapping the base error.
+// Abort marks the encoding or decoding as failed with err, unless it has already failed. A decoder
+// also discards its remaining input. Unlike Fail, Abort stores err unwrapped.
 func (c *Codec) Abort(err error) {
 	if c.err == nil {
 		c.err = err
@@ -346,8 +347,8 @@ func SerializeOptional[T any](c *Codec, v **T, serialize func(*Codec, *T)) {
 	}
 }
 
-// AllocIfNil returns *v, first pointing it to a new zero value if it is nil, as it is during
-// decoding.
+// AllocIfNil returns the pointer *v, after setting it to a new zero value if it is nil. This gives
+// a decoder a value to decode into.
 func AllocIfNil[T any](v **T) *T {
 	if *v == nil {
 		*v = new(T)

@@ -15,8 +15,8 @@ const (
 	maxDepth       = 32 // maximum nesting of parentheses and "!"
 )
 
-// Parse parses a CREST query filter. A syntax error includes the byte offset at which parsing
-// failed.
+// Parse parses a query filter of ForgeRock Common REST (CREST), such as `mail pr and sn eq
+// "Smith"`. A syntax error includes the byte offset at which parsing failed.
 func Parse(s string) (Filter, error) {
 	if len(s) > maxFilterBytes {
 		return nil, fmt.Errorf("the filter has %d bytes, the maximum is %d", len(s), maxFilterBytes)

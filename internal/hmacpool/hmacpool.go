@@ -47,6 +47,8 @@ func (k Key) Sum(message []byte) [sha256.Size]byte {
 	return sum
 }
 
+// sum returns the HMAC of message. It copies message through s.buf in chunks, so that message does
+// not escape to the heap.
 func (s *state) sum(message []byte) [sha256.Size]byte {
 	for len(message) > 0 {
 		n := copy(s.buf[:], message)

@@ -195,8 +195,9 @@ func (l *Language) TranslatePrompt(text string) string {
 	return text
 }
 
-// DescribeRule returns the translated sentence for the named validation policy, with params filled
-// in. It falls back to a generic sentence.
+// DescribeRule returns a translated sentence that explains one of AM's input validation rules, such
+// as a minimum password length, with params filled in. For an unknown rule name it returns a
+// generic sentence.
 func (l *Language) DescribeRule(name string, params map[string]any) string {
 	text := l.Rules[name]
 	for param, value := range params {
@@ -208,8 +209,8 @@ func (l *Language) DescribeRule(name string, params map[string]any) string {
 	return text
 }
 
-// formatParam formats the JSON value of a policy parameter for display. List items are separated by
-// spaces.
+// formatParam formats a validation rule's parameter, a decoded JSON value, for display to users.
+// List items are separated by spaces.
 func formatParam(value any) string {
 	switch v := value.(type) {
 	case string:

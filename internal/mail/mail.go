@@ -35,8 +35,9 @@ type Message struct {
 	// Webhook names a webhook in Realm that delivers the message, for example as an SMS. It is
 	// empty for email.
 	Realm, Webhook string
-	// Account, if set, identifies the user account whose hourly limit the message counts against,
-	// instead of the recipient's. Other accounts with the same address then cannot use up that limit.
+	// Account, if set, identifies a user account. The message then counts against that account's
+	// hourly sending limit instead of the limit of the recipient address, which other accounts with
+	// the same address could use up.
 	Account string
 }
 

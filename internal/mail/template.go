@@ -55,8 +55,9 @@ func DecodeTemplate(raw json.RawMessage) (Template, error) {
 	if err := json.Unmarshal(raw, &t); err != nil {
 		return Template{}, &TemplateError{"template", "subject, message and html must be objects of strings by language, and enabled must be true or false"}
 	}
-	// Prefer the JSON field "message", which is the field "html" with its styles inlined. Older
-	// templates lack "html", and some new ones lack "message".
+	// Take the bodies from the JSON field "message", or from "html" if that is missing, as in some
+	// new templates. "message" is "html" with its styles inlined, and older templates have only
+	// "message".
 	out := Template{
 		Enabled: t.Enabled == nil || *t.Enabled, From: strings.TrimSpace(t.From), DefaultLocale: t.DefaultLocale,
 		Subjects: t.Subject, Bodies: t.Message, HTML: cmp.Or(t.MimeType, "text/html") == "text/html",
@@ -111,10 +112,10 @@ func (Secret) String() string { return redact.Mark }
 
 func (Secret) GoString() string { return redact.Mark }
 
-// Render builds a message for the already validated address to. localize selects the best
-// translation for the recipient. values holds the JSON values that placeholders refer to as
-// "object", and a missing value renders as empty. Values are escaped, so they cannot inject headers
-// or HTML.
+// Render fills in the template and returns the email for a recipient, whose address must already be
+// validated. The function localize selects the best translation for the recipient. A placeholder
+// such as {{object.name}} is replaced with values["name"], or with nothing if that is missing.
+// Values are escaped, so they cannot inject headers or HTML.
 func (t Template) Render(to string, localize func(translations map[string]string) string, values map[string]any) Message {
 	root := map[string]any{"object": values}
 	m := Message{To: to, From: t.From, HTML: t.HTML}

@@ -23,9 +23,10 @@ type conditionBlock struct {
 	active       bool   // the current branch is being rendered
 }
 
-// parse walks a template text and calls the parser's callbacks. It supports only this subset of
-// Handlebars: placeholders "{{object.name}}", conditionals "{{#if
-// object.name}}…{{else}}…{{/if}}" and "{{#unless …}}", and comments "{{! … }}".
+// parse scans the text of an email template, and calls p.onLiteral and p.onPlaceholder for the
+// parts to be rendered. It supports only this subset of Handlebars: placeholders "{{object.name}}",
+// conditionals "{{#if object.name}}…{{else}}…{{/if}}" and "{{#unless …}}", and comments "{{!
+// … }}".
 func (p templateParser) parse(text string) error {
 	var stack []conditionBlock
 	isActive := func() bool { return len(stack) == 0 || stack[len(stack)-1].active }
@@ -146,7 +147,8 @@ func renderText(text string, root map[string]any, escape func(string) string) st
 		},
 		isTrue: func(path string) bool { return isTruthy(lookupValue(root, path)) },
 	}
-	// The template was validated when it was decoded. On a syntax error, the rest is omitted.
+	// Ignore syntax errors, because the template was validated when it was decoded. If one does
+	// occur, the output ends at that point.
 	_ = p.parse(text)
 	return b.String()
 }

@@ -41,7 +41,8 @@ type bucket struct {
 	nextRefill time.Time
 }
 
-// at returns the bucket after all refills that are due at now.
+// at returns the state of the token bucket at the time now, after subtracting from its used
+// attempts all refills that are due by then.
 func (b bucket) at(now time.Time, r Refill) bucket {
 	if b.used > 0 && !now.Before(b.nextRefill) {
 		refills := now.Sub(b.nextRefill)/r.Interval + 1
@@ -69,8 +70,9 @@ type Attempt[K comparable] struct {
 	isShared bool // counted in a shared bucket
 }
 
-// Try counts an attempt for key if fewer than burst attempts are in use. A rejected attempt is not
-// counted. Callers can reserve part of a burst for some attempts by passing a smaller burst for the
+// Try reports whether the rate limit allows another attempt for key, and counts the attempt only if
+// it does. The limit is reached when key has burst counted attempts that no refill has restored
+// yet. To reserve part of the limit for high-priority attempts, pass a smaller burst for the
 // others.
 func (l *Limiter[K]) Try(key K, burst int, now time.Time) Attempt[K] {
 	l.mu.Lock()
@@ -93,9 +95,10 @@ func (l *Limiter[K]) Try(key K, burst int, now time.Time) Attempt[K] {
 	return Attempt[K]{Allowed: true, key: key, isShared: isShared}
 }
 
-// Refund returns an allowed attempt, for limits that count only failures. Counting first and
-// refunding later keeps concurrent attempts within the limit. Call Refund at most once per attempt,
-// and promptly: it returns the attempt even if a refill has restored it in the meantime.
+// Refund removes an attempt that Try allowed from its key's count, for limits that count only
+// failures. Counting first and refunding on success keeps concurrent attempts within the limit.
+// Call Refund at most once per attempt, and promptly: it decrements the count even if a refill has
+// already restored the attempt.
 func (l *Limiter[K]) Refund(a Attempt[K]) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -107,7 +110,9 @@ func (l *Limiter[K]) Refund(a Attempt[K]) {
 	}
 }
 
-// makeRoom drops recovered keys if the table is full, and reports whether another key fits.
+// makeRoom reports whether the table of per-key buckets has room for another key. If the table is
+// full, it first drops the keys whose buckets have refilled completely, at most once per
+// sweepInterval.
 func (l *Limiter[K]) makeRoom(now time.Time) bool {
 	if len(l.buckets) >= l.capacity && !now.Before(l.nextSweep) {
 		l.nextSweep = now.Add(sweepInterval)
@@ -116,7 +121,8 @@ func (l *Limiter[K]) makeRoom(now time.Time) bool {
 	return len(l.buckets) < l.capacity
 }
 
-// sharedBucket returns the bucket that counts key while the table is full.
+// sharedBucket returns the overflow bucket that key hashes to. When the table of per-key buckets is
+// full, further keys are counted in these buckets, which several keys may share.
 func (l *Limiter[K]) sharedBucket(key K) *bucket {
 	if l.shared == nil {
 		l.shared = make([]bucket, l.capacity)

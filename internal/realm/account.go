@@ -12,8 +12,9 @@ type AccountPolicy struct {
 	// MaxAuthAge is how long after authenticating a user may take sensitive actions: remove a
 	// device, generate recovery codes or delete the account. Zero means no limit.
 	MaxAuthAge time.Duration
-	// StrongestLogin requires the strongest login that the account supports before changes to its
-	// password, email address, authenticators, recovery codes or linked identity providers.
+	// StrongestLogin requires users who have a second factor to use it, in addition to any
+	// password, before they change their password, email address, authenticators, recovery codes or
+	// linked identity providers.
 	StrongestLogin bool
 	// Notifications emails users when their password, email address, authenticators, recovery codes
 	// or linked identity providers change.

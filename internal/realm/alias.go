@@ -50,9 +50,9 @@ func aliasKey(alias string) string {
 // Aliases resolves the alternative names and host names of realms. The zero value has no aliases.
 type Aliases struct{ byKey map[string]Name }
 
-// NewAliases builds the alias index from documents of kind KindRealm. A realm's name takes
-// precedence over an alias. An alias that two realms claim resolves to neither, and is returned in
-// ambiguous.
+// NewAliases builds the index from aliases (alternative names or host names of realms) to realms,
+// given the realms' stored documents. An alias that is also a realm's name is ignored. An alias
+// that two realms claim resolves to neither, and is returned in ambiguous.
 func NewAliases(documents []Document) (_ Aliases, ambiguous []string) {
 	taken := map[string]bool{string(Root): true}
 	for _, d := range documents {
@@ -84,7 +84,8 @@ func NewAliases(documents []Document) (_ Aliases, ambiguous []string) {
 	return Aliases{byKey}, slices.Sorted(maps.Keys(duplicates))
 }
 
-// AliasesOf returns the aliases that a document of kind KindRealm lists.
+// AliasesOf returns the aliases (alternative names or host names) that are listed in a realm's
+// stored document, which must be of KindRealm.
 func AliasesOf(d Document) []string {
 	var body struct {
 		Aliases []string `json:"aliases"`
@@ -93,8 +94,9 @@ func AliasesOf(d Document) []string {
 	return body.Aliases
 }
 
-// Resolve returns the realm for an alias, which is a name or a host. For a path, which starts with
-// a slash, it returns the realm with the same Name.Key.
+// Resolve returns the realm that an alias (an alternative name or a host name) or a realm path
+// refers to, and whether there is one. A path starts with a slash, and matches regardless of
+// invisible characters and Unicode normalization.
 func (a Aliases) Resolve(aliasOrPath string) (Name, bool) {
 	if len(a.byKey) == 0 {
 		return "", false
@@ -110,8 +112,8 @@ func (a Aliases) Resolve(aliasOrPath string) (Name, bool) {
 	return name, ok
 }
 
-// FindAliasConflict checks whether one of names, which the realm owner wants to use, is already an
-// alias of another realm. It returns the first such name and that realm, or empty values.
+// FindAliasConflict returns the first of names that a realm other than owner already has as an
+// alias, together with that realm. It returns empty values if all the names are free.
 func FindAliasConflict(owner Name, names []string, realmDocs []Document) (alias string, other Name) {
 	wanted := make(map[string]string, len(names))
 	for _, s := range names {

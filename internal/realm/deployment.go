@@ -26,8 +26,8 @@ type Deployment struct {
 	// CORSOrigins lists the other origins whose pages may call the API with credentials
 	// (http.origins).
 	CORSOrigins []string
-	// ConsolePath is the redirect target after a login if no other is specified. It is below the
-	// server's base path.
+	// ConsolePath is the URL path, below the server's base path, to which users are redirected
+	// after a login that specifies no other target.
 	ConsolePath string
 	// Locale is the default language that is reported to login pages, for browsers that request
 	// none (AM: the Platform service's locale).

@@ -41,8 +41,8 @@ func RealmScopedKinds() []DocumentKind {
 const (
 	KindIncarnation DocumentKind = "run"      // which process uses a data directory; ID is the directory's ID
 	KindBootstrap   DocumentKind = "founding" // the new replica set of a login whose original replicas are all gone; ID is the journey ID
-	// KindVersion is a current or replaced version of a journey definition on which logins have
-	// started. Its ID is the version.
+	// KindVersion documents hold the versions of journey definitions on which logins have started,
+	// including versions that have since been replaced. The document's ID is the version.
 	KindVersion DocumentKind = "version"
 	KindKeys    DocumentKind = "keys" // the key generations for one purpose; ID is the purpose; see package clientside
 )
@@ -61,7 +61,8 @@ const (
 	DocumentSojourn  = "sojourn"
 	DocumentPlatform = "platform"
 	DocumentREST     = "rest"
-	// These documents hold AM's default server properties (server-default).
+	// The next three IDs name the settings documents that hold AM's default server properties,
+	// which AM serves under servers/server-default.
 	DocumentServerSession  = "server-session"
 	DocumentServerSecurity = "server-security"
 	DocumentServerAdvanced = "server-advanced"

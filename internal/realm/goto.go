@@ -49,14 +49,13 @@ func IsSameOrigin(origin, target string) bool {
 	return ok && originURL == parsedURL{u.scheme, u.host, u.port, "/", ""}
 }
 
-// IsGotoAllowed prevents open redirects. It reports whether target is a relative URL that starts
-// with "/", "?" or "#", or an absolute http or https URL that matches one of patterns. Use
-// IsSameOrigin for absolute URLs of this server. Other relative URLs are rejected: appended to
-// "https://login.example.co", both "m/x" and "@evil.example" would change the host.
-//
-// URLs that browsers and servers parse differently are always rejected: those with control
-// characters, spaces, backslashes, "//host", other schemes, user info, dot segments or encoded
-// slashes before a host. So are URLs longer than MaxURLBytes. An invalid pattern matches nothing.
+// IsGotoAllowed reports whether users may be redirected to target, which prevents open redirects.
+// It allows a relative URL that starts with "/", "?" or "#", and an absolute http or https URL that
+// matches one of patterns. An invalid pattern matches nothing. Use IsSameOrigin for absolute URLs
+// of this server. Other relative URLs are rejected: appended to "https://login.example.co", both
+// "m/x" and "@evil.example" would change the host. URLs that browsers and servers parse differently
+// are always rejected: those with control characters, spaces, backslashes, "//host", other schemes,
+// user info, dot segments or encoded slashes before a host. So are URLs longer than MaxURLBytes.
 func IsGotoAllowed(patterns []string, target string) bool {
 	u, ok := parseTarget(target)
 	switch {
@@ -275,6 +274,9 @@ func parseGotoPattern(s string) (gotoPattern, error) {
 	return p, nil
 }
 
+// matches reports whether the scheme, host, port, path and query of a redirect URL each match the
+// pattern's glob for that part. A pattern without a port requires the default port of the URL's
+// scheme.
 func (p gotoPattern) matches(target parsedURL) bool {
 	port := p.port
 	if port == "" {

@@ -48,7 +48,8 @@ type IdentityProvider struct {
 	ScopeDelimiter    string
 	PKCE              bool
 	FormPost          bool // the identity provider responds with response_mode=form_post
-	// NativeNonce indicates that native mobile apps pass the nonce on to the identity provider.
+	// NativeNonce enables the OpenID Connect nonce for logins from native mobile apps too. The app
+	// must then pass the nonce on to the identity provider.
 	NativeNonce bool
 	// TrustEmail treats an email address as verified if the provider sends no email_verified claim.
 	TrustEmail bool
@@ -85,8 +86,8 @@ func (p *IdentityProvider) DisplayName() string {
 	return cmp.Or(p.UIConfig["buttonDisplayName"], p.Name)
 }
 
-// UsesOpenID reports whether the identity provider uses UsesOpenID Connect, and so must return an
-// ID token.
+// UsesOpenID reports whether the identity provider uses OpenID Connect, and so must return an ID
+// token.
 func (p *IdentityProvider) UsesOpenID() bool {
 	return (p.Type == TypeApple || slices.Contains(p.Scopes, "openid")) && (p.DiscoveryURL != "" || p.JWKSURL != "")
 }
@@ -109,8 +110,9 @@ func (providers IdentityProviders) FindEnabled(name string) *IdentityProvider {
 // "<provider name>-<subject>", as in AM.
 func (p *IdentityProvider) LinkID(subject string) string { return p.Name + "-" + subject }
 
-// FindByLink returns the identity provider that an account link (see LinkID) belongs to, or nil. If
-// several provider names match the start of link, the longest one wins.
+// FindByLink returns the identity provider that link belongs to, or nil. A link connects a local
+// account to an external one, and has the form "<provider name>-<subject>". If several provider
+// names match the start of link, the longest one wins.
 func (providers IdentityProviders) FindByLink(link string) (found *IdentityProvider) {
 	for _, p := range providers {
 		if strings.HasPrefix(link, p.LinkID("")) && (found == nil || len(p.Name) > len(found.Name)) {
@@ -277,8 +279,9 @@ func (r *providerReader) readString(attribute string) string {
 	return s
 }
 
-// readChoice sets *dst according to whether a string attribute equals trueValue or falseValue. It
-// records an error for AM's other values, which Sojourn does not support.
+// readChoice reads a string attribute with two supported values as a boolean: trueValue sets *dst
+// to true, and falseValue sets it to false. An absent attribute leaves *dst unchanged, and any
+// other value is recorded as an error.
 func (r *providerReader) readChoice(attribute string, dst *bool, trueValue, falseValue string) {
 	switch s := r.readString(attribute); s {
 	case "":
@@ -335,8 +338,9 @@ func (r *providerReader) validate(p *IdentityProvider) {
 // secret. The API never returns the secret.
 const ProviderSecretAttribute = "clientSecret"
 
-// RedactProvider returns an identity provider document without its client secret. A placeholder
-// without a default value is not a secret and is kept.
+// RedactProvider returns an identity provider document without its client secret. A configuration
+// placeholder such as "&{name}" is kept, because it only names the secret, unless it contains a
+// default value.
 func RedactProvider(body json.RawMessage) (json.RawMessage, error) {
 	fields, err := amjson.Object(body)
 	if err != nil {

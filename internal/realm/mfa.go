@@ -11,7 +11,8 @@ type MFA struct {
 	Mode MFAMode
 	// Groups lists the groups whose members always need MFA.
 	Groups []string
-	// Role is the lowest role that always needs MFA. The value User means that no role does.
+	// Role requires MFA of all users who have this role or a higher one. The value User, the role
+	// of ordinary users, disables this requirement.
 	Role Role
 }
 

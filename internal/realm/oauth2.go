@@ -21,8 +21,8 @@ type Provider struct {
 	// IssueRefreshTokens enables refresh tokens. RotateRefreshTokens enables refresh token
 	// rotation, which makes each refresh token single-use.
 	IssueRefreshTokens, RotateRefreshTokens bool
-	// RefreshGracePeriod is how long a used refresh token still returns the same successor, so that
-	// a client can retry after a lost response.
+	// RefreshGracePeriod is how long a used refresh token can be sent again and still returns the
+	// same new refresh token, so that a client can retry after a lost response.
 	RefreshGracePeriod time.Duration
 	// Scopes maps each scope in the discovery document to its descriptions by locale. The locale ""
 	// is the fallback.
@@ -31,7 +31,8 @@ type Provider struct {
 	DefaultScopes []string
 	// Claims lists the supported claims for the discovery document.
 	Claims []string
-	// StableSubject makes the user's stable ID the subject (sub), instead of the user's name.
+	// StableSubject uses the account's permanent ID as the subject (sub claim) of tokens, instead
+	// of the username.
 	StableSubject bool
 	// IncludeSubname adds the user name to tokens as the subname claim.
 	IncludeSubname bool
@@ -54,9 +55,9 @@ type Provider struct {
 // has no script with this ID, Sojourn returns the claims that AM's script would.
 const DefaultClaimsScriptID = "36863ffb-40ec-48b9-94b1-9a99f71cc3b5"
 
-// DefaultProvider returns AM's default UsesOpenID provider settings, except that it adds a refresh
-// grace period. If a member fails before it responds to a refresh, the client has only the used
-// token to retry with.
+// DefaultProvider returns the default OpenID provider settings. They are AM's defaults, plus a
+// grace period in which a used refresh token can be retried. Without it, a client would lose its
+// grant if a member failed before responding to a refresh.
 func DefaultProvider() Provider {
 	return Provider{
 		CodeLifetime: 2 * time.Minute, AccessTokenLifetime: time.Hour, RefreshTokenLifetime: 7 * 24 * time.Hour, IDTokenLifetime: time.Hour,
@@ -77,8 +78,8 @@ const (
 // Client is an OAuth client that is registered in a realm (in AM, an agent of type OAuth2Client).
 type Client struct {
 	ID string
-	// StableID and Created distinguish the client from earlier ones with the same ID. Created is zero
-	// for a client that release 0.3.0 stored.
+	// StableID, a UUID, and the creation time Created distinguish the client from deleted clients
+	// that had the same client ID. Created is zero for a client that release 0.3.0 stored.
 	StableID string
 	Created  time.Time
 	Name     map[string]string // display name by locale; "" is the fallback
@@ -105,7 +106,7 @@ type Client struct {
 	Scopes, DefaultScopes []string
 	// GrantTypes lists the grant_type values that the client may use.
 	GrantTypes []string
-	// ImpliedConsent skips the consent page, if the UsesOpenID provider settings have
+	// ImpliedConsent skips the consent page for this client, if the OpenID provider settings have
 	// AllowSkipConsent.
 	ImpliedConsent bool
 	// Journey is the journey that the client's users log in with. Empty selects the realm's
@@ -117,8 +118,8 @@ type Client struct {
 	// no limit.
 	DefaultACR []string
 	MaxAge     time.Duration
-	// These durations override the UsesOpenID provider settings for this client, unless they are
-	// zero.
+	// These durations override the realm's OpenID provider settings for this client, unless they
+	// are zero.
 	CodeLifetime, AccessTokenLifetime, RefreshTokenLifetime, IDTokenLifetime, RefreshGracePeriod time.Duration
 	// Properties holds custom "name=value" entries for claims scripts.
 	Properties []string
@@ -128,8 +129,8 @@ type Client struct {
 	// the client publishes its keys.
 	KeySet  string
 	JWKSURL string
-	// Overrides, if not nil, replaces the UsesOpenID provider settings of the same names for this
-	// client.
+	// Overrides, if not nil, holds values that replace the realm's OpenID provider settings of the
+	// same names for this client.
 	Overrides *ProviderOverrides
 }
 
@@ -137,8 +138,8 @@ type Client struct {
 // client can override.
 type ProviderOverrides struct {
 	IssueRefreshTokens, RotateRefreshTokens, AllowSkipConsent bool
-	// ClaimsScript is the ID of the client's claims script. Empty selects the UsesOpenID provider's
-	// script.
+	// ClaimsScript is the ID of the script that produces a user's claims for this client. Empty
+	// selects the script in the realm's OpenID provider settings.
 	ClaimsScript string
 }
 
@@ -154,8 +155,8 @@ var ErrNoClient = errors.New("no such client")
 // MaxGrantLifetime caps the lifetime of a refresh token, regardless of the settings.
 const MaxGrantLifetime = 366 * 24 * time.Hour
 
-// ForClient returns the UsesOpenID provider settings with the token lifetimes and overrides of
-// client c applied.
+// ForClient returns the OpenID provider settings that apply to the OAuth client c: a copy of p with
+// the client's own token lifetimes and other overrides.
 func (p Provider) ForClient(c *Client) Provider {
 	for _, l := range []struct {
 		override time.Duration

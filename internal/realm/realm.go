@@ -46,6 +46,8 @@ func Parse(s string) (Name, error) {
 	return Name("/" + strings.Join(segments, "/")), nil
 }
 
+// isValidSegment reports whether one segment of a realm path has 1 to MaxSegmentBytes bytes, is not
+// "." or "..", and contains only letters, digits, "-", "_", "." and non-ASCII characters.
 func isValidSegment(segment string) bool {
 	if segment == "" || len(segment) > MaxSegmentBytes || segment == "." || segment == ".." {
 		return false

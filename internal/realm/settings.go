@@ -23,15 +23,16 @@ type Settings struct {
 	// JourneyMaxDuration is the time limit for a login from start to end
 	// (trees.authenticationSessionsMaxDuration).
 	JourneyMaxDuration time.Duration
-	// JourneyReplicas is how many members hold each in-memory login, one of ReplicaCounts. Zero
-	// uses the process configuration. AM has no such setting (journeys.replicas in the document
-	// "sojourn").
+	// JourneyReplicas is how many members hold a copy of each in-memory login: 1, 3 or 5. Zero uses
+	// the number in the process configuration. AM has no such setting (journeys.replicas in the
+	// document "sojourn").
 	JourneyReplicas int
 	// JourneyStore specifies where a login's state is stored between requests
 	// (trees.authenticationSessionsStateManagement). A change affects only new logins.
 	JourneyStore JourneyStore
-	// AllowlistClaims adds AM's allowlist claims to each login step
-	// (trees.authenticationSessionsWhitelist). Each step can be submitted only once regardless.
+	// AllowlistClaims adds the whitelist-state value, with which AM detects replayed login steps,
+	// to each step for compatibility (trees.authenticationSessionsWhitelist). Sojourn accepts each
+	// step only once regardless of this setting.
 	AllowlistClaims bool
 	// SuspendDuration is how long a suspended login can be resumed, unless the suspending node
 	// overrides it (trees.suspendedAuthenticationTimeout).
@@ -43,7 +44,8 @@ type Settings struct {
 	// LoginPage is the URL of a custom login page, at which suspended logins are resumed. Empty
 	// selects the built-in page (general.externalLoginPageUrl).
 	LoginPage string
-	// HidesTokenID returns an empty tokenId when a login request already has a valid session
+	// HidesTokenID leaves the session token (tokenId) empty in the response to a login request that
+	// already has a valid session, if the session cookie is HttpOnly
 	// (trees.authenticationTreeCookieHttpOnly).
 	HidesTokenID bool
 
@@ -64,8 +66,8 @@ type Settings struct {
 	// KeepSessionOnUpgrade keeps the old session valid after step-up authentication creates a new
 	// one (openam.auth.destroy_session_after_upgrade=false).
 	KeepSessionOnUpgrade bool
-	// UpgradeReference keeps the session property XUSRef unchanged across session upgrades
-	// (general.crossUpgradeReferenceFlag).
+	// UpgradeReference gives sessions an audit ID, the property XUSRef, that stays the same when
+	// step-up authentication replaces the session (general.crossUpgradeReferenceFlag).
 	UpgradeReference bool
 	// SessionProperties lists the session properties that API callers may read and write
 	// (sessionPropertyWhitelist).
@@ -77,8 +79,8 @@ type Settings struct {
 	// the query's time limit (search.maxSessionListSize, sessionListRetrievalTimeout).
 	MaxSessionList     int
 	SessionListTimeout time.Duration
-	// NotifiesProperties notifies listeners when a session property in NotifiedProperties changes
-	// (notifications.*). An empty list selects all properties.
+	// NotifiesProperties notifies listeners when one of the session properties in
+	// NotifiedProperties changes, or any property if that list is empty (notifications.*).
 	NotifiesProperties bool
 	NotifiedProperties []string
 
@@ -111,8 +113,8 @@ type Settings struct {
 	// LoginJourneys lists the journeys that may create a session for a user who has none. An empty
 	// list allows all journeys.
 	LoginJourneys []string
-	// Administrators specifies how users with a role must log in. Roles specifies which groups have
-	// a role.
+	// Administrators specifies how users with an administrative role must log in. Roles specifies
+	// which user groups grant each role.
 	Administrators AdminLoginPolicy
 	Roles          RoleGroups
 	// Passwords is the policy for new passwords.
@@ -132,7 +134,7 @@ type Settings struct {
 	// Theme is the branding of the realm's pages.
 	Theme Theme
 
-	// Provider holds the UsesOpenID provider settings, or is nil if the realm issues no tokens.
+	// Provider holds the realm's OpenID provider settings, or is nil if the realm issues no tokens.
 	Provider *Provider
 	// IdentityProviders lists the external providers through which users can sign in. Each is
 	// stored as a separate document.
@@ -149,16 +151,19 @@ type AttributeMapping struct{ Attribute, Property string }
 // first request of a login (security.zeroPageLogin*). Requests from non-browser clients have no
 // Referer.
 type ZeroPage struct {
-	// Enabled is reported to login pages, which then accept credentials from their URL.
+	// Enabled is reported to login pages, which then accept a username and password from their URL
+	// (zero-page login). The server itself does not enforce this setting.
 	Enabled bool
-	// Referrers lists the Referer values that may send credentials. An empty list allows all.
+	// Referrers lists the Referer header values of requests that may carry credentials for
+	// zero-page login. An empty list allows all.
 	Referrers []string
 	// WithoutReferrer accepts credentials from requests that have no Referer header.
 	WithoutReferrer bool
 }
 
-// Allows reports whether a request with this Referer header may use zero-page login. referrer is
-// empty if the header is missing.
+// Allows reports whether a request with the given Referer header may use zero-page login, in which
+// the first request carries the credentials and no login page is shown. referrer is empty if the
+// header is missing.
 func (z ZeroPage) Allows(referrer string) bool {
 	if referrer == "" {
 		return z.WithoutReferrer
@@ -176,7 +181,8 @@ const (
 	JWT                          // on the client, inside the authId token
 )
 
-// String returns AM's name for the store.
+// String returns AM's name for the place where a login's state is stored: "CTS" (the token store),
+// "JWT" (the client) or "In-Memory".
 func (s JourneyStore) String() string {
 	switch s {
 	case CTS:

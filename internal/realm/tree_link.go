@@ -21,8 +21,9 @@ type TreeLink struct {
 	Texts map[string]string
 }
 
-// Add adds the links that a journey's document declares in uiConfig. It ignores invalid, disabled
-// and inner-only journeys.
+// Add collects the links that start the journey treeName from the login page or the account page,
+// as declared in the uiConfig field of its document. It ignores journeys that are invalid,
+// disabled, or can only run inside another journey.
 func (l *TreeLinks) Add(treeName string, document json.RawMessage) {
 	var t struct {
 		Enabled   *bool             `json:"enabled"`

@@ -17,8 +17,9 @@ func (n Name) UniversalID(username, suffix string) string {
 	return "id=" + escapeDN(strings.ToLower(strings.ReplaceAll(username, "İ", "i\u0307"))) + userOUSeparator + n.DN(suffix)
 }
 
-// DN returns the realm's distinguished name under suffix, as AM writes it in universal IDs. For
-// Root it is suffix itself. For /alpha/eu it is "o=eu,ou=services,o=alpha,ou=services,<suffix>".
+// DN returns the realm's distinguished name below the base DN suffix, as AM writes it in the DNs
+// that identify users (universal IDs). For Root it is suffix itself. For /alpha/eu it is
+// "o=eu,ou=services,o=alpha,ou=services,<suffix>".
 func (n Name) DN(suffix string) string {
 	var b strings.Builder
 	for _, part := range slices.Backward(n.Segments()) {
@@ -37,9 +38,9 @@ func IsSameUser(a, b string) bool {
 	return strings.EqualFold(a, b) || strings.EqualFold(UnescapeUniversalID(a), UnescapeUniversalID(b))
 }
 
-// UnescapeUniversalID removes the DN escapes from the user name in a universal ID. The earliest
-// cluster protocol versions use this form. The result is only for comparison and must not be
-// parsed.
+// UnescapeUniversalID removes the DN escapes from the username in a universal ID, AM's DN for a
+// user ("id=<name>,ou=user,<realm DN>"). The earliest cluster protocol versions use this unescaped
+// form. The result is only for comparison and must not be parsed.
 func UnescapeUniversalID(id string) string {
 	user, realmDN, ok := strings.Cut(id, userOUSeparator)
 	if !ok || !strings.Contains(user, `\`) {
@@ -51,8 +52,9 @@ func UnescapeUniversalID(id string) string {
 	return id
 }
 
-// ParseUniversalID splits a universal ID into the unescaped user name, with its case preserved, and
-// the realm's DN. It also accepts IDs whose special characters are not escaped.
+// ParseUniversalID splits a universal ID, AM's DN for a user ("id=<name>,ou=user,<realm DN>"), into
+// the unescaped username, with its case preserved, and the realm's DN. It also accepts IDs whose
+// special characters are not escaped.
 func ParseUniversalID(id string) (username, realmDN string, ok bool) {
 	user, realmDN, found := strings.Cut(id, userOUSeparator)
 	if !found {

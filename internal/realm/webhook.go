@@ -98,6 +98,8 @@ func checkWebhookURL(rawURL string) error {
 	return nil
 }
 
+// checkWebhookHeader returns a *SettingError if a webhook's custom HTTP header is malformed, too
+// long, or one that the HTTP connection sets itself.
 func checkWebhookHeader(name, value string) error {
 	invalid := func(detail string) error { return &SettingError{Attribute: "headers", Detail: detail} }
 	switch lowerName := strings.ToLower(name); {

@@ -23,8 +23,9 @@ type LogOnce struct {
 	windowCount int // keys admitted since windowStart
 }
 
-// ShouldLog reports whether key is new and should be logged. After maxKeysPerHour distinct keys, it
-// returns false until the hour is over.
+// ShouldLog reports whether the caller should log the message for key, which is true only the first
+// time that key is seen. At most maxKeysPerHour new keys are logged per hour; further keys get
+// false until the hour is over.
 func (o *LogOnce) ShouldLog(key string) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()

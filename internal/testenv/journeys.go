@@ -11,9 +11,10 @@ import (
 // tests fail when that directory has no journeys.
 const corpusEnvVar = "CORPUS"
 
-// JourneyFiles returns the journey files in subdir ("frodo" or "original") of the corpus of
-// published third-party journeys. If no corpus is found, it returns this repository's test
-// journeys, which are in frodo's format, and published is false.
+// JourneyFiles returns the paths of journey definitions for tests. They come from an optional
+// collection of published third-party journeys, in which subdir selects the format: "frodo"
+// (exports of the frodo CLI) or "original". If the collection is not found, it returns this
+// repository's own test journeys, which are in frodo's format, and published is false.
 func JourneyFiles(t testing.TB, subdir string) (files []string, published bool) {
 	t.Helper()
 	root := moduleRoot(t)

@@ -10,8 +10,8 @@ const longEnvVar = "LONG"
 // Long reports whether tests should run their long form: LONG is set and -short is not.
 func Long() bool { return os.Getenv(longEnvVar) != "" && !testing.Short() }
 
-// SkipUnlessLong skips a test that has no short form, with the given reason, unless Long reports
-// true.
+// SkipUnlessLong skips a slow test, with the given reason, unless the environment variable LONG is
+// set and the -short flag is not. It is for tests that cannot be scaled down.
 func SkipUnlessLong(t testing.TB, reason string) {
 	t.Helper()
 	if !Long() {
@@ -19,9 +19,10 @@ func SkipUnlessLong(t testing.TB, reason string) {
 	}
 }
 
-// ChooseSize returns long if LONG is set and short otherwise, for test sizes such as the number of
-// seeds or logins. It ignores -short, so that "LONG=1 .ci/run race", which passes -short, uses the
-// long size too.
+// ChooseSize selects the size of a test, such as its number of seeds or logins. It returns the
+// argument long if the environment variable LONG is set, and otherwise the argument short. It
+// ignores the -short flag, so that "LONG=1 .ci/run race", which passes that flag, uses the long
+// size too.
 func ChooseSize[N any](long, short N) N {
 	if os.Getenv(longEnvVar) != "" {
 		return long

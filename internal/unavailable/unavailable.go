@@ -14,7 +14,8 @@ import (
 type Error struct {
 	Reason     string
 	RetryAfter time.Duration
-	// Unknown is set if the failed write may have been applied.
+	// Unknown is set if the outcome of a write is unknown: it may have been applied despite this
+	// error.
 	Unknown bool
 }
 

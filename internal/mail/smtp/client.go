@@ -178,8 +178,9 @@ func (c *client) wrapError(stage string, err error) error {
 	return rejection
 }
 
-// wrapSessionError is like wrapError, for stages that every email goes through, such as EHLO and
-// AUTH. It marks a rejection as affecting all emails.
+// wrapSessionError adds the protocol stage to an error from setting up the SMTP session, such as in
+// EHLO or AUTH. If the server sent a negative reply, the result is a *rejectionError that is marked
+// as affecting all emails and not only the current one.
 func (c *client) wrapSessionError(stage string, err error) error {
 	err = c.wrapError(stage, err)
 	if rejection, ok := errors.AsType[*rejectionError](err); ok {

@@ -100,10 +100,10 @@ const (
 	maxRecent         = 1 << 15         // messages tracked for deduplication
 	maxRecipients     = 1 << 16         // recipients that the rate limiter counts separately
 	maxJourneyServers = 100             // size of the cache of SMTP servers that journeys specify
-	// maxPerRecipientHourly is the cluster-wide rate limit per recipient, because anonymous users
-	// can trigger emails. Further messages are dropped silently. Logins are spread randomly across
-	// members, so each member enforces an equal share of the limit, but at least
-	// minPerMemberHourly. The hour begins with the first message.
+	// maxPerRecipientHourly is how many messages the cluster sends to one recipient in the hour
+	// that begins with the first message. Further messages are dropped silently. The limit exists
+	// because anonymous users can trigger emails. Logins are spread randomly across members, so
+	// each member enforces an equal share of the limit, but at least minPerMemberHourly.
 	maxPerRecipientHourly = 18
 	minPerMemberHourly    = 5
 )
@@ -337,7 +337,8 @@ func (s *Sender) deliver(q queuedMessage) {
 			level = slog.LevelError
 		}
 		s.config.Log.Log(context.Background(), level, "cannot send email: will retry", "server", via, "in", delay, "err", err)
-		// After Close, the requeued message stays in the queue. Close counts it as unsent.
+		// Requeue the message after the delay. If the Sender is closed by then, the message stays
+		// in the queue, and Close counts it as unsent.
 		time.AfterFunc(delay, func() { s.queue <- q })
 	default:
 		s.waiting.Add(-1)
@@ -346,8 +347,9 @@ func (s *Sender) deliver(q queuedMessage) {
 	}
 }
 
-// attemptDelivery sends a message through the gateway or over a new SMTP connection. If the Sender
-// is closed meanwhile, the attempt is canceled after shutdownGrace.
+// attemptDelivery makes one attempt to send a message: through the webhook gateway (for SMS), or
+// else over a new SMTP connection. If the Sender is closed meanwhile, the attempt is canceled after
+// shutdownGrace.
 func (s *Sender) attemptDelivery(q queuedMessage) error {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(s.ctx))
 	defer cancel()

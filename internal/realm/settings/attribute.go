@@ -92,8 +92,8 @@ func markProcessDefault(attrs ...attribute) []attribute {
 	return attrs
 }
 
-// newAttribute defines a setting that is bound to *dst. decode parses and validates its JSON value,
-// and encode converts *dst back for display. If encode is nil, *dst is shown as it is.
+// newAttribute defines a setting whose value is stored in *dst. decode parses and validates its
+// JSON value, and encode converts *dst back for display. If encode is nil, *dst is shown as it is.
 // allowedValues is text for the reference documentation.
 func newAttribute[T any](group, name, allowedValues string, dst *T, decode func(json.RawMessage) (T, error), encode func(T) any) attribute {
 	return attribute{
@@ -233,8 +233,8 @@ func stringListAttr(group, name string, dst *[]string, check func(string) error)
 	return a
 }
 
-// journeyNameAttr defines a setting that names a journey. AM's "[Empty]" marker leaves *dst
-// unchanged.
+// journeyNameAttr defines a setting that holds a journey name, stored in *dst. The value "[Empty]",
+// which AM writes for an unset option, leaves *dst unchanged.
 func journeyNameAttr(group, name string, dst *string) attribute {
 	return newAttribute(group, name, "journey name", dst, func(raw json.RawMessage) (string, error) {
 		s, err := amjson.String(raw)
@@ -264,8 +264,9 @@ func firstURLAttr(group, name string, dst *string, fallback string) attribute {
 	})
 }
 
-// profileModeAttr defines AM's user profile mode setting. Only the mode "false" requires users to
-// have a profile. "ignore" and the two modes in which AM creates profiles do not.
+// profileModeAttr defines the setting for whether a user needs a stored profile to log in, and
+// stores the answer in *required. Of AM's four values, only "false" (do not create profiles)
+// requires one; "ignore", "true" and "createAlias" do not.
 func profileModeAttr(group, name string, required *bool) attribute {
 	decode := func(raw json.RawMessage) (bool, error) {
 		mode, err := amjson.String(raw)
@@ -282,8 +283,8 @@ func profileModeAttr(group, name string, required *bool) attribute {
 	})
 }
 
-// replicasAttr defines the setting for the number of replicas of a login. JSON null (zero in *dst)
-// selects the process configuration's value.
+// replicasAttr defines the setting for how many members hold a copy of each login: 1, 3 or 5. JSON
+// null, stored as zero in *dst, selects the number in the process configuration.
 func replicasAttr(group, name string, dst *int) attribute {
 	decode := func(raw json.RawMessage) (int, error) {
 		n, err := amjson.Int(raw, math.MinInt32, math.MaxInt32)

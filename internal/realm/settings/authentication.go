@@ -10,8 +10,8 @@ import (
 	"sojourn/internal/realm"
 )
 
-// authenticationAttributes returns the attributes of the "authentication" settings document, bound
-// to b.
+// authenticationAttributes defines the settings of the "authentication" document, which control
+// logins. Their decoded values are stored in b.
 func authenticationAttributes(b *builder) []attribute {
 	const journeys, lockout = "trees", "accountlockout"
 	return append([]attribute{
@@ -48,8 +48,8 @@ func authenticationAttributes(b *builder) []attribute {
 	}, append(generalAttributes(b), securityAttributes(b)...)...)
 }
 
-// generalAttributes returns the general, core, post-authentication and user profile attributes of
-// the "authentication" document, bound to b.
+// generalAttributes defines the general, core, post-authentication and user profile settings of the
+// "authentication" document. Their decoded values are stored in b.
 func generalAttributes(b *builder) []attribute {
 	const general, core, postAuth, profiles = "general", "core", "postauthprocess", "userprofile"
 	return []attribute{
@@ -88,7 +88,8 @@ func generalAttributes(b *builder) []attribute {
 	}
 }
 
-// securityAttributes returns the "security" group of the "authentication" document, bound to b.
+// securityAttributes defines the settings in the "security" group of the "authentication" document,
+// such as the Clear-Site-Data header on logout. Their decoded values are stored in b.
 func securityAttributes(b *builder) []attribute {
 	const security = "security"
 	return []attribute{
@@ -110,7 +111,8 @@ func securityAttributes(b *builder) []attribute {
 
 const maxMappings = 64
 
-// mappingListAttr defines a setting that is a list of "attribute|property" strings.
+// mappingListAttr defines a setting that maps user profile attributes to other names, such as
+// session properties, as a list of "attribute|property" strings.
 func mappingListAttr(group, name string, dst *[]realm.AttributeMapping) attribute {
 	decode := func(raw json.RawMessage) (mappings []realm.AttributeMapping, err error) {
 		list, err := amjson.Strings(raw)

@@ -58,7 +58,7 @@ func newClientBuilder(id string) *clientBuilder {
 	}
 }
 
-// clientAttributes returns all attributes of an OAuth client, bound to b.
+// clientAttributes defines all settings of an OAuth client. Their decoded values are stored in b.
 func clientAttributes(b *clientBuilder) []attribute {
 	secret := newAttribute(groupClientCore, attributeClientSecret, "string", &b.secrets, amjson.String, func(string) any { return nil }).
 		withDescription("The client secret. Sojourn stores only a hash and never returns it. If you omit the secret or send `null`, it stays unchanged.")
@@ -87,8 +87,8 @@ func clientAttributes(b *clientBuilder) []attribute {
 	}, clientAdvancedAttributes(b), clientOpenIDAttributes(b), clientKeyAttributes(b), clientOverrideAttributes(b), clientSojournAttributes(b))
 }
 
-// clientAdvancedAttributes returns the attributes of an OAuth client's advancedOAuth2ClientConfig
-// group, bound to b.
+// clientAdvancedAttributes defines the settings in an OAuth client's advancedOAuth2ClientConfig
+// group. Their decoded values are stored in b.
 func clientAdvancedAttributes(b *clientBuilder) []attribute {
 	return slices.Concat([]attribute{
 		localizedStringAttr(groupClientAdvanced, "name", &b.shortName).withDescription("A display name that overrides `clientName`."),
@@ -117,7 +117,8 @@ func clientAdvancedAttributes(b *clientBuilder) []attribute {
 	}))
 }
 
-// clientOpenIDAttributes returns an OAuth client's OpenID Connect and UMA attributes, bound to b.
+// clientOpenIDAttributes defines an OAuth client's settings for OpenID Connect and User-Managed
+// Access (UMA). Their decoded values are stored in b.
 func clientOpenIDAttributes(b *clientBuilder) []attribute {
 	return []attribute{
 		durationAttr(groupClientOpenID, "jwtTokenLifetime", &b.IDTokenLifetime, time.Second, 0).withDescription("The ID token lifetime for this client. 0 uses the OpenID provider setting."),
@@ -134,8 +135,8 @@ func clientOpenIDAttributes(b *clientBuilder) []attribute {
 	}
 }
 
-// clientKeyAttributes returns an OAuth client's signing, encryption and public key attributes,
-// bound to b.
+// clientKeyAttributes defines an OAuth client's settings for signing, encryption and public keys.
+// Their decoded values are stored in b.
 func clientKeyAttributes(b *clientBuilder) []attribute {
 	return slices.Concat([]attribute{
 		signingAlgAttr(groupClientSigning, "idTokenSignedResponseAlg", &b.IDTokenAlg).
@@ -161,8 +162,8 @@ func clientKeyAttributes(b *clientBuilder) []attribute {
 	}))
 }
 
-// clientOverrideAttributes returns the attributes with which an OAuth client overrides the OpenID
-// provider settings, bound to b.
+// clientOverrideAttributes defines the settings with which an OAuth client overrides the realm's
+// OpenID provider settings. Their decoded values are stored in b.
 func clientOverrideAttributes(b *clientBuilder) []attribute {
 	o := &b.overrides
 	classes, scripts := map[string]any{}, map[string]any{}

@@ -77,14 +77,15 @@ type ClientWrite struct {
 	// OldSecretExpiry is the time until which the previous secret stays valid if the secret
 	// changes. Zero invalidates it immediately.
 	OldSecretExpiry time.Time
-	// NewID, a random UUID, and Now become the stable ID and the creation time of a new client.
+	// NewID is a random UUID that becomes the permanent ID of a new client. Now becomes its
+	// creation time.
 	NewID uuid.UUID
 	Now   time.Time
 }
 
-// PrepareClientForStorage validates an OAuth client in either of AM's JSON formats and returns the
-// document to store, with unwrapped values and a hashed secret. If body has no secret, the previous
-// one is kept.
+// PrepareClientForStorage validates an OAuth client's JSON and returns the document to store, with
+// plain values and a hashed secret. The values in body may be plain or in AM's {"inherited",
+// "value"} wrappers. If body has no secret, the previous one is kept.
 func PrepareClientForStorage(id string, body json.RawMessage, w ClientWrite) (json.RawMessage, error) {
 	if err := realm.CheckClientID(id); err != nil {
 		return nil, &realm.SettingError{Document: clientDocument, Attribute: "_id", Detail: err.Error()}
@@ -186,8 +187,9 @@ func unwrapInherited(raw json.RawMessage) json.RawMessage {
 	return json.RawMessage("null")
 }
 
-// secretsToStore returns the secret hashes to store for a client that is written with newSecret, in
-// the format of parseStoredSecrets. An absent, empty or unchanged secret keeps the previous hashes.
+// secretsToStore hashes an OAuth client's new secret and returns the string to store: "<hash>", or
+// "<hash> <old hash> <expiry>" if the old secret stays valid until w.OldSecretExpiry. An absent,
+// empty or unchanged secret keeps the previous hashes.
 func (w ClientWrite) secretsToStore(newSecret json.RawMessage) (string, error) {
 	previous := newClientBuilder("")
 	previous.document(w.Previous).decode() // ignore errors in a document that an earlier release stored

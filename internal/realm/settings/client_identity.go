@@ -19,8 +19,8 @@ const (
 	attributeCreated  = "created"
 )
 
-// clientSojournAttributes returns the OAuth client attributes that exist only in Sojourn and not in
-// AM, bound to b.
+// clientSojournAttributes defines the OAuth client settings that exist only in Sojourn and not in
+// AM. Their decoded values are stored in b.
 func clientSojournAttributes(b *clientBuilder) []attribute {
 	id := stringAttr(groupSojourn, attributeStableID, &b.StableID, "UUID", uuid.Validate).
 		withDescription("Identifies the client in its tokens. A new client gets the value that you specify, or a random one. The value never changes afterward.")
@@ -38,8 +38,8 @@ func decodeTime(raw json.RawMessage) (t time.Time, err error) {
 	return t.UTC(), err
 }
 
-// deriveStableID returns a deterministic stable ID for an OAuth client that release 0.3.0 stored
-// without one.
+// deriveStableID derives a UUID from an OAuth client ID. It serves as the permanent ID of a client
+// that release 0.3.0 stored without one.
 func deriveStableID(clientID string) string {
 	if clientID == "" {
 		return ""
@@ -47,9 +47,10 @@ func deriveStableID(clientID string) string {
 	return uuid.NewSHA1(uuid.NameSpaceURL, []byte("sojourn:client:"+clientID)).String()
 }
 
-// identityAttributes returns the stable ID and the creation time to store for an OAuth client, by
-// attribute name. An existing client keeps its values. A new client may take its stable ID from an
-// export, but never its creation time: importing a deleted client must not revive its tokens.
+// identityAttributes returns, by attribute name, the stable ID (a UUID) and the creation time to
+// store for an OAuth client. They distinguish it from deleted clients with the same client ID. An
+// existing client keeps its values. A new client may take requestedID from an export, but always
+// gets a new creation time: importing a deleted client must not revive its tokens.
 func (w ClientWrite) identityAttributes(requestedID json.RawMessage) (map[string]json.RawMessage, error) {
 	if w.Previous != nil {
 		stored, _ := newClientBuilder("").document(w.Previous).parse() // an invalid document has no stable ID or creation time

@@ -8,7 +8,8 @@ import (
 	"sojourn/internal/realm"
 )
 
-// platformAttributes returns the attributes of AM's global Platform service, bound to b.
+// platformAttributes defines the settings of AM's global Platform service: the cookie domains and
+// the default locale. Their decoded values are stored in b.
 func platformAttributes(b *builder) []attribute {
 	return append(markProcessDefault(
 		stringListAttr("", "cookieDomains", &b.Deployment.Cookies.Domains, realm.CheckCookieToken).
@@ -17,7 +18,8 @@ func platformAttributes(b *builder) []attribute {
 		withDescription("The default language that the `serverinfo` endpoint reports to login pages."))
 }
 
-// restAttributes returns the attributes of AM's global REST API service, bound to b.
+// restAttributes defines the settings of AM's global REST API service, such as CSRF protection and
+// the default API version. Their decoded values are stored in b.
 func restAttributes(b *builder) []attribute {
 	return []attribute{
 		negatedBoolAttr("", "csrfFilterEnabled", &b.Deployment.NoCSRFFilter).
@@ -42,8 +44,8 @@ const (
 	groupSession    = "amconfig.header.sessionvalidation"
 )
 
-// serverSecurityAttributes returns AM's default server properties for security, such as the session
-// cookie name, bound to b.
+// serverSecurityAttributes defines the settings for AM's server-wide security properties, such as
+// the session cookie name. Their decoded values are stored in b.
 func serverSecurityAttributes(b *builder) []attribute {
 	cookies := &b.Deployment.Cookies
 	return append(markProcessDefault(
@@ -69,8 +71,8 @@ func serverSessionAttributes(*builder) []attribute {
 	}
 }
 
-// serverAdvancedAttributes returns AM's advanced server properties that concern journeys, sessions
-// and the API, bound to b.
+// serverAdvancedAttributes defines the settings for AM's advanced server properties that concern
+// journeys, sessions and the API. Their decoded values are stored in b.
 func serverAdvancedAttributes(b *builder) []attribute {
 	cookies := &b.Deployment.Cookies
 	return slices.Concat(markProcessDefault(

@@ -70,8 +70,8 @@ func (c parsedDocument) value(a attribute) json.RawMessage {
 	return c.groups[a.group][a.name]
 }
 
-// decode decodes each attribute that the document sets into the field that it is bound to. It
-// returns one error for each invalid attribute.
+// decode parses each setting that is present in the document, and stores its value in the Go field
+// that the setting's definition points to. It returns one error for each invalid setting.
 func (d document) decode() []error {
 	c, err := d.parse()
 	if err != nil {
@@ -95,9 +95,9 @@ func (d document) decode() []error {
 var errInMemory = errors.New("in-memory storage is not supported for authenticated sessions: they are stored in the token store (CTS) or client-side " +
 	"(general.statelessSessionsEnabled); only journeys can be stored in memory (trees.authenticationSessionsStateManagement)")
 
-// checkInMemorySessions returns an error for each attempt to store authenticated sessions in
-// memory. It looks for AM's value "In-Memory", in any spelling, in all session-related attributes
-// except the login store.
+// checkInMemorySessions returns an error for each setting that asks to store authenticated sessions
+// in memory, which is not supported. It looks for AM's value "In-Memory", in any spelling, in all
+// session-related settings except the one for logins in progress, where that value is valid.
 func (d document) checkInMemorySessions() []error {
 	if d.id != realm.DocumentAuthentication && d.id != realm.DocumentSession {
 		return nil
@@ -158,10 +158,10 @@ func (d document) unknownAttributes() []string {
 	return names
 }
 
-// render returns the document as the API shows it, with current values for the attributes that it
-// does not set. global marks a global document. scratch must be the same attributes bound to
-// throwaway settings; render decodes stored numbers and booleans into them to normalize their
-// spelling.
+// render returns the settings document as the API shows it, with current values filled in for the
+// attributes that it does not set. global is true for a document that applies to all realms.
+// scratch is a second copy of d.attributes that writes to throwaway settings; render decodes stored
+// numbers and booleans into it to normalize their spelling.
 func (d document) render(global bool, scratch []attribute) (json.RawMessage, error) {
 	c, err := d.parse()
 	if err != nil {
@@ -216,6 +216,7 @@ func isNumberOrBool(value any) bool {
 	return false
 }
 
+// nonNullFields returns a copy of a JSON object's fields without those whose value is null.
 func nonNullFields(fields map[string]json.RawMessage) map[string]any {
 	out := make(map[string]any, len(fields))
 	for name, raw := range fields {
@@ -244,8 +245,9 @@ func (l Layers) PrepareForStorage(id string, body json.RawMessage, global bool) 
 	return normalizeAsRendered(body, rendered)
 }
 
-// normalizeAsRendered replaces each value in the JSON written with its counterpart in rendered,
-// recursively. It removes the fields that are rendered as null.
+// normalizeAsRendered returns the JSON that a caller submitted (written), with each value replaced
+// by its normalized form from the API's view of the same document (rendered). It recurses into
+// objects, and removes the fields that the API shows as null, such as secrets.
 func normalizeAsRendered(written, rendered json.RawMessage) (json.RawMessage, error) {
 	var fields, renderedFields map[string]json.RawMessage
 	if json.Unmarshal(written, &fields) != nil || json.Unmarshal(rendered, &renderedFields) != nil {

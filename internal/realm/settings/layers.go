@@ -83,8 +83,9 @@ func IsOptional(id string) bool { return id == realm.DocumentProvider }
 
 func (l Layers) hasDocument(id string) bool { return !IsOptional(id) || !amjson.IsAbsent(l.Realm[id]) }
 
-// realmSessionAttributes returns the attributes of a realm's "session" document, including the
-// session property allowlist, which used to be stored there.
+// realmSessionAttributes defines the settings of a realm's "session" document, whose decoded values
+// are stored in b. They include the session property allowlist, which older configurations have in
+// this document.
 func realmSessionAttributes(b *builder) []attribute {
 	legacy := propertyAllowlistAttributes(b)
 	for i := range legacy {
@@ -139,10 +140,10 @@ func (l Layers) UnknownAttributes() []string {
 	return unknown
 }
 
-// RenderDocument returns a realm's settings document as the configuration API shows it. Each
-// attribute has its stored value, or else its effective value, or AM's default if it has no effect.
-// Secrets are null. It returns realm.ErrNoDocument for an unknown ID, or for an optional document
-// that the realm lacks.
+// RenderDocument returns a realm's settings document as the configuration API shows it. An
+// attribute that the document does not set is shown with the value in effect, or with AM's default
+// if Sojourn ignores the attribute. Secrets are null. It returns realm.ErrNoDocument for an unknown
+// ID, or for an optional document that the realm lacks.
 func (l Layers) RenderDocument(id string) (json.RawMessage, error) {
 	if !l.hasDocument(id) {
 		return nil, realm.ErrNoDocument
@@ -205,8 +206,10 @@ func (b *builder) applyLayer(specs []documentSpec, stored map[string]json.RawMes
 	return append(errs, b.reconcile(&before, specs, stored)...)
 }
 
-// reconcile validates the settings that depend on each other, after a layer was applied, and
-// computes derived settings. It clamps an invalid combination or resets it to the values in before.
+// reconcile validates the settings that depend on each other and computes derived settings, after
+// the global or the realm's documents have been applied. It returns an error for each invalid
+// combination, and repairs it by clamping the value or by restoring the earlier values from the
+// builder named before.
 func (b *builder) reconcile(before *builder, specs []documentSpec, stored map[string]json.RawMessage) []error {
 	var errs []error
 	addError := func(document, attribute, detail string) {

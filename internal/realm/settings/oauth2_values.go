@@ -228,8 +228,8 @@ func journeyMapAttr(group, name string, dst *map[string]string) attribute {
 	})
 }
 
-// optionalNameAttr defines a string setting in which AM's "[Empty]" marker stands for the empty
-// string.
+// optionalNameAttr defines a string setting that may be unset. AM writes "[Empty]" for an unset
+// value, which is stored in *dst as the empty string.
 func optionalNameAttr(group, name, allowedValues string, dst *string) attribute {
 	return newAttribute(group, name, allowedValues, dst, func(raw json.RawMessage) (string, error) {
 		s, err := amjson.String(raw)

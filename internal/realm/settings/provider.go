@@ -11,8 +11,8 @@ import (
 	"sojourn/internal/realm"
 )
 
-// providerAttributes returns the attributes of the "oauth-oidc" document (AM's OAuth2 Provider
-// service), bound to b.
+// providerAttributes defines the OpenID provider settings, which make up the "oauth-oidc" document
+// (AM's OAuth2 Provider service). Their decoded values are stored in b.
 func providerAttributes(b *builder) []attribute {
 	p := &b.provider
 	return slices.Concat(
@@ -48,9 +48,10 @@ func providerAttributes(b *builder) []attribute {
 
 const attributeSubject = "subject"
 
-// KeepSubject returns body, the new OpenID provider settings, with the subject setting copied from
-// stored unless body has one. AM's exports lack that setting, and importing an export must not
-// change every user's sub claim.
+// KeepSubject preserves the setting that selects the sub claim (username or account ID) when the
+// OpenID provider settings are overwritten. It returns the new document, body, with that setting
+// copied from the stored document if body lacks it. AM's exports lack the setting, and importing
+// one must not change every user's sub claim.
 func KeepSubject(body, stored json.RawMessage) (json.RawMessage, error) {
 	subjectOf := func(raw json.RawMessage) json.RawMessage {
 		top, _ := amjson.Object(raw) // an invalid document has no subject
@@ -63,8 +64,8 @@ func KeepSubject(body, stored json.RawMessage) (json.RawMessage, error) {
 	return withAttributes(body, groupSojourn, map[string]json.RawMessage{attributeSubject: subjectOf(stored)})
 }
 
-// providerCoreAttributes returns the OpenID provider's attributes for token lifetimes and refresh
-// tokens, bound to p.
+// providerCoreAttributes defines the OpenID provider settings for token lifetimes and refresh
+// tokens. Their decoded values are stored in p.
 func providerCoreAttributes(p *realm.Provider) []attribute {
 	const core = "coreOAuth2Config"
 	return slices.Concat([]attribute{
@@ -84,8 +85,8 @@ func providerCoreAttributes(p *realm.Provider) []attribute {
 	}), ignoredAttrs(core, "Sojourn has no policy engine.", map[string]any{"usePolicyEngineForScope": false, "scopesPolicySet": "oauth2Scopes"}))
 }
 
-// providerAdvancedAttributes returns the OpenID provider's advancedOAuth2Config attributes, such as
-// scopes and PKCE, bound to p.
+// providerAdvancedAttributes defines the OpenID provider settings in the advancedOAuth2Config
+// group, such as scopes and PKCE. Their decoded values are stored in p.
 func providerAdvancedAttributes(p *realm.Provider) []attribute {
 	const advanced = "advancedOAuth2Config"
 	return slices.Concat([]attribute{
@@ -126,8 +127,8 @@ func providerAdvancedAttributes(p *realm.Provider) []attribute {
 	})
 }
 
-// providerOpenIDAttributes returns the OpenID provider's attributes for ID tokens, claims and
-// acr_values, bound to p.
+// providerOpenIDAttributes defines the OpenID provider settings for ID tokens, claims and
+// acr_values. Their decoded values are stored in p.
 func providerOpenIDAttributes(p *realm.Provider) []attribute {
 	const core, advanced = "coreOIDCConfig", "advancedOIDCConfig"
 	encrypted := map[string]any{}
@@ -166,9 +167,9 @@ func providerOpenIDAttributes(p *realm.Provider) []attribute {
 	}, ignoredAttrs(advanced, "Signed or encrypted requests and responses are not supported.", encrypted))
 }
 
-// providerPluginAttributes returns the OpenID provider's attributes for scripts and Java classes,
-// bound to b. Only the OIDC claims script has an effect, unless the plugin type selects a Java
-// class instead.
+// providerPluginAttributes defines the OpenID provider settings for AM's plugins, which are scripts
+// or Java classes. Only two have an effect and are stored in b: the OIDC claims script, and its
+// plugin type, whose value JAVA disables the script.
 func providerPluginAttributes(b *builder) []attribute {
 	const group = "pluginsConfig"
 	classes, scripts := map[string]any{}, map[string]any{}
@@ -213,6 +214,8 @@ func amContentEncryptionMethods() []string {
 	return strings.Fields("A256GCM A192GCM A128GCM A128CBC-HS256 A192CBC-HS384 A256CBC-HS512")
 }
 
+// amGrantTypes returns all OAuth grant types that AM knows, including those that Sojourn does not
+// implement.
 func amGrantTypes() []string {
 	const urnPrefix = "urn:ietf:params:oauth:grant-type:"
 	return []string{

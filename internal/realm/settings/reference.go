@@ -94,9 +94,10 @@ type EffectiveSetting struct {
 	Origin         Origin
 }
 
-// EffectiveSettings lists the realm's settings that have an effect, each with its normalized value
-// and its origin. For an optional document that the realm lacks, it lists only the values that are
-// set globally.
+// EffectiveSettings lists the realm's settings, except those that Sojourn ignores. Each has its
+// normalized value and its origin: the default, the process configuration, a global document or the
+// realm's document. If the realm lacks an optional document, such as the OpenID provider settings,
+// only the globally set values of that document are listed.
 func (l Layers) EffectiveSettings() ([]EffectiveSetting, error) {
 	b, _ := l.merge()
 	var settings []EffectiveSetting
@@ -144,7 +145,8 @@ func (l Layers) EffectiveSettings() ([]EffectiveSetting, error) {
 	}), err
 }
 
-// marshalValues returns the current values of the attributes a and defaultAttr as JSON.
+// marshalValues returns a setting's current value and its default value as JSON. defaultAttr is the
+// same setting as a, but reads from the default settings.
 func marshalValues(a, defaultAttr attribute) (value, defaultValue json.RawMessage, err error) {
 	if value, err = amjson.Marshal(a.encode()); err != nil {
 		return nil, nil, err

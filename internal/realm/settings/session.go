@@ -11,8 +11,9 @@ import (
 // name.
 const quotaClassPrefix = "org.forgerock.openam.session.service."
 
-// sessionAttributes returns the attributes of the "session" document (AM's Session service), bound
-// to b. In AM, those outside the "dynamic" group are global.
+// sessionAttributes defines the settings of the "session" document (AM's Session service). Their
+// decoded values are stored in b. AM has those outside the "dynamic" group only globally and not
+// per realm.
 func sessionAttributes(b *builder) []attribute {
 	const limits = "dynamic"
 	return slices.Concat([]attribute{
@@ -28,8 +29,8 @@ func sessionAttributes(b *builder) []attribute {
 	}, markGlobalInAM(slices.Concat(sessionGeneralAttributes(b), quotaAttributes(b), statelessAttributes(b))...))
 }
 
-// sessionGeneralAttributes returns the general, search and notifications groups of the "session"
-// document, bound to b.
+// sessionGeneralAttributes defines the settings in the general, search and notifications groups of
+// the "session" document. Their decoded values are stored in b.
 func sessionGeneralAttributes(b *builder) []attribute {
 	const general, search, notifications = "general", "search", "notifications"
 	return []attribute{
@@ -52,7 +53,8 @@ func sessionGeneralAttributes(b *builder) []attribute {
 	}
 }
 
-// quotaAttributes returns the session quota attributes of the "session" document, bound to b.
+// quotaAttributes defines the settings that limit the number of concurrent sessions per user. Their
+// decoded values are stored in b.
 func quotaAttributes(b *builder) []attribute {
 	const quotas = "quotas"
 	return []attribute{
@@ -71,8 +73,8 @@ func quotaAttributes(b *builder) []attribute {
 	}
 }
 
-// statelessAttributes returns the attributes that configure client-side (stateless) sessions and
-// logins, bound to b.
+// statelessAttributes defines the settings for client-side (stateless) sessions and logins, whose
+// state the client holds in a token. Their decoded values are stored in b.
 func statelessAttributes(b *builder) []attribute {
 	const group = "stateless"
 	signing := []choice[realm.Signing]{}
@@ -105,8 +107,9 @@ func statelessAttributes(b *builder) []attribute {
 	}
 }
 
-// propertyAllowlistAttributes returns the attributes of the "amSessionPropertyWhitelist" document,
-// bound to b.
+// propertyAllowlistAttributes defines the settings of the "amSessionPropertyWhitelist" document,
+// which lists the session properties that API callers may read and write. The decoded list is
+// stored in b.
 func propertyAllowlistAttributes(b *builder) []attribute {
 	return []attribute{
 		stringListAttr("", "sessionPropertyWhitelist", &b.SessionProperties, nil).

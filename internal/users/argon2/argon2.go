@@ -49,6 +49,8 @@ const defaultYieldInterval = 2 * time.Millisecond
 // that passes a self-test. The self-test takes a few milliseconds.
 func New(c Config) *Hasher { return newHasher(c, kernels()) }
 
+// newHasher returns a Hasher that uses the first assembly implementation in candidates that is not
+// disabled and passes its self-test. If there is none, the Hasher uses golang.org/x/crypto.
 func newHasher(c Config, candidates []*kernel) *Hasher {
 	h := &Hasher{memory: newBufferPool(runtime.GOMAXPROCS(0)), poller: newNetPoller(), yieldInterval: defaultYieldInterval}
 	for _, k := range candidates {
@@ -141,6 +143,7 @@ const (
 	maxKeyBytes  = 1 << 20
 )
 
+// check returns an error if the Argon2 passes, threads, memory or key length are out of range.
 func (p params) check(keyLen uint32) error {
 	switch {
 	case p.time < 1, p.threads < 1:

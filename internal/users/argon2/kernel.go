@@ -11,13 +11,15 @@ import (
 // bounds checks, so the caller must ensure that every block exists.
 type kernel struct {
 	name string
-	// fill computes G(prev, ref) and stores it in out, or XORs it into out if xor is set. The
-	// inputs may alias out. It prefetches next, which a later call will read.
+	// fill applies Argon2's compression function G to the blocks prev and ref. It stores the result
+	// in out, or XORs it into out if xor is set. The inputs may alias out. It also prefetches the
+	// block next, which a later call will read.
 	fill func(out, prev, ref, next *block, xor bool)
-	// chain computes n consecutive blocks, starting at out, in a single lane of size blocks. Each
-	// block depends on the previous block and on a reference block that the previous block's first
-	// word selects. The first block's reference window has count blocks and ends at index last,
-	// modulo size. The window grows by one with each block.
+	// chain computes n consecutive Argon2 blocks, starting at out, in a single lane whose length in
+	// blocks is size. Each block depends on the previous block and on an earlier reference block,
+	// which the previous block's first word selects. For the first block, count is the number of
+	// candidate reference blocks and last is the index of the final one, modulo size. Each further
+	// block has one more candidate.
 	chain func(out, prev, lane *block, n, count, last, size uint64, xor bool)
 }
 
@@ -27,8 +29,9 @@ const maxChainBlocks = 64
 
 var errSelfTestFailed = errors.New("its output differs from that of golang.org/x/crypto")
 
-// selfTest checks that the kernel derives the same keys as golang.org/x/crypto. Its parameters
-// exercise all parts of the kernel, and it takes about a millisecond.
+// selfTest checks that this assembly implementation of Argon2 derives the same keys as
+// golang.org/x/crypto. The test parameters exercise all of its code, and the test takes about a
+// millisecond.
 func (k *kernel) selfTest() error {
 	password, salt := []byte("correct horse battery staple"), []byte("sixteen bytes...")
 	for _, p := range []params{{time: 2, memory: 1024, threads: 1}, {time: 2, memory: 64, threads: 2}} {

@@ -98,6 +98,7 @@ func (pool *bufferPool) freeIfIdle(buf *buffer) {
 	}
 }
 
+// close frees all idle buffers. Buffers that are in use are freed when they are returned.
 func (pool *bufferPool) close() {
 	pool.mu.Lock()
 	defer pool.mu.Unlock()

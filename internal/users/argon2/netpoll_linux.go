@@ -29,6 +29,8 @@ const (
 	pollTimeout = time.Millisecond
 )
 
+// newNetPoller returns a helper that makes the Go runtime check its network connections while all
+// cores are busy hashing. The helper does nothing if no eventfd can be created.
 func newNetPoller() *netPoller {
 	n := &netPoller{interval: pollInterval}
 	fd, err := unix.Eventfd(0, unix.EFD_NONBLOCK|unix.EFD_CLOEXEC)

@@ -62,9 +62,10 @@ type Device struct {
 	Name       string `json:"deviceName,omitempty"`
 	Created    int64  `json:"createdDate,omitempty"` // Created and LastAccess are Unix times in milliseconds
 	LastAccess int64  `json:"lastAccessDate,omitempty"`
-	// RecoveryCodes holds hashed recovery codes, or plaintext codes from AM. It also holds the
-	// receipts of used recovery codes and of the last one-time code, because AM cannot read a
-	// device that has additional JSON fields.
+	// RecoveryCodes holds hashed recovery codes, or plaintext codes from AM. It also holds
+	// receipts: hashes that record which login attempt used a recovery code or the last one-time
+	// code, so that the attempt can be retried. They are stored here because AM cannot read a
+	// device with additional JSON fields.
 	RecoveryCodes []string `json:"recoveryCodes,omitempty"`
 	// CredentialID is the WebAuthn credential ID in base64url, Key is its public key, and SignCount
 	// is the signature counter that the authenticator last reported. Only WebAuthn devices have
@@ -204,8 +205,9 @@ func NormalizeName(name string) string {
 	return name
 }
 
-// Credentials returns a set of identifiers for the given JSON-encoded devices, and the set of their
-// unused recovery codes. A device that cannot be parsed is identified by its whole stored value.
+// Credentials summarizes a user's JSON-encoded MFA devices as two sets: one identifier per device,
+// which is a hash of its IDs, secret and key, and the unused recovery codes as they are stored. A
+// device that cannot be parsed is identified by its whole stored value.
 func Credentials(stored []string) (devices, recoveryCodes map[string]bool) {
 	devices, recoveryCodes = map[string]bool{}, map[string]bool{}
 	for _, value := range stored {

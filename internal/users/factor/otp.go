@@ -88,9 +88,9 @@ func NormalizeCode(code string) string {
 // Early AM versions stored milliseconds.
 const minMillisTimestamp = 1e11
 
-// UseCode verifies a TOTP or HOTP code and consumes it, so that it cannot be replayed. It records a
-// receipt, so a retry with the same attemptID is valid again. If changed is true, the caller must
-// store the device.
+// UseCode verifies a TOTP or HOTP code and consumes it, so that it cannot be replayed. The device
+// records a hash of the code and attemptID, so a retry with the same attemptID is still valid. If
+// changed is true, the caller must store the device.
 func (d *Device) UseCode(code, attemptID string, policy OTPPolicy, now time.Time) (valid, changed bool) {
 	code = NormalizeCode(code)
 	receipt := otpReceiptPrefix + hashStrings(attemptID, code)

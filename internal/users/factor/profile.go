@@ -34,7 +34,8 @@ func (p Profile) LastUsed() time.Time {
 	return time.UnixMilli(int64(millis))
 }
 
-// ProfilesOf returns the user's device profiles. It skips profiles that cannot be parsed.
+// ProfilesOf returns the user's device profiles, the fingerprints that browsers and apps reported
+// during logins. It skips profiles that cannot be parsed.
 func ProfilesOf(user identity.Identity) []Profile {
 	var profiles []Profile
 	for _, value := range user.Attributes[string(Profiles)] {
@@ -50,8 +51,9 @@ func parseProfile(value string) (p Profile, ok bool) {
 	return p, err == nil && p.ID() != ""
 }
 
-// ReplaceProfiles returns the change that replaces the user's device profiles, preserving any that
-// cannot be parsed. The change fails with a conflict if the user has been modified in the meantime.
+// ReplaceProfiles returns the change that replaces the user's device profiles (fingerprints of
+// browsers and apps), preserving stored ones that cannot be parsed. The change fails with a
+// conflict if the user has been modified in the meantime.
 func ReplaceProfiles(user identity.Identity, profiles []Profile, now time.Time) (identity.Change, error) {
 	values := slices.DeleteFunc(slices.Clone(user.Attributes[string(Profiles)]), func(value string) bool {
 		_, ok := parseProfile(value)

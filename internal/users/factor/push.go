@@ -38,7 +38,8 @@ func (d Device) ExtraField(name string) (value string) {
 	return value
 }
 
-// WithExtraField returns a copy of the device with the named string set in ExtraFields.
+// WithExtraField returns a copy of the device with the JSON field name set to value. The field is
+// stored in ExtraFields, which holds the JSON fields that Device does not declare.
 func (d Device) WithExtraField(name, value string) Device {
 	fields := map[string]json.RawMessage{}
 	maps.Copy(fields, d.ExtraFields)
@@ -50,8 +51,9 @@ func (d Device) WithExtraField(name, value string) Device {
 // PushMessage is a registration or login approval request for a phone, together with the phone's
 // response.
 type PushMessage struct {
-	// ID is the messageId of AM's protocol. IsRegistration is true if the message enrolls the phone
-	// as Device, and false if it asks the phone to approve a login.
+	// ID identifies the push message (messageId in AM's protocol). IsRegistration is true if the
+	// message enrolls a new phone, which the field Device describes, and false if it asks the phone
+	// to approve a login.
 	ID             string `json:"id"`
 	IsRegistration bool   `json:"registers,omitempty"`
 	User           string `json:"user"`
@@ -133,9 +135,10 @@ func (d Device) verifyPushToken(token string) (claims map[string]any, err error)
 	return claims, nil
 }
 
-// ApplyResponse verifies a phone's response token and returns the updated message. Only the first
-// response counts, but the phone may repeat it if our reply was lost. The returned message is also
-// updated if the error is ErrWrongNumber.
+// ApplyResponse verifies the JWT with which a phone responded to the push notification m, and
+// returns m with the approval or denial recorded. Only the first response counts, but the phone may
+// repeat it if our reply was lost. If the user selected the wrong number, it returns ErrWrongNumber
+// and m with a denial recorded.
 func (m PushMessage) ApplyResponse(token string, now time.Time) (PushMessage, error) {
 	claims, err := m.Device.verifyPushToken(token)
 	if err != nil {
@@ -189,8 +192,9 @@ func stringValue(value any) string {
 	return s
 }
 
-// VerifyPushRefresh finds the phone that signed a request to update its push device token. It
-// returns the phone as stored, and with the new device token.
+// VerifyPushRefresh verifies a phone's request to change its address at the push service (its
+// device token). mechanismID selects the phone, and token is the JWT that it signed. It returns the
+// phone's device record before and after the change.
 func VerifyPushRefresh(phones []Device, mechanismID, token string) (before, after Device, err error) {
 	index := slices.IndexFunc(phones, func(d Device) bool { return mechanismID != "" && d.ExtraField(FieldMechanismID) == mechanismID })
 	if index < 0 {

@@ -81,8 +81,9 @@ func UseAccountRecoveryCode(user identity.Identity, code, attemptID string) (val
 	return valid, attributes, err
 }
 
-// editRecoveryDevices calls edit for each readable device that can have recovery codes, and returns
-// the attributes in which edit changed a device.
+// editRecoveryDevices calls edit for each of the user's OATH, WebAuthn and push devices, the kinds
+// that have recovery codes. It returns the new values of the user attributes in which edit changed
+// a device. Devices that cannot be parsed are skipped.
 func editRecoveryDevices(user identity.Identity, edit func(*Device) (changed bool)) (map[string][]string, error) {
 	attributes := map[string][]string{}
 	for _, kind := range [...]Kind{OATH, WebAuthn, Push} {
@@ -100,8 +101,9 @@ func editRecoveryDevices(user identity.Identity, edit func(*Device) (changed boo
 	return attributes, nil
 }
 
-// UseRecoveryCode verifies a recovery code and replaces it with a receipt, so that only a retry
-// with the same attemptID can use it again. If changed is true, the caller must store the device.
+// UseRecoveryCode verifies a recovery code and consumes it. The stored code is replaced with a hash
+// of the code and attemptID, so that only a retry with the same attemptID can use it again. If
+// changed is true, the caller must store the device.
 func (d *Device) UseRecoveryCode(code, attemptID string) (valid, changed bool) {
 	typed := strings.TrimSpace(code)
 	code = NormalizeCode(strings.ToLower(code))

@@ -78,6 +78,8 @@ type ReplaceHash struct {
 // attribute.
 type SetAttributes struct{ Attributes map[string][]string }
 
+// apply sets the account's status and clears its failed attempts and any lock. Activating the
+// account also drops the password attempts that are reserved for checks in progress.
 func (c SetStatus) apply(i Identity) Identity {
 	i.Status, i.Failures = c.Status, Failures{}
 	if c.Status == Active {
@@ -91,6 +93,9 @@ func (CountLogin) apply(i Identity) Identity {
 	return i
 }
 
+// apply counts a failed login attempt, and releases the attempt that the login had reserved. At the
+// policy's threshold it locks the account, or disables it if the policy has no lock duration and
+// the user is not a global administrator.
 func (c CountFailure) apply(i Identity) Identity {
 	n := permitIndex(i.Permits, c.Journey)
 	fromKnownAddress := n >= 0 && i.Permits[n].FromKnownAddress
@@ -149,6 +154,7 @@ func (ClearFailures) apply(i Identity) Identity {
 	return i
 }
 
+// apply sets the user's retry counter for the node c.Node, or removes it if c.Count is zero.
 func (c SetRetries) apply(i Identity) Identity {
 	i.Retries = maps.Clone(i.Retries)
 	if c.Count == 0 {
@@ -162,6 +168,8 @@ func (c SetRetries) apply(i Identity) Identity {
 	return i
 }
 
+// apply increments the user's retry counter for the node c.Node, or removes the counter if it has
+// already reached c.Limit.
 func (c CountRetry) apply(i Identity) Identity {
 	next := 0
 	if count := i.Retries[c.Node]; count < c.Limit {
@@ -170,6 +178,7 @@ func (c CountRetry) apply(i Identity) Identity {
 	return SetRetries{Node: c.Node, Count: next}.apply(i)
 }
 
+// apply replaces the user's password hash and clears the flag that forces a password change.
 func (c SetPassword) apply(i Identity) Identity {
 	i = i.withoutResetFlag()
 	i.Hash = c.Hash
@@ -187,6 +196,7 @@ func (i Identity) withoutResetFlag() Identity {
 	return i
 }
 
+// apply replaces the user's password hash with c.To, but only if it is still c.From.
 func (c ReplaceHash) apply(i Identity) Identity {
 	if i.Hash == c.From {
 		if c.IsNewPassword {
@@ -200,6 +210,8 @@ func (c ReplaceHash) apply(i Identity) Identity {
 	return i
 }
 
+// apply replaces the values of the attributes in c, and removes those whose list is empty. Other
+// attributes are unchanged.
 func (c SetAttributes) apply(i Identity) Identity {
 	i.Attributes = maps.Clone(i.Attributes)
 	if i.Attributes == nil {
@@ -233,6 +245,8 @@ type CompareAndSet struct {
 // Matches reports whether the identity still has the fingerprint that the caller read.
 func (c CompareAndSet) Matches(i Identity) bool { return i.Fingerprint(c.At) == c.Fingerprint }
 
+// apply sets the password hash, attributes, status and administrator rights that c specifies. It
+// does not compare fingerprints: the store must check Matches first.
 func (c CompareAndSet) apply(i Identity) Identity {
 	for _, change := range c.Changes() {
 		i = change.apply(i)
@@ -243,8 +257,9 @@ func (c CompareAndSet) apply(i Identity) Identity {
 	return i
 }
 
-// Changes returns the parts of c as separate unconditional changes. The Admin field is not
-// included.
+// Changes splits c into separate changes of the password hash, the attributes and the status, which
+// apply without checking for concurrent modifications. A change of administrator rights (c.Admin)
+// is left out.
 func (c CompareAndSet) Changes() (changes []Change) {
 	if c.Hash != "" {
 		changes = append(changes, SetPassword{Hash: c.Hash, Imported: c.Imported})

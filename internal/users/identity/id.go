@@ -11,9 +11,9 @@ import (
 // AttributeID is the attribute that holds an account's stable ID, also in user files.
 const AttributeID = attributeID
 
-// StableID returns the ID by which applications identify the account. An account created by release
-// 0.1.0 has no stored ID and uses DerivedID. The result is empty for an LDAP user whose ID is not
-// readable.
+// StableID returns the permanent ID by which applications identify the account. An account created
+// by release 0.1.0 has no stored ID, so its ID is derived from its realm and username. The result
+// is empty for an LDAP user whose ID is not readable.
 func (i Identity) StableID() string {
 	if id := i.AccountID(); id != "" || i.InDirectory {
 		return id
@@ -42,7 +42,8 @@ func (i Identity) WithID(id string, now time.Time) Identity {
 // maxIDLength is the maximum length of the "sub" claim in OpenID Connect.
 const maxIDLength = 255
 
-// CheckID returns an error unless an ID can be the subject of an ID token.
+// CheckID returns an error unless an account ID is valid as the sub claim of an ID token: 1 to 255
+// printable ASCII characters without spaces.
 func CheckID(id string) error {
 	if id == "" || len(id) > maxIDLength || strings.ContainsFunc(id, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		return errors.New("an ID must have 1 to 255 printable ASCII characters, without spaces")

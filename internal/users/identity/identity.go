@@ -45,8 +45,8 @@ type Identity struct {
 	LoginCount int `json:"loginCount,omitempty"`
 	// Failures is the account's lockout state: its failed attempts and any current lock.
 	Failures Failures `json:"failures,omitzero"`
-	// Permits are the password attempts reserved for checks in progress. They count toward the
-	// lockout threshold.
+	// Permits are the attempts that logins have reserved before checking a password. They count
+	// toward the lockout threshold, so parallel guesses cannot exceed it.
 	Permits []Permit `json:"permits,omitempty"`
 	// Retries holds the counters of Retry Limit Decision nodes by node ID (retryLimitNodeCount in
 	// AM).
@@ -220,14 +220,15 @@ type Repository interface {
 	Search(ctx context.Context, r realm.Name, attribute, value string) (Identity, error)
 	// Authenticate verifies a password. An unknown user costs the same work as a wrong password.
 	// The returned Identity is set unless the verdict is Unknown, and has no name if an unknown
-	// username is reported as Locked.
-	//
-	// A store that counts failures itself enforces g's lockout policy: it waits for a permit until
-	// ctx ends, and returns Locked for a locked account without checking the real password.
+	// username is reported as Locked. A store that counts failures itself enforces g's lockout
+	// policy. It first reserves one of the user's remaining attempts, waiting until ctx ends if
+	// other logins hold them all. For a locked account it returns Locked without checking the real
+	// password.
 	Authenticate(ctx context.Context, r realm.Name, name string, password Secret, g Guess) (Verdict, Identity, error)
-	// AuthenticateFactor is like Authenticate for a credential other than the password, such as a
-	// one-time code, which check verifies. Failed attempts count against g.Authenticator. check is
-	// called with the zero Identity if the attempt will be refused regardless of its result.
+	// AuthenticateFactor verifies a credential other than the password, such as a one-time code, by
+	// calling the function check under g's lockout policy. Failures are counted per kind of
+	// credential (g.Authenticator). check is called with the zero Identity if the attempt will be
+	// refused regardless of its result.
 	AuthenticateFactor(ctx context.Context, r realm.Name, name string, g Guess, check CheckFunc) (Verdict, Identity, error)
 	// Update applies a change atomically and returns the updated identity.
 	Update(ctx context.Context, r realm.Name, name string, c Change) (Identity, error)
@@ -241,8 +242,8 @@ type Repository interface {
 // DirectoryPasswords writes passwords that an LDAP directory stores. ErrPassword means that the
 // directory refuses the new password, and ErrReadOnly that it accepts no password changes.
 type DirectoryPasswords interface {
-	// ChangePassword verifies the old password, which may have expired, and stores next only if the
-	// verdict is Match.
+	// ChangePassword verifies the old password, which may have expired, and stores the new password
+	// (next) only if the verdict is Match.
 	ChangePassword(ctx context.Context, r realm.Name, name string, old, next Secret, g Guess) (Verdict, Identity, error)
 	// ResetPassword stores a password without verifying the old one.
 	ResetPassword(ctx context.Context, r realm.Name, name string, next Secret) (Identity, error)
@@ -327,9 +328,10 @@ func (i Identity) firstValue(attribute string) string {
 	return ""
 }
 
-// MatchesAccountRef reports whether a reference to this username, such as a cookie, refers to this
-// account and not to a deleted one with the same name. References from release 0.1.0 have no ID,
-// and match unless they are older than the account.
+// MatchesAccountRef reports whether a cookie or token for this username was issued to this account,
+// and not to a deleted one with the same name. refID is the account ID in the cookie or token, and
+// refCreated is when it was issued. Those from release 0.1.0 have no ID, and match unless they are
+// older than the account.
 func (i Identity) MatchesAccountRef(refID string, refCreated time.Time) bool {
 	id := i.AccountID()
 	if refID != "" || id == "" {
@@ -352,7 +354,8 @@ func (i Identity) InheritID(previous Identity) Identity {
 // the case if the password hashes differ.
 func (i Identity) IsNewAccount(previous Identity) bool { return i.Hash != previous.Hash }
 
-// Profile returns the attributes without the system attributes.
+// Profile returns the user's attributes, except those that only the server writes: the account ID,
+// the creation time and the record of revocations.
 func (i Identity) Profile() map[string][]string {
 	if i.AccountID() == "" && i.firstValue(AttributeRevocation) == "" {
 		return i.Attributes

@@ -18,7 +18,8 @@ func IsLinkAttribute(attribute string) bool {
 	return slices.ContainsFunc(LinkAttributes(), func(name string) bool { return strings.EqualFold(name, attribute) })
 }
 
-// Links returns the user's identity provider links, sorted and without duplicates.
+// Links returns the IDs of the user's linked accounts at external identity providers, sorted and
+// without duplicates. Each has the form "<provider name>-<subject>".
 func (i Identity) Links() (links []string) {
 	for name, values := range i.Attributes {
 		if IsLinkAttribute(name) {

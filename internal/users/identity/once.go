@@ -57,8 +57,9 @@ type recordable interface {
 	recordResult(after Identity) (result []byte, ok bool)
 }
 
-// RecordResult returns the data to store with the idempotency key, given the identity after the
-// change. If ok is false, the key need not be stored either.
+// RecordResult returns the data to store with c's idempotency key, from which Replay answers a
+// duplicate request. Its argument is the identity with the change applied. ok is false if the
+// change is safe to repeat, so that not even the key must be stored.
 func (c Once) RecordResult(after Identity) (result []byte, ok bool) {
 	if r, implements := c.Change.(recordable); implements {
 		return r.recordResult(after)
@@ -66,8 +67,9 @@ func (c Once) RecordResult(after Identity) (result []byte, ok bool) {
 	return nil, false
 }
 
-// Replay returns the response to a duplicate of c, given the current identity and the result stored
-// with the idempotency key. If ok is false, the caller must apply the change again.
+// Replay returns the identity with which to answer a duplicate of an already applied change,
+// without applying it again. result is the data that was stored with the idempotency key. ok is
+// false if the change is safe to repeat, and the caller must then apply it again.
 func (c Once) Replay(current Identity, result []byte) (i Identity, ok bool) {
 	if r, implements := c.Change.(replayable); implements {
 		return r.replay(current, result), true
@@ -87,6 +89,8 @@ func (c CountRetry) recordResult(after Identity) ([]byte, bool) {
 	return binary.AppendUvarint(nil, uint64(max(after.Retries[c.Node], 0))), true
 }
 
+// replay answers a duplicate request without counting it again. It returns the current identity
+// with the node's retry counter as the first request left it, which result records.
 func (c CountRetry) replay(current Identity, result []byte) Identity {
 	count, _ := binary.Uvarint(result)
 	current.Retries = maps.Clone(current.Retries)
@@ -109,6 +113,8 @@ func (CountFailure) recordResult(after Identity) ([]byte, bool) {
 	return result, err == nil
 }
 
+// replay answers a duplicate request without counting the failure again. It returns the current
+// identity with the lockout state and status as the first request left them, which result records.
 func (CountFailure) replay(current Identity, result []byte) Identity {
 	var s lockoutResult
 	if json.Unmarshal(result, &s) == nil {

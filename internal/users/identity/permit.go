@@ -29,8 +29,8 @@ const PseudoRealm realm.Name = "?"
 type Guess struct {
 	Journey Digest
 	Attempt Attempt
-	// Key is the idempotency key of the guess: a retry with the same answers has the same key.
-	// Until is the time after which no retry is possible.
+	// Key is the idempotency key of this password or code attempt: a retry that submits the same
+	// answers has the same key. Until is the time after which no retry is possible.
 	Key    Digest
 	Until  time.Time
 	Policy realm.Lockout
@@ -38,8 +38,9 @@ type Guess struct {
 	ClientAddress string
 	// Authenticator selects the failure counter that a wrong guess increments.
 	Authenticator Authenticator
-	// Defer, if set, lets the caller release the permit after a correct password, so that the
-	// release can share a Raft log entry with the new session.
+	// Defer, if set, is called after a correct password, and hands the caller the write that
+	// releases the reserved attempt. That write can then share a Raft log entry with the new
+	// session.
 	Defer func(Release)
 }
 
@@ -71,9 +72,10 @@ const (
 	codeLockDuration = 5 * time.Minute
 )
 
-// CodePolicy returns the lockout policy for one-time codes in a realm. It is always enabled, counts
-// consecutive failures without a time window, and at least doubles each lock: a code has too few digits
-// to allow a steady rate of guesses.
+// CodePolicy derives the lockout policy for one-time codes from the realm's policy for passwords.
+// The result is always enabled, counts consecutive failures without a time window, and makes each
+// lock at least twice as long as the previous one. A code has so few digits that a steady rate of
+// guesses would eventually find it.
 func CodePolicy(p realm.Lockout) realm.Lockout {
 	codes := realm.Lockout{Enabled: true, Failures: maxCodeFailures, Duration: codeLockDuration, Multiplier: 2}
 	if p.Enabled && p.Failures > 0 {
@@ -88,8 +90,8 @@ type Release struct {
 	Realm  realm.Name
 	User   string
 	Settle SettlePermit
-	// Done must be called exactly once. stored specifies whether the caller wrote the Settle
-	// change. If it did not, Done writes the change in the background.
+	// Done must be called exactly once. Its argument reports whether the caller wrote the change in
+	// the field Settle to the store. If not, Done writes the change in the background.
 	Done func(stored bool)
 }
 
@@ -130,13 +132,14 @@ type Permit struct {
 	Attempt
 	// CheckID identifies the password check in progress, and is zero if there is none.
 	CheckID uint64 `json:"run,omitempty"`
-	// Checks is the number of password checks that may have run but are not counted as failures. It
-	// starts at one, and grows with each check whose result was lost and each parallel guess at the
-	// same step.
+	// Checks is the number of password attempts that this login has reserved and that are not yet
+	// counted as failures. It starts at one, and grows with each check whose result was lost and
+	// each parallel guess at the same login step.
 	Checks int `json:"checks"`
 	// Failed is true if the login submitted a wrong password that is not yet counted as a failure.
 	Failed bool `json:"failed,omitempty"`
-	// FromKnownAddress is true if the guess came from one of the user's KnownAddresses.
+	// FromKnownAddress is true if the password attempt came from an address where the user has
+	// logged in before (Identity.KnownAddresses).
 	FromKnownAddress bool      `json:"near,omitempty"`
 	Until            time.Time `json:"until"`
 }
@@ -161,8 +164,8 @@ type ReservePermit struct {
 	CheckID uint64 `json:"Run"` // unique, nonzero ID of this password check
 	At      time.Time
 	Policy  realm.Lockout
-	// ClientAddress is the client address of the guess (see RateLimitKey), or empty if it is
-	// unknown.
+	// ClientAddress is the IPv4 address or IPv6 /64 prefix from which the password was submitted,
+	// or empty if it is unknown.
 	ClientAddress string `json:"Place,omitempty"`
 }
 
@@ -181,10 +184,12 @@ const (
 // wrong guess is stored under the guess's idempotency key.
 type SettlePermit struct {
 	Journey Digest
-	// CheckID is the ID of the password check, as given in ReservePermit.
+	// CheckID identifies the password check whose result this is. It is the ID with which
+	// ReservePermit reserved the attempt.
 	CheckID uint64      `json:"Run"`
 	Outcome CheckResult `json:"Verdict"`
-	// Until is when the permit of a wrong guess expires. It applies only if Count is nil.
+	// Until is how long the attempt stays reserved after a wrong password that is not counted as a
+	// failure immediately. It is used only if Count is nil.
 	Until time.Time
 	// ClientAddress is the client address that a correct password adds to the user's
 	// KnownAddresses.
@@ -218,7 +223,8 @@ func (c ReservePermit) isFromKnownAddress(i Identity) bool {
 	return i.Status != Inactive && slices.Contains(i.KnownAddresses, c.ClientAddress)
 }
 
-// apply reserves an attempt for the login. It returns the identity unchanged if the account is
+// apply reserves one of the user's remaining password attempts for the login, so that parallel
+// guesses cannot exceed the lockout threshold. It returns the identity unchanged if the account is
 // locked for this client or no attempts are left.
 func (c ReservePermit) apply(i Identity) Identity {
 	locked, fromKnownAddress := i.Locked(c.At), c.isFromKnownAddress(i)
@@ -226,8 +232,9 @@ func (c ReservePermit) apply(i Identity) Identity {
 		return i
 	}
 	permits := unexpiredPermits(i.Permits, c.At)
-	// Cap the failures below the threshold, which may have been lowered since they were counted.
-	// One attempt then remains, and its failure locks the account.
+	// Count at most one failure less than the lockout threshold, in case the threshold was lowered
+	// after the failures were counted. The user then has one attempt left, whose failure locks the
+	// account.
 	usedAttempts := min(i.Failures.countInWindow(c.Policy, c.At), c.Policy.Failures-1) + countChecks(permits)
 	if locked {
 		usedAttempts = i.Failures.FromKnownAddresses + countChecks(slices.DeleteFunc(slices.Clone(permits), func(p Permit) bool { return !p.FromKnownAddress }))
@@ -237,8 +244,8 @@ func (c ReservePermit) apply(i Identity) Identity {
 	case n >= 0 && permits[n].CheckID == c.CheckID: // this is a retry, and the permit is already granted
 		return i
 	case n >= 0 && permits[n].Failed && permits[n].CheckID == 0 && c.Attempt.follows(permits[n].Attempt):
-		// The login reuses its failed permit for its next guess, because release 0.3.0 counts one
-		// failure per login.
+		// The login still holds the attempt that it reserved for a wrong password, and reuses it
+		// for its next guess, because release 0.3.0 counts only one failure per login.
 	case usedAttempts >= c.Policy.Failures, n < 0 && len(permits) >= MaxPermits:
 		return i
 	case n >= 0: // the login's previous check may have tested a password too, so it still counts
@@ -253,8 +260,8 @@ func (c ReservePermit) apply(i Identity) Identity {
 	return i
 }
 
-// Result reports whether the permit was granted, given the identity that the store returned after
-// applying c.
+// Result reports whether the password attempt that c requested was reserved and, if not, why. i is
+// the identity that the store returned after applying c.
 func (c ReservePermit) Result(i Identity) ReserveResult {
 	n := permitIndex(i.Permits, c.Journey)
 	switch {
@@ -277,8 +284,9 @@ func (c ReservePermit) replay(current Identity, _ []byte) Identity {
 	return current
 }
 
-// apply ends the check. A wrong guess becomes a failure. A correct guess releases the permit and
-// adds the client address to the user's KnownAddresses.
+// apply records the result of a password check and releases the attempt that was reserved for it. A
+// wrong password counts as a failure. A correct password adds the client address to the user's
+// KnownAddresses.
 func (c SettlePermit) apply(i Identity) Identity {
 	n := permitIndex(i.Permits, c.Journey)
 	ownsPermit := n >= 0 && i.Permits[n].CheckID == c.CheckID // false if the permit has expired or another check has taken it over
@@ -301,7 +309,8 @@ func (c SettlePermit) apply(i Identity) Identity {
 	case Correct:
 		p.Checks = 0
 		if p.FromKnownAddress {
-			// Lift the lock, which guesses from other addresses caused. Keep the failures from
+			// The correct password came from an address that the user has logged in from before, so
+			// lift any lock that guesses from other addresses caused. Keep the failures from such
 			// known addresses, because an attacker who has the password may be guessing a second
 			// factor.
 			i.Failures.Until, i.Failures.Count = time.Time{}, i.Failures.FromKnownAddresses
@@ -326,8 +335,8 @@ func maxTime(a, b time.Time) time.Time {
 	return a
 }
 
-// releasePermit returns the permits after a login has ended, with one check removed from that
-// login's permit. Checks whose result was lost stay reserved.
+// releasePermit returns a user's permits (reserved password attempts) with one attempt of the login
+// journeyID released. Any further attempts of that login, whose results were lost, stay reserved.
 func releasePermit(permits []Permit, journeyID Digest) []Permit {
 	n := permitIndex(permits, journeyID)
 	if n < 0 {
@@ -339,8 +348,8 @@ func releasePermit(permits []Permit, journeyID Digest) []Permit {
 	return removeIfUnused(permits, n)
 }
 
-// removeIfUnused deletes permits[n] if it no longer reserves any check. It returns nil instead of
-// an empty slice.
+// removeIfUnused deletes permits[n], one login's reservation of password attempts, if its count has
+// dropped to zero. It returns nil instead of an empty slice.
 func removeIfUnused(permits []Permit, n int) []Permit {
 	if permits[n].Checks <= 0 {
 		permits = slices.Delete(permits, n, n+1)

@@ -17,11 +17,11 @@ const AttributeRevocation = "sojournRevocation"
 // has moved past that value, so no clocks are compared. Logins, cookies and grants created by
 // release 0.3.0 recorded no value, and use their creation time instead.
 type Revocation struct {
-	// Logins is the time of the latest revocation. It increases with every revocation, even if the
-	// members' clocks differ.
+	// Logins is when the account's logins in progress were last revoked. It increases with every
+	// revocation, even if the members' clocks differ.
 	Logins time.Time
-	// Tokens is the time of the latest revocation that included remember-me cookies and OAuth grants.
-	// It is behind Logins after a password change that keeps sessions.
+	// Tokens is when the account's remember-me cookies and OAuth grants were last revoked. It is
+	// earlier than the field Logins after a password change that keeps sessions.
 	Tokens time.Time
 	// By identifies the login that caused the latest revocation, and is zero if no login did. That
 	// login may continue, and may repeat its step after a member failure.
@@ -31,7 +31,8 @@ type Revocation struct {
 	Step Digest
 }
 
-// Revocation returns the account's revocation marker.
+// Revocation returns the account's revocation marker, which records when its logins in progress,
+// remember-me cookies and OAuth grants were last revoked. It is zero if they never were.
 func (i Identity) Revocation() Revocation {
 	value := i.firstValue(AttributeRevocation)
 	if value == "" {
@@ -53,8 +54,9 @@ func (i Identity) Revocation() Revocation {
 	return r
 }
 
-// Next returns the marker after another revocation at now, caused by the login by. With keepTokens,
-// remember-me cookies and OAuth grants stay valid.
+// Next returns r updated for a new revocation of the account's logins in progress at the time now.
+// The parameter by identifies the login that caused the revocation, if any. Remember-me cookies and
+// OAuth grants are revoked too, unless keepTokens is set.
 func (r Revocation) Next(now time.Time, by Digest, keepTokens bool) Revocation {
 	r.Logins, r.By = maxTime(now.Truncate(time.Microsecond), r.Logins.Add(time.Microsecond)).UTC(), by
 	r.Step = Digest{}
@@ -64,7 +66,8 @@ func (r Revocation) Next(now time.Time, by Digest, keepTokens bool) Revocation {
 	return r
 }
 
-// Values returns the marker as the values of AttributeRevocation.
+// Values encodes r for storage in the user attribute AttributeRevocation, as a list with one string
+// of space-separated fields.
 func (r Revocation) Values() []string {
 	value := fmt.Sprintf("%d %d %s", toMicroseconds(r.Logins), toMicroseconds(r.Tokens), r.By)
 	if r.Step != (Digest{}) {
@@ -83,6 +86,7 @@ func (r Revocation) RevokesLogin(login Digest, seen time.Time) bool {
 // Logins that it recorded when it was issued.
 func (r Revocation) RevokesToken(seen time.Time) bool { return r.Tokens.After(seen) }
 
+// toMicroseconds returns t as Unix microseconds, or 0 for the zero time.
 func toMicroseconds(t time.Time) int64 {
 	if t.IsZero() {
 		return 0
@@ -90,6 +94,7 @@ func toMicroseconds(t time.Time) int64 {
 	return t.UnixMicro()
 }
 
+// fromMicroseconds converts Unix microseconds to a UTC time. It returns the zero time for 0.
 func fromMicroseconds(n int64) time.Time {
 	if n == 0 {
 		return time.Time{}

@@ -19,16 +19,17 @@ type Access struct {
 	// SchemaKnown is false if the server does not reveal which attributes it defines. Hidden
 	// attributes cannot be detected then.
 	SchemaKnown bool
-	// Unreadable lists the authenticator attributes that the ACL hides for at least one examined
-	// user.
+	// Unreadable lists the second-factor attributes that the ACL hides from the service account for
+	// at least one examined user.
 	Unreadable []string
-	// ReadOnly lists the readable authenticator attributes that the schema defines but
-	// Config.Writable does not include.
+	// ReadOnly lists the second-factor attributes that the schema defines and the service account
+	// can read, but that are missing from Config.Writable.
 	ReadOnly []string
 }
 
-// CheckAccess reports which authenticator attributes the service account can use, based on a sample
-// of users. It does not write to the directory.
+// CheckAccess reports which of the LDAP attributes that hold second factors the service account
+// cannot read or is not configured to write, based on a sample of users. It does not write to the
+// directory.
 func (d *Repository) CheckAccess(ctx context.Context, r realm.Name) (Access, error) {
 	var schema schemaInfo
 	var users []entry

@@ -45,10 +45,10 @@ func (c Config) attributesToRead() []string {
 	return all
 }
 
-// canonicalName returns the name under which an attribute of an entry appears in an identity.
+// canonicalName converts an LDAP attribute description to the attribute name used in an identity.
 // LDAP names are case-insensitive and an identity's are not, so the attributes that Sojourn
-// interprets get Sojourn's spelling. Options ("oathDeviceProfiles;x-old") are dropped only from
-// security attributes: "mail;x-old" is not the user's email address.
+// interprets get Sojourn's spelling. Options such as ";x-old" are dropped only from the attributes
+// for second factors and identity provider links: "mail;x-old" is not the user's email address.
 func canonicalName(description string) string {
 	base, _, _ := strings.Cut(description, ";")
 	for _, name := range securityAttributes() {

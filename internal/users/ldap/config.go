@@ -67,9 +67,9 @@ type Config struct {
 	// its pwdAccountLockedTime. Zero means until it is unlocked.
 	LockoutDuration time.Duration
 	// Writable lists the attributes that Update may change. Default none. Including userPassword
-	// allows password changes. identity.SetStatus needs the attribute with which the directory
-	// disables accounts: StatusAttribute, nsAccountLock, userAccountControl, or
-	// pwdAccountLockedTime, which also clears the directory's own lockouts.
+	// allows password changes. To allow disabling and enabling accounts, include the attribute that
+	// the directory uses for that: StatusAttribute, nsAccountLock, userAccountControl or
+	// pwdAccountLockedTime. The last one also allows clearing the directory's own lockouts.
 	Writable []string
 
 	// DecoyDN is the DN to bind as for unknown usernames, so that they take as many round trips as

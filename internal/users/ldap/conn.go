@@ -74,8 +74,8 @@ type dialer struct {
 	failed        atomic.Uint64
 }
 
-// dial tries each server in turn, starting with the preferred one. It returns
-// identity.ErrUnavailable if all of them fail.
+// dial connects to the first LDAP server that works, starting with the one that last succeeded. It
+// returns identity.ErrUnavailable if all of them fail.
 func (d *dialer) dial(ctx context.Context) (*conn, error) {
 	var failures []string
 	first := int(d.preferred.Load())

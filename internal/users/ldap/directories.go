@@ -65,8 +65,9 @@ func NewDirectories(c DirectoriesConfig) *Directories {
 	return &Directories{config: c}
 }
 
-// WithRepository calls use with the repository for an LDAP directory, and opens it if necessary. It
-// returns an *identity.DirectoryError if the settings are invalid or a host is not allowed.
+// WithRepository passes the cached repository for an LDAP directory to the callback use, after
+// creating the repository if necessary. It returns an *identity.DirectoryError if the settings are
+// invalid or a host is not allowed.
 func (d *Directories) WithRepository(directory identity.Directory, use func(identity.DirectoryRepository) error) error {
 	cached, err := d.acquire(directory)
 	if err != nil {
@@ -158,9 +159,9 @@ func (d *Directories) Close() {
 	}
 }
 
-// buildConfig converts a node's directory settings to a Config. It returns an
-// *identity.DirectoryError if they are invalid or a server is not on the allowlist. A server
-// without TLS must be listed by its exact name.
+// buildConfig converts the LDAP settings of a journey node to a Config. It returns an
+// *identity.DirectoryError if they are invalid or a server is not on the operator's allowlist. A
+// server without TLS must be on that list by its exact name, not only by a pattern.
 func (d *Directories) buildConfig(directory identity.Directory) (Config, error) {
 	reject := func(format string, args ...any) (Config, error) {
 		return Config{}, &identity.DirectoryError{Message: fmt.Sprintf(format, args...)}

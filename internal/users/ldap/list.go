@@ -22,9 +22,10 @@ var ErrTooMany = errors.New("the LDAP directory's size limit was exceeded")
 
 const pageSize = 500 // entries per page of a paged search
 
-// Users returns up to limit users whose names sort after the given name, ordered by identity.Key.
-// The LDAP search only approximates f, so the caller must filter the result again. LDAP results are
-// unordered, so each call reads all matching entries, but it retains only the first limit.
+// Users returns one page of users, ordered by normalized name (identity.Key): up to limit users
+// whose names sort later than the argument after. The LDAP search may match more users than the
+// filter f, so the caller must filter the result again. LDAP results are unordered, so each call
+// reads all matching entries.
 func (d *Repository) Users(ctx context.Context, r realm.Name, f filter.Filter, after string, limit int) ([]identity.Identity, error) {
 	var found []entry
 	err := d.servicePool.doWithRetry(ctx, func(c *conn) error {

@@ -113,8 +113,9 @@ func (d *Repository) searchAndBind(ctx context.Context, r realm.Name, name strin
 	return outcome.verdict(e, time.Now()), e.userAfterBind(outcome), err
 }
 
-// findOrDecoy returns the user's entry. If the name matches no entry or several, it returns the
-// decoy entry, so that the login takes as long as one with a wrong password.
+// findOrDecoy returns the user's LDAP entry. If the name matches no entry or several, it returns a
+// dummy entry (Config.DecoyDN) to bind as, so that the login takes as long as one with a wrong
+// password.
 func (d *Repository) findOrDecoy(ctx context.Context, r realm.Name, name string) (entry, error) {
 	e, err := d.find(ctx, r, name)
 	switch {

@@ -27,6 +27,8 @@ type pool struct {
 	closed bool
 }
 
+// newPool returns an empty pool of LDAP connections. If bindAsService is set, each new connection
+// binds as the service account.
 func newPool(c Config, bindAsService bool) *pool {
 	return &pool{
 		dialer:      &dialer{config: c, bindAsService: bindAsService},
@@ -43,8 +45,8 @@ func (p *pool) do(ctx context.Context, use func(*conn) error) error {
 	return p.withConn(ctx, use, p.get)
 }
 
-// doWithRetry calls use with a pooled connection, and retries once on a new connection if a reused
-// one turns out to be dead. use must be idempotent.
+// doWithRetry runs the callback use on a pooled connection, and retries once on a new connection if
+// a reused one turns out to be dead. The callback must be idempotent.
 func (p *pool) doWithRetry(ctx context.Context, use func(*conn) error) error {
 	stale := false
 	err := p.withConn(ctx, func(c *conn) error {
@@ -58,8 +60,9 @@ func (p *pool) doWithRetry(ctx context.Context, use func(*conn) error) error {
 	return err
 }
 
-// withConn waits for a free slot, calls use with a connection from get, and then returns the
-// connection to the pool.
+// withConn waits until the pool's connection limit allows another operation, obtains a connection
+// from the function get, and runs the callback use on it. It then returns the connection to the
+// pool.
 func (p *pool) withConn(ctx context.Context, use func(*conn) error, get func(context.Context) (*conn, error)) error {
 	if err := p.acquireSlot(ctx); err != nil {
 		return err

@@ -17,12 +17,14 @@ const schemaTTL = 5 * time.Minute
 type schemaInfo struct {
 	// known is false if the server does not reveal which attributes it defines.
 	known bool
-	// defined lists the authenticator attributes that the schema defines, except for ignored ones.
+	// defined lists the second-factor attributes that the schema defines, except those in
+	// Config.IgnoredAttributes.
 	defined []string
 	expires time.Time
 }
 
-// loadSchema returns the cached schemaInfo, and reloads it from the server if it has expired.
+// loadSchema returns which second-factor attributes the LDAP server's schema defines. It queries
+// the server only if the cached result has expired.
 func (d *Repository) loadSchema(ctx context.Context, c *conn) (schemaInfo, error) {
 	if cached := d.schema.Load(); cached != nil && time.Now().Before(cached.expires) {
 		return *cached, nil

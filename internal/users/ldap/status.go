@@ -74,9 +74,9 @@ func (c Config) status(e *ldap.Entry) identity.Status {
 	return identity.Active
 }
 
-// writeStatus calls replace for each attribute that must change to give an account the status. To
-// disable the account, it sets the first writable status attribute. To enable it, it resets every
-// attribute that disables or locks it.
+// writeStatus works out the LDAP modifications that enable or disable an account, and passes each
+// one to the callback replace. To disable the account, it sets the first writable status attribute.
+// To enable it, it resets every attribute that disables or locks it.
 func (c Config) writeStatus(e entry, status identity.Status, replace func(attribute string, values []string)) {
 	all := c.statusAttributes()
 	chosen := all[0].name

@@ -23,14 +23,13 @@ const (
 	noAttributes = "1.1"
 )
 
-// markUnreadable sets unreadableValue for each authenticator attribute that the server neither
-// returned for an entry nor confirms to be absent from it.
-//
-// A search result omits a hidden attribute just like an absent one. But a filter on an attribute
-// that the ACL hides evaluates to Undefined, so (!(attribute=*)) matches only where the attribute
-// really is absent. A filter on an attribute that the schema lacks is Undefined too, so only
-// defined attributes are verified. This costs one search if the schema defines any, and otherwise
-// none. The result is not cached, because ACLs can differ from entry to entry.
+// markUnreadable finds the second-factor attributes that an ACL hides in entries, and sets them to
+// unreadableValue, so that logins fail instead of skipping the second factor. A search result omits
+// a hidden attribute just like an absent one. But a filter on a hidden attribute evaluates to
+// Undefined, so (!(attribute=*)) matches only where the attribute really is absent. A filter on an
+// attribute that the schema lacks is Undefined too, so only defined attributes are checked. This
+// costs one search if the schema defines any. The result is not cached, because ACLs can differ
+// from entry to entry.
 func (d *Repository) markUnreadable(ctx context.Context, c *conn, entries []entry) error {
 	schema, err := d.loadSchema(ctx, c)
 	if err != nil {
@@ -54,8 +53,9 @@ func (d *Repository) markUnreadable(ctx context.Context, c *conn, entries []entr
 	return nil
 }
 
-// markBatch marks the missing attributes that the ACL hides in a batch of entries. It first checks
-// all attributes in one search, and checks them one by one only if some may be hidden.
+// markBatch checks whether the attributes in missing, which a search did not return for a batch of
+// entries, are absent or hidden by an ACL. It sets the hidden ones to unreadableValue. It first
+// checks all attributes in one search, and checks them one by one only if some may be hidden.
 func (d *Repository) markBatch(ctx context.Context, c *conn, batch []entry, missing []string) error {
 	suspects, err := d.findUnconfirmed(ctx, c, batch, missing)
 	if err != nil || len(suspects) == 0 {
@@ -74,8 +74,9 @@ func (d *Repository) markBatch(ctx context.Context, c *conn, batch []entry, miss
 	return nil
 }
 
-// findUnconfirmed returns the entries for which the server does not confirm that all the
-// attributes are absent.
+// findUnconfirmed returns the entries in which an ACL may be hiding one of the attributes. It
+// searches for the entries that have none of the attributes, and returns those that the search does
+// not find.
 func (d *Repository) findUnconfirmed(ctx context.Context, c *conn, entries []entry, attributes []string) ([]entry, error) {
 	var filter strings.Builder
 	filter.WriteString("(&" + d.config.Filter + "(|")
@@ -96,8 +97,9 @@ func (d *Repository) findUnconfirmed(ctx context.Context, c *conn, entries []ent
 	}), nil
 }
 
-// imitateVerification sends the search that markUnreadable sends for a user, so that a login with
-// an unknown name takes as many round trips as one with a wrong password.
+// imitateVerification sends a dummy version of the search that checks a real user for attributes
+// hidden by an ACL. A login with an unknown name then takes as many round trips as one with a wrong
+// password.
 func (d *Repository) imitateVerification(ctx context.Context) error {
 	return d.servicePool.doWithRetry(ctx, func(c *conn) error {
 		schema, err := d.loadSchema(ctx, c)
@@ -118,8 +120,8 @@ func (e entry) unreadableAttributes() []string {
 	})
 }
 
-// warnUnreadable logs which of an entry's authenticator attributes are unreadable, at most once per
-// warningInterval.
+// warnUnreadable logs which of an entry's second-factor attributes the service account cannot read,
+// at most once per warningInterval.
 func (d *Repository) warnUnreadable(e entry) {
 	attributes := e.unreadableAttributes()
 	now, last := time.Now().UnixNano(), d.lastWarning.Load()

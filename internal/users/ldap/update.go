@@ -93,8 +93,9 @@ func (e entry) addValueDiff(request *ldap.ModifyRequest, attribute string, value
 	}
 }
 
-// clearVariants removes the values that the entry stores under the attribute's name with options.
-// They are read as values of the attribute, but replacing the attribute leaves them in place.
+// clearVariants adds modifications to the request that delete the attribute's variants with LDAP
+// options, such as "oathDeviceProfiles;x-old". Sojourn reads their values as values of the
+// attribute, but replacing only the attribute would leave them in place.
 func (e entry) clearVariants(request *ldap.ModifyRequest, attribute string) {
 	for _, stored := range e.raw.Attributes {
 		if strings.Contains(stored.Name, ";") && canonicalName(stored.Name) == attribute {

@@ -45,8 +45,9 @@ const errorPrefix = "ERROR::"
 
 var errMalformedResponse = errors.New("malformed WebAuthn response")
 
-// ParseResponse parses the WebAuthn outcome that a client submits in a callback. Newer clients wrap
-// the outcome in a JSON object.
+// ParseResponse parses the string that a client submits in a callback after a WebAuthn registration
+// or login: the authenticator's response, a browser error, or "unsupported". Newer clients wrap
+// that string in a JSON object.
 func ParseResponse(s string) (Response, error) {
 	if len(s) > maxResponseBytes {
 		return Response{}, errMalformedResponse

@@ -59,6 +59,7 @@ func (StandardArgon2) Key(_ context.Context, password, salt []byte, time, memory
 // is a constant and not measured at run time, so that all members accept the same hashes.
 const argon2TimePerKiB = 650 * time.Nanosecond
 
+// cost estimates the memory and time that one Argon2 hash with these parameters takes.
 func (p Params) cost() Cost {
 	return Cost{
 		Memory: int64(p.Memory) << 10,
@@ -87,6 +88,8 @@ type argon2Hash struct {
 	salt, digest []byte
 }
 
+// parseArgon2 parses and validates an Argon2id or Argon2i hash of the form
+// "$argon2id$v=19$m=…,t=…,p=…$salt$digest".
 func parseArgon2(encoded string) (scheme, error) {
 	parts := strings.Split(encoded, "$")
 	if len(parts) != 6 || parts[0] != "" {

@@ -34,6 +34,7 @@ const (
 	bcryptMaxLogRounds     = 31
 )
 
+// parseBcrypt parses and validates a bcrypt hash with the prefix $2a$, $2b$, $2x$ or $2y$.
 func parseBcrypt(encoded string) (scheme, error) {
 	if len(encoded) != bcryptLength || encoded[:2] != "$2" || encoded[3] != '$' || encoded[6] != '$' {
 		return nil, fmt.Errorf("%w: expected $2b$, a two-digit cost, $ and 53 characters", ErrHash)
@@ -46,8 +47,9 @@ func parseBcrypt(encoded string) (scheme, error) {
 	if tens > 9 || ones > 9 || rounds < bcrypt.MinCost || rounds > bcryptMaxLogRounds {
 		return nil, fmt.Errorf("%w: expected a bcrypt cost from %02d to %d", ErrHash, bcrypt.MinCost, bcryptMaxLogRounds)
 	}
-	// Decode the salt leniently, because some implementations leave garbage in its unused bits.
-	// Decode the digest strictly, because with such bits it would never match.
+	// Decode the salt leniently, because some implementations leave garbage in the unused bits of
+	// its last base64 character. Decode the digest strictly, because a digest with such garbage
+	// could never match a password.
 	alphabet := base64.NewEncoding(bcryptAlphabet).WithPadding(base64.NoPadding)
 	if _, err := alphabet.DecodeString(encoded[bcryptSaltOffset:bcryptDigestOffset]); err != nil {
 		return nil, fmt.Errorf("%w: the salt is not bcrypt's base64", ErrHash)
@@ -62,8 +64,8 @@ func (h bcryptHash) cost() Cost {
 	return Cost{Memory: bcryptMemory, Time: scaleDuration(float64(int64(1)<<h.logRounds), bcryptTimePerRound)}
 }
 
-// verify compares only the first 72 bytes of the password, because the system that created the hash
-// ignored the rest.
+// verify reports whether the password matches the bcrypt hash. It uses only the first 72 bytes of
+// the password, because the system that created the hash ignored the rest.
 func (h bcryptHash) verify(_ context.Context, _ Argon2, password identity.Secret) (bool, error) {
 	key := []byte(password[:min(len(password), bcryptMaxPasswordBytes)])
 	if h.encoded[2] == 'x' {

@@ -23,8 +23,9 @@ func Canonical(h identity.Hash) (identity.Hash, error) {
 	return identity.Hash(encoded), err
 }
 
-// NeedsWrapSupport reports whether only releases that implement Wrap can verify a hash. That
-// applies to wrapped hashes, and to plain digests without a work factor, such as {SSHA}.
+// NeedsWrapSupport reports whether older releases, which lack the function Wrap, are unable to
+// verify a hash. That applies to plain digests without a work factor, such as {SSHA}, and to weak
+// hashes that Wrap has hashed again with Argon2id.
 func NeedsWrapSupport(h identity.Hash) bool {
 	s, _, err := parse(h)
 	if err != nil {
@@ -34,8 +35,8 @@ func NeedsWrapSupport(h identity.Hash) bool {
 	return isWeak || IsWrapped(h)
 }
 
-// parseAnyFormat parses a hash, converting it first if it is in another system's format. It also
-// returns the hash in canonical format.
+// parseAnyFormat parses a password hash, converting it first if it is in another system's format.
+// It also returns the hash in the format in which Sojourn stores it.
 func parseAnyFormat(encoded string) (scheme, string, error) {
 	s, err := parseCanonical(encoded)
 	if err == nil || errors.Is(err, ErrCost) {
@@ -52,8 +53,9 @@ func parseAnyFormat(encoded string) (scheme, string, error) {
 	return s, canonical, err
 }
 
-// convertHash converts a hash from another system's format to the canonical format. It returns ""
-// if the format is not recognized, and an error if the scheme is recognized but unsupported.
+// convertHash converts a password hash from another system's format to the format in which Sojourn
+// stores it. It returns "" if the format is not recognized, and an error if the scheme is
+// recognized but unsupported.
 func convertHash(encoded string) (string, error) {
 	switch {
 	case encoded == "":
@@ -200,9 +202,10 @@ func convertDjangoOrWerkzeug(kind, rest string) (string, error) {
 	return "", nil
 }
 
-// fromPHCPBKDF2 converts the "$"-separated fields of "$pbkdf2-sha256$i=600000,l=32$<salt>$<digest>"
-// to the canonical format, or returns "" if they are malformed. The caller must already have
-// reduced fields[2] to the iteration count.
+// fromPHCPBKDF2 converts a PBKDF2 hash in PHC format,
+// "$pbkdf2-sha256$i=600000,l=32$<salt>$<digest>", to the format in which Sojourn stores it, or
+// returns "" if it is malformed. fields is the hash split at "$", in which the caller has replaced
+// the parameters (fields[2]) with just the iteration count.
 func fromPHCPBKDF2(kind digestKind, fields []string) string {
 	salt, saltErr := decodeBase64(fields[3])
 	digest, digestErr := decodeBase64(fields[4])

@@ -87,12 +87,11 @@ func Prepare(h identity.Hash, password identity.Secret) (Verification, error) {
 // Cost returns the estimated memory and time that Run needs.
 func (v Verification) Cost() Cost { return v.scheme.cost() }
 
-// Run hashes the password and reports whether it matches the hash. A wrong password is not an
-// error. impl computes Argon2 hashes.
-//
-// Systems encode an accented letter as one or as two code points, so a password that does not match
-// is also tried in Unicode forms NFC and NFD. A wrong password with such letters therefore costs
-// two hashes, or three if it mixes both forms.
+// Run hashes the password and reports whether it matches the stored hash. A wrong password is not
+// an error. The argument impl is the Argon2 implementation to use. Systems encode an accented
+// letter as one or as two code points, so a password that does not match is also tried in Unicode
+// forms NFC and NFD. A wrong password with such letters therefore costs two hashes, or three if it
+// mixes both forms.
 func (v Verification) Run(ctx context.Context, impl Argon2) (bool, error) {
 	ok, err := v.scheme.verify(ctx, impl, v.password)
 	if ok || err != nil {

@@ -33,6 +33,8 @@ type digestInfo struct {
 	timePerIteration time.Duration // estimated time of one PBKDF2 iteration
 }
 
+// info returns the PBKDF2 scheme name, constructor, digest size and estimated time per iteration of
+// the hash function d.
 func (d digestKind) info() digestInfo {
 	switch d {
 	case sha1Digest:
@@ -93,6 +95,8 @@ func parseLDAPPBKDF2(value string, kind digestKind) (scheme, error) {
 	return newPBKDF2(kind, iterations, combined[size:], combined[:size])
 }
 
+// newPBKDF2 builds a verifiable PBKDF2 hash from its parsed parts. It returns ErrHash if the
+// decimal iteration count or the digest's length is invalid.
 func newPBKDF2(kind digestKind, iterations string, salt, digest []byte) (scheme, error) {
 	n, err := parseDecimal(iterations)
 	if err != nil || n == 0 {

@@ -88,6 +88,8 @@ const (
 	scryptTimePerBlock = 260 * time.Nanosecond
 )
 
+// parseScrypt parses and validates a scrypt hash of the form
+// "$scrypt$ln=…,r=…,p=…$salt$digest".
 func parseScrypt(encoded string) (scheme, error) {
 	parts := strings.Split(encoded, "$")
 	if len(parts) != 5 {
@@ -106,6 +108,7 @@ func parseScrypt(encoded string) (scheme, error) {
 	return h, err
 }
 
+// cost estimates the memory and time needed to verify a password against the hash.
 func (h scryptHash) cost() Cost {
 	blocks := int64(h.r) << h.ln
 	return Cost{

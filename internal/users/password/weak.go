@@ -88,6 +88,8 @@ type wrappedHash struct {
 
 const wrappedPrefix = "$wrapped$"
 
+// parseWrapped parses a weak hash that Wrap has strengthened. It consists of the weak hash
+// function's name, parameters and salt, followed by an Argon2id hash of the weak digest.
 func parseWrapped(encoded string) (scheme, error) {
 	parts := strings.SplitN(encoded, "$", 6)
 	if len(parts) != 6 {
@@ -121,6 +123,8 @@ func (h wrappedHash) cost() Cost {
 	return Cost{Memory: outer.Memory, Time: inner.Time + outer.Time}
 }
 
+// verify reports whether the password matches. It hashes the password with the original weak
+// function, and verifies that digest against the outer Argon2id hash.
 func (h wrappedHash) verify(ctx context.Context, a Argon2, password identity.Secret) (bool, error) {
 	inner, err := h.inner.compute(password)
 	if err != nil {
@@ -136,7 +140,8 @@ func IsWeak(h identity.Hash) bool {
 	return weak
 }
 
-// splitWeakHash returns the hash function and digest of a weak hash. weak is false for strong and
+// splitWeakHash returns the hash function and digest of a password hash that is cheap to crack: a
+// plain digest such as {SSHA}, or PBKDF2 with too few iterations. weak is false for strong and
 // invalid hashes.
 func splitWeakHash(h identity.Hash) (w weakHasher, digest []byte, weak bool) {
 	s, _, err := parse(h)

@@ -14,8 +14,8 @@ import (
 // row.
 const maxHeaderSearchLines = 20
 
-// findHeader finds the CSV header row, which is the first line with a username column. It returns
-// the row's offset in prefix and the column separator.
+// findHeader finds the header row in prefix, the first bytes of a CSV file. The header is the first
+// line with a username column. It returns the row's byte offset and the column separator.
 func findHeader(prefix []byte) (offset int, separator rune, ok bool) {
 	lines := 0
 	for line := range bytes.Lines(prefix) {

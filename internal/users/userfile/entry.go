@@ -23,8 +23,9 @@ func decodeEntry(fields []field, now time.Time) (User, error) {
 	return validateUser(User{Identity: i}, err)
 }
 
-// validateUser checks a decoded user's name and converts the password hash to the canonical format.
-// If err is not nil, it returns that error instead.
+// validateUser checks a decoded user's name and converts the password hash to the format in which
+// it is stored. It takes both results of a decoding function, and returns err unchanged if decoding
+// failed.
 func validateUser(u User, err error) (User, error) {
 	if err != nil {
 		return User{}, err
@@ -56,7 +57,8 @@ func isNativeFormat(fields []field) bool {
 }
 
 // decodeNative decodes a user in Sojourn's own format, and rejects fields other than name,
-// attributes, hash, status and admin. It sets Admin for an administrator of any realm.
+// attributes, hash, status and admin. The field admin is copied to Identity.Admin, regardless of
+// the realm into which the user will be imported.
 func decodeNative(fields []field) (identity.Identity, error) {
 	var i identity.Identity
 	for _, m := range fields {

@@ -116,7 +116,8 @@ func (r *jsonReader) readObject() (more bool, err error) {
 	return r.emit(u, r.decodedOffset(), err), nil
 }
 
-// skipValue consumes the rest of the JSON value whose first token is open.
+// skipValue consumes the rest of a JSON value, given its first token, which the caller has already
+// read.
 func (r *jsonReader) skipValue(open json.Token) error {
 	for depth := depthChange(open); depth > 0; {
 		next, err := r.token()

@@ -160,7 +160,8 @@ func (entry *rawEntry) isPerson() bool {
 	return hasClass("person", "organizationalperson", "inetorgperson", "user", "account", "posixaccount", "inetuser") && !hasClass("computer", "contact")
 }
 
-// toUser decodes and validates the attributes as a user in another system's format.
+// toUser converts the attributes of an LDIF entry to a validated user, by the same field names as
+// other systems' JSON exports. Skipped binary attributes are listed in the user's NotImported.
 func (entry *rawEntry) toUser(r *fileReader) (User, error) {
 	fields := make([]field, len(entry.names))
 	for i, name := range entry.names {

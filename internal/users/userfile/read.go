@@ -149,8 +149,8 @@ func (r *fileReader) skipWhitespace() (byte, error) {
 	}
 }
 
-// emit yields a user, or err as an *Error for the entry at the file offset. It reports whether the
-// consumer wants more entries.
+// emit passes the next user to the consumer of the iterator. If err is not nil, it passes an *Error
+// for the entry at the file offset instead. It reports whether the consumer wants more entries.
 func (r *fileReader) emit(u User, offset int64, err error) bool {
 	if err != nil {
 		u, err = User{}, r.entryError(offset, false, err)
@@ -177,6 +177,9 @@ type lineReader struct {
 	recentOffset int64
 }
 
+// Read reads from the file, and records newline positions for line numbers in errors. It also
+// retains the most recently read bytes. It returns errEntryTooLong once the current entry has used
+// up its size limit.
 func (l *lineReader) Read(p []byte) (int, error) {
 	if l.remaining <= 0 {
 		return 0, errEntryTooLong
@@ -206,8 +209,8 @@ func (l *lineReader) bytesBetween(from, to int64) []byte {
 	return l.recent[from-l.recentOffset : to-l.recentOffset]
 }
 
-// discardLinesBefore drops the recorded newline positions before a file offset. The offset must not
-// decrease between calls.
+// discardLinesBefore frees the recorded positions of the newlines before a file offset, and retains
+// only their count, for line numbers. The offset must not decrease between calls.
 func (l *lineReader) discardLinesBefore(offset int64) {
 	for len(l.newlines) > 0 && l.newlines[0] < offset {
 		l.newlines = l.newlines[1:]

@@ -8,7 +8,8 @@ import (
 	"sojourn/internal/users/password"
 )
 
-// HashPassword returns the change that gives a user a new password.
+// HashPassword hashes a user's new password and returns the change that sets it. The caller must
+// store the change.
 func (e *Embedded) HashPassword(ctx context.Context, user identity.Identity, newPassword identity.Secret) (identity.SetPassword, error) {
 	hash, err := e.hashPool.Hash(ctx, newPassword)
 	change := identity.SetPassword{Hash: hash}
@@ -44,8 +45,10 @@ func (e *Embedded) Create(ctx context.Context, user identity.Identity, secret id
 	return user, nil
 }
 
-// requireSameAccount returns found if it has the same account ID as user, which means that Create
-// is being retried. Otherwise it returns identity.ErrNameTaken, or err if that is not nil.
+// requireSameAccount handles a username that already exists when the account user is created. found
+// and err are the results of looking up that name. It returns the existing account if it has the
+// same account ID, which means that the creation is being retried. Otherwise it returns
+// identity.ErrNameTaken, or err if the lookup failed.
 func requireSameAccount(user, found identity.Identity, err error) (identity.Identity, error) {
 	switch {
 	case err != nil:

@@ -28,9 +28,9 @@ func (e *Embedded) unknownUserKey(r realm.Name, name string) auxiliaryKey {
 	return auxiliaryKey{strconv.Itoa(int(counter))}
 }
 
-// authenticatorKey returns the key of the record that holds the permits and failures of one of a
-// user's authenticators other than the password. LDAP users have such records too, because their
-// directory counts only password failures.
+// authenticatorKey returns the store key of the record that counts a user's failed and reserved
+// attempts for one kind of credential other than the password, such as TOTP codes. LDAP users have
+// such records too, because their directory counts only password failures.
 func (e *Embedded) authenticatorKey(r realm.Name, name string, a identity.Authenticator) auxiliaryKey {
 	purpose := string(a)
 	if a == identity.TOTPAuthenticator {
@@ -57,7 +57,8 @@ func auxiliaryHashInput(purpose string, r realm.Name, name string) []byte {
 	return []byte(purpose + "\x00" + string(r.Key()) + "\x00" + identity.Key(name))
 }
 
-// readAuxiliary returns an auxiliary record, which is empty if it has never been updated.
+// readAuxiliary reads a record that is stored like an account but is not one: a failure counter, or
+// the local state of an LDAP user. It returns an empty record if none is stored yet.
 func (e *Embedded) readAuxiliary(ctx context.Context, key auxiliaryKey) (identity.Identity, error) {
 	record, err := e.users.Identity(ctx, identity.PseudoRealm, key.name)
 	if errors.Is(err, identity.ErrNotFound) {

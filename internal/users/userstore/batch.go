@@ -3,11 +3,11 @@ package userstore
 import "time"
 
 const (
-	// maxBatchWait limits how long a caller waits after its hash for other callers to join its
-	// batch.
+	// maxBatchWait limits how long a caller that has finished hashing waits for other callers, so
+	// that they can resume together.
 	maxBatchWait = 10 * time.Millisecond
-	// minBatchGap is the average time between completed hashes below which callers overlap anyway,
-	// so batching is skipped.
+	// minBatchGap disables batching if hashes complete more often than this on average. The callers
+	// then resume close together even without waiting for each other.
 	minBatchGap = time.Millisecond
 )
 
@@ -20,9 +20,10 @@ type batch struct {
 	timer    *time.Timer
 }
 
-// waitForBatch delays a caller whose hash is complete until its batch is released, for at most
-// maxBatchWait. It waits only while more callers are queued than there are workers, so no core goes
-// idle and the queued callers finish sooner.
+// waitForBatch delays a caller that has finished hashing for up to maxBatchWait, so that several
+// callers resume together and their session writes share a disk flush. It waits only while more
+// callers are queued than there are workers, so no core goes idle and the queued callers finish
+// sooner.
 func (p *HashPool) waitForBatch() {
 	p.mu.Lock()
 	if !p.shouldBatch() {
@@ -52,8 +53,8 @@ func (p *HashPool) shouldBatch() bool {
 	return p.waiting[highPriority].Len()+p.waiting[lowPriority].Len() > p.workers && minBatchGap <= gap && gap < maxBatchWait
 }
 
-// releaseBatch wakes the callers in a batch, unless the batch is nil or already released. p.mu must
-// be held.
+// releaseBatch wakes a group of callers that have finished hashing and are waiting to resume
+// together. It does nothing if b is nil or already released. p.mu must be held.
 func (p *HashPool) releaseBatch(b *batch) {
 	if b == nil || p.batch != b {
 		return

@@ -16,6 +16,8 @@ type ByRealm struct {
 	Realms map[realm.Name]Directory
 }
 
+// repositoryFor returns the realm's LDAP directory, or the embedded user store if the realm has
+// none.
 func (b ByRealm) repositoryFor(r realm.Name) identity.Repository {
 	if users, ok := b.Realms[r.Key()]; ok {
 		return users
@@ -23,8 +25,9 @@ func (b ByRealm) repositoryFor(r realm.Name) identity.Repository {
 	return b.Default
 }
 
-// Revocation returns an account's ID and revocation marker without querying an LDAP directory. For
-// an LDAP user, the ID is empty and a deleted account is not detected.
+// Revocation returns an account's ID and its revocation marker, which records when its logins and
+// tokens were last revoked. It never queries an LDAP directory, so for an LDAP user the ID is empty
+// and a deleted account is not detected.
 func (b ByRealm) Revocation(ctx context.Context, r realm.Name, name string) (id string, marker identity.Revocation, err error) {
 	if directory, ok := b.Realms[r.Key()]; ok {
 		record, err := directory.markerRecord(ctx, r, name)
@@ -77,9 +80,9 @@ func (b ByRealm) Create(ctx context.Context, user identity.Identity, password id
 	return b.repositoryFor(user.Realm).Create(ctx, user, password)
 }
 
-// MoveDirectoryMarker advances the revocation marker of an LDAP user, for account.Editor. It
-// returns identity.ErrUnavailable for a realm without an LDAP directory, where the markers are
-// stored in the accounts.
+// MoveDirectoryMarker revokes an LDAP user's logins, and possibly tokens, by advancing the stored
+// times of the last revocation to at least the given ones. It returns identity.ErrUnavailable for a
+// realm without an LDAP directory, where these times are stored in the account itself.
 func (b ByRealm) MoveDirectoryMarker(ctx context.Context, r realm.Name, name string, to identity.Revocation) error {
 	directory, ok := b.Realms[r.Key()]
 	if !ok {

@@ -17,9 +17,10 @@ func (e *Embedded) AuthenticateFactor(ctx context.Context, r realm.Name, name st
 
 type lookupFunc func(ctx context.Context, r realm.Name, name string) (identity.Identity, error)
 
-// verifyCode verifies a one-time code and enforces the attempt limit of its authenticator. The
-// verdict Locked means that the authenticator is locked. A correct code clears the failures of only
-// that authenticator.
+// verifyCode verifies a one-time code with the function check, and enforces the attempt limit for
+// that kind of code (g.Authenticator), such as TOTP or email codes. The verdict Locked means that
+// this kind of code is locked for the user. A correct code clears only the failures of the same
+// kind.
 func (e *Embedded) verifyCode(ctx context.Context, lookup lookupFunc, r realm.Name, name string, g identity.Guess, check identity.CheckFunc) (identity.Verdict, identity.Identity, error) {
 	g.Policy, g.ClientAddress, g.Defer = identity.CodePolicy(g.Policy), "", nil
 	user, err := lookup(ctx, r, name)
@@ -68,7 +69,9 @@ func (e *Embedded) verifyCodeForUnknownUser(ctx context.Context, r realm.Name, n
 	return verdict, identity.Identity{}, err
 }
 
-// CodeLocks returns the authenticators of a user that are locked at now, each with the end of its lock.
+// CodeLocks returns the kinds of credentials other than the password, such as TOTP codes, that are
+// locked for a user at the time now after too many failures. Each kind maps to the time when its
+// lock expires.
 func (e *Embedded) CodeLocks(ctx context.Context, r realm.Name, name string, now time.Time) (map[identity.Authenticator]time.Time, error) {
 	locks := map[identity.Authenticator]time.Time{}
 	for _, a := range identity.CodeAuthenticators() {

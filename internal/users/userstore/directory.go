@@ -27,8 +27,9 @@ func (d Directory) markerRecord(ctx context.Context, r realm.Name, name string) 
 	return d.Local.readAuxiliary(ctx, ldapUserKey(r, name))
 }
 
-// withLocalState adds the revocation marker and the unverified email addresses from the embedded
-// store to an LDAP user. If err is not nil, it returns user and err unchanged.
+// withLocalState completes an LDAP user with the state that the embedded store holds: when the
+// user's logins and tokens were last revoked, and which email addresses are unverified. If err is
+// not nil, it returns user and err unchanged.
 func (d Directory) withLocalState(ctx context.Context, r realm.Name, user identity.Identity, err error) (identity.Identity, error) {
 	if err != nil || user.Name == "" {
 		return user, err
@@ -62,9 +63,9 @@ func (d Directory) Search(ctx context.Context, r realm.Name, attribute, value st
 	return d.withLocalState(ctx, r, user, err)
 }
 
-// Authenticate verifies a password with an LDAP bind. The returned user has the revocation marker
-// from before the bind, because the bind may have verified a password that was changed
-// concurrently.
+// Authenticate verifies a password with an LDAP bind. The returned user has the time of the last
+// revocation as it was before the bind. A concurrent password change therefore still revokes this
+// login, whose bind may have accepted the old password.
 func (d Directory) Authenticate(ctx context.Context, r realm.Name, name string, password identity.Secret, g identity.Guess) (identity.Verdict, identity.Identity, error) {
 	before, err := d.markerRecord(ctx, r, name)
 	if err != nil {
@@ -83,9 +84,9 @@ func (d Directory) AuthenticateFactor(ctx context.Context, r realm.Name, name st
 	return d.Local.verifyCode(ctx, d.Lookup, r, name, g, check)
 }
 
-// Update applies a change to an LDAP user. The revocation marker and unverified email addresses are
-// written to the embedded store instead. A change that sets the revocation marker must contain
-// nothing else.
+// Update applies a change to an LDAP user. Two attributes are written to the embedded store instead
+// of the directory: the unverified email addresses, and the record of when logins and tokens were
+// last revoked. A change that sets the latter must contain nothing else.
 func (d Directory) Update(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
 	switch change := c.(type) {
 	case identity.SetAttributes:
@@ -119,8 +120,9 @@ func (d Directory) Update(ctx context.Context, r realm.Name, name string, c iden
 	return d.withLocalState(ctx, r, user, err)
 }
 
-// moveMarker advances an LDAP user's revocation marker to the given value, or beyond it if another
-// revocation came first. It retries on conflicts.
+// moveMarker stores a revocation of an LDAP user's logins, and possibly tokens, in the embedded
+// store. It advances the times of the last revocation to the given ones, or beyond them if another
+// revocation came first. It retries on write conflicts.
 func (d Directory) moveMarker(ctx context.Context, r realm.Name, name string, to identity.Revocation) error {
 	for range maxMarkerAttempts {
 		record, err := d.markerRecord(ctx, r, name)

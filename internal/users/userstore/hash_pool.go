@@ -65,7 +65,8 @@ type HashPoolMetrics struct {
 	Busy    int // hashes being computed now
 	Waiting int // callers in the queue now
 
-	// WaitingNewLogins is the number of queued callers with low priority (see WithNewLogin).
+	// WaitingNewLogins is the number of queued requests that start a new login. They have a lower
+	// priority than logins in progress.
 	WaitingNewLogins int
 
 	Done            uint64        // calls of Verify, Hash and Wrap that computed a hash
@@ -76,8 +77,8 @@ type HashPoolMetrics struct {
 	AverageHashTime time.Duration // exponential moving average of the time per hash
 
 	// VerifyLatency is a histogram of password verification times, including queueing. It excludes
-	// hashes that need a rehash, so that members can be compared regardless of which users they
-	// serve.
+	// outdated hashes, whose cost differs from user to user, so that members can be compared
+	// regardless of which users they serve.
 	VerifyLatency telemetry.Snapshot
 }
 
@@ -105,6 +106,8 @@ func WithNewLogin(ctx context.Context) context.Context {
 // IsNewLogin reports whether ctx was marked by WithNewLogin.
 func IsNewLogin(ctx context.Context) bool { return ctx.Value(newLoginKey{}) != nil }
 
+// priorityOf returns a request's priority in the hashing queue: low if it starts a new login, and
+// otherwise high.
 func priorityOf(ctx context.Context) int {
 	if IsNewLogin(ctx) {
 		return lowPriority
@@ -205,8 +208,9 @@ func (p *HashPool) do(ctx context.Context, run func()) error {
 	return nil
 }
 
-// acquireWorker waits for a free worker. It returns identity.ErrOverloaded if the queue is full or
-// too slow for ctx's deadline, or if the caller is evicted.
+// acquireWorker waits for a free hashing worker. It returns identity.ErrOverloaded if the queue is
+// full, if the wait would exceed ctx's deadline, or if a caller with higher priority takes this
+// caller's place in a full queue.
 func (p *HashPool) acquireWorker(ctx context.Context) error {
 	priority := priorityOf(ctx)
 	queue := &p.waiting[priority]
@@ -257,8 +261,8 @@ func (p *HashPool) isQueueFull() bool {
 	return p.waiting[highPriority].Len()+p.waiting[lowPriority].Len() >= p.maxQueued
 }
 
-// evictNewLogin rejects the most recently queued low-priority caller, and reports whether there was
-// one. p.mu must be held.
+// evictNewLogin makes room in the queue by rejecting the most recently queued request that starts a
+// new login, which has low priority. It reports whether there was one. p.mu must be held.
 func (p *HashPool) evictNewLogin() bool {
 	queue := &p.waiting[lowPriority]
 	elem := queue.Back()

@@ -16,19 +16,19 @@ import (
 )
 
 const (
-	// maxPermitWaiters limits how many password checks may wait for a permit on one member. It is
-	// half of the default limit on concurrent requests.
+	// maxPermitWaiters limits how many password checks on one member may wait to reserve an attempt
+	// under the lockout policy. It is half of the default limit on concurrent requests.
 	maxPermitWaiters = 1024
-	// idlePermitTimeout is how long a password check waits for a permit while none of the user's
-	// permits has a check running. Members of release 0.3.0 hold a permit while the user retypes
-	// the password.
+	// idlePermitTimeout is how long a password check waits if other logins have reserved all of the
+	// user's remaining attempts but none is checking a password. This happens because members of
+	// release 0.3.0 keep an attempt reserved while the user retypes the password.
 	idlePermitTimeout = time.Second
-	// minRetryInterval and maxRetryInterval bound the exponential backoff between requests for a
-	// permit. A permit released on this member triggers a retry immediately.
+	// minRetryInterval and maxRetryInterval bound the exponential backoff between tries to reserve
+	// a password attempt. An attempt that is released on this member triggers a retry immediately.
 	minRetryInterval = 4 * time.Millisecond
 	maxRetryInterval = 128 * time.Millisecond
 	// settleTimeout limits the write that stores the result of a password check. If the write
-	// fails, the permit stays reserved until it expires.
+	// fails, the attempt stays reserved, and counts toward lockout, until the reservation expires.
 	settleTimeout = 5 * time.Second
 )
 
@@ -72,14 +72,15 @@ func (pc permitCheck) settleChange(result identity.CheckResult, now time.Time) i
 	return settle
 }
 
-// acquirePermit reserves a password attempt for a user, and waits in the user's queue while all
-// permits are taken. It returns the outcome of the reservation and the identity as stored at that
-// time. It returns identity.ErrOverloaded if too many checks are waiting or the permits are held by
-// idle logins.
+// acquirePermit reserves one of a user's remaining password attempts (a permit), so that parallel
+// guesses cannot exceed the lockout threshold. It waits in the user's queue while other logins hold
+// all permits. It returns the outcome of the reservation and the identity as stored at that time.
+// It returns identity.ErrOverloaded if too many checks are waiting, or if the logins that hold the
+// permits are not checking a password.
 func (g *lockoutGate) acquirePermit(ctx context.Context, r realm.Name, user identity.Identity, guess identity.Guess) (permitCheck, identity.ReserveResult, identity.Identity, error) {
 	pc := permitCheck{realm: r, user: user.Name, guess: guess}
-	// A login that already holds a permit bypasses the queue. Other logins must not overtake
-	// waiting checks.
+	// A login that has already reserved a password attempt (a permit) bypasses the user's queue.
+	// Other logins must not overtake the checks that wait there.
 	holdsPermit := slices.ContainsFunc(user.Permits, func(p identity.Permit) bool { return p.Journey == guess.Journey })
 	if holdsPermit || !g.hasWaiters(pc.queueKey()) {
 		if p, current, err := g.tryReserve(ctx, &pc); err != nil || p != identity.PermitsExhausted {
@@ -125,8 +126,8 @@ func permitWaitError(ctx context.Context) error {
 	return fmt.Errorf("wait for a password check: %w", context.Cause(ctx))
 }
 
-// tryReserve makes one request to the store for a permit. It gives pc a new random ID and a new
-// deadline.
+// tryReserve makes one request to the store to reserve a password attempt, without waiting for one
+// to become free. It gives the check pc a new random ID and a new deadline.
 func (g *lockoutGate) tryReserve(ctx context.Context, pc *permitCheck) (identity.ReserveResult, identity.Identity, error) {
 	var random [8]byte
 	if _, err := io.ReadFull(g.rand, random[:]); err != nil {
@@ -185,8 +186,9 @@ func (g *lockoutGate) settleAsync(ctx context.Context, pc permitCheck, result id
 	return done
 }
 
-// notifyPermitFreed wakes the first check in a user's wait queue, so that it requests the released
-// permit immediately.
+// notifyPermitFreed signals that one of a user's reserved password attempts was released. It wakes
+// the first password check in that user's queue, which then tries to reserve the attempt
+// immediately.
 func (g *lockoutGate) notifyPermitFreed(key string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -204,8 +206,9 @@ func (g *lockoutGate) hasWaiters(key string) bool {
 	return g.queues[key] != nil
 }
 
-// enqueue adds a waiter to a user's queue. The returned channel is closed when the waiter reaches
-// the front. It returns identity.ErrOverloaded if maxPermitWaiters checks are already waiting.
+// enqueue adds a password check to the queue of those that wait to reserve an attempt for the user
+// identified by key. The returned channel is closed when the check reaches the front. It returns
+// identity.ErrOverloaded if maxPermitWaiters checks are already waiting.
 func (g *lockoutGate) enqueue(key string) (*waitQueue, chan struct{}, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -29,8 +29,9 @@ func newAddressRateLimiter() *ratelimit.Limiter[string] {
 	return ratelimit.New[string](maxTrackedAddresses, ratelimit.Refill{Attempts: 1, Interval: rateLimitInterval})
 }
 
-// addressBurst returns how many of its address's attempts a login may use. A new login cannot use
-// the reservedAttempts.
+// addressBurst returns how many wrong passwords an IP address may submit before it is rate limited.
+// The limit is lower for a request that starts a new login, which leaves reservedAttempts for
+// logins in progress.
 func addressBurst(newLogin bool) int {
 	if newLogin {
 		return rateLimitBurst - reservedAttempts

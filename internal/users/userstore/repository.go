@@ -31,8 +31,8 @@ type Users interface {
 type EmbeddedConfig struct {
 	Users    Users     // the store that holds the users; required
 	HashPool *HashPool // required; the caller must close the pool
-	// Rand generates the decoy hash and the IDs of password checks. It is required and must be safe
-	// for concurrent use.
+	// Rand generates the dummy hash that is checked for unknown users, and the IDs of password
+	// checks. It is required and must be safe for concurrent use.
 	Rand io.Reader
 	// Now is the clock for lockouts and revocation markers. If it is nil, time.Now is used.
 	Now func() time.Time
@@ -43,8 +43,9 @@ type EmbeddedConfig struct {
 	// That login costs a second hash and a write, and the system that the hash was imported from
 	// may be unable to read the new hash.
 	Rehash bool
-	// DigestImportedHash computes the digest by which an imported hash is recognized after it has
-	// been replaced. If it is nil, no digest is stored.
+	// DigestImportedHash computes a digest of an imported password hash, which is stored when that
+	// hash is replaced. A later import of the same hash is then recognized and does not restore the
+	// old password. If the function is nil, no digest is stored.
 	DigestImportedHash func(identity.Hash) identity.Digest
 }
 
@@ -61,7 +62,8 @@ type Embedded struct {
 	rehash             bool
 	digestImportedHash func(identity.Hash) identity.Digest
 	decoy              identity.Hash
-	// decoyCostRecorded is true once minFailureTime includes the cost of the decoy hash.
+	// decoyCostRecorded is true once minFailureTime, the minimum duration of a failed password
+	// check, covers the time to verify the dummy hash for unknown users.
 	decoyCostRecorded atomic.Bool
 	nameKey           []byte
 	lockout           lockoutGate
@@ -137,10 +139,11 @@ func isPossibleName(name string) bool {
 	return len(name) <= identity.MaxNameBytes && identity.Key(name) != ""
 }
 
-// Authenticate verifies a password. It computes one hash whether or not the user exists, and none
-// if the password fails identity.CheckPassword. Under a lockout policy it also reserves and settles
-// a permit, which costs two store writes, and returns Locked for a locked account after verifying
-// the decoy hash. The verdict is Expired if the password is correct but must be changed.
+// Authenticate verifies a user's password. To hide whether the user exists, it always computes one
+// hash, unless the password is malformed (identity.CheckPassword). Under a lockout policy it
+// reserves an attempt before the check and records the result afterward, which costs two store
+// writes. For a locked account it checks a dummy hash and returns Locked. The verdict is Expired if
+// the password is correct but must be changed.
 func (e *Embedded) Authenticate(ctx context.Context, r realm.Name, name string, secret identity.Secret, g identity.Guess) (identity.Verdict, identity.Identity, error) {
 	start := time.Now()
 	verdict, user, err := e.authenticate(ctx, r, name, secret, g)
@@ -156,8 +159,9 @@ func (e *Embedded) Authenticate(ctx context.Context, r realm.Name, name string, 
 	return verdict, user, err
 }
 
-// authenticate is the core of Authenticate, without the timing padding, the rehash and the check
-// for a forced password change.
+// authenticate verifies a password against the user's stored hash, under the lockout policy in g.
+// Unlike Authenticate, it does not delay failures, upgrade outdated hashes or check whether the
+// password must be changed.
 func (e *Embedded) authenticate(ctx context.Context, r realm.Name, name string, password identity.Secret, g identity.Guess) (identity.Verdict, identity.Identity, error) {
 	if identity.CheckPassword(password) != nil {
 		g = identity.Guess{} // a malformed password is never hashed, so it needs no permit
@@ -228,8 +232,10 @@ func (e *Embedded) padFailureTime(ctx context.Context, start time.Time) {
 	}
 }
 
-// recordHashCost raises minFailureTime to cover the verification of an outdated hash and of the
-// decoy hash. The costs are estimates, so it adds a margin of 50%.
+// recordHashCost keeps the timing of failed logins from revealing which users have outdated hashes.
+// If hash is outdated, it raises the minimum duration of a failed check (minFailureTime) to the
+// time needed to verify that hash, or the dummy hash for unknown users if that is slower. The times
+// are estimates, so it adds a margin of 50%.
 func (e *Embedded) recordHashCost(hash identity.Hash, secret identity.Secret) {
 	if !password.NeedsRehash(hash, e.hashPool.Params()) {
 		return
@@ -258,7 +264,7 @@ func mismatchVerdict(user identity.Identity) identity.Verdict {
 }
 
 // verifyPassword reports whether the password matches the hash. If the hash is empty or unusable,
-// it verifies the decoy hash instead, to take the same time, and returns false.
+// it verifies a dummy hash instead, to take the same time, and returns false.
 func (e *Embedded) verifyPassword(ctx context.Context, hash identity.Hash, secret identity.Secret) (bool, error) {
 	if identity.CheckPassword(secret) != nil {
 		return false, nil

@@ -31,8 +31,9 @@ func disguiseAsUser(record identity.Identity, p realm.Lockout, now time.Time) id
 	return user
 }
 
-// checkUnknownUser applies account lockout to an unknown username as checkWithPermit does for a
-// real user. Neither the response nor its timing then reveals whether the user exists.
+// checkUnknownUser handles a password attempt for a username that has no account. It counts the
+// failure and locks the name just as for a real user, so that neither the response nor its timing
+// reveals whether the user exists.
 func (e *Embedded) checkUnknownUser(ctx context.Context, r realm.Name, name string, check identity.CheckFunc, guess identity.Guess) (identity.Verdict, identity.Identity, error) {
 	policy := guess.Policy
 	guess.Policy, guess.ClientAddress = unknownUserPolicy(policy), ""

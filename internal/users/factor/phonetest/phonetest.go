@@ -16,8 +16,8 @@ import (
 
 // Phone is a simulated authenticator app with one registered account.
 type Phone struct {
-	// Address is the phone's device token at the push service. Mechanism is the phone's ID for the
-	// account.
+	// Address is the phone's device token at the push service. Mechanism is the ID that the
+	// authenticator app assigned to this enrollment (mechanismUid in AM's protocol).
 	Address, Mechanism string
 	Secret             []byte
 	// ResponseURL is where the phone posts its responses to push messages.

@@ -81,6 +81,8 @@ func (a *Authenticator) Authenticate(callbackData map[string]any) string {
 
 func (a *Authenticator) encodedID() string { return base64.RawURLEncoding.EncodeToString(a.ID) }
 
+// clientDataJSON builds the WebAuthn client data that a browser would send for the challenge in
+// callbackData. kind is its type, "webauthn.create" or "webauthn.get".
 func (a *Authenticator) clientDataJSON(kind string, callbackData map[string]any) string {
 	challenge, err := base64.StdEncoding.DecodeString(fmt.Sprint(callbackData["challenge"]))
 	if err != nil {
@@ -105,6 +107,7 @@ func (a *Authenticator) authenticatorData(flags byte) []byte {
 	return binary.BigEndian.AppendUint32(append(rpIDHash[:], flags), a.SignCount)
 }
 
+// sign returns the WebAuthn signature over authData followed by the SHA-256 hash of clientData.
 func (a *Authenticator) sign(authData []byte, clientData string) []byte {
 	sum := sha256.Sum256([]byte(clientData))
 	digest := sha256.Sum256(append(append([]byte{}, authData...), sum[:]...))

@@ -45,6 +45,8 @@ func storeKey(r realm.Name, name string) string {
 	return identity.Key(name)
 }
 
+// Identity returns the user with the given name, regardless of realm, or identity.ErrNotFound. It
+// counts the call in u.Lookups, and fails with u.Err if that is set.
 func (u *Users) Identity(_ context.Context, r realm.Name, name string) (identity.Identity, error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -59,6 +61,9 @@ func (u *Users) Identity(_ context.Context, r realm.Name, name string) (identity
 	return i, nil
 }
 
+// SearchIdentity returns any one user whose attribute has exactly the value, or
+// identity.ErrNotFound. Unlike the real store, it ignores the realm and does not report multiple
+// matches.
 func (u *Users) SearchIdentity(ctx context.Context, r realm.Name, attribute, value string) (identity.Identity, error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -70,6 +75,9 @@ func (u *Users) SearchIdentity(ctx context.Context, r realm.Name, attribute, val
 	return identity.Identity{}, identity.ErrNotFound
 }
 
+// UpdateIdentity applies a change to a stored user and returns the result. Like the real store, it
+// honors idempotency keys and rejects a stale identity.CompareAndSet. It first calls u.BeforeWrite
+// and fails with u.Err, if those are set.
 func (u *Users) UpdateIdentity(_ context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
 	if u.BeforeWrite != nil {
 		u.BeforeWrite()
@@ -105,6 +113,9 @@ func (u *Users) UpdateIdentity(_ context.Context, r realm.Name, name string, c i
 	return i, nil
 }
 
+// PutIdentity stores a user, after calling u.BeforeWrite if that is set. With createOnly, it fails
+// if the name exists. Otherwise it stores the user and returns u.Err, which simulates a write that
+// fails but takes effect.
 func (u *Users) PutIdentity(_ context.Context, i identity.Identity, createOnly bool) error {
 	if u.BeforeWrite != nil {
 		u.BeforeWrite()
@@ -136,6 +147,9 @@ func (u *Users) Hash(name string) identity.Hash {
 // identity.AttributeReset when a password changes.
 type OldLeader struct{ *Users }
 
+// UpdateIdentity applies a change like the leader of an earlier release, which keeps the flag that
+// forces a password change even when the password changes. Only identity.SetAttributes can clear
+// the flag.
 func (l OldLeader) UpdateIdentity(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
 	before, _ := l.Identity(ctx, r, name)
 	updated, err := l.Users.UpdateIdentity(ctx, r, name, c)
@@ -151,6 +165,8 @@ type Directory struct {
 	identity.DirectoryPasswords
 }
 
+// Update simulates an LDAP directory, which cannot store counters or lockout state. It applies only
+// identity.CompareAndSet changes, and returns identity.ErrReadOnly for all others.
 func (d Directory) Update(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
 	if _, isConditional := c.(identity.CompareAndSet); !isConditional {
 		return identity.Identity{}, identity.ErrReadOnly
