@@ -191,8 +191,9 @@ func MissingRole(role realm.Role, realmName realm.Name) Error {
 	}
 }
 
-// IsOperator reports whether the request carries the operator token. Any other bearer token results
-// in ErrUnauthorized, even if the request also has a valid session.
+// IsOperator reports whether the request carries the operator token, the bearer token that
+// authorizes every operation. Any other bearer token results in ErrUnauthorized, even if the
+// request also has a valid session.
 func (r *Request) IsOperator() (bool, error) {
 	values := r.HTTP.Header["Authorization"]
 	if len(values) == 0 {

@@ -18,9 +18,9 @@ func (r *Request) KeepsSessions() bool {
 	return r.Settings.Passwords.KeepSessions || r.Query.Get("keepSessions") == "true"
 }
 
-// ChangeRequirement returns the kind of login that callers need in order to change their account's
-// security settings. While the cluster has members of release 0.3.0, whose logins record no
-// authentication methods, any recent login is enough.
+// ChangeRequirement returns how recent and how strong a login must be for callers to change their
+// own account's security settings. While the cluster has members of release 0.3.0, whose logins
+// record no authentication methods, any recent login is enough.
 func (r *Request) ChangeRequirement() account.Requirement {
 	required := account.ChangeRequirement(r.Settings, r.Now)
 	if mixed := r.handler.cfg.MixedCluster; mixed != nil && mixed() {
@@ -29,10 +29,10 @@ func (r *Request) ChangeRequirement() account.Requirement {
 	return required
 }
 
-// Actor describes the caller to an account.Editor that changes the named user of the request's
-// realm. If the account is the caller's own, security changes require a login with the account's
-// strongest authenticator. This also applies to administrators, because otherwise a stolen password
-// could replace an administrator's second factor.
+// Actor returns the caller's identity and authorization check, which account.Editor needs in order
+// to change the named user's account. Callers who change their own security settings must have
+// logged in with their strongest authenticator. So must administrators, because otherwise a stolen
+// password could replace their second factor.
 func (r *Request) Actor(name string) (account.Actor, error) {
 	actor := account.Actor{
 		Cause: session.Cause{Reason: session.Destroyed, By: r.CallerID}, Transaction: r.TransactionID(),
@@ -61,9 +61,9 @@ func (r *Request) Actor(name string) (account.Actor, error) {
 	return actor, nil
 }
 
-// RequireLogin returns a 403 error unless the caller's session meets the login requirement for the
-// user's account. The error's detail shows clients whether to start a fresh login or one with a
-// second factor.
+// RequireLogin returns a 403 error unless the caller's login is as recent and as strong as the
+// given requirement demands for the user's account. The error's detail indicates whether clients
+// need a fresh login or one with a second factor.
 func (r *Request) RequireLogin(user identity.Identity, required account.Requirement) error {
 	caller, err := r.CallerSession()
 	if err != nil {

@@ -27,8 +27,8 @@ type Sessions interface {
 	// definitely does not exist or this cluster did not issue the token, and *unavailable.Error if
 	// an outage prevents the lookup.
 	Session(ctx context.Context, token session.TokenID) (session.Session, error)
-	// Touch records that a session was used at now, which resets its idle timeout. It does not
-	// block.
+	// Touch records the given time as the session's last use, which resets its idle timeout. It
+	// does not block.
 	Touch(sess session.Session, now time.Time)
 }
 

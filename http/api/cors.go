@@ -29,6 +29,8 @@ const corsDefaultHeaders = "Accept-API-Version, Content-Type, X-Requested-With, 
 // maxAllowHeadersBytes limits the size of Access-Control-Allow-Headers in a preflight response.
 const maxAllowHeadersBytes = 4 << 10
 
+// newCORSPolicy returns a policy that allows cross-origin requests from the given origins, or an
+// error if one of them is malformed.
 func newCORSPolicy(origins []string) (corsPolicy, error) {
 	policy := corsPolicy{origins: make(map[string]struct{}, len(origins))}
 	for _, origin := range origins {
@@ -62,13 +64,11 @@ func isCacheable(method string) bool {
 	return method == http.MethodGet || method == http.MethodHead || method == http.MethodOptions
 }
 
-// handle adds CORS headers to the response. It returns true if the request was a preflight, to
-// which it has then responded. allowExtra, if not nil, can accept origins that are not in the
-// allowlist.
-//
-// When CORS is enabled, "Vary: Origin" is set only on cacheable responses and for requests with an
-// Origin header. Other responses omit it because a ninth header makes net/http grow its header map
-// twice.
+// handle adds CORS headers to the response if the request's origin is in the allowlist or is
+// accepted by the optional function allowExtra. It returns true if it has responded to a preflight
+// request. "Vary: Origin" is set only if the response is cacheable or the request has an Origin
+// header. Other responses omit it to save allocations: one more header would make net/http grow its
+// header map twice.
 func (p corsPolicy) handle(w http.ResponseWriter, r *http.Request, allowExtra func(origin string) bool) bool {
 	if len(p.origins) == 0 && allowExtra == nil {
 		return false

@@ -76,9 +76,10 @@ func (e *ConflictError) Error() string { return e.Reason }
 // delay.
 const DefaultRetryAfter = time.Second
 
-// ToAPIError converts a Go error to the HTTP error that the client receives. An Error is returned
-// unchanged; otherwise the router's mappings are tried, and then those of the modules. If no
-// mapping exists, the result is a 500 without details and false.
+// ToAPIError converts a Go error to the HTTP error that the client receives. An error of type Error
+// is returned unchanged. Other errors are matched against the common cases, such as outages, and
+// then passed to each module's MapError. An unrecognized error yields a 500 without details, and
+// false.
 func (r *Request) ToAPIError(err error) (Error, bool) {
 	if direct, ok := errors.AsType[Error](err); ok {
 		return direct, true
@@ -121,8 +122,8 @@ func (r *Request) ToAPIError(err error) (Error, bool) {
 	return Error{Status: http.StatusInternalServerError}, false
 }
 
-// PrepareError converts err like ToAPIError, logs it if it is unexpected or an outage, and sets the
-// Retry-After header. The caller must then write the response.
+// PrepareError converts err to the HTTP error for the client, logs it if it is unexpected or an
+// outage, and sets the Retry-After header if needed. The caller must then write the response.
 func (r *Request) PrepareError(err error) Error {
 	apiErr, known := r.ToAPIError(err)
 	r.logError(err, apiErr, known)

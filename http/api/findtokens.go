@@ -21,8 +21,8 @@ const (
 const (
 	// minTokenLength is less than the length of every credential that this server issues.
 	minTokenLength = 48
-	// minWordLength is less than the length of the base64url word by which findTokens recognizes
-	// any credential.
+	// minWordLength is the shortest run of base64url characters that findTokens examines. Every
+	// credential is recognized by a longer run.
 	minWordLength = 24
 	// minOAuthTokenLength is less than the length of an OAuth token with an empty payload.
 	minOAuthTokenLength = 90
@@ -56,8 +56,9 @@ func findTokens(s string) iter.Seq2[tokenKind, string] {
 	}
 }
 
-// classifyWord returns the kind and the bounds of the token that contains the base64url word
-// s[start:end].
+// classifyWord determines which kind of credential the run of base64url characters s[start:end]
+// belongs to. It also returns the bounds of the whole token in s, which can extend past the run
+// because tokens contain dots and asterisks.
 func classifyWord(s string, start, end int) (kind tokenKind, from, to int) {
 	word := s[start:end]
 	switch {

@@ -54,8 +54,9 @@ const (
 	UnauditedRefresh                // a periodic refresh that shows no specific user's data; not reported to the Observer
 )
 
-// trigger returns what caused the request. Only in-process calls from pages can be automatic
-// refreshes; all other requests count as UserAction.
+// trigger returns whether the request was caused by a user's action or by a page that refreshes
+// itself. Only in-process calls from the server's own pages can be automatic refreshes; all other
+// requests count as UserAction.
 func (r *Request) trigger() Trigger {
 	if resp, ok := r.Writer.(*InternalResponse); ok {
 		return resp.trigger

@@ -33,14 +33,11 @@ type FilterOptions struct {
 	HidePersistentCookies bool
 }
 
-// FilterForRealm returns header and parameters without the credentials that the nodes and
-// scripts of the request's realm must not see: the operator token, and the session tokens,
-// remember-me cookies, access tokens and refresh tokens of other realms. It finds them by their
-// format, under any name and also inside URLs. A token whose realm cannot be determined is
-// removed too.
-//
-// It changes parameters in place. It never changes header, and copies it only if it removes
-// something.
+// FilterForRealm removes from a request's headers and parameters the credentials that the realm's
+// journey nodes and scripts must not see. These are the operator token, and the session tokens,
+// remember-me cookies and OAuth tokens of other realms or of an undeterminable realm. They are
+// recognized by their format, under any name and also inside URLs. The parameters map is changed in
+// place; the header map is copied if something is removed from it.
 func (r *Request) FilterForRealm(header http.Header, parameters map[string][]string, opts FilterOptions) (http.Header, map[string][]string) {
 	f := realmFilter{r: r, FilterOptions: opts, sessionCookie: r.Settings.Deployment.Cookies.Name}
 	filtered, copied := header, false
@@ -52,8 +49,8 @@ func (r *Request) FilterForRealm(header http.Header, parameters map[string][]str
 			delete(filtered, name)
 		}
 	}
-	// Filter cookies first, so that tokens in other headers cannot use up the maxTokenChecks
-	// budget.
+	// Token lookups are limited to maxTokenChecks per request. Filter cookies first, so that tokens
+	// in other headers cannot use up that limit.
 	if lines, changed := f.filterCookies(header["Cookie"]); changed {
 		replace("Cookie", lines)
 	}
@@ -85,7 +82,8 @@ type realmFilter struct {
 	checks        int
 }
 
-// filterHeader returns the values of a header that the realm may see.
+// filterHeader returns a header's values without those that contain credentials that the request's
+// realm must not see. If there are no such values, it returns nil and false.
 func (f *realmFilter) filterHeader(name string, values []string) (kept []string, changed bool) {
 	isSession := len(name) == len(f.sessionCookie) && strings.EqualFold(name, f.sessionCookie)
 	for i, value := range values {
@@ -113,7 +111,8 @@ func (f *realmFilter) filterHeader(name string, values []string) (kept []string,
 	return kept, changed
 }
 
-// filterCookies returns the Cookie header with only the cookies that the realm may see.
+// filterCookies returns the lines of the Cookie header without the cookies that must be hidden from
+// the realm's journey nodes and scripts, such as sessions of other realms.
 func (f *realmFilter) filterCookies(lines []string) (filtered []string, changed bool) {
 	kept := make([]string, 0, 16)
 	for _, line := range lines {
@@ -131,7 +130,8 @@ func (f *realmFilter) filterCookies(lines []string) (filtered []string, changed 
 	return []string{strings.Join(kept, "; ")}, true
 }
 
-// hidesCookie reports whether the realm must not see a cookie, given as "name=value".
+// hidesCookie reports whether a cookie, given as "name=value", must be hidden from the realm's
+// journey nodes and scripts, for example because it holds a credential of another realm.
 func (f *realmFilter) hidesCookie(pair string) bool {
 	name, value, _ := strings.Cut(pair, "=")
 	switch {
@@ -172,9 +172,10 @@ func (f *realmFilter) containsForeignToken(s string) bool {
 	return false
 }
 
-// isForeign reports whether the realm must not see a token. A token that this cluster definitely
-// does not accept stays visible, because tokens of other servers can look like ours and scripts may
-// need them.
+// isForeign reports whether a token must be hidden from the realm's journey nodes and scripts, for
+// example because it belongs to another realm or cannot be checked. A token that this cluster
+// definitely does not accept stays visible, because tokens of other servers can look like ours and
+// scripts may need them.
 func (f *realmFilter) isForeign(kind tokenKind, token string) bool {
 	cfg, ctx := &f.r.handler.cfg, f.r.Context()
 	switch kind {
@@ -187,8 +188,8 @@ func (f *realmFilter) isForeign(kind tokenKind, token string) bool {
 		}
 		found, err := f.r.Session(session.TokenID(token))
 		if errors.Is(err, session.ErrNotFound) {
-			// The end of a client-side token cannot be recognized from its format, so the unknown
-			// token may be a valid token with extra characters appended.
+			// Hide an unknown token if it looks like a client-side session token. Its format does
+			// not mark its end, so it may be a valid token with extra characters appended.
 			s, _ := session.TokenID(token).ClientSideJWT()
 			return clientside.Session.HasTokenPrefix(s)
 		}

@@ -31,8 +31,8 @@ func WriteList(r *Request, bodies [][]byte) error {
 // jsonFields holds the top-level fields of a JSON object, for matching against a query filter.
 type jsonFields map[string]json.RawMessage
 
-// Values implements filter.Record. It returns a string field as one value, a string array as its
-// elements, and any other field as raw JSON.
+// Values returns the values of the named JSON field for a query filter to match. A string yields
+// one value, a string array its elements, and any other field its raw JSON.
 func (m jsonFields) Values(name string) []string {
 	var list []string
 	if json.Unmarshal(m[name], &list) == nil {

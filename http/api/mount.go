@@ -8,9 +8,9 @@ import (
 	"sojourn/internal/realm"
 )
 
-// MountPage returns a handler for content outside /json, such as HTML pages. It parses the query
-// and, for the scope InRealm, selects the realm from the realm parameter or the host. It then calls
-// serve with the request and any error from these steps.
+// MountPage returns an HTTP handler for content outside /json, such as HTML pages. The handler
+// parses the query and, if scope is InRealm, selects the realm from the realm parameter or the
+// host. It then calls the function serve with the request and any error from these steps.
 func (h *Handler) MountPage(scope Scope, serve func(*Request, error)) http.Handler {
 	e := &endpoint{Endpoint: Endpoint{Scope: scope}}
 	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {

@@ -195,14 +195,11 @@ func BodyError(err error) error {
 	return errTruncatedBody
 }
 
-// acceptsContentType reports whether the body's Content-Type is application/json or may be omitted.
-//
-// Rejecting other types protects against CSRF, because browsers send cross-site forms without a
-// CORS preflight, but not JSON. A missing type is accepted as in PingAM, because scripts and
-// libraries omit it. However, a cross-site page can also send an untyped body (a Blob) without a
-// preflight, which would allow login CSRF. A missing type is therefore accepted only if the origin
-// is allowed, or if the Sec-Fetch-Site and Origin headers show that the request is not
-// cross-origin.
+// acceptsContentType reports whether the request's Content-Type is acceptable for a JSON body.
+// Types other than application/json are rejected to prevent CSRF, because browsers send cross-site
+// forms without a CORS preflight. A missing type is accepted, as in PingAM, because scripts omit
+// it, but only if the request is not cross-origin or its origin is allowed. Otherwise a cross-site
+// page could commit login CSRF with an untyped body (a Blob), which also needs no preflight.
 func (r *Request) acceptsContentType() bool {
 	header := r.HTTP.Header["Content-Type"]
 	switch {

@@ -49,8 +49,8 @@ func WithMeta(object json.RawMessage, id, rev string, resourceType any) (json.Ra
 	return append(append(b, ','), rest[1:]...), nil
 }
 
-// WithoutMeta removes metadata fields such as _id and _rev from a JSON object, to prepare it for
-// storage (see amjson.MarshalWithoutMetadata).
+// WithoutMeta prepares a JSON object for storage by removing the generated fields _id, _rev and
+// _outcomes. It also removes _type unless keepType is set.
 func WithoutMeta(object json.RawMessage, keepType bool) (json.RawMessage, error) {
 	var fields map[string]json.RawMessage
 	if err := json.Unmarshal(object, &fields); err != nil {

@@ -66,8 +66,9 @@ type routeGroup struct {
 // pathRealm describes the realm that a URL path names, and in which form.
 type pathRealm struct {
 	realm realm.Name
-	// longForm is set for paths of the form /realms/{name}; an unknown realm in the short form
-	// could also be a mistyped endpoint. explicit is set if the path names a realm in either form.
+	// longForm is set for paths of the form /realms/{name}/users. Without "realms/", as in
+	// /alpha/users, an unknown realm could also be a mistyped endpoint. explicit is set if the path
+	// names a realm in either way.
 	longForm, explicit bool
 	// prefix holds the path segments that name the realm, as the client sent them, with a trailing
 	// slash.
@@ -99,7 +100,8 @@ func (g *routeGroup) splitPath(path string) (parsed pathRealm, name, tail string
 		name, tail, _ = strings.Cut(rest, "/")
 		return parsed, name, tail
 	}
-	// In the short form, the realm consists of all segments before the first endpoint name.
+	// In a path without "realms/", such as alpha/eu/users, the realm consists of all segments
+	// before the first endpoint name.
 	for at := 0; at < len(path); {
 		name, tail, _ = strings.Cut(path[at:], "/")
 		if name == "" {
@@ -149,8 +151,9 @@ func (h *Handler) resolveRealm(r *Request, parsed pathRealm, override string) (r
 	return name, nil
 }
 
-// loadRealm sets r.Realm and r.Settings for an endpoint. It returns 400 for an unknown realm, or
-// 404 if the path named the realm in the short form.
+// loadRealm determines the request's realm and loads its settings into r.Realm and r.Settings. An
+// unknown realm results in 400, or in 404 for a path without "realms/", such as /json/alpha/users,
+// where the name could also be a mistyped endpoint.
 func (h *Handler) loadRealm(r *Request, parsed pathRealm, e *endpoint) error {
 	if err := h.awaitClock(r, e); err != nil {
 		return err
@@ -192,9 +195,9 @@ func (h *Handler) loadRealm(r *Request, parsed pathRealm, e *endpoint) error {
 	return NotFound(strings.TrimPrefix(string(r.Realm), "/"))
 }
 
-// RealmPath returns the URL path segments that name the realm, in the form that this request used:
-// "/alpha" or "/realms/root/realms/alpha". If the path did not name the realm, it returns the short
-// form, which is "" for the top-level realm.
+// RealmPath returns the URL path segments that name the realm, as this request wrote them: "/alpha"
+// or "/realms/root/realms/alpha". If the path did not name the realm, it returns the realm's name,
+// such as "/alpha", or "" for the top-level realm.
 func (r *Request) RealmPath() string {
 	path := string(r.Realm)
 	switch {
@@ -272,8 +275,9 @@ func (r *Request) AllowsRedirect(target string) bool {
 	return false
 }
 
-// redirectOrigin returns the scheme and host of a redirect target. It returns false if the target
-// is not an HTTP(S) URL that validGotoDestinations could allow.
+// redirectOrigin returns the scheme and host of a redirect target. It returns false unless the
+// target is an HTTP(S) URL that an administrator could add to the realm's redirect allowlist
+// (validGotoDestinations).
 func redirectOrigin(target string) (string, bool) {
 	u, err := url.Parse(target)
 	if err != nil || u.Host == "" || !realm.IsGotoAllowed([]string{"http*://*:*/*", "http*://*:*/*?*"}, target) {

@@ -41,9 +41,9 @@ func (r *Request) Token() (session.TokenID, TokenSource) {
 	return r.activeToken, InCookie
 }
 
-// selectValidToken returns the first token whose session is valid. After a change of cookie
-// domains, a browser sends the older, expired cookie first. If no session is valid, it prefers a
-// token whose lookup failed, so that the caller's next lookup reports the outage instead of 401.
+// selectValidToken returns the first token whose session is valid. A browser can send several:
+// after a change of cookie domains, the older, expired cookie comes first. If no session is valid,
+// it prefers a token whose lookup failed, so that the client gets an outage error instead of 401.
 func (r *Request) selectValidToken(tokens []session.TokenID) session.TokenID {
 	best, allNotFound := tokens[0], true
 	for _, token := range tokens {

@@ -15,9 +15,9 @@ type Users interface {
 	Identity(ctx context.Context, r realm.Name, name string) (identity.Identity, error)
 }
 
-// ResolveUsername removes invisible characters that may have been pasted along with a username,
-// unless an existing user has the name with those characters. The returned name need not belong to
-// an existing user.
+// ResolveUsername returns the username without invisible characters, which users may paste by
+// accident. If an existing user's name does contain those characters, that name is returned
+// instead. The result need not belong to an existing user.
 func ResolveUsername(ctx context.Context, users Users, realmName realm.Name, name string) (string, error) {
 	cleaned := identity.StripInvisible(name)
 	if cleaned == name {

@@ -45,7 +45,8 @@ func (r *Request) negotiateVersion(supported versions) error {
 	if len(supported) == 0 {
 		return nil
 	}
-	// Default to the latest version, which determines the format of any negotiation error.
+	// Start with the latest version, so that an error in the negotiation below is sent in that
+	// version's format.
 	r.setVersion(supported[len(supported)-1])
 	requested, err := parseAcceptVersion(r.HTTP.Header["Accept-Api-Version"])
 	if err != nil {

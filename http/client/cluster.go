@@ -31,6 +31,8 @@ func (c *Client) PromoteMember(ctx context.Context, id string) error {
 	return c.postMemberAction(ctx, id, "promote")
 }
 
+// postMemberAction asks the server to run an administrative action, such as a promotion to voter,
+// on the cluster member with the given ID.
 func (c *Client) postMemberAction(ctx context.Context, id, action string) error {
 	_, err := c.doChecked(ctx, request{
 		method: http.MethodPost, path: membersPath + "/" + url.PathEscape(id), query: url.Values{"_action": {action}}, admin: true, body: []byte("{}"),

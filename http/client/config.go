@@ -61,9 +61,10 @@ func (c *Client) DeleteTree(ctx context.Context, realm, name string) error {
 	return c.deleteDocument(ctx, treePath(realm, name))
 }
 
-// PutJourney stores a journey and its dependencies in one request. export is in the format of the
-// frodo tool. If force is set, the server accepts a journey that cannot run as it is. Older servers
-// respond with status 404.
+// PutJourney stores a journey with its nodes and scripts in one request. The argument export is a
+// journey as exported by frodo, a configuration tool for PingAM. If force is set, the server stores
+// the journey even if it has validation errors. Servers without this operation respond with status
+// 404.
 func (c *Client) PutJourney(ctx context.Context, realm, name string, export []byte, force bool) (created bool, err error) {
 	path := realmPath(realm) + "/realm-config/sojourn/journeys/" + url.PathEscape(name)
 	if force {

@@ -83,8 +83,7 @@ type SessionQuery struct {
 }
 
 // Sessions yields the realm's sessions that match q, with their handles, in no particular order. An
-// error ends the sequence. Like SessionsOf, LogoutByHandle and LogoutByUser, it is an
-// administrative call.
+// error ends the sequence. The request uses the client's administrative credentials.
 func (c *Client) Sessions(ctx context.Context, realm string, q SessionQuery) iter.Seq2[wire.SessionInfo, error] {
 	var terms []string
 	if q.Username != "" {

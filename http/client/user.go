@@ -31,7 +31,8 @@ func (c *Client) User(ctx context.Context, realm, name string) (wire.User, error
 	return doJSON[wire.User](ctx, c, request{method: http.MethodGet, path: userPath(realm, name), version: usersVersion, admin: true})
 }
 
-// UserID returns a user's stable ID. It is empty if the member or the LDAP directory provides none.
+// UserID returns a user's stable ID, which is never reused for another account. It is empty if the
+// server or the user's LDAP directory provides none.
 func (c *Client) UserID(ctx context.Context, realm, name string) (string, error) {
 	u, err := doJSON[wire.User](ctx, c, request{
 		method: http.MethodGet, path: userPath(realm, name), query: url.Values{"_fields": {wire.FieldStableID}}, version: usersVersion, admin: true,
@@ -71,6 +72,8 @@ func (c *Client) SetTemporaryPassword(ctx context.Context, realm, name string, p
 	return c.setPassword(ctx, realm, wire.User{Name: name, Password: password, Attributes: map[string][]string{"pwdReset": {"TRUE"}}}, keepSessions)
 }
 
+// setPassword sets the password in u for the existing user u.Name. If keepSessions is set, the
+// user's sessions are not revoked.
 func (c *Client) setPassword(ctx context.Context, realm string, u wire.User, keepSessions bool) error {
 	query := url.Values{}
 	if keepSessions {
@@ -104,6 +107,8 @@ func (c *Client) RemoveDevice(ctx context.Context, realm, name string, kind wire
 	return err
 }
 
+// updateUser changes the fields that are set in u for the existing user u.Name, and returns the
+// updated user. It never creates a user.
 func (c *Client) updateUser(ctx context.Context, realm string, u wire.User, query url.Values) (wire.User, error) {
 	body, err := u.MarshalJSON()
 	if err != nil {
@@ -129,8 +134,9 @@ const (
 	hashingLineCost = 40   // cost of a line that makes the server compute a password hash
 )
 
-// mayNeedHashing reports whether importing line may make the server compute a password hash. That
-// is the case if the line has a plaintext password, or a hash in a format that is often weak.
+// mayNeedHashing reports whether one line of a user import may make the server compute a password
+// hash, which is slow. That is the case if the line has a plaintext password, or a hash in a format
+// that is often weak.
 func mayNeedHashing(line []byte) bool {
 	line = bytes.ToLower(line)
 	return slices.ContainsFunc([]string{`password"`, `"_hash":"{`, `"_hash":"$pbkdf2`}, func(part string) bool {

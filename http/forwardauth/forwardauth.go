@@ -90,8 +90,8 @@ func (g *Guard) allowOrStepUp(r *api.Request, orig originalRequest, sess session
 	return nil
 }
 
-// loginParameters returns the login page's query parameters for the realm and acr that the proxy
-// requires.
+// loginParameters returns the login page's query parameters that request the realm and the
+// authentication level or journey (acr) that the reverse proxy requires.
 func (orig originalRequest) loginParameters() url.Values {
 	parameters := url.Values{}
 	if orig.realm != "" {
@@ -163,9 +163,10 @@ func escapeHeaderValue(s string) string {
 	return s
 }
 
-// requireLogin redirects browser navigations to the login page. Other requests, and all requests
-// from nginx, get 401 with the login URL in the Location header. A navigation gets 403 if the
-// session cookie could never reach the application's host.
+// requireLogin responds to a forward auth request whose user must log in. A browser's page
+// navigation is redirected to the login page. Other requests, and all requests from nginx, get 401
+// with the login URL in the Location header. If the session cookie's domains do not cover the
+// application's host, a login cannot help, so a navigation gets 403.
 func requireLogin(r *api.Request, orig originalRequest, parameters url.Values) {
 	settings, err := r.RealmSettings(realm.Root)
 	if err != nil {

@@ -38,8 +38,8 @@ func (g *Guard) stepUpParameters(r *api.Request, sess session.Session, settings 
 		return nil, err
 	}
 	parameters := url.Values{"realm": {string(sess.Principal.Realm)}, journey.ParameterRequireMFA: {journey.RequireMFAValue(need)}}
-	// A custom login page or a member on release 0.3.0 may ignore requireMfa and send the user
-	// straight back, so force a new login.
+	// A custom login page or a member on release 0.3.0 may ignore the requireMfa parameter and send
+	// the user back without asking for a second factor, so force a new login.
 	if mixed || root.LoginPage != "" || settings.LoginPage != "" {
 		parameters.Set("ForceAuth", "true")
 	}

@@ -28,7 +28,8 @@ func Kinds() []string {
 	return []string{string(ByJourney), string(ByReason), string(ByUser), string(ByClient), string(ByMember), string(ByRealm), string(ByMinute)}
 }
 
-// ParseBy converts s to a By, or returns an error that lists the valid values.
+// ParseBy parses the name of a property by which logins can be grouped, such as "journey" or
+// "user". The error lists the valid names.
 func ParseBy(s string) (By, error) {
 	if !slices.Contains(Kinds(), s) {
 		return "", fmt.Errorf("logins can be counted by %s, not by %q", strings.Join(Kinds(), ", "), s)
@@ -63,8 +64,8 @@ type Counts struct {
 	groups map[groupKey]Minute
 }
 
-// Add adds count to the totals of its group, or to the group Other if the limit on groups has been
-// reached.
+// Add adds the successes and failures in count to the totals of the group that it names, such as
+// one journey. Once there are c.Most groups, counts for new groups go to the catch-all group Other.
 func (c *Counts) Add(count Count) {
 	if c.groups == nil {
 		c.groups = map[groupKey]Minute{}
@@ -95,9 +96,10 @@ func (c *Counts) List(limit int) []Count {
 	return counts[:min(limit, len(counts))]
 }
 
-// Kind returns the login as a Count of one success or one failure, in its group for the property
-// by. It returns false if the login has neither succeeded nor failed. For ByMember, the caller must
-// fill in the group's name.
+// Kind converts a finished login to a Count of one success or one failure, for grouped statistics.
+// The Count is named after the login's value of the grouping property, such as its journey or user;
+// for ByMember, the caller must set the name. Kind returns false if the login has neither succeeded
+// nor failed.
 func (l *Login) Kind(by By) (Count, bool) {
 	var c Count
 	switch l.Outcome {

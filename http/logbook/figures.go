@@ -44,8 +44,8 @@ const (
 // reasonCounts maps a failure reason to its number of occurrences.
 type reasonCounts map[string]int
 
-// add increases the count of reason by times. Once there are MaxReasons distinct reasons, new ones
-// are counted as Other.
+// add adds the given number of failed logins to the count for a failure reason. Once there are
+// MaxReasons distinct reasons, new ones are counted under the catch-all name Other.
 func (r *reasonCounts) add(reason string, times int) {
 	if *r == nil {
 		*r = reasonCounts{}
@@ -60,7 +60,7 @@ func (r *reasonCounts) add(reason string, times int) {
 	(*r)[reason] += times
 }
 
-// Add merges another member's figures into f.
+// Add merges the login statistics of another member into f.
 func (f *Figures) Add(other Figures) {
 	for i, m := range other.Minutes {
 		f.Minutes[i].add(m)
@@ -110,8 +110,9 @@ type journeyTotals struct {
 	reasons reasonCounts
 }
 
-// totalsFor returns a journey's counters in the bucket for now, first resetting the bucket if it
-// holds an earlier minute. Journeys beyond MaxJourneys share the counters of Other.
+// totalsFor returns a journey's login counters for the minute of the given time. It first resets
+// that minute's slot in the ring buffer if the slot holds older data. Once a minute has MaxJourneys
+// journeys, further ones share the counters named Other.
 func (t *Tally) totalsFor(now time.Time, journey groupKey) *journeyTotals {
 	minute := now.Unix() / 60
 	c := &t.minutes[minute%Hour]
@@ -138,7 +139,8 @@ func (t *Tally) Ended(l *Login) {
 	c.reasons.add(l.Reason, 1)
 }
 
-// Figures summarizes the hour before now for the given realm and its subrealms.
+// Figures returns the login statistics of a realm and its subrealms for the hour up to the given
+// time.
 func (t *Tally) Figures(now time.Time, realmPath string) Figures {
 	var f Figures
 	last := now.Unix() / 60

@@ -84,7 +84,8 @@ const (
 func (o Outcome) Ended() bool { return o == Succeeded || o == Failed || o == TimedOut }
 
 // Settle updates the login's time, outcome, reason and client IP address from its latest step s. A
-// refused step does not change a finished login, so that a duplicate submission has no effect.
+// step whose request the server rejected does not change a finished login, so that a duplicate
+// submission has no effect.
 func (l *Login) Settle(s Step) {
 	if l.Outcome.Ended() && s.Outcome == Refused {
 		return
@@ -92,8 +93,8 @@ func (l *Login) Settle(s Step) {
 	l.Latest, l.Outcome, l.Reason, l.Client = s.At, s.Outcome, s.Reason, cmp.Or(s.Client, l.Client)
 }
 
-// At returns the login's state at now. Timeouts produce no event, so an unfinished login past its
-// expiry is reported as TimedOut.
+// At returns the login's state at the given time. Timeouts produce no event, so an unfinished login
+// past its expiry is reported as TimedOut.
 func (l Login) At(now time.Time) Login {
 	if !l.Outcome.Ended() && !l.Expires.IsZero() && now.After(l.Expires) {
 		if l.Reason == "" {

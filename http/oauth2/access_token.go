@@ -75,7 +75,8 @@ func toBearerError(err error) error {
 }
 
 // introspect serves the token introspection endpoint (RFC 7662). It reports tokens of other clients
-// as inactive unless the caller has scopeIntrospectAll.
+// as inactive unless the calling client has the scope for introspecting all tokens
+// (scopeIntrospectAll).
 func (s *Server) introspect(r *api.Request) error {
 	params, c, err := s.parseClientRequest(r, "token")
 	if err != nil {

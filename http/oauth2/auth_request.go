@@ -25,8 +25,9 @@ const (
 	paramCSRF        = "csrf"
 	paramDecision    = "decision"
 	paramIDTokenHint = "id_token_hint"
-	// paramLoginMarker is a Sojourn extension that carries an encrypted loginMarker through the
-	// login page and back.
+	// paramLoginMarker names a Sojourn-specific parameter that travels through the login page and
+	// back. Its encrypted value lets the server detect whether the user has logged in again in
+	// between.
 	paramLoginMarker = "login_mark"
 )
 
@@ -235,8 +236,8 @@ type loginMarker struct {
 type loginProgress uint64
 
 const (
-	// passedClientJourney means that the user has already repeated the client's journey, as
-	// prompt=login requires.
+	// passedClientJourney means that the user has already logged in again, as prompt=login
+	// requires, with the journey that is configured for the OAuth client.
 	passedClientJourney loginProgress = 1 << iota
 	// askedForMFA means that the user was sent to the login page only to add a missing second
 	// factor.
@@ -259,9 +260,9 @@ const (
 	reauthFailed             // the forced login did not reauthenticate the user, so retrying would loop
 )
 
-// reauthNeeded returns the kind of login that sess still needs to satisfy prompt, max_age and the
-// required journey. marker is nil unless the user has returned from the login page with a login
-// marker.
+// reauthNeeded returns whether and how the user of sess must log in again to satisfy the request's
+// prompt, max_age and required journey. marker records when and with which session the user was
+// already sent to the login page for this request, and is nil before that.
 func (vr validatedRequest) reauthNeeded(sess session.Session, marker *loginMarker, now time.Time) reauthNeed {
 	tooOld := vr.promptLogin || vr.maxAge >= 0 && now.Sub(sess.AuthTime()) > vr.maxAge+time.Second // one extra second allows for clock skew
 	switch {
@@ -280,9 +281,10 @@ func (vr validatedRequest) reauthNeeded(sess session.Session, marker *loginMarke
 	return reauthNone
 }
 
-// nextJourney returns the kind of login that sess still needs, the journey to run for it, and the
-// progress so far. The client's journey runs before the journey for acr_values, so that acr and
-// auth_time both describe the last login.
+// nextJourney decides which login an authorization request needs next. It returns whether and how
+// the user must log in again, the journey to run, and flags for the logins that are already done.
+// If the OAuth client and acr_values require different journeys, the client's runs first, so that
+// the claims acr and auth_time both describe the last login.
 func (vr validatedRequest) nextJourney(sess session.Session, marker *loginMarker, now time.Time) (reauthNeed, string, loginProgress) {
 	if vr.clientJourney == "" {
 		return vr.reauthNeeded(sess, marker, now), vr.journey, 0

@@ -39,7 +39,8 @@ type authorizeFlow struct {
 	redirectURI string // verified redirect URI that receives the response
 	validated   validatedRequest
 	provider    realm.Provider
-	// marker is nil unless the user has returned from the login page with a valid login marker.
+	// marker records when and with which session the user was sent to the login page for this
+	// request. It is nil unless the user has returned from there with a valid login_mark parameter.
 	marker *loginMarker
 	// expectedName and expectedID identify the user named by id_token_hint. Each is empty if
 	// unknown.
@@ -150,7 +151,7 @@ func (f *authorizeFlow) run() (code string, err error) {
 }
 
 // sessionUser returns the account that owns sess. It returns an error if the account is inactive,
-// deleted or replaced, or is not the user named by id_token_hint.
+// has been deleted or recreated under the same name, or is not the user named by id_token_hint.
 func (f *authorizeFlow) sessionUser(sess session.Session) (user, error) {
 	if f.expectedName != "" && !strings.EqualFold(f.expectedName, sess.Principal.Username) {
 		return user{}, errDifferentUser
@@ -268,8 +269,9 @@ func (f *authorizeFlow) issueCode(sess session.Session, u user) (string, error) 
 	return f.config.Grants.Seal(grant.Token{Grant: g, Kind: grant.Code, RedirectURI: f.req.redirectURI, CodeChallenge: f.req.codeChallenge}, f.provider.CodeLifetime), nil
 }
 
-// beginGrant creates a grant that is tied to the OIDC session ID sid. Unless sidStored is true, it
-// first saves sid in the session, so that logging out revokes the tokens issued from now on.
+// beginGrant creates the OAuth grant for this authorization request and ties it to the OpenID
+// Connect session ID sid. Unless sidStored is true, it first saves sid in the session's properties,
+// so that logging out revokes the grant's tokens.
 func (f *authorizeFlow) beginGrant(sess session.Session, u user, sid session.ID, sidStored bool) (grant.Grant, error) {
 	if !sidStored {
 		if _, err := f.config.Sessions.SetProperties(f.r.Context(), sess, map[string]string{session.PropertyOIDCSessionID: sid.String()}, sess.Principal.UniversalID); err != nil {

@@ -38,8 +38,8 @@ const idTokenName = "id_token"
 // token lifetimes. Nonstandard claims use PingAM's names.
 func (t idToken) marshalClaims(provider realm.Provider) ([]byte, error) {
 	g := t.Grant
-	// A claims script may replace sub. When the token comes back as id_token_hint, subname
-	// therefore locates the account and subid confirms it.
+	// A claims script may replace sub, so the extra claims subname (username) and subid (user ID)
+	// identify the account when the token comes back as id_token_hint.
 	subname, subid := "", ""
 	if provider.IncludeSubname || provider.StableSubject {
 		subname = g.Username
@@ -112,7 +112,8 @@ type idTokenHint struct {
 	// subjects.
 	UserID string `json:"subid"`
 	Client string `json:"aud"`
-	// Session is the pairwiseSessionID of the session in which the token was issued.
+	// Session is the sid claim, a per-client identifier of the session in which the token was
+	// issued.
 	Session string `json:"sid"`
 
 	Realm   realm.Name `json:"realm"`

@@ -18,8 +18,9 @@ import (
 // the user has to respond.
 const loginMarkerLifetime = time.Hour
 
-// readLoginMarkerOrHint reads the request's login marker, or its id_token_hint if there is no valid
-// marker. Either can identify the user that the client expects.
+// readLoginMarkerOrHint determines which user the OAuth client expects, and stores the result in f.
+// It decrypts the login_mark parameter, which the browser carries back from the login page, and
+// falls back to id_token_hint if that parameter is missing or invalid.
 func (f *authorizeFlow) readLoginMarkerOrHint() error {
 	if f.req.loginMarker != "" {
 		t, err := f.config.Grants.Open(f.r.Context(), grant.AuthRequest, f.req.loginMarker)
@@ -50,8 +51,8 @@ type loginRedirect struct {
 	progress    loginProgress
 }
 
-// missingLogin returns the login that sess still needs to satisfy the authorization request and the
-// MFA policy, or nil if sess is sufficient.
+// missingLogin returns the redirect to the login page that is needed if sess does not satisfy the
+// authorization request or the MFA policy. It returns nil if sess is sufficient.
 func (f *authorizeFlow) missingLogin(sess session.Session, u user) (*loginRedirect, error) {
 	next := &loginRedirect{previousSession: sess.ID}
 	need := account.SessionRequirement(f.r.Settings, u.Identity, f.config.Mixed())

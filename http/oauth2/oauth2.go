@@ -81,8 +81,8 @@ type Signer interface {
 type Sessions interface {
 	// SetProperties changes the named session properties and returns the updated session.
 	SetProperties(ctx context.Context, sess session.Session, changes map[string]string, by string) (session.Session, error)
-	// ListByUser returns up to limit of a user's server-side sessions, starting after the session
-	// ID after.
+	// ListByUser returns a page of up to limit of a user's server-side sessions. The argument after
+	// is the last session ID of the previous page.
 	ListByUser(ctx context.Context, r realm.Name, username string, after session.ID, limit int) ([]session.Session, error)
 	// End ends the sessions and revokes the tokens issued in them. It returns once no member
 	// accepts any of them.
@@ -117,8 +117,8 @@ type Config struct {
 	Pages    Pages
 	// User looks up a user by name, and returns identity.ErrNotFound if there is none.
 	User func(ctx context.Context, r realm.Name, name string) (identity.Identity, error)
-	// Revocation returns a user's stored ID and revocation marker, without sending a request to an
-	// LDAP directory.
+	// Revocation returns a user's stored ID and the record of when the user's logins and tokens
+	// were last revoked. It sends no request to an LDAP directory.
 	Revocation func(ctx context.Context, r realm.Name, name string) (id string, marker identity.Revocation, err error)
 	// Mixed reports whether any cluster member still runs release 0.3.0.
 	Mixed func() bool
@@ -127,8 +127,8 @@ type Config struct {
 	// nil if it has ended. If Claims is nil, claims scripts are disabled.
 	Claims func(ctx context.Context, r realm.Name, id string, input script.ClaimsInput, session func(context.Context) (map[string]string, error)) (
 		claims map[string]json.RawMessage, found bool, err error)
-	// Call fetches a client's JWKS URI, and only contacts hosts that the operator allows. If Call
-	// is nil, JWKS URIs are not supported.
+	// Call sends the HTTP request that downloads a client's keys from its JWKS URI, and only
+	// contacts hosts that the operator allows. If Call is nil, JWKS URIs are not supported.
 	Call func(ctx context.Context, r script.Request) (script.Response, error)
 }
 

@@ -42,8 +42,8 @@ func (p *paramReader) get(name string, maxBytes int) string {
 	return value
 }
 
-// hasInvalidParamRune reports whether value contains an invalid character. It skips printable ASCII
-// without decoding it, because tokens are long.
+// hasInvalidParamRune reports whether value contains a control character, invalid UTF-8 or U+FFFD.
+// For speed on long tokens, it skips printable ASCII without decoding it.
 func hasInvalidParamRune(value string) bool {
 	for i := range len(value) {
 		if c := value[i]; c < ' ' || c > '~' {

@@ -62,7 +62,8 @@ func (l *clientSecretRateLimiter) verifySecret(c *realm.Client, secret string, n
 	return true, nil
 }
 
-// isVerified reports whether digest belongs to the secret that has already matched secretHash.
+// isVerified reports whether a presented client secret, given as a digest, is the one that has
+// already been verified against the stored hash secretHash. Such a secret bypasses the rate limit.
 func (l *clientSecretRateLimiter) isVerified(secretHash realm.SecretHash, digest [sha256.Size]byte) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -181,9 +181,10 @@ func (tr tokenRequest) maxTokenLifetime() time.Duration {
 	return tr.provider.AccessTokenLifetime
 }
 
-// issueTokens creates an access token for g, an ID token if g has the openid scope, and a refresh
-// token for fullGrant if withRefresh is set. g may have fewer scopes than fullGrant, and rotation
-// is the refresh token's sequence number. Nothing is written to the store.
+// issueTokens builds the token response without writing to the store. The access token covers g,
+// which is fullGrant with possibly fewer scopes, and an ID token is added if g has the openid
+// scope. If withRefresh is set, a refresh token is added that covers fullGrant and has the sequence
+// number rotation.
 func (tr tokenRequest) issueTokens(fullGrant, g grant.Grant, u user, code string, withRefresh bool, rotation uint64) (tokenResponse, error) {
 	access := grant.Token{Grant: g, Kind: grant.Access}
 	access.Nonce, access.Methods = "", "" // only ID tokens need these fields, so keep the access token small
@@ -211,8 +212,8 @@ func (tr tokenRequest) issueTokens(fullGrant, g grant.Grant, u user, code string
 }
 
 // authorizeUser returns the grant's user after checking that the account is still valid and that
-// the original login meets the current MFA policy. It also fills in g.Binding, which grants from
-// release 0.3.0 lack.
+// the original login meets the current MFA policy. It also sets g.Binding, which ties the grant to
+// this exact client and account and is missing in grants from release 0.3.0.
 func (tr tokenRequest) authorizeUser(g *grant.Grant) (user, error) {
 	u, err := tr.grantUser(tr.r, *g)
 	if err != nil {

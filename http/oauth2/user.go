@@ -36,8 +36,8 @@ func (s *Server) findUser(r *api.Request, name string) (user, error) {
 	ident, err := s.config.User(r.Context(), r.Realm, name)
 	switch {
 	case errors.Is(err, identity.ErrNotFound) && !r.Settings.ProfileRequired:
-		// A user without a profile has only a name, so derive an ID that cannot collide with a real
-		// account's.
+		// This realm allows logins without a stored account, and such a user has only a name.
+		// Derive an ID from the name that cannot collide with a real account's.
 		id := uuid.NewSHA1(uuid.NameSpaceURL, []byte("sojourn:no-profile:"+string(r.Realm.Key())+"\x00"+identity.Key(name)))
 		return user{identity.Identity{Realm: r.Realm, Name: name}, id.String()}, nil
 	case errors.Is(err, identity.ErrNotFound), err == nil && ident.Status == identity.Inactive:
@@ -50,8 +50,8 @@ func (s *Server) findUser(r *api.Request, name string) (user, error) {
 	return user{ident, ident.StableID()}, nil
 }
 
-// grantUser returns the account that g was issued for, or grant.ErrInvalidToken if that account is
-// gone or has revoked the grant.
+// grantUser returns the account that the grant g was issued for. It returns grant.ErrInvalidToken
+// if the account is missing or inactive, or if its tokens were revoked after g was issued.
 func (s *Server) grantUser(r *api.Request, g grant.Grant) (user, error) {
 	u, err := s.findUser(r, g.Username)
 	switch {
@@ -71,9 +71,9 @@ func (u user) hasRevoked(g grant.Grant) bool {
 	return g.RevokedBy(u.id, u.Revocation()) || g.UserID == "" && !u.MatchesAccountRef("", g.GrantedAt)
 }
 
-// checkRevocation returns grant.ErrInvalidToken if the grant's user has been deleted or has revoked
-// it. Unlike grantUser, it sends no request to an LDAP directory, so it does not notice changes
-// made there.
+// checkRevocation returns grant.ErrInvalidToken if the grant's user has been deleted, or if the
+// user's tokens were revoked after the grant was issued. It sends no request to an LDAP directory,
+// so it does not notice changes made there.
 func (s *Server) checkRevocation(r *api.Request, g grant.Grant) error {
 	if g.Username == "" {
 		return nil
@@ -88,8 +88,10 @@ func (s *Server) checkRevocation(r *api.Request, g grant.Grant) error {
 	return err
 }
 
-// newBinding returns the values that tie a grant to client c, to the current state of account u and
-// to the authentication methods used.
+// newBinding returns the values that tie a grant to one client and one account: their permanent
+// IDs, the time of the account's last revocation, and the authentication methods used. They
+// invalidate the grant after a later revocation, or if the client or account is recreated under the
+// same name.
 func newBinding(c *realm.Client, u user, methods account.Methods) grant.Binding {
 	return grant.Binding{
 		ClientID: c.StableID, ClientCreated: c.Created,

@@ -11,7 +11,8 @@ import (
 // listed.
 var errTLSRequired = errors.New("the URL does not use TLS: use https, or list the host in webhooks.hosts")
 
-// checkURLScheme returns an error unless rawURL uses https or its host is listed by name in hosts.
+// checkURLScheme returns an error unless rawURL uses https or the allowlist hosts names its host
+// explicitly, not through a wildcard.
 func checkURLScheme(hosts Hosts, rawURL string) error {
 	u, err := url.Parse(rawURL)
 	if err != nil {

@@ -153,8 +153,9 @@ func (wh *Webhooks) Ended(sess session.Session, reason session.EndReason) {
 	}
 }
 
-// acquireSlot reports whether the call for e may start now. If its webhook has no free slot, e
-// joins the webhook's backlog, and the next worker to release a slot makes the call.
+// acquireSlot limits the concurrent calls to each webhook, and reports whether the call for the
+// logout event e may start now. If the webhook is at its limit, e joins the webhook's backlog, and
+// the next worker that finishes a call to that webhook delivers e.
 func (wh *Webhooks) acquireSlot(e *logoutEvent) bool {
 	wh.mu.Lock()
 	defer wh.mu.Unlock()
@@ -172,8 +173,9 @@ func (wh *Webhooks) acquireSlot(e *logoutEvent) bool {
 	return true
 }
 
-// releaseSlot frees a slot of the webhook after a call. If the webhook has a backlog, it instead
-// returns the next event, which the caller must deliver in the same slot.
+// releaseSlot records that one of a webhook's concurrent calls has finished. If events are waiting
+// for that webhook, it keeps the slot occupied and returns the next event and true; the caller must
+// then deliver that event.
 func (wh *Webhooks) releaseSlot(key webhookKey) (*logoutEvent, bool) {
 	wh.mu.Lock()
 	defer wh.mu.Unlock()

@@ -130,8 +130,9 @@ func (p *Pages) serveDevice(v *view) {
 	}
 }
 
-// confirmRemoval redirects to the account page, which offers to end the other sessions if the removed
-// device was an authenticator.
+// confirmRemoval redirects to the account page after a device has been removed, to show a success
+// message. If the device was an authenticator, that page also offers to end the user's other
+// sessions.
 func (v *view) confirmRemoval(kind wire.DeviceKind) {
 	if kind == wire.RememberedDevice {
 		v.redirectSaved()

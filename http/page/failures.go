@@ -157,9 +157,10 @@ func (v *view) reasonNotice() language.Notice {
 	return v.Locale.WrongCredentials
 }
 
-// alertForForm returns the alert to show above form f, or nil. That is msg if it is set, and
-// otherwise the reason why the step is repeated, unless the step explains that itself. The wording
-// is adapted so that it never mentions an input that f does not have.
+// alertForForm returns the alert to show above the login form f, or nil. It prefers msg. Without
+// msg, it explains why the journey is repeating the step, unless the form already shows an
+// explanation. The wording is adapted to the form, so that a password-only form does not mention a
+// wrong username.
 func (v *view) alertForForm(msg *alert, f *form.Form) *alert {
 	if msg == nil && v.failureReason != "" && !f.HasExplanation && (f.HasTextInput || v.failureReason != node.Repeated) {
 		if v.failureReason == node.NoPasskey && f.Passkey == "" || v.failureReason == node.PasswordExpired && f.HasNewPassword || v.failureReason == node.NotLinked && !isSignInForm(f) {
@@ -213,8 +214,8 @@ func (p *Pages) renderUnavailable(v *view, retryAfter string) {
 	v.renderRetry(retryAfter, retry)
 }
 
-// renderRetry renders a 503 page whose retry action becomes due after retryAfter seconds (at least
-// 1).
+// renderRetry renders a 503 "server busy" page with the given action as its retry button.
+// retryAfter is the number of seconds to wait before the retry, and is raised to at least 1.
 func (v *view) renderRetry(retryAfter string, retry action) {
 	seconds, err := strconv.Atoi(retryAfter)
 	if err != nil || seconds < 1 {

@@ -24,9 +24,9 @@ type consentRequest struct {
 	Host        string   // host of the redirect URI; empty for a native app with a custom scheme
 }
 
-// ShowConsent renders the page that asks the user to grant scopes to an OAuth client. Each button
-// posts fields, plus decision=allow or decision=deny, to the request's own path with only the realm
-// in the query.
+// ShowConsent renders the page that asks the user to grant scopes to an OAuth client. Its Allow and
+// Deny buttons post the authorization request's parameters, given in fields, back to the same path
+// with decision=allow or decision=deny. Only the realm parameter stays in the URL's query.
 func (p *Pages) ShowConsent(r *api.Request, client *realm.Client, scopes []string, fields url.Values) {
 	v := p.newView(r)
 	v.Username = p.currentSession(v).Username
@@ -151,8 +151,9 @@ func (v *view) localize(translations map[string]string, fallback string) string 
 	return cmp.Or(node.Localize(translations, []string{v.Locale.Tag}, ""), fallback)
 }
 
-// authorizeParams returns the parameters that repeat the authorization request: fields without the
-// consent form's csrf and decision, plus the realm.
+// authorizeParams returns the parameters with which the OAuth authorization request can be
+// repeated. It copies the given form fields, removes the consent form's csrf and decision, and adds
+// the request's realm parameter.
 func authorizeParams(r *api.Request, fields url.Values) url.Values {
 	params := maps.Clone(fields)
 	params.Del("csrf")

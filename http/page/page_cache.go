@@ -39,8 +39,9 @@ const (
 	authIDChars = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_."
 )
 
-// firstStepCacheKey returns the cache key for the page that displays the API response resp, and the
-// authId in that response. ok is false if resp is not a login step.
+// firstStepCacheKey returns the key under which the HTML page for a login's first step is cached,
+// given the API response with that step. It returns the step's authId separately, because that
+// differs for each login. ok is false if resp is not a login step.
 func (v *view) firstStepCacheKey(resp *api.InternalResponse) (key pageCacheKey, authID string, ok bool) {
 	body, ok := strings.CutPrefix(resp.Body.String(), stepPrefix)
 	if !ok || resp.Status != http.StatusOK {
@@ -50,7 +51,8 @@ func (v *view) firstStepCacheKey(resp *api.InternalResponse) (key pageCacheKey, 
 	return pageCacheKey{v.compiledTheme, v.links, v.Locale.Tag, v.r.HTTP.Host, v.r.HTTP.URL.Path, v.r.HTTP.URL.RawQuery, step, v.IsCrossSite()}, authID, ok && strings.Trim(authID, authIDChars) == ""
 }
 
-// serve writes the cached page for key with authID inserted. It returns false on a cache miss.
+// serve writes the cached login page for key, with the current login's authId token inserted. It
+// returns false on a cache miss.
 func (c *pageCache) serve(v *view, key pageCacheKey, authID string) bool {
 	c.mu.RLock()
 	parts, ok := c.pages[key]
@@ -61,8 +63,8 @@ func (c *pageCache) serve(v *view, key pageCacheKey, authID string) bool {
 	return ok
 }
 
-// store caches a rendered page under key, with authID cut out. It skips a page that does not
-// contain authID exactly once.
+// store caches a rendered login page under key. It cuts out the authId token, so that the page can
+// be reused for other logins, and skips a page that does not contain the token exactly once.
 func (c *pageCache) store(key pageCacheKey, authID string, page []byte) {
 	before, after, found := bytes.Cut(page, []byte(authID))
 	if !found || bytes.Contains(after, []byte(authID)) {

@@ -52,10 +52,11 @@ func (v *view) setReturnCookie(step *wire.Step, redirect *form.Redirect) {
 	v.cookies = append(v.cookies, c.String())
 }
 
-// resumeAfterRedirect continues a login when the user returns from an identity provider with
-// params. It restores the original page's query from the return cookie, so the realm and language
-// are preserved and the page's links contain none of the provider's parameters. It returns false,
-// without writing a response, if the request is not such a return.
+// resumeAfterRedirect continues a login when the user returns from an identity provider, whose
+// response parameters are in params. It restores the login page's original query from a cookie that
+// was set before the redirect. That preserves the realm and language, and keeps the provider's
+// parameters out of the page's links. It returns false, without writing a response, if the request
+// is not such a return.
 func (p *Pages) resumeAfterRedirect(v *view, params url.Values) bool {
 	name := returnCookieName(params)
 	cookie, err := v.r.HTTP.Cookie(name)

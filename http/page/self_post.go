@@ -14,8 +14,9 @@ import (
 // or with the redirect URI of an OAuth client that uses form_post. Sent to this server, the form
 // would be same-origin, pass the CSRF check, and act with the visitor's session of any realm.
 
-// refusePostToSelf responds with an error page and returns true if a form with the action target
-// might be posted to this server.
+// refusePostToSelf checks the target URL of a journey's POST redirect. If the URL might point to
+// this server, where the POST would act with the visitor's session, it responds with an error page
+// and returns true.
 func (v *view) refusePostToSelf(target string) bool {
 	if !postsToSelf(target, v.Base, v.r.HTTP.Host, v.r.HTTP.Header.Get("X-Forwarded-Host"), hostOf(v.p.Site)) {
 		return false
@@ -33,9 +34,9 @@ func hostOf(origin string) string {
 	return host
 }
 
-// postsToSelf reports whether a browser might resolve target to an endpoint of this server that
-// trusts same-origin requests. base is the context path. Browsers and net/url disagree about
-// unusual URLs, so it returns true for those.
+// postsToSelf reports whether a form posted to the URL target might reach an endpoint of this
+// server that trusts same-origin requests. base is the server's URL prefix, such as "/am". To be
+// safe, it also returns true for unusual URLs, which browsers and net/url may parse differently.
 func postsToSelf(target, base string, ownHosts ...string) bool {
 	u, err := url.Parse(target)
 	if err != nil || strings.ContainsAny(target, "\\") || strings.TrimSpace(target) != target {
@@ -47,7 +48,8 @@ func postsToSelf(target, base string, ownHosts ...string) bool {
 	if u.Host != "" && isOtherHost(u, ownHosts) {
 		return false
 	}
-	// Browsers and proxies resolve dot segments differently, for example "%2F.." and "//..".
+	// Assume that a path with ".." may reach this server, because browsers and proxies resolve
+	// segments such as "%2F.." and "//.." differently.
 	if strings.Contains(u.Path, "..") {
 		return true
 	}
@@ -67,8 +69,8 @@ func postsToSelf(target, base string, ownHosts ...string) bool {
 // by IDNA, and read a name whose last label is a number as an IPv4 address.
 var plainHostname = regexp.MustCompile(`^([a-z0-9_-]+\.)*[a-z][a-z0-9_-]*$`) //nolint:gochecknoglobals // compiled once
 
-// isOtherHost reports whether u certainly names none of ownHosts. An own host without a port
-// matches every port, because proxies drop it.
+// isOtherHost reports whether the host in u definitely differs from all of this server's hosts,
+// given in ownHosts. A host without a port matches every port, because proxies may drop the port.
 func isOtherHost(u *url.URL, ownHosts []string) bool {
 	name, ok := normalizeHostname(u.Hostname())
 	if !ok {
@@ -86,8 +88,9 @@ func isOtherHost(u *url.URL, ownHosts []string) bool {
 	return true
 }
 
-// normalizeHostname returns the canonical form of a host name or IP address, and false if a
-// browser might read it as another one.
+// normalizeHostname returns an IP address in canonical form, or a host name in lowercase. It
+// returns false for a name with an unusual spelling, which a browser might resolve to a different
+// host.
 func normalizeHostname(name string) (string, bool) {
 	if ip, err := netip.ParseAddr(name); err == nil {
 		return ip.String(), true

@@ -90,7 +90,8 @@ func linkAction(text, target string) action { return action{Text: text, URL: tar
 // section is a titled list of rows on a page.
 type section struct {
 	Title string
-	// Text and Action make a section without rows: an explanation and the button that it explains.
+	// Text is an explanation, and Action is the button that it explains. They are used for a
+	// section that has no rows.
 	Text        string
 	Action      action
 	Rows        []row
@@ -390,6 +391,8 @@ func isSameJourneyLink(msg, b string) bool {
 // there is none.
 func journeyParam(target string) string { return queryParam(target, "service") }
 
+// queryParam returns the named query parameter of the URL target, or "" if the parameter is absent
+// or the URL is invalid.
 func queryParam(target, name string) string {
 	u, err := url.Parse(target)
 	if err != nil {

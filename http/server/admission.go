@@ -8,10 +8,11 @@ import (
 	"sojourn/http/wire"
 )
 
-// AdmitNewWork implements admission control for requests that start new work, such as a login. It
-// returns false if the only free request slots are those in Limits.Reserved, and the handler must
-// then respond with 503 and Retry-After. Handlers should call it before doing any of the work. It
-// returns true if ctx does not belong to a request.
+// AdmitNewWork reports whether the server has capacity for a request that starts new work, such as
+// a login. It returns false if the only free request slots are those reserved for existing sessions
+// and logins (Limits.Reserved). Handlers should call it before doing any of the work, and respond
+// with 503 and Retry-After if it returns false. It returns true if ctx does not belong to a
+// request.
 func AdmitNewWork(ctx context.Context) bool {
 	c, ok := ctx.Value(requestKey{}).(*requestContext)
 	if !ok {
@@ -27,7 +28,8 @@ func AdmitNewWork(ctx context.Context) bool {
 
 // Metrics holds a server's current load and its rejection counters since startup.
 type Metrics struct {
-	// InFlight is the number of requests being handled, excluding requests to Essential mounts.
+	// InFlight is the number of requests being handled, excluding those that are exempt from the
+	// limit, such as health checks (Mount.Essential).
 	InFlight int64
 	// Refused counts the requests and streams rejected for lack of a free slot. RefusedNewWork
 	// counts the requests that AdmitNewWork rejected.

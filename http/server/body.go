@@ -20,8 +20,8 @@ type requestBody struct {
 	started, ended  bool
 }
 
-// Read reads from the body under the read deadline, and releases the request's in-flight slot while
-// it waits for the client.
+// Read reads from the request body under a read deadline. While it waits for the client, the
+// request does not count toward the limit on concurrent requests.
 func (b *requestBody) Read(p []byte) (int, error) {
 	if !b.ended && (b.deadlinePerRead || !b.started) {
 		b.started = true

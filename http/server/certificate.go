@@ -30,6 +30,8 @@ type fileVersion struct {
 	modTime time.Time
 }
 
+// newCertReloader loads the TLS certificate and key, and returns a certReloader that loads them
+// again when their files change.
 func newCertReloader(files TLS, log *slog.Logger, now func() time.Time) (*certReloader, error) {
 	cr := &certReloader{files: files, log: log, now: now}
 	if err := cr.reloadIfChanged(); err != nil {
@@ -92,7 +94,8 @@ func (t TLS) Load() (tls.Certificate, error) {
 	return pair, nil
 }
 
-// statFiles returns the current versions of the certificate file and the key file.
+// statFiles returns the size and modification time of the certificate file and of the key file, to
+// detect changes.
 func (cr *certReloader) statFiles() ([2]fileVersion, error) {
 	var out [2]fileVersion
 	for i, name := range [2]string{cr.files.CertFile, cr.files.KeyFile} {

@@ -89,7 +89,8 @@ type Limits struct {
 	// must be less than InFlight.
 	InFlight, Reserved int
 	// Streams is the maximum number of long-lived responses opened with Stream. A quarter of them,
-	// rounded down, is reserved for preferred callers.
+	// rounded down, is reserved for callers that the handler marks as preferred, such as
+	// administrators.
 	Streams int
 
 	// HeaderTime is the timeout for reading the request headers, and for a TLS handshake.
@@ -130,6 +131,8 @@ func DefaultLimits() Limits {
 // ReloadInterval is the minimum time between checks for changed certificate files.
 const ReloadInterval = 5 * time.Second
 
+// withDefaults returns l with each zero field set to its default. Reserved defaults to a quarter of
+// InFlight.
 func (l Limits) withDefaults() Limits {
 	d := DefaultLimits()
 	l.Header = cmp.Or(l.Header, d.Header)
@@ -147,6 +150,7 @@ func (l Limits) withDefaults() Limits {
 	return l
 }
 
+// validate returns an error if a limit is negative or if all request slots would be reserved.
 func (l Limits) validate() error {
 	if l.Header < 0 || l.Body < 0 || l.Connections < 0 || l.InFlight < 0 || l.Reserved < 0 || l.Streams < 0 ||
 		l.HeaderTime < 0 || l.BodyTime < 0 || l.RequestTime < 0 ||

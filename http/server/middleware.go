@@ -36,6 +36,8 @@ type middleware struct {
 	stop     context.CancelFunc
 }
 
+// newMiddleware returns the server's top-level handler, which applies the configured limits, routes
+// requests to cfg.Mounts, and records metrics and the access log.
 func newMiddleware(cfg Config) (*middleware, error) {
 	ids, err := newTransactionIDGenerator()
 	if err != nil {
@@ -121,8 +123,9 @@ func (mw *middleware) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	mount.Handler.ServeHTTP(e, mw.wrapRequest(e, r, mount)) //nolint:contextcheck // e.ctx wraps the context of r
 }
 
-// wrapRequest returns the request to pass to the mount's handler, with the exchange's context and a
-// body that enforces the size and time limits.
+// wrapRequest returns the copy of r that the mounted handler receives. The copy has the request
+// context from e, the server's per-request state, and a body that enforces the size and time
+// limits.
 func (mw *middleware) wrapRequest(e *exchange, r *http.Request, mount *Mount) *http.Request {
 	wrapped := r.WithContext(&e.ctx)
 	if r.ContentLength == 0 {

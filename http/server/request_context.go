@@ -28,6 +28,8 @@ type requestContext struct {
 	cancel context.CancelFunc
 }
 
+// Value returns c itself for the package's requestKey, without starting the deadline timer. Other
+// keys are looked up in the underlying context.
 func (c *requestContext) Value(key any) any {
 	if key == (requestKey{}) {
 		return c
@@ -88,6 +90,8 @@ type transactionIDGenerator struct {
 	last   atomic.Uint64
 }
 
+// newTransactionIDGenerator returns a generator of request IDs for logs. Its IDs share a random
+// prefix, so that they differ from those of other processes.
 func newTransactionIDGenerator() (*transactionIDGenerator, error) {
 	var random [8]byte
 	if _, err := rand.Read(random[:]); err != nil {

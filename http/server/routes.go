@@ -42,8 +42,9 @@ func newRouteTable(cfg Config) *routeTable {
 	return table
 }
 
-// forMount returns the initial route metrics for a request to m. It returns nil for streaming
-// mounts, whose request durations depend on the client rather than on the server.
+// forMount returns the metrics under which a request to the mounted handler m is counted, unless
+// the handler later calls SetRoute. It returns nil for streaming mounts, whose request durations
+// depend on the client rather than on the server.
 func (table *routeTable) forMount(m *Mount) *routeMetrics {
 	if m.Streaming {
 		return nil
@@ -89,6 +90,8 @@ func (s *Server) RouteStats() []RouteStats {
 	return append(stats, table.other.snapshot(otherRoute))
 }
 
+// snapshot returns a copy of the route's current metrics for each HTTP status class, labeled with
+// the given name.
 func (r *routeMetrics) snapshot(name string) RouteStats {
 	stats := RouteStats{Route: name}
 	for i := range r.counts {

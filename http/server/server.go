@@ -126,6 +126,8 @@ func (s *Server) Run(ctx context.Context) error {
 // still accepted.
 func (s *Server) DisableKeepAlives() { s.middleware.keepAlivesDisabled.Store(true) }
 
+// serve accepts connections, up to the connection limit, and serves HTTP or HTTPS on them until the
+// server stops or the listener fails.
 func (s *Server) serve() error {
 	l := &limitedListener{Listener: s.listener, conns: s.conns, log: s.cfg.Log}
 	if s.cfg.TLS != nil {

@@ -66,8 +66,10 @@ func Stream(ctx context.Context, preferred bool) (context.Context, error) {
 	return c.exchange.startStream(preferred)
 }
 
-// startStream implements Stream: it moves the request from its in-flight slot to a stream slot, or
-// returns ErrTooManyStreams.
+// startStream turns the request into a long-lived stream: it clears the deadlines and counts the
+// request toward Limits.Streams instead of Limits.InFlight. It returns a context that is canceled
+// at shutdown, or ErrTooManyStreams. If preferred is set, the reserved quarter of the stream slots
+// may be used.
 func (e *exchange) startStream(preferred bool) (context.Context, error) {
 	mw := e.ctx.middleware
 	limit := mw.cfg.Limits.Streams

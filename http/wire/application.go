@@ -10,7 +10,8 @@ type Application struct {
 	Scopes map[string]string `json:"scopes"`
 	// Given is the time at which the user granted access.
 	Given time.Time `json:"givenDateTime"`
-	// Expires is always null, which is what PingAM returns when refresh tokens are renewed.
+	// Expires is always null, as in PingAM for a grant whose refresh tokens are renewed on use and
+	// which therefore has no fixed end.
 	Expires *time.Time `json:"expiryDateTime"`
 }
 

@@ -40,20 +40,19 @@ type AuthID struct {
 	// Issued and Expires are encoded in whole seconds: Issued is rounded down and Expires is
 	// rounded up.
 	Issued, Expires time.Time
-	// Trace is data of package actors that this package does not interpret. It is omitted from the
-	// token when empty.
+	// Trace holds the data from which any member can replay the start of a login that is not stored
+	// yet. It is opaque to this package, and is omitted from the token when empty.
 	Trace []byte
 	// Store specifies where the login's state is stored between requests. It is encoded as the
-	// "type" extension of the sessionId claim, and an unknown type is decoded as InMemory.
-	//
-	// Index is used only with the CTS store. It is below 2^53 and is omitted when zero. Sealed is
-	// used only with the JWT store. It is a compact JWT that contains the login's state, and it is
-	// empty while that state is carried in Trace.
+	// "type" extension of the sessionId claim; an unknown type is decoded as InMemory. Index is the
+	// raft log index of state in the replicated store (CTS); it is below 2^53 and is omitted when
+	// zero. Sealed is a compact JWT with the state of a login that is stored on the client; it is
+	// empty while Trace is set.
 	Store  realm.JourneyStore
 	Index  uint64
 	Sealed Sealed
-	// Allowlist is PingAM's whitelist-state claim, which changes on every step. It is zero if the
-	// login does not use allowlisting.
+	// Allowlist is PingAM's whitelist-state claim, a value that changes on every step so that
+	// earlier authIds cannot be replayed. It is zero if the login does not use that protection.
 	Allowlist [16]byte
 }
 
@@ -183,9 +182,9 @@ func (a AuthID) maxSize() int {
 	return MaxAuthID
 }
 
-// Verify checks that token was signed by one of the keys and has not expired at now, and returns
-// its claims. The algorithm is fixed and never read from the header. The error is ErrNotJWT
-// (wrapped with the cause), ErrSignature or ErrExpired.
+// Verify checks the token's signature against the configured keys and its expiry against the given
+// time, and returns its claims. The algorithm is fixed and never read from the header. The error is
+// ErrNotJWT (wrapped with the cause), ErrSignature or ErrExpired.
 func (k *AuthIDs) Verify(token SignedAuthID, now time.Time) (AuthID, error) {
 	if len(token) > MaxSealedAuthID {
 		return AuthID{}, fmt.Errorf("%w, it is longer than %d bytes", ErrNotJWT, MaxSealedAuthID)

@@ -93,8 +93,9 @@ func (a AuthID) appendClaims(b []byte) []byte {
 // need not be random, because the signature protects the authId.
 func (a AuthID) otk() [16]byte { return xorStep(a.Journey, a.Step) }
 
-// xorStep XORs the step number into the last four bytes of id. It turns a journey ID into the
-// one-time key (otk) of that step, and the one-time key back into the journey ID.
+// xorStep XORs the step number into the last four bytes of id. Applied to a login's ID, it yields
+// the authId's one-time key (otk) claim for that step. Applied to that claim, it recovers the
+// login's ID.
 func xorStep(id [16]byte, step uint32) [16]byte {
 	for i := range 4 {
 		id[12+i] ^= byte(step >> (8 * i)) //nolint:gosec // truncation to one byte is intended
@@ -192,8 +193,9 @@ func (c *claimsDecoder) readClaim(name string) (err error) {
 	return err
 }
 
-// readSessionID parses the sessionId claim into a: the type of store, and either the journey ID or
-// the login's client-side state.
+// readSessionID parses an authId's sessionId claim and fills in the given AuthID. The claim
+// specifies where the login's state is stored, and contains either the login's ID or its
+// client-side state.
 func (s *scanner) readSessionID(a *AuthID) error {
 	value, err := s.readStringBytes()
 	if err != nil {
@@ -252,8 +254,8 @@ func (s *scanner) readUUID() (id [16]byte, err error) {
 	return id, nil
 }
 
-// readTrace reads the base64url-encoded trace claim, which may have at most MaxTrace bytes after
-// decoding.
+// readTrace decodes an authId's base64url trace claim, which holds the data for replaying the start
+// of a login. It rejects more than MaxTrace decoded bytes.
 func (s *scanner) readTrace() ([]byte, error) {
 	value, err := s.readStringBytes()
 	if err != nil {

@@ -38,9 +38,9 @@ type ClusterMember struct {
 	// leader. Each is nil if unknown.
 	Lease *float64 `json:"lease"`
 	Lag   *uint64  `json:"lag"`
-	// Waiting is the number of logins in progress in the member's memory, including replicas.
-	// Outstanding is the number of logins that the member has not yet fully replicated. Each is nil
-	// if unknown.
+	// Waiting is the number of logins in progress in the member's memory, including copies of other
+	// members' logins. Outstanding is the number of logins whose state the member has not finished
+	// copying to other members. Each is nil if unknown.
 	Waiting     *int64 `json:"waiting"`
 	Outstanding *int64 `json:"outstanding"`
 	// LastSeen is when the member that served this request last heard from the listed member, or

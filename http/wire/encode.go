@@ -109,6 +109,7 @@ func AppendValue(b []byte, v any) []byte {
 	return append(b, encoded...)
 }
 
+// appendList appends list to b as a JSON array, encoding each element with appendElement.
 func appendList[T any](b []byte, list []T, appendElement func([]byte, T) []byte) []byte {
 	b = append(b, '[')
 	for i, v := range list {
@@ -120,6 +121,7 @@ func appendList[T any](b []byte, list []T, appendElement func([]byte, T) []byte)
 	return append(b, ']')
 }
 
+// appendMap appends m to b as a JSON object with sorted keys.
 func appendMap(b []byte, m map[string]any) []byte {
 	b = append(b, '{')
 	for i, name := range slices.Sorted(maps.Keys(m)) {

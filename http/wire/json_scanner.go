@@ -74,8 +74,9 @@ func Text(value []byte) (string, error) {
 	return str, s.expectEOF()
 }
 
-// JSONOrText returns value as Raw if it is valid JSON, and otherwise as a plain string. PingAM
-// inserts configured details into a response in the same way.
+// JSONOrText returns value as Raw, to be embedded in a response verbatim, if it is valid JSON.
+// Otherwise it returns value as a plain string. PingAM treats the custom fields that a journey adds
+// to a login response in the same way.
 func JSONOrText(value string) any {
 	s := scanner{data: []byte(value)}
 	if err := s.skipValue(); err != nil || s.expectEOF() != nil {

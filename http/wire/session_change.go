@@ -29,8 +29,8 @@ type SessionChange struct {
 	// Reason is PingAM's name for why the session ended (such as LOGOUT), or the reason why the
 	// stream is closing.
 	Reason string `json:"reason,omitempty"`
-	// Handle is set for every session. The identifying fields below it are empty for a client-side
-	// session.
+	// Handle identifies the session and is always set. TrackingID, Realm, Username and UniversalID
+	// are empty for a client-side session.
 	Handle      string `json:"sessionHandle,omitempty"`
 	TrackingID  string `json:"trackingId,omitempty"`
 	Realm       string `json:"realm,omitempty"`

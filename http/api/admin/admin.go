@@ -71,8 +71,9 @@ type Config struct {
 	// CheckWebhook returns an error if this member would refuse to call a webhook. The client
 	// receives the error's message.
 	CheckWebhook func(realm.Webhook) error
-	// CheckScript validates a script that is being stored. CheckDraft validates a script that is
-	// only being checked and may not specify its evaluator version.
+	// CheckScript validates a script that is about to be stored. CheckDraft validates a script that
+	// a client submits only for validation, which can lack the version of the script engine
+	// (evaluatorVersion).
 	CheckScript, CheckDraft ScriptValidator
 	// MixedCluster reports whether the cluster has members of release 0.3.0. A nil function counts
 	// as false.

@@ -19,6 +19,7 @@ type callerLimiter struct {
 // maxSlotWait is how long a request waits for the same caller's earlier requests to finish.
 const maxSlotWait = 5 * time.Second
 
+// newCallerLimiter returns a limiter that lets each caller run one request at a time.
 func newCallerLimiter() *callerLimiter {
 	l := &callerLimiter{seed: maphash.MakeSeed()}
 	for i := range l.slots {

@@ -41,6 +41,8 @@ func clientRenderer(wrapped bool) func(*api.Request, realm.Document) (json.RawMe
 	}
 }
 
+// putClient creates or replaces the OAuth client that the URL names, and responds with the stored
+// client.
 func (h documentHandler) putClient(r *api.Request) error {
 	body, err := r.Body()
 	if err != nil {
@@ -82,6 +84,8 @@ func (h documentHandler) patchClient(r *api.Request) error {
 	return h.writeDocument(r, d, err)
 }
 
+// createClient creates the OAuth client in the request body, under the body's _id. It returns 409
+// if that ID is in use.
 func (h documentHandler) createClient(r *api.Request) error {
 	body, err := r.Body()
 	if err != nil {
@@ -106,7 +110,8 @@ func newClientDocument(r *api.Request, id string) realm.Document {
 }
 
 // buildClientBody validates the OAuth client in a request body and returns the JSON to store. It
-// refuses to enable MFA for the client while some members would ignore that setting.
+// refuses to enable MFA for the client while the cluster has members of release 0.3.0, which would
+// ignore that setting.
 func (c Config) buildClientBody(r *api.Request, id string, body json.RawMessage, w settings.ClientWrite) (json.RawMessage, error) {
 	_, _ = rand.Read(w.Salt[:]) // crypto/rand.Read never fails
 	w.NewID, w.Now = uuid.New(), r.Now

@@ -42,6 +42,8 @@ func (h documentHandler) operations(path string) []api.Operation {
 	return ops
 }
 
+// list responds with the realm's configuration documents of the handler's kind that match the
+// request's _queryFilter.
 func (h documentHandler) list(r *api.Request) error {
 	docs, err := h.Documents.Documents(r.Context(), h.kind, r.Realm)
 	if err != nil {
@@ -80,6 +82,8 @@ func (h documentHandler) writeDocument(r *api.Request, d realm.Document, err err
 	return api.WriteResource(r, body, d.Rev)
 }
 
+// put creates or replaces the configuration document that the URL names, and responds with the
+// stored document.
 func (h documentHandler) put(r *api.Request) error {
 	d, err := h.parse(r, api.ResourceName(r))
 	if err != nil {
@@ -153,6 +157,8 @@ func (c Config) updateDocument(r *api.Request, d realm.Document, update func(cur
 	}
 }
 
+// create stores the request body as a new configuration document and responds with 201. It returns
+// 409 if the ID is in use.
 func (h documentHandler) create(r *api.Request) error {
 	d, err := h.parse(r, "")
 	if err != nil {
@@ -176,6 +182,8 @@ func (c Config) createDocument(r *api.Request, d realm.Document) (realm.Document
 // errExists is PingAM's error for creating a document that already exists.
 var errExists = api.Error{Status: http.StatusConflict, Message: "Unable to save config: Service already exists"}
 
+// remove deletes the configuration document that the URL names, and responds with the deleted
+// document.
 func (h documentHandler) remove(r *api.Request) error {
 	p, err := api.ParsePrecondition(r)
 	if err != nil {

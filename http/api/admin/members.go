@@ -68,15 +68,18 @@ func memberAction(action func(context.Context, string) error) func(*api.Request)
 
 // Keys lists and rotates the cluster's signing and encryption keys.
 type Keys interface {
-	// Keys returns the key ring of each purpose.
+	// Keys returns one key ring (a list of key generations) for each key purpose, such as signing
+	// authIds.
 	Keys(ctx context.Context) ([]wire.KeyRing, error)
-	// Rotate creates a new key for each of the purposes, or for all if purposes is empty, and
-	// returns their key rings once every member uses the new keys. Old keys stay valid for keep, or
-	// for the maximum lifetime of their tokens if keep is nil. An *api.ConflictError explains a
-	// refused rotation.
+	// Rotate creates a new key for each of the given purposes, or for all if none is given, and
+	// returns their key rings once every member uses the new keys. Old keys stay valid for the
+	// duration keep or, if that is nil, for the maximum lifetime of their tokens. An
+	// *api.ConflictError explains a refused rotation.
 	Rotate(ctx context.Context, purposes []string, keep *time.Duration) ([]wire.KeyRing, error)
 }
 
+// listKeys responds with the cluster's key rings, which list the key generations for each purpose,
+// such as signing authIds.
 func (c Cluster) listKeys(r *api.Request) error {
 	rings, err := c.Keys.Keys(r.Context())
 	if err != nil {

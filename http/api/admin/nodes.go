@@ -24,6 +24,7 @@ func (c Config) getNode(r *api.Request) error {
 	return c.nodeHandler().writeDocument(r, d, err)
 }
 
+// deleteNode deletes the journey node that the URL names, and responds with the deleted node.
 func (c Config) deleteNode(r *api.Request) error {
 	p, err := api.ParsePrecondition(r)
 	if err != nil {
@@ -62,8 +63,9 @@ func (c Config) renderNode(r *api.Request, d realm.Document) (json.RawMessage, e
 	return api.WithMeta(raw, d.ID, d.Rev, nil)
 }
 
-// describeNode returns a node's description, including its outcomes. A page node has the outcomes
-// of its last child, so that child is loaded from the store.
+// describeNode returns a node's description, including its outcomes. A page node, which shows
+// several child nodes on one page, has the outcomes of its last child, so that child is loaded from
+// the store.
 func (c Config) describeNode(r *api.Request, n tree.Config) (tree.Description, error) {
 	set := tree.Set{Realm: r.Realm, Nodes: map[tree.NodeID]tree.Config{}}
 	if tree.BaseType(n.Type) == tree.PageType {
@@ -110,8 +112,8 @@ func (c Config) findNodeDocument(r *api.Request) (realm.Document, error) {
 
 func nodeTypeNotFound(r *api.Request) error { return api.NotFound(strings.Join(r.Path[3:], "/")) }
 
-// storedNodeType returns the base type name of a stored node, or "" if the document cannot be
-// decoded.
+// storedNodeType returns the type name of a stored node, without the "product-" prefix of newer
+// PingAM exports. It returns "" if the document cannot be decoded.
 func storedNodeType(d realm.Document) string {
 	n, err := tree.DecodeNode(d.Body)
 	if err != nil {
@@ -120,6 +122,7 @@ func storedNodeType(d realm.Document) string {
 	return tree.BaseType(n.Type)
 }
 
+// listNodesOfType responds with the realm's journey nodes of the type that the URL names.
 func (c Config) listNodesOfType(r *api.Request) error {
 	if _, known := c.NodeTypes.Type(nodeTypeFromPath(r)); !known {
 		return nodeTypeNotFound(r)

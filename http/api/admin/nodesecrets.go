@@ -47,8 +47,9 @@ func (c Config) keepJourneySecrets(r *api.Request, documents []realm.Document) e
 	return nil
 }
 
-// keepNodeSecrets returns the body of the node document d with omitted secrets copied from the
-// stored version. It logs a warning for secrets that cannot be kept.
+// keepNodeSecrets returns the body of the node document d, with the secret attributes that it omits
+// copied from the node's stored version. It logs a warning if a stored secret cannot be carried
+// over and is dropped.
 func (c Config) keepNodeSecrets(r *api.Request, d realm.Document, stored json.RawMessage) (json.RawMessage, error) {
 	body, dropped, err := c.NodeTypes.KeepDocumentSecrets(d.Body, stored)
 	if len(dropped) > 0 {

@@ -24,6 +24,8 @@ func newNodeTypeResponse(t *node.Type) nodeTypeResponse {
 	return resp
 }
 
+// listNodeTypes responds with the node types that journeys can use, except custom types from
+// PingAM's Node Designer.
 func (c Config) listNodeTypes(r *api.Request) error {
 	resp := []nodeTypeResponse{}
 	for _, t := range c.NodeTypes.Types() {

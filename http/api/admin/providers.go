@@ -45,6 +45,7 @@ func renderProvider(_ *api.Request, d realm.Document) (json.RawMessage, error) {
 	return api.WithMeta(rendered, d.ID, d.Rev, nil)
 }
 
+// listProviders responds with all external identity providers of the realm.
 func (h documentHandler) listProviders(r *api.Request) error {
 	all, err := h.Documents.Documents(r.Context(), h.kind, r.Realm)
 	bodies := make([][]byte, len(all))
@@ -57,6 +58,8 @@ func (h documentHandler) listProviders(r *api.Request) error {
 	return api.WriteResults(r, bodies)
 }
 
+// putProvider creates or replaces the external identity provider that the URL names. The provider's
+// type is taken from the URL.
 func (h documentHandler) putProvider(r *api.Request) error {
 	body, err := r.Body()
 	if err != nil {

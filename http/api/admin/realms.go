@@ -100,6 +100,8 @@ func (c Config) getRealm(r *api.Request) error {
 	return c.realmHandler().writeDocument(r, d, err)
 }
 
+// listRealms responds with the realms, including the top-level realm, that match the request's
+// _queryFilter.
 func (c Config) listRealms(r *api.Request) error {
 	documents, err := c.Documents.Documents(r.Context(), realm.KindRealm, realm.Root)
 	if err != nil {
@@ -147,6 +149,7 @@ func parseRealm(r *api.Request) (realm.Document, error) {
 	return realm.Document{Kind: realm.KindRealm, Realm: realm.Root, ID: string(name), Body: stored}, err
 }
 
+// createRealm creates the realm in the request body, whose parent realm must exist.
 func (c Config) createRealm(r *api.Request) error {
 	d, err := parseRealm(r)
 	if err != nil {
@@ -282,9 +285,9 @@ func (c Config) deleteRealmContents(r *api.Request, realmName realm.Name) error 
 	return nil
 }
 
-// deleteUsers deletes users and ends their sessions both before and after. The first pass is needed
-// because a retry of an interrupted request could no longer find the deleted users. The second pass
-// catches logins that were in progress.
+// deleteUsers deletes users and ends their sessions. Sessions are ended before the deletion,
+// because a retry of an interrupted request would no longer find the deleted users. They are ended
+// again afterwards, to catch logins that were in progress.
 func (c Config) deleteUsers(ctx context.Context, r *api.Request, realmName realm.Name, users []identity.Identity) error {
 	names := make([]string, len(users))
 	for i, u := range users {

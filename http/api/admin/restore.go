@@ -98,8 +98,8 @@ func (rr *realmRestorer) eachDocument(visit func(realm.Document) error) error {
 	return nil
 }
 
-// run performs the restore. Realm documents are written last, so that a deleted realm reappears
-// only when it is complete.
+// run restores the selected realms, or the selected user, from the backup. The documents that
+// define the realms are written last, so that a deleted realm reappears only when it is complete.
 func (rr *realmRestorer) run() error {
 	if err := rr.loadRealms(); err != nil {
 		return err
@@ -209,8 +209,8 @@ func (rr *realmRestorer) eachUserBatch(realmName realm.Name, visit func([]identi
 	}
 }
 
-// documentKinds returns the kinds of documents to restore. Stored journey versions are excluded,
-// because logins in progress still need them.
+// documentKinds returns the kinds of configuration documents to restore from a backup. The stored
+// snapshots of journey versions are left untouched, because logins in progress still need them.
 func (rr *realmRestorer) documentKinds() []realm.DocumentKind {
 	kinds := realm.RealmScopedKinds()
 	if rr.rootRealm == realm.Root {

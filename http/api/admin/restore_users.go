@@ -86,9 +86,9 @@ func (rr *realmRestorer) peekUser(ctx context.Context, cursor *userCursor) (*ide
 	return &cursor.batch[0], nil
 }
 
-// advanceTo moves the cursor to a user from the backup and returns that user's stored version, or
-// nil if there is none. It deletes the stored users that it skips, because they are not in the
-// backup.
+// advanceTo moves the cursor over the stored users up to the name of saved, a user from the backup.
+// It returns the stored user with that name, or nil if there is none. It deletes the stored users
+// that it skips, because they are not in the backup.
 func (rr *realmRestorer) advanceTo(ctx context.Context, cursor *userCursor, saved identity.Identity) (*identity.Identity, error) {
 	if rr.userKey != "" {
 		found, err := rr.Users.Identity(ctx, saved.Realm, saved.Name)
@@ -141,8 +141,8 @@ func (rr *realmRestorer) deleteRemainingUsers(ctx context.Context, cursor *userC
 	}
 }
 
-// deleteExtraUsers counts users that are not in the backup in the report, and deletes them unless
-// this is a dry run.
+// deleteExtraUsers deletes the given users, who are not in the backup, and counts them in the
+// restore report. In a dry run it only counts them.
 func (rr *realmRestorer) deleteExtraUsers(ctx context.Context, realmName realm.Name, users []identity.Identity) error {
 	rr.report.Users.Gone += len(users)
 	if !rr.commit || len(users) == 0 {
@@ -172,10 +172,11 @@ func sameUser(a, b identity.Identity) bool {
 		a.IsAdmin() == b.IsAdmin() && a.AccountID() == b.AccountID() && maps.EqualFunc(a.Profile(), b.Profile(), slices.Equal)
 }
 
-// restoreUser replaces a stored user with the version from the backup. If that changes the password
-// or account identity, removes administrator rights or disables the account, it first ends the
-// user's sessions and remember-me cookies. During that step the account is disabled and marked, so
-// that no login succeeds and a repeated restore still finds a difference.
+// restoreUser replaces a stored user with the version from the backup. It first revokes the user's
+// sessions and remember-me cookies if the restore changes the password or account ID, removes
+// administrator rights or disables the account. Meanwhile the account is disabled, so that no login
+// succeeds, and has the attribute sojournRestoring, so that a retry after an interruption still
+// sees that it differs from the backup.
 func (rr *realmRestorer) restoreUser(ctx context.Context, current *identity.Identity, saved identity.Identity) error {
 	saved.Failures, saved.Permits = identity.Failures{}, nil // do not restore outdated login failures and reserved password attempts
 	mustRevoke := current != nil && (current.Hash != saved.Hash || current.AccountID() != saved.AccountID() || current.IsAdmin() && !saved.IsAdmin() || saved.Status == identity.Inactive && current.Status != identity.Inactive)

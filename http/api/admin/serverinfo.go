@@ -13,6 +13,8 @@ import (
 // would request nodes by version, with paths that PingAM 8.0 does not have.
 const compatibleAMVersion = "8.0.1"
 
+// serverInfoEndpoint returns the /json/serverinfo endpoint, which serves the public settings, the
+// cookie domains and the server's version.
 func (c Cluster) serverInfoEndpoint() api.Endpoint {
 	return api.Endpoint{Name: "serverinfo", Versions: []string{"1.1"}, Operations: []api.Operation{
 		{Method: "GET", Path: "*", Access: api.Anyone, Run: getServerInfo},

@@ -90,8 +90,9 @@ func (h settingsHandler) emptyDocument(r *api.Request) realm.Document {
 	return realm.Document{Kind: realm.KindSettings, Realm: r.Realm, ID: h.id}
 }
 
-// resourceID returns the _id for a response with this single document. As in PingAM, it is empty
-// except for server properties.
+// resourceID returns the _id field for a response that contains only this settings document. As in
+// PingAM, it is "null/properties/NAME" for the server properties document "server-NAME", and
+// otherwise empty.
 func (h settingsHandler) resourceID() string {
 	if settingsType(h.id) == nil {
 		return "null/properties/" + h.id[len("server-"):]
@@ -151,6 +152,8 @@ func (c Config) loadSettingsBodies(r *api.Request, kind realm.DocumentKind, real
 	return bodies, err
 }
 
+// get responds with the settings document, showing the effective value of every attribute,
+// including defaults.
 func (h settingsHandler) get(r *api.Request) error {
 	body, rev, err := h.render(r, h.resourceID())
 	if err != nil {
@@ -159,6 +162,8 @@ func (h settingsHandler) get(r *api.Request) error {
 	return api.WriteResource(r, body, rev)
 }
 
+// put stores the request body as the settings document, subject to If-Match or If-None-Match, and
+// responds with the resulting settings.
 func (h settingsHandler) put(r *api.Request) error {
 	p, err := api.ParsePrecondition(r)
 	if err != nil {
@@ -171,6 +176,8 @@ func (h settingsHandler) put(r *api.Request) error {
 	return h.writeSettings(r, created && h.isOptional())
 }
 
+// create stores the request body as the settings document and responds with 201. It fails if the
+// document is already stored.
 func (h settingsHandler) create(r *api.Request) error {
 	_, err := h.saveBody(r, realm.Precondition{IfNoneMatch: true})
 	if errors.Is(err, realm.ErrConflict) {
@@ -265,8 +272,9 @@ func (h settingsHandler) prepareBody(r *api.Request, body json.RawMessage) (json
 	return settings.Layers{Process: h.ProcessSettings}.PrepareForStorage(h.id, plain, h.global)
 }
 
-// reset deletes the stored settings document, so that global or default values apply again. An
-// optional document ceases to exist.
+// reset deletes the stored settings document, so that global or default values apply again, and
+// responds with those values. For a document that exists only while it is stored, it responds with
+// the deleted values.
 func (h settingsHandler) reset(r *api.Request) error {
 	if err := h.validateChange(r, nil); err != nil {
 		return err
@@ -372,8 +380,8 @@ func firstNewError(before, after []*realm.SettingError) *realm.SettingError {
 	return nil
 }
 
-// listServices responds with the settings of all existing services. The frodo tool uses this action
-// for exports.
+// listServices responds with the settings of all existing services, which are PingAM's named groups
+// of settings, such as "session". The frodo configuration tool uses this action for exports.
 func (c Config) listServices(r *api.Request, documents []string, global bool) error {
 	var bodies [][]byte
 	for _, id := range documents {

@@ -16,8 +16,9 @@ func (c Config) requireUpgrade(feature string) error {
 	return &api.ConflictError{Reason: feature + " cannot be enabled, because the cluster has members of release 0.3.0, which would ignore it. Upgrade all members first"}
 }
 
-// checkNewFeatures rejects a settings change that enables an MFA policy or stable OpenID subjects
-// while some members are too old to enforce them.
+// checkNewFeatures rejects a settings change that members of release 0.3.0 would ignore, while the
+// cluster has such members. Those changes are a stricter MFA policy, and using the user's ID as the
+// OpenID Connect sub claim.
 func (c Config) checkNewFeatures(before, after *realm.Settings) error {
 	oldMFA, newMFA := before.MFA, after.MFA
 	switch {

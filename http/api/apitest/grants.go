@@ -20,7 +20,7 @@ func (g *Grants) ListByUser(_ context.Context, r realm.Name, username string) ([
 	return slices.DeleteFunc(slices.Clone(g.All), func(item grant.Grant) bool { return item.Realm != r || !identity.SameName(item.Username, username) }), nil
 }
 
-// Revoke implements users.Grants.
+// Revoke removes the given OAuth grants from the in-memory store.
 func (g *Grants) Revoke(_ context.Context, revoked ...grant.Grant) error {
 	g.All = slices.DeleteFunc(g.All, func(item grant.Grant) bool {
 		return slices.ContainsFunc(revoked, func(other grant.Grant) bool { return item.ID == other.ID })

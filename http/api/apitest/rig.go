@@ -84,8 +84,8 @@ func (c Config) Modules() []api.Module {
 	return []api.Module{c.Login, c.Session, c.Users, c.Admin, c.Ops}
 }
 
-// New returns a Rig with the realms "/" and "/alpha". The edit functions can change the
-// configuration before the handler is built.
+// New returns a test fixture (Rig) that serves the REST API from in-memory stores, with the realms
+// "/" and "/alpha". The edit functions can change the configuration before the handler is built.
 func New(t testing.TB, edit ...func(*Config)) *Rig {
 	t.Helper()
 	r := &Rig{
@@ -164,6 +164,9 @@ func beginCanceledStream(ctx context.Context, _ bool) (context.Context, error) {
 }
 
 func (r *Rig) Live() error { return r.HealthErr }
+
+// Ready is the fake readiness check. It returns a "no leader" error if r.NotReady is set, and
+// otherwise r.HealthErr.
 func (r *Rig) Ready() error {
 	if r.NotReady.Load() {
 		return errors.New("no leader")
@@ -171,7 +174,7 @@ func (r *Rig) Ready() error {
 	return r.HealthErr
 }
 
-// Backup implements admin.Backups. It writes BackupData, or returns HealthErr if that is set.
+// Backup writes r.BackupData to w as a fake backup, or returns r.HealthErr if that is set.
 func (r *Rig) Backup(_ context.Context, w io.Writer) error {
 	if r.HealthErr != nil {
 		return r.HealthErr
@@ -180,8 +183,8 @@ func (r *Rig) Backup(_ context.Context, w io.Writer) error {
 	return err
 }
 
-// Restore implements admin.Backups by saving its input in BackupData. The inputs "cut" and "large"
-// simulate invalid backups.
+// Restore fakes restoring a backup by saving its input in r.BackupData. It rejects the input "cut"
+// as a truncated backup, and "large" as one with an oversized record.
 func (r *Rig) Restore(_ context.Context, src io.Reader) (err error) {
 	switch r.BackupData, err = io.ReadAll(src); string(r.BackupData) {
 	case "cut":

@@ -19,6 +19,7 @@ import (
 // Realms is an in-memory api.Realms that maps realm names to their settings.
 type Realms map[realm.Name]*realm.Settings
 
+// SettingsIncludingInactive returns the named realm's settings from the map, or journey.ErrNoRealm.
 func (m Realms) SettingsIncludingInactive(_ context.Context, name realm.Name) (*realm.Settings, error) {
 	if s, ok := m[name]; ok {
 		return s, nil
@@ -101,6 +102,7 @@ func (m *Sessions) Session(_ context.Context, token session.TokenID) (session.Se
 	return s, nil
 }
 
+// Touch sets the last access time of a stored server-side session.
 func (m *Sessions) Touch(sess session.Session, now time.Time) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -109,6 +111,7 @@ func (m *Sessions) Touch(sess session.Session, now time.Time) {
 	}
 }
 
+// End deletes the given sessions and reports for each whether it existed.
 func (m *Sessions) End(_ context.Context, _ session.Cause, all ...session.Session) ([]bool, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -123,6 +126,7 @@ func (m *Sessions) End(_ context.Context, _ session.Cause, all ...session.Sessio
 	return existed, nil
 }
 
+// EndByToken deletes the session of a token. It ignores a malformed token.
 func (m *Sessions) EndByToken(ctx context.Context, cause session.Cause, token session.TokenID) error {
 	id, _, err := testKeys.Parse(token)
 	if err == nil {
@@ -151,6 +155,8 @@ func (m *Sessions) EndByHandle(_ context.Context, _ session.Cause, handles ...se
 	return ended, m.Fail
 }
 
+// EndAllForUser deletes all sessions of a user. The session whose ID is in the last argument is
+// kept, unless it is client-side.
 func (m *Sessions) EndAllForUser(ctx context.Context, cause session.Cause, realmName realm.Name, username string, except session.ID) error {
 	all, err := m.ListByUser(ctx, realmName, username, session.ID{}, len(m.All))
 	if err == nil {
@@ -160,6 +166,8 @@ func (m *Sessions) EndAllForUser(ctx context.Context, cause session.Cause, realm
 	return err
 }
 
+// EndServerSide deletes a user's server-side sessions, apart from the one whose ID is in the last
+// argument.
 func (m *Sessions) EndServerSide(ctx context.Context, cause session.Cause, realmName realm.Name, username string, except session.ID) error {
 	all, err := m.ListByUser(ctx, realmName, username, session.ID{}, len(m.All))
 	if err == nil {
@@ -173,6 +181,8 @@ func (m *Sessions) AllEndedSince(context.Context, realm.Name, string, time.Time)
 	return false, m.Fail
 }
 
+// EndForDeletedAccounts deletes all sessions of the named users, and records each user in
+// m.Expelled for tests to check.
 func (m *Sessions) EndForDeletedAccounts(ctx context.Context, cause session.Cause, realmName realm.Name, usernames ...string) error {
 	for _, username := range usernames {
 		m.mu.Lock()
@@ -189,6 +199,8 @@ func (m *Sessions) EndForDisabledAccount(ctx context.Context, cause session.Caus
 	return m.EndForDeletedAccounts(ctx, cause, realmName, username)
 }
 
+// RevokePersistentCookie only records the remember-me cookie in m.RevokedCookies for tests to
+// check.
 func (m *Sessions) RevokePersistentCookie(_ context.Context, cookie string) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -196,6 +208,7 @@ func (m *Sessions) RevokePersistentCookie(_ context.Context, cookie string) erro
 	return m.Fail
 }
 
+// ReissueToken puts the session back in the store and returns a token for it.
 func (m *Sessions) ReissueToken(_ context.Context, sess session.Session) (session.TokenID, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -203,6 +216,8 @@ func (m *Sessions) ReissueToken(_ context.Context, sess session.Session) (sessio
 	return testKeys.NewToken(sess.Journey, 1, "01"), m.Fail
 }
 
+// SetProperties applies changes to a stored session's properties and returns the updated session.
+// It returns session.ErrClientSide for a client-side session.
 func (m *Sessions) SetProperties(_ context.Context, sess session.Session, changes map[string]string, _ string) (session.Session, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -52,7 +52,8 @@ func (m *Users) Lookup(ctx context.Context, r realm.Name, name string) (identity
 	return m.Identity(ctx, r, name)
 }
 
-// Search implements users.Store.
+// Search returns the realm's only user whose attribute has the given value, ignoring case. It
+// returns identity.ErrNotFound if there is none, and identity.ErrAmbiguous if there are several.
 func (m *Users) Search(_ context.Context, r realm.Name, attribute, value string) (identity.Identity, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -94,6 +95,8 @@ func (m *Users) HashPassword(ctx context.Context, _ identity.Identity, password 
 	return identity.SetPassword{Hash: hash}, err
 }
 
+// Identities returns one page of a realm's users in name order: up to limit users whose names
+// follow the given name.
 func (m *Users) Identities(_ context.Context, r realm.Name, after string, limit int) ([]identity.Identity, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -115,6 +118,8 @@ func (m *Users) Candidates(ctx context.Context, r realm.Name, _ filter.Filter, a
 	return m.Identities(ctx, r, after, limit)
 }
 
+// PutIdentity stores a user and reports whether the user is new. If createOnly is set, an existing
+// user is left unchanged.
 func (m *Users) PutIdentity(_ context.Context, i identity.Identity, createOnly bool) (bool, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -132,6 +137,8 @@ func (m *Users) PutIdentity(_ context.Context, i identity.Identity, createOnly b
 	return !exists, nil
 }
 
+// UpdateIdentity applies a change to a stored user and returns the result. It returns
+// realm.ErrConflict if a compare-and-set change does not match.
 func (m *Users) UpdateIdentity(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
 	i, err := m.Identity(ctx, r, name)
 	if err != nil {
@@ -160,6 +167,7 @@ func (m *Users) DeleteIdentity(ctx context.Context, r realm.Name, name string) e
 // HasPasswordHash implements users.Store.
 func (m *Users) HasPasswordHash(user identity.Identity, h identity.Hash) bool { return user.Hash == h }
 
+// Hash validates a password and returns a fake hash: "hash of " followed by the password.
 func (m *Users) Hash(_ context.Context, password identity.Secret) (identity.Hash, error) {
 	if err := identity.CheckPassword(password); err != nil {
 		return "", err
@@ -241,6 +249,8 @@ func (m *Documents) preconditionHolds(key DocumentKey, p realm.Precondition) boo
 	return true
 }
 
+// PutDocument stores d with a new revision and reports whether it was created. It returns
+// realm.ErrConflict if the precondition fails.
 func (m *Documents) PutDocument(_ context.Context, d realm.Document, p realm.Precondition) (realm.Document, bool, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -258,6 +268,8 @@ func (m *Documents) PutDocument(_ context.Context, d realm.Document, p realm.Pre
 	return d, !exists, nil
 }
 
+// WriteDocuments applies the puts and deletes one by one, not atomically, and reports for each
+// whether the document existed.
 func (m *Documents) WriteDocuments(ctx context.Context, writes []realm.DocumentWrite) (existed []bool, err error) {
 	for _, w := range writes {
 		if w.Delete {
@@ -274,6 +286,8 @@ func (m *Documents) WriteDocuments(ctx context.Context, writes []realm.DocumentW
 	return existed, nil
 }
 
+// DeleteDocument deletes a document and returns it. It returns realm.ErrConflict if the
+// precondition fails.
 func (m *Documents) DeleteDocument(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string, p realm.Precondition) (realm.Document, error) {
 	d, err := m.Document(ctx, kind, r, id)
 	if err != nil {
@@ -321,6 +335,8 @@ func (m *Members) Members(context.Context) ([]wire.ClusterMember, error) {
 	return slices.Clone(m.All), m.Fail
 }
 
+// Remove deletes a member from the fake cluster. Removing the leader fails with a conflict that
+// simulates a loss of quorum.
 func (m *Members) Remove(_ context.Context, id string) error {
 	return m.change(id, func(i int) error {
 		if m.All[i].Leader {
@@ -331,6 +347,7 @@ func (m *Members) Remove(_ context.Context, id string) error {
 	})
 }
 
+// Promote makes a member of the fake cluster a voter.
 func (m *Members) Promote(_ context.Context, id string) error {
 	return m.change(id, func(i int) error {
 		m.All[i].Voter = true
@@ -361,6 +378,7 @@ type Keys struct {
 	Keep     *time.Duration
 }
 
+// Keys returns two fixed key rings, for the purposes "authid" and "session-signing", and m.Fail.
 func (m *Keys) Keys(context.Context) ([]wire.KeyRing, error) {
 	return []wire.KeyRing{
 		{Purpose: "authid", Private: []string{}, Generations: []wire.KeyGeneration{
@@ -371,6 +389,8 @@ func (m *Keys) Keys(context.Context) ([]wire.KeyRing, error) {
 	}, m.Fail
 }
 
+// Rotate fakes a key rotation: it records its arguments and returns the first fixed key ring. The
+// purpose "full" simulates a rotation that is refused because of too many key generations.
 func (m *Keys) Rotate(ctx context.Context, purposes []string, keep *time.Duration) ([]wire.KeyRing, error) {
 	m.Purposes, m.Keep = purposes, keep
 	if slices.Contains(purposes, "full") {
@@ -411,7 +431,8 @@ func (*Backup) CreatedAt() time.Time { return time.Time{} }
 // Close implements admin.BackupReader.
 func (*Backup) Close() {}
 
-// Each implements admin.BackupReader.
+// Each calls the first function for each document in the fake backup, and then the second for each
+// user. It stops at the first error.
 func (b *Backup) Each(document func(realm.Document) error, user func(identity.Identity) error) error {
 	for _, d := range b.Documents {
 		if err := document(d); err != nil {

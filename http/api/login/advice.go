@@ -18,9 +18,10 @@ var errInvalidAdvice = api.BadRequest("The advices are not valid XML of the form
 	"<Advices><AttributeValuePair><Attribute name=\"…\"/><Value>…</Value></AttributeValuePair></Advices>")
 
 // parseAdvice parses a composite advice, the XML with which a client sets conditions for a login
-// (authIndexType=composite_advice). If it lists several journeys, any of them that reaches the
-// required authentication level may run. A transaction overrides all other journey conditions, and
-// a realm by itself selects the realm's default journey.
+// (authIndexType=composite_advice). If the advice lists several journeys, any of them that reaches
+// the required authentication level may run. If it names a transaction for the user to approve,
+// that transaction's journey runs instead. If it names only a realm, the realm's default journey
+// runs.
 func parseAdvice(s string) (authIndex, error) {
 	pairs, err := parseAdviceXML(s)
 	if err != nil {
@@ -138,8 +139,10 @@ func parseAdviceXML(s string) ([]advicePair, error) {
 	}
 }
 
-// handleAdviceElement checks that an XML start element is allowed at the given path, and returns
-// pairs updated with the new pair or pair name that the element introduces.
+// handleAdviceElement processes one XML start element of a composite advice (a client's conditions
+// for a login) and returns the updated list of pairs. An AttributeValuePair element appends a pair,
+// and an Attribute element names the last pair. An element that is not allowed at the given path is
+// an error.
 func handleAdviceElement(pairs []advicePair, path []string, e xml.StartElement) ([]advicePair, error) {
 	if e.Name.Space != "" {
 		return nil, errInvalidAdvice

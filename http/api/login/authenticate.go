@@ -39,8 +39,8 @@ func (h *handler) authenticate(r *api.Request) error {
 	if !continuation.Empty && !inOneStep {
 		return h.resume(r, continuation)
 	}
-	// Apply admission control to new logins and to emailed links alike, because a suspendedId is
-	// easy to forge and verifying it costs a read from the store.
+	// Under overload, refuse new logins. Also refuse emailed links that resume a login, because
+	// anyone can make up a suspendedId and verifying it costs a read from the store.
 	if !h.AdmitLogin(r.Context()) {
 		return api.Error{Status: http.StatusServiceUnavailable, Message: "Too many requests in progress: try again later", RetryAfter: api.DefaultRetryAfter}
 	}
@@ -148,8 +148,9 @@ func (h *handler) resume(r *api.Request, in wire.Continuation) error {
 		return err
 	}
 	if in := realm.Name(id.Realm); in != r.Realm {
-		// PingAM has a signing key per realm, so treat an authId from another realm as forged,
-		// unless the URL still has the composite advice that selected that realm.
+		// Treat an authId from another realm as forged, as PingAM does with its per-realm signing
+		// keys. The exception is a login whose URL selects that realm with
+		// authIndexType=composite_advice.
 		idx, err := parseAuthIndex(r)
 		if err != nil || idx.realm != in {
 			return wire.ErrSignature
@@ -225,9 +226,9 @@ func buildNodeRequest(r *api.Request, current *session.Session, filter api.Filte
 	return req
 }
 
-// nodeParameters returns the query parameters that journey nodes can read. It omits protocol
-// parameters. Like PingAM, it also drops goto and gotoOnFail without an error if they are not
-// allowed redirect targets.
+// nodeParameters returns the query parameters that journey nodes can read, which excludes those
+// that control the authenticate endpoint itself. Like PingAM, it also silently drops goto and
+// gotoOnFail if they are not allowed redirect targets.
 func nodeParameters(r *api.Request) map[string][]string {
 	all := r.Query.All(isProtocolParameter)
 	for _, name := range [...]string{"goto", "gotoOnFail"} {

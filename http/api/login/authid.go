@@ -34,9 +34,9 @@ func (h *handler) acquireSigner() *signer {
 	return &signer{authIDs, keys}
 }
 
-// verifyAuthID checks the signature and expiry of an authId and returns its claims. A member that
-// is cut off from the cluster may lack the newest key, so it reports an outage instead of an
-// invalid signature.
+// verifyAuthID checks the signature and expiry of an authId, the token that identifies a login in
+// progress, and returns its claims. If the signature does not match while this member is cut off
+// from the cluster, it returns an outage error, because the member may lack the newest key.
 func (h *handler) verifyAuthID(r *api.Request, signed wire.SignedAuthID) (wire.AuthID, error) {
 	s := h.acquireSigner()
 	defer h.signers.Put(s)
@@ -139,8 +139,8 @@ func (h *handler) decryptState(r *api.Request, sealed string) (clientside.Conten
 	return h.Sealer.Open(clientside.Journey, sealed)
 }
 
-// refFromAuthID converts the claims of an authId to a journey.Ref. Times in an authId have a
-// precision of one second.
+// refFromAuthID converts the claims of an authId to a journey.Ref, which identifies a login in
+// progress and its current step. Times in an authId have a precision of one second.
 func refFromAuthID(id wire.AuthID) journey.Ref {
 	return journey.Ref{
 		Journey:    id.Journey,
@@ -157,7 +157,8 @@ func refFromAuthID(id wire.AuthID) journey.Ref {
 	}
 }
 
-// authIDFromRef converts a journey.Ref to the claims of an authId, without the client-side state.
+// authIDFromRef converts a reference to a login in progress to the claims of the authId token that
+// the client gets. The caller must add the login's state if it is stored on the client.
 func authIDFromRef(ref journey.Ref) wire.AuthID {
 	return wire.AuthID{
 		Journey:    ref.Journey,

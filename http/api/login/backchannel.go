@@ -140,8 +140,9 @@ func (h *handler) getTransactionInfo(r *api.Request, body []byte) error {
 	return api.WriteJSON(r, resp)
 }
 
-// beginTransaction starts the approval of the transaction that idx names, and changes idx to select
-// that transaction's journey. It returns nil if idx names no transaction.
+// beginTransaction starts the approval of a transaction, an operation that the user confirms by
+// completing a journey. It takes the transaction's ID from idx and changes idx to select that
+// journey. It returns nil if idx has no transaction ID.
 func (h *handler) beginTransaction(r *api.Request, idx *authIndex, current *session.Session) (*journey.Transaction, error) {
 	if idx.transactionID == "" {
 		return nil, nil //nolint:nilnil // nil means that the login is not for a transaction

@@ -15,8 +15,9 @@ import (
 type authIndex struct {
 	// kind and value are the request's authIndexType, in lowercase, and authIndexValue.
 	kind, value string
-	// tree names the journey to run; empty means the realm's default. If criteria is not nil, it
-	// selects the journey instead. realm is set if a composite advice names a realm.
+	// tree names the journey to run; empty means the realm's default. If criteria is not nil, the
+	// journey is chosen by those criteria instead. realm is set if the client's XML login
+	// conditions (composite advice) name a realm.
 	tree     string
 	criteria *journey.Goal
 	realm    realm.Name

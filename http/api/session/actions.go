@@ -32,8 +32,9 @@ func readBodyToken(r *api.Request) (session.TokenID, error) {
 	return session.TokenID(token), err
 }
 
-// targetSession returns the session that the request is about, after checking that the caller may
-// access it. It is for actions whose body contains at most a tokenId.
+// targetSession returns the session that a session action operates on, after checking that the
+// caller may access it. It reads the optional tokenId from the request body, so it suits only
+// actions that need nothing else from the body.
 func targetSession(r *api.Request) (session.Session, error) {
 	bodyToken, err := readBodyToken(r)
 	if err != nil {
@@ -42,9 +43,9 @@ func targetSession(r *api.Request) (session.Session, error) {
 	return authorizeTarget(r, bodyToken)
 }
 
-// resolveTargetToken returns the token of the session that the request is about. It uses bodyToken
-// if not empty, then the path, the tokenId parameter and the caller's own token. isOwn is true
-// unless the caller authenticates with a different token.
+// resolveTargetToken returns the token of the session that a session action operates on. It takes
+// the first that is present of bodyToken, the token in the URL path, the tokenId parameter and the
+// caller's own token. isOwn is false if the caller authenticates with a different session token.
 func resolveTargetToken(r *api.Request, bodyToken session.TokenID) (token session.TokenID, isOwn bool, err error) {
 	if bodyToken == "" && len(r.Path) > 0 {
 		bodyToken = session.TokenID(r.Path[0])
@@ -62,14 +63,12 @@ func resolveTargetToken(r *api.Request, bodyToken session.TokenID) (token sessio
 	return bodyToken, source == api.NoToken || callerToken == bodyToken || source == api.InCookie && slices.Contains(r.CookieTokens(), bodyToken), nil
 }
 
-// authorizeTarget returns the session that the request is about, after checking that the caller may
-// access it. Users may access their own sessions, and the operator, administrators and agents may
-// access others. A token sent without a valid caller session serves as its own credential. The
-// reader and support roles grant nothing here, because they work with session handles; a token
-// would let them impersonate the user.
-//
-// The error is session.ErrNotFound if the caller's own session does not exist, and
-// errTargetNotFound if a privileged caller names another session that does not exist.
+// authorizeTarget returns the session that a session action operates on, after checking that the
+// caller may access it. Users may access their own sessions. The operator, administrators and
+// agents (non-human accounts) may access others, but the reader and support roles may not, because
+// a token would let them impersonate the user. A caller without a valid session is treated as the
+// owner of the token. A missing session results in session.ErrNotFound for its owner, and in
+// errTargetNotFound for a privileged caller.
 func authorizeTarget(r *api.Request, bodyToken session.TokenID) (session.Session, error) {
 	token, isOwn, err := resolveTargetToken(r, bodyToken)
 	if err != nil {

@@ -94,8 +94,9 @@ func (h *handler) endSession(r *api.Request, token session.TokenID) (existed boo
 
 const maxHandles = 500
 
-// logoutByHandle ends the sessions with the given handles, and reports for each handle whether its
-// session is now gone. It returns a store error only if no session is known to be gone.
+// logoutByHandle ends the sessions whose handles (identifiers that cannot be used to authenticate)
+// are in the request body. The response shows for each handle whether its session is now gone. A
+// store error fails the request only if no session is known to be gone.
 func (h *handler) logoutByHandle(r *api.Request) error {
 	body, err := r.Body()
 	if err != nil {

@@ -24,8 +24,8 @@ const (
 	sendTimeout = 10 * time.Second
 	// minReconnectDelay is the shortest delay after which a browser reconnects to a closed stream.
 	minReconnectDelay = 2 * time.Second
-	// recheckInterval is how long an authorization check stays valid for sending events about other
-	// users' sessions.
+	// recheckInterval is how long a stream may send events about other users' sessions before it
+	// must check the subscriber's authorization again.
 	recheckInterval = time.Second
 	// maxStreamsPerSession limits the open streams of one session on one member.
 	maxStreamsPerSession = 4
@@ -257,10 +257,10 @@ func (s *eventStream) shouldDeliver(e sessions.FeedEvent, isOwnSession bool) boo
 	return len(listed) == 0 || slices.ContainsFunc(e.Changed, func(name string) bool { return slices.Contains(listed, name) })
 }
 
-// toWireChange converts a session change to the event that clients receive. The full handle of a
-// client-side session includes its expiry, which a revocation does not record. The event then has a
-// handle built from only the session ID, whose first 21 characters after the prefix match the full
-// handle.
+// toWireChange converts a session change to the event that clients receive. The event's session
+// handle is built from only the session ID. For a client-side session it therefore lacks the
+// expiry, which a revocation does not record, and matches the full handle only in the first 21
+// characters after the prefix.
 func toWireChange(e sessions.FeedEvent) wire.SessionChange {
 	user := e.Session.Principal
 	at := e.At.UTC()

@@ -44,8 +44,9 @@ func visiblePropertyNames(r *api.Request, s session.Session) ([]string, error) {
 	return settings.SessionProperties, nil
 }
 
-// mapTargetNotFound passes on the result of a session lookup, but replaces errTargetNotFound with
-// the 400 error that property actions return.
+// mapTargetNotFound returns the result of a session lookup unchanged, except that errTargetNotFound
+// (an administrator named an unknown session) becomes a 400 error, as the actions on session
+// properties require.
 func mapTargetNotFound(sess session.Session, err error) (session.Session, error) {
 	if errors.Is(err, errTargetNotFound) {
 		err = api.Error{Status: http.StatusBadRequest}
@@ -66,6 +67,8 @@ func writeProperties(r *api.Request, s session.Session, names ...string) error {
 	return r.WriteOK(wire.AppendProperties(r.Buf[:0], all))
 }
 
+// getProperties responds with all properties of the requested session that are in the realm's
+// allowlist.
 func getProperties(r *api.Request) error {
 	sess, err := mapTargetNotFound(targetSession(r))
 	if err != nil {
@@ -74,6 +77,8 @@ func getProperties(r *api.Request) error {
 	return writeProperties(r, sess)
 }
 
+// getNamedProperties responds with the session properties that the request body names, limited to
+// the realm's allowlist.
 func getNamedProperties(r *api.Request) error {
 	sess, names, err := parsePropertyNamesRequest(r)
 	if err != nil {

@@ -135,8 +135,8 @@ func (c Config) readDevice(r *api.Request) error {
 	return api.WriteResource(r, body, rev)
 }
 
-// find returns the user's device with the given ID and its index in storedDevices, or -1 if there
-// is none.
+// find returns the user's device with the given ID, and its index among the user's stored devices
+// of this type. The index is -1 if there is no such device.
 func (d deviceType) find(user identity.Identity, id string) (idx int, found device) {
 	for i, raw := range d.storedDevices(user) {
 		if dev, devID, ok := d.parse(raw); ok && devID == id {
@@ -215,8 +215,9 @@ func (c Config) changeDevice(r *api.Request, required realm.Role, change func(de
 	return r.WriteOK(append(r.Buf[:0], resp...))
 }
 
-// attributesAfterRemoval returns the attribute changes that leave the user with only the remaining
-// devices. As in PingAM, it also clears the user's opt-out choice, so that the user is asked again.
+// attributesAfterRemoval returns the changes to a user's attributes that reduce the devices of this
+// type to the given remaining ones. As in PingAM, it also clears the user's choice to skip this
+// second factor, so that the user is asked to enroll again.
 func (d deviceType) attributesAfterRemoval(user identity.Identity, remaining []string) map[string][]string {
 	changed := map[string][]string{}
 	if len(remaining) < len(d.storedDevices(user)) {
@@ -256,6 +257,8 @@ func (c Config) renameDevice(r *api.Request) error {
 	})
 }
 
+// removeDevice deletes the device in the request path. Users who remove their own device need a
+// recent login with their strongest authenticator; other callers need at least the support role.
 func (c Config) removeDevice(r *api.Request) error {
 	if err := c.requireStrongestLogin(r, realm.Support); err != nil {
 		return err

@@ -137,9 +137,9 @@ func callerSession(r *api.Request) (session.Session, error) {
 	return r.CallerSession()
 }
 
-// renewSession issues a new token for the caller's client-side session after all sessions of the
-// named user were revoked. It returns an empty token if the caller's session is server-side or
-// belongs to another user.
+// renewSession keeps the caller logged in after all sessions of the named user were revoked, by
+// issuing a new token for the caller's client-side session. It returns an empty token if the
+// caller's session is server-side or belongs to another user.
 func (c Config) renewSession(r *api.Request, callerSess session.Session, name string) (token session.TokenID, err error) {
 	if !callerSess.ClientSide || !api.IsSessionOf(callerSess, session.Principal{Realm: r.Realm, Username: name}) {
 		return "", nil

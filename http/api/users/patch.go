@@ -74,8 +74,9 @@ func patchToUpdate(patch []wire.PatchOperation, current identity.Identity) (u wi
 	return u, validateUser(u)
 }
 
-// applyPatch returns the new values of the attributes that patch changes, starting from
-// currentValues. Nested attributes are keyed by their path.
+// applyPatch applies the patch operations and returns the new values of the attributes that they
+// change. The function currentValues supplies an attribute's values before the patch. Nested
+// attributes are keyed by their path.
 func applyPatch(patch []wire.PatchOperation, currentValues func(attribute string) []string) (map[string][]string, error) {
 	if len(patch) > maxAttributes {
 		return nil, api.BadRequest("Too many operations: split the patch into several requests")

@@ -18,9 +18,10 @@ import (
 // maxUpdateAttempts limits the compare-and-set attempts when a user is being changed concurrently.
 const maxUpdateAttempts = 50
 
-// editAttributes updates the user in the request path with the attributes that change computes from
-// the stored user. Editing another user needs the required role. The write is a compare-and-set
-// that is retried on conflict, so concurrent changes are not lost.
+// editAttributes updates attributes of the user in the request path. The callback change receives
+// the stored user and returns the attributes to set. Callers who edit another user must have the
+// given role. The write is a compare-and-set that is retried on conflict, so concurrent changes are
+// not lost.
 func (c Config) editAttributes(r *api.Request, required realm.Role, change func(identity.Identity) (map[string][]string, error)) error {
 	name, role, err := authorizeTargetUser(r, required)
 	if err != nil {

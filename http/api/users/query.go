@@ -108,7 +108,9 @@ func isUsernameField(field string) bool {
 // filterRecord adapts a user to filter.Record, for evaluating query filters.
 type filterRecord identity.Identity
 
-// Values implements filter.Record.
+// Values returns the values of a user's field for a query filter to match. The username is also
+// returned in normalized forms. Attributes that hold second-factor secrets yield nothing, so that
+// filters cannot probe them.
 func (rec filterRecord) Values(field string) []string {
 	switch {
 	case isUsernameField(field):

@@ -7,8 +7,8 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// applyEdit applies edit to the named user on behalf of the caller. For changes to the caller's own
-// account, the editor checks that the login is recent and strong enough (see api.Request.Actor).
+// applyEdit changes the named user's account on behalf of the caller and returns the updated user.
+// Callers who change their own security settings need a login that is recent and strong enough.
 func (c Config) applyEdit(r *api.Request, name string, edit account.Edit) (identity.Identity, error) {
 	actor, err := r.Actor(name)
 	if err != nil {
@@ -23,10 +23,10 @@ func (c Config) applyEdit(r *api.Request, name string, edit account.Edit) (ident
 	return c.Editor.Apply(r.AuditContext(r.Context()), r.Realm, name, edit, actor)
 }
 
-// requireStrongestLogin returns an error if callers manage their own account without a recent login
-// with its strongest authenticator. It protects actions that the editor does not check, such as
-// deleting the account or removing a remembered device. Callers who manage another account need the
-// required role instead.
+// requireStrongestLogin authorizes a sensitive action on the user in the request path, such as
+// deleting the account or removing a remembered device, which account.Editor does not check itself.
+// The account's owner needs a recent login with the account's strongest authenticator. Any other
+// caller needs the given role.
 func (c Config) requireStrongestLogin(r *api.Request, required realm.Role) error {
 	name, role, err := authorizeTargetUser(r, required)
 	if err != nil || role > realm.User {

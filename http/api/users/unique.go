@@ -16,8 +16,8 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// extractID removes the system attributes from u and returns the user ID among them, or "" if there
-// is none.
+// extractID returns the user ID in u's attributes, or "" if there is none. It also removes from u
+// the attributes that only the server may write, such as the ID and the creation time.
 func extractID(u *wire.User) (string, error) {
 	var ids []string
 	u.Attributes = maps.Clone(u.Attributes)
@@ -45,16 +45,18 @@ var errIDChange = api.InvalidAttribute(identity.AttributeID, "a user's ID cannot
 type uniquenessChecker struct {
 	store Store
 	realm realm.Name
-	// derivedIDs returns the cached result of readDerivedIDs, so that a request scans the realm at
-	// most once.
+	// derivedIDs maps the computed IDs of users who have no stored ID to their usernames. The
+	// result is cached, so that a request scans the realm at most once.
 	derivedIDs func() (map[string]string, error)
 
 	mu sync.Mutex
-	// claimed maps each {kind, value} pair that this request assigns to the name of its user, who
-	// may not be stored yet.
+	// claimed maps each unique value that this request has assigned, such as {"ID", value}, to the
+	// name of the user who gets it. That user may not be stored yet.
 	claimed map[[2]string]string
 }
 
+// newUniquenessChecker returns a checker, for one request, that prevents two users of the realm
+// from having the same ID or the same link to an identity provider.
 func (c Config) newUniquenessChecker(r *api.Request) *uniquenessChecker {
 	return &uniquenessChecker{
 		store: c.Store, realm: r.Realm, claimed: map[[2]string]string{},
@@ -62,8 +64,8 @@ func (c Config) newUniquenessChecker(r *api.Request) *uniquenessChecker {
 	}
 }
 
-// readDerivedIDs scans the realm for users whose ID is derived rather than stored, and returns a
-// map from ID to username.
+// readDerivedIDs scans the realm for users who have no stored ID, such as those created by release
+// 0.1.0. It returns a map from the ID that is computed for each of them to the username.
 func readDerivedIDs(ctx context.Context, store Store, r realm.Name) (map[string]string, error) {
 	names := map[string]string{}
 	for after := ""; ; {
@@ -99,7 +101,8 @@ func (uc *uniquenessChecker) checkNew(ctx context.Context, user identity.Identit
 	return uc.checkLinks(ctx, identity.Identity{Name: user.Name}, user.Attributes)
 }
 
-// checkID returns a conflict error if the user's explicit ID already belongs to another user.
+// checkID returns a conflict error if the user has an ID attribute whose value already belongs to
+// another user.
 func (uc *uniquenessChecker) checkID(ctx context.Context, user identity.Identity) error {
 	if user.AccountID() == "" { // the store will generate a unique ID
 		return nil
@@ -122,8 +125,9 @@ func (uc *uniquenessChecker) checkLinks(ctx context.Context, user identity.Ident
 	return nil
 }
 
-// claim reserves value for the named user. It returns a conflict error if another user has the
-// value in one of the attributes, or has claimed it in this request.
+// claim reserves a value that must be unique, such as an ID, for the named user; kind says what the
+// value is. It returns a conflict error if another user has the value in one of the given
+// attributes, or has reserved it during this request.
 func (uc *uniquenessChecker) claim(ctx context.Context, name, kind, value string, attributes ...string) error {
 	for _, attribute := range attributes {
 		other, err := uc.store.Search(ctx, uc.realm, attribute, value)
@@ -150,9 +154,10 @@ func errTaken(kind, value, holder string) error {
 	return &api.ConflictError{Reason: fmt.Sprintf("The %s %s already belongs to %s", kind, api.Shorten(value), holder)}
 }
 
-// create stores a new user, and returns false if the name is taken. An explicit ID is checked again
-// after the write is visible on all members, so that at least one of two concurrent requests
-// detects the duplicate and rolls back.
+// create stores a new user after checking that the ID and identity provider links are unique. It
+// returns false if the name is taken. A client-supplied ID is checked again once the write is
+// visible on all members, so that at least one of two concurrent requests detects a duplicate and
+// deletes its user.
 func (uc *uniquenessChecker) create(ctx context.Context, user identity.Identity) (bool, error) {
 	if err := uc.checkNew(ctx, user); err != nil {
 		return false, err

@@ -29,9 +29,9 @@ const (
 // user definitely does not exist.
 type Store interface {
 	api.Users
-	// Candidates returns up to limit users in key order, starting after the user named after, or at
-	// the beginning if after is empty. It skips no user that matches f, but may include users that
-	// do not match.
+	// Candidates returns a page of up to limit users who may match the filter f, sorted by
+	// normalized name. The argument after is the last name of the previous page, or empty for the
+	// first page. No matching user is skipped, but users who do not match may be included.
 	Candidates(ctx context.Context, r realm.Name, f filter.Filter, after string, limit int) ([]identity.Identity, error)
 	// Search returns the only user whose attribute has the given value, or identity.ErrAmbiguous if
 	// there are several.
@@ -40,8 +40,8 @@ type Store interface {
 	// true, an existing user is left unchanged.
 	PutIdentity(ctx context.Context, i identity.Identity, createOnly bool) (bool, error)
 	DeleteIdentity(ctx context.Context, r realm.Name, name string) error
-	// CodeLocks returns the user's authenticators that are locked out at now, each with the time
-	// when its lockout ends.
+	// CodeLocks returns the user's authenticators that are locked at the given time because of
+	// wrong one-time codes, each with the end of its lockout.
 	CodeLocks(ctx context.Context, r realm.Name, name string, now time.Time) (map[identity.Authenticator]time.Time, error)
 	// HasPasswordHash reports whether h is the user's current password hash or the hash that the
 	// user was imported with. This keeps a repeated import from undoing later password changes.
@@ -59,8 +59,8 @@ type Editor interface {
 
 // Sessions revokes users' sessions and persistent cookies, and renews client-side sessions.
 type Sessions interface {
-	// EndForDisabledAccount ends all sessions of a user whose account has been disabled. Expel does
-	// the same for users whose accounts have been deleted.
+	// EndForDisabledAccount ends all sessions of a user whose account has been disabled.
+	// EndForDeletedAccounts ends those of users whose accounts have been deleted.
 	EndForDisabledAccount(ctx context.Context, cause session.Cause, r realm.Name, username string) error
 	EndForDeletedAccounts(ctx context.Context, cause session.Cause, r realm.Name, usernames ...string) error
 	// ReissueToken issues a new token for a client-side session that was revoked together with all
@@ -80,7 +80,9 @@ type Config struct {
 	// Rand is the random source for password attempt IDs and recovery codes. It must be safe for
 	// concurrent use.
 	Rand io.Reader
-	// Stream turns the current request into a long-lived streaming response, as server.Stream does.
+	// Stream turns the current request into a long-lived streaming response and returns a context
+	// without a deadline. If preferred is set, the request may use the stream slots reserved for
+	// privileged callers.
 	Stream func(ctx context.Context, preferred bool) (context.Context, error)
 	// Exported records that a caller has started to export a realm's users. secrets is true if the
 	// export includes password hashes and second factors.

@@ -40,8 +40,9 @@ type Answers struct {
 	passwordOnly     bool   // the form asked only for the password of previousUsername
 }
 
-// ParseAnswers converts the fields of a submitted login form to callback inputs. A form without an
-// authId yields Answers without a step. It returns ErrInvalidForm if the fields are malformed.
+// ParseAnswers converts the fields of a submitted login form to callback inputs. If the form has no
+// authId, it belongs to no login in progress, and the result has no callbacks. It returns
+// ErrInvalidForm if the fields are malformed.
 func ParseAnswers(fields url.Values) (Answers, error) {
 	for name, values := range fields {
 		if len(values) != 1 || !utf8.ValidString(name) || !utf8.ValidString(values[0]) {
@@ -122,9 +123,9 @@ func (a Answers) RebindTo(step *wire.Step) (Answers, bool) {
 	return a, true
 }
 
-// AnswerUsernameStep answers a step that asks only for a username, using the username from an
-// earlier page. It returns false if step asks for anything else, or if a did not come from a
-// password-only form for a known user.
+// AnswerUsernameStep answers a step that asks only for a username, with the username that the user
+// entered on an earlier page. It returns false if the step asks for anything else, or unless the
+// receiver holds the submission of a password-only form that carried that username.
 func (a Answers) AnswerUsernameStep(step *wire.Step) (Answers, bool) {
 	if !a.passwordOnly || a.previousUsername == "" || len(step.Callbacks) != 1 || step.Callbacks[0].Type != callback.Name {
 		return a, false

@@ -309,9 +309,9 @@ func (b *builder) finish() {
 	b.MessagesOnly = suspended || b.Redirect != nil || !answerable && b.PollMillis == 0 && len(b.UnsupportedTypes) > 0
 }
 
-// choosePrimaryButton makes the first button of each group the default if the form has no text
-// input or asks for a new password. The first button is the one that agrees, whereas PingAM's
-// default is often the one that declines. Other forms keep the callback's default.
+// choosePrimaryButton chooses the default button in each group of buttons. If the form has no text
+// input or asks for a new password, the first button becomes the default, because it is the one
+// that accepts, whereas PingAM's default often declines. Other forms keep the callback's default.
 func (b *builder) choosePrimaryButton() {
 	for i, f := range b.Fields {
 		if f.Widget != AsButtons || b.HasTextInput && !b.HasNewPassword {

@@ -38,8 +38,9 @@ func isOutputOnly(typ callback.Type) bool {
 	return false
 }
 
-// encodeKinds encodes the types and inputs of callbacks as the value of the hidden form field "t".
-// parseKinds reverses it.
+// encodeKinds encodes the types, input names and default values of a step's callbacks as a compact
+// string. The login form carries the string in its hidden field "t", so that the callbacks can be
+// rebuilt when the form is submitted.
 func encodeKinds(callbacks []callback.Callback) string {
 	var b strings.Builder
 	for i, c := range callbacks {
@@ -70,8 +71,9 @@ func encodeKinds(callbacks []callback.Callback) string {
 // "t", including "+".
 func escapeKindValue(s string) string { return strings.ReplaceAll(url.QueryEscape(s), "+", "%20") }
 
-// inputTypeAndDefault returns the one-letter type code of a callback input ("s", "n", "b" or "c"),
-// and the value to submit if the form has no field for the input.
+// inputTypeAndDefault returns the type code of a callback input: "s" (string), "n" (number), "b"
+// (boolean) or "c" (consent decision). It also returns the value to submit if the form has no field
+// for the input.
 func inputTypeAndDefault(c callback.Callback, input callback.Entry) (typeCode, defaultValue string) {
 	if input.Name == "clientError" { // this input reports that the browser lacks a feature of native apps
 		return "s", "Unsupported"
@@ -103,8 +105,10 @@ func inputTypeAndDefault(c callback.Callback, input callback.Entry) (typeCode, d
 	return "s", ""
 }
 
-// parseKinds decodes the hidden form field "t" into callbacks that have no outputs and whose inputs
-// hold their default values. consents[i] is true if callback i takes the shared consent decision.
+// parseKinds rebuilds a login step's callbacks from the description of their types and inputs in
+// the submitted form's hidden field "t". The callbacks have default input values and no outputs.
+// consents[i] is true if callback i is answered by the form's single pair of Allow and Deny
+// buttons.
 func parseKinds(s string) (callbacks []callback.Callback, consents []bool, err error) {
 	if s == "" || len(s) > maxKindsBytes {
 		return nil, nil, ErrInvalidForm
@@ -134,8 +138,9 @@ func parseKinds(s string) (callbacks []callback.Callback, consents []bool, err e
 	return callbacks, consents, nil
 }
 
-// parseInputSpec decodes one input of the hidden form field "t": a type code, the input's name
-// suffix and an optional default value.
+// parseInputSpec decodes the description of one callback input from the login form's hidden field
+// "t". It consists of a one-letter type code, the suffix of the input's name, and optionally "="
+// and a default value.
 func parseInputSpec(s string) (callback.Entry, error) {
 	if s == "" {
 		return callback.Entry{}, ErrInvalidForm

@@ -72,6 +72,8 @@ func PlainText(sanitized template.HTML) string {
 	}
 }
 
+// isAllowedTag reports whether the HTML sanitizer keeps the named tag. It keeps links, emphasis,
+// paragraphs and lists.
 func isAllowedTag(name string) bool {
 	switch name {
 	case "a", "b", "strong", "i", "em", "p", "ul", "ol", "li":

@@ -189,6 +189,8 @@ func newMemberRow(m wire.ClusterMember) memberRow {
 // joining.
 const joiningLagThreshold = 1000
 
+// formatMilliseconds formats a duration that is given in seconds as milliseconds, such as "25 ms",
+// with one decimal below 10 ms.
 func formatMilliseconds(seconds float64) string {
 	if seconds < .01 {
 		return fmt.Sprintf("%.1f ms", seconds*1000)

@@ -102,8 +102,8 @@ func (v *view) showLoginsUnavailable() int {
 // a time is interpreted as UTC.
 const datetimeLocalLayout = "2006-01-02T15:04"
 
-// parseTimeParam parses s as an absolute time, or as a duration before now such as "1h". An empty
-// string yields the zero time.
+// parseTimeParam parses s as an absolute time, or as a duration such as "1h" that is subtracted
+// from the current time, now. An empty string yields the zero time.
 func parseTimeParam(s string, now time.Time) (time.Time, error) {
 	if s == "" {
 		return time.Time{}, nil
@@ -164,7 +164,8 @@ const (
 	nightEndHour   = 8
 )
 
-// lastNight returns the most recent night (18:00 to 08:00 UTC) that has started by now.
+// lastNight returns the start and end of the most recent night (18:00 to 08:00 UTC), which may
+// still be in progress at the given time.
 func lastNight(now time.Time) (since, until time.Time) {
 	now = now.UTC()
 	since = time.Date(now.Year(), now.Month(), now.Day(), nightStartHour, 0, 0, 0, time.UTC)
@@ -207,9 +208,9 @@ func searchTitle(total int, q logbook.Query, term string) string {
 	return count
 }
 
-// searchUsers returns the users whose username, full name or email address contains term. Users
-// whose name is exactly term come first, from the viewer's realm and from every realm in which
-// logins shows that name. exactMatches is their number.
+// searchUsers returns the users of the viewer's realm whose username, full name or email address
+// contains the search term. Exact username matches come first, and exactMatches is their number.
+// Exact matches are also looked up in each realm where one of the given logins used that name.
 func (v *view) searchUsers(term string, logins []logbook.Login) (users []userDetails, exactMatches int) {
 	realms := []realm.Name{v.HomeRealm()}
 	for _, l := range logins {

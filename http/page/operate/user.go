@@ -75,8 +75,8 @@ func (u userDetails) LoginStatus() string {
 	return "can log in"
 }
 
-// DescribeAttempts returns a phrase for the inputs whose failures lock the authenticator, such as
-// "recovery codes".
+// DescribeAttempts returns the display phrase for what users enter with an authenticator, such as
+// "authenticator app codes" for "totp". The page uses it to explain a lockout after wrong entries.
 func (userDetails) DescribeAttempts(authenticator string) string {
 	return cmp.Or(map[string]string{
 		"totp":         "authenticator app codes",
