@@ -12,9 +12,9 @@ import (
 	"sojourn/cmd/internal/daemon"
 )
 
-// newBackupCheckCommand returns the "backup check" command. Without a FILE argument, the word
-// "check" is treated as a file name, and the command calls runBackup to write a new backup to that
-// file.
+// newBackupCheckCommand returns the "backup check FILE" command, which verifies a backup and
+// summarizes its contents. A bare "sojourn backup check" is instead read as "sojourn backup FILE",
+// so it calls runBackup to write a new backup to a file named "check".
 func newBackupCheckCommand(env Env, member *command.Member, runBackup func(*cobra.Command, []string) error) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "check FILE", Short: "Verify a backup and summarize its contents",

@@ -146,8 +146,9 @@ func wrapClientError(action, realmPath, id string, err error) error {
 	return nil
 }
 
-// printClient prints an OAuth client's settings together with the realm's issuer and endpoint URLs.
-// If app has a secret, printClient also warns that the secret cannot be shown again.
+// printClient prints the settings of the OAuth client app, together with the realm's issuer and
+// endpoint URLs. If app includes a client secret, printClient also warns that the secret cannot be
+// shown again.
 func printClient(ctx context.Context, env Env, c *client.Client, app oauthClient, asJSON bool) error {
 	if urls, err := c.Discovery(ctx, app.Realm); err != nil {
 		fmt.Fprintf(env.Stderr, "warning: cannot read the issuer and endpoint URLs from the discovery document: %v\n", err)

@@ -154,9 +154,10 @@ func ensureOpenIDProvider(ctx context.Context, env Env, c *client.Client, realmP
 	return nil
 }
 
-// createOpenIDProvider creates a realm's OpenID provider settings, and returns an error with status
-// 409 if they already exist. The "sub" claim is set to the user ID, or to the username if a member
-// still runs release 0.3.0, which always issues usernames.
+// createOpenIDProvider enables OpenID Connect for a realm by creating its OpenID provider settings.
+// It returns an error with status 409 if the settings already exist. The settings make the "sub"
+// claim the user ID, or the username if a member still runs release 0.3.0, which supports only
+// usernames.
 func createOpenIDProvider(ctx context.Context, env Env, c *client.Client, realmPath string) error {
 	create := func(subject string) error {
 		body, err := json.Marshal(map[string]map[string]any{

@@ -52,6 +52,8 @@ func addConfigFlags(cmd *cobra.Command) *configFlags {
 // shortcutFlag is a flag that sets one configuration key.
 type shortcutFlag struct{ name, key, usage string }
 
+// shortcutFlags returns the flags that each set one configuration key, such as --http, which is
+// short for --set http.addr=VALUE.
 func shortcutFlags() []shortcutFlag {
 	return []shortcutFlag{
 		{"name", "name", "`name` of this member in listings and logs (default: the host name)"},
@@ -185,8 +187,9 @@ send passwords or session tokens unencrypted.`,
 	return cmd
 }
 
-// findConfigWarnings checks a valid configuration for risky settings, and checks its CA
-// certificates and its use of HTTPS. The result can include checks that passed.
+// findConfigWarnings checks a valid configuration for settings that break a feature, and for
+// problems with its CA certificates or its use of HTTPS. The result holds the warnings, and can
+// also hold findings for checks that passed.
 func findConfigWarnings(c config.Config) []doctor.Finding {
 	var all []doctor.Finding
 	for _, w := range daemon.Warnings(c) {

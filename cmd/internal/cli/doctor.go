@@ -287,8 +287,9 @@ func checkCluster(ctx context.Context, member *command.Member) []doctor.Finding 
 	return append(findings, doctor.CheckClockSkew(ctx, time.Now, transport.RoundTrip, healthURLs), doctor.CheckVersions(members), doctor.CheckAccountSecurity(members))
 }
 
-// checkSubjects checks how each realm's OpenID provider sets the "sub" claim. It reports nothing if
-// the realms cannot be listed, because checkCluster reports connection errors.
+// checkSubjects warns about each realm whose OpenID provider uses usernames as the "sub" claim,
+// because a username can be reused. It reports nothing if the realms cannot be listed, because
+// checkCluster reports connection errors.
 func checkSubjects(ctx context.Context, member command.Member) (findings []doctor.Finding) {
 	var realms []string
 	err := member.WithClient(ctx, func(ctx context.Context, c *client.Client) (err error) {

@@ -200,8 +200,8 @@ func (w *initWizard) validateValue(key string) string {
 	return ""
 }
 
-// loadConfig builds a configuration from the defaults and the values collected so far. The caller
-// must call Check on the result to find errors.
+// loadConfig builds a configuration from the defaults and the values that "sojourn init" has
+// collected so far. The caller must call Check on the result to find errors.
 func (w *initWizard) loadConfig() config.Loaded {
 	loaded, _ := config.Load(config.Sources{Flags: w.values, FlagName: func(key string) string { // Loaded.Check reports the same errors later
 		for _, q := range initQuestions() {

@@ -73,8 +73,8 @@ func readJourneys(cmd *cobra.Command, env command.Env, path string, names ...str
 	return export, err
 }
 
-// loadJourneyExport parses the wanted journeys from a file, a directory, or standard input if path
-// is "-".
+// loadJourneyExport reads journeys from the file or directory at path, or from standard input if
+// path is "-". It returns only the journeys that the filter selects.
 func loadJourneyExport(env command.Env, path string, wanted realmdir.JourneyFilter) (export tree.Export, err error) {
 	if path != "-" && realmdir.IsDir(path) {
 		export, err = realmdir.ReadJourneyDir(path, wanted)
@@ -113,10 +113,11 @@ type journeyProblem struct {
 
 var errInvalidJourneys = errors.New("the journeys have errors")
 
-// validateAndReportJourneys validates each journey of export as if it were imported on top of the
-// stored journeys, and prints the problems. It returns all results and the journeys without errors,
-// plus errInvalidJourneys if any journey has an error. resources holds the target realm's scripts
-// and email templates, or is nil if they are unknown.
+// validateAndReportJourneys checks whether the journeys in export would work if they were imported
+// into a realm, and prints the problems. The parameters stored and resources describe that realm:
+// its journeys, and its scripts and email templates (nil if unknown). It returns one report per
+// journey and the journeys that have no errors. If any journey has an error, it also returns
+// errInvalidJourneys.
 func validateAndReportJourneys(ctx context.Context, env command.Env, stored *tree.Set, export tree.Export, resources *realmResources, asJSON bool) (results []journeyReport, valid []tree.Journey, err error) {
 	results = []journeyReport{}
 	scriptErrs, err := validateExportScripts(ctx, export, resources)

@@ -99,9 +99,9 @@ func fetchInnerJourneys(ctx context.Context, c *client.Client, realmPath string,
 	return stored, nil
 }
 
-// storeJourneys stores the valid journeys of export in the realm, or every parsable journey if
-// force is true. It reports the journeys that the server rejects, and returns an error unless all
-// journeys were stored.
+// storeJourneys uploads the journeys that passed validation to the realm, and prints those that the
+// server rejects. If force is true, it uploads every journey in export that could be parsed. It
+// returns an error unless all journeys in export were stored.
 func storeJourneys(ctx context.Context, env command.Env, c *client.Client, realmPath string, export tree.Export, valid []tree.Journey, force bool) error {
 	total, advice := len(export.Journeys)+len(export.Rejected), "fix them, or pass --force"
 	if force {
@@ -165,7 +165,8 @@ func storeJourney(ctx context.Context, c *client.Client, realmPath string, j tre
 }
 
 // storeJourneyParts stores a journey with one request per script, email template and node. The tree
-// is stored last, so that no login sees a journey with missing nodes.
+// (the graph that connects the nodes) is stored last, so that no login sees a journey with missing
+// nodes.
 func storeJourneyParts(ctx context.Context, c *client.Client, realmPath string, j tree.Journey) error {
 	for _, id := range slices.Sorted(maps.Keys(j.Scripts)) {
 		body, err := tree.EncodeScript(j.Scripts[id])

@@ -65,9 +65,10 @@ func fetchRealmResources(ctx context.Context, c *client.Client, realmPath string
 	return resources, nil
 }
 
-// validateExportScripts checks the scripts in export and returns their errors, keyed by script ID
-// or Node Designer type. The scripts may load libraries from export or from resources, which can be
-// nil.
+// validateExportScripts checks the scripts of the journeys in export and returns their errors by
+// script ID. The script of a custom node type (from PingAM's Node Designer) is keyed by the type's
+// name. Scripts may load libraries from export or from the realm's scripts in resources, which can
+// be nil.
 func validateExportScripts(ctx context.Context, export tree.Export, resources *realmResources) (map[string][]*script.Error, error) {
 	exported := map[string]tree.Script{}
 	for _, j := range export.Journeys {
@@ -90,9 +91,10 @@ func validateExportScripts(ctx context.Context, export tree.Export, resources *r
 	return scriptErrs, nil
 }
 
-// validateReferences returns a warning for each node of j whose script has errors in scriptErrs. If
-// resources is not nil, it also warns about scripts and email templates that are in neither the
-// export nor the realm.
+// validateReferences checks the scripts and email templates that the nodes of journey j refer to.
+// It warns about each node whose script has errors in scriptErrs. If the target realm's resources
+// are known (not nil), it also warns about scripts and templates that are neither imported with j
+// nor in the realm.
 func validateReferences(j tree.Journey, scriptErrs map[string][]*script.Error, resources *realmResources) (report tree.Report) {
 	names := nodeDisplayNames(j)
 	problem := func(id tree.NodeID, kind tree.Kind, format string, args ...any) {

@@ -20,6 +20,8 @@ type journeySupport struct {
 	Reasons []string `json:"reasons,omitempty"`
 }
 
+// String summarizes whether Sojourn can run the journey, as "runs", "runs with limits: REASONS" or
+// "cannot run: REASONS".
 func (s journeySupport) String() string {
 	switch reasons := strings.Join(s.Reasons, "; "); {
 	case !s.Runs:
@@ -81,7 +83,8 @@ type supportIssue struct {
 	nodes  []string
 }
 
-// add records a problem for the named node, or for the whole journey if displayNameOrID is empty.
+// add records a reason why a journey cannot run or has limitations. nodeName is the affected node,
+// or "" for the whole journey. Nodes with the same reason share one entry.
 func (s *supportIssues) add(nodeName, reason string) {
 	i := slices.IndexFunc(*s, func(other supportIssue) bool { return other.reason == reason })
 	if i < 0 {

@@ -193,8 +193,9 @@ func writeIndentedLines(w io.Writer, prefix string, lines []string) {
 	}
 }
 
-// printSummary prints the numbers of passed and failed test cases, and the assertions that could
-// not be checked against a server. If all cases ran locally, it also prints the outcome coverage.
+// printSummary prints the numbers of passed and failed test cases, and the assertions that were
+// skipped because a server does not expose their data. If all cases ran locally, it also prints
+// coverage: how many node outcomes the cases reached, and which ones they missed.
 func (r *testFileRunner) printSummary() {
 	out := r.env.Stdout
 	fmt.Fprintf(out, "\n%s: %s passed, %d failed, in %s\n", command.InputName(r.path), pluralize(r.passed, "case"), r.failed, r.elapsed.Round(time.Millisecond))

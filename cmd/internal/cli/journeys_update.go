@@ -86,6 +86,8 @@ journeys export". Then run these commands, with FILE, REALM and NAME from the ou
 	return member.AddRetryFlag(cmd)
 }
 
+// formatCells returns the row's cells for the table of "journeys update". The last cell is
+// "updated", or the reason why the update is blocked, if any.
 func (r updateRow) formatCells() []string {
 	note := r.Blocked
 	if r.Updated {
@@ -94,8 +96,9 @@ func (r updateRow) formatCells() []string {
 	return []string{r.Realm, string(r.Kind), r.Name, string(r.Status), r.File, note}
 }
 
-// planUpdates compares the built-in journeys and email templates stored in the realms with this
-// release's versions. It returns one row per item, in the order in which updates must be stored.
+// planUpdates finds out which built-in journeys and email templates in the realms are outdated, by
+// comparing the stored copies with this release's versions. It returns one row per journey or
+// template, in the order in which updates must be stored.
 func planUpdates(ctx context.Context, c *client.Client, realms []string) ([]updateRow, error) {
 	catalog, err := builtin.LoadCatalog()
 	if err != nil {

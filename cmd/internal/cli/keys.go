@@ -30,6 +30,8 @@ rotation does not log users out.`,
 	return command.Group(cmd, newKeysNewCommand(env), newKeysChangeCommand(env), newKeysListCommand(env), newKeysRotateCommand(env))
 }
 
+// newKeysChangeCommand returns the "keys change" command, which advances the rotation of the
+// cluster secret by one step.
 func newKeysChangeCommand(env Env) *cobra.Command {
 	return &cobra.Command{
 		Use: "change FILE", Short: "Rotate the cluster secret, one step at a time",
@@ -120,7 +122,8 @@ to invalidate everything that the old keys signed or encrypted.`,
 	return cmd
 }
 
-// printKeyRings prints the key rings as JSON, or as a table with one row per key generation.
+// printKeyRings prints the state of the cluster's signing and encryption keys, as JSON or as a
+// table with one row per key purpose and version (generation).
 func printKeyRings(env Env, asJSON bool, rings []wire.KeyRing) error {
 	if asJSON {
 		return command.WriteJSON(env.Stdout, rings)
@@ -145,6 +148,7 @@ func printKeyRings(env Env, asJSON bool, rings []wire.KeyRing) error {
 	return command.WriteList(env, false, rows, header, func(row []string) []string { return row })
 }
 
+// newKeysNewCommand returns the "keys new" command, which creates a cluster secret file.
 func newKeysNewCommand(env Env) *cobra.Command {
 	return &cobra.Command{
 		Use: "new FILE", Short: "Create a new cluster secret",

@@ -64,8 +64,9 @@ precedence over your session. Your session takes precedence over SOJOURN_CONFIG.
 	return cmd
 }
 
-// logIn runs the wanted login journey, with prompter supplying the user's input. On success it
-// saves the new session for later commands and logs out the previous session.
+// logIn logs the user in on the terminal, through the realm and journey that the parameter wanted
+// specifies. prompter supplies the user's input. On success, logIn saves the new session for later
+// commands and logs out the previously saved session.
 func logIn(ctx context.Context, member *command.Member, wanted, previous command.SavedLogin, prompter *loginPrompter) error {
 	c, err := member.NewClient(client.Config{}, "your password")
 	if err != nil {

@@ -96,9 +96,10 @@ func (p *loginPrompter) waitToPoll(ctx context.Context, f form.Form, values url.
 	return err
 }
 
-// checkSupported returns an error if form f cannot be completed in a terminal, such as a redirect
-// to another site. A request for a passkey or a mobile app is not an error: the reply reports it as
-// unavailable, because the journey may offer another method.
+// checkSupported returns an error if login form f cannot be completed in a terminal, for example
+// because it redirects to another site. A form that needs a passkey or a mobile app is accepted:
+// the command reports to the server that the method is unavailable, and the journey may then offer
+// another one.
 func (p *loginPrompter) checkSupported(f form.Form) error {
 	p.unsupported = ""
 	switch {
@@ -228,8 +229,9 @@ func (p *loginPrompter) promptText(ctx context.Context, field form.Field) (strin
 	return input, err
 }
 
-// promptSecret returns the value for a password field: the password from standard input the first
-// time, or else input typed without echo. A new password must be typed twice.
+// promptSecret returns the value for a password field. If a password was passed on standard input,
+// the first call returns that password. Otherwise promptSecret prompts without echo, and has the
+// user type a new password twice.
 func (p *loginPrompter) promptSecret(ctx context.Context, f form.Form, field form.Field) (string, error) {
 	if input := string(p.password); input != "" {
 		p.password = ""

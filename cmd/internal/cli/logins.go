@@ -102,6 +102,8 @@ func setUpLoginsList(env command.Env, member *command.Member, cmd *cobra.Command
 	}
 }
 
+// printLoginCounts fetches and prints the numbers of failed and successful logins that match q.
+// groupBy names the field to group them by, such as the user or the journey.
 func printLoginCounts(ctx context.Context, env command.Env, member *command.Member, q logbook.Query, groupBy string, asJSON bool) error {
 	by, err := logbook.ParseBy(groupBy)
 	if err != nil {

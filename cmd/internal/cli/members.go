@@ -261,8 +261,9 @@ until the leader changes.`,
 	}
 }
 
-// withTargetMember connects to the cluster through member, looks up the cluster member whose name,
-// ID or ID prefix is nameOrID, and calls action with the result.
+// withTargetMember looks up the cluster member whose name, ID or ID prefix is nameOrID, and calls
+// action with that member and an API client. The parameter member specifies only the server to
+// connect to.
 func withTargetMember(ctx context.Context, member *command.Member, nameOrID string, action func(context.Context, *client.Client, wire.ClusterMember) error) error {
 	if nameOrID == "" {
 		return command.UsageErrorf("a member's ID or name is required; \"sojourn members\" lists them")

@@ -39,8 +39,9 @@ type mfaPolicy struct {
 // errOldMember means that the member would store a setting of release 0.4.0 and ignore it.
 var errOldMember = errors.New("the member runs release 0.3.0 or earlier, which cannot enforce an MFA policy: upgrade all members first")
 
-// fetchMFAPolicy reads a realm's MFA policy from its effective settings, and leaves the Clients
-// field empty. It returns errOldMember if the server's release has no MFA policy settings.
+// fetchMFAPolicy reads from a realm's effective settings which users must use MFA. It does not look
+// up the OAuth clients that require MFA, so the Clients field is empty. It returns errOldMember if
+// the server's release has no MFA policy settings.
 func fetchMFAPolicy(ctx context.Context, c *client.Client, realmPath string) (mfaPolicy, error) {
 	all, err := c.SettingsInForce(ctx, realmPath)
 	if err != nil {

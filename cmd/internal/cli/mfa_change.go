@@ -18,9 +18,9 @@ import (
 // field set, the target is the whole realm.
 type mfaTarget struct{ group, role, client string }
 
-// setUpMFATargetCommand adds the flags --group, --role and --client to cmd and returns cmd. When
-// the command runs, it calls change with the realm's current MFA policy and the target that the
-// flags select.
+// setUpMFATargetCommand adds the flags --group, --role and --client, which select whom an MFA
+// requirement applies to, and returns cmd. When the command runs, it calls the function change with
+// the realm's current MFA policy and that selection.
 func setUpMFATargetCommand(member *command.Member, cmd *cobra.Command, change func(context.Context, *client.Client, mfaPolicy, mfaTarget) error) *cobra.Command {
 	var t mfaTarget
 	fs := cmd.Flags()
@@ -182,9 +182,9 @@ or end their sessions.`,
 	})
 }
 
-// removeRealmRequirement removes the MFA requirement for t from the realm's settings. It returns an
-// error if the requirement is still in effect because the realm inherits it from the global
-// settings.
+// removeRealmRequirement changes a realm's settings to stop requiring MFA for target t, which is a
+// group, a role or all users. It returns an error if MFA is still required afterward, because the
+// realm inherits the requirement from the global settings.
 func removeRealmRequirement(ctx context.Context, c *client.Client, p mfaPolicy, t mfaTarget) error {
 	setting, value := "mode", any(nil)
 	switch {

@@ -31,6 +31,7 @@ type storedProvider struct {
 	document map[string]any
 }
 
+// fetchProviders fetches the external identity providers that are configured in a realm.
 func fetchProviders(ctx context.Context, c *client.Client, realmPath string) ([]storedProvider, error) {
 	bodies, err := c.IdentityProviders(ctx, realmPath)
 	all := make([]storedProvider, len(bodies))
@@ -46,6 +47,8 @@ func fetchProviders(ctx context.Context, c *client.Client, realmPath string) ([]
 	return all, nil
 }
 
+// findProvider fetches the realm's external identity provider with the given name. It returns an
+// error if there is none.
 func findProvider(ctx context.Context, c *client.Client, realmPath, name string) (storedProvider, error) {
 	all, err := fetchProviders(ctx, c, realmPath)
 	if err != nil {

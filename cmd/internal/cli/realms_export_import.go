@@ -125,9 +125,9 @@ use "sojourn journeys import".
 	return member.AddRetryFlag(cmd)
 }
 
-// sortServerSettingsFirst returns the settings document IDs with the server properties first.
-// Server properties must be imported first because they determine which values the other documents
-// may have.
+// sortServerSettingsFirst returns the IDs of settings documents in import order. The documents with
+// PingAM's server properties (IDs that start with "server-") come first, because they determine
+// which values the other documents may have.
 func sortServerSettingsFirst(documentIDs []string) []string {
 	rank := func(id string) int {
 		if strings.HasPrefix(id, realmdir.ServerPrefix) {

@@ -96,7 +96,8 @@ func newRealmsGetCommand(env Env, member *command.Member) *cobra.Command {
 }
 
 // explainMissingService adds instructions for enabling OpenID Connect to err if err is a 404 for
-// the optional OpenID provider settings. Other errors are returned unchanged.
+// the OpenID provider settings, which a realm has only after OpenID Connect is enabled. Other
+// errors are returned unchanged.
 func explainMissingService(service string, err error) error {
 	if settings.IsOptional(service) && client.IsStatus(err, http.StatusNotFound) {
 		return fmt.Errorf("%w: OpenID Connect is not enabled in this realm; enable it with \"sojourn clients add\", or with \"sojourn realms set --replace\"", err)
@@ -189,9 +190,10 @@ func suggestSetting(service, unknownKey string) string {
 	return cmp.Or(elsewhere, textfile.DidYouMean(name, known))
 }
 
-// matchSettingPath compares a user-typed name with a dotted setting path, ignoring case. It returns
-// path if name is the path with or without its group prefix, the group if name is only that prefix,
-// and "" otherwise.
+// matchSettingPath returns what to suggest if the user typed name and may have meant the setting
+// path, which has the form "group.setting". It returns the full path if name matches
+// "group.setting" or "setting", the group if name matches "group", and "" otherwise. It ignores
+// case.
 func matchSettingPath(path, name string) string {
 	_, inner, _ := strings.Cut(path, ".")
 	dotted := strings.Contains(name, ".") && strings.HasSuffix(strings.ToLower(path), "."+strings.ToLower(name)) // a group name can itself contain dots

@@ -117,8 +117,9 @@ func writeCommandSection(b *strings.Builder, heading string, cmd *cobra.Command,
 	}
 }
 
-// splitSharedFlags returns the flags, including inherited ones, to document in the section of cmd.
-// For the shared flag sets that are documented elsewhere, it returns Markdown links instead.
+// splitSharedFlags divides the flags of cmd, including inherited ones, for the command reference.
+// It returns the flags to list in the command's own section, and Markdown links to the flag sets
+// that many commands share, which are documented only once.
 func splitSharedFlags(cmd *cobra.Command, shared []sharedFlags) (own *pflag.FlagSet, sharedLinks []string) {
 	own = pflag.NewFlagSet("", pflag.ContinueOnError)
 	if command.IsGroup(cmd) { // a command group's flags are documented with its subcommands

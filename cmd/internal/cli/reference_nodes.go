@@ -63,8 +63,9 @@ func renderNodesReference() string {
 }
 
 // nodeTypeHeading returns the heading of a node type's reference section, normally its title. The
-// generic type for Node Designer nodes gets a fixed heading, because its title is unsuitable and
-// cannot change: stored nodes contain it.
+// one type that stands for all custom nodes from PingAM's Node Designer gets a fixed heading
+// instead. Its title is unsuitable as a heading, and cannot be changed because stored nodes contain
+// it.
 func nodeTypeHeading(t *node.Type) string {
 	if t.AllowsExtraAttributes {
 		return "Node Designer types"
@@ -94,6 +95,8 @@ func linkHeading(heading string) string {
 	return fmt.Sprintf("[%s](#%s)", heading, strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(heading), ""), " ", "-"))
 }
 
+// writeNodeType writes the Markdown reference section of a node type: its purpose, an example, its
+// attributes and its outcomes.
 func writeNodeType(b *strings.Builder, t *node.Type, schema []node.Property) {
 	fmt.Fprintf(b, "\n### %s\n\n%s\n", nodeTypeHeading(t), t.Help.Purpose)
 	if t.AllowsExtraAttributes { // Node Designer types get their name, attributes and outcomes from an imported definition
@@ -109,6 +112,7 @@ func writeNodeType(b *strings.Builder, t *node.Type, schema []node.Property) {
 	writeOutcomes(b, t)
 }
 
+// writeNodeRow writes the cells as one Markdown table row, with "|" escaped.
 func writeNodeRow(b *strings.Builder, cells ...string) {
 	for _, cell := range cells {
 		b.WriteString("| " + strings.ReplaceAll(cell, "|", `\|`) + " ")
@@ -172,9 +176,9 @@ func writeOutcomes(b *strings.Builder, t *node.Type) {
 	}
 }
 
-// formatNodeExample returns an example of node type t for a YAML journey file. Unless the type's
-// example has a "then" key, the first outcome leads to a node named Next and all other outcomes
-// lead to failure.
+// formatNodeExample returns an example of node type t for a YAML journey file. If the type's own
+// example lacks the "then" key, which maps outcomes to next nodes, formatNodeExample adds one: the
+// first outcome leads to a node named Next, and all others lead to failure.
 func formatNodeExample(t *node.Type) string {
 	lines := append([]string{"type: " + t.Name}, t.Help.Example...)
 	if !strings.HasPrefix(lines[len(lines)-1], "then:") {

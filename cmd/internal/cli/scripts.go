@@ -38,8 +38,8 @@ func acceptOptionalFileArg(cmd *cobra.Command, args []string) error {
 }
 
 // loadScripts returns the scripts of the journey file args[0], or of the realm on the server if
-// args is empty, sorted by name. It reports skipped parts of the file on standard error, and
-// returns the number of journeys that could not be parsed as unreadable.
+// args is empty, sorted by name. The result unreadable counts the journeys in the file that could
+// not be parsed. Skipped parts of the file are reported on standard error.
 func loadScripts(cmd *cobra.Command, env command.Env, member *command.Member, args []string) (scripts []tree.Script, unreadable int, err error) {
 	byID := map[string]tree.Script{}
 	if len(args) > 0 {

@@ -101,8 +101,9 @@ func newSessionsEndCommand(env Env, member *command.Member) *cobra.Command {
 	return cmd
 }
 
-// endUserSessions revokes all sessions of a user. It returns an error if the user had no
-// server-side session, unless the realm may use client-side sessions, which cannot be listed.
+// endUserSessions revokes all sessions of a user. If the user had no server-side session, it
+// returns an error, because the name may be mistyped. That error is omitted if the realm may use
+// client-side sessions, which cannot be listed.
 func endUserSessions(ctx context.Context, env Env, c *client.Client, realm, username string) error {
 	sessions, err := c.SessionsOf(ctx, realm, username)
 	if err != nil {
@@ -249,8 +250,9 @@ func (w *sessionWatcher) watch(ctx context.Context, c *client.Client, realm stri
 	}
 }
 
-// streamChanges opens one event stream, starting after w.cursor, and prints its session events. It
-// returns errCountReached once --count events have been printed.
+// streamChanges opens one stream of a realm's session events and prints them, resuming after the
+// last event that w has received. It returns errCountReached once it has printed the number of
+// events that --count specifies.
 func (w *sessionWatcher) streamChanges(ctx context.Context, c *client.Client, realm string) error {
 	for change, err := range c.Changes(ctx, realm, w.cursor) {
 		if err != nil {

@@ -29,9 +29,9 @@ func (f *timeFlag) String() string { return f.raw }
 // Type returns the placeholder that --help shows for the flag's value.
 func (f *timeFlag) Type() string { return "time" }
 
-// parseTimeArg parses a date with an optional time of day, a time of day such as "22:00" (its most
-// recent occurrence), or a duration before now such as "18h", "3d" or "2w". A zero duration returns
-// the zero time.
+// parseTimeArg converts a command-line argument to a point in time. It accepts a date with an
+// optional time of day, a time of day such as "22:00" (its most recent occurrence), or a duration
+// such as "18h", "3d" or "2w", meaning that long ago. A zero duration returns the zero time.
 func parseTimeArg(s string, now time.Time) (time.Time, error) {
 	for _, layout := range []string{time.RFC3339, time.DateTime, "2006-01-02 15:04", "2006-01-02T15:04:05", "2006-01-02T15:04", time.DateOnly} {
 		if at, err := time.ParseInLocation(layout, s, now.Location()); err == nil {

@@ -210,8 +210,8 @@ Store Decision node. Other journeys reject the user.`,
 	return cmd
 }
 
-// updateUserStatus sets an account's status to userRow.Status and prints successMessage. The
-// message is marked "(unchanged)" if the account already had that status and was not locked.
+// updateUserStatus sets an account's status to user.Status and prints successMessage. The message
+// is marked "(unchanged)" if the account already had that status and was not locked.
 func updateUserStatus(ctx context.Context, env Env, member *command.Member, verb string, user wire.User, successMessage string) error {
 	return member.WithRealmClient(ctx, func(ctx context.Context, c *client.Client, realm string) error {
 		if before, err := c.User(ctx, realm, user.Name); err == nil && before.Status == user.Status && before.LockedUntil == "" && len(before.CodeLocks) == 0 {

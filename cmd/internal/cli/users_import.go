@@ -176,8 +176,8 @@ type importOmission struct {
 	exampleUser string // name of the first affected user
 }
 
-// Read returns the JSON lines of the users, and converts the next entry whenever the current line
-// is used up. Invalid entries are counted and do not cause an error.
+// Read reads the users of the import file as JSON, one line per user, and converts each entry of
+// the file on demand. An invalid entry is counted and yields an empty line instead of an error.
 func (r *importReader) Read(p []byte) (int, error) {
 	if r.line.Len() == 0 {
 		user, err, ok := r.next()

@@ -42,6 +42,8 @@ type versionInfo struct {
 	Go       string `json:"go"`
 }
 
+// readVersion returns this binary's release version, Go version, and the revision and date of the
+// commit that it was built from.
 func readVersion() versionInfo {
 	v := versionInfo{Version: releaseVersion, Revision: "unknown", Go: runtime.Version()}
 	info, ok := debug.ReadBuildInfo()

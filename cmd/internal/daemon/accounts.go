@@ -90,8 +90,8 @@ func (a accountStore) PutIdentity(ctx context.Context, user identity.Identity, c
 	return a.auditedStore.PutIdentity(ctx, user, createOnly)
 }
 
-// DeleteIdentity deletes a user and the user's one-time code locks from the embedded store. It
-// fails for realms whose users are in LDAP.
+// DeleteIdentity deletes a user from the embedded store, and clears any lockout caused by the
+// user's wrong one-time codes. It fails for realms whose users are in LDAP.
 func (a accountStore) DeleteIdentity(ctx context.Context, realmName realm.Name, name string) error {
 	if d, isLDAP := a.directories[realmName.Key()]; isLDAP {
 		return d.readOnlyError("delete users in the LDAP directory")
@@ -102,9 +102,10 @@ func (a accountStore) DeleteIdentity(ctx context.Context, realmName realm.Name, 
 	return a.auditedStore.DeleteIdentity(ctx, realmName, name)
 }
 
-// Apply edits a user's account for the REST API. In addition to what account.Editor does, it
-// strengthens an imported password hash, and unlocks the user's one-time codes if the edit sets the
-// status to Active.
+// Apply makes an edit that the REST API requested to a user's account, and returns the updated
+// user. If the edit supplies an outdated or foreign password hash, Apply wraps it in a stronger
+// hash unless keepImported is set. If the edit sets the status to Active, Apply also clears any
+// lockout caused by wrong one-time codes.
 func (a accountStore) Apply(ctx context.Context, realmName realm.Name, name string, edit account.Edit, actor account.Actor) (_ identity.Identity, err error) {
 	if edit.Change.Hash, edit.Change.Imported, err = a.prepareImportedHash(ctx, edit.Change.Hash); err != nil {
 		return identity.Identity{}, err

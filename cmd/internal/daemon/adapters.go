@@ -43,8 +43,9 @@ type apiStore struct {
 	realmsDir string
 }
 
-// Writable returns a conflict error if documents of the given kind are read-only because they are
-// loaded from realmsDir.
+// Writable returns nil if the API may change configuration documents of the given kind. It returns
+// a conflict error if they are read-only, because the server loads them from files (the realmsDir
+// setting).
 func (s apiStore) Writable(kind realm.DocumentKind) error {
 	if s.realmsDir != "" && slices.Contains(realmdir.ManagedKinds(), kind) {
 		return &api.ConflictError{Reason: "Realms, settings, journeys, scripts, email templates and clients are read-only, because this server loads them from the directory " + s.realmsDir +
@@ -91,9 +92,10 @@ func (s apiStore) PutIdentity(ctx context.Context, user identity.Identity, creat
 	return false, toAPIError(s.normalizingStore.PutIdentity(ctx, user, false))
 }
 
-// prepareImportedHash returns the form in which a password hash is stored. For a hash with outdated
-// parameters or from another system, it also returns a fingerprint of the original, and wraps the
-// hash in a stronger one unless keepImported is set.
+// prepareImportedHash returns the password hash to store for a hash that an API caller supplied. An
+// up-to-date hash is returned unchanged. A hash with outdated parameters or from another system is
+// hashed again with the current parameters, unless keepImported is set, and is returned with a
+// fingerprint of the original.
 func (s apiStore) prepareImportedHash(ctx context.Context, hash identity.Hash) (identity.Hash, identity.Digest, error) {
 	if !password.NeedsRehash(hash, s.hashing.Params()) {
 		return hash, identity.Digest{}, nil
@@ -158,6 +160,8 @@ func (s apiStore) DeleteDocument(ctx context.Context, kind realm.DocumentKind, r
 	return s.Configuration.DeleteDocument(ctx, kind, realmName, id, p)
 }
 
+// WriteDocuments applies a batch of document writes and reports, for each write, whether the
+// document existed before. It writes nothing if any of the documents is read-only.
 func (s apiStore) WriteDocuments(ctx context.Context, writes []realm.DocumentWrite) ([]bool, error) {
 	for _, w := range writes {
 		if err := s.Writable(w.Kind); err != nil {
@@ -185,8 +189,8 @@ func (s sessionStore) SetProperties(ctx context.Context, id session.ID, changes 
 // that its remaining sessions can still be ended.
 type realmsWithFallback struct{ *catalog.Catalog }
 
-// SettingsIncludingInactive returns the settings of a realm, or the default settings if the realm
-// does not exist.
+// SettingsIncludingInactive returns the settings of a realm, even if the realm is deactivated. If
+// the realm does not exist, it returns the default settings.
 func (r realmsWithFallback) SettingsIncludingInactive(ctx context.Context, name realm.Name) (*realm.Settings, error) {
 	settings, err := r.Catalog.SettingsIncludingInactive(ctx, name)
 	if errors.Is(err, journey.ErrNoRealm) {
@@ -214,6 +218,8 @@ type healthChecker struct {
 
 func (h healthChecker) Live() error { return h.store.Failure() }
 
+// Ready returns nil if the member can serve all requests: it is not shutting down, its store is
+// ready, and it has enough disk space.
 func (h healthChecker) Ready() error {
 	if err := h.ReadyForReads(); err != nil {
 		return err
@@ -261,6 +267,8 @@ func (s normalizingStore) UpdateIdentity(ctx context.Context, r realm.Name, name
 	return tryNormalized(name, func(name string) (identity.Identity, error) { return s.Directory.UpdateIdentity(ctx, r, name, c) })
 }
 
+// DeleteIdentity deletes the named user. If there is no such user, it tries again with invisible
+// characters removed from the name.
 func (s normalizingStore) DeleteIdentity(ctx context.Context, r realm.Name, name string) error {
 	_, err := tryNormalized(name, func(name string) (identity.Identity, error) {
 		return identity.Identity{}, s.Directory.DeleteIdentity(ctx, r, name)
@@ -278,9 +286,9 @@ func tryNormalized(value string, lookup func(string) (identity.Identity, error))
 	return found, err
 }
 
-// newRoleLookup returns a function that determines the administrative role of a session's user. A
-// disabled user has no administrative role. This check is needed because LDAP directories do not
-// report that a user was disabled, so the user's sessions may stay valid.
+// newRoleLookup returns a function that determines the administrative role of a session's user. The
+// function gives a disabled user no administrative role. Such a user can still have valid sessions,
+// because an LDAP directory does not notify Sojourn when a user is disabled.
 func newRoleLookup(users identity.Repository, realms api.Realms) func(context.Context, session.Principal) (realm.Role, error) {
 	return func(ctx context.Context, principal session.Principal) (realm.Role, error) {
 		user, err := users.Lookup(ctx, principal.Realm, principal.Username)

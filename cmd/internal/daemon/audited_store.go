@@ -40,6 +40,8 @@ func (a auditedStore) logConfigChange(ctx context.Context, d realm.Document, bef
 	})
 }
 
+// PutDocument stores a configuration document, logs the change to the audit log, and reports
+// whether the document is new.
 func (a auditedStore) PutDocument(ctx context.Context, d realm.Document, p realm.Precondition) (realm.Document, bool, error) {
 	before := a.documentForAudit(ctx, d.Kind, d.Realm, d.ID)
 	stored, created, err := a.apiStore.PutDocument(ctx, d, p)
@@ -89,8 +91,9 @@ func (a auditedStore) userForAudit(ctx context.Context, realmName realm.Name, na
 	return user, err == nil
 }
 
-// logUserChange writes an audit event for the operation CREATE, MODIFY or DELETE on a user. before
-// is zero for a creation, and after is zero for a deletion.
+// logUserChange writes an audit event for the operation CREATE, MODIFY or DELETE on a user, given
+// the user's old and new state. The old state is zero for a creation, and the new state is zero for
+// a deletion.
 func (a auditedStore) logUserChange(ctx context.Context, operation string, before, after identity.Identity) {
 	if !a.trail.Enabled() {
 		return
@@ -105,8 +108,9 @@ func (a auditedStore) logUserChange(ctx context.Context, operation string, befor
 	})
 }
 
-// auditAccountChange writes the audit event for a change of an account. A REST request is logged
-// even if no field differs, because unlocking clears counters that are not fields.
+// auditAccountChange writes the audit event for a change to a user account. An edit through the
+// REST API is logged even if no attribute has changed, because unlocking an account only resets
+// failure counters, which are not attributes.
 func auditAccountChange(trail *audit.Trail, userSuffix string, e account.Event) {
 	if !trail.Enabled() {
 		return

@@ -15,8 +15,9 @@ import (
 )
 
 // startBackgroundTasks starts the member's maintenance goroutines, and returns a function that
-// stops them and waits for them. Once this process is registered in the cluster, it announces that
-// it can hold replicas of logins.
+// stops them and waits for them. One goroutine waits until this process is recorded in the
+// replicated store, and then announces to the other members that it can hold replicas of logins in
+// progress.
 func (d *Daemon) startBackgroundTasks(catalog *catalog.Catalog) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var wg sync.WaitGroup
@@ -47,8 +48,9 @@ func (d *Daemon) startBackgroundTasks(catalog *catalog.Catalog) (stop func()) {
 	}
 }
 
-// storesInCluster maps each store ID (one per data directory) to whether the store is part of the
-// cluster or its member is alive.
+// storesInCluster reports, for each known member, whether it still belongs to the cluster: it is in
+// the raft configuration or it is alive. The map key is the store ID, which identifies a member's
+// data directory.
 func (d *Daemon) storesInCluster(ctx context.Context) (map[string]bool, error) {
 	all, err := d.store.Cluster.Members(ctx)
 	inCluster := map[string]bool{}
@@ -96,12 +98,11 @@ type storeSubscribers struct {
 	webhooks *outbound.Webhooks
 }
 
-// onSessionEvent publishes a session event from the store and, on the leader only, queues the
-// logout webhooks. It skips session creations, which are the most frequent events and have no
-// subscriber.
-//
-// It runs on the goroutine that applies the raft log, so it must not block. The audit log writes to
-// a file, and therefore reads the change feed instead (Daemon.auditSessionEvents).
+// onSessionEvent publishes a session event from the store to the feed of session changes. On the
+// leader, it also queues the logout webhooks of an ended session. Session creations are skipped,
+// because they are frequent and have no subscriber. onSessionEvent runs on the goroutine that
+// applies the raft log and must not block, so audit logging is left to Daemon.auditSessionEvents,
+// which reads the feed.
 func (d *storeEventDispatcher) onSessionEvent(e session.Event) {
 	if e.Kind == session.EventCreated {
 		return

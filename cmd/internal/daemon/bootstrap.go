@@ -33,8 +33,10 @@ const bootstrapTimeout = 30 * time.Second
 // If that start fails, for example on a port conflict, the next start installs the journey.
 func bootstrapMarkerPath(c config.Config) string { return filepath.Join(c.Data, "unfounded") }
 
-// createBootstrapMarker creates the bootstrap marker file if this member has no store yet and may
-// bootstrap a new cluster. It must be called before the store is opened.
+// createBootstrapMarker creates a marker file which records that a new cluster still needs its
+// default journey, so that the installation is retried if the first start fails. It does so only if
+// this member has no stored data yet and may bootstrap a cluster. It must be called before the
+// store is opened.
 func createBootstrapMarker(c config.Config) error {
 	expect, join := c.BootstrapRole()
 	joinsOnly := c.Cluster.Standby || c.Cluster.Addr != "" && join && expect == 1
@@ -51,9 +53,10 @@ func createBootstrapMarker(c config.Config) error {
 	return nil
 }
 
-// finishBootstrap installs the default journey in a newly bootstrapped cluster, removes the marker
-// file, and logs how to add an administrator. If several members try at once, only one installs the
-// journey. Nothing is installed if realmsDir is set.
+// finishBootstrap installs the default journey in a newly bootstrapped cluster and logs how to add
+// an administrator. It acts only if the marker file from createBootstrapMarker exists, and removes
+// that file on success. If several members try at once, only one installs the journey. Nothing is
+// installed if realms are loaded from files (realmsDir).
 func (d *Daemon) finishBootstrap(ctx context.Context) {
 	marker := bootstrapMarkerPath(d.config.Config)
 	if _, err := os.Stat(marker); err != nil {

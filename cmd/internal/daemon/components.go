@@ -33,6 +33,8 @@ import (
 // This file builds the configuration of each component of a member. New determines the startup
 // order.
 
+// storeConfig returns the configuration of the replicated store. storeKey encrypts the store's
+// files, and events receives its document and session changes.
 func (d *Daemon) storeConfig(storeKey []byte, events *storeEventDispatcher) cts.Config {
 	c := d.config
 	backups := backupKeys(c.Secret)
@@ -63,6 +65,8 @@ func (d *Daemon) storeConfig(storeKey []byte, events *storeEventDispatcher) cts.
 	}
 }
 
+// sessionsConfig returns the configuration of the session service. amTokens reads sessions that
+// PingAM issued, and is nil unless a migration is configured.
 func (d *Daemon) sessionsConfig(catalog *catalog.Catalog, amTokens sessions.ForeignTokenReader, audit *slog.Logger) sessions.Config {
 	c := d.config
 	return sessions.Config{
@@ -81,6 +85,7 @@ func (d *Daemon) sessionsConfig(catalog *catalog.Catalog, amTokens sessions.Fore
 	}
 }
 
+// hashingConfig returns the configuration of the worker pool that hashes passwords.
 func (d *Daemon) hashingConfig() userstore.HashPoolConfig {
 	c := d.config
 	return userstore.HashPoolConfig{
@@ -88,6 +93,8 @@ func (d *Daemon) hashingConfig() userstore.HashPoolConfig {
 	}
 }
 
+// journeysConfig returns the configuration of the journey engine, which runs logins. It connects
+// the engine to the cluster and to the services that nodes use.
 func (d *Daemon) journeysConfig(
 	catalog *catalog.Catalog, users userstore.ByRealm, transactions *effect.Transactions, mailer effect.Mailer, scripts *effect.Scripts, providers effect.IdentityProviderClient, listenAddr net.Addr,
 ) actors.Config {
@@ -150,6 +157,7 @@ func (d *Daemon) openAudit() (*slog.Logger, error) {
 	return sessions.Logger, nil
 }
 
+// openTraces starts exporting OpenTelemetry traces, if a collector is configured.
 func (d *Daemon) openTraces() {
 	c := d.config.Traces
 	if c.Collector == "" {

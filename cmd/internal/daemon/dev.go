@@ -102,8 +102,8 @@ func loadDemoJourneys() ([]tree.Journey, error) {
 	return journeys, nil
 }
 
-// seedJourneys creates subrealm, and stores the demo journeys and settings both in it and in the
-// top-level realm.
+// seedJourneys creates the given subrealm, and stores the demo journeys and settings both in that
+// realm and in the top-level realm.
 func (d *Daemon) seedJourneys(ctx context.Context, subrealm realm.Name) error {
 	journeys, err := loadDemoJourneys()
 	if err != nil {

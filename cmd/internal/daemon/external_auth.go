@@ -18,9 +18,10 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// openIdentityProviders creates the client for external identity providers, with a separate
-// connection pool. Its host allowlist has the hosts that scripts may call, those of the provider
-// templates, and this server, because one realm can be the identity provider of another.
+// openIdentityProviders creates the client for external identity providers, with its own connection
+// pool. The client may contact only the hosts in scripts.hosts, the hosts of well-known providers
+// such as Google, and this server. This server is allowed because one realm can be the identity
+// provider of another.
 func (d *Daemon) openIdentityProviders(dial outbound.Dial, listenAddr net.Addr) *idp.Client {
 	c := d.config
 	hosts := slices.Concat(c.Scripts.Hosts, realm.WellKnownProviderHosts())

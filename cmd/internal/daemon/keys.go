@@ -89,8 +89,9 @@ type keySet struct {
 	jwks           *jose.JSONWebKeySet
 }
 
-// newKeyManager returns a keyManager with the first generation of each key. The stored key rings
-// replace these keys on first use.
+// newKeyManager returns a keyManager for this member's signing and encryption keys. It starts with
+// the initial, unrotated keys, which are derived from the cluster secret, and loads the current
+// keys from the store on first use.
 func newKeyManager(c keysConfig) (*keyManager, error) {
 	k := &keyManager{cfg: c, now: time.Now, random: rand.Reader, reloadLock: make(chan struct{}, 1), settingsChanged: make(chan struct{}, 1), generateLock: make(chan struct{}, 1)}
 	k.changes.Store(1) // marks the initial keys as stale, so that the first use reads the store
@@ -114,8 +115,9 @@ func (k *keyManager) SessionKeys() session.TokenKeys { return k.currentKeys().se
 // rotated, so this method does not read the store.
 func (k *keyManager) SessionIDKeys() session.TokenKeys { return k.current.Load().sessionKeys }
 
-// Sync ensures that this member has every key that other members may have used. It waits like a
-// read from the store, and returns an *unavailable.Error if it cannot confirm this.
+// Sync brings this member's signing and encryption keys up to date, so that it has every key that
+// other members may have used. It waits until this member holds a read lease, and returns an
+// *unavailable.Error if it cannot confirm that the keys are current.
 func (k *keyManager) Sync(ctx context.Context) error {
 	if err := k.cfg.CheckQuorum(ctx); err != nil {
 		return err
@@ -123,8 +125,10 @@ func (k *keyManager) Sync(ctx context.Context) error {
 	return k.reloadIfStale(ctx)
 }
 
-// buildKeySet derives the usable keys from the given key rings. A purpose without a ring gets its
-// first key generation. changeCount is the value of k.changes before the rings were read.
+// buildKeySet derives the usable signing and encryption keys from the key rings, each of which
+// lists the key versions for one purpose. A purpose without a ring gets its initial key.
+// changeCount is the value of k.changes before the rings were read, and is used later to detect
+// that the result is stale.
 func (k *keyManager) buildKeySet(rings map[clientside.RingID]clientside.Ring, changeCount uint64) (*keySet, error) {
 	now := k.now()
 	keys := &keySet{rings: map[clientside.RingID]clientside.Ring{}, changes: changeCount, builtAt: now.Round(0)}
@@ -239,8 +243,9 @@ func (k *keyManager) isUpToDate(keys *keySet) bool {
 	return keys.changes == k.changes.Load() && !now.Before(keys.builtAt) && (keys.validUntil.IsZero() || now.Before(keys.validUntil))
 }
 
-// reloadIfStale rebuilds the key set if it is out of date, and reads the key rings from the store
-// if they have changed. Only one reload runs at a time.
+// reloadIfStale rebuilds the cached signing and encryption keys if the stored keys have changed or
+// a scheduled key change is due. Only the first case reads the store. Only one reload runs at a
+// time.
 func (k *keyManager) reloadIfStale(ctx context.Context) error {
 	if k.isUpToDate(k.current.Load()) {
 		return nil
@@ -270,6 +275,8 @@ func (k *keyManager) reloadIfStale(ctx context.Context) error {
 	return nil
 }
 
+// readRings reads from the store the key ring (the list of key versions) of each key purpose that
+// has one.
 func (k *keyManager) readRings(ctx context.Context) (map[clientside.RingID]clientside.Ring, error) {
 	stored, err := k.cfg.Documents.Documents(ctx, realm.KindKeys, realm.Root)
 	if err != nil {

@@ -28,8 +28,9 @@ func (k *keyManager) Keys(ctx context.Context) ([]wire.KeyRing, error) {
 	return all, nil
 }
 
-// describeRing converts a key ring to its REST API form, which lists each generation as announced,
-// active or accepted, without key material.
+// describeRing converts a key ring to its REST API form, without key material. It lists each key
+// version (generation) as "announced" (not in use yet), "active" (in use) or "accepted" (replaced,
+// but still valid for existing tokens).
 func describeRing(purpose clientside.RingID, r clientside.Ring, now time.Time) wire.KeyRing {
 	out := wire.KeyRing{Purpose: string(purpose), Private: []string{}}
 	for _, a := range r.PrivateKeyAlgorithms() {
@@ -52,9 +53,9 @@ func describeRing(purpose clientside.RingID, r clientside.Ring, now time.Time) w
 	return out
 }
 
-// Rotate activates a new key generation for each of the purposes, or for all purposes if none is
-// given, and returns the resulting key rings. The old keys stay valid for acceptFor, or for the
-// longest lifetime of their tokens if acceptFor is nil.
+// Rotate switches to a new key for each of the named key purposes, such as session-signing, or for
+// all purposes if none is given. It returns the resulting state of those keys. The old keys stay
+// valid for the duration acceptFor or, if that is nil, for the longest lifetime of their tokens.
 func (k *keyManager) Rotate(ctx context.Context, purposes []string, acceptFor *time.Duration) ([]wire.KeyRing, error) {
 	var all []clientside.RingID
 	for _, name := range purposes {
@@ -82,9 +83,9 @@ func (k *keyManager) Rotate(ctx context.Context, purposes []string, acceptFor *t
 	return rotated, nil
 }
 
-// oldKeyLifetime returns how long the previous keys of a purpose stay valid after a rotation. The
-// result is requested if that is not nil. Otherwise it is the longest lifetime that any realm
-// allows for the protected tokens, and at least the purpose's default.
+// oldKeyLifetime returns how long the previous keys of a purpose stay valid after a rotation: the
+// longest lifetime that any realm allows for the tokens they protect, and at least the purpose's
+// default. If the caller passes a non-nil duration, oldKeyLifetime returns that duration instead.
 func (k *keyManager) oldKeyLifetime(ctx context.Context, purpose clientside.RingID, requested *time.Duration) (time.Duration, error) {
 	if requested != nil {
 		return *requested, nil
@@ -132,9 +133,10 @@ func (k *keyManager) forEachRealm(ctx context.Context, fn func(realm.Name, *real
 	return nil
 }
 
-// rotateRing activates the next generation of a key ring in two writes: the first announces it, and
-// the second activates it. The generation has private keys for the ring's current algorithms and
-// for extraAlgorithms. Concurrent rotations activate the same generation.
+// rotateRing switches one key purpose to a new key version (generation) in two writes: the first
+// distributes the key to all members, and the second puts it into use. The old key stays valid for
+// the duration acceptFor. The new generation has private keys for the algorithms in use and for
+// extraAlgorithms. Concurrent rotations activate the same generation.
 func (k *keyManager) rotateRing(ctx context.Context, purpose clientside.RingID, acceptFor time.Duration, extraAlgorithms ...clientside.Algorithm) (clientside.Ring, error) {
 	var private map[clientside.Algorithm][]byte
 	var target uint32
@@ -159,8 +161,8 @@ func (k *keyManager) rotateRing(ctx context.Context, purpose clientside.RingID, 
 		}
 		ring, err = ring.Announce(k.now(), k.currentSecretID(), private)
 		if err == nil {
-			// Write the ring even if the key was already announced, so that all members are known
-			// to have it before it is activated.
+			// Write the key ring even if it already lists the new key. A successful write proves
+			// that all members have the key before it is put into use.
 			rev, err = k.writeRing(ctx, purpose, ring, rev)
 		}
 		if err == nil {
@@ -197,8 +199,9 @@ func (k *keyManager) generatePrivateKeys(purpose clientside.RingID, ring clients
 	return generated, nil
 }
 
-// readRing returns the stored key ring of a purpose and its document revision. If no ring is
-// stored, it returns the initial ring and an empty revision.
+// readRing returns the stored key ring (the list of key versions) of a key purpose, and its
+// document revision. If no ring is stored, it returns a ring with only the initial key, and an
+// empty revision.
 func (k *keyManager) readRing(ctx context.Context, purpose clientside.RingID) (clientside.Ring, string, error) {
 	d, err := k.cfg.Documents.Document(ctx, realm.KindKeys, realm.Root, string(purpose))
 	if errors.Is(err, realm.ErrNoDocument) {

@@ -80,12 +80,13 @@ type memberLinks struct {
 	config linksConfig
 	link   *link.Link     // nil for a standalone server
 	udp    net.PacketConn // gossip socket; nil for a standalone server
-	// gossip and raft are nil for a standalone server. Incoming connections wait until the gossip
-	// or raft component starts accepting them.
+	// gossip and raft accept the other members' connections for these two protocols, and are nil
+	// for a standalone server. Incoming connections wait until the gossip or raft component starts
+	// accepting them.
 	gossip, raft net.Listener
 
-	// localView contains only this member. It is used until the member has joined gossip, and on a
-	// standalone server.
+	// localView is a member list that contains only this member. It is used until the member has
+	// joined gossip, and on a standalone server.
 	localView  atomic.Pointer[placement.View]
 	membership atomic.Pointer[cluster.Membership]
 
@@ -212,7 +213,8 @@ func (l *memberLinks) acceptedKeys(purpose secret.Purpose) [][]byte {
 }
 
 // Join announces this member through gossip, after which other members may send it requests.
-// formerAddrs maps store IDs to the member addresses that were known before the restart.
+// storeID identifies this member's data directory. formerAddrs holds the other members' addresses
+// from before the restart, by their store IDs.
 func (l *memberLinks) Join(ctx context.Context, httpAddr net.Addr, storeID string, formerAddrs map[string]string) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -251,7 +253,8 @@ func (l *memberLinks) Join(ctx context.Context, httpAddr net.Addr, storeID strin
 	return nil
 }
 
-// rememberMembers records the current time as the last-seen time of every member in the view.
+// rememberMembers records the current time as the last-seen time of every member in v, a snapshot
+// of the live members.
 func (l *memberLinks) rememberMembers(v placement.View) {
 	l.names.addView(v)
 	l.mu.Lock()
@@ -269,8 +272,8 @@ func (l *memberLinks) UnansweredSeeds() []string {
 	return l.config.Cluster.Join
 }
 
-// LastSeen returns the last known state of the member with the given store ID, and the time when it
-// was last in a membership view.
+// LastSeen returns the last known state of the member whose data directory has the ID storeID, and
+// the time when gossip last listed that member as alive.
 func (l *memberLinks) LastSeen(storeID string) (m placement.Member, seen time.Time, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -342,8 +345,9 @@ func (l *memberLinks) ID() placement.MemberID { return l.self.ID }
 // server.
 func (l *memberLinks) Address() string { return l.self.Address }
 
-// ServeJourneys registers the handlers for journey calls from other members. fastPath sees a call
-// first and must not block; handler gets the calls that fastPath declines.
+// ServeJourneys registers the handlers for the requests that other members send about logins in
+// progress. Each request goes first to fastPath, which must not block, and then to handler if
+// fastPath declines it.
 func (l *memberLinks) ServeJourneys(fastPath link.InlineHandler, handler link.Handler) {
 	if l.link != nil {
 		l.link.HandleInline(serviceJourneys, fastPath)
@@ -359,6 +363,8 @@ func (l *memberLinks) StoreNetwork() cts.Network {
 	return storeNetwork{l}
 }
 
+// call sends a request to one service of another member, such as its store, and returns the
+// response. It fails on a standalone server.
 func (l *memberLinks) call(ctx context.Context, to placement.Member, service byte, body []byte) ([]byte, error) {
 	if l.link == nil {
 		return nil, errStandalone
@@ -393,6 +399,7 @@ type storeNetwork struct{ *memberLinks }
 
 func (l storeNetwork) Listen() net.Listener { return l.raft }
 
+// Dial opens a raft connection to the member whose data directory has the ID storeID.
 func (l storeNetwork) Dial(ctx context.Context, storeID string) (net.Conn, error) {
 	to, err := l.memberForStore(storeID)
 	if err != nil {
@@ -403,6 +410,8 @@ func (l storeNetwork) Dial(ctx context.Context, storeID string) (net.Conn, error
 	return conn, err
 }
 
+// Call sends a request to the replicated store on the member whose data directory has the ID
+// storeID, and returns the response.
 func (l storeNetwork) Call(ctx context.Context, storeID string, body []byte) ([]byte, error) {
 	to, err := l.memberForStore(storeID)
 	if err != nil {
@@ -414,8 +423,9 @@ func (l storeNetwork) Call(ctx context.Context, storeID string, body []byte) ([]
 // errUnknownAddress is returned for a call to a store whose member this process has never seen.
 var errUnknownAddress = &link.DownError{Err: errors.New("the member's address is unknown")}
 
-// memberForStore returns the member that uses the given store. It falls back to the last member
-// seen with that store, because gossip may have dropped a member that is only slow or partitioned.
+// memberForStore returns the live member whose data directory has the ID storeID. It falls back to
+// the last member seen with that ID, because gossip may have dropped a member that is only slow or
+// partitioned.
 func (l storeNetwork) memberForStore(storeID string) (placement.Member, error) {
 	for _, m := range l.View().Members() {
 		if m.Store == storeID {
@@ -455,7 +465,8 @@ func (l storeNetwork) AnnounceEpoch(epoch uint64, promoted bool) {
 }
 
 func (l storeNetwork) Peers() []placement.Member {
-	// Omit this member until Join has set its store ID.
+	// Omit members without a store ID (the ID of the data directory). This member has none until
+	// Join is called.
 	return slices.DeleteFunc(l.View().Members(), func(m placement.Member) bool { return m.Store == "" })
 }
 

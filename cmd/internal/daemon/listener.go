@@ -18,6 +18,8 @@ type reopenableListener struct {
 	closed bool
 }
 
+// newReopenableListener listens on addr and returns a listener whose port can be closed temporarily
+// and bound again.
 func newReopenableListener(network Net, addr string) (*reopenableListener, error) {
 	listener, err := network.Listen(addr)
 	if err != nil {
@@ -90,8 +92,9 @@ func (d *Daemon) joinCluster(ctx context.Context, listener *reopenableListener, 
 	return listener.reopen()
 }
 
-// waitForRejoin waits until the store is ready and this process is registered. It gives up after
-// rejoinTimeout, or earlier if no quorum is visible.
+// waitForRejoin waits until a restarted member can serve logins: its replicated store is ready, and
+// has recorded this process as the member's current one. It gives up after rejoinTimeout, or
+// earlier if no quorum is visible.
 func (d *Daemon) waitForRejoin(ctx context.Context) {
 	slow := time.Duration(d.config.Cluster.TimeoutFactor)
 	ctx, cancel := context.WithTimeout(ctx, slow*rejoinTimeout)

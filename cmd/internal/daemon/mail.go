@@ -37,7 +37,9 @@ func (d *Daemon) openMailer(nodeServers smtp.AllowlistDialer) (effect.Mailer, er
 	return d.config.printUnsent(sender), nil
 }
 
-// printUnsent returns a mailer that, in development mode, prints the emails that have no mail server.
+// printUnsent wraps sender in a mailer that prints an email to c.MailOutput if no SMTP server is
+// configured for it. If MailOutput is nil, as it is outside development mode, printUnsent returns
+// sender itself.
 func (c Config) printUnsent(sender *smtp.Sender) effect.Mailer {
 	if c.MailOutput == nil {
 		return sender

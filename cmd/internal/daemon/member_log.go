@@ -19,7 +19,8 @@ type memberNames struct {
 	byID cache.Map[string, string]
 }
 
-// addView records the names of a view's members. They stay known after a member has left the view.
+// addView records the names of the members in view, a snapshot of the live members, for use in log
+// lines. A name stays known after its member has left.
 func (n *memberNames) addView(view placement.View) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -38,8 +39,9 @@ func (n *memberNames) findName(id string) string {
 	return n.byID[id]
 }
 
-// findMemberName returns the name for a process ID or store ID, or "" if the ID is unknown.
-// It checks the current view first, because the goroutine that watches views may lag behind.
+// findMemberName returns a member's name, given the ID of its process or of its data directory, or
+// "" if the ID is unknown. It checks the live members first, because the recorded names are updated
+// asynchronously and may lag behind.
 func (l *memberLinks) findMemberName(id string) string {
 	if m := l.membership.Load(); m != nil {
 		l.names.addView(m.View())

@@ -111,8 +111,9 @@ func (m memberAdmin) surveyJourneys(ctx context.Context) map[placement.MemberID]
 	return all
 }
 
-// describeAbsent returns the state, name and last-seen time of a member that is not in the current
-// view. A member that was last seen draining is reported as left instead of dead.
+// describeAbsent returns the state, name and last-seen time of a member that gossip does not list
+// as alive. The state is "left" if the member was last seen shutting down gracefully, "unknown" if
+// it was never seen, and "dead" otherwise.
 func (m memberAdmin) describeAbsent(s cts.Member) (state, name string, lastSeen *time.Time) {
 	previous, seenAt, known := m.links.LastSeen(s.ID)
 	switch {

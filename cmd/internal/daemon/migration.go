@@ -12,7 +12,8 @@ import (
 )
 
 // newAMTokenReader returns a reader for the client-side sessions that PingAM issued, or nil if no
-// migration is configured. userSuffix is the suffix of universal IDs in this cluster.
+// migration is configured. userSuffix is the base DN with which this cluster's universal IDs
+// (PingAM's DN-style user identifiers) end.
 func newAMTokenReader(m config.Migration, userSuffix string) (sessions.ForeignTokenReader, error) {
 	until, err := m.Deadline()
 	if err != nil || until.IsZero() {

@@ -10,11 +10,11 @@ import (
 	"sojourn/internal/mail/smtp"
 )
 
-// openNotifier starts security notifications, unless this member cannot send email.
-//
-// Notifications use a separate SMTP sender, and so a separate queue and hourly limit. Anyone can request login
-// codes and links, and must not be able to crowd out a notification that way. The hourly limit is not
-// divided among the members, because only someone who can change an account can use it up.
+// openNotifier starts the service that emails users about security-relevant changes to their
+// accounts, unless this member cannot send email. The service has its own SMTP queue and hourly
+// limit, so that login codes and links, which anyone can request, cannot crowd out a notification.
+// Each member gets the full hourly limit, because only someone who can change an account can use it
+// up.
 func (d *Daemon) openNotifier(catalog *catalog.Catalog, listenAddr net.Addr) error {
 	c := d.config
 	if !c.canSendEmail() {

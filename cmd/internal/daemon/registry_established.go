@@ -14,8 +14,8 @@ import (
 const bootstrapWindow = time.Minute
 
 // IsClusterEstablished reports whether the cluster existed before this member started, as opposed
-// to being bootstrapped now. That is the case if another member has an ended incarnation, or
-// registered more than bootstrapWindow ago.
+// to being bootstrapped now. That is the case if the store records that a process of another member
+// has ended, or that one registered more than bootstrapWindow ago.
 func (r *incarnationRegistry) IsClusterEstablished(ctx context.Context) (bool, error) {
 	stored, err := r.documents.Documents(ctx, realm.KindIncarnation, realm.Root)
 	if err != nil {

@@ -28,7 +28,9 @@ const deregisterTimeout = 2 * time.Second
 // the member. A failed store requires a restart. Run must be called at most once.
 func (d *Daemon) Run(ctx context.Context) error { return d.run(ctx, d.store) }
 
-// run implements Run. The store's health is a parameter so that tests can simulate a store failure.
+// run serves requests until ctx is canceled, the store fails or an operator removes this member,
+// and then shuts down gracefully. The store's health is a parameter so that tests can simulate a
+// store failure.
 func (d *Daemon) run(ctx context.Context, store storeHealth) error {
 	ctx, stop := context.WithCancel(ctx)
 	serveCtx, stopServing := context.WithCancel(context.WithoutCancel(ctx))
@@ -64,9 +66,9 @@ func (d *Daemon) run(ctx context.Context, store storeHealth) error {
 	return errors.Join(store.Failure(), removedErr, err, d.Close())
 }
 
-// drain announces this member's shutdown, and hands over raft leadership, its vote and its logins
-// while it still serves requests. It takes at least limits.noticeTime, unless listenCtx is
-// canceled.
+// drain announces this member's shutdown and, while it still serves requests, hands its raft
+// leadership, its role as a voter and its logins in progress to other members. Unless listenCtx is
+// canceled, it takes at least limits.noticeTime, so that load balancers can notice the shutdown.
 func (d *Daemon) drain(listenCtx context.Context) {
 	d.draining.Store(true)
 	d.server.DisableKeepAlives()
@@ -92,8 +94,9 @@ func (d *Daemon) drain(listenCtx context.Context) {
 	}
 }
 
-// deregister stops the background tasks and records in the store that this incarnation has ended.
-// Call it only after the member has stopped serving.
+// deregister stops the background tasks and records in the store that this server process has
+// ended, so that other members do not wait for it. Call it only after the member has stopped
+// serving.
 func (d *Daemon) deregister() {
 	d.stopBackground()
 	ctx, cancel := context.WithTimeout(context.Background(), deregisterTimeout)

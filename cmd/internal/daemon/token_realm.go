@@ -9,8 +9,9 @@ import (
 )
 
 // findOAuthTokenRealm returns the realm that issued an access or refresh token, or "" if rawToken
-// is neither. It ignores authorization codes, because a realm that uses another realm as its
-// identity provider needs that realm's codes.
+// is neither. The API uses it to hide one realm's tokens from other realms. Authorization codes are
+// exempt, because a realm that uses another realm as its identity provider must see that realm's
+// codes.
 func (d *Daemon) findOAuthTokenRealm(ctx context.Context, rawToken string) (realm.Name, error) {
 	for _, kind := range [...]grant.Kind{grant.Access, grant.Refresh} {
 		if token, err := d.grants.Open(ctx, kind, rawToken); !errors.Is(err, grant.ErrInvalidToken) {

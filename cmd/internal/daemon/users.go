@@ -52,8 +52,9 @@ func (d *Daemon) isMixedCluster() bool {
 	if !d.store.AllSupportProtocol(placement.ProtocolAccountSecurity) {
 		return true
 	}
-	// Also check the gossip view, because the store notices an older member only after a delay.
-	// Skip processes known to have ended, which stay in the view for a few seconds.
+	// Also check the members that gossip lists as alive, because the store notices a member of an
+	// older release only after a delay. Skip processes known to have ended, which gossip still
+	// lists for a few seconds.
 	view := d.links.View()
 	return !view.AllSupport(placement.ProtocolAccountSecurity) && slices.ContainsFunc(view.Members(), func(m placement.Member) bool {
 		return m.Protocol < placement.ProtocolAccountSecurity && !d.registry.IsRetired(m.ID)

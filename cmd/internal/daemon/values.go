@@ -21,9 +21,10 @@ type configuredValues struct {
 	host string // host name from the public URL; empty if that is not configured
 }
 
-// resolvePlaceholder returns the value of a node placeholder such as "&{am.server.fqdn}". It tries
-// the environment (AM_SERVER_FQDN), then a file, then the built-in value. Only names that start
-// with "esv." or "am." can read the environment, so that other variables stay private.
+// resolvePlaceholder returns the value of a placeholder in a node's configuration, such as
+// "&{am.server.fqdn}". It tries the environment (AM_SERVER_FQDN), then a file of that name in the
+// scripts.values directory, then the built-in value, if any. Only names that start with "esv." or
+// "am." can read the environment, so that other variables stay private.
 func (v configuredValues) resolvePlaceholder(name string) (string, bool) {
 	if strings.HasPrefix(name, "esv.") || strings.HasPrefix(name, "am.") {
 		if value, ok := os.LookupEnv(envVarName(name)); ok {
@@ -58,8 +59,9 @@ var valueNamePattern = regexp.MustCompile(`^\w[\w.-]*$`)
 
 const maxValueNameBytes = 200
 
-// readValueFile returns the contents of the named file in the values directory, without the
-// trailing newline. It returns false if the name is invalid or the file cannot be read.
+// readValueFile returns the value of a variable or secret for scripts, read from the named file in
+// the scripts.values directory, without the trailing newline. It returns false if the name is
+// invalid or the file cannot be read.
 func (v configuredValues) readValueFile(name string) (string, bool) {
 	if v.dir == "" || len(name) > maxValueNameBytes || !valueNamePattern.MatchString(name) {
 		return "", false

@@ -53,6 +53,9 @@ func loadLocalServer(env Env, file string) *localServer {
 	return newLocalServer(loaded.Config, file)
 }
 
+// newLocalServer extracts from the server configuration c what commands need to connect to that
+// server: its URL, certificate, CA file and secret file. file is the path of the configuration
+// file.
 func newLocalServer(c config.Config, file string) *localServer {
 	s := &localServer{
 		file: file, secretFile: resolvePath(c.SecretFile, file), secretShared: c.SecretShared, caFile: resolvePath(c.CA, file),
@@ -100,8 +103,8 @@ func readLeafCertificate(path string) (*x509.Certificate, error) {
 	return chain[0], nil
 }
 
-// listensAt reports whether the URL server points directly at the listener of the configured
-// server.
+// listensAt reports whether the given URL points directly at the listen address in the server's
+// configuration file, rather than at a proxy or another server.
 func (s *localServer) listensAt(server string) bool {
 	own, ownErr := url.Parse(s.url)
 	requested, requestedErr := url.Parse(server)
@@ -111,8 +114,9 @@ func (s *localServer) listensAt(server string) bool {
 	return requested.Host == own.Host || isLoopback(requested.Hostname()) && (s.url == "" || requested.Port() == own.Port())
 }
 
-// tlsServerName returns the name to verify the server's certificate against when it is
-// dialed as host. A certificate is usually issued for the public name, not the listen address.
+// tlsServerName returns the name against which to verify the server's certificate when connecting
+// to host. The name can differ from host, because a certificate is usually issued for the public
+// name, not for the listen address.
 func (s *localServer) tlsServerName(host string) string {
 	names := []string{host, s.publicHost}
 	for _, name := range s.certificate.DNSNames {
@@ -142,8 +146,9 @@ func (m *Member) localServer() *localServer {
 	return m.local
 }
 
-// prefersLogin reports whether a saved login takes precedence over SOJOURN_CONFIG. Users who
-// have logged in keep their own identity and rights unless they pass --config.
+// prefersLogin reports whether the command should use the login saved by "sojourn login" instead of
+// the server and cluster secret from the configuration file in SOJOURN_CONFIG. Users who have
+// logged in thus keep their own identity and rights, unless they pass --config or a secret.
 func (m *Member) prefersLogin() bool {
 	if m.configFile != "" || m.hasExplicitSecret() {
 		return false
@@ -167,9 +172,10 @@ func (m *Member) configuredURL() string {
 	return configured
 }
 
-// chooseServer returns the configured URL, unless that server is down and DefaultServer is running.
-// The fallback exists because commands ignored SOJOURN_CONFIG before 0.4.0, and "serve --http" can
-// override the address in the file.
+// chooseServer returns the URL to connect to: normally the one from the configuration file, but
+// DefaultServer if only that server is running. The fallback keeps two setups working: those from
+// before 0.4.0, when commands ignored SOJOURN_CONFIG, and those in which "serve --http" overrides
+// the address in the file.
 func chooseServer(configured string, running func(server string) bool) string {
 	if configured != DefaultServer && !running(configured) && running(DefaultServer) {
 		return DefaultServer
@@ -177,6 +183,8 @@ func chooseServer(configured string, running func(server string) bool) string {
 	return configured
 }
 
+// acceptsConnections reports whether a TCP connection to the host and port of the given URL
+// succeeds within probeTimeout.
 func acceptsConnections(server string) bool {
 	u, err := url.Parse(server)
 	if err != nil {
@@ -186,8 +194,9 @@ func acceptsConnections(server string) bool {
 	return err == nil && conn.Close() == nil
 }
 
-// checkConfig returns an error if the command depends on a configuration file that is unusable.
-// A broken SOJOURN_CONFIG is ignored as long as there are other credentials.
+// checkConfig returns an error if the command needs the server's configuration file, but the file
+// cannot be loaded or gives no fixed port. A broken file in SOJOURN_CONFIG is ignored if the
+// command has other credentials.
 func (m *Member) checkConfig() error {
 	local := m.localServer()
 	if m.configFile == "" && (m.hasExplicitSecret() || !m.hasSecretFlag || m.prefersLogin()) {

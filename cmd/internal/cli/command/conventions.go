@@ -21,9 +21,9 @@ func verbAliases() map[string][]string {
 	}
 }
 
-// ApplyConventions applies the rules that all commands share to cmd and its subcommands:
-// verbs get their aliases, and duration flags accept days. An alias is left out if another
-// command of the group already has that name.
+// ApplyConventions makes cmd and its subcommands accept the common aliases of their names (see
+// verbAliases), and makes their duration flags accept days, such as "7d". An alias is left out if a
+// sibling command already has that name.
 func ApplyConventions(cmd *cobra.Command) {
 	acceptDays := func(f *pflag.Flag) {
 		if _, done := f.Value.(durationValue); !done && f.Value.Type() == "duration" {
@@ -46,7 +46,8 @@ func ApplyConventions(cmd *cobra.Command) {
 // durationValue wraps the value of a duration flag to parse it with textfile.ParseDuration.
 type durationValue struct{ pflag.Value }
 
-// Set implements pflag.Value.
+// Set parses the value of a duration flag. Unlike pflag's own parser, it also accepts days and
+// weeks, such as "7d".
 func (v durationValue) Set(s string) error {
 	d, err := textfile.ParseDuration(s)
 	if err != nil {
@@ -55,7 +56,8 @@ func (v durationValue) Set(s string) error {
 	return v.Value.Set(d.String())
 }
 
-// String implements pflag.Value. Zero is "0", which pflag does not print as a default.
+// String formats the flag's duration. It returns "0" instead of "0s", so that pflag omits a zero
+// default from the help text.
 func (v durationValue) String() string {
 	if s := v.Value.String(); s != "0s" {
 		return s
@@ -125,7 +127,8 @@ func missingSubcommandError(group *cobra.Command, args []string) error {
 	return UsageErrorf("%s has no command %q; its commands are: %s%s", group.CommandPath(), args[0], list, advice)
 }
 
-// AddHint sets the advice for subcommands that users expect in a group but that do not exist.
+// AddHint registers hint as the advice to print when a user runs one of the named subcommands,
+// which users may expect in the command group but which do not exist.
 func AddHint(group *cobra.Command, hint string, names ...string) {
 	if group.Annotations == nil {
 		group.Annotations = map[string]string{}

@@ -21,7 +21,8 @@ func ReadFile(path string, limit int64) ([]byte, error) {
 	return readText(f, path, limit)
 }
 
-// ReadInput is like ReadFile, but reads standard input if path is "-".
+// ReadInput returns the text in the file at path, or on standard input if path is "-", as UTF-8. It
+// returns an error if the content exceeds limit bytes.
 func ReadInput(env Env, path string, limit int64) ([]byte, error) {
 	if path == "-" {
 		return readText(env.Stdin, InputName(path), limit)

@@ -65,8 +65,9 @@ func AddServerFlags(env Env, cmd *cobra.Command) *Member {
 	return m
 }
 
-// AddMemberFlags is like AddServerFlags, and also adds --secret and --secret-shared for
-// authenticating with the cluster secret.
+// AddMemberFlags adds to cmd and its subcommands the flags for connecting to a server (--config,
+// --server, --ca) and for authenticating with the cluster secret (--secret, --secret-shared). It
+// returns the Member that these flags configure.
 func AddMemberFlags(env Env, cmd *cobra.Command) *Member {
 	m, fs := AddServerFlags(env, cmd), cmd.PersistentFlags()
 	m.hasSecretFlag = true
@@ -190,8 +191,9 @@ func (m *Member) WithClient(ctx context.Context, fn func(ctx context.Context, c 
 	return m.ExplainError(ctx, fn(ctx, c))
 }
 
-// WithRealmClient is like WithClient, and also passes fn the realm to work in: the value of
-// --realm, or else the realm of the user's login, or else "/".
+// WithRealmClient calls fn with an authenticated API client and the realm to work in, and closes
+// the client afterward. The realm is the value of --realm, or else the realm of the user's login,
+// or else "/".
 func (m *Member) WithRealmClient(ctx context.Context, fn func(ctx context.Context, c *client.Client, realm string) error) error {
 	realmPath := m.realm
 	if realmPath == "" {
@@ -225,9 +227,9 @@ func (m *Member) newAuthenticatedClient() (*client.Client, error) {
 	return m.NewClient(client.Config{Operator: token}, "the operator token")
 }
 
-// NewClient returns a client for the member, using cfg with the URL, TLS settings and user agent
-// filled in. If the connection is unencrypted, it prints a warning that names credentialName, such
-// as "your session".
+// NewClient returns an API client for the member, using cfg with the URL, TLS settings and user
+// agent filled in. If the connection is unencrypted, it warns that a credential is sent in plain
+// text. credentialName describes that credential, such as "your session".
 func (m *Member) NewClient(cfg client.Config, credentialName string) (*client.Client, error) {
 	if err := m.checkConfig(); err != nil {
 		return nil, err

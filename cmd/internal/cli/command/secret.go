@@ -46,8 +46,9 @@ func ParseSecret(source string, data []byte) (secret.Secret, error) {
 	return s, nil
 }
 
-// RotateSecret advances the cluster secret file at path to the next step of a secret rotation, and
-// returns that step's number, from 1 to 3. It replaces the file atomically.
+// RotateSecret atomically rewrites the cluster secret file at path for the next step of a secret
+// rotation, and returns that step's number. In step 1 members also accept the new secret, in step 2
+// they use it, and in step 3 the old secret stops granting access.
 func RotateSecret(path string) (step int, err error) {
 	if _, err := ReadSecret(path, true); err != nil {
 		return 0, err

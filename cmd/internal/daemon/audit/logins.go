@@ -20,6 +20,8 @@ func (t *Trail) LogLoginStart(id journey.ID, r *journey.StartRequest) {
 	t.emit(e)
 }
 
+// newLoginEvent returns an audit event of the authentication topic, with the fields that identify a
+// login. The caller sets the event name.
 func newLoginEvent(id journey.ID, realmName realm.Name, transactionID string) Event {
 	return Event{
 		TransactionID: transactionID, TrackingIDs: []string{id.AuditID()},

@@ -16,8 +16,9 @@ type SessionLog struct {
 	file *os.File // nil if no session log file is configured
 }
 
-// OpenSessionLog returns a logger for session events that writes to t and, unless file is empty,
-// appends to that file. If t is disabled and file is empty, the events go to log at debug level.
+// OpenSessionLog returns a logger that writes session events to the audit log t and, if a file name
+// is given, also appends them to that file. If there is no file and t is disabled, the events go to
+// the logger log at debug level.
 func OpenSessionLog(file string, t *Trail, log *slog.Logger) (SessionLog, error) {
 	var handlers []slog.Handler
 	var s SessionLog

@@ -15,6 +15,8 @@ import (
 // on.
 type topicFiles map[Topic]*rotatingFile
 
+// openTopicFiles opens one rotating audit log file in c.Dir for each topic: access, activity,
+// authentication and config.
 func openTopicFiles(c Options, now func() time.Time) (topicFiles, error) {
 	if err := os.MkdirAll(c.Dir, 0o700); err != nil {
 		return nil, fmt.Errorf("create audit log directory: %w", err)

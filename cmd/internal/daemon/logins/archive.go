@@ -27,8 +27,8 @@ type archive struct {
 	dequeued     int
 	files        []fileInfo
 
-	// current writes the last of files, and is nil if no file is open. Only the holder of
-	// History.writeMu uses it.
+	// current is the writer of the archive's newest file, or nil if no file is open. Only the
+	// holder of History.writeMu uses it.
 	current *fileWriter
 }
 
@@ -55,8 +55,9 @@ const (
 	// maxFileBytes limits the size of a history file, and thus the memory of a query, which loads
 	// one file at a time.
 	maxFileBytes = 8 << 20
-	// minFilesPerArchive is the minimum number of files in a full archive. Old logins are deleted
-	// one whole file at a time.
+	// minFilesPerArchive is the minimum number of files over which a full archive is spread. Old
+	// logins are deleted one whole file at a time, so each file must hold only a small share of
+	// them.
 	minFilesPerArchive = 8
 	// maxPendingLogins limits the logins per archive that are only in memory.
 	maxPendingLogins = 10_000
@@ -70,8 +71,9 @@ func newArchiveLimits(maxLogins int) archiveLimits {
 // new one.
 func (l archiveLimits) maxFileSize() int64 { return min(maxFileBytes, l.maxBytes/minFilesPerArchive) }
 
-// enqueue adds a login to the archive's in-memory queue, and evicts the oldest queued logins if the
-// queue is full. It returns how many evicted logins the archive should still have retained.
+// enqueue adds a login to the in-memory queue of logins to write to disk, and drops the oldest
+// queued logins if the queue is full. It returns the number of logins lost that way. Dropped logins
+// do not count as lost if the archive's retention limit would have removed them anyway.
 func (a *archive) enqueue(l *logbook.Login) (lost int) {
 	a.pending, a.pendingSteps = append(a.pending, l), a.pendingSteps+len(l.Steps)
 	for len(a.pending) > a.limits.maxPending || a.pendingSteps > stepsPerLogin*a.limits.maxPending && len(a.pending) > 1 {
@@ -152,8 +154,9 @@ type fileWriter struct {
 	buffer []byte
 }
 
-// createFile creates the history file with the given archive kind and sequence number, and writes a
-// header with an empty summary.
+// createFile creates a login history file that is named after its kind, such as "failed", and its
+// sequence number. It writes a placeholder header, in which the number of logins and their time
+// range are still zero.
 func (d *historyDir) createFile(kind string, number int) (*fileWriter, error) {
 	name := fmt.Sprintf("%s-%08d%s", kind, number, fileExtension)
 	f, err := d.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
@@ -170,8 +173,9 @@ func (d *historyDir) createFile(kind string, number int) (*fileWriter, error) {
 	return w, nil
 }
 
-// writeFrame appends one frame with as many of the logins as fit, and returns their number. After
-// an error the file may end in a partial frame, so nothing more may be written to it.
+// writeFrame appends one frame (a checksummed batch of logins) to the history file, with as many of
+// the logins as fit, and returns their number. After an error the file may end in a partial frame,
+// so nothing more may be written to it.
 func (w *fileWriter) writeFrame(logins []*logbook.Login) (int, error) {
 	var n int
 	w.buffer, n = w.appendFrame(w.buffer[:0], logins)

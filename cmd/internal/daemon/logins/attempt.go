@@ -9,15 +9,14 @@ import (
 	"sojourn/http/logbook"
 )
 
-// recordFailedAttempt records a rejected password or code, after which the login continues, as a
-// separate failed login with this one step. Nothing that happens to the login later can then hide
-// the attempt: it may be abandoned, move to another member, or succeed for another user. The
-// attempt is not a login that ended, so it is not counted in JourneyCounts.
-//
-// The caller must call addStep afterwards, which wakes the writer.
+// recordFailedAttempt records a wrong password or code that did not end its login. The attempt is
+// stored as a separate failed login with the single step s, so that it stays visible if the real
+// login is later abandoned, moves to another member or succeeds for another user. It is not counted
+// in JourneyCounts, because no login has ended. The caller must call addStep afterward, which wakes
+// the goroutine that writes to disk.
 func (h *History) recordFailedAttempt(l logbook.Login, s logbook.Step, reason string) {
-	// Hash the login's ID, because an ID with the same prefix would make "sojourn logins show"
-	// ambiguous.
+	// Give the attempt its own ID by hashing. An ID that only extended the login's ID would make
+	// the lookup by prefix in "sojourn logins show" ambiguous.
 	sum := sha256.Sum256(fmt.Appendf(nil, "%s %d %s", l.ID, s.At.UnixNano(), s.Request))
 	l.ID, l.Expires = hex.EncodeToString(sum[:16]), time.Time{}
 	s.Outcome, s.Reason = logbook.Failed, cloneTruncated(reason, maxReasonBytes)

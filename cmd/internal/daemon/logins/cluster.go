@@ -47,8 +47,8 @@ type peerRequest struct {
 	Figures bool           `json:"figures,omitempty"`
 	// Within limits the login statistics to a realm and its subrealms. It is empty for all realms.
 	Within string `json:"figuresWithin,omitempty"`
-	// Filter selects the logins to count if CountBy is set. Otherwise, Filter.Since is the earliest
-	// time at which to search for LoginIDs.
+	// Filter selects the logins to count if CountBy is set. In a lookup by LoginIDs, only
+	// Filter.Since is used: older records are not searched.
 	Filter   *logbook.Query `json:"of,omitempty"`
 	CountBy  logbook.By     `json:"count,omitempty"`
 	LoginIDs []string       `json:"known,omitempty"`
@@ -93,6 +93,8 @@ func (c Cluster) Logins(ctx context.Context, q logbook.Query) ([]logbook.Login, 
 // remained after merging and filtering.
 const limitGrowthFactor = 4
 
+// mergeResponses combines the logins that the members returned into one list, newest first. Records
+// with the same ID become one login.
 func mergeResponses(responses []peerResponse) []logbook.Login {
 	lists := make([][]logbook.Login, len(responses))
 	for i, resp := range responses {
@@ -131,9 +133,9 @@ func (c Cluster) resolveUnfinished(ctx context.Context, logins []logbook.Login) 
 	return logbook.Merge(logins), nil // sort again, because a timeout changes a login's latest time
 }
 
-// Count returns the numbers of successful and failed logins that match q on all members, grouped as
-// by specifies. It returns the q.Limit groups with the most failures, or the most recent groups
-// when grouping by minute.
+// Count returns the numbers of successful and failed logins that match q on all members, grouped by
+// the given field, such as the user. It returns the q.Limit groups with the most failures, or the
+// most recent groups when grouping by minute.
 func (c Cluster) Count(ctx context.Context, q logbook.Query, by logbook.By) ([]logbook.Count, error) {
 	all := logbook.Counts{Most: logbook.MaxKinds, By: by}
 	responses, err := c.broadcast(ctx, peerRequest{CountBy: by, Filter: &q})

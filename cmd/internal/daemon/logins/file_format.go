@@ -35,7 +35,8 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // range covers each login's latest activity and, for an unfinished login, its expiry.
 type fileSummary struct{ count, first, last int64 }
 
-// encodeHeader returns the header of a history file: the magic value, the summary and a checksum.
+// encodeHeader returns the header of a login history file: the magic value, the summary s (the
+// number of logins and their time range) and a checksum.
 func (s fileSummary) encodeHeader(magic fileMagic) []byte {
 	b := append(make([]byte, 0, fileHeaderSize), magic[:]...)
 	for _, n := range []int64{s.count, s.first, s.last} {
@@ -44,8 +45,9 @@ func (s fileSummary) encodeHeader(magic fileMagic) []byte {
 	return binary.BigEndian.AppendUint32(b, crc32.Checksum(b, castagnoli))
 }
 
-// decodeHeader returns the summary in a history file's header. finished is false if the file was
-// never finished, so that its summary is missing or has a wrong checksum.
+// decodeHeader returns the number of logins and their time range from a history file's header. The
+// result finished is false if this summary is empty or has a wrong checksum, which means that the
+// file was not closed properly.
 func decodeHeader(header []byte) (s fileSummary, finished bool) {
 	fields := header[len(fileMagic{}):]
 	for i, n := range []*int64{&s.count, &s.first, &s.last} {
@@ -79,8 +81,9 @@ func newFrameEncoder(aead cipher.AEAD) *frameEncoder {
 	return &frameEncoder{aead: aead, dictionary: dictionary{indexes: map[string]uint32{}}}
 }
 
-// appendFrame appends one frame with as many of the logins as fit to b. It returns the extended
-// buffer and the number of logins in the frame.
+// appendFrame encodes as many of the logins as fit into one frame (a checksummed batch in a history
+// file), and appends the frame to b. It returns the extended buffer and the number of logins in the
+// frame.
 func (e *frameEncoder) appendFrame(b []byte, logins []*logbook.Login) ([]byte, int) {
 	e.newStrings, e.records = e.newStrings[:0], e.records[:0]
 	prevLatest, n := int64(0), 0
@@ -128,8 +131,9 @@ type fileContents struct {
 	validBytes int64 // length of the file up to the first damaged or incomplete frame
 }
 
-// parse replaces c with the contents of the history file in data, and stops at the first damaged
-// frame. It decrypts in place, so it overwrites data and c refers to it.
+// parse loads the bytes of a login history file into c, replacing its previous contents. It stops
+// at the first damaged frame (batch of logins). It decrypts in place, so data is overwritten, and
+// must not be reused while c is in use.
 func (c *fileContents) parse(data []byte, aead cipher.AEAD) {
 	c.stringTable, c.frames = append(c.stringTable[:0], ""), c.frames[:0]
 	offset := min(fileHeaderSize, len(data))
@@ -167,9 +171,9 @@ func (c *fileContents) addFrame(body cursor) {
 	c.frames = append(c.frames, frame{n, body.rest})
 }
 
-// records iterates over the newest limit records of the file, newest frame first. It decodes only
-// each record's header; the cursor points to the record's steps. The record and the cursor are
-// valid only until the next iteration.
+// records iterates over the file's newest login records, at most limit of them, starting with the
+// batch (frame) that was written last. It yields each record with only its header decoded, and a
+// cursor from which to decode the steps. Both are valid only until the next iteration.
 func (c *fileContents) records(limit int64) iter.Seq2[*record, *cursor] {
 	return func(yield func(*record, *cursor) bool) {
 		var r record

@@ -51,8 +51,8 @@ func (h *History) FindByIDs(ctx context.Context, since time.Time, ids []string) 
 	return logbook.Merge(found), err
 }
 
-// Count returns the numbers of successful and failed logins that match q on this member, grouped as
-// by specifies.
+// Count returns the numbers of successful and failed logins that match q on this member, grouped by
+// the given field, such as the user.
 func (h *History) Count(ctx context.Context, q logbook.Query, by logbook.By) ([]logbook.Count, error) {
 	s := search{history: h, query: q}
 	counts := logbook.Counts{Most: logbook.MaxKinds, By: by}
@@ -109,8 +109,8 @@ type stringFilter struct {
 	anyMatch  bool
 }
 
-// evaluate tests every string in a file's string table against the predicate and caches the
-// results.
+// evaluate applies the filter's predicate once to each distinct string of a history file and caches
+// the results, so that records can then be matched by string index.
 func (f *stringFilter) evaluate(table stringTable) {
 	if f.anyMatch = f.predicate == nil; f.anyMatch {
 		return
@@ -128,8 +128,8 @@ func (f *stringFilter) matches(index uint32) bool {
 	return f.predicate == nil || int(index) < len(f.matched) && f.matched[index]
 }
 
-// forEachLogin calls visit for each login that matches the query, with its steps decoded. Each
-// archive's newest files are scanned first.
+// forEachLogin calls visit for each login that matches the query, with its steps decoded. The files
+// of each archive (succeeded, failed and incomplete logins) are scanned newest first.
 func (s *search) forEachLogin(ctx context.Context, visit func(logbook.Login)) error {
 	return s.scan(ctx, visit, func(table stringTable, records iter.Seq2[*record, *cursor]) {
 		for r, rest := range records {
@@ -243,8 +243,8 @@ func (s *search) filters() []*stringFilter {
 // the loaded file. If Query.Text is set, the steps of each record are already decoded.
 func (s *search) matchingRecords(limit int64) iter.Seq2[*record, *cursor] {
 	return func(yield func(*record, *cursor) bool) {
-		// The string table alone often shows that no record can match, or that the steps need not
-		// be decoded.
+		// Check the file's table of distinct strings first. If no string passes a filter, no record
+		// can match. If the search text matches no client IP or ID, the steps need not be decoded.
 		inSteps := s.textInClient.anyMatch || s.textInID.anyMatch || s.textID.isJourneyID
 		if !s.realm.anyMatch || !s.tree.anyMatch || !s.user.anyMatch || !s.client.anyMatch || !s.textInUser.anyMatch && !inSteps {
 			return

@@ -51,8 +51,9 @@ type History struct {
 	mu          sync.Mutex
 	active      map[string]*activeLogin
 	activeSteps int // total number of steps of the logins in active
-	// There is one archive per result. Incomplete logins have a separate archive because any client
-	// can create them without limit.
+	// Past logins are stored in one archive (a set of history files with its own limits) per
+	// result. Incomplete logins have a separate archive, because any client can create them without
+	// limit and must not push out the others.
 	succeeded, failed, incomplete archive
 	tally                         logbook.Tally
 	journeyCounts                 logbook.Counts // finished logins per journey since the process started
@@ -64,9 +65,10 @@ type History struct {
 	stop    chan struct{}
 	stopped sync.WaitGroup
 
-	// writeMu serializes file writes and guards the fields below. staleJournals names the journal
-	// files to delete once a new journal is complete. journalBaseSize is the size of the current
-	// journal after its initial snapshot.
+	// writeMu serializes file writes and guards the fields below. The journal is the file that
+	// saves the logins in progress across restarts. staleJournals names the journal files to delete
+	// once a new journal is complete. journalBaseSize is the size of the current journal after its
+	// initial snapshot.
 	writeMu                          sync.Mutex
 	journal                          *fileWriter
 	staleJournals                    []string
@@ -80,8 +82,8 @@ const (
 	// maxActiveLogins limits the logins in progress that are held in memory. Excess logins are
 	// archived early, and queries merge them with their later steps.
 	maxActiveLogins = 10_000
-	// stepsPerLogin is the average number of steps that the memory limits allow per login. It
-	// bounds memory use even if a client submits many steps.
+	// stepsPerLogin is the memory budget in steps per login: a limit of n logins also allows only
+	// n*stepsPerLogin steps in total. It bounds memory use even if a client submits many steps.
 	stepsPerLogin = 4
 	// maxNodesPerStep limits the nodes that are recorded for one login step.
 	maxNodesPerStep = 100
@@ -144,8 +146,9 @@ func cloneTruncated(s string, maxBytes int) string {
 	return strings.Clone(s)
 }
 
-// addStep appends a step to a login and wakes the writer goroutine. The login moves to an archive
-// if it has ended or has no expiry time, and otherwise stays in memory.
+// addStep appends a step to a login and wakes the goroutine that writes the history to disk. If the
+// login has ended or has no expiry time, it moves to an archive (the history's long-term storage).
+// Otherwise it stays in memory as a login in progress.
 func (h *History) addStep(l logbook.Login, s logbook.Step) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -40,8 +40,8 @@ type groupKey struct {
 	minute int64
 }
 
-// groupKey returns the key under which the record is counted: its outcome and the fields that by
-// selects.
+// groupKey returns the key under which a login record is counted: its outcome plus the fields of
+// the given grouping, such as the realm and the user.
 func (r *record) groupKey(by logbook.By) groupKey {
 	f, key := &r.attributes, groupKey{attributes: attributes{outcome: r.outcome}}
 	switch by {
@@ -105,6 +105,8 @@ func encodeOutcome(o logbook.Outcome) byte {
 // then the steps, then their nodes. Integers are varints, and times are delta-encoded. prevLatest
 // is the latest time of the previous record in the frame.
 
+// appendTo appends the binary encoding of a login record to b. prevLatest is the previous record's
+// time of last activity; this record's time is stored as the difference from it.
 func (r *record) appendTo(b []byte, prevLatest int64) []byte {
 	b = append(b, r.outcome)
 	b = binary.AppendVarint(b, r.latest-prevLatest)
@@ -131,7 +133,8 @@ func (r *record) appendTo(b []byte, prevLatest int64) []byte {
 	return b
 }
 
-// expiryDelta returns expires minus began, or math.MinInt64 if expires is zero (not set).
+// expiryDelta returns the time from a login's start to its expiry in nanoseconds, which is how
+// history files store the expiry. It returns math.MinInt64 if expires is zero (not set).
 func expiryDelta(began, expires int64) int64 {
 	if expires == 0 {
 		return math.MinInt64
@@ -139,6 +142,8 @@ func expiryDelta(began, expires int64) int64 {
 	return expires - began
 }
 
+// appendTo appends the binary encoding of a login ID or transaction ID to b: a tag byte, followed
+// by either 16 raw bytes or a string index and a numeric suffix.
 func (id *compactID) appendTo(b []byte) []byte {
 	if id.isJourneyID {
 		return append(append(b, 1), id.journey[:]...)
@@ -146,8 +151,8 @@ func (id *compactID) appendTo(b []byte) []byte {
 	return binary.AppendUvarint(binary.AppendUvarint(append(b, 0), uint64(id.prefix)), id.suffix)
 }
 
-// decodeHeader decodes a record up to, but not including, its steps. prevLatest is the latest time
-// of the previous record in the frame.
+// decodeHeader decodes a login record up to, but not including, its steps. prevLatest is the
+// previous record's time of last activity; this record's time is stored as the difference from it.
 func (r *record) decodeHeader(c *cursor, prevLatest int64) {
 	r.outcome = c.readOutcome()
 	r.latest = prevLatest + c.readVarint()
@@ -216,6 +221,8 @@ func (c *cursor) readN(n int) []byte {
 // readBytes reads a length-prefixed byte string.
 func (c *cursor) readBytes() []byte { return c.readN(c.readCount()) }
 
+// readOutcome reads the one-byte code of a login's outcome. It returns 0 if the code is missing or
+// unknown.
 func (c *cursor) readOutcome() byte {
 	if b := c.readN(1); len(b) > 0 && int(b[0]) < len(outcomes) {
 		return b[0]
@@ -223,6 +230,7 @@ func (c *cursor) readOutcome() byte {
 	return 0
 }
 
+// readID decodes the next login ID or transaction ID into id.
 func (c *cursor) readID(id *compactID) {
 	if b := c.readN(1); len(b) > 0 && b[0] == 1 {
 		id.isJourneyID = true
@@ -274,8 +282,9 @@ func (d *dictionary) intern(s string) uint32 {
 	return n
 }
 
-// parseCompactID converts a login ID or transaction ID to its stored form. Unless id is a journey
-// ID, it also returns the string prefix, which the caller must intern.
+// parseCompactID converts a login ID or transaction ID to the compact form in history files. An ID
+// of 32 lowercase hex digits becomes 16 bytes. Any other ID is split into a numeric suffix and a
+// prefix, which is returned for the caller to add to the file's string table.
 func parseCompactID(id string) (l compactID, prefix string) {
 	if len(id) == 2*len(l.journey) && strings.ToLower(id) == id {
 		if _, err := hex.Decode(l.journey[:], []byte(id)); err == nil {
@@ -346,6 +355,8 @@ func (t stringTable) at(index uint32) string {
 	return t[index]
 }
 
+// formatID converts a login ID or transaction ID from its compact stored form back to the original
+// string.
 func (t stringTable) formatID(id *compactID) string {
 	switch {
 	case id.isJourneyID:

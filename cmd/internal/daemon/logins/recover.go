@@ -176,9 +176,10 @@ func (h *History) rebuildTally() error {
 	return nil
 }
 
-// replayJournals restores the logins that were in progress when the member stopped. The journal may
-// be outdated, so it skips logins that the archives show as finished. A login with a request after
-// its end is restored, because that request is in no archive yet.
+// replayJournals restores from the journal files the logins that were in progress when the member
+// stopped. A journal may be outdated, so logins that the history already records as finished are
+// skipped. The exception is a login with a request later than its recorded end, because only the
+// journal has that request.
 func (h *History) replayJournals(journals []fileInfo) error {
 	for _, f := range slices.Backward(journals) {
 		h.staleJournals = append(h.staleJournals, f.name)

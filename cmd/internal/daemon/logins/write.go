@@ -16,20 +16,21 @@ const (
 	flushDelay = 200 * time.Millisecond
 	// cleanupInterval is how often expired files are deleted while no logins arrive.
 	cleanupInterval = time.Hour
-	// maxJournalGrowth is the number of bytes by which the journal may grow before it is compacted
-	// into a new file.
+	// maxJournalGrowth is the number of bytes by which the journal (the file of logins in progress)
+	// may grow before it is compacted into a new file.
 	maxJournalGrowth = 1 << 20
 	// expiryScanInterval is the minimum time between scans for logins that have timed out.
 	// diskEvictionInterval is the minimum time between file deletions while the disk is nearly
 	// full.
 	expiryScanInterval   = 10 * time.Second
 	diskEvictionInterval = 5 * time.Second
-	// maxLoginsPerFrame limits the logins that an archive writes in one frame.
+	// maxLoginsPerFrame limits the logins that are written to a history file in one checksummed
+	// batch (frame).
 	maxLoginsPerFrame = 1000
 )
 
-// magicForKey returns the magic value of history files that are encrypted with key, or of
-// unencrypted files if key is nil.
+// magicForKey returns the bytes with which a login history file starts. They show whether the file
+// is encrypted, and with which key. A nil key means no encryption.
 func magicForKey(key []byte) (m fileMagic) {
 	copy(m[:], "sjlogin1")
 	if key != nil {
@@ -230,9 +231,10 @@ func (h *History) finishFile(a *archive) error {
 	return out.finish(h.dir.magic)
 }
 
-// writeJournal appends the current state of each changed login in progress to the journal; recovery
-// uses the last record of each login. If the journal is missing or has grown too large,
-// writeJournal writes all logins in progress to a new journal and deletes the old ones.
+// writeJournal saves the logins in progress to the journal file, from which they are restored after
+// a restart. It normally appends only the changed logins; recovery uses the last record of each. If
+// the journal is missing or has grown too large, writeJournal writes all logins in progress to a
+// new journal and deletes the old ones.
 func (h *History) writeJournal() error {
 	rewrite := h.journal == nil || h.journal.size > h.journalBaseSize+maxJournalGrowth
 	logins := h.takeActiveLogins(rewrite)

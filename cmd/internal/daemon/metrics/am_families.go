@@ -91,8 +91,8 @@ func collectAuthentications(r *rowSet, cur, _ *Sample) {
 // nonNegative converts n to uint64, and returns 0 if n is negative.
 func nonNegative(n int64) uint64 { return uint64(max(n, 0)) }
 
-// collectSessions adds the rows of am_session, which counts the creation and end of both logins and
-// sessions.
+// collectSessions adds the series of the metric am_session, which counts how many logins and
+// sessions were created and how many ended.
 func collectSessions(r *rowSet, cur, _ *Sample) {
 	started := &cur.Logins.Started
 	r.addCount(started[realm.InMemory], journeyInMemory, "create", success)

@@ -15,8 +15,8 @@ type metricKind byte
 const (
 	counter metricKind = iota
 	gauge
-	// histogram is a Prometheus histogram in seconds, with the buckets of package telemetry from
-	// minBucketBound upward.
+	// histogram is a Prometheus histogram in seconds. Its buckets are those of
+	// telemetry.BucketBounds, except the ones below minBucketBound.
 	histogram
 	// amEvent is a PingAM-style event count, written as NAME_count.
 	amEvent
@@ -59,8 +59,8 @@ type row struct {
 	distribution         telemetry.Snapshot // bucket counts for a histogram, or for a timer's quantiles
 }
 
-// addRow appends a row with the given label values and returns it. The pointer is valid only until
-// the next row is added.
+// addRow appends a row, which holds a metric's values for one combination of labels, and returns
+// it. The pointer is valid only until the next row is added.
 func (r *rowSet) addRow(labels []string) *row {
 	start := len(r.labelText)
 	for i, value := range labels {

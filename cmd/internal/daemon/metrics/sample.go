@@ -78,8 +78,9 @@ type slidingWindow[T any] struct {
 	snapshots []T
 }
 
-// advance stores current as a snapshot if one is due, and returns the oldest snapshot within
-// quantileWindow. It returns the zero value if the window has no earlier snapshot.
+// advance returns the oldest snapshot that was taken within the last quantileWindow, as a baseline
+// for recent statistics, or the zero value if there is none. It also stores the value current as a
+// new snapshot, at most once per snapshotInterval.
 func (w *slidingWindow[T]) advance(now time.Time, current T) (oldest T) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -36,8 +36,9 @@ func New(sample func() Sample) (*Metrics, error) {
 	return m, nil
 }
 
-// scrape samples all metrics and returns an encoder that holds the response body. The caller must
-// return the encoder to m.encoders after sending the body.
+// scrape samples all metrics and returns an encoder that holds the response body. withSums adds
+// _sum series to the PingAM-style metrics. The caller must return the encoder to the pool
+// m.encoders after sending the body.
 func (m *Metrics) scrape(withSums bool) (*encoder, error) {
 	e := m.encoders.Get().(*encoder) //nolint:forcetypeassert // the pool holds only encoders
 	e.withSums, e.buf = withSums, e.buf[:0]

@@ -38,6 +38,8 @@ func (m *Metrics) Mounts(contextPath string, auth Auth) []server.Mount {
 	return mounts
 }
 
+// handler returns an HTTP handler that serves the metrics in the Prometheus text format to the
+// requests that auth allows. withSums adds _sum series to the PingAM-style metrics.
 func (m *Metrics) handler(auth Auth, withSums bool) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {
