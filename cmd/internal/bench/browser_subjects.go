@@ -6,7 +6,7 @@ import (
 	"net/http"
 )
 
-// LoginPageSubject returns a subject that fetches the HTML login page, as a browser does.
+// LoginPageSubject returns a benchmark case that fetches the HTML login page, as a browser does.
 func LoginPageSubject(s Server) Subject {
 	req := request{method: http.MethodGet, path: s.Path + "/XUI/?service=" + s.Journey + "&realm=/" + s.Realm, headers: "Accept-Language: en\r\n"}
 	return s.newSubject("page", func(_ context.Context, r *connRing) (func(context.Context) error, error) {
@@ -20,8 +20,8 @@ func LoginPageSubject(s Server) Subject {
 	})
 }
 
-// ForwardAuthSubject returns a subject that sends forward auth requests with the user's session
-// cookie, as a reverse proxy does.
+// ForwardAuthSubject returns a benchmark case that sends forward auth requests with the user's
+// session cookie, as a reverse proxy does.
 func ForwardAuthSubject(s Server, user User) Subject {
 	return s.newSubject("forward-auth", func(ctx context.Context, r *connRing) (func(context.Context) error, error) {
 		_, token, err := recordLogin(ctx, r, s, user)

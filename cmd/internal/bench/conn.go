@@ -23,8 +23,8 @@ type connRing struct {
 	next  int
 }
 
-// newConnRing returns a connRing whose first request goes to the member with index firstMember,
-// modulo the number of members.
+// newConnRing returns one connection per member, to be used in round-robin order. The first request
+// goes to the member with index firstMember, modulo the number of members.
 func newConnRing(members []Member, firstMember int) *connRing {
 	r := &connRing{next: firstMember % len(members)}
 	for _, m := range members {
@@ -149,8 +149,9 @@ func (c *conn) readSimpleHeader() (status int, length int64, ok bool) {
 	return status, length, true
 }
 
-// encodeRequest writes req into c.out. Every subject, including echo, sends the headers that
-// PingAM's SDKs send, so that header parsing costs the same for all subjects.
+// encodeRequest serializes req as an HTTP/1.1 request into the buffer c.out. It always adds the
+// headers that PingAM's SDKs send, even for the baseline echo server, so that header parsing costs
+// the same in every benchmark case.
 func (c *conn) encodeRequest(req request) {
 	c.out.Reset()
 	c.out.WriteString(cmp.Or(req.method, http.MethodPost))

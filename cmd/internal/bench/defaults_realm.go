@@ -23,8 +23,9 @@ type defaultsRealm struct {
 	users int // number of users created; the realm is created with the first user
 }
 
-// defaultLoginSubject returns a subject that logs in with a correct password under the default lockout.
-// Each worker gets its own user, because the lockout limits concurrent checks for one account.
+// defaultLoginSubject returns a benchmark case that logs in with a correct password to a realm with
+// default settings, which include account lockout. Each worker gets its own user, because the
+// lockout limits concurrent password checks for one account.
 func defaultLoginSubject(name string, t *benchTarget) Subject {
 	server := t.server
 	server.Realm, server.Journey = "/"+defaultsRealmName, "Login"

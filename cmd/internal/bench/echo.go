@@ -24,9 +24,9 @@ const (
 // any other overhead.
 type Task func(ctx context.Context) error
 
-// EchoHandler returns the handler of the baseline server, which only decodes a JSON body and
-// encodes it again. For /hash and /login it first runs the corresponding task, so that the
-// difference from a plain echo is the task's cost in a running HTTP server.
+// EchoHandler returns the handler of the server that Sojourn is compared with, which only decodes a
+// JSON body and sends it back. Before responding, it runs hashTask for the path /hash and loginTask
+// for /login. The difference from a plain echo is then the task's cost in a running HTTP server.
 func EchoHandler(hashTask, loginTask Task) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var v any

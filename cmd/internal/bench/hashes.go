@@ -19,8 +19,8 @@ import (
 // benchPassword is the password of all users that the benchmark imports.
 const benchPassword identity.Secret = "bench knows this password"
 
-// BcryptHash returns a bcrypt hash of the minimum cost, 4, and its password. The "login" subject
-// and the echo server both verify such a hash.
+// BcryptHash returns a bcrypt hash of the minimum cost, 4, and its password. The "login" benchmark
+// and the baseline echo server both verify such a hash.
 func BcryptHash() (identity.Hash, identity.Secret, error) {
 	hash, err := bcrypt.GenerateFromPassword([]byte(benchPassword), bcrypt.MinCost)
 	if err != nil {

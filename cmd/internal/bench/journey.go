@@ -19,7 +19,8 @@ type page struct {
 	answeredCallbacks []byte // the callbacks' JSON with the inputs filled in
 }
 
-// fetchFirstPage starts a login with the server's journey and records its first page.
+// fetchFirstPage starts a login with the journey s.Journey and returns its first page: the authId
+// and the callbacks.
 func fetchFirstPage(ctx context.Context, r *connRing, s Server) (*page, error) {
 	path := s.authenticatePath()
 	status, body, err := r.send(ctx, request{path: path})
@@ -29,8 +30,8 @@ func fetchFirstPage(ctx context.Context, r *connRing, s Server) (*page, error) {
 	return parsePage(path, status, body)
 }
 
-// parsePage records a page from a response of the authenticate endpoint at path. It returns an
-// error unless the response is a 200 with an authId.
+// parsePage extracts a login page (the authId and the callbacks) from a response of the
+// authenticate endpoint at path. It returns an error unless the response is a 200 with an authId.
 func parsePage(path string, status int, body []byte) (*page, error) {
 	var resp struct {
 		AuthID    string          `json:"authId"`
@@ -142,9 +143,9 @@ func parseSessionToken(realm string, status int, body []byte) (string, error) {
 	return resp.TokenID, nil
 }
 
-// LoginSubject returns a subject whose operation is one complete login: it starts the journey,
-// submits every page and checks the session token. Each page must match the page that the worker
-// recorded during setup.
+// LoginSubject returns a benchmark case whose operation is one complete login: it starts the
+// journey, submits every page and checks the session token. Each worker records one login during
+// setup, and every measured login must show the same pages.
 func LoginSubject(name string, s Server, user User) Subject {
 	return s.newSubject(name, func(ctx context.Context, r *connRing) (func(context.Context) error, error) {
 		pages, _, err := recordLogin(ctx, r, s, user)
@@ -222,8 +223,8 @@ const (
 
 var errSameAuthID = errors.New("step: the response has the same authId as the request")
 
-// StepSubject returns a subject whose operation submits one step in the middle of a login and
-// checks that the response is the next page. It uses s.LoopJourney, which endlessly asks for a
+// StepSubject returns a benchmark case whose operation submits one step in the middle of a login
+// and checks that the response is the next page. It uses s.LoopJourney, which endlessly asks for a
 // name, a choice and a confirmation.
 func StepSubject(name string, s Server) Subject {
 	s.Journey = s.LoopJourney
@@ -275,6 +276,8 @@ func (w *loopWorker) submitStep(ctx context.Context) error {
 	return nil
 }
 
+// startLogin starts a new login of the endless test journey, and resets the worker to that login's
+// first page.
 func (w *loopWorker) startLogin(ctx context.Context) error {
 	authID, err := w.pages[0].startLogin(ctx, w.conns)
 	if err != nil {

@@ -51,8 +51,8 @@ func (a *oidcApp) signIn(ctx context.Context) (load.Tokens, error) {
 	return a.RedeemCode(ctx, a.nextBaseURL(), code)
 }
 
-// signInSubject returns a subject that runs the authorization code flow for a user who already has
-// a session. Each operation is one authorization request and one token request.
+// signInSubject returns a benchmark case that runs the authorization code flow for a user who
+// already has a session. Each operation is one authorization request and one token request.
 func signInSubject(name string, t *benchTarget) Subject {
 	s := t.server.newSubject(name, nil)
 	var workers atomic.Int64
@@ -74,8 +74,8 @@ func signInSubject(name string, t *benchTarget) Subject {
 	return s
 }
 
-// introspectSubject returns a subject that introspects a valid access token, as a resource server
-// does for each request.
+// introspectSubject returns a benchmark case that introspects a valid access token, as a resource
+// server does for each request.
 func introspectSubject(name string, t *benchTarget) Subject {
 	return t.server.newSubject(name, func(ctx context.Context, r *connRing) (func(context.Context) error, error) {
 		app, err := t.newOIDCApp(ctx, r, t.user, 0)

@@ -37,12 +37,12 @@ type Row struct {
 	// derived from its median.
 	CPUPer1000      Spread  `json:"cpuPer1000"`
 	OpsPerCPUSecond float64 `json:"perCPUSecond"`
-	// Ratio is this subject's CPU time or rate divided by that of its baseline in the same round,
-	// or nil if there is no baseline. RatioOf names the metric and the baseline.
+	// Ratio is this benchmark case's CPU time or throughput divided by that of its baseline case in
+	// the same round, or nil if there is no baseline. RatioOf names the metric and the baseline.
 	Ratio   *Spread `json:"ratio,omitempty"`
 	RatioOf string  `json:"ratioOf,omitempty"`
-	// AddedLatency is how many milliseconds the median latency exceeds that of the subject AddedTo
-	// in the same round. It is nil if latencies are not compared.
+	// AddedLatency is how many milliseconds the median latency exceeds that of the benchmark case
+	// named in AddedTo, in the same round. It is nil if latencies are not compared.
 	AddedLatency *Spread `json:"addedP50ms,omitempty"`
 	AddedTo      string  `json:"addedTo,omitempty"`
 }
@@ -70,8 +70,9 @@ const (
 	rateRatioPrefix = "rate of " // starts Row.RatioOf if rates are compared instead of CPU time
 )
 
-// NewReport summarizes the results of all rounds, with one row per concurrency and subject, and
-// compares each subject with its baseline.
+// NewReport summarizes the results of all measurement rounds, with one row per worker count and
+// benchmark case (subject). Each row includes the comparison with the case that serves as its
+// baseline.
 func NewReport(subjects []Subject, results []RoundResult) Report {
 	var report Report
 	roundsOf := func(name string, concurrency int) []RoundResult {
@@ -106,8 +107,8 @@ func NewReport(subjects []Subject, results []RoundResult) Report {
 	return report
 }
 
-// summarizeRounds merges the rounds of one subject at one concurrency into a Row, without the
-// comparison to a baseline. rounds must not be empty.
+// summarizeRounds merges the repeated measurements of one benchmark case at one worker count into a
+// report row, without the comparison to a baseline. The slice must not be empty.
 func summarizeRounds(rounds []RoundResult) Row {
 	row := Row{Subject: rounds[0].Subject, Concurrency: rounds[0].Concurrency}
 	latency := newHistogram()
@@ -135,9 +136,10 @@ func (r RoundResult) rate() float64 { return ratio(float64(r.Ops), r.Wall.Second
 
 func (r RoundResult) cpuPer1000() float64 { return ratio(1000*r.CPU.Seconds(), float64(r.Ops)) }
 
-// ratioToBaseline divides the subject's CPU time or rate by its baseline's, round by round, and
-// returns the ratio with a label for it. roundsOf looks up another subject's rounds. The ratio is
-// nil if there is no baseline or its rounds are missing.
+// ratioToBaseline compares this benchmark case with the case that serves as its baseline. For each
+// round, it divides the CPU time (or the throughput, if s.RateBaseline is set) by the baseline's,
+// whose results it gets from roundsOf. It returns the median and range of the ratios with a label,
+// or nil if no baseline was measured.
 func (s Subject) ratioToBaseline(rounds []RoundResult, roundsOf func(name string) []RoundResult) (*Spread, string) {
 	if s.RateBaseline != "" {
 		baseline := roundsOf(s.RateBaseline)
@@ -172,9 +174,9 @@ func (s Subject) ratioToBaseline(rounds []RoundResult, roundsOf func(name string
 	}), label
 }
 
-// addedLatency subtracts the median latency of s.LatencyBaseline from the subject's, round by
-// round, and returns the difference in milliseconds with the baseline's name. The difference is nil
-// if there is no baseline or its rounds are missing.
+// addedLatency returns how many milliseconds slower this benchmark case is than the case named
+// s.LatencyBaseline, and that name. It compares the median latencies round by round, and gets the
+// baseline's results from roundsOf. It returns nil if no baseline was measured.
 func (s Subject) addedLatency(rounds []RoundResult, roundsOf func(name string) []RoundResult) (*Spread, string) {
 	baseline := roundsOf(s.LatencyBaseline)
 	if s.LatencyBaseline == "" || len(baseline) != len(rounds) {
@@ -209,13 +211,14 @@ func ratio(a, b float64) float64 {
 type Limit struct {
 	Subject string
 	Bound   float64
-	// AtLeast makes Bound a minimum for the ratio even if it is a CPU ratio, to assert that the
-	// baseline is cheaper.
+	// AtLeast makes Bound a minimum for the ratio of CPU time to the baseline's, for which it is
+	// normally a maximum. Such a limit asserts that the baseline is cheaper.
 	AtLeast bool
 }
 
-// CheckLimits adds a message to r.Missed for each limit that is violated at any concurrency. A
-// limit on a subject without a measured baseline counts as violated.
+// CheckLimits checks the results against performance limits, and adds a message to r.Missed for
+// each violation at any worker count. Limits are relative to a baseline, so a limit also counts as
+// violated if that baseline was not measured.
 func (r *Report) CheckLimits(limits []Limit) {
 	for _, limit := range limits {
 		checked := false

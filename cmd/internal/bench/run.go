@@ -16,10 +16,11 @@ import (
 // Plan specifies which subjects a benchmark run measures, and with how much load.
 type Plan struct {
 	Subjects []Subject
-	// Concurrency lists the worker counts for subjects that do not set Subject.Concurrency. Each
-	// count is measured in a separate series of rounds.
+	// Concurrency lists the worker counts for benchmark cases that do not set their own in
+	// Subject.Concurrency. Each count is measured in a separate series of rounds.
 	Concurrency []int
-	// Rounds is the number of rounds per subject and worker count. It must be at least 1.
+	// Rounds is how many times each benchmark case is measured at each worker count. It must be at
+	// least 1.
 	Rounds     int
 	RoundLimit RoundLimit
 	// Progress, if not nil, is called before each round.
@@ -48,8 +49,9 @@ func newHistogram() *hdrhistogram.Histogram {
 	return hdrhistogram.New(minLatencyNanos, maxLatencyNanos, histogramDigits)
 }
 
-// Run executes the plan and returns one result per round. An error means that measuring was
-// impossible; failed operations are only counted in the results.
+// Run measures every benchmark case in p.Subjects and returns one result per case, worker count and
+// round. An error means that measuring was impossible; failed operations are only counted in the
+// results.
 func Run(ctx context.Context, p Plan) ([]RoundResult, error) {
 	if p.Rounds < 1 || p.RoundLimit.Duration <= 0 && p.RoundLimit.Count <= 0 {
 		return nil, errors.New("a plan needs at least one round, and a duration or a count")
@@ -65,8 +67,8 @@ func Run(ctx context.Context, p Plan) ([]RoundResult, error) {
 	return results, nil
 }
 
-// concurrencyLevels returns all worker counts to measure: those of the plan, followed by any others
-// that its subjects specify.
+// concurrencyLevels returns all worker counts to measure: those in p.Concurrency, followed by any
+// others that individual benchmark cases specify.
 func (p Plan) concurrencyLevels() []int {
 	all := slices.Clone(p.Concurrency)
 	for _, s := range p.Subjects {
@@ -79,7 +81,7 @@ func (p Plan) concurrencyLevels() []int {
 	return all
 }
 
-// subjectsAt returns the subjects that are measured with the given number of workers.
+// subjectsAt returns the benchmark cases that are measured with the given number of workers.
 func (p Plan) subjectsAt(concurrency int) []Subject {
 	var out []Subject
 	for _, s := range p.Subjects {
@@ -94,8 +96,9 @@ func (p Plan) subjectsAt(concurrency int) []Subject {
 	return out
 }
 
-// runSeries measures all subjects that run with the given number of workers. It warms each subject
-// up briefly and then interleaves their rounds.
+// runSeries measures all benchmark cases that run with the given number of workers. After a brief
+// warm-up, the cases take turns, one round each, so that a temporary slowdown of the machine
+// affects them all.
 func (p Plan) runSeries(ctx context.Context, concurrency int) ([]RoundResult, error) {
 	subjects := p.subjectsAt(concurrency)
 	pools := make([]*workerPool, len(subjects))
@@ -134,8 +137,8 @@ func (p Plan) runSeries(ctx context.Context, concurrency int) ([]RoundResult, er
 	return results, nil
 }
 
-// RunOperations performs the subject's operation the given number of times, using concurrent
-// workers. It returns an error if any operation fails.
+// RunOperations performs the operation of benchmark case s the given number of times, using
+// concurrent workers. It returns an error if any operation fails.
 func RunOperations(ctx context.Context, s Subject, workers int, operations int64) error {
 	pool, err := newWorkerPool(ctx, s, workers)
 	if err != nil {
@@ -156,8 +159,8 @@ type workerPool struct {
 	oneThread bool
 }
 
-// newWorkerPool prepares the subject's workers concurrently. It creates concurrency workers, but at
-// most s.MaxWorkers if that is set.
+// newWorkerPool sets up, in parallel, the workers that generate the load for benchmark case s.
+// Their number is the argument concurrency, but at most s.MaxWorkers if that is set.
 func newWorkerPool(ctx context.Context, s Subject, concurrency int) (*workerPool, error) {
 	workers := concurrency
 	if s.MaxWorkers > 0 {
@@ -229,8 +232,8 @@ func (p *workerPool) runRound(ctx context.Context, limit RoundLimit) (RoundResul
 	return total, nil
 }
 
-// runWorker repeats op until the round's budget is used up or ctx is done, and records the outcomes
-// in r.
+// runWorker repeats op until the round reaches its time or operation limit, or ctx is done. It
+// records the successes, errors and latencies in r.
 func (r *RoundResult) runWorker(ctx context.Context, op operation, budget *roundBudget) {
 	for now := time.Now(); ctx.Err() == nil && budget.tryAcquire(now); {
 		err := op.do(ctx)
@@ -279,8 +282,8 @@ func newRoundBudget(limit RoundLimit, now time.Time) *roundBudget {
 	return &roundBudget{limit: limit, startedAt: now}
 }
 
-// tryAcquire reports whether a worker may start another operation at time now, and counts that
-// operation.
+// tryAcquire reports whether a worker may start another operation at the given time without
+// exceeding the round's duration or operation count. It counts the operation toward that limit.
 func (b *roundBudget) tryAcquire(now time.Time) bool {
 	if b.limit.Duration > 0 && now.Sub(b.startedAt) >= b.limit.Duration {
 		return false

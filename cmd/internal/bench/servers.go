@@ -117,8 +117,9 @@ func (f *benchFlags) standaloneTarget(ctx context.Context, binary string) (*benc
 const startupTimeout = time.Minute
 
 // startMembers starts a single member or bootstraps a cluster, in a temporary directory and with a
-// new cluster secret. It returns once all members are ready and the test data exists. With
-// withStoreRealms, it also creates one realm per journey or session store.
+// new cluster secret. It returns once all members are ready and the test data exists. If
+// withStoreRealms is true, it also creates the realms in which --stores compares the ways of
+// storing logins and sessions.
 func startMembers(ctx context.Context, binary string, count int, withStoreRealms bool) (_ *benchTarget, err error) {
 	dir, err := os.MkdirTemp("", "sojourn-bench-")
 	if err != nil {
@@ -171,8 +172,9 @@ func (t *benchTarget) prepare(ctx context.Context, c *client.Client, withStoreRe
 	if err := waitForVoters(ctx, c, len(t.server.Members)); err != nil {
 		return err
 	}
-	// Disable account lockout. Logins are compared with the minimum work, a password hash and a
-	// session. A lockout would also count the attempts, and serialize the attempts of each user.
+	// Disable account lockout, because the measured logins are compared with a baseline that does
+	// only the minimum work: verifying a password and storing a session. A lockout would add the
+	// work of counting attempts, and would serialize the attempts of each user.
 	if err = c.ChangeSettings(ctx, "/", "authentication", []byte(`{"accountlockout":{"loginFailureLockoutMode":false}}`)); err != nil {
 		return fmt.Errorf("disable account lockout: %w", err)
 	}

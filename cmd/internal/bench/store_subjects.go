@@ -9,8 +9,9 @@ import (
 	"sojourn/http/client"
 )
 
-// storeSubjectSpecs returns the subjects of --stores. They use one realm per store for login state,
-// and one realm with client-side sessions. Each subject also has a cluster variant.
+// storeSubjectSpecs returns the benchmark cases of the --stores flag. They compare the places to
+// store login state (memory, token store or JWT), and server-side with client-side sessions. Each
+// case has a variant for a single member and one for a cluster.
 func storeSubjectSpecs() []subjectSpec {
 	journey := func(realm string) subjectFactory {
 		return func(_ *subjectBuilder, target *benchTarget, name string) Subject {
@@ -37,8 +38,8 @@ in memory; each worker cycles through 1250 sessions`},
 		{name: "validate-client", cpuBaseline: "validate-stored", build: validate("/client", sessionsPerWorker), help: `validation of the same number of client-side sessions: decrypt,
 verify and check the denylist. With 16 workers, half of the
 tokens fit in the member's cache`},
-		// A client-side token in the member's cache may be as cheap to validate as a server-side
-		// session.
+		// This case may use less CPU than its baseline: a client-side token in the member's cache
+		// can be as cheap to validate as a server-side session.
 		{name: "validate-client-again", cpuBaseline: "validate-stored", mayBeatMemory: true, build: validate("/client", 1), help: `repeated validation of one client-side session per worker,
 which the member serves from its cache`},
 	}
@@ -55,8 +56,8 @@ which the member serves from its cache`},
 	return specs
 }
 
-// storeRealmSettings maps the name of each realm of --stores to its authentication settings in
-// JSON.
+// storeRealmSettings returns the authentication settings, in JSON and by realm name, of the test
+// realms in which --stores compares the ways of storing logins and sessions.
 func storeRealmSettings() map[string]string {
 	return map[string]string{
 		"memory": `{"trees":{"authenticationSessionsStateManagement":"In-Memory"}}`,

@@ -26,22 +26,24 @@ type Subject struct {
 	MaxWorkers int
 	// Concurrency lists the worker counts to measure. If it is nil, Plan.Concurrency applies.
 	Concurrency []int
-	// CPUBaseline names the subject whose CPU time this subject is compared with. The default is
-	// "echo".
+	// CPUBaseline names the benchmark case whose CPU time this case is compared with. The default
+	// is "echo", a server that only sends a JSON body back.
 	CPUBaseline string
-	// HashBaseline names a subject that does an echo plus a password hash. The hash's CPU time
-	// (HashBaseline minus "echo") is subtracted from this subject, and from CPUBaseline if that is
-	// set, before they are compared.
+	// HashBaseline excludes password hashing from the CPU comparison. It names a benchmark case
+	// that does an echo plus a hash, so its CPU time minus that of "echo" is the cost of the hash.
+	// That cost is subtracted from this case, and also from CPUBaseline if that is set.
 	HashBaseline string
-	// RateBaseline names a subject whose operations per second this subject is compared with. If it
-	// is set, CPU times are not compared.
+	// RateBaseline names the benchmark case whose operations per second this case is compared with.
+	// If it is set, CPU times are not compared.
 	RateBaseline string
-	// LatencyBaseline names a subject whose median latency is subtracted from this subject's.
+	// LatencyBaseline names the benchmark case whose median latency is subtracted from this case's,
+	// to report the added latency.
 	LatencyBaseline string
 	// OneThread runs the workers with GOMAXPROCS=1, for subjects that need little client CPU. Idle
 	// scheduler threads would otherwise spin on the cores that the server needs.
 	OneThread bool
-	// inProcess marks subjects that send no requests, and so are not compared with the echo server.
+	// inProcess marks benchmark cases that run in this process and send no requests, and so are not
+	// compared with the baseline echo server.
 	inProcess bool
 	// prepare sets up one worker and returns its operation. Requests that prepare sends are not
 	// measured.
@@ -112,8 +114,9 @@ func EchoHashSubject(name string, m Member, body []byte) Subject {
 	return echoSubjectAt(name, []Member{m}, hashPath, body)
 }
 
-// EchoLoginSubject returns a subject that models the minimum work of a two-request login: a plain
-// echo, then an echo that also verifies a password and syncs a write to disk.
+// EchoLoginSubject returns a benchmark case that models the minimum work of a two-request login. It
+// sends two requests to the echo server m: one that only returns body, and one that also verifies a
+// password and syncs a write to disk.
 func EchoLoginSubject(name string, m Member, body []byte) Subject {
 	return Server{Members: []Member{m}}.newSubject(name, func(_ context.Context, r *connRing) (func(context.Context) error, error) {
 		return func(ctx context.Context) error {
@@ -125,8 +128,8 @@ func EchoLoginSubject(name string, m Member, body []byte) Subject {
 	})
 }
 
-// StartLoginSubject returns a subject that sends the first request of a login and then abandons the
-// login.
+// StartLoginSubject returns a benchmark case that sends the first request of a login and then
+// abandons the login.
 func StartLoginSubject(s Server) Subject {
 	return s.newSubject("start", func(ctx context.Context, r *connRing) (func(context.Context) error, error) {
 		p, err := fetchFirstPage(ctx, r, s)
@@ -140,8 +143,8 @@ func StartLoginSubject(s Server) Subject {
 	})
 }
 
-// ZeroPageLoginSubject returns a subject that logs the user in with a single request, which carries
-// the name and password in headers.
+// ZeroPageLoginSubject returns a benchmark case that logs the user in with a single request, which
+// carries the name and password in headers.
 func ZeroPageLoginSubject(name string, s Server, user User) Subject {
 	headers := "X-OpenAM-Username: " + user.Name + "\r\nX-OpenAM-Password: " + string(user.Password) + "\r\n"
 	return s.newSubject(name, func(_ context.Context, r *connRing) (func(context.Context) error, error) {
@@ -171,9 +174,9 @@ func (r *connRing) sendEcho(ctx context.Context, name, path string, body []byte)
 	return err
 }
 
-// ValidateSubject returns a subject that validates session tokens at all members in round-robin
-// order. During setup, each worker creates the given number of sessions, which it then cycles
-// through.
+// ValidateSubject returns a benchmark case that validates session tokens at all members in
+// round-robin order. During setup, each worker creates the given number of sessions, which it then
+// cycles through.
 func ValidateSubject(name string, s Server, user User, sessions int) Subject {
 	return s.newSubject(name, func(ctx context.Context, r *connRing) (func(context.Context) error, error) {
 		requests := make([]request, sessions)
@@ -214,8 +217,9 @@ func (s Server) newValidateRequest(ctx context.Context, r *connRing, user User) 
 	return request{path: s.realmAPIPath() + "/sessions/?_action=validate", body: body}, err
 }
 
-// BaselineBody returns the JSON body for the echo subjects. Its fields resemble a session
-// validation response, and its size is the average of a real validation request and response on s.
+// BaselineBody returns the JSON body to send to the baseline echo server. Its fields resemble a
+// session validation response, and its size is the average of a real validation request and
+// response on server s.
 func BaselineBody(ctx context.Context, s Server, user User) ([]byte, error) {
 	r := newConnRing(s.Members, 0)
 	defer r.close()
@@ -241,8 +245,8 @@ func paddedEchoBody(size int) []byte {
 	return []byte(head + strings.Repeat("x", max(0, size-len(head)-len(tail))) + tail)
 }
 
-// HashSubject returns a subject that only verifies a password hash, in this process and in the way
-// that a member does. It measures the minimum cost of any login with that hash.
+// HashSubject returns a benchmark case that only verifies a password hash, in this process and in
+// the way that a member does. It measures the minimum cost of any login with that hash.
 func HashSubject(name string, pid, maxWorkers int, hasher password.Argon2, hash identity.Hash, secret identity.Secret) Subject {
 	return Subject{Name: name, PIDs: []int{pid}, MaxWorkers: maxWorkers, inProcess: true, prepare: func(context.Context) (operation, error) {
 		verify, err := VerifyPasswordTask(hasher, hash, secret)
@@ -250,9 +254,9 @@ func HashSubject(name string, pid, maxWorkers int, hasher password.Argon2, hash 
 	}}
 }
 
-// FsyncSubject returns a subject in which a single writer appends to a file in dir and syncs it. It
-// measures the minimum cost of an unbatched durable write on that disk. CPU time is charged to the
-// process pid.
+// FsyncSubject returns a benchmark case in which a single writer appends to a file in dir and syncs
+// it. It measures the minimum cost of an unbatched durable write on that disk. The reported CPU
+// time is that of the process with ID pid.
 func FsyncSubject(name, dir string, pid int) Subject {
 	return Subject{Name: name, PIDs: []int{pid}, MaxWorkers: 1, inProcess: true, prepare: func(context.Context) (operation, error) {
 		f, err := os.CreateTemp(dir, "fsync-")
@@ -266,8 +270,8 @@ func FsyncSubject(name, dir string, pid int) Subject {
 	}}
 }
 
-// newSubject returns a subject that sends requests to s. For each worker, it calls prepare with
-// that worker's connections to get the operation to repeat.
+// newSubject returns a benchmark case that sends requests to server s. For each worker, it calls
+// prepare with that worker's connections to get the operation to repeat.
 func (s Server) newSubject(name string, prepare func(context.Context, *connRing) (func(context.Context) error, error)) Subject {
 	out := Subject{Name: name, PIDs: s.PIDs()}
 	var workers atomic.Int64 // counts the workers, so that each starts at the next member

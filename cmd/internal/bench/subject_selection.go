@@ -15,8 +15,8 @@ import (
 	"sojourn/internal/users/password"
 )
 
-// selectedSubjects returns the names of the subjects to measure: the value of --subjects, or else
-// the default set for the other flags.
+// selectedSubjects returns the names of the benchmark cases to measure: the value of --subjects, or
+// else a default set that depends on the other flags.
 func (f *benchFlags) selectedSubjects() []string {
 	if len(f.subjects) > 0 {
 		return f.subjects
@@ -66,8 +66,9 @@ func (f *benchFlags) comparesStores() bool {
 	return slices.ContainsFunc(f.selectedSubjects(), func(name string) bool { return name != baselineName && findSpec(name).defaultSets&setStores != 0 })
 }
 
-// storeLimits returns the limits that --stores implies: no subject may use less CPU than its
-// in-memory counterpart. It returns nil without --stores.
+// storeLimits returns the pass criteria for a run with --stores, which compares the ways of storing
+// logins and sessions: no other store may use less CPU than the in-memory store. It returns nil
+// without that flag.
 func (f *benchFlags) storeLimits() []Limit {
 	var out []Limit
 	if !f.stores {
@@ -81,9 +82,9 @@ func (f *benchFlags) storeLimits() []Limit {
 	return out
 }
 
-// defaultConcurrency returns the worker counts for subjects that do not set their own. Comparisons
-// between servers or stores use only 16 workers, because background work would distort the CPU time
-// with one worker.
+// defaultConcurrency returns the worker counts for benchmark cases that do not set their own: the
+// value of --concurrency, or else 1 and 16. Runs that compare servers or stores use only 16,
+// because with one worker the server's background work would distort the CPU time per operation.
 func (f *benchFlags) defaultConcurrency() []int {
 	switch {
 	case f.concurrency != nil:
@@ -98,8 +99,9 @@ func (f *benchFlags) defaultConcurrency() []int {
 // regardless of --concurrency, because more workers would measure queueing time.
 func latencyConcurrency() []int { return []int{1} }
 
-// writeConcurrency returns the worker counts for the write and fsync subjects. It returns nil if
-// --concurrency is set, so that the flag applies to them too.
+// writeConcurrency returns the default worker counts for the benchmark cases that measure durable
+// writes and fsync. It returns nil if --concurrency is set, so that the flag applies to those cases
+// too.
 func (f *benchFlags) writeConcurrency() []int {
 	if f.concurrency != nil {
 		return nil
@@ -107,8 +109,8 @@ func (f *benchFlags) writeConcurrency() []int {
 	return []int{1, 64, 512}
 }
 
-// buildSubjects creates the selected subjects and the baselines that they are compared with. Each
-// baseline comes before the subjects that use it.
+// buildSubjects creates the selected benchmark cases and the baseline cases that they are compared
+// with. Each baseline comes before the cases that use it.
 func (s *benchServers) buildSubjects(ctx context.Context, f *benchFlags) ([]Subject, error) {
 	body, err := BaselineBody(ctx, s.standalone.server, s.standalone.user)
 	if err != nil {
@@ -135,8 +137,9 @@ type subjectBuilder struct {
 	err              error
 }
 
-// add appends the named subject, preceded by its baselines. It does nothing if name is empty or was
-// already added. The name's prefix selects the server under load.
+// add builds the named benchmark case and appends it to b.subjects, after the baseline cases that
+// it is compared with. A name that starts with "cluster-" runs against the cluster, and one with
+// "held-" against the member that holds many sessions. An empty or already added name is ignored.
 func (b *subjectBuilder) add(name string) {
 	if name == "" || slices.ContainsFunc(b.subjects, func(existing Subject) bool { return existing.Name == name }) {
 		return
@@ -159,8 +162,9 @@ func (b *subjectBuilder) add(name string) {
 	b.subjects = append(b.subjects, s)
 }
 
-// argon2SubjectFactory returns a factory for a subject that only computes argon2, with the named
-// SIMD kernel. An empty name selects the kernel that a member would use.
+// argon2SubjectFactory returns a factory for a benchmark case that only computes argon2 hashes,
+// with the named SIMD implementation (kernel). An empty name selects the kernel that a member would
+// use.
 func argon2SubjectFactory(kernel string) subjectFactory {
 	return func(b *subjectBuilder, _ *benchTarget, name string) Subject {
 		hasher, err := NewArgon2(kernel)

@@ -16,19 +16,21 @@ type subjectSpec struct {
 	// help describes the subject in "bench --help"; a subject without help is not listed. heading,
 	// if set, is printed instead of the subject's name.
 	help, heading string
-	// defaultSets selects the kinds of run that measure this subject if --subjects is not given.
+	// defaultSets lists the benchmark modes, such as --stores or --sessions, that include this case
+	// if --subjects is not given.
 	defaultSets subjectSet
 	// needsStartedMember marks subjects that cannot run with --server, because they need special
 	// test users, test journeys or the member's directory.
 	needsStartedMember bool
-	// These values are copied to the Subject fields of the same names, which document them.
+	// These fields name the benchmark cases that this case is compared with: for CPU time, for the
+	// cost of password hashing, for throughput and for latency. They are copied to the Subject.
 	cpuBaseline, hashBaseline, rateBaseline, latencyBaseline string
 	oneThread                                                bool
-	// mayBeatMemory exempts the subject from the rule of --stores that the in-memory store uses the
-	// least CPU.
+	// mayBeatMemory allows this benchmark case to use less CPU than its in-memory baseline, which
+	// otherwise fails a run with --stores.
 	mayBeatMemory bool
-	// build creates the subject for a target, which is selected by the prefix of the subject's
-	// name.
+	// build creates the benchmark case for the server under load. A prefix of the case's name, such
+	// as "cluster-", selects that server.
 	build subjectFactory
 }
 
@@ -52,8 +54,8 @@ const (
 	heldPrefix    = "held-"
 )
 
-// subjectSpecs returns all subjects that can be measured, in the order in which their rounds are
-// interleaved.
+// subjectSpecs returns the definitions of all benchmark cases, in the order in which they run
+// within each round.
 func subjectSpecs() []subjectSpec {
 	const echoBcrypt, hashOnly, hashOnlyCrypto = "echo-bcrypt", "argon2", "argon2-crypto"
 	validate := func(_ *subjectBuilder, target *benchTarget, name string) Subject {
@@ -215,8 +217,8 @@ func findSpec(name string) *subjectSpec {
 	return nil
 }
 
-// subjectNames returns a comma-separated list of all subjects, for the error about an unknown
-// subject. Names with a prefix come last.
+// subjectNames returns a comma-separated list of all benchmark cases, for the error about an
+// unknown name in --subjects. Names that start with "cluster-" or "held-" come last.
 func subjectNames() string {
 	var standalone, others []string
 	for _, spec := range subjectSpecs() {
@@ -229,8 +231,9 @@ func subjectNames() string {
 	return strings.Join(append(standalone, others...), ", ")
 }
 
-// formatSubjectHelp lists the subjects that match include for "bench --help", with the names in a
-// column of the given width and the descriptions next to them.
+// formatSubjectHelp formats a list of benchmark cases for "bench --help", with the names in a
+// column of the given width and the descriptions next to them. It lists only the cases for which
+// the function include returns true.
 func formatSubjectHelp(width int, include func(spec subjectSpec) bool) string {
 	var out strings.Builder
 	for _, spec := range subjectSpecs() {

@@ -38,10 +38,10 @@ func (c Catalog) wasShipped(kind Kind, name, fingerprint string) bool {
 	return strings.Contains(c.versions, "\n"+formatVersion(kind, name, fingerprint))
 }
 
-// fingerprintJourney hashes a journey with its nodes and scripts. It ignores email templates, which
-// are separate items, and the positions of nodes in an editor.
-//
-// Changing what is hashed invalidates versions.txt.
+// fingerprintJourney returns a hash of a journey with its nodes and scripts, to recognize unedited
+// built-in journeys. It ignores the positions of nodes in an editor, and email templates, which are
+// hashed separately. Changing what is hashed invalidates the hashes of shipped versions in
+// versions.txt.
 func fingerprintJourney(j tree.Journey) string {
 	definition := decodeObject(must(j.Tree.Encode()), "staticNodes")
 	vertices, _ := definition["nodes"].(map[string]any)
@@ -51,7 +51,8 @@ func fingerprintJourney(j tree.Journey) string {
 	return hashJSON([]any{definition, fingerprintParts(j)})
 }
 
-// fingerprintParts hashes each node and script of a journey, by its ID.
+// fingerprintParts returns a separate hash of each node and script of a journey, keyed by the
+// node's or script's ID.
 func fingerprintParts(j tree.Journey) map[string]string {
 	parts := map[string]string{}
 	for id, node := range j.Nodes {

@@ -61,7 +61,8 @@ func Files() []File {
 	return all
 }
 
-// Decode parses short-form YAML journeys that do not refer to other files.
+// Decode parses journeys that are written in Sojourn's compact YAML format. They must not refer to
+// other files, such as script sources.
 func Decode(data []byte) (tree.Export, error) {
 	raw, _, err := shortform.Expand(data)
 	if err != nil {

@@ -71,9 +71,10 @@ func LoadCatalog() (Catalog, error) {
 	return c, nil
 }
 
-// PlanUpdate compares the journeys (with their scripts) and email templates of a realm with the
-// built-in ones. It returns the items in the order in which to store them: email templates, then
-// inner journeys, then their callers. An interrupted update therefore leaves nothing missing.
+// PlanUpdate compares a realm's journeys, scripts and email templates with the built-in ones, and
+// returns the status of each built-in journey and template. The result is in the order in which to
+// store updates: email templates, then inner journeys, then their callers. An interrupted update
+// therefore leaves no dangling reference.
 func (c Catalog) PlanUpdate(journeys []tree.Journey, templates map[string]json.RawMessage) []Item {
 	p := planner{
 		builtIn: new(tree.Set).WithExport(c.builtIn), stored: new(tree.Set).WithExport(tree.Export{Journeys: journeys}),
@@ -109,7 +110,8 @@ type planner struct {
 	items           map[string]Item // all built-in journeys, by name
 }
 
-// classifyJourneys returns an item for each built-in journey, by name.
+// classifyJourneys returns the status of each built-in journey among the stored journeys (missing,
+// current, outdated or edited), keyed by journey name.
 func (c Catalog) classifyJourneys(stored []tree.Journey) map[string]Item {
 	current := map[string]bool{}
 	for _, j := range slices.Concat(c.builtIn.Journeys, c.dev.Journeys) {
@@ -129,8 +131,9 @@ func (c Catalog) classifyJourneys(stored []tree.Journey) map[string]Item {
 	return items
 }
 
-// classify returns the status of a stored item. current reports whether its fingerprint matches
-// this release's version.
+// classify returns the status of a stored journey or email template whose content hash is
+// fingerprint. It is Current if the caller found that the hash matches this release, Outdated if it
+// matches an earlier shipped version, and otherwise Edited.
 func (c Catalog) classify(item Item, fingerprint string, current bool) Status {
 	switch {
 	case current:
@@ -168,8 +171,9 @@ func (p planner) findObstacle(name string) string {
 	return ""
 }
 
-// findSharingJourney returns another stored journey that storing j would change, or "". Nodes and
-// scripts are stored by ID, and a copy of a journey may have kept the IDs.
+// findSharingJourney returns the name of another stored journey that would change as a side effect
+// of storing j, or "" if there is none. That can happen because nodes and scripts are stored by ID,
+// and a copy of a journey may have kept the IDs.
 func (p planner) findSharingJourney(j tree.Journey) string {
 	next := fingerprintParts(j)
 	for _, other := range p.storedJourneys {
@@ -185,9 +189,10 @@ func (p planner) findSharingJourney(j tree.Journey) string {
 	return ""
 }
 
-// classifyTemplates returns an item for each email template of the journeys that are current after
-// the update. Templates of edited and blocked journeys are omitted, because a template's new
-// version might need other variables.
+// classifyTemplates compares the stored email templates with the built-in ones and returns the
+// status of each. It covers only the templates of journeys that are up to date or about to be
+// updated, because a template's new version might need variables that other versions of the journey
+// do not set.
 func (c Catalog) classifyTemplates(journeys []Item, stored map[string]json.RawMessage) []Item {
 	byName := map[string]Item{}
 	for _, j := range journeys {

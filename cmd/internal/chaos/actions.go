@@ -11,8 +11,9 @@ import (
 	"sojourn/http/wire"
 )
 
-// resolveTarget returns the indexes of the members that target selects. Unless target is NoMembers,
-// AllMembers or SameMembers, it first waits until the cluster is healthy and has a leader.
+// resolveTarget returns the indexes of the members to which a fault applies, for a selector such as
+// Leader or AnyMember. Except for the selectors NoMembers, AllMembers and SameMembers, it first
+// waits until the cluster is healthy and has a leader.
 func (r *runner) resolveTarget(ctx context.Context, target Target) ([]int, error) {
 	all := r.fleet.AllMembers()
 	switch target {

@@ -20,13 +20,10 @@ type AttachConfig struct {
 	Duration, RowInterval time.Duration
 }
 
-// Attach sends load to a running cluster and checks the responses, as Run does for a cluster that
-// it starts. Attach injects no faults; the operator does, and must repair them before
-// attach.Duration has passed.
-//
-// Attach uses the fields Operator, Seed, Load, Timeout, Progress and Log of cfg. It creates the
-// test journeys and users in a temporary realm, which it deletes at the end. Their sessions are
-// left to expire.
+// Attach sends load to an already running cluster and checks the responses. It injects no faults:
+// the operator does, and must repair them before attach.Duration has passed. The test journeys and
+// users are in a temporary realm, which is deleted at the end; their sessions are left to expire.
+// Of cfg, only Operator, Seed, Load, Timeout, Progress and Log are used.
 func Attach(ctx context.Context, cfg Config, attach AttachConfig) (report *Report, err error) {
 	r, err := newRunner(cfg, Scenario{Name: "attached", Members: len(attach.BaseURLs)})
 	if err != nil {

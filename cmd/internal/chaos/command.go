@@ -164,8 +164,8 @@ means that the test could not be completed, and 2 means a usage error.`)
 }
 
 // validate checks the flags before any member is started, and returns the scenarios to run, or nil
-// with --attach. Without root on Linux, scenarios that need root are skipped, unless they were
-// selected by name, which is an error.
+// with --attach. Some scenarios need root on Linux. Without root they are skipped, and selecting
+// one by name is an error.
 func (f *chaosFlags) validate(scenarioFlagSet bool) ([]Scenario, error) {
 	switch {
 	case f.members < 1 || f.members > 9:
@@ -228,6 +228,7 @@ func (f *chaosFlags) validate(scenarioFlagSet bool) ([]Scenario, error) {
 	return slices.DeleteFunc(scenarios, Scenario.NeedsRoot), nil
 }
 
+// loadConfig returns the configuration of the client traffic (the load) that the flags specify.
 func (f *chaosFlags) loadConfig() load.Config {
 	const maxOps = 8_000_000 // enough for several hours of load
 	return load.Config{
@@ -242,8 +243,9 @@ func journeyStores() map[string]string {
 	return map[string]string{"memory": "In-Memory", "cts": "CTS", "jwt": "JWT"}
 }
 
-// runScenarios runs each scenario --repeat times, also with the binary of --against if that is set.
-// It then prints the reports and returns an error that carries the exit code.
+// runScenarios runs each scenario as many times as --repeat specifies. If --against names the
+// binary of another release, each run is repeated with that binary for comparison. It then prints
+// the reports and, if the test failed, returns an error that carries the exit code.
 func (f *chaosFlags) runScenarios(ctx context.Context, env command.Env, scenarios []Scenario) error {
 	binaries := []string{""} // the empty string selects this binary
 	if f.against != "" {
@@ -268,8 +270,9 @@ func (f *chaosFlags) runScenarios(ctx context.Context, env command.Env, scenario
 	return f.reportAndExitError(env, reports)
 }
 
-// runScenario runs s on a new cluster of executable, or of this binary if executable is empty. It
-// uses a temporary directory, which it keeps for inspection if the run fails.
+// runScenario runs scenario s on a new cluster whose members run the given executable, or this
+// binary if the path is empty. It uses a temporary directory, which it keeps for inspection if the
+// run fails.
 func (f *chaosFlags) runScenario(ctx context.Context, env command.Env, executable string, seed uint64, s Scenario) (report *Report, err error) {
 	var currentBinaryArgs []string
 	otherRelease := executable != ""

@@ -17,7 +17,8 @@ const (
 	minHostStall  = 10 * time.Millisecond
 )
 
-// monitor records scheduling delays of this process until ctx is done, with timestamps from now.
+// monitor records the periods in which the host did not schedule this process, which it detects as
+// late timer ticks. It takes timestamps from the clock function now, and runs until ctx is done.
 func (s *hostStalls) monitor(ctx context.Context, now func() time.Duration) {
 	tick := time.NewTicker(hostStallTick)
 	defer tick.Stop()

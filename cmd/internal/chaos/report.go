@@ -51,16 +51,19 @@ type Report struct {
 type Row struct {
 	Step    string   `json:"step"`
 	Members []string `json:"members,omitempty"`
-	// At is the step's start time, measured from the creation of the load.
+	// At is when this row's scenario step started, as an offset from the creation of the load
+	// generator.
 	At time.Duration `json:"at"`
 	// OpStats holds the statistics for each kind of request.
 	OpStats []history.OpStats `json:"figures"`
-	// Journeys summarizes the waits for login steps. Lost and Duplicated count the logins in which
-	// an anomaly appeared during this row; Lost includes rejected and rolled-back logins.
+	// Journeys summarizes how long clients waited for login steps. Lost counts the logins that were
+	// lost, wrongly rejected or rolled back during this row's time window. Duplicated counts those
+	// in which a step had two different results.
 	Journeys   history.StallStats `json:"journeys"`
 	Lost       int                `json:"lost"`
 	Duplicated int                `json:"doubled"`
-	// Unavailable counts the 503 responses to login steps, excluding the requests of watchers.
+	// Unavailable counts the 503 responses to login steps. It excludes watchers, the test clients
+	// that keep querying one member even if that member is unhealthy.
 	Unavailable int `json:"unavailable"`
 	// HostStall is the longest time for which the test process itself got no CPU. A high value
 	// means that an overloaded host contributed to the gaps in service.
@@ -74,8 +77,8 @@ func (r *Row) summarizeOps(ops []history.Op, to time.Duration) {
 	}
 }
 
-// summarizeJourneys fills in the row's statistics for multi-step logins, for the window from r.At
-// until to.
+// summarizeJourneys fills in the report row's statistics for multi-step logins: waiting times, lost
+// and duplicated logins, and 503 responses. It covers the time window [r.At, to).
 func (r *Row) summarizeJourneys(steps []history.Step, waits []history.StepWait, anomalies []history.Anomaly, to time.Duration) {
 	r.Journeys = history.SummarizeStalls(waits, r.At, to)
 	within := func(at time.Duration) bool { return r.At <= at && at < to }
@@ -115,6 +118,8 @@ func (r *Row) missedLimits() []string {
 	return out
 }
 
+// label returns the row's name in the report: its scenario step, followed by the affected members
+// in parentheses.
 func (r *Row) label() string {
 	if len(r.Members) == 0 {
 		return r.Step

@@ -24,7 +24,8 @@ type Config struct {
 	Binary, SecretFile, Dir string
 	// PreviousBinary, if set, is the executable of another release, which every second member runs.
 	PreviousBinary string
-	// HideZones omits the setting cluster.zone, for a Binary that may not support it.
+	// HideZones starts the members without the setting cluster.zone, because Binary may be an older
+	// release that does not support it.
 	HideZones bool
 	// Operator is the administrative token that is derived from the cluster secret.
 	Operator client.OperatorToken

@@ -94,9 +94,9 @@ type Scenario struct {
 	// Replicas is the number of members that hold a copy of each login in progress. Zero uses the
 	// server's default.
 	Replicas int `json:"replicas,omitempty"`
-	// MeasuresOutage makes the scenario measure how long the service is unavailable. The load then
-	// has no multi-step logins, and enough clients that any gap in service is caused by the
-	// cluster.
+	// MeasuresOutage makes the scenario measure how long the service is unavailable. The test then
+	// runs no multi-step logins, and uses so many clients that a period without successful requests
+	// can only be the cluster's fault.
 	MeasuresOutage bool `json:"outage,omitempty"`
 	// P99Stall and MaxStall limit the 99th percentile and the maximum of the wait for a login step,
 	// over the whole run. Zero means no limit.
@@ -130,8 +130,8 @@ func (s Scenario) NeedsRoot() bool { return s.hasPartitions() || s.Mount != nil 
 type Plan struct {
 	// Members is the size of the cluster. It must be at least 1.
 	Members int
-	// Zones is the number of availability zones. With zero, only the scenarios that need zones have
-	// them.
+	// Zones is the number of availability zones that the members are spread over. If it is zero,
+	// members get zones only in the scenarios that test a zone failure.
 	Zones int
 	// MixedReleases is true if some members run an older release.
 	MixedReleases bool
@@ -159,7 +159,8 @@ type scenarioTemplate struct {
 	maxRounds   int // 0 means no limit
 }
 
-// templates returns all standard scenarios, with the plan's cluster size and fault interval.
+// templates returns the definitions of all standard fault scenarios, for the cluster size p.Members
+// and the fault interval p.FaultInterval.
 func (p Plan) templates() []scenarioTemplate {
 	const (
 		freezeTime    = 30 * time.Second
@@ -209,9 +210,10 @@ func ScenarioDescriptions() [][2]string {
 	return all
 }
 
-// Scenarios returns the standard scenarios with the given names. "kills" selects those whose name
-// starts with "kill", and "all" selects every scenario that the zones allow. It returns an error if a name is unknown or
-// a scenario needs more members.
+// Scenarios returns the standard fault scenarios with the given names. The name "kills" selects
+// those that start with "kill", and "all" selects every scenario except zone losses that the
+// cluster could not survive. It returns an error if a name is unknown or a scenario needs more
+// members.
 func (p Plan) Scenarios(names ...string) ([]Scenario, error) {
 	templates := p.templates()
 	var out []Scenario
@@ -240,8 +242,8 @@ func (p Plan) Scenarios(names ...string) ([]Scenario, error) {
 	return out, nil
 }
 
-// instantiate returns the template's scenario with the plan's replica count, and with as many
-// rounds as fit into p.Duration.
+// instantiate turns a scenario template into a runnable scenario. It applies p.Replicas and p.Zones
+// if they are set, and repeats the steps as often as fits into p.Duration.
 func (p Plan) instantiate(template scenarioTemplate) Scenario {
 	s := template.Scenario
 	s.Replicas, s.Zones = cmp.Or(p.Replicas, s.Replicas), cmp.Or(p.Zones, s.Zones)

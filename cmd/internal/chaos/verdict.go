@@ -9,9 +9,10 @@ import (
 	"sojourn/cmd/internal/chaos/history"
 )
 
-// evaluateHistory checks the requests recorded up to time end, and fills in the report's statistics
-// and verdicts. If finalReadsDone is false, the run was aborted, so missing final reads and
-// unfinished logins do not count as violations.
+// evaluateHistory checks the recorded requests for violated guarantees, and fills in the report's
+// statistics and verdicts up to the given end time. finalReadsDone is false if the run was aborted
+// before it validated every session on every member; missing validations and unfinished logins then
+// do not count as violations.
 func (r *runner) evaluateHistory(ops []history.Op, steps []history.Step, members int, end time.Duration, finalReadsDone bool) {
 	report := r.report
 	report.Requests = len(ops) + len(steps)
@@ -135,8 +136,9 @@ type Guarantee struct {
 // OK reports whether the guarantee held.
 func (g Guarantee) OK() bool { return len(g.Violations) == 0 }
 
-// checkGuarantees returns a verdict on each of the six guarantees that a chaos run tests, based on
-// the report's session, login and partition results.
+// checkGuarantees returns a verdict on each of the six guarantees that a chaos run tests, such as
+// durable sessions and final logout ("sojourn chaos --help" lists them). It uses the report's
+// session, login and partition results.
 func (r *Report) checkGuarantees() []Guarantee {
 	v, j := r.Sessions, r.Journeys
 	guarantees := []Guarantee{

@@ -26,7 +26,8 @@ const (
 	formSubmitTime = 15 * time.Second
 )
 
-// zoneTemplates returns the scenarios in which the leader's zone fails and returns.
+// zoneTemplates returns the scenarios in which the leader's whole availability zone fails and later
+// recovers.
 func (p Plan) zoneTemplates() []scenarioTemplate {
 	template := func(name, description string, fault Action, repair Step) scenarioTemplate {
 		repair.Hold = time.Second
@@ -53,8 +54,9 @@ func (s Scenario) losesZone() bool {
 	return slices.ContainsFunc(s.Steps, func(step Step) bool { return step.Target == LeaderZone })
 }
 
-// checkZoneLossTolerable returns an error if s takes down a zone that the plan's cluster cannot do
-// without.
+// checkZoneLossTolerable returns an error if scenario s takes down an availability zone whose loss
+// the cluster could not survive. That is the case with too few zones, or if releases are mixed and
+// one zone could hold half of the voters.
 func (p Plan) checkZoneLossTolerable(s Scenario) error {
 	if !s.losesZone() {
 		return nil
@@ -69,8 +71,9 @@ func (p Plan) checkZoneLossTolerable(s Scenario) error {
 	return nil
 }
 
-// checkZoneBalance returns an error unless the cluster is ready for the loss of any zone: all logins
-// are repaired, and no zone has half of the voters.
+// checkZoneBalance returns an error unless the cluster could survive the loss of any availability
+// zone. No live member may still have to restore replicas of logins in progress, and every zone
+// must have fewer than half of the voters.
 func checkZoneBalance(members []wire.ClusterMember) error {
 	voters, votersInZone := 0, map[string]int{}
 	for _, m := range members {

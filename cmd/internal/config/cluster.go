@@ -16,9 +16,9 @@ const (
 	maxTimeoutFactor = 10
 )
 
-// AdvertisedAddr returns the HOST:PORT at which other members reach this member. boundPort is the
-// port that the listener on Addr actually bound. It is used unless Advertise specifies a nonzero
-// port.
+// AdvertisedAddr returns the HOST:PORT at which other members reach this member: c.Advertise, or
+// else c.Addr. Unless c.Advertise specifies a nonzero port, the port is boundPort, which the
+// cluster listener actually bound.
 func (c Cluster) AdvertisedAddr(boundPort string) string {
 	host, port, _ := net.SplitHostPort(cmp.Or(c.Advertise, c.Addr))
 	if c.Advertise == "" || port == "0" {
@@ -120,8 +120,9 @@ func (c Config) validateAddresses(v *validator) {
 	}
 }
 
-// countPlannedMembers estimates the size of the cluster from Join. It counts the distinct addresses
-// in Join, plus this member unless one of the addresses may be this member's.
+// countPlannedMembers estimates the size of the cluster from c.Join, the addresses of the members
+// to connect to. It counts the distinct addresses, and adds one for this member unless the list may
+// already include it.
 func (c Cluster) countPlannedMembers() int {
 	_, port, _ := net.SplitHostPort(c.Addr)
 	self := c.AdvertisedAddr(port)

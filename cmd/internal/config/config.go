@@ -32,8 +32,8 @@ type Config struct {
 	RealmsDir string `yaml:"realmsDir"`
 	// CA is the path of a PEM file with custom CA certificates, trusted in addition to the system's
 	// for outgoing TLS connections: LDAP, SMTP, webhooks, scripts and nodes, OAuth clients' key
-	// sets, and the trace collector. LDAP.CAFile and Mail.CAFile replace both for their server. The
-	// file is read at startup. Default: none.
+	// sets, and the trace collector. If LDAP.CAFile or Mail.CAFile is set, only that file is
+	// trusted for that server. The file is read at startup. Default: none.
 	CA string `yaml:"ca"`
 	// UserSuffix is the distinguished name that ends the universal user IDs of PingAM's REST API:
 	// "id=demo,ou=user,<suffix>". Default ou=am-config.
@@ -214,8 +214,9 @@ type Migration struct {
 	// Until is the last day ("2027-01-31") or the RFC 3339 timestamp until which PingAM's session
 	// tokens are accepted. Default: none, and no PingAM token is accepted.
 	Until string `yaml:"until"`
-	// Signing and Encryption are PingAM's statelessSigningType and statelessEncryptionType. A token
-	// that uses other algorithms is rejected. The defaults are HS256 and DIRECT, as in PingAM.
+	// Signing and Encryption are the algorithms that protect PingAM's client-side session tokens
+	// (its settings statelessSigningType and statelessEncryptionType). A token that uses other
+	// algorithms is rejected. The defaults are HS256 and DIRECT, as in PingAM.
 	Signing    string `yaml:"signing"`
 	Encryption string `yaml:"encryption"`
 	// SigningKeys and EncryptionKeys each list up to four key files, and a token may use any of
@@ -230,8 +231,9 @@ type Migration struct {
 	Realms []string `yaml:"realms"`
 }
 
-// Deadline parses Until and returns the time at which PingAM's tokens stop being accepted. For a
-// date, that is the end of the day in UTC. It returns the zero time if Until is empty.
+// Deadline parses m.Until and returns the time at which session tokens issued by PingAM stop being
+// accepted. For a date, that is the end of the day in UTC. It returns the zero time if m.Until is
+// empty.
 func (m Migration) Deadline() (time.Time, error) {
 	if m.Until == "" {
 		return time.Time{}, nil
@@ -267,9 +269,10 @@ type Mail struct {
 
 // Argon2 configures password hashing on this member.
 type Argon2 struct {
-	// DisabledKernels lists the SIMD implementations of Argon2 not to use: "avx512" or "avx2". They
-	// compute the same hashes several times faster. An implementation that computes wrong hashes is
-	// detected at startup and disabled automatically. Default: none.
+	// DisabledKernels lists the SIMD implementations of Argon2 not to use: "avx512" or "avx2".
+	// These compute the same hashes as the portable implementation, several times faster. An
+	// implementation that computes wrong hashes is detected at startup and disabled automatically.
+	// Default: none.
 	DisabledKernels []string `yaml:"without"`
 	// KeepImported leaves password hashes imported from other systems unchanged, so that the
 	// operator can return to such a system. By default (false), a hash with little or no work
@@ -336,8 +339,9 @@ type Limits struct {
 	// disk. If the process has a memory limit, the cache uses at most a quarter of it. Default
 	// 1000000.
 	Sessions int `yaml:"sessions"`
-	// MinFreeDisk is the free disk space below which the member stores nothing new. Below half of
-	// that space, it rejects all writes. In both cases requests get HTTP 503. Default 512MiB.
+	// MinFreeDisk is the free disk space below which the member rejects writes that add new data.
+	// Below half of that space, it rejects all writes. In both cases requests get HTTP 503. Default
+	// 512MiB.
 	MinFreeDisk Size `yaml:"minFreeDisk"`
 }
 

@@ -27,7 +27,8 @@ type fileDecoder struct {
 
 const ldapKey = "ldap"
 
-// ldapFields returns the fields of an entry of the ldap list, by keys such as "ldap.realm".
+// ldapFields returns the settings that one LDAP directory can have in the configuration file's
+// "ldap" list, keyed by names such as "ldap.realm".
 func ldapFields() map[string]field {
 	known := map[string]field{}
 	for _, f := range collectFields(reflect.TypeFor[LDAP](), "", nil, nil) {
@@ -64,6 +65,9 @@ func (d *fileDecoder) decodeMapping(n *yaml.Node, prefix string) {
 	})
 }
 
+// decodeLDAPList decodes the file's "ldap" list, which has one entry per LDAP directory, and
+// appends the entries to the configuration. Omitted keys get their defaults, and unknown keys are
+// recorded as problems.
 func (d *fileDecoder) decodeLDAPList(list *yaml.Node) {
 	if list.Kind != yaml.SequenceNode {
 		if list.ShortTag() != nullTag {
@@ -100,8 +104,9 @@ func (d *fileDecoder) decodeValue(keyNode, value *yaml.Node, key string, target 
 
 const nullTag = "!!null"
 
-// decodeInto stores a YAML scalar or list of strings in the pointer target, using the rules of
-// parseInto for scalars. A null leaves target unchanged.
+// decodeInto stores a YAML scalar or list of strings in the pointer target. A scalar is parsed
+// according to the target's type, in the same way as a flag or environment variable. A null leaves
+// target unchanged.
 func decodeInto(target any, n *yaml.Node) error {
 	list, isList := target.(*[]string)
 	switch {
@@ -130,7 +135,8 @@ func decodeInto(target any, n *yaml.Node) error {
 }
 
 // forEachPair calls visit for each key and value of the YAML mapping n. It records a problem for
-// each duplicate key, and for the section prefix if n is neither a mapping nor null.
+// each duplicate key, and if n is neither a mapping nor null. The argument prefix, such as "http.",
+// names the section in that last problem.
 func (d *fileDecoder) forEachPair(n *yaml.Node, prefix string, visit func(name string, keyNode, value *yaml.Node)) {
 	if n.Kind != yaml.MappingNode {
 		if n.ShortTag() != nullTag {

@@ -80,6 +80,7 @@ func (f field) valueIn(structPtr any) reflect.Value {
 	return reflect.ValueOf(structPtr).Elem().FieldByIndex(f.index)
 }
 
+// formatReflectValue formats a configuration value as text, joining a list of strings with commas.
 func formatReflectValue(v reflect.Value) string {
 	if list, ok := reflect.TypeAssert[[]string](v); ok {
 		return strings.Join(list, ",")
@@ -142,6 +143,7 @@ func parseBool(target *bool, s string) error {
 	return nil
 }
 
+// splitList splits a comma-separated list, trims white space and drops empty items.
 func splitList(s string) []string {
 	var out []string
 	for part := range strings.SplitSeq(s, ",") {

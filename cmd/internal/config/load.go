@@ -139,6 +139,8 @@ func (l Loaded) Origin(key string) string {
 	}
 }
 
+// applyDev applies the defaults of development mode, and records "--dev" as the origin of each
+// value that they change.
 func (l *Loaded) applyDev(fields []field) {
 	defaults := Default()
 	applyDevDefaults(&l.Config)
@@ -149,6 +151,8 @@ func (l *Loaded) applyDev(fields []field) {
 	}
 }
 
+// applyEnv overrides the configuration with the SOJOURN_ environment variables in s.Env. It returns
+// a problem for each unknown variable or invalid value.
 func (l *Loaded) applyEnv(s Sources, fields []field) []Problem {
 	byName := make(map[string]field, len(fields))
 	for _, f := range fields {
@@ -202,6 +206,8 @@ func isKubernetesServiceVar(name, value string) bool {
 	return regexp.MustCompile(`_(SERVICE_HOST|SERVICE_PORT(_[A-Z0-9_]+)?|PORT_[0-9]+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?)$`).MatchString(rest)
 }
 
+// applyFlags overrides the configuration with the command-line values in s.Flags. It returns a
+// problem for each unknown key or invalid value.
 func (l *Loaded) applyFlags(s Sources, fields []field) []Problem {
 	byKey := make(map[string]field, len(fields))
 	for _, f := range fields {
@@ -228,6 +234,8 @@ func (l *Loaded) applyFlags(s Sources, fields []field) []Problem {
 	return problems
 }
 
+// applyFile overrides the configuration with the YAML file in s.File, if there is one. It returns
+// the syntax errors, unknown keys and invalid values as problems.
 func (l *Loaded) applyFile(s Sources, fields []field) []Problem {
 	if s.File == nil {
 		return nil

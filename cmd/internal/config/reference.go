@@ -54,8 +54,9 @@ func Reference() []Section {
 	return sections
 }
 
-// documentedDefault returns a key's default, given its value in the sample. The values of
-// the sample's ldap entry are examples, not defaults.
+// documentedDefault returns the default to show for a key in the configuration reference. That is
+// normally sampleValue, the key's value in the sample configuration file. LDAP keys get their
+// built-in defaults instead, because the sample has only examples for them.
 func documentedDefault(key, sampleValue string) string {
 	if f, ok := ldapFields()[key]; ok {
 		entry := defaultLDAP()

@@ -22,6 +22,7 @@ import (
 // It does no I/O, so an unreadable key file is detected only when the file is opened.
 func (c Config) Validate() error { return newInvalidError(c.findProblems()) }
 
+// findProblems validates every section of the configuration and returns all problems that it finds.
 func (c Config) findProblems() []Problem {
 	v := &validator{}
 	c.validateDataAndSecret(v)
@@ -182,6 +183,8 @@ func listenAddrsConflict(a, b string) bool {
 	return err == nil && err2 == nil && port == otherPort && port != "0" && (host == otherHost || isWildcardHost(host) || isWildcardHost(otherHost))
 }
 
+// validateDataAndSecret records problems with the data directory, the cluster secret, the user ID
+// suffix and the encryption key file.
 func (c Config) validateDataAndSecret(v *validator) {
 	if c.Data == "" && !c.Dev {
 		v.addProblem("data", "a data directory is required: pass --data DIR, run \"sojourn init\", or try \"sojourn serve --dev\"")

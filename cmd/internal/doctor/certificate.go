@@ -10,9 +10,10 @@ import (
 // renewBeforeExpiry is how long before its expiry a certificate should be renewed.
 const renewBeforeExpiry = 30 * 24 * time.Hour
 
-// CheckCertificate checks the expiry, host name and trust chain of the certificate that the
-// configuration key names. host is the name that peers use for the member, or empty if it is
-// unknown. roots holds the CAs that peers trust, or nil for the system's.
+// CheckCertificate checks the expiry, host name and trust chain of the certificate in chainPEM. The
+// argument key is the configuration key that names the file, for messages. host is the name that
+// peers use for the member, or empty if it is unknown. roots holds the CAs that peers trust, or nil
+// for the system's.
 func CheckCertificate(now time.Time, key string, chainPEM []byte, host string, roots *x509.CertPool) Finding {
 	const check = "certificates"
 	chain, err := textfile.ParseCertificates(chainPEM)

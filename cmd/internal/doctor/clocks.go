@@ -50,9 +50,9 @@ func CheckClockSkew(ctx context.Context, now func() time.Time, roundTrip func(*h
 	return newFinding(check, "%d clocks agree to within a second, including that of this machine", len(offsets))
 }
 
-// measureClockOffset requests url and returns how far the server's clock is ahead of now. The
-// result is a range, because the request takes time and the Date header has a resolution of one
-// second.
+// measureClockOffset requests url and returns how far the server's clock is ahead of the local
+// clock, which the function now reads. The result is a range, because the request takes time and
+// the Date header has a resolution of one second.
 func measureClockOffset(ctx context.Context, now func() time.Time, roundTrip func(*http.Request) (*http.Response, error), url string) (offsetRange, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {

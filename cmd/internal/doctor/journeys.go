@@ -5,9 +5,10 @@ import (
 	"strings"
 )
 
-// CheckBuiltInJourneys warns about the built-in journeys and email templates in outdated, which are
-// stored in an earlier version. realmsDir is the value of that configuration key, and err is
-// non-nil if the versions could not be compared.
+// CheckBuiltInJourneys warns if built-in journeys or email templates are stored in an earlier
+// version; the slice outdated holds their names. If the configuration comes from files, realmsDir
+// is their directory, which the advice then names. A non-nil err means that the versions could not
+// be compared.
 func CheckBuiltInJourneys(outdated []string, realmsDir string, err error) Finding {
 	const check, maxListed = "journeys", 3
 	if err != nil {

@@ -9,8 +9,8 @@ import (
 	"sojourn/http/wire"
 )
 
-// CheckMembers returns the findings of CheckCluster, followed by one finding for each member that
-// reports whether the member is alive and has enough disk space.
+// CheckMembers checks the cluster for a lost quorum, duplicate names and slow members. It then adds
+// one finding per member, which reports whether the member is alive and has enough disk space.
 func CheckMembers(members []wire.ClusterMember) []Finding {
 	const check = "members"
 	findings := CheckCluster(members)

@@ -20,6 +20,8 @@ func CheckPort(ctx context.Context, key, address string, alsoUDP bool) Finding {
 	return newFinding(check, "%s: %s is free", key, address)
 }
 
+// tryListen briefly listens on address with TCP and, if alsoUDP is true, with UDP, to test that the
+// port is available.
 func tryListen(ctx context.Context, address string, alsoUDP bool) error {
 	var config net.ListenConfig
 	listener, err := config.Listen(ctx, "tcp", address)

@@ -8,9 +8,9 @@ import (
 	"sojourn/http/client"
 )
 
-// CheckSecretFile reports whether a member could start with the cluster secret in file. load must
-// read the file as the server does at startup, including the permission check. It returns mismatch
-// if the data directory was last used with a different secret.
+// CheckSecretFile reports whether a member could start with the cluster secret in file. The
+// function load must read the file as the server does at startup, including the permission check.
+// It must return mismatch as true if the data directory was last used with a different secret.
 func CheckSecretFile(file string, load func() (mismatch bool, err error)) Finding {
 	const check = "secret"
 	mismatch, err := load()

@@ -9,7 +9,7 @@ import (
 )
 
 // CheckAccountSecurity warns if any member, running or not, has release 0.3.0 or earlier, which
-// does not enforce the account security rules.
+// ignores account security rules such as MFA policies.
 func CheckAccountSecurity(members []wire.ClusterMember) Finding {
 	const check = "account security"
 	var older []string

@@ -25,8 +25,8 @@ type Coverage struct {
 	Gaps            []CoverageGap
 }
 
-// Coverage returns the outcome coverage of the test cases run so far. It covers every journey that
-// a case starts, including inner journeys.
+// Coverage reports which node outcomes the test cases run so far have taken, and which they have
+// not. It includes every journey that a case starts, and its inner journeys.
 func (s *Suite) Coverage() Coverage {
 	reached := map[string]bool{}
 	for i := range s.file.Cases {
@@ -94,7 +94,8 @@ type transition struct {
 	outcome string
 }
 
-// trimOutcomeID returns an outcome without the UUID prefix that newer page nodes add to it.
+// trimOutcomeID returns the name of a node outcome without its leading UUID, if it has one. Newer
+// page nodes add such a prefix to their outcomes.
 func trimOutcomeID(o tree.Outcome) string {
 	if s := string(o); len(s) > 37 && tree.IsUUID(tree.NodeID(s[:36])) {
 		return s[37:]

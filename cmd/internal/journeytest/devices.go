@@ -43,8 +43,9 @@ func newPasskey() *passkeytest.Authenticator {
 	return a
 }
 
-// newDeviceProfile returns the kind and the stored JSON profile of a simulated device that is
-// enrolled for a user.
+// newDeviceProfile returns the MFA factor kind and the JSON profile with which a simulated device
+// is enrolled for a user. The device is an authenticator app, a passkey or a phone for push
+// notifications.
 func newDeviceProfile(device, username string) (factor.Kind, string, error) {
 	d := factor.Device{UUID: device, Name: device, RecoveryCodes: []string{recoveryCode}}
 	kind := factor.OATH
@@ -100,8 +101,9 @@ func (d *localDriver) username() string {
 	return c.User()
 }
 
-// nextTOTPCode advances the clock by one time step and returns the code of the authenticator app
-// that is being registered, or else of the user's enrolled app.
+// nextTOTPCode advances the test's fake clock by one TOTP period and returns the code for that
+// time. It uses the authenticator app that the login is registering, or else the user's enrolled
+// app.
 func (d *localDriver) nextTOTPCode() (string, error) {
 	d.sandbox.now = d.sandbox.now.Add(totpPeriod)
 	var app factor.Device

@@ -17,6 +17,8 @@ type documentKey struct {
 	id   string
 }
 
+// newDocumentStore returns an in-memory configuration store that holds realm r and the exported
+// journeys, with their nodes, scripts and identity providers.
 func newDocumentStore(r realm.Name, export tree.Export, types tree.Types) (documentStore, error) {
 	d := documentStore{{realm.KindRealm, string(r)}: {Kind: realm.KindRealm, ID: string(r), Body: []byte("{}")}}
 	for _, j := range export.Journeys {
@@ -32,8 +34,8 @@ func newDocumentStore(r realm.Name, export tree.Export, types tree.Types) (docum
 	return d, nil
 }
 
-// Documents returns all documents of a kind. This method and those below implement
-// catalog.DocumentStore.
+// Documents returns all configuration documents of one kind, such as journeys or scripts. It
+// ignores the realm, because a test has only one.
 func (d documentStore) Documents(_ context.Context, kind realm.DocumentKind, _ realm.Name) ([]realm.Document, error) {
 	var all []realm.Document
 	for key, doc := range d {

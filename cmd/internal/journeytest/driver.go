@@ -16,8 +16,9 @@ type driver interface {
 	stateValue(key string) (any, error)
 	// deviceAnswer returns the answer of the user's simulated device to callbacks.
 	deviceAnswer(device string, callbacks []callback.Callback) (string, error)
-	// runOutOfBandAction performs the step's action at an identity provider or on the user's phone.
-	// A non-empty mismatch explains why the action is not possible.
+	// runOutOfBandAction simulates what the user does outside the login page in test step s:
+	// signing in at an identity provider, or acting on the phone. A non-empty mismatch explains why
+	// the action is not possible.
 	runOutOfBandAction(ctx context.Context, s *step, callbacks []callback.Callback) (mismatch string, err error)
 	// checkSideEffects compares what a client cannot see, such as emails, stored users and session
 	// properties, with the test case's expectations.
@@ -34,9 +35,9 @@ type reply struct {
 	header    string
 	suspended bool
 	// result is resultSuccess or resultFailure once the login has ended, and message is the failure
-	// message that the user sees. cause is the error, if an error ended the login instead of an
-	// outcome. causeUnknown is true for a failure on a remote server, which does not reveal the
-	// cause.
+	// message that the user sees. If an error aborted the journey before it reached Success or
+	// Failure, cause holds that error. causeUnknown is true for a failure on a remote server, which
+	// does not reveal the cause.
 	result, message string
 	cause           error
 	causeUnknown    bool

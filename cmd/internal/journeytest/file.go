@@ -49,7 +49,8 @@ type Case struct {
 // jsonValue is a YAML value, converted to the Go types that encoding/json decodes to.
 type jsonValue struct{ any }
 
-// UnmarshalYAML decodes any YAML value as if it were JSON.
+// UnmarshalYAML decodes any YAML value into the Go types that encoding/json produces, such as
+// float64 for numbers, so that it can be compared with decoded JSON.
 func (v *jsonValue) UnmarshalYAML(n *yaml.Node) error {
 	plain, err := textfile.ToJSONValue(n)
 	if err != nil {
@@ -163,7 +164,8 @@ func ParseFile(data []byte) (File, error) {
 // and "devices".
 type userSpec map[string]textfile.StringList
 
-// UnmarshalYAML accepts either a password or a mapping of attributes.
+// UnmarshalYAML decodes a test user, written either as only a password or as a mapping of
+// attributes.
 func (u *userSpec) UnmarshalYAML(n *yaml.Node) error {
 	if n.Kind == yaml.ScalarNode {
 		*u = userSpec{"password": {n.Value}}
@@ -194,8 +196,9 @@ func (c *Case) UnmarshalYAML(n *yaml.Node) error {
 	return err
 }
 
-// UnmarshalYAML accepts a list of answers, the string "resume" or "resume elsewhere", or a mapping
-// with the keys ask, answer, header, provider and phone.
+// UnmarshalYAML decodes one step of a journey test case. A step is a list of answers, the string
+// "resume" or "resume elsewhere" to continue a suspended login, or a mapping with the keys ask,
+// answer, header, provider and phone.
 func (s *step) UnmarshalYAML(n *yaml.Node) error {
 	switch {
 	case n.Kind == yaml.SequenceNode:
@@ -283,6 +286,8 @@ func (s *step) parseAnswers(n *yaml.Node) error {
 	return err
 }
 
+// parseAnswer parses a test's answer to one callback: a literal string, null to keep the default,
+// {state: KEY} for a value from the node state, or {use: DEVICE} for a simulated device's response.
 func parseAnswer(n *yaml.Node) (answer, error) {
 	var a answer
 	switch n.Kind {
@@ -296,8 +301,8 @@ func parseAnswer(n *yaml.Node) (answer, error) {
 	return a, textfile.NodeErrorf(n, "an answer must be a string, {state: KEY} or {use: DEVICE}, not %s", textfile.DescribeNode(n))
 }
 
-// UnmarshalYAML accepts a result such as "success", or a mapping from "failure" or "error" to the
-// expected message.
+// UnmarshalYAML decodes how a test case expects the login to end: a result such as "success", or a
+// mapping from "failure" or "error" to the expected message.
 func (e *expectedEnd) UnmarshalYAML(n *yaml.Node) error {
 	e.result = n.Value
 	if n.Kind == yaml.MappingNode {
@@ -313,8 +318,9 @@ func (e *expectedEnd) UnmarshalYAML(n *yaml.Node) error {
 	return nil
 }
 
-// UnmarshalYAML accepts a request such as "GET https://…", either as a string or as the only key
-// of a mapping that describes the response. The default status is 200.
+// UnmarshalYAML decodes an HTTP request that a test case expects a script to send, such as "GET
+// https://…". The request is either a plain string or the only key of a mapping whose value
+// describes the mock response. The default status is 200.
 func (c *httpCall) UnmarshalYAML(n *yaml.Node) error {
 	c.status, c.request = 200, n.Value
 	if n.Kind == yaml.MappingNode {

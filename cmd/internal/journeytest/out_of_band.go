@@ -51,6 +51,8 @@ func (fakeProviders) Authorize(_ context.Context, a node.Authorize) (string, err
 	return "https://provider.example.com/?state=" + a.State, nil
 }
 
+// Redeem simulates redeeming a credential at an identity provider. It contacts no server: the
+// credential itself holds the user's claims as JSON.
 func (fakeProviders) Redeem(_ context.Context, r node.RedeemCredential) (node.FederatedIdentity, error) {
 	var claims map[string]any
 	if err := json.Unmarshal([]byte(r.Credential), &claims); err != nil {
@@ -126,6 +128,9 @@ func (d *localDriver) actOnPhone(ctx context.Context, action string, callbacks [
 	return "", nil
 }
 
+// runOutOfBandAction simulates what the user does outside the login page in test step s: acting on
+// the phone, or else signing in at an identity provider. It returns a mismatch message if the
+// action is not possible.
 func (d *localDriver) runOutOfBandAction(ctx context.Context, s *step, callbacks []callback.Callback) (mismatch string, err error) {
 	if s.phoneAction != "" {
 		return d.actOnPhone(ctx, s.phoneAction, callbacks)

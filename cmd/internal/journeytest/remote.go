@@ -20,6 +20,8 @@ type remoteDriver struct {
 	step     wire.Step
 }
 
+// start starts the test case's journey on the server and returns the first reply. It returns
+// errUnsupportedRemotely if the case needs a user who is already signed in.
 func (d *remoteDriver) start(ctx context.Context) (reply, error) {
 	if d.testCase.signedInUser != "" {
 		return reply{}, errUnsupportedRemotely
@@ -29,6 +31,8 @@ func (d *remoteDriver) start(ctx context.Context) (reply, error) {
 	return d.replyConverter(ctx)(d.client.Start(ctx, client.Journey{Realm: d.realm, Tree: d.testCase.journey, Query: query}))
 }
 
+// answer fills the answers into the current callbacks, submits them to the server and returns its
+// reply.
 func (d *remoteDriver) answer(ctx context.Context, answers []callback.Answer) (reply, error) {
 	for i, a := range answers {
 		for j := range d.step.Callbacks[i].Input {

@@ -11,8 +11,9 @@ import (
 	"sojourn/actors/callback"
 )
 
-// run runs the steps of the test case with d and returns the failed expectations. completed is
-// false if the case stopped early because it needs a feature that d does not support.
+// run runs the steps of the test case with driver d, which executes the login locally or on a
+// server, and returns the failed expectations. The result completed is false if the case stopped
+// early because it needs a feature that the driver does not support.
 func (c *Case) run(ctx context.Context, d driver) (completed bool, failures []string, err error) {
 	current, err := d.start(ctx)
 	if errors.Is(err, errUnsupportedRemotely) {

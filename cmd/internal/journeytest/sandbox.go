@@ -53,6 +53,8 @@ type sandbox struct {
 // startTime returns the fixed time at which every test case starts.
 func startTime() time.Time { return time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC) }
 
+// newSandbox returns the simulated environment for test case c: a fake clock, in-memory users,
+// simulated MFA devices, and fakes that capture emails and HTTP calls.
 func newSandbox(f *File, c *Case, d documentStore, programs *catalog.Catalog) (*sandbox, error) {
 	sb := &sandbox{documentStore: d, phone: newPhone(), now: startTime(), passkey: newPasskey(), random: rand.NewChaCha8([32]byte{1}), pendingCalls: c.calls}
 	now := func() time.Time { return sb.now }
@@ -150,8 +152,9 @@ func (sb *sandbox) Call(_ context.Context, r script.Request) (script.Response, e
 	return script.Response{Status: c.status, Headers: headers, Body: body}, nil
 }
 
-// Document returns a configuration document, and records the ID of an email template. A template is
-// read just before its email is sent, so Send can attribute the email to it.
+// Document returns a configuration document for the test; every webhook is treated as existing. If
+// the document is an email template, Document remembers its ID, so that the email that is sent next
+// can be attributed to that template.
 func (sb *sandbox) Document(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error) {
 	switch kind {
 	case realm.KindEmailTemplate:
@@ -180,6 +183,8 @@ func (t tokenStore) Token(ctx context.Context, k token.Kind, id token.ID, _ uint
 	return t.LatestToken(ctx, k, id)
 }
 
+// LatestToken returns the token with the given ID from the test's in-memory store, whatever its
+// kind, or token.ErrNotFound.
 func (t tokenStore) LatestToken(_ context.Context, _ token.Kind, id token.ID) (token.Token, error) {
 	found, ok := t[id]
 	if !ok {

@@ -21,6 +21,8 @@ type userStore struct {
 	readOnly bool
 }
 
+// newUserStore returns an in-memory store with the users that a test file defines. Passwords are
+// stored as plain text.
 func newUserStore(r realm.Name, specs map[string]userSpec, now func() time.Time) (userStore, error) {
 	u := userStore{byKey: map[string]identity.Identity{}, now: now}
 	for name, spec := range specs {
@@ -49,8 +51,8 @@ func newUserStore(r realm.Name, specs map[string]userSpec, now func() time.Time)
 	return u, nil
 }
 
-// Lookup returns the named user, or identity.ErrNotFound. This method and those below implement
-// identity.Repository.
+// Lookup returns the named test user, or identity.ErrNotFound. It ignores the realm, because a test
+// has only one.
 func (u userStore) Lookup(_ context.Context, _ realm.Name, name string) (identity.Identity, error) {
 	user, ok := u.byKey[identity.Key(name)]
 	if !ok {
@@ -59,6 +61,8 @@ func (u userStore) Lookup(_ context.Context, _ realm.Name, name string) (identit
 	return user, nil
 }
 
+// Search returns the one user whose attribute has the given value, ignoring case. It returns
+// identity.ErrNotFound if no user matches, and identity.ErrAmbiguous if several do.
 func (u userStore) Search(_ context.Context, _ realm.Name, attribute, value string) (identity.Identity, error) {
 	var found []identity.Identity
 	for _, key := range slices.Sorted(maps.Keys(u.byKey)) {
@@ -75,6 +79,9 @@ func (u userStore) Search(_ context.Context, _ realm.Name, attribute, value stri
 	return identity.Identity{}, identity.ErrAmbiguous
 }
 
+// Authenticate compares password with the test user's plain-text password, and also reports a
+// locked account or an expired password. If g enables account lockout, a wrong password counts
+// toward it.
 func (u userStore) Authenticate(ctx context.Context, _ realm.Name, name string, password identity.Secret, g identity.Guess) (identity.Verdict, identity.Identity, error) {
 	key := identity.Key(name)
 	if user := u.byKey[key]; user.Locked(u.now()) && g.NeedsPermit() {
@@ -93,8 +100,8 @@ func (u userStore) Authenticate(ctx context.Context, _ realm.Name, name string, 
 	return verdict, user, err
 }
 
-// AuthenticateFactor verifies a user's credential with check. Unlike the real user store, it does
-// not limit wrong attempts.
+// AuthenticateFactor verifies a credential of the named user, such as a TOTP code, by calling the
+// function check. Unlike the real user store, it does not limit wrong attempts.
 func (u userStore) AuthenticateFactor(ctx context.Context, _ realm.Name, name string, _ identity.Guess, check identity.CheckFunc) (identity.Verdict, identity.Identity, error) {
 	user, known := u.byKey[identity.Key(name)]
 	if !known {
@@ -129,6 +136,8 @@ func (u userStore) Update(ctx context.Context, r realm.Name, name string, c iden
 	return user, nil
 }
 
+// Create stores a new test user with a plain-text password. It fails if the name is invalid or
+// taken, or if the store is read-only.
 func (u userStore) Create(_ context.Context, user identity.Identity, password identity.Secret) (identity.Identity, error) {
 	if err := identity.CheckName(user.Name); err != nil {
 		return user, err

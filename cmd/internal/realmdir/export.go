@@ -49,8 +49,9 @@ type ExportOptions struct {
 	Report func(realm string, files int, omitted []string)
 }
 
-// Export writes the configuration of all realms of a running member to dir, in the layout that Open
-// reads. It removes files of earlier exports whose journey, script or client no longer exists.
+// Export writes the configuration of all realms of a running member to dir, in the layout that a
+// server reads from its realmsDir setting. It removes files of earlier exports whose journey,
+// script or client no longer exists.
 func Export(ctx context.Context, c *client.Client, dir string, opts ExportOptions) error {
 	realms, err := c.RealmDocuments(ctx)
 	if err != nil {
@@ -142,10 +143,10 @@ func buildRealmFiles(ctx context.Context, c *client.Client, name string, include
 	})
 }
 
-// buildSettingsFile fetches the settings that are set in one layer (global or realm) and returns
-// them under the name settings.json, or an empty map if there are none. target is the realm to
-// read, or client.Global. viewRealm is the realm whose effective settings show which layer set each
-// value.
+// buildSettingsFile builds the export file settings.json for the global settings or for one realm,
+// without inherited values. It returns a map from that file name to the content, which is empty if
+// nothing is set. The argument target is the realm to export or client.Global, and layer is the
+// matching level. The effective settings of viewRealm show at which level each value was set.
 func buildSettingsFile(ctx context.Context, c *client.Client, target, viewRealm string, layer settings.Origin, documentIDs []string) (map[string]any, error) {
 	all, err := c.SettingsInForce(ctx, viewRealm)
 	if err != nil {
@@ -183,8 +184,9 @@ func buildSettingsFile(ctx context.Context, c *client.Client, target, viewRealm 
 	return map[string]any{settingsFileName: NewSettingsFile(bodies)}, nil
 }
 
-// removeInherited recursively removes the fields whose dotted keys, starting with keyPrefix, are
-// true in inherited. Another layer sets these values, and an export must not override them.
+// removeInherited removes the settings that a realm only inherits, so that importing the export
+// does not turn them into overrides. It descends into nested objects, and removes a field if the
+// map inherited is true for keyPrefix plus the field's dotted path.
 func removeInherited(fields map[string]json.RawMessage, keyPrefix string, inherited map[string]bool) map[string]json.RawMessage {
 	for name, value := range fields {
 		if inherited[keyPrefix+name] {
@@ -368,6 +370,7 @@ func decodeEach(items []json.RawMessage, listErr error, plural, singular string,
 	return nil
 }
 
+// decodeID returns the "_id" field of a JSON object.
 func decodeID(raw json.RawMessage) (string, error) {
 	var named struct {
 		ID string `json:"_id"`

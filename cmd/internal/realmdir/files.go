@@ -34,10 +34,10 @@ func isYAML(name string) bool {
 // fileFinder recursively lists the JSON and YAML files in a directory.
 type fileFinder struct {
 	files fs.FS
-	// isRealmsDir is true for the directory of the realmsDir setting. Symbolic links are then
-	// followed, because volumes such as those of Kubernetes are updated by swapping a link, and any
-	// number of other files is allowed. Otherwise links to directories are skipped, and links to
-	// files are listed.
+	// isRealmsDir is true when scanning the server's configuration directory (the realmsDir
+	// setting), which may hold any number of unrelated files. Symbolic links are then followed,
+	// because Kubernetes updates a volume by swapping a link. In other directories, links to
+	// directories are skipped, and links to files are listed.
 	isRealmsDir bool
 	found       []string
 	entryCount  int
@@ -184,8 +184,9 @@ type decodedFile struct {
 	sections map[string]json.RawMessage
 }
 
-// decodeFile converts a JSON or short-form YAML file to its top-level JSON sections. It returns
-// neither sections nor errors for a YAML file that belongs to another application.
+// decodeFile decodes a configuration file into its top-level JSON sections, such as "trees".
+// Journeys in Sojourn's compact YAML format are first converted to JSON. Any other YAML file is
+// skipped, with neither sections nor errors.
 func decodeFile(f realmFile) (d decodedFile, errs []fileError) {
 	singleError := func(line int, err error) []fileError { return []fileError{{f.path, line, err}} }
 	if len(f.raw) > tree.MaxFileSize {

@@ -31,9 +31,9 @@ func IsDir(path string) bool {
 	return err == nil && info.IsDir()
 }
 
-// ReadJourneyFile parses the journeys in data, which is a JSON export or short-form YAML. path is
-// the file's location, relative to which referenced script files are read. It is empty if data does
-// not come from a file.
+// ReadJourneyFile parses the journeys in data, which is a JSON export or Sojourn's compact YAML
+// format. Script files that they refer to are read relative to the file's location, path, which is
+// empty if data does not come from a file.
 func ReadJourneyFile(data []byte, path string, filter JourneyFilter) (tree.Export, error) {
 	var files tree.Files
 	if path != "" {

@@ -155,8 +155,9 @@ func (b *stateBuilder) parseFile(f realmFile, fileScope scope) {
 	}
 }
 
-// parseSection calls add for each entry of a top-level section of file, in order of ID. Any error
-// is recorded and marks the realm as incomplete.
+// parseSection calls the function add for each entry of a top-level JSON section of file, in order
+// of ID. An error is recorded and marks the realm as incomplete, so that none of its stored
+// documents are deleted.
 func (b *stateBuilder) parseSection(file string, section json.RawMessage, fileScope scope, add func(id string, raw json.RawMessage) error) {
 	if section == nil {
 		return
@@ -175,8 +176,9 @@ func (b *stateBuilder) parseSection(file string, section json.RawMessage, fileSc
 	}
 }
 
-// addDocument collects a document that is not part of a journey. It returns an error if a different
-// definition of the same document has already been collected.
+// addDocument adds a configuration document that is not part of a journey, such as an OAuth client,
+// to those to be stored. It returns an error if the same document was already defined with
+// different content.
 func (b *stateBuilder) addDocument(d realm.Document, file string) error {
 	key := keyOf(d)
 	if other, exists := b.standalone[key]; exists && string(other.body) != string(d.Body) {
@@ -249,8 +251,8 @@ func encodeRealm(name realm.Name, aliases []string) (json.RawMessage, error) {
 	}{path.Dir(string(name)), true, path.Base(string(name)), aliases})
 }
 
-// addRealms adds a batch with a document for each realm that the files mention, and for all of
-// their parent realms.
+// addRealms schedules one atomic write with a document for each realm that the files mention, and
+// for all of their parent realms.
 func (b *stateBuilder) addRealms() {
 	for _, name := range slices.Collect(maps.Keys(b.realms)) {
 		for ; name != realm.Root; name = realm.Name(path.Dir(string(name))) {
@@ -273,7 +275,8 @@ func (b *stateBuilder) addRealms() {
 	b.addBatch(documents)
 }
 
-// addBatch adds documents to the desired state, to be written in one atomic write.
+// addBatch adds the documents to the configuration that is to be stored, as one batch that is
+// written atomically.
 func (b *stateBuilder) addBatch(documents []realm.Document) {
 	if len(documents) == 0 {
 		return
@@ -284,8 +287,8 @@ func (b *stateBuilder) addBatch(documents []realm.Document) {
 	b.state.batches = append(b.state.batches, documents)
 }
 
-// addJourneys validates the journeys of a realm and adds a batch for each valid one. The stored
-// version of an invalid journey is retained.
+// addJourneys validates the journeys of a realm and schedules one atomic write for each valid
+// journey. If a journey is invalid, its stored version stays in effect.
 func (b *stateBuilder) addJourneys(realmName realm.Name) {
 	joined, journeyFiles := tree.MergeExports(b.exports[realmName]), b.journeyFiles[realmName]
 	for _, refused := range joined.Rejected {
@@ -326,8 +329,8 @@ func (b *stateBuilder) addJourneys(realmName realm.Name) {
 	}
 }
 
-// addStandaloneDocuments adds one batch with the collected documents that are not part of a
-// journey, such as settings and OAuth clients.
+// addStandaloneDocuments schedules one atomic write with all parsed documents that are not part of
+// a journey, such as settings and OAuth clients.
 func (b *stateBuilder) addStandaloneDocuments() {
 	var documents []realm.Document
 	for key, d := range b.standalone {

@@ -31,9 +31,10 @@ func OmitSecrets(j tree.Journey) (_ tree.Journey, omitted []string) {
 	return j, omitted
 }
 
-// KeepSecrets fills in the node secrets that journeys omit from the realm's stored nodes, and
-// returns a warning for each stored secret that it cannot keep. Members do this too, but those of
-// release 0.3.0 do not, and a request may reach such a member during an upgrade.
+// KeepSecrets keeps an import from erasing node secrets: where a node in journeys omits a secret,
+// it copies the secret from the realm's stored node. It returns a warning for each stored secret
+// that it cannot keep. Members do the same on import, except those of release 0.3.0, which may
+// still get requests during an upgrade.
 func KeepSecrets(ctx context.Context, c *client.Client, realm string, journeys []tree.Journey) (warnings []string, err error) {
 	stored, err := fetchNodes(ctx, c, realm)
 	if err != nil {

@@ -105,8 +105,9 @@ func (b *stateBuilder) parseSettings(file string, fileScope scope, id string, ra
 	return nil
 }
 
-// addSettings validates each realm's settings together with the global settings. An invalid
-// settings document is dropped, and its stored version is retained.
+// addSettings validates the parsed settings of each realm together with the global settings, and
+// prepares the valid documents for storage. An invalid document is dropped, and its stored version
+// stays in effect.
 func (b *stateBuilder) addSettings() {
 	invalid := map[documentKey]bool{}
 	bodies := func(kind realm.DocumentKind, realmName realm.Name) map[string]json.RawMessage {

@@ -200,9 +200,9 @@ func (s *Syncer) keepSecrets(d realm.Document, stored json.RawMessage) (json.Raw
 	return body, err
 }
 
-// buildStoredBody returns the body to store for d. An OAuth client or identity provider keeps the
-// secret from its previously stored body, before, unless d specifies a new one. Other documents are
-// returned unchanged.
+// buildStoredBody returns the JSON body to store for document d, given the previously stored body
+// in the argument before. An OAuth client or identity provider keeps its previous secret unless d
+// specifies a new one. Other documents are returned unchanged.
 func buildStoredBody(d realm.Document, before json.RawMessage) (json.RawMessage, error) {
 	if d.Kind == realm.KindIdentityProvider {
 		return realm.PrepareProviderForStorage(d.ID, d.Body, before)

@@ -41,8 +41,9 @@ type otherSecret struct {
 }
 
 // splitSecrets splits the content of a secret file into the base64 text of the active secret and
-// the inactive secrets, in file order. Only the first inactive secret may be in the state "next" or
-// "old".
+// the inactive secrets, in file order. The line of an inactive secret starts with its rotation
+// state: "next" (about to become active), "old" (just replaced) or "kept" (retired). It is an error
+// if any but the first is "next" or "old".
 func splitSecrets(content []byte) (active []byte, others []otherSecret, err error) {
 	for line := range bytes.Lines(content) {
 		state, rest, found := strings.Cut(string(bytes.TrimSpace(line)), " ")
@@ -67,8 +68,9 @@ func splitSecrets(content []byte) (active []byte, others []otherSecret, err erro
 	return active, others, nil
 }
 
-// AdvanceRotation returns the content of a secret file after the next step of a cluster secret
-// rotation, and the number of that step, from 1 to 3. Step 1 generates the new secret from random.
+// AdvanceRotation performs the next step of a cluster secret rotation on the content of a secret
+// file, and returns the new content and the step's number. Step 1 adds a new secret, generated from
+// the reader random. Step 2 makes it active, and step 3 stops accepting the old secret.
 func AdvanceRotation(content []byte, random io.Reader) (updated string, step int, err error) {
 	if _, err := Parse(content); err != nil {
 		return "", 0, err
@@ -103,8 +105,9 @@ func AdvanceRotation(content []byte, random io.Reader) (updated string, step int
 	return b.String(), step, nil
 }
 
-// Accepted returns the secrets that authenticate members and operators: the active secret, followed
-// by the next or old secret if a rotation is in progress.
+// Accepted returns the secrets that authenticate members and operators. The active secret comes
+// first. During a rotation, it is followed by the secret that will replace it or that it has just
+// replaced.
 func (s Secret) Accepted() []Secret {
 	all := []Secret{s}
 	if len(s.others) > 0 && s.others[0].state != stateKept {
@@ -135,9 +138,9 @@ func (s Secret) Original() Secret {
 // ID returns a short identifier of the secret that reveals nothing about its value.
 func (s Secret) ID() string { return fmt.Sprintf("%x", s.Expand("sojourn/1/secret-id", 8)) }
 
-// ByID returns the secret in the secret file that has the given ID, or the original secret if none
-// has. With this fallback, all members choose the same secret even if the ID comes from another
-// cluster's restored state.
+// ByID returns the secret in the secret file that has the given ID. If none has, it returns the
+// secret that the cluster had before any rotation. All members therefore choose the same secret,
+// even if the ID was restored from another cluster's backup.
 func (s Secret) ByID(id string) Secret {
 	if id != "" {
 		for _, candidate := range s.All() {

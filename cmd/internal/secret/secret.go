@@ -45,8 +45,8 @@ type Secret struct {
 	others []otherSecret // inactive secrets in file order: the next or old secret of a rotation, then earlier ones
 }
 
-// Generate creates a new secret of Size bytes from random and returns it in base64, as Parse
-// expects it.
+// Generate reads Size bytes from the given source of randomness and returns them in base64, as a
+// new cluster secret that Parse accepts.
 func Generate(random io.Reader) (string, error) {
 	raw := make([]byte, Size)
 	if _, err := io.ReadFull(random, raw); err != nil {
@@ -186,8 +186,9 @@ func (s Secret) Derive(p Purpose) []byte {
 	return s.Expand(string(p), Size)
 }
 
-// Expand derives a key of size bytes, at most 255 * 32, with HKDF-Expand. It is for labels that are
-// not a Purpose, which package clientside defines.
+// Expand derives a key for label from the secret with HKDF-Expand. The key has size bytes, at most
+// 255 * 32. Use it for labels other than this package's Purpose constants, such as those that
+// package clientside defines.
 func (s Secret) Expand(label string, size int) []byte {
 	if len(s.root) == 0 {
 		panic("secret: cannot derive a key from an empty secret")

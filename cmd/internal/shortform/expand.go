@@ -26,9 +26,10 @@ const maxReportedErrors = 20
 // not valid YAML.
 var journeysKeyPattern = regexp.MustCompile(`(?m)^journeys\s*:`)
 
-// Expand converts a file of short-form YAML journeys to frodo's JSON export format. isShortForm is
-// false if data is something else, such as an export or another application's configuration. The
-// error joins one *textfile.YAMLError for each mistake in the file.
+// Expand converts journeys from Sojourn's compact YAML format (the short form) to the JSON export
+// format of frodo, a tool for PingAM. isShortForm is false if data is something else, such as an
+// export or another application's configuration. The error joins one *textfile.YAMLError for each
+// mistake in the file.
 func Expand(data []byte) (export []byte, isShortForm bool, err error) {
 	if !bytes.Contains(data, []byte("journeys")) || isOtherJSON(data) {
 		return nil, false, nil
@@ -64,8 +65,9 @@ func Expand(data []byte) (export []byte, isShortForm bool, err error) {
 	return export, true, err
 }
 
-// isOtherJSON reports whether data starts like a JSON object but is not in the short form. That
-// includes malformed JSON, which the export parser reports later.
+// isOtherJSON reports whether data starts like a JSON object but lacks the top-level key "journeys"
+// that marks Sojourn's compact journey format. Malformed JSON also counts, and the export parser
+// reports it later.
 func isOtherJSON(data []byte) bool {
 	if !bytes.HasPrefix(bytes.TrimSpace(data), []byte("{")) {
 		return false
@@ -125,6 +127,8 @@ func (c *converter) marshal(n *yaml.Node, value any) json.RawMessage {
 // JSON-encoded strings.
 func uiConfigKeys() []string { return []string{"categories", "loginLink", "accountLink"} }
 
+// convertJourneys converts each journey in the YAML mapping n to the JSON export format, and
+// returns the results by journey name. Errors are collected in c.
 func (c *converter) convertJourneys(n *yaml.Node) map[string]any {
 	all := map[string]any{}
 	for _, p := range c.mappingPairs(n) {
@@ -137,8 +141,9 @@ func (c *converter) convertJourneys(n *yaml.Node) map[string]any {
 	return all
 }
 
-// convertJourney converts one short-form journey to the sections of an export: tree, nodes,
-// innerNodes and scripts. It returns nil if the journey has no valid nodes.
+// convertJourney converts one YAML journey, given as its name and definition, to the sections of a
+// JSON export: tree, nodes, innerNodes and scripts. It returns nil if the journey has no valid
+// nodes.
 func (c *converter) convertJourney(p textfile.Pair) map[string]any {
 	errsBefore := len(c.errs)
 	pairs := c.mappingPairs(p.Value)
@@ -175,8 +180,8 @@ func (c *converter) convertJourney(p textfile.Pair) map[string]any {
 	return map[string]any{"tree": definition, "nodes": j.nodes, "innerNodes": j.innerNodes, "scripts": j.scripts}
 }
 
-// validateTreeAttribute records an error if package tree rejects value for the journey attribute
-// that p names.
+// validateTreeAttribute records an error unless value is valid for the journey-level attribute
+// named by the key of p. It checks this by decoding a journey that has only that attribute.
 func (c *converter) validateTreeAttribute(p textfile.Pair, value any) {
 	data, err := amjson.Marshal(map[string]any{p.Name(): value})
 	if err == nil {

@@ -59,7 +59,8 @@ type parsedNode struct {
 	outcomes []tree.Outcome // nil if the node's outcomes are unknown
 }
 
-// convertNodes converts the journey's named nodes and their connections. The first node is the
+// convertNodes converts the journey's YAML nodes, given as pairs of name and definition, to the
+// JSON export format, and resolves the connections between them. The first node is the journey's
 // entry node.
 func (b *journeyBuilder) convertNodes(pairs []textfile.Pair) {
 	targets := terminalNodes()
@@ -85,8 +86,9 @@ func (b *journeyBuilder) convertNodes(pairs []textfile.Pair) {
 	}
 }
 
-// parseNode parses a short-form node: either a type name, or a mapping with the keys "type" and
-// "then" and the type's attributes. The node's ID is derived from namePath.
+// parseNode parses the YAML definition of a journey node: either a type name, or a mapping with the
+// keys "type", "then" (the next nodes) and the type's attributes. The node's ID is derived from the
+// names in namePath, so it is the same on every import.
 func (b *journeyBuilder) parseNode(n *yaml.Node, namePath ...string) parsedNode {
 	c := parsedNode{Config: tree.Config{ID: b.deriveID(namePath...), Attributes: map[string]json.RawMessage{}}}
 	if n.Kind == yaml.ScalarNode {
@@ -202,8 +204,8 @@ const providerHandlerPrefix = "SocialProviderHandlerNode"
 
 // convertScript converts a node's "script" attribute, adds the script to the export, and returns
 // its ID as JSON. The attribute is source code, a file:// reference, or a mapping with the source
-// and the script's other attributes. The ID of an existing script in the realm is returned
-// unchanged.
+// and the script's other attributes. If the attribute is already a script ID, which refers to a
+// script in the realm, it is returned unchanged.
 func (b *journeyBuilder) convertScript(n *yaml.Node, typeName string, namePath []string) json.RawMessage {
 	if tree.IsScriptID(n.Value) {
 		return b.toRawJSON(n)

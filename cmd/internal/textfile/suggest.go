@@ -31,9 +31,10 @@ func Closest[V any](name string, known map[string]V) string {
 	return best
 }
 
-// countTypos returns the number of typing errors that turn known into typed, and whether
-// so many are plausible. Case and separators are ignored. Only the words that differ
-// determine the tolerance: a shared "http." does not make "cors" similar to "hsts".
+// countTypos returns the edit distance between a typed name and a known name, and whether it is
+// small enough for a plausible misspelling. Case and separators are ignored. Longer names may have
+// more typos, but shared leading and trailing words do not count toward the length, so "http.cors"
+// is not similar to "http.hsts".
 func countTypos(typed, known string) (typos int, plausible bool) {
 	const shortWord, longWord = 4, 9
 	rest, words := strings.Join(splitWords(typed), ""), splitWords(known)

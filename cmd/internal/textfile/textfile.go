@@ -83,9 +83,9 @@ func Decode(raw []byte) ([]byte, error) {
 }
 
 // DecodeArmored converts ASCII-armored data, such as PEM or base64, from UTF-8 or UTF-16 to plain
-// ASCII. If raw is not pure ASCII text, it is returned unchanged except for a UTF-8 byte order
-// mark. Non-ASCII letters in comments are harmless, and transcoding a binary key would turn it into
-// a different key.
+// ASCII. Input that does not decode to pure ASCII only loses its UTF-8 byte order mark, if any.
+// Such input is either a binary key, which transcoding would corrupt, or text with harmless
+// non-ASCII comments.
 func DecodeArmored(raw []byte) []byte {
 	text, err := Decode(raw)
 	if err == nil && !bytes.ContainsFunc(text, func(r rune) bool { return r >= utf8.RuneSelf }) {
@@ -119,6 +119,8 @@ func LoadTrustedCAs(path string) (*x509.CertPool, error) {
 	return appendCAFile(system, path)
 }
 
+// appendCAFile adds the PEM or DER certificates in the file at path to pool, and returns pool. A
+// file without a certificate is an error.
 func appendCAFile(pool *x509.CertPool, path string) (*x509.CertPool, error) {
 	data, err := ReadArmoredFile(path)
 	if err != nil {

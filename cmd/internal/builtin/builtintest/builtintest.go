@@ -38,6 +38,8 @@ func LoadDevJourneys(t testing.TB) tree.Export {
 	return loadFile(t, "0.3.0/dev.yaml")
 }
 
+// loadFile decodes an embedded JSON or YAML file with journeys of an earlier release. It fails the
+// test on any error.
 func loadFile(t testing.TB, name string) tree.Export {
 	t.Helper()
 	data, err := releases.ReadFile(name)

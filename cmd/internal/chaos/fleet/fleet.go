@@ -86,6 +86,8 @@ func Start(ctx context.Context, cfg Config) (*Fleet, error) {
 	return f, nil
 }
 
+// start creates the network namespaces if they are configured, launches all members and waits until
+// they are ready. After an error, the caller must call Close.
 func (f *Fleet) start(ctx context.Context) error {
 	if f.cfg.Namespaces {
 		// Store n even after an error, so that Close removes whatever was already created.
@@ -312,7 +314,8 @@ func (f *Fleet) Restart(ctx context.Context, i int) error {
 	return f.launchMember(ctx, i, f.cfg.Members)
 }
 
-// RestartAtNewAddress is like Restart, but the member listens on a new cluster port.
+// RestartAtNewAddress starts the stopped member i again with its existing data, but on a new
+// cluster port. It waits until the member listens.
 func (f *Fleet) RestartAtNewAddress(ctx context.Context, i int) error {
 	host, err := f.net.ensureHost(ctx, i)
 	if err != nil {
@@ -322,8 +325,8 @@ func (f *Fleet) RestartAtNewAddress(ctx context.Context, i int) error {
 	return f.launchMember(ctx, i, f.cfg.Members)
 }
 
-// RestartWithoutData is like Restart, but first deletes the member's data, so the cluster sees a
-// new member.
+// RestartWithoutData deletes the data of the stopped member i and starts it again, so that it joins
+// the cluster as a new member.
 func (f *Fleet) RestartWithoutData(ctx context.Context, i int) error {
 	m := f.members[i]
 	if m.process != nil {

@@ -65,8 +65,9 @@ const (
 // ipTimeout limits one run of the ip command, which normally takes milliseconds.
 const ipTimeout = 10 * time.Second
 
-// newNamespaces creates the bridge on a free subnet. It returns a non-nil value even with an error,
-// so that the caller can clean up with close.
+// newNamespaces creates a Linux network bridge on a free subnet, to connect the members' network
+// namespaces. It returns a non-nil value even with an error, so that the caller can clean up with
+// close.
 func newNamespaces(ctx context.Context) (*namespaces, error) {
 	var random [3]byte
 	_, _ = rand.Read(random[:]) // crypto/rand.Read never fails

@@ -95,8 +95,9 @@ func startProcess(cmd *exec.Cmd, stderr io.Writer) (*Process, error) {
 	return p, nil
 }
 
-// readEvents reads status events from stdout until EOF, and closes p.listening and p.ready when
-// they arrive. It ignores lines that are not JSON.
+// readEvents reads the process's JSON status events from stdout until EOF. It closes the channels
+// p.listening and p.ready when the events of those names arrive, and ignores lines that are not
+// JSON.
 func (p *Process) readEvents(stdout io.Reader) {
 	listening, ready := false, false
 	for lines := bufio.NewScanner(stdout); lines.Scan(); {
@@ -121,8 +122,8 @@ func childEnvironment() []string {
 	return slices.DeleteFunc(os.Environ(), func(line string) bool { return strings.HasPrefix(line, "SOJOURN_") })
 }
 
-// waitFor waits until the channel event is closed. It returns an error if the process exits, the
-// timeout expires or ctx is done first.
+// waitFor waits for a status event of the process, which is signaled by closing the given channel.
+// It returns an error if the process exits, the timeout expires or ctx is done first.
 func (p *Process) waitFor(ctx context.Context, event <-chan struct{}, timeout time.Duration) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("timed out after %v", timeout))
 	defer cancel()

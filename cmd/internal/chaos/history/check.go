@@ -16,8 +16,8 @@ type SessionVerdict struct {
 	// sessions whose logout was acknowledged.
 	Acknowledged int `json:"acknowledged"`
 	LoggedOut    int `json:"loggedOut"`
-	// Lost lists acknowledged sessions that a final read did not find, although no client tried to
-	// log them out.
+	// Lost lists the sessions whose token a client received, but that a member did not find at the
+	// end of the run, although no client tried to log them out.
 	Lost []int `json:"lost,omitempty"`
 	// ValidAfterLogout lists sessions that a member reported as valid in a read that started after
 	// the logout was acknowledged.
@@ -29,13 +29,14 @@ type SessionVerdict struct {
 	// agree.
 	Inconsistent []int `json:"split,omitempty"`
 	// WronglyRejected lists requests with valid credentials or a valid session that were rejected
-	// as unauthorized or invalid. Final reads are excluded.
+	// as unauthorized or invalid. It excludes the reads that check every session at the end of the
+	// run.
 	WronglyRejected []Op `json:"denied,omitempty"`
 	// InvalidResponses counts responses that a member must never send, even during a fault, such as
 	// status 500.
 	InvalidResponses int `json:"broken"`
-	// MissingFinalReads counts the final reads that were not sent or got no result. Each
-	// acknowledged session must be read once on every member.
+	// MissingFinalReads counts the end-of-run session checks that were not sent or got no result.
+	// Each acknowledged session must be read once on every member.
 	MissingFinalReads int `json:"unread"`
 	// NotLinearizable lists sessions whose history is not linearizable. Undecided lists sessions
 	// for which the linearizability check timed out.
@@ -43,9 +44,9 @@ type SessionVerdict struct {
 	Undecided       []int `json:"undecided,omitempty"`
 }
 
-// CheckSessions checks the recorded logins, validations and logouts for violations of the session
-// guarantees. members is the size of the cluster, which determines how many final reads are
-// expected.
+// CheckSessions checks the recorded logins, validations and logouts for sessions that were lost,
+// duplicated, wrongly rejected or valid after logout, and for linearizability. The argument members
+// is the cluster size: each session must have been read on every member at the end of the run.
 func CheckSessions(ops []Op, members int) SessionVerdict {
 	var v SessionVerdict
 	bySession := map[int][]Op{}
@@ -148,6 +149,7 @@ func (vs *violations) add(guarantee string, count int, format string, args ...an
 	}
 }
 
+// err joins the descriptions of all violations into one error, or returns nil if there are none.
 func (vs violations) err() error {
 	var errs []error
 	for _, violation := range vs {
@@ -198,9 +200,10 @@ type OpStats struct {
 	Max time.Duration `json:"max"`
 }
 
-// Summarize computes statistics for the operations of one kind between from and to. It ignores
-// watcher reads and final reads, which do not represent client traffic. A gap in service counts
-// only as far as it lies inside the window.
+// Summarize computes statistics for the operations of one kind in the time window [from, to]. It
+// ignores reads that only check correctness (Op.Watch and Op.Final), because they do not represent
+// client traffic. A period without successful requests counts only as far as it lies inside the
+// window.
 func Summarize(ops []Op, kind Kind, from, to time.Duration) OpStats {
 	stats := OpStats{Kind: kind, Name: kind.String()}
 	var overlapping []Op
@@ -230,11 +233,11 @@ func Summarize(ops []Op, kind Kind, from, to time.Duration) OpStats {
 	return stats
 }
 
-// longestGap returns the longest period between from and to in which clients made attempts but none
-// succeeded. It sorts ops in place.
+// longestGap returns the longest period within the time window [from, to] in which clients made
+// attempts but none succeeded. It sorts ops in place.
 func longestGap(ops []Op, from, to time.Duration) time.Duration {
 	// Sort by end time. Among operations that end at the same instant, put successes last, so that
-	// a simultaneous failure does not count toward the next gap.
+	// a simultaneous failure does not start a new period without service.
 	slices.SortFunc(ops, func(a, b Op) int {
 		return cmp.Or(cmp.Compare(a.End, b.End), cmp.Compare(successRank(a), successRank(b)))
 	})

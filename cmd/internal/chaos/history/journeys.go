@@ -44,7 +44,7 @@ func (a Anomaly) String() string {
 // integer slices hold login numbers ([Step.Journey]) in ascending order.
 type JourneyVerdict struct {
 	// Started and Completed count logins, and Steps counts acknowledged steps. MemberChanges counts
-	// the steps that a different member acknowledged than the previous step.
+	// how often two consecutive steps of a login were acknowledged by different members.
 	Started       int `json:"begun"`
 	Completed     int `json:"ended"`
 	Steps         int `json:"steps"`
@@ -73,8 +73,8 @@ func (v JourneyVerdict) Count(kind AnomalyKind) int {
 	return len(journeys)
 }
 
-// CheckJourneys checks the recorded requests of multi-step logins for anomalies and for
-// linearizability.
+// CheckJourneys checks the recorded requests of multi-step logins for logins that were lost,
+// wrongly rejected, rolled back or duplicated, and for linearizability.
 func CheckJourneys(steps []Step) JourneyVerdict {
 	var v JourneyVerdict
 	byJourney := map[int][]Step{}
@@ -179,8 +179,9 @@ func (t *journeyTrace) addAnomaly(kind AnomalyKind, s Step) {
 	t.anomalies = append(t.anomalies, Anomaly{kind, s.Journey, s.Number, s.Member, s.End})
 }
 
-// checkStep checks the outcome of request s against the earlier acknowledgments, and records any
-// anomaly. requests holds all requests of the same login.
+// checkStep checks whether the response to request s is consistent with the steps that were
+// acknowledged earlier in the same login. If not, it records the login as lost, rejected, rolled
+// back or duplicated. The slice holds all requests of that login.
 func (t *journeyTrace) checkStep(s Step, requests []Step) {
 	first, acknowledged := t.firstAck[s.Number]
 	switch {
@@ -209,9 +210,9 @@ func (t *journeyTrace) checkStep(s Step, requests []Step) {
 	}
 }
 
-// isRejectionJustified reports whether rejecting a request can have been correct, because different
-// answers to the same step, or answers to a later step, may have been accepted before the request
-// ended.
+// isRejectionJustified reports whether the server may have been right to reject a login step. That
+// is so if, before the rejection arrived, the server may have accepted another of the login's
+// requests: one with different answers to the same step, or one for a later step.
 func isRejectionJustified(rejected Step, requests []Step) bool {
 	return slices.ContainsFunc(requests, func(other Step) bool {
 		mayBeAccepted := other.Start < rejected.End && (other.Outcome == OK || other.Outcome.isIndeterminate())
@@ -283,8 +284,9 @@ type StepWait struct {
 	Start, End time.Duration
 }
 
-// StepWaits returns the waiting time of every acknowledged step. Steps that were never acknowledged
-// are omitted; [CheckJourneys] reports on them.
+// StepWaits returns how long the client waited for each login step, from its first attempt until
+// the first successful response. Steps that never succeeded are omitted; [CheckJourneys] reports on
+// them.
 func StepWaits(steps []Step) []StepWait {
 	type key struct{ journey, number int }
 	started, ended := map[key]time.Duration{}, map[key]time.Duration{}
@@ -304,8 +306,8 @@ func StepWaits(steps []Step) []StepWait {
 	return waits
 }
 
-// SummarizeStalls computes statistics for the waits that overlap the window between from and to.
-// Each such wait counts with its full length.
+// SummarizeStalls computes statistics on how long clients waited for login steps. It includes each
+// wait that overlaps the time window [from, to], with the wait's full length.
 func SummarizeStalls(waits []StepWait, from, to time.Duration) StallStats {
 	var stats StallStats
 	var stalls []time.Duration

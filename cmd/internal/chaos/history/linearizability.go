@@ -39,8 +39,9 @@ type modelInput struct {
 	confirmed bool
 }
 
-// nextSessionState is the transition function of the session model. It returns the state after the
-// input, and whether the input is allowed in the given state.
+// nextSessionState is the transition function for the linearizability check of a session, which
+// goes from absent to valid, logging out and logged out. It returns the state after a login, read
+// or logout, and whether that operation's result is allowed in the given state.
 func nextSessionState(state sessionState, in modelInput) (sessionState, bool) {
 	switch in.action {
 	case actionCreate:
@@ -151,8 +152,8 @@ func (st journeyState) accept(s Step) journeyState {
 	return journeyState{step: s.Number, answerHash: s.AnswerHash, earlierHashes: st.earlierHashes + string(binary.BigEndian.AppendUint64(nil, st.answerHash))}
 }
 
-// hasAccepted reports whether the login has already accepted the answers of request s for that
-// step.
+// hasAccepted reports whether request s is a repeat: the login has already accepted the same
+// answers for the step that s submits.
 func (st journeyState) hasAccepted(s Step) bool {
 	if s.Number == st.step {
 		return s.AnswerHash == st.answerHash

@@ -64,8 +64,9 @@ type Op struct {
 	Watch bool
 	// Member is the index of the member that received the request.
 	Member int
-	// Session is the session's number, starting at 1, or 0 for Begin. It is assigned before the
-	// last step of a login is sent, so retries of that step share it.
+	// Session is the session's number, starting at 1, or 0 for a request that only starts a login
+	// (kind Begin). It is assigned before the last step of a login is sent, so retries of that step
+	// share it.
 	Session int
 	// Token is a hash of the session token that a Login returned, or 0 if there was none.
 	Token uint64
@@ -104,8 +105,9 @@ type Step struct {
 // Reply summarizes a successful response to a login step.
 type Reply struct {
 	Page Page
-	// Hash is the hash of the previous answers that the page shows, or 0 if it shows none. For
-	// SessionPage, it is the hash of the session token.
+	// Hash is the hash of the earlier answer that the test journey echoes on this page, or 0 if
+	// there is none. If the response completes the login (SessionPage), it is the hash of the
+	// session token.
 	Hash uint64
 }
 

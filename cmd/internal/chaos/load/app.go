@@ -114,6 +114,8 @@ func (a *App) Refresh(ctx context.Context, baseURL, refreshToken string) (Tokens
 	return a.requestTokens(ctx, baseURL, url.Values{"grant_type": {"refresh_token"}, "refresh_token": {refreshToken}})
 }
 
+// requestTokens posts form to the OAuth token endpoint of the member at baseURL, and returns the
+// issued tokens.
 func (a *App) requestTokens(ctx context.Context, baseURL string, form url.Values) (tokens Tokens, err error) {
 	body, err := a.post(ctx, baseURL, "access_token", form)
 	if err == nil {
@@ -220,8 +222,9 @@ func (w *worker) signInToApp(ctx context.Context, s session) string {
 
 var errCodeRedeemedTwice = errors.New("one authorization code was accepted by two members")
 
-// recordAppError adds err to the history if it is a response that a correct OAuth client must never
-// get. requested names what the client asked for, for the error message.
+// recordAppError records a failed OAuth request in the test's history if err is a response that a
+// correct client must never get, even during a fault. Other errors are ignored. The argument
+// requested names what the client asked for, for the error message.
 func (w *worker) recordAppError(err error, requested string) {
 	if o := classifyError(err); o == history.InvalidResponse {
 		now := w.load.Now()

@@ -54,8 +54,9 @@ type Config struct {
 	// Timeout is how long a client waits for a response. The default of 5 s is longer than a member
 	// waits for a leader, so that the member's error arrives first.
 	Timeout time.Duration
-	// HedgeProbability is the fraction of steps that are sent to two members at once (default 0.1).
-	// A one-page login sends the same request twice; a multi-step login sends different answers.
+	// HedgeProbability is the fraction of login steps that are sent to two members at once, to test
+	// that a race has only one result (default 0.1). A one-page login sends the same request twice;
+	// a multi-step login sends different answers.
 	HedgeProbability float64
 	// Realm is the path of the realm to log in to. The default is "/".
 	Realm string
@@ -233,8 +234,8 @@ func (l *Load) waitForJourneys(ctx context.Context, baseURL string) error {
 	return nil
 }
 
-// Run generates load until ctx is done, waits for in-flight requests, and returns nil. If the
-// history fills up first, it returns ErrHistoryFull.
+// Run generates load until ctx is done, waits for in-flight requests, and returns nil. It stops
+// early with ErrHistoryFull once it has recorded Config.MaxOps requests.
 func (l *Load) Run(ctx context.Context) error {
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
@@ -301,8 +302,9 @@ func (l *Load) ErrorSamples() []string {
 	return slices.Clip(l.samples)
 }
 
-// recordOp appends op to the history, and keeps err as a sample if the response was unexpected. If
-// the history is full, it drops op and returns true, unless op is a final read.
+// recordOp appends op to the history of requests, and keeps err as an example for the report if the
+// response was unexpected. If the history has reached its size limit, it drops op and returns true.
+// The end-of-run session checks (op.Final) are never dropped.
 func (l *Load) recordOp(op history.Op, err error) (full bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -317,7 +319,8 @@ func (l *Load) recordOp(op history.Op, err error) (full bool) {
 }
 
 // recordStep appends a request of a multi-step login to the history, or returns true if the history
-// is full. It keeps err as a sample only for invalid responses, because a rejection may be correct.
+// has reached its size limit. It keeps err as an example for the report only if no member may ever
+// send that response. A rejection is not kept, because it may be correct.
 func (l *Load) recordStep(s history.Step, err error) (full bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -406,8 +409,9 @@ func (l *Load) ReadAllSessions(ctx context.Context) error {
 	return nil
 }
 
-// finalRead validates session s on one member, retrying until the result is definite or the
-// attempts are used up. Only the last attempt is recorded.
+// finalRead validates session s on one member at the end of the run. It retries until the member
+// reports the session as valid or invalid, or the attempts are used up. Only the last attempt is
+// recorded.
 func (l *Load) finalRead(ctx context.Context, c *client.Client, member int, s session) {
 	for attempt := range finalReadAttempts {
 		op, err := l.peekSession(ctx, c, member, s)

@@ -39,9 +39,9 @@ func (w *worker) runMultiStepLogin(ctx context.Context, meanPause time.Duration)
 	}
 }
 
-// completeStep retries the login's current step until it is accepted, all answers are rejected, the
-// login is too old, or the load ends. It pauses after a 503 or an invalid response, and after
-// connections to all members have failed.
+// completeStep retries the login's current step until a member accepts it. It gives up when every
+// answer that it tried was rejected, the login is too old, or the load ends. It pauses before a
+// retry after a 503, after an invalid response, and after connections to all members have failed.
 func (w *worker) completeStep(ctx context.Context, login *multiStepLogin) {
 	step, connErrors := login.stepNumber, 0
 	for ctx.Err() == nil && !login.done && login.stepNumber == step {
@@ -280,9 +280,9 @@ const (
 	maxAnswerVariants     = 4
 )
 
-// chooseAnswers returns the answers for the next attempt at the current step: usually the latest
-// that were not rejected, and sometimes new ones. It returns nil if all submitted answers were
-// rejected.
+// chooseAnswers returns the answers to submit in the next attempt at the login's current step. A
+// retry usually repeats the latest answers that were not rejected, and sometimes uses new ones. It
+// returns nil if all submitted answers were rejected.
 func (m *multiStepLogin) chooseAnswers(random *rand.Rand, users int, password wire.Password) *answers {
 	pending := slices.DeleteFunc(slices.Clone(m.sent), func(a *answers) bool { return a.rejected })
 	switch {
@@ -319,9 +319,10 @@ func (m *multiStepLogin) newAnswers(random *rand.Rand, users int, password wire.
 	return a
 }
 
-// summarizeReply converts a response of a multi-step test journey to its form in the history, and
-// also returns the answer that the page has prefilled. It returns an error if the journey cannot
-// produce that response.
+// summarizeReply reduces a response of a multi-step test journey to what the history records: the
+// kind of page and a hash. It also returns the value prefilled in the page's first input, where the
+// journey echoes the previous answer. It returns an error if the journey cannot produce that
+// response.
 func (l *Load) summarizeReply(reply wire.Reply) (history.Reply, string, error) {
 	if reply.Success != nil {
 		if reply.Success.TokenID == "" {
@@ -345,8 +346,10 @@ func (l *Load) summarizeReply(reply wire.Reply) (history.Reply, string, error) {
 	return history.Reply{Page: page, Hash: l.fingerprint(name)}, name, nil
 }
 
-// advance moves the login to the page in reply. If that page is not the expected one, or does not
-// show the submitted answer, the login ends; the history already records the anomaly.
+// advance moves the login to the next page, or marks it as done if reply has no page. The test
+// journey echoes each answer on the next page, so the argument prefilled must equal submitted. A
+// mismatch or an unexpected page also ends the login; the recorded history already shows that
+// violation.
 func (m *multiStepLogin) advance(reply wire.Reply, submitted, prefilled string) {
 	if reply.Step == nil {
 		m.done = true

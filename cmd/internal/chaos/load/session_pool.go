@@ -60,8 +60,9 @@ func (p *sessionPool) pickForReader(random *rand.Rand) (session, bool) {
 // recentLogouts is the number of most recently logged-out sessions that a watcher chooses from.
 const recentLogouts = 8
 
-// pickForWatcher returns a session for a watcher to validate, or false if there is none. It prefers
-// sessions that were just logged out, because a stale read is most likely then.
+// pickForWatcher returns a session for a watcher, a test client that looks for stale reads on one
+// member, or false if there is none. It prefers sessions that were just logged out, because a stale
+// read is most likely then.
 func (p *sessionPool) pickForWatcher(random *rand.Rand) (session, bool) {
 	if len(p.loggedOut) == 0 || random.IntN(4) == 0 {
 		return p.pickForReader(random)
@@ -86,7 +87,8 @@ func (a *acceptedSteps) add(req stepRequest) {
 	a.count++
 }
 
-// pickForWatcher returns a random recently accepted step, or false if there is none.
+// pickForWatcher returns a random, recently accepted login step for a test client (watcher) to send
+// again, or false if there is none.
 func (a *acceptedSteps) pickForWatcher(random *rand.Rand) (stepRequest, bool) {
 	if a.count == 0 {
 		return stepRequest{}, false

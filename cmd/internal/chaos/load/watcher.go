@@ -20,8 +20,9 @@ const (
 	memberPollInterval = 100 * time.Millisecond
 )
 
-// runWatchers runs Config.Watchers watchers for each member, including members that are added
-// later, until ctx is done.
+// runWatchers runs watchers, test clients that each keep querying one member to detect stale reads,
+// until ctx is done. Every member gets Config.Watchers of them, including members that are added
+// later.
 func (l *Load) runWatchers(ctx context.Context, stop context.CancelCauseFunc) {
 	var group sync.WaitGroup
 	defer group.Wait()
@@ -68,8 +69,9 @@ func (l *Load) repeatAcceptedStep(ctx context.Context, c *client.Client, member 
 	return full
 }
 
-// watchSession validates session s on one member and records the result as a watcher's read. It
-// reports whether the history is full.
+// watchSession validates session s on one member to detect a stale read, and records the result for
+// the correctness checks only. It reports whether the history of requests has reached its size
+// limit.
 func (l *Load) watchSession(ctx context.Context, c *client.Client, member int, s session) (full bool) {
 	ctx, cancel := context.WithTimeout(ctx, watchTimeout)
 	defer cancel()

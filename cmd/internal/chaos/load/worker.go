@@ -106,7 +106,8 @@ func (w *worker) pause(ctx context.Context) {
 const maxAttempts = 4
 
 // waitForRetry reports whether to retry a request that had outcome o on the given attempt, counted
-// from 0. It returns false at once for a definite outcome, and pauses first otherwise.
+// from 0. If the request definitely succeeded or was rejected, it returns false at once. Otherwise
+// it pauses before the retry.
 func (w *worker) waitForRetry(ctx context.Context, o history.Outcome, attempt int) bool {
 	switch o {
 	case history.OK, history.Gone, history.Unauthorized:
@@ -132,8 +133,9 @@ func (w *worker) createSession(ctx context.Context) {
 	w.pause(ctx)
 }
 
-// endSession logs out a random session from the pool. It pauses twice as long as createSession, so
-// that there are always sessions to log out, and some remain for the final reads.
+// endSession logs out a random session from the pool. Its pause between requests is twice that of
+// the workers that log in, so that there are always sessions to log out, and some remain to be
+// checked at the end of the run.
 func (w *worker) endSession(ctx context.Context) {
 	w.pause(ctx)
 	w.pause(ctx)
@@ -177,6 +179,8 @@ func (w *worker) login(ctx context.Context) (session, bool) {
 	}
 }
 
+// nextSessionNumber allocates the number that identifies a new session in the recorded history.
+// Numbers are unique across all workers.
 func (w *worker) nextSessionNumber() int {
 	w.load.mu.Lock()
 	defer w.load.mu.Unlock()
@@ -288,6 +292,8 @@ func (w *worker) validate(ctx context.Context, s session) {
 		})
 }
 
+// validateRandomSession pauses, and then validates a random active or recently logged-out session,
+// if there is one.
 func (w *worker) validateRandomSession(ctx context.Context) {
 	w.pause(ctx)
 	w.load.mu.Lock()
