@@ -15,7 +15,7 @@ import (
 	"sojourn/internal/redact"
 )
 
-// IdentityProvider is an external UsesOpenID Connect or OAuth 2.0 provider through which users can
+// IdentityProvider is an external OpenID Connect or OAuth 2.0 provider through which users can
 // sign in. It is stored as a document of KindIdentityProvider, in the format of AM's Social
 // Identity Provider Service.
 type IdentityProvider struct {

@@ -13,7 +13,7 @@ import (
 	"unicode/utf8"
 )
 
-// Provider holds a realm's UsesOpenID provider settings (AM's "oauth-oidc" service), which control
+// Provider holds a realm's OpenID provider settings (AM's "oauth-oidc" service), which control
 // how tokens are issued. A realm without them does not serve OAuth 2.0.
 type Provider struct {
 	// The lifetimes of authorization codes and of each kind of token.
@@ -134,7 +134,7 @@ type Client struct {
 	Overrides *ProviderOverrides
 }
 
-// ProviderOverrides holds the UsesOpenID provider settings, other than token lifetimes, that a
+// ProviderOverrides holds the OpenID provider settings, other than token lifetimes, that a
 // client can override.
 type ProviderOverrides struct {
 	IssueRefreshTokens, RotateRefreshTokens, AllowSkipConsent bool
