@@ -1,12 +1,16 @@
 package cts
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"time"
 
+	"sojourn/cluster/incarnation"
 	"sojourn/cluster/placement"
 	"sojourn/cts/internal/site"
+	"sojourn/cts/session"
+	"sojourn/internal/realm"
 )
 
 func TestStandbyMemberStopsWithAnOlderRelease(t *testing.T) {
@@ -57,6 +61,66 @@ func TestSitesExchangeNoRaftTerms(t *testing.T) {
 		}
 		if err := standby.Ready(); err != nil || !standby.raft.IsLeader() {
 			t.Errorf("the promoted member does not lead: %v", err)
+		}
+	})
+}
+
+// addStandby starts a standby member, announces it in gossip and records it in the process
+// registry, as the daemon does.
+func (c *cluster) addStandby(name string) {
+	c.t.Helper()
+	_, leader := c.leader()
+	c.change = func(config *Config) { config.Standby = true }
+	m := c.start(name)
+	c.change = nil
+	m.network.mu.Lock()
+	m.network.standby = true
+	m.network.mu.Unlock()
+	entry := incarnation.Entry{Standby: true, Protocol: placement.Protocol}
+	d := realm.Document{Kind: realm.KindIncarnation, Realm: realm.Root, ID: m.rpc.Self, Body: entry.Encode()}
+	if _, _, err := leader.PutDocument(c.t.Context(), d, realm.Precondition{}); err != nil {
+		c.t.Fatal(err)
+	}
+	time.Sleep(2 * time.Second)
+}
+
+// A standby member that a restarted member cannot see may have been promoted.
+func TestRestartedMemberWaitsForStandbyMembers(t *testing.T) {
+	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
+		c.formed(3)
+		leader, _ := c.leader()
+		follower := c.others(leader)[0]
+		c.addStandby("s")
+		readyAfterRestart := func(d time.Duration) error {
+			c.stop(follower)
+			m := c.start(follower)
+			time.Sleep(d)
+			return m.Ready()
+		}
+		if err := readyAfterRestart(1900 * time.Millisecond); err != nil {
+			t.Errorf("with the standby member in sight: %v", err)
+		}
+		c.kill("s")
+		if err := readyAfterRestart(1900 * time.Millisecond); err == nil || !strings.Contains(err.Error(), "whether the standby site was promoted") {
+			t.Errorf("before the wait has ended: %v", err)
+		}
+		time.Sleep(time.Second)
+		if err := c.member(follower).Ready(); err != nil {
+			t.Errorf("after the wait has ended: %v", err)
+		}
+	})
+}
+
+// A standby member serves no sessions, so an idle timeout does not depend on its response.
+func TestIdleTimeoutIgnoresStandbyMembers(t *testing.T) {
+	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
+		c.formed(3)
+		c.addStandby("s")
+		sess, _ := lastsIdle(t, c.member("a"), time.Minute)
+		c.refuse("a", "s") // gossip still lists the standby member
+		time.Sleep(61 * time.Second)
+		if _, err := c.member("a").Session(t.Context(), sess.ID, 0); !errors.Is(err, session.ErrNotFound) {
+			t.Errorf("got %v, want %v", err, session.ErrNotFound)
 		}
 	})
 }

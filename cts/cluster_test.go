@@ -270,6 +270,7 @@ type simNetwork struct {
 	disk     int
 	zone     string
 	draining bool
+	standby  bool
 	// lose, when set, says which calls are lost: their answers never come.
 	lose func(to string, body []byte) bool
 }
@@ -401,7 +402,7 @@ func (n *simNetwork) Peers() []placement.Member {
 		all = append(all, placement.Member{
 			Store: m.network.store, Address: m.host.Addr(raftPort), Name: name, Cluster: m.network.cluster, Expect: m.network.expect,
 			Protocol: placement.Protocol, Disk: m.network.disk,
-			ID: placement.MemberID(m.network.process), Zone: m.network.zone, Draining: m.network.draining,
+			ID: placement.MemberID(m.network.process), Zone: m.network.zone, Draining: m.network.draining, Standby: m.network.standby,
 		})
 		if protocol, old := n.of.old[name]; old {
 			all[len(all)-1].Protocol = protocol
