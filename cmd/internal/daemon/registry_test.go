@@ -320,3 +320,28 @@ func put(t *testing.T, store *documents, kind realm.DocumentKind, id string, bod
 		t.Fatal(err)
 	}
 }
+
+// The processes of a site that a promotion has replaced are retired, so that logins stop waiting for
+// them. A process of the current epoch may still be running, even outside the raft configuration.
+func TestPromotionRetiresProcessesOfLostSite(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		rig := newRegistryRig(t)
+		registry := newIncarnationRegistry(rig.store, "self", "a", func() []string { return []string{"a", "b"} }, slog.New(slog.DiscardHandler), func() {})
+		registry.epoch = func() uint64 { return 1 }
+		for store, entry := range map[string]incarnation.Entry{
+			"b": {Current: "configured"}, "c": {Current: "lost"}, "d": {Current: "joining", Epoch: 1},
+		} {
+			if err := registry.updateEntry(t.Context(), store, func(incarnation.Entry) (incarnation.Entry, bool) { return entry, true }); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if _, err := registry.ReadLive(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		for id, want := range map[placement.MemberID]bool{"configured": false, "lost": true, "joining": false} {
+			if got := registry.IsRetired(id); got != want {
+				t.Errorf("IsRetired(%q) = %t, want %t", id, got, want)
+			}
+		}
+	})
+}
