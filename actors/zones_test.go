@@ -182,3 +182,23 @@ func TestSkewedAndStandbyMembersHoldNoLogins(t *testing.T) {
 		c.finish(t, refs, 1, 2, 3)
 	})
 }
+
+// No step runs after the clock becomes skewed, so only repair can move these logins.
+func TestRepairMovesIdleLoginsOffSkewedMember(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 4)
+		defer c.close()
+		skewed := c.ids()[0]
+		c.see(c.ids()[:3]...) // every login gets a replica on the member whose clock will be skewed
+		refs := c.middles(t, 3)
+		time.Sleep(time.Second) // a step returns before its last replica has the record
+		c.describe = func(m *placement.Member) { m.ClockSkewed = m.ID == skewed }
+		c.see(c.ids()...)
+		c.repaired(t, refs, 3, 1, 2, 3)
+		for _, ref := range refs {
+			if set := c.members[1].replicas.Lookup(ref.Journey).Record.Replicas; set.Has(skewed) {
+				t.Errorf("the replicas are still %v", set)
+			}
+		}
+	})
+}

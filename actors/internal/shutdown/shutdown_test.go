@@ -3,6 +3,7 @@ package shutdown
 import (
 	"context"
 	"errors"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -77,4 +78,13 @@ func TestGuard(t *testing.T) {
 			}
 		}
 	})
+}
+
+// A deadline without a monotonic reading would move when the wall clock jumps. This test uses the
+// real clock, because virtual time has no monotonic readings. It does not wait.
+func TestDeadlinesUseMonotonicClock(t *testing.T) {
+	deadline, _ := newDeadlinePool(t.Context()).contextFor(time.Now().Add(time.Hour)).Deadline()
+	if !strings.Contains(deadline.String(), " m=") {
+		t.Errorf("the deadline %v has no monotonic reading", deadline)
+	}
 }
