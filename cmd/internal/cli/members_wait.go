@@ -22,8 +22,8 @@ const (
 	requiredHealthyPolls = 5
 )
 
-// waitForMembers implements "members --wait": it waits until all members are alive and replication
-// is complete, or until the timeout, and then prints the member list.
+// waitForMembers implements "members --wait": it waits until the cluster has a leader, all members
+// are alive and replication is complete, or until the timeout, and then prints the member list.
 func waitForMembers(ctx context.Context, env Env, member *command.Member, timeout time.Duration, asJSON bool) error {
 	if timeout <= 0 {
 		return command.UsageErrorf("--timeout must be positive")
@@ -84,14 +84,18 @@ func pollUntilHealthy(
 			if lastErr != nil {
 				return members, fmt.Errorf("timed out after %s: %w", timeout, lastErr)
 			}
+			if problems == "" {
+				return members, fmt.Errorf("timed out after %s: the cluster was healthy in only %d of the required %d consecutive checks; raise --timeout",
+					timeout, healthyPolls, requiredHealthyPolls)
+			}
 			return members, fmt.Errorf("timed out after %s: %s; check the logs of these members, or raise --timeout", timeout, problems)
 		}
 	}
 }
 
 // describeMemberProblems lists the members that are not alive, are short of disk space, have not
-// reported their status or still have logins to replicate. It returns "" if all members are
-// healthy.
+// reported their status or still have logins to replicate, and reports a missing leader. It returns
+// "" if the cluster is healthy.
 func describeMemberProblems(members []wire.ClusterMember) string {
 	var problems []string
 	for _, m := range members {
@@ -106,6 +110,13 @@ func describeMemberProblems(members []wire.ClusterMember) string {
 		case *m.Outstanding > 0:
 			problems = append(problems, fmt.Sprintf("%s still has to replicate %d logins", formatMemberName(m), *m.Outstanding))
 		}
+	}
+	switch {
+	case slices.ContainsFunc(members, func(m wire.ClusterMember) bool { return m.Leader }):
+	case slices.ContainsFunc(members, func(m wire.ClusterMember) bool { return m.Voter }):
+		problems = append(problems, "the cluster has no leader")
+	default:
+		problems = append(problems, "the members have not formed a cluster (no voters and no leader)")
 	}
 	return strings.Join(problems, ", ")
 }

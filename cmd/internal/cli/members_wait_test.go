@@ -17,9 +17,11 @@ import (
 // member has given its journeys, and not in the moment before a death is noticed.
 func TestUntilWhole(t *testing.T) {
 	none, some, lag := int64(0), int64(3), uint64(0)
-	well := wire.ClusterMember{ID: "11", Name: "m1", State: wire.MemberAlive, Lag: &lag, Outstanding: &none}
+	well := wire.ClusterMember{ID: "11", Name: "m1", Voter: true, Leader: true, State: wire.MemberAlive, Lag: &lag, Outstanding: &none}
 	dead, repairing, full := well, well, well
 	dead.State, repairing.Outstanding, full.Disk = wire.MemberDead, &some, wire.DiskFull
+	leaderless, unformed := well, well
+	leaderless.Leader, unformed.Leader, unformed.Voter = false, false, false
 	busy, refused := &client.Error{Status: http.StatusServiceUnavailable}, &client.Error{Status: http.StatusUnauthorized}
 	for _, tt := range []struct {
 		name string
@@ -32,6 +34,9 @@ func TestUntilWhole(t *testing.T) {
 		{"dies a moment later", []any{well, well, dead, well}, 7 * memberPollInterval, ""},
 		{"stays dead", []any{dead}, time.Minute, "after 1m0s: m1 (11): dead"},
 		{"has a full disk", []any{full}, time.Minute, "the disk of m1 (11) is full"},
+		{"has no leader", []any{leaderless}, time.Minute, "after 1m0s: the cluster has no leader"},
+		{"never forms", []any{unformed}, time.Minute, "after 1m0s: the members have not formed a cluster"},
+		{"forms later", []any{unformed, leaderless, well}, 6 * memberPollInterval, ""},
 		{"never answers", []any{busy}, time.Minute, "after 1m0s: 503"},
 		{"another cluster", []any{refused}, 0, "401"},
 	} {
@@ -59,7 +64,7 @@ func TestUntilWhole(t *testing.T) {
 
 func TestWaitSkipsNonVoterThatIsGone(t *testing.T) {
 	none, lag, now := int64(0), uint64(0), time.Now()
-	alive := wire.ClusterMember{State: wire.MemberAlive, Lag: &lag, Outstanding: &none, LastSeen: &now}
+	alive := wire.ClusterMember{Voter: true, Leader: true, State: wire.MemberAlive, Lag: &lag, Outstanding: &none, LastSeen: &now}
 	for _, c := range []struct {
 		voter bool
 		down  time.Duration
@@ -71,4 +76,16 @@ func TestWaitSkipsNonVoterThatIsGone(t *testing.T) {
 			t.Errorf("%+v: the problems are %q", c, problems)
 		}
 	}
+}
+
+func TestWaitExplainsTimeoutOfHealthyCluster(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		leader := wire.ClusterMember{Voter: true, Leader: true, State: wire.MemberAlive, Lag: new(uint64), Outstanding: new(int64)}
+		_, err := pollUntilHealthy(t.Context(), 3*memberPollInterval/2, func(context.Context) ([]wire.ClusterMember, error) {
+			return []wire.ClusterMember{leader}, nil
+		}, func(string) {})
+		if want := "healthy in only 2 of the required 5 consecutive checks"; err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got error %v, want %q", err, want)
+		}
+	})
 }
