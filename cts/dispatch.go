@@ -19,29 +19,29 @@ func (s *Store) execute(ctx context.Context, op record.Operation) (record.Operat
 	case record.Create:
 		return s.executeCreate(ctx, op)
 	case record.DeleteSessions:
-		return s.Sessions.executeDelete(ctx, op)
+		return s.executeDelete(ctx, op)
 	case record.ChangeProperties:
 		return s.executeSetProperties(ctx, op)
 	case record.Touch:
-		return s.Sessions.executeTouch(ctx, op)
+		return s.executeTouch(ctx, op)
 	case record.PutToken:
-		return s.Tokens.executePutToken(ctx, op)
+		return s.executePutToken(ctx, op)
 	case record.RevokeSessions:
 		return record.OperationResult{}, s.executeRevoke(ctx, op)
 	case record.RevokeBefore:
 		return record.OperationResult{}, s.executeRevokeBefore(ctx, op)
 	case record.StoreIdentity:
-		return record.OperationResult{}, s.Directory.executePutIdentity(ctx, op)
+		return record.OperationResult{}, s.executePutIdentity(ctx, op)
 	case record.UpdateIdentity:
 		return s.executeUpdateIdentity(ctx, op)
 	case record.DeleteIdentity:
-		return record.OperationResult{}, s.Directory.executeDeleteIdentity(ctx, op)
+		return record.OperationResult{}, s.executeDeleteIdentity(ctx, op)
 	case record.StoreDocument:
-		return s.Configuration.executePutDocument(ctx, op)
+		return s.executePutDocument(ctx, op)
 	case record.RemoveDocument:
-		return s.Configuration.executeDeleteDocument(ctx, op)
+		return s.executeDeleteDocument(ctx, op)
 	case record.WriteDocuments:
-		return s.Configuration.executeWriteDocuments(ctx, op)
+		return s.executeWriteDocuments(ctx, op)
 	case record.RemoveMember:
 		return record.OperationResult{}, s.Cluster.RemoveOnLeader(ctx, op)
 	case record.PromoteMember:

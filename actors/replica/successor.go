@@ -131,7 +131,7 @@ func (rs *Replicas) LoginFilter(ctx context.Context) (bloomFilter, error) {
 	if _, err := rs.config.Registry.ReadLive(ctx); err != nil {
 		return nil, unavailable.FromContextError(err)
 	}
-	return rs.table.BuildFilter(rs.config.Now())
+	return rs.BuildFilter(rs.config.Now())
 }
 
 // CanSubstitute reports whether this member may act as a Paxos acceptor for a login in place of the

@@ -15,7 +15,7 @@ import (
 // a realm, whose name starts with a slash.
 
 // revocationKinds holds the label and the ID length, in bytes, of each kind of key that has an ID.
-var revocationKinds = [...]struct {
+var revocationKinds = [...]struct { //nolint:gochecknoglobals // never modified
 	label  string
 	idSize int
 }{

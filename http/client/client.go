@@ -255,7 +255,7 @@ func (c *Client) do(ctx context.Context, req request) (response, error) {
 // openStream performs req and returns the response body for streaming. The caller must close it.
 // Any status other than 200 is returned as an *Error.
 func (c *Client) openStream(ctx context.Context, req request) (io.ReadCloser, error) {
-	resp, err := c.send(ctx, req)
+	resp, err := c.send(ctx, req) //nolint:bodyclose // the caller or readResponse closes the body
 	if err != nil {
 		return nil, err
 	}

@@ -269,7 +269,7 @@ func (l *memberLinks) UnansweredSeeds() []string {
 	if m := l.membership.Load(); m != nil {
 		return m.UnansweredSeeds()
 	}
-	return l.config.Cluster.Join
+	return l.config.Join
 }
 
 // LastSeen returns the last known state of the member whose data directory has the ID storeID, and

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"sojourn/cluster/placement"
-	"sojourn/cts"
 	"sojourn/cluster/quorum"
+	"sojourn/cts"
 )
 
 // errRemoved is returned by Run if the cluster has declared this process ended while it was still

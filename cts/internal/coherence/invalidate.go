@@ -53,7 +53,7 @@ func (l *Leases) invalidateEverywhere(ctx context.Context, pos record.LogPositio
 	}
 	waiting := make([]*invalidation, len(holders))
 	for i, h := range holders {
-		waiting[i] = via.send(l, h, barrier)
+		waiting[i] = via.send(l, h, barrier) //nolint:contextcheck // one delivery serves the invalidations of many requests
 	}
 	for _, inv := range waiting {
 		select {

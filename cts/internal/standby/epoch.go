@@ -40,7 +40,7 @@ func (s *Site) takeOver(ctx context.Context, req record.TakeOverRequest) error {
 	if s.role() != record.RoleStandby || s.Epoch() != req.Epoch {
 		return nil
 	}
-	return s.changeEpoch(func(applied record.EntryID) (record.Promotion, error) {
+	return s.changeEpoch(func(applied record.EntryID) (record.Promotion, error) { //nolint:contextcheck // a promotion must not stop halfway
 		rank := slices.IndexFunc(s.opts.Raft.LatestConfiguration().Servers, func(server raft.Server) bool { return string(server.ID) == s.opts.RPC.Self })
 		now, last := time.Now(), s.opts.Raft.LastIndex()
 		p := record.Promotion{

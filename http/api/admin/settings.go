@@ -209,7 +209,7 @@ func (h settingsHandler) saveBody(r *api.Request, p realm.Precondition) (created
 			return false, err
 		}
 	}
-	_, created, err = h.Config.saveDocumentIf(r, d, p)
+	_, created, err = h.saveDocumentIf(r, d, p)
 	return created, err
 }
 

@@ -35,7 +35,7 @@ func TestInterruptedImportListsNewLines(t *testing.T) {
 }
 
 func (s unconfirmedWrites) Update(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
-	_, _ = s.Users.UpdateIdentity(ctx, r, name, c)
+	_, _ = s.UpdateIdentity(ctx, r, name, c)
 	return identity.Identity{}, &unavailable.Error{Reason: "no leader"}
 }
 

@@ -112,7 +112,7 @@ func userURL(realmName, name string) string {
 func (v *view) UserURL(l logbook.Login) string { return userURL(l.Realm, l.User) }
 
 // DisplayName returns the device's name, or the label of its kind if it has no name.
-func (d device) DisplayName() string { return cmp.Or(d.Device.Called(), d.KindLabel()) }
+func (d device) DisplayName() string { return cmp.Or(d.Called(), d.KindLabel()) }
 
 // KindLabel returns the label of the device's kind, such as "Passkey".
 func (d device) KindLabel() string {

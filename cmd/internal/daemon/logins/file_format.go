@@ -91,7 +91,7 @@ func (e *frameEncoder) appendFrame(b []byte, logins []*logbook.Login) ([]byte, i
 		if len(e.records) > targetFrameBytes {
 			break
 		}
-		e.dictionary.fillRecord(&e.record, l)
+		e.fillRecord(&e.record, l)
 		e.scratch = e.record.appendTo(e.scratch[:0], prevLatest)
 		e.records = append(binary.AppendUvarint(e.records, uint64(len(e.scratch))), e.scratch...)
 		prevLatest = e.record.latest
