@@ -159,7 +159,9 @@ func (j *Journey) completeMessage() {
 type stepRequest struct {
 	id        journey.ID
 	startedAt time.Time
-	// Exactly one of answer and start is set. For a start, step and digest are zero.
+	// answer is the message that continues a login, and start the one that begins a login; exactly
+	// one is set. The fields step and digest identify the submitted answers, and are zero for a
+	// start.
 	answer        *answerMessage
 	start         *startMessage
 	step          uint32
@@ -167,9 +169,9 @@ type stepRequest struct {
 	callerSession *session.Session
 	// suspended is the stored state that a resumeMessage continues from, and otherwise nil.
 	suspended *suspendedLogin
-	// settings and replicaCount come from the login's realm. trace (the data for replaying an
-	// unstored first page) and clientPayload (a client-side login's state) are decoded from the
-	// authId, if it contains them.
+	// settings and replicaCount come from the login's realm. The other two fields are decoded from
+	// the authId, if it contains them: trace is the data for rebuilding a first page that the
+	// server did not store, and clientPayload is the login's state if the client carries it.
 	settings      *realm.Settings
 	replicaCount  int
 	trace         record.Trace
@@ -180,9 +182,9 @@ type stepRequest struct {
 // runs.
 type stepState struct {
 	ref journey.Ref
-	// store is where the login's record lives. Loading the record sets leadership (in-memory and
-	// client-side logins) or storedToken (token store). status is the decoded body of the newest
-	// record.
+	// store is the backend that persists the login's record between requests. Loading the record
+	// sets storedToken if it is in the token store, and otherwise leadership, this member's right
+	// to write it as Paxos leader. status is the decoded body of the newest record.
 	store             loginStore
 	leadership        *replica.Leadership
 	storedToken       *loginToken
@@ -204,9 +206,9 @@ type stepResult struct {
 	ask          *journey.Ask
 	done         *journey.Done
 	sessionToken session.TokenID
-	// needsCommit is true if a successful login's final record must be committed before the reply,
-	// because no stored session proves the result. That applies to client-side sessions, and to
-	// sessions that a quota could deny.
+	// needsCommit is true if the record of the login's success must reach a quorum before the
+	// reply. Normally the stored session is proof enough, but a client-side session is not stored,
+	// and a session quota could deny a retry what it allowed before.
 	needsCommit bool
 	// deniedSession identifies the session that the user's session quota prevented this login from
 	// creating.
@@ -214,13 +216,14 @@ type stepResult struct {
 	// replacedSession is the old session of a session upgrade. It is revoked after the login's
 	// result is committed.
 	replacedSession *session.Session
-	// pendingRelease gives back the password attempt that was reserved against the lockout limit,
-	// after the password proved correct. It is postponed so that it can share a write with the new
-	// session.
+	// pendingRelease is a postponed write to the user's lockout counter. Each password attempt is
+	// counted before it is verified, and this write removes the count once the password proved
+	// correct. It waits so that it can be stored together with the new session.
 	pendingRelease *identity.Release
 
-	// reply or err is returned to the sender. delegatedRecord is the login's next record, if the
-	// forwarding member must accept it to complete the quorum.
+	// reply or err is the result that is returned to the message's sender. delegatedRecord is set
+	// if the login's next record still lacks one vote for a quorum: it goes with the reply to the
+	// member that forwarded the request, which must store it.
 	reply           journey.Reply
 	err             error
 	delegatedRecord []byte

@@ -19,8 +19,9 @@ type startMessage struct {
 	ID      journey.ID
 	Store   realm.JourneyStore
 	Request journey.StartRequest
-	// plan is the compiled journey. state and step result from running its first nodes without side
-	// effects; step is nil if a node needs one.
+	// plan is the compiled journey to start. state and step are the result of running its first
+	// nodes in advance, with side effects disabled. step is nil if that run stopped at a node that
+	// needs a side effect.
 	plan  *catalog.Plan
 	state journey.State
 	step  journey.Step
@@ -31,8 +32,9 @@ type answerMessage struct {
 	stepOptions
 	Request journey.ResumeRequest
 	Digest  record.Digest
-	// Forwarder is the member that forwarded the request, if any. It may receive the login's next
-	// record with the reply, and complete the quorum by storing it.
+	// Forwarder is the member that received the client's request and forwarded it here, if any. To
+	// save a round trip, the login's next record may be sent to that member with the reply, and its
+	// copy then completes the quorum.
 	Forwarder placement.MemberID
 }
 
@@ -79,7 +81,8 @@ type envelope struct {
 	claimed atomic.Bool
 	// panicInfo is set by the supervisor if handling the message panicked.
 	panicInfo *panicInfo
-	// reply is valid once done is closed.
+	// reply is the actor's response to the message. The sender may read it only after the channel
+	// done is closed.
 	reply record.Response
 	done  chan struct{}
 }

@@ -19,11 +19,11 @@ type Metrics struct {
 	// Started counts the logins that were started, including those for which nothing was stored.
 	// Succeeded counts successful logins. Replayed counts the retries that got the original reply.
 	Started, Succeeded, Replayed int64
-	// Stored is the number of unexpired login tokens that this member has created in the replicated
-	// store.
+	// Stored is the number of unexpired entries for logins that this member has created in the
+	// Raft-replicated token store.
 	Stored int64
-	// Suspended counts the logins that were paused to wait for a resume link. Each also adds one
-	// token to Stored.
+	// Suspended counts the logins that were paused until the user opens a resume link, such as one
+	// sent by email. Each is saved in the token store, so the metric Stored counts it too.
 	Suspended int64
 	// Forwarded counts the messages sent to other members, and Served counts the messages received
 	// from them.

@@ -15,8 +15,8 @@ func (j *Journey) describeRejection() string {
 	}
 	reason := j.ask.Because
 	if j.start != nil && j.state.User() != "" && j.state.Ending.User == "" && reason == "" {
-		// The first prompt of a login carries no rejection reason, but credentials from request
-		// headers may already have been checked.
+		// The login has just started, so its prompt states no rejection reason. A password from the
+		// request headers may nevertheless have been rejected, so search the nodes that have run.
 		return findRejection(j.state.Visits(), node.WrongPassword, node.NoSuchUser, node.AccountLocked, node.AccountInactive)
 	}
 	var general string
@@ -34,7 +34,8 @@ func (j *Journey) describeRejection() string {
 	default:
 		return ""
 	}
-	// Clients get one reason for a wrong password and an unknown user. Operators get the real one.
+	// The client gets the same reason for a wrong password and an unknown user. This text is for
+	// operators, so prefer the exact cause that the node recorded.
 	if exact := findRejection(j.state.Visits(), reason, node.NoSuchUser); exact != "" {
 		return exact
 	}

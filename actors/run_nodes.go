@@ -124,9 +124,9 @@ func (j *Journey) createSession(ctx context.Context) error {
 	if j.settings.UpgradeReference && sess.Properties[session.PropertyReference] == "" {
 		sess = sess.WithProperties(map[string]string{session.PropertyReference: sess.Property(session.PropertyContextID)})
 	}
-	// In two cases a stored session cannot prove the login's result, so the login's final record
-	// must be committed. A client-side session is never stored. And if a step is retried on another
-	// member, a session quota may deny one attempt and allow the other.
+	// Normally the stored session proves that the login succeeded, so the login's final record need
+	// not reach a quorum. There are two exceptions. A client-side session is never stored. And a
+	// session quota may deny one attempt of this step but allow its retry on another member.
 	quotaMayDeny := creation.Quota.Limit > 0 && creation.Quota.Action == realm.DenyAccess
 	j.needsCommit = creation.ClientSide || quotaMayDeny
 	if !creation.ClientSide {

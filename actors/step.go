@@ -241,7 +241,8 @@ type Report struct {
 	// Suspended is true if the login now waits for the user to open a resume link. Resumed is true
 	// if this step was triggered by such a link.
 	Suspended, Resumed bool
-	// Rejected says why the step rejected a password or code, if the login continues nevertheless.
+	// Rejected says why this step rejected a password, code or security answer without ending the
+	// login. It is empty if nothing was rejected or the login has ended.
 	Rejected string
 	// Done is set if the login has finished. For a failed login, FailureText describes the cause,
 	// and FailureReason is its code if it has one.

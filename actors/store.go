@@ -13,22 +13,24 @@ import (
 // keeps the store that it started with, which its authId names (journey.Ref.Store). The logic of a
 // step is the same for all stores.
 type loginStore interface {
-	// initNew prepares j to write the first record of a login that no other member knows yet.
+	// initNew prepares the login actor j to write the first record of a new login. No other member
+	// knows the login yet, so there is nothing to load.
 	initNew(j *Journey)
 	// fetch loads the login's newest record into j, so that the next record can be written.
 	fetch(ctx context.Context, j *Journey) error
-	// latestBody returns the body of the record that fetch loaded. written is false if the login
-	// has no record yet.
+	// latestBody returns the encoded status in the login's newest record, which must already be
+	// loaded into j. written is false if the login has no record yet.
 	latestBody(j *Journey) (body []byte, written bool)
 	// ensureCommitted makes sure that the loaded record is committed, before a reply is based on
 	// it.
 	ensureCommitted(ctx context.Context, j *Journey) error
-	// commitAnswers commits the digest of the login's final answers before the session is created,
-	// so that no other answers can complete the login. It may skip the write if storing the session
-	// or the final record is enough to exclude other answers.
+	// commitAnswers durably records a hash of the answers that finish the login, before its session
+	// is created. A concurrent request with different answers can then no longer finish the same
+	// login. An implementation may skip this write if its later writes already rule that out.
 	commitAnswers(ctx context.Context, j *Journey) error
-	// commit writes status as the login's next record. The record is committed on return, or else
-	// the forwarding member commits it before it replies to the client.
+	// commit writes status as the login's next record. Normally the record is committed on return.
+	// For a forwarded request, the last vote may be left to the forwarding member, which stores the
+	// record before it replies to the client.
 	commit(ctx context.Context, j *Journey, status *record.Status) error
 	// writeBestEffort writes the final record of a login whose session is already stored. A failure
 	// is harmless, because the session proves the result.

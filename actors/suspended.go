@@ -34,8 +34,8 @@ type suspendedState struct {
 	Started     time.Time  `json:"started"`
 	Expires     time.Time  `json:"expires"` // when the login times out
 	ResumeUntil time.Time  `json:"until"`   // when the resume link expires
-	// Seq and Index identify the version of the login's token at the time of the suspension. They
-	// are zero if the login was not in the token store.
+	// Seq and Index are the sequence number and Raft log index that the login's entry in the token
+	// store had when the login was suspended. They are zero if the login was stored elsewhere.
 	Seq   uint64 `json:"seq,omitempty"`
 	Index uint64 `json:"index,omitempty"`
 	// BrowserBound is true if resuming requires the cookie that was set when the login was

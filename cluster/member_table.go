@@ -46,13 +46,17 @@ type memberTable struct {
 type peer struct {
 	metadata
 	address string
-	// refused is true if the peer became incompatible after it joined. memberlist cannot evict a
-	// peer, so the view omits it instead.
+	// refused is true if the peer became incompatible after it joined, for example by turning out
+	// to belong to another cluster. memberlist cannot evict a peer, so it is only left out of the
+	// published list of live members.
 	refused bool
-	// stale is true if a newer process has the same address or data directory.
+	// stale is true if this peer's process has been replaced, usually by a restart: a newer process
+	// has the same address or data directory. Stale peers are left out of the published list of
+	// live members.
 	stale bool
-	// firstSeen is when gossip first reported the process, and lastHeard is when it last proved to
-	// be running, or 0. Both are values of memberTable.events.
+	// firstSeen is when gossip first reported the peer's process, and lastHeard is when a message
+	// from it last arrived, or 0 if none has. Both are values of a logical clock, the counter
+	// memberTable.events.
 	firstSeen, lastHeard uint64
 }
 
@@ -348,8 +352,10 @@ func (t *memberTable) publish() {
 	ours := t.self.member.Cluster
 	for _, p := range t.peers {
 		foreign := ours != ([16]byte{}) && p.member.Cluster != ([16]byte{}) && p.member.Cluster != ours
-		// A promotion has left members of an earlier epoch behind. They still see this member, and
-		// so learn of the promotion.
+		// Each promotion of a standby site (disaster recovery) raises the Epoch of that site's
+		// members. A peer with a lower Epoch has data from before the promotion, so omit it from
+		// the list of live members. The peer still sees this member through gossip, and so learns
+		// of the promotion.
 		leftBehind := p.member.Cluster != ([16]byte{}) && p.member.Epoch < t.self.member.Epoch
 		if !p.stale && !p.refused && !foreign && !leftBehind {
 			members = append(members, p.member)

@@ -32,7 +32,8 @@ const (
 	// MaxKeys limits a member's gossip keys: the active key and, during key rotation, the previous
 	// or next key.
 	MaxKeys = 2
-	// MaxSlow is the largest allowed value of the timing multiplier Config.Slow.
+	// MaxSlow is the largest factor by which Config.Slow may lengthen gossip's intervals and
+	// timeouts on slow machines.
 	MaxSlow = 10
 
 	// gossipLabel is authenticated with every gossip message, to distinguish Sojourn's gossip from
@@ -42,9 +43,9 @@ const (
 
 // Config holds the arguments of Join. Fields are required unless their comment gives a default.
 type Config struct {
-	// Self describes this member. Its ID must be new for each process start and have at most 64
-	// bytes. Other members must be able to reach Stream and Packets at its Address. Join resolves a
-	// host name in Address only once.
+	// Self describes this member. Self.ID must be new for each process start and have at most 64
+	// bytes. Self.Address is where other members send this member's gossip traffic, over both TCP
+	// and UDP. A host name in that address is resolved only once, by Join.
 	Self placement.Member
 	// OldestProtocol is the oldest cluster protocol version that this member supports. Zero means
 	// that it supports only Self.Protocol.
@@ -52,9 +53,10 @@ type Config struct {
 	// Keys holds one or two gossip keys of KeySize bytes. The first key encrypts, and either can
 	// decrypt.
 	Keys [][]byte
-	// Seeds lists up to MaxMembers addresses (HOST:PORT) to join, and may include this member. A
-	// seed without a live member is resolved and tried again every second (multiplied by Slow).
-	// Without seeds, this member waits for others to contact it.
+	// Seeds lists up to MaxMembers addresses (HOST:PORT) that this member contacts to join the
+	// cluster, and may include its own. While no live member is known at a seed, the seed is
+	// resolved and tried again every second (multiplied by Slow). Without seeds, this member waits
+	// for others to contact it.
 	Seeds []string
 	// FormerPeers lists the peers that this member had before its last restart. It maps each peer's
 	// store ID (the ID of its data directory) to its HOST:PORT. This member keeps trying to join
@@ -66,7 +68,8 @@ type Config struct {
 	// Stream.
 	Stream     net.Listener
 	DialStream func(ctx context.Context, addr string) (net.Conn, error)
-	// Packets is the UDP socket on the port of Self.Address. Membership.Close closes it.
+	// Packets is the UDP socket for gossip messages. It must listen on the port that this member
+	// advertises in Self.Address. Membership.Close closes it.
 	Packets net.PacketConn
 	// Slow multiplies all intervals and timeouts, for slow machines. It ranges from 1 to 10, and
 	// zero means 1.
@@ -241,8 +244,8 @@ func (m *Membership) Announce(change func(*placement.Member)) error {
 		return ErrClosed
 	}
 	defer m.calls.Done()
-	// Ignore the timeout error: memberlist queues the update even if we do not wait until it is
-	// sent.
+	// Queue this member's changed metadata for gossip, without waiting until it is sent. The tiny
+	// timeout causes an error that can be ignored, because memberlist sends the update anyway.
 	_ = m.broadcastMetadata(time.Nanosecond)
 	return nil
 }
@@ -261,7 +264,9 @@ func (m *Membership) Leave(ctx context.Context) error {
 	done := make(chan error, 1)
 	go func() {
 		defer m.calls.Done()
-		// The timeouts only limit the wait: memberlist still sends the announcements afterwards.
+		// Gossip that this member is leaving, first in its metadata and then in memberlist's leave
+		// message. Wait a limited time for each to be sent. After a timeout, memberlist still sends
+		// them in the background.
 		err := m.broadcastMetadata(time.Second * m.slow)
 		done <- errors.Join(err, m.list.Leave(time.Second*m.slow))
 	}()

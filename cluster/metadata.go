@@ -36,15 +36,17 @@ const (
 	flagDraining = 1 << iota
 	flagLeaving
 	flagStarting
-	// diskShift is the bit position of the two-bit disk space level in the flags byte.
+	// diskShift is the bit position, in the flags byte of the gossiped metadata, of a two-bit level
+	// that shows how short of disk space the member is.
 	diskShift = 3
 	maxDisk   = 3
 
 	flagStandby     = 1 << 5
 	flagClockSkewed = 1 << 6
-	// flagStarted cancels flagStarting. A standby member, or one with a skewed clock, sets both
-	// flags. Members of release 0.3.0 know only flagStarting, so they see it as still starting and,
-	// like newer members, assign it no work.
+	// flagStarted means that the member has finished starting although flagStarting is set. A
+	// standby member, or one with a skewed clock, sets both flags because it must get no work.
+	// Members of release 0.3.0 do not know those two states, but they assign no work to a member
+	// that has flagStarting.
 	flagStarted = 1 << 7
 )
 
@@ -55,11 +57,13 @@ type metadata struct {
 	// oldestProtocol is the oldest protocol version that the member supports. The newest is
 	// member.Protocol.
 	oldestProtocol int
-	// started is when the process joined, by its own clock. It orders two processes with the same
-	// address or data directory until one of them is heard from.
+	// started is when the member's process joined gossip, by its own clock. If gossip reports two
+	// processes with the same address or data directory, the later start time identifies the
+	// running one, until a message from either arrives.
 	started time.Time
-	// leaving is set only by Leave. It is separate from Draining, because a member can drain for
-	// minutes and then crash.
+	// leaving is true once the member has announced, through Membership.Leave, that it is exiting
+	// on purpose. Peers use it to distinguish a clean exit from a crash. The Draining flag cannot
+	// show that, because a member can drain for minutes and then crash.
 	leaving bool
 }
 

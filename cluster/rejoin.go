@@ -12,8 +12,9 @@ import (
 )
 
 const (
-	// rejoinInterval is how often we try to join the address of each seed or dead member at which
-	// no member is alive. It is multiplied by Config.Slow.
+	// rejoinInterval is how often this member tries to contact an address at which it knows no live
+	// member: a configured seed address, or the address of a member that died. It is multiplied by
+	// Config.Slow.
 	rejoinInterval = time.Second
 	// findInterval is the minimum time between two attempts by Membership.Find to identify the
 	// process at one address. It is multiplied by Config.Slow.
@@ -23,9 +24,10 @@ const (
 	// warnAfterFailures is the number of consecutive failed joins after which we log a warning. A
 	// few failures are normal while a cluster starts.
 	warnAfterFailures = 3
-	// aliasThreshold detects addresses that are an alias or load balancer, which are retried only
-	// every aliasRetryInterval. It is the number of consecutive successful joins to an address that
-	// no member advertises. It must exceed the two successful joins that healing a partition takes.
+	// aliasThreshold is the number of consecutive successful gossip joins after which an address
+	// that no member advertises as its own is considered an alias or load balancer. Such an address
+	// is then contacted only every aliasRetryInterval. The threshold must exceed 2, because healing
+	// a network partition takes two successful joins.
 	aliasThreshold     = 5
 	aliasRetryInterval = 10 * time.Second
 	// maxTrackedAddresses limits the addresses whose join attempts are tracked, because DNS names

@@ -18,7 +18,9 @@ type seedAddress struct {
 	answered bool // the latest attempt to join the address succeeded
 }
 
-// setAddresses records the addresses that a seed has resolved to.
+// setAddresses stores the IP addresses to which a seed (a configured HOST:PORT for joining the
+// cluster) has just resolved, replacing the previous ones. An address that had already responded
+// stays marked as such.
 func (t *seedTracker) setAddresses(seed string, resolved []netip.AddrPort) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -32,7 +34,8 @@ func (t *seedTracker) setAddresses(seed string, resolved []netip.AddrPort) {
 	t.addresses[seed] = next
 }
 
-// setAnswered records the result of an attempt to join an address.
+// setAnswered records whether a member responded to the latest attempt to join the cluster through
+// a seed address (IP:PORT).
 func (t *seedTracker) setAnswered(address string, answered bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -45,9 +48,10 @@ func (t *seedTracker) setAnswered(address string, answered bool) {
 	}
 }
 
-// unanswered returns the addresses of a seed that have neither responded nor belong to a live
-// member, or the seed itself if it has not resolved. A name with IPv4 and IPv6 addresses lists each
-// member twice, so only the address family with fewer unanswered addresses counts.
+// unanswered returns the addresses of a seed (a configured HOST:PORT for joining the cluster) at
+// which no member has responded or is known to be alive. If the seed's name has not resolved, it
+// returns the seed itself. A name with IPv4 and IPv6 addresses lists each member twice, so only the
+// address family with fewer unanswered addresses is returned.
 func (t *seedTracker) unanswered(seed string, hasLiveMember func(address string) bool) []string {
 	t.mu.Lock()
 	addresses := slices.Clone(t.addresses[seed])
@@ -70,8 +74,8 @@ func (t *seedTracker) unanswered(seed string, hasLiveMember func(address string)
 	return v4
 }
 
-// UnansweredSeeds returns the seed addresses at which no member has responded, sorted. The members
-// behind all other seed addresses are already in the view.
+// UnansweredSeeds returns, sorted, the configured join addresses (seeds) at which no member has
+// responded. An empty result means that this member has discovered the members at all seeds.
 func (m *Membership) UnansweredSeeds() []string {
 	var all []string
 	for _, seed := range m.config.Seeds {

@@ -6,8 +6,10 @@ import (
 	"sojourn/cluster/placement"
 )
 
-// NotifyHeard records that a message has just arrived from the process id. After a restart, this
-// shows which process of a member is the running one, even if its clock was set back.
+// NotifyHeard records that a message has just arrived from the member process with the given ID,
+// which proves that the process is running. After a member restarts, gossip briefly lists both its
+// old and its new process. This proof identifies the new one, even if a wrong clock makes it look
+// older.
 func (m *Membership) NotifyHeard(id placement.MemberID) {
 	t := m.table
 	t.mu.Lock()
@@ -17,8 +19,9 @@ func (m *Membership) NotifyHeard(id placement.MemberID) {
 	}
 }
 
-// markHeard records that p is running, and puts it back into the view if it looked superseded. The
-// caller must hold t.mu.
+// markHeard records that a message has just arrived from the peer p. If p was thought to have been
+// replaced by a newer process, markHeard rebuilds the list of live members, so that p can return to
+// it. The caller must hold t.mu.
 func (t *memberTable) markHeard(p *peer) {
 	t.events++
 	p.lastHeard = t.events
@@ -27,8 +30,9 @@ func (t *memberTable) markHeard(p *peer) {
 	}
 }
 
-// markStale flags the peers whose address or data directory a newer process uses. Gossip takes
-// several more seconds to declare such peers dead.
+// markStale flags the peers that a newer process has replaced, which shows in that process using
+// the same address or data directory. Flagged peers are left out of the list of live members at
+// once, whereas gossip takes several more seconds to declare them dead.
 func (t *memberTable) markStale() {
 	for _, p := range t.peers {
 		wasStale := p.stale
@@ -43,9 +47,10 @@ func (t *memberTable) markStale() {
 	}
 }
 
-// supersedes reports whether p is the newer of two processes that cannot run at the same time. A
-// process that was heard from after both were known is the newer one. Until then the start times
-// decide, which a wrong clock can reverse. Member IDs break ties.
+// supersedes reports whether process p has replaced process q, given that they share an address or
+// data directory and so cannot both be running. If a message has arrived from either since both
+// became known, the latest sender wins. Otherwise the later start time wins, although a wrong clock
+// can falsify it. Member IDs break ties.
 func (p *peer) supersedes(q *peer) bool {
 	switch {
 	case max(p.lastHeard, q.lastHeard) > max(p.firstSeen, q.firstSeen):

@@ -30,9 +30,9 @@ const (
 	// one raft log entry.
 	maxBatchWrites = 256
 	maxBatchBytes  = 256 << 10
-	// enqueueTimeout limits how long the actor waits for raft to accept a log entry. It is short
-	// because the actor runs on the goroutine of the caller that sent it a message. After the
-	// timeout, a background goroutine retries.
+	// enqueueTimeout limits how long the actor that batches writes blocks while handing a log entry
+	// to raft. After the timeout, a background goroutine retries. The timeout is short because the
+	// actor has no goroutine of its own, so it blocks the caller that sent it a message.
 	enqueueTimeout = time.Millisecond
 )
 
@@ -67,12 +67,13 @@ type Actor struct {
 	system *actor.ActorSystem
 	self   *actor.PID
 
-	// The record locks and the count of active writes are used only while this member is the
-	// leader.
+	// locks serializes writes to the same record, and activeWrites counts the writes in progress.
+	// Both are used only while this member is the leader.
 	locks        *stripedLocks
 	activeWrites writeTracker
-	// term is the raft term in which this member is the leader and has applied all earlier entries,
-	// or 0 otherwise. A command that is prepared in one term takes effect only in that term.
+	// term is the current raft term while this member is the leader and has applied all entries of
+	// earlier terms. Otherwise it is 0. Writes are tagged with it, so that a write prepared before
+	// a change of leader has no effect afterward.
 	term        atomic.Uint64
 	noopPending atomic.Bool // true while a no-op entry that announces the commit index is pending
 
@@ -84,13 +85,15 @@ type Actor struct {
 	closing           atomic.Bool
 	drained           chan struct{} // closed at shutdown, once every write has finished or been rejected
 
-	// The following fields are accessed only from within Receive.
+	// The following fields need no locking, because only the actor's message handler (Receive)
+	// accesses them.
 	queue       []*pendingWrite
 	inFlight    int // number of writes in the log entry that raft is committing
 	peakWriters int // peak number of queued and in-flight writes since the previous entry was proposed
 	pacer       groupCommitPacer
-	// batchTarget is the number of writes that the next log entry is waiting for, or 0 if it is not
-	// waiting. batchTimedOut is set when that wait has expired.
+	// The leader may briefly delay a raft log entry to batch more writes into it. batchTarget is
+	// the number of queued writes that ends the delay, or 0 if no entry is delayed. batchTimedOut
+	// is set when the delay has expired.
 	batchTarget   int
 	batchTimedOut bool
 	batchTimer    *time.Timer // sends batchTimeout; nil until a batch has been delayed for the first time

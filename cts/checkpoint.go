@@ -11,8 +11,9 @@ import (
 )
 
 const (
-	// A checkpoint is taken after checkpointCommands commands or after checkpointInterval, which
-	// limits how much of the raft log must be replayed after a power loss.
+	// The store takes a checkpoint (raft snapshot) after it has applied checkpointCommands
+	// commands, or after checkpointInterval has passed. This limits how much of the raft log must
+	// be replayed after a power loss.
 	checkpointCommands = 20_000
 	checkpointInterval = 30 * time.Second
 	// These constants limit the number and total size of the raft log entries that are retained

@@ -18,8 +18,9 @@ func (s *Store) NotifyClockChanged() {
 	s.Cluster.RecheckFitness()
 }
 
-// checkLeaderClock returns a retryable error if this member must not timestamp a write, so that the
-// write waits for the clock comparison or for the next leader.
+// checkLeaderClock keeps the leader from timestamping writes with a clock that may be wrong. It
+// returns a retryable error unless comparison with the other members has confirmed this member's
+// clock. The write is then retried until the clock is confirmed or another member leads.
 func (s *Store) checkLeaderClock() error {
 	if err := s.gate.ClockErr(); err != nil {
 		return record.NotLeader("the leader's clock is not confirmed by the other members")

@@ -36,8 +36,9 @@ type Config struct {
 	Log *slog.Logger
 	// Now is the clock for session expiry. If it is nil, time.Now is used.
 	Now func() time.Time
-	// CheckClock returns an error while this member must not act on Now, as clock.Guard.Err does.
-	// Call Store.NotifyClockChanged when the result changes. If it is nil, Now is always trusted.
+	// CheckClock returns an error while this member's clock (Now) may be wrong, so that the store
+	// does not expire or timestamp data by it. Call Store.NotifyClockChanged when the result
+	// changes. If CheckClock is nil, the clock is always trusted.
 	CheckClock func() error
 	// HotSessions is the maximum number of sessions cached in memory, at about 250 bytes each. The
 	// cache is also limited to a quarter of the Go memory limit. 0 means 1,000,000.
@@ -52,9 +53,9 @@ type Config struct {
 	// DiskFree returns the free bytes on a directory's file system. If it is nil, the operating
 	// system is queried.
 	DiskFree func(dir string) (uint64, error)
-	// OnDocument, if set, is called when documents of a kind and realm have changed and the change
-	// is readable. An empty kind and realm mean that any document may have changed. It must not
-	// block.
+	// OnDocument, if set, is called when configuration documents of the given kind and realm have
+	// changed, once the change is readable on this member. An empty kind and realm mean that any
+	// document may have changed. It must not block.
 	OnDocument func(kind realm.DocumentKind, r realm.Name)
 	// OnSession, if set, is called when a session has been created, has ended or has changed
 	// properties, once the change is readable on this member. Every member calls it from one
@@ -67,20 +68,21 @@ type Config struct {
 	// Address is the HOST:PORT at which other members reach this member, and Name is the member's
 	// name for operators. Both may be empty if Network is nil.
 	Address, Name string
-	// Join means that this member joins an existing cluster or bootstraps one together with other
-	// members. If Join is false and Expect is at most 1, an empty data directory starts a
-	// one-member cluster immediately.
+	// Join is true if this member is to form a cluster with others, by joining an existing cluster
+	// or bootstrapping one with them. Otherwise a member with an empty data directory immediately
+	// starts a one-member cluster, unless Expect asks for more members.
 	Join bool
-	// Expect is the number of members that bootstrap a new cluster together, which should be all or
-	// a majority of the planned members. If Join is set and Expect is at most 1, this member never
-	// bootstraps and waits for a cluster to add it.
+	// Expect is the number of members that must find each other before they bootstrap a new
+	// cluster. It should be all or a majority of the planned members. With a value of at most 1 and
+	// Join set, this member never bootstraps, and waits for an existing cluster to add it.
 	Expect int
 	// UnansweredSeeds, if set, returns the configured seed addresses at which no member has
 	// responded. Bootstrapping a new cluster is delayed while there are any, because an existing
 	// cluster may be running at those addresses.
 	UnansweredSeeds func() []string
-	// Standby makes this member a standby member until its site is promoted. It then receives the
-	// raft log, but serves no requests and never bootstraps a cluster.
+	// Standby makes this member part of a standby site, a group of replicas for disaster recovery.
+	// Until an operator promotes that site, the member receives the raft log, but serves no
+	// requests and never bootstraps a cluster.
 	Standby bool
 	// Slow multiplies all timeouts between members, for slow or overloaded machines. It ranges from
 	// 1 to 10, and 0 means 1.
@@ -97,11 +99,12 @@ type Config struct {
 	// segmentSize is the size of a raft log segment file, or 0 for the default. Tests use small
 	// segments.
 	segmentSize int
-	// backgroundCheckKeys is the number of keys at or above which the startup integrity check and
-	// the first scan of the revocation list run in the background, or 0 for the default. Tests lower it.
+	// backgroundCheckKeys is the database size, in keys, from which startup no longer waits for two
+	// slow scans and runs them in the background: the integrity check and the indexing of revoked
+	// sessions. 0 selects the default. Tests lower it.
 	backgroundCheckKeys uint64
-	// revocationFilterBytes limits the Bloom filter of the revocation list, or is 0 for the default.
-	// Tests lower it.
+	// revocationFilterBytes is the maximum size of the Bloom filter that lets checks for revoked
+	// sessions skip the disk. 0 selects the default. Tests lower it.
 	revocationFilterBytes int
 }
 

@@ -15,7 +15,8 @@ import (
 // documents that are written together become visible together.
 type Configuration struct {
 	storeDeps
-	// lastRevision is the most recent document revision that this member has assigned.
+	// lastRevision is the last revision number that this member assigned when writing a
+	// configuration document.
 	lastRevision atomic.Uint64
 }
 

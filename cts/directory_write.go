@@ -126,8 +126,8 @@ func (s *Directory) executePutIdentity(ctx context.Context, op record.StoreIdent
 // lock.
 func (s *Directory) executeUpdateIdentity(ctx context.Context, op record.UpdateIdentity) (record.OperationResult, error) {
 	var plan updatePlan
-	// An update does not count as new data, so that failed logins are still recorded when the disk
-	// is nearly full.
+	// Allow updates of existing users even when the disk is nearly full (needsNoSpace), so that
+	// failed logins are still counted toward account lockout.
 	done, err := s.actor.ReadModifyWrite(ctx, needsNoSpace, func(uint64) (commands []record.Command, err error) {
 		if plan, err = s.planUpdate(op); err == nil {
 			err = validateIdentity(plan.updated)
@@ -165,8 +165,8 @@ func (s *Directory) executeDeleteIdentity(ctx context.Context, op record.DeleteI
 type updatePlan struct {
 	updated identity.Identity // the user to return to the caller
 	command record.Command    // the raft command to commit, or nil if nothing changes
-	// awaitMembers is true if every member must have applied the user's current state before the
-	// update returns.
+	// awaitMembers is true if the update must not return until every member has applied the
+	// resulting user record, so that no member serves an older version afterward.
 	awaitMembers bool
 }
 

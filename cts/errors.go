@@ -20,7 +20,8 @@ var (
 	// ErrRefused means that a membership change was rejected because it would harm the cluster. The
 	// message explains why, and what to do instead.
 	ErrRefused = record.ErrRefused
-	// ErrFenced is the failure of a store that the promotion of a standby site has left behind.
+	// ErrFenced means that this member must never serve again, because a disaster recovery failover
+	// has promoted a standby site to a new cluster that this member is not part of.
 	ErrFenced = standby.ErrFenced
 	// ErrBackup means that a backup is truncated, modified or encrypted with a different key. The
 	// message specifies the cause.

@@ -7,13 +7,16 @@ import (
 )
 
 const (
-	// minSweptToDeferRewind is how many entries a member must have swept before it rewinds less
-	// often. Fewer deleted entries cost too little to matter.
+	// minSweptToDeferRewind is how many expired records the leader must have deleted before it
+	// starts to postpone rewinds (scans from the start of the expiry index). A rewind must skip
+	// over every deleted entry, which is cheap below this number.
 	minSweptToDeferRewind = 10_000
-	// rewindCostFactor is the time between two rewinds, as a multiple of the time that the last one
-	// took. Rewinds therefore use about 1% of a core.
+	// rewindCostFactor spaces out rewinds (scans for expired records from the start of the expiry
+	// index): the next one waits this many times as long as the last one took. Rewinds therefore
+	// use about 1% of a core.
 	rewindCostFactor = 100
-	// maxRewindInterval limits the time between two rewinds.
+	// maxRewindInterval is the longest that the leader postpones rescanning the expiry index from
+	// its start (a rewind), which finds the expired records that incremental scans have missed.
 	maxRewindInterval = 10 * time.Minute
 )
 
@@ -29,8 +32,11 @@ type expiryCursor struct {
 	rewindAt time.Time
 }
 
-// advance returns the cursor after the entries in batch, which were due in minute, have been
-// handled. The scan for the batch ended at now and took scanTime.
+// advance returns the cursor for the leader's next scan for expired records, given the batch that
+// the last scan found up to the given minute. After a full batch, the next scan continues behind
+// that batch. Otherwise it restarts at the beginning of the expiry index, unless that is postponed
+// because such scans have become slow. now is when the last scan ended, and scanTime is how long it
+// took.
 func (c expiryCursor) advance(batch []record.ExpiryEntry, minute uint64, now time.Time, scanTime time.Duration) expiryCursor {
 	if c.swept += len(batch); c.position == nil && c.swept >= minSweptToDeferRewind {
 		c.rewindAt = now.Add(min(rewindCostFactor*scanTime, maxRewindInterval))

@@ -11,8 +11,9 @@ const (
 	// less than maxCommandGap apart.
 	maxBatchDelay = 6 * time.Millisecond
 	maxCommandGap = time.Millisecond
-	// A log entry is never delayed with fewer than minBatchWriters concurrent writers, or once it
-	// has maxBatchTarget commands.
+	// Group commit delays a raft log entry to batch more commands into it, but only if there are at
+	// least minBatchWriters concurrent writers. It stops waiting once the entry has maxBatchTarget
+	// commands.
 	minBatchWriters = 3
 	maxBatchTarget  = 64
 )

@@ -13,9 +13,9 @@ const (
 	// minGCHeadroom is how many bytes of garbage may always accumulate before a garbage collection,
 	// however small the live heap is.
 	minGCHeadroom = 48 << 20
-	// burstCheckInterval is how often the store checks whether a write burst has ended, to return
-	// memory to the OS. A burst has at least minBurstCommands commands, and ends with an interval
-	// of at most maxQuietCommands.
+	// burstCheckInterval is how often the store checks whether a burst of writes has ended, so that
+	// it can return memory to the OS. A burst counts once it has reached minBurstCommands raft
+	// commands. It has ended when at most maxQuietCommands arrive between two checks.
 	burstCheckInterval = 3 * time.Second
 	minBurstCommands   = 20_000
 	maxQuietCommands   = 300

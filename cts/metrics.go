@@ -47,8 +47,8 @@ type WorkStats struct {
 	// LeaseRemaining is the time until this member's read lease expires, or UnlimitedLease if it
 	// needs no lease.
 	LeaseRemaining time.Duration
-	// RoundTrip is the round trip to the leader or, on the leader, to the nearest quorum of voters.
-	// It is 0 if it is unknown.
+	// RoundTrip is the network round-trip time from this member to the leader. On the leader, it is
+	// the time to the nearest quorum of voters. It is 0 if it is unknown.
 	RoundTrip time.Duration
 	// ReadIndex is true if this member is too slow for a read lease, and confirms its reads with the
 	// leader instead.

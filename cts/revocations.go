@@ -21,9 +21,11 @@ import (
 type Revocations struct {
 	storeDeps
 	cluster *Cluster
-	// index is replaced whenever a restore or a snapshot replaces the data.
+	// index summarizes the stored revocations in memory, so that most checks need no disk read. A
+	// new index is created whenever a backup or a raft snapshot replaces the store's data.
 	index atomic.Pointer[memory.RevocationIndex]
-	// firstScan holds the scan of a new index until maintainIndex runs it.
+	// firstScan hands the pending scan that fills a new revocation index to the background
+	// goroutine (maintainIndex). It is nil if no such scan is waiting.
 	firstScan atomic.Pointer[revocationScan]
 	scanDue   chan struct{} // wakes maintainIndex
 	diskReads atomic.Uint64 // lookups that the index could not answer
@@ -38,10 +40,13 @@ func newRevocations(deps storeDeps, cluster *Cluster) *Revocations {
 }
 
 const (
-	// maxClockSkew is how far another member's clock may lag behind this member's clock.
+	// maxClockSkew is how far another member's clock is assumed to lag behind at most. A revocation
+	// is still stored if its session expired less than this long ago, because such a member would
+	// still accept the session.
 	maxClockSkew = time.Minute
-	// Members of release 0.3.0 hold all revocations in memory. While the cluster has such a member,
-	// the leader enforces that release's limits, so that the member does not run out of memory.
+	// These constants limit the number of stored revocations while any member runs release 0.3.0.
+	// That release holds all revocations in memory, so the leader enforces its limits to keep such
+	// a member from running out of memory.
 	legacyMaxRevokedSessions = 4 << 20
 	legacyMaxCutoffs         = 16 << 20
 )
@@ -91,9 +96,10 @@ func (s *Revocations) IsRevoked(ctx context.Context, sess session.Session) (_ bo
 	if err := s.leases.AwaitLease(ctx); err != nil {
 		return false, err
 	}
-	// A tombstone is the leader's notice of a revocation that this member has not applied yet.
-	// Check the tombstones first: each is removed once the revocation list has the entry, so the
-	// opposite order could miss both.
+	// The leader may notify this member of a revocation before the member has applied it from the
+	// raft log. Such a notice is a tombstone, and is removed once the revocation is stored. Check
+	// tombstones before stored revocations, because the opposite order could miss a revocation that
+	// is applied between the two checks.
 	if s.leases.HasTombstone(sess.ID) {
 		return true, nil
 	}
@@ -237,13 +243,17 @@ func legacyLimitError(list string, entries int) error {
 
 // RevocationStats describes the revocation list of a member.
 type RevocationStats struct {
-	// Counted is false while the member scans a large list after a start, a snapshot or a restore.
-	// Sessions, Cutoffs and Fill are then zero.
+	// Counted is true once this member has counted the stored revocations. With many revocations,
+	// counting runs in the background after startup, a raft snapshot or a restore. Until it ends,
+	// the counts in this struct (Sessions, Cutoffs and Fill) are zero.
 	Counted bool
-	// Sessions and Cutoffs are the numbers of revoked client-side sessions and of revocation cutoffs.
+	// Sessions is the number of individually revoked client-side sessions. Cutoffs is the number of
+	// revocation cutoffs, each of which revokes everything issued before a certain time, such as
+	// all of a user's sessions.
 	Sessions, Cutoffs int
-	// Fill is the number of revocations divided by the capacity of the largest Bloom filter. In a
-	// cluster with a member of release 0.3.0, it also reaches 1 at the limits of that release.
+	// Fill is how full the revocation list is, where 1 is the number of revocations that its Bloom
+	// filter can hold at its maximum size. While any member runs release 0.3.0, Fill also reaches 1
+	// when the list reaches that release's limits.
 	Fill        float64
 	FilterBytes int    // memory used by the Bloom filter
 	DiskReads   uint64 // lookups that read Badger since the store was opened

@@ -23,7 +23,9 @@ func revocationFilterBytes(memoryLimit int64) int {
 	return int(min(maxRevocationFilterBytes, memoryLimit/8))
 }
 
-// observe updates the revocation index with one effect of an applied log entry.
+// observe updates the in-memory index of revocations when applying a raft log entry has stored a
+// revocation or deleted an expired one. effect describes one change that the entry made; changes to
+// other data are ignored.
 func (s *Revocations) observe(effect record.Effect) {
 	switch e := effect.(type) {
 	case record.SessionRevoked:
@@ -43,7 +45,9 @@ func (s *Revocations) observe(effect record.Effect) {
 	}
 }
 
-// reportChange passes a write to the index, and schedules a rebuild of its Bloom filter if needed.
+// reportChange notifies the in-memory index of revocations that the revocation with the given
+// database key was written or deleted. delta is the resulting change in the number of revocations.
+// It schedules a rebuild of the index's Bloom filter if one is needed.
 func (s *Revocations) reportChange(key []byte, delta memory.RevocationCounts) {
 	index := s.index.Load()
 	if index.Changed(key, delta); index.NeedsRebuild() {
@@ -51,9 +55,10 @@ func (s *Revocations) reportChange(key []byte, delta memory.RevocationCounts) {
 	}
 }
 
-// resetIndex replaces the revocation index with a new one for the data that is in Badger. A large
-// store builds the Bloom filter in the background, and reads revocations from Badger until then. No
-// log entries may be applied while resetIndex runs, so that each revocation is counted once.
+// resetIndex discards the in-memory index of revocations and builds a new one from the database.
+// For a large database, the index's Bloom filter is built in the background, and lookups read the
+// database until then. The caller must ensure that no raft log entries are applied during the call,
+// so that each revocation is counted once.
 func (s *Revocations) resetIndex() error {
 	index := memory.NewRevocationIndex(s.config.revocationFilterBytes)
 	s.index.Store(index)
@@ -89,8 +94,9 @@ func (s *Revocations) maintainIndex() {
 	}
 }
 
-// runDueScans builds the first Bloom filter of a new index, and rebuilds a filter that no longer
-// suits the number of revocations.
+// runDueScans runs the pending database scans that build the Bloom filter of revocations: the
+// initial scan after the index was reset, and a rebuild if the filter no longer suits the number of
+// revocations.
 func (s *Revocations) runDueScans(ctx context.Context) error {
 	if scan := s.firstScan.Swap(nil); scan != nil {
 		if err := scan.run(ctx, true); err != nil {
@@ -117,8 +123,10 @@ type revocationScan struct {
 	view  *state.PinnedView
 }
 
-// startScan begins a Bloom filter for about the given number of revocations. It opens the view
-// after that, so that the filter cannot miss a concurrent write.
+// startScan prepares a rebuild of the index's Bloom filter, and returns the scan that will fill it.
+// It creates an empty filter sized for the given number of revocations, and only then opens a
+// database snapshot to scan. In this order, a concurrent revocation is either added to the filter
+// directly or is in the snapshot.
 func (s *Revocations) startScan(index *memory.RevocationIndex, revocations int) (*revocationScan, error) {
 	add := index.StartFilter(revocations)
 	view, err := s.fsm.Pin()
@@ -128,8 +136,9 @@ func (s *Revocations) startScan(index *memory.RevocationIndex, revocations int) 
 	return &revocationScan{index: index, add: add, view: view}, nil
 }
 
-// run adds all revocations in the view to the filter, puts the filter into use and closes the view.
-// The first scan of an index also provides its counts.
+// run adds all revocations in the scan's database snapshot to the new Bloom filter, puts the filter
+// into use and closes the snapshot. first is true for the initial scan of a new index, which also
+// counts the revocations for it.
 func (scan *revocationScan) run(ctx context.Context, first bool) error {
 	defer scan.view.Close()
 	addAll := func(prefix []byte, count *int) error {

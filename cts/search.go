@@ -24,9 +24,9 @@ import (
 
 const (
 	maxIndexes = 256
-	// maxIndexBacklog limits an in-memory index's unprocessed changes, and its growth beyond twice
-	// its initial size. An index that exceeds either limit is dropped and rebuilt on the next
-	// search.
+	// maxIndexBacklog bounds the memory of an index for searching users by attribute. The index may
+	// have this many changed users waiting to be reindexed, and may grow to twice its initial size
+	// plus this many entries. Beyond either limit, it is dropped and rebuilt on the next search.
 	maxIndexBacklog = 1 << 16
 )
 

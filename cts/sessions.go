@@ -85,9 +85,10 @@ func (s *Sessions) loadAndCache(ctx context.Context, id session.ID, index uint64
 			s.cache.Fill(sess, generation)
 			return sess, nil
 		}
-		// The token's log index is checked only after the session lookup has failed, because a
-		// session restored from another cluster's backup may have an index that this cluster has
-		// not reached.
+		// The session is not stored on this member. Its token carries the raft log index at which
+		// it was created, so if this member has applied that index, the session does not exist. The
+		// lookup comes first, because a session restored from another cluster's backup may have an
+		// index that this cluster has not reached.
 		if index <= applied {
 			return session.Session{}, session.ErrNotFound
 		}

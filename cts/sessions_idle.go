@@ -14,11 +14,13 @@ import (
 )
 
 const (
-	// accessQueryTimeout limits how long a member waits for another member to report sessions' last
-	// access times.
+	// accessQueryTimeout limits how long a member waits for another member to report when it last
+	// saw a session in use, before a session that looks idle is treated as expired. Without a
+	// response, the expiry may be postponed as uncertain.
 	accessQueryTimeout = time.Second
-	// maxIdleExpired limits the cache of sessions that are confirmed to have reached their idle
-	// timeout.
+	// maxIdleExpired is the maximum number of sessions that a member remembers as expired by idle
+	// timeout. Remembering them avoids asking the other members again whether they have seen the
+	// session in use.
 	maxIdleExpired = 10_000
 )
 
@@ -66,9 +68,10 @@ func (s *Sessions) confirmExpiry(ctx context.Context, sess session.Session, now 
 		s.Touch(sess.ID, used.LastAccess)
 		return used, nil
 	}
-	// A member that did not respond may know of a later access, so the expiry is uncertain. That is
-	// possible only if the member was alive within the idle timeout, and only until
-	// record.SweepTime, by when the access would have been replicated.
+	// A member that did not respond may have seen the session in use more recently, so report the
+	// expiry as uncertain. The doubt ends once that member has been gone for longer than the idle
+	// timeout. It also ends when the session is due for deletion (record.SweepTime), because any
+	// access would have been replicated by then.
 	if peers.incomplete && s.leases.Now()-peers.missingLastSeen < sess.Policy.MaxIdle && now.Before(record.SweepTime(sess)) {
 		return session.Session{}, record.Unavailable("cannot check the idle timeout: a member that may have seen the session more recently is not responding")
 	}
@@ -80,11 +83,13 @@ func (s *Sessions) confirmExpiry(ctx context.Context, sess session.Session, now 
 // sessions.
 type peerAccessTimes struct {
 	latest []time.Time // latest reported access of each session; zero if none
-	// incomplete is true if some member did not respond. missingLastSeen is the latest time, on the
-	// read lease clock, at which such a member was seen alive.
+	// incomplete is true if some member did not respond to the query for sessions' last access
+	// times. missingLastSeen is the latest time at which any such member was seen alive, on the
+	// clock that read leases use.
 	incomplete      bool
 	missingLastSeen time.Duration
-	// livePeerFailed is true if a member that is considered alive did not respond.
+	// livePeerFailed is true if a member did not respond to the query for sessions' last access
+	// times, although gossip lists it as alive.
 	livePeerFailed bool
 }
 

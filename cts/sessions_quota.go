@@ -33,8 +33,9 @@ func (s *Sessions) createWithQuota(ctx context.Context, op record.Create) (recor
 	}
 	result := creationOutcome(done)
 	if done.Existed {
-		// This is a retry. The earlier attempt may have evicted sessions without waiting for the
-		// other members, so wait for them now.
+		// The session already exists, so this request is a retry. The earlier attempt may have
+		// evicted the user's other sessions to enforce the session quota, and failed before all
+		// members knew. Wait until every member has applied those evictions.
 		return result, s.leases.AwaitAppliedEverywhere(ctx, done.Position)
 	}
 	var deletedIDs []session.ID

@@ -11,10 +11,11 @@ import (
 )
 
 const (
-	// maxPendingTouches limits the number of session access times waiting to be written. Further
-	// ones are dropped.
+	// maxPendingTouches limits how many updates of sessions' last access times a member queues for
+	// the next periodic write to the replicated store. Further updates are dropped.
 	maxPendingTouches = 1 << 20
-	// flushTimeout limits one attempt to write all pending session access times.
+	// flushTimeout limits how long a member spends on one attempt to write its queued session
+	// access times to the replicated store.
 	flushTimeout = 10 * time.Second
 )
 

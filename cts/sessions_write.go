@@ -26,8 +26,9 @@ func (s *Store) executeCreate(ctx context.Context, op record.Create) (record.Ope
 		return record.OperationResult{}, err
 	}
 	if op.Replaces != nil {
-		// Wait until all members reject the replaced session. A retry waits too, because the
-		// earlier attempt may have failed before this step.
+		// The new session replaces an older one, so wait until all members reject the older
+		// session. Wait even if this request is a retry and wrote nothing, because the earlier
+		// attempt may have failed before this step.
 		if err := s.leases.AwaitSessionsInvalidated(ctx, done.Position, *op.Replaces); err != nil {
 			return record.OperationResult{}, err
 		}

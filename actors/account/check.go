@@ -13,8 +13,8 @@ import (
 // Proof records how and when the user of a session, or of a login in progress, authenticated.
 type Proof struct {
 	Methods Methods
-	// At is when the user last authenticated by any means, including those without a Method, such
-	// as a check in a script.
+	// At is when the user last authenticated. It also covers checks that are not listed among the
+	// authentication methods, such as one that a script performs.
 	At time.Time
 }
 
@@ -26,13 +26,14 @@ func SessionProof(sess session.Session) Proof {
 
 // Requirement specifies how strong a Proof must be. The zero value accepts any proof.
 type Requirement struct {
-	// Enrolled requires a second factor if the account has one.
+	// Enrolled requires the login to use a second factor if the account has enrolled one.
 	Enrolled bool
 	// MFA requires two factors. An account without a second factor must enroll one.
 	MFA bool
 	// Strongest requires the strongest combination of authentication factors that the account has.
 	Strongest bool
-	// Since is the time after which the strongest factor must have been used. Zero accepts any time.
+	// Since requires a recent authentication: the user must have used the account's strongest
+	// factor after this time. Zero accepts any time.
 	Since time.Time
 }
 

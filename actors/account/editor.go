@@ -28,8 +28,8 @@ type Sessions interface {
 	// EndAllForUser revokes all of the user's sessions, remember-me cookies and grants, apart from
 	// the server-side session with the ID except. Later logins are not affected.
 	EndAllForUser(ctx context.Context, cause session.Cause, r realm.Name, username string, except session.ID) error
-	// AllEndedSince reports whether a revocation of all of the user's sessions has completed since
-	// the given time.
+	// AllEndedSince reports whether all of the user's sessions were revoked at once, in an
+	// operation that completed after the given time.
 	AllEndedSince(ctx context.Context, r realm.Name, username string, since time.Time) (bool, error)
 	// EndForDisabledAccount revokes all sessions, remember-me cookies and grants of a user whose
 	// account was disabled.
@@ -39,9 +39,11 @@ type Sessions interface {
 // Editor changes existing accounts. It is safe for concurrent use.
 type Editor struct {
 	Users Users
-	// Hash hashes the new password of a user in the embedded store.
+	// Hash hashes a new password for a user who is stored in the server's own user store, not in an
+	// LDAP directory.
 	Hash func(ctx context.Context, user identity.Identity, password identity.Secret) (identity.SetPassword, error)
-	// Directory writes the passwords of LDAP users. It may be nil if there are none.
+	// Directory changes the passwords of users in an LDAP directory. It may be nil if there are no
+	// LDAP users.
 	Directory identity.DirectoryPasswords
 	// SetDirectoryMarker stores the timestamp that revokes an LDAP user's earlier logins and
 	// tokens, without contacting the LDAP directory. It may be nil if there are no LDAP users.
@@ -64,10 +66,12 @@ type Edit struct {
 	// Current, if set, is the user's current password, which is verified before the new Password is
 	// stored.
 	Current *CurrentPassword
-	// Revoke revokes the user's sessions and logins in progress, even if nothing else changes.
+	// Revoke, if true, makes the edit revoke the user's sessions and logins in progress, even if it
+	// changes nothing else.
 	Revoke bool
-	// Lock marks a change to the status Inactive as a lockout, which revokes nothing. Otherwise an
-	// attacker could log a user out by guessing passwords.
+	// Lock is true if the edit sets the status Inactive because of too many failed logins. Unlike
+	// disabling the account, such a lockout revokes no sessions, because an attacker could
+	// otherwise log a user out by guessing passwords.
 	Lock bool
 }
 
@@ -79,8 +83,8 @@ type CurrentPassword struct {
 
 // Actor describes who requests an edit, and under which rules.
 type Actor struct {
-	// Cause is the reason that is recorded for the sessions that the edit revokes. It also names
-	// the actor in the audit log.
+	// Cause says who makes the edit and why. It appears in the audit log, and is recorded for the
+	// sessions that the edit revokes.
 	Cause session.Cause
 	// Login identifies the login in progress that makes the edit, if any. Tracking is that login's
 	// audit ID.
@@ -89,24 +93,27 @@ type Actor struct {
 	// Step is the edit's idempotency key within the login. It stays the same when the login's
 	// request is retried.
 	Step identity.Digest
-	// Transaction is the request's transaction ID.
+	// Transaction is the ID that correlates the log entries of the HTTP request that makes the
+	// edit.
 	Transaction string
-	// Session is the actor's current session, which the edit does not revoke.
+	// Session is the session of the user or administrator who makes the edit. It stays valid when
+	// the edit revokes other sessions.
 	Session session.ID
 	// KeepSessions makes a password change leave sessions, remember-me cookies and grants valid.
 	KeepSessions bool
 	// Bulk marks an edit by an import or restore. The caller then revokes sessions itself, and
 	// users get no notifications.
 	Bulk bool
-	// SelfService marks an edit by the user or by a journey. The email addresses that it adds are
-	// unverified, except for VerifiedEmail.
+	// SelfService is true if the user or a journey makes the edit. Email addresses that such an
+	// edit adds count as unverified, except for the address in the field VerifiedEmail.
 	SelfService   bool
 	VerifiedEmail string
 	// Lockout is the realm's lockout policy, which is needed to distinguish a locked account from a
 	// disabled one.
 	Lockout realm.Lockout
-	// Authorize rejects the edit by returning an error; nil allows every edit. In the embedded
-	// store, the edit is written only if the account is still in the state that Authorize saw.
+	// Authorize, if not nil, is called with the account and the planned changes, and rejects the
+	// edit by returning an error. For users who are not in an LDAP directory, the edit is written
+	// only if the account has not changed since that call.
 	Authorize func(before identity.Identity, changes Changes) error
 }
 
@@ -159,8 +166,9 @@ type editOperation struct {
 	realm realm.Name
 	edit  Edit
 	actor Actor
-	// newHash caches the hash of the new password across retries. verifiedHash is the stored hash
-	// that the current password was checked against.
+	// newHash caches the hash of the new password, so that a retry of the edit does not compute it
+	// again. verifiedHash is the account's stored hash against which the user's current password
+	// was verified.
 	newHash      identity.SetPassword
 	verifiedHash identity.Hash
 }
@@ -275,9 +283,9 @@ func (op *editOperation) writeEmbedded(ctx context.Context, before identity.Iden
 	if revoked != revokeNothing {
 		change.Attributes = op.withNextMarker(change.Attributes, before, revoked)
 	}
-	// Revoke sessions before the write as well as after it. Otherwise a crash right after the write
-	// would leave them valid, and the client could not retry, because its old password no longer
-	// works.
+	// A password change revokes the user's sessions after the write, but revoke them beforehand
+	// too. Otherwise a crash right after the write would leave them valid, and the client could not
+	// retry, because its old password no longer works.
 	if changes.Password && revoked == revokeSessions && op.Sessions != nil && !op.actor.Bulk {
 		if err := op.Sessions.EndServerSide(ctx, op.actor.Cause, op.realm, before.Name, op.actor.Session); err != nil {
 			return identity.Identity{}, err
@@ -340,8 +348,9 @@ func (op *editOperation) writeDirectory(ctx context.Context, before identity.Ide
 	change, user := op.edit.Change, before
 	var err error
 	if revoked != revokeNothing && (op.edit.Password != "" || len(change.Changes()) > 0) && op.edit.Current == nil {
-		// Revoke only logins for now. Cookies and grants stay valid until the LDAP directory has
-		// accepted the edit.
+		// Before writing to the LDAP directory, revoke only the user's logins in progress. The
+		// write may fail, so remember-me cookies and OAuth grants are revoked only after it has
+		// succeeded.
 		if user, err = op.advanceMarker(ctx, user, revokeLogins); err != nil {
 			return identity.Identity{}, err
 		}

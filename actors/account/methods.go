@@ -18,11 +18,13 @@ const (
 	SMSCode
 	IdentityProvider
 	SecurityQuestions
-	// DeviceKey is the key of a bound mobile app or of an IoT device.
+	// DeviceKey is authentication with the key of an IoT device, or of a mobile app that is bound
+	// to the account.
 	DeviceKey
 	RememberMe
-	// Unrecorded stands for the unknown methods of the login that issued a remember-me cookie. They
-	// are unknown if the cookie was issued while any member ran release 0.3.0 or earlier.
+	// Unrecorded is a placeholder for a login by a remember-me cookie that does not say how the
+	// user originally authenticated. Cookies lack that information if they were issued while any
+	// member ran release 0.3.0 or earlier.
 	Unrecorded
 	TOTP
 	Push

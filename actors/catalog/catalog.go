@@ -71,8 +71,8 @@ func New(documents DocumentStore, types *node.Registry, deployment realm.Deploym
 // separately, and each tree is loaded on demand, so the cost of a change does not grow with the
 // size of the realm.
 type realmCache struct {
-	// Each counter is incremented to invalidate one part of the cache. treesGeneration also covers
-	// nodes and scripts.
+	// These counters invalidate the realm's cached settings, trees and OAuth clients: incrementing
+	// one makes that part stale. treesGeneration also covers nodes and scripts.
 	settingsGeneration, treesGeneration, clientsGeneration atomic.Uint64
 
 	settings *cached[realm.Settings]

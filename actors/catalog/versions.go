@@ -164,10 +164,10 @@ func versionRetention(settings *realm.Settings, p *journey.Plan) time.Duration {
 type storedVersion struct {
 	Format int    `json:"format"`
 	Tree   string `json:"tree"`
-	// Since is the time at which the version first became current.
+	// Since is when this snapshot of the journey first became the version that new logins use.
 	Since time.Time `json:"since"`
-	// Replaced is when a member noticed that the version is no longer current, and Until is when
-	// the version may be deleted. Both are zero while the version is current.
+	// Replaced is when a member noticed that a newer version of the journey has superseded this
+	// one. Until is when this version may be deleted. Both are zero while new logins still use it.
 	Replaced time.Time `json:"replaced,omitzero"`
 	Until    time.Time `json:"until,omitzero"`
 

@@ -22,8 +22,8 @@ func (s *Scripts) sendNodeRequest(ctx context.Context, inv Invocation, r realm.N
 		if interrupted && !isSafeMethod(c.Request.Method) {
 			return node.HTTPResult{ErrorMessage: errResponseLost.Error()}
 		}
-		// Finish the request even if the caller has gone, so that a retry finds the recorded
-		// response.
+		// Let the outbound HTTP request finish even if the login step is canceled. Its response can
+		// then be recorded, and a retry of the step need not send it again.
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), c.Timeout)
 		defer cancel()
 		resp, err := s.config.SendRequest(ctx, c.Request)

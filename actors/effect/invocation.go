@@ -29,9 +29,10 @@ type Invocation struct {
 	// is the same for every retry.
 	Expires time.Time
 
-	// The remaining fields are not part of the idempotency key. Request is the HTTP request that
-	// caused the effect, Session is that request's session, if any, and User is the user that the
-	// login has identified so far.
+	// Request is the HTTP request during which a node asked for this side effect, Session is that
+	// request's session, if any, and User is the user that the login has identified so far. Unlike
+	// the fields above, these and the following fields play no part in recognizing a retry of the
+	// side effect.
 	Request *node.Request
 	Session session.ID
 	User    string
@@ -43,8 +44,9 @@ type Invocation struct {
 	// Authorize returns an error if the login may not make a change to an account. See
 	// journey.State.AuthorizeChange.
 	Authorize func(identity.Identity, account.Changes) error
-	// DeferRelease, if set, receives the write that gives back a password attempt reserved against
-	// the lockout limit, so that the caller can postpone it. See identity.Guess.Defer.
+	// DeferRelease, if set, lets the caller postpone a write to the user's lockout counter. Each
+	// password attempt is counted before it is verified, and DeferRelease receives the write that
+	// removes the count after a correct password.
 	DeferRelease func(identity.Release)
 }
 

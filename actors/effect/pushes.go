@@ -36,13 +36,15 @@ const (
 	// maxUnapprovedPushes notifications per unapprovedPushWindow, unless the user approves one.
 	maxUnapprovedPushes  = 10
 	unapprovedPushWindow = 5 * time.Minute
-	// maxConcurrentSends limits how many login steps on one member may wait for push gateways at
-	// the same time.
+	// maxConcurrentSends limits how many push notifications one member may be sending to gateways
+	// at the same time. Further notifications fail immediately.
 	maxConcurrentSends = 128
-	// maxRetiredAddresses limits how many former device tokens of a phone are remembered.
+	// maxRetiredAddresses limits how many of a phone's former push device tokens are remembered.
+	// The list serves to reject a replayed request that would switch the phone back to an old
+	// token.
 	maxRetiredAddresses = 100
-	// retiredAddressLifetime is how long former device tokens are remembered after the phone's last
-	// token change.
+	// retiredAddressLifetime is how long a phone's former push device tokens are remembered after
+	// its last token change, to reject replays of old token changes.
 	retiredAddressLifetime = 5 * 365 * 24 * time.Hour
 )
 
@@ -52,7 +54,8 @@ type PushesConfig struct {
 	Tokens TokenStore
 	Key    []byte
 	Users  identity.Repository
-	// Gateway calls one of a realm's webhooks, with a timeout and without retries.
+	// Gateway sends a push notification by calling the realm's webhook of the given name with
+	// values. It has a timeout and does not retry.
 	Gateway func(ctx context.Context, r realm.Name, webhook string, values map[string]string) error
 	// BaseURL is the public URL of this server, including its path, to which phones send their
 	// responses.

@@ -105,7 +105,8 @@ func (h *scriptHost) recordResult(index int, durable bool, value any, err error)
 	}
 	entry.Done, entry.Value, entry.Exception = true, raw, exception
 	if durable {
-		// Save the result even if the request was canceled, so that a retry finds it.
+		// Store the result of the script's call even if the login request was canceled, so that a
+		// retry of the step reuses it and does not repeat the call.
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(h.ctx), saveResultTimeout)
 		defer cancel()
 		if saveErr := h.saveReplayLog(ctx); saveErr != nil {

@@ -21,8 +21,9 @@ import (
 )
 
 const (
-	// stepTimeout limits all calls to a provider within one login step. It is shorter than the
-	// timeout of the login request, so the journey can handle a provider that hangs.
+	// stepTimeout limits the total time that one login step waits for an external identity
+	// provider; the call then fails. It is shorter than the timeout of the login request, so that
+	// the journey still has time to handle the failure.
 	stepTimeout = 8 * time.Second
 	// maxConcurrentLogins limits how many logins on one member may wait for the same provider (a
 	// bulkhead). Further logins fail immediately, so that a slow provider cannot starve other

@@ -120,8 +120,9 @@ func (c *Client) obtainTokens(ctx context.Context, m *metadata, req node.RedeemC
 	case req.Kind == node.AccessToken && req.Provider.Type == realm.TypeFacebook:
 		return map[string]string{req.Kind: req.Credential}, c.introspectFacebookToken(ctx, req.Provider, req.Credential)
 	}
-	// Reject other access tokens: without introspection, a token that was issued to another
-	// application could be used to log in.
+	// Reject any other token that an app submits for social login. Nothing verifies that it was
+	// issued for this OAuth client, so another application could use its users' tokens to log in as
+	// them.
 	return nil, fmt.Errorf("the app submitted a token of type %.40q, which cannot be verified for this identity provider", req.Kind)
 }
 

@@ -108,8 +108,9 @@ func (e *executor) lookupProfile(name string) node.UserResult {
 // a successful login.
 func (e *executor) counterResets(user identity.Identity) []identity.Change {
 	var changes []identity.Change
-	// Reset the failure count only if the login checked the password, or if the journey's nodes or
-	// scripts authenticated the user in an unrecorded way.
+	// A successful login resets the account's count of wrong passwords only if it verified the
+	// password, or used no known method at all, as when a script did the check. A login that relies
+	// on a remember-me cookie or an existing session leaves the count unchanged.
 	used := e.state.loginOf(user.Name).Methods
 	ownCheck := used.IsZero() && e.state.Ending.Properties[session.PropertyAuthTime] == ""
 	if user.Failures != (identity.Failures{}) && (used.Has(account.Password) && !used.Has(account.RememberMe) || ownCheck) {

@@ -67,8 +67,9 @@ func (s *State) AuthorizeChange(p *Plan, env Env, user identity.Identity, change
 	if !changes.NeedStrongestLogin() {
 		return nil
 	}
-	// Reject changes to a disabled account, unless the journey can unlock it: PingAM's password
-	// reset trees may unlock after storing the password.
+	// A journey may not make sensitive changes to a disabled account. The exception is a journey
+	// with a node that can unlock accounts, because PingAM's password reset trees may store the new
+	// password first and unlock afterward.
 	if user.Disabled(env.Settings.Lockout) && !p.unlocks {
 		return node.Refusal{Reason: node.AccountInactive, Text: "the account is disabled"}
 	}
@@ -77,13 +78,14 @@ func (s *State) AuthorizeChange(p *Plan, env Env, user identity.Identity, change
 	}
 	gap := account.Check(user, s.combinedProof(env, user.Name), account.ChangeRequirement(env.Settings, env.Now))
 	if gap == account.Satisfied && changes.Password && p.managesAccount {
-		// Enforce the MFA policy before the password changes. Afterward would be too late: the new
-		// password revokes a client-side session, which step-up authentication needs.
+		// The user is changing their own password, so check the realm's MFA policy now, not at the
+		// end of the login. The change revokes a client-side session, and without that session the
+		// user could no longer be prompted for a missing factor.
 		gap = account.Check(user, s.combinedProof(env, user.Name), account.Requirement{MFA: account.PolicyRequiresMFA(env.Settings, user)})
 	}
-	// In a password reset, a user who has passed the second factor must not be prompted for the
-	// forgotten password. Whatever the journey used to identify the user, such as a script, serves
-	// as the first factor.
+	// Allow the change if the login is strong enough. Also allow a password reset in which only the
+	// forgotten password is missing and the user has passed the second factor. However the journey
+	// identified the user then counts as the first factor.
 	if gap == account.Satisfied || gap == account.NeedsPassword && changes.Password && account.HasSecondFactor(user) {
 		return nil
 	}
@@ -110,8 +112,8 @@ func (e *executor) missingFactor(user identity.Identity) account.Gap {
 	}
 	proof := e.state.combinedProof(e.env, user.Name)
 	if !e.plan.managesAccount {
-		// A login that authenticates the user again must not reuse the second factor of an existing
-		// session.
+		// If this login has itself authenticated the user, check only the methods that it used. The
+		// second factor of the request's existing session must not count for a new login.
 		own := proof
 		if methods := e.state.loginOf(user.Name).Methods; !methods.IsZero() {
 			own.Methods = methods

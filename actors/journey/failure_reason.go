@@ -25,8 +25,9 @@ type Visit struct {
 	Outcome    tree.Outcome
 	// After is the time from the start of the login until the node completed.
 	After time.Duration
-	// Found describes for the operator what went wrong in the node, without any secrets; it is
-	// empty if nothing did. Because is the matching reason code, if there is one.
+	// Found is a diagnostic for the operator that says, without any secrets, what went wrong in the
+	// visited node; it is empty if nothing did. Because is the same problem as a reason code, if
+	// there is one.
 	Found   string
 	Because node.Reason
 

@@ -16,21 +16,24 @@ import (
 // Login records what a login has established about its user: how the user authenticated, and the
 // state of the account at that time. Nodes and scripts cannot change it.
 type Login struct {
-	// User is the identity.Key of the user that Methods, Seen, ID and Email describe. It is empty
-	// if there is no user yet.
+	// User is the normalized username (identity.Key) of the account that is logging in, to which
+	// the authentication methods and account details in this struct belong. It is empty if no user
+	// is known yet.
 	User    string          `json:"user,omitempty"`
 	Methods account.Methods `json:"methods,omitzero"`
-	// Seen is the time of the account's last revocation, as read when the login began to rely on
-	// the account. A later revocation invalidates the login. If the account was not read then, Seen
-	// is a time no later than when that reliance began.
+	// Seen is the baseline for detecting that the account's logins were revoked, for example by a
+	// password change: any later revocation invalidates this login. Normally it is the account's
+	// last revocation time when the login first read the account. If the login named the user
+	// without reading the account, it is a time no later than that step.
 	Seen time.Time `json:"seen,omitzero"`
-	// ID is the account's ID and Email a digest of its email addresses; both are empty if unknown.
-	// Email detects an address that is changed directly in an LDAP directory, for which the server
-	// records no revocation.
+	// ID is the account's ID and Email a digest of its email addresses, as the login first saw
+	// them; both are empty if unknown. The digest lets the login notice an address that is changed
+	// directly in an LDAP directory, which this server would not otherwise learn of.
 	ID    string `json:"id,omitempty"`
 	Email string `json:"email,omitempty"`
-	// FirstAnswer is when the client first submitted answers, if the login had neither read nor
-	// stored anything until then.
+	// FirstAnswer is when the client first submitted answers, and so the earliest time at which the
+	// login can have read an account. It is compared with the account's last revocation. It stays
+	// zero if the login may have read data before those answers.
 	FirstAnswer time.Time `json:"firstAnswer,omitzero"`
 	// Counted is true once a wrong password or code was counted toward lockout, so that the Failure
 	// node does not count it again.
@@ -38,10 +41,11 @@ type Login struct {
 	// StepUpOnly is true if the login skips the journey's nodes and only adds a factor to an
 	// existing session.
 	StepUpOnly bool `json:"stepUpOnly,omitempty"`
-	// VerifiedEmail is the last email address that a node has reported in
-	// node.Context.VerifiedEmail.
+	// VerifiedEmail is the email address that the user most recently proved to own during this
+	// login, as reported by a node.
 	VerifiedEmail string `json:"verifiedEmail,omitempty"`
-	// Session is the audit ID of the session in which an account management login started. It is
+	// Session is the audit ID of the session from which a logged-in user started this journey to
+	// manage their account. It reveals when the journey is continued outside that session. It is
 	// empty for other logins.
 	Session string `json:"session,omitempty"`
 }
@@ -167,16 +171,17 @@ func (e *executor) observeAccount(user identity.Identity) {
 	l := &e.state.Login
 	switch {
 	case l.isForUser(user.Name):
-		// Check for revocation only once the login has authenticated the user. Until then a
-		// password change does not matter, because the user can still enter the new password.
+		// Abort the login if the account's logins were revoked, for example by a password change,
+		// after it authenticated the user. Before any authentication a revocation does not matter,
+		// because the user can still enter the new password.
 		if !l.Methods.IsZero() && e.state.isRevoked(e.env.JourneyID, user) {
 			e.interrupt = errRevoked
 		}
 	case !l.Methods.IsZero():
 	case e.earlierUser != "" && identity.SameName(user.Name, e.earlierUser):
-		// An earlier step named this user without reading the account, or ran on release 0.3.0.
-		// That step may have authenticated the user without recording it, so any revocation since
-		// the login began must apply.
+		// An earlier step named this user but saved nothing about the account, because it did not
+		// read the account or ran on release 0.3.0. That step may already have authenticated the
+		// user, so any revocation since the login began must invalidate the login.
 		l.bindByTime(user.Name, e.state.earliestReadTime())
 	default:
 		l.bindToAccount(user)

@@ -34,15 +34,16 @@ type Plan struct {
 	// logged-in user manage their account. unlocks is true if any node may activate an inactive
 	// account.
 	builtIn, managesAccount, unlocks bool
-	// stepUps holds the server's step-up trees by name, and stepUpTrees names the tree that prompts
-	// for each missing factor.
+	// stepUps holds, by name, the built-in trees that prompt for an additional factor when a login
+	// is too weak (step-up authentication). stepUpTrees maps each kind of missing factor to the
+	// name of its tree.
 	stepUps     map[string]*compiledTree
 	stepUpTrees map[account.Gap]string
 
 	main  *compiledTree
 	trees map[string]*compiledTree
-	// choices holds the compiled journeys from which the user may choose, by name. It is nil unless
-	// NewChoicePlan generated this journey.
+	// choices is set only in a generated journey that asks the user which of several journeys to
+	// run. It holds those compiled journeys by name.
 	choices map[string]*Plan
 }
 
@@ -424,9 +425,9 @@ func (g levelAnalysis) maxGains(p *compiledTree) treeGains {
 		best[id] = min(gain, UnboundedLevel)
 		return best[id] != previous || !known
 	}
-	// A path without cycles has fewer edges than there are nodes. If a node's authentication level
-	// still grows after that many rounds, a cycle raises it, so it is unbounded there and at all
-	// later nodes.
+	// Find the largest increase of the authentication level on any path to each node, as in
+	// Bellman-Ford. A value that still grows after as many rounds as there are nodes is raised by a
+	// cycle, so it is unbounded at that node and all later ones.
 	for round := 0; ; round++ {
 		changed := false
 		for id, v := range p.vertices {

@@ -18,9 +18,10 @@ type Property struct {
 	// Type is the attribute's JSON Schema type: string, boolean, integer, array or object. Arrays
 	// and objects contain strings, except for the list of a page's nodes.
 	Type string
-	// Default is the value of an omitted attribute; nil means the zero value. TemplateValue is the
-	// initial value in a journey editor. Without a default, it is false for booleans, empty for
-	// lists and maps, and nil for strings and numbers.
+	// Default is the value of an attribute that a node's configuration omits; nil means the zero
+	// value. TemplateValue is the value that a journey editor prefills for a new node. If there is
+	// no default, TemplateValue is false for booleans, empty for lists and maps, and nil for
+	// strings and numbers.
 	Default, TemplateValue any
 	// Required attributes must not be empty, and must be present when they
 	// have no Default.
@@ -29,8 +30,9 @@ type Property struct {
 	Options []string
 	// Min, if not zero, is the smallest allowed value of an integer attribute.
 	Min int
-	// Secret marks an attribute that exports omit. Destination names the attributes that determine
-	// which server receives the secret.
+	// Secret is true for an attribute, such as a password, that exports omit. Destination names the
+	// node's other attributes that specify the server to which the secret is sent. An update that
+	// points them to a new server does not inherit the stored secret.
 	Secret      bool
 	Destination []string
 }

@@ -16,9 +16,9 @@ type Instance struct {
 	// Config.Inputs and Config.Outcomes.
 	Inputs   []string
 	Outcomes []tree.Outcome
-	// Pure is true if the node can safely be run again with the same result, so that a login need
-	// not be stored for it. That requires that its type sets Type.Pure and that its constructor did
-	// not call Config.MarkImpure.
+	// Pure is true if running the node again gives the same result, so that a login's state can be
+	// rebuilt instead of stored. A node is pure if its type declares it (Type.Pure) and its
+	// constructor did not opt out (Config.MarkImpure).
 	Pure bool
 }
 

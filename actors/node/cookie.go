@@ -116,13 +116,14 @@ func (e *Ending) SetCookie(c Cookie) {
 // PersistentCookieSpec describes a remember-me cookie to issue when the login succeeds.
 type PersistentCookieSpec struct {
 	Name string `json:"name"`
-	// Idle is how long the cookie stays valid without use, and Max is its maximum lifetime. Ends,
-	// if set, is the absolute expiry inherited from the cookie that this one replaces.
+	// Idle is how long the remember-me cookie stays valid without use, and Max is its maximum
+	// lifetime. Ends is set when an existing cookie is renewed: it is the old cookie's absolute
+	// expiry, which the new cookie inherits.
 	Idle time.Duration `json:"idle"`
 	Max  time.Duration `json:"max,omitempty"`
 	Ends time.Time     `json:"ends,omitzero"`
-	// Key identifies the node's signing key. Journeys with different keys do not accept each
-	// other's cookies.
+	// Key identifies the key that the node is configured to sign the remember-me cookie with.
+	// Journeys with different keys do not accept each other's cookies.
 	Key      string `json:"key,omitempty"`
 	Secure   bool   `json:"secure,omitempty"`
 	HTTPOnly bool   `json:"httpOnly,omitempty"`
@@ -158,8 +159,9 @@ type PersistentCookie struct {
 	// Methods holds the authentication methods of the login that created the cookie, without their
 	// times.
 	Methods account.Methods
-	// Seen is the time of the account's latest revocation of logins, as read when the cookie was
-	// created. It lets the server detect revocations that happened afterwards.
+	// Seen is the time at which the account's logins had last been revoked when this cookie was
+	// issued. If the account now shows a later time, its logins were revoked after the cookie was
+	// issued.
 	Seen time.Time
 	// Issued is when the cookie was created. Expires is its idle expiry, which using the cookie
 	// extends, and Ends is its absolute expiry.

@@ -21,8 +21,9 @@ type Ending struct {
 	MaxIdle    time.Duration `json:"maxIdle,omitempty"`
 	// MaxDuration, if set, overrides the login's timeout, which counts from the start of the login.
 	MaxDuration time.Duration `json:"maxDuration,omitempty"`
-	// SuccessDetails and FailureDetails are added to the login's final response. SuccessProperties
-	// maps further response keys to the session properties that supply their values.
+	// SuccessDetails and FailureDetails are extra keys and values for the final response of a
+	// successful or a failed login. SuccessProperties adds session properties to the success
+	// response: it maps each response key to a property's name.
 	SuccessDetails    map[string]string `json:"successDetails,omitempty"`
 	SuccessProperties map[string]string `json:"successProperties,omitempty"`
 	FailureDetails    map[string]string `json:"failureDetails,omitempty"`
@@ -30,18 +31,20 @@ type Ending struct {
 	// ErrorDetails and ErrorMessage are added to the final response if an error ends the login.
 	ErrorDetails map[string]string `json:"errorDetails,omitempty"`
 	ErrorMessage string            `json:"errorMessage,omitempty"`
-	// Cookies are set by the next response that is not a failure. Persist lists the remember-me
-	// cookies to issue if the login succeeds.
+	// Cookies lists the cookies that nodes want to set in the browser. They are sent with the
+	// login's next HTTP response, unless that response reports a failure. Persist lists the
+	// remember-me cookies to issue if the login succeeds.
 	Cookies []Cookie               `json:"cookies,omitempty"`
 	Persist []PersistentCookieSpec `json:"persist,omitempty"`
-	// ClearRetries lists the IDs of the nodes whose retry counters in the user's account are reset
-	// if the login succeeds.
+	// ClearRetries lists the IDs of the nodes that count failed attempts in the user's account. If
+	// the login succeeds, their counts are reset.
 	ClearRetries []string `json:"clearRetries,omitempty"`
-	// User and UniversalID name the user that a node has identified.
+	// User is the username of the user whom a node has identified. UniversalID is PingAM's
+	// cross-realm ID for that user, an LDAP DN.
 	User        string `json:"user,omitempty"`
 	UniversalID string `json:"universalId,omitempty"`
-	// NodeTypes lists the names by which some nodes record that they took part in the login, such
-	// as "AuthenticatorPush". As in PingAM, they become the session property NodeType.
+	// NodeTypes becomes the session property NodeType, which shows, as in PingAM, which kinds of
+	// node took part in the login. Only some nodes add a name, such as "AuthenticatorPush".
 	NodeTypes []string `json:"nodeTypes,omitempty"`
 }
 
@@ -90,8 +93,8 @@ type SealCookie struct {
 type SettleTransaction struct {
 	Transaction [16]byte // the transaction's key in the store
 	Approved    bool
-	// By is the user who approves the transaction, an operation for which this login was started to
-	// obtain authorization.
+	// By is the user who approves the transaction. A transaction is a single operation, such as a
+	// payment, that a user must approve by completing a login.
 	By identity.Identity
 	// Properties holds the session properties that the login's nodes have set.
 	Properties map[string]string

@@ -12,12 +12,13 @@ type Help struct {
 	// The text omits what the attribute's declaration already specifies: the default, allowed
 	// values, minimum, and whether it is required or secret.
 	Attributes map[string]string
-	// Outcomes describes every fixed outcome by name. It may be empty if the only outcome is
-	// Next, or if Purpose explains True and False.
+	// Outcomes maps the name of each outcome that does not depend on the node's configuration to
+	// its help text. It may be empty if the node has only the outcome Next, or if the field Purpose
+	// already explains the outcomes True and False.
 	Outcomes map[string]string
-	// Example holds the YAML lines that configure a typical node for the documentation, without the
-	// key "type". Include the key "then", which connects outcomes to nodes, only if the login
-	// should not continue with the first outcome.
+	// Example holds the YAML lines that the documentation shows as a typical configuration of the
+	// node. Leave out the key "type". Leave out the key "then", which connects outcomes to nodes,
+	// if the example login should continue with the node's first outcome.
 	Example []string
 }
 

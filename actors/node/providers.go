@@ -56,9 +56,9 @@ func (r RedeemCredential) String() string { return r.GoString() }
 // FederatedIdentity is the result of RedeemCredential: what an identity provider asserts about a
 // user.
 type FederatedIdentity struct {
-	// Subject is the user's permanent ID at the identity provider. Raw holds all claims, and
-	// Profile holds them in PingAM's normalized form. Neither presents an unverified email address
-	// as the user's.
+	// Subject is the user's permanent ID at the identity provider. Raw holds the provider's claims
+	// about the user, and Profile holds them in PingAM's normalized form. In both, an email address
+	// appears as the user's only if it is verified.
 	Subject      string
 	Raw, Profile map[string]any
 	// Tokens holds the tokens that the identity provider issued, by their OAuth 2.0 names.

@@ -24,12 +24,13 @@ func Secret(destination ...string) Rule {
 var (
 	// secretEntryName matches the names of headers and query parameters that carry secrets.
 	secretEntryName = regexp.MustCompile(`(?i)auth|cookie|credential|key|passw|secret|signature|token|^(code|sig)$`)
-	// secretAttributeName recognizes by name the secrets among attributes that no node type
-	// declares. These are attributes of custom (Node Designer) and unknown types, and the
-	// "-encrypted" copies in PingAM's exports.
+	// secretAttributeName matches attribute names that suggest a secret. It is used for node
+	// attributes that have no declaration to mark them as secret: those of custom (Node Designer)
+	// and unknown node types, and the "-encrypted" copies in PingAM's exports.
 	secretAttributeName = regexp.MustCompile(`(?i)(password|secret|token|(api|secret|private|signing)[_-]?key|-encrypted)$`)
-	// secretReference matches a value that only refers to a secret: a placeholder without a
-	// default, or a variable of the login's state.
+	// secretReference matches a configured value that contains no secret itself, but only names
+	// one: a placeholder without a default, such as &{name}, or a variable of the login's state,
+	// such as {{name}}.
 	secretReference = regexp.MustCompile(`(?i)^((basic|bearer|token) )?(&\{[^{}|]+\}|\$\{[^{}]+\}|\{\{[^{}]+\}\})$`)
 )
 
@@ -54,9 +55,9 @@ func (r *Registry) KeepSecrets(c, stored tree.Config) (_ tree.Config, dropped []
 	properties := r.listProperties(c.Type)
 	secrets, merged := findSecrets(stored, properties), c
 	for _, s := range secrets {
-		// Copy the stored secret only if the new configuration omits it. A map entry or undeclared
-		// attribute counts as omitted only if it is null; if it is missing entirely, the author has
-		// deleted it.
+		// A node's new configuration may omit a secret in order to keep the stored one. For a map
+		// entry, or an attribute that the node type does not declare, only an explicit null means
+		// "keep": a missing key means that the author has deleted the secret.
 		value, present := s.get(c)
 		if !amjson.IsAbsent(value) || !present && (s.inMap || !s.declared) {
 			continue

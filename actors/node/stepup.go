@@ -10,12 +10,13 @@ import (
 // tree ends in Success once the user has supplied the factor. The trees are built in and belong to
 // no realm.
 type StepUps struct {
-	// Trees maps each authentication step that a user may still have to complete, such as a second
-	// factor, to the name of the journey that prompts for it. The field Set holds these journeys.
+	// Trees names the journeys for step-up authentication. It maps each requirement that a user may
+	// not have met yet, such as a second factor, to the journey that prompts for it. The field Set
+	// holds the definitions of these journeys.
 	Trees map[account.Gap]string
 	Set   *tree.Set
-	// Types holds the node types that the step-up trees use, including some that ordinary journeys
-	// cannot use.
+	// Types holds the node types available to the journeys that prompt for a missing authentication
+	// factor (step-up). It includes some types that ordinary journeys cannot use.
 	Types *Registry
 }
 

@@ -21,21 +21,22 @@ type Type struct {
 	// pure nodes run before the first prompt, the server stores nothing for the login until the
 	// client answers.
 	Pure bool
-	// Suspends is true if the node may return Suspend, which gives it access to Context.ResumeURI.
-	// Such a node must not be Pure.
+	// Suspends is true if nodes of this type may pause the login until the user opens a link, such
+	// as one sent by email. Only such nodes can get that link from Context.ResumeURI. The type must
+	// not also set Pure, which marks nodes that are safe to run again.
 	Suspends bool
-	// SkipPageOutcome, if set, is an outcome that ends a Page node (a form of several nodes) even
-	// if the page's other nodes still need input. It applies only if this node is the last on the
-	// page.
+	// SkipPageOutcome, if set, is an outcome with which this node leaves a Page node (a form of
+	// several nodes) at once, even if the page's other nodes still need input. It applies only if
+	// this node is the last on the page.
 	SkipPageOutcome tree.Outcome
 	// AllowsExtraAttributes is true if the type accepts attributes that it does not declare. See
 	// Config.ExtraAttributes.
 	AllowsExtraAttributes bool
 	// CustomOutcomes is true if the node's configuration defines the names of its outcomes.
 	CustomOutcomes bool
-	// Refusals gives the reason to report for each failure outcome of a node that checks something
-	// itself, such as a wrong code. CountsRetries marks a node that only counts retries, so that a
-	// failed login is attributed to an earlier node.
+	// Refusals maps the node's failure outcomes to the reasons, such as a wrong code, that are
+	// reported when a login fails. CountsRetries is true for a node that only limits retries: the
+	// reason for a failed login is then taken from an earlier node.
 	Refusals      Refusals
 	CountsRetries bool
 	// New reads the node's attributes, declares its inputs and outcomes, and builds the node. It

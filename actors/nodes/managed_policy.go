@@ -17,8 +17,8 @@ const (
 	minPasswordLength = 8
 	maxPasswordLength = 1024
 	maxUsernameLength = 255
-	// maxEmailLength and maxAttributeLength keep collected values within the size that the user
-	// store accepts for an attribute.
+	// maxEmailLength and maxAttributeLength limit the length of an email address and of other
+	// profile values that a user enters, so that the user store accepts them.
 	maxEmailLength     = 255
 	maxAttributeLength = 4000
 )

@@ -184,9 +184,9 @@ func findEmailRecipient(c *node.Context, attribute string) (to string, stored bo
 	storedAddress := firstAttributeValue(user, attribute)
 	collected, _ := c.State.Attribute(attribute).(string)
 	if to = cmp.Or(c.State.GetString(node.KeyEmail), collected); to == "" && storedAddress != "" {
-		// Save the account's email address in transient state, although PingAM uses shared state.
-		// Shared state may be stored on the client, where its size would reveal that the user has
-		// an email address.
+		// Save the account's email address for later nodes in transient state. PingAM uses shared
+		// state, but here that may be stored on the client, where its size would reveal that the
+		// user has an email address.
 		c.State.PutTransient(node.KeyEmail, storedAddress)
 		to = storedAddress
 	}

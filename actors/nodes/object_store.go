@@ -79,9 +79,9 @@ func (n patchObject) Process(c *node.Context) (node.Action, error) {
 	if object.Name == lookup.User || object.Name == c.State.GetString(node.KeyUsername) {
 		object.Name = "" // the name only identified the user and may be an alias, so do not treat it as a rename
 	}
-	// An earlier node may have copied the account's identity provider links into the login state.
-	// If that copy is unchanged, do not write it back: that would restore links that were removed
-	// from the account in the meantime.
+	// An account lists the identities at external identity providers that are linked to it, and an
+	// earlier node may have copied that list into the login state. Do not write an unchanged copy
+	// back to the account: that would restore links that were removed in the meantime.
 	if copied := toStrings(c.State.Get(keyCopiedLinks)); len(copied) > 0 && slices.Equal(object.Attributes[identity.AttributeLinks], copied) {
 		delete(object.Attributes, identity.AttributeLinks)
 	}

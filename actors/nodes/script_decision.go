@@ -34,9 +34,9 @@ func scriptedDecisionType() node.Type {
 		New: func(c *node.Config) (node.Node, error) {
 			id := c.String("script", "Script")
 			n := scriptedDecision{outcomes: c.StringList("outcomes", "Outcomes")}
-			// inputs lists the state keys that the script may read. Transient values of listed keys
-			// are retained between requests. The wildcard "*" allows reading all keys but lists
-			// none, so it retains nothing.
+			// inputs lists the state keys that the script may read. Declaring a key as an input
+			// also preserves its transient value, which is otherwise discarded between requests.
+			// The wildcard "*" lets the script read every key, but preserves no value.
 			inputs := explicitKeys(c.StringList("inputs", "Script Inputs", node.Default([]string{allKeys})))
 			n.outputKeys = explicitKeys(c.StringList("outputs", "Script Outputs", node.Default([]string{allKeys})))
 			c.Inputs(inputs...)

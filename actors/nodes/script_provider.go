@@ -44,8 +44,9 @@ func configProviderType(lookupType func(name string) (*node.Type, bool)) node.Ty
 			reads, outcomes := t.DefaultInputsAndOutcomes(c.ID)
 			c.Inputs(reads...)
 			c.Outcomes(append(outcomes, configurationFailed)...)
-			// Reject node types whose scripts, child nodes or outcomes must be known before a login
-			// starts.
+			// This node's script configures a node of type t only during the login. Reject the
+			// types for which that is too late, because their scripts, child nodes or outcomes must
+			// be known before the login starts.
 			if t.IsStructural() || slices.ContainsFunc(t.Properties(), node.Property.IsInternal) || len(outcomes) == 0 {
 				return nil, fmt.Errorf("nodeType: the type %s cannot be configured by a script", t.Name)
 			}

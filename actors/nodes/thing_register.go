@@ -125,8 +125,9 @@ func (n thingRegistration) Process(c *node.Context) (node.Action, error) {
 	if storedKey, known := findThingKey(found.Identity, key.KeyID); known && token.isSignedBy(storedKey) { // the key is already registered, for example because this step is being retried
 		return acceptThing(c, found.Identity, found.UniversalID, token), nil
 	}
-	// Only an account that is marked as an IoT device may get a key. Otherwise an attacker could
-	// add a key to a person's account.
+	// The device is registering a public key for an account that already exists. Allow that only if
+	// the account is marked as an IoT device. Otherwise an attacker could add a key to a person's
+	// account.
 	known := found.Identity.Attributes
 	if len(known[attributeThingType]) == 0 || len(known[attributeThingKeys]) > 0 && !n.allowKeyRotation {
 		return node.Goto(outcomeFailure), nil

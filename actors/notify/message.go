@@ -58,8 +58,9 @@ func loadTranslations() (map[string]translation, error) {
 func (n *Notifier) composeMessage(notif notification, realmLocale string, override *mail.Template) mail.Message {
 	languages := append(slices.Clone(notif.languages), realmLocale)
 	if override != nil {
-		// Use the language of the realm's template for the built-in sentences that are inserted
-		// into it.
+		// The realm has its own email template, into which built-in sentences are inserted. Prefer
+		// the language in which that template is rendered, so that the email does not mix
+		// languages.
 		languages = append(languages, override.DefaultLocale)
 		languages = slices.Insert(languages, 0, pickLanguage(override.Bodies, languages))
 	}

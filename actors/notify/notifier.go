@@ -44,11 +44,14 @@ type Config struct {
 	Document func(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error)
 	// Value resolves a placeholder in a template, such as &{esv.mail.from}.
 	Value func(name string) (string, bool)
-	// Site is the host name under which users know this server.
+	// Site is this server's public host name. Notification emails mention it, so that users know
+	// which site their account belongs to.
 	Site string
-	// UserSuffix is the suffix of universal IDs.
+	// UserSuffix is the base DN at the end of every universal ID, the LDAP DN by which PingAM
+	// identifies a user. It is needed to recognize changes that the account's owner made.
 	UserSuffix string
-	// Log receives a line for each failed notification. Wrap it with ThrottleLog.
+	// Log receives a line for each failed notification. Pass a logger wrapped with ThrottleLog, so
+	// that an SMTP outage does not flood the log.
 	Log *slog.Logger
 }
 
@@ -79,8 +82,8 @@ type origin string
 const (
 	byUser          origin = "user"
 	byAdministrator origin = "administrator"
-	// byJourney means that the change was made by a login of another user, or by a login that had
-	// identified no user.
+	// byJourney means that a journey changed the account during a login in which the account's
+	// owner was not the identified user: the login had identified someone else, or nobody.
 	byJourney origin = "journey"
 )
 
@@ -111,8 +114,8 @@ func (n *Notifier) Notify(e account.Event) {
 	}
 	notif := notification{
 		realm: e.After.Realm, user: e.After.Name, givenName: firstValue(e.Before, "givenName"), recipients: recipientsOf(e),
-		// Use the language from before the change, so that an attacker cannot switch the email to a
-		// language that the owner cannot read.
+		// Write the notification in the language that the account had before the reported change,
+		// so that an attacker cannot switch the email to a language that the owner cannot read.
 		languages: preferredLanguages(e.Before),
 		changes:   e.Changes, origin: n.originOf(e), at: time.Now(),
 	}

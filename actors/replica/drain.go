@@ -75,9 +75,10 @@ func (rs *Replicas) countReferences(ctx context.Context) int64 {
 
 // LoginStats counts the logins that one member holds.
 type LoginStats struct {
-	// Waiting counts the logins that wait for their client, including those whose Paxos leader is
-	// another member. PendingRepairs counts the logins that need a new replica set. Referencing
-	// counts the records that still list a given draining member as a replica.
+	// Waiting counts the logins in progress that this member holds, as Paxos leader or as another
+	// replica. PendingRepairs counts the logins that must move to a new set of replicas.
+	// Referencing counts the logins that still have a replica on the draining member that the
+	// caller asked about.
 	Waiting, PendingRepairs, Referencing int64
 }
 

@@ -18,19 +18,22 @@ type Leadership struct {
 	// replicaCount is the number of members that should hold the login, according to its realm.
 	replicaCount int
 	epoch        register.Epoch
-	// Record is the login's newest record, or nil if none has been written. In that case,
-	// initialSet is the replica set that the client's first authId names, or nil if no other member
-	// knows the login.
+	// Record is the login's newest replicated state, or nil if none has been written. While it is
+	// nil, initialSet lists the members that are to hold the login, as named in the first authId
+	// (login token) sent to the client. initialSet is nil if no other member knows the login.
 	Record     *register.Record
 	initialSet register.ReplicaSet
-	// Prepared is true if this member has just run Paxos phase 1, in which a majority promised its
-	// epoch. It is false if the leadership is based only on local state.
+	// Prepared is true if this member has just become the login's leader by running Paxos phase 1
+	// (prepare) with a majority of the replicas. It is false if the member only concluded from its
+	// local state that it is the leader.
 	Prepared bool
-	// OwnRecord is true if Record was proposed under this leader's epoch, not just adopted from an
-	// earlier leader. Committed is true if a majority is known to have accepted Record.
+	// OwnRecord is true if this member proposed the login's newest record itself, under its current
+	// Paxos ballot (epoch), instead of adopting it from an earlier leader. Committed is true if a
+	// majority of the replicas is known to have accepted that record.
 	OwnRecord, Committed bool
-	// Reassigned is true if a client-side login has lost its replicas and was given new ones.
-	// Record is then the newest surviving copy or nil, and the client may hold a later step.
+	// Reassigned is true if a login whose state is stored on the client has lost the members that
+	// held its replicas, and was given new ones. The field Record may then be nil or out of date:
+	// it is only the newest copy that survived, and the client may be at a later step.
 	Reassigned bool
 }
 

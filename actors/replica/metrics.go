@@ -16,9 +16,9 @@ type Metrics struct {
 	// replica. Ended counts all other entries: logins that have finished, are suspended or have
 	// moved to other members, and Paxos promises without a record.
 	Waiting, Ended int64
-	// TimedOut counts the server-side logins that expired while this member was their leader, and
-	// TimedOutClientSide counts the client-side ones. A login is counted one minute after it
-	// expires.
+	// TimedOut and TimedOutClientSide count the logins that expired while this member was their
+	// Paxos leader. The first counts logins whose state is stored on the server, and the second
+	// those whose state is stored on the client. A login is counted one minute after it expires.
 	TimedOut, TimedOutClientSide int64
 	// Takeovers counts the attempts to become a login's Paxos leader. Repaired counts the logins
 	// that were given a new replica set. PendingRepairs is the number of local logins that still

@@ -17,12 +17,14 @@ import (
 
 // Transport sends messages to other members. Implementations must be safe for concurrent use.
 type Transport interface {
-	// Call sends body to the member m and returns the result of Journeys.Serve on that member. The
-	// deadline of ctx is propagated to the receiver. body is not modified, so it can be sent again.
+	// Call sends the request body to the member m, waits, and returns the response that m's handler
+	// (Journeys.Serve) produced. The deadline of ctx is propagated to m. Call does not modify body,
+	// so it can be sent again.
 	Call(ctx context.Context, m placement.Member, body []byte) ([]byte, error)
-	// Send is the asynchronous form of Call, and times out at the deadline or slightly later.
-	// callback is called exactly once, possibly before Send returns, and must not block. The caller
-	// must not modify body until then.
+	// Send sends the request body to the member m without waiting, and passes the response or error
+	// to callback. The request times out at the deadline or slightly later. callback is called
+	// exactly once, possibly before Send returns, and must not block. The caller must not modify
+	// body until then.
 	Send(deadline time.Time, m placement.Member, body []byte, callback func(resp []byte, err error))
 	// IsUndelivered reports whether an error from Call or Send guarantees that the message was not
 	// delivered and never will be. After any other error, delivery is unknown.
@@ -38,8 +40,9 @@ type Transport interface {
 type Peers struct {
 	config   Config
 	detector failureDetector
-	// pingBody is an encoded AcceptRequest without records. It serves as a liveness probe, because
-	// it costs the receiver nothing, however many logins it holds.
+	// pingBody is the message that checks whether another member responds. It is an encoded Paxos
+	// accept request without records, which costs the receiver nothing, however many logins it
+	// holds.
 	pingBody []byte
 	// MessagesSent counts the requests sent to other members.
 	MessagesSent atomic.Int64
@@ -61,8 +64,9 @@ var (
 	// ErrNoResponse, it may or may not have processed it.
 	ErrNotDelivered = errors.New("not delivered")
 	ErrNoResponse   = errors.New("no answer")
-	// ErrOutcomeUnknown is the error for a client whose request was forwarded to another member, if
-	// the response was lost or could not be decoded.
+	// ErrOutcomeUnknown means that a client's login request was forwarded to the member that holds
+	// the login, and the response was lost or could not be decoded. That member may or may not have
+	// processed the request.
 	ErrOutcomeUnknown = &unavailable.Error{
 		Reason: "the member that holds the login does not respond", RetryAfter: time.Second, Unknown: true,
 	}

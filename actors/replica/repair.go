@@ -23,15 +23,17 @@ const (
 	minScanInterval     = 100 * time.Millisecond
 	maxScanIntervalBusy = 2 * time.Second
 	maxScanIntervalIdle = 10 * time.Second
-	// repairBatchTimeout limits the time for repairing one batch of logins. Those logins cannot run
-	// steps in the meantime.
+	// repairBatchTimeout limits one attempt to move a batch of logins to new replicas, because
+	// those logins cannot process requests in the meantime. Logins that have not moved by then are
+	// left for a later attempt.
 	repairBatchTimeout = time.Second
-	// repairFallbackDelay is how long a replica waits for the responsible member to give a login
-	// new replicas before doing so itself. If both tried at once, their Paxos ballots would preempt
-	// each other.
+	// When a login loses a replica, one member is responsible for replacing it. repairFallbackDelay
+	// is how long the login's other replicas wait for that member before doing the work themselves.
+	// If two members tried at once, their Paxos ballots would preempt each other.
 	repairFallbackDelay = 3 * time.Second
-	// drainFallbackDelay replaces repairFallbackDelay on a draining member, whose shutdown waits
-	// for the repairs.
+	// drainFallbackDelay is how long a member that is shutting down (draining) waits for another
+	// member to move a login to new replicas, before doing so itself. It is shorter than the usual
+	// repairFallbackDelay, because the shutdown waits for these moves.
 	drainFallbackDelay = 300 * time.Millisecond
 )
 
@@ -41,8 +43,8 @@ const (
 	repairBatchSize        = 256
 	maxConcurrentBatches   = 8
 	maxConcurrentTakeovers = 16
-	// maxWatchedLogins limits the logins that are tracked between scans while another member is
-	// responsible for repairing them.
+	// maxWatchedLogins limits how many logins this member tracks while it waits for another member
+	// to give them new replicas. It tracks them in order to step in if that takes too long.
 	maxWatchedLogins = 4096
 )
 
@@ -51,15 +53,18 @@ const (
 type repairer struct {
 	replicas *Replicas
 
-	// scanLock allows only one scan at a time. It is a channel so that waiting for it can be
-	// canceled, because a scan blocks on other members.
+	// scanLock allows only one scan for logins that need new replicas at a time. It is a channel
+	// instead of a mutex so that waiting for it can be canceled: a scan can take long, because it
+	// waits for other members.
 	scanLock chan struct{}
-	// watchedSince records since when each login has been waiting for another member to repair it.
-	// It has about maxWatchedLogins entries at most, and is guarded by scanLock.
+	// watchedSince maps each login that another member should give new replicas to the time at
+	// which this member began to wait for that. It has at most about maxWatchedLogins entries, and
+	// is guarded by scanLock.
 	watchedSince map[journey.ID]time.Time
 
-	// mu guards the cached result of pendingCount, and is held while counting. The result is valid
-	// until countExpiry, for the membership view with version countVersion.
+	// mu guards the fields below, which cache the number of logins that need new replicas, and is
+	// held while they are counted. The cached number is valid until countExpiry, as long as the
+	// list of live members still has the version countVersion.
 	mu           sync.Mutex
 	countVersion uint64
 	countExpiry  time.Time

@@ -19,8 +19,9 @@ type ProcessRegistry interface {
 	// IsRetired reports, without blocking, whether the process m is known to have exited and lost
 	// its in-memory state. The result false does not prove that it is running.
 	IsRetired(m placement.MemberID) bool
-	// Successor returns, without blocking, the process that now uses the data directory of the
-	// retired process m, or "" if there is none.
+	// Successor returns the ID under which a member runs after a restart: the process that now uses
+	// the data directory of the exited process m. It returns "" if there is none, and does not
+	// block.
 	Successor(m placement.MemberID) placement.MemberID
 	// CachedLive returns the processes that have started and are not known to have exited, from a
 	// local cache. It does not block. The caller must not modify the result.
@@ -33,21 +34,23 @@ type ProcessRegistry interface {
 // ReplicaChoices stores the replacement replica set of a login whose original replicas have
 // retired, so that all members agree on it.
 type ReplicaChoices interface {
-	// ChooseReplicas stores set as the login's replica set until expires, and returns the set that
-	// all members must use. It is a compare-and-swap against previous, which is nil if no set was
-	// stored: if another member has stored a set first, that set is returned.
+	// ChooseReplicas makes all members agree on new replicas for a login that has lost its old
+	// ones. It stores the parameter set until the time expires, provided that the stored set still
+	// equals previous (nil for none). It returns the set that all members must use, which is
+	// another member's if that member stored one first.
 	ChooseReplicas(ctx context.Context, id journey.ID, previous, set []placement.MemberID, expires time.Time) ([]placement.MemberID, error)
-	// ChosenReplicas returns the replacement replica set that is stored for the login, or nil if
-	// there is none.
+	// ChosenReplicas returns the members that were chosen to hold a login after it lost its
+	// original replicas, or nil if none were chosen.
 	ChosenReplicas(ctx context.Context, id journey.ID) ([]placement.MemberID, error)
 }
 
 // Actors gives access to this member's journey actors. This member proposes a record for a login
 // only while that login's actor handles a message, so a repair never races with a step.
 type Actors interface {
-	// TrySend sends a RepairMessage or a SettleMessage to the actor of an idle login, without
-	// blocking. The actor handles the message under ctx. TrySend returns false if the login is busy
-	// or the member is stopping.
+	// TrySend asks the actor (goroutine) that runs a login to start a change of the login's replica
+	// set (RepairMessage) or to complete one (SettleMessage). The actor handles the message under
+	// ctx. TrySend does not block, and returns false if the login is busy or the member is
+	// stopping.
 	TrySend(ctx context.Context, id journey.ID, message any) bool
 	// Active returns the number of journey actors that have pending messages.
 	Active() int
@@ -58,9 +61,10 @@ type Config struct {
 	Self      placement.MemberID
 	View      func() placement.View
 	Transport Transport // nil if the cluster never has other members
-	// CanServeReads reports, without blocking, whether this member's store can serve reads; nil
-	// means always. IsLeaseOverdue reports whether the store's read lease was not renewed in time,
-	// which suggests a partition; nil means whenever CanServeReads is false.
+	// CanServeReads reports, without blocking, whether this member's raft store can serve reads. If
+	// it is nil, the store always can. IsLeaseOverdue reports whether the store's read lease was
+	// not renewed in time, which suggests a network partition. If it is nil, the negation of
+	// CanServeReads is used.
 	CanServeReads, IsLeaseOverdue func() bool
 	// DefaultReplicas is the number of members that hold a login if its realm does not specify one.
 	DefaultReplicas int
@@ -76,7 +80,8 @@ type Config struct {
 	Tasks                *shutdown.Group
 	Logger               *slog.Logger
 	Now                  func() time.Time
-	// CheckClock, if set, returns an error while Now may be wrong. No login expires in the meantime.
+	// CheckClock, if set, returns an error while this member's clock may be wrong. As long as it
+	// does, no login is expired, because a wrong clock could end logins early.
 	CheckClock func() error
 }
 

@@ -51,8 +51,9 @@ import (
 // that case.
 type successor struct {
 	replicas *Replicas
-	// filters holds each other member's Bloom filter of login IDs. It is nil until all members have
-	// responded.
+	// filters holds a Bloom filter from each other member, of the IDs of the logins that it holds.
+	// After a restart, this member may vote in place of its previous process only for logins that
+	// are in no filter. filters is nil until all members have responded.
 	filters atomic.Pointer[[]bloomFilter]
 }
 

@@ -33,18 +33,20 @@ var ErrFull = &unavailable.Error{Reason: "too many logins in progress", RetryAft
 //     MaxEnded is reached.
 type table struct {
 	config Config
-	// isRetired reports whether a member is known to have exited. Records that such a member
-	// proposed are rejected.
+	// isRetired reports whether a member's process is known to have exited. The table rejects login
+	// records that such a process proposed and that arrive late.
 	isRetired func(placement.MemberID) bool
 
-	// waiting counts the logins in progress, and ended counts all other entries. bare counts the
-	// ended entries that hold only a Paxos promise, or only a pointer to the login's new replicas.
+	// waiting counts the table's entries for logins in progress, and ended counts all other
+	// entries. bare counts those among the ended entries that have no login state: they hold only a
+	// Paxos promise, or only the list of members to which the login has moved.
 	waiting, ended, bare         atomic.Int64
 	shards                       [shardCount]tableShard
 	timedOut, timedOutClientSide atomic.Int64
 	memberInterner
-	// evictedUntil is the Unix time in seconds by which all logins that were evicted early have
-	// expired. Until then, the table is incomplete.
+	// evictedUntil is the latest expiry, as Unix time in seconds, of any login that was evicted
+	// from the table to make room. Until then, the table cannot list all unexpired logins that this
+	// member has seen.
 	evictedUntil atomic.Int64
 
 	// mu guards due, which maps a Unix time in seconds to the logins whose expiry must be checked
@@ -59,8 +61,9 @@ const shardCount = 64
 type tableShard struct {
 	sync.RWMutex
 	byID map[journey.ID]tableEntry
-	// finished holds tombstones for the finished logins whose last reply was dropped. Each value is
-	// the Unix time in seconds at which the tombstone expires.
+	// finished remembers completed logins after their record, with its final response, has been
+	// discarded, so that late writes for them are rejected. Each value is the Unix time in seconds
+	// at which the login can be forgotten.
 	finished map[journey.ID]int64
 }
 
@@ -68,14 +71,15 @@ type tableShard struct {
 // modified in place.
 type tableEntry struct {
 	record []byte // the encoded register.Record, or nil if there is only a promise
-	// promise is the highest Paxos promise for the login. It is nil if it equals the record's
-	// epoch.
+	// promise is the highest Paxos ballot (epoch) that this member has promised for the login. It
+	// is nil if that is the ballot of the stored record.
 	promise *storedPromise
 	kind    record.Kind // the kind of the record's body; zero for a stub or no record
 	// committed is true if a majority of the replicas is known to have accepted the record.
 	committed bool
-	// trimAt, if not zero, is the Unix time in seconds at which the record drops the data that only
-	// retries need: the last reply, or the state of a suspended or client-side login.
+	// trimAt, if not zero, is the Unix time in seconds at which the login's record is shrunk by
+	// discarding data that is needed only if the client retries a request. That data is the last
+	// response, or the state of a suspended or client-side login.
 	trimAt uint32
 }
 
@@ -211,9 +215,10 @@ func (t *table) accept(id journey.ID, r *register.Record, raw []byte, committed 
 		return record.AcceptResult{Finished: true}
 	}
 	before := shard.byID[id]
-	// Reject records from a proposer that has exited, and check this under the shard lock.
-	// Otherwise such a record could be stored just after BuildFilter has told a restarted member
-	// that the login is unknown here.
+	// Reject a login record if the member process that proposed it has exited. Check this under the
+	// shard lock, because BuildFilter may be listing this table's logins for a restarted member.
+	// That member relies on the list, so a late record must not add a login just after the list was
+	// built.
 	own := r.Epoch.Member == t.config.Self
 	if !own && (t.isRetired(r.Epoch.Member) || t.lacksRoomFor(before, kind)) {
 		shard.Unlock()

@@ -21,14 +21,15 @@ type TakeoverRequest struct {
 	// ReplicaCount is the number of members that should hold the login, according to its realm, or
 	// 0 if unknown.
 	ReplicaCount int
-	// reassigned is true if InitialSet was replaced by the set in the replicated store, because the
-	// original members have exited. orphan is then the newest surviving record of the original
-	// set, if any.
+	// reassigned is true if the login's original replicas have exited, so that InitialSet now holds
+	// the replacements that the cluster agreed on in the raft store. orphan is then the newest
+	// record of the login that survives from the original replicas, if any.
 	reassigned bool
 	orphan     *register.Record
-	// ClientSide is true if the client holds the login's state, in which case InitialSet is the
-	// replica set of the client's current step. usableRecordSeen is true once an acceptor has
-	// reported a record whose replicas can still form a quorum.
+	// ClientSide is true if the login's state is stored on the client. InitialSet then lists the
+	// replicas that the client's current step names, not its first. usableRecordSeen becomes true
+	// during Paxos phase 1, once a member reports a record of the login whose replicas can still
+	// form a quorum.
 	ClientSide, usableRecordSeen bool
 }
 

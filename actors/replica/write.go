@@ -18,11 +18,13 @@ import (
 type proposal struct {
 	id     journey.ID
 	record *register.Record
-	// isRepair is true if the record changes the replica set in the background, outside a login
-	// step. A lost message is then resent, because no later step would deliver the record.
+	// isRepair is true if the proposed record moves the login to other replicas in the background,
+	// instead of storing the result of a client's request. If such a record is lost on its way to a
+	// replica, it is sent again, because no later request would deliver it.
 	isRepair bool
-	// stableSet is true if the replica set is not changing, so that writes beyond the quorum may be
-	// delayed for batching. Such a proposal must be replicated on its own.
+	// stableSet is true if the login's set of replicas is not changing. The record then has to be
+	// sent at once only to a quorum, and the writes to the other replicas may be delayed to batch
+	// them. Such a proposal must not be replicated in one call together with others.
 	stableSet bool
 }
 

@@ -29,8 +29,9 @@ type Input struct {
 	Realm string
 	// ScriptID is the ID of the script, which is part of its logger's name.
 	ScriptID string
-	// Shared, Transient and Secure are the login's node state. VisibleKeys lists the state keys
-	// that the script may read; nil allows all keys.
+	// Shared, Transient and Secure are the three key-value maps in which a login's nodes pass data
+	// to each other, as in PingAM. VisibleKeys lists the keys that the script may read; nil allows
+	// all keys.
 	Shared, Transient, Secure map[string]any
 	VisibleKeys               []string
 	// SentCallbacks are the callbacks that the script sent in the previous step, and Answers are
@@ -53,18 +54,21 @@ type Input struct {
 	// that resumes the login if the script suspends it.
 	Resumed   bool
 	ResumeURI string
-	// IsConfigProvider is true if the script returns a node configuration instead of an outcome.
+	// IsConfigProvider is true for the script of a Configuration Provider node, which returns the
+	// configuration for another node instead of an outcome.
 	IsConfigProvider bool
 	// IsDeviceMatch is true for the script of a Device Match node, to which PingAM gives different
 	// global objects (bindings).
 	IsDeviceMatch bool
-	// Claims is set only for an OpenID Connect claims script, which runs outside any journey.
+	// Claims is the input for a script that computes a user's OpenID Connect claims, outside any
+	// journey. It is nil for all other scripts.
 	Claims *ClaimsInput
-	// Profile is set only for a script that transforms an identity provider's profile. Such a
-	// script must evaluate to an object.
+	// Profile is the user's profile from an external identity provider. It is set only for a script
+	// that transforms such a profile, and that script must evaluate to an object.
 	Profile *Profile
-	// Now and Seed are the script's clock and random seed. They stay the same when an aborted
-	// script is run again (replayed), so that it behaves identically.
+	// Now and Seed are the script's clock and random seed. A script that waits too long for I/O is
+	// aborted and later run again from the start. Both values then stay the same, so that the
+	// script behaves identically.
 	Now  time.Time
 	Seed [32]byte
 }
@@ -90,8 +94,8 @@ type JourneyInfo struct {
 // ClaimsInput is the input of an OpenID Connect claims script, which computes the claims that a
 // client receives about a user.
 type ClaimsInput struct {
-	// User is the name of the claims' subject. BaseClaims are the claims that the client receives
-	// regardless of the script's result.
+	// User is the name of the user whom the OpenID Connect claims describe. BaseClaims are the
+	// claims that the OAuth client receives regardless of the script's result.
 	User       string         `json:"user"`
 	BaseClaims map[string]any `json:"told"`
 	Scopes     []string       `json:"scopes"`
@@ -118,16 +122,20 @@ type Result struct {
 	Outcome string
 	// Claims maps each claim name that a claims script returned to its JSON value.
 	Claims map[string]json.RawMessage
-	// Config is the JSON object that a configuration provider script or a profile script returned.
+	// Config is the JSON object that the script returned: a node's configuration from the script of
+	// a Configuration Provider node, or a user profile from a script that transforms an identity
+	// provider's profile.
 	Config    json.RawMessage
 	Callbacks []callback.Callback
 	Suspend   *Suspend
-	// Shared, Transient and Secure are the login's node state after the script has run.
+	// Shared, Transient and Secure are the three key-value maps in which a login's nodes pass data
+	// to each other, including the script's changes.
 	Shared, Transient, Secure map[string]any
 	// Header, Description and Stage describe the page that displays the callbacks.
 	Header, Description, Stage string
-	// The remaining fields take effect when the login ends: they set its failure messages or
-	// configure its session.
+	// ErrorMessage and LockoutMessage are the messages that the script has set for a failed login
+	// and for a locked account. Like the session settings below them, they take effect only when
+	// the login ends.
 	ErrorMessage, LockoutMessage string
 	Properties                   map[string]string // session properties; an empty value removes the property
 	User, UniversalID            string

@@ -54,8 +54,8 @@ const (
 // Request describes an operation that an application wants a user to approve.
 type Request struct {
 	Tree string `json:"tree"`
-	// Subject is the name of the user who must approve the transaction. If it is empty, the user of
-	// the login's session approves.
+	// Subject is the name of the user who must approve the transaction. If it is empty, the
+	// approver is the user whose session is presented to the approval journey.
 	Subject string `json:"subject,omitempty"`
 	// Session, if set, is the only session from which the transaction can be approved.
 	Session session.Handle `json:"session,omitempty"`
@@ -101,9 +101,9 @@ type Transaction struct {
 	Request Request    `json:"request"`
 	State   State      `json:"state"`
 	Result  Result     `json:"result"`
-	// Account is the ID that the subject's account had when the transaction was created, and
-	// Initiated is that time. Both are empty if the transaction has no subject or was created by
-	// release 0.1.0.
+	// Account is the account ID of the user who must approve the transaction, as read at the time
+	// Initiated, when the transaction was created. Both are empty if the request named no user, or
+	// if release 0.1.0 created the transaction.
 	Account   string    `json:"account,omitempty"`
 	Initiated time.Time `json:"initiated,omitzero"`
 	// Properties are the session properties that the approval journey set.

@@ -26,7 +26,8 @@ type Dependencies struct {
 	Trees []string
 	// Nodes holds the sorted IDs of all nodes in Trees, including the children of pages.
 	Nodes []NodeID
-	// Version is a hash of the definitions of all Trees and Nodes.
+	// Version is a hash of the definitions of the tree, its inner trees and all their nodes, so it
+	// changes when any of them is edited.
 	Version Version
 }
 

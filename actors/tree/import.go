@@ -17,8 +17,8 @@ const MaxJourneys = 5000
 
 // Export is a parsed export file, with which administrators move journeys between servers.
 type Export struct {
-	// Journeys are in import order: inner trees precede their callers, and otherwise they are
-	// sorted by name.
+	// Journeys holds the file's journeys in the order in which to import them: a journey comes
+	// before the journeys that call it as an inner tree. Apart from that, they are sorted by name.
 	Journeys []Journey
 	// Rejected lists the journeys that could not be read, sorted by name. They do not prevent the
 	// import of the other journeys.
@@ -57,7 +57,8 @@ type Journey struct {
 	// EmailTemplates holds the email templates that were exported with the journey, by name.
 	EmailTemplates map[string]json.RawMessage
 	// Providers holds the identity providers that were exported with the journey, by name. They
-	// belong to the realm, so Documents omits them.
+	// belong to the realm, so they are not among the documents that store the journey
+	// (Journey.Documents).
 	Providers map[string]json.RawMessage
 }
 

@@ -63,8 +63,8 @@ type Tree struct {
 	MaxDuration, MaxSession, MaxIdle time.Duration
 
 	IdentityResource string
-	// Extra preserves the attributes that have no field: uiConfig, staticNodes and any that a newer
-	// PingAM adds.
+	// Extra preserves the JSON attributes of an imported tree for which this struct has no field:
+	// uiConfig, staticNodes and any that a newer PingAM adds.
 	Extra map[string]json.RawMessage
 }
 
@@ -120,8 +120,8 @@ type Description struct {
 	// Errors has one message for each invalid attribute. Each message includes the attribute's
 	// name.
 	Errors []string
-	// MissingPlaceholders names the placeholders without a default, which need a value on the
-	// server that runs the tree.
+	// MissingPlaceholders names the placeholders in the node's configuration, such as &{name}, that
+	// have no default. The server that runs the tree must supply their values.
 	MissingPlaceholders []string
 	// UnknownAttributes holds the sorted names of the attributes that the node type does not
 	// declare.

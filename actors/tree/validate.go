@@ -32,8 +32,9 @@ type validator struct {
 	types  Types
 	tree   *Tree
 	report Report
-	// callers is the set of trees that this tree calls and that call it back, directly or
-	// indirectly. It is computed on first use.
+	// callers holds the names of the trees that form a call cycle with the tree being validated: it
+	// calls them as inner trees and they call it, directly or indirectly. The set is computed on
+	// first use.
 	callers map[string]struct{}
 }
 

@@ -11,26 +11,32 @@ import (
 )
 
 const (
-	// compareInterval, skewedInterval and pendingInterval are the times between two comparisons
-	// while the clock is confirmed, considered wrong, and waiting for its first verdict.
+	// These intervals set how often this member compares its clock with those of the other members.
+	// compareInterval applies normally, skewedInterval while the clock is considered wrong, and
+	// pendingInterval until a comparison has first confirmed it.
 	compareInterval = time.Second
 	skewedInterval  = 250 * time.Millisecond
 	pendingInterval = 20 * time.Millisecond
-	// responseTimeout limits the wait for another member's time.
+	// responseTimeout limits the wait for another member to report its time. After that, the clocks
+	// are compared without that member.
 	responseTimeout = time.Second
 )
 
 // Cluster connects a Guard to the other members.
 type Cluster struct {
 	Self placement.MemberID
-	// View returns the live members, and Voters returns the store IDs of the raft voters.
+	// View returns the live members. Voters returns the raft voters, each identified by the ID of
+	// its data directory (store ID).
 	View   func() placement.View
 	Voters func() []string
-	// Call returns the result of Guard.Report on another member.
+	// Call requests the current time from the member m, and returns the response that Guard.Report
+	// encoded there.
 	Call func(ctx context.Context, m placement.Member) ([]byte, error)
-	// OnChange is called when the result of Guard.Err has changed because of a comparison.
+	// OnChange is called when a comparison with the other members' clocks changes whether this
+	// member's clock is trusted, as Guard.Err reports it.
 	OnChange func(Status)
-	// Slow multiplies responseTimeout. It must be at least 1.
+	// Slow multiplies the timeout for requesting another member's time, for slow machines. It must
+	// be at least 1.
 	Slow int
 	Log  *slog.Logger
 }
@@ -42,8 +48,10 @@ const (
 	flagConfirmed = 1
 )
 
-// Report returns this member's response to another member's request for its time. It reports the
-// wall clock and not Now, so that clocks that are stepped together confirm each other.
+// Report returns the encoded response to another member's request for this member's time: the wall
+// clock, and whether a comparison has confirmed it. It uses the raw wall clock, not Guard.Now,
+// which ignores unconfirmed jumps. That lets members whose clocks were all adjusted together
+// confirm each other's new time.
 func (g *Guard) Report() []byte {
 	s, now := g.current.Load(), g.sample()
 	var flags byte
@@ -87,8 +95,10 @@ func (g *Guard) Run(ctx context.Context, c Cluster) {
 	}
 }
 
-// compare asks the electors for their time, and returns as soon as the verdict is certain. Calls
-// that are still running then are tracked in calls.
+// compare checks this member's clock against those of the members in e, normally the raft voters.
+// It requests their time in parallel, and returns whether they agree as soon as further responses
+// cannot change the result. The caller can wait for the remaining requests with the wait group
+// calls.
 func (g *Guard) compare(ctx context.Context, c Cluster, e electorate, start sample, calls *sync.WaitGroup) verdict {
 	responses := make(chan *reading, len(e.peers))
 	for _, m := range e.peers {
@@ -105,8 +115,9 @@ func (g *Guard) compare(ctx context.Context, c Cluster, e electorate, start samp
 	return v
 }
 
-// measure compares a member's wall clock with this member's, or returns nil if the member does not
-// respond. It extrapolates the local clock from start, so a jump during the call is not confirmed.
+// measure requests the time of member m and returns how far this member's wall clock is ahead of
+// it, or nil if m does not respond. The local time is the earlier reading start plus half the time
+// since then, so a local clock jump during the request cannot be mistaken for a confirmed time.
 func (g *Guard) measure(ctx context.Context, c Cluster, m placement.Member, start sample) *reading {
 	ctx, cancel := context.WithTimeout(ctx, responseTimeout*time.Duration(c.Slow))
 	defer cancel()
@@ -119,7 +130,9 @@ func (g *Guard) measure(ctx context.Context, c Cluster, m placement.Member, star
 	return &reading{offset: start.wall.Add(halfTrip).Sub(theirs), uncertainty: halfTrip, confirmed: report[8]&flagConfirmed != 0}
 }
 
-// logChange logs when the wall clock is found wrong, is right again, or has jumped and is accepted.
+// logChange logs what a comparison with the other members' clocks has changed: this member's clock
+// was found to be wrong, agrees with theirs again, or has jumped to a new time that is now
+// accepted.
 func logChange(log *slog.Logger, before, after state, now sample) {
 	switch jump := before.jump(now); {
 	case before.skew == nil && after.skew != nil:

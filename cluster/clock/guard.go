@@ -22,8 +22,9 @@ type Guard struct {
 // snapshot is an immutable state together with a cheap way to measure the time since its anchor.
 type snapshot struct {
 	state
-	// anchoredAt is the anchor on Go's monotonic clock, which is faster to read than the boot clock
-	// but may stop while the machine is suspended.
+	// anchoredAt is the time.Now reading for the moment at which the state's reference time was
+	// sampled. It lets the Guard measure elapsed time with Go's monotonic clock, which is faster
+	// than the boot clock but may stop while the machine is suspended.
 	anchoredAt time.Time
 }
 
@@ -39,8 +40,9 @@ func (g *Guard) publish(s state) {
 	g.current.Store(&snapshot{s, time.Now().Add(s.anchor.boot - g.boottime())})
 }
 
-// sample reads the wall clock and the boot clock at the same moment. It repeats the readings if the
-// process was paused between them, because the pause would look like a jump.
+// sample reads the wall clock together with the boot clock, a monotonic clock that keeps running
+// during a suspend. It reads them again if the process was paused between the readings, because the
+// pause would look like a jump of the wall clock.
 func (g *Guard) sample() sample {
 	for {
 		before, wall := g.boottime(), g.wall().Round(0)
@@ -50,7 +52,9 @@ func (g *Guard) sample() sample {
 	}
 }
 
-// read returns the best known time, and how far the wall clock is from it.
+// read returns the current time and the size of any unconfirmed jump of the wall clock. Normally
+// these are the wall clock's time and 0. If the wall clock has jumped away from the reference time
+// in s, read returns that reference time plus the time elapsed since.
 func (g *Guard) read(s *snapshot) (now time.Time, jump time.Duration) {
 	now = g.wall()
 	if (now.Sub(s.anchor.wall) - time.Since(s.anchoredAt)).Abs() <= maxUnconfirmedStep {
@@ -71,8 +75,10 @@ func (g *Guard) Now() time.Time {
 	return now
 }
 
-// Err returns nil if this member may act on the time that Now returns afterwards. Otherwise it
-// returns ErrPending, or another *unavailable.Error if the wall clock is considered wrong.
+// Err returns nil if this member's clock can be trusted, so that the caller may rely on a following
+// call of Now. It returns ErrPending if the clock has not been compared with the other members'
+// clocks since startup or since a jump, and another *unavailable.Error if the clock is considered
+// wrong.
 func (g *Guard) Err() error {
 	s := g.current.Load()
 	_, jump := g.read(s)
@@ -88,7 +94,8 @@ func (g *Guard) Err() error {
 
 // Status describes the result of the last comparison.
 type Status struct {
-	// Skewed is true while the wall clock is considered wrong.
+	// Skewed is true while this member's wall clock is considered wrong, because it disagrees with
+	// other members' clocks or has jumped without their confirmation.
 	Skewed bool
 	// Offset is how far the wall clock is ahead of the other members' clocks.
 	Offset time.Duration

@@ -23,12 +23,15 @@ func (s sample) at(boot time.Duration) time.Time { return s.wall.Add(boot - s.bo
 
 // state is what a member knows about its wall clock.
 type state struct {
-	// anchor is the best known time: this member's if it is confirmed, and otherwise that of the
-	// other members, if they have a reliable one.
+	// anchor is the reference time from which jumps of the wall clock are measured. It comes from
+	// this member's clock once a majority has confirmed that clock. Until then, it comes from the
+	// other members' clocks if those are reliable.
 	anchor sample
-	// confirmed is true if a majority agreed with the wall clock at anchor.
+	// confirmed is true if a majority of members agreed with this member's wall clock when the
+	// reference time was sampled.
 	confirmed bool
-	// skew explains why the wall clock is considered wrong. It is nil otherwise.
+	// skew is the error that explains why this member's wall clock is considered wrong, or nil if
+	// it is not considered wrong.
 	skew error
 	// offset is how far the wall clock was ahead of the other members' at the last comparison.
 	offset time.Duration
@@ -40,7 +43,9 @@ func (s *state) jump(now sample) time.Duration { return now.wall.Sub(s.anchor.at
 // isSteady reports whether the wall clock is confirmed, given how far it has jumped since.
 func (s *state) isSteady(jump time.Duration) bool { return s.confirmed && jump.Abs() <= Tolerance }
 
-// check returns nil if the member may act on the time, given how far the wall clock has jumped.
+// check returns nil if this member's wall clock can be trusted. jump is how far the clock has
+// jumped from the state's reference time. If the clock is considered wrong, the error says why. If
+// it is unconfirmed or has jumped too far, the error is ErrPending.
 func (s *state) check(jump time.Duration) error {
 	if s.skew == nil && !s.isSteady(jump) {
 		return ErrPending
@@ -48,11 +53,11 @@ func (s *state) check(jump time.Duration) error {
 	return s.skew
 }
 
-// next returns the state after a comparison of the wall clock that was sampled at now.
-//
-// Without a majority, a steady clock stays confirmed, so that a cluster with one member down
-// outlives a wrong clock on another. Members that cannot compare clocks do not vouch for a clock
-// that has jumped or has been found wrong.
+// next returns the new state of this member's wall clock (confirmed, unconfirmed or wrong) after a
+// comparison with the other members' clocks. now is the local reading, and v is the comparison's
+// result. A confirmed clock that has not jumped normally stays confirmed without a majority, so
+// that a cluster with one member down survives a wrong clock on another. Members whose release
+// cannot compare clocks do not count in favor of a clock that has jumped or was found wrong.
 func (s state) next(now sample, v verdict) state {
 	jump := s.jump(now)
 	steady := s.isSteady(jump)

@@ -16,19 +16,21 @@ const minElectors = 3
 
 // electorate lists the members whose clocks define the cluster's time.
 type electorate struct {
-	// size counts all electors, including those that are down. It is 0 outside a cluster.
+	// size is the number of members that vote on the correct time, including those that are down.
+	// It is 0 on a server that is not in a cluster.
 	size         int
 	includesSelf bool
-	// peers are the other live electors that can report their time. legacy counts the live electors
-	// whose release cannot.
+	// peers are the other live members that vote on the correct time and can be asked for their
+	// clock. legacy counts the live voting members that run a release too old to report its clock.
 	peers  []placement.Member
 	legacy int
 }
 
-// findElectorate returns the electorate for the member self: the raft voters, given by store ID. A
-// majority of them is reachable whenever the cluster can serve at all. While there are fewer than
-// minElectors voters, the other live members count too, so that the member that bootstraps a
-// cluster does not define its time alone.
+// findElectorate returns the members whose clocks vote on whether the clock of member self is
+// right. These are the raft voters, given by data directory ID, because a majority of them is
+// reachable whenever the cluster can serve. While there are fewer than minElectors voters, other
+// live members vote too, so that the member that bootstraps a cluster does not define the time
+// alone.
 func findElectorate(self placement.MemberID, voters []string, live []placement.Member) electorate {
 	e := electorate{size: len(voters)}
 	if len(voters) == 0 {
@@ -55,9 +57,11 @@ func findElectorate(self placement.MemberID, voters []string, live []placement.M
 
 // reading is the result of comparing another member's wall clock with this member's.
 type reading struct {
-	// offset is how far this member's clock is ahead of the other, give or take uncertainty.
+	// offset is how far this member's clock is ahead of the other member's clock. uncertainty is
+	// the margin of error of that measurement.
 	offset, uncertainty time.Duration
-	// confirmed is true if a majority has agreed with the other clock, and it has not jumped since.
+	// confirmed is true if the other member's clock was accepted by a majority and has not jumped
+	// since.
 	confirmed bool
 }
 
@@ -74,34 +78,44 @@ func (r reading) contradicts() bool { return r.confirmed && r.offset.Abs() > 2*T
 type outcome int
 
 const (
-	// inconclusive means that too few electors responded, and none of them disagrees.
+	// inconclusive means that too few members reported their time to form a majority, and none of
+	// them disagrees with this member's clock.
 	inconclusive outcome = iota
-	// agreed means that a majority of the electors agree with this clock.
+	// agreed means that a majority of the members that vote on the time agree with this member's
+	// clock.
 	agreed
-	// unopposed means that nobody disagrees, but a majority needs members that cannot compare.
+	// unopposed means that no member disagrees with this member's clock, but the agreeing members
+	// are a majority only together with members whose release is too old to compare clocks.
 	unopposed
-	// outvoted means that a majority agree with each other and disagree with this clock.
+	// outvoted means that the clocks of a majority of members agree with each other and disagree
+	// with this member's clock.
 	outvoted
-	// opposed means that there is no majority, and at least one elector disagrees.
+	// opposed means that at least one member disagrees with this member's clock, but neither side
+	// has a majority.
 	opposed
-	// disputed is like opposed, but at least as many clocks contradict this one as agree with it.
-	// One side is wrong although its clock has not jumped, and it is unknown which.
+	// disputed means that neither side has a majority, and the previously confirmed clocks that are
+	// far from this member's clock are at least as many as the clocks that agree with it. One side
+	// is wrong although its clock has not jumped, and it is unknown which.
 	disputed
 )
 
 // verdict is the result of a comparison.
 type verdict struct {
 	outcome outcome
-	// offset is how far this clock is ahead of the clocks that decided the outcome.
+	// offset is how far this member's clock is ahead of the median of the other members' clocks
+	// that decided the comparison.
 	offset time.Duration
-	// reliable is true if those clocks are a majority or include a confirmed clock.
+	// reliable is true if the measured offset can be used to estimate the correct time: the clocks
+	// that it was measured against form a majority, or include one that a majority confirmed
+	// earlier.
 	reliable bool
 }
 
 // isFinal reports whether further readings cannot change the verdict.
 func (v verdict) isFinal() bool { return v.outcome == agreed || v.outcome == outvoted }
 
-// judge evaluates the readings of the electors that have responded.
+// judge decides whether a majority of the voting members agrees with this member's wall clock.
+// readings holds the measured clock offset to each voting member that has responded.
 func (e electorate) judge(readings []reading) verdict {
 	var agreeing, disagreeing, confirmed []time.Duration
 	contradicting := 0
@@ -140,7 +154,8 @@ func (e electorate) judge(readings []reading) verdict {
 	return verdict{}
 }
 
-// largestGroup returns the largest subset of offsets that all agree with one of them.
+// largestGroup returns the largest group of clock offsets that agree, meaning that all are within
+// Tolerance of one offset in the group.
 func largestGroup(offsets []time.Duration) (largest []time.Duration) {
 	for _, center := range offsets {
 		group := slices.DeleteFunc(slices.Clone(offsets), func(o time.Duration) bool { return (o - center).Abs() > Tolerance })

@@ -21,12 +21,12 @@ import (
 )
 
 const (
-	// RetiredRetention is how long the registry retains the record of an exited process. It is
-	// longer than any login that may refer to the process.
+	// RetiredRetention is how long the cluster remembers that a server process has exited. It
+	// exceeds the lifetime of any login whose state that process may have held.
 	RetiredRetention = 24 * time.Hour
-	// MaxRetired limits the exited processes that are recorded per data directory. If a record is
-	// dropped, logins may wait for a process that has already exited, but they never get a wrong
-	// result.
+	// MaxRetired limits how many exited server processes are remembered per data directory. If an
+	// exit is forgotten, a login whose state that process held may wait for it in vain, but never
+	// gets a wrong result.
 	MaxRetired = 64
 
 	// maxIDBytes limits the length of a member ID. Package cluster has the same limit.
@@ -39,18 +39,20 @@ var ErrFormat = errors.New("invalid process registry document")
 // Entry is the registry's record of the processes that have used one data directory. It is
 // immutable: its methods return a modified copy.
 type Entry struct {
-	// Current is the process that has used the data directory since the time Since. It is empty if
-	// no process uses the directory.
+	// Current is the member ID of the server process that uses the data directory, or empty if
+	// there is none. Since is when that process registered.
 	Current placement.MemberID `json:"current"`
 	Since   time.Time          `json:"since,omitzero"`
-	// Protocol is the protocol version of the latest process, and remains after that process exits.
-	// It is zero for release 0.3.0 and earlier, which also drop the field when a member is rolled
-	// back.
+	// Protocol is the cluster protocol version of the last process that registered for this data
+	// directory, even if it has exited. It is zero for release 0.3.0 and earlier. Rolling a member
+	// back to such a release resets it to zero.
 	Protocol int `json:"protocol,omitempty"`
-	// Epoch is the epoch (see placement.Member.Epoch) in which the latest process registered.
+	// Epoch records the most recent promotion of a standby site to primary at the time when the
+	// directory's last process registered. It is higher for a later promotion, and 0 if there was
+	// none.
 	Epoch uint64 `json:"epoch,omitempty"`
-	// Standby is true if a standby member uses the directory. The leader sets it, because a standby
-	// member does not register.
+	// Standby is true if the data directory belongs to a member of the standby site for disaster
+	// recovery. The raft leader sets it, because standby members do not write their own entries.
 	Standby bool `json:"standby,omitempty"`
 	// Retired lists the processes that have exited, oldest first.
 	Retired []Retired `json:"retired,omitempty"`

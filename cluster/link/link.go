@@ -30,7 +30,8 @@ type Config struct {
 	TLS *Credentials
 	// Member is this process's member ID: 1 to 64 letters, digits, hyphens, underscores or dots.
 	Member string
-	// Slow multiplies all timeouts, for slow hosts. It ranges from 1 to 10, and zero means 1.
+	// Slow is the factor by which all timeouts between members are multiplied, to tolerate slow
+	// hosts. It ranges from 1 to 10, and zero means 1.
 	Slow int
 	Log  *slog.Logger
 }

@@ -18,9 +18,9 @@ const (
 	lateTicks     = 3  // checks without incoming data until the peer is reported as unresponsive
 	idleTicks     = 20 // checks without incoming data until an idle connection is pinged
 
-	// maxInlineBytes limits when a caller may write its request on its own goroutine: only while at
-	// most this many request bytes may still be unread by the peer. Any socket buffer can hold this
-	// much, so the write cannot block.
+	// maxInlineBytes is the most request data that may be unread by the peer for a caller to write
+	// its request directly to the socket, instead of leaving it to another goroutine. Any socket
+	// buffer can hold this much, so the direct write cannot block.
 	maxInlineBytes = 4 << 10
 )
 
@@ -47,8 +47,9 @@ type rpcClient struct {
 	lastID   uint64
 	pending  map[uint64]*pendingCall
 	freeList []*pendingCall
-	// sentBytes counts the bytes of all queued requests. ackedBytes counts the bytes that the peer
-	// has certainly read, because it has responded to that request or a later one.
+	// sentBytes is the total size of all requests ever queued on this connection. ackedBytes is the
+	// part that the peer has certainly read: a response proves that it has read that request and
+	// all earlier ones.
 	sentBytes, ackedBytes uint64
 }
 
@@ -56,8 +57,9 @@ type rpcClient struct {
 type pendingCall struct {
 	done      chan callResult
 	endOffset uint64 // value of rpcClient.sentBytes after this request was queued
-	// callback receives the result of an asynchronous call, instead of the done channel. Such a
-	// call times out at deadline.
+	// callback is set only for an asynchronous call. It receives the call's result, which a
+	// synchronous caller would read from a channel. The call times out if no response arrives by
+	// its deadline.
 	callback func(callResult)
 	deadline time.Time
 }

@@ -19,8 +19,8 @@ type Member struct {
 	ID MemberID
 	// Name is the display name that the operator chose. It need not be unique.
 	Name string
-	// Address is the HOST:PORT for other members, and HTTP is the HOST:PORT for clients. Address is
-	// empty for a standalone server.
+	// Address is the HOST:PORT at which other members reach this member, and is empty for a
+	// standalone server. HTTP is the HOST:PORT at which it serves clients.
 	Address, HTTP string
 	// Store is the ID of the member's data directory. It survives restarts and changes when the
 	// disk is replaced. Cluster is the ID of the cluster that the directory belongs to, or zero if
@@ -43,11 +43,11 @@ type Member struct {
 	// Standby is true for a member of a standby site for disaster recovery. It neither runs logins
 	// nor holds replicas of them.
 	Standby bool
-	// Epoch identifies the promotion of a standby site that the member's data comes from. It is
-	// higher for a later promotion, and 0 if there was none.
+	// Epoch shows which disaster recovery failover the member's data descends from. Each promotion
+	// of a standby site to primary starts a higher epoch. It is 0 if no site was ever promoted.
 	Epoch uint64
-	// ClockSkewed is true while the member's clock is far from that of the majority. It then owns
-	// no keys.
+	// ClockSkewed is true while the member's clock is far from the clocks of most other members.
+	// Such a member is not chosen to run logins.
 	ClockSkewed bool
 
 	idHash uint64

@@ -22,12 +22,13 @@ import (
 // AMConfig specifies which client-side session tokens from a PingAM deployment are accepted during
 // a migration.
 type AMConfig struct {
-	// Until is the time at which PingAM's tokens stop being accepted.
+	// Until is the end of the migration period, after which Sojourn no longer accepts client-side
+	// session tokens that PingAM issued.
 	Until time.Time
-	// Signing is PingAM's statelessSigningType setting, and SigningKeys holds the keys that verify
-	// signatures. An HMAC key is a secret of at least 16 bytes, in base64 or as plain text, as in
-	// PingAM's setting. Any other key is a PEM public key or certificate. A token may match any of
-	// the keys. The list must be empty for NONE.
+	// Signing is the algorithm with which PingAM signed its session tokens (its
+	// statelessSigningType setting). SigningKeys holds the verification keys, of which any one may
+	// match, and must be empty for NONE. An HMAC key is a secret of at least 16 bytes, in base64 or
+	// plain text as in PingAM. Any other key is a PEM public key or certificate.
 	Signing     realm.Signing
 	SigningKeys [][]byte
 	// Encryption is PingAM's statelessEncryptionType setting, and EncryptionKeys holds the
@@ -37,8 +38,9 @@ type AMConfig struct {
 	// Realms maps PingAM realm names to Sojourn realm names. A realm that is not in the map keeps
 	// its name.
 	Realms map[realm.Name]realm.Name
-	// Suffix is the DN suffix of universal IDs in this deployment. A migrated session gets the
-	// universal ID that a Sojourn login would give the user, not the one in PingAM's token.
+	// Suffix is the DN suffix with which this deployment builds universal IDs (PingAM's DN-style
+	// user identifiers). A session migrated from PingAM gets an ID with this suffix, as after a
+	// Sojourn login, instead of the ID in PingAM's token.
 	Suffix string
 }
 

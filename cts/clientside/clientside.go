@@ -42,7 +42,8 @@ func (p Purpose) HasTokenPrefix(s string) bool {
 
 // Content holds the claims of a client-side token.
 type Content struct {
-	// ID, Subject and Realm are stored in the JWT claims jti, sub and iss.
+	// ID identifies the token and is stored in the JWT claim jti. The token's Subject and Realm are
+	// stored in the claims sub and iss.
 	ID             [16]byte
 	Subject, Realm string
 	// Issued and Expires are stored in the claims iat and exp as whole seconds. Issued is rounded

@@ -119,10 +119,12 @@ func (k Key) MarshalText() ([]byte, error) { return []byte(k.ID() + " " + redact
 // Keys is an immutable set of the keys that currently create and verify client-side tokens. A key
 // rotation replaces the whole set.
 type Keys struct {
-	// headers maps each valid base64url-encoded JWT header to its key and payload kind.
+	// headers maps each base64url-encoded JWT header that a valid token can have to the key that
+	// verifies or decrypts the token, and to the format of its payload.
 	headers    map[string]headerInfo
 	activeKeys map[keyUsage]*preparedKey
-	// newest holds the highest key generation for each purpose and algorithm.
+	// newest holds the highest known key version for each purpose and algorithm. A token with a
+	// higher version may use a key that this member has not loaded yet.
 	newest map[keyUsage]uint32
 }
 
@@ -355,8 +357,8 @@ func isAlgorithm(name string) bool {
 
 //nolint:gochecknoglobals // never modified after initialization
 var (
-	// b64 is strict base64url, which rejects unused bits that are set. It still skips line breaks,
-	// so decodeCanonical checks for those.
+	// b64 is the base64url encoding of token parts. It is strict, so it rejects input whose unused
+	// trailing bits are not zero. It still skips line breaks, so decodeCanonical checks for those.
 	b64 = base64.RawURLEncoding.Strict()
 	dot = []byte(".")
 )

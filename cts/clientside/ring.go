@@ -106,16 +106,16 @@ var (
 type Ring struct {
 	// Active is the number of the key generation that protects new tokens.
 	Active uint32 `json:"active"`
-	// Generations is sorted by number. A generation after the active one is announced, which means
-	// that it is accepted but not used yet.
+	// Generations lists the versions of the ring's keys, sorted by number. A generation after the
+	// active one is only announced: members accept tokens that use it, but do not create any yet.
 	Generations []Generation `json:"generations"`
 }
 
 // Generation is one version of the keys in a ring.
 type Generation struct {
 	Number uint32 `json:"number"`
-	// Since is the time at which the key generation was announced. It is zero for the first
-	// generation.
+	// Since is the time at which a key rotation added this generation to the key ring. It is zero
+	// for the first generation.
 	Since time.Time `json:"since,omitzero"`
 	// Until is the time at which the key generation stops being accepted. It is zero until a newer
 	// generation is activated.

@@ -63,8 +63,9 @@ func LoadLogouts(dir string, key []byte, count uint32, until time.Time) (err err
 	return errors.Join(files.State.Restore(snapshot), snapshot.Close())
 }
 
-// writeSnapshot writes a snapshot with the data of the snapshot existing, which meta describes, and
-// the records of count logouts.
+// writeSnapshot copies the raft snapshot that it reads from the parameter existing to dst, and adds
+// the revocation records of count logouts. meta describes the source snapshot, and until is when
+// the first revocations expire.
 func writeSnapshot(dst io.Writer, existing io.Reader, meta state.Meta, count uint32, until time.Time) error {
 	w, err := state.NewStreamWriter(dst, state.StreamHeader{Index: meta.Applied, Term: meta.Term, Config: meta.Config, ConfigIndex: meta.ConfigIndex}, nil)
 	if err != nil {
@@ -86,7 +87,9 @@ func writeSnapshot(dst io.Writer, existing io.Reader, meta state.Meta, count uin
 		id := record.HashRevocationKey(LogoutKey(n))
 		logouts[n] = logout{binary.BigEndian.Uint32(id[:]), n}
 	}
-	// Write all cutoffs in key order, and then the expiry index, which is ordered by minute first.
+	// A snapshot must list its keys in order. Each logout has a revocation record and an entry in
+	// the expiry index, so write all revocation records first, and then the index, one expiry
+	// minute at a time.
 	write := func(prefix []byte, logouts []logout) {
 		tx.prefix = prefix
 		slices.SortFunc(logouts, func(a, b logout) int { return cmp.Compare(a.hash, b.hash) })
@@ -116,6 +119,8 @@ type snapshotTx struct {
 
 func (*snapshotTx) Get([]byte) ([]byte, bool) { return nil, false }
 
+// Insert writes a key and value to the snapshot if the key starts with tx.prefix, and ignores all
+// other keys. It stores a write error in tx.err.
 func (tx *snapshotTx) Insert(key, value []byte) {
 	if tx.err == nil && bytes.HasPrefix(key, tx.prefix) {
 		state.AddToTotals(&tx.totals, key, value)

@@ -16,10 +16,11 @@ type Binding struct {
 	// ClientID and ClientCreated are the OAuth client's permanent ID and creation time.
 	ClientID      string
 	ClientCreated time.Time
-	// UserID is the account's stable ID. It is empty for an LDAP user whose ID was not visible.
+	// UserID is the permanent ID of the account that authorized the grant. It is empty if the LDAP
+	// directory did not return an ID for the user.
 	UserID string
-	// RevocationMarker is the time at which the account's access had last been revoked when the
-	// grant was issued. A later revocation invalidates the grant.
+	// RevocationMarker is a copy of the account's last revocation time, taken when the grant was
+	// issued. If the account's access is revoked again later, the grant becomes invalid.
 	RevocationMarker time.Time
 	// Methods lists how the user authenticated, in the string format of account.Methods.
 	Methods string

@@ -22,7 +22,8 @@ type Grant struct {
 	ID     token.ID
 	Realm  realm.Name
 	Client string
-	// Username is empty if the client acts on its own behalf (client credentials grant).
+	// Username is the user who authorized the grant. It is empty if the client acts on its own
+	// behalf (client credentials grant).
 	Username string
 	Scopes   []string
 	// Session is the OIDC session ID of the session that authorized the grant. Logging out of that
@@ -55,9 +56,9 @@ type Token struct {
 	Grant
 	Kind            Kind
 	Issued, Expires time.Time
-	// Seq detects the reuse of a refresh token: it is the grant's sequence number when the token
-	// was issued, and each refresh increments that number. In a token of kind AuthRequest, Seq
-	// instead holds the progress of the authorization request.
+	// Seq detects the reuse of a refresh token. Each refresh increments the grant's sequence
+	// number, and Seq is that number when the token was issued. A token of kind AuthRequest carries
+	// an unfinished authorization request, and uses Seq for that request's progress.
 	Seq uint64
 	// RedirectURI and CodeChallenge (PKCE) come from the authorization request for which a code was
 	// issued.

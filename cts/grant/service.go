@@ -21,18 +21,19 @@ import (
 // Store is the part of the replicated store that the Service uses. An *unavailable.Error from any
 // method means that the result is unknown.
 type Store interface {
-	// PutToken creates or replaces a stored token by compare-and-set on its sequence number, and
-	// returns the current token.
+	// PutToken creates or replaces a stored token, but only if the stored sequence number is the
+	// one that put expects. It returns the token that is now stored, and whether it was written.
 	PutToken(ctx context.Context, put token.Put) (current token.Token, swapped bool, err error)
 	// ListTokens returns up to limit stored tokens whose IDs start with prefix. It reads this
 	// member's local copy.
 	ListTokens(ctx context.Context, kind token.Kind, prefix []byte, limit int) ([]token.Token, error)
-	// RevokeBefore revokes the tokens that belong to key (a user, grant, access token or session)
-	// and were issued earlier than the cutoff time in the parameter before. The parameter until is
+	// RevokeBefore revokes the older tokens of the user, grant, access token or session that key
+	// identifies. The first time is the cutoff: tokens issued earlier become invalid. The second is
 	// when the revocation may be discarded. It returns once all members have the revocation.
 	RevokeBefore(ctx context.Context, key session.RevocationKey, before, until time.Time) error
-	// RevokedBefore returns the revocation cutoff time for key, or the zero time if there is none.
-	// It does not contact other members.
+	// RevokedBefore returns the time before which the tokens of the user, grant or session that key
+	// identifies are revoked, or the zero time if there is no revocation. It does not contact other
+	// members.
 	RevokedBefore(ctx context.Context, key session.RevocationKey) (time.Time, error)
 }
 

@@ -38,13 +38,14 @@ type Result struct {
 	// raft index at which that session was created.
 	Session session.Session
 	Index   uint64
-	// Existed is true if the command found an existing record. For PutSession, the same login had
-	// already created a session. For ChangeIdentity, the change had already been applied. For other
-	// commands, the user or document to replace or delete existed.
+	// Existed is true if the applied command found an existing record, usually the user or document
+	// to replace or delete. For PutSession, it means that the same login had already created a
+	// session. For ChangeIdentity, it means that the command is a retry of a change that was
+	// already applied.
 	Existed bool
-	// Found reports, for each session that DeleteSessions or CreateSession was to end, whether it
-	// existed. EndedWithGrants lists the sessions that DeleteSessions ended and that had OAuth
-	// grants.
+	// Found reports whether each session that the command tried to end existed: the sessions listed
+	// in a DeleteSessions, or the sessions that a CreateSession evicts to enforce the user's quota.
+	// EndedWithGrants lists the sessions that DeleteSessions ended and that had OAuth grants.
 	Found           []bool
 	EndedWithGrants []session.Session
 	// Token is the stored token after a PutToken command: the new value if Swapped is true, or the
@@ -68,16 +69,16 @@ type LogPosition struct{ Term, Index uint64 }
 
 // Errors that a command can report in Result.Err.
 var (
-	// ErrSessionEnded means that the login already created its session, and that session has since
-	// ended.
+	// ErrSessionEnded rejects a retried request to create a session: the same login already created
+	// its one session, and that session has since ended.
 	ErrSessionEnded = errors.New("the session of this journey has ended")
 	// ErrNoSession means that the session whose properties were to be changed does not exist.
 	ErrNoSession = errors.New("no such session")
 	// ErrStaleTerm means that the log entry was prepared in one raft term but appended in another,
 	// so none of its commands were applied.
 	ErrStaleTerm = errors.New("the write belongs to a different raft term")
-	// ErrRestoreIncomplete means that another restore has started, or that the restored data does
-	// not match the backup's key count and checksum.
+	// ErrRestoreIncomplete means that a restore from backup cannot finish, because another restore
+	// has started or because the restored data does not match the backup's key count and checksum.
 	ErrRestoreIncomplete = errors.New("restore incomplete")
 )
 
@@ -89,7 +90,8 @@ type Effect interface{ effect() }
 // last access time. New is true if the session was just created.
 type SessionStored struct {
 	Session session.Session
-	// Encoded is Session in the encoding of AppendSession, except that its LastAccess may be older.
+	// Encoded is the stored session in binary form, as AppendSession writes it. Its last access
+	// time may be older than the one in the Session field.
 	Encoded []byte
 	New     bool
 	// Changed lists the names of the session properties that the command changed, in sorted order.

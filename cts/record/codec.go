@@ -8,8 +8,8 @@ import (
 const (
 	entryVersion   = 1
 	commandVersion = 1
-	// deleteWithReasonVersion is the format version of a DeleteSessions command whose reason is not
-	// a logout. Only this version encodes the reason.
+	// deleteWithReasonVersion is the format version of a DeleteSessions command that records why
+	// the sessions ended. Logouts use the earlier version, which has no field for the reason.
 	deleteWithReasonVersion = 2
 	// entryHeaderLen is the size of a log entry's header in bytes: the format version and the raft
 	// term.

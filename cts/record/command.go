@@ -35,16 +35,16 @@ const (
 	MaxTouches = 500 // maximum number of access times in a Touch command
 	MaxExpire  = 500 // maximum number of expiry index entries in an Expire command
 	MaxDelete  = 500 // maximum number of session IDs in a DeleteSessions command
-	// MaxChangeResultBytes is the maximum size of the result that is stored with the idempotency
-	// key of a change to a user.
+	// MaxChangeResultBytes limits the size of the saved result of a change to a user. The result is
+	// stored under the change's idempotency key, so that a retry gets the same result.
 	MaxChangeResultBytes = 1 << 10
 	// MaxRecordBytes is the maximum size of an encoded session or user.
 	MaxRecordBytes = 256 << 10
-	// MaxCommandBytes is the maximum size of an encoded command. It fits the largest configuration
-	// document with its names and some overhead.
+	// MaxCommandBytes is the maximum size of one encoded command in the raft log. It allows for the
+	// largest configuration document, plus 64 KiB for the document's realm, ID and other fields.
 	MaxCommandBytes = realm.MaxDocumentBytes + 64<<10
-	// ChunkSize is the approximate total size of the keys and values in one RestoreChunk command,
-	// in bytes.
+	// ChunkSize is the approximate number of bytes of keys and values that one RestoreChunk command
+	// carries. A backup is restored through the raft log in chunks of this size.
 	ChunkSize = 256 << 10
 )
 

@@ -73,7 +73,8 @@ func (e sentinelError) Unwrap() error { return e.sentinel }
 type Failure struct {
 	Code Code
 	Text string
-	// RetryAfter and Unknown carry the retry delay and the "write may have been applied" flag of an
+	// RetryAfter is how long the caller should wait before it retries the failed request. Unknown
+	// is true if the write may have been applied despite the error. Both are copied from an
 	// unavailable.Error.
 	RetryAfter time.Duration
 	Unknown    bool
@@ -81,6 +82,8 @@ type Failure struct {
 
 func (*Failure) kind() byte { return kindFailure }
 
+// serialize encodes or decodes an error that is sent to another member, depending on the direction
+// of the codec c. It returns f with any decoded fields set.
 func (f *Failure) serialize(c *recordCodec) Message {
 	c.Serialize((*byte)(&f.Code), &f.Unknown)
 	c.serializeDuration(&f.RetryAfter)

@@ -54,14 +54,16 @@ func (cmd PutIdentity) apply(a *applier) Result {
 type ChangeIdentity struct {
 	IdempotencyKey [16]byte
 	Minute         uint64 // Unix minute in which the idempotency key may be deleted
-	// SavedResult is stored with the idempotency key, so that a retry of the change gets the same
-	// result.
+	// SavedResult is the encoded result of this change to a user. It is stored under the change's
+	// idempotency key, so that a retry gets the same result.
 	SavedResult []byte
 	Identity    identity.Identity
 }
 
 func (ChangeIdentity) op() Op { return OpChangeIdentity }
 
+// serialize encodes or decodes the command that replaces a user record at most once, depending on
+// the direction of the codec c. It returns the command with any decoded fields set.
 func (cmd ChangeIdentity) serialize(c *recordCodec) Command {
 	c.SerializeBytes(cmd.IdempotencyKey[:])
 	c.SerializeUint64(&cmd.Minute)

@@ -144,9 +144,9 @@ type Create struct {
 	Session  session.Session
 	Replaces *session.ID
 	Quota    realm.Quota
-	// Release, if set, is a user update (an identity.SettlePermit) that records, for account
-	// lockout, that the login's pending password attempt succeeded. It is written in the same raft
-	// log entry as the session, and cannot be combined with a quota.
+	// Release, if set, updates the user's account lockout state to record that this login's
+	// password was correct. The update is written in the same raft log entry as the new session. It
+	// cannot be combined with a session quota.
 	Release *UpdateIdentity
 }
 
@@ -162,6 +162,9 @@ func (o Create) operationCode() byte {
 	return opCreate
 }
 
+// serializeOperation encodes or decodes the operation that creates a session, depending on the
+// direction of the codec c. The operation code in c.Version determines whether a session quota or
+// an account lockout update is included. It returns the operation with any decoded fields set.
 func (o Create) serializeOperation(c *recordCodec) Operation {
 	if c.Version == opCreateWithQuota {
 		limit := uint64(o.Quota.Limit) //nolint:gosec // the limit is positive when encoding
@@ -276,6 +279,8 @@ type RemoveDocument struct {
 
 func (RemoveDocument) operationCode() byte { return opDeleteDocument }
 
+// serializeOperation encodes or decodes the operation that deletes a configuration document,
+// depending on the direction of the codec c. It returns the operation with any decoded fields set.
 func (o RemoveDocument) serializeOperation(c *recordCodec) Operation {
 	c.serializePrecondition(&o.Precondition)
 	del := serializeTrailingCommand(c, DeleteDocument{Kind: o.Kind, Realm: o.Realm, ID: o.ID})

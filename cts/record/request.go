@@ -12,6 +12,9 @@ type WriteRequest struct{ Operation Operation }
 
 func (WriteRequest) kind() byte { return kindWrite }
 
+// serialize encodes or decodes a write that is forwarded to the leader, depending on the direction
+// of the codec c. The first byte identifies the operation, and an unknown operation sets an error
+// on c. It returns the request with any decoded fields set.
 func (req WriteRequest) serialize(c *recordCodec) Message {
 	if c.IsEncoding() {
 		c.Version = req.Operation.operationCode()
@@ -38,8 +41,9 @@ type TermRequest struct {
 	// duration of that leader's own read lease.
 	From                string
 	LeaderLeaseDuration time.Duration
-	// Extend is true if the leader extends its own read lease to LeaseDuration. It requires
-	// protocol 9.
+	// Extend is true if the leader wants the voter's response to cover a longer read lease for the
+	// leader itself: the LeaseDuration that other members get, instead of LeaderLeaseDuration. It
+	// requires version 9 of the cluster protocol.
 	Extend bool
 }
 
@@ -50,6 +54,9 @@ func (req TermRequest) kind() byte {
 	return kindTermRequest
 }
 
+// serialize encodes or decodes the leader's request for a voter's raft term, depending on the
+// direction of the codec c. It returns the request with any decoded fields set. The Extend flag is
+// conveyed by the message kind instead of the payload.
 func (req TermRequest) serialize(c *recordCodec) Message {
 	req.Extend = c.Version == kindTermRequestWithExtension
 	c.SerializeUint64(&req.Term)
@@ -66,9 +73,10 @@ type LeaseRequest struct {
 	From          string
 	Applied       uint64
 	LeaseDuration time.Duration
-	// AcceptsReadIndex is true if the sender accepts a read index instead of a lease. It requires
-	// protocol 9. Only then does the request carry the sender's measurements: its round trips to the
-	// leader and to the nearest quorum, and the duration of its disk flushes.
+	// AcceptsReadIndex is true if the leader may respond with a raft read index, which covers only
+	// reads that have already started, instead of a lease. Only such a request carries the sender's
+	// latencies: its round trips to the leader and to the nearest quorum, and its disk flush time.
+	// It requires version 9 of the cluster protocol.
 	AcceptsReadIndex                        bool
 	LeaderRoundTrip, QuorumRoundTrip, Flush time.Duration
 }
@@ -80,6 +88,9 @@ func (req LeaseRequest) kind() byte {
 	return kindLeaseRequest
 }
 
+// serialize encodes or decodes a request for a read lease, depending on the direction of the codec
+// c. It returns the request with any decoded fields set. Only the message kind
+// kindLeaseRequestWithDelays includes the sender's latency measurements.
 func (req LeaseRequest) serialize(c *recordCodec) Message {
 	c.SerializeUint64(&req.Applied)
 	c.serializeDuration(&req.LeaseDuration)
@@ -113,6 +124,9 @@ type Tombstone struct {
 
 func (BarrierRequest) kind() byte { return kindBarrier }
 
+// serialize encodes or decodes the request, which lists the log index and the ended sessions that
+// the receiver's reads must reflect. The codec c determines the direction. It returns the request
+// with any decoded fields set.
 func (req BarrierRequest) serialize(c *recordCodec) Message {
 	c.SerializeUint64(&req.Applied)
 	serializeList(c, &req.Tombstones, MaxTombstones, 24, func(t *Tombstone) {
@@ -133,6 +147,8 @@ type BootstrapVoteRequest struct {
 
 func (BootstrapVoteRequest) kind() byte { return kindBootstrapVote }
 
+// serialize encodes or decodes a request to vote for the member that will bootstrap the cluster,
+// depending on the direction of the codec c. It returns the request with any decoded fields set.
 func (req BootstrapVoteRequest) serialize(c *recordCodec) Message {
 	c.Serialize(&req.Candidate)
 	c.SerializeUint64(&req.ExpectedMembers)

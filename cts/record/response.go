@@ -15,11 +15,12 @@ type OperationResult struct {
 	Session  *session.Session
 	Document *realm.Document
 	Identity *identity.Identity
-	// Index is the raft index of the log entry that created the session. For an operation that
-	// writes last access times (Touch), it is the index of that write.
+	// Index is the raft index of the log entry that created the session in this result. If the
+	// operation only updated the last access times of sessions, it is the raft index of that
+	// update.
 	Index uint64
-	// Existed is true if the login's session, the user or the document already existed before the
-	// operation.
+	// Existed is true if the record that the operation wrote already existed: a user, a document,
+	// or the session that an earlier request for the same login created.
 	Existed bool
 	// Found reports, for each session in a DeleteSessions or each document in a WriteDocuments,
 	// whether it existed.
@@ -134,6 +135,9 @@ func (resp TermResponse) kind() byte {
 	return kindTermResponse
 }
 
+// serialize encodes or decodes a voter's report of its raft term, depending on the direction of the
+// codec c. It returns the response with any decoded fields set. Only the message kind
+// kindTermResponseWithLeader includes the previous term and its leader.
 func (resp TermResponse) serialize(c *recordCodec) Message {
 	c.SerializeUint64(&resp.Term, &resp.ConfigIndex)
 	c.serializeDuration(&resp.QuietFor)
@@ -149,8 +153,8 @@ func (resp TermResponse) serialize(c *recordCodec) Message {
 // RequiredIndex.
 type LeaseResponse struct {
 	Term, RequiredIndex uint64
-	// ReadIndexOnly is true if the lease has length zero, so that it covers only the reads that
-	// started before the request.
+	// ReadIndexOnly is true if the leader responds with only a raft read index and grants no lease
+	// time. The member may then serve only the reads that started before it sent the lease request.
 	ReadIndexOnly bool
 }
 
@@ -191,6 +195,8 @@ type StatusResponse struct {
 
 func (StatusResponse) kind() byte { return kindStatusResponse }
 
+// serialize encodes or decodes a member's report of its raft and read lease state, depending on the
+// direction of the codec c. It returns the response with any decoded fields set.
 func (resp StatusResponse) serialize(c *recordCodec) Message {
 	c.Serialize(&resp.Store, &resp.Name)
 	c.SerializeUint64(&resp.Term)

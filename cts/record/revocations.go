@@ -127,6 +127,8 @@ func decodeStoredCutoff(value []byte) (rev storedCutoff, err error) {
 
 func (RevokeSessions) op() Op { return OpRevokeSessions }
 
+// serialize encodes or decodes the command that revokes client-side sessions, depending on the
+// direction of the codec c. It returns the command with any decoded fields set.
 func (cmd RevokeSessions) serialize(c *recordCodec) Command {
 	c.serializeReason(&cmd.Reason)
 	c.serializeTime(&cmd.At)
@@ -139,6 +141,9 @@ func (cmd RevokeSessions) serialize(c *recordCodec) Command {
 
 func (RevokeBefore) op() Op { return OpRevokeBefore }
 
+// serialize encodes or decodes the command that revokes sessions and tokens issued before a cutoff
+// time, depending on the direction of the codec c. It returns the command with any decoded fields
+// set.
 func (cmd RevokeBefore) serialize(c *recordCodec) Command {
 	scope, name := encodeRevocationKey(cmd.Key)
 	c.Serialize(&scope, &name)
@@ -186,8 +191,8 @@ func (cmd RevokeBefore) apply(a *applier) Result {
 		if a.failed(err) {
 			return Result{}
 		}
-		// Keep the later of the two cutoff times, because it covers the sessions of both
-		// revocations.
+		// A revocation cutoff is already stored for this key. Keep the later of the two cutoff
+		// times, because it also revokes everything that the earlier one does.
 		if prev.before.After(next.before) {
 			next.before = prev.before
 		}

@@ -12,9 +12,9 @@ const (
 	// written their latest access times to the raft log yet. Reads ignore this delay when they
 	// check for expiry.
 	idleSweepDelay = 30 * time.Second
-	// journeyRetention is how long the link from a login to its session is retained after the
-	// session has ended, if the session has no maximum lifetime. The link keeps a late retry from
-	// recreating the session.
+	// journeyRetention is how long the store remembers, after a session has ended, which login
+	// created it. This keeps a late retry of that login from recreating the session. It applies
+	// only to sessions without a maximum lifetime.
 	journeyRetention = 24 * time.Hour
 )
 
@@ -30,6 +30,9 @@ type PutSession struct {
 
 func (PutSession) op() Op { return OpPutSession }
 
+// serialize encodes or decodes the command that stores a session, depending on the direction of the
+// codec c. It returns the command with any decoded fields set. A session larger than MaxRecordBytes
+// sets an error on c.
 func (cmd PutSession) serialize(c *recordCodec) Command {
 	serializeOptional(c, &cmd.Replaces, func(id *session.ID) { c.SerializeBytes(id[:]) })
 	start := len(c.Bytes())
@@ -87,6 +90,9 @@ type Eviction struct {
 
 func (CreateSession) op() Op { return OpCreateSession }
 
+// serialize encodes or decodes the new session and the list of sessions that it evicts to enforce
+// the user's quota. The codec c determines the direction. It returns the command with any decoded
+// fields set.
 func (cmd CreateSession) serialize(c *recordCodec) Command {
 	serializeList(c, &cmd.Evictions, MaxDelete, 17, func(e *Eviction) {
 		c.SerializeBytes(e.ID[:])
@@ -116,8 +122,8 @@ func (cmd CreateSession) apply(a *applier) Result {
 // without a maximum lifetime, it determines how long the link from the login to the session is
 // retained.
 type DeleteSessions struct {
-	// Reason is the reason why the sessions end. Zero is equivalent to session.Logout, the default,
-	// which is not encoded.
+	// Reason is why the sessions are being ended. Zero means session.Logout, the default, which is
+	// omitted from the encoded command.
 	Reason session.EndReason
 	IDs    []session.ID
 	At     time.Time
@@ -131,6 +137,9 @@ func (cmd DeleteSessions) hasExplicitReason() bool {
 	return cmd.Reason != 0 && cmd.Reason != session.Logout
 }
 
+// serialize encodes or decodes the command that ends sessions, depending on the direction of the
+// codec c. It returns the command with any decoded fields set. A command that was encoded without a
+// reason is decoded as a logout.
 func (cmd DeleteSessions) serialize(c *recordCodec) Command {
 	if c.Version == deleteWithReasonVersion {
 		if c.serializeReason(&cmd.Reason); !cmd.hasExplicitReason() {
@@ -170,6 +179,8 @@ type Touch struct{ Accesses []Access }
 
 func (Touch) op() Op { return OpTouch }
 
+// serialize encodes or decodes a list of session IDs with their last access times, depending on the
+// direction of the codec c. It returns the command with any decoded fields set.
 func (cmd Touch) serialize(c *recordCodec) Command {
 	serializeList(c, &cmd.Accesses, MaxTouches, 24, func(a *Access) {
 		c.SerializeBytes(a.ID[:])
@@ -207,12 +218,13 @@ type ExpiryKind byte
 const (
 	ExpirySession ExpiryKind = 1
 	ExpiryJourney ExpiryKind = 2
-	// ExpiryChange marks an expiry index entry that is itself the record to expire: the idempotency
-	// key of a change to a user. It is deleted when the minute in its key begins.
+	// ExpiryChange is the kind of expiry index entry that stores the idempotency key of a change to
+	// a user. Unlike other entries, it does not point to a separate record. The entry is deleted
+	// when its expiry minute begins.
 	ExpiryChange ExpiryKind = 3
-	// ExpiryRevocation marks an expiry index entry for one revoked client-side session.
-	// ExpiryCutoff marks an entry for a cutoff, which revokes all sessions and tokens of a user or
-	// grant that were issued before a given time.
+	// ExpiryRevocation is the kind of expiry index entry that schedules the deletion of one
+	// client-side session's revocation record. ExpiryCutoff does the same for a cutoff: a record
+	// that revokes all sessions and tokens of a user or grant that were issued before a given time.
 	ExpiryRevocation ExpiryKind = 4
 	ExpiryCutoff     ExpiryKind = 5
 )
@@ -226,6 +238,8 @@ type Expire struct {
 
 func (Expire) op() Op { return OpExpire }
 
+// serialize encodes or decodes the command that deletes expired records, depending on the direction
+// of the codec c. It returns the command with any decoded fields set.
 func (cmd Expire) serialize(c *recordCodec) Command {
 	c.serializeTime(&cmd.At)
 	serializeList(c, &cmd.Entries, MaxExpire, 25, func(entry *ExpiryEntry) {
@@ -270,6 +284,9 @@ type SetProperties struct {
 
 func (SetProperties) op() Op { return OpSetProperties }
 
+// serialize encodes or decodes a session's ID and new properties, depending on the direction of the
+// codec c. It returns the command with any decoded fields set. Properties larger than
+// MaxRecordBytes in total set an error on c.
 func (cmd SetProperties) serialize(c *recordCodec) Command {
 	c.SerializeBytes(cmd.ID[:])
 	start := len(c.Bytes())

@@ -13,24 +13,30 @@ const MaxInheritedTerms = 1024
 // Promotion describes how a standby site became the primary site. Every promoted member stores it
 // as JSON in its data directory.
 type Promotion struct {
-	// Epoch identifies the promotion, and is higher for a later one. It is 0 in the zero value,
-	// which stands for no promotion.
+	// Epoch numbers the promotions of a standby site to the primary site: a later promotion has a
+	// higher epoch. Zero means that no promotion has happened.
 	Epoch uint64
 	At    time.Time
-	// Source is the store ID of the member whose log the site continues, and SourceName is its name.
+	// Source is the store ID of the standby member whose copy of the raft log became the log of the
+	// promoted site. SourceName is that member's name.
 	Source, SourceName string
-	// Applied is the last entry that the source had applied. Inherited holds the last entry of each
-	// term in the rest of its log, oldest first.
+	// Applied is the last raft log entry that the source member, whose log the promoted site
+	// continues, had applied at the promotion. Inherited describes that member's remaining,
+	// unapplied entries by listing the last entry of each term, oldest first.
 	Applied   EntryID
 	Inherited []EntryID
-	// SyncedAt is the last time at which the site had every write of the former primary site, or
-	// zero if that is unknown. MissingEntries counts the later log entries that are known to be lost.
+	// SyncedAt is the last time at which the promoted standby site had every write of the former
+	// primary site, or zero if that is unknown. MissingEntries counts the later log entries that
+	// are known never to have reached the standby site.
 	SyncedAt       time.Time
 	MissingEntries uint64
-	// Members lists the store IDs of the standby members that took part.
+	// Members lists the store IDs of the standby members that took part in promoting their site to
+	// the primary site.
 	Members []string
 }
 
+// serialize encodes or decodes the record of how a standby site became the primary site, depending
+// on the direction of the codec c. Decoding fills in p.
 func (p *Promotion) serialize(c *recordCodec) {
 	c.SerializeUint64(&p.Epoch, &p.MissingEntries)
 	c.serializeTime(&p.At)
@@ -48,9 +54,11 @@ type SiteRole uint64
 const (
 	// RoleJoining is the role of a member that has not received the cluster's data yet.
 	RoleJoining SiteRole = 0
-	// RoleStandby is the role of a member that can be promoted.
+	// RoleStandby is the role of a member of a standby site, which holds a copy of the cluster's
+	// data and can be promoted to replace the primary site.
 	RoleStandby SiteRole = 1
-	// RolePrimary is the role of a full member.
+	// RolePrimary is the role of a member of the primary site, which serves requests, as opposed to
+	// a member of a standby site.
 	RolePrimary SiteRole = 2
 )
 
@@ -72,13 +80,17 @@ func (req SiteRequest) serialize(c *recordCodec) Message {
 type TakeOverRequest struct {
 	Epoch    uint64
 	SyncedAt time.Time
-	// PrimaryIndex is the highest log index that the primary site is known to have applied.
+	// PrimaryIndex is the highest raft log index that the primary site is known to have applied. It
+	// shows how many entries the standby site loses by taking over.
 	PrimaryIndex uint64
 	Members      []string
 }
 
 func (TakeOverRequest) kind() byte { return kindTakeOverRequest }
 
+// serialize encodes or decodes the request that makes a standby member the first voter of its
+// promoted site, depending on the direction of the codec c. It returns the request with any decoded
+// fields set.
 func (req TakeOverRequest) serialize(c *recordCodec) Message {
 	c.SerializeUint64(&req.Epoch, &req.PrimaryIndex)
 	c.serializeTime(&req.SyncedAt)
@@ -94,16 +106,21 @@ type SiteResponse struct {
 	LogEnd      EntryID
 	// LeaderSilence is the time since the member last heard from a raft leader.
 	LeaderSilence time.Duration
-	// PrimaryIndex is the highest log index that the member knows the primary site to have applied.
+	// PrimaryIndex is the highest raft log index that the primary site has applied, as far as the
+	// responding member knows.
 	PrimaryIndex uint64
-	// SyncedAt is the last time at which a standby member had every write, or zero if unknown.
+	// SyncedAt is the last time at which the responding standby member had received every write of
+	// the primary site, or zero if that is unknown.
 	SyncedAt time.Time
-	// Promotion is the last promotion of this member.
+	// Promotion describes the last time that the responding member was promoted from a standby site
+	// to the primary site. It is the zero value if that never happened.
 	Promotion Promotion
 }
 
 func (SiteResponse) kind() byte { return kindSiteResponse }
 
+// serialize encodes or decodes the state that a member reports for the promotion of a standby site,
+// depending on the direction of the codec c. It returns the response with any decoded fields set.
 func (resp SiteResponse) serialize(c *recordCodec) Message {
 	c.Serialize(&resp.Store, &resp.Name)
 	c.SerializeUint64((*uint64)(&resp.Role), &resp.Epoch, &resp.PrimaryIndex)

@@ -97,6 +97,9 @@ func decodeToken(kind token.Kind, id token.ID, value []byte) (tokenRecord, error
 
 func (PutToken) op() Op { return OpPutToken }
 
+// serialize encodes or decodes the command that stores a token, depending on the direction of the
+// codec c. It returns the command with any decoded fields set. An unknown token kind, an oversized
+// body or a missing expiry time sets an error on c.
 func (cmd PutToken) serialize(c *recordCodec) Command {
 	put := &cmd.Put
 	c.serializeTime(&cmd.At)
@@ -149,8 +152,9 @@ func (cmd PutToken) apply(a *applier) Result {
 		a.Insert(next.expiryKey(next.minute), []byte{presenceMarker})
 		a.Insert(key, next.encode())
 	case prev.minute <= next.minute:
-		// Keep the token's existing, earlier expiry index entry. The Expire command reschedules it
-		// when it is due, which is cheaper than moving it on every write.
+		// The token is already scheduled in the expiry index, no later than its new expiry time.
+		// Leave that entry in place: the Expire command reschedules it when it is due, which is
+		// cheaper than moving it on every write.
 		next.minute = prev.minute
 		a.Replace(key, old, next.encode())
 	default:

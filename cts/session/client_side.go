@@ -33,8 +33,9 @@ func (s Session) Revocation() Revocation { return Revocation{ID: s.ID, Until: s.
 
 // TokenSizeError means that a client-side session is too large to fit into a cookie.
 type TokenSizeError struct {
-	// Size is the length of the token and Limit is the maximum, both in bytes. Size is zero if the
-	// session was so large that no token was created.
+	// Size is the length of the oversized client-side session token and Limit is the maximum
+	// allowed, both in bytes. Size is zero if the session was too large even to be encoded as a
+	// token.
 	Size, Limit int
 	// Largest lists the names of the session properties that take up the most space.
 	Largest []string
@@ -52,7 +53,7 @@ func (e *TokenSizeError) Error() string {
 type Cause struct {
 	// Reason is the reason why the session ended. It is zero if the session was only changed.
 	Reason EndReason
-	// By is the universal ID of the user who made the request, or "operator" for a request with the
-	// operator token. It is empty if the cluster itself acted.
+	// By identifies who ended or changed the session: a user's universal ID, or "operator" for a
+	// request with the operator's bearer token. It is empty if the cluster itself acted.
 	By string
 }

@@ -19,10 +19,10 @@ type CreateRequest struct {
 	// replicated store.
 	ClientSide bool
 	Quota      realm.Quota
-	// Release, if set, records, for account lockout, that the login's pending password attempt
-	// succeeded. The store may write this in the same raft log entry as the session, and
-	// CreateResult.Released reports whether it did. The caller must still call the release's Done
-	// function.
+	// Release, if set, is an update to the user's account lockout state, which records that this
+	// login's password was correct. The store may write it in the same raft log entry as the
+	// session, and CreateResult.Released reports whether it did. In either case, the caller must
+	// call Release.Done afterward.
 	Release *identity.Release
 }
 
@@ -36,8 +36,9 @@ type StoreResult struct {
 	// Evicted lists the sessions that were ended, atomically with the creation, to enforce the
 	// user's session quota.
 	Evicted []Session
-	// Released is true if the store also recorded, for account lockout, that the login's password
-	// attempt succeeded (see CreateRequest.Release).
+	// Released is true if the write that created the session also stored CreateRequest.Release, the
+	// account lockout update that records a correct password. The caller then need not write that
+	// update separately.
 	Released bool
 }
 
@@ -47,8 +48,9 @@ type CreateResult struct {
 	Token   TokenID
 	// Existed is true if an earlier request for the same login already created the session.
 	Existed bool
-	// Released is true if the store also recorded, for account lockout, that the login's password
-	// attempt succeeded (see CreateRequest.Release).
+	// Released is true if the write that created the session also stored CreateRequest.Release, the
+	// account lockout update that records a correct password. The caller then need not write that
+	// update separately.
 	Released bool
 }
 

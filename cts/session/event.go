@@ -40,8 +40,9 @@ type Event struct {
 	// Index is the raft index of the log entry that caused the event. It is the same on all
 	// members, and events with the same index arrive in the same order everywhere.
 	Index uint64
-	// At is the time of the change, by the clock of the member that made it. For a property change,
-	// it is the time at which the local member received the event.
+	// At is the time of the event, by the clock of the member that created or ended the session.
+	// For a change of session properties, it is instead the time at which this member received the
+	// event.
 	At time.Time
 	// Local is true if the member that receives the event is the raft leader, and therefore
 	// performs cluster-wide actions such as sending webhooks. Just after a leader change, Local may

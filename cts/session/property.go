@@ -24,9 +24,12 @@ const (
 	// format. It is needed if that time differs from the session's creation time, as after a login
 	// that required no credential. See Session.AuthTime.
 	PropertyAuthTime = "am.protected.proved"
-	// PropertyMethods records how the user authenticated, and when: see account.Methods.
+	// PropertyMethods is the session property that lists the authentication methods that the user
+	// has used, such as a password or a security key, and when each was last used.
+	// account.ParseMethods decodes it.
 	PropertyMethods = "am.protected.methods"
-	// PropertyAccount is the stable ID of an LDAP user's entry at the time of the login.
+	// PropertyAccount is the session property that holds the stable ID of the user's LDAP entry at
+	// login. It detects that the entry has since been replaced by another user with the same name.
 	PropertyAccount = "am.protected.account"
 	// PropertyOIDCSessionID links the session to the OAuth grants that it authorized. It is set
 	// when the first grant is issued. See Session.OIDCSessionID.

@@ -31,9 +31,11 @@ const (
 // OIDCSessionKey.
 type RevocationKey struct {
 	Kind RevocationKind
-	// ID identifies the grant, access token or session. A shorter ID is padded with zeros.
+	// ID identifies the OAuth grant or access token to revoke, or the session whose grants to
+	// revoke, depending on the key's kind. An ID shorter than 24 bytes is padded with zeros.
 	ID [24]byte
-	// Realm and Username are set only for the kind RevokedUser.
+	// Realm and Username identify the user whose sessions and tokens are revoked. They are set only
+	// if the key's kind is RevokedUser.
 	Realm    realm.Name
 	Username string
 }

@@ -42,8 +42,9 @@ type Policy struct {
 	// MaxSession is the session's maximum lifetime, and MaxIdle is its idle timeout. Zero means no
 	// limit.
 	MaxSession, MaxIdle time.Duration
-	// TouchInterval is how far the stored last access time may lag behind the actual one. A short
-	// MaxIdle reduces the interval; see EffectiveTouchInterval.
+	// TouchInterval is how far a session's stored last access time may lag behind the actual one,
+	// which saves a write on every request. EffectiveTouchInterval shortens it for sessions with a
+	// short idle timeout.
 	TouchInterval time.Duration
 }
 
@@ -81,8 +82,8 @@ type Session struct {
 	Journey [16]byte
 	// Admin is true if the session may use the administration API.
 	Admin bool
-	// ClientSide is true if the session is stored in its token. The replicated store has no record
-	// of such a session until it is revoked, and never stores this field.
+	// ClientSide is true if the whole session is stored in its token. The replicated store records
+	// only the revocation of such a session, so this field is never stored.
 	ClientSide bool
 	Properties map[string]string
 }

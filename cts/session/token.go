@@ -17,8 +17,8 @@ var ErrInvalidToken = errors.New("not a session token")
 
 // TokenKeys holds the HMAC keys that create and verify the tokens of server-side sessions.
 type TokenKeys struct {
-	// secret derives the unguessable part of a session token from the login's ID. A retried login
-	// therefore gets the same token.
+	// secret is the HMAC key that derives the unguessable part of a session token from the ID of
+	// the login that created the session. A retried login therefore gets the same token.
 	secret hmacpool.Key
 	// macKey authenticates session tokens, so that a forged token is rejected without a database
 	// lookup. Tokens with a MAC from one of acceptedMACKeys are also valid, which allows key
@@ -54,8 +54,8 @@ const (
 	macLen    = 12
 	typeCTS   = "CTS"
 	typeJWT   = "JWT"
-	// maxExtensionsBytes is the maximum length of the extensions, the part of a session token
-	// between the two asterisks.
+	// maxExtensionsBytes limits the length of a session token's extensions: the metadata, such as
+	// the server ID, that PingAM's token format places between two asterisks.
 	maxExtensionsBytes = 256
 
 	// MaxTokenBytes is the maximum length of a session token. The token and the cookie's name

@@ -43,8 +43,8 @@ type FeedEvent struct {
 
 // Errors that interrupt or end a Listener.
 var (
-	// ErrMissed means that some session events are no longer available to the listener. The
-	// listener remains usable.
+	// ErrMissed means that a listener has missed session events, because the feed no longer has
+	// them. The listener can continue to read later events.
 	ErrMissed = errors.New("session events were missed")
 	// ErrClosed means that the feed has been closed because the member is shutting down.
 	ErrClosed = errors.New("the session event feed is closed")
@@ -133,8 +133,9 @@ func (f *Feed) Close() {
 type Listener struct {
 	feed *Feed
 	next uint64 // number of the next event to read
-	// resumed is true if Feed.Resume created the listener. The listener then skips the events that
-	// the caller already has, up to and including the position in the field named after.
+	// resumed is true if the listener continues an earlier subscription (see Feed.Resume). It then
+	// skips the events that the caller has already received. The next field holds the position of
+	// the last such event.
 	resumed bool
 	after   Position
 }

@@ -25,19 +25,22 @@ import (
 // before it creates the first session, and refreshes it twice a day.
 type markerCache struct {
 	mu sync.Mutex
-	// recheckAt holds, for each realm, when to check again that the store still has the marker that
-	// shows that the realm has client-side sessions.
+	// recheckAt holds, for each realm, the time until which this member assumes that the realm's
+	// marker is still stored. The marker is a record that shows that the realm may have client-side
+	// sessions.
 	recheckAt cache.Map[realm.Name, time.Time]
-	// restores counts how often the store's data has been replaced, so that a check that overlaps a
-	// restore is not cached.
+	// restores counts how often a restore has replaced the store's data. A restore may delete a
+	// realm's marker (the record that it has client-side sessions), so a marker that was read while
+	// this count changed is not cached.
 	restores int
 }
 
 const (
 	markerRefreshInterval = 12 * time.Hour
 	markerLifetime        = session.MaxClientSideLifetime + 3*markerRefreshInterval
-	// maxCachedMarkers limits the cache of realms that the store is known to have marked as having
-	// client-side sessions. An evicted realm's marker is read from the store again.
+	// maxCachedMarkers limits how many realms this member remembers as having a marker, the stored
+	// record that shows that a realm has client-side sessions. The marker of an evicted realm is
+	// read from the store again.
 	maxCachedMarkers = 10_000
 	// maxMarkerAttempts limits the compare-and-set attempts to record that a realm has client-side
 	// sessions, while other members are writing the same record.
@@ -69,9 +72,10 @@ func (s *Service) ensureRealmMarker(ctx context.Context, r realm.Name) error {
 		if attempts == maxMarkerAttempts {
 			return &unavailable.Error{Reason: "several members are updating the realm's session lifetime record", RetryAfter: time.Second}
 		}
-		// Store the marker that shows that the realm has client-side sessions. If another member
-		// wins the compare-and-set, its marker is just as good, unless that member's clock is far
-		// behind and the marker expires too soon. The loop then tries again.
+		// Write or extend the marker, the record that shows that the realm has client-side
+		// sessions. If another member wins the compare-and-set, its marker is used instead. The
+		// loop repeats only if that marker expires too soon, because the other member's clock is
+		// far behind.
 		marker, _, err = s.config.Store.PutToken(ctx, token.Put{
 			Kind: token.ClientSideRealm, ID: markerTokenID(r), Seq: marker.Seq, Expires: now.Add(markerLifetime), Body: []byte(r),
 		})

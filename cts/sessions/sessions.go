@@ -46,9 +46,9 @@ type Store interface {
 	// ListRealmSessions returns one page of up to limit server-side sessions of a realm, in ID
 	// order. The parameter after is the last session ID of the previous page, or zero.
 	ListRealmSessions(ctx context.Context, r realm.Name, after session.ID, limit int) ([]session.Session, error)
-	// ListAllUserSessions returns up to limit server-side sessions of a user in ID order. It
-	// includes sessions that look expired on this member, because another member may know of a
-	// later access.
+	// ListAllUserSessions returns one page of up to limit server-side sessions of a user, in ID
+	// order, starting after the given session ID. Unlike ListUserSessions, it includes sessions
+	// that look expired on this member, because another member may know of a later access.
 	ListAllUserSessions(ctx context.Context, r realm.Name, username string, after session.ID, limit int) ([]session.Session, error)
 
 	// Token reads a stored record with an expiry time (a token.Token). The Service uses such
@@ -59,9 +59,9 @@ type Store interface {
 	PutToken(ctx context.Context, put token.Put) (current token.Token, swapped bool, err error)
 	// Revoke revokes client-side sessions. When it returns, no member accepts the sessions.
 	Revoke(ctx context.Context, reason session.EndReason, revocations ...session.Revocation) error
-	// RevokeBefore revokes a user's client-side sessions that were created earlier than the cutoff
-	// time in the parameter before. The parameter until is when the revocation may be discarded.
-	// When it returns, no member accepts the sessions.
+	// RevokeBefore revokes all client-side sessions of the user in key that were created earlier
+	// than the first time argument. The store may discard the revocation after the second time
+	// argument. When the call returns, no member accepts the sessions.
 	RevokeBefore(ctx context.Context, key session.RevocationKey, before, until time.Time) error
 	// IsRevoked reports whether a client-side session has been revoked. It reads local data and
 	// does not contact other members.
@@ -107,9 +107,9 @@ type Config struct {
 	// ClientSideKeys returns the keys that sign and encrypt client-side tokens. It is called for
 	// each token, because the keys rotate.
 	ClientSideKeys func() *clientside.Keys
-	// CheckKeysCurrent returns nil if this member has all keys that other members use, so that it
-	// can safely reject a token that it cannot verify. If the field is nil, the keys are assumed to
-	// be current.
+	// CheckKeysCurrent is called before a token that fails verification is rejected. It returns an
+	// error if this member may have missed a key rotation, because the token could then be valid.
+	// If the field is nil, the keys are assumed to be current.
 	CheckKeysCurrent func(context.Context) error
 	// Foreign decodes client-side session tokens that another system, such as PingAM, has issued.
 	// If it is nil, such tokens are rejected.
@@ -118,8 +118,8 @@ type Config struct {
 	// "01".
 	ServerID string
 	// OnClientSideEnded, if not nil, is called for each client-side session that this member has
-	// ended, after the revocation has reached all members. It must not block. The store reports the
-	// end of server-side sessions.
+	// ended, after the revocation has reached all members. It must not block. It is not called for
+	// server-side sessions, for which the store publishes its own events.
 	OnClientSideEnded func(session.Session, session.EndReason)
 	// Audit receives one log record for each session that is created, ended or changed.
 	Audit *slog.Logger

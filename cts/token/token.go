@@ -54,7 +54,8 @@ type Token struct {
 type Put struct {
 	Kind Kind
 	ID   ID
-	// Seq is the expected sequence number of the stored token. Zero creates a new token.
+	// Seq is the sequence number that the stored token must have for this compare-and-set write to
+	// succeed. Zero creates a new token.
 	Seq uint64
 	// Expires is the token's expiry time, which each write may change. To delete a token, replace
 	// it with an empty token that expires soon.

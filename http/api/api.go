@@ -52,13 +52,14 @@ type Config struct {
 	// Alias resolves a realm alias, which is a name or a host with an optional port, to its realm.
 	// An error means that the lookup failed. If Alias is nil, there are no aliases.
 	Alias func(ctx context.Context, value string) (r realm.Name, ok bool, err error)
-	// Role returns a user's administrative role in the user's own realm. If Role is nil, only
-	// sessions of top-level administrators have a role.
+	// Role returns the administrative role that a user has in the realm that the user belongs to.
+	// If Role is nil, only administrators of the top-level realm have administrative rights.
 	Role func(ctx context.Context, user session.Principal) (realm.Role, error)
 	// User looks up an account, or returns identity.ErrNotFound. If User is nil, no accounts exist.
 	User func(ctx context.Context, r realm.Name, name string) (identity.Identity, error)
-	// MixedCluster reports whether the cluster has members of release 0.3.0. A nil function counts
-	// as false.
+	// MixedCluster reports whether some members still run release 0.3.0, as during a rolling
+	// upgrade. That release does not record authentication methods in sessions, so account changes
+	// then accept any recent login. If MixedCluster is nil, no such members exist.
 	MixedCluster func() bool
 	// OperatorToken authorizes every operation when it is presented as a bearer token. If it is
 	// empty, no bearer token is accepted.
@@ -66,8 +67,9 @@ type Config struct {
 	// OtherOperatorToken is a second operator token, accepted during a rotation of the cluster
 	// secret.
 	OtherOperatorToken OperatorToken
-	// OpenToken decrypts remember-me cookies to find their realm. If OpenToken is nil, all
-	// remember-me cookies are hidden from journeys.
+	// OpenToken decrypts a remember-me cookie to find the realm that issued it, so that journeys do
+	// not see the cookies of other realms. If OpenToken is nil, all remember-me cookies are hidden
+	// from journeys.
 	OpenToken func(p clientside.Purpose, value string) (clientside.Content, error)
 	// OAuthTokenRealm returns the realm of a valid access token or refresh token, and "" for any
 	// other string. It is nil if the server issues no OAuth tokens.
@@ -94,8 +96,9 @@ type Config struct {
 	// Log receives messages for the operator. Now is the clock and defaults to time.Now.
 	Log *slog.Logger
 	Now func() time.Time
-	// AwaitClock, if not nil, returns an *unavailable.Error while Now may be wrong. The member then
-	// serves only health checks and the operator's global requests.
+	// AwaitClock, if not nil, returns an *unavailable.Error while this member's clock may be wrong.
+	// The API then refuses requests, except for health checks and for operator-token requests that
+	// do not belong to a realm.
 	AwaitClock func(context.Context) error
 }
 
@@ -130,8 +133,8 @@ type Handler struct {
 	cors         corsPolicy
 	errorMappers []func(error) (Error, bool)
 	requestPool  sync.Pool
-	// lastWarnSecond is the Unix time of the last warning, used to log at most one warning per
-	// second.
+	// lastWarnSecond is the Unix time at which the handler last logged a warning. It limits
+	// warnings to one per second.
 	lastWarnSecond atomic.Int64
 	logOnce        telemetry.LogOnce
 }
@@ -195,9 +198,11 @@ func (h *Handler) Endpoints() []string { return slices.Sorted(maps.Keys(h.jsonRo
 // Route identifies one API operation by method, path and action.
 type Route struct {
 	Method string
-	// Path is the URL path after the realm. A segment in braces matches any one segment.
+	// Path is the part of the route's URL path that follows the realm. A segment in braces, such as
+	// {id}, matches any one segment.
 	Path string
-	// Action is the _action parameter, or empty if there is none.
+	// Action is the value of the _action query parameter that selects this route, or empty if the
+	// route has none.
 	Action string
 	Scope  Scope
 }

@@ -1,8 +1,8 @@
 package api
 
-// awaitClock returns an error if this member's clock may be wrong, so that no endpoint calls a
-// valid token expired. Health checks and the operator's global requests pass, because they are
-// needed to diagnose the member.
+// awaitClock returns an error if this member's clock may be wrong, so that the request is refused
+// before a valid token can be mistaken for expired. Health checks and operator-token requests that
+// do not belong to a realm are exempt, because they are needed to diagnose the member.
 func (h *Handler) awaitClock(r *Request, e *endpoint) error {
 	if h.cfg.AwaitClock == nil || e.Scope == ThisMember {
 		return nil

@@ -16,12 +16,13 @@ type cookieHeaders struct {
 	settings   realm.Cookies
 	name       string
 	headerName string // the cookie name in canonical HTTP header form
-	// suffixes holds the cookie attributes that follow the session token, one per domain.
-	// loadBalancer holds complete Set-Cookie values for the load balancer cookie.
+	// suffixes holds the end of the session cookie's Set-Cookie value (the attributes that follow
+	// the token), one for each cookie domain. loadBalancer holds the complete Set-Cookie values of
+	// the load balancer's sticky-session cookie.
 	suffixes, loadBalancer []string
-	// expireStale holds Set-Cookie values that delete session cookies set under earlier settings:
-	// the host-only cookie, and cookies for domains in the configuration file that are no longer in
-	// use.
+	// expireStale holds Set-Cookie values that delete session cookies that a browser may still have
+	// from earlier cookie settings. They cover the cookie without a Domain attribute, and the
+	// domains in the configuration file that are no longer in use.
 	expireStale []string
 }
 

@@ -18,14 +18,16 @@ type Endpoint struct {
 	// Versions lists the supported resource versions, oldest first. Each entry is the highest minor
 	// version of one major version, such as "2.1".
 	Versions []string
-	// MaxBody, if not zero, lowers the request body limit below Config.MaxBody. LargeBody raises
-	// the limit to Config.MaxAdminBody.
+	// MaxBody, if not zero, is this endpoint's request body limit in bytes, and can only lower the
+	// default of Config.MaxBody. LargeBody instead raises the limit to Config.MaxAdminBody, for
+	// configuration requests.
 	MaxBody   int
 	LargeBody bool
 	Style     ResponseStyle
 	Scope     Scope
-	// Operations lists the endpoint's operations. If Serve is set, it handles all requests and must
-	// check the path, method and caller itself; Operations then only documents the routes.
+	// Operations lists the methods, paths and actions that the endpoint supports, and requests are
+	// normally dispatched to them. If the Serve function is set, Operations only documents the
+	// routes: Serve receives every request, and must check the path, method and caller itself.
 	Operations []Operation
 	Serve      func(*Request) error
 }
@@ -80,7 +82,8 @@ func (h *Handler) mount(e Endpoint) error {
 // Operation maps an HTTP method, path and action to a handler and its access policy.
 type Operation struct {
 	Method string
-	// Path is relative to the endpoint's name. A segment in braces matches any one segment.
+	// Path is the part of the operation's URL path that follows the endpoint's name, such as "{id}"
+	// in /users/{id}. A segment in braces matches any one segment.
 	Path string
 	// Action is the value of the _action query parameter that selects this POST operation.
 	Action string

@@ -19,17 +19,21 @@ const (
 )
 
 const (
-	// minTokenLength is less than the length of every credential that this server issues.
+	// minTokenLength is the length below which a string is not searched for credentials. Every
+	// credential that this server issues is longer.
 	minTokenLength = 48
-	// minWordLength is the shortest run of base64url characters that findTokens examines. Every
-	// credential is recognized by a longer run.
+	// minWordLength is the shortest run of base64url characters that findTokens treats as a
+	// possible credential. Shorter runs are skipped, because every credential that this server
+	// issues contains a longer run.
 	minWordLength = 24
-	// minOAuthTokenLength is less than the length of an OAuth token with an empty payload.
+	// minOAuthTokenLength is the length below which a string cannot be one of this server's OAuth
+	// tokens, and need not be checked. Even a token with an empty payload is longer.
 	minOAuthTokenLength = 90
 	// sessionSecretLength is the number of characters before the first "*" in a server-side session
 	// token.
 	sessionSecretLength = 28
-	// sessionExtensionsPrefix starts the section between the two "*" characters of a session token.
+	// sessionExtensionsPrefix is the fixed text that follows the first "*" in a session token.
+	// findTokens recognizes session tokens by it.
 	sessionExtensionsPrefix = "AAJTS"
 )
 

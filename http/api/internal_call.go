@@ -36,7 +36,8 @@ type InternalRequest struct {
 	// Path is the escaped URL path after /json/, and Query is the raw query string. Version is the
 	// value of the Accept-API-Version header, which is omitted if Version is empty.
 	Path, Query, Version string
-	// Language overrides the Accept-Language header. If it is empty, the browser's header is used.
+	// Language is the Accept-Language header of the in-process API call. If it is empty, the call
+	// uses the header of the browser request that triggered it.
 	Language string
 	Body     []byte
 	Trigger  Trigger

@@ -25,11 +25,15 @@ const maxTokenChecks = 16
 // FilterOptions describe the login that FilterForRealm filters for.
 type FilterOptions struct {
 	// Session is the token of the request's valid session in this realm, or empty if there is none.
-	// The caller has already verified it, so the filter skips the lookup.
+	// The filter that hides other realms' credentials lets this token through without a lookup,
+	// because the caller has already verified it.
 	Session session.TokenID
-	// ResumeCookie names the cookie of the suspended login that the request resumes, if any.
+	// ResumeCookie names the cookie of the suspended login that this request resumes, or is empty.
+	// The filter passes this cookie to the journey, and removes the cookies of all other suspended
+	// logins.
 	ResumeCookie string
-	// HidePersistentCookies removes the realm's own remember-me cookies too.
+	// HidePersistentCookies hides all remember-me cookies from the journey. By default, only the
+	// remember-me cookies of other realms are hidden.
 	HidePersistentCookies bool
 }
 
@@ -49,8 +53,9 @@ func (r *Request) FilterForRealm(header http.Header, parameters map[string][]str
 			delete(filtered, name)
 		}
 	}
-	// Token lookups are limited to maxTokenChecks per request. Filter cookies first, so that tokens
-	// in other headers cannot use up that limit.
+	// Finding a token's realm needs a lookup, and tokens beyond maxTokenChecks lookups per request
+	// are removed unchecked. Filter cookies first, so that tokens in other headers cannot use up
+	// the lookups and cause valid cookies to be removed.
 	if lines, changed := f.filterCookies(header["Cookie"]); changed {
 		replace("Cookie", lines)
 	}
@@ -188,8 +193,9 @@ func (f *realmFilter) isForeign(kind tokenKind, token string) bool {
 		}
 		found, err := f.r.Session(session.TokenID(token))
 		if errors.Is(err, session.ErrNotFound) {
-			// Hide an unknown token if it looks like a client-side session token. Its format does
-			// not mark its end, so it may be a valid token with extra characters appended.
+			// The token matches no session, but hide it from the journey anyway if it looks like a
+			// client-side session token. That format does not mark its end, so it may be another
+			// realm's valid token with extra characters appended.
 			s, _ := session.TokenID(token).ClientSideJWT()
 			return clientside.Session.HasTokenPrefix(s)
 		}

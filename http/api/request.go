@@ -64,7 +64,7 @@ type Request struct {
 	deployment *realm.Deployment
 	segmentBuf [maxPathSegments]string
 	// cookieTokens caches the distinct session tokens in the request's cookies. If there are
-	// several, activeToken caches the token that Token selected.
+	// several, activeToken caches the one that Request.Token chose to authenticate the request.
 	cookieTokens []session.TokenID
 	activeToken  session.TokenID
 	tokenBuf     [maxSessionCookies]session.TokenID

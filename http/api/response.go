@@ -76,7 +76,8 @@ func (r *Request) Write(status int, body []byte) {
 	h["Expires"] = expiresZero
 	h["X-Frame-Options"] = frameSameOrigin
 	h["X-Content-Type-Options"] = noSniff
-	// net/http sets Content-Length itself only for bodies that fit in its buffer.
+	// Set Content-Length for a large body. net/http sets it automatically only if the body fits in
+	// its buffer, and otherwise uses chunked encoding.
 	if len(body) > 2000 {
 		h["Content-Length"] = []string{strconv.Itoa(len(body))}
 	}

@@ -26,8 +26,8 @@ func (h *Handler) route(r *Request, group *routeGroup) (*endpoint, error) {
 	if !ok {
 		return nil, NotFound(r.HTTP.URL.Path)
 	}
-	// If the path has significant escapes, such as %2F in a name, split it into segments before
-	// decoding.
+	// RawPath is set if decoding the path would lose information, as with %2F in a name. Such a
+	// path must be split into segments before it is decoded.
 	escaped := r.HTTP.URL.RawPath != ""
 	if escaped {
 		if path, ok = strings.CutPrefix(r.HTTP.URL.RawPath, group.prefix); !ok {
@@ -66,9 +66,9 @@ type routeGroup struct {
 // pathRealm describes the realm that a URL path names, and in which form.
 type pathRealm struct {
 	realm realm.Name
-	// longForm is set for paths of the form /realms/{name}/users. Without "realms/", as in
-	// /alpha/users, an unknown realm could also be a mistyped endpoint. explicit is set if the path
-	// names a realm in either way.
+	// longForm is true if the URL path names the realm after "realms/", as in /realms/alpha/users.
+	// It is false for /alpha/users, where an unknown realm could also be a mistyped endpoint.
+	// explicit is true if the path names a realm in either way.
 	longForm, explicit bool
 	// prefix holds the path segments that name the realm, as the client sent them, with a trailing
 	// slash.

@@ -53,9 +53,9 @@ type Config struct {
 	// Transport sends the requests. If it is nil, the client creates a transport that reuses
 	// connections and uses no proxy. The TLS field applies only to that default transport.
 	Transport http.RoundTripper
-	// Retry repeats idempotent administrative calls during an outage: those that read, those that
-	// store a whole document, ImportUsers, ExportUsers, and Backup until it has written data.
-	// Timeout applies to each attempt. If Retry is nil, no call is repeated.
+	// Retry is the policy for repeating idempotent administrative calls during a server outage; nil
+	// disables retries. It covers reads, writes of a whole document, ImportUsers and ExportUsers.
+	// Backup is repeated only if it has not written data yet. Timeout applies to each attempt.
 	Retry *Retry
 }
 
@@ -71,7 +71,8 @@ type Client struct {
 	cfg  Config
 	base string
 	http *http.Client
-	// responded is true once the server has sent any response.
+	// responded is true once the server has sent this client any response. Connection failures are
+	// retried only after that, so that a wrong server URL fails immediately.
 	responded atomic.Bool
 }
 
@@ -116,8 +117,9 @@ func (c *Client) Close() { c.http.CloseIdleConnections() }
 
 // Error is an error response from the server.
 type Error struct {
-	// Status is the HTTP status code. The embedded Failure is PingAM's error object. If the body
-	// was not such an object, Message holds the start of the body.
+	// Status is the HTTP status code of the error response. The embedded Failure holds the response
+	// body, parsed as PingAM's JSON error object. If the body has another format, Failure.Message
+	// holds its first part.
 	Status int
 	wire.Failure
 	// RetryAfter is the value of the Retry-After header, or zero if the response had none.

@@ -23,10 +23,10 @@ const (
 	maxRetryWait   = 5 * time.Second
 )
 
-// Do calls attempt until it succeeds, fails permanently, or the waits would exceed r.Limit. A
-// failure is temporary if it has status 502, 503 or 504, or if the connection failed to a server
-// that has responded before. The server may have carried out a failed attempt, so attempt must be
-// idempotent.
+// Do calls the function attempt and repeats it, with growing waits, after each temporary failure.
+// It gives up when the total wait would exceed r.Limit. Temporary failures are HTTP statuses 502,
+// 503 and 504, and connection errors from a server that has responded before. The server may have
+// carried out a failed call, so attempt must be idempotent.
 func (r *Retry) Do(ctx context.Context, attempt func() error) error {
 	waited, backoff := time.Duration(0), firstRetryWait
 	for {
@@ -54,7 +54,9 @@ func (r *Retry) Do(ctx context.Context, attempt func() error) error {
 	}
 }
 
-// classifyFailure reports whether err is temporary, and returns the wait that the server requested.
+// classifyFailure reports whether a request that failed with err is worth retrying: it got HTTP
+// status 502, 503 or 504, or its connection failed. retryAfter is the response's Retry-After delay,
+// or zero if there is none.
 func classifyFailure(err error) (retryAfter time.Duration, temporary bool) {
 	if _, ok := errors.AsType[exhaustedError](err); ok {
 		return 0, false

@@ -9,9 +9,10 @@ import (
 	"sojourn/http/wire"
 )
 
-// PromoteStandby makes the standby site of the member that serves the request the primary site. It
-// is safe to repeat. It returns an *Error with status 409 and an explanation if that member is not
-// a standby member, or if the primary site is alive and force is false.
+// PromoteStandby fails over to a standby site (members that replicate the raft log but serve no
+// clients) by making it the primary site. The client must be connected to a member of the standby
+// site; otherwise the result is an *Error with status 409. The same error is returned if the
+// primary site is still alive, unless force is true. The call is safe to repeat.
 func (c *Client) PromoteStandby(ctx context.Context, force bool) (wire.Promotion, error) {
 	return doJSON[wire.Promotion](ctx, c, request{
 		method: http.MethodPost, path: "/json/global-config/sojourn/standby", admin: true, body: []byte("{}"),

@@ -13,9 +13,10 @@ import (
 	"sojourn/http/wire"
 )
 
-// importBatch imports one batch of lines, with retries. A failed attempt may have created some
-// users, which the next attempt finds as existing. The server's error response lists their lines,
-// so importBatch sends these lines separately and counts them as created.
+// importBatch imports a batch of users, one JSON object per line, and retries after temporary
+// failures. A retry would report the users that a failed attempt created as already existing. To
+// keep the counts correct, it resends the lines that the server's error lists as new in a separate
+// request, and counts them as created.
 func (c *Client) importBatch(ctx context.Context, realm string, lines []byte, overwrite bool) (wire.ImportReport, error) {
 	var report wire.ImportReport
 	isNew, uncertain := map[int]bool{}, false
@@ -43,8 +44,9 @@ func (c *Client) importBatch(ctx context.Context, realm string, lines []byte, ov
 	return report, err
 }
 
-// selectLines returns a copy of lines in which only the lines whose number has the value want in
-// marked are not empty. Line numbers stay the same.
+// selectLines returns a copy of the newline-separated input that keeps line n (counted from 1) only
+// if marked[n] equals want. The other lines become empty lines, so that line numbers in the
+// server's import report still match the input.
 func selectLines(lines []byte, marked map[int]bool, want bool) []byte {
 	selected, number := make([]byte, 0, len(lines)), 0
 	for line := range bytes.Lines(lines) {
@@ -56,8 +58,9 @@ func selectLines(lines []byte, marked map[int]bool, want bool) []byte {
 	return selected
 }
 
-// recordNewLines adds the lines that err lists in wire.DetailNewLines to isNew. It reports whether
-// err has that list, which a broken connection and servers before 0.4.0 do not provide.
+// recordNewLines reads, from the error of an interrupted import, the line numbers of the users that
+// the server may already have created, and adds them to isNew. It returns false if the error has no
+// such list, as after a broken connection or from a server older than 0.4.0.
 func recordNewLines(err error, isNew map[int]bool) bool {
 	e, ok := errors.AsType[*Error](err)
 	if !ok {
@@ -76,6 +79,8 @@ func recordNewLines(err error, isNew map[int]bool) bool {
 	return false
 }
 
+// postImport sends one request that imports the users in lines, one JSON object per line, into a
+// realm. It does not retry. Existing users are replaced only if overwrite is true.
 func (c *Client) postImport(ctx context.Context, realm string, lines []byte, overwrite bool) (wire.ImportReport, error) {
 	query := url.Values{"_action": {"import"}}
 	if overwrite {

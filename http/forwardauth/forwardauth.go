@@ -32,7 +32,9 @@ var (
 type Guard struct {
 	// User finds a user by name, and returns identity.ErrNotFound if there is none.
 	User func(ctx context.Context, r realm.Name, name string) (identity.Identity, error)
-	// Mixed reports whether any cluster member still runs release 0.3.0.
+	// Mixed reports whether any cluster member still runs release 0.3.0, as during a rolling
+	// upgrade. That release does not record how a user authenticated, which affects the check for a
+	// second factor.
 	Mixed func() bool
 
 	firstRealm atomic.Pointer[realm.Name] // realm of the first user allowed by a request without a realm parameter

@@ -38,8 +38,9 @@ func (g *Guard) stepUpParameters(r *api.Request, sess session.Session, settings 
 		return nil, err
 	}
 	parameters := url.Values{"realm": {string(sess.Principal.Realm)}, journey.ParameterRequireMFA: {journey.RequireMFAValue(need)}}
-	// A custom login page or a member on release 0.3.0 may ignore the requireMfa parameter and send
-	// the user back without asking for a second factor, so force a new login.
+	// The session lacks a required second factor, and the requireMfa parameter tells the login page
+	// to ask for it. A custom login page or a member on release 0.3.0 may ignore that parameter and
+	// send the user straight back, so force a full login in those cases.
 	if mixed || root.LoginPage != "" || settings.LoginPage != "" {
 		parameters.Set("ForceAuth", "true")
 	}

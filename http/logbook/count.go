@@ -43,7 +43,8 @@ const MaxKinds = 100_000
 // Count holds the numbers of successful and failed logins in one group. An abandoned login is
 // neither, but each wrong password or code in it counts as a failure.
 type Count struct {
-	// Realm is set only if the logins are grouped by journey or by user.
+	// Realm is the realm of the journey or user whose logins are counted. It is empty if the logins
+	// are grouped by anything else.
 	Realm     string `json:"realm,omitempty"`
 	Name      string `json:"name"`
 	Succeeded int    `json:"succeeded"`
@@ -56,8 +57,9 @@ type groupKey struct{ realm, name string }
 // Counts accumulates the numbers of successful and failed logins per group. The zero value is
 // empty.
 type Counts struct {
-	// Most is the maximum number of distinct groups. Logins in further groups are counted under the
-	// name Other.
+	// Most limits how many groups of logins (for example, one per user or journey) are counted
+	// separately. Logins in further groups are counted together in a group named by the constant
+	// Other.
 	Most int
 	By   By
 

@@ -11,12 +11,12 @@ const Hour = 60
 
 // Figures summarizes the logins of the last hour.
 type Figures struct {
-	// Minutes holds the totals for each minute of the last hour, oldest first.
+	// Minutes holds the login counts for each minute of the last hour, oldest first.
 	Minutes [Hour]Minute `json:"minutes"`
 	// Reasons maps each failure reason to the number of logins that failed for it.
 	Reasons reasonCounts `json:"reasons"`
-	// Journeys holds the totals per journey, with the most failures first. Members that run older
-	// releases do not report it.
+	// Journeys holds the numbers of successful and failed logins for each journey, with the most
+	// failures first. Members that run older releases do not report it.
 	Journeys []Count `json:"journeys,omitempty"`
 	// Waiting is the number of logins that are currently waiting for user input.
 	Waiting int `json:"waiting"`

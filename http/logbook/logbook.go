@@ -15,8 +15,9 @@ import (
 // password or code after which the login continues is also reported as a separate failed Login with
 // one step.
 type Login struct {
-	// ID is the journey ID, or the request's transaction ID if no journey was started. A failed
-	// attempt within a login has a separate ID.
+	// ID identifies the login record. It is the ID of the journey run, or the request's transaction
+	// ID if no journey was started. A failed attempt that is recorded while the login continues
+	// gets its own ID.
 	ID    string `json:"_id"`
 	Realm string `json:"realm"`
 	Tree  string `json:"tree"`
@@ -26,7 +27,8 @@ type Login struct {
 	// that the request reported.
 	Client string `json:"client"`
 	Device string `json:"device,omitempty"`
-	// Began is when the login started, and Latest is when it reached its current Outcome.
+	// Began is when the login started. Latest is when it reached its current outcome, such as
+	// waiting for input, succeeded or failed.
 	Began  time.Time `json:"began"`
 	Latest time.Time `json:"latest"`
 	// Expires is when an unfinished login times out.

@@ -19,8 +19,9 @@ type Query struct {
 	User, Text string
 	// Failed selects only logins that have failed, timed out or been refused.
 	Failed bool
-	// Within restricts the results to a realm and its subrealms, and is set from the request's URL
-	// path. From restricts them to logins whose latest client IP address is in this network.
+	// Within restricts the query to logins in the named realm and its subrealms; it comes from the
+	// realm in the request's URL path. From restricts the query to logins whose latest client IP
+	// address is in the given network.
 	Within string
 	From   netip.Prefix
 	// Since and Until are inclusive bounds on the time of a login's latest activity.

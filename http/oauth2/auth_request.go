@@ -105,14 +105,17 @@ type validatedRequest struct {
 	// maxAge is the maximum time since the user last authenticated. A negative value means no
 	// limit.
 	maxAge time.Duration
-	// acr is the acr value that maps to the required journey. It is "0" if none of the requested
-	// values maps to a journey, and empty if no value was requested and no default applies.
+	// acr is the value for the ID token's acr claim: the requested authentication context class
+	// that selected the login journey. It is "0" if none of the requested values maps to a journey,
+	// and empty if no value was requested and no default applies.
 	acr string
-	// journey is the journey that the session must have completed, or empty for any.
-	// suggestedJourney is used for a new login if no journey is required.
+	// journey names the journey that the user must have completed before this request is
+	// authorized; empty accepts any journey. If it is empty and the user must log in,
+	// suggestedJourney is the journey to run.
 	journey, suggestedJourney string
-	// clientJourney is the journey configured for the client, if acr_values selects a different
-	// journey. The session must then have completed both.
+	// clientJourney names the journey that the OAuth client's configuration requires. It is set
+	// only if the request's acr_values parameter requires a different journey, in which case the
+	// user must complete both.
 	clientJourney string
 }
 
@@ -236,8 +239,9 @@ type loginMarker struct {
 type loginProgress uint64
 
 const (
-	// passedClientJourney means that the user has already logged in again, as prompt=login
-	// requires, with the journey that is configured for the OAuth client.
+	// passedClientJourney applies to a prompt=login request that requires two journeys: the one
+	// configured for the OAuth client and the one selected by acr_values. It records that the user
+	// has completed the first, so that it is not run again.
 	passedClientJourney loginProgress = 1 << iota
 	// askedForMFA means that the user was sent to the login page only to add a missing second
 	// factor.

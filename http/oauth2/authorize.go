@@ -39,8 +39,10 @@ type authorizeFlow struct {
 	redirectURI string // verified redirect URI that receives the response
 	validated   validatedRequest
 	provider    realm.Provider
-	// marker records when and with which session the user was sent to the login page for this
-	// request. It is nil unless the user has returned from there with a valid login_mark parameter.
+	// marker is the decrypted login_mark parameter, which the server adds to the request when it
+	// redirects the user to the login page. It records the time of that redirect and the user's
+	// session then, to detect a new login. It is nil unless the user has returned with a valid
+	// parameter.
 	marker *loginMarker
 	// expectedName and expectedID identify the user named by id_token_hint. Each is empty if
 	// unknown.

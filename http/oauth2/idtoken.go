@@ -20,14 +20,15 @@ import (
 // idToken holds the inputs for the claims of an OpenID Connect ID token.
 type idToken struct {
 	Grant grant.Grant
-	// Issuer is the iss claim, with the realm in the URL form that the request used.
+	// Issuer is the ID token's iss claim. A realm can be addressed by several URLs, and the issuer
+	// matches the one that the request used.
 	Issuer string
 	Now    time.Time
 	// Access and Code are the access token and authorization code, for the at_hash and c_hash
 	// claims. Either may be empty.
 	Access, Code string
-	// User holds the claims from userClaims. They never override protocol claims such as iss, aud
-	// or auth_time.
+	// User holds the claims about the user, such as name and email. They never override protocol
+	// claims such as iss, aud or auth_time.
 	User map[string]json.RawMessage
 }
 
@@ -38,8 +39,9 @@ const idTokenName = "id_token"
 // token lifetimes. Nonstandard claims use PingAM's names.
 func (t idToken) marshalClaims(provider realm.Provider) ([]byte, error) {
 	g := t.Grant
-	// A claims script may replace sub, so the extra claims subname (username) and subid (user ID)
-	// identify the account when the token comes back as id_token_hint.
+	// Add the nonstandard claims subname (username) and subid (user ID) if the settings call for
+	// them. They identify the account when a client sends the token back as id_token_hint, even if
+	// a script has replaced the sub claim.
 	subname, subid := "", ""
 	if provider.IncludeSubname || provider.StableSubject {
 		subname = g.Username
@@ -104,12 +106,13 @@ func signingAlgorithms() []jose.SignatureAlgorithm {
 // idTokenHint holds the claims of an ID token that a client sends back, for example as
 // id_token_hint.
 type idTokenHint struct {
-	// Subject is the username. parseIDTokenHint takes it from the subname claim if present, because
-	// sub may be an ID or a value from a script.
+	// Subject is the name of the user to whom the ID token was issued. It is decoded from the sub
+	// claim, which may hold a user ID or a value from a script, so the token's subname claim (the
+	// username) replaces it if present.
 	Subject string `json:"sub"`
 	Subname string `json:"subname"`
-	// UserID is the user's stable ID. It is present only if the provider uses stable IDs as
-	// subjects.
+	// UserID is the account's permanent ID, from the ID token's subid claim. It is present only if
+	// the realm is configured to use that ID, instead of the username, as the sub claim.
 	UserID string `json:"subid"`
 	Client string `json:"aud"`
 	// Session is the sid claim, a per-client identifier of the session in which the token was

@@ -42,7 +42,8 @@ func (f *authorizeFlow) readLoginMarkerOrHint() error {
 
 // loginRedirect describes the login that the user is redirected to.
 type loginRedirect struct {
-	// previousSession is the session that was insufficient, or zero if the user had no session.
+	// previousSession is the session that the user had when redirected to the login page, and that
+	// did not meet the authorization request's requirements. It is zero if the user had no session.
 	previousSession session.ID
 	journey         string
 	// forceAuth makes the user authenticate even if a valid session exists.

@@ -108,7 +108,7 @@ type Pages interface {
 // Config holds the dependencies of a Server.
 type Config struct {
 	// Site is the cluster's configured public URL, such as "https://login.example.com". It is empty
-	// if the members have no URL in common, which disables the provider.
+	// if the members have no URL in common, which disables the OpenID provider.
 	Site     string
 	Clients  Clients
 	Grants   *grant.Service
@@ -117,14 +117,18 @@ type Config struct {
 	Pages    Pages
 	// User looks up a user by name, and returns identity.ErrNotFound if there is none.
 	User func(ctx context.Context, r realm.Name, name string) (identity.Identity, error)
-	// Revocation returns a user's stored ID and the record of when the user's logins and tokens
-	// were last revoked. It sends no request to an LDAP directory.
+	// Revocation returns a user's stored account ID and a marker of when all of the user's logins
+	// and tokens were last revoked, so that older tokens can be rejected. It sends no request to an
+	// LDAP directory.
 	Revocation func(ctx context.Context, r realm.Name, name string) (id string, marker identity.Revocation, err error)
-	// Mixed reports whether any cluster member still runs release 0.3.0.
+	// Mixed reports whether any cluster member still runs release 0.3.0, as during a rolling
+	// upgrade. That release does not record how a user authenticated, which affects the check for a
+	// second factor.
 	Mixed func() bool
-	// Claims runs the realm's claims script with the given ID, and sets found to false if the
-	// script does not exist. The session callback returns the properties of the user's session, or
-	// nil if it has ended. If Claims is nil, claims scripts are disabled.
+	// Claims runs the realm's script with the given ID to compute a user's OpenID Connect claims.
+	// Its result found is false if the script does not exist. The function argument session returns
+	// the properties of the user's session, or nil if the session has ended. If Claims is nil,
+	// claims scripts are disabled.
 	Claims func(ctx context.Context, r realm.Name, id string, input script.ClaimsInput, session func(context.Context) (map[string]string, error)) (
 		claims map[string]json.RawMessage, found bool, err error)
 	// Call sends the HTTP request that downloads a client's keys from its JWKS URI, and only

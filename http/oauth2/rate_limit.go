@@ -19,8 +19,9 @@ type clientSecretRateLimiter struct {
 	attempts *ratelimit.Limiter[realm.SecretHash] // keyed by secret hash, so changing the secret resets the count
 
 	mu sync.Mutex
-	// verified holds a digest of each correct secret that a caller has presented. That secret then
-	// bypasses the rate limit, so attackers cannot lock out the real client.
+	// verified maps the stored hash of an OAuth client's secret to a digest of the correct secret,
+	// once a caller has presented it. Requests with that secret bypass the rate limit, so attackers
+	// cannot lock out the real client by guessing.
 	verified cache.Map[realm.SecretHash, [sha256.Size]byte]
 }
 

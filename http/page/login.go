@@ -65,8 +65,9 @@ func (p *Pages) serveLogin(v *view) {
 		v.renderNotice(http.StatusServiceUnavailable, errorAlert(v.Locale.Busy), linkAction(v.Locale.TryAgain, v.loginURLWithout()))
 		return
 	case v.r.Query.Get("suspendedId") != "" && !isDocumentNavigation(v.r.HTTP):
-		// Email scanners also open links, and a resume link works only once. Show a confirmation
-		// page unless the request is a real browser navigation.
+		// The URL is a single-use link from an email that resumes a login, but the request does not
+		// look like a browser navigation. Show a page with a Continue button, so that an email
+		// scanner does not use up the link.
 		v.Title, v.Template = v.Locale.Resume.Summary, "press"
 		v.Subtitle = v.Locale.Resume.Advice
 		v.Actions = []action{{Text: v.Locale.Continue, URL: v.loginURLWithout(), Post: true}}
@@ -112,8 +113,9 @@ func (p *Pages) startLogin(v *view, msg *alert, previous form.Answers) {
 	}
 	reply := decodeAuthReply(resp)
 	if reply.Failure != nil && msg != nil && resp.Status == http.StatusUnauthorized {
-		// The new login failed before any input. Show the message of the original failure, which is
-		// more useful.
+		// The login was restarted with a message for the user, such as why the previous login
+		// failed, but it failed before asking for any input. Show that message, which is more
+		// useful than the new error.
 		v.renderNotice(http.StatusOK, msg, linkAction(v.Locale.TryAgain, v.restartURL()))
 		return
 	}
@@ -140,8 +142,9 @@ func (p *Pages) submitAnswers(v *view, answers form.Answers) {
 		p.renderReply(v, reply, resp, nil, answers)
 		return
 	}
-	// The step has expired: the user took too long, or went back to correct an answer. Start a new
-	// login, and resubmit the answers if it asks the same questions.
+	// The server rejected the submitted form as expired, because the user took too long or went
+	// back to correct an answer. Start a new login, and resubmit the answers if it asks the same
+	// questions.
 	reply, resp = p.authenticate(v, nil)
 	if reply.Step != nil {
 		if usernameAnswers, ok := answers.AnswerUsernameStep(reply.Step); ok {
@@ -207,8 +210,9 @@ func (p *Pages) renderStep(v *view, step *wire.Step, msg *alert, previous form.A
 	if !f.HasUsername {
 		v.EnteredUsername = previous.Username()
 		if v.Username = v.EnteredUsername; v.Username == "" && f.HasPassword {
-			// Prefill the signed-in user's name only within the same realm, because a realm's
-			// custom CSS can read the field.
+			// The form asks only for a password, so show the name of the user who is already signed
+			// in. Do so only if that user belongs to this realm, because a realm's custom CSS could
+			// leak the name of another realm's user.
 			if info := p.currentSession(v); info.Realm == string(v.r.Realm) {
 				v.Username = info.Username
 			}

@@ -30,8 +30,9 @@ type Config struct {
 	FormCipher cipher.AEAD
 	// Site is the server's public origin, or empty if no public URL is configured.
 	Site string
-	// TreeLinks returns the links to journeys that a realm's pages offer, or nil if there are none.
-	// It returns the same pointer until a journey changes.
+	// TreeLinks returns the links to journeys, such as registration, that a realm's login and
+	// account pages show, or nil if there are none. It returns the same pointer until a journey
+	// changes, so the pointer can be part of a page cache key.
 	TreeLinks func(ctx context.Context, r realm.Name) *realm.TreeLinks
 	// Client looks up an OAuth client, so that the login page can show its name. On any error the
 	// page omits the name.

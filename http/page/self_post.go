@@ -48,8 +48,9 @@ func postsToSelf(target, base string, ownHosts ...string) bool {
 	if u.Host != "" && isOtherHost(u, ownHosts) {
 		return false
 	}
-	// Assume that a path with ".." may reach this server, because browsers and proxies resolve
-	// segments such as "%2F.." and "//.." differently.
+	// Treat any path that contains ".." as a post to this server's own endpoints. Its real target
+	// is uncertain, because browsers and proxies resolve segments such as "%2F.." and "//.."
+	// differently.
 	if strings.Contains(u.Path, "..") {
 		return true
 	}

@@ -38,8 +38,8 @@ type view struct {
 	// Action is the URL to which the form is posted. If empty, the form is posted to the page's own
 	// URL.
 	Action string
-	// DisplayURL is the URL that the script puts in the browser's address bar instead of the
-	// request's URL.
+	// DisplayURL, if set, is the URL that the page's JavaScript puts in the browser's address bar,
+	// so that a reload does not resend single-use parameters of the request's URL.
 	DisplayURL           string
 	Actions              []action
 	Username             string // name of the user who is signed in or signing in
@@ -90,8 +90,8 @@ func linkAction(text, target string) action { return action{Text: text, URL: tar
 // section is a titled list of rows on a page.
 type section struct {
 	Title string
-	// Text is an explanation, and Action is the button that it explains. They are used for a
-	// section that has no rows.
+	// Text and Action are the content of a page section that has no list of rows: an explanatory
+	// text and the button that it describes.
 	Text        string
 	Action      action
 	Rows        []row

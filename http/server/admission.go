@@ -28,11 +28,13 @@ func AdmitNewWork(ctx context.Context) bool {
 
 // Metrics holds a server's current load and its rejection counters since startup.
 type Metrics struct {
-	// InFlight is the number of requests being handled, excluding those that are exempt from the
-	// limit, such as health checks (Mount.Essential).
+	// InFlight is the number of requests being handled that count toward the server's concurrency
+	// limit. Exempt requests, such as health checks, are not counted.
 	InFlight int64
-	// Refused counts the requests and streams rejected for lack of a free slot. RefusedNewWork
-	// counts the requests that AdmitNewWork rejected.
+	// Refused counts the requests and streams that were rejected because the server was at its
+	// concurrency limit. RefusedNewWork counts the requests for new work, such as starting a login,
+	// that were rejected because the remaining capacity was reserved for existing sessions and
+	// logins.
 	Refused, RefusedNewWork int64
 	// Streams is the number of open streaming responses.
 	Streams int64

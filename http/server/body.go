@@ -15,7 +15,9 @@ type requestBody struct {
 	io.ReadCloser
 	exchange *exchange
 	inFlight *atomic.Int64 // the server's in-flight counter; nil if this request is exempt
-	// deadlinePerRead applies Limits.BodyTime to each read instead of to the whole body.
+	// deadlinePerRead restarts the timeout for reading the request body (Limits.BodyTime) at each
+	// read, so that a streamed upload can take any total time. If it is false, one timeout covers
+	// the whole body.
 	deadlinePerRead bool
 	started, ended  bool
 }
@@ -25,7 +27,8 @@ type requestBody struct {
 func (b *requestBody) Read(p []byte) (int, error) {
 	if !b.ended && (b.deadlinePerRead || !b.started) {
 		b.started = true
-		// The deadline needs no reset, because net/http clears it at the end of the body.
+		// Start the timeout for reading the request body. It does not have to be removed later,
+		// because net/http clears the read deadline at the end of the body.
 		b.exchange.setBodyDeadline()
 	}
 	if b.inFlight != nil {

@@ -20,12 +20,13 @@ type Config struct {
 	Listener net.Listener
 	// TLS, if not nil, makes the server accept only HTTPS, with TLS 1.2 or newer.
 	TLS *TLS
-	// ContextPath is the URL prefix of all mounts, such as "/am", or empty for none. Handlers
-	// receive the full path, including this prefix.
+	// ContextPath is the URL prefix under which all handlers are served, such as "/am", or empty
+	// for none. Handlers receive the full path, including this prefix.
 	ContextPath string
 	// Mounts lists the handlers and their paths. At least one is required.
 	Mounts []Mount
-	// Routes lists the route labels for request metrics that handlers may pass to SetRoute.
+	// Routes declares the values of the route label in request metrics. A handler picks one of them
+	// for its request by calling SetRoute.
 	Routes []string
 	// Root handles requests for "/" when ContextPath is set, for users who enter only the host
 	// name. It may be nil.
@@ -34,10 +35,10 @@ type Config struct {
 	HSTS time.Duration
 	// Limits holds the server's resource limits. Zero fields use the values of DefaultLimits.
 	Limits Limits
-	// TrustTransactionID reports whether to use the ID in a request's X-ForgeRock-TransactionId
-	// header, like PingAM's org.forgerock.http.TrustTransactionHeader. It is called only for
-	// requests with a valid header, before admission control, so it must be fast. If it is nil, the
-	// header is ignored, because any client can set it.
+	// TrustTransactionID reports whether to adopt a request's X-ForgeRock-TransactionId header as
+	// its ID in logs, like PingAM's org.forgerock.http.TrustTransactionHeader setting. It must be
+	// fast, because it runs for every request with a valid header, before overload protection. If
+	// it is nil, the header is ignored, because any client can set it.
 	TrustTransactionID func(context.Context) bool
 	// Log receives handler panics and connection errors. It is required.
 	Log *slog.Logger
@@ -60,11 +61,11 @@ type Mount struct {
 	// trailing slash must match exactly.
 	Path    string
 	Handler http.Handler
-	// Route is the route label for this mount in request metrics. If it is empty, the handler
-	// labels each request with SetRoute.
+	// Route is the value of the route label in the metrics of this handler's requests. If it is
+	// empty, the handler labels each request itself by calling SetRoute.
 	Route string
-	// Essential exempts the mount from the in-flight limit, so that health checks succeed under
-	// overload and an orchestrator does not kill the process.
+	// Essential exempts this handler from the limit on concurrent requests, so that health checks
+	// succeed under overload and an orchestrator does not kill the process.
 	Essential bool
 	// OmitHSTS suppresses the Strict-Transport-Security header. Set it if proxies relay the
 	// responses to browsers under other host names, to which our HSTS policy must not apply.
@@ -85,11 +86,11 @@ type Limits struct {
 	// Connections is the maximum number of open connections.
 	Connections int
 	// InFlight is the maximum number of requests handled concurrently. Reserved is how many of
-	// these slots are kept for existing sessions and logins in progress (see AdmitNewWork), and
-	// must be less than InFlight.
+	// these slots new logins may not use, so that existing sessions and logins in progress keep
+	// working under overload. Reserved must be less than InFlight.
 	InFlight, Reserved int
-	// Streams is the maximum number of long-lived responses opened with Stream. A quarter of them,
-	// rounded down, is reserved for callers that the handler marks as preferred, such as
+	// Streams is the maximum number of open long-lived responses, such as event streams. A quarter
+	// of them, rounded down, is reserved for callers that the handler marks as preferred, such as
 	// administrators.
 	Streams int
 
@@ -105,7 +106,8 @@ type Limits struct {
 	WriteTime time.Duration
 	// IdleTime is how long a keep-alive connection may wait for its next request.
 	IdleTime time.Duration
-	// DrainTime is how long in-flight requests may continue during graceful shutdown.
+	// DrainTime is how long a graceful shutdown waits for running requests to finish before it
+	// aborts them.
 	DrainTime time.Duration
 }
 

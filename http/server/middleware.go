@@ -26,8 +26,9 @@ type middleware struct {
 	refusedNewWork     atomic.Int64 // number of requests that AdmitNewWork rejected
 	streams            atomic.Int64
 	keepAlivesDisabled atomic.Bool // when set, every response closes its connection
-	// http2Requests counts the open HTTP/2 requests. It is capped at Limits.Connections, the most
-	// requests that HTTP/1.1 clients could have open.
+	// http2Requests counts the open HTTP/2 requests. One HTTP/2 connection can carry many requests,
+	// so their total is capped at the connection limit, which is as many as HTTP/1.1 clients could
+	// have open.
 	http2Requests atomic.Int64
 	routes        *routeTable
 	hsts          []string // value of the Strict-Transport-Security header, or nil to omit it
@@ -190,8 +191,8 @@ func (mw *middleware) finishRequest(e *exchange, r *http.Request) {
 		mw.logAccess(e, r)
 	}
 	if panicValue != nil {
-		// The response cannot be completed, so abort the connection to signal the failure to the
-		// client.
+		// The handler panicked and no error response could be sent. Abort the connection, so that
+		// the client does not mistake a partial response for a complete one.
 		panic(http.ErrAbortHandler)
 	}
 }

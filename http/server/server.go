@@ -143,7 +143,8 @@ const freshConnGracePeriod = 100 * time.Millisecond
 // drain shuts the server down gracefully. It waits up to Limits.DrainTime for in-flight requests,
 // then aborts any that remain and returns an error.
 func (s *Server) drain(ctx context.Context) error {
-	// ctx is already canceled, so the drain needs a separate timeout.
+	// The shutdown was triggered by canceling ctx, so the wait for running requests needs a new
+	// context with its own timeout.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.cfg.Limits.DrainTime)
 	defer cancel()
 	s.middleware.stop()

@@ -10,8 +10,8 @@ type Application struct {
 	Scopes map[string]string `json:"scopes"`
 	// Given is the time at which the user granted access.
 	Given time.Time `json:"givenDateTime"`
-	// Expires is always null, as in PingAM for a grant whose refresh tokens are renewed on use and
-	// which therefore has no fixed end.
+	// Expires is when the user's grant to the application expires, and is always null. PingAM also
+	// reports null for a grant that has no fixed end because its refresh tokens are renewed on use.
 	Expires *time.Time `json:"expiryDateTime"`
 }
 

@@ -40,14 +40,16 @@ type AuthID struct {
 	// Issued and Expires are encoded in whole seconds: Issued is rounded down and Expires is
 	// rounded up.
 	Issued, Expires time.Time
-	// Trace holds the data from which any member can replay the start of a login that is not stored
-	// yet. It is opaque to this package, and is omitted from the token when empty.
+	// Trace is a record of a login's first steps, carried in the authId so that the server need not
+	// store the login yet. Any member can rebuild the login's state by replaying it. It is opaque
+	// to this package, and is omitted from the token when empty.
 	Trace []byte
-	// Store specifies where the login's state is stored between requests. It is encoded as the
-	// "type" extension of the sessionId claim; an unknown type is decoded as InMemory. Index is the
-	// raft log index of state in the replicated store (CTS); it is below 2^53 and is omitted when
-	// zero. Sealed is a compact JWT with the state of a login that is stored on the client; it is
-	// empty while Trace is set.
+	// Store specifies where the login's state is stored between requests: in a member's memory, in
+	// the replicated store, or on the client. It is encoded as the "type" extension of the
+	// sessionId claim, and an unknown type is decoded as InMemory. For the replicated store, Index
+	// is the raft log index of the state; it is below 2^53 and is omitted when zero. For the
+	// client, Sealed is a compact JWT that holds the state; it is empty while the authId instead
+	// carries a record of the first steps to replay (Trace).
 	Store  realm.JourneyStore
 	Index  uint64
 	Sealed Sealed

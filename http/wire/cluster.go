@@ -10,8 +10,9 @@ import (
 
 // ClusterMember describes one member (server process) in the operator's list of cluster members.
 type ClusterMember struct {
-	// ID identifies the member's data directory. Process identifies the incarnation (one start of
-	// the process) that uses the directory, and is empty if unknown.
+	// ID identifies the member's data directory, and stays the same across restarts. Process
+	// identifies the current run of the member's process, and changes at each restart. Process is
+	// empty if unknown.
 	ID      string `json:"_id"`
 	Process string `json:"member"`
 	Name    string `json:"name"`
@@ -28,7 +29,9 @@ type ClusterMember struct {
 	Standby bool `json:"standby,omitempty"`
 	// Self is true for the member that served this request.
 	Self bool `json:"self"`
-	// State is MemberAlive, MemberLeft, MemberDead or MemberUnknown.
+	// State is the member's liveness as the responding member sees it: alive, left the cluster,
+	// dead or unknown. Its values are the constants MemberAlive, MemberLeft, MemberDead and
+	// MemberUnknown.
 	State string `json:"state"`
 	// Disk is the level of free disk space: "plenty", "low" (no new data is stored) or "full" (all
 	// writes are refused). It is empty if unknown.
@@ -63,8 +66,9 @@ type ClusterMember struct {
 	// RoundTrip is the member's network round trip to the leader or, for the leader, to the nearest
 	// quorum of voters, in seconds. It is nil if it is unknown.
 	RoundTrip *float64 `json:"roundTrip,omitempty"`
-	// ReadIndex is true if the member is too slow for a read lease, and confirms each batch of reads
-	// with the leader instead.
+	// ReadIndex is true if the member is too slow to hold a read lease. To avoid stale reads, it
+	// then asks the leader for the commit index before each batch of reads (raft's ReadIndex
+	// method).
 	ReadIndex bool `json:"readIndex,omitempty"`
 	// Mail reports whether the member's journeys can send email. It is set only for the member that
 	// served this request.
@@ -118,9 +122,10 @@ func Moment(t time.Time) *time.Time {
 // KeyRing describes all generations of the cluster's keys for one purpose, in the operator's list
 // of keys.
 type KeyRing struct {
-	// Purpose names what the keys are used for, such as "authid".
+	// Purpose names what this set of keys is used for, such as "authid" for signing the tokens of
+	// logins in progress.
 	Purpose string `json:"_id"`
-	// Private lists the algorithms for which the active key generation has private keys.
+	// Private lists the algorithms for which the keys currently in use include a private key.
 	Private     []string        `json:"private"`
 	Generations []KeyGeneration `json:"generations"`
 }
@@ -128,11 +133,12 @@ type KeyRing struct {
 // KeyGeneration describes one generation of the keys in a KeyRing. Each rotation adds a generation.
 type KeyGeneration struct {
 	Number uint32 `json:"number"`
-	// State is "announced" (accepted but not used yet), "active" (in use) or "accepted" (superseded
-	// but still valid).
+	// State is the stage of this generation of keys in a key rotation: "announced" (accepted, but
+	// not used for new tokens yet), "active" (used for new tokens) or "accepted" (replaced, but
+	// still valid for existing tokens).
 	State string `json:"state"`
-	// Since is when the key generation was announced, or nil for the first generation. Until is
-	// when its keys stop being accepted, or nil if no end is set.
+	// Since is when a key rotation introduced this generation of keys, or nil for the first
+	// generation. Until is when the keys stop being accepted, or nil if no end is set.
 	Since *time.Time `json:"since"`
 	Until *time.Time `json:"until"`
 }
@@ -146,10 +152,11 @@ const (
 
 // KeyRotation is the body of a request to rotate the cluster's keys.
 type KeyRotation struct {
-	// Purposes lists the key purposes to rotate. An empty list means all purposes.
+	// Purposes selects the keys to rotate by what they are used for, such as "authid". An empty
+	// list rotates all keys.
 	Purposes []string
-	// Keep is how long the previous keys remain accepted. Nil means the maximum lifetime of the
-	// tokens that they protect.
+	// Keep is how long the replaced keys remain accepted after a key rotation. Nil means the
+	// maximum lifetime of the tokens that they protect.
 	Keep *time.Duration
 }
 

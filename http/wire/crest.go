@@ -15,8 +15,9 @@ type Page struct {
 	// PagedResultsCookie is the cursor with which a client requests the next page. It is nil on the
 	// last page.
 	PagedResultsCookie *string `json:"pagedResultsCookie"`
-	// TotalPagedResultsPolicy is always "NONE" and the two counts below are always -1, because the
-	// server does not count totals.
+	// TotalPagedResultsPolicy tells the client how a query's total number of results was counted.
+	// The server does not count totals, so it is always "NONE", and the response's total and
+	// remaining counts are always -1.
 	TotalPagedResultsPolicy string `json:"totalPagedResultsPolicy"`
 	TotalPagedResults       int    `json:"totalPagedResults"`
 	RemainingPagedResults   int    `json:"remainingPagedResults"`

@@ -25,8 +25,8 @@ type Failure struct {
 	// Code is the HTTP status code. Reason is its standard phrase, such as "Unauthorized".
 	Code            int
 	Reason, Message string
-	// Detail holds the entries of the "detail" object in order, and nil omits the object. The
-	// values are encoded with AppendValue.
+	// Detail holds the key-value pairs of the error response's "detail" object, in output order.
+	// Nil omits the object. The values are encoded as JSON by AppendValue.
 	Detail []callback.Entry
 }
 

@@ -19,13 +19,14 @@ func (TokenID) LogValue() slog.Value { return slog.StringValue(redact.Mark) }
 
 // Success is the response of the authenticate endpoint to a successful login.
 type Success struct {
-	// TokenID is omitted from the JSON if NoSession is set. Otherwise it is always written, even if
-	// empty.
+	// TokenID is the session token that a successful login returns. It is written to the JSON even
+	// if it is empty, except for a login that creates no session (NoSession).
 	TokenID           TokenID
 	NoSession         bool
 	SuccessURL, Realm string
-	// Details holds additional keys of the response. A detail with a reserved name such as
-	// "tokenId" is dropped, so that configuration can never replace the token.
+	// Details holds additional JSON fields for the response to a successful login. A field with a
+	// reserved name such as "tokenId" is dropped, so that a journey's configuration can never
+	// replace the session token.
 	Details []callback.Entry
 }
 

@@ -43,8 +43,8 @@ type SessionInfo struct {
 	Username    string `json:"username"`
 	UniversalID string `json:"universalId"`
 	Realm       string `json:"realm"`
-	// Handle is the session handle, which appears in session lists and in API versions before 4.0.
-	// It is omitted when empty.
+	// Handle identifies the session without revealing its token. It is sent in session lists and in
+	// API versions before 4.0, and is omitted when empty.
 	Handle                   string    `json:"sessionHandle"`
 	LatestAccessTime         time.Time `json:"latestAccessTime"`
 	MaxIdleExpirationTime    time.Time `json:"maxIdleExpirationTime"`

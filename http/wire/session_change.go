@@ -12,8 +12,8 @@ const (
 	ChangeOpen    = "open"
 	ChangeEnded   = "ended"
 	ChangeChanged = "changed"
-	// ChangeMissed means that some events were lost. A subscriber that needs the current state must
-	// query the sessions again.
+	// ChangeMissed is the event that tells a subscriber that some session events were lost. A
+	// subscriber that needs the current state must query the sessions again.
 	ChangeMissed = "missed"
 	// ChangeOver means that the server is closing the stream. SessionChange.Reason gives the cause.
 	ChangeOver = "over"
@@ -29,8 +29,9 @@ type SessionChange struct {
 	// Reason is PingAM's name for why the session ended (such as LOGOUT), or the reason why the
 	// stream is closing.
 	Reason string `json:"reason,omitempty"`
-	// Handle identifies the session and is always set. TrackingID, Realm, Username and UniversalID
-	// are empty for a client-side session.
+	// Handle identifies the session that ended or changed, without revealing its token. For a
+	// client-side session (one that is stored in its token), only the handle is set; the tracking
+	// ID, realm and user fields are empty.
 	Handle      string `json:"sessionHandle,omitempty"`
 	TrackingID  string `json:"trackingId,omitempty"`
 	Realm       string `json:"realm,omitempty"`

@@ -4,18 +4,23 @@ import "time"
 
 // Promotion reports how a standby site became the primary site, and how far behind it was.
 type Promotion struct {
-	// AlreadyPromoted is true if an earlier request promoted the site.
+	// AlreadyPromoted is true if an earlier request had already made the standby site the primary
+	// site.
 	AlreadyPromoted bool      `json:"alreadyPromoted"`
 	PromotedAt      time.Time `json:"promotedAt"`
-	// Source is the name of the member with the most advanced raft log, which the site continues.
+	// Source names the standby member that had the most up-to-date raft log at the failover. The
+	// new primary site continues from that log.
 	Source string `json:"source"`
-	// Members lists the names of the standby members that took part.
+	// Members lists the names of the standby members that took part in the failover that made their
+	// site the primary site.
 	Members []string `json:"members"`
-	// SyncedAt is the last time at which the site had every write of the former primary site, and
-	// Behind is the number of seconds from then until the promotion. Both are nil if unknown.
+	// SyncedAt is the last time at which the standby site had received every write of the former
+	// primary site. Behind is the number of seconds from then until the failover; writes from that
+	// period may be lost. Both are nil if unknown.
 	SyncedAt *time.Time `json:"syncedAt"`
 	Behind   *float64   `json:"behind"`
-	// MissingEntries is the number of raft log entries that are known to be lost. More are lost if
-	// the former primary site accepted writes after its last contact with the standby site.
+	// MissingEntries is the number of the former primary site's raft log entries that the standby
+	// site knew of but lacked at the failover. It is a lower bound on the loss, because the primary
+	// site may have accepted more writes after the sites last had contact.
 	MissingEntries uint64 `json:"missingEntries"`
 }

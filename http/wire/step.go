@@ -20,7 +20,8 @@ const (
 type Step struct {
 	AuthID    SignedAuthID
 	Callbacks []callback.Callback
-	// Stage, Header and Description are omitted from the JSON when empty.
+	// Stage is a label by which a client can recognize this login step, and Header and Description
+	// are texts to show with its form. Each is omitted from the JSON when empty.
 	Stage, Header, Description string
 }
 

@@ -24,8 +24,9 @@ func (Password) LogValue() slog.Value { return slog.StringValue(redact.Mark) }
 // User is the API's representation of a user: a flat object in which every attribute is a list of
 // strings. AppendUser never includes the password or its hash.
 type User struct {
-	// Name is the "username" field, or "_id" if that is missing. The server sets Rev and Realm, and
-	// ignores them in requests.
+	// Name is the username, from the JSON field "username", or from "_id" if that is missing. Rev
+	// is the revision of the user's record, and Realm is the user's realm. The server sets Rev and
+	// Realm in responses, and ignores them in requests.
 	Name, Rev, Realm string
 	// StableID (_stableId, a Sojourn extension) is the account's ID, which is never reused. A
 	// response includes it only if the _fields parameter names it. An import assigns it to a new
@@ -51,8 +52,8 @@ type User struct {
 	// NoPassword (_noPassword, a Sojourn extension) is true if the user has no password to change.
 	// It appears only in responses.
 	NoPassword bool
-	// Left (_left, a Sojourn extension) lists the attributes that an export omitted because the API
-	// reserves their names. It appears only in responses.
+	// Left (_left, a Sojourn extension) lists the user's attributes that were left out of an export
+	// because their names collide with fields that the API reserves. It appears only in responses.
 	Left []string
 	// Password is the "userpassword" field, or "password" as other systems call it. Hash (_hash, a
 	// Sojourn extension) is a password hash in any format that the server can verify. At most one
@@ -291,10 +292,12 @@ type ImportReport struct {
 	Replaced int `json:"replaced"`
 	Existing int `json:"existing"`
 	Failed   int `json:"failed"`
-	// Errors describes the first lines that failed to import.
+	// Errors gives the line number and cause for lines that failed to import. The list is capped,
+	// so it may omit later failures.
 	Errors []ImportError `json:"errors"`
-	// Uncertain is how many of the Existing and Replaced users may have been created by an attempt
-	// whose outcome is unknown. The client sets it after a retry.
+	// Uncertain is how many of the users counted as existing or replaced may in fact be new. The
+	// client sets it if it retried an import without knowing which users the failed attempt had
+	// created.
 	Uncertain int `json:"-"`
 }
 

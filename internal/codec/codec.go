@@ -23,15 +23,17 @@ import (
 // error. A decoder never reads past its input, and allocates little more than the size of the
 // input.
 type Codec struct {
-	// Version and Kind are not used by the Codec itself. If a type's fields depend on its format
-	// version or kind, its serialize function stores those here for the functions that it calls.
+	// Version and Kind hold the format version and the variant of the record that is being encoded
+	// or decoded. A record's serialize function sets them, so that nested serialize functions can
+	// tell which fields are present. The Codec itself ignores them.
 	Version, Kind byte
 
 	buf          []byte // the output so far, or the input that is left to decode
 	encoding     bool
 	err, baseErr error
-	// shared, if not empty, is a copy of the input as one string, whose tail equals the unread
-	// input in buf. Decoded strings are then substrings of shared and need no allocation.
+	// shared is an optional copy of the whole input as one string. If it is set, the decoder
+	// returns substrings of it instead of allocating each decoded string. Its last len(buf) bytes
+	// are the unread input.
 	shared string
 	depth  int // nesting depth of the JSON value being serialized
 }

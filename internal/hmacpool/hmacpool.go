@@ -18,8 +18,8 @@ type Key struct {
 
 type state struct {
 	mac hash.Hash
-	// buf carries the input and the output of mac. Passing the caller's slices to an interface
-	// method would move them to the heap.
+	// buf is scratch space through which data is copied to and from the HMAC. Passing the caller's
+	// slices directly to the hash.Hash interface would make them escape to the heap.
 	buf [4 * sha256.BlockSize]byte
 }
 

@@ -150,7 +150,8 @@ type Texts struct {
 	Deleted              Notice `json:"deleted"`
 	BadApplication       Notice `json:"badApplication"`
 
-	// Rules maps AM's names of validation policies to sentences that explain them to users.
+	// Rules maps the names of PingAM's input validation rules, such as a minimum password length,
+	// to sentences in this language that explain them to users.
 	Rules map[string]string `json:"rules"`
 	// Scopes maps the standard OpenID Connect scopes to their descriptions on the consent page.
 	Scopes map[string]string `json:"scopes"`

@@ -35,9 +35,9 @@ type Message struct {
 	// Webhook names a webhook in Realm that delivers the message, for example as an SMS. It is
 	// empty for email.
 	Realm, Webhook string
-	// Account, if set, identifies a user account. The message then counts against that account's
-	// hourly sending limit instead of the limit of the recipient address, which other accounts with
-	// the same address could use up.
+	// Account, if set, identifies the user account that the message is for. The hourly sending
+	// limit is then counted per account instead of per recipient address, so that other accounts
+	// with the same address cannot use it up.
 	Account string
 }
 

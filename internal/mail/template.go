@@ -22,7 +22,7 @@ type Template struct {
 	From string
 	// DefaultLocale is the language to use if the template has no translation for the recipient.
 	DefaultLocale string
-	// Subjects and Bodies are keyed by language.
+	// Subjects and Bodies map each language to the email's subject and body in that language.
 	Subjects, Bodies map[string]string
 	HTML             bool
 }
@@ -55,9 +55,9 @@ func DecodeTemplate(raw json.RawMessage) (Template, error) {
 	if err := json.Unmarshal(raw, &t); err != nil {
 		return Template{}, &TemplateError{"template", "subject, message and html must be objects of strings by language, and enabled must be true or false"}
 	}
-	// Take the bodies from the JSON field "message", or from "html" if that is missing, as in some
-	// new templates. "message" is "html" with its styles inlined, and older templates have only
-	// "message".
+	// A PingAM email template has its bodies in the JSON field "message", in "html", or in both.
+	// Prefer "message", which is the same content with the styles inlined. Some newer templates
+	// have only "html".
 	out := Template{
 		Enabled: t.Enabled == nil || *t.Enabled, From: strings.TrimSpace(t.From), DefaultLocale: t.DefaultLocale,
 		Subjects: t.Subject, Bodies: t.Message, HTML: cmp.Or(t.MimeType, "text/html") == "text/html",

@@ -84,8 +84,9 @@ func (h SecretHash) Verify(secret string) bool {
 	if len(secret) > maxSecretBytes {
 		return false
 	}
-	// Every token introspection verifies a secret, so the hash is parsed without allocations. A
-	// missing or an extra "$" makes the digest invalid.
+	// The stored hash has the form "rounds$salt$digest". It is parsed without allocations, because
+	// every token introspection verifies a client secret. With a missing or an extra "$", the
+	// digest is invalid and verification fails.
 	roundsText, rest, _ := strings.Cut(string(h), "$")
 	saltText, digestText, _ := strings.Cut(rest, "$")
 	var saltBuf, digestBuf [2 * sha256.Size]byte

@@ -32,14 +32,17 @@ type Deployment struct {
 	// Locale is the default language that is reported to login pages, for browsers that request
 	// none (AM: the Platform service's locale).
 	Locale string
-	// MaxGotoBytes is the maximum length of the goto parameter, at most MaxURLBytes (AM:
+	// MaxGotoBytes is the maximum length of the goto parameter, the URL to redirect to after a
+	// login. It cannot be set above MaxURLBytes (AM:
 	// org.forgerock.openam.redirecturlvalidator.maxUrlLength).
 	MaxGotoBytes int
-	// TrustsTransactionID accepts the X-ForgeRock-TransactionId header of requests (AM:
+	// TrustsTransactionID makes the server accept the transaction ID that a caller sends in the
+	// X-ForgeRock-TransactionId header, to correlate a request across services (AM:
 	// org.forgerock.http.TrustTransactionHeader).
 	TrustsTransactionID bool
-	// ValidatesUsers is reported to login pages, and asks them to verify that a session belongs to
-	// the expected user (AM: org.forgerock.openam.xui.user.session.validation.enabled).
+	// ValidatesUsers is a flag that the server only passes on to login pages. It asks them to
+	// verify that the browser's session still belongs to the user they expect (AM:
+	// org.forgerock.openam.xui.user.session.validation.enabled).
 	ValidatesUsers bool
 }
 
@@ -75,8 +78,9 @@ type Cookies struct {
 	// Secure and HTTPOnly set these attributes on the session cookie and the load balancer cookie.
 	Secure, HTTPOnly bool
 	SameSite         SameSite
-	// Domains lists the cookie domains. Each cookie is set once per domain, or as a host-only
-	// cookie if the list is empty.
+	// Domains lists the values for the Domain attribute of the server's cookies. Each cookie is set
+	// once per domain. If the list is empty, cookies have no Domain attribute and apply only to
+	// this host.
 	Domains []string
 	// LBName and LBValue are the name and value of the load balancer cookie. The value can differ
 	// between members.
@@ -142,7 +146,8 @@ func (c Cookies) CheckName(name string) error {
 // CookieRequirements lists the attributes that a cookie must have because of its name prefix.
 type CookieRequirements struct {
 	Secure, HTTPOnly bool
-	// HostOnly requires a cookie without a Domain attribute and with the path "/".
+	// HostOnly is true if the cookie's name has a prefix, such as __Host-, for which browsers
+	// require the path "/" and no Domain attribute.
 	HostOnly bool
 }
 

@@ -41,8 +41,9 @@ func RealmScopedKinds() []DocumentKind {
 const (
 	KindIncarnation DocumentKind = "run"      // which process uses a data directory; ID is the directory's ID
 	KindBootstrap   DocumentKind = "founding" // the new replica set of a login whose original replicas are all gone; ID is the journey ID
-	// KindVersion documents hold the versions of journey definitions on which logins have started,
-	// including versions that have since been replaced. The document's ID is the version.
+	// KindVersion documents each store one version of a journey definition, so that a login can
+	// finish on the version it started with even after the journey is edited. The document's ID is
+	// the version.
 	KindVersion DocumentKind = "version"
 	KindKeys    DocumentKind = "keys" // the key generations for one purpose; ID is the purpose; see package clientside
 )
@@ -51,18 +52,19 @@ const (
 const (
 	DocumentAuthentication = "authentication"
 	DocumentSession        = "session"
-	// DocumentProperties is AM's Session Property Whitelist service.
+	// DocumentProperties is the ID of the settings document that lists the session properties which
+	// API callers may read and write (AM's Session Property Whitelist service).
 	DocumentProperties = "amSessionPropertyWhitelist"
 	DocumentValidation = "validation"
-	// DocumentProvider is AM's OAuth2 Provider service. A realm without this document issues no
-	// tokens.
+	// DocumentProvider is the ID of the document with a realm's OAuth and OpenID provider settings
+	// (AM's OAuth2 Provider service). A realm without this document issues no tokens.
 	DocumentProvider = "oauth-oidc"
 	// DocumentSojourn holds the settings that exist only in Sojourn and not in AM.
 	DocumentSojourn  = "sojourn"
 	DocumentPlatform = "platform"
 	DocumentREST     = "rest"
-	// The next three IDs name the settings documents that hold AM's default server properties,
-	// which AM serves under servers/server-default.
+	// DocumentServerSession and the next two constants are the IDs of the documents with
+	// server-wide settings, which AM's REST API serves under servers/server-default.
 	DocumentServerSession  = "server-session"
 	DocumentServerSecurity = "server-security"
 	DocumentServerAdvanced = "server-advanced"
@@ -96,14 +98,16 @@ type DocumentGetter func(kind DocumentKind, realmName Name, id string) (Document
 // Errors that a document store returns.
 var (
 	ErrNoDocument = errors.New("no such document")
-	// ErrConflict is returned when a write's Precondition is not met.
+	// ErrConflict is returned when a conditional write of a document fails, because the stored
+	// revision is not the expected one or a document to be created already exists.
 	ErrConflict = errors.New("the document was changed concurrently")
 )
 
 // Precondition makes a document write conditional, for optimistic locking. The zero value writes
 // unconditionally.
 type Precondition struct {
-	// IfMatch is the revision that the stored document must have. "*" matches any revision.
+	// IfMatch makes a write succeed only if the stored document has this revision, like the HTTP
+	// header If-Match. "*" matches any revision.
 	IfMatch string
 	// IfNoneMatch requires that the document does not exist yet.
 	IfNoneMatch bool
@@ -111,8 +115,8 @@ type Precondition struct {
 
 // SettingError reports an invalid value in a configuration document.
 type SettingError struct {
-	// Document is the document's ID. Attribute is the dotted path of the invalid value, such as
-	// "dynamic.maxIdleTime", or empty if the whole document is invalid.
+	// Document is the ID of the document that failed validation. Attribute is the dotted path of
+	// the invalid value, such as "dynamic.maxIdleTime", or empty if the whole document is invalid.
 	Document, Attribute string
 	Detail              string
 }

@@ -289,7 +289,8 @@ func (p gotoPattern) matches(target parsedURL) bool {
 // matchGlob reports whether s matches pattern, in which "*" matches any string and "-*-" any string
 // without a slash. It does not backtrack, and takes O(len(pattern) * len(s)) time for any input.
 func matchGlob(pattern, s string) bool {
-	// matched[i] is true if the part of the pattern consumed so far matches s[:i].
+	// The glob is matched by dynamic programming, one pattern element at a time. matched[i] is true
+	// if the elements processed so far match the first i bytes of the input s.
 	matched := make([]bool, len(s)+1)
 	matched[0] = true
 	for len(pattern) > 0 {

@@ -27,8 +27,9 @@ type IdentityProvider struct {
 	UIConfig map[string]string
 
 	ClientID string
-	// Secret is the client secret, or a placeholder that is resolved on each use. If TeamID and
-	// KeyID are set, Secret is the Apple private key that signs client secrets.
+	// Secret is Sojourn's client secret at the identity provider, or a placeholder that names where
+	// to read the secret on each use. For Sign in with Apple (TeamID and KeyID are set), it is
+	// instead the private key with which Sojourn signs a JWT that serves as the client secret.
 	Secret        ProviderSecret
 	TeamID, KeyID string
 	BasicAuth     bool // send the client secret with HTTP Basic authentication instead of in the form
@@ -37,25 +38,28 @@ type IdentityProvider struct {
 	// IssuerIsRegexp is set.
 	Issuer         string
 	IssuerIsRegexp bool
-	// The identity provider's endpoints. The document at DiscoveryURL supplies those that are
-	// empty. IntrospectionURL is used to check to whom Facebook issued a token.
+	// These URLs are the identity provider's endpoints. An empty one is taken from the OpenID
+	// discovery document at DiscoveryURL. IntrospectionURL is used with Facebook, to check to which
+	// app an access token was issued.
 	DiscoveryURL, AuthorizationURL, TokenURL, UserInfoURL, JWKSURL, IntrospectionURL string
 
-	// RedirectURI is where the identity provider sends users back to. Empty selects this server's
-	// page.
+	// RedirectURI is the URL to which the identity provider redirects users after they sign in
+	// there. If it is empty, they return to this server's own page.
 	RedirectURI       string
 	Scopes, ACRValues []string
 	ScopeDelimiter    string
 	PKCE              bool
 	FormPost          bool // the identity provider responds with response_mode=form_post
-	// NativeNonce enables the OpenID Connect nonce for logins from native mobile apps too. The app
-	// must then pass the nonce on to the identity provider.
+	// NativeNonce makes Sojourn use an OpenID Connect nonce even if a native mobile app, rather
+	// than a browser, signs the user in at the identity provider. The app must then pass the nonce
+	// on to the identity provider.
 	NativeNonce bool
 	// TrustEmail treats an email address as verified if the provider sends no email_verified claim.
 	TrustEmail bool
 
-	// SubjectField is the profile field that permanently identifies a user. TransformScript is the
-	// ID of the script that normalizes the profile, or empty.
+	// SubjectField names the field of the identity provider's user profile that permanently
+	// identifies a user, such as "sub". TransformScript is the ID of the script that converts that
+	// profile to a provider-independent format, or empty for none.
 	SubjectField, TransformScript string
 }
 

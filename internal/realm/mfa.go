@@ -11,8 +11,8 @@ type MFA struct {
 	Mode MFAMode
 	// Groups lists the groups whose members always need MFA.
 	Groups []string
-	// Role requires MFA of all users who have this role or a higher one. The value User, the role
-	// of ordinary users, disables this requirement.
+	// Role is the lowest administrative role whose holders must use MFA. If it is User, the role of
+	// ordinary users, nobody needs MFA because of their role.
 	Role Role
 }
 
@@ -21,8 +21,8 @@ type MFAMode int
 
 // MFA modes.
 const (
-	// MFABuiltIn makes users who have enrolled a second factor use it in the built-in journeys.
-	// Other journeys decide for themselves.
+	// MFABuiltIn is the mode in which the journeys that ship with Sojourn ask for a second factor
+	// if the user has enrolled one. Custom journeys ask only if their own nodes do.
 	MFABuiltIn MFAMode = iota
 	// MFAJourney lets each journey decide whether to ask for a second factor, as AM does.
 	MFAJourney

@@ -24,8 +24,9 @@ type Provider struct {
 	// RefreshGracePeriod is how long a used refresh token can be sent again and still returns the
 	// same new refresh token, so that a client can retry after a lost response.
 	RefreshGracePeriod time.Duration
-	// Scopes maps each scope in the discovery document to its descriptions by locale. The locale ""
-	// is the fallback.
+	// Scopes holds the scopes that the OpenID discovery document advertises. It maps each scope
+	// name to its descriptions for users, keyed by locale. The description under "" is used if no
+	// locale matches.
 	Scopes map[string]map[string]string
 	// DefaultScopes applies if a request specifies no scope and its client has no default scopes.
 	DefaultScopes []string
@@ -45,7 +46,8 @@ type Provider struct {
 	// to requests without acr_values.
 	ACRJourneys map[string]string
 	DefaultACR  []string
-	// AllowSkipConsent skips the consent page for clients that have ImpliedConsent set.
+	// AllowSkipConsent lets users skip the OAuth consent page for those clients of the realm that
+	// are configured with implied consent (Client.ImpliedConsent).
 	AllowSkipConsent bool
 	// ClaimsScript is the ID of the script that produces a user's claims, or empty.
 	ClaimsScript string
@@ -78,8 +80,9 @@ const (
 // Client is an OAuth client that is registered in a realm (in AM, an agent of type OAuth2Client).
 type Client struct {
 	ID string
-	// StableID, a UUID, and the creation time Created distinguish the client from deleted clients
-	// that had the same client ID. Created is zero for a client that release 0.3.0 stored.
+	// StableID is a UUID that distinguishes this OAuth client from any deleted client that had the
+	// same client ID. The creation time in the next field, Created, serves the same purpose, and is
+	// zero for a client that release 0.3.0 stored.
 	StableID string
 	Created  time.Time
 	Name     map[string]string // display name by locale; "" is the fallback
@@ -114,23 +117,24 @@ type Client struct {
 	Journey string
 	// RequireMFA requires multi-factor authentication of all users of this client.
 	RequireMFA bool
-	// DefaultACR and MaxAge apply to requests without acr_values and max_age. A zero MaxAge means
-	// no limit.
+	// DefaultACR holds the acr_values to assume if an authorization request of this client has
+	// none. The next field, MaxAge, is likewise the default for max_age, where zero means no limit.
 	DefaultACR []string
 	MaxAge     time.Duration
 	// These durations override the realm's OpenID provider settings for this client, unless they
 	// are zero.
 	CodeLifetime, AccessTokenLifetime, RefreshTokenLifetime, IDTokenLifetime, RefreshGracePeriod time.Duration
-	// Properties holds custom "name=value" entries for claims scripts.
+	// Properties holds custom "name=value" entries that an administrator attaches to the client.
+	// Scripts that compute a user's claims can read them.
 	Properties []string
 	// IDTokenAlg is the JWS algorithm that signs the client's ID tokens.
 	IDTokenAlg string
-	// KeySet holds the client's public keys, as a JWK set or a PEM certificate. JWKSURL is where
-	// the client publishes its keys.
+	// KeySet holds the OAuth client's public keys inline, as a JWK set or a PEM certificate. The
+	// next field, JWKSURL, is the URL of a JWK set that the client publishes itself.
 	KeySet  string
 	JWKSURL string
-	// Overrides, if not nil, holds values that replace the realm's OpenID provider settings of the
-	// same names for this client.
+	// Overrides holds OpenID provider settings that apply to this client instead of the realm's. If
+	// it is nil, the realm's settings apply.
 	Overrides *ProviderOverrides
 }
 

@@ -4,8 +4,8 @@ package realm
 type SecurityQuestions struct {
 	// Texts holds the questions that users choose from, by stable question ID and then by locale.
 	Texts map[string]map[string]string
-	// Minimum is how many questions a user must answer at enrollment. Asked is how many are asked
-	// to verify the user.
+	// Minimum is how many security questions a user must choose and answer when setting them up.
+	// Asked is how many of those questions the user must answer later as proof of identity.
 	Minimum, Asked int
 }
 

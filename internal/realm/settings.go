@@ -23,30 +23,32 @@ type Settings struct {
 	// JourneyMaxDuration is the time limit for a login from start to end
 	// (trees.authenticationSessionsMaxDuration).
 	JourneyMaxDuration time.Duration
-	// JourneyReplicas is how many members hold a copy of each in-memory login: 1, 3 or 5. Zero uses
-	// the number in the process configuration. AM has no such setting (journeys.replicas in the
-	// document "sojourn").
+	// JourneyReplicas is how many members hold a copy of a login in progress, if logins are stored
+	// in memory: 1, 3 or 5. Zero selects the default from the server's own configuration. The
+	// setting is journeys.replicas in the settings document "sojourn", and does not exist in AM.
 	JourneyReplicas int
 	// JourneyStore specifies where a login's state is stored between requests
 	// (trees.authenticationSessionsStateManagement). A change affects only new logins.
 	JourneyStore JourneyStore
-	// AllowlistClaims adds the whitelist-state value, with which AM detects replayed login steps,
-	// to each step for compatibility (trees.authenticationSessionsWhitelist). Sojourn accepts each
-	// step only once regardless of this setting.
+	// AllowlistClaims adds a value named whitelist-state to each login step, only for compatibility
+	// with AM, which uses it to detect replayed steps (trees.authenticationSessionsWhitelist).
+	// Sojourn rejects replayed steps whether or not this is set.
 	AllowlistClaims bool
-	// SuspendDuration is how long a suspended login can be resumed, unless the suspending node
-	// overrides it (trees.suspendedAuthenticationTimeout).
+	// SuspendDuration is how long a user has to resume a login that is paused until they open an
+	// emailed link. The node that pauses the login can set a different duration
+	// (trees.suspendedAuthenticationTimeout).
 	SuspendDuration time.Duration
-	// ResumeInSameBrowser allows only the original browser to resume a suspended login
-	// (journeys.resumeElsewhere=false in the document "sojourn"). In AM, the link works on any
-	// device.
+	// ResumeInSameBrowser makes the link that resumes a paused login work only in the browser that
+	// started the login (journeys.resumeElsewhere=false in the settings document "sojourn"). In AM,
+	// the link works on any device.
 	ResumeInSameBrowser bool
-	// LoginPage is the URL of a custom login page, at which suspended logins are resumed. Empty
-	// selects the built-in page (general.externalLoginPageUrl).
+	// LoginPage is the URL of a custom login page. The emailed links that resume a paused login
+	// point to that page, or to the built-in page if LoginPage is empty
+	// (general.externalLoginPageUrl).
 	LoginPage string
-	// HidesTokenID leaves the session token (tokenId) empty in the response to a login request that
-	// already has a valid session, if the session cookie is HttpOnly
-	// (trees.authenticationTreeCookieHttpOnly).
+	// HidesTokenID keeps the token of an HttpOnly session cookie from scripts in the page. If a
+	// login request already has a valid session, the response's tokenId field is left empty. The
+	// setting has no effect unless the cookie is HttpOnly (trees.authenticationTreeCookieHttpOnly).
 	HidesTokenID bool
 
 	// MaxSession and MaxIdle are a session's absolute and idle timeouts. MaxCaching is how long
@@ -55,9 +57,9 @@ type Settings struct {
 	// TouchInterval is the minimum interval between writes of a session's last access time
 	// (general.latestAccessTimeUpdateFrequency).
 	TouchInterval time.Duration
-	// ClientSideSessions enables client-side (stateless) sessions for all users except
-	// administrators (general.statelessSessionsEnabled). ClientSide configures their tokens per
-	// realm, whereas AM does so globally.
+	// ClientSideSessions stores each session in its token instead of on the server, except for
+	// administrators' sessions (general.statelessSessionsEnabled). The field ClientSide holds the
+	// settings for those tokens, which are per realm here but global in AM.
 	ClientSideSessions bool
 	ClientSide         ClientSide
 	// Quota limits the concurrent sessions of each user. Its Limit is zero if quotas are disabled
@@ -79,8 +81,9 @@ type Settings struct {
 	// the query's time limit (search.maxSessionListSize, sessionListRetrievalTimeout).
 	MaxSessionList     int
 	SessionListTimeout time.Duration
-	// NotifiesProperties notifies listeners when one of the session properties in
-	// NotifiedProperties changes, or any property if that list is empty (notifications.*).
+	// NotifiesProperties sends a notification to subscribed clients when a property of a session
+	// changes. The field NotifiedProperties, unless it is empty, limits this to the properties that
+	// it lists (notifications.*).
 	NotifiesProperties bool
 	NotifiedProperties []string
 
@@ -96,10 +99,11 @@ type Settings struct {
 	// (validGotoDestinations). If it is empty, only URLs on this site are allowed.
 	GotoPatterns []string
 
-	// ProfileRequired fails a login whose user has no profile
-	// (userprofile.dynamicProfileCreation="false").
+	// ProfileRequired makes a login fail if the authenticated username has no account in the
+	// realm's user store (userprofile.dynamicProfileCreation="false").
 	ProfileRequired bool
-	// DefaultAuthLevel is the authentication level at which a login starts
+	// DefaultAuthLevel is the initial authentication level of a login. The level is a number that
+	// expresses the strength of the authentication, and that nodes can change
 	// (general.defaultAuthLevel).
 	DefaultAuthLevel int
 	// Locale is the language of a login whose request specifies none (general.locale).
@@ -110,8 +114,8 @@ type Settings struct {
 	Lockout Lockout
 	// MFA is the multi-factor authentication policy.
 	MFA MFA
-	// LoginJourneys lists the journeys that may create a session for a user who has none. An empty
-	// list allows all journeys.
+	// LoginJourneys lists the journeys with which a user who is not logged in may obtain a session.
+	// An empty list allows all journeys.
 	LoginJourneys []string
 	// Administrators specifies how users with an administrative role must log in. Roles specifies
 	// which user groups grant each role.
@@ -121,15 +125,16 @@ type Settings struct {
 	Passwords PasswordPolicy
 	// Account is the self-service policy: what users may do with their own account.
 	Account AccountPolicy
-	// ForwardHeaders lists additional forward auth headers. Each entry maps a profile attribute or
-	// session property to a header name.
+	// ForwardHeaders lists extra headers that forward auth returns to the reverse proxy, to be
+	// passed on to the application. Each entry names a header and the user attribute or session
+	// property that supplies its value.
 	ForwardHeaders []AttributeMapping
 	// Terms holds the terms and conditions that users must accept.
 	Terms Terms
 	// Questions holds the realm's security questions.
 	Questions SecurityQuestions
-	// Consents holds the names of the parties that users can agree to share data with, by stable ID
-	// and then by locale.
+	// Consents lists the third parties for which a journey can ask users to consent to data
+	// sharing. It maps each party's ID to its display names, keyed by locale.
 	Consents map[string]map[string]string
 	// Theme is the branding of the realm's pages.
 	Theme Theme
@@ -151,13 +156,16 @@ type AttributeMapping struct{ Attribute, Property string }
 // first request of a login (security.zeroPageLogin*). Requests from non-browser clients have no
 // Referer.
 type ZeroPage struct {
-	// Enabled is reported to login pages, which then accept a username and password from their URL
-	// (zero-page login). The server itself does not enforce this setting.
+	// Enabled allows login pages to take a username and password from their URL and submit them
+	// without showing a form (zero-page login). The server only reports this flag to the pages, and
+	// does not enforce it.
 	Enabled bool
-	// Referrers lists the Referer header values of requests that may carry credentials for
-	// zero-page login. An empty list allows all.
+	// Referrers restricts which pages may send credentials with the first request of a login
+	// (zero-page login). The request's Referer header must be in this list, unless the list is
+	// empty.
 	Referrers []string
-	// WithoutReferrer accepts credentials from requests that have no Referer header.
+	// WithoutReferrer allows a request without a Referer header, such as one from a non-browser
+	// client, to send credentials with the first request of a login (zero-page login).
 	WithoutReferrer bool
 }
 
@@ -200,8 +208,9 @@ type ClientSide struct {
 	Signing     Signing
 	Encryption  Encryption
 	Compression bool
-	// DenylistEnabled makes logout revoke a client-side session. Otherwise the token stays valid
-	// until it expires, as in AM (openam-session-stateless-enable-session-blacklisting).
+	// DenylistEnabled makes logout revoke a client-side session, whose state is all in its token,
+	// by adding it to a denylist on the server. Otherwise the token stays valid until it expires,
+	// as in AM (openam-session-stateless-enable-session-blacklisting).
 	DenylistEnabled bool
 }
 

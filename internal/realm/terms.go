@@ -6,6 +6,7 @@ type Terms struct {
 	Version string
 	// Texts holds the wording of the terms, by locale.
 	Texts map[string]string
-	// Date is the date of the terms in ISO 8601 format, or empty.
+	// Date is the date of this version of the terms and conditions, in ISO 8601 format. It may be
+	// empty.
 	Date string
 }

@@ -23,8 +23,8 @@ type Theme struct {
 	ForgotPasswordURL, RegistrationURL string
 	// Links are shown in the page footer.
 	Links []Link
-	// Texts overrides built-in strings, by language tag. Each value has the format of a translation
-	// file.
+	// Texts replaces built-in texts of the realm's pages. It maps a language tag to a JSON object
+	// with the replacements, in the same format as a translation file such as en.json.
 	Texts map[string]json.RawMessage
 }
 

@@ -11,7 +11,8 @@ import (
 // TreeLinks holds the links from a realm's pages to its journeys. A journey declares its links in
 // uiConfig, where the journey editor also stores its data.
 type TreeLinks struct {
-	// Login lists the links on the login page, and Account the links on the user's account page.
+	// Login and Account list links that each start a journey. Those in Login are shown on the login
+	// page, and those in Account on the user's account page.
 	Login, Account []TreeLink
 }
 

@@ -17,10 +17,12 @@ import (
 type Webhook struct {
 	// Method is GET, POST or PUT.
 	Method string
-	// URL is an http or https URL. Its scheme and host cannot contain variables, so session data
-	// never controls which server is called (SSRF).
+	// URL is the http or https URL that the webhook calls. Each "${name}" in it is replaced with a
+	// session property or a field of the message being delivered. To prevent SSRF, the scheme and
+	// host cannot contain variables.
 	URL string
-	// Body is the request body. It is sent unchanged except for variable substitution.
+	// Body is the body of the webhook's HTTP request. Each "${name}" in it is replaced with a
+	// session property or a field of the message being delivered, and the rest is sent unchanged.
 	Body string
 	// Headers are sent in addition to the standard request headers.
 	Headers map[string]string

@@ -63,8 +63,9 @@ func (h *Histogram) Snapshot() Snapshot {
 // Snapshot holds the counts of a Histogram at one point in time.
 type Snapshot struct {
 	Sum time.Duration
-	// Buckets[i] counts the durations above bound i-1 and up to bound i of BucketBounds. The counts
-	// are not cumulative.
+	// Buckets holds the counts of the latency histogram, which are not cumulative. Bucket i counts
+	// the durations that exceed the previous bucket's upper bound and are at most its own.
+	// BucketBounds gives those bounds.
 	Buckets [numBuckets]uint64
 }
 

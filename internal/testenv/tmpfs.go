@@ -4,8 +4,9 @@ import "os"
 
 const (
 	tmpfsDir = "/dev/shm"
-	// minFreeBytes is the free space that tmpfsDir must have. A container may offer only 64 MiB,
-	// while the tests of one package use about 400 MiB and packages run in parallel.
+	// minFreeBytes is how much space must be free on the in-memory file system (tmpfs) for tests to
+	// put their temporary files there. A container may offer only 64 MiB, while the tests of one
+	// package use about 400 MiB and packages run in parallel.
 	minFreeBytes = 4 << 30
 )
 

@@ -10,8 +10,8 @@ import (
 
 // ClientPayload is the data in the authId of a client-side login (the JWT store).
 type ClientPayload struct {
-	// Set lists the members that hold the login's guard record, which prevents replay of an older
-	// authId.
+	// Set lists the members that track which step this login has reached. The client carries the
+	// login's state, so without their record it could replay an older authId.
 	Set   register.ReplicaSet
 	State []byte // the output of journey.State.Encode; never empty
 }

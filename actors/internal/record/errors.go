@@ -26,8 +26,9 @@ var ErrNoQuorum = errors.New("too few replicas of the journey can be reached")
 // FencedError means that the responding member is not the login's leader and failed to take it
 // over, because another member has a higher epoch (Paxos ballot).
 type FencedError struct {
-	// Epoch is the higher Paxos ballot that caused the rejection. Its Member probably leads the
-	// login, so the request should go there next.
+	// Epoch is the higher Paxos ballot because of which a write for the login was rejected. The
+	// member that owns this ballot is probably the login's current Paxos leader, so the request
+	// should go there next.
 	Epoch register.Epoch
 }
 
@@ -100,7 +101,8 @@ func truncateErrorText(message string) string {
 type wireError struct {
 	code    byte
 	message string
-	// The following fields hold the data of typed errors. The error code determines which are used.
+	// The following fields carry the details of an error that is sent to another member, which
+	// rebuilds the typed error from them. The error code determines which are used.
 	reason, detail string
 	retryAfter     time.Duration
 	outcomeUnknown bool

@@ -17,9 +17,10 @@ type FinalReply struct {
 	Details      map[string]string // extra fields for the response; usually nil
 	Cookies      []node.Cookie     // usually nil; a failure's reason is encoded as one of the cookies
 	Token        session.TokenID
-	// Replaced is a session that must be revoked before the reply is sent, normally the old session
-	// of a session upgrade. If the session quota rejected the login, it is the login's own session,
-	// which another member may have created. It is empty if nothing remains to be revoked.
+	// Replaced is a session that must be revoked before this reply is sent, or empty if there is
+	// none. Normally it is the user's old session, which a session upgrade replaces. If the session
+	// quota rejected the login, it is the login's own session, which an attempt on another member
+	// may have created.
 	Replaced session.Handle
 }
 

@@ -30,8 +30,8 @@ const MaxSize = 4 << 20
 // *ForwardedStep, *PrepareRequest, *AcceptRequest, *StatsRequest, *LoginFilterRequest and
 // *SubstituteRequest. The only response type is *Response.
 type Message interface {
-	// kind returns the message's type code, which is its second byte, and whether it has data that
-	// only the newer format, Version3, can carry.
+	// kind returns the type code that identifies the message on the wire. needsVersion3 is true if
+	// the message has data that wire formats before version 3 cannot carry.
 	kind() (kind byte, needsVersion3 bool)
 	serialize(c *codec.Codec)
 }
@@ -41,8 +41,8 @@ type Message interface {
 type ForwardedStart struct {
 	// ID identifies the new login, so a duplicate of this message cannot start a second one.
 	ID journey.ID
-	// Request omits Username and Password. The member that received the client's request submits
-	// those credentials itself.
+	// Request is the client's request to start a login, without any username and password from its
+	// headers. The forwarding member submits those afterward, as answers.
 	Request journey.StartRequest
 }
 
@@ -55,8 +55,9 @@ type ForwardedStart struct {
 type Response struct {
 	Reply journey.Reply
 	Err   error
-	// DelegatedRecord, if not nil, is a login record that needs the receiver's vote to be
-	// committed. Reply is valid only after the receiver has accepted the record.
+	// DelegatedRecord, if not nil, is the login's next record, which is one vote short of a Paxos
+	// quorum. The member that receives this response must accept the record before it passes the
+	// reply on to the client.
 	DelegatedRecord []byte
 
 	Promised      *PromiseResponse
@@ -282,10 +283,12 @@ func (r *Response) serialize(c *codec.Codec) {
 // ForwardedStep carries a client's answers to the member that should run the login's current step.
 // The receiver takes the login over if it is not already its leader.
 type ForwardedStep struct {
-	// Digest is the keyed hash of the answers, by which a retry is recognized.
+	// Digest is the keyed hash of the client's answers. A request for the same step with the same
+	// digest is treated as a retry.
 	Digest [16]byte
-	// Forwarder is the sending member, if it offers to vote as a Paxos acceptor on the login's next
-	// record, which then comes back with the reply. Otherwise it is empty.
+	// Forwarder is the ID of the member that forwards this request, if it offers to store the
+	// login's next record as a Paxos acceptor; otherwise it is empty. The record then travels back
+	// with the reply, which saves a round trip.
 	Forwarder placement.MemberID
 	// NewLogin is true if the client request that causes this step also started the login. Under
 	// overload, logins that were already in progress have priority over such steps.
@@ -298,8 +301,8 @@ type ForwardedStep struct {
 type PrepareRequest struct {
 	ID    journey.ID
 	Epoch register.Epoch
-	// Expires is the Unix time in seconds at which the login times out. The receiver may forget its
-	// promise shortly after that.
+	// Expires is the Unix time in seconds at which the login times out. Shortly after that, the
+	// Paxos acceptor that receives this prepare request may forget its promise.
 	Expires int64
 }
 
@@ -315,12 +318,13 @@ type AcceptEntry struct {
 
 // PromiseResponse is the response to a PrepareRequest.
 type PromiseResponse struct {
-	// OK is true if the acceptor gave the promise. Epoch is its highest promise: the requested
-	// epoch, or the higher one that caused the rejection.
+	// OK is true if the Paxos acceptor promised to reject ballots lower than the requested one.
+	// Epoch is the highest ballot that it has promised: the requested one, or the higher one
+	// because of which it refused.
 	OK    bool
 	Epoch register.Epoch
-	// Finished is true if the acceptor knows that the login has ended permanently, which overrides
-	// all other responses.
+	// Finished is true if the Paxos acceptor knows that the login has ended permanently. The
+	// proposer then treats the login as ended, whatever the other acceptors respond.
 	Finished bool
 	// Record is the acceptor's newest record of the login, or nil if it has none.
 	Record []byte
@@ -334,8 +338,9 @@ type AcceptResult struct {
 	Epoch register.Epoch
 	// Finished is true if the acceptor knows that the login has ended permanently.
 	Finished bool
-	// Full is true if the acceptor has no room for another login. It is also set if the acceptor
-	// cannot decode the record, or the record's proposer has exited.
+	// Full is true if the Paxos acceptor refused the record because it has no room for another
+	// login. The same flag reports two other refusals: the record cannot be decoded, or the member
+	// that proposed it has exited.
 	Full bool
 }
 
@@ -429,16 +434,16 @@ func (s *SubstituteRequest) serialize(c *codec.Codec) { c.SerializeBytes(s.ID[:]
 
 // StatsRequest asks the receiver to count the logins that it holds.
 type StatsRequest struct {
-	// Leaving optionally names a draining member. The response then counts the records that still
-	// list that member as a replica.
+	// Leaving optionally names a member that is handing over its logins before it shuts down. The
+	// response then counts the login records that still list that member as a replica.
 	Leaving placement.MemberID
 }
 
 // StatsResponse is the response to a StatsRequest.
 type StatsResponse struct {
-	// Waiting counts the logins that wait for their client, including those whose Paxos leader is
-	// another member. PendingRepairs counts the logins that need a new replica set. Referencing
-	// counts the records that still list the draining member in StatsRequest.Leaving as a replica.
+	// Waiting counts the logins in progress of which the responding member holds a replica.
+	// PendingRepairs counts the logins that need a new replica set. Referencing counts the logins
+	// that still have a replica on the departing member that the request named.
 	Waiting, PendingRepairs, Referencing int64
 }
 

@@ -17,8 +17,9 @@ import (
 // or the result of a finished login.
 type Status struct {
 	Kind Kind
-	// Step is the current step of a waiting login, or the last step of a finished one. Digest is
-	// the hash of the answers that produced this status, by which a retry is recognized.
+	// Step is the number of the step at which the login waits, or of its last step if it has
+	// finished. Digest is the hash of the client's most recent answers; a request that repeats them
+	// is recognized as a retry.
 	Step   uint32
 	Digest Digest
 	// Expires is the time at which the login times out if it has not finished.
@@ -30,8 +31,9 @@ type Status struct {
 	// that state, and State may be empty.
 	ClientSide  bool
 	StateDigest Digest
-	// AnswersChosen is true once the login is creating its session from the answers whose hash is
-	// ChosenDigest. All other answers to the current step are then rejected.
+	// AnswersChosen is true once one request's answers, whose hash is ChosenDigest, were picked to
+	// finish the login and create its session. Requests with different answers to the same step are
+	// then rejected.
 	AnswersChosen bool
 	ChosenDigest  Digest
 	FinalReply    *FinalReply // the last reply of a finished login; nil once it is no longer retained
@@ -50,12 +52,13 @@ const (
 	// SessionCreated marks a login that finished by creating a server-side session. The session in
 	// the token store is authoritative, so this record needs no quorum.
 	SessionCreated Kind = 2
-	// Ended marks a finished login whose result no stored session proves, so this record needs a
-	// quorum. That covers a failure, and a success with no session, a client-side session, or a
-	// session that a quota could have denied.
+	// Ended marks a login that failed, or that succeeded without a stored session that proves the
+	// result. This record is then the only proof, so it needs a quorum. Such a success has no
+	// session, a client-side session, or a session that a quota could have denied.
 	Ended Kind = 3
-	// Suspended marks a login that is paused until the user opens a resume link. The record retains
-	// the state for only one minute, to serve retries.
+	// Suspended marks a login that is paused until the user opens a resume link. Its state is saved
+	// separately for that link, so this record retains the state for only one minute, to respond to
+	// retries of the last request.
 	Suspended Kind = 4
 	// unknownKind marks a record body that only a later release can decode. The body is retained
 	// unchanged, as if the login were still waiting.

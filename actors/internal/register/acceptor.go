@@ -22,8 +22,9 @@ type PromiseResponse struct {
 	// Epoch is the acceptor's highest promise: the requested epoch if OK is true, and otherwise the
 	// higher epoch that caused the rejection.
 	Epoch Epoch
-	// Record is the newest record that the acceptor has accepted. It has no body if the login has
-	// moved to other members. It is nil if there is no record or OK is false.
+	// Record is the newest record of the login that this Paxos acceptor has accepted, or nil if it
+	// has none or refused the promise. If the login has moved to other members, the record only
+	// names them and has no body.
 	Record *Record
 }
 

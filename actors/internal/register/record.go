@@ -21,8 +21,9 @@ var ErrMalformed = errors.New("not a journey's record")
 // leader may modify a record until its own acceptor has accepted it. After that the record is
 // immutable, and no other record has the same Epoch and Seq.
 type Record struct {
-	// Epoch and Seq order the records of a login. Seq increases by one with each record, even when
-	// the leader changes.
+	// Epoch is the Paxos ballot under which the record was written, and Seq its sequence number;
+	// together they order a login's records. Seq increases by one with each record, even when the
+	// leader changes.
 	Epoch Epoch
 	Seq   uint64
 	// Replicas lists the members that hold the login. PrevReplicas is set only while the replica

@@ -9,8 +9,9 @@ import "sojourn/cluster/placement"
 type Takeover struct {
 	self  placement.MemberID
 	epoch Epoch
-	// initial is the replica set that the client's first authId names. candidates lists all members
-	// that might hold a record of the login. Either may be empty.
+	// initial is the replica set with which the login started, as named in the client's first
+	// authId. candidates lists all members that might hold a record of the login, and so may have
+	// to be asked in Paxos phase 1. Either may be empty.
 	initial, candidates ReplicaSet
 	retired             func(placement.MemberID) bool
 	// retiredCache remembers whether each member was known to have exited when it was first
@@ -28,14 +29,15 @@ type TakeoverState uint8
 // The states of a takeover. All except Pending are final, but a late response can still change
 // Unavailable to another state.
 const (
-	// Pending means that some acceptors have not been contacted or have not responded yet.
+	// Pending means that Paxos phase 1 is still undecided, because some acceptors have not been
+	// contacted or have not responded yet.
 	Pending TakeoverState = iota
-	// Adopt means that a quorum has promised, so no lower epoch can commit any more. Outcome.Record
-	// is the login's newest record. It may be uncommitted, so the new leader must commit it under
-	// the new epoch before replying to a client.
+	// Adopt means that Paxos phase 1 succeeded: a quorum has promised, so no lower ballot can
+	// commit any more. The login's newest record, in Outcome.Record, may be uncommitted, so the new
+	// leader must commit it under its own ballot before replying to a client.
 	Adopt
-	// Fenced means that an acceptor has promised the higher epoch in Outcome.Epoch. A retry needs
-	// an even higher epoch.
+	// Fenced means that Paxos phase 1 failed because an acceptor has already promised a higher
+	// ballot, given in Outcome.Epoch. A retry must use a ballot above that one.
 	Fenced
 	// Unavailable means that too few acceptors are reachable to form a quorum. A later attempt may
 	// succeed.
@@ -48,8 +50,9 @@ const (
 // Outcome is the current result of a Takeover.
 type Outcome struct {
 	State TakeoverState
-	// Record is the record that the new leader must adopt, with its body. In the state Adopt, nil
-	// means that the login has no record yet and Set is its initial replica set.
+	// Record is the login's newest record that Paxos phase 1 found, from which the new leader must
+	// continue. If phase 1 succeeded and Record is nil, the login has no record yet, and the field
+	// Set holds its initial replica set.
 	Record *Record
 	Set    ReplicaSet
 	Epoch  Epoch

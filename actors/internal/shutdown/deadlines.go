@@ -11,7 +11,8 @@ import (
 // context of base.
 type deadlinePool struct {
 	base context.Context // parent of all contexts in the pool
-	// origin has a monotonic reading, so that a jump of the wall clock moves no deadline.
+	// origin is the reference time from which the pool measures all deadlines. It has a monotonic
+	// clock reading, so that a jump of the wall clock moves no deadline.
 	origin time.Time
 
 	mu              sync.Mutex

@@ -10,13 +10,14 @@ import (
 
 // Group tracks the requests in flight and the background tasks of one member.
 type Group struct {
-	// Ctx is canceled when Close is called.
+	// Ctx is the context for the group's background work. It is canceled when the group is closed.
 	Ctx       context.Context
 	cancel    context.CancelCauseFunc
 	deadlines *deadlinePool
 	tasks     sync.WaitGroup
 
-	// enterMu guards closed, so that no request can enter after Close has started to wait.
+	// enterMu guards the flag closed, so that no new request is admitted once Close has started to
+	// wait for the running ones.
 	enterMu  sync.RWMutex
 	closed   bool
 	requests sync.WaitGroup

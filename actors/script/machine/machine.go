@@ -18,9 +18,10 @@ var preludeFS embed.FS
 // is reset after each, so scripts share no state.
 type Machine struct {
 	engine *engine
-	// beginFunc is the JavaScript function that loads a job's input before the script runs.
-	// collectResult reads the script's output afterwards. It is a top-level program and not a
-	// function, because only a program can see the script's top-level "let" variables.
+	// beginFunc is the JavaScript function that passes the input to a script before it runs.
+	// collectResult is the JavaScript code that reads the script's output afterwards. collectResult
+	// is a top-level program, because a function could not see the script's top-level "let"
+	// variables.
 	beginFunc, collectResult jsValue
 }
 

@@ -57,8 +57,8 @@ type rewriter struct {
 type token struct {
 	kind     tokenKind
 	from, to int
-	// pair is the index of the matching bracket, and parent is the index of the enclosing opening
-	// bracket. Each is -1 if there is none.
+	// pair is, for a token that is a bracket, the index of the token that matches it. parent is the
+	// index of the opening bracket that encloses this token. Each is -1 if there is none.
 	pair, parent int
 }
 

@@ -15,19 +15,19 @@ import (
 // socket, starts a program, or reads another process.
 func listAllowedSyscalls() []uint32 {
 	return []uint32{
-		// I/O on descriptors that are already open: the pipes to the member and the runtime's
-		// cgroup files.
+		// Allow the sandboxed worker to use descriptors that are already open: the pipes to its
+		// parent process (the member), and the cgroup files that the Go runtime reads.
 		unix.SYS_READ, unix.SYS_WRITE, unix.SYS_PREAD64, unix.SYS_CLOSE,
 		unix.SYS_EPOLL_CREATE1, unix.SYS_EPOLL_CTL, unix.SYS_EPOLL_PWAIT, unix.SYS_EVENTFD2,
-		// Memory management.
+		// Allow the system calls for memory management.
 		unix.SYS_MMAP, unix.SYS_MUNMAP, unix.SYS_MREMAP, unix.SYS_MPROTECT, unix.SYS_MADVISE, unix.SYS_BRK,
-		// Threads and signals. In a binary built with cgo, glibc also needs rseq and
-		// set_robust_list.
+		// Allow the system calls for threads and signals. In a binary built with cgo, glibc also
+		// needs rseq and set_robust_list.
 		unix.SYS_FUTEX, unix.SYS_EXIT, unix.SYS_EXIT_GROUP, unix.SYS_GETPID, unix.SYS_GETTID,
 		unix.SYS_SCHED_YIELD, unix.SYS_SCHED_GETAFFINITY, unix.SYS_SCHED_SETATTR,
 		unix.SYS_RT_SIGACTION, unix.SYS_RT_SIGPROCMASK, unix.SYS_RT_SIGRETURN, unix.SYS_SIGALTSTACK, unix.SYS_RESTART_SYSCALL,
 		unix.SYS_RSEQ, unix.SYS_SET_ROBUST_LIST,
-		// Clocks, sleeping and random numbers.
+		// Allow the system calls for clocks, sleeping and random numbers.
 		unix.SYS_NANOSLEEP, unix.SYS_CLOCK_NANOSLEEP, unix.SYS_CLOCK_GETTIME, unix.SYS_GETTIMEOFDAY, unix.SYS_GETRUSAGE, unix.SYS_GETRANDOM,
 	}
 }

@@ -15,7 +15,8 @@ import (
 
 // Config configures a Pool.
 type Config struct {
-	// Command returns the command that starts a worker process, which must call Main.
+	// Command returns the command that starts a worker, a child process that runs scripts. That
+	// process must call this package's function Main.
 	Command func() (*exec.Cmd, error)
 	// CPUTimeLimit is the CPU time that one run of a script may use.
 	CPUTimeLimit time.Duration
@@ -98,10 +99,10 @@ const (
 	// killed. Most scripts are interrupted earlier by the worker itself, which keeps the process
 	// alive.
 	killGracePeriod = 100 * time.Millisecond
-	// minHostCallWait is the minimum time that a worker waits for a script's I/O call, such as an
-	// HTTP request. After that, the script is aborted to free the worker, and is run again later. A
-	// script that has already run for longer waits as long as it has run, because running it again
-	// would cost that much.
+	// minHostCallWait is how long a worker waits at least for a script's I/O call, such as an HTTP
+	// request. If the call takes longer, the script is aborted to free the worker, and is later run
+	// again from the start. The wait is extended to the time that the script has already run,
+	// because running it again would cost that much.
 	minHostCallWait = 10 * time.Millisecond
 )
 

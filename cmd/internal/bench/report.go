@@ -33,8 +33,9 @@ type Row struct {
 	P90 float64 `json:"p90ms"`
 	P99 float64 `json:"p99ms"`
 	Max float64 `json:"maxms"`
-	// CPUPer1000 is the server's CPU time in seconds per 1000 operations. OpsPerCPUSecond is
-	// derived from its median.
+	// CPUPer1000 is the server's CPU time in seconds per 1000 operations, across the rounds.
+	// OpsPerCPUSecond is the number of operations per second of CPU time, computed from the median
+	// round.
 	CPUPer1000      Spread  `json:"cpuPer1000"`
 	OpsPerCPUSecond float64 `json:"perCPUSecond"`
 	// Ratio is this benchmark case's CPU time or throughput divided by that of its baseline case in
@@ -52,7 +53,7 @@ type Report struct {
 	Rows []Row `json:"rows"`
 	// Idle is the servers' CPU usage before the load started, or nil if it was not measured.
 	Idle []IdleCPU `json:"idle,omitempty"`
-	// Missed describes each limit that was not met.
+	// Missed has one message for each pass/fail threshold that the benchmark run did not meet.
 	Missed []string `json:"missed,omitempty"`
 }
 
@@ -211,8 +212,8 @@ func ratio(a, b float64) float64 {
 type Limit struct {
 	Subject string
 	Bound   float64
-	// AtLeast makes Bound a minimum for the ratio of CPU time to the baseline's, for which it is
-	// normally a maximum. Such a limit asserts that the baseline is cheaper.
+	// AtLeast reverses a CPU limit: the case must use at least Bound times the CPU time of its
+	// baseline case, instead of at most. Such a limit asserts that the baseline is cheaper.
 	AtLeast bool
 }
 

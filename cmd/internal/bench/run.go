@@ -16,8 +16,8 @@ import (
 // Plan specifies which subjects a benchmark run measures, and with how much load.
 type Plan struct {
 	Subjects []Subject
-	// Concurrency lists the worker counts for benchmark cases that do not set their own in
-	// Subject.Concurrency. Each count is measured in a separate series of rounds.
+	// Concurrency lists the numbers of concurrent workers with which to run each benchmark case,
+	// unless the case has its own list. Each number is measured separately.
 	Concurrency []int
 	// Rounds is how many times each benchmark case is measured at each worker count. It must be at
 	// least 1.
@@ -294,7 +294,7 @@ func (b *roundBudget) tryAcquire(now time.Time) bool {
 // IdleCPU is the CPU usage of a server that receives no requests.
 type IdleCPU struct {
 	Members int `json:"members"`
-	// Seconds is the duration of the measurement.
+	// Seconds is how long the CPU usage of the idle servers was measured.
 	Seconds float64 `json:"seconds"`
 	// Percent is the CPU usage of all members together, as a percentage of one core.
 	Percent float64 `json:"percentOfCore"`

@@ -38,8 +38,9 @@ in memory; each worker cycles through 1250 sessions`},
 		{name: "validate-client", cpuBaseline: "validate-stored", build: validate("/client", sessionsPerWorker), help: `validation of the same number of client-side sessions: decrypt,
 verify and check the denylist. With 16 workers, half of the
 tokens fit in the member's cache`},
-		// This case may use less CPU than its baseline: a client-side token in the member's cache
-		// can be as cheap to validate as a server-side session.
+		// The "validate-client-again" case is allowed to use less CPU than its baseline, which
+		// validates server-side sessions. A client-side token that the member has already cached
+		// can be just as cheap to validate.
 		{name: "validate-client-again", cpuBaseline: "validate-stored", mayBeatMemory: true, build: validate("/client", 1), help: `repeated validation of one client-side session per worker,
 which the member serves from its cache`},
 	}

@@ -18,20 +18,23 @@ import (
 // Subject is a benchmark workload: one kind of operation, and the baseline that it is compared
 // with.
 type Subject struct {
-	// Name identifies the subject in reports and in --subjects.
+	// Name identifies the benchmark case in reports and in the --subjects flag.
 	Name string
 	// PIDs lists the processes whose combined CPU time is charged to the operations.
 	PIDs []int
-	// MaxWorkers caps the number of workers at any concurrency. Zero means no cap.
+	// MaxWorkers limits this benchmark case's concurrent workers, even if the run requests more.
+	// Zero means no limit.
 	MaxWorkers int
-	// Concurrency lists the worker counts to measure. If it is nil, Plan.Concurrency applies.
+	// Concurrency lists the numbers of concurrent workers with which to measure this benchmark
+	// case. If it is nil, the list for the whole run (Plan.Concurrency) applies.
 	Concurrency []int
 	// CPUBaseline names the benchmark case whose CPU time this case is compared with. The default
 	// is "echo", a server that only sends a JSON body back.
 	CPUBaseline string
-	// HashBaseline excludes password hashing from the CPU comparison. It names a benchmark case
-	// that does an echo plus a hash, so its CPU time minus that of "echo" is the cost of the hash.
-	// That cost is subtracted from this case, and also from CPUBaseline if that is set.
+	// HashBaseline names a benchmark case that measures the CPU cost of password hashing, so that
+	// the comparison can exclude that cost. The cost is the named case's CPU time minus that of the
+	// trivial "echo" case. It is subtracted from this case, and from the CPUBaseline case if one is
+	// set.
 	HashBaseline string
 	// RateBaseline names the benchmark case whose operations per second this case is compared with.
 	// If it is set, CPU times are not compared.
@@ -39,8 +42,9 @@ type Subject struct {
 	// LatencyBaseline names the benchmark case whose median latency is subtracted from this case's,
 	// to report the added latency.
 	LatencyBaseline string
-	// OneThread runs the workers with GOMAXPROCS=1, for subjects that need little client CPU. Idle
-	// scheduler threads would otherwise spin on the cores that the server needs.
+	// OneThread runs the load-generating workers with GOMAXPROCS=1, for benchmark cases that need
+	// little client CPU. Idle Go scheduler threads would otherwise spin on the cores that the
+	// server needs.
 	OneThread bool
 	// inProcess marks benchmark cases that run in this process and send no requests, and so are not
 	// compared with the baseline echo server.
@@ -70,11 +74,13 @@ type Server struct {
 	Path    string // base path of the URLs, such as "/am"
 	// Realm is a realm path such as "/alpha". Empty means the top-level realm.
 	Realm string
-	// Journey names the login journey in Realm. Most subjects need a single page that asks for a
-	// name and a password; LoginSubject and ValidateSubject also support several pages.
+	// Journey names the journey with which the benchmark logs in. For most benchmark cases it must
+	// be a single page that asks for a username and password. LoginSubject and ValidateSubject also
+	// support several pages.
 	Journey string
-	// LoopJourney names the endless journey for StepSubject, in the top-level realm. It asks for
-	// names, choices and confirmations and then returns to its first page.
+	// LoopJourney names a journey in the top-level realm that never completes, so that the
+	// benchmark of single login steps (StepSubject) can keep submitting pages. The journey asks for
+	// names, choices and confirmations, and then returns to its first page.
 	LoopJourney string
 }
 

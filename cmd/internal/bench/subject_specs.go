@@ -13,24 +13,26 @@ import (
 // and constructor.
 type subjectSpec struct {
 	name string
-	// help describes the subject in "bench --help"; a subject without help is not listed. heading,
-	// if set, is printed instead of the subject's name.
+	// help describes the benchmark case in "bench --help", which omits cases without a description.
+	// heading, if set, replaces the case's name in that list.
 	help, heading string
 	// defaultSets lists the benchmark modes, such as --stores or --sessions, that include this case
 	// if --subjects is not given.
 	defaultSets subjectSet
-	// needsStartedMember marks subjects that cannot run with --server, because they need special
-	// test users, test journeys or the member's directory.
+	// needsStartedMember marks benchmark cases that need a server started by the benchmark itself,
+	// for its test users, test journeys or data directory. They cannot run against an existing
+	// server (--server).
 	needsStartedMember bool
 	// These fields name the benchmark cases that this case is compared with: for CPU time, for the
 	// cost of password hashing, for throughput and for latency. They are copied to the Subject.
 	cpuBaseline, hashBaseline, rateBaseline, latencyBaseline string
 	oneThread                                                bool
-	// mayBeatMemory allows this benchmark case to use less CPU than its in-memory baseline, which
-	// otherwise fails a run with --stores.
+	// mayBeatMemory exempts this case from a sanity check of "bench --stores". That check fails the
+	// run if a case uses less CPU than its baseline case, which keeps its state in memory.
 	mayBeatMemory bool
-	// build creates the benchmark case for the server under load. A prefix of the case's name, such
-	// as "cluster-", selects that server.
+	// build creates the runnable benchmark case for the server that it will send requests to. A
+	// prefix of the case's name, such as "cluster-", selects which of the benchmark's servers that
+	// is.
 	build subjectFactory
 }
 

@@ -25,13 +25,14 @@ type Item struct {
 	Kind   Kind   `json:"kind"`
 	Name   string `json:"name"`
 	Status Status `json:"status"`
-	// File is the name of the item's built-in file, as passed to "sojourn journeys add".
+	// File names the built-in file that contains this journey or email template, as passed to
+	// "sojourn journeys add".
 	File string `json:"file"`
 	// Blocked is the reason why an outdated journey cannot be updated safely, or empty if it can.
 	Blocked string `json:"blocked,omitempty"`
 
-	// Journey or Template, depending on Kind, holds this release's version of the item. Journey
-	// does not include email templates.
+	// Journey holds this release's built-in version if the item is a journey, without its email
+	// templates. Template holds that version if the item is an email template.
 	Journey  tree.Journey    `json:"-"`
 	Template json.RawMessage `json:"-"`
 }

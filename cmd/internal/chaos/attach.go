@@ -16,7 +16,8 @@ import (
 type AttachConfig struct {
 	// BaseURLs lists the URLs of the cluster's members.
 	BaseURLs []string
-	// Duration is how long the load runs. The report gets one row per RowInterval.
+	// Duration is how long the test sends requests to the cluster. RowInterval is the length of the
+	// period that each row of the report summarizes.
 	Duration, RowInterval time.Duration
 }
 

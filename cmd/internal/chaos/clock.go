@@ -54,9 +54,10 @@ func (s Scenario) ShiftsClocks() bool {
 	return slices.ContainsFunc(s.Steps, func(step Step) bool { return step.Action == CorrectClock })
 }
 
-// resolveClockTarget returns the leader or a follower, but never a member of the previous release,
-// which has no protection against its own clock. If such a member leads, it is restarted, which
-// hands leadership to the newer release.
+// resolveClockTarget returns the index of the member whose clock the test will shift: the leader or
+// a random follower, as target specifies. It never picks a member that runs the previous release,
+// which cannot detect a wrong clock. If the leader is wanted and runs that release, it is restarted
+// until a newer member leads.
 func (r *runner) resolveClockTarget(ctx context.Context, target Target, leader int) ([]int, error) {
 	if target == Follower {
 		followers := slices.DeleteFunc(r.fleet.AllMembers(), func(i int) bool { return i == leader || r.fleet.RunsPreviousBinary(i) })
@@ -77,7 +78,9 @@ func (r *runner) resolveClockTarget(ctx context.Context, target Target, leader i
 	return nil, errors.New("leadership stays with the previous release")
 }
 
-// performClockAction performs one of the actions on clocks on member i.
+// performClockAction sets member i's clock ahead or behind, with or without a restart, or corrects
+// it, as action specifies. Before correcting the clock, it records a test failure unless the member
+// has taken itself out of service.
 func (r *runner) performClockAction(ctx context.Context, action Action, i int) error {
 	if action == CorrectClock {
 		if err := r.checkOutOfService(ctx, i); err != nil {
@@ -98,8 +101,9 @@ func (r *runner) performClockAction(ctx context.Context, action Action, i int) e
 	return r.fleet.Restart(ctx, i)
 }
 
-// checkOutOfService returns an error unless member i is not ready, does not lead, and has logged
-// its wrong clock.
+// checkOutOfService verifies that member i has reacted to its wrong clock: it must fail its
+// readiness check, must not be the raft leader, and must have logged the problem. Otherwise it
+// returns an error.
 func (r *runner) checkOutOfService(ctx context.Context, i int) error {
 	c, err := client.New(client.Config{Base: r.fleet.BaseURL(i), Operator: r.cfg.Operator, Timeout: healthRequestTimeout})
 	if err != nil {

@@ -12,7 +12,8 @@ import (
 // Report is the result of running one scenario. Durations are encoded in JSON as nanoseconds.
 type Report struct {
 	Scenario string `json:"scenario"`
-	// Binary is the executable that the members ran. It is empty if they ran this binary.
+	// Binary is the path of the sojourn executable that the members ran. It is empty if they ran
+	// the same executable as the chaos test itself.
 	Binary  string `json:"program,omitempty"`
 	Members int    `json:"members"`
 	// MeasuresOutage is set if the scenario measures how long the service is unavailable after a
@@ -24,19 +25,23 @@ type Report struct {
 	StartupTime time.Duration `json:"formed"`
 	TotalTime   time.Duration `json:"took"`
 	Rows        []Row         `json:"rows"`
-	// Requests is the total number of recorded requests, including the final reads.
+	// Requests is the total number of recorded requests, including those that check every session
+	// at the end of the run.
 	Requests int                    `json:"requests"`
 	Sessions history.SessionVerdict `json:"verdict"`
-	// Journeys is the verdict on multi-step logins. Stalls summarizes how long their clients waited
-	// for each step.
+	// Journeys is the result of checking the multi-step logins for lost, rolled back or duplicated
+	// steps. Stalls summarizes how long their clients waited for each step.
 	Journeys history.JourneyVerdict `json:"journeys"`
 	Stalls   history.StallStats     `json:"stalls"`
-	// Partition is nil unless the scenario partitioned the network.
+	// Partition counts the error responses of members while they were cut off from the cluster. It
+	// is nil unless the scenario partitioned the network.
 	Partition *PartitionStats `json:"apart,omitempty"`
-	// Failover is nil unless the scenario promoted a standby site.
+	// Failover reports how soon logins resumed after a standby site was promoted, and which data
+	// was lost. It is nil if the scenario had no promotion.
 	Failover *FailoverReport `json:"failover,omitempty"`
-	// FailedJourneys holds the histories of up to five logins that violated a guarantee, and of the
-	// slowest login if it missed the limit.
+	// FailedJourneys holds the request histories of up to five logins that violated a guarantee,
+	// for debugging. It also holds the slowest login if that exceeded the scenario's limit on the
+	// wait for a step.
 	FailedJourneys []FailedJourney `json:"suspects,omitempty"`
 	Guarantees     []Guarantee     `json:"promises"`
 	// Missed describes each violated guarantee and each missed limit. It is empty if the run
@@ -51,8 +56,8 @@ type Report struct {
 type Row struct {
 	Step    string   `json:"step"`
 	Members []string `json:"members,omitempty"`
-	// At is when this row's scenario step started, as an offset from the creation of the load
-	// generator.
+	// At is when the scenario step that this report row covers started, measured from the creation
+	// of the load generator.
 	At time.Duration `json:"at"`
 	// OpStats holds the statistics for each kind of request.
 	OpStats []history.OpStats `json:"figures"`
@@ -62,8 +67,8 @@ type Row struct {
 	Journeys   history.StallStats `json:"journeys"`
 	Lost       int                `json:"lost"`
 	Duplicated int                `json:"doubled"`
-	// Unavailable counts the 503 responses to login steps. It excludes watchers, the test clients
-	// that keep querying one member even if that member is unhealthy.
+	// Unavailable counts the 503 responses to login steps during this row's time window. It
+	// excludes the test clients that deliberately keep querying an unhealthy member.
 	Unavailable int `json:"unavailable"`
 	// HostStall is the longest time for which the test process itself got no CPU. A high value
 	// means that an overloaded host contributed to the gaps in service.

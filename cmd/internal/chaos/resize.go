@@ -19,7 +19,9 @@ const (
 // scaleStep is the number of members that ScaleOut adds and ScaleIn removes.
 const scaleStep = 6
 
-// resizeTemplates returns the scenarios in which all machines are exchanged. No request may fail.
+// resizeTemplates returns the chaos scenarios that replace the cluster's members with new ones
+// under load: "replace" does so one at a time, and "resize" six at a time. No request may fail in
+// them.
 func (p Plan) resizeTemplates() []scenarioTemplate {
 	const (
 		hold      = 2 * time.Second
@@ -38,7 +40,7 @@ func (p Plan) resizeTemplates() []scenarioTemplate {
 	}
 }
 
-// scaleOut starts n new members and adds them to the load.
+// scaleOut starts n new members and makes the load generator send requests to them too.
 func (r *runner) scaleOut(ctx context.Context, n int) error {
 	added, err := r.fleet.Grow(ctx, n)
 	if err != nil {
@@ -52,7 +54,8 @@ func (r *runner) scaleOut(ctx context.Context, n int) error {
 	return nil
 }
 
-// retire shuts members down at once and for good. They receive load until they have exited.
+// retire shuts the given members down simultaneously and permanently. The load generator keeps
+// sending them requests until they have exited.
 func (r *runner) retire(members ...int) error {
 	err := r.fleet.Retire(members...)
 	for _, i := range members {
@@ -82,7 +85,8 @@ func (r *runner) replaceMachines(ctx context.Context, members []int) error {
 	return nil
 }
 
-// scaleIn retires the scaleStep oldest members.
+// scaleIn shrinks the cluster by permanently shutting down its oldest members, as many as the
+// constant scaleStep specifies.
 func (r *runner) scaleIn() error {
 	previous, current := r.splitByRelease(r.fleet.AllMembers()[:scaleStep])
 	for _, i := range previous {

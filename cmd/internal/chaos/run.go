@@ -24,19 +24,23 @@ type Config struct {
 	Binary, SecretFile, Dir string
 	// PreviousBinary, if set, is the executable of another release, which every second member runs.
 	PreviousBinary string
-	// HideZones starts the members without the setting cluster.zone, because Binary may be an older
-	// release that does not support it.
+	// HideZones starts the members without telling them their availability zone (the setting
+	// cluster.zone). Set it if the executable under test may be a release that predates that
+	// setting.
 	HideZones bool
 	// Operator is the administrative token that is derived from the cluster secret.
 	Operator client.OperatorToken
-	// Args are extra command-line arguments for every member. CurrentBinaryArgs are left out for
-	// members that run PreviousBinary, which does not support them.
+	// Args are extra command-line arguments for every member. CurrentBinaryArgs are further
+	// arguments only for members that run the current release, because the previous release does
+	// not support them.
 	Args, CurrentBinaryArgs []string
 	// Seed seeds the random choices of the load and the random selection of members to fail.
 	Seed uint64
-	// Load configures the client traffic. Its BaseURLs, Operator and Seed fields are overwritten.
+	// Load configures the client traffic that runs during the test. The run itself fills in the
+	// member URLs, the operator token and the random seed, overwriting any values given here.
 	Load load.Config
-	// Timeout limits each wait for a member or for the cluster to recover. The default is 30 s.
+	// Timeout limits how long the test waits for a member to start or stop, or for the cluster to
+	// recover from a fault. If it expires, the run fails. The default is 30 s.
 	Timeout time.Duration
 	// Progress, if set, is called with a description of each new phase of the run.
 	Progress func(status string)
@@ -220,7 +224,8 @@ func (r *runner) runStep(ctx context.Context, s Step) error {
 		row.Members = append(row.Members, r.fleet.Name(i))
 	}
 	r.cfg.Log.Info("step", "act", row.Step, "members", row.Members, "at", row.At)
-	// Add the row before the action runs, so that the action's effects are attributed to this row.
+	// Add this scenario step's row to the report before its action runs, so that whatever the
+	// action causes is counted in this row instead of the previous one.
 	r.report.Rows = append(r.report.Rows, row)
 	if s.Do != nil {
 		err = s.Do(ctx, r.fleet, members)

@@ -56,19 +56,21 @@ const (
 // Step is one action on a cluster under load, with limits on how much it may affect clients.
 type Step struct {
 	Action Action `json:"act"`
-	// Do, if set, runs instead of a built-in action. Action then only labels the step in the
-	// report.
+	// Do, if set, is a custom function that this scenario step runs on the selected members instead
+	// of a built-in action. The step's Action is then only its label in the report.
 	Do     func(ctx context.Context, f *fleet.Fleet, members []int) error `json:"-"`
 	Target Target                                                         `json:"who,omitempty"`
 	// Hold is how long to wait after the action, with the load running, before the next step.
 	Hold time.Duration `json:"hold,omitempty"`
-	// MaxGap is the longest allowed time without a successful request of each kind, from this
-	// action until the next step. Zero means no limit.
+	// MaxGap is the longest time for which any one kind of request (such as login or logout) may go
+	// without a success, between this step's action and the next step. A longer gap fails the run.
+	// Zero means no limit.
 	MaxGap time.Duration `json:"gap,omitempty"`
-	// MaxLoginGap replaces MaxGap for logins, unless it is zero.
+	// MaxLoginGap is the longest allowed time without a successful login during this scenario step.
+	// If it is zero, the limit for all kinds of request (MaxGap) applies.
 	MaxLoginGap time.Duration `json:"loginGap,omitempty"`
-	// ForbidFailures fails the run if any request fails before the next step, other than with a
-	// broken or refused connection.
+	// ForbidFailures makes the test fail if any request fails during this scenario step. Broken and
+	// refused connections are tolerated.
 	ForbidFailures bool `json:"quiet,omitempty"`
 }
 
@@ -86,17 +88,17 @@ type Scenario struct {
 	Members int    `json:"members"`
 	// Zones is the number of availability zones that the members are spread over, or zero for none.
 	Zones int `json:"zones,omitempty"`
-	// Rounds is how many times Steps is run; zero means once. RoundInterval is the minimum time
-	// between the starts of two rounds.
+	// Rounds is how many times the scenario runs its sequence of steps; zero means once.
+	// RoundInterval is the minimum time between the starts of two rounds.
 	Rounds        int           `json:"rounds,omitempty"`
 	RoundInterval time.Duration `json:"every,omitempty"`
 	Steps         []Step        `json:"steps"`
 	// Replicas is the number of members that hold a copy of each login in progress. Zero uses the
 	// server's default.
 	Replicas int `json:"replicas,omitempty"`
-	// MeasuresOutage makes the scenario measure how long the service is unavailable. The test then
-	// runs no multi-step logins, and uses so many clients that a period without successful requests
-	// can only be the cluster's fault.
+	// MeasuresOutage makes the scenario measure how long the service is unavailable after a fault.
+	// The test then skips multi-step logins. It uses enough clients to send requests constantly, so
+	// that a period without successes means an outage and not idle clients.
 	MeasuresOutage bool `json:"outage,omitempty"`
 	// P99Stall and MaxStall limit the 99th percentile and the maximum of the wait for a login step,
 	// over the whole run. Zero means no limit.
@@ -178,8 +180,9 @@ func (p Plan) templates() []scenarioTemplate {
 	kill.P99Stall = killP99Stall
 	leader := scenario("leader", 0, Step{Action: Kill, Target: Leader, Hold: min(2*time.Second, p.FaultInterval/2)}, Step{Action: Restart, Target: SameMembers, Hold: 500 * time.Millisecond})
 	leader.MeasuresOutage = true
-	// These scenarios take down two of five members, which could hold two of a login's three
-	// replicas. They use five replicas to tolerate that.
+	// The "kill-two" and "minority" scenarios take down two of five members. With the default of
+	// three replicas per login, a login could lose a majority of its replicas, so both scenarios
+	// use five.
 	killTwo := scenario("kill-two", killMaxStall, Step{Action: Kill, Target: Minority, Hold: downtime}, Step{Action: Restart, Target: SameMembers, Hold: recoveryTime})
 	minority := partitionScenario("minority", "partition a minority that includes the leader, with five replicas (root)", Isolate, Minority)
 	killTwo.Replicas, minority.Replicas = 5, 5

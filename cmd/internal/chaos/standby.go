@@ -26,11 +26,14 @@ const (
 
 const (
 	standbySiteSize = 3
-	// maxFailoverTime is how soon after the promotion request logins must resume.
+	// maxFailoverTime is the longest allowed time from the request to promote the standby site
+	// until the first successful login. A longer time fails the run.
 	maxFailoverTime = 10 * time.Second
 )
 
-// standbyTemplate returns the scenario in which the primary site is lost.
+// standbyTemplate returns the disaster recovery scenario: it adds a standby site, kills every
+// member of the primary site, promotes the standby site, and checks that the old members refuse to
+// serve when restarted.
 func (p Plan) standbyTemplate() scenarioTemplate {
 	const hold = 3 * time.Second
 	s := Scenario{Name: "standby", Members: p.Members, MaxFailoverTime: maxFailoverTime, Steps: []Step{
@@ -44,7 +47,8 @@ func (s Scenario) hasStandbySite() bool {
 	return slices.ContainsFunc(s.Steps, func(step Step) bool { return step.Action == AddStandbySite })
 }
 
-// checkStandbySupported returns an error if s needs standby members and the plan cannot have them.
+// checkStandbySupported returns an error if scenario s starts standby members while the plan runs
+// some members on an older release. Such a scenario requires the current release on all members.
 func (p Plan) checkStandbySupported(s Scenario) error {
 	if s.hasStandbySite() && p.MixedReleases {
 		return fmt.Errorf("chaos: %q requires this release on all members", s.Name)
@@ -56,7 +60,8 @@ func (p Plan) checkStandbySupported(s Scenario) error {
 type FailoverReport struct {
 	// LoginsResumed is the time from the promotion request until the first successful login.
 	LoginsResumed time.Duration `json:"loginsResumed"`
-	// LossWindow is the time from the standby site's last complete state until the primary site died.
+	// LossWindow is the length of the period whose writes may be lost: from when the standby site
+	// last had every write until the primary site was killed.
 	LossWindow time.Duration `json:"lossWindow"`
 	history.SiteLoss
 }
@@ -73,7 +78,9 @@ type failover struct {
 	requestedAt      time.Duration // when the promotion was requested; 0 until it has succeeded
 }
 
-// performFailoverAction performs one of the actions of a failover.
+// performFailoverAction performs one step of the disaster recovery scenario, as action specifies:
+// adding the standby site, killing the primary site, promoting the standby site, or restarting the
+// former primary site.
 func (r *runner) performFailoverAction(ctx context.Context, action Action) error {
 	f := &r.failover
 	switch action { //nolint:exhaustive // performAction handles the other actions
@@ -99,8 +106,9 @@ func (r *runner) performFailoverAction(ctx context.Context, action Action) error
 	}
 }
 
-// addStandbySite starts the standby members and waits until they have the log. They receive load
-// from the start, which they must refuse.
+// addStandbySite starts the members of a standby site and waits until they have nearly caught up
+// with the primary site's raft log. The load generator sends them requests from the start, to test
+// that they refuse to serve before they are promoted.
 func (r *runner) addStandbySite(ctx context.Context) (err error) {
 	f := &r.failover
 	f.primary = r.fleet.AllMembers()
@@ -130,6 +138,9 @@ func (r *runner) addStandbySite(ctx context.Context) (err error) {
 	return fmt.Errorf("the standby members did not catch up: %w", context.Cause(ctx))
 }
 
+// promoteStandbySite makes the standby site the primary site, as "sojourn standby promote" does.
+// For the report, it records when the promotion was requested and when the site was last fully in
+// sync.
 func (r *runner) promoteStandbySite(ctx context.Context) error {
 	f := &r.failover
 	c, err := client.New(client.Config{Base: r.fleet.BaseURL(f.standby[0]), Operator: r.cfg.Operator})
@@ -149,8 +160,10 @@ func (r *runner) promoteStandbySite(ctx context.Context) error {
 	return nil
 }
 
-// evaluateFailover adds the failover to the report, if there was one. It returns the history without
-// the writes that the promotion reported as possibly lost.
+// evaluateFailover adds the recovery time and data loss of a standby site's promotion to the
+// report. It returns the recorded session requests (ops) and login requests (steps) without those
+// that the failover was allowed to lose, for the usual consistency checks. Without a promotion, it
+// returns both unchanged.
 func (r *runner) evaluateFailover(ops []history.Op, steps []history.Step, finalReadsDone bool) ([]history.Op, []history.Step) {
 	f := r.failover
 	if f.requestedAt == 0 {

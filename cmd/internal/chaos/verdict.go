@@ -80,8 +80,9 @@ type FailedJourney struct {
 // PartitionStats counts the error responses of members while they were partitioned from the
 // cluster.
 type PartitionStats struct {
-	// Unavailable counts the 503 responses, which are correct. Rejected counts the rejections (401)
-	// that violated a guarantee.
+	// Unavailable counts the 503 responses of members that were cut off from the cluster, which is
+	// the correct behavior. Rejected counts the requests that such members wrongly rejected (401)
+	// instead of returning 503.
 	Unavailable int `json:"unavailable"`
 	Rejected    int `json:"refused"`
 }

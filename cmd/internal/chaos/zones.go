@@ -15,14 +15,17 @@ const LeaderZone Target = "zone"
 const (
 	// minZones is the number of zones that a cluster needs to survive the loss of one.
 	minZones = 3
-	// maxZoneLoginGap is how long logins may pause when a zone is lost. Logouts pause longer,
-	// because they wait for the read leases of the lost members to expire.
+	// maxZoneLoginGap is the longest time without a successful login that the test allows when an
+	// availability zone fails. It does not apply to logouts, which must wait for the read leases of
+	// the failed members to expire.
 	maxZoneLoginGap = time.Second
-	// zoneDowntime is long enough for the other members to declare a zone dead and to replace its
-	// replicas.
+	// zoneDowntime is how long the test keeps an availability zone down. It is long enough for the
+	// remaining members to declare the zone's members dead and to replace the login replicas that
+	// those held.
 	zoneDowntime = 12 * time.Second
-	// formSubmitTime is how long the idle users of the load may take to submit a login form. A form
-	// that was loaded during an outage names replicas in only two zones, and cannot be rebalanced.
+	// formSubmitTime is how long the test waits between zone failures, so that slow simulated users
+	// can submit the login forms they loaded during the last outage. Such a form pins its login to
+	// replicas in only two zones, so the login might not survive the next zone failure.
 	formSubmitTime = 15 * time.Second
 )
 

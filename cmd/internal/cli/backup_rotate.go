@@ -19,8 +19,9 @@ const rotatedBackupLayout = "sojourn-20060102T150405Z.backup"
 // command.
 const abandonedAfter = 24 * time.Hour
 
-// rotateBackups calls write to create a backup in dir. Only if that succeeds, it deletes the oldest
-// backups until keep remain.
+// rotateBackups calls the function write to create a timestamped backup file in dir. If that
+// succeeds, it deletes the oldest backups there, so that the parameter keep gives the number that
+// remain.
 func rotateBackups(env Env, dir string, keep int, now time.Time, write func(file string) error) error {
 	if keep < 1 {
 		return command.UsageErrorf("--keep must be at least 1")
@@ -48,8 +49,9 @@ func rotateBackups(env Env, dir string, keep int, now time.Time, write func(file
 	return nil
 }
 
-// selectExpiredBackups returns the backups in names except for the newest keep, and the abandoned
-// partial files. names must be sorted. Other files are never selected.
+// selectExpiredBackups returns the file names to delete when rotating backups: complete backups
+// beyond the newest ones to retain, whose number is keep, and old partial files left by interrupted
+// backups. names must be sorted. Files that are not backups are never selected.
 func selectExpiredBackups(names []string, keep int, now time.Time) (expired []string) {
 	for _, name := range slices.Backward(names) {
 		final, _, partial := strings.Cut(name, partialFileMarker)

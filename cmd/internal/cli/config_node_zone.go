@@ -25,6 +25,8 @@ const (
 	kubernetesTimeout   = 30 * time.Second
 )
 
+// newConfigNodeZoneCommand returns the command "config node-zone", which writes the availability
+// zone of a Kubernetes node to a file for the setting cluster.zoneFile.
 func newConfigNodeZoneCommand(env Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "node-zone NODE FILE", Short: "Write the zone of a Kubernetes node to a file", Args: command.RequireArgs("NODE", "FILE"),

@@ -36,8 +36,8 @@ type initQuestion struct {
 	key, flag, usage, prompt string
 	// defaultValue returns the value to use if the user enters an empty line or passes --yes.
 	defaultValue func(w *initWizard) string
-	// skip reports whether the earlier values make this question unnecessary. A nil skip means that
-	// the question is always asked.
+	// skip reports whether the setup wizard can omit this question, given the user's earlier
+	// answers. If skip is nil, the question is always asked.
 	skip func(w *initWizard) bool
 }
 

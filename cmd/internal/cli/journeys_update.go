@@ -24,8 +24,8 @@ type updateRow struct {
 	Realm string `json:"realm"`
 	builtin.Item
 
-	// Updated is true if this command has stored the new version. Item.Status still shows the
-	// status before the update.
+	// Updated is true if "journeys update" has replaced this journey or email template with this
+	// release's built-in version. The row's Status still describes the item before the update.
 	Updated bool `json:"updated"`
 }
 

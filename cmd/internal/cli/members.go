@@ -91,8 +91,8 @@ type memberRow struct {
 	Self    bool   `json:"self"`
 	State   string `json:"state"`
 	Disk    string `json:"disk"` // free disk space: "plenty", "low" or "full"
-	// Lease is the remaining time of the member's read lease, in seconds. Lease and the other
-	// pointer fields are nil if the value is unknown.
+	// Lease is the remaining time of the member's read lease, in seconds. Like the other pointer
+	// fields of this struct, it is nil if the value is unknown.
 	Lease       *float64   `json:"lease"`
 	Lag         *uint64    `json:"lag"`
 	Waiting     *int64     `json:"waiting"`

@@ -13,6 +13,8 @@ import (
 	"sojourn/http/wire"
 )
 
+// newStandbyCommand returns the command "standby", whose subcommand "promote" makes the standby
+// site the primary site for disaster recovery.
 func newStandbyCommand(env Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "standby", Short: "Promote the standby site for disaster recovery",
@@ -49,7 +51,8 @@ be undone.`,
 	return cmd
 }
 
-// describePromotion returns the output of "standby promote".
+// describePromotion formats the result of promoting a standby site as the text that "standby
+// promote" prints, including which writes may have been lost.
 func describePromotion(p wire.Promotion) string {
 	outcome := "promoted the standby site"
 	if p.AlreadyPromoted {

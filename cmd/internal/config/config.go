@@ -19,8 +19,8 @@ type Config struct {
 	Data string `yaml:"data"`
 	// SecretFile is the path of the file with the cluster secret, as created by "sojourn keys new".
 	SecretFile string `yaml:"secretFile"`
-	// SecretShared accepts a secret file that other users of the machine can read, because some
-	// platforms mount secrets that way. Default false.
+	// SecretShared allows the file with the cluster secret to be readable by other users of the
+	// machine, which is otherwise an error. Some platforms mount secrets that way. Default false.
 	SecretShared bool `yaml:"secretShared"`
 	// Secret is the cluster secret itself. It can be set only with SOJOURN_SECRET, for platforms
 	// that pass secrets in environment variables.
@@ -137,18 +137,20 @@ type Cluster struct {
 	// Default: none.
 	Join []string `yaml:"join"`
 	// Expect is the number of members required to bootstrap a new cluster, from 1 to 9. It must be
-	// more than half of the planned members in Join, so that two partitioned groups cannot both
-	// bootstrap. With 1 and an empty Join, the member bootstraps immediately. With 1 and a Join
-	// list, it waits for an existing cluster. A member whose data directory already belongs to a
-	// cluster never bootstraps. Default 1.
+	// more than half of the planned members, so that two partitioned groups cannot both bootstrap.
+	// With 1, the member bootstraps immediately, unless Join lists members to connect to: then it
+	// waits for their cluster. A member whose data directory already belongs to a cluster never
+	// bootstraps. Default 1.
 	Expect int `yaml:"expect"`
-	// InitialMembers lists the names of the only members that may bootstrap a new cluster. All of
-	// them must take part, so the list replaces Expect. Default: none.
+	// InitialMembers lists the names of the only members that may bootstrap a new cluster. The
+	// bootstrap waits for all of them, instead of for the number of members in the setting Expect.
+	// Default: none.
 	InitialMembers []string `yaml:"initialMembers"`
 	// Zone is the member's availability zone: up to 63 letters, digits and the characters . _ : and
 	// -. Default: none.
 	Zone string `yaml:"zone"`
-	// ZoneFile is the path of a file that contains the zone, for use if Zone is empty. Default: none.
+	// ZoneFile is the path of a file that contains the name of the member's availability zone. It
+	// is used if the setting Zone is empty. Default: none.
 	ZoneFile string `yaml:"zoneFile"`
 	// Standby makes this member part of a standby site for disaster recovery. Default false.
 	Standby bool `yaml:"standby"`
@@ -211,8 +213,9 @@ type Scripts struct {
 // Migration makes Sojourn accept client-side session tokens that PingAM issued, until a given date,
 // so that users stay logged in. Use the same values on all members.
 type Migration struct {
-	// Until is the last day ("2027-01-31") or the RFC 3339 timestamp until which PingAM's session
-	// tokens are accepted. Default: none, and no PingAM token is accepted.
+	// Until ends the migration period in which Sojourn accepts client-side session tokens that
+	// PingAM issued. It is the last day ("2027-01-31") or an RFC 3339 timestamp. Default: none, and
+	// no PingAM token is accepted.
 	Until string `yaml:"until"`
 	// Signing and Encryption are the algorithms that protect PingAM's client-side session tokens
 	// (its settings statelessSigningType and statelessEncryptionType). A token that uses other
@@ -226,8 +229,9 @@ type Migration struct {
 	// PEM private key. Default: none.
 	SigningKeys    []string `yaml:"signingKeys"`
 	EncryptionKeys []string `yaml:"encryptionKeys"`
-	// Realms maps PingAM's realm paths to Sojourn's, each entry in the form "/customers=/alpha".
-	// Realms that are not listed keep their paths. Default: none.
+	// Realms maps the realm paths in session tokens issued by PingAM to Sojourn's realm paths, each
+	// entry in the form "/customers=/alpha". Realms that are not listed keep their paths. Default:
+	// none.
 	Realms []string `yaml:"realms"`
 }
 
@@ -311,9 +315,10 @@ type Limits struct {
 	// afterwards. A process manager must wait longer than HandoverTime plus DrainTime before it
 	// kills the process. Default 30s.
 	HandoverTime time.Duration `yaml:"handoverTime"`
-	// NoticeTime is the minimum time that a member keeps serving during shutdown after health/ready
-	// starts to fail, so that a load balancer can notice. It cannot exceed HandoverTime. Default
-	// 0s.
+	// NoticeTime is the minimum time that a member keeps serving during shutdown after its
+	// readiness check (health/ready) starts to fail, so that a load balancer can stop sending it
+	// requests. It cannot exceed the time allowed for handing logins over to other members
+	// (HandoverTime). Default 0s.
 	NoticeTime time.Duration `yaml:"noticeTime"`
 	// Connections is the maximum number of open connections. At the limit, a new connection
 	// replaces the one that has been idle longest, or gets HTTP 503 if none is idle. Default 20000.
@@ -391,10 +396,10 @@ type Metrics struct {
 
 // Logins configures the login history that "sojourn logins" shows.
 type Logins struct {
-	// Retention is how long a member keeps a login record. MaxRecords limits each kind of record
-	// separately: successful logins, other logins, and requests that could not start a login. A
-	// record takes about 100 bytes on disk, and each kind is also limited to 200 bytes times
-	// MaxRecords. Defaults 720h and 2000000.
+	// Retention is how long a member retains a record in the login history. MaxRecords limits the
+	// number of records of each of three kinds: successful logins, other logins, and requests that
+	// could not start a login. Each kind may also use at most 200 bytes times MaxRecords on disk; a
+	// typical record takes about 100 bytes. Defaults 720h and 2000000.
 	Retention  time.Duration `yaml:"keep"`
 	MaxRecords int           `yaml:"most"`
 }
@@ -404,8 +409,9 @@ type Traces struct {
 	// Collector is the URL to which spans are sent with OTLP over HTTP, such as
 	// http://collector:4318. Default: none.
 	Collector string `yaml:"collector"`
-	// SamplePercent is the percentage of requests that start a trace, among those that are not
-	// already part of a trace. Default 100.
+	// SamplePercent is the percentage of requests for which the member starts an OpenTelemetry
+	// trace. It does not apply to requests that are already part of the caller's trace. Default
+	// 100.
 	SamplePercent int `yaml:"share"`
 }
 

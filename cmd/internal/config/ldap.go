@@ -15,7 +15,7 @@ type LDAP struct {
 	// Plaintext allows ldap:// without StartTLS, which sends passwords unencrypted. Default false.
 	Plaintext bool `yaml:"plaintext"`
 	// CAFile is the path of a PEM file with the CA certificates to trust for the LDAP servers.
-	// Default: the system's certificates and those in Config.CA.
+	// Default: the system's certificates and the server-wide additional ones (Config.CA).
 	CAFile string `yaml:"caFile"`
 	// BindDN and PasswordFile are the credentials of the service account that searches for users.
 	// Default: none, and searches are anonymous.
@@ -27,13 +27,13 @@ type LDAP struct {
 	UserAttribute string `yaml:"userAttribute"`
 	// Filter is an LDAP filter that a user's entry must also match. Default (objectClass=person).
 	Filter string `yaml:"filter"`
-	// Attributes lists additional LDAP attributes to read. Names, email address, phone number,
-	// groups, authenticators, identity provider links and the attributes in Writable are always
-	// read. Default: none.
+	// Attributes lists the LDAP attributes to read from a user's entry in addition to those that
+	// Sojourn always reads: names, email address, phone number, groups, MFA devices, identity
+	// provider links and the attributes that it may write. Default: none.
 	Attributes []string `yaml:"attributes"`
-	// IgnoredAttributes lists LDAP attributes that are never read and count as absent. Users whose
-	// authenticators are stored in such an attribute log in without those authenticators. Default:
-	// none.
+	// IgnoredAttributes lists LDAP attributes that Sojourn never reads and treats as absent from
+	// every user's entry. Ignoring an attribute that stores MFA devices (authenticators) lets users
+	// log in without those devices. Default: none.
 	IgnoredAttributes []string `yaml:"ignoredAttributes"`
 	// Writable lists the LDAP attributes that Sojourn may change. To lock accounts, include the
 	// directory's lock attribute (inetUserStatus, nsAccountLock, pwdAccountLockedTime or

@@ -19,7 +19,8 @@ const MaxFileBytes = 1 << 20
 
 // Sources holds the inputs of Load: the configuration layers that override the defaults.
 type Sources struct {
-	// Dev applies the development defaults of --dev before the other layers.
+	// Dev is true if --dev was given. Loading then starts from defaults for development, which the
+	// configuration file, environment variables and flags can override.
 	Dev bool
 	// File is the content of the YAML configuration file, or nil if there is none. FileName is its
 	// name in error messages.

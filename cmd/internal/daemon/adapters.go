@@ -35,8 +35,8 @@ type apiStore struct {
 	now            func() time.Time
 	hashing        *userstore.HashPool
 	fingerprintKey fingerprintKey
-	// keepImported stores imported password hashes unchanged, instead of wrapping them in a
-	// stronger hash.
+	// keepImported is true if the password hashes of imported users are stored unchanged. Otherwise
+	// they are wrapped in a stronger hash.
 	keepImported bool
 	// realmsDir is the directory from which the realm configuration is loaded, or empty if there is
 	// none.

@@ -9,7 +9,8 @@ import (
 	"sojourn/cts"
 )
 
-// newClockGuard returns the clock from which all components of a member take the time.
+// newClockGuard returns the clock that all components of a member use. The guard also reports
+// whether its time can be trusted, based on comparisons with the other members' clocks.
 func newClockGuard(c Config) *clock.Guard {
 	wall, boottime := c.WallClock, c.Boottime
 	if wall == nil {
@@ -21,8 +22,9 @@ func newClockGuard(c Config) *clock.Guard {
 	return clock.NewGuard(wall, boottime)
 }
 
-// ServeClock responds to the other members' requests for this member's time. A request also proves
-// that its sender is running.
+// ServeClock registers the handler that returns this member's time to other members, which compare
+// it with their own to detect clock skew. The handler also tells gossip that the sender is alive.
+// ServeClock does nothing on a standalone server.
 func (l *memberLinks) ServeClock(guard *clock.Guard) {
 	if l.link == nil {
 		return
@@ -35,8 +37,9 @@ func (l *memberLinks) ServeClock(guard *clock.Guard) {
 	})
 }
 
-// compareClocks compares this member's clock with the others' until ctx is canceled, and passes
-// each change on to gossip and the store.
+// compareClocks detects clock skew by comparing this member's clock with the other members' clocks
+// until ctx is canceled. When the result changes, it notifies the replicated store, and announces
+// through gossip whether this member's clock is skewed.
 func (d *Daemon) compareClocks(ctx context.Context) {
 	announced := false
 	d.clock.Run(ctx, clock.Cluster{
@@ -61,8 +64,10 @@ func (d *Daemon) compareClocks(ctx context.Context) {
 	})
 }
 
-// awaitClock returns nil if this member may act on its clock. While a comparison is pending it
-// waits like a read from the store, whose error also names a more basic cause, such as no quorum.
+// awaitClock returns nil if this member's clock can be trusted, as judged by comparison with the
+// other members' clocks. Otherwise it waits until the replicated store can serve reads, which
+// requires a trusted clock. If that wait fails, the store's error may name a more basic cause, such
+// as a lost quorum.
 func (d *Daemon) awaitClock(ctx context.Context) error {
 	if d.clock.Err() == nil {
 		return nil

@@ -146,8 +146,8 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 		return nil, err
 	}
 
-	// Bind the cluster port. Other members can connect from now on, but their requests are not
-	// served yet.
+	// Bind the port for traffic between members. Other members can connect from now on, but their
+	// requests are served only later in startup.
 	clusterConfig := c.Cluster
 	clusterConfig.Expect, _ = c.BootstrapRole()
 	d.links, err = openLinks(linksConfig{Cluster: clusterConfig, Name: c.Name, Secret: c.Secret, Net: c.Net, Now: d.clock.Now, Log: c.Log})
@@ -265,8 +265,8 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 		return nil, err
 	}
 
-	// Build the HTTP server. A restarted member keeps the port closed until it is ready, so that
-	// clients fail over.
+	// Build the HTTP server. A restarted member does not open its HTTP port until it is ready to
+	// serve, so that clients fail over to another member in the meantime.
 	clientIP, err := server.ClientIP(c.HTTP.Proxies, c.componentLog("http"))
 	if err != nil {
 		return nil, err

@@ -22,9 +22,9 @@ import (
 )
 
 const (
-	// keyReloadTimeout limits how long a request waits for the keys to be reloaded after a change.
-	// After a failed reload, the previous keys are used for keyRetryInterval before the next
-	// attempt.
+	// keyReloadTimeout limits how long a request waits for changed signing and encryption keys to
+	// be reloaded from the store. If the reload fails, the previous keys stay in use, and the next
+	// attempt is made after keyRetryInterval.
 	keyReloadTimeout = time.Second
 	keyRetryInterval = time.Second
 )
@@ -36,8 +36,8 @@ type keysConfig struct {
 	// be partitioned.
 	CheckQuorum func(context.Context) error
 	Secret      secret.Secret
-	// Realms provides the realm settings, which determine the required keys and how long old keys
-	// stay valid.
+	// Realms provides each realm's settings, which determine the signing and encryption keys that
+	// must exist, and how long a key stays valid after it is rotated out.
 	Realms realmSettings
 	Log    *slog.Logger
 }

@@ -161,8 +161,10 @@ func (k *keyManager) rotateRing(ctx context.Context, purpose clientside.RingID, 
 		}
 		ring, err = ring.Announce(k.now(), k.currentSecretID(), private)
 		if err == nil {
-			// Write the key ring even if it already lists the new key. A successful write proves
-			// that all members have the key before it is put into use.
+			// Rotation takes two writes of the key ring (the stored list of key versions): this one
+			// publishes the new key, and the next one activates it. Write even if the ring already
+			// lists the new key, because only a successful write proves that all members have the
+			// key.
 			rev, err = k.writeRing(ctx, purpose, ring, rev)
 		}
 		if err == nil {

@@ -80,9 +80,9 @@ type memberLinks struct {
 	config linksConfig
 	link   *link.Link     // nil for a standalone server
 	udp    net.PacketConn // gossip socket; nil for a standalone server
-	// gossip and raft accept the other members' connections for these two protocols, and are nil
-	// for a standalone server. Incoming connections wait until the gossip or raft component starts
-	// accepting them.
+	// gossip and raft are the listeners for other members' gossip and raft connections, and are nil
+	// on a standalone server. An incoming connection waits until the component for its protocol has
+	// started.
 	gossip, raft net.Listener
 
 	// localView is a member list that contains only this member. It is used until the member has
@@ -92,8 +92,8 @@ type memberLinks struct {
 
 	names memberNames // maps member IDs to names for log lines
 
-	// watcher waits for the goroutine that watches membership views, which exits when the
-	// membership is closed.
+	// watcher lets shutdown wait for the goroutine that follows changes to the member list. That
+	// goroutine exits when gossip is closed.
 	watcher sync.WaitGroup
 
 	mu       sync.Mutex                    // guards changes to the fields below
@@ -465,8 +465,8 @@ func (l storeNetwork) AnnounceEpoch(epoch uint64, promoted bool) {
 }
 
 func (l storeNetwork) Peers() []placement.Member {
-	// Omit members without a store ID (the ID of the data directory). This member has none until
-	// Join is called.
+	// The store identifies its peers by the ID of their data directory (Member.Store), so omit
+	// members that have not announced one. This member announces its own only when it joins gossip.
 	return slices.DeleteFunc(l.View().Members(), func(m placement.Member) bool { return m.Store == "" })
 }
 

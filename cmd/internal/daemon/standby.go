@@ -17,7 +17,10 @@ func (d *Daemon) IsStandby() bool { return d.store.Site.IsStandby() }
 // standbyAdmin promotes the standby site for the REST API.
 type standbyAdmin struct{ d *Daemon }
 
-// Promote implements admin.Standby.
+// Promote performs a disaster recovery failover: it turns the standby site, whose members have only
+// replicated data so far, into the serving cluster. It returns a report of the new cluster's
+// members and of how far their data lagged behind. Unless force is true, it refuses while the
+// primary site is alive.
 func (a standbyAdmin) Promote(ctx context.Context, force bool) (wire.Promotion, error) {
 	p, repeated, err := a.d.store.Site.Promote(ctx, force)
 	if err != nil {
@@ -38,8 +41,9 @@ func (a standbyAdmin) Promote(ctx context.Context, force bool) (wire.Promotion, 
 // recordStandbysInterval is how often the leader looks for new standby members.
 const recordStandbysInterval = time.Second
 
-// recordStandbys marks the live standby members in the process registry while this member is the
-// leader, until ctx is canceled. The other members then recognize a standby member that is down.
+// recordStandbys periodically records in the replicated store which live members are standby
+// members (replicas for disaster recovery), so that other members recognize them as such even while
+// they are down. It writes only while this member is the leader, and runs until ctx is canceled.
 func (d *Daemon) recordStandbys(ctx context.Context, isLeader func() bool) {
 	for d.ClusterAddr() != "" && sleepContext(ctx, recordStandbysInterval) {
 		for _, m := range d.links.View().Members() {
@@ -57,8 +61,9 @@ func (d *Daemon) recordStandbys(ctx context.Context, isLeader func() bool) {
 	}
 }
 
-// sampleStandby returns the replication lag of a standby member. A member that has never caught up
-// lags since it started.
+// sampleStandby returns the metrics of how far this member's data lags behind if it is a standby
+// member (a replica for disaster recovery), and the zero value otherwise. If the member has never
+// caught up, the lag is the time since it started.
 func (d *Daemon) sampleStandby() metrics.StandbySample {
 	if !d.IsStandby() {
 		return metrics.StandbySample{}

@@ -52,9 +52,9 @@ func (d *Daemon) isMixedCluster() bool {
 	if !d.store.AllSupportProtocol(placement.ProtocolAccountSecurity) {
 		return true
 	}
-	// Also check the members that gossip lists as alive, because the store notices a member of an
-	// older release only after a delay. Skip processes known to have ended, which gossip still
-	// lists for a few seconds.
+	// The store knows of no member that runs an older release, but it notices such a member only
+	// after a delay, so also check gossip's list of live members. Skip processes that are known to
+	// have ended, which gossip still lists for a few seconds.
 	view := d.links.View()
 	return !view.AllSupport(placement.ProtocolAccountSecurity) && slices.ContainsFunc(view.Members(), func(m placement.Member) bool {
 		return m.Protocol < placement.ProtocolAccountSecurity && !d.registry.IsRetired(m.ID)

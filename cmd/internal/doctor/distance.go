@@ -7,15 +7,19 @@ import (
 )
 
 const (
-	// distantSeconds is the round trip from which users notice the distance between members.
+	// distantSeconds is the network round-trip time from the leader to a quorum at which logins
+	// become noticeably slower. From this value on, the doctor command also reports the delay per
+	// login.
 	distantSeconds = 0.01
-	// maxRoundTripSeconds is the longest round trip from the leader to a quorum that the default
-	// read lease allows for, with a margin for retransmissions.
+	// maxRoundTripSeconds is the network round-trip time from the leader to a quorum above which
+	// the doctor command warns that read leases may expire before they are renewed. It assumes the
+	// default lease duration, and leaves a margin for retransmissions.
 	maxRoundTripSeconds = 0.25
 )
 
-// checkDistance warns about members that get no read lease because they are slow, and about a
-// leader that is too far from a quorum.
+// checkDistance returns warnings about network latency in the cluster: one for each member that is
+// too slow to get a read lease, and one if the leader's round-trip time to a quorum is so long that
+// read leases may expire before they are renewed.
 func checkDistance(members []wire.ClusterMember) []Finding {
 	const check = "members"
 	var findings []Finding
@@ -33,7 +37,9 @@ func checkDistance(members []wire.ClusterMember) []Finding {
 	return findings
 }
 
-// describeRoundTrip reports the leader's round trip to a quorum and what it costs, if it is known.
+// describeRoundTrip returns an informational finding with the network round-trip time from the
+// leader to a quorum and, if that time is noticeable, the delay that it adds to a login. It returns
+// nil if the time is unknown.
 func describeRoundTrip(members []wire.ClusterMember) []Finding {
 	i := slices.IndexFunc(members, func(m wire.ClusterMember) bool { return m.Leader && m.RoundTrip != nil })
 	if i < 0 {

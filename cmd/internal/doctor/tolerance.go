@@ -8,6 +8,8 @@ import (
 	"sojourn/http/wire"
 )
 
+// votersOf returns, for each member that votes in raft, its availability zone and whether it is
+// alive.
 func votersOf(members []wire.ClusterMember) []quorum.Voter {
 	var voters []quorum.Voter
 	for _, m := range members {

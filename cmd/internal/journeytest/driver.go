@@ -14,11 +14,12 @@ type driver interface {
 	resume(ctx context.Context, inOtherBrowser bool) (reply, error)
 	// stateValue returns the value of key in the login's node state.
 	stateValue(key string) (any, error)
-	// deviceAnswer returns the answer of the user's simulated device to callbacks.
+	// deviceAnswer simulates the user's authenticator app or passkey, as selected by device, and
+	// returns the value that the device would submit in response to the callbacks.
 	deviceAnswer(device string, callbacks []callback.Callback) (string, error)
 	// runOutOfBandAction simulates what the user does outside the login page in test step s:
-	// signing in at an identity provider, or acting on the phone. A non-empty mismatch explains why
-	// the action is not possible.
+	// signing in at an identity provider, or using a push authenticator app. If the action is not
+	// possible, mismatch explains why.
 	runOutOfBandAction(ctx context.Context, s *step, callbacks []callback.Callback) (mismatch string, err error)
 	// checkSideEffects compares what a client cannot see, such as emails, stored users and session
 	// properties, with the test case's expectations.
@@ -34,10 +35,10 @@ type reply struct {
 	callbacks []callback.Callback
 	header    string
 	suspended bool
-	// result is resultSuccess or resultFailure once the login has ended, and message is the failure
-	// message that the user sees. If an error aborted the journey before it reached Success or
-	// Failure, cause holds that error. causeUnknown is true for a failure on a remote server, which
-	// does not reveal the cause.
+	// result is resultSuccess or resultFailure once the login under test has ended, and message is
+	// the failure message that the user sees. cause is the error that aborted the journey, if any.
+	// causeUnknown is true if the login failed on a remote server, which does not reveal such
+	// errors.
 	result, message string
 	cause           error
 	causeUnknown    bool

@@ -70,9 +70,10 @@ type step struct {
 	wantCallbacks  []expectedCallback // nil accepts any callbacks
 	wantHeader     string
 	answers        []answer // nil if the step specifies no answers
-	// providerClaims and phoneAction specify what the user does outside the login page before the
-	// answers are sent. providerClaims holds the claims that an identity provider returns, or
-	// "deny".
+	// providerClaims and phoneAction specify what the simulated user does outside the login page in
+	// this test step, before the answers are sent. providerClaims holds the claims that an external
+	// identity provider returns, or "deny" if it rejects the sign-in. phoneAction is what the user
+	// does in a push authenticator app, such as scan or approve.
 	providerClaims jsonValue
 	phoneAction    string
 }

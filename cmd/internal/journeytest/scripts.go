@@ -46,7 +46,8 @@ func CompileScripts(scripts []tree.Script) []Script {
 // ScriptInput is the input for running a script outside a journey.
 type ScriptInput struct {
 	State map[string]any
-	// Attributes holds the profile attributes of the user that State["username"] names.
+	// Attributes holds the profile attributes that the script under test sees for the user who is
+	// logging in. That user's name is the "username" entry of the node state (State).
 	Attributes map[string][]string
 	Variables  map[string]string
 	// Answers holds the values for the script's input callbacks, in order.

@@ -34,10 +34,10 @@ func isYAML(name string) bool {
 // fileFinder recursively lists the JSON and YAML files in a directory.
 type fileFinder struct {
 	files fs.FS
-	// isRealmsDir is true when scanning the server's configuration directory (the realmsDir
-	// setting), which may hold any number of unrelated files. Symbolic links are then followed,
-	// because Kubernetes updates a volume by swapping a link. In other directories, links to
-	// directories are skipped, and links to files are listed.
+	// isRealmsDir is true when scanning the directory from which the server loads its realms (the
+	// realmsDir setting). That directory may hold any number of unrelated files, and its symbolic
+	// links are followed, because Kubernetes updates a volume by swapping a link. Other scans skip
+	// links to directories, but list links to files.
 	isRealmsDir bool
 	found       []string
 	entryCount  int

@@ -37,7 +37,9 @@ func IsDir(path string) bool {
 func ReadJourneyFile(data []byte, path string, filter JourneyFilter) (tree.Export, error) {
 	var files tree.Files
 	if path != "" {
-		// Failing to open the directory is not an error unless the file refers to other files.
+		// A journey file can refer to other files in its directory, such as script sources. If the
+		// directory cannot be opened, continue without it: only a journey file with such references
+		// then fails.
 		if root, err := os.OpenRoot(filepath.Dir(path)); err == nil {
 			defer root.Close() //nolint:errcheck // the directory is only read
 			files.Read = (&fileReader{files: root.FS()}).read

@@ -28,9 +28,9 @@ type desiredState struct {
 	// batches holds the documents to store, in write order. Each batch is written atomically.
 	batches [][]realm.Document
 	defined map[documentKey]bool
-	// retained holds the documents whose stored version stays in effect because their definition is
-	// invalid. incompleteRealms holds the realms that have an unreadable file, in which nothing is
-	// deleted.
+	// Errors in the configuration files must not delete stored configuration. retained holds the
+	// documents whose file is invalid, so their stored version stays in effect. incompleteRealms
+	// holds the realms with an unreadable file; no document of such a realm is deleted.
 	retained         map[documentKey]bool
 	incompleteRealms map[realm.Name]bool
 	errs             []fileError

@@ -33,8 +33,9 @@ type Gate struct {
 	failure atomic.Pointer[error]             // the fatal error that made the store permanently unavailable
 	failed  chan struct{}                     // closed when failure is set
 	changed *replication.Notifier
-	// checkClock is separate from the reasons, because it must be evaluated at every use and does
-	// not block access to the local data.
+	// checkClock returns an error while this member's wall clock cannot be trusted. Unlike the
+	// other causes of unavailability, it is evaluated at every use and does not block access to the
+	// local data.
 	checkClock func() error
 
 	mu      sync.Mutex

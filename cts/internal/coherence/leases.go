@@ -29,8 +29,8 @@ const (
 	// leader's. Members that use different durations reject each other's lease messages.
 	LeaseDuration       = 800 * time.Millisecond
 	LeaderLeaseDuration = 100 * time.Millisecond
-	// forever is the lease expiry of a sole voter. Its data cannot become stale, because no other
-	// member can lead and commit writes.
+	// forever is the read lease expiry of a cluster's only raft voter, whose lease never expires.
+	// Its data cannot become stale, because no other member can lead and commit writes.
 	forever = math.MaxInt64
 )
 
@@ -63,17 +63,20 @@ type Writes interface {
 type Leases struct {
 	o      Options
 	timing lease.Timing
-	// until is the Options.Clock reading at which the usable read lease expires.
+	// until is the time, on Options.Clock, at which this member's read lease expires and it must
+	// stop serving local reads.
 	until atomic.Int64
 	// used is true if a read has checked the lease since the last round of lease renewal. Idle
 	// members renew their leases less often.
 	used atomic.Bool
-	// usesReadIndex is true if the leader's last grant was a read index, and renewalFailed is true
-	// if the last request got no grant.
+	// usesReadIndex is true if the leader last sent this member a read index instead of a lease: a
+	// log index to apply before serving the reads that are already waiting. renewalFailed is true
+	// if the last lease request got neither.
 	usesReadIndex, renewalFailed atomic.Bool
 	// requestedAt is the Options.Clock reading at which this member last sent a lease request.
 	requestedAt atomic.Int64
-	// changed is notified when the lease is extended or a grant arrives.
+	// changed wakes the reads that wait for a read lease. It is notified when this member's lease
+	// is extended or the leader grants a new one.
 	changed *replication.Notifier
 	// renewNow wakes renewLoop to request a read lease immediately.
 	renewNow chan struct{}
@@ -82,9 +85,9 @@ type Leases struct {
 	heartbeats chan string // voters that should get a term query together with a raft heartbeat
 
 	tombstones tombstones
-	// These queues make a write visible on the members that hold read leases. tombstoneSender
-	// notifies them of ended sessions, and appliedSender asks them to apply the raft log up to an
-	// index.
+	// These queues hold the messages that make a write visible on the members with read leases
+	// before the write returns. tombstoneSender tells those members that a session has ended, and
+	// appliedSender asks them to apply the raft log up to an index.
 	tombstoneSender, appliedSender *invalidator
 
 	mu            sync.Mutex
@@ -94,8 +97,8 @@ type Leases struct {
 	soleVoter     bool
 	leadingSince  time.Duration // since when this member has led a cluster with several voters
 	noLeaseReason string        // why the last lease renewal failed, for error messages
-	// lastGrantStart is the start time of the newest lease that this member was granted, and
-	// lastGrantIndex is the log index that this lease requires.
+	// lastGrantStart is the start time of this member's newest read lease. lastGrantIndex is the
+	// raft log index that the member must apply before it can use that lease.
 	lastGrantStart time.Duration
 	lastGrantIndex uint64
 	// progress holds the applied log index that each member reported in its last lease request.

@@ -13,11 +13,12 @@ import (
 )
 
 const (
-	// leaseWaitTimeout limits how long a read waits for a read lease.
+	// leaseWaitTimeout limits how long a read waits for this member to get a read lease. The read
+	// then fails with an error that reports the store as unavailable.
 	leaseWaitTimeout = 1500 * time.Millisecond
-	// LeaseGracePeriod is how long after its lease expires a member is still assumed to be about to
-	// renew it. The leader's lease is short, and an idle leader renews it only with every second
-	// heartbeat.
+	// LeaseGracePeriod is how long a member still counts as able to serve reads after its read
+	// lease has expired, because a renewal is expected. Brief gaps are normal on an idle leader,
+	// which renews its short lease only with every second heartbeat.
 	LeaseGracePeriod = 200 * time.Millisecond
 )
 

@@ -11,8 +11,9 @@ import (
 // a member that is much slower than the quorum, which every write waits for anyway. Such a member
 // gets a read index for each batch of reads instead (lease.Granter.GrantIndex).
 
-// isTooSlowForLease reports whether a member with the given delays would slow down the writes that
-// wait for it. The caller must hold l.mu.
+// isTooSlowForLease reports whether the leader should refuse a member a read lease, because the
+// member's network and disk delays are much longer than a commit takes. Writes such as logouts wait
+// for every lease holder, so the member would slow them down. The caller must hold l.mu.
 func (l *Leases) isTooSlowForLease(member string, delays latency.Delays) bool {
 	commit, known := l.commitDelay()
 	was := l.progress[member].tooSlow
@@ -42,8 +43,9 @@ func (l *Leases) commitDelay() (time.Duration, bool) {
 	return max(quorum, l.o.Raft.Delays().Flush), known
 }
 
-// ReportedDelays returns the measurements of each member that recently requested a read lease, by
-// store ID. They are zero for a member of a release that measures nothing.
+// ReportedDelays returns the network and disk delays that each member reported in a recent read
+// lease request, by store ID. The delays are zero for a member whose release is too old to measure
+// them.
 func (l *Leases) ReportedDelays() map[string]latency.Delays {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -61,8 +63,8 @@ func (l *Leases) UsesReadIndex() bool { return l.usesReadIndex.Load() }
 // readIndexBatchesPerRoundTrip limits the read index requests that a distant member has in flight.
 const readIndexBatchesPerRoundTrip = 16
 
-// renewalDelay returns how long a renewal that a reader asked for is delayed, so that many readers
-// share one request.
+// renewalDelay returns how long this member waits before it requests a read lease for a blocked
+// read, so that many reads share one request to the leader.
 func (l *Leases) renewalDelay() time.Duration {
 	if !l.UsesReadIndex() || l.renewalFailed.Load() {
 		return replication.PollInterval

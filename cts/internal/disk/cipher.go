@@ -22,8 +22,8 @@ const (
 	MinSecretLen = 32
 	// SealOverhead is the number of bytes that encryption adds to a record: salt, counter and tag.
 	SealOverhead = saltLen + 8 + 16
-	// maxCachedKeys limits the cache of derived AES keys. Decrypting needs one key for each process
-	// that wrote records.
+	// maxCachedKeys limits the number of derived AES keys that are cached for decryption. Each
+	// process encrypts with its own derived key, so stored records can need many keys.
 	maxCachedKeys = 64
 )
 

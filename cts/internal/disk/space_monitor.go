@@ -54,8 +54,8 @@ const BallastFile = "ballast"
 type SpaceMonitorOptions struct {
 	// Dir is a directory on the file system to monitor.
 	Dir string
-	// MinFree is the free space, in bytes, below which the level is Low. Below half of MinFree, the
-	// level is Full.
+	// MinFree is the free disk space, in bytes, below which the monitor reports the level Low.
+	// Below half of MinFree, it reports Full.
 	MinFree uint64
 	// BallastSize is the size in bytes of a file that reserves disk space. The file is removed when
 	// the disk is full, so that deletions can still be written. 0 disables the file.

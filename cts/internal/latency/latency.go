@@ -12,8 +12,9 @@ import (
 )
 
 const (
-	// windowSize is the number of samples in a Window, and minSamples is the number that a median
-	// needs. A single outlier, such as a retransmission or a new connection, then has no effect.
+	// windowSize is the number of recent latency samples that a Window retains, and minSamples is
+	// the number that it needs to report a median. A single outlier, such as a retransmission or a
+	// new connection, then does not affect the median.
 	windowSize = 5
 	minSamples = 3
 )
@@ -49,8 +50,9 @@ func (w *Window) Median(since time.Duration) (time.Duration, bool) {
 	return sorted[(len(sorted)-1)/2], true
 }
 
-// Quorum returns how long one of the given number of voters waits for a quorum, if the other voters
-// respond after the given delays. It returns false if there are too few delays for a quorum.
+// Quorum returns how long a raft voter waits for responses from a quorum, counting itself. others
+// holds the response times of the other voters, and voters is the total number of voters. It
+// returns false if others has too few entries for a quorum.
 func Quorum(others []time.Duration, voters int) (time.Duration, bool) {
 	needed := voters / 2
 	switch {
@@ -63,14 +65,17 @@ func Quorum(others []time.Duration, voters int) (time.Duration, bool) {
 }
 
 const (
-	// localRoundTrip is the round trip within one region, which the base timeouts already allow for.
+	// localRoundTrip is the network round-trip time below which members count as being in one
+	// region. Timeouts are not lengthened for such members.
 	localRoundTrip = 10 * time.Millisecond
-	// maxRoundTrip limits how far measurements can lengthen timeouts.
+	// maxRoundTrip caps the measured round-trip time that is used to lengthen timeouts for distant
+	// members.
 	maxRoundTrip = 500 * time.Millisecond
 )
 
-// Allowance returns the time to add to a timeout for the given number of round trips. It is 0
-// within a region.
+// Allowance returns how much to lengthen a timeout for an operation that needs count network round
+// trips of the given duration. It returns 0 for the short round trips within one region, which the
+// base timeouts already cover.
 func Allowance(roundTrip time.Duration, count int) time.Duration {
 	if roundTrip < localRoundTrip {
 		return 0
@@ -81,9 +86,9 @@ func Allowance(roundTrip time.Duration, count int) time.Duration {
 // noticeableDelay is the smallest difference between two members that is worth acting on.
 const noticeableDelay = 25 * time.Millisecond
 
-// IsMuchSlower reports whether delay is more than twice reference, by a noticeable margin. was is
-// the previous result for the same member. A member that was much slower must improve by a quarter
-// beyond the limit, so that the result does not flap.
+// IsMuchSlower reports whether a member's delay exceeds twice the reference delay plus 25 ms. The
+// parameter was is the previous result for the same member. If it is true, the limit is a quarter
+// lower, so that the result does not flap.
 func IsMuchSlower(delay, reference time.Duration, was bool) bool {
 	limit := 2*reference + noticeableDelay
 	if was {
@@ -94,11 +99,12 @@ func IsMuchSlower(delay, reference time.Duration, was bool) bool {
 
 // Delays is what one member has measured. A duration is 0 if it is unknown.
 type Delays struct {
-	// Leader is the round trip to the leader.
+	// Leader is the network round-trip time from the measuring member to the raft leader.
 	Leader time.Duration
-	// Quorum is the round trip to the nearest quorum of voters.
+	// Quorum is the network round-trip time within which the measuring member gets responses from a
+	// quorum of raft voters.
 	Quorum time.Duration
-	// Flush is the duration of a write to the raft log.
+	// Flush is how long the measuring member takes to write raft log entries to its disk.
 	Flush time.Duration
 }
 

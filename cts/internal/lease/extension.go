@@ -6,11 +6,12 @@ import "time"
 // own lease, because too little of LeaderLease is left when the confirmations arrive.
 func (t Timing) NeedsExtension(roundTrip time.Duration) bool { return roundTrip >= t.LeaderLease/2 }
 
-// BeginQuery returns the next term query, which the caller sends after now. If extend is true, the
-// leader wants an extended lease. Pass the query to EndQuery when its call has returned.
-//
-// A query names the leader only while the leader can hold no extended lease. It asks for an
-// extension only when all calls that name the leader have returned.
+// BeginQuery builds the leader's next query for a voter's raft term, which confirms that it still
+// leads. Send the query after the time now, and pass it to EndQuery when the call has returned. If
+// extend is true, the leader wants a longer read lease than usual because its quorum is distant. A
+// query that names the leader implies the usual short lease. The name is therefore omitted while a
+// longer lease may be valid, and a longer lease is requested only after all calls with the name
+// have returned.
 func (g *Granter) BeginQuery(now time.Duration, extend bool) TermQuery {
 	q := TermQuery{Term: g.term}
 	switch {
@@ -32,8 +33,9 @@ func (g *Granter) EndQuery(q TermQuery) {
 	}
 }
 
-// RecordExtension records that a voter has agreed to an extended lease, if q asked for one and resp
-// confirms the term. sentAt is the time that was passed to BeginQuery.
+// RecordExtension records that a voter has agreed to a longer read lease than usual for this
+// leader. It does nothing unless the query q asked for that and resp confirms the leader's raft
+// term. sentAt is the time that was passed to BeginQuery.
 func (g *Granter) RecordExtension(voter string, sentAt time.Duration, q TermQuery, resp TermResponse) {
 	if !g.leading || q.Extension == 0 || q.Term != g.term || resp.Term != g.term {
 		return
@@ -43,8 +45,9 @@ func (g *Granter) RecordExtension(voter string, sentAt time.Duration, q TermQuer
 	}
 }
 
-// ExtendedAt returns the latest instant after which a quorum of voters agreed to an extended lease,
-// or Never. Pass it to Holder.AddExtendedGrant, with the grant from GrantSelf.
+// ExtendedAt returns the start time of the longer read lease that a leader with a distant quorum
+// uses. That is the latest instant after which a quorum of voters agreed to the longer lease, or
+// Never if no quorum has. Pass it to Holder.AddExtendedGrant, with the grant from GrantSelf.
 func (g *Granter) ExtendedAt() time.Duration {
 	var sentAt []time.Duration
 	for _, voter := range g.config.Voters {

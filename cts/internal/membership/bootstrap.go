@@ -25,7 +25,8 @@ const (
 	// reconcileInterval is how often a member without a cluster tries to bootstrap one, and how
 	// often the leader checks for membership changes.
 	reconcileInterval = 200 * time.Millisecond
-	// voteTimeout limits the wait for one member's bootstrap vote.
+	// voteTimeout limits how long a member that wants to bootstrap a new cluster waits for another
+	// member's vote. After that, it continues without the vote.
 	voteTimeout = time.Second
 )
 

@@ -28,7 +28,7 @@ type Options struct {
 	Writes Writes
 	Leases *coherence.Leases
 	Log    *slog.Logger
-	// Clock is the clock that measures read leases.
+	// Clock returns the time since boot. It must be the same clock on which read leases expire.
 	Clock func() time.Duration
 	// Name is the display name that the operator gave this member.
 	Name string
@@ -38,9 +38,11 @@ type Options struct {
 	// is the number of members that bootstrap a new cluster together. See cts.Config.
 	Join   bool
 	Expect int
-	// UnansweredSeeds returns the seed addresses at which no member has responded.
+	// UnansweredSeeds returns the addresses that this member was configured to join (its seeds) and
+	// at which no member has responded.
 	UnansweredSeeds func() []string
-	// VoteFile is the path of the file that stores this member's bootstrap vote.
+	// VoteFile is the path of the file that records which member this one has voted for to
+	// bootstrap a new cluster.
 	VoteFile string
 }
 
@@ -48,8 +50,8 @@ type Options struct {
 // changes.
 type Writes interface {
 	coherence.Writes
-	// ForceCommit commits a command in the given raft term, even if the store is otherwise
-	// unavailable.
+	// ForceCommit commits a command to the raft log as the leader of the given term, even while the
+	// store rejects ordinary requests as unavailable.
 	ForceCommit(ctx context.Context, term uint64, c record.Command) (record.AppliedResult, error)
 	// SetLeaderTerm makes this member accept writes as the leader of term, and wakes the writes
 	// that wait for a leader. Term 0 stops it.
@@ -74,7 +76,8 @@ type Cluster struct {
 	electedAt      atomic.Int64  // when this member became the leader, on Options.Clock
 	challengedTerm atomic.Uint64 // the last term whose leader this member tried to replace with an early election
 	fitnessChanged chan struct{} // receives a signal when this member may have become unfit to lead
-	// bestLeaderAt is when no other voter was last a much faster leader. Only fitnessLoop uses it.
+	// bestLeaderAt is the last time at which this leader found no voter under which commits would
+	// be much faster. If that is too long ago, it transfers leadership. Only fitnessLoop uses it.
 	bestLeaderAt time.Duration
 
 	transferMu sync.Mutex // held during a leadership transfer
@@ -84,16 +87,19 @@ type Cluster struct {
 	changeMu sync.Mutex
 	evicting string
 	lastSeen map[string]time.Duration
-	// operatorTerm is the raft term in which an operator last promoted a member to voter. An
-	// automatic promotion or demotion resets it to 0.
+	// operatorTerm is the raft term in which an operator last promoted a member to voter. During
+	// that term, the leader accepts an even number of voters as intended. An automatic promotion or
+	// demotion resets it to 0.
 	operatorTerm atomic.Uint64
 	// departing holds the members that have notified this one that they are shutting down. It maps
 	// each store ID to the member ID of the exiting process.
 	departing sync.Map
-	// reconcileNow wakes reconcileLoop before its next tick.
+	// reconcileNow wakes reconcileLoop, so that the leader checks at once for members to add,
+	// promote, demote or remove.
 	reconcileNow chan struct{}
-	// ballotSince is when this member first qualified to request votes for bootstrapping a new
-	// cluster. Only bootstrapLoop uses it.
+	// ballotSince is when this member became ready to request votes for bootstrapping a new
+	// cluster. It measures how long the member has waited for join addresses that do not respond.
+	// Only bootstrapLoop uses it.
 	ballotSince time.Time
 }
 

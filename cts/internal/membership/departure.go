@@ -13,10 +13,12 @@ import (
 )
 
 const (
-	// departureRequestTimeout limits one request to the leader for permission to exit.
+	// departureRequestTimeout limits one request in which a member that is shutting down asks the
+	// leader whether it may exit. A request that times out is retried.
 	departureRequestTimeout = time.Second
-	// departureLeaderTimeout is how long a member that shuts down waits for a leader to respond. It
-	// is long enough for an election.
+	// departureLeaderTimeout is how long a member that is shutting down waits for a leader to
+	// respond, before it exits without having handed over its raft vote. It is long enough for an
+	// election.
 	departureLeaderTimeout = 2 * time.Second
 )
 
@@ -40,8 +42,9 @@ func (c *Cluster) HandOverVote(ctx context.Context) {
 	c.opts.Log.Warn("this shutdown costs the quorum: the cluster is unavailable until enough voters run again, so keep this member's data directory", "why", err)
 }
 
-// awaitDeparture repeats the request to exit until the leader gives a final response, and returns
-// that response or the last error.
+// awaitDeparture asks the leader repeatedly whether this member, which is shutting down, may exit.
+// It returns nil once the leader agrees. It returns an error if the leader refuses or runs too old
+// a release, if no leader responds in time, or if ctx is done.
 func (c *Cluster) awaitDeparture(ctx context.Context) error {
 	for respondedAt := time.Now(); ; {
 		err := c.requestDeparture(ctx)

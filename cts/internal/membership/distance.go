@@ -8,18 +8,22 @@ import (
 )
 
 const (
-	// unconfirmedTimeout is how long a leader may go without a confirmation of its term before it
-	// gives up leadership. Until then no member can serve reads, although raft may still work.
+	// unconfirmedTimeout is how long a leader waits for a quorum to confirm its raft term before it
+	// transfers leadership. Without that confirmation it grants no read leases, so no member can
+	// serve reads, although raft may still work.
 	unconfirmedTimeout = 3 * time.Second
-	// slowLeaderTimeout is how long another voter must be a much faster leader before it takes
-	// over, so that a brief disturbance causes no election.
+	// slowLeaderTimeout is the delay before a leader transfers leadership to a voter under which
+	// commits would be much faster. The advantage must last that long, so that a brief disturbance
+	// causes no election.
 	slowLeaderTimeout = 3 * time.Second
-	// successorDelayStep is the resolution at which the delays of successors are compared.
+	// successorDelayStep is the step to which expected commit times are rounded down when
+	// candidates for the next leader are ranked, so that tiny differences do not decide.
 	successorDelayStep = 25 * time.Millisecond
 )
 
-// findServingHandicap returns a handicap if no quorum has confirmed this leader's term for
-// unconfirmedTimeout.
+// findServingHandicap reports whether this member should give up leadership because no quorum has
+// confirmed its raft term for unconfirmedTimeout, so that no member can serve reads. The returned
+// handicap holds the reason to log and the test for a better leader.
 func (c *Cluster) findServingHandicap() (handicap, bool) {
 	return handicap{
 		reason:   "a quorum does not confirm this leader's term, so no member can serve reads: check the network between the members, and that cluster.slow is the same on all of them",
@@ -27,8 +31,10 @@ func (c *Cluster) findServingHandicap() (handicap, bool) {
 	}, c.opts.Leases.UnconfirmedFor() > c.opts.RPC.Timeout(unconfirmedTimeout)
 }
 
-// findDistanceHandicap returns a handicap if commits would have been much faster under another
-// voter for slowLeaderTimeout. Only fitnessLoop may call it.
+// findDistanceHandicap reports whether this member should give up leadership because it is far from
+// the other voters or has a slow disk. That requires that commits would have been much faster under
+// another voter throughout slowLeaderTimeout. The returned handicap holds the reason to log and the
+// test for a better leader. Only fitnessLoop may call it.
 func (c *Cluster) findDistanceHandicap() (handicap, bool) {
 	own, reported, disk := c.opts.Raft.Delays(), c.opts.Leases.ReportedDelays(), int(c.opts.DiskLevel())
 	h := handicap{

@@ -22,14 +22,15 @@ const (
 	SilenceTimeout   = 400 * time.Millisecond
 	turnDuration     = 100 * time.Millisecond
 	candidacyTimeout = replication.ElectionTimeout
-	// probeTimeout limits the probe of a suspected leader. surveyTimeout limits a request to
-	// another voter, which includes that voter's probe. stragglerTimeout limits the wait for the
-	// remaining voters once a quorum agrees.
+	// These timeouts apply while a follower checks whether the leader has failed. probeTimeout
+	// limits its status request to the leader. surveyTimeout limits its request for another voter's
+	// opinion, which includes that voter's own request to the leader. stragglerTimeout limits the
+	// wait for the remaining voters once a quorum agrees.
 	probeTimeout     = 100 * time.Millisecond
 	surveyTimeout    = 150 * time.Millisecond
 	stragglerTimeout = 10 * time.Millisecond
-	// probeRetryDelay is the delay after an inconclusive probe of the leader, whose process may be
-	// in the middle of exiting.
+	// probeRetryDelay is how long a follower waits before it repeats a status request that did not
+	// show whether the leader is down. The leader's process may be in the middle of exiting.
 	probeRetryDelay = time.Millisecond
 )
 

@@ -10,32 +10,39 @@ import (
 )
 
 const (
-	// fitnessInterval is how often a leader checks whether it is still fit to lead.
+	// fitnessInterval is how often a leader checks for a reason to transfer leadership, such as low
+	// disk space or a wrong clock.
 	fitnessInterval = time.Second
-	// successorInterval is how often an unfit leader looks for a successor. A newly elected leader
-	// knows none until the other members have asked it for read leases.
+	// successorInterval is how often a leader that wants to transfer leadership looks again for a
+	// voter to take over. A newly elected leader knows of none until the other members have asked
+	// it for read leases.
 	successorInterval = 50 * time.Millisecond
 )
 
 // handicap is a reason why this member should not be the leader.
 type handicap struct {
-	// reason completes the log message "transferring leadership because ...".
+	// reason explains why this member should not lead. It completes the log message "transferring
+	// leadership because ...".
 	reason string
 	// isBetter reports whether another member would be a better leader.
 	isBetter func(placement.Member) bool
-	// acceptsSilent is true if a voter qualifies even though it has not reported its progress.
+	// acceptsSilent is true if leadership may go to a voter that lags behind or has not reported
+	// how much of the raft log it has applied.
 	acceptsSilent bool
 }
 
 // findHandicap returns the reason why this member should not be the leader, or false if it is fit
-// to lead. Currently the only reason is low disk space.
+// to lead. The reasons are a raft term that no quorum confirms, a wrong clock, low disk space, and
+// commits that would be much faster under another voter.
 func (c *Cluster) findHandicap() (handicap, bool) {
 	if h, unfit := c.findServingHandicap(); unfit {
 		return h, true
 	}
 	switch level := c.opts.DiskLevel(); {
 	case c.opts.Gate.ClockSkew() != nil:
-		// A member that is still starting qualifies, because it cannot finish without a write.
+		// Transfer leadership to a member whose clock is not known to be wrong, even one that is
+		// still starting. Its startup needs a write, which a leader with a wrong clock cannot
+		// serve.
 		return handicap{reason: "this member's clock is wrong", isBetter: func(p placement.Member) bool { return !p.ClockSkewed && !p.Draining && !p.Standby }}, true
 	case level != disk.Plenty:
 		return handicap{reason: "this member is low on disk space", isBetter: func(p placement.Member) bool { return p.IsActive() && p.Disk < int(level) }}, true

@@ -26,8 +26,9 @@ type Member struct {
 	// also votes. A member outside the configuration is about to be added or has been removed.
 	InConfiguration, Voter bool
 	Leader, Self           bool
-	// Alive is true if the local member considers this one alive. Responded is true if it returned
-	// its status, without which the fields below are zero.
+	// Alive is true if the member that built this list considers the listed member alive. Responded
+	// is true if the listed member replied to a status request. Otherwise the fields that come from
+	// its reply, such as Applied and Lease, are zero.
 	Alive, Responded bool
 	// Applied is the last log index that the member has applied, and Lag is the number of entries
 	// that it is behind the leader.

@@ -4,7 +4,8 @@ const (
 	// typicalRecordSize is a size in bytes that most encoded sessions do not exceed. It is used for
 	// scratch buffers.
 	typicalRecordSize = 512
-	// minArenaSize is the minimum capacity of an arena, in bytes.
+	// minArenaSize is the minimum capacity, in bytes, of an arena, the block of memory that holds
+	// encoded sessions.
 	minArenaSize = 4 << 10
 )
 

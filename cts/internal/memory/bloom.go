@@ -9,7 +9,8 @@ const (
 	// keysPerWord is the capacity of a Bloom filter for each 64-bit word. A filter at its capacity
 	// has about 2% false positives, and a filter at half its capacity about 0.3%.
 	keysPerWord = 6
-	// bitsPerKey is how many bits of one word a key sets.
+	// bitsPerKey is the number of bits that the Bloom filter sets for each key. They are all in the
+	// same 64-bit word.
 	bitsPerKey = 5
 	// minFilterWords is the size of the smallest Bloom filter, which takes 8 KiB.
 	minFilterWords = 1 << 10
@@ -28,7 +29,8 @@ func newBloomFilter(words int) *bloomFilter {
 	return &bloomFilter{seed: maphash.MakeSeed(), words: make([]atomic.Uint64, words)}
 }
 
-// locate returns the word that holds key, and the bits that key sets in it.
+// locate hashes key and returns the 64-bit word of the Bloom filter that it maps to, and the mask
+// of the bits that represent it in that word.
 func (f *bloomFilter) locate(key []byte) (word *atomic.Uint64, bits uint64) {
 	hash := maphash.Bytes(f.seed, key)
 	for i := range bitsPerKey {

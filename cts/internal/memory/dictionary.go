@@ -10,11 +10,12 @@ import (
 const (
 	// maxDictionaryBytes is the maximum size of a compression dictionary.
 	maxDictionaryBytes = 4 << 10
-	// minMatchLen is the length in bytes of the shortest dictionary match, and of the prefix that
-	// is hashed to find one. Encoding a match takes about four bytes.
+	// minMatchLen is the length in bytes of the shortest substring that compression replaces with a
+	// reference into the dictionary, which takes about four bytes. It is also the length of the
+	// prefix that is hashed to find such a substring.
 	minMatchLen = 6
-	// minLearnedLen is the length in bytes of the shortest substring that is added to a dictionary.
-	// It keeps coincidental similarities out.
+	// minLearnedLen is the length in bytes of the shortest substring that is added to the
+	// compression dictionary. Sessions often share shorter substrings only by chance.
 	minLearnedLen  = 12
 	prefixHashBits = 12
 )
@@ -27,7 +28,8 @@ const (
 // earlier records.
 type dictionary struct {
 	data []byte
-	// offsets maps the hash of a substring's first bytes to its offset in data, plus one. On a hash
+	// offsets is a hash table for finding substrings in the dictionary. It maps the hash of a
+	// substring's first bytes to its offset plus one, so that 0 means no entry. On a hash
 	// collision, the earliest offset wins.
 	offsets [1 << prefixHashBits]uint16
 }

@@ -13,7 +13,9 @@ const revocationCacheSize = 50_000
 // Revocation is the result of looking up the database key of a revocation.
 type Revocation struct {
 	Found bool
-	// Cutoff is set if the key holds a revocation cutoff.
+	// Cutoff is the time before which the affected tokens or sessions must have been issued to
+	// count as revoked. It is zero if the lookup found nothing, or found the revocation of a single
+	// session.
 	Cutoff time.Time
 }
 

@@ -22,9 +22,11 @@ var (
 // request from an earlier epoch with its own term, which the sender would then adopt. Package site
 // explains epochs.
 type epochFilter struct {
-	// epoch is nil until the first request, unless this member was promoted.
+	// epoch identifies the standby site promotion that this member follows, and raft requests from
+	// other epochs are rejected. It is nil until a promotion or the first incoming request sets it.
 	epoch atomic.Pointer[uint64]
-	// pausedUntil, if not nil, is the time before which all requests are rejected.
+	// pausedUntil, if not nil, is the time until which this member rejects all incoming raft
+	// requests, so that its log does not change while a standby site is promoted.
 	pausedUntil atomic.Pointer[time.Time]
 	admitted    chan raft.RPC // requests for raft
 	local       chan raft.RPC // requests from this member itself, which are not filtered
@@ -33,7 +35,9 @@ type epochFilter struct {
 // Consumer implements raft.Transport.
 func (t *transport) Consumer() <-chan raft.RPC { return t.filter.admitted }
 
-// SetHeartbeatHandler implements raft.Transport.
+// SetHeartbeatHandler registers raft's handler for incoming heartbeats. Heartbeats are rejected
+// without calling it while this member is paused, or if a promotion of the standby site has
+// separated the sender from this member.
 func (t *transport) SetHeartbeatHandler(handle func(raft.RPC)) {
 	t.NetworkTransport.SetHeartbeatHandler(func(rpc raft.RPC) {
 		if t.admit(rpc) {
@@ -42,7 +46,9 @@ func (t *transport) SetHeartbeatHandler(handle func(raft.RPC)) {
 	})
 }
 
-// filterLoop passes the admitted and the local requests to raft, in order, until ctx is done.
+// filterLoop passes incoming raft requests to raft, in order, until ctx is done. It rejects the
+// requests from other members that admit refuses, and always passes those that this member sends to
+// itself.
 func (t *transport) filterLoop(ctx context.Context) {
 	for {
 		var rpc raft.RPC
@@ -63,8 +69,10 @@ func (t *transport) filterLoop(ctx context.Context) {
 	}
 }
 
-// admit reports whether raft may handle a request, and otherwise responds with an error. A member
-// without raft state joins the epoch of the first request.
+// admit reports whether raft may handle an incoming request, and otherwise responds with an error.
+// It rejects requests while this member is starting or paused, and requests from another epoch
+// (each promotion of a standby site starts a new epoch). A member without raft state adopts the
+// epoch of the first request.
 func (t *transport) admit(rpc raft.RPC) bool {
 	r, f := t.raft.Load(), &t.filter
 	if until := f.pausedUntil.Load(); r == nil || until != nil && time.Now().Before(*until) {
@@ -102,7 +110,8 @@ func requestTerm(request any) uint64 {
 	}
 }
 
-// Epoch returns this member's epoch, which is 0 in a cluster whose standby site was never promoted.
+// Epoch returns the number that identifies the standby site promotion from which this member's raft
+// history continues. Each promotion starts a higher epoch, and 0 means that there was none.
 func (n *Node) Epoch() uint64 {
 	if epoch := n.transport.filter.epoch.Load(); epoch != nil {
 		return *epoch
@@ -114,8 +123,9 @@ func (n *Node) Epoch() uint64 {
 // Call it before Start.
 func (n *Node) SetEpoch(epoch uint64) { n.savedEpoch = epoch }
 
-// Pause rejects all raft requests for d, or until EnterEpoch. When it returns nil, raft has handled
-// the earlier requests, so the log does not change.
+// Pause makes this member reject all incoming raft requests for the duration d, or until EnterEpoch
+// is called. It freezes the raft log while a standby site is promoted. When it returns nil, raft
+// has finished handling the earlier requests.
 func (n *Node) Pause(ctx context.Context, d time.Duration) error {
 	until := time.Now().Add(d)
 	n.transport.filter.pausedUntil.Store(&until)
@@ -131,9 +141,10 @@ func (n *Node) EnterEpoch(epoch uint64) {
 	n.transport.filter.pausedUntil.Store(nil)
 }
 
-// TakeOver makes this member the leader of the epoch that it has entered. It appends a raft
-// configuration with only this member, as if a leader of the epoch's first term had sent it. That
-// is one atomic write, and TakeOver does nothing if it has already happened.
+// TakeOver makes this member the only voter and the leader of a promoted standby site. Call it
+// after EnterEpoch. It appends a raft configuration with only this member, as if a leader of the
+// site's first raft term had sent it, and starts an election. The append is one atomic write, and
+// TakeOver does nothing if it has already happened.
 func (n *Node) TakeOver(ctx context.Context) error {
 	term := site.FirstTerm(n.Epoch())
 	if n.LastLogPosition().Term >= term {
@@ -157,7 +168,9 @@ func (n *Node) rpcHeader() raft.RPCHeader {
 	return raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(n.opts.RPC.Self), Addr: []byte(n.address())}
 }
 
-// callLocal sends a request to this member's own raft node, after all admitted requests.
+// callLocal sends a request to this member's own raft node and waits for the response. The request
+// is queued behind those already accepted from other members, and is delivered even while this
+// member is paused.
 func (n *Node) callLocal(ctx context.Context, request any) (any, error) {
 	done := make(chan raft.RPCResponse, 1)
 	send := n.transport.filter.local

@@ -15,10 +15,12 @@ import (
 // Raft uses the result of a heartbeat only to decide when a leader without a quorum steps down.
 // Read leases do not depend on it.
 const (
-	// heartbeatPatience is how long a heartbeat may take before the next one may overtake it.
+	// heartbeatPatience is how long the leader waits for the response to a raft heartbeat before it
+	// lets raft send the next one on another connection.
 	heartbeatPatience = 50 * time.Millisecond
-	// heartbeatTolerance is how long after its last response a member still counts as responding,
-	// in addition to the allowance for its distance.
+	// heartbeatTolerance is how long after a member's last response the leader still hides late
+	// heartbeats from raft. After that, raft has to wait for a real response. Extra time is added
+	// for a distant member.
 	heartbeatTolerance = 200 * time.Millisecond
 	// maxHeartbeats limits the heartbeats in flight to one member.
 	maxHeartbeats = 6
@@ -28,10 +30,13 @@ const (
 type heartbeatState struct {
 	term     uint64
 	inFlight atomic.Int32
-	// respondedAt is the time of the member's last response, or of the term's first heartbeat.
+	// respondedAt is the time at which the member last responded to a heartbeat. Until its first
+	// response in this raft term, it is the time at which the first heartbeat was sent.
 	respondedAt atomic.Int64
 }
 
+// heartbeatState returns the record of this leader's heartbeats to a member in the given raft term.
+// It starts a new record if there is none for that term.
 func (t *transport) heartbeatState(id raft.ServerID, term uint64) *heartbeatState {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -44,9 +49,10 @@ func (t *transport) heartbeatState(id raft.ServerID, term uint64) *heartbeatStat
 	return state
 }
 
-// sendHeartbeat sends a heartbeat and waits for the response. If the response is late but the
-// member has responded recently, it reports success early. It sends nothing while the local disk is
-// stalled.
+// sendHeartbeat sends a raft heartbeat to a member and waits for the response. If the response is
+// late but the member has responded recently, it returns nil early, so that one lost packet does
+// not hold up the next heartbeat. While the local disk is stalled, it sends nothing and returns an
+// error.
 func (t *transport) sendHeartbeat(id raft.ServerID, target raft.ServerAddress, args raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	if t.log.isStalled() {
 		return errDiskStalled

@@ -43,8 +43,9 @@ type Network interface {
 	// AnnounceDiskLevel reports a change of this member's disk space level (see
 	// placement.Member.Disk) to the network.
 	AnnounceDiskLevel(level int)
-	// AnnounceEpoch reports this member's epoch (see placement.Member.Epoch) to the network, which
-	// keeps the highest value. If promoted is true, the member has stopped being a standby member.
+	// AnnounceEpoch publishes this member's epoch, a number that increases with each promotion of a
+	// standby site, to the other members. The network retains the highest value. If promoted is
+	// true, the member has stopped being a standby member.
 	AnnounceEpoch(epoch uint64, promoted bool)
 }
 

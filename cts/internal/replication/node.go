@@ -27,11 +27,12 @@ const (
 	// CommitTimeout is raft's interval for sending the commit index when there are no new entries.
 	// An idle follower learns of a commit within twice this time.
 	CommitTimeout = 20 * time.Millisecond
-	// PollInterval is how often callers check for a leader, unless Node.LeaderChanged signals a
-	// change earlier.
+	// PollInterval is how often code that waits for a change in the cluster, such as a new leader,
+	// checks again. Node.LeaderChanged can end a wait for a leader earlier.
 	PollInterval = 25 * time.Millisecond
 	logCacheSize = 512
-	// never is an interval that is longer than the lifetime of any process.
+	// never is an interval that is longer than the lifetime of any process. It is used to disable
+	// raft's periodic snapshots.
 	never = 100 * 365 * 24 * time.Hour
 )
 
@@ -43,9 +44,11 @@ type Options struct {
 	Address string
 	Files   *state.Files
 	Log     *slog.Logger
-	// TrailingLogs is the initial number of raft log entries to retain after a checkpoint.
+	// TrailingLogs is the initial number of raft log entries to retain when the log is compacted,
+	// so that a lagging follower can catch up without a snapshot.
 	TrailingLogs uint64
-	// BeforeLogWrite, if not nil, is called before entries are written to the raft log.
+	// BeforeLogWrite, if not nil, is called before entries are written to the raft log. Tests use
+	// it to simulate a slow or stalled disk.
 	BeforeLogWrite func()
 }
 

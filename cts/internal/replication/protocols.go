@@ -17,8 +17,8 @@ import (
 type peerTracker struct {
 	mu        sync.Mutex
 	protocols map[string]int // protocol version of each store when it was last seen
-	// lastSeen maps a store ID to the time at which the store was last alive. A store without an
-	// entry counts as seen at startedAt.
+	// lastSeen maps each member's store ID to the time at which this member last saw it alive. A
+	// member without an entry counts as last seen when tracking started.
 	lastSeen    map[string]time.Duration
 	startedAt   time.Duration
 	exited      map[string]bool // stores that are not alive and whose last process has recorded its exit

@@ -19,10 +19,11 @@ const (
 	// traffic with, and probeTimeout limits that request.
 	probeInterval = time.Second
 	probeTimeout  = 3 * time.Second
-	// roundTripMaxAge is how long a member's round trip stays known after its last response.
+	// roundTripMaxAge is how long the measured round-trip time to a member stays valid after that
+	// member's last response. After that, it counts as unknown.
 	roundTripMaxAge = 5 * time.Second
-	// timeoutRoundTrips is the number of round trips that a timeout allows for: three to connect,
-	// and one for the request.
+	// timeoutRoundTrips is the number of network round trips that are added to a timeout for a
+	// distant member: three to connect, and one for the request.
 	timeoutRoundTrips = 4
 )
 
@@ -33,7 +34,8 @@ type roundTrips struct {
 	quorum  atomic.Int64               // round trip to the nearest quorum of voters
 }
 
-// measuresRoundTrip reports whether the receiver responds to req without waiting for anything.
+// measuresRoundTrip reports whether the response time of req is a valid sample of the network
+// round-trip time, because the receiver responds to such a request without waiting for anything.
 func measuresRoundTrip(req record.Message) bool {
 	switch req.(type) {
 	case record.TermRequest, record.LeaseRequest, record.StatusRequest:
@@ -42,7 +44,9 @@ func measuresRoundTrip(req record.Message) bool {
 	return false
 }
 
-// recordRoundTrip records that store has just responded to a request that was sent at sentAt.
+// recordRoundTrip records a sample of the round-trip time to the member with the given store ID,
+// which has just responded to a request sent at sentAt. It skips the sample if the previous one is
+// more recent than sampleInterval.
 func (e *Endpoint) recordRoundTrip(store string, sentAt time.Duration) {
 	now := e.clock()
 	e.roundTrips.mu.Lock()
@@ -90,8 +94,9 @@ func (e *Endpoint) SilenceTimeout(base time.Duration) time.Duration {
 	return e.Scale(base) + latency.Allowance(e.QuorumRoundTrip(), 2)
 }
 
-// forgetOldRoundTrips discards the samples of members that have stopped responding, and returns the
-// members that responded after since.
+// forgetOldRoundTrips discards the round-trip samples of members that have not responded for
+// roundTripMaxAge. It returns the store IDs of the members that have a sample newer than the given
+// time.
 func (e *Endpoint) forgetOldRoundTrips(since time.Duration) (recent []string) {
 	oldest := e.clock() - e.Scale(roundTripMaxAge)
 	e.roundTrips.mu.Lock()
@@ -105,8 +110,9 @@ func (e *Endpoint) forgetOldRoundTrips(since time.Duration) (recent []string) {
 	return recent
 }
 
-// MeasureRoundTrips keeps the round trips between voters known, and adapts raft's timeouts to them.
-// A non-voter measures only its round trip to the leader. It runs until the store shuts down.
+// MeasureRoundTrips periodically measures the network round-trip times from this member to the
+// other raft voters, and adapts raft's timeouts to them. A non-voter uses only its round trip to
+// the leader. It runs until the store shuts down.
 func (n *Node) MeasureRoundTrips() {
 	rpc := n.opts.RPC
 	var wg sync.WaitGroup
@@ -156,8 +162,9 @@ func (n *Node) updateQuorumRoundTrip(voters []string) {
 	}
 }
 
-// adaptTimeouts lengthens raft's timeouts by the distance to the quorum. It ignores small changes,
-// because raft restarts its timers whenever the heartbeat timeout shrinks.
+// adaptTimeouts sets raft's heartbeat and election timeouts to allow for the measured round-trip
+// time to a quorum of voters. It ignores small changes, because raft restarts its timers whenever
+// the heartbeat timeout shrinks.
 func (n *Node) adaptTimeouts() {
 	config, heartbeat := n.ReloadableConfig(), n.opts.RPC.SilenceTimeout(ElectionTimeout)
 	if (heartbeat - config.HeartbeatTimeout).Abs() < config.HeartbeatTimeout/32 {

@@ -34,8 +34,9 @@ type transport struct {
 	log     *observedLog
 	// onHeartbeat is called before each raft heartbeat and must not block.
 	onHeartbeat func(store string)
-	// eager is true while replication requests must be sent even if they have nothing new for the
-	// follower, as during a leadership transfer.
+	// eager is true while the leader sends replication requests at once even if they have nothing
+	// new for the follower. Normally it holds such requests back, but raft waits for one during a
+	// leadership transfer.
 	eager atomic.Bool
 	// raft is nil until Node.Start has created the raft instance.
 	raft atomic.Pointer[raft.Raft]

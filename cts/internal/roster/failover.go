@@ -87,9 +87,10 @@ func (s Survey) isBetterCandidate(report VoterReport) bool {
 type Candidacy struct {
 	timing    Failover
 	startedAt time.Duration
-	// betterCandidates holds the voters that should start the election first, according to their
-	// latest reports. A voter that starts an election stops reporting the loss of the old leader,
-	// but stays in this set. electionStarted is true once any voter reports a later term.
+	// betterCandidates holds the voters that this follower lets start an election first, such as
+	// those with a more up-to-date log. A voter stays in the set after it starts an election,
+	// although it then stops reporting the loss of the old leader. electionStarted is true once any
+	// voter reports a later term.
 	betterCandidates map[string]bool
 	electionStarted  bool
 }

@@ -24,8 +24,8 @@ type State struct {
 	Peers []placement.Member
 
 	Now, ElectedAt time.Duration // readings of the same clock; ElectedAt is when this member became the leader
-	// LastSeen maps a store ID to the time at which the member was last alive. For a member without
-	// an entry, downtime counts from ElectedAt.
+	// LastSeen maps each member's store ID to the time at which it was last alive. A member without
+	// an entry counts as down since the current leader was elected.
 	LastSeen map[string]time.Duration
 	// Exited holds the members whose last process is known to have exited, as after a graceful
 	// shutdown. Any other member that is not alive may only be partitioned.
@@ -74,8 +74,9 @@ type (
 	// StepDown is the change that makes the current leader transfer leadership, so that the next
 	// leader can demote it to non-voter.
 	StepDown struct{}
-	// Remove removes a server once its read lease has expired. Until then, Reconcile keeps
-	// returning the same Remove unless the reason for it goes away.
+	// Remove is the change that removes a server from the raft configuration. The leader must first
+	// wait for the server's read lease to expire. Meanwhile, Reconcile keeps returning the same
+	// Remove unless the reason for it goes away.
 	Remove struct{ ID, Why string }
 	// ChangeAddress updates a server's address. Voter is the server's current suffrage, which does
 	// not change.

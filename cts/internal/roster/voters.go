@@ -8,8 +8,9 @@ import (
 )
 
 const (
-	// minVoters is the number of raft voters below which the leader demotes no voter. With one
-	// voter, a write would be acknowledged by a single disk. With two, a write would need both.
+	// minVoters is the number of raft voters below which the leader does not shrink the set of
+	// voters. With one voter, an acknowledged write would be on a single disk. With two, the
+	// failure of either would stop all writes.
 	minVoters = 3
 	// minZones is the smallest number of availability zones for which a quorum of voters can
 	// survive the loss of any one zone.

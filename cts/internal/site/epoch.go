@@ -8,10 +8,13 @@ import (
 )
 
 const (
-	// termBits is the width of the part of a raft term that counts elections within an epoch. It
-	// allows 67 million of them.
+	// termBits is the number of low bits of a raft term that count elections, which allows 67
+	// million of them. The higher bits hold the epoch, a number that increases with each promotion
+	// of a standby site.
 	termBits = 26
-	// rankBits is the width of the part of an epoch that identifies the member that started it.
+	// rankBits is the number of low bits of an epoch (the number that identifies a standby site
+	// promotion) that hold the promoted member's position in the raft configuration. They keep
+	// simultaneous promotions distinct.
 	rankBits = 6
 )
 
@@ -35,12 +38,12 @@ func NextEpoch(current uint64, now time.Time, rank int) uint64 {
 	return max(seconds, current>>rankBits+1)<<rankBits | uint64(rank)%(1<<rankBits) //nolint:gosec // a position is never negative
 }
 
-// CanFollow reports whether a member whose last applied entry is applied can join the epoch that p
-// started, because the log of that epoch contains the entry.
-//
-// That is certain in two cases. The source had applied at least as much of the same epoch, in which
-// all members apply the same entries. Or the source's log has the entry's term at the same or a
-// later index, and so matches the log of that term's leader up to there.
+// CanFollow reports whether a standby member can join the site that the promotion p created, given
+// the last raft log entry that the member has applied. Applied entries cannot be undone, so the
+// promoted site's log must contain that entry. That log comes from one member, the source, and
+// certainly contains the entry in two cases. Either the source had applied at least as many entries
+// since the same earlier promotion, if any. Or the source's log has the entry's term at the same or
+// a later index, and so matches the log of that term's leader up to there.
 func CanFollow(p record.Promotion, applied record.EntryID) bool {
 	if applied.Index == 0 || EpochOf(applied.Term) == EpochOf(p.Applied.Term) && applied.Index <= p.Applied.Index {
 		return true
@@ -48,8 +51,10 @@ func CanFollow(p record.Promotion, applied record.EntryID) bool {
 	return slices.ContainsFunc(p.Inherited, func(end record.EntryID) bool { return end.Term == applied.Term && end.Index >= applied.Index })
 }
 
-// Inherit returns Promotion.Inherited after the source's next unapplied log entry. If the list is
-// full, the oldest term is dropped, which only makes CanFollow stricter.
+// Inherit adds a raft log entry to ends, which lists the last entry of each term, and returns the
+// updated list. A member that takes over in a promotion calls it for each of its unapplied entries,
+// in order, to build Promotion.Inherited. If the list is full, the oldest term is dropped, which
+// can only make CanFollow reject more members.
 func Inherit(ends []record.EntryID, entry record.EntryID) []record.EntryID {
 	if n := len(ends); n > 0 && ends[n-1].Term == entry.Term {
 		ends = ends[:n-1]

@@ -20,7 +20,8 @@ type Survey struct {
 // RefusedError explains why a site must not be promoted. The message is intended for the operator.
 type RefusedError struct {
 	Reason string
-	// Transient is true if the reason may go away within seconds.
+	// Transient is true if the reason for refusing the promotion may go away within seconds, so
+	// that a retry can succeed.
 	Transient bool
 }
 
@@ -31,9 +32,9 @@ var ErrPromoted = errors.New("the site is already promoted")
 
 const forceAdvice = "stop the primary site first, or use --force and accept that both sites may serve until they reach each other"
 
-// Check returns nil if the site may be promoted, ErrPromoted, or a *RefusedError. Unless force is
-// true, the primary site must look dead: none of its members responds, and no standby member has
-// heard from a leader for minSilence.
+// Check returns nil if the standby site may be promoted. It returns ErrPromoted if that has already
+// happened, and a *RefusedError if it must not. Unless force is true, the primary site must look
+// dead: none of its members responds, and no standby member has heard from a leader for minSilence.
 func (s Survey) Check(force bool, minSilence time.Duration) error {
 	primaries := s.names(func(m record.SiteResponse) bool { return m.Role == record.RolePrimary })
 	following := s.names(func(m record.SiteResponse) bool { return m.Role == record.RoleStandby && m.LeaderSilence < minSilence })
@@ -56,8 +57,9 @@ func (s Survey) Check(force bool, minSilence time.Duration) error {
 	return nil
 }
 
-// Plan returns the store ID of the standby member with the most advanced log, by raft's comparison
-// of term and index, and the request that makes it take over. Check must have returned nil.
+// Plan chooses the standby member that becomes the leader of the promoted site: the one with the
+// most advanced raft log, by term and then index. It returns that member's store ID and the request
+// to send to it. Check must have returned nil.
 func (s Survey) Plan() (source string, _ record.TakeOverRequest) {
 	standbys := s.standbys()
 	best := slices.MaxFunc(standbys, func(a, b record.SiteResponse) int {

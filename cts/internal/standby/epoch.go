@@ -31,7 +31,9 @@ func (s *Site) pause(ctx context.Context, d time.Duration) error {
 	return s.opts.Raft.Pause(ctx, d)
 }
 
-// takeOver starts a new epoch with this member's log, unless the request is outdated.
+// takeOver promotes the standby site with this member as its leader, so that the site continues
+// from this member's raft log. It does nothing if this member is no longer a standby member, or if
+// another promotion has happened since req was planned.
 func (s *Site) takeOver(ctx context.Context, req record.TakeOverRequest) error {
 	if err := s.lock(ctx); err != nil {
 		return err
@@ -58,8 +60,11 @@ func (s *Site) takeOver(ctx context.Context, req record.TakeOverRequest) error {
 	})
 }
 
-// followOrFence makes a standby member join the latest epoch of the given members if its data
-// allows that, and fences any other member. If none of the members responds, it does nothing.
+// followOrFence reacts to the given members, which come from a newer promotion of the standby site
+// than this member knows. A standby member joins the newest promoted site if that site's raft log
+// has every entry that the member has applied. Any other member is fenced: it stops and never
+// serves again with its data. A standby member that gets no response about the promotion does
+// nothing.
 func (s *Site) followOrFence(later []placement.Member) {
 	latest := slices.MaxFunc(later, func(a, b placement.Member) int { return cmp.Compare(a.Epoch, b.Epoch) })
 	name := cmp.Or(latest.Name, latest.Store)
@@ -89,10 +94,10 @@ func (s *Site) fence(promotedMember string) error {
 	return errors.Join(fencedError(promotedMember), s.save(siteFile{FencedBy: promotedMember}))
 }
 
-// changeEpoch stops the raft log from changing, and then makes this member a full member of the
-// promotion that decide returns for its last applied entry. Saving the promotion is the commit
-// point, after which a restart finishes the change. An error stops the store. The caller must hold
-// s.changing.
+// changeEpoch turns this standby member into a serving member of a promoted site. It freezes the
+// raft log, passes the last applied entry to the function decide, and saves and activates the
+// promotion that decide returns. Saving is the commit point, after which a restart finishes the
+// change. An error stops the store. The caller must hold s.changing.
 func (s *Site) changeEpoch(decide func(applied record.EntryID) (record.Promotion, error)) (err error) {
 	ctx := s.opts.RPC.Ctx // the change must not be abandoned with the request that began it
 	defer func() {
@@ -121,8 +126,9 @@ func (s *Site) changeEpoch(decide func(applied record.EntryID) (record.Promotion
 	return s.activate(ctx)
 }
 
-// activate puts this member's saved promotion, if any, into effect, and updates the store's
-// availability.
+// activate puts the saved promotion of the standby site, if any, into effect. It takes over raft
+// leadership if the promotion chose this member, and announces the promotion to the other members.
+// It then allows or blocks serving, depending on whether this is still a standby member.
 func (s *Site) activate(ctx context.Context) error {
 	p := s.promotion.Load()
 	if p.Source == s.opts.RPC.Self {
@@ -147,8 +153,8 @@ func (s *Site) lastApplied() (record.EntryID, error) {
 	return s.positionAt(max(highest, s.opts.Raft.AppliedIndex()))
 }
 
-// positionAt returns the position of the log entry at index, which must not be before the last
-// checkpoint.
+// positionAt returns the term and index of the raft log entry at index. The index must not be
+// before the last checkpoint (raft snapshot), because older entries may have been deleted.
 func (s *Site) positionAt(index uint64) (record.EntryID, error) {
 	if checkpoint := s.opts.Files.Checkpoints.Last(); index == checkpoint.Index {
 		return record.EntryID{Term: checkpoint.Term, Index: index}, nil

@@ -18,11 +18,14 @@ const siteFileVersion = 1
 type siteFile struct {
 	Version   int
 	Promotion record.Promotion `json:",omitzero"`
-	// FencedBy is the name of the member of a later epoch that caused this member to be fenced.
+	// FencedBy is set if a promotion of the standby site left this member behind, so that it must
+	// never serve again. It names the promoted member from which this member learned of the
+	// promotion.
 	FencedBy string `json:",omitempty"`
 }
 
-// readSiteFile returns the zero value if the file does not exist, and a *disk.DamagedError if it is
+// readSiteFile reads the file that records how a promotion of the standby site affected this
+// member. It returns the zero value if the file does not exist, and a *disk.DamagedError if it is
 // unreadable or corrupt.
 func readSiteFile(path string) (file siteFile, err error) {
 	data, err := os.ReadFile(path) //nolint:gosec // the path is inside our own data directory
@@ -41,7 +44,8 @@ func readSiteFile(path string) (file siteFile, err error) {
 	return file, disk.WrapDamaged(path, err)
 }
 
-// save durably replaces the site file.
+// save durably replaces the file that records whether this member joined a promoted standby site or
+// was permanently excluded from it.
 func (s *Site) save(file siteFile) error {
 	file.Version = siteFileVersion
 	data, err := json.Marshal(file)

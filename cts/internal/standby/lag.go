@@ -10,17 +10,19 @@ import (
 )
 
 const (
-	// lagInterval is how often a standby member asks the leader for its applied index.
+	// lagInterval is how often a standby member asks the leader for its applied log index, to
+	// measure the replication lag.
 	lagInterval = 250 * time.Millisecond
-	// maxLagSamples limits the leader's responses that wait for this member to catch up. Dropping
-	// further ones can only overstate the lag.
+	// maxLagSamples limits how many samples of the leader's applied log index a standby member
+	// queues until its own log reaches them. Further samples are dropped, which can only overstate
+	// the replication lag.
 	maxLagSamples = 256
 )
 
 // Lag describes how far a standby member is behind the primary site.
 type Lag struct {
-	// SyncedAt is the last time at which the member had every acknowledged write, or zero if that
-	// is unknown.
+	// SyncedAt is the last time at which the standby member had every write that the primary site
+	// had acknowledged, or zero if that is unknown.
 	SyncedAt time.Time
 	// PrimaryIndex is the leader's applied index when it last responded, and Entries is the number
 	// of log entries up to that index that the member lacks.
@@ -40,6 +42,8 @@ type lagTracker struct {
 	pending []lagSample // samples that the local log has not reached, oldest first
 }
 
+// add records the applied log index that the leader reported at some time. The sample is queued
+// until this member's raft log reaches that index, unless the queue is full.
 func (t *lagTracker) add(sample lagSample) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -49,7 +53,8 @@ func (t *lagTracker) add(sample lagSample) {
 	}
 }
 
-// at returns the lag of a member whose log ends at lastIndex.
+// at returns how far this standby member is behind the leader, given that its raft log ends at
+// lastIndex. It also discards the queued samples of the leader's index that the log has reached.
 func (t *lagTracker) at(lastIndex uint64) Lag {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -72,7 +77,8 @@ func (s *Site) Lag() Lag {
 	return lag
 }
 
-// measureLagLoop asks the leader for its applied index for as long as this is a standby member.
+// measureLagLoop periodically asks the leader for its applied log index, to measure how far this
+// standby member is behind. It returns when the member is promoted or the store shuts down.
 func (s *Site) measureLagLoop() {
 	for s.IsStandby() && s.sleep(s.opts.RPC.Ctx, lagInterval) {
 		s.lag.at(s.opts.Raft.LastIndex()) // discards the samples that the log has reached

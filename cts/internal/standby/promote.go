@@ -15,16 +15,20 @@ import (
 )
 
 const (
-	// minLeaderSilence is how long no standby member must have heard from a leader before the
-	// primary site counts as lost.
+	// minLeaderSilence is how long all standby members must have gone without a message from a
+	// leader before the primary site counts as lost, so that the standby site may be promoted.
 	minLeaderSilence = time.Second
-	// surveyTimeout limits how long a promotion waits for the primary site to fall silent and for
-	// slow standby members to respond.
+	// surveyTimeout limits how long a promotion of the standby site waits for the primary site's
+	// leader to fall silent and for slow standby members to respond. The promotion then proceeds or
+	// is refused, based on the responses so far.
 	surveyTimeout = 3 * time.Second
-	// surveyPause is how long the standby members stop receiving the log while the source is chosen
-	// and takes over. It expires so that replication continues if the coordinator crashes.
+	// surveyPause is how long the standby members stop receiving the raft log during a promotion,
+	// while one of them is chosen as the new leader and takes over. The pause expires so that
+	// replication continues if the member that runs the promotion crashes.
 	surveyPause = 10 * time.Second
-	// takeOverTimeout limits the wait for the source to take over, and then for the site to serve.
+	// takeOverTimeout limits each of two waits in a promotion of the standby site: for the chosen
+	// member to become the leader, and then for the site to serve requests. If either does not
+	// happen in time, the operator is told to repeat the command.
 	takeOverTimeout = 5 * time.Second
 )
 
@@ -52,8 +56,9 @@ func (s *Site) Promote(ctx context.Context, force bool) (p record.Promotion, rep
 	return *s.promotion.Load(), repeated, nil
 }
 
-// awaitSurvey asks the live members for their state and returns the result of site.Survey.Check. It
-// asks again, for up to surveyTimeout, after a transient refusal or if a standby member is missing.
+// awaitSurvey collects the states of the live members and returns them, with an error unless the
+// standby site may be promoted. It retries for up to surveyTimeout if the obstacle may be temporary
+// or a standby member has not responded. force skips the check that the primary site is down.
 func (s *Site) awaitSurvey(ctx context.Context, force bool) (site.Survey, error) {
 	for deadline := time.Now().Add(s.opts.RPC.Scale(surveyTimeout)); ; {
 		others := s.otherMembers(func(placement.Member) bool { return true })
@@ -80,9 +85,10 @@ func (s *Site) otherMembers(match func(placement.Member) bool) []placement.Membe
 	return slices.DeleteFunc(s.opts.RPC.Peers(), func(p placement.Member) bool { return p.Store == s.opts.RPC.Self || !match(p) })
 }
 
-// startEpoch pauses the standby members that responded to the first survey, and makes the one with
-// the most advanced log take over. Without the pause, a primary site that is still running could
-// advance another member beyond the source, and that member could not follow.
+// startEpoch carries out the promotion of the standby site. It pauses replication to the standby
+// members that responded in the given survey, and makes the one with the most advanced raft log the
+// leader. Without the pause, a primary site that is still running could advance another member
+// beyond the chosen one, and that member could not join the promoted site.
 func (s *Site) startEpoch(ctx context.Context, first site.Survey) error {
 	pause := record.SiteRequest{PauseFor: s.opts.RPC.Scale(surveyPause)}
 	self, err := s.request(ctx, s.opts.RPC.Self, pause, requestTimeout)
@@ -117,8 +123,9 @@ func (s *Site) awaitServing(ctx context.Context) error {
 	}
 }
 
-// haveMembersJoined reports whether the members that took part in a recent promotion are in the
-// raft configuration.
+// haveMembersJoined reports whether all members that took part in the last promotion of the standby
+// site are in the raft configuration. It also returns true once the promotion is older than
+// takeOverTimeout, so that callers stop waiting.
 func (s *Site) haveMembersJoined() bool {
 	p := s.promotion.Load()
 	config, _ := s.opts.Raft.AppliedConfiguration()

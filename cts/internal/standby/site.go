@@ -25,12 +25,16 @@ import (
 )
 
 const (
-	// watchInterval is how often a member looks for a promotion in gossip.
+	// watchInterval is how often a member checks the gossiped state of the other members to see
+	// whether the standby site was promoted.
 	watchInterval = 200 * time.Millisecond
-	// returnTimeout limits how long a restarted member waits for the standby members before it
-	// serves. It covers the four round trips of a gossip join.
+	// returnTimeout limits how long a restarted member of the primary site waits to learn from the
+	// standby members whether they were promoted. After that, it serves anyway. The timeout covers
+	// the four round trips of a gossip join.
 	returnTimeout = 2 * time.Second
-	// requestTimeout limits the wait for another member's state.
+	// requestTimeout limits how long this member waits for another member to report its state,
+	// during a promotion or when it measures replication lag. A member that takes longer counts as
+	// not responding.
 	requestTimeout = time.Second
 )
 
@@ -45,9 +49,12 @@ type Options struct {
 	Log   *slog.Logger
 	// Name is the display name that the operator gave this member.
 	Name string
-	// Standby is true if this member is configured as a standby member. A promotion overrides it.
+	// Standby is true if this member is configured as a standby member, which receives all data but
+	// serves no clients. The setting is ignored once the member's site has been promoted.
 	Standby bool
-	// RegistryEntry returns a store's entry in the local copy of the process registry.
+	// RegistryEntry returns what the cluster has recorded about the latest process of the member
+	// with the given store ID, such as whether it ran as a standby member. It reads this member's
+	// local copy.
 	RegistryEntry func(store string) (incarnation.Entry, bool)
 	// Ready returns nil if the store can serve requests.
 	Ready func() error
@@ -56,10 +63,11 @@ type Options struct {
 // Site tracks whether this member belongs to the primary site or to the standby site.
 type Site struct {
 	opts Options
-	// promotion is this member's last promotion, or the zero value.
+	// promotion describes the last promotion of the standby site that this member took part in. It
+	// points to the zero value if there was none.
 	promotion atomic.Pointer[record.Promotion]
-	// changing is held while this member pauses raft or changes its epoch. It is a channel, because
-	// blocking on a sync.Mutex would stall the fake clock in tests.
+	// changing is a lock that is held while this member pauses raft or joins a promoted standby
+	// site. It is a channel, because blocking on a sync.Mutex would stall the fake clock in tests.
 	changing chan struct{}
 	lag      lagTracker
 }
@@ -71,8 +79,9 @@ func New(opts Options) *Site {
 	return s
 }
 
-// Load reads the result of earlier promotions, and returns the epoch that this member was promoted
-// to, or 0. It returns an error if the member is fenced.
+// Load reads this member's saved record of a standby site promotion, and returns the number (epoch)
+// that identifies the promotion, or 0 if there was none. It returns an error if a promotion left
+// this member behind, so that it must never serve again.
 func (s *Site) Load() (epoch uint64, err error) {
 	file, err := readSiteFile(s.opts.Files.Path(state.SiteFile))
 	if err != nil {
@@ -103,7 +112,8 @@ func (s *Site) Resume() error {
 // IsStandby reports whether this member is a standby member.
 func (s *Site) IsStandby() bool { return s.opts.Standby && s.promotion.Load().Epoch == 0 }
 
-// IsStandbyStore reports whether a store belongs to a standby member, which may be down.
+// IsStandbyStore reports whether the member with the given store ID is a standby member. It also
+// works for a member that is down.
 func (s *Site) IsStandbyStore(store string) bool {
 	for _, p := range s.opts.RPC.Peers() {
 		if p.Store == store {
@@ -141,8 +151,9 @@ func (s *Site) Run() {
 	}
 }
 
-// awaitStandbys lets a restarted member serve once it has seen that no standby member was promoted,
-// or after returnTimeout. Otherwise a returning site would serve outdated data for a moment.
+// awaitStandbys keeps a restarted member of the primary site from serving until it has seen that no
+// standby member was promoted, or until returnTimeout passes. Otherwise a primary site that was
+// replaced while it was down would briefly serve outdated data.
 func (s *Site) awaitStandbys() {
 	ctx, cancel := context.WithTimeout(s.opts.RPC.Ctx, s.opts.RPC.Scale(returnTimeout))
 	defer cancel()
@@ -160,7 +171,10 @@ func (s *Site) awaitStandbys() {
 	}
 }
 
-// check reacts to the live members. It returns false if the store has failed.
+// check looks among the live members for a promotion of the standby site that this member has
+// missed. If there is one, this member joins the promoted site or stops permanently. A standby
+// member also stops if another member's release has no standby support. check returns false if the
+// store has failed.
 func (s *Site) check(peers []placement.Member) bool {
 	inCluster := s.opts.Raft.InCluster() // read first, because a new member gets its epoch when it joins
 	epoch := s.Epoch()
@@ -185,6 +199,9 @@ func (s *Site) updateGate() {
 	s.updateGateLocked()
 }
 
+// updateGateLocked makes the store unavailable while this member is a standby member without a raft
+// vote, and lifts that restriction otherwise. Once Run has started, the caller must hold
+// s.changing.
 func (s *Site) updateGateLocked() {
 	switch idle := s.IsStandby() && !s.isVoter(); {
 	case idle == s.opts.Gate.IsSet(coherence.Standby):
@@ -199,8 +216,9 @@ func (s *Site) isVoter() bool {
 	return slices.Contains(replication.Voters(s.opts.Raft.LatestConfiguration()), s.opts.RPC.Self)
 }
 
-// role returns the part that this member can play in a promotion. A promoted member can take part
-// again while the source of its promotion is the only voter, because the source may be lost.
+// role returns whether this member counts as primary, standby or still joining when the standby
+// site is promoted. An already promoted member still counts as standby while the member that took
+// over is the only voter, so that the promotion can be repeated if that member is lost.
 func (s *Site) role() record.SiteRole {
 	p, config := s.promotion.Load(), s.opts.Raft.LatestConfiguration()
 	added := slices.ContainsFunc(config.Servers, func(server raft.Server) bool { return string(server.ID) == s.opts.RPC.Self })
@@ -216,7 +234,8 @@ func (s *Site) role() record.SiteRole {
 	return record.RoleStandby
 }
 
-// status returns this member's response to a record.SiteRequest.
+// status returns this member's state for deciding on a promotion of the standby site, including its
+// role, the end of its raft log and the time since it last heard from a leader.
 func (s *Site) status() record.SiteResponse {
 	lag := s.Lag()
 	return record.SiteResponse{
@@ -226,7 +245,9 @@ func (s *Site) status() record.SiteResponse {
 	}
 }
 
-// HandleRequest handles the requests of a member that coordinates or follows a promotion.
+// HandleRequest handles another member's request during a promotion of the standby site, and
+// returns this member's state. The request can also make this member pause replication or take over
+// as the leader.
 func (s *Site) HandleRequest(ctx context.Context, request record.Message) (record.Message, error) {
 	var err error
 	switch r := request.(type) {
@@ -273,7 +294,8 @@ func (s *Site) requestAll(ctx context.Context, members []placement.Member, req r
 	return slices.DeleteFunc(states, func(m record.SiteResponse) bool { return m.Store == "" })
 }
 
-// lock acquires s.changing, or returns an error if ctx is done first.
+// lock acquires s.changing, the lock that lets only one step of a standby site promotion run at a
+// time on this member. It returns an error if ctx is done first.
 func (s *Site) lock(ctx context.Context) error {
 	select {
 	case s.changing <- struct{}{}:
@@ -285,7 +307,8 @@ func (s *Site) lock(ctx context.Context) error {
 
 func (s *Site) unlock() { <-s.changing }
 
-// sleep waits for d times the timing multiplier. It returns false if ctx is done first.
+// sleep waits for the duration d, multiplied by the cluster.slow setting that stretches all cluster
+// timeouts. It returns false if ctx is done first.
 func (s *Site) sleep(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-ctx.Done():

@@ -17,8 +17,8 @@ type change struct {
 type batchWriter struct {
 	db      *badger.DB
 	version uint64
-	// waitForSpace is called before each Badger transaction except the first. If it returns false,
-	// the write fails with ErrClosed.
+	// waitForSpace blocks while the disk is full. The writer calls it before each Badger
+	// transaction except the first, and fails with ErrClosed if it returns false.
 	waitForSpace func() bool
 	txn          *badger.Txn // nil while there are no uncommitted changes
 }

@@ -138,7 +138,9 @@ func (c *Checkpoints) save(next Checkpoint) error {
 	defer c.mu.Unlock()
 	c.last = next
 	if c.fsm != nil {
-		// Badger may discard older key versions only now that the checkpoint is durable.
+		// Crash recovery may return to the last saved checkpoint, so Badger must retain the key
+		// versions that it needs. Now that the new checkpoint is on disk, older versions can be
+		// discarded.
 		c.fsm.discardOldVersions(next.Index)
 	}
 	return nil

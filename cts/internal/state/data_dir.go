@@ -52,14 +52,15 @@ func isKnownFile(name string) bool {
 // is created.
 type dirFormat struct {
 	Version int
-	// Member is the store's ID, which lasts as long as the data directory. A member that loses its
-	// directory gets a new ID.
+	// Member is the ID of the member that owns this data directory (its store ID). A member that
+	// loses its data directory gets a new ID.
 	Member string
 	// KeyCheck is derived from the encryption key, and detects a wrong key at startup. It is empty
 	// if the directory is not encrypted.
 	KeyCheck string
-	// Sum is the CRC-32C of the other fields. Without it, a member with a corrupt ID would wait for
-	// a cluster that does not know that ID.
+	// Sum is the CRC-32C of the other fields, and detects corruption of the file that holds the
+	// member's ID. A member that started with a corrupt ID would wait for a cluster that does not
+	// know it.
 	Sum uint32
 }
 
@@ -255,8 +256,9 @@ func deriveKeyCheck(key []byte) (string, error) {
 type shutdownState struct {
 	Boot  string
 	Clean bool
-	// Doubted means that the integrity check failed after log entries had already been applied to
-	// the corrupt state. Boot is then empty and Clean is false.
+	// Doubted tells the next process not to trust the data written since the last checkpoint: the
+	// integrity check found corruption after log entries had already been applied. If it is set,
+	// the other fields of the shutdown record are zero.
 	Doubted bool `json:",omitempty"`
 }
 

@@ -27,7 +27,8 @@ type Options struct {
 	// the operating system's query for free space.
 	DiskMin, DiskBallast uint64
 	DiskFree             func(dir string) (uint64, error)
-	// BootID returns an ID that changes whenever the machine reboots.
+	// BootID returns an ID that changes whenever the machine reboots. After a crash, an unchanged
+	// ID shows that writes that were not yet flushed to disk have survived.
 	BootID func() (string, error)
 	// SegmentSize is the size in bytes of a raft log segment file. 0 selects the default.
 	SegmentSize int
@@ -163,8 +164,8 @@ func (f *Files) Recover() error {
 	}
 	checkpointIndex := f.Checkpoints.Last().Index
 	if 0 < lastIndex && lastIndex < checkpointIndex && f.Checkpoints.Last().Installed {
-		// The previous process installed a snapshot, but stopped before raft had deleted the
-		// obsolete log entries.
+		// The raft log ends before a snapshot that was installed from another member: the previous
+		// process stopped before raft could delete the obsolete log entries. Delete them now.
 		if err := f.Log.Clear(); err != nil {
 			return err
 		}

@@ -16,9 +16,11 @@ import (
 const (
 	largeValueSize = 1 << 20
 	firstPartSize  = largeValueSize / 2
-	// overflowKeyPrefix is the first byte of the key that holds the second part of a split value.
+	// overflowKeyPrefix starts the key that holds the second part of a large value. Values of 1 MiB
+	// or more are stored in two parts, to keep them out of Badger's value log.
 	overflowKeyPrefix = '+'
-	// hasOverflow is the Badger UserMeta byte that marks the first part of a split value.
+	// hasOverflow is the Badger UserMeta byte that marks the first part of a large value, and tells
+	// readers that the rest is stored under a second key.
 	hasOverflow = 1
 )
 

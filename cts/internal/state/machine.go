@@ -22,16 +22,20 @@ const (
 	// memTableSize is the size of a Badger memtable in bytes. Badger limits each change, and each
 	// transaction as a whole, to 15 percent of this size.
 	memTableSize = 8 << 20
-	// legacyMemTableSize is the Badger memtable size that earlier releases used.
+	// legacyMemTableSize is the Badger memtable size of earlier releases, in bytes. Badger is
+	// opened with this size if it may have to replay a memtable file that such a release left
+	// behind.
 	legacyMemTableSize = 16 << 20
 	// tableFileSize is the size of a Badger table (SST) file at every level. Compactions use about
 	// fifteen times this much memory, and each open table uses one file descriptor.
 	tableFileSize = 4 << 20
-	// maxBatchBytes is the total size of log entries above which a batch is committed. A batch of
-	// this size usually fits in one Badger transaction.
-	maxBatchBytes = 512 << 10
-	// maxReusedChanges is the largest capacity of a slice of changes that is reused for the next
+	// maxBatchBytes limits the raft log entries that are applied together: once their total size
+	// exceeds it, they are committed to Badger. A batch of this size usually fits in one Badger
 	// transaction.
+	maxBatchBytes = 512 << 10
+	// maxReusedChanges limits the buffer of key changes that the state machine reuses between
+	// transactions. A buffer that has grown beyond this many elements is dropped to free its
+	// memory.
 	maxReusedChanges = 4096
 	// Compile-time check that the largest command fits in one Badger transaction.
 	_ = uint(memTableSize*15/100 - record.MaxCommandBytes)
@@ -47,13 +51,14 @@ type MachineOptions struct {
 	// Key is the 32-byte encryption key for Badger's files, or nil for no encryption.
 	Key []byte
 	Log *slog.Logger
-	// Checkpoints stores this state machine's checkpoints.
+	// Checkpoints records the log index up to which the state machine's data is safely on disk.
+	// Raft uses these checkpoints as its snapshots.
 	Checkpoints *Checkpoints
 	// WaitForSpace is called before each Badger write transaction. It blocks while the disk is
 	// full, and returns false if the store is closing.
 	WaitForSpace func() bool
-	// Observe is called with the effects of each transaction, after the commit and before the
-	// applied index advances. It must not block.
+	// Observe receives the changes that each transaction made, such as stored or ended sessions. It
+	// is called after the commit and before the applied index advances, and must not block.
 	Observe func([]record.Effect)
 	// OnInstall is called with true before a snapshot from another member replaces the data, and
 	// with false afterward. Reads block in between.
@@ -88,9 +93,11 @@ type Machine struct {
 
 	mu     sync.RWMutex // read-locked during reads; write-locked by Close and snapshot installation
 	closed bool
-	// valueLogBytes is the size of Badger's value log at startup.
+	// valueLogBytes is the size of Badger's value log at startup. If it is large, RewriteIfNeeded
+	// rebuilds the database to reclaim the disk space.
 	valueLogBytes int64
-	// installs counts the snapshots that have replaced the store's data. It is guarded by mu.
+	// installs counts the snapshots that have replaced the store's data, so that a long-running
+	// reader can detect that its data is gone. It is guarded by mu.
 	installs  uint64
 	pinMu     sync.Mutex     // guards pinCounts
 	pinCounts map[uint64]int // number of open read views at each log index

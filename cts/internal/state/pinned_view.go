@@ -6,7 +6,8 @@ import "sojourn/cts/internal/disk"
 // does not delay Close or the installation of a snapshot.
 type PinnedView struct{ reader pinnedReader }
 
-// Pin returns a view of the last committed state. The caller must close it.
+// Pin returns a read-only view of the store's last committed state, which later writes do not
+// change. The caller must close the view.
 func (f *Machine) Pin() (*PinnedView, error) {
 	p := &PinnedView{pinnedReader{fsm: f}}
 	if err := p.reader.open(); err != nil {
@@ -18,8 +19,9 @@ func (f *Machine) Pin() (*PinnedView, error) {
 // Close lets Badger discard the key versions that only this view needed.
 func (p *PinnedView) Close() { p.reader.close() }
 
-// Keys calls visit in order for each key with the given prefix, until visit returns an error. It
-// returns ErrClosed or ErrReplaced if the view's data is gone.
+// Keys calls visit for each key in the view that has the given prefix, in key order, until visit
+// returns an error. It returns ErrClosed if the store has been closed, and ErrReplaced if a
+// snapshot has replaced the data since the view was opened.
 func (p *PinnedView) Keys(prefix []byte, visit func(key []byte) error) (err error) {
 	defer disk.RecoverAsDamaged(p.reader.fsm.opts.Dir, &err)
 	var next []byte // first key of the next batch, without the prefix

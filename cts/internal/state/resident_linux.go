@@ -44,9 +44,9 @@ func (f *Machine) releaseTablePages() error {
 	if f.closed {
 		return nil
 	}
-	// madvise is safe only while a table is still mapped at its address. An open iterator keeps all
-	// of its tables mapped, which includes every table listed both before and after the iterator
-	// was created.
+	// Releasing the memory pages of a Badger table file with madvise is safe only while the file
+	// stays memory-mapped. An open iterator keeps its tables mapped. So list the tables before and
+	// after opening an iterator, and release only the tables that are in both lists.
 	before := f.tablePaths(dir)
 	txn := f.db.NewTransactionAt(math.MaxUint64, false)
 	defer txn.Discard()

@@ -55,8 +55,9 @@ func formatErrorf(format string, args ...any) error {
 // StreamHeader identifies the state of the store that a backup or snapshot stream contains.
 type StreamHeader struct {
 	Index, Term uint64
-	// In a snapshot, Config is the encoded raft configuration and ConfigIndex is its log index. In
-	// a backup, Config holds the note passed to Machine.Backup, which earlier releases ignore.
+	// In the header of a snapshot, ConfigIndex is the log index of the raft configuration that
+	// Config encodes. In the header of a backup, Config instead describes the backup (its creation
+	// time and release), and earlier releases ignore it.
 	ConfigIndex uint64
 	Config      []byte
 }

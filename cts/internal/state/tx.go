@@ -23,11 +23,12 @@ type tx struct {
 
 	// changes lists all changes made in this transaction, in order.
 	changes []change
-	// latest maps each key to the index of its last entry in changes. It is nil until the changes
-	// outgrow one Badger transaction. From then on, txn is used only for reads.
+	// latest maps each key to the position of its newest write in the changes slice, so that reads
+	// see those writes. It is nil until the writes outgrow one Badger transaction. From then on,
+	// writes are only buffered in changes, and the Badger transaction serves only reads.
 	latest map[string]int
-	// cleared is set by RemoveAll. All keys are then treated as deleted, except for metadata keys
-	// and the keys in changes.
+	// cleared is true once RemoveAll has wiped the store in this transaction. Reads then treat
+	// every key as deleted, except for metadata keys and keys written since the wipe.
 	cleared bool
 }
 

@@ -72,11 +72,12 @@ type Config struct {
 	// receives the error's message.
 	CheckWebhook func(realm.Webhook) error
 	// CheckScript validates a script that is about to be stored. CheckDraft validates a script that
-	// a client submits only for validation, which can lack the version of the script engine
-	// (evaluatorVersion).
+	// a client submits without storing it. Such a draft may omit evaluatorVersion, the field that
+	// selects the version of the script engine.
 	CheckScript, CheckDraft ScriptValidator
-	// MixedCluster reports whether the cluster has members of release 0.3.0. A nil function counts
-	// as false.
+	// MixedCluster reports whether some members still run release 0.3.0, as during a rolling
+	// upgrade. Features that such members would ignore cannot be enabled until they are upgraded.
+	// If MixedCluster is nil, no such members exist.
 	MixedCluster func() bool
 }
 

@@ -34,8 +34,9 @@ func healthEndpoint(member Health) api.Endpoint {
 			r.Write(http.StatusOK, nil)
 			return nil
 		}
-		// The reason for an outage is safe to publish. Other errors, such as store failures, can
-		// contain file names and are not sent to the client.
+		// The member is not ready. Send the reason to the client only if it is an outage
+		// (*unavailable.Error), whose text is safe to publish. Other errors, such as store
+		// failures, can contain file names.
 		cause, outage := errors.AsType[*unavailable.Error](err)
 		if member.Live() != nil || !outage {
 			r.Write(http.StatusServiceUnavailable, nil)

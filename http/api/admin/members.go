@@ -71,10 +71,10 @@ type Keys interface {
 	// Keys returns one key ring (a list of key generations) for each key purpose, such as signing
 	// authIds.
 	Keys(ctx context.Context) ([]wire.KeyRing, error)
-	// Rotate creates a new key for each of the given purposes, or for all if none is given, and
-	// returns their key rings once every member uses the new keys. Old keys stay valid for the
-	// duration keep or, if that is nil, for the maximum lifetime of their tokens. An
-	// *api.ConflictError explains a refused rotation.
+	// Rotate creates a new key for each given purpose, such as signing authIds, or for all purposes
+	// if none is given. It returns the updated key lists once every member uses the new keys. The
+	// keep argument is how long old keys stay valid; nil means the maximum lifetime of their
+	// tokens. A refused rotation returns an *api.ConflictError.
 	Rotate(ctx context.Context, purposes []string, keep *time.Duration) ([]wire.KeyRing, error)
 }
 

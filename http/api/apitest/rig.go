@@ -63,8 +63,8 @@ type Rig struct {
 	Realms    Realms
 	Now       time.Time
 	HealthErr error // the error that health checks and Backup return; nil means healthy
-	// NotReady makes the readiness check fail. Unlike HealthErr, it can be set while requests are
-	// running.
+	// NotReady makes the test server's readiness check fail. It is atomic, so a test can set it
+	// while requests are running, which is not safe with the HealthErr field.
 	NotReady   atomic.Bool
 	BackupData []byte
 }

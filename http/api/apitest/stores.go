@@ -25,7 +25,8 @@ type Users struct {
 	mu   sync.Mutex
 	All  map[realm.Name]map[string]identity.Identity
 	Fail error
-	// Exports records the realms whose users were exported.
+	// Exports lists the realm of each user export that was reported to this fake store, for tests
+	// to check.
 	Exports []realm.Name
 }
 

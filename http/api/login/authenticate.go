@@ -148,9 +148,9 @@ func (h *handler) resume(r *api.Request, in wire.Continuation) error {
 		return err
 	}
 	if in := realm.Name(id.Realm); in != r.Realm {
-		// Treat an authId from another realm as forged, as PingAM does with its per-realm signing
-		// keys. The exception is a login whose URL selects that realm with
-		// authIndexType=composite_advice.
+		// The authId was issued in a different realm than the request addresses. Reject it as
+		// forged, as PingAM does with its per-realm signing keys. Accept it only if the URL's query
+		// parameters redirect the login to the authId's realm (authIndexType=composite_advice).
 		idx, err := parseAuthIndex(r)
 		if err != nil || idx.realm != in {
 			return wire.ErrSignature
@@ -215,8 +215,8 @@ func buildNodeRequest(r *api.Request, current *session.Session, filter api.Filte
 	filter.HidePersistentCookies = current != nil && r.Query.Get("ForceAuth") == "true"
 	req := node.Request{Locales: r.Locales(), ClientIP: r.ClientIP()}
 	req.Headers, req.Parameters = r.FilterForRealm(r.HTTP.Header, nodeParameters(r), filter)
-	// Add the realm's language as the last choice. PingAM's default, en_US, is omitted because all
-	// messages fall back to it anyway.
+	// Append the realm's configured locale to the client's preferred languages, as the last
+	// fallback. Skip en_US, PingAM's default, because all messages fall back to it anyway.
 	if locale := r.Settings.Locale; locale != "en_US" {
 		req.Locales = append(req.Locales, locale)
 	}

@@ -13,15 +13,18 @@ import (
 // authIndex is the parsed form of the authIndexType and authIndexValue parameters, which select the
 // journey for a login.
 type authIndex struct {
-	// kind and value are the request's authIndexType, in lowercase, and authIndexValue.
+	// kind and value hold the query parameters authIndexType (in lowercase) and authIndexValue,
+	// with which the client selects the journey to run.
 	kind, value string
-	// tree names the journey to run; empty means the realm's default. If criteria is not nil, the
-	// journey is chosen by those criteria instead. realm is set if the client's XML login
-	// conditions (composite advice) name a realm.
+	// tree names the journey that the request asks for; empty means the realm's default. criteria,
+	// if not nil, instead selects the journey from a list of acceptable journeys or by
+	// authentication level. realm is set if the request's composite advice (PingAM's XML login
+	// conditions) names a realm.
 	tree     string
 	criteria *journey.Goal
 	realm    realm.Name
-	// transactionID identifies the transaction that the user must approve, if any.
+	// transactionID identifies the pending operation that the user approves by completing this
+	// login (PingAM's transactional authorization). It is empty for an ordinary login.
 	transactionID string
 	// force runs the journey even if the caller's existing session would be sufficient.
 	force bool

@@ -31,8 +31,9 @@ type Journeys interface {
 type Transactions interface {
 	Initiate(ctx context.Context, r realm.Name, req transaction.Request) (transaction.ID, error)
 	Get(ctx context.Context, r realm.Name, id transaction.ID) (transaction.Transaction, error)
-	// Begin starts the approval of a transaction and returns the journey to run. sess is the user's
-	// current session, or nil if there is none.
+	// Begin starts the approval of a transaction, a single operation that the user must confirm by
+	// completing a journey, and returns the name of that journey. sess is the user's current
+	// session, or nil if there is none.
 	Begin(ctx context.Context, r realm.Name, id transaction.ID, sess *session.Session) (tree string, t journey.Transaction, err error)
 }
 
@@ -46,7 +47,8 @@ type Sealer interface {
 // Config holds the dependencies of the login endpoints.
 type Config struct {
 	Journeys Journeys
-	// Transactions is optional. If it is nil, transactional authorization is disabled.
+	// Transactions stores the operations that users must approve one by one by completing a journey
+	// (PingAM's transactional authorization). If it is nil, that feature is disabled.
 	Transactions Transactions
 	// Phones processes the responses of phones to push authentication messages.
 	Phones Phones
@@ -54,8 +56,9 @@ type Config struct {
 	// request and must return the same pointer while the keys are unchanged. A key that is too
 	// short causes a panic.
 	AuthIDKeys func() *wire.AuthIDKeys
-	// EnsureKeysCurrent returns an error if this member is cut off from the cluster and may lack
-	// new keys. It is called before an authId is rejected as forged.
+	// EnsureKeysCurrent is called before an authId with an invalid signature is rejected as forged.
+	// It returns an error if this member is cut off from the cluster, because the authId may then
+	// be signed with a new key that the member lacks.
 	EnsureKeysCurrent func(context.Context) error
 	// Sealer encrypts login state for realms that store it on the client. If Sealer is nil, logins
 	// in those realms get 503.
@@ -108,8 +111,8 @@ func mapError(err error) (api.Error, bool) {
 	}
 	switch {
 	case errors.Is(err, journey.ErrGone), errors.Is(err, wire.ErrExpired):
-		// PingAM's error code 110 makes clients restart the login. The code is sent as a JSON
-		// string.
+		// The login has expired or no longer exists. Respond with PingAM's error code 110, as a
+		// JSON string, which makes clients restart the login.
 		timedOut := api.Error{Status: http.StatusUnauthorized, Message: journey.ErrGone.Error()}
 		timedOut.Detail = []callback.Entry{{Name: "errorCode", Value: "110"}}
 		return timedOut, true

@@ -82,7 +82,9 @@ func writeSuccess(r *api.Request, reply journey.Reply, presented session.TokenID
 		}
 		r.Touch(done.Session)
 	case done.Transaction && presented != "":
-		// Approving a transaction changes neither the session nor its token.
+		// The journey approved a single action (transactional authorization) for a user who is
+		// already logged in. The session does not change, so return the token that the caller
+		// presented.
 		resp.TokenID, resp.NoSession = wire.TokenID(presented), false
 	case !done.NoSession:
 		newToken = reply.Token

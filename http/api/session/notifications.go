@@ -20,7 +20,8 @@ const (
 	// keepaliveInterval is how often an idle stream sends a keepalive and checks that its client is
 	// still authorized.
 	keepaliveInterval = 15 * time.Second
-	// sendTimeout is the write deadline for sending one event to a client.
+	// sendTimeout limits the wait for writing one event to a subscriber, and for checking the
+	// subscriber's session, so that a stalled stream does not hang forever.
 	sendTimeout = 10 * time.Second
 	// minReconnectDelay is the shortest delay after which a browser reconnects to a closed stream.
 	minReconnectDelay = 2 * time.Second
@@ -71,8 +72,8 @@ type eventStream struct {
 	r          *api.Request
 	controller *http.ResponseController
 	listener   *sessions.Listener
-	// token, sessionID and handle identify the subscriber's own session. They are empty if the
-	// subscriber is the operator.
+	// token, sessionID and handle identify the session of the user who opened this event stream.
+	// They are empty if the caller authenticated with the operator token, which has no session.
 	token       session.TokenID
 	sessionID   session.ID
 	handle      session.Handle

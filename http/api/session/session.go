@@ -15,15 +15,16 @@ import (
 // definitely does not exist, and *unavailable.Error that the outcome is unknown. Methods that end
 // sessions return only after no member accepts those sessions anymore.
 type Store interface {
-	// Session returns the valid session for a token (see api.Sessions).
+	// Session looks up the session that a token belongs to. It returns an error if the token has no
+	// valid session.
 	Session(ctx context.Context, token session.TokenID) (session.Session, error)
 	// End ends the given sessions and reports for each whether it existed.
 	End(ctx context.Context, cause session.Cause, sessions ...session.Session) ([]bool, error)
 	// EndByHandle ends sessions by handle and reports for each handle whether its session is now
 	// gone. A malformed handle counts as gone. After an error, some sessions may have ended.
 	EndByHandle(ctx context.Context, cause session.Cause, handles ...session.Handle) ([]bool, error)
-	// EndByToken ends the session of a token that this member already considers invalid, because
-	// another member may still consider it valid.
+	// EndByToken ends a session at logout even though this member already considers its token
+	// invalid. Another member may still accept the token.
 	EndByToken(ctx context.Context, cause session.Cause, token session.TokenID) error
 	// RevokePersistentCookie revokes a remember-me cookie. It ignores values that are not
 	// remember-me cookies.
@@ -31,9 +32,10 @@ type Store interface {
 	// SetProperties updates the given properties and returns the updated session. An empty value
 	// removes a property. callerID identifies the caller in the audit log.
 	SetProperties(ctx context.Context, sess session.Session, changes map[string]string, callerID string) (session.Session, error)
-	// ListByUser lists up to limit sessions of a user, ordered by ID and starting after the given
-	// ID. ListByRealm does the same for a whole realm. Client-side sessions are never listed, and
-	// ByHandle does not find them.
+	// ListByUser returns a page of up to limit server-side sessions of a user, ordered by ID. The
+	// argument after is the last ID of the previous page. ListByRealm does the same for a whole
+	// realm. Client-side sessions, which live in their tokens, are never listed or found by
+	// ByHandle.
 	ListByUser(ctx context.Context, r realm.Name, username string, after session.ID, limit int) ([]session.Session, error)
 	ListByRealm(ctx context.Context, r realm.Name, after session.ID, limit int) ([]session.Session, error)
 	ByHandle(ctx context.Context, handle session.Handle) (session.Session, error)
@@ -48,7 +50,8 @@ type Config struct {
 	RevokeAll func(ctx context.Context, r realm.Name, name string, by account.Actor) error
 	// Changes is the feed of events for sessions that end or change.
 	Changes *sessions.Feed
-	// Ready returns an error if this member may be missing session events.
+	// Ready returns an error if this member may be missing events about ended or changed sessions.
+	// Notification streams are then closed, so that subscribers do not rely on incomplete events.
 	Ready func() error
 	// BeginStream turns a request into a long-lived stream. The returned context ends when the
 	// client disconnects or the server stops. It fails if too many streams are open; preferred
@@ -85,7 +88,7 @@ func (c Config) Mount() (api.RouteTable, error) {
 		{Method: "GET", Access: api.AnySession, Run: h.listSessions},
 		{Method: "GET", Path: "notifications", Access: api.AnySession, Run: h.streamNotifications},
 	}
-	// These actions exist only in API version 1.
+	// Add the actions of the sessions endpoint that exist only in version 1 of PingAM's API.
 	for _, o := range []api.Operation{
 		{Action: "isActive", Run: checkActive},
 		{Action: "getIdle", Run: numericHandler("idletime", idleSeconds)},

@@ -23,8 +23,9 @@ type deviceType struct {
 	kind factor.Kind
 	// idField and nameField are the JSON fields that hold a device's ID and its user-chosen name.
 	idField, nameField string
-	// visibleFields maps each field that responses include to its default JSON value. If the
-	// default is "", a missing field is omitted. Keys and secrets are never listed here.
+	// visibleFields lists the fields of a stored device that API responses may show, which never
+	// include keys or secrets. Each field name maps to the JSON value to show if the device lacks
+	// the field; "" omits the field instead.
 	visibleFields map[string]string
 }
 

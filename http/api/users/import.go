@@ -80,7 +80,9 @@ type importer struct {
 
 	mu     sync.Mutex
 	report wire.ImportReport
-	// newLines are the numbers of the lines whose users were created, or may have been.
+	// newLines lists the input line numbers of the users that this import has created, or may have.
+	// If the import is interrupted, the error response includes them, so that a client that retries
+	// can still count these users as created.
 	newLines []string
 }
 
@@ -241,8 +243,10 @@ func (im *importer) overwriteUser(ctx context.Context, stored identity.Identity,
 		return nil
 	}
 	edit.Fingerprint, edit.At = stored.Fingerprint(im.r.Now), im.r.Now
-	// A repeated import finds nothing to change, so it would not end the sessions that an
-	// interruption after the change leaves behind.
+	// If the edit disables the user, changes the password or removes admin rights, end the user's
+	// sessions both before and after storing it. Ending them only afterward is unsafe: if the
+	// import is interrupted in between, a retry finds nothing to change and leaves the sessions
+	// valid.
 	if err := im.endRevokedSessions(ctx, stored, edit); err != nil {
 		return err
 	}

@@ -77,8 +77,10 @@ func (c Config) updateAsSupport(r *api.Request, name string, u wire.User, precon
 			return realm.ErrConflict
 		}
 		if u.Password != "" {
-			// Set the must-change flag first. Otherwise an LDAP directory could accept the password
-			// but reject the flag, making the temporary password permanent.
+			// A support user is setting a temporary password. First store the attribute that forces
+			// a password change at the next login. In the other order, an LDAP directory could
+			// accept the password but reject the attribute, making the temporary password
+			// permanent.
 			reset := identity.CompareAndSet{Fingerprint: stored.Fingerprint(r.Now), At: r.Now, Attributes: u.Attributes}
 			if stored, err = c.applyEdit(r, stored.Name, account.Edit{Change: reset}); errors.Is(err, realm.ErrConflict) {
 				continue

@@ -45,13 +45,15 @@ var errIDChange = api.InvalidAttribute(identity.AttributeID, "a user's ID cannot
 type uniquenessChecker struct {
 	store Store
 	realm realm.Name
-	// derivedIDs maps the computed IDs of users who have no stored ID to their usernames. The
-	// result is cached, so that a request scans the realm at most once.
+	// derivedIDs returns a map from user ID to username for the users whose ID is computed instead
+	// of stored, so that no other user is assigned such an ID. The result is cached, so that a
+	// request scans the realm at most once.
 	derivedIDs func() (map[string]string, error)
 
 	mu sync.Mutex
-	// claimed maps each unique value that this request has assigned, such as {"ID", value}, to the
-	// name of the user who gets it. That user may not be stored yet.
+	// claimed detects duplicates among the users of one request, who may not be stored yet. It maps
+	// each value that must be unique, as a pair such as {"ID", value}, to the name of the user who
+	// gets it.
 	claimed map[[2]string]string
 }
 

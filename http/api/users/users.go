@@ -40,8 +40,8 @@ type Store interface {
 	// true, an existing user is left unchanged.
 	PutIdentity(ctx context.Context, i identity.Identity, createOnly bool) (bool, error)
 	DeleteIdentity(ctx context.Context, r realm.Name, name string) error
-	// CodeLocks returns the user's authenticators that are locked at the given time because of
-	// wrong one-time codes, each with the end of its lockout.
+	// CodeLocks returns the user's second factors, such as TOTP, that are locked at the time now
+	// after too many wrong one-time codes. Each maps to the end of its lockout.
 	CodeLocks(ctx context.Context, r realm.Name, name string, now time.Time) (map[identity.Authenticator]time.Time, error)
 	// HasPasswordHash reports whether h is the user's current password hash or the hash that the
 	// user was imported with. This keeps a repeated import from undoing later password changes.
@@ -63,8 +63,9 @@ type Sessions interface {
 	// EndForDeletedAccounts ends those of users whose accounts have been deleted.
 	EndForDisabledAccount(ctx context.Context, cause session.Cause, r realm.Name, username string) error
 	EndForDeletedAccounts(ctx context.Context, cause session.Cause, r realm.Name, usernames ...string) error
-	// ReissueToken issues a new token for a client-side session that was revoked together with all
-	// other sessions of its user.
+	// ReissueToken issues a new token for a client-side session (one that is stored in its token).
+	// A password change revokes all such tokens of the user, and the new token keeps the caller
+	// logged in.
 	ReissueToken(ctx context.Context, sess session.Session) (session.TokenID, error)
 }
 
@@ -84,8 +85,9 @@ type Config struct {
 	// without a deadline. If preferred is set, the request may use the stream slots reserved for
 	// privileged callers.
 	Stream func(ctx context.Context, preferred bool) (context.Context, error)
-	// Exported records that a caller has started to export a realm's users. secrets is true if the
-	// export includes password hashes and second factors.
+	// Exported is called when an export of a realm's users starts, so that the export can be
+	// recorded. The argument by names the caller, transaction is the request's transaction ID, and
+	// secrets is true if the export includes password hashes and second factors.
 	Exported func(by, transaction string, realmName realm.Name, secrets bool)
 }
 

@@ -16,8 +16,8 @@ type Form struct {
 	AuthID        string
 	CallbackKinds string
 	Fields        []Field
-	// SecondaryActions holds secondary actions, such as Cancel, that are shown below the submit
-	// button.
+	// SecondaryActions holds the form's additional buttons, such as Cancel, which are shown below
+	// the submit button.
 	SecondaryActions []Field
 	// HasConfirmation is true if the form has a password confirmation field.
 	HasConfirmation bool
@@ -25,9 +25,11 @@ type Form struct {
 	// and HasNewPassword if it asks for a new password.
 	HasUsername, HasPassword, HasNewPassword bool
 	// HasTextInput is true if the form has a text or password field. HasExplanation is true if the
-	// step itself explains what went wrong, in a field error or a message from the journey.
+	// form already tells the user what went wrong, in a field's error text or a message from the
+	// journey.
 	HasTextInput, HasExplanation bool
-	// SubmitLabel is the label of the submit button. It is empty if a field provides the buttons.
+	// SubmitLabel is the label of the form's submit button. It is empty if the form needs none
+	// because one of its fields is rendered as buttons.
 	SubmitLabel string
 	// Header, Description and Footer are sanitized HTML from the journey. Title is the header as
 	// plain text.
@@ -42,8 +44,9 @@ type Form struct {
 	// Passkey holds the WebAuthn options, as JSON, that the browser needs to use or register a
 	// passkey.
 	Passkey string
-	// NativeOnly is true if only a native app could answer the step. The form then submits itself
-	// immediately to report that the step is unsupported.
+	// NativeOnly is true if the login step has a callback that a web page cannot answer, such as
+	// device binding in a mobile app. The form then submits itself immediately to tell the journey
+	// that the callback is unsupported.
 	NativeOnly bool
 	// Redirect is set if the browser must visit another URL, such as an identity provider, before
 	// the login continues.
@@ -251,8 +254,9 @@ func (b *builder) addExtendedCallback(f Field, c callback.Callback) {
 		b.addLanguageSelect(f)
 	case "DeviceBindingCallback", "DeviceSigningVerifierCallback", "AppIntegrityCallback", "PingOneProtectInitializeCallback",
 		"PingOneProtectEvaluationCallback", callback.Provider, "ReCaptchaCallback", "ReCaptchaEnterpriseCallback", "NameValueOutputCallback":
-		// Only native apps or third-party scripts can answer these callbacks. The form reports them
-		// as unsupported, and the journey has an outcome for that.
+		// Only native apps or third-party scripts can answer these callbacks. The form submits
+		// itself to report them as unsupported, so that the journey can take its branch for
+		// unsupported clients.
 		b.NativeOnly = true
 	default:
 		if f.Label == "" || len(c.Input) == 0 {

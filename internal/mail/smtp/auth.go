@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// authBackoff is how long a SASL mechanism is not retried after the server rejected the
-	// password. Servers lock accounts after repeated failures.
+	// authBackoff is how long the sender avoids an SMTP authentication (SASL) mechanism after the
+	// server rejected the password with it. Retrying sooner could make the server lock the account.
 	authBackoff = 15 * time.Minute
 	authStage   = "SMTP authentication (check mail.user and mail.passwordFile, or the node's credentials)"
 )

@@ -60,7 +60,8 @@ func (c *client) sendHello(name string) error {
 	}
 	_, lines, _ := strings.Cut(msg, "\n")
 	for line := range strings.SplitSeq(lines, "\n") {
-		// Some servers advertise "AUTH=LOGIN" for clients that predate RFC 2554.
+		// Treat "AUTH=LOGIN" in the EHLO response like the standard "AUTH LOGIN". Some servers send
+		// that form for clients that predate RFC 2554.
 		words := strings.Fields(regexp.MustCompile(`^(?i)AUTH=`).ReplaceAllString(line, "AUTH "))
 		if len(words) > 0 {
 			keyword := strings.ToUpper(words[0])

@@ -52,16 +52,18 @@ type Config struct {
 	// From is the sender address for emails whose template specifies none.
 	From string
 	Log  *slog.Logger
-	// HeloName is this site's domain name for the EHLO command. It may be empty.
+	// HeloName is the domain name with which Sojourn introduces itself in the SMTP EHLO command. If
+	// it is empty, the machine's fully qualified host name or else its IP address is used.
 	HeloName string
-	// MemberCount returns the number of cluster members that send email, including this one. Nil
-	// means one member.
+	// MemberCount returns the number of cluster members that send email, including this one. The
+	// hourly limit per recipient is divided among them. Nil means one member.
 	MemberCount func() int
 	// Dial connects to the SMTP server. Nil uses a net.Dialer.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 	// JourneyDialer connects to SMTP servers that journeys specify. Nil disallows such servers.
 	JourneyDialer AllowlistDialer
-	// Gateway delivers messages that name a webhook, such as SMS. It may be nil if no message does.
+	// Gateway delivers the messages that are sent through a webhook instead of SMTP, such as SMS.
+	// It may be nil if there are no such messages.
 	Gateway Gateway
 }
 
@@ -74,7 +76,8 @@ type Gateway interface {
 // AllowlistDialer connects to SMTP servers that journey authors specify, if the operator's
 // allowlist includes them. The allowlist prevents SSRF.
 type AllowlistDialer interface {
-	// AllowsHost reports whether the operator's allowlist includes the host and port.
+	// AllowsHost reports whether the operator's allowlist permits journeys to use the SMTP server
+	// at the given host and port.
 	AllowsHost(host, port string) bool
 	DialContext(ctx context.Context, network, address string) (net.Conn, error)
 }

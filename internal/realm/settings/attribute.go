@@ -20,8 +20,9 @@ type attribute struct {
 	group, name string // group is empty for a top-level attribute
 	decode      func(json.RawMessage) error
 	encode      func() any
-	// allowedValues and description are for the reference documentation. If the attribute is
-	// ignored, description explains why it has no effect.
+	// allowedValues and description are the texts about this setting in the reference
+	// documentation. For a setting that Sojourn accepts but ignores, description explains why it
+	// has no effect.
 	allowedValues, description string
 	ignored                    bool
 	// isList marks an attribute that holds a list of strings. A single string counts as a
@@ -29,12 +30,14 @@ type attribute struct {
 	isList bool
 	// secret marks an attribute whose value the API always shows as null.
 	secret bool
-	// globalInAM marks an attribute that AM has only globally. Sojourn also accepts it per realm,
-	// but a realm's document shows it only if it is set there.
+	// globalInAM marks a setting that AM allows only globally, but that Sojourn also accepts per
+	// realm. A realm's settings document includes it only if that realm sets its own value.
 	globalInAM bool
-	// unknownKeys, if not nil, returns the unrecognized keys inside the attribute's value.
+	// unknownKeys is an optional function for a setting whose value contains JSON objects. Given
+	// that value, it returns the keys that Sojourn does not recognize.
 	unknownKeys func(json.RawMessage) []string
-	// processDefault marks an attribute whose default comes from the process configuration.
+	// processDefault marks a setting whose default value is not fixed, but comes from the
+	// configuration with which the server was started.
 	processDefault bool
 	// unit is the time unit of a duration attribute, and zero for other attributes.
 	unit time.Duration

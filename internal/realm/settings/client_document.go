@@ -77,8 +77,8 @@ type ClientWrite struct {
 	// OldSecretExpiry is the time until which the previous secret stays valid if the secret
 	// changes. Zero invalidates it immediately.
 	OldSecretExpiry time.Time
-	// NewID is a random UUID that becomes the permanent ID of a new client. Now becomes its
-	// creation time.
+	// NewID is a random UUID that becomes the OAuth client's permanent ID if this write creates the
+	// client. The next field, Now, then becomes the client's creation time.
 	NewID uuid.UUID
 	Now   time.Time
 }

@@ -42,8 +42,8 @@ func documentIDs(specs []documentSpec) []string {
 // documentSpec describes one kind of settings document: its ID, layout and attributes.
 type documentSpec struct {
 	id string
-	// wrapperKey is the JSON key under which the attributes are nested, or empty if they are
-	// top-level.
+	// wrapperKey is the key of the JSON object in which this settings document nests all its
+	// attributes. It is empty if they are at the document's top level.
 	wrapperKey string
 	attributes func(*builder) []attribute
 }

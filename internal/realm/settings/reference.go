@@ -21,8 +21,8 @@ type Setting struct {
 	// Ignored is set, why it has none.
 	AllowedValues, Description string
 	Ignored                    bool
-	// Default is the default value as JSON. ProcessDefault indicates that the default comes from
-	// the process configuration.
+	// Default is the setting's default value as JSON. The field ProcessDefault is true if the
+	// default is not fixed, but comes from the configuration with which the server was started.
 	Default        json.RawMessage
 	ProcessDefault bool
 	// Unit is the unit of a duration setting: a second or a minute. It is zero for other settings.

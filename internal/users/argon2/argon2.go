@@ -138,7 +138,8 @@ func (h *Hasher) yield() {
 }
 
 const (
-	// maxMemoryKiB is 2 GiB, the largest memory cost that RFC 9106 recommends.
+	// maxMemoryKiB is the largest Argon2 memory parameter that is accepted. It equals 2 GiB, the
+	// most that RFC 9106 recommends.
 	maxMemoryKiB = 2 << 20
 	maxKeyBytes  = 1 << 20
 )

@@ -16,15 +16,16 @@ const hugePageBytes = 2 << 20
 // pages.
 func newBuffer(blocks int) (*buffer, error) {
 	size := (blocks*blockSize + hugePageBytes - 1) &^ (hugePageBytes - 1)
-	// Map one extra huge page, because the mapping may not be aligned to one. The excess is never
-	// touched.
+	// The buffer must start at a huge page boundary, which mmap does not guarantee. Map one huge
+	// page more than needed, so that an aligned range fits inside. The excess is never touched.
 	raw, err := unix.Mmap(-1, 0, size+hugePageBytes, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_ANON|unix.MAP_PRIVATE)
 	if err != nil {
 		return nil, fmt.Errorf("argon2: map %d MiB of memory: %w", size>>20, err)
 	}
 	start := unsafe.Pointer(unsafe.SliceData(raw)) //nolint:gosec // the pointer refers to the memory that was just mapped
 	skip := -uintptr(start) % hugePageBytes
-	// Both madvise calls are only hints. If they fail, hashing is slower and core dumps are larger.
+	// Ask the kernel to back the buffer with huge pages, which speeds up hashing, and to leave it
+	// out of core dumps. Both are only hints, so errors are ignored.
 	_ = unix.Madvise(raw[skip:][:size], unix.MADV_HUGEPAGE)
 	_ = unix.Madvise(raw, unix.MADV_DONTDUMP)
 	reserved := reserveMemory(int64(size))

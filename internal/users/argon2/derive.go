@@ -57,8 +57,10 @@ type derivation struct {
 	segmentLen, laneLen uint32 // number of blocks in a segment and in a lane
 	memory              []block
 
-	// addresses holds the pseudorandom values that select reference blocks in data-independent
-	// (Argon2i) addressing. It is generated from the zero and counter blocks.
+	// These blocks serve Argon2i addressing, in which the choice of earlier blocks to mix in does
+	// not depend on the password. addresses holds the pseudorandom values that make this choice. It
+	// is computed from zero, an all-zero block, and counter, which encodes the current position
+	// (RFC 9106).
 	zero, counter, addresses block
 }
 
@@ -186,7 +188,8 @@ func (d *derivation) fill(s segment) {
 // fillDataIndependent fills a segment with data-independent (Argon2i) addressing. The reference
 // blocks are known in advance, so they are prefetched.
 func (d *derivation) fillDataIndependent(s segment, start uint32) {
-	// prefetchDistance is how many blocks ahead a reference block is prefetched.
+	// While one block is computed, the input of a later block is prefetched into the CPU cache.
+	// prefetchDistance is how many blocks later that is.
 	const prefetchDistance = 2
 	d.counter = block{}
 	for i, n := range []uint32{s.pass, s.lane, s.slice, d.laneLen * d.lanes, d.params.time, uint32(d.variant)} {

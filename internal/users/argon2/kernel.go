@@ -15,11 +15,11 @@ type kernel struct {
 	// in out, or XORs it into out if xor is set. The inputs may alias out. It also prefetches the
 	// block next, which a later call will read.
 	fill func(out, prev, ref, next *block, xor bool)
-	// chain computes n consecutive Argon2 blocks, starting at out, in a single lane whose length in
-	// blocks is size. Each block depends on the previous block and on an earlier reference block,
-	// which the previous block's first word selects. For the first block, count is the number of
-	// candidate reference blocks and last is the index of the final one, modulo size. Each further
-	// block has one more candidate.
+	// chain computes n consecutive Argon2 blocks in one call, starting at out. lane points to the
+	// row of Argon2's memory that contains them, which is size blocks long. Each block is computed
+	// from its predecessor (prev for the first) and from an earlier block, which the predecessor's
+	// first word selects from a window of candidates. For the first block, that window has count
+	// blocks and ends at the index last, modulo size. The window grows by one with each block.
 	chain func(out, prev, lane *block, n, count, last, size uint64, xor bool)
 }
 

@@ -9,10 +9,12 @@ import (
 )
 
 const (
-	// bufferIdleTimeout is how long an unused buffer is retained for the next hash.
+	// bufferIdleTimeout is how long the working memory of a finished Argon2 hash is retained for
+	// reuse by another hash before it is freed.
 	bufferIdleTimeout = 30 * time.Second
-	// maxPooledBlocks is the size of the largest buffer that is reused: 64 MiB, the second
-	// recommended option of RFC 9106. Larger buffers, for imported hashes, are freed after use.
+	// maxPooledBlocks is the size, in 1 KiB blocks, of the largest Argon2 buffer that is retained
+	// for reuse. It equals 64 MiB, the second option that RFC 9106 recommends. Only imported
+	// password hashes need larger buffers, which are freed after use.
 	maxPooledBlocks = 64 << 10
 )
 

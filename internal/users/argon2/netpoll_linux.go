@@ -22,10 +22,13 @@ type netPoller struct {
 }
 
 const (
-	// pollInterval is the minimum time between network polls. Requests that arrive in between are
-	// handled as a batch, which is cheaper than one by one.
+	// pollInterval is the minimum time between two pauses in which a hashing goroutine lets the Go
+	// runtime poll the network. Requests that arrive in between are handled as a batch, which is
+	// cheaper than one by one.
 	pollInterval = 4 * time.Millisecond
-	// pollTimeout limits the wait for a poll when other goroutines are always runnable.
+	// pollTimeout limits how long a hashing goroutine blocks to let the Go runtime poll the
+	// network. The runtime does not poll promptly while other goroutines are runnable, so hashing
+	// resumes after this time even without a poll.
 	pollTimeout = time.Millisecond
 )
 

@@ -62,10 +62,10 @@ type Device struct {
 	Name       string `json:"deviceName,omitempty"`
 	Created    int64  `json:"createdDate,omitempty"` // Created and LastAccess are Unix times in milliseconds
 	LastAccess int64  `json:"lastAccessDate,omitempty"`
-	// RecoveryCodes holds hashed recovery codes, or plaintext codes from AM. It also holds
-	// receipts: hashes that record which login attempt used a recovery code or the last one-time
-	// code, so that the attempt can be retried. They are stored here because AM cannot read a
-	// device with additional JSON fields.
+	// RecoveryCodes holds the device's recovery codes, which are hashed unless AM stored them in
+	// plaintext. The list also holds receipts: hashes that record which login attempt used a
+	// recovery code or the latest one-time code, so that a retry of that attempt still succeeds.
+	// Receipts have no JSON field of their own because AM cannot read a device with unknown fields.
 	RecoveryCodes []string `json:"recoveryCodes,omitempty"`
 	// CredentialID is the WebAuthn credential ID in base64url, Key is its public key, and SignCount
 	// is the signature counter that the authenticator last reported. Only WebAuthn devices have

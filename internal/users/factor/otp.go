@@ -51,9 +51,9 @@ type OTPPolicy struct {
 	// the device may have skipped.
 	HOTP      bool
 	LookAhead int
-	// These fields apply to TOTP (RFC 6238). Hash is the HMAC algorithm, and Period is the time
-	// step in seconds. Codes up to WindowSteps steps early or late are accepted, unless the
-	// device's clock would be off by more than MaxDrift steps.
+	// This field and the following ones configure TOTP (RFC 6238). Hash is the HMAC algorithm, and
+	// Period is the time step in seconds. WindowSteps is how many time steps early or late a code
+	// may be. MaxDrift limits, in time steps, how far the device's clock may be off in total.
 	Hash                          Hash
 	Period, WindowSteps, MaxDrift int64
 }

@@ -67,8 +67,9 @@ type PushMessage struct {
 	SignedToken string    `json:"signed,omitempty"`
 	Until       time.Time `json:"until"`
 
-	// ResponseHash identifies the accepted response, so that a retry of it is recognized. It is
-	// empty until the phone responds. ResponseClaims are the claims of that response.
+	// ResponseHash is a hash of the phone's accepted response to this push message, by which a
+	// resent copy of the response is recognized. It is empty until the phone responds. The field
+	// ResponseClaims holds the JWT claims of that response.
 	ResponseHash   string         `json:"answer,omitempty"`
 	Approved       bool           `json:"approved,omitempty"`
 	ResponseClaims map[string]any `json:"said,omitempty"`
@@ -79,8 +80,8 @@ var (
 	// ErrNoPendingPush means that a response is not signed by the expected phone, is too late, or
 	// differs from an earlier response.
 	ErrNoPendingPush = errors.New("no pending push notification matches this response")
-	// ErrWrongNumber means that the user selected the wrong number. The response is recorded as a
-	// denial.
+	// ErrWrongNumber means that the number that the user selected on the phone is not the one on
+	// the login page. The push request then counts as denied.
 	ErrWrongNumber = errors.New("the chosen number does not match the displayed number")
 )
 

@@ -237,8 +237,9 @@ type CompareAndSet struct {
 	Imported    Digest              `json:",omitzero"` // replaces Identity.ImportedHash unless zero
 	Attributes  map[string][]string `json:",omitempty"`
 	Status      Status              `json:",omitempty"`
-	// Admin, if not nil, grants or removes administrator rights. Older releases ignore this field,
-	// so the caller must check the stored result.
+	// Admin, if not nil, grants (true) or removes (false) the user's administrator rights. A raft
+	// leader that runs an older release ignores this field, so the caller must check that the
+	// stored user has changed.
 	Admin *bool `json:",omitempty"`
 }
 

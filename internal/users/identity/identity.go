@@ -45,10 +45,12 @@ type Identity struct {
 	LoginCount int `json:"loginCount,omitempty"`
 	// Failures is the account's lockout state: its failed attempts and any current lock.
 	Failures Failures `json:"failures,omitzero"`
-	// Permits are the attempts that logins have reserved before checking a password. They count
-	// toward the lockout threshold, so parallel guesses cannot exceed it.
+	// Permits lists the password attempts that logins in progress have reserved for this user. Each
+	// login reserves an attempt before it checks a password. Reserved attempts count toward the
+	// lockout threshold, so parallel guesses cannot exceed it.
 	Permits []Permit `json:"permits,omitempty"`
-	// Retries holds the counters of Retry Limit Decision nodes by node ID (retryLimitNodeCount in
+	// Retries counts this user's retries at each Retry Limit Decision node, the journey node that
+	// limits how often a step may be repeated. The key is the node's ID (retryLimitNodeCount in
 	// AM).
 	Retries map[string]int `json:"retries,omitempty"`
 	// ImportedHash is a digest of the password hash with which the user was last imported.
@@ -196,7 +198,8 @@ var (
 	ErrNotFound    = errors.New("no such identity")
 	ErrAmbiguous   = errors.New("more than one identity matches")
 	ErrUnavailable = errors.New("identity store unavailable")
-	// ErrOverloaded means that the password check was rejected before any work was done.
+	// ErrOverloaded means that a password was not checked at all, because too many other checks are
+	// waiting or in progress.
 	ErrOverloaded = errors.New("too many password checks waiting")
 	// ErrReadOnly means that the store does not accept this kind of change.
 	ErrReadOnly = errors.New("identity store is read-only")
@@ -218,32 +221,32 @@ type Repository interface {
 	// Search finds the single user whose attribute has the value. It returns ErrNotFound if no user
 	// matches, and ErrAmbiguous if several do.
 	Search(ctx context.Context, r realm.Name, attribute, value string) (Identity, error)
-	// Authenticate verifies a password. An unknown user costs the same work as a wrong password.
-	// The returned Identity is set unless the verdict is Unknown, and has no name if an unknown
-	// username is reported as Locked. A store that counts failures itself enforces g's lockout
-	// policy. It first reserves one of the user's remaining attempts, waiting until ctx ends if
-	// other logins hold them all. For a locked account it returns Locked without checking the real
-	// password.
+	// Authenticate verifies a user's password. An unknown username costs the same work as a wrong
+	// password. A store that counts failures itself enforces the lockout policy in g: it first
+	// reserves one of the user's remaining attempts, and waits until ctx ends if other logins have
+	// reserved them all. For a locked account, it returns the verdict Locked without checking the
+	// real password. The user's Identity is returned with every verdict except Unknown (no such
+	// user). An unknown username can also be reported as Locked, with an Identity that has no name.
 	Authenticate(ctx context.Context, r realm.Name, name string, password Secret, g Guess) (Verdict, Identity, error)
-	// AuthenticateFactor verifies a credential other than the password, such as a one-time code, by
-	// calling the function check under g's lockout policy. Failures are counted per kind of
-	// credential (g.Authenticator). check is called with the zero Identity if the attempt will be
-	// refused regardless of its result.
+	// AuthenticateFactor verifies a credential other than the password, such as a one-time code,
+	// under the lockout policy in g. The function check does the actual verification. Failures are
+	// counted separately for each kind of credential (g.Authenticator). If the attempt will be
+	// refused anyway, check is still called, but with the zero Identity.
 	AuthenticateFactor(ctx context.Context, r realm.Name, name string, g Guess, check CheckFunc) (Verdict, Identity, error)
 	// Update applies a change atomically and returns the updated identity.
 	Update(ctx context.Context, r realm.Name, name string, c Change) (Identity, error)
-	// Create stores a new account, whose ID was set by WithNewID, and returns the stored identity.
-	// The password may be empty. Create is idempotent for the same account ID. It returns
-	// ErrNameTaken if another account has the name, and ErrName, ErrPassword or ErrReadOnly if the
-	// store rejects the account.
+	// Create stores a new account and returns it as stored. The caller must first give user an ID
+	// with WithNewID, which makes a repeated call harmless. The password may be empty. Create
+	// returns ErrNameTaken if another account has the name, and ErrName, ErrPassword or ErrReadOnly
+	// if the store rejects the account.
 	Create(ctx context.Context, user Identity, password Secret) (Identity, error)
 }
 
 // DirectoryPasswords writes passwords that an LDAP directory stores. ErrPassword means that the
 // directory refuses the new password, and ErrReadOnly that it accepts no password changes.
 type DirectoryPasswords interface {
-	// ChangePassword verifies the old password, which may have expired, and stores the new password
-	// (next) only if the verdict is Match.
+	// ChangePassword replaces a user's password with the parameter next, but only if the parameter
+	// old is the current password (the verdict Match). An expired current password is accepted.
 	ChangePassword(ctx context.Context, r realm.Name, name string, old, next Secret, g Guess) (Verdict, Identity, error)
 	// ResetPassword stores a password without verifying the old one.
 	ResetPassword(ctx context.Context, r realm.Name, name string, next Secret) (Identity, error)

@@ -87,8 +87,8 @@ func Key(name string) string {
 	if key, ok := asciiKey(name); ok {
 		return key
 	}
-	// Case folding and NFKC normalization can undo each other, so repeat both until the key is
-	// stable. Unicode needs fewer rounds than this limit.
+	// Apply case folding and Unicode NFKC normalization to the username until it no longer changes,
+	// because each can undo the other. The loop's limit of four rounds is more than any name needs.
 	key := name
 	for range 4 {
 		next := norm.NFKC.String(cases.Fold().String(norm.NFKC.String(key)))

@@ -46,8 +46,9 @@ func (c Once) apply(i Identity) Identity { return c.Change.apply(i) }
 
 // replayable is a change that is not applied again if its idempotency key is already stored.
 type replayable interface {
-	// replay returns the result of a duplicate request, given the current identity and the result
-	// that was recorded with the idempotency key.
+	// replay returns the identity with which to answer a duplicate of a change that was already
+	// applied. current is the user as stored now, and result is the data that was saved with the
+	// change's idempotency key the first time.
 	replay(current Identity, result []byte) Identity
 }
 

@@ -29,18 +29,22 @@ const PseudoRealm realm.Name = "?"
 type Guess struct {
 	Journey Digest
 	Attempt Attempt
-	// Key is the idempotency key of this password or code attempt: a retry that submits the same
-	// answers has the same key. Until is the time after which no retry is possible.
+	// Key is the idempotency key of this password or code attempt. A retried request with the same
+	// input has the same key, so a wrong guess is counted only once. The next field, Until, is when
+	// retries become impossible and the store may forget the key.
 	Key    Digest
 	Until  time.Time
 	Policy realm.Lockout
-	// ClientAddress is the RateLimitKey of the client's IP address, or empty if that is unknown.
+	// ClientAddress is the IPv4 address or IPv6 /64 prefix from which the password or code was
+	// submitted (see RateLimitKey), or empty if it is unknown.
 	ClientAddress string
-	// Authenticator selects the failure counter that a wrong guess increments.
+	// Authenticator is the kind of credential being checked, such as a password or a TOTP code.
+	// Each kind has its own counter of failed attempts.
 	Authenticator Authenticator
-	// Defer, if set, is called after a correct password, and hands the caller the write that
-	// releases the reserved attempt. That write can then share a Raft log entry with the new
-	// session.
+	// Defer is an optional callback that saves a write. Each password check reserves one of the
+	// user's attempts, which must be released if the password is correct. If Defer is set, it
+	// receives that release instead of the store, so that the caller can write it in the same raft
+	// log entry as the new session.
 	Defer func(Release)
 }
 
@@ -55,8 +59,9 @@ const (
 	RecoveryAuthenticator Authenticator = "recoveryCode"
 	EmailAuthenticator    Authenticator = "emailCode"
 	SMSAuthenticator      Authenticator = "smsCode"
-	// OtherCodeAuthenticator counts one-time codes that were not sent to the account's own email
-	// address or phone number. Entering such a code correctly must not reset the other counters.
+	// OtherCodeAuthenticator is the failure counter for one-time codes that were sent somewhere
+	// other than the account's own email address or phone number. It is separate because entering
+	// such a code correctly must not reset the account's other failure counters.
 	OtherCodeAuthenticator Authenticator = "otherCode"
 	QuestionsAuthenticator Authenticator = "questions"
 )
@@ -90,8 +95,9 @@ type Release struct {
 	Realm  realm.Name
 	User   string
 	Settle SettlePermit
-	// Done must be called exactly once. Its argument reports whether the caller wrote the change in
-	// the field Settle to the store. If not, Done writes the change in the background.
+	// Done must be called exactly once by the receiver of this Release. Pass true if the field
+	// Settle, the change that releases the reserved password attempt, was written to the store.
+	// With false, Done writes that change itself in the background.
 	Done func(stored bool)
 }
 
@@ -130,13 +136,16 @@ func (g Guess) NeedsPermit() bool { return g.Policy.Enabled && g.Policy.Failures
 type Permit struct {
 	Journey Digest `json:"journey"`
 	Attempt
-	// CheckID identifies the password check in progress, and is zero if there is none.
+	// CheckID identifies the password check that is currently using this reserved attempt. It is
+	// zero if no check is running.
 	CheckID uint64 `json:"run,omitempty"`
-	// Checks is the number of password attempts that this login has reserved and that are not yet
-	// counted as failures. It starts at one, and grows with each check whose result was lost and
-	// each parallel guess at the same login step.
+	// Checks is how many of the user's remaining password attempts this login has reserved. It is
+	// normally one. It grows if the login starts another check while an earlier one has no recorded
+	// result, because that result was lost or the guesses run in parallel.
 	Checks int `json:"checks"`
-	// Failed is true if the login submitted a wrong password that is not yet counted as a failure.
+	// Failed is true if this reserved attempt was used for a wrong password that has not yet been
+	// added to the user's failure count. Only members of release 0.3.0 delay the counting in this
+	// way.
 	Failed bool `json:"failed,omitempty"`
 	// FromKnownAddress is true if the password attempt came from an address where the user has
 	// logged in before (Identity.KnownAddresses).
@@ -184,18 +193,21 @@ const (
 // wrong guess is stored under the guess's idempotency key.
 type SettlePermit struct {
 	Journey Digest
-	// CheckID identifies the password check whose result this is. It is the ID with which
-	// ReservePermit reserved the attempt.
+	// CheckID identifies the password check whose result is being recorded. It must equal the
+	// CheckID of the ReservePermit change that reserved an attempt for that check.
 	CheckID uint64      `json:"Run"`
 	Outcome CheckResult `json:"Verdict"`
-	// Until is how long the attempt stays reserved after a wrong password that is not counted as a
-	// failure immediately. It is used only if Count is nil.
+	// Until is the time until which the password attempt stays reserved, and so counts toward
+	// lockout, after a wrong password. It applies only if the failure is not counted immediately,
+	// that is, if the field Count is nil.
 	Until time.Time
-	// ClientAddress is the client address that a correct password adds to the user's
-	// KnownAddresses.
+	// ClientAddress is the IP address (for IPv6, the /64 prefix) that submitted the password. If
+	// the password was correct, it is added to the addresses from which the user is known to log in
+	// (Identity.KnownAddresses).
 	ClientAddress string `json:"Place,omitempty"`
-	// Count, if set, records a wrong guess as a failure immediately. A leader that runs release
-	// 0.3.0 ignores it.
+	// Count, if set, adds a wrong password to the user's failure count as part of this change. A
+	// raft leader that runs release 0.3.0 ignores the field, and only marks the reserved attempt as
+	// failed.
 	Count *CountFailure `json:",omitempty"`
 }
 
@@ -232,8 +244,9 @@ func (c ReservePermit) apply(i Identity) Identity {
 		return i
 	}
 	permits := unexpiredPermits(i.Permits, c.At)
-	// Count at most one failure less than the lockout threshold, in case the threshold was lowered
-	// after the failures were counted. The user then has one attempt left, whose failure locks the
+	// The attempts in use are the user's recent failures plus the attempts that logins have
+	// reserved. The failures are capped at one below the lockout threshold, which may have been
+	// lowered since they were counted. That leaves the user one attempt, whose failure locks the
 	// account.
 	usedAttempts := min(i.Failures.countInWindow(c.Policy, c.At), c.Policy.Failures-1) + countChecks(permits)
 	if locked {
@@ -244,8 +257,9 @@ func (c ReservePermit) apply(i Identity) Identity {
 	case n >= 0 && permits[n].CheckID == c.CheckID: // this is a retry, and the permit is already granted
 		return i
 	case n >= 0 && permits[n].Failed && permits[n].CheckID == 0 && c.Attempt.follows(permits[n].Attempt):
-		// The login still holds the attempt that it reserved for a wrong password, and reuses it
-		// for its next guess, because release 0.3.0 counts only one failure per login.
+		// This login's previous password was wrong, and its attempt is still reserved instead of
+		// counted as a failure. That happens with release 0.3.0, which counts only one failure per
+		// login. The new guess reuses that reservation.
 	case usedAttempts >= c.Policy.Failures, n < 0 && len(permits) >= MaxPermits:
 		return i
 	case n >= 0: // the login's previous check may have tested a password too, so it still counts
@@ -310,9 +324,9 @@ func (c SettlePermit) apply(i Identity) Identity {
 		p.Checks = 0
 		if p.FromKnownAddress {
 			// The correct password came from an address that the user has logged in from before, so
-			// lift any lock that guesses from other addresses caused. Keep the failures from such
-			// known addresses, because an attacker who has the password may be guessing a second
-			// factor.
+			// unlock the account and forget the failures from other addresses. Failures from the
+			// user's known addresses still count, because an attacker who has the password may be
+			// guessing a second factor.
 			i.Failures.Until, i.Failures.Count = time.Time{}, i.Failures.FromKnownAddresses
 		}
 		if c.ClientAddress != "" && (len(i.KnownAddresses) == 0 || i.KnownAddresses[0] != c.ClientAddress) {

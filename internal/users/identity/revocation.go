@@ -17,17 +17,20 @@ const AttributeRevocation = "sojournRevocation"
 // has moved past that value, so no clocks are compared. Logins, cookies and grants created by
 // release 0.3.0 recorded no value, and use their creation time instead.
 type Revocation struct {
-	// Logins is when the account's logins in progress were last revoked. It increases with every
-	// revocation, even if the members' clocks differ.
+	// Logins is the time at which all of the account's unfinished logins were last revoked, for
+	// example by a password change. Each revocation sets a later time than the previous one, even
+	// if the members' clocks differ.
 	Logins time.Time
 	// Tokens is when the account's remember-me cookies and OAuth grants were last revoked. It is
 	// earlier than the field Logins after a password change that keeps sessions.
 	Tokens time.Time
-	// By identifies the login that caused the latest revocation, and is zero if no login did. That
-	// login may continue, and may repeat its step after a member failure.
+	// By identifies the login that caused the account's latest revocation, for example by changing
+	// the password, and is zero if no login did. That login is exempt from the revocation, so it
+	// can finish, or repeat its step after a member failure.
 	By Digest
-	// Step identifies the account edit that caused the revocation, so that a retried login step can
-	// recognize its own edit. It may be zero.
+	// Step identifies the account edit, such as a password change, that caused the latest
+	// revocation. A login step that is retried uses it to detect that its edit is already stored.
+	// It may be zero.
 	Step Digest
 }
 

@@ -13,17 +13,19 @@ const accessSampleSize = 100
 
 // Access describes the service account's access to users' authenticators and stable IDs.
 type Access struct {
-	// Users is the number of users examined. WithoutID is how many of them have no readable stable
-	// ID.
+	// Users is the number of LDAP user entries that were examined to test the service account's
+	// access rights. WithoutID is how many of them have no permanent ID, such as entryUUID, that
+	// the service account can read.
 	Users, WithoutID int
-	// SchemaKnown is false if the server does not reveal which attributes it defines. Hidden
-	// attributes cannot be detected then.
+	// SchemaKnown is false if the LDAP server does not reveal its schema. In that case, an
+	// attribute that an ACL hides cannot be told apart from one that is absent.
 	SchemaKnown bool
 	// Unreadable lists the second-factor attributes that the ACL hides from the service account for
 	// at least one examined user.
 	Unreadable []string
-	// ReadOnly lists the second-factor attributes that the schema defines and the service account
-	// can read, but that are missing from Config.Writable.
+	// ReadOnly lists the LDAP attributes for second factors that Sojourn can read but will not
+	// update, because Config.Writable omits them. Only attributes that the server's schema defines
+	// are listed.
 	ReadOnly []string
 }
 

@@ -57,7 +57,9 @@ type Config struct {
 	// telephoneNumber, preferredLanguage, groups, authenticators, identity provider links and the
 	// Writable attributes. "*" means all user attributes. userPassword is never read.
 	Attributes []string
-	// IgnoredAttributes are never read, so they count as absent even if the ACL hides them.
+	// IgnoredAttributes lists LDAP attributes that are never read and always count as absent.
+	// Without this, a second-factor attribute that an ACL hides from the service account makes
+	// logins fail.
 	IgnoredAttributes []string
 	// StatusAttribute disables an account if it has any value other than "Active". An absent
 	// attribute means active. nsAccountLock "true" disables the account regardless of this
@@ -72,9 +74,10 @@ type Config struct {
 	// pwdAccountLockedTime. The last one also allows clearing the directory's own lockouts.
 	Writable []string
 
-	// DecoyDN is the DN to bind as for unknown usernames, so that they take as many round trips as
-	// real users. If it is a real entry with a random password, the directory also spends the
-	// hashing time. Default "cn=decoy" below BaseDN, which need not exist.
+	// DecoyDN is the DN for a dummy bind that is made if a username is unknown, so that response
+	// times do not reveal which users exist. If it is a real entry with a random password, the LDAP
+	// server also spends the usual time on hashing. Default "cn=decoy" below BaseDN, which need not
+	// exist.
 	DecoyDN string
 
 	// Connections is the size of each of the two connection pools: one for the service account and

@@ -93,8 +93,9 @@ func (d *dialer) dial(ctx context.Context) (*conn, error) {
 		d.failed.Add(1)
 		failures = append(failures, fmt.Sprintf("connect to %s: %v", d.config.Servers[index], err))
 	}
-	// Include the causes as strings instead of wrapping them, so that callers do not mistake the
-	// service account's bind error or a connect timeout for the result of the requested operation.
+	// No LDAP server could be connected. The error includes each cause as text instead of wrapping
+	// it, so that callers do not mistake the service account's bind error or a connect timeout for
+	// the result of their own operation.
 	return nil, fmt.Errorf("%w: %s", identity.ErrUnavailable, strings.Join(failures, "; "))
 }
 

@@ -35,9 +35,11 @@ type Directories struct {
 
 // DirectoriesConfig configures Directories.
 type DirectoriesConfig struct {
-	// Allowlist decides which servers a node may connect to, and dials them. Required.
+	// Allowlist restricts the LDAP servers that a journey node's configuration may name, and opens
+	// the connections to them. Required.
 	Allowlist HostAllowlist
-	// TLS configures server verification for all directories, like Config.TLS.
+	// TLS configures how the certificates of all LDAP servers that journey nodes name are verified.
+	// Nil means the system's CA certificates, as for Config.TLS.
 	TLS *tls.Config
 }
 
@@ -47,7 +49,7 @@ type HostAllowlist interface {
 	// AllowsHost reports whether the allowlist matches a host, possibly by a pattern.
 	AllowsHost(host, port string) bool
 	// ListsHostByName reports whether the allowlist contains the exact host name, and not only a
-	// matching pattern.
+	// matching pattern. Only such a host may receive passwords over unencrypted LDAP.
 	ListsHostByName(host, port string) bool
 	DialContext(ctx context.Context, network, address string) (net.Conn, error)
 }

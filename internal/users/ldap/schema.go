@@ -17,8 +17,9 @@ const schemaTTL = 5 * time.Minute
 type schemaInfo struct {
 	// known is false if the server does not reveal which attributes it defines.
 	known bool
-	// defined lists the second-factor attributes that the schema defines, except those in
-	// Config.IgnoredAttributes.
+	// defined lists those LDAP attributes for storing users' second factors that exist in the
+	// server's schema. It omits the attributes that the operator has chosen to ignore
+	// (Config.IgnoredAttributes).
 	defined []string
 	expires time.Time
 }

@@ -14,8 +14,9 @@ import (
 const unreadableValue = "unreadable: the LDAP bind account has no read access to this attribute"
 
 const (
-	// absenceBatchSize limits how many entries one search checks for absent attributes, to stay
-	// below servers' size limits.
+	// absenceBatchSize limits how many LDAP entries are covered by one search that tests whether a
+	// missing attribute is really absent or only hidden by an ACL. It keeps the results below
+	// servers' size limits.
 	absenceBatchSize = 100
 	// warningInterval is the minimum time between log warnings about unreadable attributes.
 	warningInterval = time.Minute

@@ -17,8 +17,8 @@ type Response struct {
 	Unsupported bool
 	// ClientError is the name and message of the exception that the browser threw.
 	ClientError string
-	// ClientData is the WebAuthn clientDataJSON. Parts are the "::"-separated fields that follow
-	// it.
+	// ClientData is the WebAuthn clientDataJSON. The browser sends its response as one string of
+	// fields separated by "::", of which this is the first. The next field, Parts, holds the rest.
 	ClientData string
 	Parts      []string
 }
@@ -65,8 +65,8 @@ func ParseResponse(s string) (Response, error) {
 	if clientError, ok := strings.CutPrefix(s, errorPrefix); ok {
 		return Response{ClientError: clientError}, nil
 	}
-	// An origin can contain the separator "::", so find the end of the client data by parsing it as
-	// JSON.
+	// The response consists of the client data JSON and further fields, separated by "::". The
+	// origin inside the JSON can contain "::" too, so find the end of the JSON by parsing it.
 	decoder := json.NewDecoder(strings.NewReader(s))
 	var clientData map[string]any
 	if err := decoder.Decode(&clientData); err != nil {

@@ -183,8 +183,8 @@ func parse(h identity.Hash) (s scheme, encoded string, err error) {
 	if len(h) > maxHashBytes {
 		return nil, "", fmt.Errorf("%w: it has %d bytes, the maximum is %d", ErrHash, len(h), maxHashBytes)
 	}
-	// Reject whitespace and non-ASCII characters here, because Go's base64 decoder silently skips
-	// newlines.
+	// No valid password hash contains whitespace, control characters or non-ASCII characters.
+	// Reject them before decoding, because Go's base64 decoder would silently skip newlines.
 	if strings.ContainsFunc(string(h), func(r rune) bool { return r <= ' ' || r > '~' }) {
 		return nil, "", fmt.Errorf("%w: it contains spaces, control characters or non-ASCII characters", ErrHash)
 	}

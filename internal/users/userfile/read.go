@@ -24,8 +24,9 @@ type User struct {
 	// NotImported describes the data in the entry that Sojourn cannot import, such as a second
 	// factor, a required action at the next login, or a nested object.
 	NotImported []string
-	// DirectoryID is the entryUUID of an LDIF entry. Use it only when creating a user: release
-	// 0.3.0 ignored it, so a user already imported from the same entry may have a different ID.
+	// DirectoryID is the entryUUID of a user who is imported from an LDIF file. Use it as the
+	// account's ID only when creating the user. An existing user may have a different ID, because
+	// imports by release 0.3.0 ignored the entryUUID.
 	DirectoryID string
 }
 

@@ -3,11 +3,12 @@ package userstore
 import "time"
 
 const (
-	// maxBatchWait limits how long a caller that has finished hashing waits for other callers, so
-	// that they can resume together.
+	// maxBatchWait limits how long a login whose password hash is done waits for other logins'
+	// hashes. They then continue together, so that their session writes share a disk flush.
 	maxBatchWait = 10 * time.Millisecond
-	// minBatchGap disables batching if hashes complete more often than this on average. The callers
-	// then resume close together even without waiting for each other.
+	// minBatchGap is the shortest average time between completed password hashes at which logins
+	// wait for each other to share a disk flush. If hashes complete faster, the logins continue
+	// close together anyway.
 	minBatchGap = time.Millisecond
 )
 

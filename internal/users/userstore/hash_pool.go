@@ -65,8 +65,8 @@ type HashPoolMetrics struct {
 	Busy    int // hashes being computed now
 	Waiting int // callers in the queue now
 
-	// WaitingNewLogins is the number of queued requests that start a new login. They have a lower
-	// priority than logins in progress.
+	// WaitingNewLogins is how many of the requests that wait for a password hashing worker start a
+	// new login. They have a lower priority than requests that continue a login.
 	WaitingNewLogins int
 
 	Done            uint64        // calls of Verify, Hash and Wrap that computed a hash
@@ -76,9 +76,9 @@ type HashPoolMetrics struct {
 	HashTime        time.Duration // total time spent hashing
 	AverageHashTime time.Duration // exponential moving average of the time per hash
 
-	// VerifyLatency is a histogram of password verification times, including queueing. It excludes
-	// outdated hashes, whose cost differs from user to user, so that members can be compared
-	// regardless of which users they serve.
+	// VerifyLatency is a histogram of password verification times, including the wait for a worker.
+	// It omits stored hashes with an outdated algorithm or parameters. Their cost differs from user
+	// to user, which would distort comparisons between members.
 	VerifyLatency telemetry.Snapshot
 }
 

@@ -16,15 +16,18 @@ import (
 )
 
 const (
-	// maxPermitWaiters limits how many password checks on one member may wait to reserve an attempt
-	// under the lockout policy. It is half of the default limit on concurrent requests.
+	// maxPermitWaiters limits how many password checks on one member may wait because other logins
+	// have reserved all the attempts that their user has left before lockout. Further checks fail
+	// as overloaded. The value is half of the default limit on concurrent requests.
 	maxPermitWaiters = 1024
-	// idlePermitTimeout is how long a password check waits if other logins have reserved all of the
-	// user's remaining attempts but none is checking a password. This happens because members of
-	// release 0.3.0 keep an attempt reserved while the user retypes the password.
+	// idlePermitTimeout is how long a password check waits for one of the user's remaining attempts
+	// while the logins that have reserved them all are idle. It then fails with
+	// identity.ErrOverloaded. Idle reservations come from members of release 0.3.0, which keep an
+	// attempt reserved while the user retypes the password.
 	idlePermitTimeout = time.Second
-	// minRetryInterval and maxRetryInterval bound the exponential backoff between tries to reserve
-	// a password attempt. An attempt that is released on this member triggers a retry immediately.
+	// minRetryInterval and maxRetryInterval bound the exponential backoff of a password check that
+	// waits because other logins have reserved all the attempts that the user has left before
+	// lockout. It retries immediately if a login on this member releases an attempt.
 	minRetryInterval = 4 * time.Millisecond
 	maxRetryInterval = 128 * time.Millisecond
 	// settleTimeout limits the write that stores the result of a password check. If the write
@@ -79,8 +82,9 @@ func (pc permitCheck) settleChange(result identity.CheckResult, now time.Time) i
 // permits are not checking a password.
 func (g *lockoutGate) acquirePermit(ctx context.Context, r realm.Name, user identity.Identity, guess identity.Guess) (permitCheck, identity.ReserveResult, identity.Identity, error) {
 	pc := permitCheck{realm: r, user: user.Name, guess: guess}
-	// A login that has already reserved a password attempt (a permit) bypasses the user's queue.
-	// Other logins must not overtake the checks that wait there.
+	// Password checks for the same user queue up to reserve one of the attempts left before
+	// lockout. A login may try without queueing only if it already holds a reservation (a permit)
+	// or nobody is waiting.
 	holdsPermit := slices.ContainsFunc(user.Permits, func(p identity.Permit) bool { return p.Journey == guess.Journey })
 	if holdsPermit || !g.hasWaiters(pc.queueKey()) {
 		if p, current, err := g.tryReserve(ctx, &pc); err != nil || p != identity.PermitsExhausted {

@@ -31,13 +31,15 @@ type Users interface {
 type EmbeddedConfig struct {
 	Users    Users     // the store that holds the users; required
 	HashPool *HashPool // required; the caller must close the pool
-	// Rand generates the dummy hash that is checked for unknown users, and the IDs of password
-	// checks. It is required and must be safe for concurrent use.
+	// Rand is the source of randomness for the IDs of password checks, and for the dummy hash that
+	// is verified when a username is unknown. It is required and must be safe for concurrent use.
 	Rand io.Reader
-	// Now is the clock for lockouts and revocation markers. If it is nil, time.Now is used.
+	// Now returns the current time, which is used for account lockouts and to record when a user's
+	// logins and tokens were revoked. If it is nil, time.Now is used.
 	Now func() time.Time
-	// NameKey is the HMAC key from which the names of failure counters for unknown usernames and
-	// one-time codes are derived. All members must use the same key.
+	// NameKey is the HMAC key that derives the record names under which failed attempts are counted
+	// for unknown usernames and for one-time codes. All members must use the same key, so that they
+	// update the same records.
 	NameKey []byte
 	// Rehash replaces a weaker stored hash (see password.NeedsRehash) after a successful login.
 	// That login costs a second hash and a write, and the system that the hash was imported from
@@ -62,8 +64,9 @@ type Embedded struct {
 	rehash             bool
 	digestImportedHash func(identity.Hash) identity.Digest
 	decoy              identity.Hash
-	// decoyCostRecorded is true once minFailureTime, the minimum duration of a failed password
-	// check, covers the time to verify the dummy hash for unknown users.
+	// A failed password check is padded to a minimum duration (minFailureTime), so that its timing
+	// does not reveal whether the user exists. decoyCostRecorded is true once that minimum accounts
+	// for the dummy hash that is verified for unknown users.
 	decoyCostRecorded atomic.Bool
 	nameKey           []byte
 	lockout           lockoutGate

@@ -21,8 +21,9 @@ const CanShiftClocks = runtime.GOOS == "linux" && runtime.GOARCH == "amd64"
 // wallEpoch is the constant that time.Now adds to the Unix time: the seconds from 1885 to 1970.
 const wallEpoch = 2682288000
 
-// findWallEpoch returns the file offsets of wallEpoch in time.Now. It looks for these instructions,
-// with any registers: MOVL $wallEpoch; ADDQ; MOVQ; SHRQ $33.
+// findWallEpoch returns the offsets in an executable at which the machine code of time.Now contains
+// the constant wallEpoch, which the test overwrites to shift a member's clock. It looks for these
+// instructions, with any registers: MOVL $wallEpoch; ADDQ; MOVQ; SHRQ $33.
 func findWallEpoch(executable []byte) (offsets []int) {
 	constant := encodeEpoch(0)
 	for at := 1; ; at++ {
@@ -41,7 +42,9 @@ func encodeEpoch(shift time.Duration) []byte {
 	return binary.LittleEndian.AppendUint32(nil, uint32(wallEpoch+int64(shift/time.Second))) //nolint:gosec // fits for shifts of up to 50 years
 }
 
-// readShiftable returns the contents of an executable and the offsets of wallEpoch in it.
+// readShiftable reads the executable at path, and returns its contents and the offsets of the
+// constant in time.Now that must be overwritten to shift its clock. It fails if the platform is
+// unsupported or the constant is not found.
 func readShiftable(path string) (executable []byte, offsets []int, err error) {
 	if !CanShiftClocks {
 		return nil, nil, errors.New("supported only on Linux on amd64")
@@ -55,8 +58,10 @@ func readShiftable(path string) (executable []byte, offsets []int, err error) {
 	return executable, offsets, nil
 }
 
-// ShiftClock sets the wall clock of member i, which must run Config.Binary, to shift ahead of this
-// machine's clock. A running member's clock jumps, and a stopped member starts with that clock.
+// ShiftClock makes the wall clock of member i differ from this machine's clock by the duration
+// shift (positive means ahead). A running member's clock jumps immediately, and a stopped member
+// gets the shifted clock when it starts. The member must run Config.Binary, not the previous
+// release.
 func (f *Fleet) ShiftClock(i int, shift time.Duration) error {
 	m := f.members[i]
 	m.clockShift = shift
@@ -76,7 +81,9 @@ func (f *Fleet) ShiftClock(i int, shift time.Duration) error {
 	return errors.Join(err, f.Thaw(i))
 }
 
-// withShiftedClock returns the executable to start for m: path itself, or a copy with m's clock.
+// withShiftedClock returns the path of the executable to start for member m. If the test has
+// shifted m's clock, it writes a copy of the executable at path with time.Now patched accordingly,
+// and returns the copy's path. Otherwise it returns path.
 func (m *member) withShiftedClock(path string) (string, error) {
 	if m.clockShift == 0 {
 		return path, nil
@@ -95,7 +102,8 @@ func (m *member) withShiftedClock(path string) (string, error) {
 	return shifted, os.WriteFile(shifted, executable, 0o700) //nolint:gosec // it must be executable
 }
 
-// patchCode writes code at the given offsets of the process's executable, only in its memory.
+// patchCode overwrites machine code in the memory of the running process with the bytes in code, at
+// each of the given offsets of its executable file. The file on disk is unchanged.
 func (p *Process) patchCode(offsets []int, code []byte) error {
 	maps, err := os.ReadFile(fmt.Sprintf("/proc/%d/maps", p.PID()))
 	if err != nil {

@@ -25,9 +25,9 @@ type Config struct {
 	SecretFile string
 	// Members is the number of members to start. It must be at least 1.
 	Members int
-	// Zones is the number of availability zones, which are assigned to the members in turn. Zero
-	// means none. Members that run PreviousBinary do not get the setting cluster.zone, and with
-	// HideZones no member does.
+	// Zones is the number of availability zones over which the members are spread round-robin, or
+	// zero for none. A member is told its zone (the setting cluster.zone) unless it runs the
+	// previous release or HideZones is set.
 	Zones     int
 	HideZones bool
 	// Standalone starts a single member without a cluster port. Members must be 1.
@@ -40,10 +40,11 @@ type Config struct {
 	// Args are extra command-line arguments for every member. FirstMemberArgs are passed only to
 	// member 0.
 	Args, FirstMemberArgs []string
-	// CurrentBinaryArgs are extra arguments only for members that run Binary, because
-	// PreviousBinary does not support them.
+	// CurrentBinaryArgs are extra command-line arguments only for members that run the current
+	// release, because the previous release does not support them.
 	CurrentBinaryArgs []string
-	// Timeout limits each wait for a member to listen, become ready or exit. The default is 30 s.
+	// Timeout limits how long the fleet waits for a member to listen, become ready or exit before
+	// it returns an error. The default is 30 s.
 	Timeout time.Duration
 }
 
@@ -62,8 +63,8 @@ type Fleet struct {
 // member holds the state of one cluster member that persists across restarts of its process.
 type member struct {
 	name, dir string
-	// httpAddr and clusterAddr are the HOST:PORT addresses of the latest process. A restart reuses
-	// them.
+	// httpAddr and clusterAddr are the HOST:PORT addresses on which this member last listened for
+	// clients and for other members. A restart reuses them.
 	httpAddr, clusterAddr string
 	log                   *os.File
 	process               *Process // nil before the first start and after the member was stopped
@@ -90,7 +91,8 @@ func Start(ctx context.Context, cfg Config) (*Fleet, error) {
 // they are ready. After an error, the caller must call Close.
 func (f *Fleet) start(ctx context.Context) error {
 	if f.cfg.Namespaces {
-		// Store n even after an error, so that Close removes whatever was already created.
+		// newNamespaces may fail after creating some of the network namespaces. Store its result
+		// even then, so that Close removes them.
 		n, err := newNamespaces(ctx)
 		f.net = n
 		if err != nil {
@@ -335,8 +337,8 @@ func (f *Fleet) RestartWithoutData(ctx context.Context, i int) error {
 	if err := os.RemoveAll(m.dataDir()); err != nil {
 		return fmt.Errorf("fleet: %w", err)
 	}
-	// With seed addresses and no data, "--expect 1" joins the existing cluster instead of
-	// bootstrapping a new one.
+	// Restart the wiped member with "--expect 1". Because it also gets the other members'
+	// addresses, it joins the existing cluster instead of bootstrapping a new one.
 	return f.launchMember(ctx, i, 1)
 }
 

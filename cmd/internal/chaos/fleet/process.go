@@ -32,8 +32,8 @@ type StatusEvent struct {
 // member or the benchmark's echo server.
 type Process struct {
 	cmd *exec.Cmd
-	// listening and ready are closed when the process prints the corresponding event, which is then
-	// available in listeningEvent or readyEvent.
+	// listening and ready are closed when the server process prints its "listening" or "ready"
+	// status line. The parsed line can then be read from listeningEvent or readyEvent.
 	listening, ready           chan struct{}
 	listeningEvent, readyEvent StatusEvent
 	// exited is closed when the process has exited. err then holds the result of cmd.Wait.

@@ -6,8 +6,9 @@ import (
 	"sync"
 )
 
-// Grow starts n new members without waiting in between, as an autoscaler does, and returns their
-// indexes when all are ready. They run Config.Binary, all with the same --expect.
+// Grow starts n new members at once, as an autoscaler does, and returns their indexes when all are
+// ready. They all run the current release (Config.Binary) with identical values of the --expect
+// flag.
 func (f *Fleet) Grow(ctx context.Context, n int) ([]int, error) {
 	var added []int
 	expect := (len(f.AllMembers())+n)/2 + 1

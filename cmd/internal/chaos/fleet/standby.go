@@ -6,8 +6,9 @@ import (
 	"strings"
 )
 
-// AddStandbySite starts n members with cluster.standby, and returns their indexes when all listen.
-// Members that are added later are standby members too.
+// AddStandbySite starts n members as a standby site for disaster recovery (the setting
+// cluster.standby), and returns their indexes once all are listening. Any member added to the fleet
+// afterward is a standby member too.
 func (f *Fleet) AddStandbySite(ctx context.Context, n int) ([]int, error) {
 	f.firstStandby = len(f.members)
 	var added []int
@@ -22,9 +23,9 @@ func (f *Fleet) AddStandbySite(ctx context.Context, n int) ([]int, error) {
 
 func (f *Fleet) isStandby(i int) bool { return f.firstStandby > 0 && i >= f.firstStandby }
 
-// RestartFenced starts a stopped member of a former primary site, and returns an error unless it
-// exits because it is fenced. If early is true, it must exit before it listens. The member is then
-// retired.
+// RestartFenced restarts member i of the former primary site after a failover, and verifies that it
+// is fenced: it must log that and exit instead of serving. If early is true, it must exit even
+// before it listens. The member no longer counts as part of the fleet afterward.
 func (f *Fleet) RestartFenced(ctx context.Context, i int, early bool) error {
 	m := f.members[i]
 	m.retired = true

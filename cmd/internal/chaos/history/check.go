@@ -25,8 +25,8 @@ type SessionVerdict struct {
 	// Duplicated lists sessions whose login returned two different tokens.
 	Duplicated []int `json:"doubled,omitempty"`
 	// Inconsistent lists sessions that were valid on some members and invalid on others after all
-	// faults were repaired. A logout without a response allows either result, but the members must
-	// agree.
+	// faults were repaired. If a client's logout got no response, the session may be either valid
+	// or invalid, but all members must agree.
 	Inconsistent []int `json:"split,omitempty"`
 	// WronglyRejected lists requests with valid credentials or a valid session that were rejected
 	// as unauthorized or invalid. It excludes the reads that check every session at the end of the
@@ -241,7 +241,8 @@ func longestGap(ops []Op, from, to time.Duration) time.Duration {
 	slices.SortFunc(ops, func(a, b Op) int {
 		return cmp.Or(cmp.Compare(a.End, b.End), cmp.Compare(successRank(a), successRank(b)))
 	})
-	// earliest[i] is the earliest start time among ops[i:].
+	// earliest[i] is the earliest start time among ops[i:]. A gap in service counts only from that
+	// time, because no client was waiting before it.
 	earliest := make([]time.Duration, len(ops)+1)
 	earliest[len(ops)] = to
 	for i, op := range slices.Backward(ops) {

@@ -49,7 +49,8 @@ type JourneyVerdict struct {
 	Completed     int `json:"ended"`
 	Steps         int `json:"steps"`
 	MemberChanges int `json:"moved"`
-	// Anomalies is sorted by time.
+	// Anomalies lists the responses in multi-step logins that violated a guarantee, such as a lost
+	// or duplicated step, in order of time.
 	Anomalies []Anomaly `json:"faults,omitempty"`
 	// Stuck lists the logins that were neither completed nor rejected, because no member responded.
 	Stuck []int `json:"stuck,omitempty"`
@@ -252,7 +253,8 @@ func (v JourneyVerdict) Violations() []Violation {
 	}
 	vs.add("P2", len(v.Stuck), "journeys could not be completed, such as %v", firstFew(v.Stuck))
 	vs.add("P6", v.InvalidResponses, "journey responses were invalid")
-	// Logins with an anomaly are not linearizable either, but they were already reported above.
+	// Report a login as not linearizable only if no specific anomaly, such as a lost or duplicated
+	// step, explains it. The logins with an anomaly were already reported.
 	unexplained := slices.DeleteFunc(slices.Clone(v.NotLinearizable), func(n int) bool {
 		return slices.ContainsFunc(v.Anomalies, func(a Anomaly) bool { return a.Journey == n })
 	})

@@ -48,8 +48,9 @@ func nextSessionState(state sessionState, in modelInput) (sessionState, bool) {
 		if state == sessionAbsent {
 			return sessionValid, true
 		}
-		// Repeating a login's last step returns the same session, and never revives a logged-out
-		// session.
+		// The session was already created, so this request is a retry of the login's last step. A
+		// retry may succeed only while the session is valid: it returns the same session, and never
+		// revives a logged-out one.
 		return state, state == sessionValid || !in.confirmed
 	case actionReadValid:
 		return state, state == sessionValid || state == sessionLoggingOut
@@ -204,9 +205,9 @@ func checkJourneyLinearizable(steps []Step) checkResult {
 		number     int
 		answerHash uint64
 	}
-	// Of the requests without a definite response that carry the same answers, keep only the
-	// earliest. A step is accepted only once, so the others add no possible behavior and would only
-	// slow the search.
+	// pending deduplicates login requests whose outcome is unknown, such as timeouts. Of those that
+	// submit the same answers to the same step, only the earliest is checked. A step is accepted
+	// only once, so the duplicates would only slow the linearizability search.
 	pending := map[submission]int{}
 	var ops []porcupine.Operation
 	for _, s := range steps {

@@ -64,9 +64,9 @@ type Op struct {
 	Watch bool
 	// Member is the index of the member that received the request.
 	Member int
-	// Session is the session's number, starting at 1, or 0 for a request that only starts a login
-	// (kind Begin). It is assigned before the last step of a login is sent, so retries of that step
-	// share it.
+	// Session numbers the session that the request concerns, starting at 1. It is 0 for a request
+	// that only starts a login. The test assigns the number before it sends a login's last step, so
+	// that retries of that step share it.
 	Session int
 	// Token is a hash of the session token that a Login returned, or 0 if there was none.
 	Token uint64
@@ -91,23 +91,26 @@ type Step struct {
 	// hash. It is 0 for the request that starts the login.
 	AnswerHash uint64
 	Outcome    Outcome
-	// Reply summarizes the response. It is set only if Outcome is OK.
+	// Reply records which page the server returned for this login step, and a hash of the answer or
+	// session token on it. It is set only if the request succeeded.
 	Reply Reply
-	// Watch marks the requests of a watcher: a client that repeats acknowledged answers to one
-	// member, even if the member is unhealthy.
+	// Watch is true if a watcher sent the request. A watcher is a test client that keeps
+	// resubmitting already accepted login steps to one fixed member, even while that member is
+	// unhealthy.
 	Watch bool
 	// Member is the index of the member that received the request.
 	Member int
-	// Start and End use the same clock as [Op.Start] and [Op.End].
+	// Start and End are when the request was sent and when it finished, as offsets on the monotonic
+	// clock that all records of the test share.
 	Start, End time.Duration
 }
 
 // Reply summarizes a successful response to a login step.
 type Reply struct {
 	Page Page
-	// Hash is the hash of the earlier answer that the test journey echoes on this page, or 0 if
-	// there is none. If the response completes the login (SessionPage), it is the hash of the
-	// session token.
+	// Hash identifies the content of the response. Pages of the test journey echo an answer that
+	// the server accepted earlier, and Hash is the hash of that answer, or 0 if there is none. For
+	// the response that completes the login, it is the hash of the session token.
 	Hash uint64
 }
 

@@ -11,20 +11,23 @@ type LossWindow struct{ From, To time.Duration }
 
 // SiteLoss counts what the loss of the primary site cost within a LossWindow.
 type SiteLoss struct {
-	// Sessions counts the sessions that were created or logged out in the window. Of those,
-	// LostSessions do not exist at the promoted site, and LostLogouts are valid again.
+	// Sessions counts the sessions that were created or logged out in the period whose writes the
+	// standby site may lack. Of those, LostSessions no longer exist after the failover, and
+	// LostLogouts were logged out but are valid again.
 	Sessions     int `json:"sessions"`
 	LostSessions int `json:"lostSessions"`
 	LostLogouts  int `json:"lostLogouts"`
-	// RestartedLogins counts the logins of the primary site whose clients were told to start again.
-	// StuckLogins counts those that got no definite response, which is a failure.
+	// RestartedLogins counts the logins that the failover interrupted and whose clients were told
+	// to start again. StuckLogins counts the interrupted logins that never got a definite response,
+	// which fails the test.
 	RestartedLogins int `json:"restartedLogins"`
 	StuckLogins     int `json:"stuckLogins"`
 }
 
-// Exclude returns the history without the sessions that were written in the window, and without the
-// logins that were in progress in it, and counts what happened to those. All guarantees apply to the
-// remaining history. Invalid responses always remain in it.
+// Exclude removes from a test's request history what a failover to the standby site may
+// legitimately lose: sessions created or logged out during the window w, and logins in progress
+// during it. It returns the remaining session requests and login steps, to which all guarantees
+// apply, and counts of what was lost. Responses that a member must never send are always retained.
 func (w LossWindow) Exclude(ops []Op, steps []Step) ([]Op, []Step, SiteLoss) {
 	written := map[int]bool{}
 	for _, op := range ops {
@@ -37,7 +40,9 @@ func (w LossWindow) Exclude(ops []Op, steps []Step) ([]Op, []Step, SiteLoss) {
 		started[s.Journey] = started[s.Journey] || s.Start <= w.To
 		completed[s.Journey] = completed[s.Journey] || s.Outcome == OK && s.Number == s.TotalSteps && s.End < w.From
 	}
-	// The promoted site cannot repeat the responses of a completed login for a watcher.
+	// Some test clients resubmit the steps of completed logins and expect the same responses. The
+	// standby site never had the state of those logins, so ignore such requests from the start of
+	// the data loss window on.
 	steps = slices.DeleteFunc(slices.Clone(steps), func(s Step) bool { return completed[s.Journey] && s.End >= w.From && s.Outcome != InvalidResponse })
 	ops, atRisk := partition(ops, func(op Op) bool { return written[op.Session] && op.Outcome != InvalidResponse })
 	steps, interrupted := partition(steps, func(s Step) bool { return started[s.Journey] && !completed[s.Journey] && s.Outcome != InvalidResponse })

@@ -33,9 +33,9 @@ type Config struct {
 	// Writers is the number of workers that change sessions: half of them log in and half log out.
 	// Readers is the number of workers that validate sessions. Both default to 8.
 	Writers, Readers int
-	// Journeys is the number of concurrent multi-step logins that wait Pause between steps.
-	// IdleJourneys is the number of additional logins that wait IdlePause on average (default 10
-	// s), to detect state that is lost while a login is idle.
+	// Journeys is the number of concurrent multi-step logins that proceed at the normal pace
+	// (Pause). IdleJourneys is the number of additional slow logins, which detect state that is
+	// lost while a user is idle. IdlePause is their average wait between steps (default 10 s).
 	Journeys, IdleJourneys int
 	IdlePause              time.Duration
 	// StepTimeout is how long a multi-step login waits for a response before it tries another
@@ -45,14 +45,16 @@ type Config struct {
 	// logged-out sessions. They detect stale reads on a partitioned or slow member that other
 	// workers avoid. The default is 3.
 	Watchers int
-	// WatchPause is the delay between a watcher's requests. The default is 10 ms.
+	// WatchPause is the delay between the requests of a watcher, a worker that keeps querying one
+	// fixed member. The default is 10 ms.
 	WatchPause time.Duration
 	// Pause is the average delay before a worker's next request. The default of 25 ms gives about
 	// 600 requests per second in total, which leaves enough CPU for leader elections on a two-core
 	// machine.
 	Pause time.Duration
-	// Timeout is how long a client waits for a response. The default of 5 s is longer than a member
-	// waits for a leader, so that the member's error arrives first.
+	// Timeout is how long a test client waits for a response before it records a timeout. The
+	// default of 5 s is longer than a member waits for a raft leader, so that during an election
+	// the client receives the member's error instead.
 	Timeout time.Duration
 	// HedgeProbability is the fraction of login steps that are sent to two members at once, to test
 	// that a race has only one result (default 0.1). A one-page login sends the same request twice;
@@ -60,9 +62,9 @@ type Config struct {
 	HedgeProbability float64
 	// Realm is the path of the realm to log in to. The default is "/".
 	Realm string
-	// JourneyStore is PingAM's name for the store of login state: "In-Memory", "CTS" or "JWT".
-	// ClientSideSessions enables client-side sessions. If neither is set, the realm's stores are
-	// not configured.
+	// JourneyStore selects where the realm stores logins in progress, by PingAM's names:
+	// "In-Memory", "CTS" or "JWT". ClientSideSessions stores sessions in their tokens instead of on
+	// the server. If neither is set, the test leaves these realm settings unchanged.
 	JourneyStore       string
 	ClientSideSessions bool
 	// UseApp makes half of the one-page logins also sign in to an OpenID Connect application, whose
@@ -127,7 +129,8 @@ type session struct {
 // Errors with which a load stops before its context is done.
 var (
 	errStopped = errors.New("chaos: the load stopped")
-	// ErrHistoryFull means that the history has reached Config.MaxOps requests.
+	// ErrHistoryFull means that the load generator stopped early, because it had recorded the
+	// maximum number of requests (Config.MaxOps).
 	ErrHistoryFull = fmt.Errorf("%w: the history is full", errStopped)
 )
 

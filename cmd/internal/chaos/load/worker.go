@@ -318,7 +318,8 @@ func classifyError(err error) history.Outcome {
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return history.ConnRefused
 	case errors.As(err, &netErr), errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF),
-		// net/http does not export this error, so match its message.
+		// A keep-alive connection that the server closed also counts as broken. net/http does not
+		// export the error for that case, so match its message.
 		strings.Contains(err.Error(), "server closed idle connection"):
 		return history.ConnBroken
 	}

@@ -34,16 +34,18 @@ var errNoSecret = errors.New("the cluster secret is required: pass the server's 
 // credentials and the realm.
 type Member struct {
 	Env Env
-	// Server is the value of --server. If it is empty, the URL method falls back to other sources.
+	// Server is the server URL from the --server flag. If it is empty, the URL comes from the
+	// environment, the configuration file, the last saved login or DefaultServer, in that order.
 	Server string
 	// SecretFile is the path of the cluster secret, from --secret. SecretShared accepts that file
 	// even if other users can read it.
 	SecretFile   string
 	SecretShared bool
-	// CAFile is a PEM file with CA certificates to trust in addition to the system's. If it is
-	// empty, SOJOURN_CA applies.
+	// CAFile is the path of a PEM file with CA certificates to trust in addition to the system's.
+	// If it is empty, the path comes from the environment variable SOJOURN_CA.
 	CAFile string
-	// Retry is set while a command with --retry-for runs, and is nil otherwise.
+	// Retry is the policy with which the command's API clients repeat requests during an outage. It
+	// is nil unless a command that has the --retry-for flag is running.
 	Retry *client.Retry
 	realm string
 	login *SavedLogin // caches the user's saved login; nil until it is loaded

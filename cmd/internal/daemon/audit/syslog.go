@@ -21,9 +21,9 @@ type syslogSink struct {
 
 	conn       net.Conn   // nil while disconnected
 	connClosed chan error // receives the error that ended the connection, or nil if the server closed it cleanly
-	// recentLines counts the lines written since the last pause of syslogTimeout or longer. If the
-	// connection breaks soon after lastWrite, these lines are reported as dropped, because the
-	// server may not have read them.
+	// recentLines counts the audit lines in the current burst of writes to syslog. A pause of
+	// syslogTimeout starts a new burst. If the connection breaks soon after a write, the whole
+	// burst is reported as dropped, because the server may not have read it.
 	recentLines int64
 	lastWrite   time.Time
 }

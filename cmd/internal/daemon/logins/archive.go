@@ -20,8 +20,9 @@ type archive struct {
 	kind   string
 	limits archiveLimits
 
-	// pending holds the logins that are not in a file yet, and pendingSteps is their total number
-	// of steps. dequeued counts all logins that have ever left pending.
+	// pending queues the logins that are waiting to be written to a history file, and pendingSteps
+	// is their total number of steps. dequeued counts all logins that have ever been removed from
+	// this queue.
 	pending      []*logbook.Login
 	pendingSteps int
 	dequeued     int
@@ -49,17 +50,18 @@ type archiveLimits struct {
 }
 
 const (
-	// diskBytesPerLogin is the average disk budget of a login. It bounds an archive's size even if
-	// clients submit long names.
+	// diskBytesPerLogin sets the disk limit of the login history: an archive that retains n logins
+	// may use n times this many bytes. The limit holds even if clients submit long names.
 	diskBytesPerLogin = 200
 	// maxFileBytes limits the size of a history file, and thus the memory of a query, which loads
 	// one file at a time.
 	maxFileBytes = 8 << 20
-	// minFilesPerArchive is the minimum number of files over which a full archive is spread. Old
-	// logins are deleted one whole file at a time, so each file must hold only a small share of
-	// them.
+	// minFilesPerArchive is the minimum number of files that an archive of past logins has when it
+	// reaches its size limit. Old logins are deleted one whole file at a time, so each file must
+	// hold only a small share of them.
 	minFilesPerArchive = 8
-	// maxPendingLogins limits the logins per archive that are only in memory.
+	// maxPendingLogins limits how many logins each archive of the login history queues in memory
+	// until they are written to a file.
 	maxPendingLogins = 10_000
 )
 

@@ -15,8 +15,9 @@ import (
 // in JourneyCounts, because no login has ended. The caller must call addStep afterward, which wakes
 // the goroutine that writes to disk.
 func (h *History) recordFailedAttempt(l logbook.Login, s logbook.Step, reason string) {
-	// Give the attempt its own ID by hashing. An ID that only extended the login's ID would make
-	// the lookup by prefix in "sojourn logins show" ambiguous.
+	// A failed attempt within a login is recorded as a separate history entry, so derive a new ID
+	// for it by hashing. Appending a suffix to the login's ID would not do, because "sojourn logins
+	// show" looks up logins by ID prefix and would match both entries.
 	sum := sha256.Sum256(fmt.Appendf(nil, "%s %d %s", l.ID, s.At.UnixNano(), s.Request))
 	l.ID, l.Expires = hex.EncodeToString(sum[:16]), time.Time{}
 	s.Outcome, s.Reason = logbook.Failed, cloneTruncated(reason, maxReasonBytes)

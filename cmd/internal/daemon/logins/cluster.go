@@ -45,10 +45,12 @@ const (
 type peerRequest struct {
 	Logins  *logbook.Query `json:"logins,omitempty"`
 	Figures bool           `json:"figures,omitempty"`
-	// Within limits the login statistics to a realm and its subrealms. It is empty for all realms.
+	// Within is the path of a realm. It restricts the requested login statistics to that realm and
+	// its subrealms. If it is empty, they cover all realms.
 	Within string `json:"figuresWithin,omitempty"`
-	// Filter selects the logins to count if CountBy is set. In a lookup by LoginIDs, only
-	// Filter.Since is used: older records are not searched.
+	// Filter restricts two kinds of request to another member. In a request to count logins
+	// (CountBy), it selects the logins to count. In a request to look up logins by ID (LoginIDs),
+	// only its Since time applies, and older records are not searched.
 	Filter   *logbook.Query `json:"of,omitempty"`
 	CountBy  logbook.By     `json:"count,omitempty"`
 	LoginIDs []string       `json:"known,omitempty"`
@@ -80,8 +82,9 @@ func (c Cluster) Logins(ctx context.Context, q logbook.Query) ([]logbook.Login, 
 		if all, err = c.resolveUnfinished(ctx, all); err != nil {
 			return nil, err
 		}
-		// Filter again, because merging the records of several members can change a login's
-		// outcome, and because members of earlier releases ignore some query fields.
+		// Each member has already filtered its own logins, but apply the query again to the merged
+		// list. Merging several members' records of one login can change its outcome, and members
+		// of earlier releases ignore some query fields.
 		all = slices.DeleteFunc(all, func(l logbook.Login) bool { return !q.Matches(&l) })
 		if !truncated || widened.Limit >= logbook.MaxLimit || len(all) >= q.Limit && !all[q.Limit-1].Latest.Before(horizon) {
 			return all[:min(len(all), q.Limit)], nil

@@ -22,8 +22,9 @@ type fileMagic [16]byte
 const (
 	fileHeaderSize  = len(fileMagic{}) + 3*8 + 4
 	frameHeaderSize = 8
-	// maxFrameBytes is the largest frame body that a reader accepts. A writer stops adding logins
-	// to a frame once the records exceed targetFrameBytes.
+	// maxFrameBytes is the largest frame (a checksummed batch of login records in a history file)
+	// that a reader accepts. A writer stops adding logins to a frame once it exceeds
+	// targetFrameBytes.
 	maxFrameBytes    = 16 << 20
 	targetFrameBytes = 1 << 20
 )

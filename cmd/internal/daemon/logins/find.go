@@ -86,15 +86,16 @@ type search struct {
 	ids     map[string]bool // login IDs to find, or nil for any ID
 	now     time.Time
 
-	// Time bounds on a login's latest activity, in Unix nanoseconds. since and until come from the
-	// query. floor rises once enough results are found, so that older logins are skipped.
+	// The search matches only logins whose latest activity is within these bounds, in Unix
+	// nanoseconds. since and until are the query's time range. floor is a second lower bound, which
+	// is raised once enough results are found, to skip logins too old to be among them.
 	floor, since, until int64
 	outcomes            [len(outcomes) + 1]bool // matching outcomes by code; the last element is for timed-out logins
 	textID              compactID               // Query.Text parsed as an ID; its string part is textIDPrefix
 	textIDPrefix        string
 
-	// State for the file that is being scanned: its contents, and the filter results for its
-	// strings.
+	// The search scans one history file at a time. The following fields hold that file's contents,
+	// and which of its strings (such as realm and user names) match the query.
 	contents                           fileContents
 	data                               []byte
 	realm, tree, user, client          stringFilter
@@ -243,8 +244,9 @@ func (s *search) filters() []*stringFilter {
 // the loaded file. If Query.Text is set, the steps of each record are already decoded.
 func (s *search) matchingRecords(limit int64) iter.Seq2[*record, *cursor] {
 	return func(yield func(*record, *cursor) bool) {
-		// Check the file's table of distinct strings first. If no string passes a filter, no record
-		// can match. If the search text matches no client IP or ID, the steps need not be decoded.
+		// A history file stores each distinct string once, in a table. If a query filter matches
+		// none of those strings, the whole file is skipped. inSteps is true if the search text may
+		// match a client IP or an ID, which requires decoding each login's steps.
 		inSteps := s.textInClient.anyMatch || s.textInID.anyMatch || s.textID.isJourneyID
 		if !s.realm.anyMatch || !s.tree.anyMatch || !s.user.anyMatch || !s.client.anyMatch || !s.textInUser.anyMatch && !inSteps {
 			return

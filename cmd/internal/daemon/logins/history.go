@@ -30,7 +30,8 @@ type Config struct {
 	// IsDiskLow reports whether the disk is nearly full. While it is, the history stops writing and
 	// deletes its oldest files.
 	IsDiskLow func() bool
-	// CheckClock, if set, returns an error while Now may be wrong. Nothing expires in the meantime.
+	// CheckClock, if set, returns an error while this member's clock may be wrong. Nothing in the
+	// login history expires in the meantime, because ages are uncertain.
 	CheckClock func() error
 	Now        func() time.Time
 	Log        *slog.Logger
@@ -51,9 +52,9 @@ type History struct {
 	mu          sync.Mutex
 	active      map[string]*activeLogin
 	activeSteps int // total number of steps of the logins in active
-	// Past logins are stored in one archive (a set of history files with its own limits) per
-	// result. Incomplete logins have a separate archive, because any client can create them without
-	// limit and must not push out the others.
+	// Past logins are stored in three archives (sets of history files), each with its own size
+	// limits. Incomplete logins are kept apart, because any client can create them without limit,
+	// and they must not displace succeeded and failed logins.
 	succeeded, failed, incomplete archive
 	tally                         logbook.Tally
 	journeyCounts                 logbook.Counts // finished logins per journey since the process started
@@ -65,10 +66,10 @@ type History struct {
 	stop    chan struct{}
 	stopped sync.WaitGroup
 
-	// writeMu serializes file writes and guards the fields below. The journal is the file that
-	// saves the logins in progress across restarts. staleJournals names the journal files to delete
-	// once a new journal is complete. journalBaseSize is the size of the current journal after its
-	// initial snapshot.
+	// writeMu serializes writes to the history's files, and guards the fields below. Among them,
+	// journal is the file that saves the logins in progress across restarts, and journalBaseSize is
+	// its size before any updates were appended. staleJournals names older journal files, to delete
+	// once the new one is complete.
 	writeMu                          sync.Mutex
 	journal                          *fileWriter
 	staleJournals                    []string
@@ -79,13 +80,16 @@ type History struct {
 }
 
 const (
-	// maxActiveLogins limits the logins in progress that are held in memory. Excess logins are
-	// archived early, and queries merge them with their later steps.
+	// maxActiveLogins limits how many logins in progress the history tracks in memory. Beyond the
+	// limit, a login is archived before it has finished. If it then continues, queries merge the
+	// archived part with the later steps.
 	maxActiveLogins = 10_000
-	// stepsPerLogin is the memory budget in steps per login: a limit of n logins also allows only
-	// n*stepsPerLogin steps in total. It bounds memory use even if a client submits many steps.
+	// stepsPerLogin is the average number of steps that the history allows per login in memory:
+	// wherever it holds at most n logins, it also holds at most n*stepsPerLogin steps. This bounds
+	// memory use even if a client submits many steps.
 	stepsPerLogin = 4
-	// maxNodesPerStep limits the nodes that are recorded for one login step.
+	// maxNodesPerStep limits how many of the journey nodes that ran in one login step are recorded
+	// in the history. Later nodes are omitted.
 	maxNodesPerStep = 100
 	// maxJourneys limits the journeys that are counted separately, and thus the cardinality of the
 	// per-journey metrics.

@@ -15,7 +15,9 @@ type MemberStatus struct {
 	// Each is nil if there are no recent measurements.
 	Median *float64 `json:"median,omitempty"`
 	Flush  *float64 `json:"flush,omitempty"`
-	// RoundTrip and ReadIndex are described at wire.ClusterMember.
+	// RoundTrip is the member's network round-trip time in seconds to the leader or, for the
+	// leader, to the nearest quorum of voters. It is nil if unknown. ReadIndex is true if the
+	// member is too slow for a read lease, and confirms its reads with the leader instead.
 	RoundTrip *float64 `json:"roundTrip,omitempty"`
 	ReadIndex bool     `json:"readIndex,omitempty"`
 }

@@ -17,7 +17,8 @@ import (
 // a query test each string only once.
 type record struct {
 	id compactID
-	// Times are in Unix nanoseconds; zero means not set.
+	// These are the times of the login's latest activity, its start and its expiry, in Unix
+	// nanoseconds. Zero means not set.
 	latest, began, expires int64
 	attributes
 

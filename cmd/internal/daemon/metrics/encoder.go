@@ -15,10 +15,12 @@ type metricKind byte
 const (
 	counter metricKind = iota
 	gauge
-	// histogram is a Prometheus histogram in seconds. Its buckets are those of
-	// telemetry.BucketBounds, except the ones below minBucketBound.
+	// histogram marks a metric that is written as a Prometheus histogram of durations in seconds.
+	// It uses the buckets of telemetry.BucketBounds, but omits the smallest ones (below
+	// minBucketBound).
 	histogram
-	// amEvent is a PingAM-style event count, written as NAME_count.
+	// amEvent marks a metric that counts events and is written in PingAM's format, as the single
+	// series NAME_count.
 	amEvent
 	// amCount is a PingAM-style counter, written with the same value as NAME_count and NAME_total.
 	amCount
@@ -37,9 +39,9 @@ type family struct {
 	name, help string
 	kind       metricKind
 	labels     []string // label names
-	// collect adds one row for each possible series, even if its count is still zero. cur is the
-	// current sample. prev holds only the store's statistics from a few minutes ago, for computing
-	// quantiles.
+	// collect adds this metric's values to r, one row for each possible combination of labels, even
+	// if its count is still zero. cur holds the current measurements. prev holds only the store's
+	// statistics from a few minutes ago, so that quantiles can be computed for the time in between.
 	collect func(r *rowSet, cur, prev *Sample)
 }
 

@@ -11,9 +11,9 @@ import (
 // so that members can be compared. The rest of a login's duration depends on the user and the
 // journey.
 type Latencies struct {
-	// Password is the time to verify a password against a hash with Sojourn's own parameters.
-	// Session is the time to store a new session through the leader. Flush is the time to flush the
-	// local disk.
+	// These histograms time three parts of a login. Password is the time to verify a password,
+	// counting only hashes with Sojourn's own cost parameters. Session is the time to store a new
+	// session through the leader. Flush is the time to flush the local disk.
 	Password, Session, Flush telemetry.Snapshot
 }
 
