@@ -122,8 +122,7 @@ func TestMatch(t *testing.T) {
 	}
 }
 
-// The values on the wire, in the order in which AM sends them (am-contract
-// sections 3.1 and 3.2).
+// Callbacks have the same values on the wire as PingAM sends, in the same order.
 func TestCallbacksAsAMSendsThem(t *testing.T) {
 	for name, test := range map[string]struct {
 		callback callback.Callback

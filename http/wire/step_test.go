@@ -7,7 +7,7 @@ import (
 	"sojourn/http/wire"
 )
 
-// The step of am-contract section 1.5, without its white space.
+// A login step is encoded exactly as PingAM encodes it.
 func TestStepIsAMsByteForByte(t *testing.T) {
 	name, password := callback.NewName("User Name", ""), callback.NewPassword("Password")
 	name.Numbered, password.Numbered, password.ID = true, true, 1
@@ -27,8 +27,8 @@ func TestStepIsAMsByteForByte(t *testing.T) {
 	}
 }
 
-// Every callback that this server makes, as am-contract sections 3.1 and 3.2
-// show it, at the position that its case gives.
+// Each callback that this server creates is encoded as PingAM encodes it, at the position that the
+// test case specifies.
 func TestCallbackEncodings(t *testing.T) {
 	policies := map[string]any{"policyRequirements": []any{"REQUIRED"}, "name": "mail", "fallbackPolicies": nil}
 	failed := []string{`{"policyRequirement":"REQUIRED"}`}

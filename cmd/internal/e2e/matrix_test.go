@@ -227,8 +227,7 @@ func refusedLogin(err error) bool {
 	return errors.As(err, &e) && e.Status == 401 && e.Message == "Login failure"
 }
 
-// storeOf reads out of an authId where its journey is kept, by AM's name for it
-// (am-contract section 2.2).
+// storeOf returns PingAM's name for the journey store that an authId specifies.
 func storeOf(t *testing.T, id wire.SignedAuthID) string {
 	t.Helper()
 	parts := strings.Split(string(id), ".")

@@ -21,8 +21,7 @@ import (
 // gone is the body that makes clients start again.
 const gone = `{"code":401,"reason":"Unauthorized","message":"Session has timed out","detail":{"errorCode":"110"}}`
 
-// Every row of the error catalogue (am-contract section 1.7) that this server
-// can meet, byte for byte.
+// Each authentication error that this server can return matches PingAM's response byte for byte.
 func TestErrorCatalogue(t *testing.T) {
 	fresh := `{"authId":"` + string(signed(t, ref())) + `"}`
 	other := ref()

@@ -180,8 +180,8 @@ func TestOwnSessionsWithoutTheDirectory(t *testing.T) {
 	}
 }
 
-// What a client-side session does not have is refused, and what has no sense for
-// it is left out (am-contract section 5.3).
+// As in PingAM, operations that a client-side session does not support are rejected, and fields
+// that do not apply to it are omitted.
 func TestClientSideSession(t *testing.T) {
 	r := apitest.New(t)
 	token, s := r.Login("/alpha", "bjensen", func(s *session.Session) {

@@ -207,7 +207,7 @@ func (im *importer) replaceUser(ctx context.Context, old identity.Identity, u wi
 	if _, err := im.Editor.Apply(ctx, old.Realm, old.Name, account.Edit{Change: disable}, im.actor); err != nil {
 		return err
 	}
-	if err := im.endDeletedUserSessions(ctx, im.r, old.Name); err != nil {
+	if err := im.endAllUserSessions(ctx, im.r, old.Name); err != nil {
 		return err
 	}
 	if err := im.Store.DeleteIdentity(ctx, old.Realm, old.Name); err != nil {
@@ -263,7 +263,7 @@ func (im *importer) endRevokedSessions(ctx context.Context, stored identity.Iden
 	case edit.Status == identity.Inactive:
 		return im.Sessions.EndForDisabledAccount(im.r.AuditContext(ctx), sessionEndCause(im.r), im.r.Realm, stored.Name)
 	case edit.Hash != "", edit.Admin != nil && !*edit.Admin:
-		return im.endDeletedUserSessions(ctx, im.r, stored.Name)
+		return im.endAllUserSessions(ctx, im.r, stored.Name)
 	}
 	return nil
 }

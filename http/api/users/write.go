@@ -264,7 +264,7 @@ func (c Config) deleteUser(r *api.Request) error {
 	}
 	stored, err := c.Store.Identity(r.Context(), r.Realm, name)
 	if errors.Is(err, identity.ErrNotFound) { // an earlier request may have deleted the user but failed to end the sessions
-		if err := c.endDeletedUserSessions(r.Context(), r, name); err != nil {
+		if err := c.endAllUserSessions(r.Context(), r, name); err != nil {
 			return err
 		}
 	}
@@ -288,7 +288,7 @@ func (c Config) deleteUser(r *api.Request) error {
 	if err := c.Store.DeleteIdentity(r.Context(), r.Realm, stored.Name); err != nil {
 		return redactConflict(err, role)
 	}
-	if err := c.endDeletedUserSessions(r.Context(), r, stored.Name); err != nil {
+	if err := c.endAllUserSessions(r.Context(), r, stored.Name); err != nil {
 		return err
 	}
 	if _, source := r.Token(); role == realm.User && source == api.InCookie {
@@ -305,7 +305,8 @@ func sessionEndCause(r *api.Request) session.Cause {
 	return session.Cause{Reason: session.Destroyed, By: r.CallerID}
 }
 
-// endDeletedUserSessions ends all sessions of a user whose account has been deleted.
-func (c Config) endDeletedUserSessions(ctx context.Context, r *api.Request, name string) error {
+// endAllUserSessions ends all sessions of a user whose account was deleted or whose access was
+// revoked.
+func (c Config) endAllUserSessions(ctx context.Context, r *api.Request, name string) error {
 	return c.Sessions.EndForDeletedAccounts(r.AuditContext(ctx), sessionEndCause(r), r.Realm, name)
 }
