@@ -274,10 +274,11 @@ func (f *chaosFlags) runScenarios(ctx context.Context, env command.Env, scenario
 // binary if the path is empty. It uses a temporary directory, which it keeps for inspection if the
 // run fails.
 func (f *chaosFlags) runScenario(ctx context.Context, env command.Env, executable string, seed uint64, s Scenario) (report *Report, err error) {
-	var currentBinaryArgs []string
+	args, currentBinaryArgs := memberArgs(ctx, executable, f.previous)
 	otherRelease := executable != ""
-	if !otherRelease {
-		currentBinaryArgs = []string{"--set", "argon2.keepImported=true"} // otherwise logins would upgrade the cheap hashes to argon2
+	if otherRelease {
+		currentBinaryArgs = nil // no member runs this binary
+	} else {
 		if executable, err = os.Executable(); err != nil {
 			return nil, fmt.Errorf("locate this binary: %w", err)
 		}
@@ -311,7 +312,7 @@ func (f *chaosFlags) runScenario(ctx context.Context, env command.Env, executabl
 	return Run(ctx, Config{
 		Binary: executable, PreviousBinary: f.previous, HideZones: otherRelease, SecretFile: secretFile, Dir: dir,
 		Operator: operator,
-		Args:     []string{"--set", "limits.minFreeDisk=64MiB"}, CurrentBinaryArgs: currentBinaryArgs,
+		Args:     args, CurrentBinaryArgs: currentBinaryArgs,
 		Seed: seed, Load: f.loadConfig(), Timeout: time.Minute, // a graceful shutdown alone may take 30 s
 		Progress: func(status string) { progress.Show("seed %d: %s", seed, status) },
 		Log:      slog.New(slog.NewTextHandler(log, nil)),
