@@ -22,7 +22,7 @@ func fullSample(routes ...string) Sample {
 	s := Sample{
 		Version: "1", ByJourney: []logbook.Count{{Realm: "/", Name: "Login", Succeeded: 9, Failed: 1}}, LoginMedian: new(0.04), AuditDropped: new(int64), CertificateExpiry: map[string]time.Time{"http.tlsCert": time.Unix(1, 0)}, Directories: map[string]ldap.Metrics{"/alpha": {Busy: 1}},
 		Meters:    map[string]effect.Measurement{"logins": {Count: 2, Total: time.Second}},
-		StoreWork: cts.WorkStats{LeaseRemaining: time.Second, Tables: []int{1, 2}, TableBytes: []int64{3, 4}, QueueLatency: counts, Sweeps: counts, Flushes: counts},
+		StoreWork: cts.WorkStats{LeaseRemaining: time.Second, RoundTrip: time.Millisecond, Tables: []int{1, 2}, TableBytes: []int64{3, 4}, QueueLatency: counts, Sweeps: counts, Flushes: counts},
 	}
 	for _, operation := range []string{"create", "read", "update", "delete", "query"} {
 		s.StoreWork.Operations = append(s.StoreWork.Operations, cts.OperationStats{Token: "session", Operation: operation, Completed: counts, Unavailable: counts})

@@ -108,7 +108,7 @@ var mutants = []mutant{
 		{"internal/users/identity/permit.go", "Enabled: true, Failures: maxCodeFailures,", "Enabled: true, Failures: 100 * maxCodeFailures,"},
 	}},
 	{"a correct code clears the failures of all codes", guessRule, "", []edit{
-		{codesFile, "\tif user.Locked(time.Now()) {", "\tif e.UnlockCodes(ctx, r, user.Name) == nil && user.Locked(time.Now()) {"},
+		{codesFile, "\tif user.Locked(e.now()) {", "\tif e.UnlockCodes(ctx, r, user.Name) == nil && user.Locked(e.now()) {"},
 	}},
 	{"any login clears wrong passwords", guessRule, "correct guess for {password}", []edit{
 		{"actors/journey/completion.go", "(used.Has(account.Password) && !used.Has(account.RememberMe) || ownCheck)", "(ownCheck || true)"},

@@ -64,7 +64,7 @@ func (u *Users) Identity(_ context.Context, r realm.Name, name string) (identity
 // SearchIdentity returns any one user whose attribute has exactly the value, or
 // identity.ErrNotFound. Unlike the real store, it ignores the realm and does not report multiple
 // matches.
-func (u *Users) SearchIdentity(_ context.Context, r realm.Name, attribute, value string) (identity.Identity, error) {
+func (u *Users) SearchIdentity(_ context.Context, _ realm.Name, attribute, value string) (identity.Identity, error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	for _, i := range u.byKey {
