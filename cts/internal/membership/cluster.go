@@ -80,7 +80,9 @@ type Cluster struct {
 	// be much faster. If that is too long ago, it transfers leadership. Only fitnessLoop uses it.
 	bestLeaderAt time.Duration
 
-	transferMu sync.Mutex // held during a leadership transfer
+	// transferLock is full during a leadership transfer. Unlike a mutex, it lets a waiter give up
+	// when its context ends, and does not stall the virtual clock in tests.
+	transferLock chan struct{}
 	// changeMu is held during a raft configuration change. It also guards evicting, the member
 	// whose read lease must expire before it is removed, and lastSeen, the time at which each
 	// member was last alive.
@@ -108,6 +110,7 @@ func New(opts Options) *Cluster {
 	return &Cluster{
 		opts: opts, policy: roster.DefaultPolicy(), vote: bootstrapVote{path: opts.VoteFile}, lastSeen: map[string]time.Duration{},
 		idChanged: make(chan struct{}, 1), fitnessChanged: make(chan struct{}, 1), reconcileNow: make(chan struct{}, 1),
+		transferLock: make(chan struct{}, 1),
 	}
 }
 

@@ -83,8 +83,10 @@ func (c *Cluster) transferIfUnfit(ctx context.Context) (lacksSuccessor bool) {
 	if !unfit {
 		return false
 	}
-	c.transferMu.Lock()
-	defer c.transferMu.Unlock()
+	if !c.lockTransfer(ctx) {
+		return false
+	}
+	defer c.unlockTransfer()
 	successors := c.eligibleSuccessors(h)
 	if len(successors) > 0 && c.opts.Raft.IsLeader() {
 		c.opts.Log.Warn("transferring leadership because " + h.reason) //nolint:sloglint // the reasons are constants

@@ -27,8 +27,10 @@ const (
 // leader. It returns when the transfer has succeeded or failed, and logs the result. This member
 // can become the leader again later.
 func (c *Cluster) TransferLeadership(ctx context.Context) {
-	c.transferMu.Lock()
-	defer c.transferMu.Unlock()
+	if !c.lockTransfer(ctx) {
+		return
+	}
+	defer c.unlockTransfer()
 	if !c.opts.Raft.IsLeader() || c.opts.Raft.IsSoleVoter() {
 		return
 	}
@@ -40,8 +42,21 @@ func (c *Cluster) TransferLeadership(ctx context.Context) {
 	c.transferTo(ctx, successors)
 }
 
+// lockTransfer waits until no other leadership transfer is running. It returns false if ctx ends
+// first. Otherwise the caller must call unlockTransfer.
+func (c *Cluster) lockTransfer(ctx context.Context) bool {
+	select {
+	case c.transferLock <- struct{}{}:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+func (c *Cluster) unlockTransfer() { <-c.transferLock }
+
 // transferTo suspends writes and offers raft leadership to each of the given servers in turn, until
-// one becomes the leader or the election timeout passes. The caller must hold c.transferMu.
+// one becomes the leader or the election timeout passes. The caller must hold c.transferLock.
 func (c *Cluster) transferTo(ctx context.Context, successors []raft.Server) {
 	start := time.Now()
 	drained := c.opts.Writes.SuspendWrites()
