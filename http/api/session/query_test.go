@@ -249,7 +249,8 @@ func TestClosedAccountsLoseSessions(t *testing.T) {
 	if w := r.Do(apitest.Request{Path: path + "?_action=import&overwrite=true", Header: header, Body: lines}); w.Code != 200 {
 		t.Errorf("imported: %d %s", w.Code, w.Body)
 	}
-	want := []string{"demo by operator", "demo by operator", "gone by operator", "again by operator"}
+	// An import ends sessions both before and after the change, in case it is interrupted.
+	want := []string{"demo by operator", "demo by operator", "gone by operator", "again by operator", "again by operator"}
 	if fmt.Sprint(r.Store.Expelled) != fmt.Sprint(want) {
 		t.Errorf("expelled %v, want %v", r.Store.Expelled, want)
 	}
