@@ -176,7 +176,7 @@ func (l *Leases) requestGrantFrom(ctx context.Context, leader string) (record.Le
 	req := record.LeaseRequest{From: l.o.RPC.Self, Applied: l.o.State.Applied(), LeaseDuration: l.timing.Lease}
 	if l.o.RPC.Supports(leader, placement.ProtocolReadIndex) {
 		delays := l.o.Raft.Delays()
-		req.AcceptsReadIndex, req.LeaderRoundTrip, req.QuorumRoundTrip, req.Flush = true, l.o.RPC.RoundTrip(leader), delays.Quorum, delays.Flush
+		req.AcceptsReadIndex, req.LeaderRoundTrip, req.QuorumRoundTrip, req.Flush = true, l.o.RPC.MinRoundTrip(leader), delays.Quorum, delays.Flush
 	}
 	resp, err := l.o.RPC.Request(ctx, leader, req, l.timing.Lease)
 	if err != nil {

@@ -50,6 +50,15 @@ func (w *Window) Median(since time.Duration) (time.Duration, bool) {
 	return sorted[(len(sorted)-1)/2], true
 }
 
+// Min returns the shortest sample, under the same conditions as Median. Packet loss stalls a busy
+// connection often enough to raise the median, but only distance raises the minimum.
+func (w *Window) Min(since time.Duration) (time.Duration, bool) {
+	if len(w.samples) < minSamples || !w.HasSampleSince(since) {
+		return 0, false
+	}
+	return slices.Min(w.samples), true
+}
+
 // Quorum returns how long a raft voter waits for responses from a quorum, counting itself. others
 // holds the response times of the other voters, and voters is the total number of voters. It
 // returns false if others has too few entries for a quorum.

@@ -33,6 +33,19 @@ func TestWindowIgnoresOutliers(t *testing.T) {
 	})
 }
 
+func TestMinIgnoresRetransmissions(t *testing.T) {
+	var w Window
+	for _, sample := range []time.Duration{ms, 204 * ms, 2 * ms, 150 * ms, 90 * ms, 203 * ms} {
+		w.Add(time.Second, sample)
+	}
+	if got, ok := w.Min(0); !ok || got != 2*ms {
+		t.Errorf("Min = %v, %t, want the shortest of the last five samples, 2ms", got, ok)
+	}
+	if _, ok := w.Min(time.Second); ok {
+		t.Error("outdated samples have a minimum")
+	}
+}
+
 func TestWindowNeedsSeveralSamples(t *testing.T) {
 	var w Window
 	for range minSamples {

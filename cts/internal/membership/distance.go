@@ -14,8 +14,9 @@ const (
 	unconfirmedTimeout = 3 * time.Second
 	// slowLeaderTimeout is the delay before a leader transfers leadership to a voter under which
 	// commits would be much faster. The advantage must last that long, so that a brief disturbance
-	// causes no election.
-	slowLeaderTimeout = 3 * time.Second
+	// causes no election. Followers probe each other only once a second, so after a change of the
+	// whole network they report their old round trips for up to five seconds.
+	slowLeaderTimeout = 7 * time.Second
 	// successorDelayStep is the step to which expected commit times are rounded down when
 	// candidates for the next leader are ranked, so that tiny differences do not decide.
 	successorDelayStep = 25 * time.Millisecond
@@ -37,6 +38,7 @@ func (c *Cluster) findServingHandicap() (handicap, bool) {
 // test for a better leader. Only fitnessLoop may call it.
 func (c *Cluster) findDistanceHandicap() (handicap, bool) {
 	own, reported, disk := c.opts.Raft.Delays(), c.opts.Leases.ReportedDelays(), int(c.opts.DiskLevel())
+	own.Quorum = c.opts.Raft.MinQuorumRoundTrip()
 	h := handicap{
 		reason: "this member is far from the other voters or has a slow disk, and writes are much faster under another leader",
 		isBetter: func(p placement.Member) bool {

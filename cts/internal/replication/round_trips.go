@@ -63,14 +63,24 @@ func (e *Endpoint) recordRoundTrip(store string, sentAt time.Duration) {
 
 // RoundTrip returns the median of the recent round trips to a member, or 0 if it is unknown.
 func (e *Endpoint) RoundTrip(store string) time.Duration {
+	return e.summarizeRoundTrips(store, (*latency.Window).Median)
+}
+
+// MinRoundTrip returns the shortest of the recent round trips to a member, or 0 if it is unknown.
+// Use it to conclude that a member is far away, because packet loss does not raise it.
+func (e *Endpoint) MinRoundTrip(store string) time.Duration {
+	return e.summarizeRoundTrips(store, (*latency.Window).Min)
+}
+
+func (e *Endpoint) summarizeRoundTrips(store string, summarize func(*latency.Window, time.Duration) (time.Duration, bool)) time.Duration {
 	e.roundTrips.mu.Lock()
 	defer e.roundTrips.mu.Unlock()
 	w := e.roundTrips.windows[store]
 	if w == nil {
 		return 0
 	}
-	median, _ := w.Median(e.clock() - e.Scale(roundTripMaxAge))
-	return median
+	d, _ := summarize(w, e.clock()-e.Scale(roundTripMaxAge))
+	return d
 }
 
 // QuorumRoundTrip returns the round trip to the nearest quorum of voters, as last measured while a
@@ -146,13 +156,7 @@ func (n *Node) MeasureRoundTrips() {
 // quorum through the leader, so it uses its round trip to the leader.
 func (n *Node) updateQuorumRoundTrip(voters []string) {
 	rpc := n.opts.RPC
-	var known []time.Duration
-	for _, id := range voters {
-		if d := rpc.RoundTrip(id); d > 0 {
-			known = append(known, d)
-		}
-	}
-	d, ok := latency.Quorum(known, len(voters))
+	d, ok := nearestQuorum(voters, rpc.RoundTrip)
 	if !slices.Contains(voters, rpc.Self) {
 		d = rpc.RoundTrip(n.RemoteLeader())
 		ok = d > 0
@@ -160,6 +164,26 @@ func (n *Node) updateQuorumRoundTrip(voters []string) {
 	if ok {
 		rpc.roundTrips.quorum.Store(int64(d))
 	}
+}
+
+// nearestQuorum returns the round trip within which a quorum of voters responds, or false if too
+// few are known. roundTrip returns one voter's round trip, or 0 if it is unknown.
+func nearestQuorum(voters []string, roundTrip func(store string) time.Duration) (time.Duration, bool) {
+	var known []time.Duration
+	for _, id := range voters {
+		if d := roundTrip(id); d > 0 {
+			known = append(known, d)
+		}
+	}
+	return latency.Quorum(known, len(voters))
+}
+
+// MinQuorumRoundTrip returns this voter's round trip to the nearest quorum without the effects of
+// packet loss, or 0 if it is unknown.
+func (n *Node) MinQuorumRoundTrip() time.Duration {
+	applied, _ := n.AppliedConfiguration()
+	d, _ := nearestQuorum(Voters(applied), n.opts.RPC.MinRoundTrip)
+	return d
 }
 
 // adaptTimeouts sets raft's heartbeat and election timeouts to allow for the measured round-trip
