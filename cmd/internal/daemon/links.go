@@ -12,7 +12,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"sojourn/actors"
 	"sojourn/cluster"
 	"sojourn/cluster/link"
 	"sojourn/cluster/placement"
@@ -468,30 +467,4 @@ func (l storeNetwork) Peers() []placement.Member {
 	// The store identifies its peers by the ID of their data directory (Member.Store), so omit
 	// members that have not announced one. This member announces its own only when it joins gossip.
 	return slices.DeleteFunc(l.View().Members(), func(m placement.Member) bool { return m.Store == "" })
-}
-
-// JourneyPeers returns the network through which the journey engine calls other members.
-func (l *memberLinks) JourneyPeers() actors.Transport { return journeyPeers{l} }
-
-type journeyPeers struct{ *memberLinks }
-
-func (p journeyPeers) Call(ctx context.Context, m placement.Member, body []byte) ([]byte, error) {
-	return p.call(ctx, m, serviceJourneys, body)
-}
-
-// Send calls the journey service of member m asynchronously, and passes the response or error to
-// onResponse.
-func (p journeyPeers) Send(deadline time.Time, m placement.Member, body []byte, onResponse func([]byte, error)) {
-	if p.link == nil {
-		onResponse(nil, errStandalone)
-		return
-	}
-	p.link.Send(deadline, toLinkMember(m), serviceJourneys, body, func(resp []byte, err error) {
-		p.probeIfReplaced(m, err)
-		onResponse(resp, err)
-	})
-}
-
-func (p journeyPeers) Silent(m placement.Member) bool {
-	return p.link != nil && p.link.IsUnresponsive(toLinkMember(m))
 }
