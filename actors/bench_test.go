@@ -75,6 +75,8 @@ type directPeers struct{ net *testNet }
 
 func (p directPeers) IsUndelivered(error) bool { return false }
 
+func (directPeers) Allowance(placement.Member) time.Duration { return 0 }
+
 func (directPeers) Silent(placement.Member) bool { return false }
 
 func (p directPeers) Send(_ time.Time, m placement.Member, body []byte, then func([]byte, error)) {

@@ -300,6 +300,8 @@ type testPeers struct {
 
 func (p testPeers) IsUndelivered(err error) bool { return errors.Is(err, errDown) }
 
+func (testPeers) Allowance(placement.Member) time.Duration { return 0 }
+
 func (p testPeers) Silent(m placement.Member) bool {
 	p.net.mu.Lock()
 	defer p.net.mu.Unlock()

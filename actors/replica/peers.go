@@ -32,6 +32,9 @@ type Transport interface {
 	// Silent reports, without blocking, whether the member m has stopped responding, so that calls
 	// to it may hang.
 	Silent(m placement.Member) bool
+	// Allowance returns, without blocking, the time to add to a timeout for the member m because of
+	// its distance. It covers the retransmission of a lost packet.
+	Allowance(m placement.Member) time.Duration
 }
 
 // Peers sends requests to the other members of the cluster, and tracks which of them are suspected
@@ -223,7 +226,7 @@ func (p *Peers) probe(m placement.Member) {
 		if _, ok := p.config.View().Member(m.ID); !ok || running.Ctx.Err() != nil {
 			return
 		}
-		if _, err := p.config.Transport.Call(running.ContextUntil(time.Now().Add(probeTimeout)), m, p.pingBody); err == nil {
+		if _, err := p.config.Transport.Call(running.ContextUntil(time.Now().Add(probeTimeout+p.config.Transport.Allowance(m))), m, p.pingBody); err == nil {
 			return
 		}
 	}
@@ -343,7 +346,8 @@ func (p *Peers) LostQuorum(view placement.View) bool {
 	return 2*reached <= p.runningCount(view)
 }
 
-// pingTimeout is the time within which a healthy member responds to a ping, even under CPU load.
+// pingTimeout is the time within which a healthy, nearby member responds to a ping, even under CPU
+// load. A distant member also gets Transport.Allowance.
 const pingTimeout = 300 * time.Millisecond
 
 // pingZone pings the member m and the other members of its zone. If the whole zone is silent, they
@@ -365,8 +369,11 @@ func (p *Peers) ping(m placement.Member) {
 	if !p.detector.tryBeginPing(m.ID) {
 		return
 	}
-	p.CallAsync(time.Now().Add(pingTimeout), m.ID, p.pingBody, func(_ record.Response, err error) {
-		if errors.Is(err, ErrNoResponse) || errors.Is(err, ErrNotDelivered) {
+	start := time.Now()
+	timeout := func() time.Duration { return pingTimeout + p.config.Transport.Allowance(m) }
+	p.CallAsync(start.Add(timeout()), m.ID, p.pingBody, func(_ record.Response, err error) {
+		// The allowance may have grown since the ping was sent. The next ping then decides.
+		if errors.Is(err, ErrNoResponse) && time.Since(start) >= timeout() || errors.Is(err, ErrNotDelivered) {
 			p.suspect(m)
 		}
 		p.detector.endPing(m.ID)

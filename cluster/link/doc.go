@@ -86,6 +86,9 @@
 // closes the connection after six checks without data. It counts checks instead of elapsed time, so
 // that a process that was paused itself does not mistake the peer for dead.
 //
+// While a connection is in use, each check also sends a ping to measure the round trip. A distant
+// peer gets two more checks for every 62.5 ms of round trip, up to eight more.
+//
 // A ping can be delayed behind large requests, so a member sends a pong for every 64 KiB that it
 // reads. An idle connection is pinged after five seconds. TCP keepalive is not sufficient, because
 // the kernel responds to it even if the process is paused.

@@ -41,6 +41,7 @@ type rpcClient struct {
 	reads        atomic.Uint32 // number of reads that returned data
 	unresponsive atomic.Bool   // true while a response or pong is overdue
 	retired      atomic.Bool
+	roundTrip    roundTripMeter
 
 	mu       sync.Mutex
 	err      error // why the connection was closed
@@ -60,8 +61,8 @@ type pendingCall struct {
 	// callback is set only for an asynchronous call. It receives the call's result, which a
 	// synchronous caller would read from a channel. The call times out if no response arrives by
 	// its deadline.
-	callback func(callResult)
-	deadline time.Time
+	callback         func(callResult)
+	sentAt, deadline time.Time
 }
 
 // complete delivers the result of a call. The call must already be removed from rpcClient.pending.
@@ -80,14 +81,15 @@ type callResult struct {
 
 func newRPCClient(addr string, conn *stream, slow time.Duration, onClose func()) *rpcClient {
 	return &rpcClient{
-		addr:    addr,
-		conn:    conn,
-		slow:    slow,
-		onClose: onClose,
-		out:     newOutbox(conn, slow, func(responseStats) {}),
-		slots:   make(chan struct{}, maxCalls),
-		done:    make(chan struct{}),
-		pending: map[uint64]*pendingCall{},
+		addr:      addr,
+		conn:      conn,
+		slow:      slow,
+		onClose:   onClose,
+		out:       newOutbox(conn, slow, func(responseStats) {}),
+		slots:     make(chan struct{}, maxCalls),
+		done:      make(chan struct{}),
+		pending:   map[uint64]*pendingCall{},
+		roundTrip: roundTripMeter{start: time.Now()},
 	}
 }
 
@@ -226,6 +228,7 @@ func (c *rpcClient) readResponses() error {
 		var out callResult
 		switch f.kind {
 		case framePong:
+			c.roundTrip.recordPong(f.id, time.Now())
 			continue
 		case frameResponse:
 			out.body = f.body
@@ -237,6 +240,9 @@ func (c *rpcClient) readResponses() error {
 			return fmt.Errorf("read: %w: unexpected frame kind %d in a response", errFrame, f.kind)
 		}
 		if pc := c.acknowledgeCall(f.id); pc != nil {
+			if pc.callback != nil {
+				c.roundTrip.recordSample(time.Since(pc.sentAt))
+			}
 			pc.complete(out)
 		}
 	}
@@ -288,6 +294,7 @@ func (c *rpcClient) keepaliveLoop() {
 	ticker := time.NewTicker(checkInterval * c.slow)
 	defer ticker.Stop()
 	var lastReads uint32
+	var lastCall uint64
 	quiet, silent := 0, 0 // quiet counts checks without incoming data, and silent counts those while a response was pending
 	pinged := false
 	for {
@@ -305,6 +312,10 @@ func (c *rpcClient) keepaliveLoop() {
 		if reads := c.reads.Load(); reads != lastReads {
 			lastReads, quiet, silent, pinged = reads, 0, 0, false
 			c.unresponsive.Store(false)
+			if id := c.lastCallID(); id != lastCall { // measure the round trip only while the connection is in use
+				lastCall = id
+				c.out.put(c.roundTrip.newPing(time.Now()))
+			}
 		} else {
 			quiet++
 		}
@@ -312,16 +323,23 @@ func (c *rpcClient) keepaliveLoop() {
 			continue
 		}
 		silent++
-		if silent >= deadTicks {
+		extraTicks := int(c.roundTrip.allowance() / (checkInterval * c.slow))
+		if silent >= deadTicks+2*extraTicks { // TCP doubles its timeout with each retransmission
 			c.fail(ErrUnresponsive)
 			return
 		}
-		c.unresponsive.Store(silent >= lateTicks)
+		c.unresponsive.Store(silent >= lateTicks+extraTicks)
 		if !pinged || silent%pingTicks == 0 {
-			c.out.put(frame{kind: framePing})
+			c.out.put(c.roundTrip.newPing(time.Now()))
 			pinged = true
 		}
 	}
+}
+
+func (c *rpcClient) lastCallID() uint64 {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.lastID
 }
 
 // countingReader counts the reads that return data, as evidence that the peer is alive.

@@ -33,3 +33,10 @@ func (p journeyPeers) Send(deadline time.Time, m placement.Member, body []byte, 
 func (p journeyPeers) Silent(m placement.Member) bool {
 	return p.link != nil && p.link.IsUnresponsive(toLinkMember(m))
 }
+
+func (p journeyPeers) Allowance(m placement.Member) time.Duration {
+	if p.link == nil {
+		return 0
+	}
+	return p.link.Allowance(toLinkMember(m))
+}
