@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/binary"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -158,7 +159,7 @@ func (m *Sessions) EndByHandle(_ context.Context, _ session.Cause, handles ...se
 // EndAllForUser deletes all sessions of a user. The session whose ID is in the last argument is
 // kept, unless it is client-side.
 func (m *Sessions) EndAllForUser(ctx context.Context, cause session.Cause, realmName realm.Name, username string, except session.ID) error {
-	all, err := m.ListByUser(ctx, realmName, username, session.ID{}, len(m.All))
+	all, err := m.ListByUser(ctx, realmName, username, session.ID{}, math.MaxInt)
 	if err == nil {
 		all = slices.DeleteFunc(all, func(sess session.Session) bool { return sess.ID == except && !sess.ClientSide })
 		_, err = m.End(ctx, cause, all...)
@@ -169,7 +170,7 @@ func (m *Sessions) EndAllForUser(ctx context.Context, cause session.Cause, realm
 // EndServerSide deletes a user's server-side sessions, apart from the one whose ID is in the last
 // argument.
 func (m *Sessions) EndServerSide(ctx context.Context, cause session.Cause, realmName realm.Name, username string, except session.ID) error {
-	all, err := m.ListByUser(ctx, realmName, username, session.ID{}, len(m.All))
+	all, err := m.ListByUser(ctx, realmName, username, session.ID{}, math.MaxInt)
 	if err == nil {
 		_, err = m.End(ctx, cause, slices.DeleteFunc(all, func(sess session.Session) bool { return sess.ID == except || sess.ClientSide })...)
 	}
