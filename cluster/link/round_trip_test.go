@@ -12,8 +12,15 @@ func TestRoundTripEstimate(t *testing.T) {
 	now := time.Now()
 	meter := roundTripMeter{start: now}
 	for i, step := range []struct{ sample, want time.Duration }{
-		{ms, 0}, {ms, 4 * ms}, {900 * ms, 4 * ms}, {ms, 4 * ms},
-		{160 * ms, 4 * ms}, {160 * ms, 640 * ms}, {time.Minute, 640 * ms}, {time.Minute, time.Second}, {ms, 4 * ms},
+		{ms, 0},
+		{ms, 4 * ms},
+		{900 * ms, 4 * ms},
+		{ms, 4 * ms},
+		{160 * ms, 4 * ms},
+		{160 * ms, 640 * ms},
+		{time.Minute, 640 * ms},
+		{time.Minute, time.Second},
+		{ms, 4 * ms},
 	} {
 		ping := meter.newPing(now)
 		now = now.Add(step.sample)
