@@ -3655,6 +3655,7 @@ components:
         flush: {type: number, description: Median disk flush time in seconds.}
         roundTrip: {type: number, description: 'Round trip to the leader in seconds. For the leader, round trip to the nearest quorum.'}
         readIndex: {type: boolean, description: Whether the member is too slow for a read lease and confirms its reads with the leader.}
+        clockSkewed: {type: boolean, description: Whether the member serves no clients because its clock is wrong.}
         mail: {type: boolean, description: Whether the member can send email.}
     Promotion:
       type: object

@@ -27,6 +27,9 @@ type ClusterMember struct {
 	// Standby is true for a member of a standby site, which receives the raft log but serves no
 	// clients.
 	Standby bool `json:"standby,omitempty"`
+	// ClockSkewed is true if the member is alive but serves no clients, because its clock differs
+	// too much from the majority's.
+	ClockSkewed bool `json:"clockSkewed,omitempty"`
 	// Self is true for the member that served this request.
 	Self bool `json:"self"`
 	// State is the member's liveness as the responding member sees it: alive, left the cluster,

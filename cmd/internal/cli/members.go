@@ -106,6 +106,7 @@ type memberRow struct {
 	Zone        string     `json:"zone,omitempty"`
 	RoundTrip   *float64   `json:"roundTrip,omitempty"` // in seconds
 	ReadIndex   bool       `json:"readIndex,omitempty"`
+	ClockSkewed bool       `json:"clockSkewed,omitempty"`
 
 	release string
 }
@@ -117,7 +118,7 @@ func printMembers(env Env, asJSON bool, members []wire.ClusterMember) error {
 	for i, m := range members {
 		rows[i] = memberRow{
 			m.ID, m.Process, m.Name, m.Address, m.HTTP, raftRole(m), m.Self, m.State, m.Disk,
-			m.Lease, m.Lag, m.Waiting, m.Outstanding, m.LastSeen, m.Sees, m.Protocol, m.Version, m.Median, m.Flush, m.Zone, m.RoundTrip, m.ReadIndex, m.Release(),
+			m.Lease, m.Lag, m.Waiting, m.Outstanding, m.LastSeen, m.Sees, m.Protocol, m.Version, m.Median, m.Flush, m.Zone, m.RoundTrip, m.ReadIndex, m.ClockSkewed, m.Release(),
 		}
 	}
 	for _, f := range doctor.CheckCluster(members) {

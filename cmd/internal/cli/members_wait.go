@@ -93,9 +93,9 @@ func pollUntilHealthy(
 	}
 }
 
-// describeMemberProblems lists the members that are not alive, are short of disk space, have not
-// reported their status or still have logins to replicate, and reports a missing leader. It returns
-// "" if the cluster is healthy.
+// describeMemberProblems lists the members that are not alive, have a wrong clock, are short of disk
+// space, have not reported their status or still have logins to replicate, and reports a missing
+// leader. It returns "" if the cluster is healthy.
 func describeMemberProblems(members []wire.ClusterMember) string {
 	var problems []string
 	for _, m := range members {
@@ -103,6 +103,8 @@ func describeMemberProblems(members []wire.ClusterMember) string {
 		case isDispensable(m, members):
 		case m.State != wire.MemberAlive:
 			problems = append(problems, formatMemberName(m)+": "+m.State)
+		case m.ClockSkewed:
+			problems = append(problems, "the clock of "+formatMemberName(m)+" is wrong")
 		case m.Disk == wire.DiskLow || m.Disk == wire.DiskFull:
 			problems = append(problems, "the disk of "+formatMemberName(m)+" is "+m.Disk)
 		case m.Lag == nil || m.Outstanding == nil:

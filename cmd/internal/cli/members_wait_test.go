@@ -20,7 +20,8 @@ func TestUntilWhole(t *testing.T) {
 	well := wire.ClusterMember{ID: "11", Name: "m1", Voter: true, Leader: true, State: wire.MemberAlive, Lag: &lag, Outstanding: &none}
 	dead, repairing, full := well, well, well
 	dead.State, repairing.Outstanding, full.Disk = wire.MemberDead, &some, wire.DiskFull
-	leaderless, unformed := well, well
+	leaderless, unformed, skewed := well, well, well
+	skewed.ClockSkewed = true
 	leaderless.Leader, unformed.Leader, unformed.Voter = false, false, false
 	busy, refused := &client.Error{Status: http.StatusServiceUnavailable}, &client.Error{Status: http.StatusUnauthorized}
 	for _, tt := range []struct {
@@ -34,6 +35,7 @@ func TestUntilWhole(t *testing.T) {
 		{"dies a moment later", []any{well, well, dead, well}, 7 * memberPollInterval, ""},
 		{"stays dead", []any{dead}, time.Minute, "after 1m0s: m1 (11): dead"},
 		{"has a full disk", []any{full}, time.Minute, "the disk of m1 (11) is full"},
+		{"has a wrong clock", []any{skewed}, time.Minute, "the clock of m1 (11) is wrong"},
 		{"has no leader", []any{leaderless}, time.Minute, "after 1m0s: the cluster has no leader"},
 		{"never forms", []any{unformed}, time.Minute, "after 1m0s: the members have not formed a cluster"},
 		{"forms later", []any{unformed, leaderless, well}, 6 * memberPollInterval, ""},

@@ -61,7 +61,7 @@ func (m memberAdmin) Members(ctx context.Context) ([]wire.ClusterMember, error) 
 		}
 		if alive {
 			member.State, member.Name, member.Address, member.LastSeen = wire.MemberAlive, p.Name, p.Address, now
-			member.Disk, member.Zone = diskLevelName(p.Disk), p.Zone
+			member.Disk, member.Zone, member.ClockSkewed = diskLevelName(p.Disk), p.Zone, p.ClockSkewed
 		} else {
 			member.State, member.Name, member.LastSeen = m.describeAbsent(s)
 			previous, _, _ := m.links.LastSeen(s.ID)

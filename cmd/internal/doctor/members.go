@@ -68,7 +68,7 @@ func CheckCluster(members []wire.ClusterMember) []Finding {
 				withRemedy(Warning, "give each member a unique name with --name"))
 		}
 	}
-	return slices.Concat(findings, checkSlowMembers(members), checkDistance(members))
+	return slices.Concat(findings, checkSkewedMembers(members), checkSlowMembers(members), checkDistance(members))
 }
 
 // CheckVersions warns if the live members run different versions of Sojourn. A member that reports

@@ -45,7 +45,7 @@ func assessHealth(input healthInput) healthSummary {
 	if isLeaderless(input.Members) {
 		return healthSummary{levelDown, "Logins are unavailable: the cluster is electing a leader.", nil}
 	}
-	warnings := slices.Concat(loginFailureWarnings(input.Minutes), unreachableWarnings(input.Members, input.Now), diskWarnings(input.Members))
+	warnings := slices.Concat(loginFailureWarnings(input.Minutes), unreachableWarnings(input.Members, input.Now), clockWarnings(input.Members), diskWarnings(input.Members))
 	s := healthSummary{levelOK, "Logins work.", nil}
 	switch aliveCount := countAlive(input.Members); {
 	case len(warnings) > 0:
@@ -141,6 +141,16 @@ func formatAgo(d time.Duration) string {
 		return fmt.Sprintf("%d hours ago", int(d.Hours()))
 	}
 	return fmt.Sprintf("%d days ago", d/day)
+}
+
+// clockWarnings returns a warning for each member that is out of service because of its clock.
+func clockWarnings(members []wire.ClusterMember) (warnings []string) {
+	for _, m := range members {
+		if m.ClockSkewed {
+			warnings = append(warnings, memberName(m)+" serves no logins, because its clock is wrong.")
+		}
+	}
+	return warnings
 }
 
 // diskWarnings returns a warning for each member whose disk is full or nearly full.

@@ -45,6 +45,11 @@ func TestJudge(t *testing.T) {
 			healthInput{Members: []wire.ClusterMember{a, dead, member("e", wire.MemberAlive, newer, full), member("f", wire.MemberAlive, newer)}},
 			healthSummary{levelWarning, "Logins work. d is unreachable, last seen 20 minutes ago.", []string{"The disk of e is nearly full.", "2 releases are running: a runs 1.4; e and f run 1.5."}},
 		},
+		{
+			"wrong clock",
+			healthInput{Members: []wire.ClusterMember{a, member("g", wire.MemberAlive, func(m *wire.ClusterMember) { m.ClockSkewed = true })}},
+			healthSummary{levelWarning, "Logins work. g serves no logins, because its clock is wrong.", nil},
+		},
 		{"no leader", healthInput{Members: []wire.ClusterMember{b, dead}}, healthSummary{levelDown, "Logins are unavailable: the cluster is electing a leader.", nil}},
 		{"not ready", healthInput{NotReadyReason: "it starts", Members: []wire.ClusterMember{a}}, healthSummary{levelDown, "Logins are unavailable on this member: it starts.", nil}},
 		{"all fail", healthInput{Minutes: failing}, healthSummary{levelWarning, "All 35 logins of the last 5 minutes failed.", nil}},

@@ -182,6 +182,9 @@ func newMemberRow(m wire.ClusterMember) memberRow {
 	case wire.DiskLow:
 		row.Warning = "disk nearly full"
 	}
+	if m.ClockSkewed {
+		row.Warning = "wrong clock"
+	}
 	return row
 }
 

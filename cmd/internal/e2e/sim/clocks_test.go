@@ -181,6 +181,10 @@ func TestLeadersClockJumps(t *testing.T) {
 			}
 			time.Sleep(deletionTime)
 			c.wantServing(c.others(wrong)...)
+			_, listed := c.request(c.others(wrong)[0], http.MethodGet, "/json/global-config/sojourn/members?_queryFilter=true", operator)
+			if n := strings.Count(listed, `"clockSkewed":true`); n != 1 {
+				t.Fatalf("the member list shows %d wrong clocks, want 1: %s", n, listed)
+			}
 			wrong.setClock(0)
 			time.Sleep(time.Second / 2)
 			c.wantServing(c.members...)
