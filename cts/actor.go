@@ -32,7 +32,7 @@ const (
 	maxBatchBytes  = 256 << 10
 	// enqueueTimeout limits how long the actor that batches writes blocks while handing a log entry
 	// to raft. After the timeout, a background goroutine retries. The timeout is short because the
-	// actor has no goroutine of its own, so it blocks the caller that sent it a message.
+	// actor runs on the goroutine that sent it a message, and blocks that sender meanwhile.
 	enqueueTimeout = time.Millisecond
 )
 

@@ -81,8 +81,8 @@ func (n dataStoreDecision) Process(c *node.Context) (node.Action, error) {
 	result := node.Do(c, node.Authenticate{User: c.State.GetString(node.KeyUsername), Password: identity.Secret(password), Lockout: c.Settings.Lockout})
 	// Take the outcome False unless the password is correct. MatchButLocked means a correct
 	// password for an account that may not log in, in a realm with account lockout turned off. As
-	// in PingAM, such a login passes here and is rejected at the end of the journey, so only a user
-	// who knows the password learns the reason.
+	// in PingAM, such a login passes here and is rejected at the end of the journey, so the reason is
+	// revealed only after a correct password.
 	if result.Verdict != identity.Match && result.Verdict != identity.MatchButLocked {
 		return node.Goto(node.False), nil
 	}

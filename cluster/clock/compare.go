@@ -105,11 +105,11 @@ func (g *Guard) compare(ctx context.Context, c Cluster, e electorate, start samp
 		calls.Go(func() { responses <- g.measure(ctx, c, m, start) })
 	}
 	var readings []reading
-	v := e.judge(nil)
+	v := e.evaluate(nil)
 	for waiting := len(e.peers); waiting > 0 && !v.isFinal(); waiting-- {
 		if r := <-responses; r != nil {
 			readings = append(readings, *r)
-			v = e.judge(readings)
+			v = e.evaluate(readings)
 		}
 	}
 	return v

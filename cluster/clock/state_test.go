@@ -67,7 +67,7 @@ func TestNextState(t *testing.T) {
 	} {
 		now := sample{wall: epoch.Add(tt.jump)}
 		e := electorate{size: tt.size, includesSelf: tt.size > 0, legacy: tt.legacy}
-		next := tt.from.next(now, e.judge(tt.readings))
+		next := tt.from.next(now, e.evaluate(tt.readings))
 		got := refuses
 		if err := next.check(next.jump(now)); err == nil {
 			got = serves
@@ -95,7 +95,7 @@ func TestMinorityOfWrongClocks(t *testing.T) {
 					readings = append(readings, reading{offset: skews[i] - skews[k], confirmed: states[k].isSteady(states[k].jump(read(k)))})
 				}
 			}
-			states[i] = states[i].next(read(i), electorate{size: n, includesSelf: true}.judge(readings))
+			states[i] = states[i].next(read(i), electorate{size: n, includesSelf: true}.evaluate(readings))
 		}
 		serves := func(i int) bool { return states[i].check(states[i].jump(read(i))) == nil }
 		for range rapid.IntRange(1, 60).Draw(t, "steps") {

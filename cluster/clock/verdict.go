@@ -114,9 +114,9 @@ type verdict struct {
 // isFinal reports whether further readings cannot change the verdict.
 func (v verdict) isFinal() bool { return v.outcome == agreed || v.outcome == outvoted }
 
-// judge decides whether a majority of the voting members agrees with this member's wall clock.
+// evaluate decides whether a majority of the voting members agrees with this member's wall clock.
 // readings holds the measured clock offset to each voting member that has responded.
-func (e electorate) judge(readings []reading) verdict {
+func (e electorate) evaluate(readings []reading) verdict {
 	var agreeing, disagreeing, confirmed []time.Duration
 	contradicting := 0
 	for _, r := range readings {

@@ -15,7 +15,7 @@ type Page struct {
 	// PagedResultsCookie is the cursor with which a client requests the next page. It is nil on the
 	// last page.
 	PagedResultsCookie *string `json:"pagedResultsCookie"`
-	// TotalPagedResultsPolicy tells the client how a query's total number of results was counted.
+	// TotalPagedResultsPolicy specifies how a query's total number of results was counted.
 	// The server does not count totals, so it is always "NONE", and the response's total and
 	// remaining counts are always -1.
 	TotalPagedResultsPolicy string `json:"totalPagedResultsPolicy"`

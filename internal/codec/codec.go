@@ -21,7 +21,7 @@ import (
 type Codec struct {
 	// Version and Kind hold the format version and the variant of the record that is being encoded
 	// or decoded. A record's serialize function sets them, so that nested serialize functions can
-	// tell which fields are present. The Codec itself ignores them.
+	// determine which fields are present. The Codec itself ignores them.
 	Version, Kind byte
 
 	buf          []byte // the output so far, or the input that is left to decode

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// The actions that add and remove machines, as an autoscaler does. Nobody runs "members remove".
+// These actions add and remove machines as an autoscaler does, without running "members remove".
 //   - ReplaceMachines starts a new member and then shuts a target down, for each target in turn.
 //   - ScaleOut starts scaleStep new members at once.
 //   - ScaleIn shuts the scaleStep oldest members down at once.

@@ -64,8 +64,8 @@ func (d *Daemon) compareClocks(ctx context.Context) {
 	})
 }
 
-// awaitClock returns nil if this member's clock can be trusted, as judged by comparison with the
-// other members' clocks. Otherwise it waits until the replicated store can serve reads, which
+// awaitClock returns nil if a comparison with the other members' clocks has confirmed this
+// member's clock. Otherwise it waits until the replicated store can serve reads, which
 // requires a trusted clock. If that wait fails, the store's error may name a more basic cause, such
 // as a lost quorum.
 func (d *Daemon) awaitClock(ctx context.Context) error {

@@ -18,7 +18,8 @@ const (
 
 // bloomFilter is a blocked Bloom filter: all bits of a key are in one word, so a lookup is one
 // atomic load. It never misses a key that was added, however full it is. Keys cannot be removed. It
-// is safe for concurrent use.
+// is safe for concurrent use. The filter in package replica is not reused, because its bytes and
+// hash function are a released wire format, and it does not support concurrent updates.
 type bloomFilter struct {
 	seed  maphash.Seed
 	words []atomic.Uint64

@@ -28,7 +28,7 @@ const (
 	surveyPause = 10 * time.Second
 	// takeOverTimeout limits each of two waits in a promotion of the standby site: for the chosen
 	// member to become the leader, and then for the site to serve requests. If either does not
-	// happen in time, the operator is told to repeat the command.
+	// happen in time, Promote returns an error that advises repeating the command.
 	takeOverTimeout = 5 * time.Second
 )
 

@@ -25,7 +25,7 @@ type Form struct {
 	// and HasNewPassword if it asks for a new password.
 	HasUsername, HasPassword, HasNewPassword bool
 	// HasTextInput is true if the form has a text or password field. HasExplanation is true if the
-	// form already tells the user what went wrong, in a field's error text or a message from the
+	// form already explains the failure, in a field's error text or a message from the
 	// journey.
 	HasTextInput, HasExplanation bool
 	// SubmitLabel is the label of the form's submit button. It is empty if the form needs none

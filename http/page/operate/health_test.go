@@ -9,7 +9,7 @@ import (
 	"sojourn/http/wire"
 )
 
-func TestJudge(t *testing.T) {
+func TestAssessHealth(t *testing.T) {
 	now := time.Unix(1_770_000_000, 0)
 	seen := now.Add(-20 * time.Minute)
 	member := func(name, state string, edit ...func(*wire.ClusterMember)) wire.ClusterMember {

@@ -260,7 +260,7 @@ func formatNumber(n int) string {
 	return b.String()
 }
 
-// shortID abbreviates id to its first 8 characters, which is enough to tell IDs apart.
+// shortID abbreviates id to its first 8 characters, which is enough to distinguish IDs.
 func shortID(id string) string {
 	const maxLen = 8
 	if len(id) <= maxLen {

@@ -26,8 +26,8 @@ type Config struct {
 	// Members is the number of members to start. It must be at least 1.
 	Members int
 	// Zones is the number of availability zones over which the members are spread round-robin, or
-	// zero for none. A member is told its zone (the setting cluster.zone) unless it runs the
-	// previous release or HideZones is set.
+	// zero for none. Each member starts with the setting cluster.zone, unless it runs the previous
+	// release or HideZones is set.
 	Zones     int
 	HideZones bool
 	// Standalone starts a single member without a cluster port. Members must be 1.
@@ -70,7 +70,7 @@ type member struct {
 	process               *Process // nil before the first start and after the member was stopped
 	frozen                bool
 	previous              bool          // runs Config.PreviousBinary
-	retired               bool          // was shut down for good
+	retired               bool          // shut down permanently by Retire
 	clockShift            time.Duration // how far the member's wall clock is ahead of this machine's
 }
 

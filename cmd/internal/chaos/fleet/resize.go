@@ -21,8 +21,8 @@ func (f *Fleet) Grow(ctx context.Context, n int) ([]int, error) {
 	return added, f.WaitReady(ctx, added...)
 }
 
-// Retire shuts the given members down gracefully, all at once and for good. AllMembers then omits
-// them.
+// Retire permanently removes the given members from the fleet. It shuts them down gracefully and
+// concurrently, and AllMembers then omits them.
 func (f *Fleet) Retire(members ...int) error {
 	errs := make([]error, len(members))
 	var wg sync.WaitGroup

@@ -17,9 +17,9 @@ type SiteLoss struct {
 	Sessions     int `json:"sessions"`
 	LostSessions int `json:"lostSessions"`
 	LostLogouts  int `json:"lostLogouts"`
-	// RestartedLogins counts the logins that the failover interrupted and whose clients were told
-	// to start again. StuckLogins counts the interrupted logins that never got a definite response,
-	// which fails the test.
+	// RestartedLogins counts the logins that the failover interrupted and that the promoted site
+	// rejected, so that their clients started again. StuckLogins counts the interrupted logins that
+	// never got a definite response, which fails the test.
 	RestartedLogins int `json:"restartedLogins"`
 	StuckLogins     int `json:"stuckLogins"`
 }

@@ -164,8 +164,8 @@ func (l *Load) AddMember(baseURL string) error {
 	return nil
 }
 
-// RemoveMember stops sending load to a member that is gone for good. The other members keep their
-// indexes. It may be called while the load is running.
+// RemoveMember stops sending load to a member that has left permanently. The other members keep
+// their indexes. It may be called while the load is running.
 func (l *Load) RemoveMember(member int) { l.targets()[member].removed.Store(true) }
 
 // activeMembers returns the indexes of the members that have not been removed.
