@@ -65,6 +65,8 @@ type Identity struct {
 	RealmAdmin bool `json:"realmAdmin,omitempty"`
 	// InDirectory is true if the user comes from an LDAP directory instead of the embedded store.
 	InDirectory bool `json:"-"`
+	// Directory is the account's state in the LDAP directory, if InDirectory is true.
+	Directory DirectoryState `json:"-"`
 	// UnknownFields holds JSON fields written by a newer release. Every change preserves them.
 	UnknownFields map[string]json.RawMessage `json:"-"`
 }

@@ -1,0 +1,20 @@
+package identity
+
+import "time"
+
+// DirectoryState is what an LDAP directory reports about an account, as far as it can be read
+// without the user's password. It is zero for users of the embedded store, and is never stored.
+//
+// The directory's refusals also show in the Identity itself, so Identity.Locked covers them: Status
+// is Inactive if the account is disabled or has expired, and Failures.Until is in the future while
+// the directory has locked the account after wrong passwords.
+type DirectoryState struct {
+	// AccountExpired is true if the account's expiry date has passed (accountExpires).
+	AccountExpired bool
+	// PasswordExpired is true if the password is too old, or must be changed at the next login.
+	PasswordExpired bool
+	// PasswordChanged is when the password was last set (pwdLastSet or pwdChangedTime), by the
+	// directory's clock. It is zero if the directory does not report it. Active Directory also
+	// reports no time while the password must be changed at the next login.
+	PasswordChanged time.Time
+}
