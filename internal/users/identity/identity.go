@@ -148,32 +148,19 @@ func (i Identity) Values(attribute string) []string {
 	return slices.Concat(values, others)
 }
 
-// Groups returns the groups of which the user is a member.
-func (i Identity) Groups() []string {
-	return slices.Concat(i.Values("isMemberOf"), i.Values("memberOf"))
-}
-
 // GrantsRole reports whether an attribute can give its user a role, directly or through a group.
 // Users must not be able to set such an attribute in a form.
 func GrantsRole(attribute string) bool {
-	return strings.EqualFold(attribute, AttributeRole) || isGroupAttribute(attribute)
+	return strings.EqualFold(attribute, AttributeRole) || IsGroupAttribute(attribute) || strings.EqualFold(attribute, AttributeProviderGroups)
 }
 
-func isGroupAttribute(attribute string) bool {
-	return strings.EqualFold(attribute, "isMemberOf") || strings.EqualFold(attribute, "memberOf")
-}
-
-// Role returns the user's highest role, whether assigned directly or through a group.
+// Role returns the user's highest role, whether assigned directly or through a group. A group
+// that only an identity provider granted, without an explicit mapping, gives no role.
 func (i Identity) Role(groups realm.RoleGroups) realm.Role {
 	if i.IsAdmin() {
 		return realm.Administrator
 	}
-	role := realm.User
-	for name, values := range i.Attributes {
-		if isGroupAttribute(name) {
-			role = max(role, groups.HighestRole(values))
-		}
-	}
+	role := groups.HighestRole(i.trustedGroups())
 	if assigned, err := realm.ParseRole(i.firstValue(AttributeRole)); err == nil && assigned < realm.Administrator {
 		role = max(role, assigned)
 	}

@@ -1,0 +1,95 @@
+package identity
+
+import (
+	"encoding/json"
+	"slices"
+)
+
+// AttributeProviderGroups records which of a user's groups came from identity providers. Each value
+// is a ProviderGroup in JSON. The memberships themselves are in AttributeMemberOf like all others.
+// A membership without such a record was made by an administrator.
+const AttributeProviderGroups = "sojournProviderGroups"
+
+// ProviderGroup records that an identity provider granted a user a group.
+type ProviderGroup struct {
+	Provider string `json:"provider"`
+	GrantedGroup
+}
+
+// ProviderGroups returns the records of the groups that identity providers granted the user.
+func (i Identity) ProviderGroups() (records []ProviderGroup) {
+	for _, value := range i.Attributes[AttributeProviderGroups] {
+		var record ProviderGroup
+		if json.Unmarshal([]byte(value), &record) == nil {
+			records = append(records, record)
+		}
+	}
+	return records
+}
+
+// withProviderGroups returns a copy of the user with these records, in a canonical order.
+func (i Identity) withProviderGroups(records []ProviderGroup) Identity {
+	var values []string
+	for _, record := range records {
+		if encoded, err := json.Marshal(record); err == nil {
+			values = append(values, string(encoded))
+		}
+	}
+	slices.Sort(values)
+	return i.withValues(AttributeProviderGroups, slices.Compact(values))
+}
+
+// SyncProviderGroups returns the attribute changes after which granted, a result of GrantGroups, are
+// exactly the groups that the user has from provider. Memberships that an administrator made or
+// that another provider grants stay. The result is nil if nothing changes. Store it with
+// CompareAndSet, so that it cannot undo a concurrent change of the user's groups.
+func (i Identity) SyncProviderGroups(provider string, granted []GrantedGroup) map[string][]string {
+	member, fromProviders, stillGranted := groupKeys(i.Groups()), map[string]bool{}, map[string]bool{}
+	var records []ProviderGroup
+	for _, record := range i.ProviderGroups() {
+		key := Key(record.Name)
+		fromProviders[key] = true
+		if record.Provider != provider && member[key] {
+			records, stillGranted[key] = append(records, record), true
+		}
+	}
+	groups := slices.Clone(i.Attributes[AttributeMemberOf])
+	for _, group := range granted {
+		key := Key(group.Name)
+		if member[key] && !fromProviders[key] {
+			continue // an administrator made this membership
+		}
+		if !member[key] {
+			groups = append(groups, group.Name)
+		}
+		records, stillGranted[key] = append(records, ProviderGroup{Provider: provider, GrantedGroup: group}), true
+	}
+	groups = slices.DeleteFunc(groups, func(group string) bool { return fromProviders[Key(group)] && !stillGranted[Key(group)] })
+	return i.changedAttributes(i.withValues(AttributeMemberOf, groups).withProviderGroups(records))
+}
+
+// trustedGroups returns the groups through which the user can have a role: all except those that
+// only identity providers granted, without a mapping. GrantGroups refuses such a group if it has a
+// role already; this covers a group that gets its role later.
+func (i Identity) trustedGroups() []string {
+	groups, records := i.Groups(), i.ProviderGroups()
+	if len(records) == 0 {
+		return groups
+	}
+	mapped := map[string]bool{}
+	for _, record := range records {
+		mapped[Key(record.Name)] = mapped[Key(record.Name)] || record.Mapped
+	}
+	return slices.DeleteFunc(groups, func(group string) bool {
+		isMapped, fromProvider := mapped[Key(group)]
+		return fromProvider && !isMapped
+	})
+}
+
+func groupKeys(groups []string) map[string]bool {
+	keys := make(map[string]bool, len(groups))
+	for _, group := range groups {
+		keys[Key(group)] = true
+	}
+	return keys
+}
