@@ -12,6 +12,7 @@ func internalRules() importRules {
 			"internal/users/factor/phonetest":        {},
 			"internal/users/identity":                {"internal/realm", "internal/stringprep"},
 			"internal/users/ldap":                    {"internal/users/factor", "internal/users/identity", "internal/realm", "internal/filter"},
+			"internal/users/ldap/sambatest":          {},
 			"internal/users/passkey":                 {"internal/users/factor"},
 			"internal/users/passkey/passkeytest":     {"internal/users/passkey"},
 			"internal/users/password":                {"internal/users/identity"},
@@ -39,7 +40,7 @@ func internalRules() importRules {
 		},
 		libraries: map[string][]string{
 			"github.com/asynkron/protoactor-go": {"internal/actorsystem"},
-			"github.com/go-ldap/ldap/v3":        {"internal/users/ldap"},
+			"github.com/go-ldap/ldap/v3":        {"internal/users/ldap", "internal/users/ldap/sambatest"},
 			"github.com/wneessen/go-mail":       {"internal/mail/smtp"},
 			"github.com/go-webauthn/webauthn":   {"internal/users/passkey", "internal/users/passkey/passkeytest"},
 		},
