@@ -2,6 +2,7 @@ package cts
 
 import (
 	"context"
+	"sync/atomic"
 
 	"sojourn/cts/internal/memory"
 	"sojourn/cts/internal/state"
@@ -19,6 +20,15 @@ type Directory struct {
 	storeDeps
 	cache   *memory.ReadCache[identity.Identity]
 	indexes searchIndexes
+	// groups is replaced when all data is replaced. groupsDue signals that it must be built.
+	groups    atomic.Pointer[groupIndex]
+	groupsDue chan struct{}
+}
+
+func newDirectory(deps storeDeps) *Directory {
+	s := &Directory{storeDeps: deps, cache: memory.NewReadCache[identity.Identity](identityCacheSize), groupsDue: make(chan struct{}, 1)}
+	s.resetGroupIndex()
+	return s
 }
 
 // observe keeps the user cache and the search indexes in sync with the database. effect describes
@@ -28,7 +38,10 @@ func (s *Directory) observe(effect record.Effect) {
 	case record.IdentityChanged:
 		s.cache.Invalidate(e.Key)
 		s.indexes.markChanged(e.Key)
+	case record.GroupsChanged:
+		s.groups.Load().update(e)
 	case record.RestoreStarted, record.RestoreCompleted:
+		s.resetGroupIndex()
 		s.cache.Clear()
 		s.indexes.clear()
 	}
@@ -92,4 +105,31 @@ func (s *Directory) Identities(ctx context.Context, r realm.Name, after string, 
 		})
 	})
 	return users, err
+}
+
+// IdentitiesByEmail is like Identities, but returns only the users who have the email address,
+// compared by identity.Key. Its cost does not depend on the number of other users.
+func (s *Directory) IdentitiesByEmail(ctx context.Context, r realm.Name, address, after string, limit int) (users []identity.Identity, err error) {
+	err = s.leases.ConsistentView(ctx, func(v state.View) error {
+		return visitByEmail(v, r, address, identity.Key(after), func(user identity.Identity) bool {
+			if len(users) < limit {
+				users = append(users, user)
+			}
+			return len(users) < limit
+		})
+	})
+	return users, err
+}
+
+// visitByEmail calls visit, until it returns false, for each user of realm r who has the email
+// address and whose normalized name sorts after afterKey.
+func visitByEmail(v state.View, r realm.Name, address, afterKey string, visit func(identity.Identity) bool) error {
+	if len(address) > record.MaxNameBytes {
+		return nil
+	}
+	prefix := record.AttributePrefix(r, identity.AttributeEmail, address)
+	return v.Keys(prefix, []byte(afterKey+"\x00"), func(key []byte) (bool, error) {
+		user, err := readIdentity(v, append(record.IdentitiesPrefix(r), key[len(prefix):]...))
+		return err == nil && visit(user), err
+	})
 }

@@ -113,6 +113,13 @@ type SessionTouched struct{ Access }
 // IdentityChanged is the effect of storing or deleting the user with this database key.
 type IdentityChanged struct{ Key []byte }
 
+// GroupsChanged is the effect of changing the groups of the user with this database key. Before and
+// After list all of the user's groups.
+type GroupsChanged struct {
+	Key           []byte
+	Before, After []string
+}
+
 // DocumentChanged is the effect of storing or deleting a configuration document of this kind in
 // this realm.
 type DocumentChanged struct {
@@ -133,6 +140,7 @@ func (SessionStored) effect()    {}
 func (SessionDeleted) effect()   {}
 func (SessionTouched) effect()   {}
 func (IdentityChanged) effect()  {}
+func (GroupsChanged) effect()    {}
 func (DocumentChanged) effect()  {}
 func (ClusterIDSet) effect()     {}
 func (RestoreStarted) effect()   {}

@@ -1,6 +1,8 @@
 package record
 
 import (
+	"slices"
+
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
@@ -23,10 +25,10 @@ func (cmd PutIdentity) apply(a *applier) Result {
 		return Result{}
 	}
 	old, existed := a.Get(key)
+	var prev identity.Identity
 	var before map[string][]byte
 	if existed {
-		prev, err := DecodeIdentity(old)
-		if a.failed(err) {
+		if prev, err = DecodeIdentity(old); a.failed(err) {
 			return Result{}
 		}
 		before = attributeIndexKeys(prev)
@@ -45,8 +47,17 @@ func (cmd PutIdentity) apply(a *applier) Result {
 			a.Insert(key, []byte{presenceMarker})
 		}
 	}
-	a.report(IdentityChanged{Key: key})
+	a.reportIdentityChange(key, prev, cmd.Identity)
 	return Result{Existed: existed}
+}
+
+// reportIdentityChange reports the effects of replacing the user before with after. The zero
+// Identity stands for a user who does not exist.
+func (a *applier) reportIdentityChange(key []byte, before, after identity.Identity) {
+	a.report(IdentityChanged{Key: key})
+	if oldGroups, newGroups := before.Groups(), after.Groups(); !slices.Equal(oldGroups, newGroups) {
+		a.report(GroupsChanged{Key: key, Before: oldGroups, After: newGroups})
+	}
 }
 
 // ChangeIdentity is the command that replaces a user record at most once. If its idempotency key is
@@ -113,7 +124,7 @@ func (cmd DeleteIdentity) apply(a *applier) Result {
 	for _, key := range attributeIndexKeys(prev) {
 		a.Remove(key, []byte{presenceMarker})
 	}
-	a.report(IdentityChanged{Key: key})
+	a.reportIdentityChange(key, prev, identity.Identity{})
 	return Result{Existed: true}
 }
 

@@ -152,6 +152,16 @@ func IdentityKey(r realm.Name, name string) []byte {
 	return append(IdentitiesPrefix(r), identity.Key(name)...)
 }
 
+// AllIdentitiesPrefix returns the common prefix of the database keys of the users of all realms.
+func AllIdentitiesPrefix() []byte { return []byte{tagIdentity} }
+
+// SplitIdentityKey splits the database key of a user record into the IdentitiesPrefix of its realm
+// and the normalized username.
+func SplitIdentityKey(key []byte) (realmPrefix, name []byte) {
+	end := 3 + int(binary.BigEndian.Uint16(key[1:]))
+	return key[:end], key[end:]
+}
+
 // IsIndexedAttribute reports whether the database has an index for finding users by this attribute.
 // Attribute names are case-insensitive.
 func IsIndexedAttribute(attribute string) bool {
