@@ -39,12 +39,18 @@ func limp(t *testing.T, seed uint64, dir string) {
 		}
 	}
 
-	const logins = 15
-	if told := g.all(logins, func(int) string { return demo.Password }, nil); told[""] != logins {
-		t.Fatalf("seed %d: of %d logins passed %v", seed, logins, told)
+	// A login's random ID decides which member runs it, so one round may leave a member out.
+	const logins, maxRounds = 15, 10
+	for range maxRounds {
+		if results := g.all(logins, func(int) string { return demo.Password }, nil); results[""] != logins {
+			t.Fatalf("seed %d: of %d logins passed %v", seed, logins, results)
+		}
+		listed, err = g.clients[0].Members(t.Context())
+		must(t, err)
+		if !slices.ContainsFunc(listed, func(m wire.ClusterMember) bool { return m.Median == nil }) {
+			break
+		}
 	}
-	listed, err = g.clients[0].Members(t.Context())
-	must(t, err)
 	for _, m := range listed {
 		if m.Median == nil {
 			t.Fatalf("seed %d: nobody has logged in at %s", seed, m.Name)
