@@ -3,6 +3,7 @@ package daemon
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -24,12 +25,17 @@ import (
 type documents struct {
 	stored
 	changed func()
+	// failures is the number of writes that fail before the next one succeeds.
+	failures atomic.Int32
 }
 
 type stored = apitest.Documents
 
 func (d *documents) PutDocument(ctx context.Context, next realm.Document, p realm.Precondition) (realm.Document, bool, error) {
 	defer d.changed()
+	if d.failures.Add(-1) >= 0 {
+		return realm.Document{}, false, errors.New("the leader did not respond")
+	}
 	return d.stored.PutDocument(ctx, next, p)
 }
 
@@ -108,6 +114,27 @@ func (p *process) want(t *testing.T, what string, current []placement.MemberID, 
 
 type ids = []placement.MemberID
 
+// TestRetireSelfRetries checks that a process deregisters despite a change of leader, and that it
+// does not delay its exit when the cluster has no quorum.
+func TestRetireSelfRetries(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRegistryRig(t)
+		a, b := r.start("A", "a1"), r.start("B", "b1")
+		a.want(t, "both started", ids{"a1", "b1"})
+		b.end()
+
+		r.store.failures.Store(3)
+		start := time.Now()
+		if err := b.RetireSelf(t.Context(), func() bool { return false }); err == nil || time.Since(start) > 0 {
+			t.Errorf("without a quorum: got %v after %v, want an immediate error", err, time.Since(start))
+		}
+		if err := b.RetireSelf(t.Context(), func() bool { return true }); err != nil {
+			t.Errorf("with a quorum: %v", err)
+		}
+		a.want(t, "b left", ids{"a1"}, "b1")
+	})
+}
+
 // TestRegistry: a run is registered when it starts, over when it has said so,
 // when the next one uses its folder, or when it was removed; and comes back
 // after a restore, unless it is over.
@@ -127,7 +154,7 @@ func TestRegistry(t *testing.T) {
 		}
 
 		c.end()
-		if err := c.RetireSelf(ctx); err != nil {
+		if err := c.RetireSelf(ctx, func() bool { return true }); err != nil {
 			t.Fatal(err)
 		}
 		a.want(t, "c left", ids{"a1", "b2"}, "b1", "c1")

@@ -101,7 +101,7 @@ func (d *Daemon) deregister() {
 	d.stopBackground()
 	ctx, cancel := context.WithTimeout(context.Background(), deregisterTimeout)
 	defer cancel()
-	if err := d.registry.RetireSelf(ctx); err != nil {
+	if err := d.registry.RetireSelf(ctx, func() bool { return !d.lacksQuorum() }); err != nil {
 		d.config.Log.Info("cannot deregister this process: other members may wait for its replicas", "err", err)
 	}
 }
