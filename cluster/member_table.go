@@ -199,6 +199,19 @@ func (t *memberTable) clusterID(exclude placement.MemberID) [16]byte {
 	return [16]byte{}
 }
 
+// peerAddresses returns the gossip addresses of the other live members.
+func (t *memberTable) peerAddresses() []string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	var addresses []string
+	for _, p := range t.peers {
+		if !p.refused {
+			addresses = append(addresses, p.address)
+		}
+	}
+	return addresses
+}
+
 // NotifyJoin implements memberlist.EventDelegate. It adds a new live member to the table.
 func (t *memberTable) NotifyJoin(n *memberlist.Node) {
 	t.mu.Lock()

@@ -250,6 +250,37 @@ func (m *Membership) Announce(change func(*placement.Member)) error {
 	return nil
 }
 
+// syncTimeout limits Sync's wait for members that do not respond. It is multiplied by Config.Slow.
+const syncTimeout = 500 * time.Millisecond
+
+// Sync exchanges the gossip state directly with each live member, so that they all have this
+// member's latest announcement. Gossip alone sends an update only a few times, to random members,
+// and may miss one for many seconds. Sync returns when all exchanges have ended, or after
+// syncTimeout. A member that it cannot reach is left to gossip.
+func (m *Membership) Sync(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, syncTimeout*m.slow)
+	defer cancel()
+	addresses := m.table.peerAddresses()
+	ended := make(chan struct{}, len(addresses))
+	for _, address := range addresses {
+		if !m.beginCall() {
+			return
+		}
+		go func() {
+			defer m.calls.Done()
+			_, _ = m.list.Join([]string{address})
+			ended <- struct{}{}
+		}()
+	}
+	for range addresses {
+		select {
+		case <-ended:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
 // Leave announces a graceful departure, so that other members do not treat this one as failed. It
 // gossips that this member is shutting down, and then sends memberlist's leave message. It returns
 // when both are sent, or after two seconds multiplied by Config.Slow. The member keeps responding

@@ -56,6 +56,24 @@ func TestAnnounce(t *testing.T) {
 	})
 }
 
+// TestSyncReachesEveryMember checks that all members have an announcement long before gossip could
+// deliver it.
+func TestSyncReachesEveryMember(t *testing.T) {
+	inBubble(t, func(w *world) {
+		runs := w.form(9)
+		if err := runs[0].Announce(func(m *placement.Member) { m.Draining = true }); err != nil {
+			t.Fatal(err)
+		}
+		runs[0].Sync(w.t.Context())
+		synctest.Wait()
+		for i, r := range runs {
+			if m, _ := r.View().Member(runs[0].id); !m.Draining {
+				t.Errorf("member %d does not know of the shutdown", i)
+			}
+		}
+	})
+}
+
 // TestAnnounceDuringLeave waits its turn.
 func TestAnnounceDuringLeave(t *testing.T) {
 	inBubble(t, func(w *world) {

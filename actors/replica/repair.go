@@ -384,7 +384,7 @@ func (r *repairer) proposeRepair(ctx context.Context, id journey.ID, minRole rep
 		}
 		rec, epoch = l.Record, l.epoch
 	}
-	next := register.BeginChange(rec, slices.Clone(planner.targetSet(id, rec)))
+	next := register.BeginChange(rec, slices.Clone(r.newPlanner().targetSet(id, rec))) // members may have left during the takeover
 	next.Epoch = epoch
 	return proposal{id: id, record: next, isRepair: true}, nil
 }

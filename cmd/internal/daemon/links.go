@@ -306,6 +306,15 @@ func (l *memberLinks) AnnounceClockSkewed(skewed bool) {
 	l.Announce(func(m *placement.Member) { m.ClockSkewed = skewed })
 }
 
+// AnnounceShutdown marks this member as draining, and waits briefly until each other member knows.
+// A member that did not know could give this one a raft vote or replicas just before it exits.
+func (l *memberLinks) AnnounceShutdown(ctx context.Context) {
+	l.Announce(func(m *placement.Member) { m.Draining = true })
+	if m := l.membership.Load(); m != nil {
+		m.Sync(ctx)
+	}
+}
+
 const leaveTimeout = time.Second
 
 // Leave announces through gossip that this member is leaving. It waits at most leaveTimeout for the

@@ -7,7 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"sojourn/cluster/placement"
 	"sojourn/cluster/quorum"
 	"sojourn/cts"
 )
@@ -74,7 +73,7 @@ func (d *Daemon) drain(listenCtx context.Context) {
 	d.server.DisableKeepAlives()
 	notice := time.NewTimer(d.config.Limits.NoticeTime)
 	defer notice.Stop()
-	d.links.Announce(func(m *placement.Member) { m.Draining = true })
+	d.links.AnnounceShutdown(listenCtx)
 	ctx, cancel := context.WithTimeout(listenCtx, d.config.Limits.HandoverTime)
 	defer cancel()
 	d.store.Cluster.TransferLeadership(ctx)
