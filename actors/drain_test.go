@@ -146,3 +146,39 @@ func TestDrainEnds(t *testing.T) {
 		}
 	})
 }
+
+// Draining members do not hand over a login that has created its session. A retry of its last step
+// must get the same session from the one remaining replica.
+func TestFinishedLoginOutlivesItsReplicas(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		runs := newTestRuns()
+		c := newClusterWith(t, 3, func(own *Config) { own.Registry, own.ReplicaChoices = runs, runs })
+		defer c.close()
+		runs.begin(c.ids()...)
+		survivor := c.members[0]
+		last, err := survivor.answer(t, c.middles(t, 1)[0], "secret")
+		if err != nil {
+			t.Fatal(err)
+		}
+		done, err := survivor.answer(t, last.Ref, "yes")
+		if err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Second) // the final record reaches all replicas
+		leader := c.members[0].replicas.Lookup(last.Ref.Journey).Record.Epoch.Member
+		if leader == survivor.config.Self { // a leader would answer without a takeover
+			survivor = c.members[1]
+		}
+		for _, id := range c.ids() {
+			if id != survivor.config.Self {
+				c.kill(id)
+				runs.end(id)
+			}
+		}
+		c.see(survivor.config.Self)
+		again, err := survivor.answer(t, last.Ref, "yes")
+		if err != nil || again.Done == nil || again.Token != done.Token {
+			t.Errorf("the retry got %+v, %v; want the same session", again.Done, err)
+		}
+	})
+}

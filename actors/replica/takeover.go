@@ -127,7 +127,21 @@ func (rs *Replicas) TakeOver(ctx context.Context, req TakeoverRequest) (*Leaders
 	case outcome.State == register.NotFound && len(req.InitialSet) == 0, rs.isSoleReplicaGone(state.Record, &req):
 		return nil, record.ErrLoginNotFound
 	}
-	if newest, allPromised := t.Newest(); allPromised && newest != nil && !req.ClientSide && rs.isQuorumLost(newest) {
+	return rs.concludeWithoutQuorum(t, &req)
+}
+
+// concludeWithoutQuorum returns the result of a takeover that found no quorum and could not choose
+// new replicas. That is record.ErrNoQuorum, unless too many replicas have exited for a quorum to
+// form again.
+func (rs *Replicas) concludeWithoutQuorum(t *register.Takeover, req *TakeoverRequest) (*Leadership, error) {
+	newest, allPromised := t.Newest()
+	switch {
+	case newest == nil || !rs.isQuorumLost(newest):
+	case record.KindOf(newest.Body) == record.SessionCreated:
+		// Draining members do not hand over such a record. The stored session proves it, so it needs
+		// no quorum, and no record follows it.
+		return &Leadership{id: req.ID, replicaCount: req.ReplicaCount, epoch: t.Epoch(), Record: newest, Prepared: true, Committed: true}, nil
+	case allPromised && (!req.ClientSide || !rs.isMajorityLost(req.InitialSet)):
 		return nil, record.ErrLoginNotFound // only retired members could know the last committed record
 	}
 	return nil, record.ErrNoQuorum
