@@ -212,3 +212,17 @@ func (s *Directory) GroupSizes(ctx context.Context, r realm.Name) (map[string]in
 	}
 	return sizes, nil
 }
+
+// GroupSize is like GroupSizes for one group. It returns 0 members for a group that no user is in.
+func (s *Directory) GroupSize(ctx context.Context, r realm.Name, group string) (spelling string, members int, err error) {
+	index, err := s.currentGroupIndex(ctx)
+	if err != nil {
+		return "", 0, err
+	}
+	index.mu.Lock()
+	defer index.mu.Unlock()
+	if g := index.realms[string(record.IdentitiesPrefix(r))][realm.GroupKey(group)]; g != nil {
+		return g.name, g.members.Len(), nil
+	}
+	return group, 0, nil
+}

@@ -22,6 +22,8 @@ tags:
   - {name: Sessions, description: 'Validate, list and revoke sessions.'}
   - name: Users
     description: Manage users, their second factors and their linked accounts. Users can also manage their own account. Some self-service changes require a recent login.
+  - name: Groups
+    description: Groups and their members. In a realm whose users are in an LDAP directory, you can only list the groups of a user.
   - name: OAuth 2.0 and OpenID Connect
     description: The endpoints of the OpenID provider. The issuer URL uses the same realm path as the request.
   - name: Forward auth
@@ -546,6 +548,225 @@ paths:
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/groups:
+    parameters:
+      - {$ref: '#/components/parameters/Realm'}
+    get:
+      tags: [Groups]
+      operationId: listGroups
+      summary: List groups
+      description: Returns at most 500 groups per page, sorted by name. Requires the reader role.
+      parameters:
+        - {$ref: '#/components/parameters/QueryFilter'}
+        - {$ref: '#/components/parameters/PageSize'}
+        - {$ref: '#/components/parameters/PageCookie'}
+        - {$ref: '#/components/parameters/Fields'}
+      responses:
+        '200':
+          description: The groups.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Page', properties: {result: {items: {$ref: '#/components/schemas/Group'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      tags: [Groups]
+      operationId: createGroup
+      summary: Create a group
+      description: Requires the administrator role.
+      parameters:
+        - {name: _action, in: query, required: true, schema: {type: string, enum: [create]}}
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/GroupInput'}}}}
+      responses:
+        '201': {description: The group was created., content: {application/json: {schema: {$ref: '#/components/schemas/Group'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/groups/{group}:
+    parameters:
+      - {$ref: '#/components/parameters/Realm'}
+      - {name: group, in: path, required: true, schema: {type: string}}
+    get:
+      tags: [Groups]
+      operationId: getGroup
+      summary: Get a group
+      description: Requires the reader role.
+      parameters:
+        - {$ref: '#/components/parameters/Fields'}
+      responses:
+        '200': {description: The group., content: {application/json: {schema: {$ref: '#/components/schemas/Group'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        default: {$ref: '#/components/responses/Error'}
+    put:
+      tags: [Groups]
+      operationId: putGroup
+      summary: Create or change a group
+      description: Fields that the body omits stay unchanged. Requires the administrator role.
+      parameters:
+        - {$ref: '#/components/parameters/IfMatch'}
+        - {$ref: '#/components/parameters/IfNoneMatch'}
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/GroupInput'}}}}
+      responses:
+        '200': {description: The changed group., content: {application/json: {schema: {$ref: '#/components/schemas/Group'}}}}
+        '201': {description: The group was created., content: {application/json: {schema: {$ref: '#/components/schemas/Group'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      tags: [Groups]
+      operationId: deleteGroup
+      summary: Delete a group and its memberships
+      description: Requires the administrator role.
+      parameters:
+        - {$ref: '#/components/parameters/IfMatch'}
+      responses:
+        '200':
+          description: The group was deleted.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [_id, success]
+                properties: {_id: {type: string}, _rev: {type: string}, success: {type: string, enum: ['true']}}
+        '202': {description: The work has started. Repeat the request or wait for the server to finish., content: {application/json: {schema: {$ref: '#/components/schemas/Group'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      tags: [Groups]
+      operationId: renameGroup
+      summary: Rename a group
+      description: Requires the administrator role.
+      parameters:
+        - {name: _action, in: query, required: true, schema: {type: string, enum: [rename]}}
+        - {$ref: '#/components/parameters/IfMatch'}
+      requestBody: {content: {application/json: {schema: {type: object, required: [name], properties: {name: {type: string, description: The new name.}}}}}}
+      responses:
+        '200': {description: The renamed group., content: {application/json: {schema: {$ref: '#/components/schemas/Group'}}}}
+        '202': {description: The work has started. Repeat the request or wait for the server to finish., content: {application/json: {schema: {$ref: '#/components/schemas/Group'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/groups/{group}/members:
+    parameters:
+      - {$ref: '#/components/parameters/Realm'}
+      - {name: group, in: path, required: true, schema: {type: string}}
+    get:
+      tags: [Groups]
+      operationId: listGroupMembers
+      summary: List the members of a group
+      description: Returns at most 500 members per page, sorted by name. The filter must be `true`. Requires the reader role.
+      parameters:
+        - {$ref: '#/components/parameters/QueryFilter'}
+        - {$ref: '#/components/parameters/PageSize'}
+        - {$ref: '#/components/parameters/PageCookie'}
+      responses:
+        '200':
+          description: The members.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Page', properties: {result: {items: {$ref: '#/components/schemas/Membership'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/groups/{group}/members/{username}:
+    parameters:
+      - {$ref: '#/components/parameters/Realm'}
+      - {name: group, in: path, required: true, schema: {type: string}}
+      - {name: username, in: path, required: true, schema: {type: string}}
+    put:
+      tags: [Groups]
+      operationId: addGroupMember
+      summary: Add a member
+      description: Requires the administrator role.
+      responses:
+        '200': {description: The user is a member., content: {application/json: {schema: {$ref: '#/components/schemas/Success'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      tags: [Groups]
+      operationId: removeGroupMember
+      summary: Remove a member
+      description: Requires the administrator role.
+      responses:
+        '200': {description: The user is not a member., content: {application/json: {schema: {$ref: '#/components/schemas/Success'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/users/{username}/groups:
+    parameters:
+      - {$ref: '#/components/parameters/Realm'}
+      - {name: username, in: path, required: true, schema: {type: string}}
+    get:
+      tags: [Groups]
+      operationId: listUserGroups
+      summary: List the groups of a user
+      description: Requires the reader role, except for your own groups.
+      parameters:
+        - {$ref: '#/components/parameters/QueryFilter'}
+      responses:
+        '200':
+          description: The groups.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Page', properties: {result: {items: {$ref: '#/components/schemas/Membership'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      tags: [Groups]
+      operationId: updateMemberships
+      summary: Replace the groups of a user
+      description: The groups must exist. Requires the administrator role.
+      parameters:
+        - {name: _action, in: query, required: true, schema: {type: string, enum: [updateMemberships]}}
+      requestBody: {content: {application/json: {schema: {type: object, required: [groups], properties: {groups: {type: array, maxItems: 1000, items: {type: string}}}}}}}
+      responses:
+        '200': {description: The groups were replaced., content: {application/json: {schema: {$ref: '#/components/schemas/Success'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
         default: {$ref: '#/components/responses/Error'}
 
   /json/realms/{realm}/users/{username}/oauth2/applications:
@@ -3094,6 +3315,44 @@ components:
         totalPagedResultsPolicy: {type: string, enum: [NONE]}
         totalPagedResults: {type: integer, description: 'Always -1, because totals are not counted.'}
         remainingPagedResults: {type: integer, description: Always -1.}
+    Group:
+      type: object
+      required: [_id, _rev]
+      properties:
+        _id: {type: string, description: The name of the group.}
+        _rev: {type: string, description: Adding or removing members does not change the revision.}
+        username: {type: string, description: The name of the group.}
+        realm: {type: string}
+        cn: {type: array, items: {type: string}}
+        description: {type: string}
+        members:
+          type: object
+          description: Omitted in lists, and for a group with more than 1,000 members.
+          properties: {uniqueMember: {type: array, items: {type: string}}}
+        _stableId: {type: string, description: A UUID that survives a rename. Omitted if the group exists only as a value of `isMemberOf`.}
+        _memberCount: {type: integer}
+        _role: {type: string, enum: [reader, support, administrator], description: The role that the realm settings give the members.}
+        _deleting: {type: boolean, description: True while the group is being deleted.}
+        _renamingTo: {type: string, description: The new name while the group is being renamed.}
+    GroupInput:
+      type: object
+      properties:
+        username: {type: string, description: The name of the group.}
+        description: {type: string, description: 'One line of at most 1,024 bytes.'}
+        members:
+          type: object
+          description: Replaces the members. Neither the list nor the group may have more than 1,000 members.
+          properties: {uniqueMember: {type: array, items: {type: string, description: 'A username, or a DN such as `uid=bob,ou=people`.'}}}
+        uniquemember: {type: array, items: {type: string}, description: Same as `members.uniqueMember`.}
+        _stableId: {type: string, description: The UUID for a group that has none yet.}
+    Membership:
+      type: object
+      required: [_id]
+      properties:
+        _id: {type: string, description: 'The username in a list of members, and the group name in a list of groups.'}
+        username: {type: string}
+        groupname: {type: string}
+        _providers: {type: array, items: {type: string}, description: The identity providers that grant the membership.}
     Success: {type: object, required: [success], properties: {success: {type: boolean}}}
     BooleanResult: {type: object, required: [result], properties: {result: {type: boolean}}}
     Empty: {type: object, maxProperties: 0}

@@ -83,7 +83,11 @@ func (g *Guard) allowOrStepUp(r *api.Request, orig originalRequest, sess session
 		requireLogin(r, orig, stepUp)
 		return nil
 	}
-	setIdentityHeaders(r, sess, settings)
+	groups, err := g.listGroups(r, sess, settings)
+	if err != nil {
+		return err
+	}
+	setIdentityHeaders(r, sess, settings, groups)
 	if orig.realm == "" && g.mixesRealms(sess.Principal.Realm) {
 		r.WarnOnce("forward auth of all realms", "forward auth accepts users of all realms, so applications may confuse users with the same name: add ?realm=/ or another realm to the URL in the proxy's configuration")
 	}
@@ -130,13 +134,17 @@ func (orig originalRequest) isSatisfiedBy(sess session.Session) bool {
 // setIdentityHeaders sets the response headers that the proxy passes to the application: the
 // username, the realm, the realm's custom headers, and the request's cookies without Sojourn's own.
 // Empty headers are sent too, because some proxies would otherwise pass on a value forged by the
-// client.
-func setIdentityHeaders(r *api.Request, sess session.Session, settings *realm.Settings) {
+// client. groups is the result of listGroups.
+func setIdentityHeaders(r *api.Request, sess session.Session, settings *realm.Settings, groups string) {
 	h := r.Writer.Header()
 	h["Remote-User"] = []string{escapeHeaderValue(sess.Principal.Username)}
 	h["Remote-Realm"] = []string{escapeHeaderValue(string(sess.Principal.Realm))}
 	h["Cookie"] = []string{r.CookiesWithoutCredentials()}
 	for _, m := range settings.ForwardHeaders {
+		if mapsGroups(m, sess) {
+			h[http.CanonicalHeaderKey(m.Property)] = []string{groups}
+			continue
+		}
 		value := sess.Property(m.Attribute)
 		if value == "" {
 			value = sess.Properties[session.PropertyForwardPrefix+m.Property]

@@ -164,7 +164,7 @@ func standardClaims(g grant.Grant, ident identity.Identity) map[string]any {
 				"country":     p.firstValue("country", "co"),
 			})
 		case "groups":
-			claims["groups"] = p.groups()
+			claims["groups"] = ident.Groups()
 		}
 	}
 	return removeEmpty(claims)
@@ -222,12 +222,4 @@ func (p userProfile) fullName() string {
 		return name
 	}
 	return strings.TrimSpace(p.firstValue("givenName") + " " + p.firstValue("sn"))
-}
-
-// groups returns the user's groups, sorted and without duplicates. The groups of an LDAP user are
-// distinguished names.
-func (p userProfile) groups() []string {
-	groups := slices.Concat(p.values("isMemberOf"), p.values("memberOf"))
-	slices.Sort(groups)
-	return slices.Compact(groups)
 }

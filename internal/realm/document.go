@@ -24,6 +24,8 @@ const (
 	KindClient        DocumentKind = "client"        // ID is the OAuth client_id; see Client
 
 	KindIdentityProvider DocumentKind = "identityProvider" // ID is the identity provider's name; the body keeps _type
+
+	KindGroup DocumentKind = "group" // ID is the GroupKey of the group's name; package groups defines the body
 )
 
 // Unset is AM's marker value for "no script" or "no journey" in a document.
@@ -32,7 +34,7 @@ const Unset = "[Empty]"
 // RealmScopedKinds returns the kinds of documents that configure a realm and are stored in that
 // realm.
 func RealmScopedKinds() []DocumentKind {
-	return []DocumentKind{KindTree, KindNode, KindScript, KindWebhook, KindEmailTemplate, KindClient, KindIdentityProvider, KindSettings}
+	return []DocumentKind{KindTree, KindNode, KindScript, KindWebhook, KindEmailTemplate, KindClient, KindIdentityProvider, KindGroup, KindSettings}
 }
 
 // Kinds of documents that hold internal cluster state. No API returns or accepts them. All except

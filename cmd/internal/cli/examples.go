@@ -128,6 +128,16 @@ sojourn realms export --to realms`,
 		"sessions end":   `sojourn sessions end --user alice`,
 		"sessions watch": `sojourn sessions watch --json`,
 
+		"groups":               `sojourn groups add staff`,
+		"groups add":           `sojourn groups add staff --description "All employees"`,
+		"groups list":          `sojourn groups list --realm /alpha --json`,
+		"groups show":          `sojourn groups show staff`,
+		"groups set":           `sojourn groups set staff --description "Employees and contractors"`,
+		"groups rename":        `sojourn groups rename staff employees`,
+		"groups delete":        `sojourn groups delete staff`,
+		"groups add-member":    `sojourn groups add-member staff alice bob`,
+		"groups remove-member": `sojourn groups remove-member staff bob`,
+
 		"users": `sojourn users add alice --password-stdin`,
 		"users add": `sojourn users add alice --password-stdin --attribute mail=alice@example.com
 sojourn users add amadmin --admin --password-stdin`,
@@ -140,7 +150,7 @@ sojourn users add amadmin --admin --password-stdin`,
 sojourn users passwd alice --password-stdin --must-change`,
 		"users show": `sojourn users show alice --json`,
 		"users set": `sojourn users set alice mail=alice@example.com sn=
-sojourn users set alice memberOf+=staff`,
+sojourn users set alice --group staff`,
 		"users remove-device": `sojourn users remove-device alice oath`,
 		"users delete":        `sojourn users delete alice`,
 		"users export": `sojourn users export people.jsonl --realm /alpha

@@ -26,9 +26,9 @@ is exported to its own subdirectory, and the subdirectory of the top-level realm
 for each realm's settings. The output is deterministic, so you can track it in git. Files of
 deleted objects are removed.
 
-Users and secrets are not exported. With --include-secrets, the export contains the secrets
-in journey nodes, such as LDAP bind passwords. The secrets of OAuth clients and identity
-providers are never exported.
+Users, groups and secrets are not exported to DIR. With --include-secrets, the export
+contains the secrets in journey nodes, such as LDAP bind passwords. The secrets of OAuth
+clients and identity providers are never exported.
 `
 
 func newRealmsExportCommand(env Env, member *command.Member) *cobra.Command {
@@ -36,7 +36,7 @@ func newRealmsExportCommand(env Env, member *command.Member) *cobra.Command {
 	var includeSecrets *bool
 	cmd := &cobra.Command{
 		Use: "export REALM | --to DIR", Short: "Export a realm's settings, or all realms to a directory",
-		Long: "Print all settings of a realm as one JSON document. The JSON has the same format as a\nsettings export from frodo, a command-line tool for PingAM." +
+		Long: "Print the settings and groups of a realm as one JSON document. The settings have the same\nformat as an export from frodo, a command-line tool for PingAM. Memberships are exported\nwith the users." +
 			exportDirHelp + realmArgHelp,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if dir != "" {
@@ -71,7 +71,13 @@ func newRealmsExportCommand(env Env, member *command.Member) *cobra.Command {
 						return fmt.Errorf("read %s of %s: %w", id, args[0], err)
 					}
 				}
-				return command.WriteJSON(env.Stdout, realmdir.NewSettingsFile(all))
+				file := realmdir.NewSettingsFile(all)
+				if realmPath != client.Global {
+					if file.Groups, err = exportGroups(ctx, c, realmPath); err != nil {
+						return err
+					}
+				}
+				return command.WriteJSON(env.Stdout, file)
 			})
 		},
 	}
@@ -88,15 +94,16 @@ output of "sojourn realms export", or a settings export from frodo, a command-li
 PingAM.
 
 For each service (group of settings) in FILE, the import replaces all stored settings. The
-import skips and lists PingAM services that Sojourn does not implement. To import journeys,
-use "sojourn journeys import".
+import skips and lists PingAM services that Sojourn does not implement. The import adds or
+updates the user groups in FILE, and deletes none. To import journeys, use
+"sojourn journeys import".
 ` + realmArgHelp,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			realmPath, documentIDs, err := parseRealmArg(args[0])
 			if err != nil {
 				return err
 			}
-			imported, err := readSettingsExport(env, args[1])
+			imported, groups, err := readSettingsExport(env, args[1])
 			if err != nil {
 				return err
 			}
@@ -115,10 +122,11 @@ use "sojourn journeys import".
 				for _, id := range slices.Sorted(maps.Keys(imported)) {
 					fmt.Fprintf(env.Stderr, "skipped %s: Sojourn has no such service\n", id)
 				}
-				if realmPath != client.Global {
-					warnIfDefaultJourneyMissing(ctx, env, c, realmPath)
+				if realmPath == client.Global {
+					return nil
 				}
-				return nil
+				warnIfDefaultJourneyMissing(ctx, env, c, realmPath)
+				return importGroups(ctx, env, c, realmPath, groups)
 			})
 		},
 	}
@@ -139,22 +147,22 @@ func sortServerSettingsFirst(documentIDs []string) []string {
 }
 
 // readSettingsExport reads a settings export from a file, or from standard input if path is "-",
-// and returns its documents by ID.
-func readSettingsExport(env Env, path string) (map[string]json.RawMessage, error) {
+// and returns its documents by ID and its groups.
+func readSettingsExport(env Env, path string) (map[string]json.RawMessage, []realmdir.ExportedGroup, error) {
 	data, err := command.ReadInput(env, path, realm.MaxDocumentBytes)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	var file realmdir.SettingsFile
 	if err := json.Unmarshal(data, &file); err != nil {
-		return nil, fmt.Errorf("%s is not a settings export: %w; pass the JSON that \"sojourn realms export\" prints", path, err)
+		return nil, nil, fmt.Errorf("%s is not a settings export: %w; pass the JSON that \"sojourn realms export\" prints", path, err)
 	}
 	all, err := file.Documents()
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
+		return nil, nil, fmt.Errorf("%s: %w", path, err)
 	}
-	if len(all) == 0 {
-		return nil, fmt.Errorf(`%s is not a settings export: it has no "authentication" or "service" field; for single settings, use "sojourn realms set"`, path)
+	if len(all)+len(file.Groups) == 0 {
+		return nil, nil, fmt.Errorf(`%s is not a settings export: it has no "authentication" or "service" field; for single settings, use "sojourn realms set"`, path)
 	}
-	return all, nil
+	return all, file.Groups, nil
 }

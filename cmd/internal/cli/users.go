@@ -43,6 +43,7 @@ func newUsersAddCommand(env Env, member *command.Member) *cobra.Command {
 	noPassword := fs.Bool("no-password", false, "create the user without a password")
 	admin := fs.Bool("admin", false, "make the user an administrator of the realm and its sub-realms; same as --role administrator")
 	role := addRoleFlag(cmd, "")
+	groups := addUserGroupFlag(cmd)
 	attributes := fs.StringArray("attribute", nil, "profile attribute as `name=value`, such as mail=bob@example.com; repeatable")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		user := wire.User{Name: args[0], Status: statusActive, Attributes: map[string][]string{}}
@@ -72,7 +73,7 @@ func newUsersAddCommand(env Env, member *command.Member) *cobra.Command {
 			}
 		}
 		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realm string) error {
-			err := c.CreateUser(ctx, realm, user)
+			err := createUserInGroups(ctx, env, c, realm, user, *groups)
 			if client.IsStatus(err, http.StatusConflict) {
 				err = fmt.Errorf("%w; to change an existing user, use \"sojourn users set\" or \"sojourn users passwd\"", err)
 			}

@@ -13,24 +13,36 @@ import (
 )
 
 func newUsersSetCommand(env Env, member *command.Member) *cobra.Command {
-	return &cobra.Command{
-		Use: "set NAME ATTRIBUTE=VALUE...", Short: "Change a user's attributes", Args: command.RequireArgs("NAME", "ATTRIBUTE=VALUE", "..."),
-		Long: `Change a user's attributes, such as the email address (mail) or the groups (memberOf).
+	cmd := &cobra.Command{
+		Use: "set NAME [ATTRIBUTE=VALUE...]", Short: "Change a user's attributes", Args: command.RequireArgs("NAME", "..."),
+		Long: `Change a user's attributes, such as the email address (mail), or add the user to groups.
 
   ATTRIBUTE=VALUE    replaces the attribute; repeat it to set several values
   ATTRIBUTE+=VALUE   adds a value
   ATTRIBUTE=         removes the attribute`,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			patch, err := parseAttributeAssignments(args[1:])
-			if err != nil {
+	}
+	groups := addUserGroupFlag(cmd)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if len(*groups) == 0 {
+			if err := command.RequireArgs("NAME", "ATTRIBUTE=VALUE", "...")(cmd, args); err != nil {
 				return err
 			}
-			return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+		}
+		patch, err := parseAttributeAssignments(args[1:])
+		if err != nil {
+			return err
+		}
+		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+			if len(patch) > 0 {
 				_, err := c.PatchUser(ctx, realmPath, args[0], patch...)
-				return reportUserChange(env, realmPath, "change", args[0], "attributes updated", err)
-			})
-		},
+				if err := reportUserChange(env, realmPath, "change", args[0], "attributes updated", err); err != nil {
+					return err
+				}
+			}
+			return joinGroups(ctx, env, c, realmPath, args[0], *groups)
+		})
 	}
+	return cmd
 }
 
 // parseAttributeAssignments converts command-line arguments to patch operations on a user:

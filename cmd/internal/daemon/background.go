@@ -31,6 +31,7 @@ func (d *Daemon) startBackgroundTasks(catalog *catalog.Catalog) (stop func()) {
 	wg.Go(func() { catalog.RunVersionGC(ctx) })
 	wg.Go(func() { d.registry.Run(ctx) })
 	wg.Go(func() { d.recordStandbys(ctx, isLeader) })
+	wg.Go(func() { d.finishGroupRemovals(ctx, isLeader) })
 	wg.Go(func() { d.watchCertificateExpiry(ctx) })
 	wg.Go(func() { d.monitoring.latency.Run(ctx) })
 	wg.Go(func() { d.keys.RunKeyGeneration(ctx, isLeader) })

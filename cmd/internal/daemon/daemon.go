@@ -17,6 +17,7 @@ import (
 	"sojourn/actors"
 	"sojourn/actors/catalog"
 	"sojourn/actors/effect"
+	"sojourn/actors/groups"
 	"sojourn/actors/node"
 	"sojourn/actors/nodes"
 	"sojourn/actors/notify"
@@ -99,6 +100,7 @@ type Daemon struct {
 	journeys    *actors.Journeys
 	server      *server.Server // nil after Run has stopped the HTTP server
 
+	groups          *groups.Service
 	directories     map[realm.Name]realmDirectory // LDAP directories that hold users, indexed by realm.Name.Key
 	nodeDirectories *ldap.Directories             // LDAP connections for servers that are configured in journey nodes
 
@@ -271,6 +273,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	if err != nil {
 		return nil, err
 	}
+	d.groups = d.newGroups(d.newEditor(users))
 	api, err := d.newAPIHandler(catalog, users, transactions, clientIP, listener.Addr())
 	if err != nil {
 		return nil, err

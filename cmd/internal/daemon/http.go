@@ -22,6 +22,7 @@ import (
 	"sojourn/cmd/internal/secret"
 	"sojourn/http/api"
 	"sojourn/http/api/admin"
+	"sojourn/http/api/groups"
 	"sojourn/http/api/login"
 	"sojourn/http/api/session"
 	"sojourn/http/api/users"
@@ -211,6 +212,7 @@ func (d *Daemon) newAPIHandler(
 			Stream:   server.Stream,
 			Exported: d.audit.LogUserExport,
 		},
+		groups.Config{Groups: d.groups},
 		admin.Config{
 			Documents:          stores,
 			Users:              stores,

@@ -6,6 +6,7 @@ func httpRules() importRules {
 			"http/wire":         {"internal/amjson", "actors/callback", "actors/realm"},
 			"http/api":          {"internal/amjson", "internal/filter", "internal/telemetry", "internal/mail", "internal/users/password", "http/wire", "cts/session", "cts/clientside", "actors/account", "actors/callback", "internal/users/identity", "actors/journey", "internal/realm"},
 			"http/api/*":        append(pureCore(), "internal/amjson", "internal/filter", "internal/users/factor", "actors/script", "http/api", "http/wire", "http/logbook", "cts/grant", "cts/session", "cts/clientside", "cts/sessions"),
+			"http/api/groups":   {"actors/groups", "http/api", "http/wire", "internal/amjson", "internal/filter", "internal/realm", "internal/users/identity"},
 			"http/api/apitest":  append(pureCore(), "internal/amjson", "internal/filter", "internal/users/factor", "actors/nodes", "actors/script", "http/api", "http/api/*", "http/client", "http/server", "http/wire", "http/logbook", "cts/grant", "cts/session", "cts/sessions"),
 			"http/client":       {"internal/amjson", "http/wire", "http/logbook"},
 			"http/logbook":      {},

@@ -21,6 +21,16 @@ type SettingsFile struct {
 	Authentication json.RawMessage            `json:"authentication,omitempty"`
 	Service        map[string]json.RawMessage `json:"service,omitempty"`
 	Server         map[string]json.RawMessage `json:"server,omitempty"`
+	// Groups is set only in the export of a single realm. A realms directory does not define
+	// groups, because they change with the users, who are not in files either.
+	Groups []ExportedGroup `json:"groups,omitempty"`
+}
+
+// ExportedGroup is a group without its members, which are exported with the users.
+type ExportedGroup struct {
+	Name        string `json:"name"`
+	Description string `json:"description,omitempty"`
+	ID          string `json:"id,omitempty"`
 }
 
 // NewSettingsFile sorts settings documents, keyed by ID, into the sections of a SettingsFile.

@@ -113,6 +113,7 @@ func (c Config) Mount() (api.RouteTable, error) {
 			{Method: "DELETE", Path: "{id}", Access: api.AnySession, Run: c.deleteUser},
 			{Method: "GET", Path: "{id}/oauth2/applications", Access: api.AnySession, Run: c.listApplications},
 			{Method: "DELETE", Path: "{id}/oauth2/applications/{client}", Access: api.AnySession, Run: c.revokeApplication},
+			{Method: "GET", Path: "{id}/groups", Access: api.AnySession, Run: c.listGroups},
 			{Method: "GET", Path: "{id}/providers", Access: api.AnySession, Run: c.listProviders},
 			{Method: "DELETE", Path: "{id}/providers/{name}", Access: api.AnySession, Run: c.unlinkProvider},
 			{Method: "GET", Path: "{id}/devices/2fa/{kind}", Access: api.AnySession, Run: c.listDevices},

@@ -29,6 +29,7 @@ type userDetails struct {
 	// CodeLocks maps each authenticator that is locked after wrong codes to the end of its lockout.
 	CodeLocks map[string]time.Time `json:"_codeLocks"`
 
+	Groups          []wire.Membership  `json:"-"`
 	Logins          []logbook.Login    `json:"-"`
 	Sessions        []wire.SessionInfo `json:"-"`
 	HasMoreSessions bool               `json:"-"` // the user has more sessions than are listed
@@ -183,6 +184,7 @@ func (v *view) showUser(query url.Values, isPost bool) int {
 	v.Title, v.Confirmation, v.AutoRefresh = user.Name+" "+user.LoginStatus(), actionConfirmations[query.Get("done")], !isPost
 	user.Logins = v.fetchLogins(realmName, user.Name)
 	v.loadSessions(realmName, &user)
+	user.Groups = fetchList[wire.Membership](v.viewer, realmPath(realmName, "users/"+url.PathEscape(user.Name)+"/groups"), matchAllQuery())
 	for _, kind := range wire.DeviceKinds() {
 		for _, d := range fetchList[wire.Device](v.viewer, realmPath(realmName, "users/"+url.PathEscape(user.Name)+"/"+kind.Path()), matchAllQuery()) {
 			user.Devices = append(user.Devices, device{d, kind})

@@ -48,15 +48,15 @@ func GrantGroups(named []string, mapping GroupMapping, roles realm.RoleGroups) (
 	seen := map[string]bool{}
 	for _, name := range named { // mapped groups come first, so that neither a duplicate nor the limit displaces them
 		for _, group := range mapping[name] {
-			if !seen[Key(group)] {
-				seen[Key(group)] = true
+			if !seen[realm.GroupKey(group)] {
+				seen[realm.GroupKey(group)] = true
 				granted = append(granted, GrantedGroup{Name: group, Mapped: true})
 			}
 		}
 	}
 	limit := len(granted) + MaxGrantedGroups
 	for _, name := range named {
-		if _, isMapped := mapping[name]; isMapped || seen[Key(name)] {
+		if _, isMapped := mapping[name]; isMapped || seen[realm.GroupKey(name)] {
 			continue
 		}
 		reason := CheckGroupName(name)
@@ -67,7 +67,7 @@ func GrantGroups(named []string, mapping GroupMapping, roles realm.RoleGroups) (
 		case len(granted) == limit:
 			reason = ErrTooManyGroups
 		default:
-			seen[Key(name)] = true
+			seen[realm.GroupKey(name)] = true
 			granted = append(granted, GrantedGroup{Name: name})
 			continue
 		}
@@ -77,11 +77,18 @@ func GrantGroups(named []string, mapping GroupMapping, roles realm.RoleGroups) (
 }
 
 // resemblesRoleGroup reports whether name is a spelling of a group that carries a role. It is wider
-// than the role check, because applications also shorten paths and distinguished names.
+// than the role check, because applications also shorten paths and distinguished names, and split
+// lists of groups at commas.
 func resemblesRoleGroup(name string, roles realm.RoleGroups) bool {
-	short := shortGroupName(name)
+	spellings := []string{shortGroupName(name)}
+	for part := range strings.SplitSeq(name, ",") {
+		spellings = append(spellings, StripInvisible(part))
+	}
 	return slices.ContainsFunc(slices.Concat(roles.Administrators, roles.Support, roles.Readers), func(group string) bool {
-		return SameGroup(group, name) || SameGroup(shortGroupName(group), short)
+		short := shortGroupName(group)
+		return strings.EqualFold(group, name) || slices.ContainsFunc(spellings, func(spelling string) bool {
+			return strings.EqualFold(short, spelling) || Key(short) == Key(spelling)
+		})
 	})
 }
 

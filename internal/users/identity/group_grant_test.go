@@ -24,7 +24,7 @@ func signInWith(user identity.Identity, provider string, mapping identity.GroupM
 func TestRoleGroupIsRefusedInEverySpelling(t *testing.T) {
 	spellings := []string{"admins", "ADMINS", "ａdmins", "adminſ", "/admins", "/it/Admins/", `CORP\admins`, "CN=Admins,OU=Groups,DC=example", "cn = admins, dc=other"}
 	for _, configured := range spellings {
-		for _, named := range spellings {
+		for _, named := range append(spellings, "guests, admins") {
 			granted, refused := identity.GrantGroups([]string{named, "staff"}, nil, realm.RoleGroups{Readers: []string{configured}})
 			if !slices.Equal(granted, []identity.GrantedGroup{{Name: "staff"}}) || len(refused) != 1 || !errors.Is(refused[0].Reason, identity.ErrRoleGroup) {
 				t.Errorf("role group %q, named %q: granted %v, refused %v", configured, named, granted, refused)

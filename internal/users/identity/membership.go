@@ -39,10 +39,6 @@ func CheckGroupName(name string) error {
 	return nil
 }
 
-// SameGroup reports whether two names identify the same group, ignoring case and Unicode
-// normalization.
-func SameGroup(a, b string) bool { return strings.EqualFold(a, b) || Key(a) == Key(b) }
-
 // IsGroupAttribute reports whether an attribute lists a user's groups. LDAP directories use
 // memberOf instead of isMemberOf.
 func IsGroupAttribute(attribute string) bool {
@@ -61,9 +57,55 @@ func (i Identity) Groups() []string {
 	return slices.Compact(groups)
 }
 
-// InGroup reports whether the user is a member of group.
+// InGroup reports whether the user is a member of group, ignoring case.
 func (i Identity) InGroup(group string) bool {
-	return slices.ContainsFunc(i.Groups(), func(name string) bool { return SameGroup(name, group) })
+	return slices.ContainsFunc(i.Groups(), func(name string) bool { return strings.EqualFold(name, group) })
+}
+
+// JoinGroup returns the user as a member of group by an administrator's decision, so that no
+// identity provider withdraws the membership.
+func (i Identity) JoinGroup(group string) Identity {
+	return i.withGroup(group).withProviderGroups(slices.DeleteFunc(i.ProviderGroups(), func(p ProviderGroup) bool { return strings.EqualFold(p.Name, group) }))
+}
+
+// LeaveGroup returns the user without group, whoever granted it.
+func (i Identity) LeaveGroup(group string) Identity { return i.JoinGroup(group).withoutGroup(group) }
+
+// RenameGroup returns the user as a member of the group to instead of from. A membership that an
+// identity provider granted remains the provider's. Other users are returned unchanged.
+func (i Identity) RenameGroup(from, to string) Identity {
+	switch {
+	case !i.InGroup(from):
+		return i
+	case !strings.EqualFold(from, to) && i.InGroup(to):
+		return i.LeaveGroup(from)
+	case !slices.ContainsFunc(i.Groups(), func(name string) bool { return name != to && strings.EqualFold(name, from) }):
+		return i
+	}
+	records := i.ProviderGroups()
+	for n := range records {
+		if strings.EqualFold(records[n].Name, from) {
+			records[n].Name = to
+		}
+	}
+	return i.withoutGroup(from).withGroup(to).withProviderGroups(records)
+}
+
+func (i Identity) withGroup(group string) Identity {
+	if i.InGroup(group) {
+		return i
+	}
+	return i.withValues(AttributeMemberOf, slices.Concat(i.Attributes[AttributeMemberOf], []string{group}))
+}
+
+// withoutGroup returns a copy of the user without group, in any case and any group attribute.
+func (i Identity) withoutGroup(group string) Identity {
+	for name, values := range i.Attributes {
+		if IsGroupAttribute(name) {
+			i = i.withValues(name, slices.DeleteFunc(slices.Clone(values), func(value string) bool { return strings.EqualFold(value, group) }))
+		}
+	}
+	return i
 }
 
 // withValues returns a copy of the user in which attribute has the values. No values remove it.
@@ -71,9 +113,9 @@ func (i Identity) withValues(attribute string, values []string) Identity {
 	return SetAttributes{Attributes: map[string][]string{attribute: values}}.apply(i)
 }
 
-// changedAttributes returns the attributes in which next differs from i, in the form that
+// ChangedAttributes returns the attributes in which next differs from i, in the form that
 // SetAttributes and CompareAndSet take. It returns nil if there is no difference.
-func (i Identity) changedAttributes(next Identity) map[string][]string {
+func (i Identity) ChangedAttributes(next Identity) map[string][]string {
 	changed := map[string][]string{}
 	for _, attributes := range []map[string][]string{i.Attributes, next.Attributes} {
 		for name := range attributes {

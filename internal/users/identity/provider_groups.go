@@ -3,6 +3,9 @@ package identity
 import (
 	"encoding/json"
 	"slices"
+	"strings"
+
+	"sojourn/internal/realm"
 )
 
 // AttributeProviderGroups records which of a user's groups came from identity providers. Each value
@@ -27,6 +30,17 @@ func (i Identity) ProviderGroups() (records []ProviderGroup) {
 	return records
 }
 
+// GroupProviders returns the identity providers that granted the user a group. It returns none if
+// an administrator made the membership.
+func (i Identity) GroupProviders(group string) (providers []string) {
+	for _, record := range i.ProviderGroups() {
+		if strings.EqualFold(record.Name, group) {
+			providers = append(providers, record.Provider)
+		}
+	}
+	return providers
+}
+
 // withProviderGroups returns a copy of the user with these records, in a canonical order.
 func (i Identity) withProviderGroups(records []ProviderGroup) Identity {
 	var values []string
@@ -47,7 +61,7 @@ func (i Identity) SyncProviderGroups(provider string, granted []GrantedGroup) ma
 	member, fromProviders, stillGranted := groupKeys(i.Groups()), map[string]bool{}, map[string]bool{}
 	var records []ProviderGroup
 	for _, record := range i.ProviderGroups() {
-		key := Key(record.Name)
+		key := realm.GroupKey(record.Name)
 		fromProviders[key] = true
 		if record.Provider != provider && member[key] {
 			records, stillGranted[key] = append(records, record), true
@@ -55,7 +69,7 @@ func (i Identity) SyncProviderGroups(provider string, granted []GrantedGroup) ma
 	}
 	groups := slices.Clone(i.Attributes[AttributeMemberOf])
 	for _, group := range granted {
-		key := Key(group.Name)
+		key := realm.GroupKey(group.Name)
 		if member[key] && !fromProviders[key] {
 			continue // an administrator made this membership
 		}
@@ -64,8 +78,8 @@ func (i Identity) SyncProviderGroups(provider string, granted []GrantedGroup) ma
 		}
 		records, stillGranted[key] = append(records, ProviderGroup{Provider: provider, GrantedGroup: group}), true
 	}
-	groups = slices.DeleteFunc(groups, func(group string) bool { return fromProviders[Key(group)] && !stillGranted[Key(group)] })
-	return i.changedAttributes(i.withValues(AttributeMemberOf, groups).withProviderGroups(records))
+	groups = slices.DeleteFunc(groups, func(group string) bool { return fromProviders[realm.GroupKey(group)] && !stillGranted[realm.GroupKey(group)] })
+	return i.ChangedAttributes(i.withValues(AttributeMemberOf, groups).withProviderGroups(records))
 }
 
 // trustedGroups returns the groups through which the user can have a role: all except those that
@@ -78,10 +92,10 @@ func (i Identity) trustedGroups() []string {
 	}
 	mapped := map[string]bool{}
 	for _, record := range records {
-		mapped[Key(record.Name)] = mapped[Key(record.Name)] || record.Mapped
+		mapped[realm.GroupKey(record.Name)] = mapped[realm.GroupKey(record.Name)] || record.Mapped
 	}
 	return slices.DeleteFunc(groups, func(group string) bool {
-		isMapped, fromProvider := mapped[Key(group)]
+		isMapped, fromProvider := mapped[realm.GroupKey(group)]
 		return fromProvider && !isMapped
 	})
 }
@@ -89,7 +103,7 @@ func (i Identity) trustedGroups() []string {
 func groupKeys(groups []string) map[string]bool {
 	keys := make(map[string]bool, len(groups))
 	for _, group := range groups {
-		keys[Key(group)] = true
+		keys[realm.GroupKey(group)] = true
 	}
 	return keys
 }

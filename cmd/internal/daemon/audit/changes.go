@@ -140,3 +140,32 @@ func (t *Trail) LogUserChange(c UserChange) {
 		ChangedFields: c.ChangedFields, Component: "ID Repo", Realm: string(c.Realm), Topic: Activity,
 	})
 }
+
+// GroupChange describes a change to a group.
+type GroupChange struct {
+	// RunAs, Transaction and Operation are as in UserChange.
+	RunAs, Transaction, Operation string
+	Realm                         realm.Name
+	Group                         string
+	// Field, if not empty, names what changed from Before to After. An empty value is not logged.
+	Field, Before, After string
+}
+
+// LogGroupChange logs an AM-GROUP-CHANGE audit event for a group that was created, modified or
+// deleted.
+func (t *Trail) LogGroupChange(c GroupChange) {
+	e := Event{
+		Name: "AM-GROUP-CHANGE", TransactionID: c.Transaction, RunAs: c.RunAs, ObjectID: "group/" + c.Group, Operation: c.Operation,
+		Component: "ID Repo", Realm: string(c.Realm), Topic: Activity,
+	}
+	if c.Before != c.After {
+		e.ChangedFields = []string{c.Field}
+	}
+	if c.Before != "" {
+		e.Before = map[string]any{c.Field: c.Before}
+	}
+	if c.After != "" {
+		e.After = map[string]any{c.Field: c.After}
+	}
+	t.emit(e)
+}

@@ -1,0 +1,15 @@
+// Package groups manages the groups of realms whose users are in the embedded store.
+//
+// A membership is a value of the user's isMemberOf attribute, and the store indexes users by group.
+// A group's description and ID are in a document. A group exists if it has a document or a member,
+// so memberships that were written as plain attributes need no migration. The first change through
+// this package stores the document.
+//
+// Deleting or renaming a group rewrites every member, which cannot be atomic. The group's document
+// is therefore marked first, and deleted only after its last member has left. While the mark
+// exists, the name stays taken and the group accepts no changes, and any cluster member can
+// continue the work: see Service.FinishRemovals.
+//
+// The package does not authorize callers. Any group may carry a role, so only administrators of the
+// realm may call the methods that make changes.
+package groups

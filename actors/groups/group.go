@@ -1,0 +1,290 @@
+package groups
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/google/uuid"
+
+	"sojourn/actors/account"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
+)
+
+// MaxDescriptionBytes limits the length of a group's description.
+const MaxDescriptionBytes = 1024
+
+// Errors of a Service, which wraps them with the names involved.
+var (
+	ErrNotFound = errors.New("there is no such group")
+	ErrInvalid  = errors.New("invalid group")
+)
+
+// StateError means that the current state of a group or its realm forbids a change.
+type StateError struct{ Reason string }
+
+func (e *StateError) Error() string { return e.Reason }
+
+// Group is a group of users. Its JSON encoding is the body of a realm.KindGroup document.
+type Group struct {
+	Name        string `json:"name"`
+	Description string `json:"description,omitempty"`
+	// ID is a UUID that survives a rename. It is empty until the group's document is stored.
+	ID string `json:"id"`
+	// Removal is set while the group's members are being removed or moved to a new name.
+	Removal *Removal `json:"removal,omitempty"`
+	// RenamedFrom is the group's previous name, if any.
+	RenamedFrom string `json:"renamedFrom,omitempty"`
+
+	// Rev is the revision of the group's document, or unstoredRev. Memberships do not affect it.
+	Rev     string `json:"-"`
+	Members int    `json:"-"`
+}
+
+// unstoredRev is the revision of a group that has members but no document.
+const unstoredRev = "0"
+
+// Removal records that a group is being deleted or, if NewName is set, renamed. By is the caller who
+// requested it, for the audit log.
+type Removal struct {
+	NewName string `json:"newName,omitempty"`
+	By      string `json:"by,omitempty"`
+}
+
+// Store holds documents and users. Its methods are those of the replicated store.
+type Store interface {
+	Document(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error)
+	Documents(ctx context.Context, kind realm.DocumentKind, r realm.Name) ([]realm.Document, error)
+	PutDocument(ctx context.Context, d realm.Document, p realm.Precondition) (realm.Document, bool, error)
+	DeleteDocument(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string, p realm.Precondition) (realm.Document, error)
+	Identity(ctx context.Context, r realm.Name, name string) (identity.Identity, error)
+	GroupMembers(ctx context.Context, r realm.Name, group, after string, limit int) ([]identity.Identity, error)
+	GroupSizes(ctx context.Context, r realm.Name) (map[string]int, error)
+	GroupSize(ctx context.Context, r realm.Name, group string) (spelling string, members int, err error)
+}
+
+// Service reads and changes groups. Every field is required. It is safe for concurrent use.
+type Service struct {
+	Store Store
+	// EditUser is account.Editor.Apply.
+	EditUser func(ctx context.Context, r realm.Name, name string, edit account.Edit, actor account.Actor) (identity.Identity, error)
+	// CheckRealm returns an error if the realm's groups are managed elsewhere, in an LDAP directory.
+	CheckRealm func(realm.Name) error
+	// OnChange is called for each stored change. It must not block.
+	OnChange func(Event)
+	Rand     io.Reader
+	Now      func() time.Time
+}
+
+// Event reports a change of a group. Operation is CREATE, MODIFY or DELETE. For MODIFY, Field names
+// what changed from Before to After: "description", "name" or "member".
+type Event struct {
+	Realm                realm.Name
+	Group, Operation     string
+	Field, Before, After string
+	Actor                account.Actor
+}
+
+// Get returns a group by its name, ignoring case, or an error that wraps ErrNotFound.
+func (s *Service) Get(ctx context.Context, r realm.Name, name string) (Group, error) {
+	if err := s.CheckRealm(r); err != nil {
+		return Group{}, err
+	}
+	spelling, members, err := s.Store.GroupSize(ctx, r, name)
+	if err != nil {
+		return Group{}, err
+	}
+	g, err := s.load(ctx, r, name)
+	if errors.Is(err, ErrNotFound) && members > 0 {
+		g, err = Group{Name: spelling, Rev: unstoredRev}, nil
+	}
+	g.Members = members
+	return g, err
+}
+
+// List returns all groups of a realm, sorted by realm.GroupKey.
+func (s *Service) List(ctx context.Context, r realm.Name) ([]Group, error) {
+	if err := s.CheckRealm(r); err != nil {
+		return nil, err
+	}
+	sizes, err := s.Store.GroupSizes(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	stored, err := s.loadAll(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	byKey := map[string]Group{}
+	for name, members := range sizes {
+		byKey[realm.GroupKey(name)] = Group{Name: name, Rev: unstoredRev, Members: members}
+	}
+	delete(byKey, "") // an empty attribute value names no group
+	for _, g := range stored {
+		key := realm.GroupKey(g.Name)
+		g.Members = byKey[key].Members
+		byKey[key] = g
+	}
+	var all []Group
+	for _, key := range slices.Sorted(maps.Keys(byKey)) {
+		all = append(all, byKey[key])
+	}
+	return all, nil
+}
+
+// Fields are the values that a caller can set in a group.
+type Fields struct {
+	// Description replaces the description, unless it is nil.
+	Description *string
+	// ID is the ID for a group that has none yet, as in an import. If it is empty, one is generated.
+	ID string
+}
+
+// check returns an error that wraps ErrInvalid if a value is not allowed.
+func (f Fields) check() error {
+	if d := f.Description; d != nil && (len(*d) > MaxDescriptionBytes || !utf8.ValidString(*d) || strings.ContainsFunc(*d, unicode.IsControl)) {
+		return fmt.Errorf("%w: the description must be one line of at most %d bytes", ErrInvalid, MaxDescriptionBytes)
+	}
+	if f.ID != "" && (len(f.ID) != len(uuid.Nil.String()) || uuid.Validate(f.ID) != nil) {
+		return fmt.Errorf("%w: the ID must be a UUID", ErrInvalid)
+	}
+	return nil
+}
+
+// maxAttempts limits how often a write is retried after conflicts with concurrent writes.
+const maxAttempts = 50
+
+// Put creates or changes a group, and reports whether it was created. It returns realm.ErrConflict
+// if the group does not meet the precondition.
+func (s *Service) Put(ctx context.Context, r realm.Name, name string, f Fields, p realm.Precondition, actor account.Actor) (Group, bool, error) {
+	if err := f.check(); err != nil {
+		return Group{}, false, err
+	}
+	for range maxAttempts {
+		g, err := s.Get(ctx, r, name)
+		isNew := errors.Is(err, ErrNotFound) && p.IfMatch == ""
+		switch {
+		case isNew:
+			g, err = Group{Name: name, Rev: unstoredRev}, identity.CheckGroupName(name)
+		case err == nil:
+			if err = checkNotInRemoval(g); err == nil && !matches(p, g) {
+				err = realm.ErrConflict
+			}
+		}
+		if err != nil {
+			return Group{}, false, err
+		}
+		if g, err = s.setFields(ctx, r, g, f, actor); !errors.Is(err, realm.ErrConflict) {
+			return g, isNew, err
+		}
+	}
+	return Group{}, false, realm.ErrConflict
+}
+
+// setFields stores g with the fields f, unless it is stored like that already.
+func (s *Service) setFields(ctx context.Context, r realm.Name, g Group, f Fields, actor account.Actor) (Group, error) {
+	event := Event{Realm: r, Group: g.Name, Operation: "MODIFY", Field: "description", Before: g.Description, Actor: actor}
+	if f.Description != nil {
+		g.Description = *f.Description
+	}
+	event.After = g.Description
+	switch {
+	case g.Rev == unstoredRev:
+		event.Operation = "CREATE"
+		if err := s.checkIDUnused(ctx, r, f.ID); err != nil {
+			return g, err
+		}
+		g.ID = strings.ToLower(f.ID)
+	case event.Before == event.After:
+		return g, nil
+	}
+	g, err := s.save(ctx, r, g)
+	if err == nil {
+		s.OnChange(event)
+	}
+	return g, err
+}
+
+// checkIDUnused returns a *StateError if a group of the realm has the ID.
+func (s *Service) checkIDUnused(ctx context.Context, r realm.Name, id string) error {
+	if id == "" {
+		return nil
+	}
+	stored, err := s.loadAll(ctx, r)
+	if n := slices.IndexFunc(stored, func(g Group) bool { return strings.EqualFold(g.ID, id) }); n >= 0 {
+		return &StateError{fmt.Sprintf("The group %q already has the ID %s: rename that group, or omit the ID", stored[n].Name, id)}
+	}
+	return err
+}
+
+// matches reports whether an existing group meets a precondition.
+func matches(p realm.Precondition, g Group) bool {
+	return !p.IfNoneMatch && (p.IfMatch == "" || p.IfMatch == "*" || p.IfMatch == g.Rev)
+}
+
+// load returns the group in a document, without its number of members.
+func (s *Service) load(ctx context.Context, r realm.Name, name string) (Group, error) {
+	d, err := s.Store.Document(ctx, realm.KindGroup, r, realm.GroupKey(name))
+	if errors.Is(err, realm.ErrNoDocument) {
+		return Group{}, fmt.Errorf("%w: %.100q", ErrNotFound, name)
+	}
+	if err != nil {
+		return Group{}, err
+	}
+	return decodeGroup(d)
+}
+
+// loadAll is like load for all documents of a realm.
+func (s *Service) loadAll(ctx context.Context, r realm.Name) ([]Group, error) {
+	documents, err := s.Store.Documents(ctx, realm.KindGroup, r)
+	if err != nil {
+		return nil, err
+	}
+	stored := make([]Group, len(documents))
+	for n, d := range documents {
+		if stored[n], err = decodeGroup(d); err != nil {
+			return nil, err
+		}
+	}
+	return stored, nil
+}
+
+func decodeGroup(d realm.Document) (Group, error) {
+	g := Group{Rev: d.Rev}
+	if err := json.Unmarshal(d.Body, &g); err != nil {
+		return Group{}, fmt.Errorf("decode the group %q of realm %s: %w", d.ID, d.Realm, err)
+	}
+	return g, nil
+}
+
+// save stores g's document and returns g with its new revision and, if it had none, a new ID. It
+// returns realm.ErrConflict if the stored revision is not g.Rev.
+func (s *Service) save(ctx context.Context, r realm.Name, g Group) (Group, error) {
+	if g.ID == "" {
+		id, err := uuid.NewRandomFromReader(s.Rand)
+		if err != nil {
+			return g, fmt.Errorf("generate a group ID: %w", err)
+		}
+		g.ID = id.String()
+	}
+	body, err := json.Marshal(g)
+	if err != nil {
+		return g, err
+	}
+	p := realm.Precondition{IfMatch: g.Rev}
+	if g.Rev == unstoredRev {
+		p = realm.Precondition{IfNoneMatch: true}
+	}
+	d, _, err := s.Store.PutDocument(ctx, realm.Document{Kind: realm.KindGroup, Realm: r, ID: realm.GroupKey(g.Name), Body: body}, p)
+	g.Rev = d.Rev
+	return g, err
+}

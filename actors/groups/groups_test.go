@@ -1,0 +1,208 @@
+package groups_test
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"testing"
+
+	"sojourn/actors/account"
+	"sojourn/actors/groups"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
+)
+
+var (
+	operator   account.Actor
+	always     realm.Precondition
+	createOnly = realm.Precondition{IfNoneMatch: true}
+)
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func create(t *testing.T, s *groups.Service, name string) groups.Group {
+	t.Helper()
+	g, _, err := s.Put(t.Context(), realm.Root, name, groups.Fields{}, always, operator)
+	must(t, err)
+	return g
+}
+
+// remove deletes a group or, if newName is set, renames it.
+func remove(t *testing.T, s *groups.Service, name, newName string) (done bool, err error) {
+	if newName == "" {
+		_, done, err = s.Delete(t.Context(), realm.Root, name, always, operator)
+	} else {
+		_, done, err = s.Rename(t.Context(), realm.Root, &realm.Settings{}, name, newName, always, operator)
+	}
+	return done, err
+}
+
+func expectGroups(t *testing.T, s *groups.Service, want string) {
+	t.Helper()
+	all, err := s.List(t.Context(), realm.Root)
+	must(t, err)
+	got := ""
+	for _, g := range all {
+		got += fmt.Sprintf("%s:%d ", g.Name, g.Members)
+		if g.Removal != nil {
+			got += "(unfinished) "
+		}
+	}
+	if got != want {
+		t.Errorf("groups %q, want %q", got, want)
+	}
+}
+
+func expectRefusal(t *testing.T, err error) {
+	t.Helper()
+	if _, ok := errors.AsType[*groups.StateError](err); !ok {
+		t.Errorf("got %v, want a refusal", err)
+	}
+}
+
+func TestAttributeValuesAreGroups(t *testing.T) {
+	s, _ := newService(map[string][]string{"ann": {"staff"}})
+	expectGroups(t, s, "staff:1 ")
+	if _, _, err := s.Put(t.Context(), realm.Root, "STAFF", groups.Fields{}, createOnly, operator); !errors.Is(err, realm.ErrConflict) {
+		t.Errorf("a new group adopted existing members: %v", err)
+	}
+	must(t, s.RemoveMember(t.Context(), realm.Root, "staff", "ann", operator))
+	expectGroups(t, s, "staff:0 ")
+}
+
+func TestRemovalSurvivesAFailureAtEveryWrite(t *testing.T) {
+	for newName, want := range map[string]string{"": "other:1 ", "team": "other:1 team:3 ", "STAFF": "other:1 STAFF:3 "} {
+		for fault, finished := 0, false; !finished; fault++ {
+			s, store := newService(map[string][]string{"ann": {"staff", "other"}, "bob": {"Staff"}, "cy": {"staff"}})
+			id := create(t, s, "staff").ID
+			store.failFrom, store.applyFailed = store.writes+1+fault/2, fault%2 == 1
+			_, err := remove(t, s, "staff", newName)
+			store.failFrom, finished = 0, err == nil
+			if fault == 0 { // not even the mark was stored
+				expectGroups(t, s, "other:1 staff:3 ")
+				continue
+			}
+			if g, err := s.Get(t.Context(), realm.Root, "staff"); err == nil && g.Removal != nil {
+				_, _, err := s.Put(t.Context(), realm.Root, "staff", groups.Fields{}, createOnly, operator)
+				expectRefusal(t, err)
+			}
+			must(t, s.FinishRemovals(t.Context(), realm.Root))
+			expectGroups(t, s, want)
+			if newName == "" {
+				continue
+			}
+			if g := create(t, s, newName); g.ID != id || !slices.Equal(store.users["bob"].Groups(), []string{newName}) {
+				t.Errorf("fault %d: ID %s, want %s; bob is in %q", fault, g.ID, id, store.users["bob"].Groups())
+			}
+		}
+	}
+}
+
+func TestLargeGroupIsRenamedInSteps(t *testing.T) {
+	memberships := map[string][]string{"new": nil}
+	for n := range 2100 {
+		memberships[fmt.Sprint("user", n)] = []string{"staff"}
+	}
+	s, _ := newService(memberships)
+	if err := s.CheckMembers(t.Context(), realm.Root, "staff", []string{"new"}); !errors.Is(err, groups.ErrInvalid) {
+		t.Errorf("a list may replace the members of a large group: %v", err)
+	}
+	if done, err := remove(t, s, "staff", "team"); done || err != nil {
+		t.Fatalf("first call: done %t, %v", done, err)
+	}
+	expectRefusal(t, s.AddMember(t.Context(), realm.Root, "staff", "new", operator))
+	for _, name := range []string{"staff", "team"} {
+		_, err := remove(t, s, name, "")
+		expectRefusal(t, err)
+	}
+	must(t, s.RemoveMember(t.Context(), realm.Root, "staff", "user0", operator)) // user0 has been moved already
+	if done, err := remove(t, s, "staff", "team"); !done || err != nil {
+		t.Fatalf("second call: done %t, %v", done, err)
+	}
+	expectGroups(t, s, "team:2099 ")
+}
+
+func TestMemberAddedDuringDeletionIsNotInALaterGroup(t *testing.T) {
+	s, store := newService(map[string][]string{"ann": nil})
+	create(t, s, "staff")
+	store.beforeEdit = func() {
+		_, err := remove(t, s, "staff", "")
+		must(t, err)
+		create(t, s, "staff")
+	}
+	expectRefusal(t, s.AddMember(t.Context(), realm.Root, "staff", "ann", operator))
+	expectGroups(t, s, "staff:0 ")
+}
+
+func TestSlowDeletionSparesALaterGroup(t *testing.T) {
+	s, store := newService(map[string][]string{"ann": {"staff"}, "bob": nil})
+	store.beforeEdit = func() {
+		err := s.FinishRemovals(t.Context(), realm.Root)
+		if err == nil {
+			_, _, err = s.Put(t.Context(), realm.Root, "staff", groups.Fields{}, createOnly, operator)
+		}
+		if err := errors.Join(err, s.AddMember(t.Context(), realm.Root, "staff", "bob", operator)); err != nil {
+			t.Error(err)
+		}
+	}
+	_, err := remove(t, s, "staff", "")
+	must(t, err)
+	expectGroups(t, s, "staff:1 ")
+}
+
+func TestRenameIsCanceledIfTheNameIsTakenMeanwhile(t *testing.T) {
+	s, store := newService(map[string][]string{"ann": {"staff"}})
+	store.failFrom = 2
+	if _, err := remove(t, s, "staff", "team"); !errors.Is(err, errOutage) {
+		t.Fatal(err)
+	}
+	store.failFrom = 0
+	create(t, s, "team")
+	expectRefusal(t, s.FinishRemovals(t.Context(), realm.Root))
+	expectGroups(t, s, "staff:1 team:0 ")
+}
+
+func TestRenameKeepsRolesAndMFA(t *testing.T) {
+	for name, tt := range map[string]struct {
+		settings realm.Settings
+		allowed  bool
+	}{
+		"loses a role": {realm.Settings{Roles: realm.RoleGroups{Support: []string{"staff"}}}, false},
+		"gains a role": {realm.Settings{Roles: realm.RoleGroups{Administrators: []string{"TEAM"}}}, false},
+		"same role":    {realm.Settings{Roles: realm.RoleGroups{Support: []string{"staff", "team"}}}, true},
+		"loses MFA":    {realm.Settings{MFA: realm.MFA{Groups: []string{"staff"}}}, false},
+		"keeps MFA":    {realm.Settings{MFA: realm.MFA{Groups: []string{"staff", "team"}}}, true},
+	} {
+		s, _ := newService(map[string][]string{"ann": {"staff"}})
+		if _, _, err := s.Rename(t.Context(), realm.Root, &tt.settings, "staff", "team", always, operator); (err == nil) != tt.allowed {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+func TestProviderMembershipGivesARoleOnlyAfterAddMember(t *testing.T) {
+	s, store := newService(map[string][]string{"ann": nil})
+	sync := func(granted ...identity.GrantedGroup) {
+		ann := store.users["ann"]
+		store.users["ann"] = identity.Apply(ann, identity.SetAttributes{Attributes: ann.SyncProviderGroups("okta", granted)})
+	}
+	sync(identity.GrantedGroup{Name: "staff"})
+	_, err := remove(t, s, "staff", "team")
+	must(t, err)
+	must(t, s.SetMembers(t.Context(), realm.Root, "team", []string{"ann"}, operator))
+	must(t, s.SetUserGroups(t.Context(), realm.Root, "ann", []string{"team"}, operator))
+	roles := realm.RoleGroups{Support: []string{"team"}}
+	if role := store.users["ann"].Role(roles); role != realm.User {
+		t.Errorf("role %v after a rename and unchanged lists", role)
+	}
+	must(t, s.AddMember(t.Context(), realm.Root, "team", "ann", operator))
+	sync()
+	if role := store.users["ann"].Role(roles); role != realm.Support {
+		t.Errorf("role %v after AddMember and a login without groups", role)
+	}
+}

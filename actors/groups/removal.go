@@ -1,0 +1,253 @@
+package groups
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"sojourn/actors/account"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
+)
+
+const (
+	// membersPerCall is how many members one call of Delete or Rename rewrites, so that it fits in
+	// an HTTP request.
+	membersPerCall = 2000
+	// removalPageSize is how many members a removal reads at a time.
+	removalPageSize = 500
+)
+
+// Delete removes all members from a group and then deletes it. It returns the marked group. done is
+// false if members remain; a further call or FinishRemovals continues the work, also after an error.
+func (s *Service) Delete(ctx context.Context, r realm.Name, name string, p realm.Precondition, actor account.Actor) (g Group, done bool, err error) {
+	if g, err = s.mark(ctx, r, name, "", p, actor); err != nil {
+		return g, false, err
+	}
+	done, err = s.continueRemoval(ctx, r, g, membersPerCall, actor)
+	return g, done, err
+}
+
+// Rename moves a group's ID, description and members to an unused name. Its results are like those
+// of Delete. It refuses a name that would change what the realm's settings grant or require.
+func (s *Service) Rename(ctx context.Context, r realm.Name, settings *realm.Settings, name, newName string, p realm.Precondition, actor account.Actor) (g Group, done bool, err error) {
+	if err := identity.CheckGroupName(newName); err != nil {
+		return g, false, err
+	}
+	if g, err = s.Get(ctx, r, name); err != nil {
+		return g, false, err
+	}
+	if g.Removal == nil {
+		if err := s.checkNewName(ctx, r, settings, g.Name, newName); err != nil {
+			return g, false, err
+		}
+	}
+	if g, err = s.mark(ctx, r, name, newName, p, actor); err != nil {
+		return g, false, err
+	}
+	done, err = s.continueRemoval(ctx, r, g, membersPerCall, actor)
+	return g, done, err
+}
+
+// FinishRemovals completes the deletions and renames in a realm that were started but not finished.
+func (s *Service) FinishRemovals(ctx context.Context, r realm.Name) error {
+	stored, err := s.loadAll(ctx, r)
+	for _, g := range stored {
+		if g.Removal != nil {
+			var actor account.Actor
+			actor.Cause.By = g.Removal.By
+			_, removalErr := s.continueRemoval(ctx, r, g, math.MaxInt, actor)
+			err = errors.Join(err, removalErr)
+		}
+	}
+	return err
+}
+
+// checkNewName returns a *StateError if newName is taken, or if the settings treat it differently
+// from name. Settings refer to groups by name, so a rename would silently change roles or lift MFA.
+func (s *Service) checkNewName(ctx context.Context, r realm.Name, settings *realm.Settings, name, newName string) error {
+	if strings.EqualFold(name, newName) {
+		return nil
+	}
+	if _, err := s.Get(ctx, r, newName); err == nil {
+		return nameTaken(newName)
+	} else if !errors.Is(err, ErrNotFound) {
+		return err
+	}
+	from, to := []string{name}, []string{newName}
+	if before, after := settings.Roles.HighestRole(from), settings.Roles.HighestRole(to); before != after {
+		return &StateError{fmt.Sprintf("Renaming %q to %q would change its members' role from %s to %s: first give both names the same role in the realm settings roles.*", name, newName, before, after)}
+	}
+	if policy := (realm.MFA{Groups: settings.MFA.Groups}); policy.IsRequired(realm.User, from) && !policy.IsRequired(realm.User, to) {
+		return &StateError{fmt.Sprintf("Renaming %q to %q would exempt its members from the MFA policy: first require MFA for the new name", name, newName)}
+	}
+	return nil
+}
+
+func nameTaken(name string) error {
+	return &StateError{fmt.Sprintf("The group %q already exists: choose another name", name)}
+}
+
+// checkNotInRemoval returns a *StateError if g is being deleted or renamed.
+func checkNotInRemoval(g Group) error {
+	switch {
+	case g.Removal == nil:
+		return nil
+	case g.Removal.NewName == "":
+		return &StateError{fmt.Sprintf("The group %q is being deleted: try again when that has finished", g.Name)}
+	}
+	return &StateError{fmt.Sprintf("The group %q is being renamed to %q: try again when that has finished", g.Name, g.Removal.NewName)}
+}
+
+// mark records in a group's document that it is being renamed to newName, or deleted if that is
+// empty. A group that has the same mark already is returned as it is.
+func (s *Service) mark(ctx context.Context, r realm.Name, name, newName string, p realm.Precondition, actor account.Actor) (Group, error) {
+	for range maxAttempts {
+		g, err := s.Get(ctx, r, name)
+		switch {
+		case err != nil:
+			return g, err
+		case g.Removal != nil && g.Removal.NewName == newName:
+			return g, nil
+		case !matches(p, g):
+			return g, realm.ErrConflict
+		case g.Removal != nil:
+			return g, checkNotInRemoval(g)
+		}
+		if err := s.checkRenameFinished(ctx, r, g); err != nil {
+			return g, err
+		}
+		g.Removal = &Removal{NewName: newName, By: actor.Cause.By}
+		if g, err = s.save(ctx, r, g); !errors.Is(err, realm.ErrConflict) {
+			return g, err
+		}
+	}
+	return Group{}, realm.ErrConflict
+}
+
+// checkRenameFinished returns a *StateError if members are still being moved into g. They would
+// otherwise arrive after g is gone.
+func (s *Service) checkRenameFinished(ctx context.Context, r realm.Name, g Group) error {
+	if g.RenamedFrom == "" {
+		return nil
+	}
+	source, err := s.load(ctx, r, g.RenamedFrom)
+	if err == nil && source.ID == g.ID {
+		return checkNotInRemoval(source)
+	}
+	if errors.Is(err, ErrNotFound) {
+		return nil
+	}
+	return err
+}
+
+// errFinishedElsewhere means that the mark of a removal is gone, because another caller finished it.
+var errFinishedElsewhere = errors.New("the removal has finished")
+
+// continueRemoval rewrites about limit members of the marked group g and, if none remain, removes
+// the mark. It reports whether the removal is complete. Several callers may run it at once.
+func (s *Service) continueRemoval(ctx context.Context, r realm.Name, g Group, limit int, actor account.Actor) (bool, error) {
+	newName := g.Removal.NewName
+	respells := strings.EqualFold(g.Name, newName) // the group keeps its document
+	if newName != "" && !respells {
+		if err := s.claimNewName(ctx, r, g); err != nil {
+			return false, err
+		}
+	}
+	for { // until a pass finds no member, because members may change or join during a pass
+		found, err := s.rewriteMembers(ctx, r, g, limit, actor)
+		if errors.Is(err, errFinishedElsewhere) {
+			return true, nil
+		}
+		if limit -= found; err != nil || limit <= 0 {
+			return false, err
+		}
+		if found == 0 {
+			break
+		}
+	}
+	event := Event{Realm: r, Group: g.Name, Operation: "DELETE", Actor: actor}
+	if newName != "" {
+		event.Operation, event.Field, event.Before, event.After = "MODIFY", "name", g.Name, newName
+	}
+	var err error
+	if respells {
+		g.Name, g.Removal = newName, nil
+		_, err = s.save(ctx, r, g)
+	} else {
+		_, err = s.Store.DeleteDocument(ctx, realm.KindGroup, r, realm.GroupKey(g.Name), realm.Precondition{IfMatch: g.Rev})
+	}
+	if errors.Is(err, realm.ErrConflict) || errors.Is(err, realm.ErrNoDocument) { // another caller was faster
+		return true, nil
+	}
+	if err == nil {
+		s.OnChange(event)
+	}
+	return err == nil, err
+}
+
+// claimNewName stores the document of the group that g is being renamed to, unless it exists. If
+// another group has taken the name, no member has been moved yet, and the rename is canceled.
+func (s *Service) claimNewName(ctx context.Context, r realm.Name, g Group) error {
+	newName := g.Removal.NewName
+	target, err := s.load(ctx, r, newName)
+	if errors.Is(err, ErrNotFound) {
+		target, err = s.save(ctx, r, Group{Name: newName, Description: g.Description, ID: g.ID, RenamedFrom: g.Name, Rev: unstoredRev})
+		if errors.Is(err, realm.ErrConflict) {
+			target, err = s.load(ctx, r, newName)
+		}
+	}
+	if err != nil || target.ID == g.ID {
+		return err
+	}
+	g.Removal = nil
+	if _, err := s.save(ctx, r, g); err != nil && !errors.Is(err, realm.ErrConflict) {
+		return err
+	}
+	return nameTaken(newName)
+}
+
+// rewriteMembers makes one pass over the members of the marked group g, and returns how many needed
+// a change. It stops after the page that reaches limit. It skips users who changed concurrently.
+func (s *Service) rewriteMembers(ctx context.Context, r realm.Name, g Group, limit int, actor account.Actor) (found int, err error) {
+	for after := ""; found < limit; {
+		page, err := s.Store.GroupMembers(ctx, r, g.Name, after, removalPageSize)
+		if err != nil || len(page) == 0 {
+			return found, err
+		}
+		after = page[len(page)-1].Name
+		// Check the mark after reading the page, so that the page holds no member of a later group
+		// with this name.
+		if current, err := s.load(ctx, r, g.Name); err != nil && !errors.Is(err, ErrNotFound) {
+			return found, err
+		} else if current.Rev != g.Rev {
+			return found, errFinishedElsewhere
+		}
+		writes, writeCtx := errgroup.WithContext(ctx)
+		writes.SetLimit(maxConcurrentWrites)
+		for _, user := range page {
+			next := user.LeaveGroup(g.Name)
+			if g.Removal.NewName != "" {
+				next = user.RenameGroup(g.Name, g.Removal.NewName)
+			}
+			if user.ChangedAttributes(next) == nil {
+				continue
+			}
+			found++
+			writes.Go(func() error {
+				if err := s.writeUser(writeCtx, r, user, next, actor); !errors.Is(err, realm.ErrConflict) && !errors.Is(err, identity.ErrNotFound) {
+					return err
+				}
+				return nil
+			})
+		}
+		if err := writes.Wait(); err != nil {
+			return found, err
+		}
+	}
+	return found, nil
+}

@@ -1,0 +1,56 @@
+// Package groups serves PingAM's groups endpoint, and the action that replaces a user's groups.
+// Readers can view groups. Every change requires an administrator, because a group can carry a role.
+package groups
+
+import (
+	"errors"
+	"net/http"
+
+	"sojourn/actors/groups"
+	"sojourn/http/api"
+	"sojourn/internal/users/identity"
+)
+
+// Config holds the dependencies of the groups API module.
+type Config struct{ Groups *groups.Service }
+
+// Mount implements api.Module.
+func (c Config) Mount() (api.RouteTable, error) {
+	if c.Groups == nil {
+		return api.RouteTable{}, errors.New("groups: every field is required")
+	}
+	versions := []string{"1.2", "2.1", "3.0", "4.0"}
+	return api.RouteTable{
+		Endpoints: []api.Endpoint{
+			{Name: "groups", Versions: versions, Operations: []api.Operation{
+				{Method: "GET", Access: api.Reader, Run: c.queryGroups},
+				{Method: "POST", Action: "create", Access: api.Admin, Run: c.createGroup},
+				{Method: "GET", Path: "{name}", Access: api.Reader, Run: c.readGroup},
+				{Method: "PUT", Path: "{name}", Access: api.Admin, Run: c.putGroup},
+				{Method: "DELETE", Path: "{name}", Access: api.Admin, Run: c.deleteGroup},
+				{Method: "POST", Path: "{name}", Action: "rename", Access: api.Admin, Run: c.renameGroup},
+				{Method: "GET", Path: "{name}/members", Access: api.Reader, Run: c.queryMembers},
+				{Method: "PUT", Path: "{name}/members/{username}", Access: api.Admin, Run: c.addMember},
+				{Method: "DELETE", Path: "{name}/members/{username}", Access: api.Admin, Run: c.removeMember},
+			}},
+			{Name: "users", Versions: versions, Operations: []api.Operation{
+				{Method: "POST", Path: "{id}/groups", Action: "updateMemberships", Access: api.Admin, Run: c.updateMemberships},
+			}},
+		},
+		MapError: mapError,
+	}, nil
+}
+
+// mapError converts the errors of package actors/groups to HTTP errors.
+func mapError(err error) (api.Error, bool) {
+	if state, ok := errors.AsType[*groups.StateError](err); ok {
+		return api.Error{Status: http.StatusConflict, Message: state.Reason}, true
+	}
+	switch {
+	case errors.Is(err, groups.ErrNotFound):
+		return api.Error{Status: http.StatusNotFound, Message: err.Error()}, true
+	case errors.Is(err, groups.ErrInvalid), errors.Is(err, identity.ErrGroupName):
+		return api.BadRequest(err.Error()), true
+	}
+	return api.MapStoreError(err)
+}

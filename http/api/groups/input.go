@@ -1,0 +1,103 @@
+package groups
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+
+	"sojourn/actors/groups"
+	"sojourn/http/api"
+)
+
+// groupInput is a group as a client sends it. members is nil if the client sent no list.
+type groupInput struct {
+	name    string
+	fields  groups.Fields
+	members []string
+}
+
+// readGroupInput decodes the request body. It accepts the forms of all of PingAM's resource
+// versions, and a response of this endpoint that is sent back.
+func readGroupInput(r *api.Request) (in groupInput, err error) {
+	var fields map[string]json.RawMessage
+	if err := decodeBody(r, &fields); err != nil {
+		return in, err
+	}
+	for _, name := range slices.Sorted(maps.Keys(fields)) { // "username" sorts after "_id", and so takes precedence
+		if err := in.setField(name, fields[name]); err != nil {
+			return in, err
+		}
+	}
+	return in, nil
+}
+
+// setField decodes one field of the request body into in.
+func (in *groupInput) setField(name string, value json.RawMessage) (err error) {
+	switch strings.ToLower(name) {
+	case "_id", "name", "username":
+		in.name, err = decodeString(name, value)
+	case "description":
+		in.fields.Description = new(string)
+		*in.fields.Description, err = decodeString(name, value)
+	case "_stableid":
+		in.fields.ID, err = decodeString(name, value)
+	case "uniquemember":
+		in.members, err = decodeMembers(value)
+	case "members":
+		var members struct{ UniqueMember json.RawMessage }
+		if json.Unmarshal(value, &members) != nil {
+			return api.InvalidAttribute(name, `must have the form {"uniqueMember":["bob"]}`)
+		}
+		if members.UniqueMember != nil {
+			in.members, err = decodeMembers(members.UniqueMember)
+		}
+	case "privileges":
+		var privileges map[string]bool
+		if json.Unmarshal(value, &privileges) != nil || slices.Contains(slices.Collect(maps.Values(privileges)), true) {
+			return api.InvalidAttribute(name, "Sojourn has roles instead of privileges: list the group in the realm setting roles.administrators, roles.support or roles.readers")
+		}
+	case "_rev", "realm", "cn", "dn", "objectclass", "universalid", "_membercount", "_role", "_deleting", "_renamingto": // read-only
+	default:
+		return api.InvalidAttribute(api.Shorten(name), "a group has only a name, a description and members")
+	}
+	return err
+}
+
+// decodeString decodes a string, which may be in a list like an LDAP attribute.
+func decodeString(name string, value json.RawMessage) (string, error) {
+	var text string
+	if json.Unmarshal(value, &text) == nil {
+		return text, nil
+	}
+	var list []string
+	if json.Unmarshal(value, &list) != nil || len(list) > 1 {
+		return "", api.InvalidAttribute(name, "must be a string")
+	}
+	return strings.Join(list, ""), nil
+}
+
+// decodeMembers decodes a list of usernames or of distinguished names such as "uid=bob,ou=people".
+// A username contains neither "=" nor ",".
+func decodeMembers(value json.RawMessage) ([]string, error) {
+	var members []string
+	if json.Unmarshal(value, &members) != nil {
+		return nil, api.InvalidAttribute("uniqueMember", "must be a list of usernames")
+	}
+	for n, member := range members {
+		if _, rest, isDN := strings.Cut(member, "="); isDN {
+			name, _, _ := strings.Cut(rest, ",")
+			members[n] = strings.ReplaceAll(name, `\`, "")
+		}
+	}
+	return members, nil
+}
+
+// decodeBody decodes the JSON object in the request body into v.
+func decodeBody(r *api.Request, v any) error {
+	body, err := r.Body()
+	if err == nil && json.Unmarshal(body, v) != nil {
+		return api.ErrNotJSON
+	}
+	return err
+}

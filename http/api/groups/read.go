@@ -1,0 +1,144 @@
+package groups
+
+import (
+	"sojourn/actors/groups"
+	"sojourn/http/api"
+	"sojourn/http/wire"
+	"sojourn/internal/amjson"
+	"sojourn/internal/filter"
+	"sojourn/internal/realm"
+)
+
+// maxPageSize limits the groups or members in one page of query results.
+const maxPageSize = 500
+
+// toWireGroup converts a group to its REST API representation, without the list of members.
+func toWireGroup(r *api.Request, g groups.Group) wire.Group {
+	w := wire.Group{
+		Name: g.Name, Rev: g.Rev, Username: g.Name, Realm: string(r.Realm), CommonName: []string{g.Name},
+		Description: g.Description, StableID: g.ID, MemberCount: g.Members,
+	}
+	if role := r.Settings.Roles.HighestRole([]string{g.Name}); role > realm.User {
+		w.Role = role.String()
+	}
+	if g.Removal != nil {
+		w.Deleting, w.RenamingTo = g.Removal.NewName == "", g.Removal.NewName
+	}
+	return w
+}
+
+func (c Config) readGroup(r *api.Request) error { return c.writeGroup(r, r.Path[0], false, "") }
+
+// writeGroup responds with the stored group; see api.WriteSaved for created and location. A large
+// group is sent without members, because a client might write a truncated list back.
+func (c Config) writeGroup(r *api.Request, name string, created bool, location string) error {
+	g, err := c.Groups.Get(r.Context(), r.Realm, name)
+	if err != nil {
+		return err
+	}
+	w := toWireGroup(r, g)
+	if g.Members <= groups.MaxListed {
+		members, err := c.Groups.Members(r.Context(), r.Realm, name, "", groups.MaxListed)
+		if err != nil {
+			return err
+		}
+		w.Members = &wire.GroupMembers{Names: make([]string, len(members))}
+		for n, user := range members {
+			w.Members.Names[n] = user.Name
+		}
+	}
+	body, err := amjson.Marshal(w)
+	if err != nil {
+		return err
+	}
+	return api.WriteSaved(r, api.AppendSelectedFields(r, nil, body), g.Rev, created, location)
+}
+
+// queryGroups responds with one page of the groups that match the request's filter, in name order.
+func (c Config) queryGroups(r *api.Request) error {
+	queryFilter, err := api.ParseQueryFilter(r)
+	if err != nil {
+		return err
+	}
+	size, after, err := api.ParsePaging(r, maxPageSize)
+	if err != nil {
+		return err
+	}
+	all, err := c.Groups.List(r.Context(), r.Realm)
+	if err != nil {
+		return err
+	}
+	var found []wire.Group
+	cookie := ""
+	for _, g := range all {
+		if realm.GroupKey(g.Name) <= string(after) || !queryFilter.Matches(filterRecord(g)) {
+			continue
+		}
+		if len(found) == size {
+			cookie = api.PageCookie([]byte(realm.GroupKey(found[size-1].Name)))
+			break
+		}
+		found = append(found, toWireGroup(r, g))
+	}
+	return writePage(r, found, cookie)
+}
+
+// filterRecord adapts a group to filter.Record.
+type filterRecord groups.Group
+
+// Values implements filter.Record.
+func (g filterRecord) Values(field string) []string {
+	switch field {
+	case "_id", "username", "cn":
+		return []string{g.Name}
+	case "description":
+		return []string{g.Description}
+	case "_stableId":
+		return []string{g.ID}
+	}
+	return nil
+}
+
+// Has implements filter.Record.
+func (g filterRecord) Has(field string) bool {
+	values := g.Values(field)
+	return len(values) > 0 && values[0] != ""
+}
+
+// queryMembers responds with one page of a group's members, in name order.
+func (c Config) queryMembers(r *api.Request) error {
+	if queryFilter, err := api.ParseQueryFilter(r); err != nil {
+		return err
+	} else if queryFilter != filter.Constant(true) {
+		return api.BadRequest("Members cannot be filtered: use _queryFilter=true, or query the users endpoint")
+	}
+	size, after, err := api.ParsePaging(r, maxPageSize)
+	if err != nil {
+		return err
+	}
+	group := r.Path[0]
+	members, err := c.Groups.Members(r.Context(), r.Realm, group, string(after), size+1)
+	if err != nil {
+		return err
+	}
+	cookie := ""
+	if len(members) > size {
+		members, cookie = members[:size], api.PageCookie([]byte(members[size-1].Name))
+	}
+	page := make([]wire.Membership, len(members))
+	for n, user := range members {
+		page[n] = wire.Membership{ID: user.Name, Username: user.Name, Group: group, Providers: user.GroupProviders(group)}
+	}
+	return writePage(r, page, cookie)
+}
+
+// writePage responds with one page of query results.
+func writePage[T any](r *api.Request, results []T, cookie string) (err error) {
+	bodies := make([][]byte, len(results))
+	for n, result := range results {
+		if bodies[n], err = amjson.Marshal(result); err != nil {
+			return err
+		}
+	}
+	return r.WriteOK(wire.AppendPage(r.Buf[:0], len(bodies), cookie, func(b []byte, n int) []byte { return api.AppendSelectedFields(r, b, bodies[n]) }))
+}
