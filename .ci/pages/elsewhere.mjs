@@ -52,7 +52,6 @@ const life = async (way, { page, context, sees, press, types, opens }) => {
   await as(`new-${way}`);
   await says('That account is not linked');
   must(way === 'plain' || !page.url().includes('code='), 'the address has the code');
-  await press('Sign in another way');
 
   // A new one, for which the provider knows no last name. Its owner confirms there that it is her.
   await press('Create an account with Head office');
@@ -67,7 +66,7 @@ const life = async (way, { page, context, sees, press, types, opens }) => {
   await press('Continue');
   await as(`new-${way}`);
   if (way === 'plain') await press('Continue'); // the provider's form
-  await sees('Your account');
+  await says('Your account has been linked.');
   must(await page.locator('button:has-text("Remove")').count() === 2, 'not both are linked');
 
   // The account of an address is linked after its password, in the language that was chosen, and on the way to a page.

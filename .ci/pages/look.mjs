@@ -82,7 +82,7 @@ for (const javaScriptEnabled of [true, false]) {
     await page.goto(`${base}/XUI/?service=Login`);
     await login(page, 'wrong');
     await page.keyboard.press('Enter');
-    await page.waitForSelector('text=Incorrect user name or password.');
+    await page.waitForSelector('text=Incorrect username or password.');
     must(how, await page.inputValue('#IDToken1') === 'wrong' && await page.inputValue('#IDToken2') === '', 'name or password is not as it should be');
     must(how, await page.evaluate(() => document.activeElement.id) === 'IDToken2', 'the cursor is not in the password');
   }, { javaScriptEnabled });
@@ -90,7 +90,7 @@ for (const javaScriptEnabled of [true, false]) {
     await page.goto(`${base}/XUI/?service=Name`);
     await page.fill('#IDToken1', 'wrong');
     await page.keyboard.press('Enter');
-    await page.waitForSelector('text=Incorrect user name or password.');
+    await page.waitForSelector('text=Incorrect username or password.');
     await page.goBack();
     await page.fill('#IDToken1', 'bjensen');
     await page.keyboard.press('Enter');
@@ -140,7 +140,7 @@ await scene('back after a form', async (page) => {
       await page.fill('#IDToken1', name);
       if (service === 'Login') await page.fill('#IDToken2', 'x');
       await page.keyboard.press('Enter');
-      await page.waitForSelector(name === 'wrong' ? 'text=Incorrect user name or password.' : 'text=You are signed in');
+      await page.waitForSelector(name === 'wrong' ? 'text=Incorrect username or password.' : 'text=You are signed in');
     }
     await page.goBack();
     await page.waitForSelector('main h1');
@@ -150,7 +150,7 @@ await scene('back after a form', async (page) => {
   await page.click('text=Sign in again');
   await login(page, 'wrong');
   await page.keyboard.press('Enter');
-  await page.waitForSelector('text=Incorrect user name or password.');
+  await page.waitForSelector('text=Incorrect username or password.');
   await page.click('text=Deutsch');
   await page.goBack();
   await login(page);
@@ -214,7 +214,8 @@ await scene('a password judged while it is typed', async (page) => {
   await page.goto(`${base}/XUI/?service=Policies`);
   await page.fill('#IDToken1', 'short');
   await page.keyboard.press('Tab');
-  await page.waitForSelector('text=At least 8 characters. >> nth=1');
+  await page.waitForSelector('.fault:has-text("At least 8 characters.")');
+  must('live', await page.locator('text=At least 8 characters.').count() === 1, 'the rule is shown twice');
   must('live', await page.getAttribute('#IDToken1', 'aria-invalid') === 'true', 'the field is not marked');
 });
 // What is judged beside the form never keeps it from being sent.

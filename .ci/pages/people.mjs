@@ -32,8 +32,8 @@ const person = async (base, way, { options, keys }) => {
     violations.forEach((v) => faults.push(`${title}: axe ${v.id}: ${v.nodes.map((n) => n.target).join(' ')}`));
   };
   // press presses a button or a link, to which a keyboard leads by Tab.
-  const press = async (text) => {
-    const at = page.locator('button:visible, a:visible').filter({ hasText: text }).first();
+  const press = async (text, within = 'body') => {
+    const at = page.locator(within).locator('button:visible, a:visible').filter({ hasText: text }).first();
     await at.waitFor();
     if (!keys) { await (options?.hasTouch ? at.tap() : at.click()); return; }
     const there = () => at.evaluate((e) => e === document.activeElement);

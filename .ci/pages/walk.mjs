@@ -4,6 +4,7 @@
 //   node walk.mjs BASE APP [WAY]     BASE is http://localhost:PORT/am, APP where the application "rota" gets its answers;
 //                                    each line of the input is a mail: to, link, text
 import { createHmac } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { live, must } from './people.mjs';
 
@@ -73,18 +74,18 @@ const life = async (way, { page, context, sees, press, types, opens }) => {
   await press('Your account');
   await sees('Your account');
   await press('Change');
-  await sees('Name');
+  await sees('Profile');
   await types('Anna', 'Smith');
   await page.waitForSelector('text=Anna Smith');
   await opens('/XUI/account/password');
-  await sees('Password');
+  await sees('Change your password');
   await types('wrong', second, second);
   await page.waitForSelector('[role=alert]');
   await types(first, second, second);
-  await page.waitForSelector('text=Saved.');
+  await says('Your password has been changed.');
 
   // Another mail address, which a link proves.
-  await press('Change your email address');
+  await press('Change', 'li:has-text("Email address")');
   await sees('Confirm your identity');
   await types(second);
   await sees('Your new email address');
@@ -102,15 +103,24 @@ const life = async (way, { page, context, sees, press, types, opens }) => {
   await types(second);
   await page.waitForSelector('svg.qr');
   const secret = new URL(await page.getAttribute('main a[href^="otpauth:"]', 'href')).searchParams.get('secret');
-  await press('Next');
-  await page.waitForSelector('[autocomplete=one-time-code]');
+  await sees('Set up your authenticator app');
   await types('000000');
-  await page.waitForSelector('[role=alert]');
+  await page.waitForSelector('main:has([role=alert]) svg.qr');
   await types(codeOf(secret));
-  await page.waitForSelector('.codes');
+  await sees('Your recovery codes');
   const codes = (await page.innerText('.codes')).trim().split(/\s+/);
+  const download = page.waitForEvent('download');
+  await press('Download');
+  must(readFileSync(await (await download).path(), 'utf8') === `${codes.join('\n')}\n`, 'the download does not have the recovery codes');
+  if (way !== 'plain') {
+    await context.grantPermissions(['clipboard-read', 'clipboard-write']);
+    await press('Copy');
+    await says('Copied');
+    must(await page.evaluate(() => navigator.clipboard.readText()) === codes.join('\n'), 'the clipboard does not have the recovery codes');
+  }
   await press('Continue');
   await sees('Your account');
+  await says('Two-step verification has been set up.');
   await says('Recovery codes left: 10');
   await press('Sign out everywhere else');
   await page.waitForSelector('text=Saved.');
@@ -150,6 +160,12 @@ const life = async (way, { page, context, sees, press, types, opens }) => {
     passkeyCodes = (await page.innerText('.codes')).trim().split(/\s+/);
     await press('Continue');
     await sees('Your account');
+    await says('Your passkey has been added.');
+    await says('Chrome, ');
+    await signOut();
+    await opens('/XUI/'); // the virtual authenticator picks the passkey that autofill suggests
+    await isIn();
+    await context.addInitScript(() => { if (window.PublicKeyCredential) PublicKeyCredential.isConditionalMediationAvailable = async () => false; });
     await signOut();
     await opens('/XUI/');
     await press('Sign in with a passkey');
@@ -185,6 +201,7 @@ const life = async (way, { page, context, sees, press, types, opens }) => {
   await page.waitForSelector('text=we have sent a link to its email address');
   await page.goto((await mailTo(`new-${name}`)).link);
   await sees('Choose a new password');
+  must(await page.inputValue('[autocomplete=username]') === name, 'password managers do not get the username');
   await types(third);
   await arrives();
 };

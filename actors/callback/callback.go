@@ -47,6 +47,15 @@ const (
 	Provider         Type = "IdPCallback"
 )
 
+// Outputs that Sojourn adds to PingAM's callbacks for login pages. SDKs ignore them.
+const (
+	// OutputUsername names the account for which a CreatePassword callback asks for a password.
+	OutputUsername = "username"
+	// OutputCodeFollows is true in the Confirmation callback below an authenticator app's QR code
+	// if confirming stores nothing and leads to the prompt for the app's first code.
+	OutputCodeFollows = "codeFollows"
+)
+
 // Entry is one named output or input of a callback.
 //
 // For an output, Name is the name in JSON, such as "prompt". For an input, Name is the suffix after

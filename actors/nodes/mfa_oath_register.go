@@ -185,7 +185,7 @@ func (n oathRegistration) startRegistration(c *node.Context) (node.Action, error
 	if err != nil {
 		return nil, err
 	}
-	device, err := newDevice(c, "Authenticator app")
+	device, err := newDevice(c, factor.DefaultAppName)
 	if err != nil {
 		return nil, err
 	}
@@ -194,14 +194,29 @@ func (n oathRegistration) startRegistration(c *node.Context) (node.Action, error
 		return nil, err
 	}
 	uri := n.otpauthURI(secret, cmp.Or(firstAttributeValue(found.Identity, n.accountNameAttribute), found.Identity.Name, c.User()))
-	return n.promptWithQRCode(c, uri, callback.NewConfirmation(callback.Information, []string{"Next"}, 0, 0))
+	next := callback.NewConfirmation(callback.Information, []string{"Next"}, 0, 0)
+	if n.postponeStorage && isFollowedByVerifier(c) {
+		next.Output = append(next.Output, callback.Entry{Name: callback.OutputCodeFollows, Value: true})
+	}
+	return n.promptWithQRCode(c, uri, next)
+}
+
+// isFollowedByVerifier reports whether the current node's success outcome leads directly to an OATH
+// Token Verifier node.
+func isFollowedByVerifier(c *node.Context) bool {
+	if c.Tree == nil {
+		return false
+	}
+	next := c.Tree.Nodes[c.Tree.Nodes[c.ID].Connections[mfaSuccess]]
+	return strings.TrimPrefix(next.Type, "product-") == "OathTokenVerifierNode"
 }
 
 // otpauthURI returns the otpauth:// URI that enrolls secret in an authenticator app, in the format
 // that Google's and PingAM's apps read.
 func (n oathRegistration) otpauthURI(secret []byte, accountName string) string {
+	issuer := strings.ReplaceAll(n.issuer, ":", "") // a colon separates the issuer from the account name, and some apps reject a second one
 	kind, params := "totp", [][2]string{
-		{"secret", base32.StdEncoding.WithPadding(base32.NoPadding).EncodeToString(secret)}, {"issuer", n.issuer}, {"digits", n.digits},
+		{"secret", base32.StdEncoding.WithPadding(base32.NoPadding).EncodeToString(secret)}, {"issuer", issuer}, {"digits", n.digits},
 	}
 	if n.useHOTP {
 		kind, params = "hotp", append(params, [2]string{"counter", "0"})
@@ -211,7 +226,7 @@ func (n oathRegistration) otpauthURI(secret []byte, accountName string) string {
 			params = append(params, [2]string{"algorithm", strings.TrimPrefix(string(n.hash), "HMAC_")})
 		}
 	}
-	return buildRegistrationURI("otpauth://"+kind, n.issuer, accountName, append(params, [2]string{"b", n.color}, [2]string{"image", n.imageURL}))
+	return buildRegistrationURI("otpauth://"+kind, issuer, accountName, append(params, [2]string{"b", n.color}, [2]string{"image", n.imageURL}))
 }
 
 // buildRegistrationURI returns "prefix/issuer:accountName?params", the URI that registers an

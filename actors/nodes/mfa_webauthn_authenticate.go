@@ -1,6 +1,8 @@
 package nodes
 
 import (
+	"strings"
+
 	"sojourn/actors/account"
 	"sojourn/actors/callback"
 	"sojourn/actors/node"
@@ -23,6 +25,7 @@ const (
 type webAuthnAuthentication struct {
 	webAuthnConfig
 	allowRecoveryCode, detectSignCountMismatch bool
+	mediation                                  string // in lowercase, as the browser expects it
 }
 
 // webAuthnAuthenticationType returns the WebAuthn Authentication node type, which authenticates the
@@ -32,6 +35,7 @@ func webAuthnAuthenticationType() node.Type {
 		Name:  "WebAuthnAuthenticationNode",
 		Title: "WebAuthn Authentication Node",
 		Help:  describeWebAuthnAuthentication(),
+		Pure:  true,
 		Refusals: node.Refusals{
 			outcomeFailure:     {Reason: node.NoPasskey, Text: "the passkey was not accepted"},
 			outcomeClientError: {Reason: node.NoPasskey},
@@ -42,6 +46,11 @@ func webAuthnAuthenticationType() node.Type {
 				webAuthnConfig:          readWebAuthnConfig(c),
 				allowRecoveryCode:       c.Bool("isRecoveryCodeAllowed", "Allow recovery code"),
 				detectSignCountMismatch: c.Bool("detectSignCountMismatch", "Detect sign count mismatch"),
+				mediation: strings.ToLower(c.String("mediation", "Mediation", node.Default("DEFAULT"),
+					node.OneOf("DEFAULT", "SILENT", "OPTIONAL", "CONDITIONAL", "REQUIRED"))),
+			}
+			if !n.requireResidentKey { // the node looks up the user's passkeys
+				c.MarkImpure()
 			}
 			c.Outcomes(outcomeUnsupported, outcomeNoDevice, outcomeSuccess, outcomeFailure, outcomeClientError)
 			if n.allowRecoveryCode {
@@ -63,6 +72,8 @@ func describeWebAuthnAuthentication() node.Help {
 		Attributes: node.MergeMaps(describeWebAuthnAttributes(), map[string]string{
 			"isRecoveryCodeAllowed":   "Offers to use a recovery code instead, and adds the outcome `recoveryCode`.",
 			"detectSignCountMismatch": "Adds the outcome `successSignCountMismatch`, to detect cloned authenticators.",
+			"mediation": "How an SDK asks the browser for the passkey. `CONDITIONAL` selects passkey autofill, and needs `requiresResidentKey`. " +
+				"SDKs read it only if `asScript` is false. Sojourn's login page offers autofill without it.",
 		}),
 		Outcomes: map[string]string{
 			"unsupported":  "The browser does not support WebAuthn.",
@@ -116,6 +127,9 @@ func (n webAuthnAuthentication) requestAssertion(c *node.Context, devices []fact
 		jsSource = "allowCredentials: [" + jsSource + "]"
 	}
 	options["userVerification"], options["_allowCredentials"], options["allowCredentials"] = n.userVerification, descriptors, jsSource
+	if n.mediation != "" && n.mediation != "default" {
+		options["mediation"] = n.mediation
+	}
 	var extraCallbacks []callback.Callback
 	if n.allowRecoveryCode {
 		extraCallbacks = append(extraCallbacks, callback.NewConfirmation(callback.Information, []string{"Use Recovery Code"}, 0, noOptionChosen))

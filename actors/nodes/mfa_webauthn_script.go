@@ -18,7 +18,7 @@ import (
 // newCeremonyOptions returns the WebAuthn options that registration and authentication both send to
 // the browser. It generates a new challenge and saves it in shared state.
 func (n webAuthnConfig) newCeremonyOptions(c *node.Context, action string) (map[string]any, error) {
-	random, err := randomBytes(c, 32, "a challenge")
+	random, err := newWebAuthnChallenge(c)
 	if err != nil {
 		return nil, err
 	}
@@ -32,6 +32,17 @@ func (n webAuthnConfig) newCeremonyOptions(c *node.Context, action string) (map[
 		options["extensions"] = extensions
 	}
 	return options, nil
+}
+
+// newWebAuthnChallenge returns the bytes of a WebAuthn challenge. On a login's first page it uses the
+// login's nonce, so that the server need not store the login.
+func newWebAuthnChallenge(c *node.Context) ([]byte, error) {
+	if c.Nonces != nil {
+		if nonce := c.Nonces.StartNonce(); nonce != nil {
+			return nonce, nil
+		}
+	}
+	return randomBytes(c, 32, "a challenge")
 }
 
 // credentialDescriptors returns the devices' credential IDs for WebAuthn's allowCredentials or

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/url"
-	"slices"
 
 	"sojourn/actors/journey"
 	"sojourn/http/api"
@@ -17,11 +16,16 @@ import (
 // same REST API that applications use.
 const accountPath = "/XUI/account"
 
-// paramSaved is the query parameter that makes the account page confirm a change. Its value is
-// savedRemoval if an authenticator was removed.
+// paramSaved is the query parameter that makes the account page confirm a change. Its value is one
+// of the other constants, or "1" for any other change.
 const (
-	paramSaved   = "saved"
-	savedRemoval = "removed"
+	paramSaved    = "saved"
+	savedRemoval  = "removed" // an authenticator was removed
+	savedPassword = "password"
+	savedEmail    = "email"
+	savedPasskey  = "passkey"
+	savedTwoStep  = "two-step"
+	savedProvider = "provider"
 )
 
 // requireSession returns the user's session and switches v to the session's realm. If there is no
@@ -136,65 +140,7 @@ func (p *Pages) serveAccount(v *view) {
 		}
 		return
 	}
-	profile, ok := p.fetchProfile(v, user)
-	if !ok {
-		return
-	}
-	accountURL := v.Base + accountPath
-	v.Sections = []section{
-		{Rows: []row{
-			{Label: v.Locale.FullName, Details: []rowDetail{{Text: profile.fullName()}}, Action: linkAction(v.Locale.Change, accountURL+"/profile")},
-			{Label: v.Locale.TranslatePrompt("Email Address"), Details: []rowDetail{{Text: profile.attribute("mail")}}},
-		}},
-		{Title: v.Locale.SignInMethods},
-		{Title: v.Locale.RememberedDevices},
-	}
-	if !profile.noPassword {
-		v.Sections[1].Rows = []row{{Label: v.Locale.TranslatePrompt("Password"), Action: linkAction(v.Locale.Change, accountURL+"/password")}}
-	}
-	saved, justAdded := v.r.Query.Get(paramSaved), false
-	for _, kind := range wire.DeviceKinds() {
-		devices, ok := p.listDevices(v, user, kind)
-		if !ok {
-			return
-		}
-		sec := &v.Sections[1]
-		if kind == wire.RememberedDevice {
-			sec = &v.Sections[2]
-		}
-		for _, d := range devices {
-			justAdded = justAdded || isNewAuthenticator(kind, d, v.r.Now)
-			manage := linkAction(v.Locale.Change, accountURL+"/device?"+url.Values{paramKind: {string(kind)}, paramID: {d.ID}}.Encode())
-			sec.Rows = append(sec.Rows, row{Label: v.deviceName(kind, d), Details: v.deviceDetails(kind, d), Action: manage})
-		}
-	}
-	applications, ok := p.applicationRows(v, user)
-	if !ok {
-		return
-	}
-	linked, unlinked, ok := p.linkedProviderRows(v, user)
-	if !ok {
-		return
-	}
-	v.Sections = slices.Insert(v.Sections, 2, section{Title: v.Locale.LinkedAccounts, Rows: linked, Description: v.Locale.RemoveDeviceHelp})
-	v.Sections = append(v.Sections, section{Title: v.Locale.Applications, Rows: applications})
-	v.Sections[1].Rows = append(v.Sections[1].Rows, row{Label: v.Locale.Sessions, Action: linkAction(v.Locale.Show, v.Base+"/XUI/sessions")})
-	v.Sections = slices.DeleteFunc(v.Sections, func(s section) bool { return len(s.Rows) == 0 })
-	if saved == savedRemoval || saved == "" && justAdded {
-		v.Sections = slices.Insert(v.Sections, 0, section{Text: v.Locale.EndOtherSessionsHelp, Action: v.endOthersButton()})
-	}
-	if saved != "" {
-		v.Alert, v.DisplayURL = infoAlert(v.Locale.Saved), accountURL // drop the parameter from the address bar, so that a reload does not confirm again
-	}
-	if links := p.TreeLinks(v.r.Context(), v.r.Realm); links != nil {
-		v.Actions = v.journeyLinks(links.Account, url.Values{"realm": {user.Realm}, "goto": {accountURL}}, unlinked)
-	}
-	if v.r.Settings.Account.Deletable {
-		v.Actions = append(v.Actions, linkAction(v.Locale.DeleteAccount, accountURL+"/delete"))
-	}
-	v.Actions = append(v.Actions, action{Text: v.Locale.SignOut, URL: v.Base + "/XUI/logout", Post: true})
-	v.Title, v.Username = v.Locale.Account, user.Username
-	v.render(http.StatusOK, "sections")
+	p.renderAccount(v, user)
 }
 
 // revokeAccessOrUnlink revokes an OAuth client's access to the user's account, or unlinks an
@@ -219,7 +165,7 @@ func (p *Pages) revokeAccessOrUnlink(v *view, user wire.SessionInfo, fields url.
 func (v *view) renderAccountForm(user wire.SessionInfo, title, submitLabel string, msg *alert, fields ...form.Field) {
 	v.Title, v.Username, v.Alert = title, user.Username, msg
 	v.Form = &form.Form{Fields: fields, SubmitLabel: submitLabel}
-	v.Actions = append(v.Actions, linkAction(v.Locale.Account, v.Base+accountPath))
+	v.FormLinks.Switch = linkAction(v.Locale.TranslatePrompt("Cancel"), v.Base+accountPath)
 	v.render(http.StatusOK, "entries")
 }
 

@@ -45,7 +45,7 @@ func TestAccount(t *testing.T) {
 	page := parse(t, g.get(account, as(token)).Body.String())
 	for _, want := range []string{
 		"Babs Jensen", "b@example.com", "Blue &lt;key&gt;", "Recovery codes left: 2", "Authenticator app", "Desk", "Remembered devices", "Add a passkey",
-		`href="/am/XUI/?goto=%2Fam%2FXUI%2Faccount&amp;realm=%2Falpha&amp;service=AddPasskey"`, `datetime="1970-01-01T00:00:01Z"`, `href="/am/XUI/sessions"`,
+		`href="/am/XUI/?goto=%2Fam%2FXUI%2Faccount%3Fsaved%3Dpasskey&amp;realm=%2Falpha&amp;service=AddPasskey"`, `datetime="1970-01-01T00:00:01Z"`, `href="/am/XUI/sessions"`,
 	} {
 		if !strings.Contains(page.text, want) {
 			t.Errorf("the page has no %s:\n%s", want, words(page.all("main")[0]))
@@ -122,7 +122,7 @@ func TestAccountForms(t *testing.T) {
 		"no remembered device": {"/device?kind=profile&id=d%2F1+%25", "Remove", nil, "", func(i identity.Identity) bool { return len(i.Attributes["deviceProfiles"]) == 0 }},
 		"not me":               {"/delete", "", url.Values{"name": {"b"}}, "That is not correct.Check what you entered and try again.", func(i identity.Identity) bool { return i.Name != "" }},
 		"me":                   {"/delete", "", url.Values{"name": {"bjensen"}}, "Your account has been deleted.You can close this page.", func(i identity.Identity) bool { return i.Name == "" }},
-		"differ":               {"/password", "", url.Values{"old": {"Old-Horse-9"}, "new": {"New-Horse-9"}, "repeat": {"x"}}, "Your changes were not saved.Check what you entered and try again.", func(i identity.Identity) bool { return i.Hash == "hash of Old-Horse-9" }},
+		"differ":               {"/password", "", url.Values{"old": {"Old-Horse-9"}, "new": {"New-Horse-9"}, "repeat": {"x"}}, "The passwords do not match.", func(i identity.Identity) bool { return i.Hash == "hash of Old-Horse-9" }},
 		"too simple":           {"/password", "", url.Values{"old": {"Old-Horse-9"}, "new": {"password"}, "repeat": {"password"}}, "This password cannot be used.Choose a longer password that is hard to guess.", func(i identity.Identity) bool { return i.Hash == "hash of Old-Horse-9" }},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -7,13 +7,13 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"sojourn/http/api"
 	"sojourn/http/page/form"
 	"sojourn/http/wire"
 	"sojourn/internal/language"
+	"sojourn/internal/users/factor"
 )
 
 // Query parameters that identify a device.
@@ -40,8 +40,11 @@ func isNewAuthenticator(kind wire.DeviceKind, d wire.Device, now time.Time) bool
 	return kind != wire.RememberedDevice && now.Sub(time.UnixMilli(d.Created)) < newAuthenticatorAge
 }
 
-// deviceName returns the device's name, or the label of its kind if it has no name.
+// deviceName returns the device's name, or the label of its kind if nobody has named it.
 func (v *view) deviceName(kind wire.DeviceKind, d wire.Device) string {
+	if d.Called() == factor.DefaultName || d.Called() == factor.DefaultAppName { // these are English, and the first is misleading for a phone or laptop
+		return v.deviceKindLabel(kind)
+	}
 	return cmp.Or(d.Called(), v.deviceKindLabel(kind))
 }
 
@@ -61,7 +64,7 @@ func (v *view) deviceKindLabel(kind wire.DeviceKind) string {
 // and last used, and the number of recovery codes left.
 func (v *view) deviceDetails(kind wire.DeviceKind, d wire.Device) []rowDetail {
 	var details []rowDetail
-	if v.deviceName(kind, d) != v.deviceKindLabel(kind) && kind != wire.RememberedDevice {
+	if v.deviceName(kind, d) != v.deviceKindLabel(kind) && kind != wire.RememberedDevice && kind != wire.Passkey {
 		details = append(details, rowDetail{Text: v.deviceKindLabel(kind)})
 	}
 	if d.Created > 0 {
@@ -148,7 +151,7 @@ func (p *Pages) renderDevice(v *view, user wire.SessionInfo, kind wire.DeviceKin
 	if d.RecoveryCodesLeft != nil {
 		v.Actions = append(v.Actions, action{Text: v.Locale.NewCodes, Post: true, Fields: map[string]string{"codes": "1"}})
 	}
-	remove := action{Text: v.Locale.Remove, Post: true, Fields: map[string]string{"remove": "1"}}
+	remove := action{Text: v.Locale.Remove, Post: true, Destructive: true, Fields: map[string]string{"remove": "1"}}
 	if kind != wire.RememberedDevice {
 		remove.Description = v.Locale.RemoveDeviceHelp
 	}
@@ -171,8 +174,8 @@ func (p *Pages) regenerateRecoveryCodes(v *view, user wire.SessionInfo, devicePa
 		return
 	}
 	v.Title, v.Subtitle, v.Username = v.Locale.TranslatePrompt("Your recovery codes"), v.Locale.SaveRecoveryCodes, user.Username
-	v.Form = &form.Form{Fields: []form.Field{{Widget: "codes", Value: strings.Join(generated.Codes, "\n")}}}
-	v.Actions = []action{linkAction(v.Locale.Account, v.Base+accountPath)}
+	v.Form = &form.Form{Fields: []form.Field{form.RecoveryCodesField(generated.Codes)}}
+	v.Actions = []action{linkAction(v.Locale.Continue, v.Base+accountPath)}
 	v.render(http.StatusOK, "entries")
 }
 

@@ -38,7 +38,7 @@ func TestOfferToSignOutElsewhere(t *testing.T) {
 			g, token := owner(t)
 			other, _ := g.rig.Login("/alpha", "bjensen")
 			page := parse(t, g.get(tc.change(g, token), as(token)).Body.String())
-			if strings.Contains(page.text, offer) != tc.offered || !strings.Contains(page.text, "How you sign in") {
+			if strings.Contains(page.text, offer) != tc.offered || !strings.Contains(page.text, "Security") {
 				t.Fatalf("want the offer: %t\n%s", tc.offered, page.text)
 			}
 			if !tc.offered {

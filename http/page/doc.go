@@ -6,6 +6,7 @@
 //	  serveLogin            GET starts a login, POST continues it
 //	    postAPI             calls the API for the browser and passes cookies both ways
 //	    renderStep          turns a step into a form (form.New); form.ParseAnswers reads it back
+//	      linksForForm      chooses the links around the form, such as passkey and registration
 //	    renderFailure       turns a failure into a message and a next action
 //	  resumeAfterRedirect   return from an identity provider; a cookie has the authId and the query
 //	  serveAccount          the account page; requireSessionAndForm reads the forms that change it

@@ -73,6 +73,7 @@ func (p *Pages) renderFailure(v *view, failure *wire.Failure, resp *api.Internal
 	case failure.Message == "User Locked Out.", errorCode(failure) == "112", errorCode(failure) == "104":
 		v.renderNotice(http.StatusOK, errorAlert(v.lockoutNotice()), linkAction(lang.UseOtherAccount, v.restartURL()))
 	case v.r.Query.Get(paramProvider) != "" && len(v.r.Settings.IdentityProviders) > 0: // an automatic restart would redirect to the same identity provider again
+		v.Actions = p.providerSignUpLinks(v)
 		v.renderNotice(http.StatusOK, msg, linkAction(lang.OtherSignInMethod, v.loginURLWithout("authIndexType", "authIndexValue", "service", paramProvider)), retry)
 	case v.r.HTTP.Method != http.MethodPost || v.fromProvider: // the user submitted no input that a new form would let them correct
 		v.renderNotice(http.StatusOK, msg, retry)

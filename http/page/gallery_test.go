@@ -2,6 +2,7 @@ package page_test
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/aes"
 	"crypto/cipher"
@@ -154,7 +155,7 @@ func (g *gallery) Resume(_ context.Context, r journey.ResumeRequest) (journey.Re
 		r.Ref.Step++
 		return journey.Reply{Realm: r.Ref.Realm, Ref: r.Ref, Ask: &journey.Ask{Callbacks: again, Header: s.header, Description: s.description, Stage: s.stage}}, nil
 	}
-	if next, ok := nexts()[name(r.Answers)]; ok {
+	if next, ok := nexts()[cmp.Or(name(r.Answers), r.Ref.IndexValue)]; ok {
 		s := scenes()[next.tree]
 		r.Ref.Step, r.Ref.IndexValue = r.Ref.Step+1, next.tree
 		return journey.Reply{Realm: r.Ref.Realm, Ref: r.Ref, Ask: &journey.Ask{Callbacks: s.callbacks, Header: s.header, Because: next.because}}, nil
@@ -208,7 +209,7 @@ func first(a callback.Answer) any {
 	return a.Values[0]
 }
 
-// next is what is asked of a user after the answers, and why.
+// next is the step that follows an entered name, or a journey that asks for none, and the reason for it.
 type next struct {
 	tree    string
 	because node.Reason
@@ -217,6 +218,9 @@ type next struct {
 func nexts() map[string]next {
 	return map[string]next{
 		"known":   {tree: "Secret"},
+		"Setup":   {tree: "AppCode"},
+		"000000":  {"AppCode", node.WrongCode},
+		"654321":  {tree: "Code"},
 		"secret":  {"Secret", node.WrongPassword},
 		"retry":   {"Login", node.WrongPassword},
 		"digits":  {"Code", node.WrongCode},

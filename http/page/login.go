@@ -168,6 +168,7 @@ func (p *Pages) submitAnswers(v *view, answers form.Answers) {
 // renderReply responds to a reply of the authenticate endpoint with the next step's form, the
 // redirect after a success, or a failure page.
 func (p *Pages) renderReply(v *view, reply wire.Reply, resp *api.InternalResponse, msg *alert, previous form.Answers) {
+	reply, resp = p.skipToAppCode(v, reply, resp)
 	v.failureReason = node.Reason(resp.Header().Get(wire.ReasonHeader))
 	switch {
 	case reply.Step != nil:
@@ -194,22 +195,18 @@ func (p *Pages) renderStep(v *view, step *wire.Step, msg *alert, previous form.A
 	if f.Redirect != nil && f.Redirect.Post && v.refusePostToSelf(f.Redirect.URL) {
 		return
 	}
+	p.addAppSetup(v)
 	v.Title = v.Locale.SignIn
-	if v.r.Query.Get("ForceAuth") == "true" || v.r.Query.Get("authIndexType") == "composite_advice" {
+	if v.isReauthentication() {
 		v.Title = v.Locale.ConfirmIdentity
 	}
-	switch {
-	case f.HasNewPassword && f.HasUsername:
-		v.Title = v.Locale.Register
-	case f.HasNewPassword:
-		v.Title = v.Locale.TranslatePrompt("New Password")
-	case f.MessagesOnly && f.Redirect == nil:
+	if f.MessagesOnly && f.Redirect == nil {
 		v.Title = strings.TrimRight(v.Locale.CheckEmail.Summary, ".")
 	}
 	v.Title = cmp.Or(f.Title, v.Title)
 	if !f.HasUsername {
 		v.EnteredUsername = previous.Username()
-		if v.Username = v.EnteredUsername; v.Username == "" && f.HasPassword {
+		if v.Username = cmp.Or(f.PasswordOwner, v.EnteredUsername); v.Username == "" && f.HasPassword {
 			// The form asks only for a password, so show the name of the user who is already signed
 			// in. Do so only if that user belongs to this realm, because a realm's custom CSS could
 			// leak the name of another realm's user.
@@ -232,7 +229,8 @@ func (p *Pages) renderStep(v *view, step *wire.Step, msg *alert, previous form.A
 	if f.HasConfirmation {
 		v.EncryptedStep = p.sealFormData(wire.AppendStep(nil, *step), v.r.Now)
 	}
-	if f.HasConfirmation || f.Redirect != nil {
+	p.addFormLinks(v)
+	if f.HasConfirmation || f.Redirect != nil || f.Passkey != "" {
 		v.cacheKey = nil // do not cache the page: the authId is not its only per-login content
 	}
 	if f.Redirect != nil {

@@ -82,10 +82,10 @@ func TestConsent(t *testing.T) {
 			t.Errorf("nobody reads %q:\n%s", part, main)
 		}
 	}
-	if strings.Contains(main, "user name") || strings.Contains(main, "openid") {
+	if strings.Contains(main, "username") || strings.Contains(main, "openid") {
 		t.Errorf("a scope is shown that is not to be:\n%s", main)
 	}
-	if german := unmarked(words(parse(t, g.get(asks("consent", "ui_locales", "tlh de"), as(token)).Body.String()).all("main")[0])); !strings.Contains(german, "Pläne möchte Zugriff") || !strings.Contains(german, "Ihren Dienstplan") {
+	if german := unmarked(words(parse(t, g.get(asks("consent", "ui_locales", "tlh de"), as(token)).Body.String()).all("main")[0])); !strings.Contains(german, "Pläne bittet um Zugriff") || !strings.Contains(german, "Ihren Dienstplan") {
 		t.Errorf("in German:\n%s", german)
 	}
 	if policy := shown.Header().Get("Content-Security-Policy"); shown.Code != http.StatusOK || !strings.Contains(policy, "frame-ancestors 'none'") || strings.Contains(policy, "form-action") {

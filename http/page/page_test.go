@@ -61,14 +61,16 @@ func TestCallbacks(t *testing.T) {
 		"Passkey":      {nil, "", `[null,[` + token + `]]`},
 		"PasskeyOrNot": {url.Values{"IDToken1": {"bj"}, "IDToken2": {"pw"}}, "", `[["bj"],["pw"],null,[` + token + `]]`},
 		"NewPasskey":   {nil, "", `[null,[` + token + `]]`},
-		"Scan":         {nil, "Next", `[null,null,["mfaDeviceRegistration"],[0]]`},
+		"Scan":         {nil, "Continue", `[null,null,["mfaDeviceRegistration"],[0]]`},
+		"Setup":        {url.Values{"IDToken1": {"123456"}}, "Continue", `[["123456"],[0]]`},
+		"Reset":        {url.Values{"IDToken1": {"pw"}}, "", `[["pw",false]]`},
 		"AppCode":      {nil, "Use a recovery code", `[[""],[1]]`},
 		"AppLinks":     {nil, "Continue", `[null,[0]]`},
 		"AppOptions":   {nil, "Not now", `[null,[2]]`},
 		"Number":       {nil, "", `[null,["pushChallengeNumber"]]`},
 		"Stage":        {url.Values{"IDToken1": {"8"}}, "Skip", `[[8],[1]]`},
 		"Secret":       {url.Values{"IDToken1": {"pw"}}, "Sign in", `[["pw"]]`},
-		"Renew":        {url.Values{"IDToken2": {"old"}, "IDToken3": {"new"}, "IDToken4": {"new"}}, "Submit", `[null,["old"],["new"],["new"],[0]]`},
+		"Renew":        {url.Values{"IDToken2": {"old"}, "IDToken3": {"new"}, "IDToken4": {"new"}}, "Continue", `[null,["old"],["new"],["new"],[0]]`},
 		"Repeat":       {url.Values{"IDToken1": {"pw"}, "IDToken1again": {"pw"}}, "", `[["pw"]]`},
 	} {
 		seen[tree] = true
@@ -141,8 +143,8 @@ func TestNothingToAnswer(t *testing.T) {
 // Each failure is told in words that help, and offers a way on.
 func TestFailures(t *testing.T) {
 	for who, want := range map[string]struct{ text, kept string }{
-		"wrong":   {"Incorrect user name or password.Check both and try again.", "wrong"},
-		"old":     {"Incorrect user name or password.Check both and try again.", "old"},
+		"wrong":   {"Incorrect username or password.Check both and try again.", "wrong"},
+		"old":     {"Incorrect username or password.Check both and try again.", "old"},
 		"code":    {"That code did not work.It may be mistyped, expired or already used. Try again.", "code"},
 		"answer":  {"That answer is not correct.Try again.", "answer"},
 		"passkey": {"Your passkey could not be verified.", "passkey"},
@@ -155,7 +157,7 @@ func TestFailures(t *testing.T) {
 		"locked":  {"This account is locked.Try again in 10 min.", ""},
 		"devices": {"You are signed in on too many devices.Sign out on one of them first.", ""},
 		"tree":    {"Your <b>contract</b> has ended.", "tree"},
-		"java":    {"Incorrect user name or password.Check both and try again.", "java"},
+		"java":    {"Incorrect username or password.Check both and try again.", "java"},
 		"other":   {"You are signed in as bjensen.Continue with this account, or sign out first.", ""},
 	} {
 		g := newGallery(t)
@@ -193,10 +195,10 @@ func TestNextPage(t *testing.T) {
 	}{
 		"known":   {"", true},
 		"secret":  {"Incorrect password.Check your password and try again.", true},
-		"retry":   {"Incorrect user name or password.Check both and try again.", false},
+		"retry":   {"Incorrect username or password.Check both and try again.", false},
 		"digits":  {"That code did not work.It may be mistyped, expired or already used. Try again.", false},
 		"same":    {"That is not correct.Check what you entered and try again.", false},
-		"taken":   {"That user name is already taken.Choose another one.", false},
+		"taken":   {"That username is already taken.Choose another one.", false},
 		"unfit":   {"This password cannot be used.Choose a longer password that is hard to guess.", true},
 		"told":    {"", false},
 		"unasked": {"", false},

@@ -10,6 +10,7 @@ import (
 	"sojourn/actors/node"
 	"sojourn/http/page/form"
 	"sojourn/http/wire"
+	"sojourn/internal/language"
 )
 
 // userProfile is the signed-in user's own profile, as the API returns it.
@@ -107,7 +108,7 @@ func (p *Pages) serveProfile(v *view) {
 		}
 		formFields = append(formFields, form.Field{Widget: "text", ID: field.name, Name: field.name, Label: v.Locale.TranslatePrompt(field.prompt), Autocomplete: field.autocomplete, Value: value})
 	}
-	v.renderAccountForm(user, v.Locale.FullName, v.Locale.Save, msg, formFields...)
+	v.renderAccountForm(user, v.Locale.Profile, v.Locale.Save, msg, formFields...)
 }
 
 // serveChangePassword serves the form in which users change their password. It requires the current
@@ -121,7 +122,7 @@ func (p *Pages) serveChangePassword(v *view) {
 	switch {
 	case fields == nil:
 	case fields.Get("repeat") != fields.Get("new"):
-		msg = errorAlert(v.Locale.NotSaved)
+		msg = errorAlert(language.Notice{Summary: v.Locale.PasswordsDiffer})
 	default:
 		resp := p.callUserAPI(v, user, http.MethodPost, "", url.Values{"_action": {"changePassword"}}, map[string]string{
 			"currentpassword": fields.Get("old"), "userpassword": fields.Get("new"),
@@ -130,7 +131,7 @@ func (p *Pages) serveChangePassword(v *view) {
 		case resp == nil:
 			return
 		case resp.Status == http.StatusOK:
-			v.redirectSaved()
+			v.redirect(v.Base + accountPath + "?" + paramSaved + "=" + savedPassword)
 			return
 		case resp.Header().Get(wire.ReasonHeader) == string(node.AccountLocked):
 			msg = errorAlert(v.lockoutNotice())
@@ -148,7 +149,7 @@ func (p *Pages) serveChangePassword(v *view) {
 	if rules.RejectCommon {
 		newPassword.Rules = append(newPassword.Rules, v.Locale.DescribeRule("COMMON_PASSWORD", nil))
 	}
-	v.renderAccountForm(user, v.Locale.TranslatePrompt("Password"), v.Locale.Save, msg,
+	v.renderAccountForm(user, v.Locale.ChangePassword, v.Locale.Save, msg,
 		form.Field{Widget: "secret", ID: "old", Name: "old", Label: v.Locale.TranslatePrompt("Old Password"), Autocomplete: "current-password", Required: true, Focus: true},
 		newPassword,
 		form.Field{Widget: "secret", ID: "repeat", Name: "repeat", Label: v.Locale.RepeatPassword, Autocomplete: "new-password", Required: true, ConfirmsID: "new"},
@@ -182,6 +183,6 @@ func (p *Pages) serveDeleteAccount(v *view) {
 	}
 	v.Subtitle = v.Locale.DeleteAccountHelp
 	v.renderAccountForm(user, v.Locale.DeleteAccount, v.Locale.DeleteAccount, msg, form.Field{
-		Widget: "text", ID: "name", Name: "name", Label: v.Locale.TranslatePrompt("User Name"), Autocomplete: "off", Verbatim: true, Required: true,
+		Widget: "text", ID: "name", Name: "name", Label: v.Locale.TranslatePrompt("Username"), Autocomplete: "off", Verbatim: true, Required: true,
 	})
 }

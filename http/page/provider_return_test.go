@@ -90,7 +90,7 @@ func TestParameterProviderOfOthers(t *testing.T) {
 	g := newGallery(t)
 	const at = login + "?provider=billing"
 	fields := parse(t, g.get(at).Body.String()).submit(t, 0, "", url.Values{"IDToken1": {"wrong"}, "IDToken2": {"wrong"}})
-	if again := g.do(http.MethodPost, at, fields.Encode()).Body.String(); !strings.Contains(again, "Incorrect user name or password") || !strings.Contains(again, `name="IDToken2"`) {
+	if again := g.do(http.MethodPost, at, fields.Encode()).Body.String(); !strings.Contains(again, "Incorrect username or password") || !strings.Contains(again, `name="IDToken2"`) {
 		t.Errorf("%s", again[strings.Index(again, "<body>"):])
 	}
 }

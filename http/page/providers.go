@@ -4,6 +4,7 @@ import (
 	"net/url"
 	"slices"
 
+	"sojourn/actors/node"
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
 )
@@ -25,8 +26,18 @@ func (p *Pages) linkedProviderRows(v *view, user wire.SessionInfo) (linked []row
 	}
 	ok = p.getUserResource(v, user, "/providers", url.Values{"_queryFilter": {"true"}}, &page)
 	for _, provider := range page.Result {
-		linked = append(linked, row{Label: provider.Name, Action: action{Text: v.Locale.Remove, Post: true, Fields: map[string]string{paramProvider: provider.ID}}})
+		linked = append(linked, row{Label: provider.Name, Action: action{Text: v.Locale.Remove, Post: true, Destructive: true, Fields: map[string]string{paramProvider: provider.ID}}})
 		unlinked = slices.DeleteFunc(unlinked, func(p *realm.IdentityProvider) bool { return p.Name == provider.ID })
 	}
 	return linked, unlinked, ok
+}
+
+// providerSignUpLinks returns the link that creates an account with the identity provider that the
+// user has just used, if that login failed because no account is linked and the realm allows it.
+func (p *Pages) providerSignUpLinks(v *view) []action {
+	if v.failureReason != node.NotLinked || v.currentJourney() == journeyProviderSignUp {
+		return nil
+	}
+	v.links = p.TreeLinks(v.r.Context(), v.r.Realm)
+	return slices.DeleteFunc(v.loginLinks().providerSignUps, func(a action) bool { return queryParam(a.URL, paramProvider) != v.r.Query.Get(paramProvider) })
 }

@@ -143,6 +143,12 @@ func scenes() map[string]scene {
 			callback.NewHiddenValue("mfaDeviceRegistration", "otpauth://totp/Example:bjensen?secret=JBSWY3DPEHPK3PXPJBSWY3DPEH&issuer=Example"),
 			callback.NewConfirmation(callback.Information, []string{"Next"}, 0, 0),
 		}},
+		"Setup": {callbacks: []callback.Callback{
+			callback.NewTextOutput(callback.Information, "Scan the QR code with your app."),
+			callback.NewHiddenValue("mfaDeviceRegistration", "otpauth://totp/Example:bjensen?secret=JBSWY3DPEHPK3PXPJBSWY3DPEH&issuer=Example"),
+			withOutput(callback.NewConfirmation(callback.Information, []string{"Next"}, 0, 0), callback.OutputCodeFollows, true),
+		}},
+		"Reset": {callbacks: []callback.Callback{withOutput(callback.NewCreatePassword("Password", policies(policy), nil), callback.OutputUsername, "ann <1>")}},
 		"AppCode": {callbacks: []callback.Callback{
 			callback.NewName("Enter verification code", ""), callback.NewConfirmation(callback.Information, []string{"Submit", "Use Recovery Code"}, 0, 0),
 		}},
@@ -163,6 +169,11 @@ func scenes() map[string]scene {
 		}},
 		"Repeat": {stage: `{"PasswordCallback":[{"confirmPassword":true}]}`, callbacks: []callback.Callback{password}},
 	}
+}
+
+func withOutput(c callback.Callback, name string, value any) callback.Callback {
+	c.Output = append(c.Output, out(name, value))
+	return c
 }
 
 func consent(name string) callback.Callback {

@@ -20,6 +20,7 @@ func TestBrowser(t *testing.T) {
 		t.Skip("set BROWSER, as .ci/run does")
 	}
 	g := newGallery(t)
+	g.offerAllLinks()
 	s := httptest.NewServer(g.http)
 	defer s.Close()
 	_, port, err := net.SplitHostPort(s.Listener.Addr().String())

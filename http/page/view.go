@@ -4,19 +4,18 @@ import (
 	"bytes"
 	"cmp"
 	"html/template"
-	"maps"
 	"net/http"
 	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"time"
 
-	"sojourn/actors/journey"
 	"sojourn/actors/node"
+	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/http/page/form"
+	"sojourn/http/wire"
 	"sojourn/internal/language"
 	"sojourn/internal/realm"
 )
@@ -29,12 +28,13 @@ type view struct {
 	r      *api.Request
 	Locale *language.Language
 
-	Base     string // the server's context path, such as "/am"
-	Template string // name of the template that renders the page's content
-	Title    string
-	Subtitle string // subtitle below the title
-	Alert    *alert
-	Form     *form.Form
+	Base      string // the server's context path, such as "/am"
+	Template  string // name of the template that renders the page's content
+	Title     string
+	Subtitle  string // subtitle below the title
+	Alert     *alert
+	Form      *form.Form
+	FormLinks formLinks
 	// Action is the URL to which the form is posted. If empty, the form is posted to the page's own
 	// URL.
 	Action string
@@ -56,6 +56,7 @@ type view struct {
 	RetryDelayMillis     int64  // delay before an automatic retry, in milliseconds
 
 	links         *realm.TreeLinks
+	appSetup      *wire.Step  // the step with an authenticator app's QR code, if this request skipped it
 	failureReason node.Reason // why the API rejected the last answers
 	csp           string
 	cacheKey      *pageCacheKey // if set, the rendered page is cached under this key
@@ -68,9 +69,10 @@ type view struct {
 type alert struct {
 	language.Notice
 
-	IsError bool
-	Detail  string // technical explanation for developers, in English
-	ID      string // request ID, with which an administrator can search the log
+	IsError   bool
+	IsSuccess bool   // the message confirms a change
+	Detail    string // technical explanation for developers, in English
+	ID        string // request ID, with which an administrator can search the log
 }
 
 func errorAlert(notice language.Notice) *alert { return &alert{Notice: notice, IsError: true} }
@@ -83,6 +85,7 @@ type action struct {
 	Post, Get   bool   // render a form with this HTTP method instead of a link
 	Fields      map[string]string
 	Lang        string
+	Destructive bool // the action removes or deletes something
 }
 
 func linkAction(text, target string) action { return action{Text: text, URL: target} }
@@ -95,7 +98,8 @@ type section struct {
 	Text        string
 	Action      action
 	Rows        []row
-	Description string // note shown below the rows
+	Additions   []action // links that add an item to the section
+	Description string   // note shown below the rows
 }
 
 // row is one item in a section: its name, its details and an optional action.
@@ -266,7 +270,15 @@ func (v *view) renderNotice(status int, msg *alert, next ...action) {
 	if status >= http.StatusInternalServerError || status == http.StatusBadRequest {
 		msg.ID = v.r.TransactionID()
 	}
-	if v.Title == "" {
+	switch {
+	case v.Title != "":
+	case status == http.StatusServiceUnavailable:
+		v.Title = v.Locale.Unavailable
+	case msg.IsError:
+		v.Title = v.Locale.CannotContinue
+	case msg.Notice == v.Locale.Done:
+		v.Title = v.Locale.AllSet
+	default:
 		v.Title = v.Locale.SignIn
 	}
 	if v.r.HTTP.Method == http.MethodPost && v.RetryDelayMillis == 0 { // replace the history entry, so that returning to the page does not resubmit the form
@@ -307,7 +319,9 @@ func (v *view) Failed() bool { return v.Alert != nil && v.Alert.IsError }
 
 // HasPrimaryAction reports whether the first action in v.Actions is the page's main action and is
 // styled as the primary button. That is not the case on account lists and forms.
-func (v *view) HasPrimaryAction() bool { return v.Template != "sections" && v.Template != "entries" }
+func (v *view) HasPrimaryAction() bool {
+	return v.Template != "sections" && (v.Template != "entries" || v.Form.SubmitLabel == "")
+}
 
 // ScriptURL returns the URL of the page's script, which includes a content hash for cache busting.
 func (v *view) ScriptURL() string { return v.Base + "/XUI/" + v.p.scriptName }
@@ -321,30 +335,11 @@ func (v *view) Refresh() template.HTMLAttr {
 	return template.HTMLAttr(`content="0;url=` + template.HTMLEscapeString(v.RedirectURL) + `"`) //nolint:gosec // the URL is escaped
 }
 
-// Footer returns the links at the bottom of the page: Cancel, links to other journeys such as
-// registration, and the theme's custom links.
+// Footer returns the links at the bottom of the page: Cancel and the theme's custom links.
 func (v *view) Footer() []action {
 	var links []action
 	if v.CancelURL != "" {
 		links = append(links, linkAction(v.Locale.TranslatePrompt("Cancel"), v.CancelURL))
-	}
-	if v.IsFirstStep && (v.Form == nil || !v.Form.HasNewPassword) {
-		offered := []action{linkAction(v.Locale.ForgotPassword, v.Theme.ForgotPasswordURL), linkAction(v.Locale.Register, v.Theme.RegistrationURL)}
-		if v.links != nil {
-			query := v.reusableQuery()
-			if v.r.Query.Get("ForceAuth") == "true" { // keep ForceAuth, so that the user can re-authenticate with any of the offered journeys
-				query.Set("ForceAuth", "true")
-			}
-			if required := v.r.Query.Get(journey.ParameterRequireMFA); required != "" {
-				query.Set(journey.ParameterRequireMFA, required)
-			}
-			offered = append(offered, v.journeyLinks(v.links.Login, query, v.r.Settings.IdentityProviders)...)
-		}
-		for _, candidate := range offered {
-			if candidate.URL != "" && !v.isCurrentJourney(candidate.URL) && !slices.ContainsFunc(links, func(other action) bool { return isSameJourneyLink(other.URL, candidate.URL) }) {
-				links = append(links, candidate)
-			}
-		}
 	}
 	for _, l := range v.Theme.Links {
 		links = append(links, linkAction(l.Text, l.URL))
@@ -352,54 +347,9 @@ func (v *view) Footer() []action {
 	return links
 }
 
-// journeyLinks converts links to actions that open each journey with the parameters in query. A
-// link whose text contains {{provider}} is repeated for each enabled identity provider.
-func (v *view) journeyLinks(links []realm.TreeLink, query url.Values, providers realm.IdentityProviders) (actions []action) {
-	query.Del("authIndexType")
-	query.Del("authIndexValue")
-	for _, l := range links {
-		query.Set("service", l.Tree)
-		text := l.Text(v.Locale.Tag)
-		if !strings.Contains(text, "{{provider}}") {
-			actions = append(actions, linkAction(text, v.Base+"/XUI/?"+query.Encode()))
-			continue
-		}
-		providerQuery := maps.Clone(query)
-		for _, p := range providers {
-			if providerQuery.Set(paramProvider, p.Name); !p.Disabled {
-				actions = append(actions, linkAction(strings.ReplaceAll(text, "{{provider}}", p.DisplayName()), v.Base+"/XUI/?"+providerQuery.Encode()))
-			}
-		}
-	}
-	return actions
-}
-
-// isCurrentJourney reports whether the URL target links to the journey that the page is already
-// running.
-func (v *view) isCurrentJourney(target string) bool {
-	tree := journeyParam(target)
-	return tree != "" && (tree == v.r.Query.Get("service") || tree == v.r.Query.Get("authIndexValue"))
-}
-
-// isSameJourneyLink reports whether the URLs a and b select the same journey and the same identity
-// provider.
-func isSameJourneyLink(msg, b string) bool {
-	return journeyParam(msg) != "" && journeyParam(msg) == journeyParam(b) && queryParam(msg, paramProvider) == queryParam(b, paramProvider)
-}
-
-// journeyParam returns the journey name in the "service" parameter of the URL target, or "" if
-// there is none.
-func journeyParam(target string) string { return queryParam(target, "service") }
-
-// queryParam returns the named query parameter of the URL target, or "" if the parameter is absent
-// or the URL is invalid.
-func queryParam(target, name string) string {
-	u, err := url.Parse(target)
-	if err != nil {
-		return ""
-	}
-	return u.Query().Get(name)
-}
+// DeviceName returns the name for a passkey that is created on the visitor's own device, such as
+// "Firefox, Linux".
+func (v *view) DeviceName() string { return session.DescribeDevice(v.r.HTTP.UserAgent()) }
 
 // Languages returns links to the same page in the other languages. It returns nil unless the page
 // shows the first step of a login.

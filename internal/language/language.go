@@ -110,6 +110,36 @@ type Texts struct {
 	RevokeAccessHelp     string `json:"canTakeBack"`
 	Applications         string `json:"applications"`
 	RevokeAccess         string `json:"takeBack"`
+	NoAccount            string `json:"noAccount"`
+	HaveAccount          string `json:"haveAccount"`
+	BackToSignIn         string `json:"backToSignIn"`
+	SetUpApp             string `json:"setUpApp"`
+	CannotScan           string `json:"cannotScan"`
+	EnterCode            string `json:"enterCode"`
+	EnterRecoveryCode    string `json:"enterRecoveryCode"`
+	UsePasskey           string `json:"usePasskey"`
+	PasskeyHelp          string `json:"passkeyAbout"`
+	Waiting              string `json:"waiting"`
+	CannotContinue       string `json:"cannotContinue"`
+	Unavailable          string `json:"unavailable"`
+	AllSet               string `json:"allSet"`
+	Copy                 string `json:"copy"`
+	Copied               string `json:"copied"`
+	Download             string `json:"download"`
+	SecurityKey          string `json:"securityKey"`
+	PhonePasskey         string `json:"phonePasskey"`
+	Profile              string `json:"profile"`
+	Passkeys             string `json:"passkeys"`
+	TwoStep              string `json:"twoStep"`
+	Manage               string `json:"manage"`
+	ChangePassword       string `json:"changePassword"`
+	UnlinkHelp           string `json:"unlinkAbout"`
+	OnlyWayIn            string `json:"onlyWayIn"`
+	PasswordChanged      string `json:"passwordChanged"`
+	EmailChanged         string `json:"emailChanged"`
+	PasskeyAdded         string `json:"passkeyAdded"`
+	AppAdded             string `json:"appAdded"`
+	ProviderLinked       string `json:"providerLinked"`
 	WrongCredentials     Notice `json:"mismatch"`
 	WrongPassword        Notice `json:"wrongPassword"`
 	WrongEntry           Notice `json:"wrongEntry"`

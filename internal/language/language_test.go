@@ -98,7 +98,7 @@ func TestWith(t *testing.T) {
 	if err != nil || own.SignIn != "Log in" || own.Busy.Summary != "Later." || own.Busy.Advice == "" || own.TranslatePrompt("User Name:") != "Email" || own.TranslatePrompt("Password") != "Password" {
 		t.Errorf("%+v, %v", own, err)
 	}
-	if again := all.All[0]; again.SignIn != "Sign in" || again.TranslatePrompt("User Name") != "User name" {
+	if again := all.All[0]; again.SignIn != "Sign in" || again.TranslatePrompt("User Name") != "Username or email" {
 		t.Error("the language itself has changed")
 	}
 }

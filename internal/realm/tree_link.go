@@ -20,6 +20,8 @@ type TreeLinks struct {
 type TreeLink struct {
 	Tree  string
 	Texts map[string]string
+	// StartsWithPasskey is true if the journey's first node asks for a passkey.
+	StartsWithPasskey bool
 }
 
 // Add collects the links that start the journey treeName from the login page or the account page,
@@ -30,14 +32,19 @@ func (l *TreeLinks) Add(treeName string, document json.RawMessage) {
 		Enabled   *bool             `json:"enabled"`
 		InnerOnly bool              `json:"innerTreeOnly"`
 		UI        map[string]string `json:"uiConfig"`
+		Entry     string            `json:"entryNodeId"`
+		Nodes     map[string]struct {
+			Type string `json:"nodeType"`
+		} `json:"nodes"`
 	}
 	if json.Unmarshal(document, &t) != nil || t.InnerOnly || t.Enabled != nil && !*t.Enabled {
 		return
 	}
+	startsWithPasskey := strings.TrimPrefix(t.Nodes[t.Entry].Type, "product-") == "WebAuthnAuthenticationNode"
 	for key, links := range map[string]*[]TreeLink{"loginLink": &l.Login, "accountLink": &l.Account} {
 		var texts map[string]string
 		if json.Unmarshal([]byte(t.UI[key]), &texts) == nil && len(texts) > 0 {
-			*links = append(*links, TreeLink{treeName, texts})
+			*links = append(*links, TreeLink{treeName, texts, startsWithPasskey})
 		}
 	}
 }

@@ -70,11 +70,17 @@
       confirmation.oninput = validate;
       first.addEventListener('input', validate);
     });
+    each('[data-copy]', (button) => {
+      button.hidden = !navigator.clipboard;
+      button.onclick = () => navigator.clipboard.writeText($('.codes').textContent)
+        .then(() => { button.textContent = button.dataset.copy; }, () => getSelection().selectAllChildren($('.codes')));
+    });
     each('[data-live]', validateLive);
     each('time', (at) => { at.textContent = new Date(at.dateTime).toLocaleString(document.documentElement.lang, { dateStyle: 'medium', timeStyle: 'short' }); });
     autoSubmitting = false;
     poll();
     initPasskey();
+    offerPasskeyAutofill().catch(() => {}); // the button remains
     collectDeviceProfile();
     retryWhenBusy();
     const now = $('form[data-press]');
@@ -162,9 +168,12 @@
       form.elements.authId.value = $('[name=authId]', page).value;
       const [previous, current] = [input.closest('.field'), fresh.closest('.field')];
       $('.fault', previous)?.remove();
-      const fieldError = $('.fault', current);
+      $('.rules', previous)?.remove(); // a violated rule moves from the list of rules to the error
+      const [rules, fieldError] = [$('.rules', current), $('.fault', current)];
+      if (rules) previous.append(rules);
       input.setAttribute('aria-invalid', String(Boolean(fieldError)));
-      if (fieldError) { previous.append(fieldError); input.setAttribute('aria-describedby', fieldError.id); }
+      if (fieldError) previous.append(fieldError);
+      input.setAttribute('aria-describedby', (fieldError || rules)?.id || '');
     };
   }
 
@@ -210,6 +219,41 @@
     return [used, found];
   }
 
+  const formatOutcome = (data, result, parts) => {
+    const text = parts.join('::');
+    return data.supportsJsonResponse ? JSON.stringify({ authenticatorAttachment: result.authenticatorAttachment, legacyData: text }) : text;
+  };
+
+  // namePasskey picks the name of a new passkey from names, by where the passkey is stored.
+  const namePasskey = (result, names) => {
+    if (result.authenticatorAttachment !== 'cross-platform') return names.thisDevice;
+    return result.response.getTransports?.().includes('hybrid') ? names.phone : names.key;
+  };
+
+  // offerPasskeyAutofill lets the browser suggest passkeys in the username field. It starts the passkey journey
+  // in the background, and submits that journey's form if the user picks a passkey. A login expires, so it
+  // starts a new one every few minutes while the page is visible, for an hour at most.
+  async function offerPasskeyAutofill() {
+    const link = $('a[data-autofill]');
+    if (!link || !await window.PublicKeyCredential?.isConditionalMediationAvailable?.()) return;
+    for (let round = 0; round < 20; round += 1) {
+      if (document.hidden) await new Promise((resolve) => { document.addEventListener('visibilitychange', resolve, { once: true }); });
+      const response = await fetch(link.href, { redirect: 'manual' });
+      const form = $('form[data-passkey]', new DOMParser().parseFromString(await response.text(), 'text/html'));
+      if (!form) return;
+      const [data, expiry] = [JSON.parse(form.dataset.passkey), AbortSignal.timeout(3 * 60 * 1000)];
+      try {
+        $('[data-id=webAuthnOutcome]', form).value = formatOutcome(data, ...await runWebAuthn(data, expiry));
+      } catch {
+        if (expiry.aborted) continue;
+        return;
+      }
+      document.body.append(Object.assign(form, { action: link.href, hidden: true }));
+      form.submit();
+      return;
+    }
+  }
+
   function initPasskey() {
     const form = $('form[data-passkey]');
     const outcome = form && $('[data-id=webAuthnOutcome]', form);
@@ -220,8 +264,8 @@
     const run = async (background) => {
       try {
         const [result, parts] = await runWebAuthn(data, background);
-        const text = parts.join('::');
-        outcome.value = data.supportsJsonResponse ? JSON.stringify({ authenticatorAttachment: result.authenticatorAttachment, legacyData: text }) : text;
+        const name = data.userId && namePasskey(result, button.dataset);
+        outcome.value = formatOutcome(data, result, name ? [...parts, name] : parts);
       } catch (error) {
         if (background) return;
         if (others && error.name !== 'NotSupportedError') { button.disabled = false; return; }
@@ -231,7 +275,6 @@
       submit(form);
     };
     const background = new AbortController();
-    if (data.userId) button.textContent = button.dataset.new;
     button.hidden = false;
     button.onclick = () => { button.disabled = true; background.abort(); run(); };
     if (others) {

@@ -45,6 +45,7 @@ func (b *builder) addNewPassword(f Field, c callback.Callback) {
 	if echo, _ := c.Out("echoOn").(bool); echo {
 		f.Widget = AsText
 	}
+	b.PasswordOwner = outputString(c, callback.OutputUsername)
 	f = b.withPolicies(f, c)
 	b.addField(f)
 	b.addPasswordConfirmation(f, callback.CreatePassword)
@@ -103,6 +104,7 @@ func (b *builder) withPolicies(f Field, c callback.Callback) Field {
 		}
 	}
 	f.LiveValidation = (f.LiveValidation || len(f.Rules) > 0) && f.Widget != AsCheckbox
+	f.Rules = slices.DeleteFunc(f.Rules, func(rule string) bool { return slices.Contains(f.Errors, rule) }) // a violated rule is shown once, as an error
 	return f
 }
 

@@ -23,7 +23,7 @@ func (b *builder) passwordAutocomplete(prompt string) string {
 		return "off"
 	case asksForOld(prompt):
 		return autocompleteCurrentPassword
-	case b.stage.displayFor("PasswordCallback", n).ConfirmPassword, hasWordWithPrefix(prompt, newPasswordWords()), b.collectsProfile:
+	case b.stage.displayFor("PasswordCallback", n).ConfirmPassword, hasWordWithPrefix(prompt, newPasswordWords()), b.CollectsProfile:
 		return autocompleteNewPassword
 	case len(b.passwordPrompts) > 2 && n == 0 && !slices.ContainsFunc(b.passwordPrompts, asksForOld):
 		return autocompleteCurrentPassword // the first of three passwords; the new one and its confirmation follow

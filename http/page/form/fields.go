@@ -25,8 +25,8 @@ func (b *builder) addUsername(f Field, c callback.Callback) {
 		f.Value = defaultInput(c)
 	}
 	f.Value = cmp.Or(f.Value, b.previous.Username(), b.previous.loginHint)
-	if b.Passkey != "" {
-		f.Autocomplete += " webauthn"
+	if b.CollectsProfile && outputString(c, "prompt") == "User Name" { // the user chooses a name, so the label must not offer an email address
+		f.Label = b.lang.TranslatePrompt("Username")
 	}
 	b.HasUsername = true
 	b.addField(f)
@@ -159,7 +159,7 @@ func (b *builder) addMessage(c callback.Callback) {
 	message := outputString(c, "message")
 	if outputString(c, "messageType") == "4" { // type 4 is JavaScript for PingAM's pages, which is never executed here
 		if codes := extractRecoveryCodes(message); len(codes) > 0 {
-			b.addField(Field{Widget: AsRecoveryCodes, Value: strings.Join(codes, "\n")})
+			b.addField(RecoveryCodesField(codes))
 			b.Description = SanitizeHTML(b.lang.SaveRecoveryCodes)
 		}
 		if links := b.extractScriptHTML(message); links != "" {
@@ -168,6 +168,13 @@ func (b *builder) addMessage(c callback.Callback) {
 		return
 	}
 	b.addField(Field{Widget: AsNote, Kind: kind, Text: SanitizeHTML(b.lang.TranslatePrompt(message))})
+}
+
+// RecoveryCodesField returns the field that displays recovery codes, with a link that downloads
+// them as a text file.
+func RecoveryCodesField(codes []string) Field {
+	text := strings.Join(codes, "\n")
+	return Field{Widget: AsRecoveryCodes, Value: text, AppURL: template.URL("data:text/plain;charset=utf-8," + url.PathEscape(text+"\n"))} //nolint:gosec // the content is escaped plain text
 }
 
 // innerHTMLScriptPattern matches a PingAM script that only displays HTML, such as links to download

@@ -3,6 +3,7 @@ package form
 import (
 	"cmp"
 	"html/template"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -24,6 +25,13 @@ type Form struct {
 	// HasUsername is true if the form asks for a username, HasPassword if it asks for any password,
 	// and HasNewPassword if it asks for a new password.
 	HasUsername, HasPassword, HasNewPassword bool
+	// HasCode is true if the form asks for a one-time code or a recovery code.
+	HasCode bool
+	// CollectsProfile is true if the form asks for profile data, as in a registration.
+	CollectsProfile bool
+	// PasswordOwner is the username of the account for which the form asks for a new password, if
+	// the journey has named it.
+	PasswordOwner string
 	// HasTextInput is true if the form has a text or password field. HasExplanation is true if the
 	// form already explains the failure, in a field's error text or a message from the
 	// journey.
@@ -91,7 +99,7 @@ type Field struct {
 	Kind            string // style of a message: "warning", "error", "wait" or empty
 	Checked         bool
 	DefaultLast     bool         // the Enter key activates a button other than the first
-	AppURL          template.URL // link that opens the authenticator app on the same device
+	AppURL          template.URL // link that opens the authenticator app on the same device, or downloads recovery codes
 	HasInstructions bool         // the journey supplies its own instructions for the QR code
 }
 
@@ -137,7 +145,6 @@ type builder struct {
 	consentsLeft    int                   // number of consent callbacks not yet added
 	isRetry         bool                  // the previous answers were for a step with the same callbacks
 	passwordPrompts []string              // prompts of the step's password callbacks
-	collectsProfile bool                  // the step also asks for profile data, as in a registration
 }
 
 // New builds the form for a login step in the given language. previous holds the answers to an
@@ -161,6 +168,10 @@ func New(step *wire.Step, lang *language.Language, previous Answers) Form {
 		b.typeCounts[c.Type]++
 	}
 	b.finish()
+	b.describePurpose()
+	if b.Passkey != "" {
+		b.OfferPasskeyAutofill()
+	}
 	return b.Form
 }
 
@@ -177,7 +188,7 @@ func (b *builder) scanCallbacks() {
 				hasPassword, b.passwordPrompts = true, append(b.passwordPrompts, prompt)
 			}
 		case callback.StringAttribute, callback.NumberAttribute, callback.BooleanAttribute, "KbaCreateCallback", "TermsAndConditionsCallback":
-			b.collectsProfile = true
+			b.CollectsProfile = true
 		case "ConsentMappingCallback":
 			b.consentsLeft++
 		}
@@ -185,9 +196,14 @@ func (b *builder) scanCallbacks() {
 			b.Passkey = data
 		}
 	}
-	if b.stage.submitLabel == "" && hasPassword && !b.collectsProfile && (hasName || len(b.step.Callbacks) == 1) {
+	if b.stage.submitLabel == "" && hasPassword && !b.CollectsProfile && (hasName || len(b.step.Callbacks) == 1) {
 		b.SubmitLabel = b.lang.SignIn
 	}
+}
+
+// Has reports whether the form has a field that is rendered as the given widget.
+func (f *Form) Has(widget string) bool {
+	return slices.ContainsFunc(f.Fields, func(field Field) bool { return field.Widget == widget })
 }
 
 func (b *builder) addField(f Field) { b.Fields = append(b.Fields, f) }
@@ -277,6 +293,7 @@ func (b *builder) finish() {
 		b.HasExplanation = b.HasExplanation || len(f.Errors) > 0 || f.Kind == "warning" || f.Kind == "error"
 		b.HasPassword = b.HasPassword || f.Autocomplete == autocompleteCurrentPassword || f.Autocomplete == autocompleteNewPassword
 		b.HasNewPassword = b.HasNewPassword || f.Autocomplete == autocompleteNewPassword
+		b.HasCode = b.HasCode || f.IsCode
 		b.HasTextInput = b.HasTextInput || f.Widget == AsText || f.Widget == AsPassword
 		switch f.Widget {
 		case AsButtons, AsConsent, AsProviders:

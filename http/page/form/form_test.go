@@ -120,7 +120,7 @@ func TestEnter(t *testing.T) {
 	for name, tc := range map[string]struct {
 		prompt string
 		want   string
-	}{"a new password": {"New Password", "SUBMIT"}, "a password": {"Password", "CANCEL"}} {
+	}{"a new password": {"New Password", "Continue"}, "a password": {"Password", "CANCEL"}} {
 		step := wire.Step{Callbacks: []callback.Callback{callback.NewPassword(tc.prompt), {
 			Type: callback.Confirmation, Output: []callback.Entry{{Name: "options", Value: []any{"SUBMIT", "CANCEL"}}, {Name: "defaultOption", Value: 1.0}},
 			Input: []callback.Entry{{Name: "IDToken2", Value: 0.0}},

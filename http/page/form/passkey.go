@@ -3,6 +3,7 @@ package form
 import (
 	"encoding/json"
 	"regexp"
+	"strings"
 
 	"sojourn/actors/callback"
 )
@@ -30,4 +31,16 @@ func passkeyOptions(c callback.Callback) string {
 		}
 	}
 	return ""
+}
+
+// CreatesPasskey reports whether the form registers a new passkey.
+func (f *Form) CreatesPasskey() bool { return strings.Contains(f.Passkey, `pubKeyCredParams":`) }
+
+// OfferPasskeyAutofill lets the browser suggest passkeys in the form's username field.
+func (f *Form) OfferPasskeyAutofill() {
+	for i := range f.Fields {
+		if f.Fields[i].Autocomplete == "username" {
+			f.Fields[i].Autocomplete += " webauthn"
+		}
+	}
 }

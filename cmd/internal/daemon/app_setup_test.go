@@ -1,0 +1,15 @@
+package daemon
+
+import (
+	"strings"
+	"testing"
+)
+
+// The built-in journey tells the login page that it may show the QR code and the code field together.
+func TestAppSetupAnnouncesItsCode(t *testing.T) {
+	s, _ := newPrintingSite(t, nil)
+	s.addWithEmail("ann", "ann@example.com")
+	if step := s.requireOK(s.enter("AuthenticatorApp", "ann", firstPassword)); !strings.Contains(step.text, `{"name":"codeFollows","value":true}`) {
+		t.Errorf("the step with the QR code: %s", step.text)
+	}
+}

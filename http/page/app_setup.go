@@ -1,0 +1,70 @@
+package page
+
+import (
+	"net/url"
+	"slices"
+
+	"sojourn/actors/callback"
+	"sojourn/http/api"
+	"sojourn/http/page/form"
+	"sojourn/http/wire"
+)
+
+// Journeys show an authenticator app's QR code in one step and ask for its first code in the next.
+// The login page combines both steps into one form.
+
+// fieldAppSetup is the hidden field that holds the encrypted step with the QR code, so that the
+// page can show the QR code again after a wrong code.
+const fieldAppSetup = "setup"
+
+// skipToAppCode confirms a step with a QR code if the journey states that this stores nothing and
+// leads to the prompt for a code. It returns the next reply, and saves the skipped step in v. It
+// returns any other reply unchanged.
+func (p *Pages) skipToAppCode(v *view, reply wire.Reply, resp *api.InternalResponse) (wire.Reply, *api.InternalResponse) {
+	if reply.Step == nil || !slices.ContainsFunc(reply.Step.Callbacks, func(c callback.Callback) bool { return c.Out(callback.OutputCodeFollows) == true }) {
+		return reply, resp
+	}
+	v.appSetup, v.cacheKey = reply.Step, nil
+	query, _ := url.ParseQuery(v.apiQuery()) // keep the parameters that can be parsed
+	query.Del("suspendedId")                 // the emailed link has already been used
+	resp = p.postAPI(v, "authenticate", query.Encode(), apiVersion, wire.AppendStep(nil, *reply.Step))
+	return decodeAuthReply(resp), resp
+}
+
+// addAppSetup puts the QR code of an authenticator app above the form that asks for its first code.
+func (p *Pages) addAppSetup(v *view) {
+	f, step := v.Form, v.appSetup
+	if !f.HasCode {
+		return
+	}
+	if step != nil { // leave the focus at the top, so that a phone's keyboard does not hide the QR code
+		for i := range f.Fields {
+			f.Fields[i].Focus = false
+		}
+	} else if step = p.submittedAppSetup(v); step == nil {
+		return
+	}
+	setup := form.New(step, v.Locale, form.Answers{})
+	shown := slices.DeleteFunc(setup.Fields, func(field form.Field) bool { return field.Widget != form.AsNote && field.Widget != form.AsQRCode })
+	sealed := p.sealFormData(wire.AppendStep(nil, wire.Step{AuthID: "skipped", Callbacks: step.Callbacks}), v.r.Now)
+	f.Fields = slices.Concat(shown, []form.Field{{Widget: form.AsHidden, Name: fieldAppSetup, Value: sealed}}, f.Fields)
+	f.Title = setup.Title
+}
+
+// submittedAppSetup returns the step with the QR code that the submitted form carried, if the
+// journey has rejected that form's code. Otherwise it returns nil.
+func (p *Pages) submittedAppSetup(v *view) *wire.Step {
+	if v.failureReason == "" {
+		return nil
+	}
+	fields, _ := url.ParseQuery(string(v.rawForm)) // readForm has already validated the form
+	raw, err := p.openFormData(fields.Get(fieldAppSetup), v.r.Now)
+	if err != nil {
+		return nil
+	}
+	reply, err := wire.DecodeReply(raw)
+	if err != nil {
+		return nil
+	}
+	return reply.Step
+}
