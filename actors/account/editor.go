@@ -148,7 +148,7 @@ func (e *Editor) Apply(ctx context.Context, r realm.Name, name string, edit Edit
 	}
 	op := editOperation{Editor: e, realm: r, edit: edit, actor: actor}
 	for range maxAttempts {
-		op.edit.Change.Attributes = actor.TrackUnverifiedEmail(before, edit.Change.Attributes)
+		op.edit.Change.Attributes = withdrawUnlinkedGroups(before, actor.TrackUnverifiedEmail(before, edit.Change.Attributes))
 		after, err := op.tryApply(ctx, before)
 		if !errors.Is(err, realm.ErrConflict) || edit.Change.Fingerprint != (identity.Digest{}) {
 			return after, err

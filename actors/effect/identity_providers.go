@@ -65,13 +65,13 @@ func (e *Runner) resolveProviderSecret(s realm.ProviderSecret) realm.ProviderSec
 	return realm.ProviderSecret(holder.Secret)
 }
 
-// logProviderError logs an identity provider's error and returns its message, truncated to 400
+// logProviderError logs an identity provider's error and returns its message, truncated to 600
 // characters. It returns "" if err is nil.
 func (e *Runner) logProviderError(r realm.Name, p *realm.IdentityProvider, err error) string {
 	if err == nil {
 		return ""
 	}
-	msg := fmt.Sprintf("%.400s", err)
+	msg := fmt.Sprintf("%.600s", err)
 	e.config.Logger.Warn("login at an identity provider failed", "realm", r, "provider", p.Name, "err", msg)
 	return msg
 }

@@ -38,6 +38,7 @@ type scriptHost struct {
 	realm        realm.Name
 	program      *script.Program
 	inMemoryOnly bool // true if the replay log is never saved in the store
+	mapsProfile  bool // true if the script maps an identity provider's claims
 
 	replayLog   replayLog
 	nextCall    int    // index in replayLog.Calls of the script's next call
@@ -197,6 +198,9 @@ func (h *scriptHost) UpdateUser(name string, attributes map[string][]string) (*s
 	for attribute := range attributes {
 		if identity.IsSystemAttribute(attribute) || slices.ContainsFunc(reservedAttributes(), func(name string) bool { return strings.EqualFold(attribute, name) }) {
 			return nil, forbiddenException("the attribute " + attribute + " cannot be changed by a script")
+		}
+		if h.mapsProfile && identity.GrantsRole(attribute) {
+			return nil, forbiddenException("the attribute " + attribute + " cannot be changed by a mapping script: return the groups in isMemberOf instead")
 		}
 	}
 	return callOrReplay(h, "change", []any{name, attributes}, true, func(bool) (*script.Identity, error) {

@@ -18,6 +18,7 @@ import (
 	"sojourn/actors/script"
 	"sojourn/internal/cache"
 	"sojourn/internal/realm"
+	"sojourn/internal/redact"
 )
 
 const (
@@ -68,8 +69,9 @@ func newProviderKey(p *realm.IdentityProvider) providerKey {
 type metadata struct {
 	oidc.ProviderConfig
 
-	keys    oidc.KeySet
-	expires time.Time
+	clientAuthMethods []string // token_endpoint_auth_methods_supported
+	keys              oidc.KeySet
+	expires           time.Time
 }
 
 // New returns a Client for logging users in at external identity providers. The Client sends all
@@ -146,7 +148,11 @@ func (c *Client) cachedMetadata(ctx context.Context, p *realm.IdentityProvider) 
 // discover returns a provider's endpoints. Endpoints in the provider's settings take precedence
 // over those in its OpenID Connect discovery document.
 func (c *Client) discover(ctx context.Context, p *realm.IdentityProvider) (*metadata, error) {
-	var discovered oidc.ProviderConfig
+	var discovered struct {
+		oidc.ProviderConfig
+
+		ClientAuthMethods any `json:"token_endpoint_auth_methods_supported"`
+	}
 	if p.UsesOpenID() && p.DiscoveryURL != "" {
 		ctx, cancel := context.WithTimeout(ctx, stepTimeout/2) // leave time to continue with stale metadata if discovery hangs
 		defer cancel()
@@ -154,7 +160,7 @@ func (c *Client) discover(ctx context.Context, p *realm.IdentityProvider) (*meta
 			return nil, fmt.Errorf("read the discovery document: %w", err)
 		}
 		if p.Issuer != "" && !p.IssuerIsRegexp && discovered.IssuerURL != p.Issuer {
-			return nil, fmt.Errorf("the discovery document has the issuer %.200q, but the configured issuer is %.200q", discovered.IssuerURL, p.Issuer)
+			return nil, &discoveryError{fmt.Sprintf("the discovery document has the issuer %.200q, but the configured issuer is %.200q", discovered.IssuerURL, p.Issuer)}
 		}
 	}
 	m := &metadata{ProviderConfig: oidc.ProviderConfig{
@@ -164,7 +170,37 @@ func (c *Client) discover(ctx context.Context, p *realm.IdentityProvider) (*meta
 	if m.AuthURL == "" || m.TokenURL == "" || p.UsesOpenID() && (m.JWKSURL == "" || m.IssuerURL == "") {
 		return nil, errors.New("the discovery document must have issuer, authorization_endpoint, token_endpoint and jwks_uri")
 	}
+	m.clientAuthMethods, _ = claimStrings(discovered.ClientAuthMethods)
 	return m, nil
+}
+
+// discoveryError reports a discovery document that contradicts the identity provider's settings.
+type discoveryError struct{ text string }
+
+func (e *discoveryError) Error() string { return e.text }
+
+// Check reads an identity provider's discovery document as a login would, but without the cache.
+// invalid is true if the error proves the settings wrong, and false if the provider may merely be
+// unreachable.
+func (c *Client) Check(ctx context.Context, p *realm.IdentityProvider) (invalid bool, err error) {
+	_, err = c.discover(ctx, p)
+	_, invalid = errors.AsType[*discoveryError](err)
+	return invalid, err
+}
+
+var errUnexpectedJSON = errors.New("the response is not the expected JSON")
+
+// describeErrorBody returns the reason in the body of an error response, redacted and prefixed with
+// a colon, or "" if there is none. It reads the formats of OAuth 2.0, GitHub, and the Graph APIs of
+// Microsoft and Facebook.
+func describeErrorBody(body string, secrets ...string) string {
+	var fields map[string]any
+	_ = json.Unmarshal([]byte(body), &fields) // any other body has no reason to report
+	reason := cmp.Or(claimString(fields, "error_description"), claimString(fields, "error", "message"), claimString(fields, "message"))
+	if reason == "" {
+		return ""
+	}
+	return ": " + redact.Message(reason, secrets...)
 }
 
 // getJSON sends a GET request, with a bearer token unless accessToken is empty, and decodes the
@@ -179,12 +215,12 @@ func (c *Client) getJSON(ctx context.Context, endpoint, accessToken string, into
 		return stripURLFromError(err)
 	}
 	if resp.Status != http.StatusOK {
-		return fmt.Errorf("the response has HTTP status %d", resp.Status)
+		return fmt.Errorf("the response has HTTP status %d%s", resp.Status, describeErrorBody(resp.Body, append(strings.Split(accessToken, "|"), accessToken)...))
 	}
 	decoder := json.NewDecoder(strings.NewReader(resp.Body))
 	decoder.UseNumber()
 	if decoder.Decode(into) != nil {
-		return errors.New("the response is not the expected JSON")
+		return errUnexpectedJSON
 	}
 	return nil
 }

@@ -6,7 +6,10 @@
 //	  exchangeCode      exchanges the authorization code for tokens
 //	  verifyIDToken     checks the signature, issuer, audience, expiry and nonce
 //	  mergeUserInfo     adds the claims from the UserInfo endpoint
+//	  addMemberships    adds the tenant, organizations and groups from the provider's API
 //	  normalizeProfile  converts the claims to a provider-independent profile
+//	  explainRestriction
+//	                    checks the allowed domains, tenants and organizations
 //
 // The package stores no state for a login. The journey holds the values that link the two calls, so
 // they can run on different members. golang.org/x/oauth2 calls the token endpoint, and

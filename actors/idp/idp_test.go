@@ -41,7 +41,7 @@ type world struct {
 	key *ecdsa.PrivateKey
 
 	mu      sync.Mutex
-	answers map[string]any // JSON, an error, or "hang"
+	answers map[string]any // JSON, a script.Response, an error, or "hang"
 	asked   map[string]script.Request
 }
 
@@ -62,7 +62,10 @@ func (w *world) call(ctx context.Context, r script.Request) (script.Response, er
 	at, _, _ := strings.Cut(r.URL, "?")
 	w.mu.Lock()
 	w.asked[at] = r
-	answer, there := w.answers[at]
+	answer, there := w.answers[r.URL]
+	if !there {
+		answer, there = w.answers[at]
+	}
 	w.mu.Unlock()
 	if err, fails := answer.(error); fails {
 		return script.Response{}, err
@@ -70,6 +73,9 @@ func (w *world) call(ctx context.Context, r script.Request) (script.Response, er
 	if answer == "hang" {
 		<-ctx.Done()
 		return script.Response{}, ctx.Err()
+	}
+	if response, isResponse := answer.(script.Response); isResponse {
+		return response, nil
 	}
 	status := map[bool]int{true: 200, false: 404}[there]
 	return script.Response{Status: status, Headers: map[string][]string{"Content-Type": {"application/json"}}, Body: string(must(json.Marshal(answer)))}, nil
@@ -97,8 +103,8 @@ func code(p *realm.IdentityProvider) node.RedeemCredential {
 func TestAuthorize(t *testing.T) {
 	_, all := newWorld()
 	got := must(all.Authorize(t.Context(), code(provider(realm.TypeOIDC, `,"issuer":"`+office+`","acrValues":["a","b"]`)).Authorize))
-	want := office + "/auth?acr_values=a+b&client_id=shop&code_challenge=TJRIXgwhrmxBzh3-e2v6zupato5AokdvUCCOUm9QYIA&code_challenge_method=S256&nonce=n" +
-		"&redirect_uri=https%3A%2F%2Flogin.example%2Freturn&response_type=code&scope=openid+profile+email&state=s"
+	want := office + "/auth?acr_values=a%20b&client_id=shop&code_challenge=TJRIXgwhrmxBzh3-e2v6zupato5AokdvUCCOUm9QYIA&code_challenge_method=S256&nonce=n" +
+		"&redirect_uri=https%3A%2F%2Flogin.example%2Freturn&response_type=code&scope=openid%20profile%20email&state=s"
 	if got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
@@ -114,7 +120,7 @@ func TestIDTokens(t *testing.T) {
 		"a clock that is off": {claims: map[string]any{"exp": time.Now().Add(-time.Second).Unix()}},
 		"an old one":          {claims: map[string]any{"exp": time.Now().Add(-time.Hour).Unix()}, want: "expired"},
 		"another nonce":       {claims: map[string]any{"nonce": "other"}, want: "nonce does not match this login"},
-		"no nonce":            {claims: map[string]any{"nonce": nil}, want: "nonce does not match this login"},
+		"no nonce":            {claims: map[string]any{"nonce": nil}, want: "--allow-missing-nonce"},
 		"another issuer":      {claims: map[string]any{"iss": "https://other.example"}, want: "different provider"},
 		"another audience":    {claims: map[string]any{"aud": "other"}, want: "audience"},
 		"for another party":   {claims: map[string]any{"aud": []string{"shop", "other"}, "azp": "other"}, want: "issued to another client"},

@@ -22,13 +22,17 @@ const (
 )
 
 // IdentityFromClaims builds the user's federated identity from an identity provider's claims. It
-// fails if the configured subject claim is missing.
+// fails if the configured subject claim is missing. For a user whom the provider's restriction
+// excludes, the identity has NotAllowed set and no groups.
 func IdentityFromClaims(req node.RedeemCredential, claims map[string]any) (v node.FederatedIdentity, err error) {
 	if v.Subject = claimString(claims, req.Provider.SubjectField); v.Subject == "" {
 		return v, fmt.Errorf("the user's profile has no claim %.80q: check authenticationIdKey", req.Provider.SubjectField)
 	}
 	v.Raw, v.Profile = normalizeProfile(req.Provider, claims, req.User)
-	return v, nil
+	if v.NotAllowed = explainRestriction(req.Provider, claims, claimString(v.Profile, claimEmail)); v.NotAllowed == "" && req.Provider.Sync.Groups {
+		v.Groups, err = readGroups(req.Provider, claims)
+	}
+	return v, err
 }
 
 // normalizeProfile converts an identity provider's claims to a profile in PingAM's
@@ -67,7 +71,7 @@ func normalizeProfile(p *realm.IdentityProvider, claims map[string]any, appleUse
 		address = principal // the Microsoft tenant has proved that it owns this domain
 	}
 	username := firstClaim("preferred_username", "login")
-	if strings.Contains(username, "@") && !p.TrustEmail { // such a username could be mistaken for a verified email address
+	if strings.Contains(username, "@") && !p.TrustEmail && !p.IgnoreEmailVerified { // such a username could be mistaken for a verified email address
 		username = ""
 	}
 	profile = map[string]any{}
@@ -89,6 +93,9 @@ func normalizeProfile(p *realm.IdentityProvider, claims map[string]any, appleUse
 // isEmailVerified reports whether the provider has verified the user's email address. If the claims
 // do not specify this, the provider's setting trustEmail decides.
 func isEmailVerified(p *realm.IdentityProvider, claims map[string]any) bool {
+	if p.IgnoreEmailVerified {
+		return true
+	}
 	for _, name := range []string{claimEmailVerified, "xms_edov", "verified_email"} { // Microsoft uses xms_edov, and Google uses verified_email
 		if value, ok := claims[name]; ok {
 			return value == true || value == "true" // Apple sends the boolean as a string

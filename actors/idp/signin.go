@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/subtle"
 	"crypto/x509"
+	"encoding/base64"
 	"encoding/json"
 	"encoding/pem"
 	"errors"
@@ -12,6 +13,7 @@ import (
 	"maps"
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -22,6 +24,7 @@ import (
 
 	"sojourn/actors/node"
 	"sojourn/internal/realm"
+	"sojourn/internal/redact"
 )
 
 // maxClockSkew is how far an identity provider's clock may be behind ours.
@@ -36,9 +39,12 @@ func (c *Client) Authorize(ctx context.Context, a node.Authorize) (authURL strin
 			options = append(options, oauth2.SetAuthURLParam(name, value))
 		}
 	}
-	set("scope", strings.Join(p.Scopes, p.ScopeDelimiter))
+	set("scope", strings.Join(p.RequestedScopes(), p.ScopeDelimiter))
 	set("acr_values", strings.Join(p.ACRValues, " "))
 	set("nonce", a.Nonce)
+	if p.IsGoogle() && len(p.Allowed.Domains) == 1 {
+		set(claimHostedDomain, p.Allowed.Domains[0]) // only a hint, which preselects the user's work account
+	}
 	if p.FormPost {
 		set("response_mode", "form_post")
 	}
@@ -46,7 +52,8 @@ func (c *Client) Authorize(ctx context.Context, a node.Authorize) (authURL strin
 		options = append(options, oauth2.S256ChallengeOption(a.Verifier))
 	}
 	err = c.withMetadata(ctx, p, func(_ context.Context, m *metadata) error {
-		authURL = c.oauth2Config(p, m).AuthCodeURL(a.State, options...)
+		query := strings.TrimPrefix(c.oauth2Config(p, m).AuthCodeURL(a.State, options...), m.AuthURL)
+		authURL = m.AuthURL + strings.ReplaceAll(query, "+", "%20") // Safari's sheet for Sign in with Apple does not read "+" as a space
 		return nil
 	})
 	return authURL, err
@@ -56,7 +63,8 @@ func (c *Client) Authorize(ctx context.Context, a node.Authorize) (authURL strin
 // credentials, the redirect URI and the endpoints in m.
 func (c *Client) oauth2Config(p *realm.IdentityProvider, m *metadata) *oauth2.Config {
 	style := oauth2.AuthStyleInParams // auto-detection would send the single-use code twice
-	if p.BasicAuth && p.Secret != "" {
+	onlyInForm := slices.Contains(m.clientAuthMethods, "client_secret_post") && !slices.Contains(m.clientAuthMethods, "client_secret_basic")
+	if p.BasicAuth && p.Secret != "" && (!p.DiscoverClientAuth || !onlyInForm) {
 		style = oauth2.AuthStyleInHeader
 	}
 	return &oauth2.Config{
@@ -89,6 +97,9 @@ func (c *Client) Redeem(ctx context.Context, req node.RedeemCredential) (v node.
 			}
 		}
 		tokens := v.Tokens
+		if err := c.addMemberships(ctx, m, p, tokens, claims); err != nil {
+			return err
+		}
 		v, err = IdentityFromClaims(req, claims)
 		v.Tokens = tokens
 		return err
@@ -140,8 +151,14 @@ func (c *Client) exchangeCode(ctx context.Context, m *metadata, req node.RedeemC
 		options = append(options, oauth2.VerifierOption(req.Verifier))
 	}
 	issued, err := client.Exchange(ctx, req.Credential, options...)
-	if retrieveErr, ok := errors.AsType[*oauth2.RetrieveError](err); ok { // omit the response body, which may quote the code or the secret
-		return nil, fmt.Errorf("the token endpoint rejected the authorization code: status %d, error %.80q", retrieveErr.Response.StatusCode, retrieveErr.ErrorCode)
+	if retrieveErr, ok := errors.AsType[*oauth2.RetrieveError](err); ok {
+		secrets := []string{client.ClientSecret, req.Credential, req.Verifier, basicCredentials(client)}
+		reason := describeErrorBody(string(retrieveErr.Body), secrets...)
+		if reason == "" && retrieveErr.ErrorDescription != "" { // GitHub responds with a form
+			reason = ": " + redact.Message(retrieveErr.ErrorDescription, secrets...)
+		}
+		return nil, fmt.Errorf("the token endpoint rejected the authorization code: status %d, error %.80q%s",
+			retrieveErr.Response.StatusCode, redact.Message(retrieveErr.ErrorCode, secrets...), reason)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("request tokens: %w", stripURLFromError(err))
@@ -150,6 +167,11 @@ func (c *Client) exchangeCode(ctx context.Context, m *metadata, req node.RedeemC
 	tokens := map[string]string{node.AccessToken: issued.AccessToken, "refresh_token": issued.RefreshToken, node.IDToken: id}
 	maps.DeleteFunc(tokens, func(_, token string) bool { return token == "" })
 	return tokens, nil
+}
+
+// basicCredentials returns the client's credentials as they appear in an Authorization header.
+func basicCredentials(client *oauth2.Config) string {
+	return base64.StdEncoding.EncodeToString([]byte(url.QueryEscape(client.ClientID) + ":" + url.QueryEscape(client.ClientSecret)))
 }
 
 // signAppleClientSecret creates a short-lived client secret JWT for Sign in with Apple, signed with
@@ -210,10 +232,16 @@ func (c *Client) verifyIDToken(ctx context.Context, m *metadata, req node.Redeem
 	if err := token.Claims(&claims); err != nil {
 		return nil, err
 	}
+	// An ID token that an app submits always needs its nonce, which alone prevents a replay.
+	fromTokenEndpoint, lacksNonce := req.Kind == node.AuthorizationCode, req.Nonce != "" && token.Nonce == ""
 	switch {
 	case p.IssuerIsRegexp && !m.matchesIssuer(p, token.Issuer):
 		return nil, fmt.Errorf("unexpected issuer %.200q", token.Issuer)
-	case req.Nonce != "" && subtle.ConstantTimeCompare([]byte(token.Nonce), []byte(req.Nonce)) != 1:
+	case lacksNonce && !fromTokenEndpoint:
+		return nil, errors.New("the token has no nonce")
+	case lacksNonce && !p.AllowMissingNonce:
+		return nil, errors.New(`the token has no nonce: if this identity provider never returns it, run "sojourn providers set --allow-missing-nonce"`)
+	case req.Nonce != "" && !lacksNonce && subtle.ConstantTimeCompare([]byte(token.Nonce), []byte(req.Nonce)) != 1:
 		return nil, errors.New("the nonce does not match this login")
 	case len(token.Audience) > 1 && claimString(claims, "azp") != p.ClientID:
 		return nil, errors.New("the token was issued to another client")
@@ -236,7 +264,7 @@ func (c *Client) mergeUserInfo(ctx context.Context, m *metadata, p *realm.Identi
 		delete(claims, claimEmailVerified) // the ID token's email_verified applied to a different address
 	}
 	maps.Copy(claims, userInfo)
-	if p.Type != realm.TypeGitHub && !strings.HasPrefix(m.UserInfoURL, "https://api.github.com/") {
+	if !p.IsGitHub() {
 		return nil
 	}
 	// A GitHub profile contains only the user's public email address, if any, so fetch the full
@@ -256,15 +284,20 @@ func (c *Client) mergeUserInfo(ctx context.Context, m *metadata, p *realm.Identi
 	return nil
 }
 
-// claimString returns the string or number at path in claims, as a string. It returns "" if the
-// claim is missing or has another type.
-func claimString(claims map[string]any, path ...string) string {
+// claimValue returns the value at path in claims, or nil.
+func claimValue(claims map[string]any, path ...string) any {
 	var value any = claims
 	for _, name := range path {
 		object, _ := value.(map[string]any)
 		value = object[name]
 	}
-	switch value := value.(type) {
+	return value
+}
+
+// claimString returns the string or number at path in claims, as a string. It returns "" if the
+// claim is missing or has another type.
+func claimString(claims map[string]any, path ...string) string {
+	switch value := claimValue(claims, path...).(type) {
 	case string:
 		return value
 	case json.Number:

@@ -67,9 +67,15 @@ func (e *executor) completeSuccess() Done {
 		e.reason = lockReason(profile.Identity)
 		return Done{Message: messageLockedOut, Lockout: true}
 	}
+	if profile = e.syncProviderGroups(profile); !profile.OK {
+		return e.failureResult(errAccountReplaced)
+	}
 	if gap := e.missingFactor(profile.Identity); gap != account.Satisfied {
 		e.interrupt = &WeakLoginError{Account: profile.Identity, Gap: gap}
 		return Done{}
+	}
+	if profile = e.syncProviderProfile(profile); !profile.OK {
+		return e.failureResult(errAccountReplaced)
 	}
 	e.user = profile.Identity
 	e.state.Ending.UniversalID = profile.UniversalID

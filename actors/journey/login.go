@@ -48,6 +48,8 @@ type Login struct {
 	// manage their account. It reveals when the journey is continued outside that session. It is
 	// empty for other logins.
 	Session string `json:"session,omitempty"`
+	// ProviderUpdate holds the groups and profile from an identity provider that are not stored yet.
+	ProviderUpdate *node.ProviderUpdate `json:"providerUpdate,omitempty"`
 }
 
 // serialize encodes or decodes l in the binary format of the login state. Flags mark which optional
@@ -55,8 +57,9 @@ type Login struct {
 func (l *Login) serialize(c *codec.Codec) {
 	methods, hasSeen, hasFirstAnswer := l.Methods.String(), !l.Seen.IsZero(), !l.FirstAnswer.IsZero()
 	hasVerifiedEmail, hasSessionID := l.VerifiedEmail != "", l.Session != ""
+	hasProviderUpdate := l.ProviderUpdate != nil
 	c.Serialize(&l.User, &methods, &l.ID, &l.Email)
-	if c.SerializeFlags(&hasSeen, &l.Counted, &l.StepUpOnly, &hasFirstAnswer, &hasVerifiedEmail, &hasSessionID); hasSeen {
+	if c.SerializeFlags(&hasSeen, &l.Counted, &l.StepUpOnly, &hasFirstAnswer, &hasVerifiedEmail, &hasSessionID, &hasProviderUpdate); hasSeen {
 		c.Serialize(&l.Seen)
 	}
 	if hasFirstAnswer {
@@ -67,6 +70,9 @@ func (l *Login) serialize(c *codec.Codec) {
 	}
 	if hasSessionID {
 		c.Serialize(&l.Session)
+	}
+	if hasProviderUpdate {
+		codec.SerializeOptional(c, &l.ProviderUpdate, node.SerializeProviderUpdate)
 	}
 	l.Methods = account.ParseMethods(methods)
 }
@@ -193,6 +199,9 @@ func (e *executor) observeAccount(user identity.Identity) {
 func (e *executor) recordVerification() {
 	if e.context.VerifiedEmail != "" {
 		e.state.Login.VerifiedEmail, e.context.VerifiedEmail = e.context.VerifiedEmail, ""
+	}
+	if e.context.ProviderUpdate != nil {
+		e.state.Login.ProviderUpdate, e.context.ProviderUpdate = e.context.ProviderUpdate, nil
 	}
 	v := e.context.Verification
 	if v.User == "" {

@@ -61,6 +61,10 @@ type FederatedIdentity struct {
 	// appears as the user's only if it is verified.
 	Subject      string
 	Raw, Profile map[string]any
+	// Groups lists the user's groups as the identity provider names them, if they are synchronized.
+	Groups []string `json:",omitempty"`
+	// NotAllowed, if not empty, explains why the identity provider's restriction excludes the user.
+	NotAllowed string `json:",omitempty"`
 	// Tokens holds the tokens that the identity provider issued, by their OAuth 2.0 names.
 	Tokens map[string]string
 	// ErrorMessage, if not empty, explains why the identity provider did not authenticate the user.

@@ -22,6 +22,7 @@ const (
 	NoProvider       Reason = "provider" // the identity provider did not authenticate the user
 	NotLinked        Reason = "unlinked" // the external identity is not linked to an account
 	LinkedElsewhere  Reason = "linked"   // the external identity is linked to another account
+	NotAllowed       Reason = "outsider" // failed logins only: the external identity is outside the allowed domains, tenants or organizations
 	PasswordExpired  Reason = "expired"
 	NameTaken        Reason = "taken"
 	PasswordRejected Reason = "unfit"    // the new password violates the password policy

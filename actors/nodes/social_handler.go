@@ -115,27 +115,60 @@ func (n providerHandler) Process(c *node.Context) (node.Action, error) {
 		return nil, fmt.Errorf("the identity provider %.130q does not exist in the realm, or is disabled", name)
 	}
 	prompt, federated, err := authenticateAtProvider(c, provider, n.nativeClient)
-	if refusal, ok := errors.AsType[node.Refusal](err); ok && n.isV2 {
+	refusal, refused := errors.AsType[node.Refusal](err)
+	switch {
+	case refusal.Reason == node.NotAllowed:
+		if _, linked, err := n.findAccount(c, provider, federated); err == nil {
+			storeProviderGroups(c, provider, linked, nil) // the user may still have other ways to log in
+		}
+		return nil, refusal
+	case refused && n.isV2:
 		c.Reason = refusal.Text
 		return node.Goto(outcomeInterrupted), nil
-	}
-	if prompt != nil || err != nil {
+	case prompt != nil || err != nil:
 		return prompt, err
 	}
+	return n.acceptIdentity(c, provider, federated)
+}
+
+// acceptIdentity continues the login of a user whom the identity provider has authenticated. It
+// maps the claims, finds the linked account, and synchronizes the groups and the profile.
+func (n providerHandler) acceptIdentity(c *node.Context, provider *realm.IdentityProvider, federated node.FederatedIdentity) (node.Action, error) {
+	verifiedEmail, _ := federated.Profile["email"].(string) // read before a script can replace it
 	attributes, err := n.mapProfile(c, provider, &federated)
 	if err != nil {
 		return nil, err
 	}
-	link := provider.LinkID(cmp.Or(firstString(federated.Raw[n.subjectClaim]), federated.Subject))
-	if other := c.Settings.IdentityProviders.FindByLink(link); other != provider {
-		return nil, fmt.Errorf("account links of identity provider %q conflict with those of %q: rename one of them", provider.Name, other.Name)
+	link, linked, err := n.findAccount(c, provider, federated)
+	if err != nil {
+		return nil, err
 	}
-	found, err := findLinkedAccount(c, link)
+	groups, err := grantGroups(c, provider, link, slices.Concat(federated.Groups, takeMappedGroups(attributes)))
 	if err != nil {
 		return nil, err
 	}
 	n.saveProviderData(c, provider, federated)
-	return n.finishSocialLogin(c, found, link, attributes)
+	action, err := n.finishSocialLogin(c, linked, link, attributes)
+	if err != nil {
+		return nil, err
+	}
+	storeProviderGroups(c, provider, linked, groups)
+	update := node.ProviderUpdate{Provider: provider.Name, Link: link}
+	if !linked.OK {
+		update.SetGroups, update.Groups = provider.Sync.Groups || len(groups) > 0, groups
+	}
+	deferProviderUpdate(c, provider, update, attributes, verifiedEmail)
+	return action, nil
+}
+
+// findAccount returns the link for an external identity, and the account that has this link, if any.
+func (n providerHandler) findAccount(c *node.Context, provider *realm.IdentityProvider, federated node.FederatedIdentity) (link string, linked node.UserResult, err error) {
+	link = provider.LinkID(cmp.Or(firstString(federated.Raw[n.subjectClaim]), federated.Subject))
+	if other := c.Settings.IdentityProviders.FindByLink(link); other != provider {
+		return "", linked, fmt.Errorf("account links of identity provider %q conflict with those of %q: rename one of them", provider.Name, other.Name)
+	}
+	linked, err = findLinkedAccount(c, link)
+	return link, linked, err
 }
 
 // mapProfile converts the identity provider's claims to user attributes. It runs the provider's
@@ -153,7 +186,7 @@ func (n providerHandler) mapProfile(c *node.Context, provider *realm.IdentityPro
 
 // runProfileScript runs a script that transforms the user profile returned by an identity provider,
 // and returns the object that the script evaluates to. The script's changes to the login state are
-// kept.
+// kept, except for attributes that can give a role.
 func (n scriptRunner) runProfileScript(c *node.Context, provider *realm.IdentityProvider, federated *node.FederatedIdentity) (object map[string]any, err error) {
 	run, err := n.runScript(c, func(w *script.Input) {
 		w.Profile = &script.Profile{Provider: provider.Name, Raw: federated.Raw, Normalized: federated.Profile}
@@ -166,7 +199,9 @@ func (n scriptRunner) runProfileScript(c *node.Context, provider *realm.Identity
 	case json.Unmarshal(run.Result.Config, &object) != nil:
 		return nil, n.newScriptError("the script must end with an object")
 	}
-	c.State.Shared, c.State.Transient, c.State.Secure = run.Result.Shared, run.Result.Transient, run.Result.Secure
+	c.State.Shared = keepRoleAttributes(c.State.Shared, run.Result.Shared)
+	c.State.Transient = keepRoleAttributes(c.State.Transient, run.Result.Transient)
+	c.State.Secure = keepRoleAttributes(c.State.Secure, run.Result.Secure)
 	return object, nil
 }
 

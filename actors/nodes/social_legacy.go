@@ -196,13 +196,18 @@ func (n legacySocialNode) Process(c *node.Context) (node.Action, error) {
 	if params := c.Request.Parameters; n.requireIssuer && c.Answers != nil && len(params["code"]) > 0 && len(params["iss"]) == 0 {
 		return nil, providerAuthError(n.provider, "the authorization response has no iss parameter, which cfgMixUpMitigation requires")
 	}
-	prompt, federated, err := authenticateAtProvider(c, n.provider, false)
+	provider := *n.provider
+	if namesake := c.Settings.IdentityProviders.FindByLink(provider.LinkID("")); namesake != nil && namesake.Name == provider.Name {
+		provider.Allowed = namesake.Allowed // the two share account links, so this node must not be a way around the restriction
+	}
+	prompt, federated, err := authenticateAtProvider(c, &provider, false)
 	if prompt != nil || err != nil {
 		return prompt, err
 	}
 	federated.Raw = maps.Clone(federated.Raw)
 	federated.Raw[n.provider.SubjectField] = federated.Subject // use the subject's string form, because a numeric ID decoded as a float can lose digits
 	searchAttributes, attributes := n.accountMapping.apply(federated.Raw), n.profileMapping.apply(federated.Raw)
+	takeMappedGroups(searchAttributes) // a group identifies no account, and a new account would store it
 	if len(n.accountMapping.attributes) == 0 {
 		searchAttributes[identity.AttributeLinks] = []any{n.provider.LinkID(federated.Subject)}
 	}
@@ -219,6 +224,9 @@ func (n legacySocialNode) Process(c *node.Context) (node.Action, error) {
 		if found.OK {
 			return acceptLinkedAccount(c, found)
 		}
+	}
+	if err := filterLegacyGroups(c, n.provider, federated.Subject, attributes); err != nil {
+		return nil, err
 	}
 	c.State.PutShared(keyUserInfo, map[string]any{"attributes": attributes, "userNames": searchAttributes})
 	if address := firstString(attributes["mail"]); address != "" {

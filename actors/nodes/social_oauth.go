@@ -10,6 +10,7 @@ import (
 	"sojourn/actors/node"
 	"sojourn/actors/tree"
 	"sojourn/internal/realm"
+	"sojourn/internal/redact"
 )
 
 // oauthSeedKey returns the state key for the random seed from which a node derives the OAuth state,
@@ -33,6 +34,8 @@ func authenticateAtProvider(c *node.Context, provider *realm.IdentityProvider, n
 		case federated.Interrupted: // a failed cluster member may have redeemed the code, so redirect to the identity provider again
 		case federated.Subject == "":
 			return nil, federated, providerAuthError(provider, federated.ErrorMessage)
+		case federated.NotAllowed != "":
+			return nil, federated, notAllowedError(provider, federated)
 		default:
 			c.VerifiedEmail, _ = federated.Profile["email"].(string) // the profile has an email address only if the identity provider has verified it
 			return nil, federated, nil
@@ -44,7 +47,7 @@ func authenticateAtProvider(c *node.Context, provider *realm.IdentityProvider, n
 	}
 	seed = base64.RawURLEncoding.EncodeToString(random)
 	authRequest := newAuthorizationRequest(provider, seed, nativeClient)
-	prompt := callback.NewProvider(provider.Name, provider.ClientID, provider.RedirectURI, authRequest.Nonce, provider.Scopes, provider.ACRValues)
+	prompt := callback.NewProvider(provider.Name, provider.ClientID, provider.RedirectURI, authRequest.Nonce, provider.RequestedScopes(), provider.ACRValues)
 	if !nativeClient {
 		redirect := node.Do(c, authRequest)
 		if redirect.URL == "" {
@@ -94,12 +97,16 @@ func parseAuthorizationResponse(c *node.Context, authRequest node.Authorize, nat
 		return ""
 	}
 	redeem.Kind, redeem.Credential, redeem.Issuer, redeem.User = node.AuthorizationCode, parameter("code"), parameter("iss"), parameter("user")
-	switch errorCode := parameter("error"); {
+	stateMatches := subtle.ConstantTimeCompare([]byte(parameter("state")), []byte(authRequest.State)) == 1
+	switch errorCode, description := parameter("error"), parameter("error_description"); {
+	case errorCode != "" && description != "" && stateMatches: // without the state, any site could have written the description
+		description = redact.Message(description, redeem.Credential, authRequest.State, string(authRequest.Provider.Secret))
+		err = providerAuthError(authRequest.Provider, fmt.Sprintf("the authorization response has the error %.80q: %s", errorCode, description))
 	case errorCode != "":
 		err = providerAuthError(authRequest.Provider, fmt.Sprintf("the authorization response has the error %.80q", errorCode))
 	case redeem.Credential == "":
 		err = providerAuthError(authRequest.Provider, "the authorization response has no code")
-	case subtle.ConstantTimeCompare([]byte(parameter("state")), []byte(authRequest.State)) != 1:
+	case !stateMatches:
 		err = providerAuthError(authRequest.Provider, "the state in the authorization response does not match this login")
 	}
 	return redeem, err

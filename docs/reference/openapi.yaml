@@ -2621,6 +2621,32 @@ paths:
       - {$ref: '#/components/parameters/Realm'}
       - {name: type, in: path, required: true, description: 'Type, such as `oidcConfig`.', schema: {type: string}}
       - {name: name, in: path, required: true, schema: {type: string}}
+    post:
+      tags: [Identity providers]
+      operationId: checkIdentityProvider
+      summary: Check an identity provider's discovery document
+      description: The server reads the discovery document of the identity provider in the request, and stores nothing.
+      parameters: [{name: _action, in: query, required: true, schema: {type: string, enum: [check]}}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/IdentityProvider'}
+      responses:
+        '200':
+          description: The result of the check.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [status]
+                properties:
+                  status: {type: string, enum: [usable, unreachable, invalid]}
+                  message: {type: string, description: Why the identity provider is not usable.}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
     get:
       tags: [Identity providers]
       operationId: getIdentityProvider
@@ -3752,6 +3778,16 @@ components:
         clientSecret: {type: string, description: Never returned.}
         wellKnownEndpoint: {type: string}
         transform: {type: string, description: ID of the script that maps the profile.}
+        allowedDomains: {type: array, items: {type: string}, description: Only users of these domains can sign in.}
+        allowedTenants: {type: array, items: {type: string}, description: Only users of these Microsoft Entra ID tenants can sign in.}
+        allowedOrganizations: {type: array, items: {type: string}, description: Only members of these GitHub organizations can sign in.}
+        syncGroups: {type: boolean, description: Copies the user's groups at each login.}
+        groupsClaim: {type: string, description: 'Claim that lists the groups. The default is `groups`.'}
+        groupMappings: {type: object, additionalProperties: {type: array, items: {type: string}}, description: The realm's groups for each group of the identity provider.}
+        mappedGroupsOnly: {type: boolean, description: Ignores groups without a mapping.}
+        syncProfile: {type: boolean, description: Copies the user's profile at each login.}
+        ignoreEmailVerified: {type: boolean, description: 'Treats email addresses as verified even if `email_verified` is false.'}
+        allowMissingNonce: {type: boolean, description: Accepts ID tokens without a nonce from the token endpoint.}
       additionalProperties: true
     OAuthClient:
       type: object

@@ -168,6 +168,7 @@ admin	GET realm-config/services/SocialIdentityProviders
 admin	POST realm-config/services/SocialIdentityProviders?nextdescendents
 admin	GET realm-config/services/SocialIdentityProviders/{type}/{id}
 admin	PUT realm-config/services/SocialIdentityProviders/{type}/{id}
+admin	POST realm-config/services/SocialIdentityProviders/{type}/{id}?check
 admin	DELETE realm-config/services/SocialIdentityProviders/{type}/{id}
 admin	GET realm-config/webhooks
 admin	GET realm-config/webhooks/{id}

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/url"
+
+	"sojourn/http/wire"
 )
 
 func providersPath(realm string) string {
@@ -36,6 +38,14 @@ func (c *Client) ProviderRedirect(ctx context.Context, realm string) (string, er
 // and reports whether it was created. If provider contains no secret, the stored secret is kept.
 func (c *Client) PutIdentityProvider(ctx context.Context, realm, providerType, name string, provider []byte) (created bool, err error) {
 	return c.putDocument(ctx, providerPath(realm, providerType, name), provider)
+}
+
+// CheckIdentityProvider makes the server read the discovery document of an identity provider, which
+// need not be stored. It requires release 0.4.0.
+func (c *Client) CheckIdentityProvider(ctx context.Context, realm, providerType, name string, provider []byte) (wire.ProviderCheck, error) {
+	return doJSON[wire.ProviderCheck](ctx, c, request{
+		method: http.MethodPost, path: providerPath(realm, providerType, name), query: url.Values{"_action": {"check"}}, body: provider, admin: true,
+	})
 }
 
 // DeleteIdentityProvider deletes an identity provider. User accounts keep their links to it.

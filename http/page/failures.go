@@ -133,6 +133,8 @@ func (v *view) reasonNotice() language.Notice {
 		return v.Locale.ProviderFailed
 	case node.NotLinked:
 		return v.Locale.NotLinked
+	case node.NotAllowed:
+		return v.Locale.ProviderNotAllowed
 	case node.LinkedElsewhere:
 		return v.Locale.LinkedElsewhere
 	case node.PasswordExpired:

@@ -160,6 +160,7 @@ type Texts struct {
 	PushNotApproved      Notice `json:"noApproval"`
 	ProviderFailed       Notice `json:"noProvider"`
 	NotLinked            Notice `json:"notLinked"`
+	ProviderNotAllowed   Notice `json:"providerNotAllowed"`
 	LinkedElsewhere      Notice `json:"linkedElsewhere"`
 	TimedOut             Notice `json:"tooLong"`
 	CheckEmail           Notice `json:"mail"`

@@ -33,6 +33,9 @@ type IdentityProvider struct {
 	Secret        ProviderSecret
 	TeamID, KeyID string
 	BasicAuth     bool // send the client secret with HTTP Basic authentication instead of in the form
+	// DiscoverClientAuth is true if BasicAuth is only a default, which the discovery document can
+	// override.
+	DiscoverClientAuth bool
 
 	// Issuer is the expected iss claim of ID tokens, or a regular expression for it if
 	// IssuerIsRegexp is set.
@@ -56,6 +59,13 @@ type IdentityProvider struct {
 	NativeNonce bool
 	// TrustEmail treats an email address as verified if the provider sends no email_verified claim.
 	TrustEmail bool
+	// IgnoreEmailVerified treats an email address as verified even if email_verified is false.
+	IgnoreEmailVerified bool
+	// AllowMissingNonce accepts an ID token without a nonce from the token endpoint.
+	AllowMissingNonce bool
+
+	Allowed ProviderRestriction
+	Sync    ProviderSync
 
 	// SubjectField names the field of the identity provider's user profile that permanently
 	// identifies a user, such as "sub". TransformScript is the ID of the script that converts that
@@ -219,6 +229,10 @@ func DecodeIdentityProvider(name string, raw json.RawMessage) (*IdentityProvider
 	}
 	p.TrustEmail = p.TrustEmail && !p.isMultiTenant()
 	r.readJSON("trustEmail", &p.TrustEmail, "true or false")
+	r.readJSON("ignoreEmailVerified", &p.IgnoreEmailVerified, "true or false")
+	r.readJSON("allowMissingNonce", &p.AllowMissingNonce, "true or false")
+	p.DiscoverClientAuth = amjson.IsAbsent(fields["basicAuth"]) && r.readString("clientAuthenticationMethod") == ""
+	r.readPolicy(&p)
 	r.validate(&p)
 	if len(r.errs) > 0 {
 		return nil, slices.MinFunc(r.errs, func(a, b *SettingError) int { return strings.Compare(a.Attribute, b.Attribute) })
@@ -258,7 +272,16 @@ func (r *providerReader) addError(attribute, format string, args ...any) {
 // readJSON unmarshals an attribute into dst, if it is present. On failure it records an error that
 // names the expected type, unless the value contains a placeholder.
 func (r *providerReader) readJSON(attribute string, dst any, expected string) {
-	if raw := r.fields[attribute]; !amjson.IsAbsent(raw) && json.Unmarshal(raw, dst) != nil && !strings.Contains(string(raw), "&{") {
+	if raw := r.fields[attribute]; strings.Contains(string(raw), "&{") {
+		_ = json.Unmarshal(raw, dst) // a placeholder need not have the attribute's type
+		return
+	}
+	r.readLiteral(attribute, dst, expected)
+}
+
+// readLiteral is like readJSON, but makes no exception for placeholders.
+func (r *providerReader) readLiteral(attribute string, dst any, expected string) {
+	if raw := r.fields[attribute]; !amjson.IsAbsent(raw) && json.Unmarshal(raw, dst) != nil {
 		r.addError(attribute, "expected %s", expected)
 	}
 }

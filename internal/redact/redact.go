@@ -1,4 +1,4 @@
-// Package redact defines the placeholder that replaces secrets in logs and other printed output.
+// Package redact replaces secrets in logs and other printed output with a placeholder.
 package redact
 
 // Mark is printed instead of a secret. It is the same everywhere, so that it is easy to search for.

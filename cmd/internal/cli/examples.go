@@ -46,7 +46,10 @@ sojourn providers add microsoft --tenant example.com --client-id 6731de76 --clie
 sojourn providers add apple --client-id com.example.login --team-id A1B2 --key-id C3D4 --client-secret-file AuthKey.p8
 sojourn providers add office --title "Head office" --issuer https://sso.example.com --client-id shop --client-secret-file -`,
 		"providers list": `sojourn providers list --realm /alpha`,
+		"providers show": `sojourn providers show google`,
 		"providers set": `sojourn providers set google --client-secret-file secret.txt --redirect ""
+sojourn providers set google --allow-domain example.com --sync-profile
+sojourn providers set github --allow-organization acme --sync-groups --map-group acme/it=admins
 sojourn providers set github --enabled=false`,
 		"providers remove": `sojourn providers remove github`,
 		"clients":          `sojourn clients add grafana --redirect https://grafana.example.com/login/generic_oauth`,

@@ -15,6 +15,7 @@ import (
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/cmd/internal/textfile"
 	"sojourn/http/client"
+	"sojourn/http/wire"
 	"sojourn/internal/realm"
 )
 
@@ -38,7 +39,12 @@ func addProviderFlags(env Env, cmd *cobra.Command) (apply func(document map[stri
 	scopes := fs.StringSlice("scope", nil, "`scope` to request instead of the defaults; repeatable")
 	fs.String("redirect", "", "redirect `URL` for applications with their own login pages; empty for this server's")
 	trustEmail := fs.Bool("trust-email", false, "treat email addresses as verified if the provider sends no email_verified claim; on by default for the built-in types, except microsoft without --tenant")
+	fs.Bool("skip-check", false, "do not make the server read the discovery document of --issuer")
+	addProviderPolicyFlags(cmd)
 	return func(document map[string]any) error {
+		if err := applyProviderPolicyFlags(cmd, document); err != nil {
+			return err
+		}
 		if fs.Changed("trust-email") {
 			document["trustEmail"] = *trustEmail
 		}
@@ -112,7 +118,9 @@ it. Choose a NAME that you will not change, because users' accounts are linked t
 identity provider by that name.
 
 For any OpenID Connect provider, pass --issuer. Without --issuer, NAME or --type selects a
-built-in identity provider: google, microsoft, apple, github or facebook.
+built-in identity provider: google, microsoft, apple, github or facebook. The server reads
+the discovery document of --issuer. If the issuer is unreachable, the command prints a
+warning and still adds the identity provider.
 
 Users can sign in with the identity provider once a journey offers it. To add a journey that
 offers the realm's identity providers, run "sojourn journeys add providers".`,
@@ -152,7 +160,7 @@ offers the realm's identity providers, run "sojourn journeys add providers".`,
 			if slices.ContainsFunc(all, func(p storedProvider) bool { return p.Name == args[0] }) {
 				return fmt.Errorf("realm %s already has the identity provider %s: change it with \"sojourn providers set\"", realmPath, args[0])
 			}
-			p, err := storeProvider(ctx, env, c, realmPath, args[0], document)
+			p, err := storeProvider(ctx, env, c, realmPath, args[0], document, shouldCheckIssuer(cmd))
 			if err != nil {
 				return err
 			}
@@ -188,7 +196,7 @@ providers set" after an import.`,
 			if cmd.Flags().Changed("enabled") {
 				p.document["enabled"] = *enabled
 			}
-			if _, err := storeProvider(ctx, env, c, realmPath, p.Name, p.document); err != nil {
+			if _, err := storeProvider(ctx, env, c, realmPath, p.Name, p.document, shouldCheckIssuer(cmd)); err != nil {
 				return err
 			}
 			fmt.Fprintf(env.Stderr, "changed identity provider %s\n", command.Printable(p.Name))
@@ -198,10 +206,31 @@ providers set" after an import.`,
 	return cmd
 }
 
+func shouldCheckIssuer(cmd *cobra.Command) bool {
+	skip, _ := cmd.Flags().GetBool("skip-check")
+	return cmd.Flags().Changed("issuer") && !skip
+}
+
+// checkProviderIssuer returns an error if the identity provider's discovery document has another
+// issuer. If the server cannot read the document, it prints a warning.
+func checkProviderIssuer(ctx context.Context, env Env, c *client.Client, realmPath string, p *realm.IdentityProvider, body []byte) error {
+	result, err := c.CheckIdentityProvider(ctx, realmPath, p.Type, p.Name, body)
+	switch {
+	case err != nil: // a server of release 0.3.0 has no such check
+		result.Message = err.Error()
+	case result.Status == wire.ProviderInvalid:
+		return fmt.Errorf("%s: correct --issuer", command.Printable(result.Message))
+	case result.Status == wire.ProviderUsable:
+		return nil
+	}
+	fmt.Fprintf(env.Stderr, "warning: the server cannot check the issuer: %s\n", command.Printable(result.Message))
+	return nil
+}
+
 // storeProvider creates or replaces an identity provider, and returns it with its effective
 // redirect URI in RedirectURI. It prints a reminder if the provider's host must be allowed in the
-// scripts.hosts setting.
-func storeProvider(ctx context.Context, env Env, c *client.Client, realmPath, name string, document map[string]any) (*realm.IdentityProvider, error) {
+// scripts.hosts setting. With checkIssuer, it first makes the server read the discovery document.
+func storeProvider(ctx context.Context, env Env, c *client.Client, realmPath, name string, document map[string]any, checkIssuer bool) (*realm.IdentityProvider, error) {
 	body, err := json.Marshal(document)
 	if err != nil {
 		return nil, err
@@ -210,6 +239,9 @@ func storeProvider(ctx context.Context, env Env, c *client.Client, realmPath, na
 	p, err := realm.DecodeIdentityProvider(name, body)
 	if err == nil {
 		defaultRedirect, err = c.ProviderRedirect(ctx, realmPath)
+	}
+	if err == nil && checkIssuer {
+		err = checkProviderIssuer(ctx, env, c, realmPath, p, body)
 	}
 	if err == nil {
 		_, err = c.PutIdentityProvider(ctx, realmPath, p.Type, name, body)
@@ -220,6 +252,9 @@ func storeProvider(ctx context.Context, env Env, c *client.Client, realmPath, na
 	if endpoint, err := url.Parse(cmp.Or(p.TokenURL, p.DiscoveryURL)); err == nil && !slices.Contains(realm.WellKnownProviderHosts(), endpoint.Host+":443") &&
 		!strings.HasPrefix(defaultRedirect, endpoint.Scheme+"://"+strings.Replace(endpoint.Host, "127.0.0.1:", "localhost:", 1)+"/") { // no reminder is needed if the provider is this server
 		fmt.Fprintf(env.Stderr, "the server can contact this identity provider only if scripts.hosts in its configuration lists %s\n", command.Printable(endpoint.Host))
+	}
+	if !p.Sync.Groups && len(p.Sync.GroupMapping) > 0 {
+		fmt.Fprintln(env.Stderr, "without --sync-groups, the group mappings apply only to groups from a mapping script")
 	}
 	p.RedirectURI = cmp.Or(p.RedirectURI, defaultRedirect)
 	return p, nil

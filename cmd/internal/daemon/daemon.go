@@ -18,6 +18,7 @@ import (
 	"sojourn/actors/catalog"
 	"sojourn/actors/effect"
 	"sojourn/actors/groups"
+	"sojourn/actors/idp"
 	"sojourn/actors/node"
 	"sojourn/actors/nodes"
 	"sojourn/actors/notify"
@@ -84,6 +85,7 @@ type Daemon struct {
 	keys        *keyManager
 	grants      *grant.Service // OAuth grants and tokens
 	webhooks    *outbound.Webhooks
+	providers   *idp.Client
 	sessions    *sessions.Service
 	sessionFeed *sessions.Feed
 	argon2      *argon2.Hasher
@@ -256,8 +258,8 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	if err := d.openNotifier(catalog, listener.Addr()); err != nil {
 		return nil, err
 	}
-	providers := d.openIdentityProviders(dial, listener.Addr())
-	if d.journeys, err = actors.New(d.journeysConfig(catalog, users, transactions, mailer, scripts, providers, listener.Addr())); err != nil {
+	d.providers = d.openIdentityProviders(dial, listener.Addr())
+	if d.journeys, err = actors.New(d.journeysConfig(catalog, users, transactions, mailer, scripts, d.providers, listener.Addr())); err != nil {
 		return nil, fmt.Errorf("start journeys: %w", err)
 	}
 	d.addCleanup(withNilError(d.journeys.Close))

@@ -221,6 +221,7 @@ func (d *Daemon) newAPIHandler(
 			ProcessSettings:    shared,
 			NodeTypes:          nodes.Builtin(),
 			DefaultRedirectURI: providerRedirectURI(c.HTTP, listenAddr),
+			CheckProvider:      d.providers.Check,
 			CheckWebhook:       d.webhooks.CheckURL,
 			CheckScript:        scriptcheck.Checker{Engine: d.scripts}.Check,
 			CheckDraft:         scriptcheck.Checker{Engine: d.scripts}.CheckDraft,

@@ -98,7 +98,7 @@ func TestOwnProvider(t *testing.T) {
 	must(t, json.Unmarshal([]byte(b.admin(t, "", "clients", "add", "shop", "--redirect", base+"/XUI/return", "--realm", "/office", "--json")), &client))
 	back := strings.TrimSpace(b.admin(t, client.Secret, "providers", "add", "office", "--issuer", client.Issuer, "--client-id", "shop", "--client-secret-file", "-", "--trust-email", "--realm", "/shop"))
 	slow, waiting := hanging(t)
-	b.admin(t, "", "providers", "add", "slow", "--issuer", slow, "--client-id", "shop", "--realm", "/shop")
+	b.admin(t, "", "providers", "add", "slow", "--issuer", slow, "--skip-check", "--client-id", "shop", "--realm", "/shop")
 
 	// leave signs in at a provider, and returns where that sends the browser back to.
 	leave := func(who *browser, journey, provider string) string {

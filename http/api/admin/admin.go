@@ -68,6 +68,9 @@ type Config struct {
 	// DefaultRedirectURI is the OAuth redirect URI for external identity providers that do not
 	// configure one.
 	DefaultRedirectURI string
+	// CheckProvider reads an identity provider's discovery document. invalid is true if the error
+	// proves the provider's settings wrong. The client receives the error's message.
+	CheckProvider func(context.Context, *realm.IdentityProvider) (invalid bool, err error)
 	// CheckWebhook returns an error if this member would refuse to call a webhook. The client
 	// receives the error's message.
 	CheckWebhook func(realm.Webhook) error

@@ -13,8 +13,8 @@ import (
 )
 
 // providerOperations returns the operations on a realm's external identity providers. The URL
-// includes the provider's type, as in PingAM, but names are unique across types, so only PUT uses
-// the type.
+// includes the provider's type, as in PingAM, but names are unique across types, so only PUT and
+// POST use the type.
 func (c Config) providerOperations() []api.Operation {
 	const service = "services/SocialIdentityProviders"
 	h := documentHandler{Config: c, kind: realm.KindIdentityProvider, render: renderProvider}
@@ -23,6 +23,7 @@ func (c Config) providerOperations() []api.Operation {
 		{Method: "POST", Path: service, Action: "nextdescendents", Run: h.listProviders},
 		{Method: "GET", Path: service + "/{type}/{id}", Run: h.get},
 		{Method: "PUT", Path: service + "/{type}/{id}", Run: h.putProvider},
+		{Method: "POST", Path: service + "/{type}/{id}", Action: "check", Run: c.checkProvider},
 		{Method: "DELETE", Path: service + "/{type}/{id}", Run: h.remove},
 	}
 }
@@ -58,22 +59,65 @@ func (h documentHandler) listProviders(r *api.Request) error {
 	return api.WriteResults(r, bodies)
 }
 
-// putProvider creates or replaces the external identity provider that the URL names. The provider's
-// type is taken from the URL.
-func (h documentHandler) putProvider(r *api.Request) error {
+// readProviderBody returns the identity provider document in the request, with the type from the
+// URL.
+func readProviderBody(r *api.Request) ([]byte, error) {
 	body, err := r.Body()
 	if err != nil {
-		return err
+		return nil, err
 	}
 	fields, err := amjson.Object(body)
 	if err != nil || fields == nil {
-		return api.ErrNotJSON
+		return nil, api.ErrNotJSON
 	}
 	typ := r.Path[len(r.Path)-2]
 	if fields["_type"], err = amjson.Marshal(api.ResourceType{ID: typ, Name: typ, Collection: true}); err != nil {
+		return nil, err
+	}
+	return amjson.Marshal(fields)
+}
+
+// checkProvider reports whether this member can use the discovery document of the identity provider
+// in the request. It stores nothing.
+func (c Config) checkProvider(r *api.Request) error {
+	body, err := readProviderBody(r)
+	if err != nil {
 		return err
 	}
-	if body, err = amjson.Marshal(fields); err != nil {
+	p, err := realm.DecodeIdentityProvider(api.ResourceName(r), body)
+	if err != nil {
+		return err
+	}
+	result := wire.ProviderCheck{Status: wire.ProviderUsable}
+	switch invalid, err := c.CheckProvider(r.Context(), p); {
+	case invalid:
+		result = wire.ProviderCheck{Status: wire.ProviderInvalid, Message: err.Error()}
+	case err != nil:
+		result = wire.ProviderCheck{Status: wire.ProviderUnreachable, Message: err.Error()}
+	}
+	if body, err = amjson.Marshal(result); err != nil {
+		return err
+	}
+	return r.WriteOK(body)
+}
+
+// checkProviderFeatures rejects an identity provider with a restriction or synchronization while
+// the cluster has members of release 0.3.0, which would ignore both.
+func (c Config) checkProviderFeatures(name string, body json.RawMessage) error {
+	if p, err := realm.DecodeIdentityProvider(name, body); err == nil && p.HasPolicy() {
+		return c.requireUpgrade("The restriction or synchronization of an identity provider")
+	}
+	return nil
+}
+
+// putProvider creates or replaces the external identity provider that the URL names. The provider's
+// type is taken from the URL.
+func (h documentHandler) putProvider(r *api.Request) error {
+	body, err := readProviderBody(r)
+	if err == nil {
+		err = h.checkProviderFeatures(api.ResourceName(r), body)
+	}
+	if err != nil {
 		return err
 	}
 	d := realm.Document{Kind: h.kind, Realm: r.Realm, ID: api.ResourceName(r)}
@@ -94,7 +138,11 @@ func (c Config) missingProviders(r *api.Request, j tree.Journey) ([]realm.Docume
 		return nil, nil
 	}
 	existing, err := c.Documents.Documents(r.Context(), realm.KindIdentityProvider, r.Realm)
-	return slices.DeleteFunc(j.ProviderDocuments(r.Realm), func(d realm.Document) bool {
+	missing := slices.DeleteFunc(j.ProviderDocuments(r.Realm), func(d realm.Document) bool {
 		return slices.ContainsFunc(existing, func(other realm.Document) bool { return other.ID == d.ID })
-	}), err
+	})
+	for i := 0; err == nil && i < len(missing); i++ {
+		err = c.checkProviderFeatures(missing[i].ID, missing[i].Body)
+	}
+	return missing, err
 }

@@ -132,7 +132,8 @@ func New(t testing.TB, edit ...func(*Config)) *Rig {
 		Admin: admin.Config{
 			Documents: r.Docs, Users: r.Users, Sessions: r.Store, Archive: &Backup{},
 			ProcessSettings: realm.DefaultDeployment(), NodeTypes: nodes.Builtin(), CheckWebhook: func(realm.Webhook) error { return nil },
-			CheckScript: acceptAllScripts, CheckDraft: acceptAllScripts,
+			CheckProvider: func(context.Context, *realm.IdentityProvider) (bool, error) { return false, nil },
+			CheckScript:   acceptAllScripts, CheckDraft: acceptAllScripts,
 		},
 		Ops: admin.Cluster{
 			Health: r, Members: r.Members, Keys: r.Keyring, Backups: r,

@@ -373,7 +373,7 @@ func (s *sequence) answerProvider(l *login) request {
 	}
 	to, err := url.Parse(l.step.find(redirectCallback).text("redirectUrl"))
 	must(s.t, err)
-	code := url.Values{"sub": {subject}, "email": {address}, "nonce": {to.Query().Get("nonce")}}
+	code := url.Values{"sub": {subject}, "email": {address}, "groups": claimedGroups, "nonce": {to.Query().Get("nonce")}}
 	return request{description: description, query: url.Values{"code": {code.Encode()}, "state": {to.Query().Get("state")}}}
 }
 

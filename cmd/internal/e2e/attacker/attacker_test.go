@@ -116,6 +116,7 @@ func listExpectedEvents(created []*realm) (events []string) {
 			}
 		}
 	}
+	events = append(events, gotProviderGroup)
 	for _, call := range restCalls {
 		events = append(events, "attacker tried to "+call.name)
 	}

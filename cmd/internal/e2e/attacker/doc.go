@@ -15,6 +15,8 @@
 //   - MFA policy: no session or token is below the policy, and account journeys never act as a login.
 //   - Guess limit: each authenticator gets a limited number of wrong guesses in a row.
 //   - Unreadable authenticator: it still counts as enrolled.
+//   - Groups from an identity provider: they give no role, leave the operator's memberships alone, and
+//     end with the link.
 //   - Liveness: the owner can log in and manage the account.
 //
 // The model shares no code with the server. A seed repeats its sequence, except that the server may

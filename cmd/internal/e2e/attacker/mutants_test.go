@@ -34,6 +34,12 @@ const (
 )
 
 var mutants = []mutant{
+	{"an identity provider may name a group with a role", providerRule, "", []edit{
+		{"actors/nodes/social_sync.go", "identity.GrantGroups(named, mapping, c.Settings.Roles)", "identity.GrantGroups(named, mapping, realm.RoleGroups{})"},
+	}},
+	{"groups survive the link to their identity provider", providerRule, "", []edit{
+		{"actors/account/provider_groups.go", "if len(records) == 0 {", "if len(records) >= 0 {"},
+	}},
 	{"a password change moves no marker", revocationRule, "", []edit{
 		{editorFile, "if revoked != revokeNothing {\n", "if revoked != revokeNothing && !changes.Password {\n"},
 	}},

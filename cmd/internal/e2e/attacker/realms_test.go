@@ -97,7 +97,7 @@ func (s *server) createRealm(t *testing.T, c realmConfig) *realm {
 	must(t, s.operator.PutWebhook(ctx, c.name, "push", encodeJSON(object{
 		"url": s.push.url, "headers": object{"Content-Type": "application/json"}, "body": `{"user":"${user}","id":"${id}","message":"${message}"}`,
 	})))
-	_, err := s.operator.PutIdentityProvider(ctx, c.name, "oidcConfig", providerName, encodeJSON(object{"clientId": providerClient, "issuer": s.issuer}))
+	_, err := s.operator.PutIdentityProvider(ctx, c.name, "oidcConfig", providerName, encodeJSON(object{"clientId": providerClient, "issuer": s.issuer, "syncGroups": true}))
 	must(t, err)
 	s.createClients(t, c.name)
 	for _, j := range loadJourneys(t, c.release) {

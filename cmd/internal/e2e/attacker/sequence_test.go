@@ -195,6 +195,7 @@ func (s *sequence) inspectAccount(o *operation, allows func(proof) bool) {
 		s.note("    => %s", strings.Join(changes, ", "))
 		s.check(s.findViolation(&o.attempt, allows), "the %s %s with %v", o.by.name, changes[0], o.validProof().used)
 	}
+	s.checkGroups(after)
 	s.stored = after
 	for _, change := range changes {
 		o.changes = append(o.changes, change)

@@ -53,8 +53,14 @@ const metricsPassword = "metrics-password"
 
 func startServer(t *testing.T) *server {
 	t.Helper()
+	return startServerWith(t, startDirectory(t))
+}
+
+// startServerWith starts a server with the given LDAP directory, which may be nil.
+func startServerWith(t *testing.T, directory *directory) *server {
+	t.Helper()
 	s := &server{
-		log: new(logBuffer), mail: startMailServer(t), push: startPushGateway(t), issuer: startIdentityProvider(t), directory: startDirectory(t),
+		log: new(logBuffer), mail: startMailServer(t), push: startPushGateway(t), issuer: startIdentityProvider(t), directory: directory,
 		http: &http.Client{
 			Transport:     &http.Transport{MaxIdleConnsPerHost: 2 * len(realms)},
 			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },

@@ -142,7 +142,7 @@ func startIdentityProvider(t *testing.T) (issuer string) {
 			token, err := jwt.Signed(signer).Claims(object{
 				"iss": self, "aud": providerClient, "iat": time.Now().Unix(), "exp": time.Now().Add(time.Hour).Unix(),
 				"sub": claims.Get("sub"), "nonce": claims.Get("nonce"), "email": claims.Get("email"), "email_verified": true,
-				"given_name": "Kim", "family_name": "Lee",
+				"groups": claims["groups"], "given_name": "Kim", "family_name": "Lee",
 			}).Serialize()
 			if err != nil {
 				t.Errorf("sign an ID token: %v", err)

@@ -45,7 +45,7 @@ var deviceKinds = []deviceKind{
 type account struct {
 	passwordHash, email string
 	devices             []storedDevice
-	links               []string
+	links, groups       []string
 }
 
 type storedDevice struct {
@@ -60,6 +60,7 @@ func readAccount(t *testing.T, store userStore, name string) account {
 	t.Helper()
 	values := store.readUser(t, name)
 	a := account{passwordHash: strings.Join(values["userPassword"], " "), email: strings.Join(values["mail"], " "), links: slices.Sorted(slices.Values(values["aliasList"]))}
+	a.groups = slices.Concat(values["isMemberOf"], values["memberOf"])
 	for _, kind := range deviceKinds {
 		for _, text := range values[kind.attribute] {
 			plain := decryptDevice(text)
