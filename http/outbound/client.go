@@ -28,26 +28,17 @@ const (
 // Client makes outbound requests for scripts and nodes. Its HTTP requests are restricted to an
 // operator's allowlist, and its connections have SSRF protection.
 type Client struct {
-	hosts Hosts
-	dial  func(ctx context.Context, network, address string) (net.Conn, error)
-
-	transport *http.Transport
-	client    *http.Client
+	hosts   Hosts
+	network Network
+	client  *http.Client
 }
 
-// NewClient returns a Client that may call the given hosts. It does not follow redirects and
-// ignores proxy environment variables. If tlsConfig is nil, the system's CA certificates are
-// trusted.
-func NewClient(hosts Hosts, dial Dial, tlsConfig *tls.Config) *Client {
-	guardedDial := hosts.ssrfGuardedDial(dial)
-	transport := &http.Transport{
-		DialContext: guardedDial, TLSClientConfig: tlsConfig, TLSHandshakeTimeout: requestTimeout, MaxIdleConnsPerHost: maxIdleConnsPerHost,
-		IdleConnTimeout: idleConnTimeout, MaxResponseHeaderBytes: maxHeaderBytes, ForceAttemptHTTP2: true,
-	}
-	return &Client{hosts, guardedDial, transport, &http.Client{
+// NewClient returns a Client that may call the given hosts. It does not follow redirects.
+func (n Network) NewClient(hosts Hosts) *Client {
+	return &Client{hosts, n, &http.Client{
 		Timeout:       requestTimeout,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-		Transport:     transport,
+		Transport:     n.NewTransport(hosts),
 	}}
 }
 
@@ -61,10 +52,10 @@ func (c *Client) AllowsHost(host, port string) bool { return c.hosts.allows(host
 // through a wildcard.
 func (c *Client) ListsHostByName(host, port string) bool { return c.hosts.listsByName(host, port) }
 
-// DialContext opens a connection with SSRF protection, for protocols other than HTTP. It does not
-// enforce the allowlist, so call AllowsHost first.
+// DialContext opens a connection with SSRF protection, for protocols other than HTTP. It never
+// uses the proxy. It does not enforce the allowlist, so call AllowsHost first.
 func (c *Client) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
-	return c.dial(ctx, network, address)
+	return c.hosts.ssrfGuardedDial(c.network.Dial)(ctx, network, address)
 }
 
 // Call sends an HTTP request to an allowed host and returns the response. It returns a
@@ -98,6 +89,9 @@ func (c *Client) Call(ctx context.Context, r script.Request) (script.Response, e
 		return script.Response{}, &script.Error{Text: "its client certificate or key is invalid: " + err.Error()}
 	}
 	resp, err := client.Do(req)
+	if blocked, ok := errors.AsType[blockedError](err); ok {
+		return script.Response{}, &script.Error{Text: fmt.Sprintf("it calls %.200s: %v", target.Host, blocked)}
+	}
 	if errors.Is(err, errBlockedAddress) {
 		return script.Response{}, &script.Error{Text: fmt.Sprintf("it calls %.200s: %v", target.Host, errBlockedAddress)}
 	}
@@ -125,10 +119,11 @@ func (c *Client) clientWithCertificate(certAndKeyPEM string) (*http.Client, erro
 	if err != nil {
 		return nil, err
 	}
-	transport := c.transport.Clone()
-	transport.DisableKeepAlives = true
-	transport.TLSClientConfig = cmp.Or(transport.TLSClientConfig, &tls.Config{MinVersion: tls.VersionTLS12})
-	transport.TLSClientConfig.Certificates = []tls.Certificate{pair}
+	network := c.network
+	network.TLS = network.tlsConfig()
+	network.TLS.Certificates = []tls.Certificate{pair}
+	transport := network.NewTransport(c.hosts)
+	transport.direct.DisableKeepAlives = true
 	client := *c.client
 	client.Transport = transport
 	return &client, nil

@@ -87,7 +87,7 @@ func TestCall(t *testing.T) {
 		"a large answer":       {[]string{at.Host}, server.URL + "/large", "larger than 1048576 bytes", true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := NewClient(NewHosts(tt.hosts), SystemDial(time.Second), nil)
+			c := Network{Dial: SystemDial(time.Second)}.NewClient(NewHosts(tt.hosts))
 			defer c.Close()
 			before := calls
 			got, err := c.Call(t.Context(), script.Request{Method: "POST", URL: tt.url, Headers: map[string][]string{"X-Own": {"1"}}, Body: "hello"})
@@ -102,7 +102,7 @@ func TestCall(t *testing.T) {
 			}
 		})
 	}
-	c := NewClient(NewHosts([]string{at.Host}), SystemDial(time.Second), nil)
+	c := Network{Dial: SystemDial(time.Second)}.NewClient(NewHosts([]string{at.Host}))
 	if got, err := c.Call(t.Context(), script.Request{Method: "GET", URL: server.URL + "/away"}); err != nil || got.Status != http.StatusFound {
 		t.Errorf("a redirect: %+v, %v", got, err)
 	}
@@ -128,9 +128,8 @@ func TestOwnCertificate(t *testing.T) {
 	server.TLS = &tls.Config{ClientAuth: tls.RequestClientCert, MinVersion: tls.VersionTLS12}
 	server.StartTLS()
 	t.Cleanup(server.Close)
-	c := NewClient(NewHosts([]string{"127.0.0.1"}), SystemDial(time.Second), nil)
+	c := Network{Dial: SystemDial(time.Second), TLS: server.Client().Transport.(*http.Transport).TLSClientConfig}.NewClient(NewHosts([]string{"127.0.0.1"}))
 	t.Cleanup(c.Close)
-	c.transport.TLSClientConfig = server.Client().Transport.(*http.Transport).TLSClientConfig.Clone()
 	key, err := x509.MarshalPKCS8PrivateKey(server.TLS.Certificates[0].PrivateKey)
 	if err != nil {
 		t.Fatal(err)

@@ -49,6 +49,8 @@ type WebhooksConfig struct {
 	Dial Dial
 	// TLS configures HTTPS connections. If it is nil, the system's CA certificates are trusted.
 	TLS *tls.Config
+	// Proxy is nil if all calls connect directly.
+	Proxy *Proxy
 	// RetryDelay is the wait before the second delivery attempt. The wait before the third attempt
 	// is four times as long. The default is one second.
 	RetryDelay time.Duration
@@ -106,13 +108,12 @@ func NewWebhooks(c WebhooksConfig) (*Webhooks, error) {
 	}
 	c.RetryDelay = cmp.Or(c.RetryDelay, time.Second)
 	wh := &Webhooks{config: c, hosts: NewHosts(c.Hosts), queue: make(chan *logoutEvent, maxQueuedCalls), slots: map[webhookKey]*webhookSlots{}}
+	transport := Network{Dial: c.Dial, TLS: c.TLS, Proxy: c.Proxy}.NewTransport(wh.hosts)
+	transport.direct.DisableCompression, transport.direct.ForceAttemptHTTP2 = true, false
 	wh.client = &http.Client{
 		Timeout:       attemptTimeout,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-		Transport: &http.Transport{
-			DialContext: wh.hosts.ssrfGuardedDial(c.Dial), TLSClientConfig: c.TLS, TLSHandshakeTimeout: attemptTimeout,
-			MaxIdleConnsPerHost: webhookWorkers, IdleConnTimeout: idleConnTimeout, MaxResponseHeaderBytes: 64 << 10, DisableCompression: true,
-		},
+		Transport:     transport,
 	}
 	var ctx context.Context
 	ctx, wh.stop = context.WithCancel(context.Background())
@@ -322,7 +323,8 @@ func (wh *Webhooks) Call(ctx context.Context, realmName realm.Name, name string,
 		return permanentError{stripURL(err)}
 	case err != nil:
 		err = stripURL(err)
-		if opErr, ok := errors.AsType[*net.OpError](err); ok && opErr.Op == "dial" {
+		_, atProxy := errors.AsType[*proxyError](err)
+		if opErr, ok := errors.AsType[*net.OpError](err); atProxy || ok && opErr.Op == "dial" {
 			return err
 		}
 		return unknownOutcomeError{err}

@@ -39,23 +39,24 @@ type Config struct {
 	// "id=demo,ou=user,<suffix>". Default ou=am-config.
 	UserSuffix string `yaml:"userSuffix"`
 
-	HTTP       HTTP       `yaml:"http"`
-	Cookie     Cookie     `yaml:"cookie"`
-	Cluster    Cluster    `yaml:"cluster"`
-	Journeys   Journeys   `yaml:"journeys"`
-	Encryption Encryption `yaml:"encryption"`
-	Webhooks   Webhooks   `yaml:"webhooks"`
-	Scripts    Scripts    `yaml:"scripts"`
-	Migration  Migration  `yaml:"migration"`
-	Mail       Mail       `yaml:"mail"`
-	Argon2     Argon2     `yaml:"argon2"`
-	Limits     Limits     `yaml:"limits"`
-	Log        Log        `yaml:"log"`
-	Audit      Audit      `yaml:"audit"`
-	Metrics    Metrics    `yaml:"metrics"`
-	Traces     Traces     `yaml:"traces"`
-	Logins     Logins     `yaml:"logins"`
-	LDAP       []LDAP     `yaml:"ldap"`
+	HTTP          HTTP          `yaml:"http"`
+	Cookie        Cookie        `yaml:"cookie"`
+	Cluster       Cluster       `yaml:"cluster"`
+	Journeys      Journeys      `yaml:"journeys"`
+	Encryption    Encryption    `yaml:"encryption"`
+	Webhooks      Webhooks      `yaml:"webhooks"`
+	Scripts       Scripts       `yaml:"scripts"`
+	OutboundProxy OutboundProxy `yaml:"outboundProxy"`
+	Migration     Migration     `yaml:"migration"`
+	Mail          Mail          `yaml:"mail"`
+	Argon2        Argon2        `yaml:"argon2"`
+	Limits        Limits        `yaml:"limits"`
+	Log           Log           `yaml:"log"`
+	Audit         Audit         `yaml:"audit"`
+	Metrics       Metrics       `yaml:"metrics"`
+	Traces        Traces        `yaml:"traces"`
+	Logins        Logins        `yaml:"logins"`
+	LDAP          []LDAP        `yaml:"ldap"`
 
 	// Dev enables development mode: loopback listeners only, a demo user, sample journeys and a
 	// generated cluster secret. Only "sojourn serve --dev" sets it.
@@ -266,6 +267,15 @@ type Mail struct {
 	// member does not authenticate.
 	User         string `yaml:"user"`
 	PasswordFile string `yaml:"passwordFile"`
+	// The OAuth keys authenticate User with XOAUTH2 instead of a password. OAuthTenant selects
+	// Microsoft's token endpoint and scope; otherwise the token endpoint is Google's. Without
+	// OAuthRefreshTokenFile, the member uses the client credentials grant. Default: none.
+	OAuthClientID         string `yaml:"oauthClientID"`
+	OAuthClientSecretFile string `yaml:"oauthClientSecretFile"`
+	OAuthTenant           string `yaml:"oauthTenant"`
+	OAuthRefreshTokenFile string `yaml:"oauthRefreshTokenFile"`
+	OAuthTokenURL         string `yaml:"oauthTokenURL"`
+	OAuthScope            string `yaml:"oauthScope"`
 	// From is the sender address for emails whose template specifies none, such as "Accounts
 	// <no-reply@example.com>". It is required if Host is set.
 	From string `yaml:"from"`

@@ -165,6 +165,23 @@ scripts:
   # also be environment variables, such as ESV_MAIL_HOST.
   values: ""
 
+# Forward proxy for outgoing HTTP requests, such as those of identity providers,
+# webhooks and scripts. SMTP and LDAP always connect directly.
+outboundProxy:
+  # URL of the proxy, such as http://proxy.example.com:3128. If empty, requests
+  # connect directly.
+  url: ""
+  # Use the variables HTTPS_PROXY, HTTP_PROXY and NO_PROXY instead of
+  # outboundProxy.url.
+  fromEnvironment: false
+  # User name for Basic authentication at the proxy.
+  user: ""
+  # File with the password for outboundProxy.user.
+  passwordFile: ""
+  # Hosts to reach directly. An entry is NAME (with its subdomains), NAME:PORT,
+  # .example.com (only subdomains), an IP address or a range such as 10.0.0.0/8.
+  noProxy: []
+
 # Accept client-side session tokens from PingAM during a migration, so that users
 # stay logged in. Use the same values on all members.
 migration:
@@ -201,6 +218,22 @@ mail:
   user: ""
   # File with the password for mail.user.
   passwordFile: ""
+  # Client ID for SMTP authentication with OAuth (XOAUTH2) instead of a password.
+  oauthClientID: ""
+  # File with the client secret for mail.oauthClientID. It is read again for each
+  # access token.
+  oauthClientSecretFile: ""
+  # Tenant ID for Microsoft 365. It selects Microsoft's token endpoint and scope.
+  oauthTenant: ""
+  # File with a refresh token, as Gmail requires. If empty, the server uses the
+  # client credentials grant.
+  oauthRefreshTokenFile: ""
+  # Token endpoint. If empty, it is Microsoft's with mail.oauthTenant, and otherwise
+  # Google's.
+  oauthTokenURL: ""
+  # Scope for the client credentials grant. If empty, it is that of Exchange Online
+  # with mail.oauthTenant.
+  oauthScope: ""
   # Sender address, such as Accounts <no-reply@example.com>. An email template can
   # override it. Required if mail.host is set.
   from: ""

@@ -42,6 +42,7 @@ func (c Config) findProblems() []Problem {
 			v.addProblem("scripts.hosts", "%q is not a host pattern: use a form such as api.example.com, api.example.com:8443, *.example.com or *", h)
 		}
 	}
+	c.OutboundProxy.validate(v)
 	c.Migration.validate(v)
 	c.Mail.validate(v)
 	for _, kernel := range c.Argon2.DisabledKernels {
@@ -362,9 +363,7 @@ func (m Mail) validate(v *validator) {
 	if m.Port < 0 || m.Port > 65535 {
 		v.addProblem("mail.port", "%d is not a port number between 0 and 65535", m.Port)
 	}
-	if (m.User == "") != (m.PasswordFile == "") {
-		v.addProblem("mail.user", "set both user and passwordFile, or neither")
-	}
+	m.validateCredentials(v)
 	if m.User != "" && m.TLS == "none" {
 		v.addProblem("mail.tls", "the SMTP password is never sent unencrypted: use starttls or tls")
 	}

@@ -76,6 +76,8 @@ func Check(c config.Config) []config.Problem {
 	}
 	_, err = loadMetricsAuth(c.Metrics)
 	report("metrics", err)
+	_, err = loadProxy(c.OutboundProxy, os.Getenv)
+	report("outboundProxy", err)
 	if c.Mail.Host != "" {
 		_, err := loadSMTPConfig(c)
 		report("mail", err)

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -163,9 +164,13 @@ func (d *Daemon) openTraces() {
 	if c.Collector == "" {
 		return
 	}
+	var transport http.RoundTripper
+	if d.network.Proxy != nil {
+		transport = transportTo(d.network, c.Collector)
+	}
 	d.traces = traces.Open(traces.Config{
 		Collector: c.Collector, SampleRatio: float64(c.SamplePercent) / 100, Member: d.config.Name, Version: d.config.Build.Version, Log: d.config.componentLog("traces"),
-		TLS: d.clientTLSConfig(),
+		TLS: d.clientTLSConfig(), Transport: transport,
 	})
 	d.addCleanup(d.traces.Close)
 }

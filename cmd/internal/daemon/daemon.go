@@ -86,6 +86,7 @@ type Daemon struct {
 	grants      *grant.Service // OAuth grants and tokens
 	webhooks    *outbound.Webhooks
 	providers   *idp.Client
+	network     outbound.Network
 	sessions    *sessions.Service
 	sessionFeed *sessions.Feed
 	argon2      *argon2.Hasher
@@ -145,6 +146,10 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 			err = errors.Join(err, d.Close())
 		}
 	}()
+	if d.network, err = loadNetwork(c.Config, dial); err != nil {
+		return nil, err
+	}
+	d.logIgnoredProxyVariable()
 	sessionLog, err := d.openAudit()
 	if err != nil {
 		return nil, err
@@ -200,7 +205,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	d.keys.now = d.clock.Now
 	d.grants = d.newGrantService(catalog)
 	d.webhooks, err = outbound.NewWebhooks(outbound.WebhooksConfig{
-		Documents: d.store.Configuration, Hosts: c.Webhooks.Hosts, Dial: dial, TLS: d.clientTLSConfig(), Log: c.componentLog("webhooks"),
+		Documents: d.store.Configuration, Hosts: c.Webhooks.Hosts, Dial: dial, TLS: d.network.TLS, Proxy: d.network.Proxy, Log: c.componentLog("webhooks"),
 		Resolve: func(webhook json.RawMessage) json.RawMessage {
 			return node.ResolveDocument(webhook, values.resolvePlaceholder)
 		},
@@ -230,7 +235,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	if err != nil {
 		return nil, err
 	}
-	client := outbound.NewClient(outbound.NewHosts(c.Scripts.Hosts), dial, d.clientTLSConfig())
+	client := d.network.NewClient(outbound.NewHosts(c.Scripts.Hosts))
 	d.addCleanup(withNilError(client.Close))
 	d.nodeDirectories = ldap.NewDirectories(ldap.DirectoriesConfig{Allowlist: client, TLS: d.clientTLSConfig()})
 	d.addCleanup(withNilError(d.nodeDirectories.Close))
@@ -258,7 +263,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	if err := d.openNotifier(catalog, listener.Addr()); err != nil {
 		return nil, err
 	}
-	d.providers = d.openIdentityProviders(dial, listener.Addr())
+	d.providers = d.openIdentityProviders(listener.Addr())
 	if d.journeys, err = actors.New(d.journeysConfig(catalog, users, transactions, mailer, scripts, d.providers, listener.Addr())); err != nil {
 		return nil, fmt.Errorf("start journeys: %w", err)
 	}

@@ -22,7 +22,7 @@ import (
 // pool. The client may contact only the hosts in scripts.hosts, the hosts of well-known providers
 // such as Google, and this server. This server is allowed because one realm can be the identity
 // provider of another.
-func (d *Daemon) openIdentityProviders(dial outbound.Dial, listenAddr net.Addr) *idp.Client {
+func (d *Daemon) openIdentityProviders(listenAddr net.Addr) *idp.Client {
 	c := d.config
 	hosts := slices.Concat(c.Scripts.Hosts, realm.WellKnownProviderHosts())
 	if self, err := url.Parse(issuerBaseURL(c.Config, listenAddr)); err == nil && self.Host != "" {
@@ -31,7 +31,7 @@ func (d *Daemon) openIdentityProviders(dial outbound.Dial, listenAddr net.Addr) 
 		}
 		hosts = append(hosts, self.Host)
 	}
-	client := outbound.NewClient(outbound.NewHosts(hosts), dial, d.clientTLSConfig())
+	client := d.network.NewClient(outbound.NewHosts(hosts))
 	d.addCleanup(withNilError(client.Close))
 	return idp.New(idp.Config{SendRequest: client.Call, DefaultRedirectURI: providerRedirectURI(c.HTTP, listenAddr), Now: d.clock.Now})
 }

@@ -14,6 +14,7 @@ import (
 	"sojourn/actors/effect"
 	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/textfile"
+	"sojourn/http/outbound"
 	"sojourn/internal/mail"
 	"sojourn/internal/mail/smtp"
 )
@@ -94,6 +95,15 @@ func loadSMTPConfig(cfg config.Config) (smtp.Config, error) {
 		}
 		settings.Password = smtp.Password(password)
 	}
+	if c.UsesOAuth() {
+		network, err := loadNetwork(cfg, outbound.SystemDial(dialTimeout))
+		if err == nil {
+			settings.OAuth, err = loadMailOAuth(c, network)
+		}
+		if err != nil {
+			return settings, err
+		}
+	}
 	if c.CAFile != "" {
 		if settings.RootCAs, err = textfile.ReadCAFile(c.CAFile); err != nil {
 			return settings, &settingError{"mail.caFile", err}
@@ -103,7 +113,7 @@ func loadSMTPConfig(cfg config.Config) (smtp.Config, error) {
 }
 
 // CheckSMTP returns an error if the configured SMTP server is unreachable or misconfigured. It
-// connects as it would to send an email, but does not authenticate or send anything.
+// connects as it would to send an email, but sends nothing and authenticates only with OAuth.
 func CheckSMTP(ctx context.Context, c config.Config) error {
 	settings, err := loadSMTPConfig(c)
 	if err != nil {

@@ -18,5 +18,8 @@ func CheckSMTP(ctx context.Context, c config.Mail, connect func(context.Context)
 	if err := connect(ctx); err != nil {
 		return newFinding(check, "%s: %v", address, err).withRemedy(Failure, "check the \"mail\" configuration and the SMTP server")
 	}
+	if c.UsesOAuth() {
+		return newFinding(check, "%s is reachable, and accepts the OAuth access token", address)
+	}
 	return newFinding(check, "%s is reachable", address)
 }

@@ -41,6 +41,7 @@ func internalRules() importRules {
 		libraries: map[string][]string{
 			"github.com/asynkron/protoactor-go": {"internal/actorsystem"},
 			"github.com/go-ldap/ldap/v3":        {"internal/users/ldap", "internal/users/ldap/sambatest"},
+			"golang.org/x/oauth2":               {"internal/mail/smtp"},
 			"github.com/wneessen/go-mail":       {"internal/mail/smtp"},
 			"github.com/go-webauthn/webauthn":   {"internal/users/passkey", "internal/users/passkey/passkeytest"},
 		},

@@ -16,6 +16,8 @@ const (
 	// server rejected the password with it. Retrying sooner could make the server lock the account.
 	authBackoff = 15 * time.Minute
 	authStage   = "SMTP authentication (check mail.user and mail.passwordFile, or the node's credentials)"
+	// noPasswordsStage describes the reply of a Microsoft 365 tenant that has turned passwords off.
+	noPasswordsStage = "SMTP authentication (the server does not accept passwords: set mail.oauthClientID and the other OAuth keys)"
 )
 
 // authenticator remembers which SASL mechanisms an SMTP server has accepted or rejected. Some

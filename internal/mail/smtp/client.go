@@ -171,6 +171,8 @@ func (c *client) wrapError(stage string, err error) error {
 	switch {
 	case mentions(`helo|ehlo`):
 		rejection.stage, rejection.affectsAll = fmt.Sprintf("the EHLO name %q (the host of http.publicURL, if set)", c.heloName), true
+	case rejection.status == "5.7.30", mentions(`basic authentication is disabled`):
+		rejection.stage, rejection.affectsAll = noPasswordsStage, true
 	case rejection.code == 530, rejection.code == 534, rejection.code == 535, rejection.code == 538, mentions(`not authenticated|authenticate|authentication (is )?required|auth first|auth command first`):
 		rejection.stage, rejection.affectsAll = authStage, true
 	case mentions(`relay|relaying`):

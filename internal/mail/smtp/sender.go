@@ -43,7 +43,9 @@ type Config struct {
 	// connection without TLS.
 	User     string
 	Password Password
-	TLS      TLSMode // defaults to StartTLS
+	// OAuth, if not nil, authenticates User with an access token instead of Password.
+	OAuth *OAuth
+	TLS   TLSMode // defaults to StartTLS
 	// RootCAs verifies the configured SMTP server's certificate. Nil uses the system's CAs.
 	RootCAs *x509.CertPool
 	// JourneyRootCAs verifies the certificates of SMTP servers that journeys specify. Nil uses the
@@ -336,7 +338,7 @@ func (s *Sender) deliver(q queuedMessage) {
 		delay := delays[q.failures]
 		q.failures++
 		level := slog.LevelWarn
-		if rejected && rejection.affectsAll && rejection.code >= 500 { // all emails fail until the operator fixes the cause
+		if rejected && rejection.affectsAll && rejection.code/100 != 4 { // all emails fail until the operator fixes the cause
 			level = slog.LevelError
 		}
 		s.config.Log.Log(context.Background(), level, "cannot send email: will retry", "server", via, "in", delay, "err", err)

@@ -34,6 +34,7 @@ type server struct {
 	address   string
 	tlsConfig *tls.Config
 	auth      *authenticator
+	tokens    *tokenCache // nil without OAuth
 }
 
 // newServer validates the SMTP settings in c and applies their defaults. It does not connect.
@@ -59,8 +60,12 @@ func newServer(c Config) (*server, error) {
 	if c.Dial == nil {
 		c.Dial = new(net.Dialer).DialContext
 	}
+	var tokens *tokenCache
+	if c.OAuth != nil {
+		tokens = &tokenCache{config: *c.OAuth, sem: make(chan struct{}, 1)}
+	}
 	return &server{
-		config: c, address: net.JoinHostPort(c.Host, strconv.Itoa(port)), auth: &authenticator{sem: make(chan struct{}, 1), rejected: map[string]*rejectionError{}},
+		config: c, tokens: tokens, address: net.JoinHostPort(c.Host, strconv.Itoa(port)), auth: &authenticator{sem: make(chan struct{}, 1), rejected: map[string]*rejectionError{}},
 		tlsConfig: &tls.Config{ServerName: c.Host, RootCAs: c.RootCAs, MinVersion: tls.VersionTLS12},
 	}, nil
 }
@@ -102,10 +107,8 @@ func (s *server) sendMessage(ctx context.Context, m mail.Message) error {
 	}
 	defer c.conn.Close() //nolint:errcheck // the delivery result is already known
 	defer context.AfterFunc(ctx, func() { _ = c.conn.Close() })()
-	if s.config.User != "" {
-		if err := s.auth.authenticate(c, s.usableMechanisms(c)); err != nil {
-			return err
-		}
+	if err := s.authenticate(ctx, c); err != nil {
+		return err
 	}
 	if env.international && !c.hasExtension("SMTPUTF8") {
 		return &rejectionError{stage: "an address has non-ASCII characters before the @, but the server does not support SMTPUTF8"}
@@ -117,8 +120,20 @@ func (s *server) sendMessage(ctx context.Context, m mail.Message) error {
 	return nil
 }
 
+// authenticate logs in to the SMTP server, if credentials are configured.
+func (s *server) authenticate(ctx context.Context, c *client) error {
+	switch {
+	case s.config.User == "":
+		return nil
+	case s.tokens != nil:
+		return s.authenticateWithToken(ctx, c)
+	}
+	return s.auth.authenticate(c, s.usableMechanisms(c))
+}
+
 // Probe checks that the configured SMTP server is reachable and completes the EHLO and TLS
-// handshakes. It does not authenticate or send an email.
+// handshakes. With OAuth it also authenticates. It never tries a password, because a wrong one
+// could lock the account, and it sends no email.
 func Probe(ctx context.Context, c Config) error {
 	s, err := newServer(c)
 	if err != nil {
@@ -128,9 +143,13 @@ func Probe(ctx context.Context, c Config) error {
 	if err != nil {
 		return err
 	}
+	defer session.conn.Close() //nolint:errcheck // the result is already known
+	defer context.AfterFunc(ctx, func() { _ = session.conn.Close() })()
+	if s.tokens != nil {
+		err = s.authenticate(ctx, session)
+	}
 	session.quit()
-	_ = session.conn.Close()
-	return nil
+	return err
 }
 
 // openSession connects to the SMTP server and completes the handshake. The returned client is ready

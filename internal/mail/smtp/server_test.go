@@ -120,6 +120,11 @@ func (s *server) serve(conn net.Conn) {
 			case "PLAIN":
 				raw, _ := base64.StdEncoding.DecodeString(code)
 				m.user = strings.Join(strings.Split(strings.TrimPrefix(string(raw), "\x00"), "\x00"), " ")
+			case "XOAUTH2":
+				raw, _ := base64.StdEncoding.DecodeString(code)
+				if m.user = string(raw); m.user != s.user {
+					ask(`{"status":"401"}`) // Gmail explains a failure in a challenge
+				}
 			case "LOGIN":
 				m.user = ask("User Name") + " " + ask("Password")
 			case "CRAM-MD5":

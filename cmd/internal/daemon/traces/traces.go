@@ -37,7 +37,10 @@ type Config struct {
 	// TLS configures HTTPS connections to the collector. If it is nil, the system's CA certificates
 	// are trusted.
 	TLS *tls.Config
-	Log *slog.Logger
+	// Transport, if not nil, sends the spans. Otherwise the exporter uses TLS and the proxy
+	// environment variables.
+	Transport http.RoundTripper
+	Log       *slog.Logger
 }
 
 // Tracer creates and exports spans for HTTP requests and login steps.
@@ -53,6 +56,9 @@ func Open(c Config) *Tracer {
 	client := http.Client{Timeout: exportTimeout, Transport: &http.Transport{
 		Proxy: http.ProxyFromEnvironment, TLSClientConfig: c.TLS, ForceAttemptHTTP2: true, TLSHandshakeTimeout: exportTimeout, IdleConnTimeout: time.Minute,
 	}}
+	if c.Transport != nil {
+		client.Transport = c.Transport
+	}
 	exp := &exporter{url: strings.TrimSuffix(c.Collector, "/") + "/v1/traces", client: client, log: c.Log}
 	res := resource.NewSchemaless(
 		attribute.String("service.name", "sojourn"), attribute.String("service.version", c.Version), attribute.String("service.instance.id", c.Member),
