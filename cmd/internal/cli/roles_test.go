@@ -149,6 +149,7 @@ func tried(o *office) [][]string {
 		{"clients add", "grafana", "--redirect=https://grafana.example.com/login", in},
 		{"providers add", "office", "--issuer=https://sso.example.com", "--client-id=shop", in},
 		{"providers list", in},
+		{"providers show", "office", in},
 		{"providers set", "office", "--title=Office", in},
 		{"providers remove", "office", in},
 		{"clients list", in},
