@@ -112,7 +112,7 @@ func HasSecondFactor(user identity.Identity) bool { return len(secondFactorMetho
 // PolicyRequiresMFA reports whether the realm's policy requires two factors of this user. Agents and
 // IoT devices are exempt, because they cannot enroll a second factor.
 func PolicyRequiresMFA(settings *realm.Settings, user identity.Identity) bool {
-	return settings.MFA.IsRequiredForAnyUser() && !user.IsMachine() && settings.MFA.IsRequired(user.Role(settings.Roles), user.Groups())
+	return settings.MFA.IsRequiredForAnyUser() && !user.IsMachine() && settings.MFA.IsRequired(user.Role(settings.Roles), user.GroupsAndDNs())
 }
 
 // ChangeRequirement returns how strong and how recent a login must be for users to change the

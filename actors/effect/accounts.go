@@ -104,8 +104,10 @@ func (e *Runner) changePassword(ctx context.Context, inv Invocation, r realm.Nam
 		return node.PasswordChanged{Verdict: passwordErr.Verdict}, nil
 	}
 	switch {
-	case errors.Is(err, identity.ErrReadOnly), errors.Is(err, identity.ErrPassword):
-		return node.PasswordChanged{Verdict: identity.Expired, NewPasswordRejected: true}, nil
+	case errors.Is(err, identity.ErrReadOnly): // no other password would be stored either
+		return node.PasswordChanged{Verdict: identity.Expired}, nil
+	case errors.Is(err, identity.ErrPassword):
+		return node.PasswordChanged{Verdict: identity.Expired, NewPasswordRejected: true, Violation: identity.PolicyViolation(err)}, nil
 	case errors.Is(err, identity.ErrNotFound), errors.Is(err, identity.ErrAmbiguous):
 		return node.PasswordChanged{Verdict: identity.Unknown}, nil
 	case err != nil:

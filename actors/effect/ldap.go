@@ -38,12 +38,14 @@ func (e *Runner) bindLDAP(ctx context.Context, inv Invocation, r realm.Name, b n
 	switch {
 	case isDirectoryErr:
 		return node.LDAPBindResult{ErrorMessage: directoryErr.Message}, nil
-	case b.NewPassword != "" && (errors.Is(err, identity.ErrReadOnly) || errors.Is(err, identity.ErrPassword)):
-		return node.LDAPBindResult{Verdict: identity.Expired, NewPasswordRejected: true}, nil
+	case b.NewPassword != "" && errors.Is(err, identity.ErrReadOnly):
+		return node.LDAPBindResult{Verdict: identity.Expired, PasswordReadOnly: true}, nil
+	case b.NewPassword != "" && errors.Is(err, identity.ErrPassword):
+		return node.LDAPBindResult{Verdict: identity.Expired, NewPasswordRejected: true, Violation: identity.PolicyViolation(err)}, nil
 	case err != nil:
 		return node.LDAPBindResult{}, err
 	case verdict != identity.Match:
-		return node.LDAPBindResult{Verdict: verdict}, nil
+		return node.LDAPBindResult{Verdict: verdict, PasswordReadOnly: verdict == identity.Expired && user.Directory.PasswordReadOnly}, nil
 	}
 	return node.LDAPBindResult{Verdict: verdict, Name: user.Name, UniversalID: r.UniversalID(user.Name, e.config.Suffix)}, nil
 }

@@ -2,6 +2,7 @@ package nodes
 
 import (
 	"cmp"
+	"strconv"
 	"strings"
 	"unicode/utf8"
 
@@ -46,6 +47,8 @@ type passwordResult struct {
 	verdict             identity.Verdict
 	newPasswordRejected bool
 	name, universalID   string
+	violation           identity.PasswordPolicyError // why the new password was rejected, if that is known
+	readOnly            bool                         // the store cannot change the user's password
 }
 
 // realmPasswordVerifier verifies passwords against the realm's user store.
@@ -56,12 +59,12 @@ type realmPasswordVerifier struct{}
 func (realmPasswordVerifier) verifyPassword(c *node.Context, username, password, newPassword string) (passwordResult, error) {
 	if newPassword == "" {
 		result := node.Do(c, node.Authenticate{User: username, Password: identity.Secret(password), Lockout: c.Settings.Lockout})
-		return passwordResult{verdict: result.Verdict, name: result.Identity.Name, universalID: result.UniversalID}, nil
+		return passwordResult{verdict: result.Verdict, name: result.Identity.Name, universalID: result.UniversalID, readOnly: result.Identity.Directory.PasswordReadOnly}, nil
 	}
 	result := node.Do(c, node.ChangePassword{
 		User: username, Old: identity.Secret(password), New: identity.Secret(newPassword), Lockout: c.Settings.Lockout,
 	})
-	return passwordResult{result.Verdict, result.NewPasswordRejected, result.Identity.Name, result.UniversalID}, nil
+	return passwordResult{result.Verdict, result.NewPasswordRejected, result.Identity.Name, result.UniversalID, result.Violation, false}, nil
 }
 
 // identityStoreDecisionType returns the Identity Store Decision node type, which verifies the
@@ -101,7 +104,7 @@ func describeIdentityStoreDecision() node.Help {
 
 // Process verifies the collected username and password, and takes the outcome TRUE, FALSE or
 // LOCKED. If the password has expired, it prompts for a new one, which can also end in CANCELLED or
-// EXPIRED.
+// EXPIRED. It takes EXPIRED at once if the store cannot change the password.
 func (n identityStoreDecision) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) > 0 {
 		return n.changePassword(c)
@@ -123,6 +126,9 @@ func (n identityStoreDecision) Process(c *node.Context) (node.Action, error) {
 	case identity.Locked, identity.MatchButLocked:
 		return node.Goto(storeLocked), nil
 	case identity.Expired:
+		if result.readOnly {
+			return node.Goto(storeExpired), nil
+		}
 		name := cmp.Or(result.name, user)
 		c.Verified(name, account.Password)
 		node.Do(c, node.Lookup{User: name, BeforeChange: true})
@@ -191,7 +197,7 @@ func (n identityStoreDecision) changePassword(c *node.Context) (node.Action, err
 	case err != nil:
 		return nil, err
 	case result.newPasswordRejected:
-		return n.promptPasswordChange(callback.ErrorText, "New password does not meet the password policy requirements."), nil
+		return n.promptPasswordChange(callback.ErrorText, describeViolation(result.violation)), nil
 	case result.verdict == identity.Match:
 		c.State.PutTransient(node.KeyPassword, newPassword)
 		return n.acceptUser(c, result), nil
@@ -201,4 +207,19 @@ func (n identityStoreDecision) changePassword(c *node.Context) (node.Action, err
 		return node.Goto(storeExpired), nil
 	}
 	return n.promptPasswordChange(callback.ErrorText, "The password you entered is invalid."), nil
+}
+
+// describeViolation returns the message that tells the user why a new password was rejected.
+func describeViolation(violation identity.PasswordPolicyError) string {
+	switch violation.Rule {
+	case identity.PasswordMinLength:
+		return "The password needs at least " + strconv.Itoa(violation.MinLength) + " characters."
+	case identity.PasswordComplexity:
+		return "New password is not complex enough."
+	case identity.PasswordHistory:
+		return "New password was used before."
+	case identity.PasswordMinAge:
+		return "The password was changed too recently."
+	}
+	return "New password does not meet the password policy requirements."
 }

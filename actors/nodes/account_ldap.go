@@ -148,5 +148,5 @@ func (v ldapPasswordVerifier) verifyPassword(c *node.Context, username, password
 	if result.Verdict == identity.Match {
 		c.State.PutShared(node.KeyUsername, result.Name)
 	}
-	return passwordResult{result.Verdict, result.NewPasswordRejected, result.Name, result.UniversalID}, nil
+	return passwordResult{result.Verdict, result.NewPasswordRejected, result.Name, result.UniversalID, result.Violation, result.PasswordReadOnly}, nil
 }

@@ -209,22 +209,29 @@ func (n Notice) Interpolate(pairs ...string) Notice {
 // text unchanged.
 func (l *Language) TranslatePrompt(text string) string {
 	trimmed := strings.TrimRight(text, ":. ")
-	if translation, ok := l.Prompts[trimmed]; ok {
+	if translation, ok := l.findPrompt(trimmed, trimmed); ok {
 		return translation
 	}
 	if n := strings.TrimFunc(trimmed, func(r rune) bool { return r < '0' || r > '9' }); n != "" { // Sojourn's messages can contain a number
-		if translation, ok := l.Prompts[strings.Replace(trimmed, n, "{n}", 1)]; ok {
+		if translation, ok := l.findPrompt(strings.Replace(trimmed, n, "{n}", 1), trimmed); ok {
 			return Interpolate(translation, "n", n)
 		}
 	}
-	if trimmed != "" && trimmed == strings.ToUpper(trimmed) { // AM can be configured to send some prompts in uppercase
-		for prompt, translation := range l.Prompts {
-			if strings.EqualFold(prompt, trimmed) {
-				return translation
-			}
+	return text
+}
+
+// findPrompt returns the translation with the given key. It ignores case if the prompt from which
+// the key was derived is in uppercase, as AM can be configured to send some prompts.
+func (l *Language) findPrompt(key, prompt string) (string, bool) {
+	if translation, ok := l.Prompts[key]; ok || prompt == "" || prompt != strings.ToUpper(prompt) {
+		return translation, ok
+	}
+	for other, translation := range l.Prompts {
+		if strings.EqualFold(other, key) {
+			return translation, true
 		}
 	}
-	return text
+	return "", false
 }
 
 // DescribeRule returns a translated sentence that explains one of AM's input validation rules, such

@@ -112,6 +112,7 @@ func TestPrompt(t *testing.T) {
 	for prompt, want := range map[string]string{
 		"The password needs at least 12 characters.": "Das Passwort braucht mindestens 12 Zeichen.",
 		"Waiting for response...":                    "Wir warten auf Ihre Antwort…",
+		"THE PASSWORD NEEDS AT LEAST 12 CHARACTERS.": "Das Passwort braucht mindestens 12 Zeichen.",
 		"PASSWORD MUST BE RESET.":                    "Bitte wählen Sie ein neues Passwort.",
 		"Address 2":                                  "Adresse, zweite Zeile",
 		"Room 12":                                    "Room 12",

@@ -57,23 +57,28 @@ exit code is 1 if any check reports "fault".`,
 		if err != nil {
 			return err
 		}
-		if *asJSON {
-			err = command.WriteJSON(env.Stdout, findings)
-		} else {
-			err = printFindings(env, findings)
-		}
-		failures := 0
-		for _, f := range findings {
-			if f.Severity == doctor.Failure {
-				failures++
-			}
-		}
-		if err == nil && failures > 0 {
-			err = fmt.Errorf("faults: %d; see the lines marked \"fault\" for what to do", failures)
-		}
-		return err
+		return reportFindings(env, findings, *asJSON)
 	}
 	return cmd
+}
+
+// reportFindings prints the findings, and returns an error if any of them is a failure.
+func reportFindings(env command.Env, findings []doctor.Finding, asJSON bool) (err error) {
+	if asJSON {
+		err = command.WriteJSON(env.Stdout, findings)
+	} else {
+		err = printFindings(env, findings)
+	}
+	failures := 0
+	for _, f := range findings {
+		if f.Severity == doctor.Failure {
+			failures++
+		}
+	}
+	if err == nil && failures > 0 {
+		err = fmt.Errorf("faults: %d; see the lines marked \"fault\" for what to do", failures)
+	}
+	return err
 }
 
 func printFindings(env command.Env, findings []doctor.Finding) error {

@@ -40,6 +40,10 @@ sojourn init --yes --cluster 10.0.0.1:7946 --join 10.0.0.1:7946,10.0.0.2:7946,10
 		"doctor": `sojourn doctor --config sojourn.yaml
 sojourn doctor --config sojourn.yaml --server http://127.0.0.1:8080/am`,
 
+		"ldap": `sojourn ldap test --config sojourn.yaml`,
+		"ldap test": `sojourn ldap test --config sojourn.yaml
+sojourn ldap test ann@corp.example.com --realm /corp --config sojourn.yaml`,
+
 		"providers": `sojourn providers add google --client-id 1234.apps.googleusercontent.com --client-secret-file secret.txt`,
 		"providers add": `sojourn providers add github --client-id Ov23li --client-secret-file -
 sojourn providers add microsoft --tenant example.com --client-id 6731de76 --client-secret-file secret.txt

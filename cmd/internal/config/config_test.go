@@ -264,6 +264,8 @@ func TestValidate(t *testing.T) {
 		"directory, in clear":  {directory(func(d *LDAP) { d.Servers = []string{"ldap://h:389"} }), "ldap[0].servers"},
 		"directory, allowed":   {directory(func(d *LDAP) { d.Servers, d.Plaintext = []string{"ldap://h:389"}, true }), ""},
 		"directory, password":  {directory(func(d *LDAP) { d.BindDN = "cn=x" }), "ldap[0].bindDN"},
+		"directory, type":      {directory(func(d *LDAP) { d.Type = "ad" }), "ldap[0].type"},
+		"directory, groups":    {directory(func(d *LDAP) { d.GroupNames = GroupNamesShort }), "ldap[0].groupBaseDN"},
 		"directory, filter":    {directory(func(d *LDAP) { d.Filter = "uid=x" }), "ldap[0].filter"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -347,13 +349,31 @@ func TestDirectoriesAreListed(t *testing.T) {
 		}
 	}
 	want := []string{
-		"realm=/alpha f.yaml:2", "servers=ldap://a:1,ldap://b:1 f.yaml:3", "startTLS=false default", "plaintext=true f.yaml:4",
+		"realm=/alpha f.yaml:2", "type=generic default", "servers=ldap://a:1,ldap://b:1 f.yaml:3", "startTLS=false default", "plaintext=true f.yaml:4",
 		"caFile= default", "bindDN= default", "passwordFile= default", "baseDN= default", "userAttribute=uid default",
-		"filter=(objectClass=person) default", "attributes= default", "ignoredAttributes= default",
+		"loginAttributes=mail default", "filter=(objectClass=person) default", "attributes= default", "ignoredAttributes= default",
+		"nestedGroups=auto default", "groupNames=dn default", "groupBaseDN= default", "lockoutDuration=0s default",
 		"writable=userPassword,inetUserStatus f.yaml:5", "connections=8 default", "timeout=5s default",
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("listed:\n%s\nwant:\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+	}
+}
+
+func TestLDAPPreset(t *testing.T) {
+	for entry, want := range map[string]string{
+		"{realm: /}":               "uid dn auto [mail]",
+		"{type: active-directory}": "sAMAccountName short auto [mail]",
+		"{userAttribute: uid, groupNames: dn, type: active-directory, nestedGroups: false, loginAttributes: []}": "uid dn false []",
+	} {
+		l, err := Load(Sources{File: []byte("ldap: [" + entry + "]"), FileName: "f.yaml"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		d := l.Config.LDAP[0]
+		if got := d.UserAttribute + " " + d.GroupNames + " " + d.NestedGroups + " [" + strings.Join(d.LoginAttributes, " ") + "]"; got != want {
+			t.Errorf("%s: got %s, want %s", entry, got, want)
+		}
 	}
 }
 

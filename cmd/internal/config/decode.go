@@ -86,6 +86,7 @@ func (d *fileDecoder) decodeLDAPList(list *yaml.Node) {
 			}
 			d.addProblem(key.Line, "", "unknown key %q%s", name, suggestKey(ldapKey+"."+name, known))
 		})
+		entry.applyPreset(func(name string) bool { return d.origins[entryKey+"."+name] != "" })
 		d.config.LDAP = append(d.config.LDAP, entry)
 	}
 }

@@ -365,6 +365,9 @@ traces:
 ldap: []
 #  - # Path of the realm, such as / or /alpha. Required. A realm can have one entry.
 #    realm: /alpha
+#    # Kind of server: generic or active-directory. With active-directory, userAttribute
+#    # defaults to sAMAccountName and groupNames to short.
+#    type: generic
 #    # Server URLs, tried in order, such as ldaps://ldap.example.com:636. Required.
 #    servers: [ldaps://ldap1.example.com:636, ldaps://ldap2.example.com:636]
 #    # Encrypt ldap:// connections with StartTLS.
@@ -375,6 +378,7 @@ ldap: []
 #    # both the system's certificates and the top-level key ca.
 #    caFile: /etc/sojourn/ldap-ca.pem
 #    # DN of the service account that searches for users. If empty, searches are anonymous.
+#    # Active Directory also accepts a name such as sojourn@corp.example.com.
 #    bindDN: cn=sojourn,dc=example,dc=com
 #    # File with the password for bindDN.
 #    passwordFile: /etc/sojourn/ldap-password
@@ -382,6 +386,9 @@ ldap: []
 #    baseDN: ou=people,dc=example,dc=com
 #    # Attribute that contains the user name.
 #    userAttribute: uid
+#    # Attributes that an entered name may match if it is not a user name. An empty
+#    # list turns off login by email address.
+#    loginAttributes: [mail]
 #    # LDAP filter that a user's entry must also match.
 #    filter: (objectClass=person)
 #    # Additional attributes to read. The server always reads names, email address,
@@ -391,9 +398,21 @@ ldap: []
 #    # Attributes that are never read and count as absent. Users whose authenticators
 #    # are stored in such an attribute log in without them.
 #    ignoredAttributes: []
+#    # Whether users also get the groups that their groups are members of: true,
+#    # false, or auto, which means only in Active Directory.
+#    nestedGroups: auto
+#    # How applications see groups: dn for distinguished names, or short.
+#    groupNames: dn
+#    # Only the groups directly below this entry get short names. In Active Directory,
+#    # the key is optional and covers the whole subtree.
+#    groupBaseDN: ou=groups,dc=example,dc=com
+#    # The pwdLockoutDuration of OpenLDAP's password policy. With 0s, a locked account
+#    # counts as locked until it is unlocked or logs in with its password.
+#    lockoutDuration: 0s
 #    # Attributes that the server may change. To lock accounts, list the directory's
 #    # lock attribute: inetUserStatus, nsAccountLock, pwdAccountLockedTime or
-#    # userAccountControl. To let users renew an expired password, list userPassword.
+#    # userAccountControl. To unlock accounts in Active Directory, list lockoutTime.
+#    # To allow password changes in any directory, list userPassword.
 #    writable: [inetUserStatus]
 #    # Maximum number of open connections.
 #    connections: 8

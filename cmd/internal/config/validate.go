@@ -352,6 +352,7 @@ func (d LDAP) validate(v *validator, keyPrefix string) {
 	if !strings.HasPrefix(d.Filter, "(") || !strings.HasSuffix(d.Filter, ")") {
 		v.addProblem(keyPrefix+"filter", "%q is not a filter such as (objectClass=person)", d.Filter)
 	}
+	d.validateKinds(v, keyPrefix)
 	v.checkMin(keyPrefix+"connections", d.Connections, 1)
 	if d.Timeout <= 0 {
 		v.addProblem(keyPrefix+"timeout", "must be positive")

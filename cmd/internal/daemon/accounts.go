@@ -140,6 +140,9 @@ func (d realmDirectory) readOnlyError(remedy string) error {
 // explainWriteError turns an LDAP directory's rejection of an edit into an API error that lists the
 // attributes for which Sojourn needs write access. It returns other errors unchanged.
 func (d realmDirectory) explainWriteError(err error, edit account.Edit) error {
+	if refusal, ok := errors.AsType[*ldap.RefusalError](err); ok {
+		return d.readOnlyError(refusal.Remedy)
+	}
 	if !errors.Is(err, identity.ErrReadOnly) && !errors.Is(err, identity.ErrInvalidValue) {
 		return err
 	}

@@ -17,11 +17,7 @@ const nonexistentUser = "nobody@sojourn.invalid"
 // the bind account's access to users' authenticators. caFile is the "ca" setting, which names
 // additional trusted CAs.
 func CheckLDAP(ctx context.Context, c config.LDAP, caFile string) (ldap.Access, error) {
-	rootCAs, err := loadRootCAs(caFile)
-	if err != nil {
-		return ldap.Access{}, err
-	}
-	directory, err := openDirectory(c, newClientTLSConfig(rootCAs), nil)
+	directory, err := openDirectoryForCheck(c, caFile)
 	if err != nil {
 		return ldap.Access{}, err
 	}
@@ -30,4 +26,24 @@ func CheckLDAP(ctx context.Context, c config.LDAP, caFile string) (ldap.Access, 
 		return ldap.Access{}, err
 	}
 	return directory.CheckAccess(ctx, realm.Name(c.Realm))
+}
+
+// DescribeLDAP connects to an LDAP directory, and explains how Sojourn interprets it and the user
+// with the given name, which may be empty. caFile is as for CheckLDAP.
+func DescribeLDAP(ctx context.Context, c config.LDAP, caFile, name string) (ldap.Description, error) {
+	directory, err := openDirectoryForCheck(c, caFile)
+	if err != nil {
+		return ldap.Description{}, err
+	}
+	defer directory.Close()
+	return directory.Describe(ctx, realm.Name(c.Realm), name)
+}
+
+// openDirectoryForCheck creates the client for an LDAP directory outside a running server.
+func openDirectoryForCheck(c config.LDAP, caFile string) (*ldap.Repository, error) {
+	rootCAs, err := loadRootCAs(caFile)
+	if err != nil {
+		return nil, err
+	}
+	return openDirectory(c, newClientTLSConfig(rootCAs), nil)
 }

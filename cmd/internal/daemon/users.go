@@ -78,6 +78,12 @@ func (d *Daemon) newEditor(users userstore.ByRealm) *account.Editor {
 // configuration names a CA file.
 func openDirectory(c config.LDAP, defaultTLS *tls.Config, log *slog.Logger) (*ldap.Repository, error) {
 	settings := ldap.Config{
+		ActiveDirectory:   c.Type == config.LDAPActiveDirectory,
+		LoginAttributes:   c.LoginAttributes,
+		NestedGroups:      map[string]ldap.Nesting{"true": ldap.NestedAlways, "false": ldap.NestedNever}[c.NestedGroups],
+		ShortGroupNames:   c.GroupNames == config.GroupNamesShort,
+		GroupBaseDN:       c.GroupBaseDN,
+		LockoutDuration:   c.LockoutDuration,
 		Servers:           c.Servers,
 		StartTLS:          c.StartTLS,
 		Plaintext:         c.Plaintext,

@@ -28,6 +28,10 @@ func CheckDirectoryAccess(realm, server string, access ldap.Access) []Finding {
 		found = append(found, newFinding(check, "%s: bindDN cannot read the schema, so authenticators that an ACL hides look absent", where).
 			withRemedy(Warning, "grant bindDN read access to the root DSE and the subschema entry"))
 	}
+	if access.WithoutState > 0 {
+		found = append(found, newFinding(check, "%s: %d of %d users examined do not show whether they are disabled or expired, so their passkeys and refresh tokens keep working", where, access.WithoutState, access.Users).
+			withRemedy(Failure, "grant bindDN read access to userAccountControl, accountExpires, pwdLastSet, lockoutTime and msDS-User-Account-Control-Computed"))
+	}
 	if access.WithoutID > 0 {
 		found = append(found, newFinding(check, "%s: %d of %d users examined have no stable ID, so a new user with a deleted user's name counts as the same account", where, access.WithoutID, access.Users).
 			withRemedy(Warning, "grant bindDN read access to entryUUID (Active Directory: objectGUID)"))

@@ -17,4 +17,10 @@ type DirectoryState struct {
 	// directory's clock. It is zero if the directory does not report it. Active Directory also
 	// reports no time while the password must be changed at the next login.
 	PasswordChanged time.Time
+	// PasswordReadOnly is true if Sojourn cannot store a new password for the user, so the user
+	// must not be asked for one.
+	PasswordReadOnly bool
+	// GroupDNs holds the distinguished names of the groups that the user's attributes list by their
+	// short names. Realm settings may name a group in either way.
+	GroupDNs []string
 }

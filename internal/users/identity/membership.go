@@ -57,9 +57,13 @@ func (i Identity) Groups() []string {
 	return slices.Compact(groups)
 }
 
+// GroupsAndDNs returns every name by which a setting can refer to one of the user's groups: the
+// names from Groups, and the distinguished names of LDAP groups that have short names.
+func (i Identity) GroupsAndDNs() []string { return append(i.Groups(), i.Directory.GroupDNs...) }
+
 // InGroup reports whether the user is a member of group, ignoring case.
 func (i Identity) InGroup(group string) bool {
-	return slices.ContainsFunc(i.Groups(), func(name string) bool { return strings.EqualFold(name, group) })
+	return slices.ContainsFunc(i.GroupsAndDNs(), func(name string) bool { return strings.EqualFold(name, group) })
 }
 
 // JoinGroup returns the user as a member of group by an administrator's decision, so that no

@@ -78,7 +78,9 @@ func (i Identity) SyncProviderGroups(provider string, granted []GrantedGroup) ma
 		}
 		records, stillGranted[key] = append(records, ProviderGroup{Provider: provider, GrantedGroup: group}), true
 	}
-	groups = slices.DeleteFunc(groups, func(group string) bool { return fromProviders[realm.GroupKey(group)] && !stillGranted[realm.GroupKey(group)] })
+	groups = slices.DeleteFunc(groups, func(group string) bool {
+		return fromProviders[realm.GroupKey(group)] && !stillGranted[realm.GroupKey(group)]
+	})
 	return i.ChangedAttributes(i.withValues(AttributeMemberOf, groups).withProviderGroups(records))
 }
 
@@ -86,7 +88,7 @@ func (i Identity) SyncProviderGroups(provider string, granted []GrantedGroup) ma
 // only identity providers granted, without a mapping. GrantGroups refuses such a group if it has a
 // role already; this covers a group that gets its role later.
 func (i Identity) trustedGroups() []string {
-	groups, records := i.Groups(), i.ProviderGroups()
+	groups, records := i.GroupsAndDNs(), i.ProviderGroups()
 	if len(records) == 0 {
 		return groups
 	}

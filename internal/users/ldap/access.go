@@ -17,6 +17,9 @@ type Access struct {
 	// access rights. WithoutID is how many of them have no permanent ID, such as entryUUID, that
 	// the service account can read.
 	Users, WithoutID int
+	// WithoutState is how many of them are in Active Directory and do not show whether they are
+	// disabled or expired, or when their password changed.
+	WithoutState int
 	// SchemaKnown is false if the LDAP server does not reveal its schema. In that case, an
 	// attribute that an ACL hides cannot be told apart from one that is absent.
 	SchemaKnown bool
@@ -36,11 +39,17 @@ func (d *Repository) CheckAccess(ctx context.Context, r realm.Name) (Access, err
 	var schema schemaInfo
 	var users []entry
 	err := d.servicePool.doWithRetry(ctx, func(c *conn) error {
-		results, err := d.searchEntries(ctx, c, d.config.BaseDN, d.config.searchScope(), accessSampleSize, d.config.Filter, d.config.searchAttributes()...)
+		dom, err := d.loadDomain(ctx, c)
+		if err != nil {
+			return err
+		}
+		results, err := d.searchEntries(ctx, c, d.config.BaseDN, d.config.searchScope(), accessSampleSize, dom.userFilter(d.config, ""), d.config.searchAttributes(dom)...)
 		if isTransient(err) { // other errors, such as a size limit or denied access, only shrink the sample
 			return err
 		}
-		users = d.config.parseEntries(r, results)
+		if users, err = d.parseEntries(ctx, c, dom, r, results); err != nil {
+			return err
+		}
 		if schema, err = d.loadSchema(ctx, c); err != nil {
 			return err
 		}
@@ -53,6 +62,9 @@ func (d *Repository) CheckAccess(ctx context.Context, r realm.Name) (Access, err
 	for _, e := range users {
 		if e.user.AccountID() == "" {
 			access.WithoutID++
+		}
+		if !e.showsState() {
+			access.WithoutState++
 		}
 	}
 	for _, name := range schema.defined {

@@ -34,7 +34,7 @@ func securityAttributes() []string {
 func (c Config) attributesToRead() []string {
 	writable := slices.DeleteFunc(slices.Clone(c.Writable), func(name string) bool {
 		isLock := slices.ContainsFunc(c.statusAttributes(), func(l statusAttribute) bool { return strings.EqualFold(l.name, name) })
-		return isLock || strings.EqualFold(name, passwordAttribute)
+		return isLock || isPasswordAttribute(name) || containsFold([]string{lockoutAttribute, passwordSetAttribute}, name)
 	})
 	var all []string
 	for _, name := range slices.Concat(profileAttributes(), securityAttributes(), c.Attributes, writable) {

@@ -132,8 +132,8 @@ func TestBindResults(t *testing.T) {
 	}
 }
 
-// TestActiveDirectory: the reason stands in the text, as a code of Windows's.
-func TestActiveDirectory(t *testing.T) {
+// Active Directory gives the reason for a refused bind as a Windows error code in the message.
+func TestWindowsBindErrors(t *testing.T) {
 	const text = "80090308: LdapErr: DSID-0C0903A9, comment: AcceptSecurityContext error, data %s, v1db1"
 	for name, tc := range map[string]struct {
 		diagnostic string
@@ -197,7 +197,7 @@ func TestAccountControl(t *testing.T) {
 	}{
 		"66048": {identity.Active, "Inactive", "66050"}, "66050": {identity.Inactive, "Active", "66048"}, "514": {identity.Inactive, "Inactive", "514"},
 	} {
-		e, err := c.parseEntry("/", ldap.NewEntry("cn=ann", map[string][]string{"sAMAccountName": {"ann"}, "userAccountControl": {value}}))
+		e, err := c.parseEntry(domain{}, "/", ldap.NewEntry("cn=ann", map[string][]string{"sAMAccountName": {"ann"}, "userAccountControl": {value}}), time.Time{})
 		if err != nil || e.user.Status != want.status {
 			t.Errorf("%s: %+v, %v", value, e.user, err)
 		}

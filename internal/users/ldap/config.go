@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -20,6 +21,9 @@ import (
 
 // Config configures a Repository.
 type Config struct {
+	// ActiveDirectory makes every operation fail unless the server is a domain controller. It is
+	// only a safeguard: the Repository always recognizes Active Directory by its root DSE.
+	ActiveDirectory bool
 	// Servers lists the URLs of the directory's replicas, such as "ldap://host:389" or
 	// "ldaps://host:636". The first server that responds is used until it fails. Required.
 	Servers []string
@@ -32,8 +36,8 @@ type Config struct {
 	// Plaintext allows ldap:// URLs without StartTLS, which send passwords unencrypted.
 	Plaintext bool
 
-	// BindDN is the service account that searches for users and updates Writable attributes. Empty
-	// means anonymous access.
+	// BindDN is the service account that searches for users and updates Writable attributes. For
+	// Active Directory, it can also be user@domain or DOMAIN\user. Empty means anonymous access.
 	BindDN string
 	// BindPassword returns the service account's password. It is called for each new connection, so
 	// the password can be rotated without a restart. Required if BindDN is set.
@@ -50,8 +54,8 @@ type Config struct {
 	Filter string
 	// NameAttribute is the attribute that holds the username. Default "uid".
 	NameAttribute string
-	// LoginAttributes are matched against the entered username in addition to NameAttribute. If the
-	// name matches several entries, the login fails. Default none.
+	// LoginAttributes are matched against the entered username if NameAttribute matches no
+	// entry. If the name matches several entries, the login fails. Default none.
 	LoginAttributes []string
 	// Attributes are read into identities in addition to the defaults: cn, sn, givenName, mail,
 	// telephoneNumber, preferredLanguage, groups, authenticators, identity provider links and the
@@ -61,6 +65,14 @@ type Config struct {
 	// Without this, a second-factor attribute that an ACL hides from the service account makes
 	// logins fail.
 	IgnoredAttributes []string
+	// NestedGroups specifies whether memberOf also lists the groups that a user has through other
+	// groups.
+	NestedGroups Nesting
+	// ShortGroupNames replaces the distinguished names of groups with short names where these are
+	// unique. Outside Active Directory, that applies only to the direct children of GroupBaseDN. In
+	// Active Directory, GroupBaseDN is optional and limits short names to its subtree.
+	ShortGroupNames bool
+	GroupBaseDN     string
 	// StatusAttribute disables an account if it has any value other than "Active". An absent
 	// attribute means active. nsAccountLock "true" disables the account regardless of this
 	// attribute. Default "inetUserStatus".
@@ -71,7 +83,8 @@ type Config struct {
 	// Writable lists the attributes that Update may change. Default none. Including userPassword
 	// allows password changes. To allow disabling and enabling accounts, include the attribute that
 	// the directory uses for that: StatusAttribute, nsAccountLock, userAccountControl or
-	// pwdAccountLockedTime. The last one also allows clearing the directory's own lockouts.
+	// pwdAccountLockedTime. The last one also allows clearing the directory's own lockouts, as
+	// lockoutTime does in Active Directory.
 	Writable []string
 
 	// DecoyDN is the DN for a dummy bind that is made if a username is unknown, so that response
@@ -98,10 +111,6 @@ type Config struct {
 	Log *slog.Logger
 }
 
-// passwordAttribute is never read, searched or modified directly. Passwords are changed with the
-// Password Modify operation (RFC 3062).
-const passwordAttribute = "userPassword"
-
 func (c Config) withDefaults() Config {
 	c.Filter = cmp.Or(c.Filter, "(objectClass=person)")
 	c.NameAttribute = cmp.Or(c.NameAttribute, "uid")
@@ -112,9 +121,6 @@ func (c Config) withDefaults() Config {
 	c.ConnectTimeout = cmp.Or(c.ConnectTimeout, 5*time.Second)
 	c.Timeout = cmp.Or(c.Timeout, 10*time.Second)
 	c.IdleTimeout = cmp.Or(c.IdleTimeout, time.Minute)
-	if !containsFold(c.LoginAttributes, c.NameAttribute) {
-		c.LoginAttributes = append([]string{c.NameAttribute}, c.LoginAttributes...)
-	}
 	c.Attributes = c.attributesToRead()
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
@@ -152,20 +158,16 @@ func (c Config) check() error {
 	if c.TLS.InsecureSkipVerify {
 		addError("TLS certificate verification must not be disabled: add the server's CA to RootCAs instead")
 	}
-	if _, err := ldap.ParseDN(c.BaseDN); err != nil || c.BaseDN == "" {
-		addError("base DN %q is not a distinguished name", c.BaseDN)
-	}
-	for name, dn := range map[string]string{"bind DN": c.BindDN, "decoy DN": c.DecoyDN} {
-		if _, err := ldap.ParseDN(dn); err != nil {
-			addError("%s %q is not a distinguished name", name, dn)
-		}
-	}
+	errs = append(errs, c.checkDNs()...)
 	if _, err := ldap.CompileFilter(c.Filter); err != nil {
 		addError("filter %q: %w", c.Filter, err)
 	}
 	errs = append(errs, c.checkAttributeNames()...)
-	if containsFold(c.LoginAttributes, passwordAttribute) || containsFold(c.Attributes, passwordAttribute) {
-		addError("%s must not be used as a search or profile attribute", passwordAttribute)
+	if slices.ContainsFunc(slices.Concat([]string{c.NameAttribute}, c.LoginAttributes, c.Attributes), isPasswordAttribute) {
+		addError("%s or %s must not be used as a search or profile attribute", passwordAttribute, unicodePasswordAttribute)
+	}
+	if (c.ShortGroupNames || c.NestedGroups == NestedAlways) && slices.ContainsFunc(c.Writable, identity.IsGroupAttribute) {
+		addError("groups cannot be writable together with nested groups or short group names, because Sojourn would write the computed values")
 	}
 	if containsFold(c.Writable, c.NameAttribute) {
 		addError("%s holds the user name and cannot be writable", c.NameAttribute)
@@ -183,6 +185,26 @@ func (c Config) check() error {
 		addError("limits and timeouts must not be negative")
 	}
 	return errors.Join(errs...)
+}
+
+// logonName matches the forms user@domain and DOMAIN\user, which Active Directory accepts in a bind.
+var logonName = regexp.MustCompile(`^[^@\\=]+[@\\][^@\\=]+$`)
+
+// checkDNs returns an error for each invalid distinguished name.
+func (c Config) checkDNs() (errs []error) {
+	if !isDN(c.BaseDN) {
+		errs = append(errs, fmt.Errorf("base DN %q is not a distinguished name", c.BaseDN))
+	}
+	if c.BindDN != "" && !isDN(c.BindDN) && !logonName.MatchString(c.BindDN) {
+		errs = append(errs, fmt.Errorf("bind DN %q is not a distinguished name or a name such as sojourn@corp.example.com", c.BindDN))
+	}
+	if !isDN(c.DecoyDN) {
+		errs = append(errs, fmt.Errorf("decoy DN %q is not a distinguished name", c.DecoyDN))
+	}
+	if c.GroupBaseDN != "" && !isDN(c.GroupBaseDN) {
+		errs = append(errs, fmt.Errorf("group base DN %q is not a distinguished name", c.GroupBaseDN))
+	}
+	return errs
 }
 
 // checkAttributeNames returns an error for each invalid attribute name, and for each attribute that

@@ -178,6 +178,7 @@ func (d *Directories) buildConfig(directory identity.Directory) (Config, error) 
 		BaseDN: directory.BaseDN, Scope: directory.Scope, Filter: cmp.Or(directory.Filter, "(objectClass=*)"),
 		NameAttribute: directory.NameAttribute, LoginAttributes: strings.Fields(directory.LoginAttributes), Writable: []string{passwordAttribute},
 		IgnoredAttributes: securityAttributes(), // a node's own directory is only used for passwords, not for second factors
+		NestedGroups:      NestedNever,
 		Connections:       maxConnections, Timeout: timeout, ConnectTimeout: min(timeout, 5*time.Second),
 	}
 	if err := c.withDefaults().check(); err != nil {

@@ -14,6 +14,9 @@
 // are writable. An authenticator attribute that the ACL hides is returned with a value that is not
 // a device, so that it never looks absent.
 //
+// Active Directory is recognized by its root DSE, and the files domain*.go hold what is specific to
+// it: logon names, the account state, nested groups through tokenGroups, and unicodePwd.
+//
 // Referrals are not followed and aliases are not dereferenced, so a login contacts only the
 // configured servers.
 package ldap

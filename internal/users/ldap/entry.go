@@ -1,6 +1,7 @@
 package ldap
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -17,12 +18,14 @@ type entry struct {
 	dn   string
 	user identity.Identity
 	raw  *ldap.Entry // nil for the decoy entry that is bound for unknown users
+	// domain is the Active Directory domain of the server that returned the entry, if any.
+	domain domain
 }
 
 // searchAttributes returns the attributes to request in a user search: the username, the configured
 // attributes, the stable ID and the account status attributes.
-func (c Config) searchAttributes() []string {
-	attributes := slices.Concat([]string{c.NameAttribute}, c.Attributes, idAttributes())
+func (c Config) searchAttributes(dom domain) []string {
+	attributes := slices.Concat([]string{c.NameAttribute}, c.Attributes, idAttributes(), dom.stateAttributes())
 	for _, l := range c.statusAttributes() {
 		attributes = append(attributes, l.name)
 	}
@@ -31,7 +34,7 @@ func (c Config) searchAttributes() []string {
 
 // parseEntry converts an LDAP entry to an identity. Its errors omit the DN, which would reveal the
 // directory's structure.
-func (c Config) parseEntry(r realm.Name, e *ldap.Entry) (entry, error) {
+func (c Config) parseEntry(dom domain, r realm.Name, e *ldap.Entry, now time.Time) (entry, error) {
 	name := e.GetEqualFoldAttributeValue(c.NameAttribute)
 	if err := identity.CheckExternalName(name); err != nil {
 		return entry{}, fmt.Errorf("attribute %s of an LDAP entry: %w", c.NameAttribute, err)
@@ -51,26 +54,44 @@ func (c Config) parseEntry(r realm.Name, e *ldap.Entry) (entry, error) {
 	if id := stableID(e); id != "" {
 		user.Attributes[uuidAttribute] = []string{id}
 	}
-	return entry{dn: e.DN, user: user, raw: e}, nil
+	user.Directory.PasswordReadOnly = c.checkPasswordWritable(dom) != nil
+	parsed := entry{dn: e.DN, user: user, raw: e, domain: dom}
+	if dom.isActiveDirectory() {
+		dom.addState(&parsed, now)
+	} else {
+		parsed.addPasswordPolicyState()
+	}
+	return parsed, nil
 }
 
-// parseEntries converts search results to identities. It skips invalid entries, whose users cannot
-// log in.
-func (c Config) parseEntries(r realm.Name, results []*ldap.Entry) []entry {
+// addPasswordPolicyState sets the password state that OpenLDAP's ppolicy overlay reports in an entry.
+func (e *entry) addPasswordPolicyState() {
+	e.user.Directory.PasswordExpired = strings.EqualFold(e.raw.GetEqualFoldAttributeValue(identity.AttributeReset), "TRUE")
+	if changed, err := parseGeneralizedTime(e.raw.GetEqualFoldAttributeValue(changedTimeAttribute)); err == nil {
+		e.user.Directory.PasswordChanged = changed
+	}
+}
+
+// parseEntries converts search results to identities, after it has read the values that the server
+// left out. It skips invalid entries, whose users cannot log in.
+func (d *Repository) parseEntries(ctx context.Context, c *conn, dom domain, r realm.Name, results []*ldap.Entry) ([]entry, error) {
 	var entries []entry
 	for _, raw := range results {
-		if e, err := c.parseEntry(r, raw); err == nil {
+		if err := d.completeRanges(ctx, c, raw); err != nil {
+			return nil, err
+		}
+		if e, err := d.config.parseEntry(dom, r, raw, time.Now()); err == nil {
 			entries = append(entries, e)
 		}
 	}
-	return entries
+	return entries, nil
 }
 
 // exposesAttribute reports whether an LDAP attribute is copied into identities. The password,
 // ignored attributes and attributes that are read only for the account status are not copied.
 func (c Config) exposesAttribute(name string) bool {
 	switch {
-	case strings.EqualFold(name, passwordAttribute), containsFold(c.IgnoredAttributes, name):
+	case isPasswordAttribute(name), containsFold(c.IgnoredAttributes, name):
 		return false
 	case containsFold(c.Attributes, name):
 		return true
@@ -87,7 +108,7 @@ func (c Config) lockedUntil(lockedTime string) (time.Time, error) {
 	case lockedTime == "", lockedTime == lockedByAdmin: // a lock by an administrator is reported as the status Inactive instead
 		return time.Time{}, nil
 	case c.LockoutDuration == 0:
-		return time.Date(9999, time.December, 31, 0, 0, 0, 0, time.UTC), nil
+		return indefinitely(), nil
 	}
 	lockedAt, err := parseGeneralizedTime(lockedTime)
 	if err != nil {

@@ -35,82 +35,32 @@ const (
 // The Guess is ignored, because the directory counts failures itself, across all its clients and
 // including concurrent binds.
 func (d *Repository) Authenticate(ctx context.Context, r realm.Name, name string, password identity.Secret, _ identity.Guess) (identity.Verdict, identity.Identity, error) {
-	return d.searchAndBind(ctx, r, name, password, nil)
-}
-
-// ChangePassword binds as the user with the old password and changes it with the Password Modify
-// operation (RFC 3062), so the directory's password policy applies. It returns identity.ErrPassword
-// if the policy rejects the new password, and identity.ErrReadOnly unless Config.Writable includes
-// userPassword.
-func (d *Repository) ChangePassword(ctx context.Context, r realm.Name, name string, old, next identity.Secret, _ identity.Guess) (identity.Verdict, identity.Identity, error) {
-	if !containsFold(d.config.Writable, passwordAttribute) {
-		return identity.Mismatch, identity.Identity{}, fmt.Errorf("change a password: %w", identity.ErrReadOnly)
+	outcome, e, err := d.searchAndBind(ctx, r, name, password, nil)
+	verdict := outcome.verdict(e, time.Now())
+	if verdict == identity.Match || verdict == identity.Expired { // only now, so that a wrong password takes as long as an unknown name
+		e, err = d.withGroups(ctx, e, err)
 	}
-	changed := false
-	verdict, user, err := d.searchAndBind(ctx, r, name, old, func(c *conn) error {
-		err := d.changePassword(ctx, c, "", old, next) // an empty DN means the bound user
-		changed = err == nil
-		return err
-	})
-	switch {
-	case changed, errors.Is(err, identity.ErrPassword):
-		return identity.Match, user, err
-	}
-	return verdict, user, err
-}
-
-// ResetPassword sets a user's password as the service account (RFC 3062). It returns
-// identity.ErrReadOnly unless Config.Writable includes userPassword.
-func (d *Repository) ResetPassword(ctx context.Context, r realm.Name, name string, next identity.Secret) (identity.Identity, error) {
-	if !containsFold(d.config.Writable, passwordAttribute) {
-		return identity.Identity{}, fmt.Errorf("reset a password: %w", identity.ErrReadOnly)
-	}
-	e, err := d.find(ctx, r, name)
-	if err != nil {
-		return identity.Identity{}, err
-	}
-	if err := d.servicePool.do(ctx, func(c *conn) error { return d.changePassword(ctx, c, e.dn, "", next) }); err != nil {
-		return identity.Identity{}, err
-	}
-	return d.Lookup(ctx, r, e.user.Name)
-}
-
-// changePassword sends a Password Modify request (RFC 3062) for dn, or for the bound user if dn is
-// empty. It returns identity.ErrPassword if the new password is rejected.
-func (d *Repository) changePassword(ctx context.Context, c *conn, dn string, old, next identity.Secret) error {
-	if err := identity.CheckPassword(next); err != nil {
-		return err
-	}
-	request := ldap.NewPasswordModifyRequest(dn, string(old), string(next))
-	err := c.do(ctx, d.config.Timeout, func() error {
-		_, err := c.PasswordModify(request)
-		return err
-	})
-	if ldap.IsErrorWithCode(err, ldap.LDAPResultConstraintViolation) {
-		return fmt.Errorf("%w: the LDAP directory's password policy does not allow it", identity.ErrPassword)
-	}
-	return mapWriteError("change a password", err)
+	return verdict, e.user, err
 }
 
 // searchAndBind verifies a password by finding the user's entry and binding as it. If the bind
 // succeeds and the account is active, it calls afterBind, unless that is nil, on the user's
 // connection.
-func (d *Repository) searchAndBind(ctx context.Context, r realm.Name, name string, password identity.Secret, afterBind func(*conn) error) (identity.Verdict, identity.Identity, error) {
+func (d *Repository) searchAndBind(ctx context.Context, r realm.Name, name string, password identity.Secret, afterBind func(*conn, entry) error) (bindResult, entry, error) {
 	e, err := d.findOrDecoy(ctx, r, name)
-	if err != nil {
-		return identity.Mismatch, identity.Identity{}, err
+	if err != nil || identity.CheckPassword(password) != nil {
+		return bindRefused, e, err
 	}
 	outcome := bindRefused
-	if identity.CheckPassword(password) == nil {
-		err = d.bindPool.do(ctx, func(c *conn) error {
-			outcome, err = d.bind(ctx, c, e, password)
-			if err != nil || afterBind == nil || outcome != bindAccepted && outcome != bindMustChange || e.isDecoy() || e.user.Status == identity.Inactive {
-				return err
-			}
-			return afterBind(c)
-		})
-	}
-	return outcome.verdict(e, time.Now()), e.userAfterBind(outcome), err
+	err = d.bindPool.do(ctx, func(c *conn) error {
+		outcome, err = d.bind(ctx, c, e, password)
+		if err != nil || afterBind == nil || outcome != bindAccepted && outcome != bindMustChange || e.isDecoy() || e.user.Status == identity.Inactive {
+			return err
+		}
+		return afterBind(c, e)
+	})
+	e.user = e.userAfterBind(outcome)
+	return outcome, e, err
 }
 
 // findOrDecoy returns the user's LDAP entry. If the name matches no entry or several, it returns a
@@ -132,11 +82,15 @@ func (d *Repository) findOrDecoy(ctx context.Context, r realm.Name, name string)
 
 func (e entry) isDecoy() bool { return e.user.Name == "" }
 
-// userAfterBind returns the entry's identity. After a successful bind it clears any lockout that
-// the entry still shows, because the directory would have refused a locked account.
+// userAfterBind returns the entry's identity with what the bind has revealed. After a successful
+// bind it clears any lockout that the entry still shows, because the directory would have refused a
+// locked account.
 func (e entry) userAfterBind(outcome bindResult) identity.Identity {
 	if outcome == bindAccepted || outcome == bindMustChange {
 		e.user.Failures = identity.Failures{}
+	}
+	if outcome == bindExpired && !e.domain.isActiveDirectory() { // the Password Modify operation needs a bind as the user
+		e.user.Directory.PasswordReadOnly = true
 	}
 	return e.user
 }

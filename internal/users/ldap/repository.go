@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -23,6 +22,7 @@ type Repository struct {
 
 	ambiguous   atomic.Uint64
 	schema      atomic.Pointer[schemaInfo]
+	domain      atomic.Pointer[cachedDomain]
 	lastWarning atomic.Int64 // time of the last warning from warnUnreadable, in Unix nanoseconds
 }
 
@@ -68,32 +68,24 @@ func (d *Repository) Metrics() Metrics {
 	return m
 }
 
-// Lookup finds a user by any of the login attributes.
+// Lookup finds a user by username, by a logon name of Active Directory, or by a login attribute.
 func (d *Repository) Lookup(ctx context.Context, r realm.Name, name string) (identity.Identity, error) {
 	e, err := d.find(ctx, r, name)
+	e, err = d.withGroups(ctx, e, err)
 	return e.user, err
 }
 
 // Search finds the single user whose attribute has the value. A search by userPassword always
 // returns identity.ErrNotFound.
 func (d *Repository) Search(ctx context.Context, r realm.Name, attribute, value string) (identity.Identity, error) {
-	if !isValidAttributeName(attribute) || strings.EqualFold(attribute, passwordAttribute) || value == "" {
+	if !isValidAttributeName(attribute) || isPasswordAttribute(attribute) || value == "" {
 		return identity.Identity{}, fmt.Errorf("search by %q: %w", attribute, identity.ErrNotFound)
 	}
-	e, err := d.searchOne(ctx, r, equalityFilter(attribute, value))
+	e, err := d.findOne(ctx, func(c *conn, dom domain) (entry, error) {
+		return d.searchOne(ctx, c, dom, r, equalityFilter(attribute, value))
+	})
+	e, err = d.withGroups(ctx, e, err)
 	return e.user, err
-}
-
-// find returns the single entry in which any login attribute equals name.
-func (d *Repository) find(ctx context.Context, r realm.Name, name string) (entry, error) {
-	if len(name) > identity.MaxNameBytes || identity.Key(identity.StripInvisible(name)) == "" {
-		return entry{}, identity.ErrNotFound
-	}
-	var alternatives strings.Builder
-	for _, attribute := range d.config.LoginAttributes {
-		alternatives.WriteString(equalityFilter(attribute, name))
-	}
-	return d.searchOne(ctx, r, "(|"+alternatives.String()+")")
 }
 
 // equalityFilter returns an LDAP filter that matches an attribute value, which it escapes. The
@@ -109,20 +101,33 @@ func equalityFilter(attribute, value string) string {
 
 // searchOne returns the single user entry that matches an LDAP filter, or identity.ErrNotFound or
 // identity.ErrAmbiguous.
-func (d *Repository) searchOne(ctx context.Context, r realm.Name, filter string) (entry, error) {
+func (d *Repository) searchOne(ctx context.Context, c *conn, dom domain, r realm.Name, filter string) (entry, error) {
 	const sizeLimit = 2 // two results are enough to detect an ambiguous match
+	results, err := d.searchEntries(ctx, c, d.config.BaseDN, d.config.searchScope(), sizeLimit, dom.userFilter(d.config, filter), d.config.searchAttributes(dom)...)
+	switch {
+	case ldap.IsErrorWithCode(err, ldap.LDAPResultSizeLimitExceeded), len(results) > 1:
+		return entry{}, identity.ErrAmbiguous
+	case err != nil:
+		return entry{}, err
+	case len(results) == 0:
+		return entry{}, identity.ErrNotFound
+	}
+	if err := d.completeRanges(ctx, c, results[0]); err != nil {
+		return entry{}, err
+	}
+	return d.config.parseEntry(dom, r, results[0], time.Now())
+}
+
+// findOne calls search on a connection of the service account, and marks the attributes that an ACL
+// hides in the entry that it returns.
+func (d *Repository) findOne(ctx context.Context, search func(*conn, domain) (entry, error)) (entry, error) {
 	var found entry
 	err := d.servicePool.doWithRetry(ctx, func(c *conn) error {
-		results, err := d.searchEntries(ctx, c, d.config.BaseDN, d.config.searchScope(), sizeLimit, "(&"+d.config.Filter+filter+")", d.config.searchAttributes()...)
-		switch {
-		case ldap.IsErrorWithCode(err, ldap.LDAPResultSizeLimitExceeded), len(results) > 1:
-			return identity.ErrAmbiguous
-		case err != nil:
+		dom, err := d.loadDomain(ctx, c)
+		if err != nil {
 			return err
-		case len(results) == 0:
-			return identity.ErrNotFound
 		}
-		if found, err = d.config.parseEntry(r, results[0]); err != nil {
+		if found, err = search(c, dom); err != nil {
 			return err
 		}
 		return d.markUnreadable(ctx, c, []entry{found})

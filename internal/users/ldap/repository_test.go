@@ -123,7 +123,7 @@ func TestLookup(t *testing.T) {
 	d := open(t, s.config())
 	who, err := d.Lookup(t.Context(), "/alpha", "DEMO")
 	want := identity.Identity{
-		Realm: "/alpha", Name: "demo", Status: identity.Active, InDirectory: true,
+		Realm: "/alpha", Name: "demo", Status: identity.Active, InDirectory: true, Directory: identity.DirectoryState{PasswordReadOnly: true},
 		Attributes: map[string][]string{
 			"uid": {"demo"}, "cn": {"Demo", "D. User"}, "sn": {"User"}, "mail": {"demo@example.com"},
 			"entryUUID": {demoID},

@@ -10,7 +10,7 @@ import (
 	"github.com/go-ldap/ldap/v3"
 )
 
-// schemaTTL is how long a schemaInfo is cached.
+// schemaTTL is how long a schemaInfo or a domain is cached.
 const schemaTTL = 5 * time.Minute
 
 // schemaInfo records which authenticator attributes a server's schema defines.
@@ -52,7 +52,7 @@ var definitionNames = regexp.MustCompile(`\bNAME\s+('[^']*'|\([^)]*\))`)
 // readSubschema reads the server's published schema to find out which of the candidate attributes
 // it defines.
 func (d *Repository) readSubschema(ctx context.Context, c *conn, candidates []string) (schemaInfo, error) {
-	location, err := d.readValues(ctx, c, "", "(objectClass=*)", "subschemaSubentry")
+	location, err := d.readValues(ctx, c, "", anyEntryFilter, "subschemaSubentry")
 	if err != nil || len(location) == 0 {
 		return schemaInfo{}, err
 	}
@@ -72,14 +72,24 @@ func (d *Repository) readSubschema(ctx context.Context, c *conn, candidates []st
 
 // readValues returns the values of one attribute of one entry, or none if the server refuses.
 func (d *Repository) readValues(ctx context.Context, c *conn, dn, filter, attribute string) ([]string, error) {
-	entries, err := d.searchEntries(ctx, c, dn, ldap.ScopeBaseObject, 0, filter, attribute)
+	e, err := d.readEntry(ctx, c, dn, filter, attribute)
+	if err != nil {
+		return nil, err
+	}
+	return e.GetEqualFoldAttributeValues(attribute), nil
+}
+
+// readEntry returns one entry. The result has no attributes if the entry does not exist or match,
+// or if the server refuses.
+func (d *Repository) readEntry(ctx context.Context, c *conn, dn, filter string, attributes ...string) (*ldap.Entry, error) {
+	entries, err := d.searchEntries(ctx, c, dn, ldap.ScopeBaseObject, 0, filter, attributes...)
 	if isTransient(err) {
 		return nil, err
 	}
 	if len(entries) == 0 {
-		return nil, nil
+		return &ldap.Entry{DN: dn}, nil
 	}
-	return entries[0].GetEqualFoldAttributeValues(attribute), nil
+	return entries[0], nil
 }
 
 // undefinedAttribute is a name that no schema defines.

@@ -13,6 +13,7 @@ import (
 // Config.StatusAttribute.
 const (
 	lockedTimeAttribute  = "pwdAccountLockedTime" // OpenLDAP's password policy overlay (ppolicy)
+	changedTimeAttribute = "pwdChangedTime"       // ppolicy: when the password was last changed
 	accountLockAttribute = "nsAccountLock"        // Sun Directory Server and its descendants, such as 389 DS
 	controlAttribute     = "userAccountControl"   // Active Directory
 	lockedByAdmin        = "000001010000Z"        // the pwdAccountLockedTime value for a permanent lock
@@ -78,8 +79,14 @@ func (c Config) status(e *ldap.Entry) identity.Status {
 // one to the callback replace. To disable the account, it sets the first writable status attribute.
 // To enable it, it resets every attribute that disables or locks it.
 func (c Config) writeStatus(e entry, status identity.Status, replace func(attribute string, values []string)) {
+	if e.domain.isActiveDirectory() && status == identity.Active && !e.user.Failures.Until.IsZero() {
+		replace(lockoutAttribute, []string{"0"})
+	}
 	all := c.statusAttributes()
 	chosen := all[0].name
+	if e.domain.isActiveDirectory() {
+		chosen = controlAttribute
+	}
 	for _, attr := range all {
 		if containsFold(c.Writable, attr.name) {
 			chosen = attr.name

@@ -13,67 +13,147 @@ import (
 	"sojourn/internal/users/identity"
 )
 
+// RefusalError is an identity.ErrReadOnly that knows what the operator can do about it.
+type RefusalError struct{ Remedy string }
+
+func (e *RefusalError) Error() string { return identity.ErrReadOnly.Error() + ": " + e.Remedy }
+
+func (e *RefusalError) Unwrap() error { return identity.ErrReadOnly }
+
 // Update applies SetStatus, SetAttributes, or a CompareAndSet of status and attributes, in one LDAP
 // modify operation. It returns identity.ErrReadOnly for any other change that would have an effect,
 // for attributes not in Config.Writable, and if the directory denies the write.
 func (d *Repository) Update(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
 	e, err := d.find(ctx, r, name)
-	if err != nil {
+	if e, err = d.withGroups(ctx, e, err); err != nil {
 		return identity.Identity{}, err
 	}
 	cas, conditional := c.(identity.CompareAndSet)
 	if conditional && !cas.Matches(e.user) {
 		return identity.Identity{}, realm.ErrConflict
 	}
-	if reflect.DeepEqual(identity.Apply(e.user, c), e.user) {
+	if !e.isChangedBy(c) {
 		return e.user, nil
 	}
-	request := ldap.NewModifyRequest(e.dn, nil)
-	var written []string
-	replace := func(attribute string, values []string) {
-		written = append(written, attribute)
-		request.Replace(attribute, values)
+	request, err := d.config.buildModifyRequest(e, c)
+	if err != nil {
+		return identity.Identity{}, err
 	}
-	switch c := c.(type) {
-	case identity.SetStatus:
-		d.config.writeStatus(e, c.Status, replace)
-	case identity.SetAttributes:
-		for attribute, values := range c.Attributes {
-			replace(attribute, values)
-			e.clearVariants(request, attribute)
-		}
-	case identity.CompareAndSet:
-		if c.Hash != "" {
-			return identity.Identity{}, fmt.Errorf("cannot store a password hash (%T) in an LDAP directory: %w", c, identity.ErrReadOnly)
-		}
-		if c.Status != "" {
-			d.config.writeStatus(e, c.Status, replace)
-		}
-		for attribute, values := range c.Attributes {
-			written = append(written, attribute)
-			e.addValueDiff(request, attribute, values)
-		}
-	default:
-		return identity.Identity{}, fmt.Errorf("cannot apply %T in an LDAP directory: %w", c, identity.ErrReadOnly)
-	}
-	for _, attribute := range written {
-		if !containsFold(d.config.Writable, attribute) || strings.EqualFold(attribute, passwordAttribute) {
-			return identity.Identity{}, fmt.Errorf("attribute %q: %w", attribute, identity.ErrReadOnly)
-		}
-		if containsFold(e.unreadableAttributes(), attribute) {
-			return identity.Identity{}, fmt.Errorf("attribute %q cannot be read, so it is not overwritten: %w", attribute, identity.ErrReadOnly)
-		}
+	if len(request.Changes) == 0 {
+		return e.user, nil
 	}
 	err = d.servicePool.do(ctx, func(conn *conn) error {
 		return conn.do(ctx, d.config.Timeout, func() error { return conn.Modify(request) })
 	})
 	if conditional && ldap.IsErrorAnyOf(err, ldap.LDAPResultNoSuchAttribute, ldap.LDAPResultAttributeOrValueExists) {
-		return identity.Identity{}, realm.ErrConflict
+		// These codes mean a lost race only if the entry has changed. Active Directory also returns
+		// noSuchAttribute for an attribute that its schema lacks, and then a retry cannot succeed.
+		current, err := d.Lookup(ctx, r, e.user.Name)
+		if err != nil {
+			return identity.Identity{}, err
+		}
+		if !cas.Matches(current) {
+			return identity.Identity{}, realm.ErrConflict
+		}
 	}
 	if err := mapWriteError("modify an entry", err); err != nil {
 		return identity.Identity{}, err
 	}
 	return d.Lookup(ctx, r, e.user.Name)
+}
+
+// isChangedBy reports whether a change has an effect on the entry. An expired account is already
+// inactive, but must still be disabled, or extending it would enable it again.
+func (e entry) isChangedBy(c identity.Change) bool {
+	before := e.user
+	if before.Directory.AccountExpired && intValue(e.raw, controlAttribute)&accountDisabled == 0 {
+		before.Status = ""
+	}
+	return !reflect.DeepEqual(identity.Apply(before, c), before)
+}
+
+// buildModifyRequest translates a change to LDAP modifications. It returns identity.ErrReadOnly if
+// the change must not or cannot be written.
+func (c Config) buildModifyRequest(e entry, change identity.Change) (*ldap.ModifyRequest, error) {
+	var status identity.Status
+	var attributes map[string][]string
+	_, conditional := change.(identity.CompareAndSet)
+	switch change := change.(type) {
+	case identity.SetStatus:
+		status = change.Status
+	case identity.SetAttributes:
+		attributes = change.Attributes
+	case identity.CompareAndSet:
+		if change.Hash != "" {
+			return nil, fmt.Errorf("cannot store a password hash (%T) in an LDAP directory: %w", change, identity.ErrReadOnly)
+		}
+		status, attributes = change.Status, change.Attributes
+	default:
+		return nil, fmt.Errorf("cannot apply %T in an LDAP directory: %w", change, identity.ErrReadOnly)
+	}
+	request := ldap.NewModifyRequest(e.dn, nil)
+	if err := c.addStatusChange(request, e, status); err != nil {
+		return nil, err
+	}
+	for attribute, values := range attributes {
+		switch {
+		case e.domain.isActiveDirectory() && attribute == identity.AttributeReset:
+			if err := c.addMustChange(request, e, identity.Identity{Attributes: attributes}.MustChangePassword()); err != nil {
+				return nil, err
+			}
+		case !containsFold(c.Writable, attribute) || isPasswordAttribute(attribute):
+			return nil, fmt.Errorf("attribute %q: %w", attribute, identity.ErrReadOnly)
+		case containsFold(e.unreadableAttributes(), attribute):
+			return nil, fmt.Errorf("attribute %q cannot be read, so it is not overwritten: %w", attribute, identity.ErrReadOnly)
+		case conditional:
+			e.addValueDiff(request, attribute, values)
+		default:
+			request.Replace(attribute, values)
+			e.clearVariants(request, attribute)
+		}
+	}
+	return request, nil
+}
+
+// addStatusChange adds the modifications that enable and unlock, or disable, an account to the
+// request. An empty status changes nothing.
+func (c Config) addStatusChange(request *ldap.ModifyRequest, e entry, status identity.Status) (err error) {
+	switch {
+	case status == "":
+		return nil
+	case status == identity.Active && e.user.Directory.AccountExpired:
+		return &RefusalError{"the account has expired, so change its expiry date (accountExpires) in Active Directory"}
+	}
+	c.writeStatus(e, status, func(attribute string, values []string) {
+		request.Replace(attribute, values)
+		switch {
+		case containsFold(c.Writable, attribute):
+		case e.domain.isActiveDirectory():
+			err = &RefusalError{"make the change in Active Directory, or add " + attribute + ` to "writable" in the realm's "ldap" configuration and grant bindDN write access`}
+		default:
+			err = fmt.Errorf("attribute %q: %w", attribute, identity.ErrReadOnly)
+		}
+	})
+	return err
+}
+
+// addMustChange adds the modification that sets or clears "User must change password at next logon"
+// in Active Directory to the request. Setting the flag is part of a password reset. Clearing it
+// makes a temporary password permanent, so pwdLastSet must be writable for that.
+func (c Config) addMustChange(request *ldap.ModifyRequest, e entry, mustChange bool) error {
+	switch {
+	case mustChange == e.user.MustChangePassword():
+		return nil
+	case mustChange && intValue(e.raw, controlAttribute)&passwordNeverExpires != 0:
+		return &RefusalError{`the account has the option "Password never expires", with which Active Directory does not force a password change`}
+	case mustChange:
+		request.Replace(passwordSetAttribute, []string{"0"})
+		return c.checkPasswordWritable(e.domain)
+	case !containsFold(c.Writable, passwordSetAttribute):
+		return &RefusalError{`make the change in Active Directory, or add pwdLastSet to "writable" in the realm's "ldap" configuration`}
+	}
+	request.Replace(passwordSetAttribute, []string{"-1"}) // means now
+	return nil
 }
 
 // addValueDiff adds to the request the deletions and additions that give the attribute the new
@@ -111,19 +191,20 @@ func (d *Repository) Create(context.Context, identity.Identity, identity.Secret)
 }
 
 // mapWriteError converts the LDAP result code of a write to the matching error of package identity.
-// A referral comes from a read-only replica, so it becomes ErrReadOnly. A schema violation becomes
-// ErrInvalidValue, because a retry cannot succeed.
+// A referral comes from a read-only replica, and noSuchAttribute from a schema without the
+// attribute, so they become ErrReadOnly. A schema violation becomes ErrInvalidValue,
+// because a retry cannot succeed.
 func mapWriteError(operation string, err error) error {
 	switch {
 	case err == nil:
 		return nil
 	case ldap.IsErrorAnyOf(err, ldap.LDAPResultInsufficientAccessRights, ldap.LDAPResultUnwillingToPerform,
-		ldap.LDAPResultReferral, ldap.LDAPResultProtocolError):
+		ldap.LDAPResultReferral, ldap.LDAPResultProtocolError, ldap.LDAPResultNoSuchAttribute):
 		return fmt.Errorf("%s: %w: %w", operation, identity.ErrReadOnly, err)
 	case ldap.IsErrorWithCode(err, ldap.LDAPResultNoSuchObject):
 		return fmt.Errorf("%s: %w", operation, identity.ErrNotFound)
 	case ldap.IsErrorAnyOf(err, ldap.LDAPResultObjectClassViolation, ldap.LDAPResultConstraintViolation,
-		ldap.LDAPResultInvalidAttributeSyntax, ldap.LDAPResultUndefinedAttributeType):
+		ldap.LDAPResultInvalidAttributeSyntax, ldap.LDAPResultUndefinedAttributeType, ldap.LDAPResultAttributeOrValueExists):
 		return fmt.Errorf("%s: %w: %w", operation, identity.ErrInvalidValue, err)
 	}
 	return fmt.Errorf("%s: %w", operation, wrapUnavailable(err))
