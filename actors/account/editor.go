@@ -356,6 +356,9 @@ func (op *editOperation) writeDirectory(ctx context.Context, before identity.Ide
 		}
 	}
 	if op.edit.Password != "" {
+		if err := op.markTemporaryPassword(ctx, user); err != nil {
+			return identity.Identity{}, err
+		}
 		if user, err = op.writeDirectoryPassword(ctx, user); err != nil {
 			return identity.Identity{}, err
 		}
@@ -376,6 +379,17 @@ func (op *editOperation) writeDirectory(ctx context.Context, before identity.Ide
 		err = errors.Join(err, op.finishPartialEdit(ctx, before, user, min(revoked, revokeSessions)))
 	}
 	return after, err
+}
+
+// markTemporaryPassword forces an LDAP user to change the password, if the edit sets a temporary
+// one. The flag is set before the password as well as after it, so that a directory that refuses the
+// flag does not store the password as a permanent one.
+func (op *editOperation) markTemporaryPassword(ctx context.Context, user identity.Identity) error {
+	if op.edit.Current != nil || !(identity.Identity{Attributes: op.edit.Change.Attributes}).MustChangePassword() {
+		return nil
+	}
+	_, err := op.Users.Update(ctx, op.realm, user.Name, identity.SetAttributes{Attributes: map[string][]string{identity.AttributeReset: {"TRUE"}}})
+	return err
 }
 
 // finishPartialEdit revokes the logins and sessions that relied on the old password. It is called

@@ -80,6 +80,9 @@ func (e *Runner) toWriteResult(r realm.Name, o node.Object, user identity.Identi
 			return node.UserResult{}, nil
 		}
 	}
+	if violation, ok := errors.AsType[*identity.PasswordPolicyError](err); ok {
+		return node.UserResult{Rejection: violation}, nil
+	}
 	for _, permanentErr := range []error{identity.ErrNameTaken, identity.ErrName, identity.ErrPassword} {
 		if errors.Is(err, permanentErr) {
 			return node.UserResult{Rejection: permanentErr}, nil

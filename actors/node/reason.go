@@ -26,6 +26,7 @@ const (
 	PasswordExpired  Reason = "expired"
 	NameTaken        Reason = "taken"
 	PasswordRejected Reason = "unfit"    // the new password violates the password policy
+	PasswordManaged  Reason = "managed"  // failed logins only: the password can be changed only in the LDAP directory
 	AccountLocked    Reason = "locked"   // the account is locked after too many failed attempts
 	AccountInactive  Reason = "inactive" // the account is inactive until it is reactivated
 	TooManyAttempts  Reason = "attempts" // failed logins only: an authenticator is locked after too many wrong codes

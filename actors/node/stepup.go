@@ -49,3 +49,9 @@ func (c *Context) Verified(user string, m account.Method) {
 
 // Unlocker is implemented by nodes that may activate an inactive account.
 type Unlocker interface{ Unlocks() bool }
+
+// PasswordCollector is implemented by nodes that may prompt for a new password.
+type PasswordCollector interface{ CollectsNewPassword() bool }
+
+// PasswordStorer is implemented by nodes that may store a collected password in an existing account.
+type PasswordStorer interface{ StoresPassword() bool }

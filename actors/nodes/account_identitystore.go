@@ -2,7 +2,6 @@ package nodes
 
 import (
 	"cmp"
-	"strconv"
 	"strings"
 	"unicode/utf8"
 
@@ -197,7 +196,7 @@ func (n identityStoreDecision) changePassword(c *node.Context) (node.Action, err
 	case err != nil:
 		return nil, err
 	case result.newPasswordRejected:
-		return n.promptPasswordChange(callback.ErrorText, describeViolation(result.violation)), nil
+		return n.promptPasswordChange(callback.ErrorText, result.violation.Prompt()), nil
 	case result.verdict == identity.Match:
 		c.State.PutTransient(node.KeyPassword, newPassword)
 		return n.acceptUser(c, result), nil
@@ -207,19 +206,4 @@ func (n identityStoreDecision) changePassword(c *node.Context) (node.Action, err
 		return node.Goto(storeExpired), nil
 	}
 	return n.promptPasswordChange(callback.ErrorText, "The password you entered is invalid."), nil
-}
-
-// describeViolation returns the message that tells the user why a new password was rejected.
-func describeViolation(violation identity.PasswordPolicyError) string {
-	switch violation.Rule {
-	case identity.PasswordMinLength:
-		return "The password needs at least " + strconv.Itoa(violation.MinLength) + " characters."
-	case identity.PasswordComplexity:
-		return "New password is not complex enough."
-	case identity.PasswordHistory:
-		return "New password was used before."
-	case identity.PasswordMinAge:
-		return "The password was changed too recently."
-	}
-	return "New password does not meet the password policy requirements."
 }

@@ -181,6 +181,9 @@ func (n validatedPassword) Process(c *node.Context) (node.Action, error) {
 	return node.Goto(node.Next), nil
 }
 
+// CollectsNewPassword implements node.PasswordCollector.
+func (n validatedPassword) CollectsNewPassword() bool { return n.validate }
+
 // buildPrompt returns the password prompt. If validation is enabled, the prompt includes the
 // password policies and the violations of the previous attempt.
 func (n validatedPassword) buildPrompt(policies policySet, violations []string) node.Ask {

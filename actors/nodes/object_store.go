@@ -1,9 +1,11 @@
 package nodes
 
 import (
+	"errors"
 	"slices"
 
 	"sojourn/actors/account"
+	"sojourn/actors/callback"
 	"sojourn/actors/node"
 	"sojourn/actors/tree"
 	"sojourn/internal/users/identity"
@@ -54,7 +56,7 @@ func describePatchObject() node.Help {
 	return node.Help{
 		Category: node.CategoryProfile,
 		Purpose: "Updates the user's profile with the attributes, password, security answers, consents and accepted terms that the journey has collected. " +
-			"An empty string removes an attribute.",
+			"An empty string removes an attribute. If an LDAP directory's password policy refuses the password, the node prompts for another one.",
 		Attributes: map[string]string{
 			"patchAsObject":     node.NoEffect,
 			"ignoredFields":     "The collected attributes that must not be stored.",
@@ -69,13 +71,24 @@ func describePatchObject() node.Help {
 }
 
 // Process updates the user's account with the data that the login has collected. It takes the
-// outcome PATCHED, or FAILURE if the change is rejected.
+// outcome PATCHED, or FAILURE if the change is rejected. If an LDAP directory's policy refuses the
+// password, it prompts for another one, because no earlier node can check that policy.
 func (n patchObject) Process(c *node.Context) (node.Action, error) {
+	collector := validatedPassword{validate: true, attribute: node.KeyPassword}
+	if len(c.Answers) > 0 {
+		action, err := collector.Process(c)
+		if _, isCollected := action.(node.Goto); !isCollected {
+			return action, err
+		}
+	}
 	lookup, ok := buildIdentifiedUserLookup(c, n.identityAttribute)
 	if !ok {
 		return nil, errNoUser
 	}
 	object := buildCollectedObject(c.State, n.ignored)
+	if len(c.Answers) > 0 { // the refused password may be in another attribute
+		object.Password = identity.Secret(c.State.GetString(node.KeyPassword))
+	}
 	if object.Name == lookup.User || object.Name == c.State.GetString(node.KeyUsername) {
 		object.Name = "" // the name only identified the user and may be an alias, so do not treat it as a rename
 	}
@@ -88,7 +101,18 @@ func (n patchObject) Process(c *node.Context) (node.Action, error) {
 	if !slices.Contains(n.ignored, identity.AttributeLinks) && !addPendingLink(c, &object, lookup) {
 		return node.Goto(outcomeFailureUpper), nil
 	}
-	return storeOutcome(node.Do(c, node.PatchObject{User: lookup, Object: object}), outcomePatched), nil
+	result := node.Do(c, node.PatchObject{User: lookup, Object: object})
+	if violation, ok := errors.AsType[*identity.PasswordPolicyError](result.Rejection); ok {
+		ask := collector.buildPrompt(passwordPolicies(collector.attribute, c.State.GetString(node.KeyUsername), c.Settings.Passwords), nil)
+		ask.Callbacks = append(ask.Callbacks, callback.NewTextOutput(callback.ErrorText, violation.Prompt()))
+		return ask, nil
+	}
+	return storeOutcome(result, outcomePatched), nil
+}
+
+// StoresPassword implements node.PasswordStorer.
+func (n patchObject) StoresPassword() bool {
+	return !slices.ContainsFunc(n.ignored, isPasswordAttribute)
 }
 
 // createObject is the node that creates an account from the collected data, provided that all

@@ -3521,6 +3521,7 @@ components:
           type: object
           additionalProperties: {type: string, format: date-time}
           description: End of the lockout of each authenticator that is locked after wrong codes.
+        _passwordReadOnly: {type: boolean, description: Tells signed-in users that their password can be changed only in the LDAP directory.}
         _noPassword: {type: boolean, description: Tells signed-in users that their account has no password.}
       additionalProperties: {type: array, items: {type: string}}
     UserInput:

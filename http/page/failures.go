@@ -143,6 +143,8 @@ func (v *view) reasonNotice() language.Notice {
 		return v.Locale.NameTaken
 	case node.PasswordRejected:
 		return v.Locale.PasswordRejected
+	case node.PasswordManaged:
+		return v.Locale.PasswordManaged
 	case node.AccountLocked, node.AccountInactive:
 		return v.lockoutNotice()
 	case node.NoSuchUser, node.Repeated:

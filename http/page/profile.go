@@ -16,7 +16,7 @@ import (
 // userProfile is the signed-in user's own profile, as the API returns it.
 type userProfile struct {
 	attributes map[string][]string
-	noPassword bool
+	noPassword bool // the user has no password that Sojourn can change
 }
 
 // UnmarshalJSON decodes a user from the API and skips all values that are not lists of strings.
@@ -25,7 +25,7 @@ func (u *userProfile) UnmarshalJSON(raw []byte) error {
 	if err := json.Unmarshal(raw, &all); err != nil {
 		return err
 	}
-	*u = userProfile{attributes: map[string][]string{}, noPassword: all["_noPassword"] != nil}
+	*u = userProfile{attributes: map[string][]string{}, noPassword: all["_noPassword"] != nil || all["_passwordReadOnly"] != nil}
 	for name, value := range all {
 		var values []string
 		if json.Unmarshal(value, &values) == nil {
@@ -135,6 +135,11 @@ func (p *Pages) serveChangePassword(v *view) {
 			return
 		case resp.Header().Get(wire.ReasonHeader) == string(node.AccountLocked):
 			msg = errorAlert(v.lockoutNotice())
+		case resp.Header().Get(wire.ReasonHeader) == string(node.PasswordManaged):
+			msg = errorAlert(v.Locale.PasswordManaged)
+		case resp.Header().Get(wire.ReasonHeader) == string(node.PasswordRejected): // the message names the LDAP directory's rule
+			message, _ := wire.Member(resp.Body.Bytes(), "message")
+			msg = errorAlert(language.Notice{Summary: v.Locale.PasswordRejected.Summary, Advice: v.Locale.TranslatePrompt(message)})
 		case resp.Status == http.StatusForbidden:
 			msg = errorAlert(v.Locale.WrongPassword)
 		default:

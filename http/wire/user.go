@@ -52,6 +52,9 @@ type User struct {
 	// NoPassword (_noPassword, a Sojourn extension) is true if the user has no password to change.
 	// It appears only in responses.
 	NoPassword bool
+	// PasswordReadOnly (_passwordReadOnly, a Sojourn extension) is true if the user's password can be
+	// changed only in the LDAP directory. It is set only in a user's own profile.
+	PasswordReadOnly bool
 	// Left (_left, a Sojourn extension) lists the user's attributes that were left out of an export
 	// because their names collide with fields that the API reserves. It appears only in responses.
 	Left []string
@@ -88,6 +91,9 @@ func AppendUser(b []byte, u User) []byte {
 	}
 	if u.Admin != nil && *u.Admin {
 		b = append(b, `,"_admin":true`...)
+	}
+	if u.PasswordReadOnly {
+		b = append(b, `,"_passwordReadOnly":true`...)
 	}
 	if u.NoPassword {
 		b = append(b, `,"_noPassword":true`...)

@@ -147,6 +147,7 @@ type Texts struct {
 	WrongAnswer          Notice `json:"wrongAnswer"`
 	PasswordExpired      Notice `json:"expired"`
 	NameTaken            Notice `json:"nameTaken"`
+	PasswordManaged      Notice `json:"managedPassword"`
 	PasswordRejected     Notice `json:"unfitPassword"`
 	NotSignedIn          Notice `json:"notSignedIn"`
 	NoAccess             Notice `json:"noAccess"`

@@ -51,17 +51,17 @@ func DescribeDirectoryUser(now time.Time, c config.LDAP, name string, about ldap
 	user := about.User
 	switch {
 	case about.Ambiguous:
-		return []Finding{newFinding("user", "several entries match %q, so nobody can log in with it", name).
+		return []Finding{newFinding("user", `several entries match "%s", so nobody can log in with it`, name).
 			withRemedy(Failure, "make the value unique, or narrow baseDN or filter")}
 	case len(about.Excluded) > 0:
-		return []Finding{newFinding("user", "%q is not a user of the realm, although these entries have the name: %s", name, strings.Join(about.Excluded, "; ")).
+		return []Finding{newFinding("user", `"%s" is not a user of the realm, although these entries have the name: %s`, name, strings.Join(about.Excluded, "; ")).
 			withRemedy(Failure, fmt.Sprintf("check that the entry is a user account below %s, matches %s and has the name in %s", c.BaseDN, c.Filter, c.UserAttribute))}
 	case user.Name == "":
-		return []Finding{newFinding("user", "no entry matches %q", name).withRemedy(Failure, "check the spelling, baseDN, and that bindDN can read the entry")}
+		return []Finding{newFinding("user", `no entry matches "%s"`, name).withRemedy(Failure, "check the spelling, baseDN, and that bindDN can read the entry")}
 	}
 	groups := user.Groups()
 	findings := []Finding{
-		newFinding("user", "%q is the user %s, with the entry %s", name, user.Name, about.DN),
+		newFinding("user", `"%s" is the user %s, with the entry %s`, name, user.Name, about.DN),
 		newFinding("id", "%s", cmp.Or(user.AccountID(), "none")),
 		describeAccountState(now, user),
 		describePasswordState(user.Directory),

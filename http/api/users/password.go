@@ -88,9 +88,16 @@ func (c Config) replacePassword(r *api.Request, name string, oldPassword, newPas
 	}
 	_, err := c.applyEdit(r, name, account.Edit{Password: newPassword, Current: &account.CurrentPassword{Password: oldPassword, Guess: guess}})
 	passwordErr, isPasswordErr := errors.AsType[*account.PasswordError](err)
+	violation, isViolation := errors.AsType[*identity.PasswordPolicyError](err)
 	switch {
 	case errors.Is(err, identity.ErrNotFound):
 		return errWrongPassword
+	case isViolation:
+		r.Writer.Header()[wire.ReasonHeader] = []string{string(node.PasswordRejected)}
+		return api.BadRequest(violation.Prompt())
+	case errors.Is(err, identity.ErrReadOnly):
+		r.Writer.Header()[wire.ReasonHeader] = []string{string(node.PasswordManaged)}
+		return err
 	case !isPasswordErr:
 		return err
 	case passwordErr.Verdict == identity.Locked, passwordErr.Verdict == identity.MatchButLocked:

@@ -68,7 +68,7 @@ func (c Config) readUser(r *api.Request) error {
 		return err
 	}
 	u := toWireUser(r, redactOwnProfile(r, stored))
-	u.NoPassword = !stored.HasPassword()
+	u.NoPassword, u.PasswordReadOnly = !stored.HasPassword(), stored.Directory.PasswordReadOnly
 	return api.WriteSaved(r, api.AppendSelectedFields(r, nil, wire.AppendUser(nil, u)), u.Rev, false, "")
 }
 

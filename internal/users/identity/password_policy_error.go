@@ -38,6 +38,22 @@ func (e *PasswordPolicyError) Error() string {
 	return ErrPassword.Error() + ": " + reason
 }
 
+// Prompt returns the message that tells the user why the password was refused. The login pages
+// translate it.
+func (e *PasswordPolicyError) Prompt() string {
+	switch e.Rule {
+	case PasswordMinLength:
+		return fmt.Sprintf("The password needs at least %d characters.", e.MinLength)
+	case PasswordComplexity:
+		return "New password is not complex enough."
+	case PasswordHistory:
+		return "New password was used before."
+	case PasswordMinAge:
+		return "The password was changed too recently."
+	}
+	return "New password does not meet the password policy requirements."
+}
+
 func (e *PasswordPolicyError) Unwrap() error { return ErrPassword }
 
 // PolicyViolation returns the PasswordPolicyError in err, or the zero value if there is none.
