@@ -104,25 +104,31 @@ func oathRegistrationType() node.Type {
 		Title: "OATH Registration",
 		Help:  describeOATHRegistration(),
 		New: func(c *node.Config) (node.Node, error) {
-			n := oathRegistration{
-				appRegistrationConfig: readAppRegistrationConfig(c),
-				secretLength:          min(max(c.Int("minSharedSecretLength", "Minimum Secret Key Length", node.Default(minSecretHexDigits)), minSecretHexDigits), maxSecretHexDigits),
-				useHOTP:               c.String("algorithm", "OATH Algorithm", node.Default("TOTP"), node.OneOf("TOTP", "HOTP")) == "HOTP",
-				periodSeconds:         c.Int("totpTimeInterval", "TOTP Time Step Interval", node.Default(30), node.AtLeast(1)),
-				hash:                  readTOTPHash(c),
-			}
-			n.digits = "6"
-			if c.String("passwordLength", "One Time Password Length", node.Default("SIX_DIGITS"), node.OneOf("SIX_DIGITS", "EIGHT_DIGITS")) == "EIGHT_DIGITS" {
-				n.digits = "8"
-			}
-			n.checksum = c.Bool("addChecksum", "HOTP Checksum Digit")
-			n.truncationOffset = c.Int("truncationOffset", "HOTP Truncation Offset", node.Default(-1))
+			n := readOATHRegistration(c, readAppRegistrationConfig(c))
 			n.postponeStorage = c.Bool("postponeDeviceProfileStorage", "Store device data in shared state")
 			c.Inputs(node.KeyUsername, keyPendingOATHDevice)
 			c.Outcomes(mfaSuccess, mfaFailure)
 			return n, nil
 		},
 	}
+}
+
+// readOATHRegistration reads the attributes that define the secret and its codes.
+func readOATHRegistration(c *node.Config, app appRegistrationConfig) oathRegistration {
+	n := oathRegistration{
+		appRegistrationConfig: app,
+		secretLength:          min(max(c.Int("minSharedSecretLength", "Minimum Secret Key Length", node.Default(minSecretHexDigits)), minSecretHexDigits), maxSecretHexDigits),
+		useHOTP:               c.String("algorithm", "OATH Algorithm", node.Default("TOTP"), node.OneOf("TOTP", "HOTP")) == "HOTP",
+		periodSeconds:         c.Int("totpTimeInterval", "TOTP Time Step Interval", node.Default(30), node.AtLeast(1)),
+		hash:                  readTOTPHash(c),
+	}
+	n.digits = "6"
+	if c.String("passwordLength", "One Time Password Length", node.Default("SIX_DIGITS"), node.OneOf("SIX_DIGITS", "EIGHT_DIGITS")) == "EIGHT_DIGITS" {
+		n.digits = "8"
+	}
+	n.checksum = c.Bool("addChecksum", "HOTP Checksum Digit")
+	n.truncationOffset = c.Int("truncationOffset", "HOTP Truncation Offset", node.Default(-1))
+	return n
 }
 
 func describeOATHRegistration() node.Help {
@@ -181,16 +187,8 @@ func (n oathRegistration) startRegistration(c *node.Context) (node.Action, error
 	if !found.OK && !n.postponeStorage {
 		return nil, errNoUser
 	}
-	secret, err := randomBytes(c, (n.secretLength+1)/2, "a secret")
+	secret, err := n.createPendingDevice(c)
 	if err != nil {
-		return nil, err
-	}
-	device, err := newDevice(c, factor.DefaultAppName)
-	if err != nil {
-		return nil, err
-	}
-	device.Secret, device.Checksum, device.Offset = factor.Secret(hex.EncodeToString(secret)), n.checksum, n.truncationOffset
-	if err := putPendingOATHDevice(c, device); err != nil {
 		return nil, err
 	}
 	uri := n.otpauthURI(secret, cmp.Or(firstAttributeValue(found.Identity, n.accountNameAttribute), found.Identity.Name, c.User()))
@@ -211,11 +209,32 @@ func isFollowedByVerifier(c *node.Context) bool {
 	return strings.TrimPrefix(next.Type, "product-") == "OathTokenVerifierNode"
 }
 
+// createPendingDevice generates a secret, and saves an authenticator app with it in transient state.
+func (n oathRegistration) createPendingDevice(c *node.Context) ([]byte, error) {
+	secret, err := randomBytes(c, (n.secretLength+1)/2, "a secret")
+	if err != nil {
+		return nil, err
+	}
+	device, err := newDevice(c, factor.DefaultAppName)
+	if err != nil {
+		return nil, err
+	}
+	device.Secret, device.Checksum, device.Offset = factor.Secret(hex.EncodeToString(secret)), n.checksum, n.truncationOffset
+	return secret, putPendingOATHDevice(c, device)
+}
+
 // otpauthURI returns the otpauth:// URI that enrolls secret in an authenticator app, in the format
 // that Google's and PingAM's apps read.
 func (n oathRegistration) otpauthURI(secret []byte, accountName string) string {
 	issuer := strings.ReplaceAll(n.issuer, ":", "") // a colon separates the issuer from the account name, and some apps reject a second one
-	kind, params := "totp", [][2]string{
+	kind, params := n.codeParameters(secret, issuer)
+	return buildRegistrationURI("otpauth://"+kind, issuer, accountName, append(params, [2]string{"b", n.color}, [2]string{"image", n.imageURL}))
+}
+
+// codeParameters returns "totp" or "hotp", and the URI parameters from which an app computes codes.
+// issuer may be empty.
+func (n oathRegistration) codeParameters(secret []byte, issuer string) (kind string, params [][2]string) {
+	kind, params = "totp", [][2]string{
 		{"secret", base32.StdEncoding.WithPadding(base32.NoPadding).EncodeToString(secret)}, {"issuer", issuer}, {"digits", n.digits},
 	}
 	if n.useHOTP {
@@ -226,7 +245,7 @@ func (n oathRegistration) otpauthURI(secret []byte, accountName string) string {
 			params = append(params, [2]string{"algorithm", strings.TrimPrefix(string(n.hash), "HMAC_")})
 		}
 	}
-	return buildRegistrationURI("otpauth://"+kind, issuer, accountName, append(params, [2]string{"b", n.color}, [2]string{"image", n.imageURL}))
+	return kind, params
 }
 
 // buildRegistrationURI returns "prefix/issuer:accountName?params", the URI that registers an

@@ -3,6 +3,7 @@ package nodes
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/google/uuid"
@@ -209,14 +210,14 @@ func newDevice(c *node.Context, name string) (factor.Device, error) {
 }
 
 // enrollDevice stores device in the account of the login's user, after generating recovery codes if
-// requested. A maxDevices of 0 means no limit.
-func enrollDevice(c *node.Context, device factor.Device, kind factor.Kind, withRecoveryCodes bool, maxDevices int) (tree.Outcome, error) {
+// requested. See storeDevice for maxDevices and apps.
+func enrollDevice(c *node.Context, device factor.Device, kind factor.Kind, withRecoveryCodes bool, maxDevices int, apps ...factor.Device) (tree.Outcome, error) {
 	if withRecoveryCodes {
 		if err := issueRecoveryCodes(c, &device); err != nil {
 			return outcomeFailure, err
 		}
 	}
-	return storeDevice(c, node.Do(c, node.Lookup{User: c.User()}), device, kind, maxDevices)
+	return storeDevice(c, node.Do(c, node.Lookup{User: c.User()}), device, kind, maxDevices, apps...)
 }
 
 // issueRecoveryCodes generates new recovery codes for device, and puts them into transient state
@@ -231,8 +232,8 @@ func issueRecoveryCodes(c *node.Context, device *factor.Device) error {
 // storeDevice adds device to the user's account with compare-and-set, retrying after a concurrent
 // update. It returns outcomeDeviceLimit if the user already has maxDevices other devices of that
 // kind; 0 means no limit. If the device is not stored, its recovery codes are discarded so that
-// they are never shown.
-func storeDevice(c *node.Context, user node.UserResult, device factor.Device, kind factor.Kind, maxDevices int) (tree.Outcome, error) {
+// they are never shown. apps are authenticator apps to store in the same write.
+func storeDevice(c *node.Context, user node.UserResult, device factor.Device, kind factor.Kind, maxDevices int, apps ...factor.Device) (tree.Outcome, error) {
 	outcome := outcomeFailure
 	for user.OK {
 		others := factor.Devices(user.Identity, kind)
@@ -251,6 +252,14 @@ func storeDevice(c *node.Context, user node.UserResult, device factor.Device, ki
 		}
 		if kind == factor.OATH || kind == factor.Push {
 			change.Attributes[kind.ChoiceAttribute()] = []string{factor.Chosen}
+		}
+		for _, app := range apps {
+			appChange, err := app.StoreChange(identity.Apply(user.Identity, change), factor.OATH, c.Now)
+			if err != nil {
+				return outcomeFailure, err
+			}
+			maps.Copy(change.Attributes, appChange.Attributes)
+			change.Attributes[factor.OATH.ChoiceAttribute()] = []string{factor.Chosen}
 		}
 		user = node.Do(c, node.Update{User: user.Identity.Name, Change: change})
 	}

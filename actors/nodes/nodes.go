@@ -49,10 +49,12 @@ func Builtin() *node.Registry {
 		createObjectType(),
 		defineQuestionsType(),
 		patchObjectType(),
+		profileCompletenessDecisionType(),
 		queryFilterDecisionType(),
 		questionsDecisionType(),
 		requiredAttributesDecisionType(),
 		termsDecisionType(),
+		timeSinceDecisionType(),
 		verifyQuestionsType(),
 
 		// Nodes for device profiles, and for keys that mobile apps bind to devices.
@@ -71,6 +73,7 @@ func Builtin() *node.Registry {
 
 		// Nodes for multi-factor authentication.
 		appLinksType(),
+		combinedRegistrationType(),
 		oathRegistrationType(),
 		oathStorageType(),
 		webAuthnAuthenticationType(),
@@ -118,6 +121,7 @@ func Builtin() *node.Registry {
 		updateJourneyTimeoutType(),
 
 		// Nodes for cookies, session properties and the final response of a login.
+		cookiePresenceDecisionType(),
 		persistentCookieDecisionType(),
 		registerLogoutWebhookType(),
 		removeSessionPropertiesType(),
@@ -125,6 +129,7 @@ func Builtin() *node.Registry {
 		setErrorDetailsType(),
 		setFailureDetailsType(),
 		setFailureURLType(),
+		setLogoutDetailsType(),
 		setPersistentCookieType(),
 		setSessionPropertiesType(),
 		setSuccessDetailsType(),

@@ -10,6 +10,7 @@ import (
 	"sojourn/actors/node"
 	"sojourn/actors/tree"
 	"sojourn/internal/users/factor"
+	"sojourn/internal/users/identity"
 )
 
 const pushRegistrationTimedOut tree.Outcome = "timeoutOutcome"
@@ -41,13 +42,18 @@ func pushRegistrationType() node.Type {
 			pushRegistrationTimedOut: {Reason: node.NoApproval, Text: "the QR code was not scanned in time"}, mfaFailure: {Text: "the phone could not be registered"},
 		},
 		New: func(c *node.Config) (node.Node, error) {
-			n := pushRegistration{appRegistrationConfig: readAppRegistrationConfig(c)}
-			n.timeout = time.Duration(min(c.Int("timeout", "Registration Response Timeout", node.Default(60), node.AtLeast(1)), int(maxPushTimeout/time.Second))) * time.Second
+			n := readPushRegistration(c)
 			c.Inputs(node.KeyUsername, challengeKey(c.ID))
 			c.Outcomes(mfaSuccess, mfaFailure, pushRegistrationTimedOut)
 			return n, nil
 		},
 	}
+}
+
+func readPushRegistration(c *node.Config) pushRegistration {
+	n := pushRegistration{appRegistrationConfig: readAppRegistrationConfig(c)}
+	n.timeout = time.Duration(min(c.Int("timeout", "Registration Response Timeout", node.Default(60), node.AtLeast(1)), int(maxPushTimeout/time.Second))) * time.Second
+	return n
 }
 
 func describePushRegistration() node.Help {
@@ -74,6 +80,12 @@ func (n pushRegistration) Process(c *node.Context) (node.Action, error) {
 	if c.Answers == nil || messageID == "" {
 		return n.startRegistration(c)
 	}
+	return n.awaitPhone(c, messageID)
+}
+
+// awaitPhone repeats the prompt until the phone responds to the registration message, and then
+// stores the phone together with apps, the TOTP or HOTP secrets that it received.
+func (n pushRegistration) awaitPhone(c *node.Context, messageID string, apps ...factor.Device) (node.Action, error) {
 	msg, pending := pollPushResponse(c, messageID)
 	if pending {
 		return node.Ask{Callbacks: c.Asked}, nil
@@ -85,7 +97,7 @@ func (n pushRegistration) Process(c *node.Context) (node.Action, error) {
 	case !msg.Approved:
 		return node.Goto(mfaFailure), nil
 	}
-	outcome, err := enrollDevice(c, msg.Device, factor.Push, n.generateRecoveryCodes, 1)
+	outcome, err := enrollDevice(c, msg.Device, factor.Push, n.generateRecoveryCodes, 1, apps...)
 	if outcome != outcomeSuccess {
 		return node.Goto(mfaFailure), err
 	}
@@ -118,6 +130,23 @@ func (n pushRegistration) startRegistration(c *node.Context) (node.Action, error
 	case len(phones) > 0:
 		return node.Goto(mfaSuccess), nil
 	}
+	params, err := n.challengePhone(c, found.Identity.Name)
+	if err != nil {
+		return nil, err
+	}
+	return n.promptForScan(c, "pushauth://push", found.Identity, params)
+}
+
+// promptForScan shows the URI with the given prefix and parameters as a QR code, and makes the
+// client poll.
+func (n pushRegistration) promptForScan(c *node.Context, prefix string, user identity.Identity, params [][2]string) (node.Action, error) {
+	uri := buildRegistrationURI(prefix, n.issuer, cmp.Or(firstAttributeValue(user, n.accountNameAttribute), user.Name), params)
+	return n.promptWithQRCode(c, uri, callback.NewPollingWait(registrationPollInterval.Milliseconds(), defaultWaitMessage))
+}
+
+// challengePhone creates the registration message for a new phone, records its ID in shared state,
+// and returns the parameters for the QR code.
+func (n pushRegistration) challengePhone(c *node.Context, username string) ([][2]string, error) {
 	random, err := randomBytes(c, 64, "a secret and a challenge")
 	if err != nil {
 		return nil, err
@@ -128,26 +157,22 @@ func (n pushRegistration) startRegistration(c *node.Context) (node.Action, error
 	}
 	phone.Secret = factor.Secret(base64.StdEncoding.EncodeToString(random[:32]))
 	pushed := node.Do(c, node.Push{Message: factor.PushMessage{
-		IsRegistration: true, User: found.Identity.Name, Device: phone.WithExtraField(factor.FieldIssuer, n.issuer), Challenge: random[32:], Until: c.Now.Add(n.timeout),
+		IsRegistration: true, User: username, Device: phone.WithExtraField(factor.FieldIssuer, n.issuer), Challenge: random[32:], Until: c.Now.Add(n.timeout),
 	}})
 	if pushed.Message.ID == "" {
 		return nil, errors.New("push: " + pushed.ErrorMessage)
 	}
-	uri, err := n.pushauthURI(c, pushed, cmp.Or(firstAttributeValue(found.Identity, n.accountNameAttribute), found.Identity.Name))
-	if err != nil {
-		return nil, err
-	}
 	c.State.PutShared(challengeKey(c.ID), pushed.Message.ID)
-	return n.promptWithQRCode(c, uri, callback.NewPollingWait(registrationPollInterval.Milliseconds(), defaultWaitMessage))
+	return n.pushParameters(c, pushed)
 }
 
-// pushauthURI returns the pushauth:// URI for the registration QR code. It gives the phone its
-// secret, the challenge and the server's endpoints.
-func (n pushRegistration) pushauthURI(c *node.Context, pushed node.PushResult, accountName string) (string, error) {
+// pushParameters returns the URI parameters that give the phone its secret, the challenge and the
+// server's endpoints.
+func (n pushRegistration) pushParameters(c *node.Context, pushed node.PushResult) ([][2]string, error) {
 	msg := pushed.Message
 	secret, err := base64.StdEncoding.DecodeString(string(msg.Device.Secret))
 	encode := func(s string) string { return base64.RawURLEncoding.EncodeToString([]byte(s)) }
-	return buildRegistrationURI("pushauth://push", n.issuer, accountName, [][2]string{
+	return [][2]string{
 		{"l", encode(loadBalancerCookie(c))},
 		{"issuer", encode(n.issuer)},
 		{"m", msg.ID},
@@ -160,7 +185,7 @@ func (n pushRegistration) pushauthURI(c *node.Context, pushed node.PushResult, a
 		{"pid", encode(msg.Device.UUID)},
 		{"b", n.color},
 		{"image", encode(n.imageURL)},
-	}), err
+	}, err
 }
 
 // loadBalancerCookie returns the sticky-session cookie, as "name=value", that phones send with

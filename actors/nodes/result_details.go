@@ -1,10 +1,12 @@
 package nodes
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 
 	"sojourn/actors/node"
+	"sojourn/cts/session"
 )
 
 // setErrorDetailsType returns the node type that sets the message and details of the response to a
@@ -146,6 +148,34 @@ func newRedirectURLType(name, title, attribute, stateKey string, help node.Help)
 		New: func(c *node.Config) (node.Node, error) {
 			url := c.String(attribute, title, node.Required)
 			return node.Func(func(c *node.Context) { c.State.PutShared(stateKey, url) }), nil
+		},
+	}
+}
+
+// setLogoutDetailsType returns the node type that adds fields to the response to a logout. The
+// fields are stored in the session until then.
+func setLogoutDetailsType() node.Type {
+	return node.Type{
+		Name:  "SetLogoutDetailsNode",
+		Title: "Set Logout Details",
+		Help: node.Help{
+			Category: node.CategoryResults,
+			Purpose: "Adds fields to the JSON response of `sessions?_action=logout` for the session from this login. " +
+				"A field named `goto` also sets where the logout page redirects to, if the realm allows that URL and the request names no other. " +
+				"OpenID Connect logout does not use the fields.",
+			Attributes: map[string]string{"logoutDetails": "The fields to add, with fixed values. You cannot add a field named `result`."},
+			Example:    []string{"logoutDetails: {goto: https://www.example.com/}"},
+		},
+		Pure: true,
+		New: func(c *node.Config) (node.Node, error) {
+			properties := map[string]string{}
+			for name, value := range c.StringMap("logoutDetails", "Logout Details") {
+				if name == "result" {
+					return nil, errors.New("logoutDetails: result is a reserved response field")
+				}
+				properties[session.PropertyLogoutPrefix+name] = value
+			}
+			return node.Func(func(c *node.Context) { c.Ending.Properties = node.MergeMaps(c.Ending.Properties, properties) }), nil
 		},
 	}
 }

@@ -40,6 +40,10 @@ const (
 // forward auth sends to a reverse proxy. The name of the HTTP header follows the prefix.
 const PropertyForwardPrefix = "am.protected.forward."
 
+// PropertyLogoutPrefix is the prefix of the session properties that become fields of the response to
+// a logout. The name of the field follows the prefix.
+const PropertyLogoutPrefix = "am.protected.logout."
+
 // derivedPropertyNames returns the names of the session properties that are computed from the
 // fields of a Session instead of being stored.
 func derivedPropertyNames() []string {

@@ -88,9 +88,13 @@ func (p *Pages) serveLogout(v *view) {
 	if formGoto := fields.Get("goto"); formGoto != "" {
 		gotoURL = formGoto
 	}
-	if resp := p.endCurrentSession(v); resp.Status >= http.StatusInternalServerError {
+	resp := p.endCurrentSession(v)
+	if resp.Status >= http.StatusInternalServerError {
 		p.renderUnavailable(v, resp.Header().Get("Retry-After"))
 		return
+	}
+	if journeyGoto, err := wire.Member(resp.Body.Bytes(), "goto"); err == nil && gotoURL == "" { // set by a Set Logout Details node
+		gotoURL = journeyGoto
 	}
 	p.renderLoggedOut(v, gotoURL)
 }

@@ -109,7 +109,7 @@ func (d *localDriver) actOnPhone(ctx context.Context, action string, callbacks [
 	case actionScan:
 		err = errors.New("no QR code is shown")
 		for _, c := range callbacks {
-			if code, _ := c.Out("value").(string); strings.HasPrefix(code, "pushauth:") {
+			if code, _ := c.Out("value").(string); strings.HasPrefix(code, "pushauth:") || strings.HasPrefix(code, "mfauth:") {
 				sb.phone, post, err = phonetest.Scan(code, devicePhone)
 			}
 		}

@@ -21,7 +21,6 @@ func replacementAdvice() [][2]string {
 	return [][2]string{
 		{"Saml2", "SAML is not available; connect to the identity provider over OpenID Connect with SocialProviderHandlerNodeV2"},
 		{"WriteFederationInformation", "SAML is not available; use PatchObjectNode to link an account to an OpenID Connect identity provider"},
-		{"CombinedMultiFactorRegistration", "use PushRegistrationNode, then OathRegistrationNode"},
 		{"SocialOpenIdConnect", "use SocialProviderHandlerNodeV2 with one of the realm's identity providers"},
 		{"SocialOAuthIgnoreProfile", "use ProvisionDynamicAccountNode, or a realm that does not require user profiles"},
 		{"ProvisionIdmAccount", "use CreateObjectNode after a SocialProviderHandlerNodeV2"},

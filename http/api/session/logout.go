@@ -4,11 +4,13 @@ import (
 	"errors"
 	"slices"
 	"strconv"
+	"strings"
 
 	"sojourn/actors/account"
 	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/http/wire"
+	"sojourn/internal/amjson"
 	"sojourn/internal/realm"
 )
 
@@ -38,13 +40,13 @@ func (h *handler) logout(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	existed, err := h.endSession(r, token)
+	ended, existed, err := h.endSession(r, token)
 	if _, source := r.Token(); isOwn && source == api.InCookie {
 		for _, other := range r.CookieTokens() {
 			if other == token {
 				continue
 			}
-			otherExisted, otherErr := h.endSession(r, other)
+			_, otherExisted, otherErr := h.endSession(r, other)
 			existed, err = existed || otherExisted, errors.Join(err, otherErr)
 		}
 	}
@@ -53,7 +55,9 @@ func (h *handler) logout(r *api.Request) error {
 	}
 	result := tokenExpiredBody
 	if existed {
-		result = `{"result":"Successfully logged out"}`
+		if result, err = buildLogoutBody(ended); err != nil {
+			return err
+		}
 	}
 	if isOwn {
 		if err := h.revokeAndClearCookies(r); err != nil {
@@ -64,6 +68,20 @@ func (h *handler) logout(r *api.Request) error {
 		}
 	}
 	return r.WriteOK(append(r.Buf[:0], result...))
+}
+
+// buildLogoutBody returns the response to a successful logout, with the fields that a Set Logout
+// Details node stored in the session.
+func buildLogoutBody(ended session.Session) (string, error) {
+	fields := map[string]any{}
+	for property, value := range ended.Properties {
+		if name, ok := strings.CutPrefix(property, session.PropertyLogoutPrefix); ok {
+			fields[name] = wire.JSONOrText(value)
+		}
+	}
+	fields["result"] = "Successfully logged out"
+	body, err := amjson.Marshal(fields)
+	return string(body), err
 }
 
 // revokeAndClearCookies deletes the browser's session and remember-me cookies. It also revokes the
@@ -78,18 +96,18 @@ func (h *handler) revokeAndClearCookies(r *api.Request) error {
 	return nil
 }
 
-// endSession ends the session of a token and reports whether the session was still valid.
-func (h *handler) endSession(r *api.Request, token session.TokenID) (existed bool, err error) {
-	found, err := r.Session(token)
+// endSession ends the session of a token and returns it if it was still valid.
+func (h *handler) endSession(r *api.Request, token session.TokenID) (found session.Session, existed bool, err error) {
+	found, err = r.Session(token)
 	switch {
 	case err == nil:
 		r.CallerID = found.Principal.UniversalID // holding a token is enough to end its session
 		_, err = h.Store.End(r.AuditContext(r.Context()), newCause(r, session.Logout), found)
-		return true, err
+		return found, true, err
 	case isNotFound(err):
-		return false, h.Store.EndByToken(r.AuditContext(r.Context()), newCause(r, session.Logout), token)
+		return found, false, h.Store.EndByToken(r.AuditContext(r.Context()), newCause(r, session.Logout), token)
 	}
-	return false, err
+	return found, false, err
 }
 
 const maxHandles = 500

@@ -68,10 +68,10 @@ func (b *builder) addHiddenValue(f Field, c callback.Callback) {
 	switch {
 	case id == "webAuthnOutcome":
 		f.Value = "unsupported" // the value that tells the journey that the browser has no WebAuthn support
-	case strings.HasPrefix(value, "otpauth://"), strings.HasPrefix(value, "pushauth://"):
+	case strings.HasPrefix(value, "otpauth://"), strings.HasPrefix(value, "pushauth://"), strings.HasPrefix(value, "mfauth://"):
 		if path, size, err := drawQRCode(value); err == nil {
 			b.addField(Field{
-				Widget: AsQRCode, Path: path, Max: size, AppURL: template.URL(value), Value: formatSetupKey(value), //nolint:gosec // the scheme is otpauth or pushauth, which only authenticator apps handle
+				Widget: AsQRCode, Path: path, Max: size, AppURL: template.URL(value), Value: formatSetupKey(value), //nolint:gosec // the scheme is otpauth, pushauth or mfauth, which only authenticator apps handle
 				HasInstructions: slices.ContainsFunc(b.Fields, func(f Field) bool { return f.Widget == AsNote }),
 			})
 		}
@@ -83,10 +83,10 @@ func (b *builder) addHiddenValue(f Field, c callback.Callback) {
 
 // formatSetupKey returns the secret in an authenticator app's enrollment URI, formatted for manual
 // entry: groups of 4 characters, 16 per line to fit a phone screen. It returns "" if the URI has no
-// secret.
+// secret, or also registers push notifications, which a typed key cannot do.
 func formatSetupKey(uri string) string {
 	u, err := url.Parse(uri)
-	if err != nil {
+	if err != nil || u.Scheme == "mfauth" {
 		return ""
 	}
 	var b strings.Builder

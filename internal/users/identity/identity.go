@@ -329,8 +329,14 @@ func (i Identity) MatchesAccountRef(refID string, refCreated time.Time) bool {
 	if refID != "" || id == "" {
 		return refID == id
 	}
+	created, known := i.Created()
+	return !known || !refCreated.Before(created)
+}
+
+// Created returns when the account was created, if that is recorded.
+func (i Identity) Created() (created time.Time, known bool) {
 	created, err := time.Parse(createdLayout, i.firstValue(attributeCreated))
-	return err != nil || !refCreated.Before(created)
+	return created, err == nil
 }
 
 // InheritID returns i with the ID and creation time of the account that it overwrites, if both have

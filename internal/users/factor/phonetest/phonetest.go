@@ -34,11 +34,11 @@ type Request struct {
 // APIVersion is the value of the Accept-API-Version header that a phone sends.
 const APIVersion = "resource=1.0, protocol=1.0"
 
-// Scan simulates scanning a registration QR code, given as a pushauth:// URL. It returns the new
-// phone and its registration request.
+// Scan simulates scanning a registration QR code, given as a pushauth:// or mfauth:// URL. It
+// returns the new phone and its registration request.
 func Scan(qrCode, pushAddress string) (Phone, Request, error) {
 	u, err := url.Parse(qrCode)
-	if err != nil || u.Scheme != "pushauth" || u.Host != "push" {
+	if err != nil || u.Scheme != "mfauth" && (u.Scheme != "pushauth" || u.Host != "push") {
 		return Phone{}, Request{}, errors.New("the code is not one for push")
 	}
 	params := map[string][]byte{}
