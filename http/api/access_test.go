@@ -232,6 +232,7 @@ caller	PATCH users/{id}
 caller	DELETE users/{id}
 caller	GET users/{id}/oauth2/applications
 caller	DELETE users/{id}/oauth2/applications/{client}
+caller	GET users/{id}/groups
 caller	GET users/{id}/providers
 caller	DELETE users/{id}/providers/{name}
 caller	GET users/{id}/devices/2fa/{kind}

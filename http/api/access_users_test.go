@@ -45,6 +45,7 @@ POST users/{id}/devices/2fa/{kind}/{uuid}?recoveryCodes                         
 POST users/{id}/devices/2fa/{kind}?check                                           | o    | o         | o         | o u U b B
 POST users/{id}/devices/2fa/{kind}?skip {"value":true}                             | o    | o         | o         | o u U b B
 POST users/{id}/devices/2fa/{kind}?reset                                           | o    | o         | o         | o u U b B
+GET users/{id}/groups                                                              | o    | o u U b B | o u U b B | o u U b B
 GET users/{id}/providers                                                           | o    | o u U b B | o u U b B | o u U b B
 DELETE users/{id}/providers/{name}                                                 | o    | o         | o u b     | o u U b B
 GET users/{id}/devices/profile                                                     | o    | o u U b B | o u U b B | o u U b B
