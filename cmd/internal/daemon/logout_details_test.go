@@ -16,7 +16,7 @@ func TestLogoutDetails(t *testing.T) {
 		[3]string{"SetLogoutDetailsNode", `{"logoutDetails":{"goto":"/goodbye","clear":"true"}}`, "outcome"},
 	)
 	login := func() string { return s.enter("Details", "ann", firstPassword).member(t, "tokenId") }
-	if got, want := s.sessions("logout", login()).text, `{"clear":true,"goto":"/goodbye","result":"Successfully logged out"}`; got != want {
+	if got, want := s.sessions("logout", login()).text, `{"result":"Successfully logged out","clear":true,"goto":"/goodbye"}`; got != want {
 		t.Errorf("the logout response is %s, want %s", got, want)
 	}
 	_, page := s.ask(t, http.MethodPost, "/XUI/logout", strings.NewReader(""), "Cookie", "iPlanetDirectoryPro="+login(), "Content-Type", "application/x-www-form-urlencoded")

@@ -2,6 +2,7 @@ package session
 
 import (
 	"errors"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -10,7 +11,6 @@ import (
 	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/http/wire"
-	"sojourn/internal/amjson"
 	"sojourn/internal/realm"
 )
 
@@ -55,9 +55,7 @@ func (h *handler) logout(r *api.Request) error {
 	}
 	result := tokenExpiredBody
 	if existed {
-		if result, err = buildLogoutBody(ended); err != nil {
-			return err
-		}
+		result = buildLogoutBody(ended)
 	}
 	if isOwn {
 		if err := h.revokeAndClearCookies(r); err != nil {
@@ -72,16 +70,15 @@ func (h *handler) logout(r *api.Request) error {
 
 // buildLogoutBody returns the response to a successful logout, with the fields that a Set Logout
 // Details node stored in the session.
-func buildLogoutBody(ended session.Session) (string, error) {
-	fields := map[string]any{}
-	for property, value := range ended.Properties {
-		if name, ok := strings.CutPrefix(property, session.PropertyLogoutPrefix); ok {
-			fields[name] = wire.JSONOrText(value)
+func buildLogoutBody(ended session.Session) string {
+	b := []byte(`{"result":"Successfully logged out"`)
+	for _, property := range slices.Sorted(maps.Keys(ended.Properties)) {
+		if name, ok := strings.CutPrefix(property, session.PropertyLogoutPrefix); ok && name != "result" {
+			b = append(wire.AppendString(append(b, ','), name), ':')
+			b = wire.AppendValue(b, wire.JSONOrText(ended.Properties[property]))
 		}
 	}
-	fields["result"] = "Successfully logged out"
-	body, err := amjson.Marshal(fields)
-	return string(body), err
+	return string(append(b, '}'))
 }
 
 // revokeAndClearCookies deletes the browser's session and remember-me cookies. It also revokes the
