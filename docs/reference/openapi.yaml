@@ -207,7 +207,7 @@ paths:
         - `getSessionInfo`: Returns the session without resetting its idle time.
         - `getSessionInfoAndResetIdleTime`: Returns the session and resets its idle time.
         - `refresh`: Resets the idle time.
-        - `logout`: Revokes the session.
+        - `logout`: Revokes the session. The response includes any fields from a Set Logout Details node.
         - `getSessionProperties`: Returns the properties that the realm exposes.
         - `updateSessionProperties`: Sets the properties in the body.
         - `logoutByHandle`: Revokes the sessions in `sessionHandles`. For other users, it requires the support role.
@@ -262,7 +262,7 @@ paths:
                   - {title: validate, $ref: '#/components/schemas/SessionValidation'}
                   - {title: 'getSessionInfo, getSessionInfoAndResetIdleTime', $ref: '#/components/schemas/Session'}
                   - {title: refresh, $ref: '#/components/schemas/SessionTimes'}
-                  - {title: logout, type: object, required: [result], properties: {result: {type: string}}}
+                  - {title: logout, type: object, required: [result], properties: {result: {type: string}}, additionalProperties: true}
                   - title: getSessionProperties, updateSessionProperties, getProperty
                     $ref: '#/components/schemas/SessionProperties'
                   - {title: isActive, type: object, required: [active], properties: {active: {type: boolean}}}
@@ -339,7 +339,7 @@ paths:
                   - {title: validate, $ref: '#/components/schemas/SessionValidation'}
                   - {title: 'getSessionInfo, getSessionInfoAndResetIdleTime', $ref: '#/components/schemas/Session'}
                   - {title: refresh, $ref: '#/components/schemas/SessionTimes'}
-                  - {title: logout, type: object, required: [result], properties: {result: {type: string}}}
+                  - {title: logout, type: object, required: [result], properties: {result: {type: string}}, additionalProperties: true}
                   - title: getSessionProperties, updateSessionProperties, getProperty
                     $ref: '#/components/schemas/SessionProperties'
                   - {title: isActive, type: object, required: [active], properties: {active: {type: boolean}}}

@@ -90,3 +90,22 @@ func TestGroupsAPI(t *testing.T) {
 		t.Errorf("audit events:\n%s\nwant:\n%s", got, want)
 	}
 }
+
+func TestGroupsOfAnLDAPRealmAreRefused(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, func(c *config.Config) {
+		c.LDAP = []config.LDAP{directoryServer(t, 0)}
+		c.LDAP[0].Realm = string(where)
+	})
+	for _, request := range []string{"GET /groups?_queryFilter=true", "PUT /groups/staff", "PUT /groups/staff/members/ann", "POST /users/ann/groups?_action=updateMemberships"} {
+		method, path, _ := strings.Cut(request, " ")
+		body := "{}"
+		if method == http.MethodPost {
+			body = `{"groups":[]}`
+		}
+		if a := s.do(method, below+path, body, s.operator()...); a.status != http.StatusConflict || !strings.Contains(a.text, "change groups in the LDAP directory") {
+			t.Errorf("%s: %d %s", request, a.status, a.text)
+		}
+	}
+	s.requireOK(s.do(http.MethodGet, below+"/users/ann/groups?_queryFilter=true", "", s.operator()...))
+}
