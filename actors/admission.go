@@ -21,10 +21,18 @@ type admissionLimiter struct {
 
 // tryAdd counts a new login token, which expires at the given time, toward this member's limit of
 // stored tokens. It returns false and counts nothing if the limit has been reached.
-func (l *admissionLimiter) tryAdd(expires time.Time) bool {
+func (l *admissionLimiter) tryAdd(expires time.Time) bool { return l.tryAddBelow(l.limit, expires) }
+
+// tryAddLongLived is like tryAdd for an emailed link that outlasts a normal login. Such links may use
+// only half of the limit, because anyone can request them and even a slow flood accumulates.
+func (l *admissionLimiter) tryAddLongLived(expires time.Time) bool {
+	return l.tryAddBelow((l.limit+1)/2, expires)
+}
+
+func (l *admissionLimiter) tryAddBelow(limit int64, expires time.Time) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.total >= l.limit {
+	if l.total >= limit {
 		return false
 	}
 	l.total++

@@ -53,6 +53,7 @@ func (j *Journey) runNodes(ctx context.Context) (err error) {
 // the step.
 func (j *Journey) newEffectFunc(ctx context.Context) journey.EffectFunc {
 	once := effect.Invocation{Journey: j.id, Step: j.step, Digest: j.digest, Expires: j.ref.Expires, Passwords: j.settings.Passwords, Lockout: j.settings.Lockout}
+	once.Settings = j.settings
 	once.DeferRelease = func(r identity.Release) { j.pendingRelease = &r }
 	if j.callerSession != nil {
 		once.Session = j.callerSession.ID

@@ -174,10 +174,16 @@ func (j *Journey) commitStep(ctx context.Context) error {
 	status := record.Status{Kind: record.Waiting, Step: j.state.Step, Digest: j.digest, Expires: expires, ReplicaCount: j.replicaCount, State: state}
 	if j.state.Suspended != nil {
 		status.Kind = record.Suspended
+		if j.ref.Store != realm.CTS && j.ref.Expires.Before(expires) {
+			// The link resumes the login from the store. The record in memory only answers retries of
+			// this request, so a long-lived link must not occupy it for longer.
+			status.Expires = j.ref.Expires
+		}
 	}
 	if err := j.store.commit(ctx, j, &status); err != nil {
 		return err
 	}
+	status.Expires = expires
 	if status.Kind == record.Suspended {
 		if err := j.storeSuspended(ctx, &status); err != nil {
 			return err

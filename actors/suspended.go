@@ -130,6 +130,9 @@ func (j *Journey) storeSuspended(ctx context.Context, status *record.Status) err
 		Started: state.Started, Expires: status.Expires, ResumeUntil: state.Suspended.Until,
 		BrowserBound: j.settings.ResumeInSameBrowser, Allowlisted: j.ref.Allowlist != [16]byte{}, State: status.State,
 	}
+	if saved.Expires.Before(saved.ResumeUntil) { // a record in memory may expire before the link
+		saved.Expires = saved.ResumeUntil
+	}
 	if j.storedToken != nil {
 		saved.Seq, saved.Index = j.storedToken.Seq, j.storedToken.Index
 	}
@@ -148,7 +151,11 @@ func (j *Journey) storeSuspended(ctx context.Context, status *record.Status) err
 	if len(put.Body) > token.MaxBodyBytes {
 		return fmt.Errorf("a suspended login of %d bytes is too large to store", len(put.Body))
 	}
-	if !j.journeys.admission.tryAdd(put.Expires) {
+	admit := j.journeys.admission.tryAdd
+	if saved.ResumeUntil.Sub(j.journeys.config.Now()) > j.settings.JourneyMaxDuration {
+		admit = j.journeys.admission.tryAddLongLived
+	}
+	if !admit(put.Expires) {
 		return errStoreFull
 	}
 	_, swapped, err := j.journeys.config.Tokens.PutToken(ctx, put)
@@ -300,4 +307,33 @@ func (js *Journeys) ResumeSuspended(ctx context.Context, req journey.ResumeSuspe
 		js.deleteSuspended(req.ID, m) //nolint:contextcheck // the deletion continues after the request
 	}
 	return resp.Reply, js.clientError(err)
+}
+
+// repeatPrompt returns the prompt at which a login in the token store is waiting, and changes
+// nothing. It returns journey.ErrGone unless ref refers to that prompt, so the client learns only
+// what it was already sent.
+func (js *Journeys) repeatPrompt(ctx context.Context, ref journey.Ref) (journey.Reply, error) {
+	if ref.Store != realm.CTS || js.config.Tokens == nil || !js.config.Now().Before(ref.Expires) {
+		return journey.Reply{}, journey.ErrGone
+	}
+	t, err := js.config.Tokens.Token(ctx, token.Journey, token.ID(ref.Journey), max(ref.Index, anyLogIndex))
+	if errors.Is(err, token.ErrNotFound) {
+		return journey.Reply{}, journey.ErrGone
+	}
+	if err != nil {
+		return journey.Reply{}, unavailable.FromContextError(err)
+	}
+	raw, err := js.sealer.Open(t)
+	if err != nil {
+		return journey.Reply{}, fmt.Errorf("decrypt a login: %w", err)
+	}
+	status, err := record.DecodeStatus(raw)
+	if err != nil || status.Kind != record.Waiting || status.Step != ref.Step || len(status.State) == 0 {
+		return journey.Reply{}, journey.ErrGone
+	}
+	state, err := status.DecodeState()
+	if err != nil {
+		return journey.Reply{}, err
+	}
+	return journey.Reply{Ref: ref, Ask: &state.Asked, Realm: ref.Realm}, nil
 }

@@ -114,7 +114,8 @@ await scene('two tabs', async (page, context) => {
 });
 await scene('a mailed link on another device', async (page) => {
   await page.goto(`${base}/XUI/?suspendedId=mailed`);
-  must('a mailed link', !page.url().includes('suspendedId'), 'the link stays in the address');
+  await page.click('button.first');
+  await page.waitForSelector('[name=IDToken1]');
   await page.reload();
   must('a mailed link', !(await text(page)).includes('has been used'), 'a reload uses the link again');
   await login(page);

@@ -73,6 +73,9 @@ type Edit struct {
 	// disabling the account, such a lockout revokes no sessions, because an attacker could
 	// otherwise log a user out by guessing passwords.
 	Lock bool
+	// Invitation, if not nil, replaces the account's invitation. The zero value removes it. Apply returns
+	// a *NotInvitableError if the account cannot be invited.
+	Invitation *Invitation
 }
 
 // CurrentPassword is the password that a user enters in order to replace it.
@@ -188,6 +191,9 @@ func (op *editOperation) tryApply(ctx context.Context, before identity.Identity)
 			return identity.Identity{}, err
 		}
 	}
+	if err := op.checkInvitation(before); err != nil {
+		return identity.Identity{}, err
+	}
 	if done, err := op.completedEarlier(ctx, before); done || err != nil {
 		return before, err
 	}
@@ -268,8 +274,12 @@ func (op *editOperation) withNextMarker(attributes map[string][]string, user ide
 // compare-and-set.
 func (op *editOperation) writeEmbedded(ctx context.Context, before identity.Identity, changes Changes, revoked revocationScope) (identity.Identity, error) {
 	change := op.edit.Change
-	if revoked == revokeNothing && !changes.NeedStrongestLogin() && change.Fingerprint == (identity.Digest{}) && change.Admin == nil {
+	if revoked == revokeNothing && !changes.NeedStrongestLogin() && change.Fingerprint == (identity.Digest{}) && change.Admin == nil && op.edit.Invitation == nil {
 		return op.writeUnconditionally(ctx, before, change)
+	}
+	var err error
+	if change.Attributes, err = op.withInvitation(change.Attributes, before, changes); err != nil {
+		return identity.Identity{}, err
 	}
 	if op.edit.Password != "" {
 		if err := op.preparePassword(ctx, before); err != nil {

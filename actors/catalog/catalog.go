@@ -13,6 +13,7 @@ import (
 
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
+	"sojourn/actors/tree"
 	"sojourn/internal/realm"
 	"sojourn/internal/realm/settings"
 	"sojourn/internal/unavailable"
@@ -154,6 +155,9 @@ func (c *Catalog) CurrentPlan(ctx context.Context, r realm.Name, name string) (*
 		return nil, err
 	}
 	name = cmp.Or(name, realmSettings.DefaultTree)
+	if name == tree.InvitationJourney {
+		return c.invitationPlan(ctx, r)
+	}
 	if p, isChoice, err := c.planForChoice(ctx, r, name); isChoice {
 		return p, err
 	}
@@ -176,6 +180,9 @@ func (c *Catalog) CurrentPlan(ctx context.Context, r realm.Name, name string) (*
 // version. It returns journey.ErrGone if the version has been deleted or has not reached this
 // member yet.
 func (c *Catalog) PlanAtVersion(ctx context.Context, r realm.Name, name string, version journey.Version) (*Plan, error) {
+	if name == tree.InvitationJourney {
+		return c.invitationPlanAtVersion(ctx, r, version)
+	}
 	if p, isChoice, err := c.planForChoice(ctx, r, name); isChoice {
 		return p, err
 	}

@@ -5,7 +5,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"maps"
 	"regexp"
 
 	"sojourn/actors/node"
@@ -50,9 +49,10 @@ func (e *Runner) sendTemplateEmail(ctx context.Context, inv Invocation, r realm.
 		return node.MailSent{}, nil
 	}
 	locales := append(append([]string(nil), s.Locales...), template.DefaultLocale)
-	values := map[string]any{"site": e.config.Host}
-	maps.Copy(values, s.Values)
-	m := template.Render(to, func(translations map[string]string) string { return node.Localize(translations, locales, "") }, values)
+	m := template.Compose(to, mail.Content{
+		Brand: mail.NewBrand(inv.Settings, e.config.Host), Values: s.Values, LinkLifetime: s.LinkLifetime,
+		Localize: func(translations map[string]string) string { return node.Localize(translations, locales, "") },
+	})
 	id := inv.idempotencyKey("mail", string(r), s.Template, s.To)
 	return e.enqueueMessage(m, id)
 }
@@ -84,7 +84,11 @@ func (e *Runner) sendTextMessage(ctx context.Context, inv Invocation, r realm.Na
 		}
 	}
 	body := string(s.Body)
-	return e.enqueueMessage(mail.Message{To: to, Subject: s.Subject, Body: body, HTML: htmlTagPattern.MatchString(body), Server: s.Server}, id)
+	m := mail.Message{To: to, Subject: s.Subject, Body: body, HTML: htmlTagPattern.MatchString(body), Server: s.Server}
+	if s.Layout.Language != "" { // also without a recipient, so that the response time does not reveal whether there is one
+		m = mail.NewBrand(inv.Settings, e.config.Host).Apply(m, s.Layout)
+	}
+	return e.enqueueMessage(m, id)
 }
 
 // htmlTagPattern matches an HTML tag. A message body that contains one is sent as HTML.
@@ -115,6 +119,9 @@ func (e *Runner) readEmailTemplate(ctx context.Context, r realm.Name, name strin
 	}
 	if err != nil {
 		return mail.Template{}, err
+	}
+	if e.config.UpgradeTemplate != nil {
+		d.Body = e.config.UpgradeTemplate(name, d.Body)
 	}
 	t, err := mail.DecodeTemplate(node.ResolveDocument(d.Body, e.config.LookupPlaceholder))
 	switch {

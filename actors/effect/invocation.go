@@ -41,6 +41,8 @@ type Invocation struct {
 	// Passwords and Lockout are the realm's password policy and lockout policy.
 	Passwords realm.PasswordPolicy
 	Lockout   realm.Lockout
+	// Settings are the realm's settings, from which emails take their branding. They may be nil.
+	Settings *realm.Settings
 	// Authorize returns an error if the login may not make a change to an account. See
 	// journey.State.AuthorizeChange.
 	Authorize func(identity.Identity, account.Changes) error

@@ -67,6 +67,11 @@ func (s *State) AuthorizeChange(p *Plan, env Env, user identity.Identity, change
 	if !changes.NeedStrongestLogin() {
 		return nil
 	}
+	if p.Name == tree.InvitationJourney {
+		if err := s.authorizeInvitedChange(env, user); err != nil {
+			return err
+		}
+	}
 	// A journey may not make sensitive changes to a disabled account. The exception is a journey
 	// with a node that can unlock accounts, because PingAM's password reset trees may store the new
 	// password first and unlock afterward.

@@ -332,8 +332,10 @@ const maxLoginDuration = 366 * 24 * time.Hour
 // longer.
 func (p *Plan) LongestTimeout(realmTimeout time.Duration) time.Duration {
 	longest, added := cmp.Or(p.maxDuration, realmTimeout), time.Duration(0)
+	sendsLink := false
 	for _, compiled := range p.trees {
 		for _, v := range compiled.vertices {
+			sendsLink = sendsLink || v.typ != nil && v.typ.Suspends
 			limiter, ok := v.node.(node.TimeLimiter)
 			if !ok {
 				continue
@@ -344,6 +346,9 @@ func (p *Plan) LongestTimeout(realmTimeout time.Duration) time.Duration {
 				longest = max(longest, d)
 			}
 		}
+	}
+	if sendsLink && p.builtIn { // see linkLifetime and resumeLogin
+		added += builtInLinkLifetime + min(maxLoginDuration, longest)
 	}
 	return min(maxLoginDuration, min(maxLoginDuration, longest)+added)
 }

@@ -14,6 +14,8 @@ import (
 type Registry struct {
 	types       map[string]*Type
 	makeStepUps func(map[tree.NodeID]tree.Config) StepUps
+
+	buildInvitation InvitationBuilder
 }
 
 // NewRegistry returns a registry of the given node types. It panics if a name is empty or

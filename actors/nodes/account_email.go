@@ -11,9 +11,6 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// resumeURIVariable is the email template variable that holds the link to resume a suspended login.
-const resumeURIVariable = "resumeURI"
-
 // keyLinkRecipient is the state key for the name of the user to whose stored email address the link
 // was sent.
 const keyLinkRecipient = "emailLinkRecipient"
@@ -64,14 +61,14 @@ func describeEmailSuspend() node.Help {
 			"Use the Email Suspend Node to verify an email address or to reset a password. " +
 			"The user sees the same message whether or not the account and its email address exist. " + templateSyntaxHelp,
 		Attributes: map[string]string{
-			"emailTemplateName":   "The name of the email template. In the template, `{{object.resumeURI}}` is the link.",
+			"emailTemplateName":   "The name of the email template. In the template, `{{object.resumeURI}}` is the link, and `{{object.expiresIn}}` says how long it is valid.",
 			"emailAttribute":      "The attribute that contains the recipient's email address.",
 			"emailSuspendMessage": "The message shown while the login is suspended, by locale.",
 			"objectLookup": "Sends the email to the address stored in the user's profile. " +
 				"If false, the email goes to the address that the journey has collected, as in a registration.",
 			"identityAttribute": "The attribute used to find the user if `objectLookup` is true.",
-			"suspendDuration": "How long the link is valid, in minutes. 0 uses the realm setting `trees.suspendedAuthenticationTimeout`. " +
-				"Negative values are rejected.",
+			"suspendDuration": "How long the link is valid, in minutes. 0 uses the realm setting `trees.suspendedAuthenticationTimeout`, or at least 60 in a built-in journey. " +
+				"In other journeys, the link expires at the latest when the login times out. Negative values are rejected.",
 		},
 	}
 }
@@ -111,8 +108,8 @@ func (n emailSuspend) Process(c *node.Context) (node.Action, error) {
 	if err != nil {
 		return nil, err
 	}
-	values[resumeURIVariable] = mail.Secret(link)
-	sent := node.Do(c, node.SendMail{To: address, Template: n.template, Locales: c.Request.Locales, Values: values})
+	values[mail.LinkVariable] = mail.Secret(link)
+	sent := node.Do(c, node.SendMail{To: address, Template: n.template, Locales: c.Request.Locales, Values: values, LinkLifetime: c.LinkLifetime(n.duration)})
 	return suspend, mailError(sent)
 }
 

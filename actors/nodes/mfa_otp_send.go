@@ -168,11 +168,15 @@ func (n otpSender) Process(c *node.Context) (node.Action, error) {
 		recipient = c.User()
 	}
 	c.State.PutTransient(keyOTPDelivery, otpDeliveryTag(recipient, n.method))
+	var layout mail.Layout
+	if n.method == account.EmailCode && n.webhook == "" && len(n.body) == 0 { // an operator's own text is sent as it is
+		layout = mail.Layout{Language: node.PickLanguage(otpBodies(), c.Request.Locales), Code: mail.Secret(code)}
+	}
 	sent := node.Do(c, node.SendMessage{
 		To:      to,
 		Subject: c.Localize(n.subject, node.Localize(otpSubjects(), c.Request.Locales, "")),
 		Body:    insertOTP(c.Localize(n.body, n.defaultBody(c.Request.Locales)), code),
-		Server:  n.server, PasswordLabel: n.passwordLabel, Webhook: n.webhook,
+		Server:  n.server, PasswordLabel: n.passwordLabel, Webhook: n.webhook, Layout: layout,
 	})
 	return node.Goto(node.Next), mailError(sent)
 }

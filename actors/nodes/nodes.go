@@ -141,5 +141,5 @@ func Builtin() *node.Registry {
 		scriptedDecisionType(),
 		designerNodeType(),
 	)...)
-	return all.WithStepUps(newStepUpBuilder(all))
+	return all.WithStepUps(newStepUpBuilder(all)).WithInvitation(newInvitationBuilder(all))
 }

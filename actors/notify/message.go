@@ -30,6 +30,8 @@ type translation struct {
 	// it in the email.
 	Changes   map[string]string `json:"changes"`
 	ChangedBy map[origin]string `json:"changedBy"`
+
+	Invitation invitationText `json:"invitation"`
 }
 
 // loadTranslations returns the built-in translations of the notification email, keyed by language
@@ -55,22 +57,25 @@ func loadTranslations() (map[string]translation, error) {
 }
 
 // composeMessage returns a notification's email, without recipient. override is the realm's template, or nil.
-func (n *Notifier) composeMessage(notif notification, realmLocale string, override *mail.Template) mail.Message {
-	languages := append(slices.Clone(notif.languages), realmLocale)
+func (n *Notifier) composeMessage(notif notification, settings *realm.Settings, override *mail.Template) mail.Message {
+	languages := append(slices.Clone(notif.languages), settings.Locale)
 	if override != nil {
 		// The realm has its own email template, into which built-in sentences are inserted. Prefer
 		// the language in which that template is rendered, so that the email does not mix
 		// languages.
 		languages = append(languages, override.DefaultLocale)
-		languages = slices.Insert(languages, 0, pickLanguage(override.Bodies, languages))
+		languages = slices.Insert(languages, 0, node.PickLanguage(override.Bodies, languages))
 	}
-	tag := pickLanguage(n.translations, languages)
+	tag := node.PickLanguage(n.translations, languages)
 	builtIn := n.translations[tag]
 	template := override
 	if template == nil {
-		template = &mail.Template{Subjects: map[string]string{tag: builtIn.Subject}, Bodies: map[string]string{tag: strings.Join(builtIn.Body, "\n") + "\n"}}
+		template = &mail.Template{Subjects: map[string]string{tag: builtIn.Subject}, Bodies: map[string]string{tag: strings.Join(builtIn.Body, "\n") + "\n"}, Branded: true}
 	}
-	return template.Render("", func(translations map[string]string) string { return node.Localize(translations, languages, "") }, n.templateValues(notif, builtIn))
+	return template.Compose("", mail.Content{
+		Brand: mail.NewBrand(settings, n.config.Site), Values: n.templateValues(notif, builtIn),
+		Localize: func(translations map[string]string) string { return node.Localize(translations, languages, "") },
+	})
 }
 
 // templateValues returns what a template can use as {{object.NAME}}.
@@ -81,7 +86,7 @@ func (n *Notifier) templateValues(notif notification, t translation) map[string]
 		sentences, changed[name] = append(sentences, t.Changes[name]), true
 	}
 	values := map[string]any{
-		"userName": removeBidiControls(notif.user), "givenName": removeBidiControls(notif.givenName), "site": n.config.Site,
+		"userName": removeBidiControls(notif.user), "givenName": removeBidiControls(notif.givenName),
 		"time":    notif.at.UTC().Format("2006-01-02 15:04 UTC"),
 		"changes": strings.Join(sentences, " "), "changed": changed,
 		"changedBy": t.ChangedBy[notif.origin], "by": map[string]any{string(notif.origin): true},
@@ -147,13 +152,4 @@ func preferredLanguages(user identity.Identity) []string {
 		}
 	}
 	return languages
-}
-
-// pickLanguage returns the key of available that best matches the wanted languages.
-func pickLanguage[T any](available map[string]T, wanted []string) string {
-	tags := make(map[string]string, len(available))
-	for tag := range available {
-		tags[tag] = tag
-	}
-	return node.Localize(tags, wanted, "")
 }

@@ -1,4 +1,5 @@
-// Package notify emails users when the security settings of their account change.
+// Package notify emails users when the security settings of their account change, and when they are
+// invited.
 //
 // notifier.go queues the changes that account.Editor reports and decides who is notified, message.go
 // composes the email, and log.go limits how much is logged about failures. docs/guides/notifications.md
@@ -177,19 +178,19 @@ func (n *Notifier) run(ctx context.Context) {
 // deliver passes a notification's emails to the sender. It waits while the store is unavailable, as it
 // is during a leader election.
 func (n *Notifier) deliver(ctx context.Context, notif notification) error {
-	settings, override, err := n.readRealm(ctx, notif.realm)
+	settings, override, err := n.readRealm(ctx, notif.realm, TemplateName)
 	for isTemporary(err) {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-time.After(retryInterval):
 		}
-		settings, override, err = n.readRealm(ctx, notif.realm)
+		settings, override, err = n.readRealm(ctx, notif.realm, TemplateName)
 	}
 	if err != nil || !settings.Account.Notifications {
 		return err
 	}
-	m := n.composeMessage(notif, settings.Locale, n.decodeTemplate(notif.realm, override))
+	m := n.composeMessage(notif, settings, n.decodeTemplate(notif.realm, TemplateName, override))
 	m.Account = string(notif.realm.Key()) + "\x00" + identity.Key(notif.user)
 	for _, to := range notif.recipients {
 		m.ID, m.To = rand.Text(), to
@@ -206,14 +207,14 @@ func isTemporary(err error) bool {
 }
 
 // readRealm returns a realm's settings and its stored template, which is nil if there is none.
-func (n *Notifier) readRealm(ctx context.Context, r realm.Name) (*realm.Settings, json.RawMessage, error) {
+func (n *Notifier) readRealm(ctx context.Context, r realm.Name, templateName string) (*realm.Settings, json.RawMessage, error) {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	settings, err := n.config.Settings(ctx, r)
 	if err != nil {
 		return nil, nil, err
 	}
-	template, err := n.config.Document(ctx, realm.KindEmailTemplate, r, TemplateName)
+	template, err := n.config.Document(ctx, realm.KindEmailTemplate, r, templateName)
 	if errors.Is(err, realm.ErrNoDocument) {
 		return settings, nil, nil
 	}
@@ -222,19 +223,19 @@ func (n *Notifier) readRealm(ctx context.Context, r realm.Name) (*realm.Settings
 
 // decodeTemplate returns a realm's template, or nil if the built-in text applies: a template that is
 // disabled or invalid must not suppress notifications.
-func (n *Notifier) decodeTemplate(r realm.Name, stored json.RawMessage) *mail.Template {
+func (n *Notifier) decodeTemplate(r realm.Name, name string, stored json.RawMessage) *mail.Template {
 	if stored == nil {
 		return nil
 	}
 	template, err := mail.DecodeTemplate(node.ResolveDocument(stored, n.config.Value))
 	switch {
 	case err != nil:
-		n.config.Log.Warn("invalid email template: security notifications use the built-in text", "realm", r, "template", TemplateName, "err", err)
+		n.config.Log.Warn("invalid email template: using the built-in text", "realm", r, "template", name, "err", err)
 		return nil
 	case !template.Enabled:
 		return nil
 	case template.HasUnresolvedSender():
-		n.config.Log.Warn("the template's sender has an unresolved placeholder: security notifications use mail.from", "realm", r, "template", TemplateName)
+		n.config.Log.Warn("the template's sender has an unresolved placeholder: using mail.from", "realm", r, "template", name)
 		template.From = ""
 	}
 	return &template

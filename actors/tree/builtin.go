@@ -16,6 +16,10 @@ func DerivedID(journey string, names ...string) NodeID {
 	return NodeID(uuid.NewSHA1(uuid.NameSpaceURL, append([]byte("sojourn:journey:"), encoded...)).String())
 }
 
+// InvitationJourney is the name of the journey in which a user accepts an invitation. The server
+// provides it in every realm. The names of stored journeys cannot contain a slash.
+const InvitationJourney = "sojourn/Invitation"
+
 // legacyLoginEntry is the entry node of the built-in Login of release 0.2.0, which was written in JSON.
 const legacyLoginEntry NodeID = "5050501e-0000-4000-8000-000000000003"
 
@@ -29,7 +33,8 @@ func (t *Tree) BuiltIn() bool {
 	}
 	switch t.Name {
 	case "AddAuthenticatorApp", "AddPasskey", "AddPhone", "AddProvider", "AuthenticatorApp", "ForgottenUsername", "Login", "MailCode",
-		"Passkey", "Provider", "ProviderRegistration", "Push", "Registration", "RememberMe", "ResetPassword", "StepUp", "UpdateMail", "UpdatePassword":
+		"Passkey", "Provider", "ProviderRegistration", "Push", "Registration", "RememberMe", "ResetPassword", "StepUp", "UpdateMail", "UpdatePassword",
+		InvitationJourney:
 		return t.Entry == DerivedID(t.Name, t.Nodes[t.Entry].DisplayName)
 	}
 	return false

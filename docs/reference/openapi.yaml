@@ -528,26 +528,58 @@ paths:
     post:
       tags: [Users]
       operationId: runUserAction
-      summary: Change your password, or revoke your other sessions
+      summary: Change your password, revoke your other sessions, or invite a user
       description: |
         - `changePassword`: Changes the password of the caller.
         - `logoutOthers`: Revokes all other sessions of the caller.
+        - `invite`: Invites a user without a password or passkey to choose one, and replaces any earlier invitation. Requires the support role.
       parameters:
-        - {name: _action, in: query, required: true, schema: {type: string, enum: [changePassword, logoutOthers]}}
+        - {name: _action, in: query, required: true, schema: {type: string, enum: [changePassword, logoutOthers, invite]}}
         - {$ref: '#/components/parameters/KeepSessions'}
       requestBody:
         content:
           application/json:
             schema:
               type: object
-              description: For `changePassword`.
-              required: [currentpassword, userpassword]
-              properties: {currentpassword: {type: string}, userpassword: {type: string, description: New password.}}
+              properties:
+                currentpassword: {type: string, description: Required for `changePassword`.}
+                userpassword: {type: string, description: New password. Required for `changePassword`.}
+                validForSeconds: {type: integer, description: 'For `invite`: the lifetime, from 1 minute to 90 days. The default is 7 days.'}
+                goto: {type: string, description: 'For `invite`: the URL to open afterwards.'}
+                locale: {type: string, description: 'For `invite`: the language of the email.'}
+                returnLink: {type: boolean, description: 'For `invite`: returns the link instead of emailing it.'}
       responses:
-        '200': {description: The action succeeded., content: {application/json: {schema: {$ref: '#/components/schemas/Empty'}}}}
+        '200':
+          description: The action succeeded. `invite` returns the invitation.
+          content: {application/json: {schema: {anyOf: [{$ref: '#/components/schemas/Empty'}, {$ref: '#/components/schemas/Invitation'}]}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/users/{username}/invitation:
+    parameters: [{$ref: '#/components/parameters/Realm'}, {name: username, in: path, required: true, schema: {type: string}}]
+    get:
+      tags: [Users]
+      operationId: getInvitation
+      summary: Get a pending invitation
+      responses:
+        '200': {description: The invitation., content: {application/json: {schema: {$ref: '#/components/schemas/Invitation'}}}}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      tags: [Users]
+      operationId: revokeInvitation
+      summary: Revoke an invitation
+      responses:
+        '200': {description: The invitation was revoked., content: {application/json: {schema: {$ref: '#/components/schemas/Empty'}}}}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
         default: {$ref: '#/components/responses/Error'}
 
   /json/realms/{realm}/groups:
@@ -3563,6 +3595,13 @@ components:
         dn: {type: string}
         successURL: {type: string}
         fullLoginURL: {type: string}
+    Invitation:
+      type: object
+      required: [expires]
+      properties:
+        expires: {type: string, format: date-time}
+        emailedTo: {type: string, description: The address to which the link was sent.}
+        link: {type: string, description: 'The link, only in the response to `invite` and only if no email was sent.'}
     Application:
       type: object
       description: An OAuth client that the user has granted access.

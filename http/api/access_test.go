@@ -227,6 +227,9 @@ caller	POST users?validateGoto
 caller	GET users/{id}
 caller	POST users/{id}?changePassword
 caller	POST users/{id}?logoutOthers
+support	POST users/{id}?invite
+support	GET users/{id}/invitation
+support	DELETE users/{id}/invitation
 caller	PUT users/{id}
 caller	PATCH users/{id}
 caller	DELETE users/{id}

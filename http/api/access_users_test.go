@@ -35,6 +35,9 @@ PATCH users/{id} [{"operation":"replace","field":"/pwdReset","value":"TRUE"}]   
 DELETE users/{id}                                                                  |      |           |           | o u U b B
 POST users/{id}?changePassword {"currentpassword":"x","userpassword":"Good-Horse"} | o    | o         | o         | o u U b B
 POST users/{id}?logoutOthers                                                       | o    | o         | o         | o u U b B
+POST users/{id}?invite                                                             |      |           | u b       | o u U b B
+GET users/{id}/invitation                                                          |      |           | u b       | o u U b B
+DELETE users/{id}/invitation                                                       |      |           | u b       | o u U b B
 GET users/{id}/oauth2/applications                                                 | o    | o         | o         | o u U b B
 DELETE users/{id}/oauth2/applications/{client}                                     | o    | o         | o         | o u U b B
 GET users/{id}/devices/2fa/{kind}                                                  | o    | o u U b B | o u U b B | o u U b B
@@ -105,7 +108,7 @@ func allowed(t *testing.T, r *apitest.Rig, caller identity.Identity, what string
 		}
 		body = strings.NewReplacer("{id}", all[letter].Name, "{handle}", string(theirs.Handle())).Replace(body)
 		if w := r.Do(apitest.Request{Method: method, Path: placed(all[letter].Realm) + "/" + path, Body: body, Cookie: token}); w.Code != 403 {
-			if w.Code >= 500 || w.Code == 404 && !strings.Contains(path, "applications") && !strings.Contains(path, "providers/") {
+			if w.Code >= 500 || w.Code == 404 && !strings.Contains(path, "applications") && !strings.Contains(path, "providers/") && !strings.HasSuffix(path, "/invitation") {
 				t.Errorf("%s of %s by %s: %d %s", what, letter, caller.Name, w.Code, w.Body)
 			}
 			may = append(may, letter)

@@ -66,8 +66,8 @@ func (p *Pages) renderFailure(v *view, failure *wire.Failure, resp *api.Internal
 		v.renderBadLink(failure.Message, linkAction(lang.SignInPageLink, v.loginURLWithout("authIndexType", "authIndexValue", "service", "suspendedId", "authlevel", "module")))
 	case v.failureReason == node.LoginRequired && v.isNonDefaultJourney():
 		v.redirect(v.defaultLoginURL())
-	case strings.Contains(failure.Message, "SuspendedAuthSessionException"), v.failureReason == node.Revoked && v.r.Query.Get("suspendedId") != "":
-		v.renderNotice(http.StatusOK, errorAlert(lang.LinkUsed), v.restartAction())
+	case strings.Contains(failure.Message, "SuspendedAuthSessionException"), v.failureReason == node.Revoked && v.hasLink():
+		v.renderDeadLink()
 	case failure.Message == session.ErrQuotaExceeded.Error(), errorCode(failure) == "115":
 		v.renderNotice(http.StatusOK, errorAlert(lang.TooManyDevices), retry)
 	case failure.Message == "User Locked Out.", errorCode(failure) == "112", errorCode(failure) == "104":

@@ -135,6 +135,9 @@ func (g *gallery) Resume(_ context.Context, r journey.ResumeRequest) (journey.Re
 		return journey.Reply{}, journey.ErrGone
 	}
 	s := scenes()[r.Ref.IndexValue]
+	if r.RepeatPrompt {
+		return journey.Reply{Ref: r.Ref, Ask: &journey.Ask{Callbacks: s.callbacks}, Realm: r.Ref.Realm}, nil
+	}
 	if len(r.Answers) > 0 || len(s.callbacks) != 1 || s.callbacks[0].Type != callback.Redirect {
 		if err := callback.Match(s.callbacks, r.Answers); err != nil {
 			return journey.Reply{}, err

@@ -5,8 +5,10 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 
+	"sojourn/actors/callback"
 	"sojourn/actors/node"
 	"sojourn/cts/session"
 	"sojourn/http/api"
@@ -22,6 +24,10 @@ func (p *Pages) serveLogin(v *view) {
 		fields, err := p.readForm(v)
 		if err != nil {
 			v.renderNotice(http.StatusBadRequest, errorAlert(v.Locale.PageUnavailable), v.restartAction())
+			return
+		}
+		if fields.Has(fieldPrevious) {
+			p.serveEmailAction(v, fields)
 			return
 		}
 		answers, err := form.ParseAnswers(fields)
@@ -48,7 +54,9 @@ func (p *Pages) serveLogin(v *view) {
 			p.submitAnswers(v, answers)
 			return
 		}
-		p.startLogin(v, nil, form.Answers{})
+		if !p.serveLink(v) {
+			p.startLogin(v, nil, form.Answers{})
+		}
 		return
 	}
 	switch {
@@ -64,14 +72,7 @@ func (p *Pages) serveLogin(v *view) {
 		}
 		v.renderNotice(http.StatusServiceUnavailable, errorAlert(v.Locale.Busy), linkAction(v.Locale.TryAgain, v.loginURLWithout()))
 		return
-	case v.r.Query.Get("suspendedId") != "" && !isDocumentNavigation(v.r.HTTP):
-		// The URL is a single-use link from an email that resumes a login, but the request does not
-		// look like a browser navigation. Show a page with a Continue button, so that an email
-		// scanner does not use up the link.
-		v.Title, v.Template = v.Locale.Resume.Summary, "press"
-		v.Subtitle = v.Locale.Resume.Advice
-		v.Actions = []action{{Text: v.Locale.Continue, URL: v.loginURLWithout(), Post: true}}
-		v.render(http.StatusOK, "press")
+	case p.serveLink(v):
 		return
 	}
 	var msg *alert
@@ -83,10 +84,6 @@ func (p *Pages) serveLogin(v *view) {
 	p.startLogin(v, msg, form.Answers{})
 }
 
-// isDocumentNavigation reports whether the Sec-Fetch-Dest header says that a browser is loading the
-// URL as a page.
-func isDocumentNavigation(r *http.Request) bool { return r.Header.Get("Sec-Fetch-Dest") == "document" }
-
 // mayBeDocumentNavigation reports whether the request could be a page load. It is false if
 // Sec-Fetch-Dest names another use, such as an image embedded in another site.
 func mayBeDocumentNavigation(r *http.Request) bool {
@@ -97,12 +94,12 @@ func mayBeDocumentNavigation(r *http.Request) bool {
 // startLogin starts a new login and renders its first step. msg is an optional message about an
 // earlier attempt, and previous holds answers to prefill.
 func (p *Pages) startLogin(v *view, msg *alert, previous form.Answers) {
-	v.IsFirstStep = v.r.Query.Get("suspendedId") == "" // a login resumed from a single-use email link shows no links to other journeys
+	v.IsFirstStep = !v.hasLink() // a login resumed from a single-use email link shows no links to other journeys
 	resp := p.postAPI(v, "authenticate", v.apiQuery(), apiVersion, nil)
 	if resp.Status == http.StatusOK {
 		v.links = p.TreeLinks(v.r.Context(), v.r.Realm)
 	}
-	if msg == nil && !previous.HasStep() && v.r.HTTP.Method == http.MethodGet && len(v.r.CookieTokens()) == 0 &&
+	if v.IsFirstStep && msg == nil && !previous.HasStep() && v.r.HTTP.Method == http.MethodGet && len(v.r.CookieTokens()) == 0 &&
 		!realm.IsAuthorizeURL(v.r.Query.Get("goto")) { // OAuth authorization URLs are unique, so caching their pages is useless
 		if key, authID, ok := v.firstStepCacheKey(resp); ok {
 			if p.firstPages.serve(v, key, authID) {
@@ -161,7 +158,7 @@ func (p *Pages) submitAnswers(v *view, answers form.Answers) {
 			reply, resp = p.authenticate(v, nil)
 		}
 	}
-	v.IsFirstStep = true
+	v.IsFirstStep = !v.hasLink()
 	p.renderReply(v, reply, resp, errorAlert(v.Locale.TimedOut), answers)
 }
 
@@ -170,6 +167,7 @@ func (p *Pages) submitAnswers(v *view, answers form.Answers) {
 func (p *Pages) renderReply(v *view, reply wire.Reply, resp *api.InternalResponse, msg *alert, previous form.Answers) {
 	reply, resp = p.skipToAppCode(v, reply, resp)
 	v.failureReason = node.Reason(resp.Header().Get(wire.ReasonHeader))
+	v.trackLinkStep(reply)
 	switch {
 	case reply.Step != nil:
 		p.renderStep(v, reply.Step, msg, previous)
@@ -222,9 +220,11 @@ func (p *Pages) renderStep(v *view, step *wire.Step, msg *alert, previous form.A
 	if destination != "" {
 		v.Subtitle = strings.ReplaceAll(v.Locale.ContinueTo, "{host}", destination)
 	}
-	if v.r.Query.Get("suspendedId") != "" {
-		v.Action = v.loginURLWithout("suspendedId")
-		v.DisplayURL = v.Action
+	if v.hasLink() { // turn the history entry into a GET, so that a reload shows the step without a warning
+		v.DisplayURL = v.loginURLWithout()
+	}
+	if slices.ContainsFunc(step.Callbacks, func(c callback.Callback) bool { return c.Type == callback.SuspendedText }) {
+		v.offerEmailActions(previous)
 	}
 	if f.HasConfirmation {
 		v.EncryptedStep = p.sealFormData(wire.AppendStep(nil, *step), v.r.Now)

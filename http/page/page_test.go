@@ -231,7 +231,6 @@ func TestOutages(t *testing.T) {
 		"?authIndexType=x":       {400, "This sign-in page is not available."},
 		"?service=Busy":          {503, "We cannot sign you in right now."},
 		"?service=Broken":        {500, "Something went wrong on our side."},
-		"?suspendedId=old":       {200, "This link has been used or has expired."},
 		"nothing/here?realm=/":   {404, "This sign-in page is not available."},
 		"?service=Name&realm=%2": {400, "This sign-in page is not available."},
 	} {
@@ -374,26 +373,26 @@ func TestForeignPosts(t *testing.T) {
 	}
 }
 
-// A link from a mail is good once: programs that look at mails do not use it up, nor does
-// a reload.
+// Only a press of the button uses an emailed link, and only the browser that pressed it can come back.
 func TestMailedLink(t *testing.T) {
 	g := newGallery(t)
 	const link = login + "?suspendedId=mailed&realm=%2F"
-	looked := g.get(link, with("Sec-Fetch-Dest", ""))
-	page := parse(t, looked.Body.String())
-	if !strings.Contains(page.text, "Continue signing in?") || len(g.gone) != 0 {
-		t.Fatalf("the link was used by a program: %s", page.text)
+	if page := parse(t, g.get(link).Body.String()); !strings.Contains(page.text, "Continue signing in?") || strings.Contains(page.text, "data-press") || len(g.gone) != 0 {
+		t.Fatalf("opening the link uses it: %s", page.text)
 	}
-	answer := g.get(link)
-	opened := parse(t, answer.Body.String())
-	if action, _ := attr(opened.all("form")[0], "action"); action != "/am/XUI/?realm=%2F" || !strings.Contains(opened.text, `data-address="/am/XUI/?realm=%2F"`) {
-		t.Errorf("the form leads to %q:\n%s", action, opened.text)
+	pressed := g.do(http.MethodPost, link, "")
+	if strings.Contains(pressed.Body.String(), "hreflang") {
+		t.Error("the page offers to start again in another language")
 	}
-	if strings.Contains(opened.text, "hreflang") {
-		t.Error("the page offers to begin anew, in another language")
+	var cookies []string
+	for _, c := range pressed.Result().Cookies() {
+		cookies = append(cookies, c.Name+"="+c.Value)
 	}
-	if again := parse(t, g.get(link).Body.String()); again.alert() != "This link has been used or has expired.Start again to get a new one." {
-		t.Errorf("used again: %q", again.alert())
+	if reloaded := g.get(link, with("Cookie", strings.Join(cookies, "; "))).Body.String(); !strings.Contains(reloaded, `name="IDToken2"`) {
+		t.Errorf("a reload loses the step: %s", reloaded)
+	}
+	if again := parse(t, g.do(http.MethodPost, link, "").Body.String()); again.alert() != "This link has been used or has expired.Start again to get a new one." {
+		t.Errorf("another browser gets %q", again.alert())
 	}
 }
 

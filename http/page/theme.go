@@ -12,9 +12,6 @@ import (
 	"sojourn/internal/realm"
 )
 
-// defaultAccent is the accent color for realms whose theme sets none.
-const defaultAccent = "#17604f"
-
 // compiledTheme is a realm's theme prepared for rendering: its stylesheet, Content-Security-Policy
 // and customized messages.
 type compiledTheme struct {
@@ -61,11 +58,7 @@ func (c *themeCache) compile(settings *realm.Settings) *compiledTheme {
 	if settings != nil {
 		theme.Theme = settings.Theme
 	}
-	color, err := realm.ParseColor(theme.Theme.Accent)
-	if err != nil { // the theme has no accent color
-		color, _ = realm.ParseColor(defaultAccent)
-	}
-	light, dark := color.Accents()
+	light, dark := theme.Theme.AccentColor().Accents()
 	style := accentCSS(light) + "@media(prefers-color-scheme:dark){" + accentCSS(dark) + "}" + c.baseCSS + theme.Theme.Style
 	sum := sha256.Sum256([]byte(style))
 	theme.Style = template.CSS(style) //nolint:gosec // built-in CSS plus custom CSS from the realm's administrator, who is trusted to write it

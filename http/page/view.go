@@ -44,6 +44,7 @@ type view struct {
 	Actions              []action
 	Username             string // name of the user who is signed in or signing in
 	EnteredUsername      string // username that was entered on an earlier page of this login
+	EnteredAddress       string // email address or username for which the user requested an emailed link
 	RedirectURL          string // URL to which the page redirects automatically
 	Sections             []section
 	Details              []rowDetail // details of the item that the page shows, such as a device
@@ -62,6 +63,7 @@ type view struct {
 	cacheKey      *pageCacheKey // if set, the rendered page is cached under this key
 	cookies       []string
 	rawForm       []byte // body of the submitted form, kept for a retry
+	resends       int    // how often in a row the user has requested an emailed link again
 	fromProvider  bool   // the user returned from an identity provider and submitted no form here
 }
 
@@ -318,9 +320,10 @@ func (v *view) gotoHost() string {
 func (v *view) Failed() bool { return v.Alert != nil && v.Alert.IsError }
 
 // HasPrimaryAction reports whether the first action in v.Actions is the page's main action and is
-// styled as the primary button. That is not the case on account lists and forms.
+// styled as the primary button. That is not the case on account lists and forms, or while the user waits
+// for an email.
 func (v *view) HasPrimaryAction() bool {
-	return v.Template != "sections" && (v.Template != "entries" || v.Form.SubmitLabel == "")
+	return v.EnteredAddress == "" && v.Template != "sections" && (v.Template != "entries" || v.Form.SubmitLabel == "")
 }
 
 // ScriptURL returns the URL of the page's script, which includes a content hash for cache busting.

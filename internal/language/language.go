@@ -166,6 +166,10 @@ type Texts struct {
 	TimedOut             Notice `json:"tooLong"`
 	CheckEmail           Notice `json:"mail"`
 	LinkUsed             Notice `json:"linkUsed"`
+	InvitationInvalid    Notice `json:"invitationInvalid"`
+	EmailResent          Notice `json:"emailResent"`
+	ResendEmail          string `json:"resendEmail"`
+	CorrectAddress       string `json:"correctAddress"`
 	TooManyDevices       Notice `json:"tooManyDevices"`
 	SignedInAsOther      Notice `json:"signedInOther"` // placeholder: {name}
 	PageUnavailable      Notice `json:"noPage"`

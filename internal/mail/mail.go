@@ -29,6 +29,12 @@ type Message struct {
 	Subject  string
 	Body     string
 	HTML     bool // Body is HTML instead of plain text
+	// Alternative is an HTML version of a plain text Body, or empty. Logo is the image that it refers
+	// to, or nil.
+	Alternative string
+	Logo        *Image
+	// SenderName is the sender's display name, unless From or the configured sender has one.
+	SenderName string
 	// Server is an SMTP server and sender address that the journey specifies. The zero value
 	// selects the server that the operator configured.
 	Server Server
@@ -67,6 +73,7 @@ const (
 	maxSubjectBytes  = 500
 	maxLanguages     = 64        // translations per template
 	maxValueBytes    = 2000      // per value substituted into a message
+	maxSecretBytes   = 32 << 10  // per link, which may contain an OAuth authorization request
 	maxTemplateBytes = 256 << 10 // per subject or body of a template
 	maxNameBytes     = 128
 	maxPlaceholders  = 1000 // per subject or body of a template
@@ -131,14 +138,17 @@ func isPrintable(s string) bool {
 
 // sanitizeLine makes s safe for an email header. It replaces control characters with spaces,
 // collapses whitespace and truncates the result to maxSubjectBytes.
-func sanitizeLine(s string) string {
+func sanitizeLine(s string) string { return truncate(joinLines(s), maxSubjectBytes) }
+
+// joinLines replaces control characters with spaces, and collapses whitespace.
+func joinLines(s string) string {
 	s = strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) || r == '\u2028' || r == '\u2029' || r == utf8.RuneError {
 			return ' '
 		}
 		return r
 	}, s)
-	return truncate(strings.Join(strings.Fields(s), " "), maxSubjectBytes)
+	return strings.Join(strings.Fields(s), " ")
 }
 
 // truncate shortens s to at most maxBytes without splitting a UTF-8 character.

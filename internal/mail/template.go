@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"sojourn/internal/redact"
 )
@@ -25,6 +26,10 @@ type Template struct {
 	// Subjects and Bodies map each language to the email's subject and body in that language.
 	Subjects, Bodies map[string]string
 	HTML             bool
+	// Branded is true if a plain text template is sent with the realm's branding and an HTML version.
+	// Buttons then maps each language to the label of the link's button.
+	Branded bool
+	Buttons map[string]string
 }
 
 // TemplateError reports which field of an email template is invalid, and why.
@@ -51,9 +56,11 @@ func DecodeTemplate(raw json.RawMessage) (Template, error) {
 		Subject       map[string]string `json:"subject"`
 		Message       map[string]string `json:"message"`
 		HTML          map[string]string `json:"html"`
+		Branded       bool              `json:"branded"`
+		Button        map[string]string `json:"button"`
 	}
 	if err := json.Unmarshal(raw, &t); err != nil {
-		return Template{}, &TemplateError{"template", "subject, message and html must be objects of strings by language, and enabled must be true or false"}
+		return Template{}, &TemplateError{"template", "subject, message, html and button must be objects of strings by language, and enabled and branded must be true or false"}
 	}
 	// A PingAM email template has its bodies in the JSON field "message", in "html", or in both.
 	// Prefer "message", which is the same content with the styles inlined. Some newer templates
@@ -61,6 +68,7 @@ func DecodeTemplate(raw json.RawMessage) (Template, error) {
 	out := Template{
 		Enabled: t.Enabled == nil || *t.Enabled, From: strings.TrimSpace(t.From), DefaultLocale: t.DefaultLocale,
 		Subjects: t.Subject, Bodies: t.Message, HTML: cmp.Or(t.MimeType, "text/html") == "text/html",
+		Branded: t.Branded, Buttons: t.Button,
 	}
 	if len(out.Bodies) == 0 {
 		out.Bodies = t.HTML
@@ -88,6 +96,9 @@ func (t Template) validate(mimeType string) error {
 	}
 	if !t.HTML && mimeType != "text/plain" {
 		return &TemplateError{"mimeType", "must be text/html or text/plain"}
+	}
+	if t.Branded && t.HTML {
+		return &TemplateError{"branded", "requires the mimeType text/plain"}
 	}
 	for _, m := range []struct {
 		name  string
@@ -123,7 +134,48 @@ func (t Template) Render(to string, localize func(translations map[string]string
 	if t.HTML {
 		m.Body = renderText(localize(t.Bodies), root, html.EscapeString)
 	} else {
-		m.Body = renderText(localize(t.Bodies), root, sanitizeLine)
+		m.Body = renderText(localize(t.Bodies), root, joinLines)
 	}
 	return m
+}
+
+// LinkVariable is the template variable that holds the link which continues a login.
+const LinkVariable = "resumeURI"
+
+// Content holds what a template needs to become the email of one realm for one recipient.
+type Content struct {
+	Brand Brand
+	// Localize selects the best translation for the recipient.
+	Localize func(translations map[string]string) string
+	Values   map[string]any
+	// LinkLifetime is how long the link in Values is valid, or zero if that is unknown.
+	LinkLifetime time.Duration
+}
+
+// Compose renders the template for a recipient, as Render does, and applies the realm's branding if
+// the template asks for it. It adds the variables site, siteName and expiresIn.
+func (t Template) Compose(to string, c Content) Message {
+	tags := make(map[string]string, len(t.Bodies))
+	for tag := range t.Bodies {
+		tags[tag] = tag
+	}
+	layout := Layout{Language: c.Localize(tags), Button: c.Localize(t.Buttons)}
+	values := map[string]any{"site": c.Brand.Host, "siteName": c.Brand.Name()}
+	maps.Copy(values, c.Values)
+	if t.Branded { // this also keeps a user's own attribute from renaming the site
+		values["site"] = c.Brand.Name()
+	}
+	if c.LinkLifetime > 0 {
+		words := lookupLifetimeWords(layout.Language)
+		lifetime := words.format(c.LinkLifetime)
+		if values["expiresIn"] = lifetime; !strings.Contains(c.Localize(t.Bodies), "object.expiresIn") {
+			layout.Note = strings.Replace(words.sentence, "#", lifetime, 1)
+		}
+	}
+	m := t.Render(to, c.Localize, values)
+	if !t.Branded {
+		return m
+	}
+	layout.Link, _ = values[LinkVariable].(Secret)
+	return c.Brand.Apply(m, layout)
 }

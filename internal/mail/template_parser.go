@@ -143,7 +143,11 @@ func renderText(text string, root map[string]any, escape func(string) string) st
 	p := templateParser{
 		onLiteral: func(text string) { b.WriteString(text) },
 		onPlaceholder: func(path string) {
-			b.WriteString(escape(truncate(formatValue(lookupValue(root, path)), maxValueBytes)))
+			value, limit := lookupValue(root, path), maxValueBytes
+			if _, isSecret := value.(Secret); isSecret {
+				limit = maxSecretBytes
+			}
+			b.WriteString(escape(truncate(formatValue(value), limit)))
 		},
 		isTrue: func(path string) bool { return isTruthy(lookupValue(root, path)) },
 	}

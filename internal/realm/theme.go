@@ -28,6 +28,14 @@ type Theme struct {
 	Texts map[string]json.RawMessage
 }
 
+// AccentColor returns the theme's accent color, or the default if it has none.
+func (t Theme) AccentColor() Color {
+	if color, err := ParseColor(t.Accent); err == nil {
+		return color
+	}
+	return Color{0x17, 0x60, 0x4f}
+}
+
 // Link is a hyperlink with its label.
 type Link struct{ Text, URL string }
 

@@ -153,6 +153,9 @@ sojourn users add amadmin --admin --password-stdin`,
 		"users disable": `sojourn users disable alice`,
 		"users promote": `sojourn users promote bob --realm /alpha`,
 		"users demote":  `sojourn users demote bob --realm /alpha`,
+		"users invite": `sojourn users invite alice --email alice@example.com
+sojourn users invite alice --valid-for 30d --goto https://wiki.example.com/
+sojourn users invite alice --revoke`,
 		"users passwd": `sojourn users passwd alice --password-stdin < password
 sojourn users passwd alice --password-stdin --must-change`,
 		"users show": `sojourn users show alice --json`,

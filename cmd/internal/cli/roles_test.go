@@ -113,6 +113,7 @@ func tried(o *office) [][]string {
 		{"users list", in},
 		{"users show", "anna", in},
 		{"users add", "eve", "--no-password", in},
+		{"users invite", "eve", "--print-link", in},
 		{"users delete", "eve", in},
 		{"users import", o.file("users.jsonl", `{"username":"new"}`), in},
 		{"users export", filepath.Join(o.dir, "exported.jsonl"), in},

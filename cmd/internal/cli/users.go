@@ -33,6 +33,7 @@ func newUsersCommand(env Env) *cobra.Command {
 		cmd, newUsersAddCommand(env, member), newUsersListCommand(env, member), newUsersStatusCommand(env, member, "enable", statusActive), newUsersStatusCommand(env, member, "disable", statusInactive),
 		newUsersPasswdCommand(env, member), newUsersShowCommand(env, member), newUsersSetCommand(env, member), newUsersRemoveDeviceCommand(env, member),
 		newUsersPromoteCommand(env, member), newUsersDemoteCommand(env, member), newUsersDeleteCommand(env, member), newUsersImportCommand(env, member), newUsersExportCommand(env, member),
+		newUsersInviteCommand(env, member),
 	)
 }
 

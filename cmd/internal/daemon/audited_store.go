@@ -154,6 +154,13 @@ func changedFields(before, after identity.Identity) []string {
 	if !before.Failures.Until.Equal(after.Failures.Until) { // a temporary lockout was set or cleared
 		names = append(names, "sunAMAuthInvalidAttemptsData")
 	}
+	switch invitation := after.Attributes[identity.AttributeInvitation]; {
+	case slices.Equal(before.Attributes[identity.AttributeInvitation], invitation):
+	case len(invitation) > 0:
+		names = append(names, "_invitationIssued")
+	default:
+		names = append(names, "_invitationRemoved")
+	}
 	if before.Status != after.Status {
 		names = append(names, "inetuserstatus")
 	}

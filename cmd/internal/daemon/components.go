@@ -119,7 +119,7 @@ func (d *Daemon) journeysConfig(
 		Catalog:         catalog,
 		Effects: effect.Config{
 			Users: users, Sessions: d.sessions, Suffix: c.UserSuffix, Meter: &d.monitoring.meters, Cookies: d.keys.Codec(),
-			Host: baseURL[strings.Index(baseURL, "://")+3:],
+			Host: baseURL[strings.Index(baseURL, "://")+3:], UpgradeTemplate: newTemplateUpgrader(),
 			Mail: mailer, Documents: d.store.Configuration, LookupPlaceholder: catalog.LookupPlaceholder, Transactions: transactions, Scripts: scripts, AnswerHasher: d.hashing,
 			Editor: *d.newEditor(users), Directories: d.nodeDirectories, Providers: providers, Pushes: d.pushes, LoadScript: catalog.LoadScript,
 			Logger: c.componentLog("journeys"),
@@ -133,7 +133,7 @@ func (d *Daemon) journeysConfig(
 		Rand:       rand.Reader,
 		MaxWaiting: int64(c.Limits.Journeys),
 		MaxStored:  4 * int64(c.Limits.Journeys), // stored logins use disk instead of memory, so their limit is higher
-		LoginPage:  baseURL + c.HTTP.Path + "/XUI/",
+		LoginPage:  loginPageURL(c.HTTP, listenAddr),
 	}
 }
 

@@ -211,6 +211,8 @@ func (d *Daemon) newAPIHandler(
 			Rand:     rand.Reader,
 			Stream:   server.Stream,
 			Exported: d.audit.LogUserExport,
+
+			Invitations: d.invitationsConfig(listenAddr),
 		},
 		groups.Config{Groups: d.groups},
 		admin.Config{

@@ -3,6 +3,7 @@ package daemon
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -10,8 +11,10 @@ import (
 	"net/url"
 	"os"
 	"strings"
+	"sync"
 
 	"sojourn/actors/effect"
+	"sojourn/cmd/internal/builtin"
 	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/textfile"
 	"sojourn/http/outbound"
@@ -36,6 +39,19 @@ func (d *Daemon) openMailer(nodeServers smtp.AllowlistDialer) (effect.Mailer, er
 	d.addCleanup(withNilError(sender.Close))
 	d.monitoring.senders = append(d.monitoring.senders, sender)
 	return d.config.printUnsent(sender), nil
+}
+
+// newTemplateUpgrader returns the function that replaces an unedited built-in email template of an
+// earlier release with the current one. It loads the built-in journeys on its first call.
+func newTemplateUpgrader() func(string, json.RawMessage) json.RawMessage {
+	load := sync.OnceValues(builtin.LoadCatalog)
+	return func(name string, stored json.RawMessage) json.RawMessage {
+		catalog, err := load()
+		if err != nil { // not expected: the files are embedded in the binary
+			return stored
+		}
+		return catalog.UpgradeTemplate(name, stored)
+	}
 }
 
 // printUnsent wraps sender in a mailer that prints an email to c.MailOutput if no SMTP server is
@@ -148,6 +164,11 @@ func serverBaseURL(h config.HTTP, listenAddr net.Addr, fallbackHost string) stri
 	}
 	_, boundPort, _ := net.SplitHostPort(listenAddr.String())
 	return scheme + net.JoinHostPort(host, boundPort)
+}
+
+// loginPageURL returns the URL of this server's login page, to which emailed links point.
+func loginPageURL(h config.HTTP, listenAddr net.Addr) string {
+	return serverBaseURL(h, listenAddr, hostname()) + h.Path + "/XUI/"
 }
 
 // hostname returns this machine's host name, or "localhost" if the name is unavailable.

@@ -7,6 +7,7 @@ import (
 
 	"sojourn/actors/catalog"
 	"sojourn/actors/notify"
+	"sojourn/http/api/users"
 	"sojourn/internal/mail/smtp"
 )
 
@@ -41,4 +42,13 @@ func (d *Daemon) openNotifier(catalog *catalog.Catalog, listenAddr net.Addr) err
 	}
 	d.addCleanup(withNilError(d.notifier.Close))
 	return nil
+}
+
+// invitationsConfig returns what the REST API needs to invite users. Call it after openNotifier.
+func (d *Daemon) invitationsConfig(listenAddr net.Addr) users.Invitations {
+	c := users.Invitations{LoginPage: loginPageURL(d.config.HTTP, listenAddr), MixedCluster: d.isMixedCluster}
+	if d.notifier != nil {
+		c.Send = d.notifier.SendInvitation
+	}
+	return c
 }

@@ -4,6 +4,7 @@ func internalRules() importRules {
 	return importRules{
 		imports: map[string][]string{
 			"internal/*":                             {},
+			"internal/mail":                          {"internal/realm"},
 			"internal/mail/smtp":                     {"internal/mail", "internal/ratelimit", "internal/telemetry"},
 			"internal/realm":                         {"internal/amjson", "internal/stringprep"},
 			"internal/realm/settings":                {"internal/realm", "internal/amjson", "internal/language"},

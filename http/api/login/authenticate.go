@@ -2,11 +2,14 @@ package login
 
 import (
 	"errors"
+	"maps"
 	"net/http"
 
+	"sojourn/actors/account"
 	"sojourn/actors/callback"
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
+	"sojourn/actors/tree"
 	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/http/wire"
@@ -44,7 +47,10 @@ func (h *handler) authenticate(r *api.Request) error {
 	if !h.AdmitLogin(r.Context()) {
 		return api.Error{Status: http.StatusServiceUnavailable, Message: "Too many requests in progress: try again later", RetryAfter: api.DefaultRetryAfter}
 	}
-	if id := r.Query.Get("suspendedId"); id != "" {
+	switch id := r.Query.Get("suspendedId"); {
+	case account.IsInvitationToken(id):
+		return h.startInvitation(r, id)
+	case id != "":
 		return h.resumeSuspended(r, journey.SuspendedID(id))
 	}
 	return h.start(r, continuation.Answers)
@@ -120,6 +126,21 @@ func (h *handler) resumeSuspended(r *api.Request, id journey.SuspendedID) error 
 	return h.writeReply(r, reply, token)
 }
 
+// startInvitation begins the login in which a user accepts the invitation with the given token. The token
+// arrives as a suspendedId, so that login pages and SDKs handle it like any other emailed link.
+func (h *handler) startInvitation(r *api.Request, token string) error {
+	req := buildNodeRequest(r, nil, api.FilterOptions{})
+	req.Headers = maps.Clone(req.Headers)
+	req.Headers[node.InvitationHeader] = []string{token}
+	reply, err := h.Journeys.Start(r.Context(), journey.StartRequest{
+		Realm: r.Realm, Tree: tree.InvitationJourney, Request: req, NoSession: r.Query.Get("noSession") == "true",
+	})
+	if err != nil {
+		return err
+	}
+	return h.writeReply(r, reply, "")
+}
+
 // switchRealm changes the request's realm to the realm that a composite advice specifies. It fails
 // if that realm is unknown or disabled.
 func switchRealm(r *api.Request, realmName realm.Name) error {
@@ -173,6 +194,8 @@ func (h *handler) resume(r *api.Request, in wire.Continuation) error {
 		Answers: in.Answers,
 		Request: buildNodeRequest(r, current, api.FilterOptions{Session: token}),
 		Session: current,
+
+		RepeatPrompt: r.Query.Get(wire.ParamRepeatStep) == "true",
 	})
 	if err != nil {
 		return err

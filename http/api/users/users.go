@@ -89,6 +89,8 @@ type Config struct {
 	// recorded. The argument by names the caller, transaction is the request's transaction ID, and
 	// secrets is true if the export includes password hashes and second factors.
 	Exported func(by, transaction string, realmName realm.Name, secrets bool)
+	// Invitations may be the zero value, in which case only realms with their own login page can invite.
+	Invitations Invitations
 }
 
 // Mount returns the operations of the PingAM-compatible users endpoint, or an error if a Config
@@ -103,6 +105,9 @@ func (c Config) Mount() (api.RouteTable, error) {
 			{Method: "POST", Action: "validateGoto", Access: api.AnySession, Run: validateGoto},
 			{Method: "POST", Path: "{id}", Action: "changePassword", Access: api.AnySession, Run: c.changePassword},
 			{Method: "POST", Path: "{id}", Action: "logoutOthers", Access: api.AnySession, Run: c.logoutOthers},
+			{Method: "POST", Path: "{id}", Action: "invite", Access: api.Support, Run: c.invite},
+			{Method: "GET", Path: "{id}/invitation", Access: api.Support, Run: c.readInvitation},
+			{Method: "DELETE", Path: "{id}/invitation", Access: api.Support, Run: c.revokeInvitation},
 			{Method: "GET", Access: api.Reader, Run: c.queryUsers},
 			{Method: "POST", Action: "create", Access: api.Admin, Run: c.createUser},
 			{Method: "POST", Action: "import", Access: api.Admin, Run: c.importUsers},

@@ -1,6 +1,7 @@
 package smtp
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/tls"
@@ -244,7 +245,7 @@ func newEnvelope(m mail.Message) (envelope, error) {
 	if err = errors.Join(err, message.To(to)); err != nil {
 		return envelope{}, &rejectionError{stage: "the addresses are not valid in an email header"}
 	}
-	sender.Name = name
+	sender.Name = cmp.Or(name, m.SenderName)
 	message.FromMailAddress(sender)
 	message.Subject(m.Subject)
 	message.SetDate()
@@ -255,5 +256,11 @@ func newEnvelope(m mail.Message) (envelope, error) {
 		contentType = gomail.TypeTextHTML
 	}
 	message.SetBodyString(contentType, m.Body)
+	if m.Alternative != "" {
+		message.AddAlternativeString(gomail.TypeTextHTML, m.Alternative)
+	}
+	if logo := m.Logo; logo != nil {
+		message.EmbedReadSeeker(logo.Name, bytes.NewReader(logo.Data), gomail.WithFileContentType(gomail.ContentType(logo.ContentType)))
+	}
 	return envelope{from, to, mail.IsInternational(from) || mail.IsInternational(to), message}, nil
 }

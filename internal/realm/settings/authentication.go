@@ -24,7 +24,7 @@ func authenticationAttributes(b *builder) []attribute {
 			"the browser (`JWT`). A change applies only to new logins. New installations of AM default to `JWT`."),
 		durationAttr(journeys, "suspendedAuthenticationTimeout", &b.SuspendDuration, time.Minute, 1).
 			withDescription("How long a suspended journey, such as one that sent an email link, can be resumed. The suspending " +
-				"node can override it. It cannot exceed `trees.authenticationSessionsMaxDuration`."),
+				"node can override it, and built-in journeys use at least 60. It cannot exceed `trees.authenticationSessionsMaxDuration`."),
 		boolAttr(journeys, "authenticationSessionsWhitelist", &b.AllowlistClaims).
 			withDescription("Adds AM's allowlist claims to each step of a journey. Sojourn accepts each step only once regardless of this setting."),
 		boolAttr(journeys, "authenticationTreeCookieHttpOnly", &b.HidesTokenID).

@@ -273,7 +273,8 @@ func (i Identity) MustChangePassword() bool {
 // IsSystemAttribute reports whether only the server writes an attribute: the account's ID, its creation
 // time and its revocation marker.
 func IsSystemAttribute(attribute string) bool {
-	return strings.EqualFold(attribute, attributeID) || strings.EqualFold(attribute, attributeCreated) || strings.EqualFold(attribute, AttributeRevocation)
+	return strings.EqualFold(attribute, attributeID) || strings.EqualFold(attribute, attributeCreated) || strings.EqualFold(attribute, AttributeRevocation) ||
+		strings.EqualFold(attribute, AttributeInvitation)
 }
 
 // WithNewID returns the identity with a random account ID and with now as its creation time. An
@@ -355,11 +356,12 @@ func (i Identity) IsNewAccount(previous Identity) bool { return i.Hash != previo
 // Profile returns the user's attributes, except those that only the server writes: the account ID,
 // the creation time and the record of revocations.
 func (i Identity) Profile() map[string][]string {
-	if i.AccountID() == "" && i.firstValue(AttributeRevocation) == "" {
+	if i.AccountID() == "" && i.firstValue(AttributeRevocation) == "" && i.firstValue(AttributeInvitation) == "" {
 		return i.Attributes
 	}
 	profile := i.withIDAttributes(nil, nil).Attributes
 	delete(profile, AttributeRevocation)
+	delete(profile, AttributeInvitation)
 	if len(profile) == 0 {
 		return nil
 	}

@@ -11,6 +11,9 @@ import (
 // leader of release 0.3.0 writes it atomically with the other parts of a CompareAndSet change.
 const AttributeRevocation = "sojournRevocation"
 
+// AttributeInvitation holds the account's invitation, which package account reads and writes.
+const AttributeInvitation = "sojournInvitation"
+
 // Revocation is an account's revocation marker. The zero value means that nothing was ever revoked.
 //
 // A login, cookie or grant records the value of Logins that it saw, and is revoked once the marker

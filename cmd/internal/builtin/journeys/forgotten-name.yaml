@@ -24,6 +24,11 @@ journeys:
           es: Escriba su correo electrónico. Le enviaremos el nombre.
           ar: أدخل بريدك الإلكتروني، وسنرسل الاسم إليه.
         nodes: [{type: AttributeCollectorNode, attributesToCollect: [mail], required: true, validateInputs: true}]
+        then: Time for the email
+      Time for the email:
+        type: UpdateJourneyTimeoutNode
+        operation: MODIFY
+        value: 60
         then: Find
       Find:
         type: IdentifyExistingUserNode
@@ -32,6 +37,7 @@ journeys:
       Send the name:
         type: EmailSuspendNode
         emailTemplateName: forgottenUsername
+        suspendDuration: 60
         objectLookup: true
         identityAttribute: mail
         emailSuspendMessage:
@@ -48,6 +54,13 @@ journeys:
 emailTemplates:
   forgottenUsername:
     mimeType: text/plain
+    branded: true
+    button:
+      en: Sign in
+      de: Anmelden
+      fr: Se connecter
+      es: Iniciar sesión
+      ar: تسجيل الدخول
     subject:
       en: Your user name
       de: Ihr Benutzername

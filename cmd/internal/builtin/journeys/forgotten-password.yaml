@@ -24,6 +24,11 @@ journeys:
           es: Escriba su nombre de usuario o su correo electrónico. Le enviaremos un enlace.
           ar: أدخل اسم المستخدم أو بريدك الإلكتروني، وسنرسل إليك رابطًا.
         nodes: [ValidatedUsernameNode]
+        then: Time for the email
+      Time for the email:
+        type: UpdateJourneyTimeoutNode
+        operation: MODIFY
+        value: 60
         then: Find by address
       Find by address:
         type: IdentifyExistingUserNode
@@ -36,6 +41,7 @@ journeys:
       Send a link:
         type: EmailSuspendNode
         emailTemplateName: resetPassword
+        suspendDuration: 60
         objectLookup: true
         emailSuspendMessage:
           en: If this account exists, we have sent a link to its email address. Open the link to continue.
@@ -73,6 +79,13 @@ journeys:
 emailTemplates:
   resetPassword:
     mimeType: text/plain
+    branded: true
+    button:
+      en: Choose a new password
+      de: Neues Passwort wählen
+      fr: Choisir un nouveau mot de passe
+      es: Elegir una contraseña nueva
+      ar: اختيار كلمة مرور جديدة
     subject:
       en: Choose a new password
       de: Wählen Sie ein neues Passwort

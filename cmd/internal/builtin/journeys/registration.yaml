@@ -17,6 +17,11 @@ journeys:
             attributesToCollect: [givenName, sn, mail]
             required: true
             validateInputs: true
+        then: Time for the email
+      Time for the email:
+        type: UpdateJourneyTimeoutNode
+        operation: MODIFY
+        value: 60
         then: Address as name
       Address as name:
         type: ScriptedDecisionNode
@@ -39,6 +44,7 @@ journeys:
       Tell the owner:
         type: EmailSuspendNode
         emailTemplateName: alreadyRegistered
+        suspendDuration: 60
         emailSuspendMessage: &sent
           en: We have sent you a link by email. Open it to continue.
           de: Wir haben Ihnen einen Link geschickt. Öffnen Sie ihn, um fortzufahren.
@@ -53,6 +59,7 @@ journeys:
       Send a link:
         type: EmailSuspendNode
         emailTemplateName: registration
+        suspendDuration: 60
         emailSuspendMessage: *sent
         then: Password
       Password:
@@ -80,6 +87,13 @@ journeys:
 emailTemplates:
   registration:
     mimeType: text/plain
+    branded: true
+    button:
+      en: Confirm email address
+      de: E-Mail-Adresse bestätigen
+      fr: Confirmer l’adresse e-mail
+      es: Confirmar el correo electrónico
+      ar: تأكيد البريد الإلكتروني
     subject:
       en: Confirm your email address
       de: Bestätigen Sie Ihre E-Mail-Adresse
@@ -124,6 +138,13 @@ emailTemplates:
         وإلا فلا تفعل شيئًا. لن يُنشأ أي حساب.
   alreadyRegistered:
     mimeType: text/plain
+    branded: true
+    button:
+      en: Sign in
+      de: Anmelden
+      fr: Se connecter
+      es: Iniciar sesión
+      ar: تسجيل الدخول
     subject:
       en: You already have an account
       de: Sie haben schon ein Konto

@@ -23,10 +23,16 @@ journeys:
           es: Su nuevo correo electrónico
           ar: بريدك الإلكتروني الجديد
         nodes: [{type: AttributeCollectorNode, attributesToCollect: [mail], required: true, validateInputs: true}]
+        then: Time for the email
+      Time for the email:
+        type: UpdateJourneyTimeoutNode
+        operation: MODIFY
+        value: 60
         then: Send a link
       Send a link:
         type: EmailSuspendNode
         emailTemplateName: confirmAddress
+        suspendDuration: 60
         emailSuspendMessage:
           en: We have sent a link to your new address. Open the link to confirm the change.
           de: Wir haben einen Link an Ihre neue Adresse geschickt. Öffnen Sie ihn, dann gilt sie.
@@ -60,6 +66,13 @@ journeys:
 emailTemplates:
   confirmAddress:
     mimeType: text/plain
+    branded: true
+    button:
+      en: Confirm email address
+      de: E-Mail-Adresse bestätigen
+      fr: Confirmer l’adresse e-mail
+      es: Confirmar el correo electrónico
+      ar: تأكيد البريد الإلكتروني
     subject:
       en: Confirm your new email address
       de: Bestätigen Sie Ihre neue E-Mail-Adresse

@@ -117,6 +117,7 @@ func listExpectedEvents(created []*realm) (events []string) {
 		}
 	}
 	events = append(events, gotProviderGroup)
+	events = append(events, invitationEvents...)
 	for _, call := range restCalls {
 		events = append(events, "attacker tried to "+call.name)
 	}

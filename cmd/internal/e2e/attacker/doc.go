@@ -17,6 +17,7 @@
 //   - Unreadable authenticator: it still counts as enrolled.
 //   - Groups from an identity provider: they give no role, leave the operator's memberships alone, and
 //     end with the link.
+//   - Invitation: it works once, only while it is pending, and never instead of a second factor.
 //   - Liveness: the owner can log in and manage the account.
 //
 // The model shares no code with the server. A seed repeats its sequence, except that the server may

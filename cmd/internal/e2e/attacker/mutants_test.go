@@ -61,6 +61,12 @@ var mutants = []mutant{
 	{"links survive an email change in the directory", revocationRule, "", []edit{
 		{loginFile, "return replaced || emailChanged ||", "return replaced || emailChanged && false ||"},
 	}},
+	{"a login outlives its invitation", invitationRule, "", []edit{
+		{"actors/journey/invitation.go", "return errInvitation", "_ = errInvitation"},
+	}},
+	{"an invitation of support staff opens an account that has a role", invitationRule, "", []edit{
+		{"actors/account/invitation.go", "(!invitation.BySupport ||", "(true ||"},
+	}},
 	{"cookies ignore the marker", revocationRule, "got a session from RememberMe", []edit{
 		{"actors/effect/cookies.go", ", user.Revocation().RevokesToken(opened.Cookie.Seen):", ":"},
 	}},

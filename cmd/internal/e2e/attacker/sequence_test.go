@@ -113,6 +113,7 @@ func runSequence(t *testing.T, server *server, r *realm, seed int, c *coverage) 
 		s.disable()
 		s.retryEverything()
 	}
+	s.runInvitations()
 	r.store.deleteUsers(t)
 	c.count("sequences")
 }

@@ -1,0 +1,56 @@
+package catalog
+
+import (
+	"cmp"
+	"context"
+	"maps"
+
+	"sojourn/actors/journey"
+	"sojourn/actors/tree"
+	"sojourn/internal/realm"
+)
+
+// invitationPlan compiles the journey in which a user accepts an invitation. The server provides it, so
+// that every realm has it. It is not stored: all members derive the same version from the realm's login
+// journeys.
+func (c *Catalog) invitationPlan(ctx context.Context, r realm.Name) (*Plan, error) {
+	cache, realmSettings, err := c.loadActiveRealm(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	build := c.types.InvitationBuilder()
+	if build == nil {
+		return nil, journey.ErrNoTree
+	}
+	list, err := c.loadTreeList(ctx, cache, r)
+	if err != nil {
+		return nil, err
+	}
+	loginNodes := map[tree.NodeID]tree.Config{}
+	for _, link := range append([]realm.TreeLink{{Tree: realmSettings.DefaultTree}}, list.links.Login...) {
+		t, err := c.loadTree(ctx, cache, r, link.Tree)
+		if err != nil {
+			return nil, err
+		}
+		if t.plan != nil {
+			maps.Copy(loginNodes, t.set.Nodes)
+		}
+	}
+	set, types := build(cmp.Or(realmSettings.Theme.Name, "Account"), loginNodes)
+	set.Realm = r
+	compiled, err := journey.Compile(set, tree.InvitationJourney, types)
+	if err != nil {
+		return nil, err
+	}
+	return newPlan(compiled), nil
+}
+
+// invitationPlanAtVersion returns the journey for invitations, or journey.ErrGone if it has changed. The
+// user then opens the invitation again.
+func (c *Catalog) invitationPlanAtVersion(ctx context.Context, r realm.Name, version journey.Version) (*Plan, error) {
+	p, err := c.invitationPlan(ctx, r)
+	if err == nil && p.Version != version {
+		return nil, journey.ErrGone
+	}
+	return p, err
+}

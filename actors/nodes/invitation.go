@@ -1,0 +1,180 @@
+package nodes
+
+import (
+	"maps"
+	"strings"
+
+	"sojourn/actors/account"
+	"sojourn/actors/callback"
+	"sojourn/actors/node"
+	"sojourn/actors/tree"
+	"sojourn/internal/users/identity"
+)
+
+// Names of the node types that only the journey for invitations uses.
+const (
+	invitationCheckName  = "InvitationCheckNode"
+	credentialChoiceName = "CredentialChoiceNode"
+	firstPasswordName    = "FirstPasswordNode"
+)
+
+// choosePassword is the outcome of a credentialChoice other than choosePasskey.
+const choosePassword tree.Outcome = "password"
+
+// errInvalidInvitation ends a login whose link is no pending invitation. It is the same for an unknown
+// user, which prevents account enumeration.
+var errInvalidInvitation = node.Refusal{ //nolint:gochecknoglobals // sentinel error
+	Reason: node.Revoked, Text: "the invitation is unknown, was accepted, replaced or revoked, or has expired",
+}
+
+// newInvitationBuilder returns the function that builds the journey in which an invited user chooses a
+// password or a passkey.
+func newInvitationBuilder(publicTypes *node.Registry) node.InvitationBuilder {
+	all := []node.Type{invitationCheckType(), credentialChoiceType(), firstPasswordType()}
+	for _, t := range publicTypes.Types() {
+		all = append(all, *t)
+	}
+	types := node.NewRegistry(all...).WithStepUps(newStepUpBuilder(publicTypes))
+	return func(siteName string, loginNodes map[tree.NodeID]tree.Config) (*tree.Set, *node.Registry) {
+		names, nodes := map[tree.NodeID]string{}, invitationNodes(siteName, loginNodes)
+		for i, n := range nodes { // a main journey needs UUIDs as node IDs
+			nodes[i].id = tree.DerivedID(tree.InvitationJourney, string(n.id))
+			names[nodes[i].id] = string(n.id)
+			for outcome, next := range n.next {
+				if next != tree.Success {
+					n.next[outcome] = tree.DerivedID(tree.InvitationJourney, string(next))
+				}
+			}
+		}
+		set := &tree.Set{Trees: map[string]*tree.Tree{}, Nodes: map[tree.NodeID]tree.Config{}}
+		addStepUpTree(set, tree.InvitationJourney, nodes)
+		t := set.Trees[tree.InvitationJourney]
+		for id, vertex := range t.Nodes {
+			vertex.DisplayName = names[id]
+			t.Nodes[id] = vertex
+		}
+		t.MustRun = true
+		return set, types
+	}
+}
+
+// invitationNodes returns the nodes of the journey for invitations. It offers a passkey only if one of
+// loginNodes lets users sign in with only a passkey, because the user could not come back otherwise.
+func invitationNodes(siteName string, loginNodes map[tree.NodeID]tree.Config) []stepUpNode {
+	const check, choose, password, store, passkey, codes = "Check the invitation", "Password or passkey", "Choose a password", "Store the password", "Create a passkey", "Show recovery codes"
+	passkeyLogins := maps.Clone(loginNodes)
+	maps.DeleteFunc(passkeyLogins, func(_ tree.NodeID, c tree.Config) bool {
+		usernameless := string(c.Attributes["requiresResidentKey"]) == "true" || string(c.Attributes["residentKeyRequirement"]) == `"REQUIRED"`
+		return tree.BaseType(c.Type) != "WebAuthnAuthenticationNode" || !usernameless
+	})
+	registration := inheritAttributes(passkeyLogins, "WebAuthn", "relyingPartyDomain", "origins", "asScript")
+	maps.Copy(registration, attributes{"relyingPartyName": siteName, "requiresResidentKey": true, "userVerificationRequirement": "REQUIRED"})
+	return []stepUpNode{
+		{check, invitationCheckName, nil, connections{node.Next: choose}},
+		{choose, credentialChoiceName, attributes{"offerPasskey": len(passkeyLogins) > 0}, connections{choosePassword: password, choosePasskey: passkey}},
+		{password, firstPasswordName, attributes{"validateInput": true}, connections{node.Next: store}},
+		{store, "PatchObjectNode", nil, connections{outcomePatched: tree.Success, outcomeFailureUpper: password}},
+		{passkey, "WebAuthnRegistrationNode", registration, connections{outcomeSuccess: codes, outcomeFailure: choose, outcomeClientError: choose, outcomeUnsupported: choose}},
+		{codes, "RecoveryCodeDisplayNode", nil, connections{node.Next: tree.Success}},
+	}
+}
+
+// invitationCheck is the node that validates the invitation in the login's first request, and
+// identifies its user. It changes nothing, so opening an invitation does not use it up.
+type invitationCheck struct{}
+
+func invitationCheckType() node.Type {
+	return node.Type{Name: invitationCheckName, New: func(*node.Config) (node.Node, error) { return invitationCheck{}, nil }}
+}
+
+// Process continues as the invited user, or fails the login if the invitation is not pending.
+func (invitationCheck) Process(c *node.Context) (node.Action, error) {
+	name, secret, ok := account.ParseInvitationToken(strings.Join(c.Request.Headers[node.InvitationHeader], ","))
+	if !ok {
+		return nil, errInvalidInvitation
+	}
+	found := node.Do(c, node.Lookup{User: name})
+	invitation, _ := account.PendingInvitation(found.Identity, c.Settings, c.Now)
+	if !invitation.Matches(secret.String()) {
+		return nil, errInvalidInvitation
+	}
+	setIdentifiedUser(c, found.Identity, found.UniversalID)
+	c.State.PutShared(node.KeyUsername, found.Identity.Name)
+	c.State.PutShared(node.KeyInvitation, secret.String())
+	c.Verified(found.Identity.Name, account.EmailLink)
+	if invitation.Emailed {
+		c.VerifiedEmail = firstAttributeValue(found.Identity, identity.AttributeEmail)
+	}
+	return node.Goto(node.Next), nil
+}
+
+// credentialChoice is the node that lets an invited user choose between a password and a passkey.
+type credentialChoice struct{ offerPasskey bool }
+
+func credentialChoiceType() node.Type {
+	return node.Type{
+		Name: credentialChoiceName,
+		New: func(c *node.Config) (node.Node, error) {
+			c.Outcomes(choosePassword, choosePasskey)
+			return credentialChoice{offerPasskey: c.Bool("offerPasskey", "Offer Passkey")}, nil
+		},
+	}
+}
+
+// Process takes the outcome "password" or "passkey". A user who has a second factor is asked for it first.
+func (n credentialChoice) Process(c *node.Context) (node.Action, error) {
+	if len(c.Answers) > 0 {
+		pressed, err := c.Answer(1).Index(0, 2)
+		if err != nil {
+			return nil, err
+		}
+		return node.Goto([]tree.Outcome{choosePassword, choosePasskey}[pressed]), nil
+	}
+	node.Do(c, node.Lookup{User: c.User(), BeforeChange: true})
+	if !n.offerPasskey {
+		return node.Goto(choosePassword), nil
+	}
+	texts := lookupInvitationTexts(c)
+	return node.Ask{Header: texts.header, Callbacks: []callback.Callback{
+		callback.NewTextOutput(callback.Information, texts.question),
+		callback.NewConfirmation(callback.Information, []string{texts.password, texts.passkey}, 0, 0),
+	}}, nil
+}
+
+// firstPassword is a Platform Password node with the heading of an invitation.
+type firstPassword struct{ node.Node }
+
+func firstPasswordType() node.Type {
+	t := validatedPasswordType()
+	newPassword := t.New
+	t.Name = firstPasswordName
+	t.New = func(c *node.Config) (node.Node, error) {
+		n, err := newPassword(c)
+		return firstPassword{n}, err
+	}
+	return t
+}
+
+// Process prompts for a new password until it meets the realm's password policy.
+func (n firstPassword) Process(c *node.Context) (node.Action, error) {
+	action, err := n.Node.Process(c)
+	if ask, prompts := action.(node.Ask); prompts {
+		ask.Header = lookupInvitationTexts(c).password
+		return ask, err
+	}
+	return action, err
+}
+
+// invitationTexts holds the texts of the journey for invitations in one language.
+type invitationTexts struct{ header, question, password, passkey string }
+
+func lookupInvitationTexts(c *node.Context) invitationTexts {
+	all := map[string]invitationTexts{
+		"en": {"Set up your account", "How do you want to sign in? A passkey uses your fingerprint, face or screen lock.", "Choose a password", "Create a passkey"},
+		"de": {"Richten Sie Ihr Konto ein", "Wie möchten Sie sich anmelden? Ein Passkey nutzt Ihren Fingerabdruck, Ihr Gesicht oder Ihre Displaysperre.", "Passwort wählen", "Passkey erstellen"},
+		"fr": {"Configurez votre compte", "Comment voulez-vous vous connecter ? Une clé d’accès utilise votre empreinte, votre visage ou le verrouillage de l’écran.", "Choisir un mot de passe", "Créer une clé d’accès"},
+		"es": {"Configure su cuenta", "¿Cómo quiere iniciar sesión? Una llave de acceso usa su huella, su cara o el bloqueo de pantalla.", "Elegir una contraseña", "Crear una llave de acceso"},
+		"ar": {"إعداد حسابك", "كيف تريد تسجيل الدخول؟ يستخدم مفتاح المرور بصمتك أو وجهك أو قفل الشاشة.", "اختيار كلمة مرور", "إنشاء مفتاح مرور"},
+	}
+	return all[node.PickLanguage(all, c.Request.Locales)]
+}

@@ -1,0 +1,17 @@
+package builtin
+
+import "encoding/json"
+
+// UpgradeTemplate returns this release's version of a built-in email template if stored is an
+// unedited version that some release shipped. Otherwise it returns stored.
+func (c Catalog) UpgradeTemplate(name string, stored json.RawMessage) json.RawMessage {
+	if !c.wasShipped(KindEmailTemplate, name, fingerprintTemplate(stored)) {
+		return stored
+	}
+	for _, j := range c.builtIn.Journeys {
+		if current, ok := j.EmailTemplates[name]; ok {
+			return current
+		}
+	}
+	return stored
+}

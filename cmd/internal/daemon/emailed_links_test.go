@@ -1,0 +1,239 @@
+package daemon
+
+import (
+	"encoding/json"
+	"html"
+	"net/http"
+	"net/url"
+	"regexp"
+	"strings"
+	"testing"
+
+	"sojourn/cmd/internal/builtin/builtintest"
+	"sojourn/cmd/internal/config"
+	"sojourn/internal/users/identity"
+)
+
+// linkVisitor is a browser without JavaScript.
+type linkVisitor struct {
+	s       *site
+	cookies map[string]string
+	at      *url.URL
+	page    string
+}
+
+func (s *site) visit(target string) *linkVisitor {
+	s.t.Helper()
+	return (&linkVisitor{s: s, cookies: map[string]string{}}).open(target)
+}
+
+// open loads the login page with the query of target.
+func (v *linkVisitor) open(target string) *linkVisitor { return v.request(http.MethodGet, target, nil) }
+
+func (v *linkVisitor) request(method, target string, form url.Values) *linkVisitor {
+	t := v.s.t
+	t.Helper()
+	_, query, _ := strings.Cut(target, "?")
+	r, err := http.NewRequestWithContext(t.Context(), method, v.s.base+"/XUI/?"+query, strings.NewReader(form.Encode()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.Close = true
+	r.Header.Set("Sec-Fetch-Dest", "document")
+	for name, value := range v.cookies {
+		r.Header.Add("Cookie", name+"="+value)
+	}
+	a := v.s.send(r)
+	for _, c := range (&http.Response{Header: a.header}).Cookies() {
+		v.cookies[c.Name] = c.Value
+	}
+	_, v.page, _ = strings.Cut(a.text, "</style>")
+	v.at, v.page = r.URL, v.page+a.header.Get("Location")
+	if _, refresh, ok := strings.Cut(a.text, `content="0;url=`); ok {
+		v.page += html.UnescapeString(refresh[:strings.Index(refresh, `"`)])
+	}
+	return v
+}
+
+var (
+	formPattern   = regexp.MustCompile(`(?s)<form method="post"(?: action="([^"]*)")?.*?</form>`)
+	hiddenPattern = regexp.MustCompile(`type="hidden" name="([^"]+)" value="([^"]*)"`)
+)
+
+// submit posts the first form that contains the given text, with its hidden fields and the given names
+// and values.
+func (v *linkVisitor) submit(containing string, fields ...string) *linkVisitor {
+	v.s.t.Helper()
+	for _, form := range formPattern.FindAllStringSubmatch(v.page, -1) {
+		if !strings.Contains(form[0], containing) {
+			continue
+		}
+		values := url.Values{}
+		for _, hidden := range hiddenPattern.FindAllStringSubmatch(form[0], -1) {
+			values.Set(hidden[1], html.UnescapeString(hidden[2]))
+		}
+		for i := 0; i < len(fields); i += 2 {
+			values.Set(fields[i], fields[i+1])
+		}
+		if form[1] == "" {
+			return v.request(http.MethodPost, v.at.String(), values)
+		}
+		return v.request(http.MethodPost, html.UnescapeString(form[1]), values)
+	}
+	v.s.t.Fatalf("no form contains %q:\n%s", containing, v.page)
+	return v
+}
+
+func (v *linkVisitor) want(texts ...string) *linkVisitor {
+	v.s.t.Helper()
+	for _, text := range texts {
+		if !strings.Contains(v.page, text) {
+			v.s.t.Fatalf("the page lacks %q:\n%s", text, v.page)
+		}
+	}
+	return v
+}
+
+func (v *linkVisitor) choosePassword() *linkVisitor {
+	v.s.t.Helper()
+	return v.submit("new-password", "IDToken1", "Spring-Horse-81", "IDToken1again", "Spring-Horse-81")
+}
+
+const (
+	resetPage     = "?realm=/alpha&service=ResetPassword"
+	applicationAt = "/am/oauth2/realms/alpha/authorize?client_id=shop&state=s"
+)
+
+func TestEmailedLinks(t *testing.T) {
+	s := newSite(t)
+	for name, test := range map[string]func(*testing.T, *site){
+		"scanner and reload": testLinkSurvivesScannerAndReload, "check your email": testCheckYourEmail,
+		"template of 0.3.0": testOldTemplateIsBranded, "invitation": testInvitationPages, "invitation requests": testInvitationRequests,
+	} {
+		t.Run(name, func(t *testing.T) { test(t, &site{s.member, t, s.mails}) })
+	}
+}
+
+// addInvitee creates a user without a password, whose address is NAME@example.com and not verified.
+func (s *site) addInvitee(name string) {
+	s.t.Helper()
+	address := []string{name + "@example.com"}
+	user := identity.Identity{Realm: where, Name: name, Status: identity.Active, Attributes: map[string][]string{"mail": address, identity.AttributeUnverifiedEmail: address}}
+	if err := s.store.PutIdentity(s.context(), user, true); err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+func testLinkSurvivesScannerAndReload(t *testing.T, s *site) {
+	s.addInvitee("rita")
+	s.visit(resetPage+"&goto="+url.QueryEscape(applicationAt)).submit("IDToken1", "IDToken1", "rita")
+	link := s.mails.link(t).String()
+	if scanner := s.visit(link).want("Continue"); strings.Contains(scanner.page, "data-press") {
+		t.Errorf("the page submits itself:\n%s", scanner.page)
+	}
+	owner := s.visit(link).submit("Continue").want("new-password")
+	owner.open(link).want("new-password")
+	s.visit(link).submit("Continue").want("has been used", "authIndexValue=ResetPassword", "goto="+url.QueryEscape(applicationAt))
+	owner.choosePassword().want(applicationAt)
+	owner.open(link).submit("Continue").want("has been used")
+}
+
+func testCheckYourEmail(t *testing.T, s *site) {
+	s.addInvitee("cleo")
+	known, unknown := s.visit(resetPage).submit("IDToken1", "IDToken1", "cleo"), s.visit(resetPage).submit("IDToken1", "IDToken1", "nemo")
+	authIDs := regexp.MustCompile(`authId=[^&"]*`)
+	if a, b := authIDs.ReplaceAllString(known.page, ""), authIDs.ReplaceAllString(unknown.page, ""); strings.ReplaceAll(a, "cleo", "nemo") != b {
+		t.Errorf("the page reveals the account or its address:\n%s\n%s", a, b)
+	}
+	links := map[string]bool{s.mails.link(t).String(): true}
+	for range 3 {
+		known.submit("Resend email").want("<bdi>cleo</bdi>", "requested the email again")
+		links[s.mails.link(t).String()] = true
+	}
+	if len(links) != 4 || strings.Contains(known.page, "Resend email") {
+		t.Errorf("got %d links, and the page is:\n%s", len(links), known.page)
+	}
+	known.submit("Use another address").want(`value="cleo"`)
+}
+
+func testOldTemplateIsBranded(t *testing.T, s *site) {
+	s.addInvitee("otto")
+	s.set("sojourn", `{"pages":{"name":"Example Shop","logo":"data:image/png;base64,AAAA"}}`)
+	var old json.RawMessage
+	for _, j := range builtintest.LoadJourneys(t, "0.3.0").Journeys {
+		if template, ok := j.EmailTemplates["resetPassword"]; ok {
+			old = template
+		}
+	}
+	for _, tc := range []struct {
+		template string
+		branded  bool
+	}{{strings.Replace(string(old), "Choose a new password", "Our own", 1), false}, {string(old), true}} {
+		if a := s.do(http.MethodPut, below+"/realm-config/emailTemplates/resetPassword", tc.template, s.operator()...); a.status != http.StatusOK {
+			t.Fatalf("%d %s", a.status, a.text)
+		}
+		s.visit(resetPage).submit("IDToken1", "IDToken1", "otto")
+		email := <-s.mails.mails
+		for _, part := range []string{"multipart/alternative", "text/html", "<logo.png>", `From: "Example Shop"`, "valid for 1 hour"} {
+			if strings.Contains(email, part) != tc.branded {
+				t.Errorf("branded is %v, but not as to %q:\n%s", tc.branded, part, email)
+			}
+		}
+	}
+}
+
+func (s *site) invite(name, body string) answered {
+	s.t.Helper()
+	return s.do(http.MethodPost, below+"/users/"+name+"?_action=invite", body, s.operator()...)
+}
+
+func testInvitationPages(t *testing.T, s *site) {
+	for name, returnLink := range map[string]string{"ivy": "false", "ian": "true"} {
+		s.addInvitee(name)
+		a := s.invite(name, `{"goto":"`+applicationAt+`","returnLink":`+returnLink+`}`)
+		link, emailed := a.member(t, "link"), returnLink == "false"
+		if a.status != http.StatusOK || (link == "") != emailed {
+			t.Fatalf("%d %s", a.status, a.text)
+		}
+		if emailed {
+			link = s.mails.link(t).String()
+		}
+		if profile := s.do(http.MethodGet, below+"/users/"+name, "", s.operator()...); strings.Contains(profile.text, identity.AttributeInvitation) {
+			t.Errorf("the profile shows the invitation: %s", profile.text)
+		}
+		s.visit(link).want("Create a passkey") // a scanner
+		s.visit(strings.Replace(link, "%2Falpha", "%2F", 1)).want("invitation has been used")
+		s.visit(link).submit("Choose a password", "IDToken2", "0").choosePassword().want(applicationAt)
+		s.visit(link).want("invitation has been used")
+		user, err := s.store.Identity(s.context(), where, name)
+		if err != nil || !user.HasPassword() || user.EmailVerified(name+"@example.com") != emailed {
+			t.Errorf("%s: password %v, attributes %v: %v", name, user.HasPassword(), user.Attributes, err)
+		}
+	}
+}
+
+func testInvitationRequests(t *testing.T, s *site) {
+	s.addInvitee("iris")
+	for _, body := range []string{`{"validForSeconds":59}`, `{"validForSeconds":7776001}`, `{"validForSeconds":-1}`, `{"goto":"https://elsewhere.example/"}`, `{"sendEmail":false}`, `[`} {
+		if a := s.invite("iris", body); a.status != http.StatusBadRequest {
+			t.Errorf("%s: %d %s", body, a.status, a.text)
+		}
+	}
+	for name, want := range map[string]int{s.demo.User: http.StatusConflict, "nobody": http.StatusNotFound} {
+		if a := s.invite(name, ""); a.status != want {
+			t.Errorf("%s: %d %s", name, a.status, a.text)
+		}
+	}
+}
+
+// A realm without a passkey login offers no passkey, with which the user could never sign in again.
+func TestInvitationInEmptyRealmWithoutSMTP(t *testing.T) {
+	s := newSite(t, func(c *config.Config) { c.Mail = config.Default().Mail })
+	if a := s.do(http.MethodPost, "/global-config/realms?_action=create", `{"name":"empty","parentPath":"/","active":true}`, s.operator()...); a.status != http.StatusCreated {
+		t.Fatalf("%d %s", a.status, a.text)
+	}
+	const users = "/realms/root/realms/empty/users"
+	s.do(http.MethodPost, users+"?_action=create", `{"username":"eve","mail":"eve@example.com"}`, s.operator()...)
+	link := s.do(http.MethodPost, users+"/eve?_action=invite", "", s.operator()...).member(t, "link")
+	s.visit(link).want("Choose a password").choosePassword().want("/am/console")
+}

@@ -1,0 +1,29 @@
+package wire
+
+import "time"
+
+// ParamRepeatStep is the query parameter of the authenticate endpoint that returns the step of the
+// submitted authId again, instead of answering it. It works after an emailed link has resumed the login.
+const ParamRepeatStep = "sojournRepeatStep"
+
+// InvitationRequest is the body of the invite action of the users endpoint. Every field is optional.
+type InvitationRequest struct {
+	// ValidForSeconds is how long the invitation is valid. Zero means seven days.
+	ValidForSeconds int64 `json:"validForSeconds,omitempty"`
+	// Goto is the URL to open after the user has accepted the invitation.
+	Goto string `json:"goto,omitempty"`
+	// Locale is the language of the email, instead of the user's or the realm's.
+	Locale string `json:"locale,omitempty"`
+	// ReturnLink returns the link to the caller instead of emailing it.
+	ReturnLink bool `json:"returnLink,omitempty"`
+}
+
+// Invitation describes a user's pending invitation.
+type Invitation struct {
+	Expires time.Time `json:"expires"`
+	// EmailedTo is the address to which the link was sent, or empty if the link was returned instead.
+	EmailedTo string `json:"emailedTo,omitempty"`
+	// Link is set only in the response to the invite action, and only if no email was sent. Whoever has
+	// the link can set up the account.
+	Link string `json:"link,omitempty"`
+}
