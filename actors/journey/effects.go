@@ -20,7 +20,7 @@ func (e *executor) Do(effect any) any {
 		return nil
 	}
 	e.inheritSessionAuthTime()
-	result, now, err := e.env.RunEffect(&e.state, effect)
+	result, now, err := e.env.RunEffect(&e.state, e.completeTransactionEffect(effect))
 	if err != nil {
 		if IsRefusal(err) {
 			e.interrupt = err

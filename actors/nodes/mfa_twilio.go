@@ -113,7 +113,7 @@ func describeTwilioSender() node.Help {
 	return node.Help{
 		Category: node.CategoryExternal,
 		Purpose: "Uses the Twilio Verify service to send a one-time code by SMS, voice call, email or WhatsApp. " +
-			"The server setting `scripts.hosts` must list `verify.twilio.com`.",
+			"The server setting `scripts.hosts` must list `verify.twilio.com`. Phone numbers should start with `+` and the country code.",
 		Attributes: map[string]string{
 			"accountSID": "The SID of your Twilio account.",
 			"authToken":  "The auth token of your Twilio account. Use a placeholder such as `&{esv.twilio.token}`.",
@@ -150,8 +150,8 @@ func (n twilioSender) Process(c *node.Context) (node.Action, error) {
 	}
 	if n.channel == "email" {
 		to, prompt = strings.TrimSpace(to), "Email Address"
-	} else if to = strings.Map(keepDigit, to); to != "" {
-		to = "+" + to
+	} else {
+		to = normalizePhoneNumber(to)
 	}
 	switch {
 	case to == "" && n.promptForRecipient:
@@ -168,6 +168,21 @@ func (n twilioSender) Process(c *node.Context) (node.Action, error) {
 		return node.Goto(node.True), nil
 	}
 	return node.Goto(node.Next), nil
+}
+
+// normalizePhoneNumber returns a number with a country code in E.164 format, and "" for text without
+// digits. It passes any other number on for Twilio to judge, because a "+" before it would turn its
+// area code into another country's code.
+func normalizePhoneNumber(number string) string {
+	number = strings.TrimSpace(number)
+	digits := strings.Map(keepDigit, strings.ReplaceAll(number, "(0)", "")) // the trunk prefix in "+44 (0)20" is not dialed from abroad
+	switch beforeDigits := number[:max(0, strings.IndexAny(number, "0123456789"))]; {
+	case digits == "":
+		return ""
+	case strings.Contains(beforeDigits, "+"):
+		return "+" + digits
+	}
+	return number
 }
 
 // keepDigit is a mapping function for strings.Map that drops all characters except ASCII digits.

@@ -111,6 +111,9 @@ func Builtin() *node.Registry {
 
 		// Nodes for control flow and metrics.
 		authLevelDecisionType(),
+		backchannelInitType(),
+		backchannelNotificationType(),
+		backchannelStatusType(),
 		flowControlType(),
 		meterType(),
 		modifyAuthLevelType(),

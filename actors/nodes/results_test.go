@@ -12,6 +12,9 @@ import (
 )
 
 func (p *player) result(name, rest string) any {
+	if result := p.backchannelResult(name, rest); result != nil {
+		return result
+	}
 	if brought := p.elsewhere(name, rest); brought != nil {
 		return brought
 	}

@@ -20,7 +20,8 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Lifetime is how long after its creation a transaction can be approved or queried.
+// Lifetime is how long after its creation a transaction can be approved or queried, unless
+// the node that creates it specifies another time.
 const Lifetime = 10 * time.Minute
 
 // Size limits for the fields of a Request.
@@ -61,6 +62,9 @@ type Request struct {
 	Session session.Handle `json:"session,omitempty"`
 	// Data is an optional JSON object that is passed to the approval journey.
 	Data json.RawMessage `json:"data,omitempty"`
+	// DataIsState makes the approval login's shared state start with the values in Data. Only a
+	// node sets it, because these values can influence how the login authenticates the user.
+	DataIsState bool `json:"dataIsState,omitempty"`
 	// Retry keeps the transaction open after a failed login, so that the user can try again.
 	Retry bool `json:"retry,omitempty"`
 	// TrackingID is an ID that the caller chooses to find the transaction in audit records.
@@ -108,6 +112,8 @@ type Transaction struct {
 	Initiated time.Time `json:"initiated,omitzero"`
 	// Properties are the session properties that the approval journey set.
 	Properties map[string]string `json:"properties,omitempty"`
+	// Updates holds the data that Backchannel Notification nodes of the approval login have added.
+	Updates map[string]any `json:"updates,omitempty"`
 	// CompletedBy identifies the request that completed the transaction, so that a retry of that
 	// request gets the same result.
 	CompletedBy string `json:"by,omitempty"`

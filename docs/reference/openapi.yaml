@@ -104,7 +104,7 @@ paths:
       tags: [Authentication]
       operationId: createTransaction
       summary: Start back-channel authentication
-      description: Requires the administrator role.
+      description: Requires the administrator role, or an OAuth client's own access token with the scope `back_channel_authentication`.
       requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/TransactionRequest'}}}}
       responses:
         '200':
@@ -128,7 +128,7 @@ paths:
       tags: [Authentication]
       operationId: getTransaction
       summary: Get the state of back-channel authentication
-      description: Requires the administrator role.
+      description: Requires the administrator role, or an OAuth client's own access token with the scope `back_channel_authentication`.
       requestBody:
         content: {application/json: {schema: {type: object, required: [transaction], properties: {transaction: {type: string}}}}}
       responses:

@@ -35,6 +35,7 @@ import (
 	"sojourn/cts/grant"
 	"sojourn/cts/sessions"
 	"sojourn/http/api/admin"
+	"sojourn/http/oauth2"
 	"sojourn/http/outbound"
 	"sojourn/http/server"
 	"sojourn/internal/realm"
@@ -87,6 +88,7 @@ type Daemon struct {
 	webhooks    *outbound.Webhooks
 	providers   *idp.Client
 	network     outbound.Network
+	oauth       *oauth2.Server
 	sessions    *sessions.Service
 	sessionFeed *sessions.Feed
 	argon2      *argon2.Hasher

@@ -188,6 +188,7 @@ func (d *Daemon) newAPIHandler(
 		login.Config{
 			Journeys:          logins.RecordingJourneys{Journeys: d.journeys, History: d.logins.History, OnStart: d.monitoring.logins.CountStart},
 			Transactions:      transactions,
+			AuthorizeService:  d.authorizeService,
 			Phones:            d.pushes,
 			AuthIDKeys:        d.keys.AuthIDKeys,
 			EnsureKeysCurrent: d.keys.Sync,

@@ -26,7 +26,14 @@ func (d *Daemon) newOAuthHandler(
 	if err != nil {
 		return nil, err
 	}
+	d.oauth = provider
 	return provider.Handler(handler), nil
+}
+
+// authorizeService checks the access token of a REST request. The REST API is built before the
+// OAuth server, so it cannot refer to that server's method directly.
+func (d *Daemon) authorizeService(r *api.Request, scope string) (clientID string, err error) {
+	return d.oauth.AuthorizeService(r, scope)
 }
 
 // issuerBaseURL returns the base URL of the OpenID Connect issuer. It returns "" for a cluster

@@ -25,7 +25,6 @@ func replacementAdvice() [][2]string {
 		{"SocialOAuthIgnoreProfile", "use ProvisionDynamicAccountNode, or a realm that does not require user profiles"},
 		{"ProvisionIdmAccount", "use CreateObjectNode after a SocialProviderHandlerNodeV2"},
 		{"Oidc", "use SocialProviderHandlerNodeV2 with the clientType NATIVE, which accepts an ID token"},
-		{"Backchannel", "there is no direct replacement; PushAuthenticationSenderNode can request approval on the user's phone"},
 		{"PushReg", "use PushRegistrationNode"},
 		{"PingOneProtect", useDeviceNodes},
 		{"AutonomousAccess", useDeviceNodes},

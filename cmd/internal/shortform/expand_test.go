@@ -202,8 +202,8 @@ func FuzzExpand(f *testing.F) {
 
 // What takes the place of a type is found in any letter case, and is a type that there is.
 func TestSuccessors(t *testing.T) {
-	if got := SuggestReplacement("product-BackChannelInitNode"); !strings.Contains(got, "PushAuthenticationSenderNode") {
-		t.Errorf("advice for a backchannel: %q", got)
+	if got := SuggestReplacement("product-pushregNode"); !strings.Contains(got, "PushRegistrationNode") {
+		t.Errorf("advice for push registration: %q", got)
 	}
 	types := nodes.Builtin()
 	for _, other := range replacementAdvice() {

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"net/url"
 
 	"sojourn/actors/journey"
 	"sojourn/actors/transaction"
@@ -15,15 +14,26 @@ import (
 )
 
 // This file implements PingAM's back channel, with which an application creates a transaction for a
-// user to approve and polls its result. PingAM requires an OAuth 2.0 token with a specific scope;
-// Sojourn requires an administrator's session or the operator token.
+// user to approve and polls its result. The caller needs an OAuth 2.0 access token with
+// backChannelScope, an administrator's session or the operator token.
+
+const backChannelScope = "back_channel_authentication"
+
+// authorizeBackChannel checks the caller's credential, and sets r.CallerID.
+func (h *handler) authorizeBackChannel(r *api.Request) (err error) {
+	if _, otherBearer := r.IsOperator(); otherBearer == nil || h.AuthorizeService == nil {
+		return r.Authorize(api.Admin)
+	}
+	r.CallerID, err = h.AuthorizeService(r, backChannelScope)
+	return err
+}
 
 // listBackChannelCalls returns the handlers below authenticate/backchannel, by name.
 func (h *handler) listBackChannelCalls() map[string]func(*api.Request, []byte) error {
 	return map[string]func(*api.Request, []byte) error{"initialize": h.initiateTransaction, "info": h.getTransactionInfo}
 }
 
-// serveBackChannel serves authenticate/backchannel/initialize and /info, with which administrators
+// serveBackChannel serves authenticate/backchannel/initialize and /info, with which applications
 // create a transaction for a user to approve and query its result.
 func (h *handler) serveBackChannel(r *api.Request) error {
 	if len(r.Path) != 2 || r.Path[0] != "backchannel" || h.Transactions == nil {
@@ -36,7 +46,7 @@ func (h *handler) serveBackChannel(r *api.Request) error {
 	if r.HTTP.Method != http.MethodPost {
 		return methodNotAllowed(r)
 	}
-	if err := r.Authorize(api.Admin); err != nil {
+	if err := h.authorizeBackChannel(r); err != nil {
 		return err
 	}
 	body, err := r.Body()
@@ -89,19 +99,14 @@ func (h *handler) initiateTransaction(r *api.Request, body []byte) error {
 	if err != nil {
 		return err
 	}
-	loginURL, err := url.Parse(cmp.Or(r.Settings.LoginPage, r.Base+"/XUI/"))
+	loginURL, err := id.StartURL(cmp.Or(r.Settings.LoginPage, r.Base+"/XUI/"), r.Realm)
 	if err != nil {
-		return fmt.Errorf("the login page of realm %s: %w", r.Realm, err)
+		return fmt.Errorf("realm %s: %w", r.Realm, err)
 	}
-	query := loginURL.Query()
-	query.Set("realm", string(r.Realm))
-	query.Set("authIndexType", "transaction")
-	query.Set("authIndexValue", id.String())
-	loginURL.RawQuery = query.Encode()
 	resp := struct {
 		Transaction string `json:"transaction"`
 		RedirectURI string `json:"redirectUri"`
-	}{id.String(), loginURL.String()}
+	}{id.String(), loginURL}
 	return api.WriteJSON(r, resp)
 }
 

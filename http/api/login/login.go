@@ -50,6 +50,9 @@ type Config struct {
 	// Transactions stores the operations that users must approve one by one by completing a journey
 	// (PingAM's transactional authorization). If it is nil, that feature is disabled.
 	Transactions Transactions
+	// AuthorizeService checks that a request has an OAuth client's own access token with the scope,
+	// and returns the client's ID. If it is nil, the back channel accepts no access tokens.
+	AuthorizeService func(r *api.Request, scope string) (clientID string, err error)
 	// Phones processes the responses of phones to push authentication messages.
 	Phones Phones
 	// AuthIDKeys returns the current keys for signing and verifying authIds. It is called for each

@@ -144,6 +144,12 @@ func (d deviceType) find(user identity.Identity, id string) (idx int, found devi
 			return i, dev
 		}
 	}
+	for i, raw := range d.storedDevices(user) { // Ping's SDKs identify a bound device by the ID of its key
+		var key factor.Key
+		if dev, _, ok := d.parse(raw); ok && d.kind == factor.Bound && json.Unmarshal(dev["key"], &key) == nil && key.ID == id {
+			return i, dev
+		}
+	}
 	return -1, nil
 }
 

@@ -19,9 +19,15 @@ import (
 // role. It returns that user's name and the role in which the caller acts, which is realm.User for
 // self-service.
 func authorizeTargetUser(r *api.Request, required realm.Role) (name string, role realm.Role, err error) {
-	role, err = r.AuthorizeOnUser(session.Principal{Realm: r.Realm, Username: r.Path[0]}, required)
+	name = r.Path[0]
+	if username, realmDN, ok := realm.ParseUniversalID(name); ok && len(r.Path) > 1 && r.Path[1] == "devices" { // Ping's SDKs send the userId of a device binding callback
+		if home, ok := realm.ParseDN(realmDN); ok && home.Key() == r.Realm.Key() {
+			name = username
+		}
+	}
+	role, err = r.AuthorizeOnUser(session.Principal{Realm: r.Realm, Username: name}, required)
 	if err != nil || role != realm.User {
-		return r.Path[0], role, err
+		return name, role, err
 	}
 	sess, err := r.CallerSession()
 	return sess.Principal.Username, role, err
