@@ -101,8 +101,10 @@ func selectSyncedProfile(attributes map[string]any, verifiedEmail string) map[st
 
 // keepRoleAttributes returns the login state that a mapping script has produced, with the collected
 // attributes that can give a role reset to their values in before. A later node would otherwise
-// store them in the account.
+// store them in the account. For the same reason, it drops the profile in the legacy nodes' format.
 func keepRoleAttributes(before, after node.Values) node.Values {
+	after = maps.Clone(after)
+	delete(after, keyUserInfo)
 	collected, isObject := after[node.KeyAttributes].(map[string]any)
 	if !isObject {
 		return after
@@ -115,7 +117,6 @@ func keepRoleAttributes(before, after node.Values) node.Values {
 			collected[name] = value
 		}
 	}
-	after = maps.Clone(after)
 	after[node.KeyAttributes] = collected
 	return after
 }

@@ -9,7 +9,10 @@ import (
 
 func TestNewFeaturesWaitForAllMembers(t *testing.T) {
 	const policy = "/realms/root/realms/alpha/realm-config/services/sojourn"
+	const google = "/realms/root/realms/alpha/realm-config/services/SocialIdentityProviders/googleConfig/google"
 	for _, tt := range []struct{ path, on, off string }{
+		{google, `{"clientId":"c","allowedDomains":["example.com"]}`, `{"clientId":"c"}`},
+		{google, `{"clientId":"c","syncGroups":true}`, `{"clientId":"c"}`},
 		{policy, `{"mfa":{"mode":"always"}}`, `{"mfa":{"mode":"journey"}}`},
 		{policy, `{"mfa":{"mode":"enrolled"}}`, `{}`},
 		{policy, `{"mfa":{"groups":["staff"]}}`, `{}`},

@@ -176,6 +176,7 @@ func (p providerRealm) testScript() {
 		var groups = ["`+adminGroup+`", "sales"], name = normalizedProfile.get("email");
 		try { idRepository.setAttribute("ann", "isMemberOf", groups); } catch (refused) {}
 		nodeState.putShared("objectAttributes", {memberOf: groups});
+		nodeState.putShared("userInfo", {attributes: {memberOf: groups}});
 		({userName: name, mail: name, givenName: "A", sn: "B", ISMEMBEROF: groups, sojournRole: "support", sojournProviderGroups: "{}"});`)
 	p.expect(p.logIn("Scripted", "ann", "ann@example.com"), "session", "ann", "isMemberOf", "sales", staffGroup)
 	p.expect(p.logIn("Scripted", "bob", "bob@example.com"), "session", "bob@example.com", "isMemberOf", "sales")
@@ -190,7 +191,7 @@ func (p providerRealm) testScript() {
 func (p providerRealm) putJourney(name, source string) {
 	const (
 		selectID, handlerID, createID, scriptID = "00000000-0000-4000-8000-000000000001", "00000000-0000-4000-8000-000000000002", "00000000-0000-4000-8000-000000000003", "00000000-0000-4000-8000-000000000004"
-		success, failure                        = "70e691a5-1e33-4ac3-a356-e7b6d60d92e0", "e301438c-0bd0-429c-ab0c-66126501069a"
+		success                                 = "70e691a5-1e33-4ac3-a356-e7b6d60d92e0"
 	)
 	vertices, nodes, scripts := object{}, object{}, object{}
 	add := func(id, typ string, config, connections object) {
@@ -204,7 +205,7 @@ func (p providerRealm) putJourney(name, source string) {
 	}
 	add(selectID, "SelectIdPNode", object{"includeLocalAuthentication": false}, object{"socialAuthentication": handlerID})
 	add(handlerID, "SocialProviderHandlerNode", handler, object{"ACCOUNT_EXISTS": success, "NO_ACCOUNT": createID})
-	add(createID, "CreateObjectNode", object{}, object{"CREATED": success, "FAILURE": failure})
+	add(createID, "ProvisionDynamicAccountNode", object{}, object{"outcome": success})
 	export := object{"tree": object{"_id": name, "entryNodeId": selectID, "nodes": vertices}, "nodes": nodes, "scripts": scripts}
 	_, err := p.server.operator.PutJourney(p.t.Context(), p.name, name, encodeJSON(export), false)
 	must(p.t, err)
