@@ -79,8 +79,8 @@ func TestOAuth(t *testing.T) {
 		server, configure := newOAuthServer(t, "t2", endpoint, "r0")
 		sender, out := newSender(t, server, configure)
 		send(t, sender, message("a"))
-		server.wait()
-		if got := fmt.Sprint(endpoint.sent("refresh_token")); got != "[r0 r1]" || !strings.Contains(out.String(), "may send as mail.user") {
+		time.Sleep(10 * time.Minute) // in simulated time, and before the first token expires
+		if got := fmt.Sprint(endpoint.sent("refresh_token")); got != "[r0 r1]" || sender.Metrics().Sent != 1 || !strings.Contains(out.String(), "may send as mail.user") {
 			t.Errorf("the refresh tokens were %s, and the log has %s", got, out)
 		}
 	})
