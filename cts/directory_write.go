@@ -16,6 +16,10 @@ import (
 // hashes and store client addresses for account lockout.
 const wrappedHashProtocol = 6
 
+// cryptHashProtocol is the first cluster protocol whose members verify MD5 crypt, SHA-crypt and
+// yescrypt hashes.
+const cryptHashProtocol = 9
+
 // PutIdentity creates or replaces a user. If createOnly is set and the user exists, it returns
 // ErrExists. As with all writes of users, the change is visible on every member after a successful
 // call.
@@ -30,7 +34,8 @@ func (s *Directory) PutIdentity(ctx context.Context, user identity.Identity, cre
 // CheckHashSupported returns an error if some member runs an older release that cannot verify
 // passwords against the hash h.
 func (s *Directory) CheckHashSupported(h identity.Hash) error {
-	if password.NeedsWrapSupport(h) && !s.rpc.AllSupport(wrappedHashProtocol) {
+	if password.NeedsWrapSupport(h) && !s.rpc.AllSupport(wrappedHashProtocol) ||
+		!s.rpc.AllSupport(cryptHashProtocol) && password.NeedsCryptSupport(h) {
 		return replication.ErrUpgradeIncomplete()
 	}
 	return nil

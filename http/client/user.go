@@ -139,7 +139,7 @@ const (
 // that is often weak.
 func mayNeedHashing(line []byte) bool {
 	line = bytes.ToLower(line)
-	return slices.ContainsFunc([]string{`password"`, `"_hash":"{`, `"_hash":"$pbkdf2`}, func(part string) bool {
+	return slices.ContainsFunc([]string{`password"`, `"_hash":"{`, `"_hash":"$pbkdf2`, `"_hash":"$1$`, `"_hash":"$apr1$`, `"_hash":"$5$`, `"_hash":"$6$`}, func(part string) bool {
 		return bytes.Contains(line, []byte(part))
 	})
 }

@@ -100,8 +100,7 @@ func convertModularCrypt(encoded string) (string, error) {
 		return "", unsupportedSchemeError("bcrypt of a SHA-256 digest")
 	}
 	for prefix, name := range map[string]string{
-		"1": "MD5 crypt", "apr1": "Apache's MD5 crypt", "5": "SHA-256 crypt", "6": "SHA-512 crypt", "7": "scrypt of crypt(3)",
-		"y": "yescrypt", "gy": "yescrypt", "sha1": "SHA-1 crypt", "P": "phpass", "H": "phpass", "S": "Drupal's SHA-512", "argon2d": "argon2d",
+		"7": "scrypt of crypt(3)", "gy": "GOST yescrypt", "sha1": "SHA-1 crypt", "P": "phpass", "H": "phpass", "S": "Drupal's SHA-512", "argon2d": "argon2d",
 	} {
 		if kind == prefix && rest != "" {
 			return "", unsupportedSchemeError(name)
@@ -119,11 +118,10 @@ func convertBracedScheme(kind, rest string) (string, error) {
 	case "BCRYPT":
 		return rest, nil
 	case "CRYPT":
-		if strings.HasPrefix(rest, "$2") {
-			return rest, nil
+		if _, err := convertHash(rest); err != nil || !strings.HasPrefix(rest, "$") {
+			return "", err // the error names the unsupported crypt scheme, if it is recognized
 		}
-		_, err := convertHash(rest)
-		return "", err // the error names the unsupported crypt scheme, if it is recognized
+		return rest, nil
 	case "ARGON2":
 		return convertHash(rest)
 	case "SCRYPT":

@@ -125,10 +125,10 @@ func TestOwnHashesStay(t *testing.T) {
 func TestRefusedByName(t *testing.T) {
 	for hash, says := range map[identity.Hash]string{
 		"{SSHA}W6ph5Mm5Pz8GgiULbPgzG37mj9":         "{SSHA}",
-		"{CRYPT}$6$salt$abcdefgh":                  "SHA-512 crypt",
-		"$6$salt$abcdefgh":                         "SHA-512 crypt",
-		"$1$salt$abcdefgh":                         "MD5 crypt",
-		"$y$j9T$salt$abcdefgh":                     "yescrypt",
+		"{CRYPT}$6$salt$abcdefgh":                  "sha512crypt",
+		"$6$salt$abcdefgh":                         "sha512crypt",
+		"$1$salt$abcdefgh":                         "md5crypt",
+		"$y$j9T$salt$abcdefgh":                     "$y$j",
 		"$P$BabcdefghabcdefghabcdefghR.":           "phpass",
 		"$argon2d$v=19$m=64,t=1,p=1$abcd$abcdefgh": "argon2d",
 		"md5$salt$abcdefgh":                        "Django's md5",

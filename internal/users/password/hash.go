@@ -33,7 +33,7 @@ type Cost struct {
 // MaxCost returns the limit on the cost of verifying one hash. It prevents denial of service: a
 // hash can come from an import or a stolen administrator session, and any client can trigger its
 // verification. The limit allows bcrypt up to cost 14, Argon2 up to 256 MiB with 9 passes, scrypt
-// with N=2^17, r=8, p=5, and 7.5 million rounds of PBKDF2-SHA256.
+// with N=2^17, r=8, p=5, 7.5 million rounds of PBKDF2-SHA256, and 750,000 rounds of SHA-crypt.
 func MaxCost() Cost {
 	return Cost{Memory: 256 << 20, Time: 1500 * time.Millisecond}
 }
@@ -70,9 +70,9 @@ type Verification struct {
 // returns identity.ErrPassword, ErrHash or ErrCost if no comparison is possible.
 //
 // The supported formats are Argon2id and Argon2i as PHC strings, bcrypt ($2a, $2b, $2x, $2y),
-// scrypt and PBKDF2 in passlib's format, the LDAP schemes {PBKDF2}, {PBKDF2-HMAC-SHA256},
-// {PBKDF2-HMAC-SHA512}, {BCRYPT}, {ARGON2}, {SSHA} and its relatives, the formats that Canonical
-// converts, and the output of Wrap.
+// scrypt and PBKDF2 in passlib's format, MD5 crypt ($1, $apr1), SHA-crypt ($5, $6), yescrypt ($y),
+// the LDAP schemes {PBKDF2}, {PBKDF2-HMAC-SHA256}, {PBKDF2-HMAC-SHA512}, {BCRYPT}, {ARGON2}, {SSHA}
+// and its relatives, the formats that Canonical converts, and the output of Wrap.
 func Prepare(h identity.Hash, password identity.Secret) (Verification, error) {
 	if err := identity.CheckPassword(password); err != nil {
 		return Verification{}, err
@@ -220,6 +220,10 @@ func parseCanonical(encoded string) (scheme, error) {
 		return parseScrypt(encoded)
 	case "pbkdf2", "pbkdf2-sha1", "pbkdf2-sha256", "pbkdf2-sha512":
 		return parsePasslibPBKDF2(encoded)
+	case "1", "apr1", "5", "6":
+		return parseCrypt(encoded)
+	case "y":
+		return parseYescrypt(encoded)
 	}
 	return nil, fmt.Errorf("%w: unknown scheme", ErrHash)
 }

@@ -104,7 +104,7 @@ func TestCheckRefuses(t *testing.T) {
 		"in clear":                 {"hunter2", ErrHash},
 		"too long":                 {identity.Hash("$argon2id$" + strings.Repeat("x", 600)), ErrHash},
 		"line end":                 {"$argon2id$v=19$m=64,t=1,p=1$" + salt + "$" + digest + "\n", ErrHash},
-		"unknown kind":             {"$6$abc$def", ErrHash},
+		"unknown kind":             {"$9$abc$def", ErrHash},
 		"argon2d":                  {"$argon2d$v=19$m=64,t=1,p=1$" + salt + "$" + digest, ErrHash},
 		"argon2 version 16":        {"$argon2id$v=16$m=64,t=1,p=1$" + salt + "$" + digest, ErrHash},
 		"argon2 without version":   {"$argon2id$m=64,t=1,p=1$" + salt + "$" + digest, ErrHash},

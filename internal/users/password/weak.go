@@ -17,15 +17,15 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// minPBKDF2Iterations is the iteration count below which a PBKDF2 hash is weak and is wrapped
+// minIterations is the iteration count below which a PBKDF2 or crypt(3) hash is weak and is wrapped
 // before it is stored.
-const minPBKDF2Iterations = 10_000
+const minIterations = 10_000
 
-// weakHasher is a password hash function that is fast enough to crack by brute force: a digest
-// without a work factor, or PBKDF2 with few iterations.
+// weakHasher is a password hash function that can be fast enough to crack by brute force: a
+// digest without a work factor, or PBKDF2, MD5 crypt or SHA-crypt with few iterations.
 type weakHasher struct {
 	name       string // name of the algorithm, such as "SHA" or "pbkdf2-sha256"
-	iterations uint32 // PBKDF2 iteration count, or zero for a plain digest of password and salt
+	iterations uint32 // iteration count, or zero for a plain digest of password and salt
 	size       uint32 // length of the digest in bytes
 	salt       []byte
 }
@@ -38,6 +38,9 @@ func ldapDigests() map[string]func() hash.Hash {
 
 // compute returns the digest of the password and the salt.
 func (w weakHasher) compute(password identity.Secret) ([]byte, error) {
+	if w.isCrypt() {
+		return w.computeCrypt(password)
+	}
 	if w.iterations > 0 {
 		return pbkdf2.Key(digestKindByName(w.name).info().newHash, string(password), w.salt, int(w.iterations), int(w.size))
 	}
@@ -48,11 +51,14 @@ func (w weakHasher) compute(password identity.Secret) ([]byte, error) {
 }
 
 func (w weakHasher) cost() Cost {
+	if w.isCrypt() {
+		return Cost{Memory: 4 << 10, Time: scaleDuration(float64(w.iterations), cryptTimePerRound)}
+	}
 	return Cost{Memory: 4 << 10, Time: scaleDuration(float64(w.iterations)+1, digestKindByName(w.name).info().timePerIteration)}
 }
 
-// weakHash is a parsed LDAP hash without a work factor, such as {SSHA}. It is only ever stored as a
-// wrappedHash.
+// weakHash is a parsed LDAP hash without a work factor, such as {SSHA}, or an MD5 crypt or SHA-crypt
+// hash. It is stored as a wrappedHash unless it has at least minIterations rounds.
 type weakHash struct {
 	weakHasher
 	digest []byte
@@ -100,16 +106,25 @@ func parseWrapped(encoded string) (scheme, error) {
 		return nil, err
 	}
 	salt, err := base64.RawStdEncoding.Strict().DecodeString(parts[4])
-	_, isPlainDigest := ldapDigests()[parts[2]]
-	isPBKDF2 := parts[2] == "pbkdf2" || parts[2] == "pbkdf2-sha256" || parts[2] == "pbkdf2-sha512"
-	if err != nil || len(salt) > maxSaltBytes || isPlainDigest != (n[0] == 0) || isPBKDF2 == isPlainDigest || n[1] < minDigestBytes || n[1] > maxDigestBytes {
+	inner := weakHasher{parts[2], n[0], n[1], salt}
+	if err != nil || !inner.isValid() {
 		return nil, fmt.Errorf("%w: the wrapped hash function is unknown", ErrHash)
 	}
 	outer, err := parseArgon2("$" + parts[5])
 	if err != nil {
 		return nil, err
 	}
-	return wrappedHash{weakHasher{parts[2], n[0], n[1], salt}, outer.(argon2Hash)}, nil //nolint:forcetypeassert // parseArgon2 always returns an argon2Hash
+	return wrappedHash{inner, outer.(argon2Hash)}, nil //nolint:forcetypeassert // parseArgon2 always returns an argon2Hash
+}
+
+// isValid reports whether w names a known hash function and has valid parameters for it.
+func (w weakHasher) isValid() bool {
+	if f, ok := findCryptFunction(w.name); ok {
+		return f.accepts(w)
+	}
+	_, isPlainDigest := ldapDigests()[w.name]
+	isPBKDF2 := w.name == "pbkdf2" || w.name == "pbkdf2-sha256" || w.name == "pbkdf2-sha512"
+	return len(w.salt) <= maxSaltBytes && isPlainDigest == (w.iterations == 0) && isPBKDF2 != isPlainDigest && w.size >= minDigestBytes && w.size <= maxDigestBytes
 }
 
 func (h wrappedHash) encode() identity.Hash {
@@ -141,8 +156,8 @@ func IsWeak(h identity.Hash) bool {
 }
 
 // splitWeakHash returns the hash function and digest of a password hash that is cheap to crack: a
-// plain digest such as {SSHA}, or PBKDF2 with too few iterations. weak is false for strong and
-// invalid hashes.
+// plain digest such as {SSHA}, or an iterated hash with too few iterations. weak is false for
+// strong and invalid hashes.
 func splitWeakHash(h identity.Hash) (w weakHasher, digest []byte, weak bool) {
 	s, _, err := parse(h)
 	if err != nil {
@@ -150,9 +165,9 @@ func splitWeakHash(h identity.Hash) (w weakHasher, digest []byte, weak bool) {
 	}
 	switch s := s.(type) {
 	case weakHash:
-		return s.weakHasher, s.digest, true
+		return s.weakHasher, s.digest, s.iterations < minIterations
 	case pbkdf2Hash:
-		return weakHasher{s.kind.info().name, s.iterations, uint32(len(s.digest)), s.salt}, s.digest, s.iterations < minPBKDF2Iterations //nolint:gosec // a digest has at most 64 bytes
+		return weakHasher{s.kind.info().name, s.iterations, uint32(len(s.digest)), s.salt}, s.digest, s.iterations < minIterations //nolint:gosec // a digest has at most 64 bytes
 	}
 	return weakHasher{}, nil, false
 }
