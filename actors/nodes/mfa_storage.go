@@ -2,6 +2,7 @@ package nodes
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -177,6 +178,9 @@ func readDevices(user identity.Identity, kind factor.Kind) ([]factor.Device, err
 	all := factor.Devices(user, kind)
 	if len(all) == 0 && len(user.Values(string(kind))) > 0 {
 		return nil, fmt.Errorf("the user's %s cannot be read: check the LDAP directory's access rules, import them unencrypted, or remove them", kind)
+	}
+	if factor.OnlyMissing(all) {
+		return nil, errors.New(`the user had a second factor that the import could not take over: confirm the user's identity, then run "sojourn users remove-device NAME oath"`)
 	}
 	return all, nil
 }

@@ -165,6 +165,9 @@ func (n webAuthnAuthentication) verifyAssertion(c *node.Context) (node.Action, e
 	user := c.User()
 	if n.requireResidentKey && handle != "" {
 		user = passkey.UsernameFromHandle(handle)
+		if user == "" && identity.CheckID(handle) == nil { // the handle of a passkey that was imported from Keycloak is the user's ID
+			user = node.Do(c, node.Lookup{Attribute: identity.AttributeID, Value: handle}).Identity.Name
+		}
 	}
 	if user == "" || c.Ending.User != "" && !identity.SameName(user, c.Ending.User) {
 		return finishCeremony(c, outcomeFailure), nil

@@ -21,6 +21,7 @@ import (
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
 	"sojourn/internal/unavailable"
+	"sojourn/internal/users/factor"
 	"sojourn/internal/users/identity"
 )
 
@@ -228,6 +229,7 @@ const maxImportAttempts = 5
 // values are not written, so that importing the same file again does not end sessions or clear a
 // temporary lockout.
 func (im *importer) overwriteUser(ctx context.Context, stored identity.Identity, u wire.User) error {
+	u.Attributes = attributesToOverwrite(stored, u.Attributes)
 	edit, err := im.buildChange(ctx, im.r, im.unique, stored, u)
 	if err != nil {
 		return err
@@ -254,6 +256,28 @@ func (im *importer) overwriteUser(ctx context.Context, stored identity.Identity,
 		return err
 	}
 	return im.endRevokedSessions(ctx, stored, edit)
+}
+
+// attributesToOverwrite returns the imported attributes under the names that the stored user has for
+// them, which may differ in case. It omits the placeholder for a second factor that could not be
+// imported if the user has a second factor already, so that the import does not replace that factor.
+func attributesToOverwrite(stored identity.Identity, imported map[string][]string) map[string][]string {
+	attributes := maps.Clone(imported)
+	if account.HasSecondFactor(stored) && factor.OnlyMissing(factor.Devices(identity.Identity{Attributes: imported}, factor.OATH)) {
+		delete(attributes, string(factor.OATH))
+	}
+	spellings := map[string]string{}
+	for name := range stored.Attributes {
+		spellings[strings.ToLower(name)] = max(name, spellings[strings.ToLower(name)])
+	}
+	for _, name := range slices.Sorted(maps.Keys(attributes)) {
+		spelling := spellings[strings.ToLower(name)]
+		if _, isImported := attributes[spelling]; spelling != "" && !isImported && stored.Attributes[name] == nil {
+			attributes[spelling] = attributes[name]
+			delete(attributes, name)
+		}
+	}
+	return attributes
 }
 
 // endRevokedSessions ends the user's sessions if edit disables the account, replaces the password

@@ -43,6 +43,24 @@ type Generator struct {
 	// offset into the HMAC; -1 and 0 select dynamic truncation (RFC 4226).
 	Checksum bool `json:"checksumDigit,omitempty"`
 	Offset   int  `json:"truncationOffset,omitempty"`
+	// Parameters is set for an authenticator that was enrolled in another system, and so does not
+	// follow the journey's OTPPolicy.
+	Parameters OTPParameters `json:"sojournParameters,omitzero"`
+}
+
+// OTPParameters specifies how an imported authenticator computes its codes. Period is the TOTP time
+// step in seconds.
+type OTPParameters struct {
+	HOTP   bool  `json:"hotp,omitempty"`
+	Hash   Hash  `json:"hash"`
+	Period int64 `json:"period"`
+	Digits int   `json:"digits"`
+}
+
+// IsValid reports whether Sojourn can verify codes with these parameters.
+func (p OTPParameters) IsValid() bool {
+	const maxPeriod = 3600
+	return slices.Contains([]Hash{SHA1, SHA256, SHA512}, p.Hash) && p.Period > 0 && p.Period <= maxPeriod && (p.Digits == 6 || p.Digits == 8)
 }
 
 // OTPPolicy specifies which one-time codes are accepted.
@@ -67,6 +85,18 @@ const (
 	SHA256 Hash = "HMAC_SHA256"
 	SHA512 Hash = "HMAC_SHA512"
 )
+
+// constructor returns the hash function, which is SHA-1 for an unknown name.
+func (h Hash) constructor() func() hash.Hash {
+	switch h {
+	case SHA256:
+		return sha256.New
+	case SHA512:
+		return sha512.New
+	default:
+		return sha1.New
+	}
+}
 
 // NormalizeCode cleans up a code that the user typed or pasted. It removes hyphens, spaces and
 // invisible characters, and converts Arabic and Persian digits to ASCII.
@@ -95,6 +125,12 @@ func (d *Device) UseCode(code, attemptID string, policy OTPPolicy, now time.Time
 	code = NormalizeCode(code)
 	receipt := otpReceiptPrefix + hashStrings(attemptID, code)
 	key, err := d.Secret.decode()
+	if own := d.Parameters; own != (OTPParameters{}) {
+		if !own.IsValid() || len(code) != own.Digits {
+			return false, false
+		}
+		policy.HOTP, policy.Hash, policy.Period = own.HOTP, own.Hash, own.Period
+	}
 	switch {
 	case slices.Contains(d.RecoveryCodes, receipt):
 		return true, false
@@ -120,7 +156,7 @@ func (g *Generator) verifyHOTP(code string, key []byte, policy OTPPolicy) bool {
 		digits--
 	}
 	for counter := g.Counter; counter <= g.Counter+int64(policy.LookAhead); counter++ {
-		want := hotp(sha1.New, key, counter, digits, g.Offset)
+		want := hotp(g.Parameters.Hash.constructor(), key, counter, digits, g.Offset)
 		if g.Checksum && want != "" {
 			want += luhnDigit(want)
 		}
@@ -136,10 +172,7 @@ func (g *Generator) verifyHOTP(code string, key []byte, policy OTPPolicy) bool {
 // last accepted step (RFC 6238). On success it records the step and the device's clock drift. now
 // is a Unix time.
 func (g *Generator) verifyTOTP(code string, key []byte, policy OTPPolicy, now int64) bool {
-	newHash := map[Hash]func() hash.Hash{SHA256: sha256.New, SHA512: sha512.New}[policy.Hash]
-	if newHash == nil {
-		newHash = sha1.New
-	}
+	newHash := policy.Hash.constructor()
 	last := g.LastLogin
 	if last >= minMillisTimestamp {
 		last /= 1000

@@ -75,7 +75,7 @@ func (p RelyingParty) Register(resp Response, challenge string, algorithms []int
 	if err != nil {
 		return Credential{}, fmt.Errorf("%w: %w", errCeremony, err)
 	}
-	key, err := coseToJWK(attested.AuthData.AttData.CredentialPublicKey)
+	key, err := KeyFromCOSE(attested.AuthData.AttData.CredentialPublicKey)
 	if err != nil {
 		return Credential{}, err
 	}

@@ -60,8 +60,8 @@ func curveName(coseID int64) string {
 
 var errKey = errors.New("unsupported public key")
 
-// coseToJWK converts an authenticator's COSE public key to the JSON Web Key that is stored.
-func coseToJWK(cose []byte) (*factor.Key, error) {
+// KeyFromCOSE converts an authenticator's COSE public key to the JSON Web Key that is stored.
+func KeyFromCOSE(cose []byte) (*factor.Key, error) {
 	parsed, err := webauthncose.ParsePublicKey(cose)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errKey, err)
