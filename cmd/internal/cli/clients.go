@@ -291,13 +291,17 @@ func newClientsSetCommand(env Env, member *command.Member) *cobra.Command {
 			"--redirect replaces the client's whole stored list instead of adding to it.",
 	}
 	flags := addClientFlags(cmd)
+	enabled := cmd.Flags().Bool("enabled", true, "allow the client to be used; --enabled=false disables it")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if _, mfa := flags.mfa(); len(*flags.redirects)+len(*flags.logoutRedirects)+len(*flags.scopes)+len(*flags.journey) == 0 && !mfa {
-			return command.UsageErrorf("nothing to change: pass --redirect, --logout-redirect, --scope, --journey or --require-mfa")
+		if _, mfa := flags.mfa(); len(*flags.redirects)+len(*flags.logoutRedirects)+len(*flags.scopes)+len(*flags.journey) == 0 && !mfa && !cmd.Flags().Changed("enabled") {
+			return command.UsageErrorf("nothing to change: pass --enabled, --redirect, --logout-redirect, --scope, --journey or --require-mfa")
 		}
 		patch, err := flags.buildPatch()
 		if err != nil {
 			return err
+		}
+		if cmd.Flags().Changed("enabled") {
+			patch[clientGroupCore]["status"] = map[bool]string{true: statusActive, false: statusInactive}[*enabled]
 		}
 		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
 			app, err := fetchClient(ctx, c, realmPath, args[0])

@@ -115,14 +115,15 @@ sojourn login --status`,
 		"standby":         `sojourn standby promote --server http://10.1.0.1:8080/am --secret cluster.secret`,
 		"standby promote": `sojourn standby promote --config /etc/sojourn/sojourn.yaml`,
 
-		"realms":          `sojourn realms settings /alpha --changed`,
-		"realms list":     `sojourn realms list`,
-		"realms create":   `sojourn realms create /alpha`,
-		"realms delete":   `sojourn realms delete /alpha --yes`,
-		"realms settings": `sojourn realms settings /alpha --changed`,
-		"realms get":      `sojourn realms get @global server-advanced`,
-		"realms reset":    `sojourn realms reset /alpha session`,
-		"realms import":   `sojourn realms import /alpha alpha.json`,
+		"realms":                 `sojourn realms settings /alpha --changed`,
+		"realms list":            `sojourn realms list`,
+		"realms create":          `sojourn realms create /alpha`,
+		"realms delete":          `sojourn realms delete /alpha --yes`,
+		"realms settings":        `sojourn realms settings /alpha --changed`,
+		"realms get":             `sojourn realms get @global server-advanced`,
+		"realms reset":           `sojourn realms reset /alpha session`,
+		"realms import-keycloak": `sojourn realms import-keycloak export/ --dry-run`,
+		"realms import":          `sojourn realms import /alpha alpha.json`,
 		"realms set": `sojourn realms set /alpha session dynamic.maxIdleTime=15 dynamic.maxSessionTime=7d
 sojourn realms set / authentication core.orgConfig=Staff
 sojourn realms set / validation 'validGotoDestinations=https://a.example.com/*,https://b.example.com/*'
@@ -165,7 +166,8 @@ sojourn users set alice --group staff`,
 		"users delete":        `sojourn users delete alice`,
 		"users export": `sojourn users export people.jsonl --realm /alpha
 sojourn users export people.csv --csv userName,mail,givenName,sn`,
-		"users import": `sojourn users import users.json --realm /alpha --overwrite`,
+		"users import": `sojourn users import users.json --realm /alpha --overwrite
+sojourn users import staff.csv --dry-run --map "Staff number=userName" --drop Salary`,
 	}
 }
 

@@ -169,6 +169,7 @@ func tried(o *office) [][]string {
 		{"realms reset", "/alpha", "session"},
 		{"realms list"},
 		{"realms create", "/alpha/new"},
+		{"realms import-keycloak", o.file("keycloak.json", `{"realm":"moved","enabled":true}`)},
 		{"realms delete", "/alpha/new", "--yes"},
 		{"members"},
 		{"members list"},

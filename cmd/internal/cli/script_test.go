@@ -40,6 +40,13 @@ func TestScripts(t *testing.T) {
 		Dir: "testdata/script", RequireExplicitExec: true, RequireUniqueNames: true,
 		Setup: func(e *testscript.Env) error {
 			e.Setenv("GORACE", "atexit_sleep_ms=0") // else the race detector makes every command a second longer
+			for name, path := range map[string]string{"KEYCLOAK_REALM": "../../../internal/keycloak/testdata/shop-realm.json", "KEYCLOAK_USERS": samplesDir + "/keycloak.json"} {
+				absolute, err := filepath.Abs(path)
+				if err != nil {
+					return err
+				}
+				e.Setenv(name, absolute)
+			}
 			return nil
 		},
 		Condition: func(name string) (bool, error) {

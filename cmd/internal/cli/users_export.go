@@ -3,11 +3,9 @@ package cli
 import (
 	"bufio"
 	"context"
-	"encoding/csv"
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -31,8 +29,10 @@ the exported users into a cluster with a different cluster secret, and the passw
 work.
 
 With --csv, the command writes a CSV table of the attributes that you list, without secrets.
-Multiple values are separated by ";". The CSV columns can include userName, inetUserStatus
-and entryUUID (the user's ID).
+The CSV columns can include userName, inetUserStatus and entryUUID (the user's ID). You can
+edit the table and import it with --overwrite. Multiple values are separated by ";", or are
+written as a JSON list if that would be ambiguous. An attribute whose name means something
+else to an import, such as "status", gets the heading "attributes.status".
 
 If the realm's users are in an LDAP directory, the export contains no password hashes.`,
 		Args: acceptOptionalFileArg,
@@ -110,45 +110,16 @@ func (e *userExporter) writeJSONLines(w io.Writer) error {
 // writeCSV writes the users to w as CSV, with a header row and one column for each attribute in
 // columns.
 func (e *userExporter) writeCSV(w io.Writer, columns []string) error {
-	rows := csv.NewWriter(w)
-	if err := rows.Write(columns); err != nil {
+	table, err := userfile.NewTableWriter(w, columns)
+	if err != nil {
 		return err
 	}
 	if err := e.forEachUser(func(u wire.User) error {
-		cells := make([]string, len(columns))
-		for i, name := range columns {
-			cells[i] = formatCSVCell(u, name)
-		}
-		return rows.Write(cells)
+		return table.Write(identity.Identity{Name: u.Name, Attributes: u.Attributes, Status: identity.Status(u.Status)})
 	}); err != nil {
 		return err
 	}
-	rows.Flush()
-	return rows.Error()
-}
-
-// formatCSVCell returns a user's value for one CSV column. To prevent CSV injection through
-// user-chosen values, a value that a spreadsheet would treat as a formula is prefixed with an
-// apostrophe.
-func formatCSVCell(u wire.User, column string) string {
-	var value string
-	switch {
-	case strings.EqualFold(column, "username"):
-		value = u.Name
-	case strings.EqualFold(column, "inetUserStatus"):
-		value = u.Status
-	default:
-		for name, values := range u.Attributes {
-			if strings.EqualFold(name, column) {
-				value = strings.Join(values, ";")
-			}
-		}
-	}
-	isNumber := !strings.ContainsFunc(value, func(r rune) bool { return !strings.ContainsRune("+-0123456789 ()/.", r) })
-	if strings.HasPrefix(value, "=") || strings.HasPrefix(value, "@") || strings.ContainsAny(value[:min(1, len(value))], "+-\t\r") && !isNumber {
-		return "'" + value
-	}
-	return value
+	return table.Flush()
 }
 
 // printSummary writes the number of exported users to w, and lists the attributes that were

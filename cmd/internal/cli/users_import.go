@@ -1,71 +1,56 @@
 package cli
 
 import (
-	"bytes"
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"io"
-	"iter"
-	"slices"
-	"time"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"sojourn/cmd/internal/cli/command"
-	"sojourn/cmd/internal/textfile"
 	"sojourn/http/client"
-	"sojourn/http/wire"
 	"sojourn/internal/users/identity"
 	"sojourn/internal/users/userfile"
 )
 
-func newUsersImportCommand(env Env, member *command.Member) *cobra.Command {
-	cmd := &cobra.Command{
-		Use: "import FILE", Short: "Import users with their password hashes",
-		Long: `Import users from FILE ("-" for standard input) into a realm. Existing users are skipped
-unless you pass --overwrite. The format is detected automatically:
+const usersImportHelp = `Import users from FILE ("-" for standard input) into a realm. Existing users are skipped
+unless you pass --overwrite. The command prints how it interpreted each column or field:
+stored as something that has a meaning in Sojourn, kept as an ordinary attribute, or left
+out. Check the interpretation with --dry-run first, and correct it with --map and --drop.
 
-  JSON   a sequence or array of objects, an AM or IDM response ({"result":[...]}),
-         a Keycloak export ({"users":[...]}), or a SCIM response
-  LDIF   the output of slapcat, ldapsearch or ldifde
-  CSV    a table with a column userName, username, login, uid or sAMAccountName;
-         title rows may precede the header, and common column names are also
-         recognized in German, French, Spanish and Italian
+The format is detected automatically:
 
-Sojourn's own import format is the one that "sojourn users export" writes. A JSON object is
-read in Sojourn's format if it has "name" and no other username field.
+  JSON      the output of "sojourn users export", and users from PingAM, PingIDM, Keycloak,
+            Auth0, Okta, Microsoft Graph, Google Workspace, Django and SCIM
+  CSV       a table with a column for the user name or the email address, such as the
+            tables of Okta, Microsoft Entra and Google Workspace; common column names are
+            also recognized in German, French, Spanish and Italian
+  LDIF      the output of slapcat, ldapsearch or ldifde, with its groups
+  Authelia  users_database.yml
+  htpasswd  the password files of Apache and nginx
+
+A user without a user name is named by the email address. Blocked, suspended and expired
+accounts are imported as disabled. A temporary password must be changed at the next login.
+
+The target of --map is any name that the import recognizes, such as userName, email,
+firstName, lastName, groups, passwordHash, enabled, disabled, expires, emailVerified,
+mustChangePassword or mfaEnabled, or else the name of an attribute.
+
+Passwords, hashes and other secrets are never stored as ordinary attributes. You can import
+argon2, bcrypt, scrypt, yescrypt, PBKDF2, SHA-crypt, MD5 crypt, apr1 and {SSHA}-family
+hashes. Weak hashes are hashed again. A user whose hash cannot be verified is imported
+without a password, and is reported. So is a user whose password is not hashed, unless you
+pass --plaintext-passwords.
+
+A user who had a second factor that cannot be imported cannot log in until you run "sojourn
+users remove-device NAME oath".
+
+A file from another system grants a group that carries a role only if you name the group in
+--allow-group or --map-group. Sojourn's own JSON format is restored exactly, with roles and
+groups. Its optional field "admin":true makes the user an administrator of the realm.
 
   {"name":"bob","attributes":{"mail":["bob@example.com"]},"hash":"$2b$10$...","status":"active"}
-
-In Sojourn's own import format, the optional field "admin":true makes the user an
-administrator of the realm and its sub-realms. Other formats cannot assign a role.
-
-The import also reads user records from PingAM, PingIDM, Keycloak, Django, Auth0, Okta, SCIM
-and LDAP.
-
-  {"userName":"bob","mail":"bob@example.com","password":"{BCRYPT}$2b$10$...","accountStatus":"active"}
-  {"username":"bob","email":"bob@example.com","firstName":"Bob","enabled":false}
-
-Fields from other systems are mapped to Sojourn's fields.
-
-  name       the first of userName, username, login, uid, sAMAccountName and _id
-  hash       password, passwordHash, userPassword, _hash, or Keycloak's credentials
-  inactive   if enabled, active or is_active is false; if disabled, blocked, suspended or
-             nsAccountLock is true; if accountStatus, status or userAccountControl marks
-             the account as disabled; or if the account has expired
-  profile    email, firstName, lastName, surname, fullName and similar fields become
-             mail, givenName, sn and cn
-  ignored    the source system's internal fields, and other fields that start with "_"
-
-Fields without a mapping become user attributes. The import skips and reports second
-factors, actions required at the next login, and values that are not text.
-
-You can import argon2, bcrypt, scrypt, PBKDF2 and {SSHA}-family password hashes. Password
-hashes can be in their standard encoding, or in the encoding of ForgeRock DS, OpenLDAP,
-Django, Spring, ASP.NET, Atlassian products, passlib and Werkzeug. Weak hashes are hashed
-again. Plaintext and encrypted passwords are rejected; set such passwords with "sojourn
-users passwd".
 
 With --overwrite, the values in FILE replace those of existing users, and attributes that
 FILE omits stay unchanged. Empty values are ignored. If FILE has no password hash for a
@@ -74,183 +59,109 @@ also leaves the current password unchanged. Importing a new password hash revoke
 sessions, remember-me cookies and tokens.
 
 The attribute entryUUID is the user's ID, which applications may receive as the "sub" claim.
-A new user who is imported without entryUUID gets a random ID. The import rejects an entry
-whose entryUUID already belongs to another user. With --overwrite, an entry with an existing
-username but a different ID replaces that account, and the old password and devices are
-deleted. An LDIF import never changes the ID of an existing user.
+A new user who is imported without an ID gets a random one. The import rejects an entry
+whose ID already belongs to another user. With --overwrite, an entry with an existing
+username but a different entryUUID replaces that account, and the old password and devices
+are deleted. An LDIF or Keycloak import never changes the ID of an existing user.
 
 Invalid entries are reported and make the exit code 1, but the other entries are still
 imported. If several entries in FILE have the same username, only the first entry is
-imported.`,
-		Args: command.RequireArgs("FILE"),
-	}
-	overwrite := cmd.Flags().Bool("overwrite", false, "update existing users with the values in FILE")
+imported. An entry may have up to 256 KiB, an LDIF file 2000 MiB, and a YAML file 64 MiB.`
+
+func newUsersImportCommand(env Env, member *command.Member) *cobra.Command {
+	cmd := &cobra.Command{Use: "import FILE", Short: "Import users with their password hashes", Long: usersImportHelp, Args: command.RequireArgs("FILE")}
+	flags := addUserImportFlags(cmd)
+	mappings := cmd.Flags().StringArray("map", nil, "read a column or field under another name, as `COLUMN=TARGET` (repeatable)")
+	dropped := cmd.Flags().StringArray("drop", nil, "leave out this `COLUMN` or field (repeatable)")
+	sourceRealm := cmd.Flags().String("source-realm", "", "the realm to read from a Keycloak export of several realms, by `name`")
+	asJSON := cmd.Flags().Bool("json", false, "also print the result as JSON, with the names of all affected users")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		im, err := flags.newImport(env)
+		if err != nil {
+			return err
+		}
+		im.options.SourceRealm = *sourceRealm
+		if im.options.Fields, err = parseFieldMapping(*mappings, *dropped); err != nil {
+			return err
+		}
 		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realm string) error {
-			input, size, err := command.OpenInput(env, args[0])
-			if err != nil {
+			if err := im.readPolicy(ctx, c, realm); err != nil {
 				return err
 			}
-			defer input.Close() //nolint:errcheck // the file is only read, so a failed Close loses no data
-			return importUsers(ctx, env, c, realm, input, size, *overwrite)
+			result, err := im.importFile(ctx, c, realm, args[0])
+			if result == nil {
+				return err
+			}
+			err = cmp.Or(err, im.report(result))
+			if *asJSON {
+				err = cmp.Or(err, command.WriteJSON(env.Stdout, result))
+			}
+			return err
 		})
 	}
 	return member.AddRetryFlag(cmd)
 }
 
-// importUsers parses users from input, streams them to the server and prints a report. size is the
-// input's length in bytes, which is used to show progress if it is positive.
-func importUsers(ctx context.Context, env Env, c *client.Client, realm string, input io.Reader, size int64, overwrite bool) error {
-	var counter command.CountingWriter
-	next, stop := iter.Pull2(userfile.Read(textfile.NewReader(io.TeeReader(input, &counter)), time.Now()))
-	defer stop()
-	entries := &importReader{next: next, seen: map[string]int{}}
-	progress := command.NewProgress(env)
-	report, err := c.ImportUsers(ctx, realm, entries, overwrite, func(r wire.ImportReport) {
-		done := r.Created + r.Replaced + r.Existing + r.Failed + entries.failed
-		if size > 0 {
-			progress.Show("%d users, %d %%", done, 100*counter.N/size)
-		} else {
-			progress.Show("%d users", done)
-		}
-	})
-	progress.Done()
-	failed := report.Failed + entries.failed
-	fmt.Fprintf(env.Stderr, "%d added, %d replaced, %d there already, %d failed\n", report.Created, report.Replaced, report.Existing, failed)
-	if report.Uncertain > 0 {
-		fmt.Fprintf(env.Stderr, "up to %d of the users counted as replaced or there already were added by a request that had to be repeated\n", report.Uncertain)
-	}
-	for _, e := range report.Errors { // the server's line numbers equal the entry numbers in the input file
-		entries.failures = append(entries.failures, importFailure{e.Line, fmt.Sprintf("entry %d: %s", e.Line, e.Message)})
-	}
-	slices.SortStableFunc(entries.failures, func(a, b importFailure) int { return a.entry - b.entry })
-	for _, f := range entries.failures {
-		fmt.Fprintln(env.Stderr, command.Printable(f.message))
-	}
-	if more := failed - len(entries.failures); more > 0 {
-		fmt.Fprintf(env.Stderr, "and %d more\n", more)
-	}
-	entries.printSummary(env.Stderr)
-	switch {
-	case err != nil:
-		return fmt.Errorf("import users: %w; it is safe to run the same import again", err)
-	case failed > 0:
-		return errors.New("some users were not imported: fix the entries listed above and run the import again")
-	}
-	return nil
+// userImportFlags holds the flags of every command that imports users.
+type userImportFlags struct {
+	overwrite, dryRun, plaintextPasswords bool
+	groupMappings, allowedGroups          []string
 }
 
-// maxReportedImportErrors is the maximum number of invalid entries that are reported individually.
-const maxReportedImportErrors = 100
-
-// importFailure records why one entry of the input file was not imported.
-type importFailure struct {
-	entry   int
-	message string
+func addUserImportFlags(cmd *cobra.Command) *userImportFlags {
+	f := &userImportFlags{}
+	cmd.Flags().BoolVar(&f.overwrite, "overwrite", false, "update existing users with the values in the file")
+	cmd.Flags().BoolVar(&f.dryRun, "dry-run", false, "report what would be imported, and change nothing")
+	cmd.Flags().BoolVar(&f.plaintextPasswords, "plaintext-passwords", false, "accept passwords that are not hashed, as temporary passwords")
+	cmd.Flags().StringArrayVar(&f.groupMappings, "map-group", nil, "rename a group of the file, as `FROM=TO`; an empty TO leaves it out (repeatable)")
+	cmd.Flags().StringArrayVar(&f.allowedGroups, "allow-group", nil, "let the file grant this `group` although it carries a role (repeatable)")
+	return f
 }
 
-// importReader is an io.Reader that converts parsed users to the JSON lines that client.ImportUsers
-// sends. An invalid or skipped entry becomes an empty line, so that line numbers equal entry
-// numbers.
-type importReader struct {
-	next  func() (userfile.User, error, bool)
-	entry int            // number of the entry that was read last, starting at 1
-	seen  map[string]int // entry number by normalized username, to detect duplicates
-	line  bytes.Buffer   // unread part of the current entry's JSON line
-
-	failed    int
-	failures  []importFailure
-	nonUsers  int // number of skipped LDAP entries that are not users
-	admins    []string
-	omissions []importOmission
-}
-
-// maxOmissionKinds is the maximum number of different omissions that the import summary lists.
-const maxOmissionKinds = 50
-
-// importOmission counts the users in the input file who have one kind of data that cannot be
-// imported, such as a second factor.
-type importOmission struct {
-	description string
-	users       int
-	exampleUser string // name of the first affected user
-}
-
-// Read reads the users of the import file as JSON, one line per user, and converts each entry of
-// the file on demand. An invalid entry is counted and yields an empty line instead of an error.
-func (r *importReader) Read(p []byte) (int, error) {
-	if r.line.Len() == 0 {
-		user, err, ok := r.next()
+// newImport returns an import with the options that the flags specify.
+func (f *userImportFlags) newImport(env Env) (*userImport, error) {
+	groups := identity.GroupMapping{}
+	for _, group := range f.allowedGroups {
+		groups[group] = append(groups[group], group)
+	}
+	for _, mapping := range f.groupMappings {
+		from, to, ok := cutMapping(mapping)
 		if !ok {
-			return 0, io.EOF
+			return nil, fmt.Errorf("--map-group %q is not FROM=TO", mapping)
 		}
-		r.entry++
-		if err == nil {
-			err = r.encodeUser(user)
+		targets := groups[from]
+		if to != "" {
+			targets = append(targets, to)
 		}
-		switch {
-		case errors.Is(err, userfile.ErrNotUser):
-			r.nonUsers++
-		case err != nil:
-			r.failed++
-			if len(r.failures) < maxReportedImportErrors {
-				r.failures = append(r.failures, importFailure{r.entry, err.Error()})
-			}
-		}
-		r.line.WriteByte('\n')
+		groups[from] = targets
 	}
-	return r.line.Read(p)
+	return &userImport{env: env, overwrite: f.overwrite, dryRun: f.dryRun, options: userfile.Options{Groups: groups, PlaintextPasswords: f.plaintextPasswords}}, nil
 }
 
-// printSummary writes to w which data and entries were not imported, and how many users in the file
-// are administrators.
-func (r *importReader) printSummary(w io.Writer) {
-	for _, omission := range r.omissions {
-		fmt.Fprintf(w, "not imported: %s (%d users, such as %s)\n", command.Printable(omission.description), omission.users, command.Printable(omission.exampleUser))
-	}
-	if n := len(r.admins); n > 0 {
-		fmt.Fprintf(w, "%d users in the file are administrators of the realm, such as %s\n", n, command.Printable(r.admins[0]))
-	}
-	if r.nonUsers > 0 {
-		fmt.Fprintf(w, "skipped %d LDAP entries that are not users\n", r.nonUsers)
-	}
-}
-
-// recordOmissions counts the kinds of data that user has in the input file but that cannot be
-// imported.
-func (r *importReader) recordOmissions(user userfile.User) {
-	for _, description := range user.NotImported {
-		at := slices.IndexFunc(r.omissions, func(omission importOmission) bool { return omission.description == description })
-		switch {
-		case at >= 0:
-			r.omissions[at].users++
-		case len(r.omissions) < maxOmissionKinds:
-			r.omissions = append(r.omissions, importOmission{description, 1, user.Name})
+// parseFieldMapping converts the values of --map and --drop to userfile.Options.Fields.
+func parseFieldMapping(mappings, dropped []string) (map[string][]string, error) {
+	fields := map[string][]string{}
+	for _, mapping := range mappings {
+		column, target, ok := cutMapping(mapping)
+		if !ok || target == "" {
+			return nil, fmt.Errorf("--map %q is not COLUMN=TARGET; to leave a column out, use --drop", mapping)
 		}
+		fields[column] = append(fields[column], target)
 	}
+	for _, column := range dropped {
+		if len(fields[column]) > 0 {
+			return nil, fmt.Errorf("%q is in both --map and --drop: remove it from one", column)
+		}
+		fields[column] = nil
+	}
+	return fields, nil
 }
 
-// encodeUser writes user as JSON to the line buffer. It writes nothing and returns an error if the
-// username is a duplicate or the line would be too long.
-func (r *importReader) encodeUser(user userfile.User) error {
-	key := identity.Key(identity.StripInvisible(user.Name))
-	if first, ok := r.seen[key]; ok {
-		return fmt.Errorf("entry %d: user %s is a duplicate of entry %d", r.entry, user.Name, first)
+// cutMapping splits "FROM=TO" at the last "=", because FROM may be a distinguished name.
+func cutMapping(mapping string) (from, to string, ok bool) {
+	i := strings.LastIndexByte(mapping, '=')
+	if i <= 0 {
+		return "", "", false
 	}
-	record := wire.User{Name: user.Name, StableID: user.DirectoryID, Attributes: user.Attributes, Hash: wire.Password(user.Hash), Status: string(user.Status)}
-	if user.IsAdmin() {
-		record.Admin = &user.Admin
-		r.admins = append(r.admins, user.Name)
-	}
-	encoded, err := record.MarshalJSON()
-	switch {
-	case err != nil:
-		return fmt.Errorf("entry %d: %w", r.entry, err)
-	case len(encoded) >= client.MaxImportLine:
-		return fmt.Errorf("entry %d: the entry exceeds the limit of %d bytes", r.entry, client.MaxImportLine)
-	}
-	r.seen[key] = r.entry
-	r.recordOmissions(user)
-	r.line.Write(encoded)
-	return nil
+	return strings.TrimSpace(mapping[:i]), strings.TrimSpace(mapping[i+1:]), true
 }

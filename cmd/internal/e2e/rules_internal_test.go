@@ -5,6 +5,7 @@ func internalRules() importRules {
 		imports: map[string][]string{
 			"internal/*":                             {},
 			"internal/mail":                          {"internal/realm"},
+			"internal/keycloak":                      {"internal/realm", "internal/users/identity", "internal/users/userfile"},
 			"internal/mail/smtp":                     {"internal/mail", "internal/ratelimit", "internal/telemetry"},
 			"internal/realm":                         {"internal/amjson", "internal/stringprep"},
 			"internal/realm/settings":                {"internal/realm", "internal/amjson", "internal/language"},
@@ -17,7 +18,7 @@ func internalRules() importRules {
 			"internal/users/passkey":                 {"internal/users/factor"},
 			"internal/users/passkey/passkeytest":     {"internal/users/passkey"},
 			"internal/users/password":                {"internal/users/identity"},
-			"internal/users/userfile":                {"internal/users/identity", "internal/users/password", "internal/amjson"},
+			"internal/users/userfile":                {"internal/users/factor", "internal/users/identity", "internal/users/passkey", "internal/users/password", "internal/amjson", "internal/realm"},
 			"internal/users/userstore":               {"internal/users/identity", "internal/users/password", "internal/ratelimit", "internal/realm", "internal/telemetry"},
 			"internal/users/userstore/userstoretest": {"internal/realm", "internal/users/identity"},
 		},
@@ -25,6 +26,7 @@ func internalRules() importRules {
 			"internal/amjson",
 			"internal/cache",
 			"internal/filter",
+			"internal/keycloak",
 			"internal/language",
 			"internal/mail",
 			"internal/codec",
@@ -41,6 +43,8 @@ func internalRules() importRules {
 		},
 		libraries: map[string][]string{
 			"github.com/asynkron/protoactor-go": {"internal/actorsystem"},
+			"github.com/GehirnInc/crypt":        {"internal/users/password"},
+			"github.com/go-crypt/x":             {"internal/users/password"},
 			"github.com/go-ldap/ldap/v3":        {"internal/users/ldap", "internal/users/ldap/sambatest"},
 			"golang.org/x/oauth2":               {"internal/mail/smtp"},
 			"github.com/wneessen/go-mail":       {"internal/mail/smtp"},

@@ -1,84 +1,69 @@
 package userfile
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
-	"time"
-	"unicode"
-
-	"golang.org/x/text/unicode/norm"
 
 	"sojourn/internal/users/identity"
-	"sojourn/internal/users/password"
 )
 
-// normalizeFieldName reduces a field name to lower-case letters and digits, so that different
-// spellings compare equal. It removes accents and a trailing note such as Google's "[Required]",
-// and translates known names to English.
-func normalizeFieldName(name string) string {
-	if note := strings.LastIndexByte(name, '['); note > 0 && strings.HasSuffix(name, "]") {
-		name = name[:note]
-	}
-	return translateToEnglish(strings.Map(func(r rune) rune {
-		if !unicode.IsLetter(r) && !unicode.IsDigit(r) {
-			return -1
-		}
-		return unicode.ToLower(r)
-	}, norm.NFD.String(name)))
-}
+// Details of a FieldUse.
+const (
+	targetUsername = "user name"
+	reasonDropped  = "dropped on request"
+	reasonMetadata = "internal to the system that wrote the file"
+)
 
-// usernameRank reports whether a field can hold the username, and returns its rank. If an entry has
-// several such fields, the one with the lowest rank is used.
-func usernameRank(name string) (rank int, ok bool) {
-	switch name {
-	case "userName":
-		return 0, true
-	case "_id":
-		return 9, true
-	}
-	switch normalizeFieldName(name) {
-	case "username", "cognitousername":
-		return 1, true
-	case "login", "userlogin", "loginname", "loginid":
-		return 2, true
-	case "uid":
-		return 3, true
-	case "samaccountname":
-		return 4, true
-	case "userid":
-		return 5, true
-	case "userprincipalname", "primaryemail":
-		return 6, true
-	}
-	return 0, false
-}
+// maxNesting limits how deep the decoder descends into the objects of an entry.
+const maxNesting = 8
 
-// foreignUser accumulates a User while the fields of an entry from another system are decoded.
-type foreignUser struct {
-	User
-	now      time.Time
-	nameRank int // usernameRank of the field that Name was taken from
+// entry accumulates a user while the fields of an entry are decoded.
+type entry struct {
+	decoded
+	reader *Reader
+	// isOwnTable is true for a row of a table that follows the conventions of Sojourn's CSV export.
+	isOwnTable bool
+	depth      int
+	values     map[[2]string]bool // the pairs of attribute and value that the user has
+
+	nameRank int // usernameRank of nameFrom, the field with the username
+	nameUse  int // position in uses at which to list that field
+	nameFrom field
 
 	namedStatus       identity.Status // the status from a field with a value such as "active" or "suspended"
 	enabled, disabled bool            // whether any field, such as a boolean flag, enables or disables the account
 
-	emailUnverified bool
+	emailVerified, emailUnverified bool
+	mustChangePassword             bool
+	hashFunction                   string              // names the function of a bare digest in the password field
+	groups                         map[string][]string // the groups as the file names them, by the attribute that will list them
+	// claimedFactors names the fields that say that the user has a second factor. lostFactors names
+	// the second factors that the entry has and that Sojourn cannot use.
+	claimedFactors, lostFactors []string
+	needsMFA                    bool
 }
 
-// decodeForeignUser converts an entry in another system's format to a User. The account is inactive
-// if any field disables it or it has expired at now.
-func decodeForeignUser(fields []field, now time.Time) (User, error) {
-	u := foreignUser{now: now, nameRank: 10}
-	u.Attributes = map[string][]string{}
+func (r *Reader) newEntry() *entry {
+	return &entry{reader: r, values: map[[2]string]bool{}, groups: map[string][]string{}}
+}
+
+// decodeForeign converts an entry in another system's format to a user. The account is inactive if
+// any field disables it or it has expired.
+func (u *entry) decodeForeign(fields []field) (decoded, error) {
+	for _, f := range fields {
+		if u.reader.parseName(f.name).kind == hashFunctionField {
+			u.hashFunction = strings.Join(f.values, "")
+		}
+	}
 	if err := u.decodeFields(fields); err != nil {
-		return User{}, err
+		return decoded{}, err
+	}
+	if err := u.finishName(); err != nil {
+		return decoded{}, err
 	}
 	switch {
-	case u.Name == "":
-		return User{}, errors.New("no user name: expected userName, username, login, uid, sAMAccountName or _id")
 	case u.disabled:
 		u.Status = identity.Inactive
 	case u.namedStatus != "":
@@ -86,251 +71,222 @@ func decodeForeignUser(fields []field, now time.Time) (User, error) {
 	case u.enabled:
 		u.Status = identity.Active
 	}
-	if addresses := u.Attributes[identity.AttributeEmail]; u.emailUnverified && len(addresses) > 0 {
-		u.Attributes[identity.AttributeUnverifiedEmail] = addresses
+	u.finishEmail()
+	if u.mustChangePassword {
+		u.setAttribute(identity.AttributeReset, "TRUE")
 	}
-	if len(u.Attributes) == 0 {
-		u.Attributes = nil
+	if err := errors.Join(u.finishFactors(), u.finishGroups()); err != nil {
+		return decoded{}, err
 	}
-	return u.User, nil
-}
-
-func (u *foreignUser) decodeFields(fields []field) error {
-	for _, m := range fields {
-		if err := u.decodeField(m.name, m.value); err != nil {
-			return fmt.Errorf("%s: %w", m.name, err)
+	if !u.isOwnTable && u.reader.report.Format != formatHtpasswd {
+		u.reader.hasForeignUsers = true
+		if u.Hash == "" && u.Password == "" && len(u.Attributes[identity.AttributeEmail]) == 0 && len(u.Links()) == 0 && u.Status != identity.Inactive {
+			u.warn("the file gives some users neither a password nor an email address, so they cannot reset their password: set one, or map a field to email")
 		}
 	}
-	return nil
+	return u.decoded, nil
 }
 
-// noteNotImported adds a description to the list of data that could not be imported, unless it is
-// already listed.
-func (u *foreignUser) noteNotImported(description string) {
-	if !slices.Contains(u.NotImported, description) {
-		u.NotImported = append(u.NotImported, description)
+// finishEmail records whether the user's email addresses are verified, if the entry says so.
+func (u *entry) finishEmail() {
+	switch addresses := u.Attributes[identity.AttributeEmail]; {
+	case u.emailUnverified && len(addresses) > 0:
+		u.setAttribute(identity.AttributeUnverifiedEmail, addresses...)
+	case u.emailVerified && len(addresses) > 0:
+		u.setAttribute(identity.AttributeUnverifiedEmail)
+	case u.emailVerified, u.emailUnverified:
+		u.noteNotImported("whether the email address is verified, because the entry has no address")
 	}
 }
 
-// decodeField decodes one field of an entry as a username, a credential, an account status or an
-// ordinary attribute. It skips the source system's internal metadata.
-func (u *foreignUser) decodeField(name string, value json.RawMessage) error {
-	if rank, ok := usernameRank(name); ok && value[0] != '{' {
-		s, err := decodeSingleString(value)
-		if err != nil {
+// decodeFields decodes each field under its own name, or under the names that the operator mapped
+// it to.
+func (u *entry) decodeFields(fields []field) error {
+	for _, f := range fields {
+		name := u.reader.parseName(f.name)
+		targets, isMapped := u.reader.mapping.find(f.label(), f.name)
+		var err error
+		switch {
+		case !isMapped:
+			err = u.decodeField(f, name)
+		case len(targets) == 0:
+			u.leaveOut(f, reasonDropped)
+		}
+		for _, target := range targets {
+			err = errors.Join(err, u.decodeField(f, u.reader.parseName(target).mappedFrom(name)))
+		}
+		if errors.Is(err, ErrNotUser) {
 			return err
-		}
-		if s != "" && rank < u.nameRank {
-			u.Name, u.nameRank = s, rank
-		}
-		if rank < 2 {
-			return nil
+		} else if err != nil {
+			return fmt.Errorf("%s: %w", f.name, err)
 		}
 	}
-	key := normalizeFieldName(name)
-	if name == "_hash" {
-		key = "passwordhash"
-	} else if strings.HasPrefix(name, "_") {
+	return nil
+}
+
+// decodeField decodes one field of an entry according to the kind of its name.
+func (u *entry) decodeField(f field, name fieldName) error {
+	if name.kind == factorField || name.kind == loginField && strings.HasSuffix(name.key, "deviceprofiles") {
+		u.reader.namesFactors = true
+	}
+	if f.isEmpty() {
+		u.leaveOut(f, reasonEmpty)
 		return nil
 	}
-	if handled, err := u.decodeCredentialField(key, value); handled || err != nil {
-		return err
+	u.offerUsername(f, name)
+	switch name.kind {
+	case usernameField:
+	case metadataField:
+		u.leaveOut(f, reasonMetadata)
+	case roleField:
+		u.leaveOut(f, "only an administrator or the server sets it")
+		if identity.GrantsRole(name.attribute) { // users may have set this attribute themselves in the source system
+			u.noteNotImported(f.name)
+		}
+	case customField:
+		u.decodeCustomAttribute(f, name.attribute)
+	case groupsField:
+		u.decodeGroups(f, name)
+	case verifiedField:
+		return u.decodeVerified(f)
+	case statusField:
+		return u.decodeStatusField(f, name)
+	case enabledField, disabledField:
+		return u.decodeStatusFlag(f, name.kind == enabledField)
+	case disabledSinceField:
+		u.disableIf(f, f.isTruthy())
+	case expiryField:
+		return u.decodeExpiry(f, name)
+	case plainField:
+		return u.decodePlainField(f, name)
+	default:
+		return u.decodeCredentialField(f, name)
 	}
-	if handled, err := u.decodeStatusField(key, value); handled || err != nil {
-		return err
+	return nil
+}
+
+// decodeCredentialField decodes a field about passwords, second factors or other ways to log in.
+func (u *entry) decodeCredentialField(f field, name fieldName) error {
+	switch name.kind {
+	case loginField:
+		u.decodeLoginAttribute(f, loginAttribute(name.attribute))
+	case passwordField:
+		return u.decodePassword(f, name)
+	case hashFunctionField:
+		u.store(f, "function of the password hash")
+	case mustChangeField:
+		u.decodeMustChange(f, name)
+	case credentialsField:
+		return u.decodeCredentials(f)
+	case requiredActionsField:
+		u.decodeRequiredActions(f)
+	case linksField:
+		return u.decodeProviderLinks(f)
+	case factorField:
+		u.decodeFactor(f, name)
+	case mfaRequiredField:
+		u.needsMFA = u.needsMFA || f.isTruthy()
+		u.store(f, targetMFARequired)
+	default:
+		u.leaveOut(f, reasonSecretName)
 	}
+	return nil
+}
+
+// offerUsername chooses a field for the username unless the entry has a better field for it.
+func (u *entry) offerUsername(f field, name fieldName) {
+	if name.usernameRank == 0 || f.isObject() {
+		return
+	}
+	if name.usernameRank == rankEmail {
+		addresses := slices.DeleteFunc(u.textOf(f, name.attribute), func(s string) bool { return !strings.Contains(s, "@") })
+		if len(addresses) == 0 {
+			return
+		}
+		f.values = addresses[:1]
+	}
+	if u.nameRank == 0 || name.usernameRank < u.nameRank {
+		u.nameRank, u.nameUse, u.nameFrom = name.usernameRank, len(u.uses), f
+	} else if name.kind == usernameField {
+		u.leaveOut(f, "another field is the user name")
+	}
+}
+
+// finishName takes the username from the field that offerUsername chose.
+func (u *entry) finishName() (err error) {
+	f := u.nameFrom
 	switch {
-	case isSourceMetadata(key):
-		return nil
-	case key == "attributes" && value[0] == '[':
-		return u.decodeCognitoAttributes(value)
-	case value[0] == '{' && slices.Contains([]string{"attributes", "profile", "traits", "fields", "name"}, key):
-		inner, err := parseObject(value)
-		if err == nil && key != "attributes" {
-			return u.decodeFields(inner)
-		}
-		for _, m := range inner { // these are custom attributes, so one named "status" is not the account status
-			u.addAttribute(m.name, normalizeFieldName(m.name), m.value)
-		}
-		return err
+	case u.nameRank == 0:
+		return errors.New("no user name or email address: expected a field such as userName, login, uid or email; map any other field to userName")
+	case f.unreadable != "":
+		return fmt.Errorf("%s: %s", f.name, f.unreadable)
 	}
-	u.addAttribute(name, key, value)
+	if u.Name, err = f.single(); err != nil {
+		return fmt.Errorf("%s: %w", f.name, err)
+	}
+	use := FieldUse{Field: f.label(), Use: Stored, Detail: targetUsername}
+	if u.nameRank == rankID { // "_id" is otherwise left out as metadata
+		u.uses[u.nameUse] = use
+	} else {
+		u.uses = slices.Insert(u.uses, u.nameUse, use)
+	}
 	return nil
 }
 
-// isSourceMetadata reports whether a normalized field name is internal metadata of the exporting
-// system, which is not imported.
-func isSourceMetadata(key string) bool {
-	return slices.Contains([]string{
-		"realm", "dn", "distinguishedname", "objectclass", "structuralobjectclass", "universalid", "modifytimestamp",
-		"creatorsname", "modifiersname", "entrycsn", "entrydn", "subschemasubentry", "hassubordinates", "pwdchangedtime",
-		"pwdfailuretime", "pwdpolicysubentry", "createdtimestamp", "access", "notbefore", "disableablecredentialtypes", "schemas", "meta",
-	}, key)
+func (u *entry) decodeVerified(f field) error {
+	verified, err := decodeFlag(f)
+	u.emailVerified, u.emailUnverified = u.emailVerified || verified, u.emailUnverified || !verified
+	u.store(f, "whether the email address is verified")
+	return err
 }
 
-// decodeCredentialField handles fields about passwords, second factors and forced password changes.
-// It imports only password hashes. handled is false for unrelated fields.
-func (u *foreignUser) decodeCredentialField(key string, value json.RawMessage) (handled bool, err error) {
-	switch key {
-	case "password", "userpassword", "passwordhash", "hashedpassword", "encryptedpassword", "userpass":
-		hash, err := decodeHash(value)
-		return true, errors.Join(err, u.setHash(hash))
-	case "credentials":
-		return true, u.decodeKeycloakCredentials(value)
-	case "pwdhistory", "unicodepwd", "dbcspwd", "ntpwdhistory", "lmpwdhistory", "supplementalcredentials",
-		"sambantpassword", "sambalmpassword", "sambapasswordhistory", "krbprincipalkey":
-		return true, nil // drop these: they are as sensitive as a password, and Sojourn cannot use them
-	case "totp", "mfaenabled", "twofactorenabled", "twofactor", "multifactor", "otprequiredforlogin",
-		"totpsecret", "otpsecret", "otpsecretkey", "mfasecret", "twofactorsecret":
-		if isTruthy(value) {
-			u.noteNotImported("a second factor (" + key + ")")
-		}
-		return true, nil
-	case "requiredactions":
-		actions, _ := decodeStrings(value)
-		for _, action := range actions {
-			u.noteNotImported("the required action " + action)
-		}
-		return true, nil
-	case "pwdreset", "mustchangepassword", "passwordchangerequired", "changepasswordatnextlogin", "changepasswordatlogon", "passwordexpired":
-		if isTruthy(value) {
-			u.noteNotImported("a forced password change")
-		}
-		return true, nil
-	case "pwdlastset":
-		if s, _ := decodeSingleString(value); s == "0" {
-			u.noteNotImported("a forced password change")
-		}
-		return true, nil
+// decodePlainField decodes an ordinary attribute, or an object that wraps the fields of a user.
+func (u *entry) decodePlainField(f field, name fieldName) error {
+	switch {
+	case name.key == "serviceaccountclientid":
+		return fmt.Errorf("%w: a Keycloak service account", ErrNotUser)
+	case (name.key == "attributes" || name.key == "userattributes") && !f.isText() && f.raw != nil:
+		return u.decodeCustomAttributes(f)
+	case f.isObject() && slices.Contains([]string{"profile", "traits", "fields", "name"}, name.key):
+		return u.decodeObject(f)
 	}
-	return false, nil
-}
-
-// isTruthy reports whether a JSON value is neither empty nor a word for false, such as "no" or "0".
-func isTruthy(value json.RawMessage) bool {
-	values, isScalar := decodeStrings(value)
-	return !isScalar && len(value) > len("{}") || slices.ContainsFunc(values, func(s string) bool {
-		yes, isBool := parseBool(s)
-		return s != "" && (yes || !isBool)
-	})
-}
-
-// setHash sets the user's password hash, and ignores an empty one. It fails if the entry already
-// has a different hash.
-func (u *foreignUser) setHash(hash identity.Hash) error {
-	if hash == "" {
-		return nil
-	}
-	if u.Hash != "" && u.Hash != hash {
-		return errors.New("conflicts with another password in this entry")
-	}
-	u.Hash = hash
+	u.decodeAttribute(f, name)
 	return nil
 }
 
-// decodeKeycloakCredentials imports the password hash from Keycloak's "credentials" list, and notes
-// second factors and temporary passwords as not imported.
-func (u *foreignUser) decodeKeycloakCredentials(value json.RawMessage) error {
-	hash, err := password.FromKeycloak(value)
+// decodeObject decodes the fields of a nested object as fields of the user.
+func (u *entry) decodeObject(f field) error {
+	if u.depth == maxNesting {
+		return fmt.Errorf("objects are nested more than %d levels deep", maxNesting)
+	}
+	fields, err := f.children()
 	if err != nil {
 		return err
 	}
-	var all []struct {
-		Type      string
-		Temporary bool
-	}
-	_ = json.Unmarshal(value, &all) // password.FromKeycloak has already parsed this list
-	for _, c := range all {
-		switch {
-		case c.Type != "password":
-			u.noteNotImported("a second factor (" + c.Type + ")")
-		case c.Temporary:
-			u.noteNotImported("a forced password change")
-		}
-	}
-	return u.setHash(hash)
+	u.depth++
+	defer func() { u.depth-- }()
+	return u.decodeFields(fields)
 }
 
-// addAttribute stores a field as a user attribute. Well-known fields get the LDAP names that
-// journeys use, such as "mail" for "email". key is the normalized field name.
-func (u *foreignUser) addAttribute(name, key string, value json.RawMessage) {
-	for _, known := range []string{"uid", "mail", "cn", "sn", "givenName", "displayName", "telephoneNumber", "preferredLocale", "preferredLanguage"} {
-		if strings.EqualFold(known, key) {
-			name = known
-		}
-	}
-	switch key {
-	case "email", "emails", "emailaddress", "useremail", "mailaddress":
-		name = "mail"
-	case "firstname", "givenname":
-		name = "givenName"
-	case "lastname", "familyname", "surname":
-		name = "sn"
-	case "name", "fullname", "formatted":
-		name = "cn"
-	case "phonenumber", "phonenumbers":
-		name = "telephoneNumber"
-	case "emailverified":
-		s, _ := decodeSingleString(value)
-		verified, known := parseBool(s)
-		u.emailUnverified = known && !verified
-	}
-	switch {
-	case strings.EqualFold(name, identity.AttributeID):
-		name = identity.AttributeID
-	case identity.IsSystemAttribute(name):
-		return
-	case strings.EqualFold(name, identity.AttributeRole): // never import a role: users may have set this attribute themselves in the source system
-		u.noteNotImported(name)
-		return
-	}
-	values, ok := decodeStrings(value)
-	if !ok {
-		values, ok = decodeSCIMValues(value)
-	}
-	if !ok {
-		if isTruthy(value) {
-			u.noteNotImported(name)
-		}
-		return
-	}
-	values = slices.DeleteFunc(values, func(s string) bool { return s == "" })
-	for _, s := range values {
-		if !slices.Contains(u.Attributes[name], s) {
-			u.Attributes[name] = append(u.Attributes[name], s)
-		}
-	}
+func (u *entry) store(f field, target string) {
+	u.uses = append(u.uses, FieldUse{Field: f.label(), Use: Stored, Detail: target})
 }
 
-// decodeCognitoAttributes imports attributes from Amazon Cognito's list of Name and Value objects.
-func (u *foreignUser) decodeCognitoAttributes(value json.RawMessage) error {
-	var all []struct {
-		Name  string
-		Value json.RawMessage
-	}
-	if err := json.Unmarshal(value, &all); err != nil {
-		return errors.New("expected an object of names and values")
-	}
-	for _, pair := range all {
-		if pair.Name != "" && pair.Value != nil {
-			u.addAttribute(pair.Name, normalizeFieldName(pair.Name), pair.Value)
-		}
-	}
-	return nil
+func (u *entry) leaveOut(f field, reason string) {
+	u.uses = append(u.uses, FieldUse{Field: f.label(), Use: LeftOut, Detail: reason})
 }
 
-// decodeSCIMValues returns the "value" fields of a list of objects, the form in which SCIM lists
-// email addresses.
-func decodeSCIMValues(raw json.RawMessage) (values []string, ok bool) {
-	var list []struct{ Value string }
-	if json.Unmarshal(raw, &list) != nil {
-		return nil, false
+// noteNotImported adds a description to the list of data that could not be imported.
+func (u *entry) noteNotImported(description string) {
+	u.NotImported = appendNew(u.NotImported, description)
+}
+
+func (u *entry) warn(text string) { u.warnings = appendNew(u.warnings, text) }
+
+// appendNew appends text to a list of findings unless the list has it already or is full.
+func appendNew(list []string, text string) []string {
+	if len(list) > maxInterpretationItems || slices.Contains(list, text) {
+		return list
 	}
-	for _, item := range list {
-		if item.Value == "" {
-			return nil, false
-		}
-		values = append(values, item.Value)
-	}
-	return values, true
+	return append(list, text)
 }

@@ -5,7 +5,6 @@ import (
 	"reflect"
 	"strings"
 	"testing"
-	"time"
 
 	"sojourn/internal/users/identity"
 )
@@ -13,14 +12,7 @@ import (
 // all reads a file that has no faults.
 func all(t *testing.T, text string) (users []User) {
 	t.Helper()
-	for u, err := range Read(strings.NewReader(text), time.Date(2027, 1, 15, 0, 0, 0, 0, time.UTC)) {
-		if err != nil && !errors.Is(err, ErrNotUser) {
-			t.Fatal(err)
-		}
-		if err == nil {
-			users = append(users, u)
-		}
-	}
+	users, _ = readValid(t, text, testOptions())
 	return users
 }
 
@@ -87,10 +79,10 @@ func TestForeign(t *testing.T) {
 		missed []string
 	}{
 		"Keycloak": {
-			`{"id":"7","username":"ann","email":"a@example.com","firstName":"Ann","lastName":"Lee","createdTimestamp":17,"totp":true,
-			"requiredActions":["UPDATE_PASSWORD"],"attributes":{"department":["IT"],"createTimestamp":["x"]},"access":{"view":true},"credentials":[{"type":"otp"}]}`,
-			attributes{"id": {"7"}, "mail": {"a@example.com"}, "givenName": {"Ann"}, "sn": {"Lee"}, "department": {"IT"}},
-			[]string{"a second factor (totp)", "the required action UPDATE_PASSWORD", "a second factor (otp)"},
+			`{"id":"7","username":"ann","email":"a@example.com","firstName":"Ann","lastName":"Lee","createdTimestamp":17,"totp":false,
+			"requiredActions":["UPDATE_PASSWORD","UPDATE_PROFILE"],"attributes":{"department":["IT"],"createTimestamp":["x"]},"access":{"view":true}}`,
+			attributes{"pwdReset": {"TRUE"}, "mail": {"a@example.com"}, "givenName": {"Ann"}, "sn": {"Lee"}, "department": {"IT"}},
+			[]string{"the required action UPDATE_PROFILE"},
 		},
 		"SCIM": {
 			`{"schemas":["x"],"userName":"ann","name":{"givenName":"Ann","familyName":"Lee","formatted":"Ann Lee"},"emails":[{"value":"a@example.com","primary":true}],"addresses":[{"country":"NO"}]}`,
@@ -100,8 +92,8 @@ func TestForeign(t *testing.T) {
 		"OpenLDAP": {
 			"# of slapcat\nversion: 1\n\ndn: o=x\nobjectClass: organization\no: x\n\ndn: uid=ann,o=x\r\nobjectClass: inetOrgPerson\r\nuid: ann\r\nMail: a@example.com\r\nmail: b@example.com\r\ncn:: w4RubiBMZWU=\r\n" +
 				"description: one line\r\n  and another\r\nseeAlso:\r\njpegPhoto:: /9j/4A==\r\nuserPassword:: e0NSWVBUfSE=\r\npwdReset: TRUE\r\nentryUUID: 0f2c\r\n\r\nsearch: 2\nresult: 0 Success\n\ndn: cn=x\nobjectClass: person\nobjectClass: contact",
-			attributes{"uid": {"ann"}, "mail": {"a@example.com", "b@example.com"}, "cn": {"Änn Lee"}, "description": {"one line and another"}},
-			[]string{"a forced password change", "jpegPhoto"},
+			attributes{"uid": {"ann"}, "mail": {"a@example.com", "b@example.com"}, "cn": {"Änn Lee"}, "description": {"one line and another"}, "pwdReset": {"TRUE"}},
+			[]string{"jpegPhoto"},
 		},
 		"a table": {
 			"\ufeffStaff of Oslo;;\r\n;;\r\nUser Name;E-Mail;First name;Last Name;Note;\r\nann; a@example.com ;Ann;\"Lee; \"\"Änn\"\"\";\"two\nlines\";x\r\n;;;;;\r\n",
@@ -141,7 +133,7 @@ func TestForeign(t *testing.T) {
 // TestNobody counts what a directory has beside people, and no remarks.
 func TestNobody(t *testing.T) {
 	nobody := 0
-	for _, err := range Read(strings.NewReader("# extended LDIF\n\nversion: 1\n\n# o\ndn: o=x\nobjectClass: organization\n\nsearch: 2\nresult: 0 Success\n\n# numEntries: 1\n"), time.Time{}) {
+	for _, err := range mustOpen(t, strings.NewReader("# extended LDIF\n\nversion: 1\n\n# o\ndn: o=x\nobjectClass: organization\n\nsearch: 2\nresult: 0 Success\n\n# numEntries: 1\n")).Users() {
 		if !errors.Is(err, ErrNotUser) {
 			t.Fatal(err)
 		}

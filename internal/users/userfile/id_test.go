@@ -2,9 +2,7 @@ package userfile
 
 import (
 	"reflect"
-	"strings"
 	"testing"
-	"time"
 )
 
 func TestIDsAndUnverifiedAddresses(t *testing.T) {
@@ -17,18 +15,12 @@ func TestIDsAndUnverifiedAddresses(t *testing.T) {
 		"userName,entryuuid\nann,a-1\n":                     {id, ""},
 		"dn: uid=ann\nuid: ann\nentryUUID: A-1\n":           {map[string][]string{"uid": {"ann"}}, "a-1"},
 		`{"username":"ann","emailVerified":false,"email":"ann@example.com"}`: {
-			map[string][]string{"mail": mail, "emailVerified": {"false"}, "sojournUnverifiedMail": mail}, "",
+			map[string][]string{"mail": mail, "sojournUnverifiedMail": mail}, "",
 		},
-		`{"username":"ann","email":"ann@example.com","email_verified":true}`: {map[string][]string{"mail": mail, "email_verified": {"true"}}, ""},
+		`{"username":"ann","email":"ann@example.com","email_verified":true}`: {map[string][]string{"mail": mail, "sojournUnverifiedMail": {}}, ""},
 	} {
-		var users []User
-		for u, err := range Read(strings.NewReader(text), time.Time{}) {
-			if err != nil {
-				t.Fatal(err)
-			}
-			users = append(users, u)
-		}
-		if len(users) != 1 || !reflect.DeepEqual(users[0].Attributes, want.attributes) || users[0].DirectoryID != want.directoryID {
+		users := all(t, text)
+		if len(users) != 1 || !reflect.DeepEqual(users[0].Attributes, want.attributes) || users[0].SourceID != want.directoryID {
 			t.Errorf("%q is read as %+v", text, users)
 		}
 	}

@@ -13,20 +13,30 @@ import (
 // jsonReader reads users from a JSON file. The file may contain any sequence of users, lists of
 // users, and objects that contain a list of users.
 type jsonReader struct {
-	*fileReader
+	*Reader
 	decoder *json.Decoder
 	skipped int64 // bytes of leading whitespace consumed before the decoder started
+	// itemOffset is the file offset of the item of a top-level list that is being read, or zero.
+	itemOffset int64
+
+	selectedRealm string   // the Keycloak realm whose users were read
+	otherRealms   []string // the Keycloak realms that were skipped
+	hasNextPage   bool     // whether the last API response in the file refers to a further page
 }
 
 // readJSON yields all users in a JSON file. On failure, it also returns the file offset of the
 // error.
-func (r *fileReader) readJSON() (offset int64, err error) {
-	j := &jsonReader{fileReader: r, decoder: json.NewDecoder(r.source), skipped: r.source.offset}
+func (r *Reader) readJSON() (offset int64, err error) {
+	r.report.Format = formatJSON
+	j := &jsonReader{Reader: r, decoder: json.NewDecoder(r.source), skipped: r.source.offset}
 	for more := true; more && err == nil; {
 		more, err = j.readTopLevelValue()
 	}
 	if errors.Is(err, io.EOF) {
-		err = nil
+		err = j.finish()
+	}
+	if j.itemOffset > 0 && errors.Is(err, io.ErrUnexpectedEOF) {
+		return j.itemOffset, err
 	}
 	return j.nextTokenOffset(), err
 }
@@ -59,12 +69,12 @@ func (r *jsonReader) readTopLevelValue() (more bool, err error) {
 	case err != nil:
 		return false, err
 	case open == json.Delim('['):
-		more, err := r.readUserList()
+		more, err := r.readTopLevelList()
 		return more, unexpectedEOF(err)
 	case open != json.Delim('{'):
 		return false, errUnknownFormat
 	}
-	more, err = r.readObject()
+	more, err = r.readObject(false)
 	return more, unexpectedEOF(err)
 }
 
@@ -78,43 +88,122 @@ func unexpectedEOF(err error) error {
 }
 
 // isUserListField reports whether a JSON field holds the list of users in an export or API response
-// of AM, IDM, Keycloak, Cognito, SCIM, Django or Microsoft Graph.
+// of AM, IDM, Keycloak, Cognito, SCIM, Django, Google or Microsoft Graph.
 func isUserListField(name string) bool {
 	return slices.Contains([]string{"result", "users", "resources", "results", "value"}, strings.ToLower(name))
 }
 
-// readObject reads the rest of a JSON object after its opening brace. The object is either one user
-// or a wrapper around a list of users. A wrapper's other fields are skipped and may have any size.
-func (r *jsonReader) readObject() (more bool, err error) {
-	start, hasUserList := r.decodedOffset()-1, false
+// jsonObject is what is known about an object while it is read. The object is a user, a wrapper
+// around a list of users, or a Keycloak realm.
+type jsonObject struct {
+	inList      bool // whether the object is an item of a top-level list
+	hasName     bool // whether it has a field that names a user
+	hasUserList bool
+	realm       string
+	hasNextPage bool
+}
+
+// readObject reads the rest of a JSON object after its opening brace. A wrapper's other fields are
+// skipped and may have any size.
+func (r *jsonReader) readObject(inList bool) (more bool, err error) {
+	start, object := r.decodedOffset()-1, jsonObject{inList: inList}
 	for r.more() {
-		name, err := r.token()
-		if err != nil {
-			return false, err
-		}
-		open, err := r.token()
-		if err != nil {
-			return false, err
-		}
-		if key, _ := name.(string); open == json.Delim('[') && isUserListField(key) {
-			hasUserList = true
-			if more, err := r.readUserList(); err != nil || !more {
-				return false, err
-			}
-		} else if err := r.skipValue(open); err != nil {
+		if more, err := r.readObjectField(&object); err != nil || !more {
 			return false, err
 		}
 	}
-	if _, err := r.token(); err != nil || hasUserList {
-		return err == nil, err
+	if _, err := r.token(); err != nil {
+		return false, err
 	}
 	raw := r.source.bytesBetween(start, r.decodedOffset())
-	if raw == nil {
-		return r.emit(User{}, r.decodedOffset(), errEntryTooLong), nil
+	switch isRealm := object.realm != "" && !object.hasName; {
+	case isRealm && !r.selectRealm(object):
+		return true, nil
+	case object.hasUserList:
+		r.hasNextPage = object.hasNextPage
+		return true, nil
+	case isRealm:
+		return false, fmt.Errorf(`the Keycloak realm %.80q has no users in this file: import its files NAME-users-N.json, or export it with "kc.sh export --users same_file"`, object.realm)
+	case raw == nil:
+		return r.emit(decoded{}, r.line(), errEntryTooLong), nil
 	}
-	u, err := r.decodeUser(raw)
-	return r.emit(u, r.decodedOffset(), err), nil
+	d, err := r.decodeUser(raw)
+	return r.emit(d, r.line(), err), nil
 }
+
+// readObjectField reads one field of an object, and yields its users if it is a list of users. It
+// reports whether the consumer wants more users.
+func (r *jsonReader) readObjectField(object *jsonObject) (more bool, err error) {
+	name, err := r.token()
+	if err != nil {
+		return false, err
+	}
+	open, err := r.token()
+	if err != nil {
+		return false, err
+	}
+	key, _ := name.(string)
+	switch {
+	case object.hasName:
+	case open == json.Delim('[') && isUserListField(key), open == json.Delim('{') && key == "users":
+		if object.realm == "" && r.options.SourceRealm != "" {
+			return false, errors.New(`cannot tell which realm these users belong to: put the field "realm" before "users", as Keycloak does`)
+		}
+		if object.hasUserList = true; object.realm == "" || r.selectRealm(*object) {
+			return r.readUserList(open == json.Delim('{'))
+		}
+	case key == "pagination" && open == json.Delim('{'): // authentik: the number of the next page, or zero
+		page := jsonObject{}
+		for r.more() && err == nil {
+			_, err = r.readObjectField(&page)
+		}
+		if object.hasNextPage = page.hasNextPage; err == nil {
+			_, err = r.token()
+		}
+		return err == nil, err
+	case key == "realm":
+		object.realm, _ = open.(string)
+	case key == "federatedUsers" && r.more():
+		r.report.warn("Keycloak's federatedUsers are not imported, because they belong to an external user store")
+	case slices.Contains([]string{"pagedResultsCookie", "@odata.nextLink", "nextPageToken", "PaginationToken", "next"}, key):
+		object.hasNextPage = open != nil && open != "" && open != 0.0
+	default:
+		object.hasName = key == "name" && !object.hasUserList || r.canNameUser(key) && key != "_id"
+	}
+	return true, r.skipValue(open)
+}
+
+// selectRealm reports whether to import the users of a Keycloak realm. The realms of a list are
+// never merged, so the operator must select one.
+func (r *jsonReader) selectRealm(object jsonObject) bool {
+	selected := r.options.SourceRealm == object.realm
+	if r.options.SourceRealm == "" {
+		selected = !object.inList && (r.selectedRealm == "" || r.selectedRealm == object.realm)
+	}
+	if selected {
+		r.selectedRealm = object.realm
+	} else {
+		r.otherRealms = appendNew(r.otherRealms, object.realm)
+	}
+	return selected
+}
+
+// finish reports what the file as a whole lacks.
+func (r *jsonReader) finish() error {
+	if r.hasNextPage {
+		r.report.warn("the file is only one page of a longer list: fetch and import the other pages too")
+	}
+	switch {
+	case r.options.SourceRealm != "" && r.selectedRealm == "":
+		return fmt.Errorf("the file has no Keycloak realm %q, only %.80q", r.options.SourceRealm, r.otherRealms)
+	case r.options.SourceRealm == "" && len(r.otherRealms) > 0:
+		return fmt.Errorf("the file has the Keycloak realms %.80q: select one with --source-realm", r.otherRealms)
+	}
+	return nil
+}
+
+// line returns the number of the line up to which the input has been decoded.
+func (r *jsonReader) line() int { return r.source.lineNumber(r.decodedOffset()) }
 
 // skipValue consumes the rest of a JSON value, given its first token, which the caller has already
 // read.
@@ -141,16 +230,46 @@ func depthChange(t json.Token) int {
 	return 0
 }
 
-// readUserList yields the users of a JSON list, up to and including the closing bracket. It reports
-// whether the consumer wants more users.
-func (r *jsonReader) readUserList() (more bool, err error) {
+// readTopLevelList yields the users of a list whose items are users or Keycloak realms, up to and
+// including the closing bracket. It reports whether the consumer wants more users.
+func (r *jsonReader) readTopLevelList() (more bool, err error) {
+	for more = true; more && err == nil && r.more(); {
+		var open json.Token
+		if open, err = r.token(); open == json.Delim('{') {
+			r.itemOffset = r.decodedOffset()
+			if more, err = r.readObject(true); err == nil {
+				r.itemOffset = 0
+			}
+		} else if err == nil {
+			err = r.skipValue(open)
+			more = err == nil && r.emit(decoded{}, r.line(), errors.New("expected a user as a JSON object"))
+		}
+	}
+	if more && err == nil {
+		_, err = r.token()
+	}
+	return more && err == nil, err
+}
+
+// readUserList yields the users of a JSON list, up to and including the closing bracket. If byName
+// is true, it reads an object whose keys are the usernames instead, as in Authelia's JSON. It
+// reports whether the consumer wants more users.
+func (r *jsonReader) readUserList(byName bool) (more bool, err error) {
 	for r.more() {
+		var name []field
+		if byName {
+			key, err := r.token()
+			if err != nil {
+				return false, err
+			}
+			name = []field{textField("userName", fmt.Sprint(key))}
+		}
 		var raw json.RawMessage
 		if err := r.decoder.Decode(&raw); err != nil {
 			return false, err
 		}
-		u, err := r.decodeUser(raw)
-		if !r.emit(u, r.decodedOffset(), err) {
+		d, err := r.decodeUser(raw, name...)
+		if !r.emit(d, r.line(), err) {
 			return false, nil
 		}
 	}
@@ -158,47 +277,22 @@ func (r *jsonReader) readUserList() (more bool, err error) {
 	return err == nil, err
 }
 
-func (r *jsonReader) decodeUser(raw json.RawMessage) (User, error) {
+// decodeUser converts a JSON object, in Sojourn's or another system's format, to a user. known holds
+// the fields that the file gives outside the object.
+func (r *jsonReader) decodeUser(raw json.RawMessage, known ...field) (decoded, error) {
 	fields, err := parseObject(raw)
 	if err != nil {
-		return User{}, err
+		return decoded{}, err
 	}
-	return decodeEntry(fields, r.now)
-}
-
-// field is a named value of an entry: a JSON object field, an LDIF attribute or a CSV column.
-type field struct {
-	name  string
-	value json.RawMessage
-}
-
-// parseObject returns the fields of a JSON object in order. It rejects duplicate names, for which
-// encoding/json would silently use the last value.
-func parseObject(raw json.RawMessage) ([]field, error) {
-	d := json.NewDecoder(bytes.NewReader(raw))
-	if open, err := d.Token(); err != nil || open != json.Delim('{') {
-		return nil, errors.New("expected a user as a JSON object")
+	if fields = append(known, fields...); r.isNativeFormat(fields) {
+		return r.decodeNative(fields)
 	}
-	var fields []field
-	seen := map[string]bool{}
-	for d.More() {
-		key, err := d.Token()
-		if err != nil {
-			return nil, err
+	u := r.newEntry()
+	if _, isMapped := r.mapping.targets["id"]; !isMapped {
+		if u.SourceID = keycloakID(fields); u.SourceID != "" {
+			u.store(field{name: "id"}, "user ID")
+			fields = slices.DeleteFunc(fields, func(f field) bool { return f.name == "id" })
 		}
-		name, _ := key.(string) // an object key is always a string
-		if seen[name] {
-			return nil, fmt.Errorf("duplicate field %q", name)
-		}
-		seen[name] = true
-		var value json.RawMessage
-		if err := d.Decode(&value); err != nil {
-			return nil, err
-		}
-		fields = append(fields, field{name, value})
 	}
-	if _, err := d.Token(); err != nil && !errors.Is(err, io.EOF) {
-		return nil, err
-	}
-	return fields, nil
+	return u.decodeForeign(fields)
 }

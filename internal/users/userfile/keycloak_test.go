@@ -16,7 +16,7 @@ func TestKeycloak(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			users, faults := collect(strings.NewReader(text))
-			if len(users) != 1 || len(faults) != 0 || users[0].Status != identity.Inactive || len(users[0].Attributes) != 0 {
+			if len(users) != 1 || len(faults) != 0 || users[0].Status != identity.Inactive || len(users[0].Attributes["oathDeviceProfiles"]) != 1 {
 				t.Fatalf("read %+v, %v", users, faults)
 			}
 			for secret, want := range map[identity.Secret]bool{"correct horse": true, "wrong": false} {
@@ -26,13 +26,7 @@ func TestKeycloak(t *testing.T) {
 			}
 		})
 	}
-	for text, says := range map[string]string{
-		`{"username": "ann", "enabled": false, "credentials": [{"type": "otp"}, {"type": "password", "secretData": "{\"value\": \"cBg8D2DungRB9k76szThf5ehfyBz991ay6PT8Srwk4NQEC0GVAwWLSUGWbcye1xU+dO7fZFld1DsscNlAN1uxw==\", \"salt\": \"MDEyMzQ1Njc4OWFiY2RlZg==\", \"additionalParameters\": {}}", "credentialData": "{\"hashIterations\": 1, \"algorithm\": \"sha512-own\", \"additionalParameters\": {}}"}]}`: "Keycloak algorithm cannot be verified",
-		`{"username":"ann","credentials":[{"type":"password"}]}`: "no valid secretData",
-		`{"username":"ann","credentials":7}`:                     "a list of objects",
-	} {
-		if users, faults := collect(strings.NewReader(text)); len(users) != 0 || len(faults) != 1 || !strings.Contains(faults[0].Error(), says) {
-			t.Errorf("read %+v, %v; want %q", users, faults, says)
-		}
+	if users, faults := collect(strings.NewReader(`{"username":"ann","credentials":[7,{}]}`)); len(users) != 0 || len(faults) != 1 || !strings.Contains(faults[0].Error(), "a list of objects") {
+		t.Errorf("read %+v, %v", users, faults)
 	}
 }

@@ -1,13 +1,11 @@
 package userfile
 
 import (
-	"bufio"
 	"bytes"
 	"encoding/base64"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
+	"iter"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -15,163 +13,195 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// isLDIF reports whether the file's first line, ignoring comments and blank lines, starts with
-// "dn:" or "version:".
-func (r *fileReader) isLDIF() bool {
-	prefix, _ := r.buffered.Peek(sniffBytes) // the error only means that the file is shorter than sniffBytes
+// maxLDIFBytes is the maximum size of an LDIF file, which is held in memory.
+const maxLDIFBytes = 2000 << 20
+
+const reasonBinary = "the value is binary"
+
+// firstLines returns the lines at the start of a file, without comments and blank lines.
+func firstLines(prefix []byte) (lines []string) {
+	inComment := false
 	for line := range bytes.Lines(prefix) {
-		name, _, ok := bytes.Cut(line, []byte(":"))
-		if word := strings.ToLower(string(name)); ok && (word == "dn" || word == "version") {
-			return true
-		}
-		if len(bytes.TrimSpace(line)) > 0 && line[0] != '#' {
-			return false
+		inComment = line[0] == '#' || inComment && line[0] == ' ' // LDIF folds long comments
+		if text := strings.TrimRight(string(line), " \t\r\n"); text != "" && !inComment {
+			lines = append(lines, text)
 		}
 	}
-	return false
+	return lines
 }
 
-// readLDIF yields the users in an LDIF file (RFC 2849), whose records are separated by blank lines.
-// On failure, it also returns the file offset of the error.
-func (r *fileReader) readLDIF() (offset int64, err error) {
-	lines := bufio.NewReader(r.source)
-	next, lastLine := r.source.offset, int64(0) // file offsets of the next line and of the last non-blank line
-	var record []string
-	for {
-		line, err := lines.ReadString('\n')
-		if err != nil && !errors.Is(err, io.EOF) {
-			return next, err
+// isLDIF reports whether a file starts with "dn:", or with the version line of LDIF.
+func isLDIF(prefix []byte) bool {
+	lines := firstLines(prefix)
+	if len(lines) == 0 {
+		return false
+	}
+	name, value, ok := strings.Cut(strings.ToLower(lines[0]), ":")
+	return ok && (name == "dn" || name == "version" && strings.TrimSpace(value) == "1")
+}
+
+// readLDIF yields the users in an LDIF file (RFC 2849). It reads the file twice, first for the
+// groups. On failure, it also returns the file offset of the error.
+func (r *Reader) readLDIF() (offset int64, err error) {
+	r.report.Format = formatLDIF
+	data, err := r.readRest(maxLDIFBytes)
+	if err != nil {
+		return r.source.offset, err
+	}
+	firstLine := r.source.lineNumber(r.source.offset)
+	groups := newLDIFGroups()
+	for _, lines := range ldifRecords(data) {
+		if slices.ContainsFunc(lines, mayStartGroup) {
+			if fields, err := parseLDIFRecord(lines); err == nil {
+				groups.add(fields)
+			}
 		}
-		text := strings.TrimRight(line, "\r\n")
-		if strings.TrimSpace(text) == "" {
-			text = ""
-		} else {
-			lastLine = next
+	}
+	for lastLine, lines := range ldifRecords(data) {
+		fields, err := parseLDIFRecord(lines)
+		if result := valuesOf(fields, "result"); len(result) > 0 && valuesOf(fields, "dn") == nil && !strings.HasPrefix(result[0], "0 ") {
+			r.report.warn(fmt.Sprintf("the file is incomplete, because ldapsearch ended with %.60q: export the rest too", result[0]))
 		}
-		next += int64(len(line))
-		switch {
-		case text == "":
-			if len(record) > 0 {
-				u, parseErr := r.parseLDIFRecord(record)
-				if isMetadata := errors.Is(parseErr, ErrNotUser) && !slices.ContainsFunc(record, isDNLine); !isMetadata && !r.emit(u, lastLine, parseErr) {
-					return lastLine, nil
+		var d decoded
+		if err == nil {
+			d, err = r.decodeLDIFEntry(fields, groups)
+		}
+		// A record without a DN is the version header, a comment or the trailer that ldapsearch prints.
+		if isMetadata := errors.Is(err, ErrNotUser) && valuesOf(fields, "dn") == nil; !isMetadata && !r.emit(d, firstLine+lastLine, err) {
+			break
+		}
+	}
+	return 0, nil
+}
+
+// ldifRecords yields the unfolded lines of each record, with the index of the record's last line.
+// Blank lines separate records.
+func ldifRecords(data []byte) iter.Seq2[int, [][]byte] {
+	return func(yield func(int, [][]byte) bool) {
+		var record [][]byte
+		index := -1
+		for line := range bytes.Lines(data) {
+			index++
+			text := slices.Clip(bytes.TrimRight(line, "\r\n")) // clipped, so that unfolding copies instead of overwriting data
+			switch {
+			case len(bytes.TrimSpace(text)) == 0:
+				if len(record) > 0 && !yield(index-1, record) {
+					return
 				}
+				record = nil
+			case text[0] == ' ' && len(record) > 0:
+				record[len(record)-1] = append(record[len(record)-1], text[1:]...)
+			default:
+				record = append(record, text)
 			}
-			record, r.source.remaining = nil, MaxEntryBytes
-		case text[0] == ' ' && len(record) > 0:
-			record[len(record)-1] += text[1:]
-		default:
-			record = append(record, text)
 		}
-		if err != nil && text == "" {
-			return lastLine, nil
+		if len(record) > 0 {
+			yield(index, record)
 		}
 	}
 }
 
-// isDNLine reports whether a line is the "dn:" line that starts an LDIF entry. A record without one
-// is the version header, a comment or the trailer that ldapsearch prints.
-func isDNLine(line string) bool {
-	name, _, _ := strings.Cut(line, ":")
-	return strings.EqualFold(name, "dn")
-}
-
-// parseLDIFRecord converts the unfolded lines of an LDIF record to a user. It returns ErrNotUser
-// for entries such as groups. Syntax errors name only the attribute, because the value may be a
-// password.
-func (r *fileReader) parseLDIFRecord(lines []string) (User, error) {
-	var entry rawEntry
+// parseLDIFRecord converts the unfolded lines of an LDIF record to fields, in their original order.
+// Attribute names are case-insensitive. Syntax errors name only the attribute, because the value
+// may be a password.
+func parseLDIFRecord(lines [][]byte) (fields []field, err error) {
+	position := map[string]int{}
 	for _, line := range lines {
-		name, value, ok := strings.Cut(line, ":")
-		switch {
-		case line[0] == '#', line == "-":
+		if line[0] == '#' || string(line) == "-" {
 			continue
-		case !ok:
-			return User{}, errors.New(`a line has no colon; expected "attribute: value", or a leading space on a continuation line`)
-		case strings.HasPrefix(value, "<"):
-			return User{}, fmt.Errorf("%s: references to other files are not supported; include the value itself", name)
-		case strings.HasPrefix(value, ":"):
-			raw, err := base64.StdEncoding.DecodeString(strings.TrimSpace(value[1:]))
-			if err != nil {
-				return User{}, fmt.Errorf("%s: invalid base64", name)
-			}
-			value = string(raw)
-		default:
-			value = strings.TrimSpace(value)
 		}
-		if strings.EqualFold(name, "changetype") && !strings.EqualFold(value, "add") {
-			return User{}, fmt.Errorf("LDIF change records (%.20s) are not supported; export the entries instead", value)
-		}
-		entry.add(name, value)
-	}
-	if !entry.isPerson() {
-		return User{}, ErrNotUser
-	}
-	u, err := entry.toUser(r)
-	if ids := u.Attributes[identity.AttributeID]; len(ids) > 0 {
-		u.DirectoryID = strings.ToLower(ids[0]) // package ldap also converts stable IDs to lower case
-		delete(u.Attributes, identity.AttributeID)
-	}
-	return u, err
-}
-
-// rawEntry collects the multi-valued attributes of one LDIF record or CSV row, in their original
-// order.
-type rawEntry struct {
-	names   []string
-	values  [][]string
-	skipped []string // names of attributes that cannot be imported, such as binary ones
-}
-
-// add appends a value to an attribute, whose name is case-insensitive. A binary value is recorded
-// as skipped instead.
-func (entry *rawEntry) add(name, value string) {
-	isControl := func(r rune) bool { return r < ' ' && !strings.ContainsRune("\t\r\n", r) }
-	if !utf8.ValidString(value) || strings.ContainsFunc(value, isControl) {
-		entry.skipped = append(entry.skipped, name)
-		return
-	}
-	index := slices.IndexFunc(entry.names, func(known string) bool { return strings.EqualFold(known, name) })
-	if index < 0 {
-		entry.names, entry.values = append(entry.names, name), append(entry.values, nil)
-		index = len(entry.names) - 1
-	}
-	entry.values[index] = append(entry.values[index], value)
-}
-
-func (entry *rawEntry) valuesOf(name string) []string {
-	index := slices.IndexFunc(entry.names, func(known string) bool { return strings.EqualFold(known, name) })
-	if index < 0 {
-		return nil
-	}
-	return entry.values[index]
-}
-
-// isPerson reports whether the entry is a user and not a container, group or computer. An entry
-// without an objectClass is a user if it has a username attribute.
-func (entry *rawEntry) isPerson() bool {
-	classes := strings.Split(strings.ToLower(strings.Join(entry.valuesOf("objectClass"), ";")), ";") // Microsoft's csvde joins all object classes with semicolons
-	hasClass := func(wanted ...string) bool {
-		return slices.ContainsFunc(classes, func(class string) bool { return slices.Contains(wanted, class) })
-	}
-	if classes[0] == "" {
-		return slices.ContainsFunc(entry.names, func(name string) bool { _, ok := usernameRank(name); return ok })
-	}
-	return hasClass("person", "organizationalperson", "inetorgperson", "user", "account", "posixaccount", "inetuser") && !hasClass("computer", "contact")
-}
-
-// toUser converts the attributes of an LDIF entry to a validated user, by the same field names as
-// other systems' JSON exports. Skipped binary attributes are listed in the user's NotImported.
-func (entry *rawEntry) toUser(r *fileReader) (User, error) {
-	fields := make([]field, len(entry.names))
-	for i, name := range entry.names {
-		encoded, err := json.Marshal(entry.values[i])
+		name, value, err := parseLDIFLine(string(line))
 		if err != nil {
-			return User{}, err
+			return nil, err
 		}
-		fields[i] = field{name, encoded}
+		index, seen := position[strings.ToLower(name)]
+		switch {
+		case seen && strings.EqualFold(name, "dn"):
+			return nil, errors.New("the record has several dn lines: separate entries with an empty line")
+		case !seen:
+			index, position[strings.ToLower(name)] = len(fields), len(fields)
+			fields = append(fields, field{name: name, unreadable: reasonBinary})
+		}
+		if !isBinary(value) {
+			fields[index].values, fields[index].unreadable = append(fields[index].values, value), ""
+		}
 	}
-	u, err := validateUser(decodeForeignUser(fields, r.now))
-	u.NotImported = append(u.NotImported, entry.skipped...)
-	return u, err
+	return fields, nil
+}
+
+func parseLDIFLine(line string) (name, value string, err error) {
+	name, value, ok := strings.Cut(line, ":")
+	switch {
+	case !ok:
+		return "", "", errors.New(`a line has no colon; expected "attribute: value", or a leading space on a continuation line`)
+	case strings.HasPrefix(value, "<"):
+		return "", "", fmt.Errorf("%s: references to other files are not supported; include the value itself", name)
+	case strings.HasPrefix(value, ":"):
+		raw, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(value[1:]), ""))
+		if err != nil {
+			return "", "", fmt.Errorf("%s: invalid base64", name)
+		}
+		return name, string(raw), nil
+	}
+	if value = strings.TrimSpace(value); strings.EqualFold(name, "changetype") && !strings.EqualFold(value, "add") {
+		return "", "", fmt.Errorf("LDIF change records (%.20s) are not supported; export the entries instead", value)
+	}
+	return name, value, nil
+}
+
+// isBinary reports whether a value is not text.
+func isBinary(value string) bool {
+	return !utf8.ValidString(value) || strings.ContainsFunc(value, func(r rune) bool { return r < ' ' && !strings.ContainsRune("\t\r\n", r) })
+}
+
+// decodeLDIFEntry converts an LDIF entry to a user. It returns ErrNotUser for entries such as groups.
+// An entry without an objectClass is a user if it has a username attribute.
+func (r *Reader) decodeLDIFEntry(fields []field, groups *ldifGroups) (decoded, error) {
+	classes := objectClasses(fields)
+	if len(classes) > 0 && !isPersonClass(classes) || len(classes) == 0 && !slices.ContainsFunc(fields, func(f field) bool { return r.canNameUser(f.name) }) {
+		return decoded{}, ErrNotUser
+	}
+	u := r.newEntry()
+	if groups.ownsToken(fields) {
+		u.lostFactors, r.namesFactors = []string{"OTP token"}, true
+	}
+	if memberships := groups.groupsOf(fields); len(memberships) > 0 {
+		f := field{name: "group entries"}
+		if targets, isMapped := r.mapping.find(f.name); isMapped && len(targets) == 0 {
+			u.leaveOut(f, reasonDropped)
+		} else {
+			u.addGroups(memberships...)
+			u.store(f, "groups")
+		}
+	}
+	d, err := u.decodeForeign(fields)
+	if ids := d.Attributes[identity.AttributeID]; len(ids) > 0 {
+		d.SourceID = strings.ToLower(ids[0]) // package ldap also converts stable IDs to lower case
+		delete(d.Attributes, identity.AttributeID)
+	}
+	return d, err
+}
+
+// valuesOf returns the values of the field with the given case-insensitive name.
+func valuesOf(fields []field, name string) []string {
+	if index := slices.IndexFunc(fields, func(f field) bool { return strings.EqualFold(f.name, name) }); index >= 0 {
+		return fields[index].values
+	}
+	return nil
+}
+
+// objectClasses returns an entry's object classes in lower case. Microsoft's csvde joins them with
+// semicolons.
+func objectClasses(fields []field) []string {
+	return strings.FieldsFunc(strings.ToLower(strings.Join(valuesOf(fields, "objectClass"), ";")), func(r rune) bool { return r == ';' })
+}
+
+func hasAny(list []string, wanted ...string) bool {
+	return slices.ContainsFunc(list, func(s string) bool { return slices.Contains(wanted, s) })
+}
+
+// isPersonClass reports whether an entry with these object classes is a user, and not a container,
+// group or computer.
+func isPersonClass(classes []string) bool {
+	return hasAny(classes, "person", "organizationalperson", "inetorgperson", "user", "account", "posixaccount", "inetuser") && !hasAny(classes, "computer", "contact")
 }

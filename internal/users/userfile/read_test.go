@@ -10,20 +10,59 @@ import (
 	"testing/iotest"
 	"time"
 
+	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 	"sojourn/internal/users/password"
 )
 
-// collect reads an import to its end.
-func collect(r io.Reader) (users []identity.Identity, faults []error) {
-	for i, err := range Read(r, time.Unix(1800000000, 0)) {
+func testOptions() Options {
+	return Options{Now: time.Date(2027, 1, 15, 0, 0, 0, 0, time.UTC), Roles: realm.RoleGroups{Administrators: []string{"admins"}}}
+}
+
+// readFile reads a file to its end.
+func readFile(r io.Reader, options Options) (users []User, faults []error, interpretation Interpretation) {
+	reader, err := NewReader(r, options)
+	if err != nil {
+		return nil, []error{err}, Interpretation{}
+	}
+	for u, err := range reader.Users() {
 		if err != nil {
 			faults = append(faults, err)
 			continue
 		}
-		users = append(users, i.Identity)
+		users = append(users, u)
+	}
+	return users, faults, reader.Interpretation()
+}
+
+// readValid reads a file that has no invalid entries.
+func readValid(t *testing.T, text string, options Options) ([]User, Interpretation) {
+	t.Helper()
+	users, faults, interpretation := readFile(strings.NewReader(text), options)
+	for _, err := range faults {
+		if !errors.Is(err, ErrNotUser) {
+			t.Fatalf("%.200s: %v", text, err)
+		}
+	}
+	return users, interpretation
+}
+
+// collect reads a file with the default options.
+func collect(r io.Reader) (users []identity.Identity, faults []error) {
+	read, faults, _ := readFile(r, testOptions())
+	for _, u := range read {
+		users = append(users, u.Identity)
 	}
 	return users, faults
+}
+
+func mustOpen(t *testing.T, r io.Reader) *Reader {
+	t.Helper()
+	reader, err := NewReader(r, testOptions())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return reader
 }
 
 const importHash = "$2b$04$/1VrAhmx/biF92qmqeg4tOXfqi/wpebWoxxlLz07QZOjyRT0pH80u"
@@ -66,7 +105,7 @@ func TestReadImport(t *testing.T) {
 		"lines":              {demoLine + "\n" + `{"name":"ann"}` + "\n", []identity.Identity{demo, ann}},
 		"blank lines":        {"\n\n" + demoLine + "\r\n\r\n" + `{"name":"ann"}`, []identity.Identity{demo, ann}},
 		"byte order mark":    {"\xef\xbb\xbf" + `{"name":"ann"}`, []identity.Identity{ann}},
-		"entry over lines":   {idmEntry + idmEntry, []identity.Identity{idm, idm}},
+		"entry over lines":   {idmEntry + amEntry, []identity.Identity{idm, am}},
 		"array":              {"[" + demoLine + "," + idmEntry + "]\n", []identity.Identity{demo, idm}},
 		"empty array":        {"[]", nil},
 		"answer of AM":       {`{"result":[` + amEntry + `],"resultCount":1,"pagedResultsCookie":null}`, []identity.Identity{am}},
@@ -104,17 +143,12 @@ func TestReadImportFaults(t *testing.T) {
 		users       int
 	}{
 		"bad name":           {`{"name":"a,b"}`, 1, 1, "invalid user name", 0},
-		"no name":            {`{"mail":"x@example.com"}`, 1, 1, "no user name", 0},
+		"no name":            {`{"room":"7"}`, 1, 1, "no user name", 0},
 		"goes on":            {"{\"name\":\"ann\"}\n{\"name\":\"\"}\n{\"name\":\"bob\"}", 2, 2, "it is empty", 2},
 		"member twice":       {`{"name":"ann","name":"bob"}`, 1, 1, `duplicate field "name"`, 0},
 		"attribute twice":    {`{"name":"ann","attributes":{"a":"1","a":"2"}}`, 1, 1, "without duplicate names", 0},
 		"unknown member":     {`{"name":"ann","role":"x"}`, 1, 1, `unknown field "role"`, 0},
 		"attribute object":   {`{"name":"ann","attributes":{"a":{}}}`, 1, 1, `"a" must be a string`, 0},
-		"clear, lower case":  {`{"userName":"ann","userpassword":"hunter2"}`, 1, 1, "plaintext passwords", 0},
-		"password in clear":  {`{"userName":"ann","password":"hunter2"}`, 1, 1, "plaintext passwords", 0},
-		"hash of no use":     {`{"userName":"ann","userPassword":"{SSHA}W6ph5Mm5Pz8GgiULbPgzG37mj9"}`, 1, 1, "{SSHA} requires base64", 0},
-		"hash that costs":    {`{"name":"ann","hash":"` + strings.Replace(importHash, "$04$", "$31$", 1) + `"}`, 1, 1, "too expensive to verify", 0},
-		"encrypted password": {`{"userName":"ann","password":{"$crypto":{"type":"x-simple-encryption"}}}`, 1, 1, "$crypto", 0},
 		"two passwords":      {`{"userName":"ann","password":"` + importHash + `","userPassword":"$2b$05$qp/5fz4yytnv2MKOnPNyp.PqECnWOM9zw6B/5cuXGedyp75fUu/LO"}`, 1, 1, "another password", 0},
 		"two statuses":       {`{"userName":"ann","accountStatus":"active","inetUserStatus":"Inactive"}`, 1, 1, "another status", 0},
 		"strange status":     {`{"name":"ann","status":"sleeping"}`, 1, 1, "not a valid status", 0},
@@ -123,7 +157,7 @@ func TestReadImportFaults(t *testing.T) {
 		"cut in an entry":    {"{\"name\":\"ann\"}\n{\"name\":", 2, 2, "unexpected EOF", 1},
 		"cut in an array":    {`[{"name":"ann"}`, 2, 1, "unexpected EOF", 1},
 		"cut in an answer":   {`{"result":[{"name":"ann"}]`, 2, 1, "unexpected EOF", 1},
-		"not JSON":           {"name,mail\nann,x", 1, 1, "unknown file format", 0},
+		"not JSON":           {"name,room\nann,x", 1, 1, "unknown file format", 0},
 		"number":             {"17", 1, 1, "unknown file format", 0},
 		"answer without":     {`{"resultCount":0}`, 1, 1, "no user name", 0},
 		"result is no list":  {`{"result":{}}`, 1, 1, "no user name", 0},
@@ -140,6 +174,18 @@ func TestReadImportFaults(t *testing.T) {
 		"an endless quote":   {"login,mail\nann,\"" + strings.Repeat("x,\n", MaxEntryBytes), 1, 2, "longer than", 0},
 		"neither yes nor no": {"login,active\nann,perhaps", 1, 2, "\"perhaps\" is neither", 0},
 		"a rounded number":   {"Tel;Login\n1;1,23457E+11", 1, 2, "has rounded", 0},
+		"a workbook":         {"PK\x03\x04\x14\x00", 1, 1, "save the sheet as CSV", 0},
+		"Markdown":           {"```json\n[]\n```", 1, 1, "Markdown", 0},
+		"comment":            {"// users\n[]", 1, 1, "comment", 0},
+		"gzip":               {"\x1f\x8b\x08\x00", 1, 1, "gunzip", 0},
+		"ambiguous date":     {"login,expires\nann,1/12/2027", 1, 2, "day or the month", 0},
+		"not a date":         {"login,expires\nann,soon", 1, 2, "not a date", 0},
+		"duplicate":          {"login\nann\nANN", 2, 0, "duplicate of entry 1", 1},
+		"joined records":     {"dn: uid=ann,o=x\nuid: ann\ndn: uid=bob,o=x\nuid: bob", 1, 4, "several dn lines", 0},
+		"htpasswd line":      {"ann:" + importHash + "\nhunter2", 2, 2, "no colon", 1},
+		"YAML list":          {"users:\n- hunter2", 1, 1, "maps each user name", 0},
+		"YAML user":          {"users:\n  ann: hunter2\n  bob: {}", 1, 2, "the user's fields", 1},
+		"YAML merge loop":    {"users:\n  ann: &a\n    <<: *a", 1, 2, "the user's fields", 0},
 		"endless blanks":     {strings.Repeat(" ", 2*MaxEntryBytes) + `{"name":"ann"}`, 1, 1, "longer than", 0},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -171,7 +217,7 @@ func TestReadImportStopsWhenTold(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := 0
-			for range Read(strings.NewReader(text), time.Time{}) {
+			for range mustOpen(t, strings.NewReader(text)).Users() {
 				n++
 				break
 			}
@@ -207,7 +253,7 @@ func (e *endless) Read(p []byte) (int, error) {
 func TestReadImportStreams(t *testing.T) {
 	var source endless
 	n := 0
-	for i, err := range Read(&source, time.Time{}) {
+	for i, err := range mustOpen(t, &source).Users() {
 		if err != nil || i.Name == "" {
 			t.Fatalf("user %d: %+v, %v", n, i, err)
 		}
@@ -230,10 +276,13 @@ func FuzzReadImport(f *testing.F) {
 	} {
 		f.Add(text)
 	}
+	for name := range samples {
+		f.Add(readSample(f, name))
+	}
 	f.Fuzz(func(t *testing.T, text string) {
 		users, faults := collect(iotest.HalfReader(strings.NewReader(text)))
 		for _, i := range users {
-			if identity.CheckName(identity.StripInvisible(i.Name)) != nil || i.Hash != "" && password.Check(i.Hash) != nil || i.Admin || i.Realm != "" {
+			if identity.CheckName(identity.StripInvisible(i.Name)) != nil || i.Hash != "" && password.Check(i.Hash) != nil || i.Admin && !strings.Contains(text, "true") || i.Realm != "" {
 				t.Fatalf("let through %+v", i)
 			}
 			if i.Status != "" && i.Status != identity.Active && i.Status != identity.Inactive {
@@ -243,7 +292,7 @@ func FuzzReadImport(f *testing.F) {
 		entry, lines := 0, 1+strings.Count(text, "\n")+strings.Count(text, "\r")
 		for _, err := range faults {
 			var fault *Error
-			if !errors.As(err, &fault) || fault.Entry < entry || fault.Line < 1 || fault.Line > lines {
+			if !errors.As(err, &fault) || fault.Entry < entry || fault.Line < 0 || fault.Line > lines {
 				t.Fatalf("fault %v", err)
 			}
 			entry = fault.Entry

@@ -15,6 +15,8 @@ func translateToEnglish(word string) string {
 		return "lastname"
 	case "emailadresse", "mailadresse", "adresseemail", "adressemail", "courriel", "correo", "correoelectronico", "indirizzoemail":
 		return "email"
+	case "gruppen", "gruppe", "groupes", "groupe", "grupos", "grupo", "gruppi", "gruppo":
+		return "groups"
 	case "telefon", "telefonnummer", "telephone", "telefono":
 		return "phonenumber"
 	case "passwort", "kennwort", "motdepasse", "contrasena":
@@ -29,7 +31,7 @@ func translateToEnglish(word string) string {
 		return "inactive"
 	case "deaktiviert", "desactive", "desactivado", "disattivato":
 		return "disabled"
-	case "gesperrt", "bloque", "verrouille", "bloqueado", "bloccato":
+	case "gesperrt", "bloquee", "bloque", "verrouille", "bloqueado", "bloqueada", "bloccato":
 		return "blocked"
 	case "geloscht", "supprime", "eliminado", "eliminato": //nolint:misspell // these words are not English
 		return "deleted"

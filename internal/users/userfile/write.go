@@ -19,7 +19,7 @@ type nativeUser struct {
 	Admin      bool                `json:"admin,omitempty"`
 }
 
-// Write writes a user as one line of JSON in Sojourn's own format, which Read can import.
+// Write writes a user as one line of JSON in Sojourn's own format, which a Reader can import.
 func Write(w io.Writer, user identity.Identity) error {
 	var line bytes.Buffer
 	e := json.NewEncoder(&line)
