@@ -102,7 +102,7 @@ func (c *backupCounter) forRealm(name realm.Name) *RealmSummary {
 func (c *backupCounter) count(decoded any) {
 	switch v := decoded.(type) {
 	case identity.Identity:
-		if v.Realm != identity.PseudoRealm {
+		if !identity.IsPseudoRealm(v.Realm) {
 			c.forRealm(v.Realm).Users++
 		}
 	case session.Session:

@@ -57,7 +57,7 @@ func Check(user identity.Identity, proof Proof, required Requirement) Gap {
 	used, secondFactors := proof.Methods, secondFactorMethods(user)
 	if len(secondFactors) == 0 || !required.Enrolled && !required.MFA && !required.Strongest {
 		switch {
-		case required.MFA && !used.hasFirstFactor(), !required.Since.IsZero() && !proof.At.After(required.Since):
+		case required.MFA && !used.HasFirstFactor(), !required.Since.IsZero() && !proof.At.After(required.Since):
 			return NeedsPassword
 		case required.MFA:
 			return NeedsEnrollment
@@ -70,7 +70,7 @@ func Check(user identity.Identity, proof Proof, required Requirement) Gap {
 	switch {
 	case !used.usedAfter(required.Since, secondFactors...):
 		return NeedsSecondFactor
-	case !used.hasFirstFactor() && (required.MFA || required.Strongest && user.HasPassword()):
+	case !used.HasFirstFactor() && (required.MFA || required.Strongest && user.HasPassword()):
 		return NeedsPassword
 	}
 	return Satisfied

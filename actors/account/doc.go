@@ -3,6 +3,7 @@
 //
 //   - Methods records how a user authenticated, and when.
 //   - Check compares those methods with the account's authenticators and a Requirement.
+//   - IsBlocked and IsSessionRevoked apply an LDAP directory's account state where no bind happens.
 //   - Diff lists the security-relevant changes between two states of an account.
 //   - Invitation lets a new user choose a first password or passkey.
 //   - Editor is the only way to change an existing account. It authorizes the change, writes the

@@ -119,15 +119,15 @@ func (ms Methods) AMR() []string {
 			values = append(values, amr)
 		}
 	}
-	if ms.Has(Passkey) || ms.hasFirstFactor() && ms.Has(TOTP, Push, SecurityKey, RecoveryCode) {
+	if ms.Has(Passkey) || ms.HasFirstFactor() && ms.Has(TOTP, Push, SecurityKey, RecoveryCode) {
 		values = append(values, "mfa")
 	}
 	slices.Sort(values)
 	return slices.Compact(values)
 }
 
-// hasFirstFactor reports whether the user proved something other than possession of a device.
-func (ms Methods) hasFirstFactor() bool {
+// HasFirstFactor reports whether the user proved something other than possession of a device.
+func (ms Methods) HasFirstFactor() bool {
 	return ms.Has(Password, EmailLink, EmailCode, SMSCode, IdentityProvider, SecurityQuestions, RememberMe, Passkey)
 }
 

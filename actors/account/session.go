@@ -1,7 +1,6 @@
 package account
 
 import (
-	"sojourn/cts/session"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
@@ -13,12 +12,4 @@ import (
 // cluster. Journeys do not require it there either.
 func SessionRequirement(settings *realm.Settings, user identity.Identity, mixedCluster bool) Requirement {
 	return Requirement{MFA: PolicyRequiresMFA(settings, user), Enrolled: settings.MFA.Mode == realm.MFAEnrolled && !mixedCluster}
-}
-
-// ReplacedSince reports whether the session's account was deleted and another account was created
-// with the same name. This can happen only with LDAP, because deleting an LDAP entry does not
-// revoke sessions.
-func ReplacedSince(user identity.Identity, sess session.Session) bool {
-	id := sess.Properties[session.PropertyAccount]
-	return id != "" && user.AccountID() != "" && id != user.AccountID()
 }

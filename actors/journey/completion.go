@@ -63,9 +63,13 @@ func (e *executor) completeSuccess() Done {
 		return e.approveWithoutProfile(name)
 	case e.state.isRevoked(e.env.JourneyID, profile.Identity):
 		return e.failureResult(errRevoked)
+	case profile.Identity.Directory.AwaitsNewPassword() && !profile.Identity.Locked(e.env.Now):
+		return e.failureResult(errAwaitsNewPassword)
 	case e.isLockedOut(profile.Identity):
 		e.reason = lockReason(profile.Identity)
 		return Done{Message: messageLockedOut, Lockout: true}
+	case e.state.reliesOnRevokedSession(e.env, profile.Identity):
+		return e.failureResult(errRevoked)
 	}
 	if profile = e.syncProviderGroups(profile); !profile.OK {
 		return e.failureResult(errAccountReplaced)
@@ -195,9 +199,7 @@ func (e *executor) successResult(username, universalID string) Done {
 	sess.Admin = user.Admin
 	sess.Properties = sessionProperties(user, e.env.Settings, e.state.Ending.Properties)
 	sess.Properties[session.PropertyContextID] = e.env.JourneyID.AuditID()
-	if user.InDirectory && user.AccountID() != "" {
-		sess.Properties[session.PropertyAccount] = user.AccountID()
-	}
+	account.BindSession(user, sess.Properties)
 	delete(sess.Properties, session.PropertyMethods)
 	if methods := e.state.combinedProof(e.env, username).Methods; !methods.IsZero() {
 		sess.Properties[session.PropertyMethods] = methods.String()

@@ -78,6 +78,12 @@ func (s *State) AuthorizeChange(p *Plan, env Env, user identity.Identity, change
 	if user.Disabled(env.Settings.Lockout) && !p.unlocks {
 		return node.Refusal{Reason: node.AccountInactive, Text: "the account is disabled"}
 	}
+	if s.reliesOnRevokedSession(env, user) {
+		return errRevoked
+	}
+	if user.Directory.AwaitsNewPassword() && !changes.Password {
+		return errAwaitsNewPassword
+	}
 	if env.MixedCluster || !env.Settings.Account.StrongestLogin {
 		return nil
 	}
@@ -212,12 +218,15 @@ func (e *executor) forgetProofOfOtherSession() {
 
 // isLockedOut reports whether an account lock blocks this login. A temporary lock only serves to
 // stop password guessing, so it does not block a passkey, or a correct password from an IP address
-// where the user has logged in before.
+// where the user has logged in before. A lock in an LDAP directory blocks every login.
 func (e *executor) isLockedOut(user identity.Identity) bool {
+	if account.IsBlocked(user, e.env.Now) {
+		return true
+	}
 	if !user.Locked(e.env.Now) {
 		return false
 	}
 	used := e.state.loginOf(user.Name).Methods
 	exempt := used.Has(account.Passkey) || used.Has(account.Password) && slices.Contains(user.KnownAddresses, identity.RateLimitKey(e.request.ClientIP))
-	return user.Status == identity.Inactive || !exempt
+	return !exempt
 }

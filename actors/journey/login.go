@@ -90,6 +90,12 @@ var errRevoked = node.Refusal{ //nolint:gochecknoglobals // an error value, whic
 	Text:   "the login was revoked: since it began, the password or email address changed, the account was disabled, or all sessions were ended",
 }
 
+// errAwaitsNewPassword ends a login that skips a password change which the LDAP directory demands.
+var errAwaitsNewPassword = node.Refusal{ //nolint:gochecknoglobals // an error value, which is never modified
+	Reason: node.PasswordExpired,
+	Text:   "the LDAP directory requires a new password: the user must log in with the password and change it",
+}
+
 // bindToAccount associates the login with the current state of an account, and clears the recorded
 // authentication methods.
 func (l *Login) bindToAccount(user identity.Identity) {
@@ -166,7 +172,16 @@ func (s *State) isRevoked(id ID, user identity.Identity) bool {
 	l, marker := s.loginOf(user.Name), user.Revocation()
 	replaced := l.ID != "" && l.ID != user.AccountID()
 	emailChanged := l.Email != "" && l.Email != emailDigest(user) && marker.By != id.Mark()
-	return replaced || emailChanged || s.IsRevokedBy(id, user.Name, marker)
+	// While an LDAP directory awaits a new password, it hides the time of the last password change, so
+	// a reset can move the marker backward.
+	reset := user.Directory.AwaitsNewPassword() && l.ID != "" && l.Seen.After(marker.Logins)
+	return replaced || emailChanged || reset || s.IsRevokedBy(id, user.Name, marker)
+}
+
+// reliesOnRevokedSession reports whether the login takes its user's first factor from a session that
+// a change in the LDAP directory has invalidated.
+func (s *State) reliesOnRevokedSession(env Env, user identity.Identity) bool {
+	return hasSession(env.Request, user.Name) && account.IsSessionRevoked(user, env.Request.Session) && !s.loginOf(user.Name).Methods.HasFirstFactor()
 }
 
 // observeAccount checks the login against an account that a node has just read or written. If the

@@ -31,6 +31,9 @@ const (
 	// PropertyAccount is the session property that holds the stable ID of the user's LDAP entry at
 	// login. It detects that the entry has since been replaced by another user with the same name.
 	PropertyAccount = "am.protected.account"
+	// PropertyPasswordChange holds the last password change in the LDAP directory that the login
+	// knew of, in Unix microseconds. It detects that the password has been changed there since.
+	PropertyPasswordChange = "am.protected.passwordChange"
 	// PropertyOIDCSessionID links the session to the OAuth grants that it authorized. It is set
 	// when the first grant is issued. See Session.OIDCSessionID.
 	PropertyOIDCSessionID = "OidcSid"
@@ -57,7 +60,7 @@ func derivedPropertyNames() []string {
 // PingAM, clients and journey nodes cannot set protected properties.
 func IsProtectedProperty(name string) bool {
 	switch name {
-	case PropertyContextID, PropertyNodeType, PropertyWebhooks, PropertyDevice, PropertyHost, PropertyAuthTime, PropertyMethods, PropertyAccount, PropertyAgent, PropertyOIDCSessionID, "amlbcookie", "AuthType", "FullLoginURL", "HostName", "IndexType",
+	case PropertyContextID, PropertyNodeType, PropertyWebhooks, PropertyDevice, PropertyHost, PropertyAuthTime, PropertyMethods, PropertyAccount, PropertyPasswordChange, PropertyAgent, PropertyOIDCSessionID, "amlbcookie", "AuthType", "FullLoginURL", "HostName", "IndexType",
 		"Locale", "loginURL", "successURL", PropertyReference:
 		return true
 	}

@@ -69,7 +69,7 @@ func (r *Request) RequireLogin(user identity.Identity, required account.Requirem
 	if err != nil {
 		return err
 	}
-	if account.ReplacedSince(user, caller) {
+	if account.IsSessionRevoked(user, caller.Properties) {
 		return ErrUnauthorized
 	}
 	gap := account.Check(user, account.SessionProof(caller), required)

@@ -139,6 +139,11 @@ func (f *authorizeFlow) run() (code string, err error) {
 	if err != nil {
 		return "", err
 	}
+	if account.IsSessionRevoked(u.Identity, sess.Properties) { // the password was changed in the LDAP directory
+		login := f.firstLogin()
+		login.previousSession, login.forceAuth = sess.ID, true
+		return "", f.redirectToLogin(login)
+	}
 	next, err := f.missingLogin(sess, u)
 	if err != nil {
 		return "", err

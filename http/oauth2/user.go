@@ -31,7 +31,7 @@ func missingIDError(r *api.Request, name string) error {
 	return fmt.Errorf("%w: the user's ID is not visible", identity.ErrUnavailable)
 }
 
-// findUser returns the account with a name, or grant.ErrInvalidToken if it is missing or inactive.
+// findUser returns the account with a name, or grant.ErrInvalidToken if it is missing or blocked.
 func (s *Server) findUser(r *api.Request, name string) (user, error) {
 	ident, err := s.config.User(r.Context(), r.Realm, name)
 	switch {
@@ -40,7 +40,7 @@ func (s *Server) findUser(r *api.Request, name string) (user, error) {
 		// Derive an ID from the name that cannot collide with a real account's.
 		id := uuid.NewSHA1(uuid.NameSpaceURL, []byte("sojourn:no-profile:"+string(r.Realm.Key())+"\x00"+identity.Key(name)))
 		return user{identity.Identity{Realm: r.Realm, Name: name}, id.String()}, nil
-	case errors.Is(err, identity.ErrNotFound), err == nil && ident.Status == identity.Inactive:
+	case errors.Is(err, identity.ErrNotFound), err == nil && account.IsBlocked(ident, r.Now):
 		return user{}, grant.ErrInvalidToken
 	case err != nil:
 		return user{}, err

@@ -24,6 +24,8 @@ type realmDirectory struct {
 
 	realm   realm.Name
 	servers []string
+	// users adds the state that the embedded store holds for the directory's users.
+	users userstore.Directory
 }
 
 // accountStore gives the REST API access to the users of all realms, in the embedded store or in
@@ -54,7 +56,7 @@ func (a accountStore) Identity(ctx context.Context, realmName realm.Name, name s
 // CodeLocks returns the time until which each of a user's one-time code authenticators is locked.
 // The embedded store also holds the locks of LDAP users.
 func (a accountStore) CodeLocks(ctx context.Context, realmName realm.Name, name string, now time.Time) (map[identity.Authenticator]time.Time, error) {
-	return a.users.Default.CodeLocks(ctx, realmName, name, now)
+	return a.users.CodeLocks(ctx, realmName, name, now)
 }
 
 // Candidates returns a page of up to limit users that may match filter f, starting after the
@@ -72,6 +74,9 @@ func (a accountStore) Candidates(ctx context.Context, realmName realm.Name, f fi
 	if errors.Is(err, ldap.ErrTooMany) {
 		return nil, api.Error{Status: http.StatusForbidden, Message: d.messagePrefix() +
 			" returned more entries than its size limit for bindDN allows: raise the limit, or narrow the query with a filter"}
+	}
+	for i := 0; i < len(found) && err == nil; i++ {
+		found[i], err = d.users.AddLocalState(ctx, realmName, found[i])
 	}
 	return found, err
 }
@@ -111,7 +116,7 @@ func (a accountStore) Apply(ctx context.Context, realmName realm.Name, name stri
 		return identity.Identity{}, err
 	}
 	if edit.Change.Status == identity.Active {
-		if err := a.users.Default.UnlockCodes(ctx, realmName, name); err != nil {
+		if err := a.users.UnlockCodes(ctx, realmName, name); err != nil {
 			return identity.Identity{}, err
 		}
 	}

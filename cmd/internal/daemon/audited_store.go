@@ -102,6 +102,10 @@ func (a auditedStore) logUserChange(ctx context.Context, operation string, befor
 	if user.Name == "" { // the user was deleted
 		user, fields = before, nil
 	}
+	if identity.IsPseudoRealm(user.Realm) { // restoring or deleting a directory record changes an LDAP user
+		user.Realm, user.Name = user.RecordOwner()
+		operation = "MODIFY"
+	}
 	a.trail.LogUserChange(audit.UserChange{
 		RunAs: api.CallerIDFromContext(ctx), Transaction: server.TransactionID(ctx), Operation: operation,
 		User: user.Realm.UniversalID(user.Name, a.userSuffix), Realm: user.Realm, ChangedFields: fields,

@@ -25,6 +25,9 @@ func (d *Daemon) startBackgroundTasks(catalog *catalog.Catalog) (stop func()) {
 	if d.realmsDir != nil {
 		wg.Go(func() { d.realmsDir.Watch(ctx, isLeader) })
 	}
+	for _, directory := range d.directories {
+		wg.Go(func() { d.newDirectorySync(directory).run(ctx, isLeader) })
+	}
 	wg.Go(func() { d.compareClocks(ctx) })
 	listener := d.sessionFeed.Listen()
 	wg.Go(func() { d.auditSessionEvents(ctx, listener) })

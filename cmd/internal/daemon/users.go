@@ -41,8 +41,8 @@ func (d *Daemon) openUsers() (userstore.ByRealm, error) {
 			return userstore.ByRealm{}, fmt.Errorf("ldap for realm %s: %w", name, err)
 		}
 		d.addCleanup(withNilError(opened.Close))
-		users.Realms[name.Key()] = userstore.Directory{LDAP: opened, Local: embedded, IsMixedCluster: d.isMixedCluster}
-		d.directories[name.Key()] = realmDirectory{opened, name, c.Servers}
+		users.Realms[name.Key()] = userstore.Directory{LDAP: opened, Local: embedded, IsMixedCluster: d.isMixedCluster, Log: d.config.Log}
+		d.directories[name.Key()] = realmDirectory{opened, name, c.Servers, users.Realms[name.Key()]}
 	}
 	return users, nil
 }

@@ -21,8 +21,8 @@ func CheckDirectoryAccess(realm, server string, access ldap.Access) []Finding {
 			withRemedy(Failure, "grant bindDN read access, or list the attributes in ignoredAttributes if no user has them"))
 	}
 	if len(access.ReadOnly) > 0 {
-		found = append(found, newFinding(check, "%s: %s can be read but not written, so users cannot enroll, and TOTP and recovery codes stored there are refused because their use cannot be recorded", where, strings.Join(access.ReadOnly, ", ")).
-			withRemedy(Warning, "add the attributes to writable and grant bindDN write access"))
+		found = append(found, newFinding(check, "%s: %s can be read but not written, so Sojourn stores changes itself, and other servers that read the directory do not see them", where, strings.Join(access.ReadOnly, ", ")).
+			withRemedy(Warning, "if PingAM shares the directory, add the attributes to writable and grant bindDN write access"))
 	}
 	if !access.SchemaKnown {
 		found = append(found, newFinding(check, "%s: bindDN cannot read the schema, so authenticators that an ACL hides look absent", where).

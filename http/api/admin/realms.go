@@ -282,7 +282,7 @@ func (c Config) deleteRealmContents(r *api.Request, realmName realm.Name) error 
 			}
 		}
 	}
-	return nil
+	return c.deleteDirectoryRecords(r.Context(), realmName) // last, so that no journey is left that would accept a password alone
 }
 
 // deleteUsers deletes users and ends their sessions. Sessions are ended before the deletion,

@@ -19,11 +19,15 @@ import (
 // restoreUsers makes the stored users match the backup. It merge-joins the two lists, which are
 // sorted in the same order, and writes the differences concurrently.
 func (rr *realmRestorer) restoreUsers() error {
+	hasRecord, err := rr.restoreDirectoryRecords()
+	if err != nil {
+		return err
+	}
 	group, ctx := errgroup.WithContext(rr.r.Context())
 	group.SetLimit(maxConcurrentUserWrites)
 	var cursor *userCursor
 	pendingRealms := maps.Clone(rr.backupRealms) // realms for which the backup has had no users so far
-	err := rr.backup.Each(func(realm.Document) error { return nil }, func(saved identity.Identity) error {
+	err = rr.backup.Each(func(realm.Document) error { return nil }, func(saved identity.Identity) error {
 		if _, inScope := rr.backupRealms[saved.Realm]; !inScope || rr.userKey != "" && (identity.Key(saved.Name) != rr.userKey || saved.Realm != rr.rootRealm) {
 			return ctx.Err()
 		}
@@ -54,7 +58,7 @@ func (rr *realmRestorer) restoreUsers() error {
 	if writeErr := group.Wait(); writeErr != nil { // a failed write cancels ctx, so report it instead of the resulting err
 		return writeErr
 	}
-	if rr.userKey != "" && cursor == nil && err == nil {
+	if rr.userKey != "" && cursor == nil && !hasRecord && err == nil {
 		return &api.ConflictError{Reason: "The backup has no user " + rr.report.User + " in realm " + string(rr.rootRealm)}
 	}
 	return err

@@ -23,4 +23,14 @@ type DirectoryState struct {
 	// GroupDNs holds the distinguished names of the groups that the user's attributes list by their
 	// short names. Realm settings may name a group in either way.
 	GroupDNs []string
+	// SessionsRevoked is the value of Revocation.Logins after the last password change that Sojourn
+	// did not make itself. Sessions that recorded an earlier value are no longer valid.
+	SessionsRevoked time.Time
+}
+
+// AwaitsNewPassword reports whether the password must be changed at the next login, and the
+// directory hides when it was last set. An administrator may have reset the password, so nothing
+// that predates this state can be trusted.
+func (s DirectoryState) AwaitsNewPassword() bool {
+	return s.PasswordExpired && s.PasswordChanged.IsZero()
 }

@@ -72,6 +72,16 @@ func (r Revocation) Next(now time.Time, by Digest, keepTokens bool) Revocation {
 	return r
 }
 
+// Merge returns the marker that revokes everything that r or other revokes.
+func (r Revocation) Merge(other Revocation) Revocation {
+	tokens := maxTime(r.Tokens, other.Tokens)
+	if other.Logins.After(r.Logins) {
+		r = other
+	}
+	r.Tokens = tokens
+	return r
+}
+
 // Values encodes r for storage in the user attribute AttributeRevocation, as a list with one string
 // of space-separated fields.
 func (r Revocation) Values() []string {

@@ -81,6 +81,9 @@ func (d *Repository) Search(ctx context.Context, r realm.Name, attribute, value 
 	if !isValidAttributeName(attribute) || isPasswordAttribute(attribute) || value == "" {
 		return identity.Identity{}, fmt.Errorf("search by %q: %w", attribute, identity.ErrNotFound)
 	}
+	if attribute == identity.AttributeID {
+		return d.findByID(ctx, r, value)
+	}
 	e, err := d.findOne(ctx, func(c *conn, dom domain) (entry, error) {
 		return d.searchOne(ctx, c, dom, r, equalityFilter(attribute, value))
 	})

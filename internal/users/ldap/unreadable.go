@@ -7,11 +7,13 @@ import (
 	"time"
 
 	"github.com/go-ldap/ldap/v3"
+
+	"sojourn/internal/users/identity"
 )
 
 // unreadableValue replaces the values of an authenticator attribute that the service account may
-// not read. It does not parse as a device, so journeys fail instead of skipping the second factor.
-const unreadableValue = "unreadable: the LDAP bind account has no read access to this attribute"
+// not read.
+const unreadableValue = identity.UnreadableValue
 
 const (
 	// absenceBatchSize limits how many LDAP entries are covered by one search that tests whether a

@@ -2,6 +2,7 @@ package userstore
 
 import (
 	"context"
+	"time"
 
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
@@ -56,6 +57,34 @@ func (b ByRealm) Authenticate(ctx context.Context, r realm.Name, name string, pa
 // user in the realm's user store.
 func (b ByRealm) AuthenticateFactor(ctx context.Context, r realm.Name, name string, g identity.Guess, check identity.CheckFunc) (identity.Verdict, identity.Identity, error) {
 	return b.repositoryFor(r).AuthenticateFactor(ctx, r, name, g, check)
+}
+
+// CodeLocks is Embedded.CodeLocks for a user in the realm's user store.
+func (b ByRealm) CodeLocks(ctx context.Context, r realm.Name, name string, now time.Time) (map[identity.Authenticator]time.Time, error) {
+	name, err := b.findCounterName(ctx, r, name)
+	if err != nil {
+		return nil, err
+	}
+	return b.Default.CodeLocks(ctx, r, name, now)
+}
+
+// UnlockCodes is Embedded.UnlockCodes for a user in the realm's user store.
+func (b ByRealm) UnlockCodes(ctx context.Context, r realm.Name, name string) error {
+	name, err := b.findCounterName(ctx, r, name)
+	if err != nil {
+		return err
+	}
+	return b.Default.UnlockCodes(ctx, r, name)
+}
+
+// findCounterName returns the counterName of the named user.
+func (b ByRealm) findCounterName(ctx context.Context, r realm.Name, name string) (string, error) {
+	directory, isLDAP := b.Realms[r.Key()]
+	if !isLDAP {
+		return name, nil
+	}
+	user, err := directory.Lookup(ctx, r, name)
+	return counterName(user), err
 }
 
 // Update applies a change to a user in the realm's user store.

@@ -30,7 +30,7 @@ func (e *Embedded) verifyCode(ctx context.Context, lookup lookupFunc, r realm.Na
 	if err != nil {
 		return identity.Mismatch, identity.Identity{}, err
 	}
-	key := e.authenticatorKey(r, user.Name, g.Authenticator)
+	key := e.authenticatorKey(r, counterName(user), g.Authenticator)
 	verdict, counted, err := e.checkWithCounter(ctx, key, func(ctx context.Context, counter identity.Identity) (bool, error) {
 		if counter.Name == "" {
 			return false, nil
@@ -56,6 +56,15 @@ func (e *Embedded) verifyCode(ctx context.Context, lookup lookupFunc, r realm.Na
 		return identity.MatchButLocked, user, nil
 	}
 	return identity.Match, user, nil
+}
+
+// counterName returns the name under which a user's wrong codes are counted. For an LDAP user it
+// contains the stable ID, so that the counters follow a renamed entry. No username contains a NUL.
+func counterName(user identity.Identity) string {
+	if user.InDirectory && user.AccountID() != "" {
+		return "id\x00" + user.AccountID()
+	}
+	return user.Name
 }
 
 // verifyCodeForUnknownUser rejects a code for a username that has no account. It does the same

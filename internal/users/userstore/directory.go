@@ -3,79 +3,99 @@ package userstore
 import (
 	"context"
 	"errors"
+	"log/slog"
+	"time"
 
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
 
-// Directory is an identity.Repository for LDAP users. It combines the LDAP directory with the state
-// that the embedded store holds for its users: revocation markers, unverified email addresses and
-// failure counters for one-time codes. None of these needs write access to the directory.
+// Directory is an identity.Repository for LDAP users. It combines each LDAP entry with the state
+// that the embedded store holds for it: second factors, identity provider links, the revocation
+// marker, unverified email addresses and counters. None of these needs write access to the
+// directory, or a change of its schema.
 type Directory struct {
 	LDAP  identity.DirectoryRepository
 	Local *Embedded
 	// IsMixedCluster reports whether the cluster has members of release 0.3.0. They do not read the
 	// stable IDs of LDAP users, and would reject a login, cookie or transaction that contains one.
-	// Nil means false.
+	// They do not read directory records either. Nil means false.
 	IsMixedCluster func() bool
+	// Log receives the reason why a second factor or link was not stored. It may be nil.
+	Log *slog.Logger
 }
 
 var _ identity.Repository = Directory{}
 
-// markerRecord returns the record that holds a user's revocation marker, which may not be stored yet.
-func (d Directory) markerRecord(ctx context.Context, r realm.Name, name string) (identity.Identity, error) {
-	return d.Local.readAuxiliary(ctx, ldapUserKey(r, name))
-}
-
-// withLocalState completes an LDAP user with the state that the embedded store holds: when the
-// user's logins and tokens were last revoked, and which email addresses are unverified. If err is
-// not nil, it returns user and err unchanged.
-func (d Directory) withLocalState(ctx context.Context, r realm.Name, user identity.Identity, err error) (identity.Identity, error) {
-	if err != nil || user.Name == "" {
-		return user, err
-	}
-	record, err := d.markerRecord(ctx, r, user.Name)
-	if err != nil {
-		return identity.Identity{}, err
-	}
-	if d.IsMixedCluster != nil && d.IsMixedCluster() {
-		user = user.WithoutID()
-	}
-	user = identity.Apply(user, setUnverifiedEmail(record.Attributes[identity.AttributeUnverifiedEmail]))
-	return withMarker(user, record.Attributes[identity.AttributeRevocation]), nil
-}
-
-// withMarker returns the user with the revocation marker attribute set to marker.
-func withMarker(user identity.Identity, marker []string) identity.Identity {
-	return identity.Apply(user, identity.SetAttributes{Attributes: map[string][]string{identity.AttributeRevocation: marker}})
-}
+func (d Directory) isMixedCluster() bool { return d.IsMixedCluster != nil && d.IsMixedCluster() }
 
 // Lookup finds an LDAP user by name, and adds the state from the embedded store.
 func (d Directory) Lookup(ctx context.Context, r realm.Name, name string) (identity.Identity, error) {
-	user, err := d.LDAP.Lookup(ctx, r, name)
-	return d.withLocalState(ctx, r, user, err)
+	entry, err := d.LDAP.Lookup(ctx, r, name)
+	if err != nil {
+		return identity.Identity{}, err
+	}
+	return d.AddLocalState(ctx, r, entry)
 }
 
-// Search finds the single LDAP user whose attribute has the value, and adds the state from the
-// embedded store.
-func (d Directory) Search(ctx context.Context, r realm.Name, attribute, value string) (identity.Identity, error) {
-	user, err := d.LDAP.Search(ctx, r, attribute, value)
-	return d.withLocalState(ctx, r, user, err)
+// AddLocalState completes a user who was read from the LDAP directory with the state that the
+// embedded store holds. It returns an entry without a name unchanged.
+func (d Directory) AddLocalState(ctx context.Context, r realm.Name, entry identity.Identity) (identity.Identity, error) {
+	if entry.Name == "" {
+		return entry, nil
+	}
+	state, err := d.readState(ctx, r, entry)
+	if err != nil {
+		return identity.Identity{}, err
+	}
+	return d.combine(state), nil
 }
+
+// recentRevocation is how long a revocation may have been concurrent with a bind. It covers the
+// clock difference that members tolerate.
+const recentRevocation = 2 * time.Minute
 
 // Authenticate verifies a password with an LDAP bind. The returned user has the time of the last
 // revocation as it was before the bind. A concurrent password change therefore still revokes this
 // login, whose bind may have accepted the old password.
 func (d Directory) Authenticate(ctx context.Context, r realm.Name, name string, password identity.Secret, g identity.Guess) (identity.Verdict, identity.Identity, error) {
+	start := d.Local.now()
+	verdict, user, err := d.bind(ctx, r, name, password, g)
+	if err != nil || verdict != identity.Match || identity.SameName(user.Name, name) {
+		return verdict, user, err
+	}
+	// The user entered another login attribute, such as the email address, so the marker could not
+	// be read before the bind. If it may have moved since, verify the password again.
+	record, err := d.markerRecord(ctx, r, user.Name)
+	if err != nil {
+		return identity.Mismatch, identity.Identity{}, err
+	}
+	if record.Revocation().Logins.After(start.Add(-recentRevocation)) {
+		return d.bind(ctx, r, user.Name, password, g)
+	}
+	return verdict, user, nil
+}
+
+// bind verifies a password. If the marker of the given name moves during the bind, the returned
+// user has the earlier marker.
+func (d Directory) bind(ctx context.Context, r realm.Name, name string, password identity.Secret, g identity.Guess) (identity.Verdict, identity.Identity, error) {
 	before, err := d.markerRecord(ctx, r, name)
 	if err != nil {
 		return identity.Mismatch, identity.Identity{}, err
 	}
-	verdict, user, err := d.LDAP.Authenticate(ctx, r, name, password, g)
-	if user, err = d.withLocalState(ctx, r, user, err); err == nil && identity.SameName(user.Name, name) {
-		user = withMarker(user, before.Attributes[identity.AttributeRevocation])
+	verdict, entry, err := d.LDAP.Authenticate(ctx, r, name, password, g)
+	if err != nil || entry.Name == "" {
+		return verdict, entry, err
 	}
-	return verdict, user, err
+	state, err := d.readState(ctx, r, entry)
+	if err != nil {
+		return identity.Mismatch, identity.Identity{}, err
+	}
+	user := d.combine(state)
+	if identity.SameName(user.Name, name) && state.byName.Revocation() != before.Revocation() {
+		user = withMarker(user, before.Revocation())
+	}
+	return verdict, user, nil
 }
 
 // AuthenticateFactor verifies a credential other than the password for an LDAP user, and counts
@@ -84,79 +104,42 @@ func (d Directory) AuthenticateFactor(ctx context.Context, r realm.Name, name st
 	return d.Local.verifyCode(ctx, d.Lookup, r, name, g, check)
 }
 
-// Update applies a change to an LDAP user. Two attributes are written to the embedded store instead
-// of the directory: the unverified email addresses, and the record of when logins and tokens were
-// last revoked. A change that sets the latter must contain nothing else.
-func (d Directory) Update(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
-	switch change := c.(type) {
-	case identity.SetAttributes:
-		if len(change.Attributes[identity.AttributeRevocation]) > 0 {
-			if err := d.moveMarker(ctx, r, name, identity.Identity{Attributes: change.Attributes}.Revocation()); err != nil {
-				return identity.Identity{}, err
-			}
-			return d.Lookup(ctx, r, name)
-		}
-		others, err := d.storeUnverifiedEmail(ctx, r, name, change.Attributes)
-		if err != nil {
-			return identity.Identity{}, err
-		}
-		c = identity.SetAttributes{Attributes: others}
-	case identity.CompareAndSet:
-		entry, err := d.LDAP.Lookup(ctx, r, name)
-		user, err := d.withLocalState(ctx, r, entry, err)
-		if err != nil {
-			return identity.Identity{}, err
-		}
-		if !change.Matches(user) {
-			return identity.Identity{}, realm.ErrConflict
-		}
-		if change.Attributes, err = d.storeUnverifiedEmail(ctx, r, name, change.Attributes); err != nil {
-			return identity.Identity{}, err
-		}
-		change.Fingerprint = entry.Fingerprint(change.At)
-		c = change
-	}
-	user, err := d.LDAP.Update(ctx, r, name, c)
-	return d.withLocalState(ctx, r, user, err)
-}
-
-// moveMarker stores a revocation of an LDAP user's logins, and possibly tokens, in the embedded
-// store. It advances the times of the last revocation to the given ones, or beyond them if another
-// revocation came first. It retries on write conflicts.
-func (d Directory) moveMarker(ctx context.Context, r realm.Name, name string, to identity.Revocation) error {
-	for range maxMarkerAttempts {
-		record, err := d.markerRecord(ctx, r, name)
-		if err != nil {
-			return err
-		}
-		next, now := record.Revocation().Next(to.Logins, to.By, to.Tokens.Before(to.Logins)), d.Local.now()
-		attributes := map[string][]string{identity.AttributeRevocation: next.Values()}
-		_, err = d.Local.updateAuxiliary(ctx, ldapUserKey(r, name), identity.CompareAndSet{Fingerprint: record.Fingerprint(now), At: now, Attributes: attributes})
-		if !errors.Is(err, realm.ErrConflict) {
-			return err
-		}
-	}
-	return identity.ErrOverloaded
-}
-
-// maxMarkerAttempts limits how often moveMarker retries after conflicts with concurrent
-// revocations.
-const maxMarkerAttempts = 50
-
 // ChangePassword verifies the old password and sets a new one in the LDAP directory.
 func (d Directory) ChangePassword(ctx context.Context, r realm.Name, name string, old, next identity.Secret, g identity.Guess) (identity.Verdict, identity.Identity, error) {
-	verdict, user, err := d.LDAP.ChangePassword(ctx, r, name, old, next, g)
-	user, err = d.withLocalState(ctx, r, user, err)
+	before, err := d.LDAP.Lookup(ctx, r, name)
+	if err != nil && !isMissing(err) {
+		return identity.Mismatch, identity.Identity{}, err
+	}
+	verdict, entry, err := d.LDAP.ChangePassword(ctx, r, name, old, next, g)
+	if err != nil {
+		return verdict, entry, err
+	}
+	if verdict == identity.Match {
+		entry = d.recordOwnPasswordChange(ctx, r, before, entry)
+	}
+	user, err := d.AddLocalState(ctx, r, entry)
 	return verdict, user, err
 }
 
 // ResetPassword sets a password in the LDAP directory without verifying the old one.
 func (d Directory) ResetPassword(ctx context.Context, r realm.Name, name string, next identity.Secret) (identity.Identity, error) {
-	user, err := d.LDAP.ResetPassword(ctx, r, name, next)
-	return d.withLocalState(ctx, r, user, err)
+	before, err := d.LDAP.Lookup(ctx, r, name)
+	if err != nil {
+		return identity.Identity{}, err
+	}
+	entry, err := d.LDAP.ResetPassword(ctx, r, name, next)
+	if err != nil {
+		return identity.Identity{}, err
+	}
+	return d.AddLocalState(ctx, r, d.recordOwnPasswordChange(ctx, r, before, entry))
 }
 
 // Create passes a new account to the LDAP repository, which rejects it with identity.ErrReadOnly.
 func (d Directory) Create(ctx context.Context, user identity.Identity, password identity.Secret) (identity.Identity, error) {
 	return d.LDAP.Create(ctx, user, password)
+}
+
+// isMissing reports whether err means that no user, or no unique user, was found.
+func isMissing(err error) bool {
+	return errors.Is(err, identity.ErrNotFound) || errors.Is(err, identity.ErrAmbiguous)
 }

@@ -1,0 +1,61 @@
+package oauth2_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"sojourn/actors/account"
+	"sojourn/cts/session"
+	"sojourn/internal/users/identity"
+)
+
+// loginFromDirectory makes ann an LDAP user, and returns a session of hers.
+func (s *stand) loginFromDirectory() session.TokenID {
+	s.editAnn(func(who identity.Identity) identity.Identity {
+		who.InDirectory = true
+		return who.WithID("ann-1", s.clock.Now())
+	})
+	cookie, _ := s.login("ann", func(c *session.CreateRequest) {
+		properties := map[string]string{}
+		account.BindSession(s.Users.All["/alpha"]["ann"], properties)
+		c.Session = c.Session.WithProperties(properties)
+	})
+	return cookie
+}
+
+func TestAccountThatTheDirectoryBlocks(t *testing.T) {
+	for name, block := range map[string]func(*identity.Identity, time.Time){
+		"locked":               func(who *identity.Identity, now time.Time) { who.Failures.Until = now.Add(time.Minute) },
+		"change at next logon": func(who *identity.Identity, _ time.Time) { who.Directory.PasswordExpired = true },
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newStand(t)
+			cookie := s.loginFromDirectory()
+			all := s.issue(cookie)
+			s.editAnn(func(who identity.Identity) identity.Identity {
+				block(&who, s.clock.Now())
+				return who
+			})
+			if got := s.accepted(all); got != "tokeninfo introspect" {
+				t.Errorf("the tokens are accepted at %q", got)
+			}
+			if _, response := s.authorize(cookie); response.Has("code") {
+				t.Errorf("the session gets %v", response)
+			}
+		})
+	}
+}
+
+func TestSessionAfterPasswordChangeInTheDirectory(t *testing.T) {
+	s := newStand(t)
+	cookie := s.loginFromDirectory()
+	s.editAnn(func(who identity.Identity) identity.Identity {
+		who.Directory.SessionsRevoked = s.clock.Now()
+		return who
+	})
+	if to, query := s.authorize(cookie); !strings.HasSuffix(to, "/XUI/") || query.Get("ForceAuth") != "true" {
+		t.Errorf("the earlier session leads to %s with %v", to, query)
+	}
+	s.issue(s.loginFromDirectory())
+}
