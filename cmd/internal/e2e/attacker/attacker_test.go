@@ -111,9 +111,7 @@ func listExpectedEvents(created []*realm) (events []string) {
 			events = append(events, describeJourney("attacker started", r.release, journey), describeJourney("owner completed", r.release, journey))
 		}
 		for mix := range methods(deviceMixes) {
-			if devices := mix * app; r.users != readOnlyLDAP || devices&^app == 0 {
-				events = append(events, describeMix(r.realmConfig, devices))
-			}
+			events = append(events, describeMix(r.realmConfig, mix*app))
 		}
 	}
 	events = append(events, gotProviderGroup)

@@ -1,7 +1,9 @@
 // Package attacker is a seeded, model-based test of account security, against a real server.
 //
-// Each sequence creates one account, in the embedded store or in OpenLDAP, with a mix of
-// authenticators. An attacker holds a random subset of its password, its mailbox, an old session, a
+// Each sequence creates one account, in the embedded store, in OpenLDAP or in Active Directory,
+// with a mix of authenticators.
+//
+// An attacker holds a random subset of the account's password, its mailbox, an old session, a
 // waiting login and an old link. The attacker runs built-in journeys, header logins, REST calls and
 // OAuth requests, and uses whatever they yield. The owner and an operator act in between.
 //
@@ -26,5 +28,6 @@
 //
 //	go test ./cmd/internal/e2e/attacker -run TestAttacker -seed 123 -v  # repeat one sequence
 //	go test ./cmd/internal/e2e/attacker -run TestAttacker -rounds 3     # 168 sequences, as in CI
+//	SAMBA=DIR go test ./cmd/internal/e2e/attacker -run TestActiveDirectory  # as root
 //	go test ./cmd/internal/e2e/attacker -run TestMutants -mutants -timeout 2h
 package attacker

@@ -116,8 +116,6 @@ type model struct {
 	stored   account
 	password string
 	disabled bool
-	// readOnly is true if the server may read the account's devices, but not write them.
-	readOnly bool
 	// mfaPolicy is true while a policy of the realm, a group or a role applies to the account.
 	mfaPolicy bool
 	// revocations counts the revocations so far. An email is valid while it stays the same.
@@ -197,7 +195,7 @@ func (m *model) findViolation(a *attempt, allows func(proof) bool) rule {
 		return ""
 	case allows(valid.merge(a.revokedProof())):
 		return revocationRule
-	case m.hasUnreadableDevice(), m.readOnly && len(m.stored.devices) > 0:
+	case m.hasUnreadableDevice():
 		return unreadableRule
 	}
 	return strongestRule

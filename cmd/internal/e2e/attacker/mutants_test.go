@@ -53,7 +53,7 @@ var mutants = []mutant{
 		{editorFile, "if revoked != revokeNothing {\n", "if revoked != revokeNothing && !op.edit.Revoke {\n"},
 	}},
 	{"LDAP users have no marker", revocationRule, "", []edit{
-		{"internal/users/userstore/directory.go", "if err := d.moveMarker(ctx, r, name, identity.Identity{Attributes: change.Attributes}.Revocation()); err != nil {", "if err := ctx.Err(); err != nil {"},
+		{"internal/users/userstore/directory_update.go", "return d.revoke(ctx, r, name, identity.Identity{Attributes: change.Attributes}.Revocation())", "return d.Lookup(ctx, r, name)"},
 	}},
 	{"logins ignore the marker", revocationRule, "", []edit{
 		{loginFile, "return marker.Logins.After(seen) && marker.RevokesLogin(id.Mark(), seen)", "return seen.IsZero() && false"},

@@ -75,7 +75,7 @@ func (s *sequence) setEmailAddressInDirectory() bool {
 
 func (s *sequence) removeDevice() bool {
 	d := pick(s, s.stored.devices)
-	if !d.readable || s.readOnly {
+	if !d.readable {
 		return false
 	}
 	must(s.t, s.server.operator.RemoveDevice(s.t.Context(), s.realm.name, s.victim, wire.DeviceKind(d.kind.path), d.UUID))

@@ -15,11 +15,8 @@ const (
 
 // canOwnerSignIn reports whether the account is in a state in which the owner's login must succeed.
 func (s *sequence) canOwnerSignIn() bool {
-	switch {
-	case s.disabled, s.hasUnreadableDevice(), s.emailsSent[s.stored.email] > maxEmails:
+	if s.disabled || s.hasUnreadableDevice() || s.emailsSent[s.stored.email] > maxEmails {
 		return false
-	case s.readOnly: // the use of a code cannot be recorded, and nobody can enroll
-		return s.secondFactors() == 0 && !s.mfaPolicy
 	}
 	return s.unapprovedPushes <= maxUnapprovedPushes || s.secondFactors()&phone == 0
 }
@@ -114,7 +111,7 @@ func (s *sequence) manageAccount(journey, change string) bool {
 func (s *sequence) enrollDevice() bool {
 	kind := pick(s, deviceKinds)
 	hasPhone := kind.method == phone && s.secondFactors()&phone != 0 // an account has at most one
-	return !s.readOnly && !hasPhone && s.manageAccount(kind.journey, addedDevice(kind))
+	return !hasPhone && s.manageAccount(kind.journey, addedDevice(kind))
 }
 
 // resetPassword has the owner reset the password and log in from a new IP address, which a lockout

@@ -89,7 +89,7 @@ func (p providerRealm) expect(result, wantResult, user, attribute string, want .
 
 // TestProviderSync checks groups, profiles and restrictions with the built-in journeys of each release.
 func TestProviderSync(t *testing.T) {
-	s := startServerWith(t, nil)
+	s := startServerWith(t, nil, nil)
 	for _, c := range realms[:2] {
 		r := s.createRealm(t, c)
 		for name, run := range map[string]func(providerRealm){

@@ -16,9 +16,11 @@ type userSource string
 
 const (
 	embedded userSource = "embedded"
-	// writableLDAP lets the server write authenticators. readOnlyLDAP lets it only read them.
-	writableLDAP userSource = "LDAP"
-	readOnlyLDAP userSource = "read-only LDAP"
+	// writableLDAP lets the server write authenticators. readOnlyLDAP lets it only read them, so it
+	// stores changes itself.
+	writableLDAP    userSource = "LDAP"
+	readOnlyLDAP    userSource = "read-only LDAP"
+	activeDirectory userSource = "Active Directory"
 )
 
 // The releases whose built-in journeys are tested.
@@ -77,8 +79,14 @@ func (s *server) createRealm(t *testing.T, c realmConfig) *realm {
 	t.Helper()
 	ctx := t.Context()
 	r := &realm{realmConfig: c, store: embeddedStore{s.operator, c.name}}
-	if c.users != embedded {
+	switch c.users {
+	case embedded:
+	case writableLDAP:
 		r.store = s.directory.createStore(t, c)
+	case readOnlyLDAP:
+		r.store = recordStore{embeddedStore{s.operator, c.name}, s.directory.createStore(t, c)}
+	case activeDirectory:
+		r.store = recordStore{embeddedStore{s.operator, c.name}, &domainStore{domain: s.domain}}
 	}
 	if c.name != "/" {
 		must(t, s.operator.CreateRealm(ctx, path.Dir(c.name), path.Base(c.name)))

@@ -61,6 +61,9 @@ type sequence struct {
 	// cookies, grants and client-side sessions of the next two seconds. The test uses none of them, so
 	// that a sequence does not depend on its speed.
 	wasDisabled bool
+	// awaitsSessionCheck is true between a change in the domain and the end of the account's sessions.
+	// They still exist then, but must not yield anything.
+	awaitsSessionCheck bool
 }
 
 // action is one thing that the attacker, the owner or the operator can do. run returns false if it is
@@ -94,13 +97,17 @@ func runSequence(t *testing.T, server *server, r *realm, seed int, c *coverage) 
 	s.stealSome() // from the account before it has a second factor
 	s.enrollDevices(seed / len(realms) % deviceMixes)
 	s.stealSome()
+	defenses := defenderActions
+	if r.users == activeDirectory {
+		defenses = slices.Concat(defenses, domainActions)
+	}
 	for range actionsPerSequence {
 		if s.chance(72) {
 			s.perform(attackerActions)
 			continue
 		}
 		revocations := s.revocations
-		if s.perform(defenderActions); s.chance(60) {
+		if s.perform(defenses); s.chance(60) {
 			s.retryEverything()
 		}
 		if s.revocations > revocations && s.chance(60) {
@@ -126,7 +133,6 @@ func (s *sequence) createAccounts() {
 	if s.realm.lockout && s.realm.users == embedded { // a directory counts wrong passwords by itself
 		s.guesses.passwordLimit = lockoutLimit
 	}
-	s.readOnly = s.realm.users == readOnlyLDAP
 	s.owner.address, s.attacker.address = s.generateIPAddress(), s.generateIPAddress()
 	s.victim, s.group = s.generateName("victim"), pick(s, []string{staffGroup, staffGroup, readerGroup, adminGroup})
 	values := attributes{"mail": {s.generateEmailAddress()}, "isMemberOf": {s.group}}
@@ -153,11 +159,11 @@ func (s *sequence) enrollDevices(mix int) {
 	for i, kind := range deviceKinds {
 		switch {
 		case mix&(1<<i) == 0, s.secondFactors()&kind.method != 0:
-		case !s.readOnly:
+		case s.realm.users != readOnlyLDAP || kind.method != app:
 			s.manageAccount(kind.journey, addedDevice(kind))
-		case kind.method == app:
+		default: // an app that another server has written to the LDAP entry
 			d, stored := s.createApp()
-			s.realm.store.writeAttribute(s.t, s.victim, kind.attribute, []string{stored})
+			s.realm.store.(recordStore).entries.writeAttribute(s.t, s.victim, kind.attribute, []string{stored})
 			s.reloadAccount()
 			d.id = s.stored.devices[0].UUID
 			s.giveDevice(s.owner, d)
@@ -238,6 +244,9 @@ func (s *sequence) identifySession(token string) string {
 
 // checkRevokedSessions verifies that the server accepts none of the revoked sessions.
 func (s *sequence) checkRevokedSessions() {
+	if s.awaitsSessionCheck {
+		return
+	}
 	for _, c := range s.sessions {
 		if c.revoked && s.identifySession(c.token) != "" {
 			s.check(revocationRule, "a revoked session is valid")

@@ -24,6 +24,7 @@ import (
 	"sojourn/cmd/internal/secret"
 	"sojourn/http/client"
 	"sojourn/internal/testenv"
+	"sojourn/internal/users/ldap/sambatest"
 	"sojourn/internal/users/password"
 )
 
@@ -47,20 +48,23 @@ type server struct {
 	issuer       string
 	// directory is nil if slapd is not installed.
 	directory *directory
+	// domain is nil unless the test uses Active Directory.
+	domain *sambatest.Domain
 }
 
 const metricsPassword = "metrics-password"
 
 func startServer(t *testing.T) *server {
 	t.Helper()
-	return startServerWith(t, startDirectory(t))
+	return startServerWith(t, startDirectory(t), nil)
 }
 
-// startServerWith starts a server with the given LDAP directory, which may be nil.
-func startServerWith(t *testing.T, directory *directory) *server {
+// startServerWith starts a server with the given OpenLDAP server and domain controller, which may be
+// nil.
+func startServerWith(t *testing.T, directory *directory, domain *sambatest.Domain) *server {
 	t.Helper()
 	s := &server{
-		log: new(logBuffer), mail: startMailServer(t), push: startPushGateway(t), issuer: startIdentityProvider(t), directory: directory,
+		log: new(logBuffer), mail: startMailServer(t), push: startPushGateway(t), issuer: startIdentityProvider(t), directory: directory, domain: domain,
 		http: &http.Client{
 			Transport:     &http.Transport{MaxIdleConnsPerHost: 2 * len(realms)},
 			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
@@ -106,6 +110,9 @@ func (s *server) configure(t *testing.T) config.Config {
 		if r.users != embedded && s.directory != nil {
 			c.LDAP = append(c.LDAP, s.directory.configure(t, r))
 		}
+	}
+	if s.domain != nil {
+		c.LDAP = append(c.LDAP, configureDomain(s.domain))
 	}
 	return c
 }

@@ -146,3 +146,37 @@ func (s embeddedStore) deleteUsers(t *testing.T) {
 		must(t, s.operator.DeleteUser(t.Context(), s.realm, user.Name))
 	}
 }
+
+// recordStore is a userStore for LDAP users whose devices and links the server stores itself.
+type recordStore struct {
+	embeddedStore
+
+	entries userStore
+}
+
+// addUser puts the devices and links into the LDAP entry, if its schema has a place for them.
+func (s recordStore) addUser(t *testing.T, name, password string, values attributes) {
+	s.entries.addUser(t, name, password, values)
+	for _, attribute := range []string{deviceKinds[0].attribute, "aliasList"} {
+		if len(values[attribute]) > 0 {
+			s.writeAttribute(t, name, attribute, values[attribute])
+		}
+	}
+}
+
+func (s recordStore) readUser(t *testing.T, name string) attributes {
+	values := s.embeddedStore.readUser(t, name)
+	values["memberOf"] = slices.DeleteFunc(values["memberOf"], func(group string) bool { return group == "Domain Users" || group == "Users" }) // of every user in a domain
+	values["userPassword"] = s.entries.readUser(t, name)["userPassword"]
+	return values
+}
+
+func (s recordStore) writeAttribute(t *testing.T, name, attribute string, values []string) {
+	if attribute == "mail" {
+		s.entries.writeAttribute(t, name, attribute, values)
+		return
+	}
+	s.embeddedStore.writeAttribute(t, name, attribute, values)
+}
+
+func (s recordStore) deleteUsers(t *testing.T) { s.entries.deleteUsers(t) }

@@ -36,7 +36,7 @@ func (d *Domain) AddUser(name string, more Attributes) {
 	d.t.Helper()
 	attributes := Attributes{
 		"objectClass": {"user"}, "sAMAccountName": {name}, "userPrincipalName": {name + "@" + DNSName}, "mail": {name + "@example.com"},
-		"givenName": {name}, "sn": {"Example"}, "userAccountControl": {"512"}, "unicodePwd": {encodePassword(Password)},
+		"givenName": {name}, "sn": {"Example"}, "userAccountControl": {"512"}, "unicodePwd": {EncodePassword(Password)},
 	}
 	maps.Copy(attributes, more)
 	d.Add(DN(name), attributes)
@@ -69,6 +69,14 @@ func (d *Domain) Set(dn, attribute string, values ...string) {
 	check(d.t, d.admin.Modify(request))
 }
 
+// Get returns the values of an attribute.
+func (d *Domain) Get(dn, attribute string) []string {
+	d.t.Helper()
+	found, err := d.admin.Search(&ldap.SearchRequest{BaseDN: dn, Scope: ldap.ScopeBaseObject, Filter: "(objectClass=*)", Attributes: []string{attribute}})
+	check(d.t, err)
+	return found.Entries[0].GetAttributeValues(attribute)
+}
+
 // Delete removes an entry.
 func (d *Domain) Delete(dn string) {
 	d.t.Helper()
@@ -78,7 +86,7 @@ func (d *Domain) Delete(dn string) {
 // SetPassword resets a user's password, as an administrator does.
 func (d *Domain) SetPassword(name, password string) {
 	d.t.Helper()
-	d.Set(DN(name), "unicodePwd", encodePassword(password))
+	d.Set(DN(name), "unicodePwd", EncodePassword(password))
 }
 
 // Expire sets a user's account expiry date to yesterday.
@@ -118,8 +126,8 @@ func (d *Domain) Bind(name, password string) string {
 	return code[1]
 }
 
-// encodePassword returns the value of unicodePwd: the password in quotes, in UTF-16LE.
-func encodePassword(password string) string {
+// EncodePassword returns the value of unicodePwd: the password in quotes, in UTF-16LE.
+func EncodePassword(password string) string {
 	var encoded []byte
 	for _, unit := range utf16.Encode([]rune(`"` + password + `"`)) {
 		encoded = binary.LittleEndian.AppendUint16(encoded, unit)
