@@ -52,6 +52,9 @@ func (im *userImport) readPolicy(ctx context.Context, c *client.Client, realm st
 		}
 	}
 	im.options.CurrentGroups = func(name string) ([]string, error) {
+		if !im.overwrite { // an existing user is not changed, and a new user has no groups
+			return nil, nil
+		}
 		user, err := c.User(ctx, realm, name)
 		if client.IsStatus(err, http.StatusNotFound) {
 			return nil, nil

@@ -35,6 +35,8 @@ func NewTableWriter(w io.Writer, columns []string) (*TableWriter, error) {
 		column := tableColumn{isName: strings.EqualFold(heading, "userName"), isStatus: strings.EqualFold(heading, "inetUserStatus"), attribute: heading}
 		switch {
 		case column.isName, column.isStatus, name.kind == loginField, name.kind == roleField, strings.EqualFold(heading, identity.AttributeReset):
+		case isCommon && name.kind == groupsField: // under another heading, a Reader would shorten paths and distinguished names
+			heading, column.attribute = name.attribute, name.attribute
 		case isCommon, name.kind == customField, identity.IsGroupAttribute(heading):
 			column.attribute = name.attribute
 		case name.kind != plainField, name.attribute != heading:

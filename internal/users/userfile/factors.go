@@ -202,7 +202,7 @@ func (u *entry) finishFactors() error {
 	}
 	if u.needsMFA {
 		u.warn(WarningMFAGroup)
-		u.addGroups(MFAGroup)
+		return u.joinMFAGroup()
 	}
 	return nil
 }

@@ -83,6 +83,31 @@ func (u *entry) addGroups(groups ...string) {
 	}
 }
 
+// joinMFAGroup makes the user a member of MFAGroup. If the entry lists no groups, an existing user
+// keeps the current ones.
+func (u *entry) joinMFAGroup() error {
+	if len(u.groups) == 0 {
+		current, err := u.currentGroups()
+		if err != nil {
+			return err
+		}
+		u.addValues(identity.AttributeMemberOf, current...)
+	}
+	u.addGroups(MFAGroup)
+	return nil
+}
+
+func (u *entry) currentGroups() ([]string, error) {
+	if u.reader.options.CurrentGroups == nil {
+		return nil, nil
+	}
+	groups, err := u.reader.options.CurrentGroups(u.Name)
+	if err != nil {
+		return nil, fmt.Errorf("read the groups of user %s: %w", u.Name, err)
+	}
+	return groups, nil
+}
+
 // shortenGroup returns GroupName(group), and warns if another group of the file has the same name.
 func (r *Reader) shortenGroup(group string) string {
 	short := GroupName(group)
@@ -150,10 +175,10 @@ func (u *entry) finishGroups() error {
 		for _, group := range granted {
 			groups = append(groups, group.Name)
 		}
-		if len(refused) > 0 && options.CurrentGroups != nil {
+		if len(refused) > 0 {
 			var err error
-			if current, err = options.CurrentGroups(u.Name); err != nil {
-				return fmt.Errorf("read the groups of user %s: %w", u.Name, err)
+			if current, err = u.currentGroups(); err != nil {
+				return err
 			}
 		}
 		for _, group := range refused {

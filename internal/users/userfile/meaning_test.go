@@ -170,6 +170,9 @@ func TestGroups(t *testing.T) {
 	if u, _ := readOne(t, "userName,isMemberOf\na,admins;staff", options); !slices.Equal(u.Attributes["isMemberOf"], []string{"admins", "staff"}) || u.NotImported != nil {
 		t.Errorf("a user who is in the group already: %+v", u)
 	}
+	if u, _ := readOne(t, "login,2sv Enforced\na,True", options); !slices.Equal(u.Attributes["isMemberOf"], []string{"admins", MFAGroup}) {
+		t.Errorf("a file without groups replaces them with %v", u.Attributes["isMemberOf"])
+	}
 	outage := errors.New("unavailable")
 	options.CurrentGroups = func(string) ([]string, error) { return nil, outage }
 	if users, faults, _ := readFile(strings.NewReader("userName,isMemberOf\na,admins;staff"), options); len(users) != 0 || len(faults) != 1 || !errors.Is(faults[0], outage) {

@@ -32,7 +32,7 @@ type Options struct {
 	Roles  realm.RoleGroups
 	// CurrentGroups, if set, returns the groups of an existing user, or nothing for a new user. A
 	// user keeps a group that the file lists even if the file could not grant it. The function is
-	// called only for users with such a group.
+	// called only for users with such a group, and for users who join MFAGroup.
 	CurrentGroups func(username string) ([]string, error)
 }
 

@@ -88,7 +88,7 @@ func TestJSONRoundTrip(t *testing.T) {
 // Programs read the exported table, so its usual cells must keep their form.
 func TestTableCells(t *testing.T) {
 	var file bytes.Buffer
-	table, err := NewTableWriter(&file, []string{"userName", "email", "isMemberOf", "displayName", "telephoneNumber", "status"})
+	table, err := NewTableWriter(&file, []string{"userName", "email", "groups", "displayName", "telephoneNumber", "status"})
 	if err == nil {
 		err = table.Write(identity.Identity{Name: "ann", Attributes: map[string][]string{
 			"mail": {"a@example.com"}, "isMemberOf": {"staff", "admins"}, "displayName": {"@ann"}, "telephoneNumber": {"+1 555", "7"}, "status": {"gold"},
