@@ -12,13 +12,24 @@ const faults = [];
 const fault = (where, what) => faults.push(`${where}: ${what}`);
 const browser = await chromium.launch({ executablePath: '/usr/bin/chromium', args: ['--no-sandbox'] });
 
+// These mocks replace the scripts of CAPTCHA providers, so that no request leaves the browser.
+const captchaScripts = {
+  'https://js.hcaptcha.com/1/api.js?hl=': `{
+    const widget = document.querySelector('.h-captcha');
+    widget.append(Object.assign(document.createElement('button'), { type: 'button', textContent: 'I am human', onclick: () => window[widget.dataset.callback]('solved') }));
+  }`,
+  'https://www.google.com/recaptcha/api.js?hl=': 'window.grecaptcha = { ready: (run) => run(), execute: async (key) => `solved-${key}` };',
+};
+const findCaptchaScript = (url) => Object.entries(captchaScripts).find(([start]) => String(url).startsWith(start))?.[1];
+
 // open makes a window that notes what must not happen in any page.
 const open = async (where, options) => {
   const context = await browser.newContext({ viewport: { width: 1280, height: 800 }, ...options });
+  await context.route((url) => Boolean(findCaptchaScript(url)), (route) => route.fulfill({ contentType: 'text/javascript', body: findCaptchaScript(route.request().url()) }));
   const page = await context.newPage();
   page.on('console', (m) => m.type() === 'error' && !/status of (4|5)\d\d|ERR_FAILED/.test(m.text()) && fault(where, `console: ${m.text()}`));
   page.on('pageerror', (e) => fault(where, `script: ${e.message}`));
-  page.on('request', (r) => { if (!r.url().startsWith(base) && !/^data:|^http:\/\/elsewhere\.test\//.test(r.url())) fault(where, `asks ${r.url()}`); });
+  page.on('request', (r) => { if (!r.url().startsWith(base) && !findCaptchaScript(r.url()) && !/^data:|^http:\/\/elsewhere\.test\//.test(r.url())) fault(where, `asks ${r.url()}`); });
   return { context, page, close: () => context.close() };
 };
 const must = (where, ok, what) => ok || fault(where, what);
@@ -251,6 +262,26 @@ await scene('a fault that goes while a button is pressed', async (page) => {
   await page.waitForTimeout(100);
   await page.mouse.up();
   await page.waitForURL('**/console*', { timeout: 5000 });
+});
+for (const [tree, token] of Object.entries({ ReCaptcha: 'solved', Score: 'solved-site' })) {
+  await scene(`the CAPTCHA of ${tree}`, async (page) => {
+    await page.goto(`${base}/XUI/?service=${tree}`);
+    await page.fill('#IDToken1', 'bjensen');
+    if (tree === 'ReCaptcha') {
+      await page.click('button.first');
+      await page.waitForSelector('text=Please confirm that you are not a robot.');
+      await page.click('text=I am human');
+    }
+    const posted = page.waitForRequest((r) => r.method() === 'POST');
+    await page.click('button.first');
+    must(tree, new URLSearchParams((await posted).postData()).get('IDToken2') === token, 'the form does not have the token');
+    await page.waitForURL('**/console*');
+  });
+}
+await scene('a CAPTCHA that a content blocker stops', async (page) => {
+  await page.route((url) => Boolean(findCaptchaScript(url)), (route) => route.abort());
+  await page.goto(`${base}/XUI/?service=Score`);
+  await page.waitForSelector('[role=alert]:has-text("could not be loaded")');
 });
 await scene('a server that was busy', async (page) => {
   await page.goto(`${base}/XUI/?service=Login`);

@@ -45,6 +45,7 @@ const (
 	Question         Type = "KbaCreateCallback"
 	ProviderChoice   Type = "SelectIdPCallback"
 	Provider         Type = "IdPCallback"
+	Captcha          Type = "ReCaptchaCallback"
 )
 
 // Outputs that Sojourn adds to PingAM's callbacks for login pages. SDKs ignore them.

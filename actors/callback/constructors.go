@@ -292,3 +292,20 @@ func emptyIfNil(values []string) []string {
 	}
 	return values
 }
+
+// NewCaptcha returns a callback that asks the client to show a CAPTCHA and to submit its token.
+// scriptURL is the provider's script, and class is the CSS class of the element in which that script
+// draws its widget. invisible selects reCAPTCHA v3, which has no widget.
+func NewCaptcha(siteKey, scriptURL, class string, invisible, disableSubmission bool) Callback {
+	return Callback{
+		Type: Captcha,
+		Output: []Entry{
+			{"recaptchaSiteKey", siteKey},
+			{"captchaApiUri", scriptURL},
+			{"captchaDivClass", class},
+			{"reCaptchaV3", invisible},
+			{"disableSubmission", disableSubmission},
+		},
+		Input: []Entry{{"", ""}},
+	}
+}

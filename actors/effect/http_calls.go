@@ -5,10 +5,12 @@ import (
 	"errors"
 	"net/http"
 	"slices"
+	"time"
 
 	"sojourn/actors/node"
 	"sojourn/actors/script"
 	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 )
 
 // sendNodeRequest sends a node's outbound HTTP request with the same client and limits as requests
@@ -40,6 +42,13 @@ func (s *Scripts) sendNodeRequest(ctx context.Context, inv Invocation, r realm.N
 	}
 	if err == nil && result.ErrorMessage != "" {
 		s.config.Log.Warn("HTTP request from a node failed", "realm", r, "err", result.ErrorMessage)
+	}
+	status := result.Response.Status
+	if err == nil && c.Essential && (result.ErrorMessage != "" || status == http.StatusTooManyRequests || status >= http.StatusInternalServerError) {
+		if result.ErrorMessage == "" {
+			s.config.Log.Warn("HTTP request from a node failed", "realm", r, "request", c.String(), "status", status)
+		}
+		return node.HTTPResult{}, &unavailable.Error{Reason: "an external service that the journey needs is unavailable", RetryAfter: time.Second}
 	}
 	return result, err
 }

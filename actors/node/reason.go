@@ -18,6 +18,7 @@ const (
 	WrongCode        Reason = "code"     // the one-time code or recovery code is wrong
 	WrongAnswer      Reason = "answer"   // the answer to a security question is wrong
 	NoPasskey        Reason = "passkey"  // no passkey was used or created
+	NoCaptcha        Reason = "captcha"  // the CAPTCHA was not solved
 	NoApproval       Reason = "push"     // the push request was denied or not answered
 	NoProvider       Reason = "provider" // the identity provider did not authenticate the user
 	NotLinked        Reason = "unlinked" // the external identity is not linked to an account

@@ -103,6 +103,8 @@ func Builtin() *node.Registry {
 		provisionAccountType(),
 
 		// Nodes that call external HTTP services.
+		captchaType(),
+		legacyCaptchaType(),
 		pwnedPasswordType(),
 		httpClientType(),
 		twilioCollectorType(),

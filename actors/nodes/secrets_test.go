@@ -67,6 +67,8 @@ func TestOmitSecrets(t *testing.T) {
 		{"RESTNode", `"headersMap":{"Accept":"a","Authorization":"Bearer s3cret"}`, true},
 		{"RESTNode", `"queryParamsMap":{"api_key":"s3cret"}`, true},
 		{"ReCaptchaNode", `"secretKey":"s3cret"`, true},
+		{"product-CaptchaNode", `"secretKey":"s3cret"`, true},
+		{"UnknownNode", `"secretKey":"s3cret"`, true},
 		{"designer-abc", `"clientSecret":"s3cret"`, true},
 
 		{"LdapDecisionNode", `"adminPassword":"&{esv.s3cret}"`, false},

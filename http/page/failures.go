@@ -127,6 +127,8 @@ func (v *view) reasonNotice() language.Notice {
 		return v.Locale.WrongAnswer
 	case node.NoPasskey:
 		return v.Locale.PasskeyFailed
+	case node.NoCaptcha:
+		return v.Locale.CaptchaFailed
 	case node.NoApproval:
 		return v.Locale.PushNotApproved
 	case node.NoProvider:
@@ -167,6 +169,9 @@ func (v *view) reasonNotice() language.Notice {
 // explanation. The wording is adapted to the form, so that a password-only form does not mention a
 // wrong username.
 func (v *view) alertForForm(msg *alert, f *form.Form) *alert {
+	if f.Captcha != nil && v.failureReason == node.Repeated { // the browser has validated the fields, so only the token can be missing
+		v.failureReason = node.NoCaptcha
+	}
 	if msg == nil && v.failureReason != "" && !f.HasExplanation && (f.HasTextInput || v.failureReason != node.Repeated) {
 		if v.failureReason == node.NoPasskey && f.Passkey == "" || v.failureReason == node.PasswordExpired && f.HasNewPassword || v.failureReason == node.NotLinked && !isSignInForm(f) {
 			return nil // no alert: the journey offers another method, asks for a new password or creates an account

@@ -230,6 +230,7 @@ func (p *Pages) renderStep(v *view, step *wire.Step, msg *alert, previous form.A
 		v.EncryptedStep = p.sealFormData(wire.AppendStep(nil, *step), v.r.Now)
 	}
 	p.addFormLinks(v)
+	v.allowCaptchaProvider()
 	if f.HasConfirmation || f.Redirect != nil || f.Passkey != "" {
 		v.cacheKey = nil // do not cache the page: the authId is not its only per-login content
 	}

@@ -18,8 +18,10 @@ import (
 	"sojourn/internal/realm"
 )
 
-//go:embed assets/page.css assets/page.js assets/mark.svg templates/*.html
+//go:embed assets/page.css assets/page.js assets/captcha.js assets/mark.svg templates/*.html
 var files embed.FS
+
+const scriptType = "text/javascript; charset=utf-8"
 
 // Config holds the dependencies of Pages.
 type Config struct {
@@ -46,13 +48,13 @@ type Config struct {
 type Pages struct {
 	Config
 
-	languages  *language.Languages
-	template   *template.Template
-	themes     themeCache
-	firstPages pageCache
-	assets     map[string]asset
-	scriptName string // the script's file name with a content hash for cache busting
-	csrf       *http.CrossOriginProtection
+	languages   *language.Languages
+	template    *template.Template
+	themes      themeCache
+	firstPages  pageCache
+	assets      map[string]asset
+	scriptQuery string // a hash of the scripts' content, for cache busting
+	csrf        *http.CrossOriginProtection
 }
 
 // fieldTemplateData is the argument of the "field" template.
@@ -86,7 +88,7 @@ func New(cfg Config) (*Pages, error) {
 			return nil, fmt.Errorf("page: %w", err)
 		}
 	}
-	for name, contentType := range map[string]string{"page.js": "text/javascript; charset=utf-8", "mark.svg": "image/svg+xml"} {
+	for name, contentType := range map[string]string{"page.js": scriptType, "captcha.js": scriptType, "mark.svg": "image/svg+xml"} {
 		body, err := files.ReadFile("assets/" + name)
 		if err != nil {
 			return nil, fmt.Errorf("page: %w", err)
@@ -95,7 +97,8 @@ func New(cfg Config) (*Pages, error) {
 	}
 	sum := fnv.New32a()
 	_, _ = sum.Write(p.assets["page.js"].body)
-	p.scriptName = "page.js?" + strconv.FormatUint(uint64(sum.Sum32()), 36)
+	_, _ = sum.Write(p.assets["captcha.js"].body)
+	p.scriptQuery = "?" + strconv.FormatUint(uint64(sum.Sum32()), 36)
 	style, err := files.ReadFile("assets/page.css")
 	if err != nil {
 		return nil, fmt.Errorf("page: %w", err)

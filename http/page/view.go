@@ -327,7 +327,7 @@ func (v *view) HasPrimaryAction() bool {
 }
 
 // ScriptURL returns the URL of the page's script, which includes a content hash for cache busting.
-func (v *view) ScriptURL() string { return v.Base + "/XUI/" + v.p.scriptName }
+func (v *view) ScriptURL() string { return v.Base + "/XUI/page.js" + v.p.scriptQuery }
 
 // Logo returns the URL of the theme's logo.
 func (v *view) Logo() template.URL { return template.URL(v.Theme.Logo) } //nolint:gosec // validated by realm.CheckLogo

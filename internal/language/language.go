@@ -140,6 +140,8 @@ type Texts struct {
 	PasskeyAdded         string `json:"passkeyAdded"`
 	AppAdded             string `json:"appAdded"`
 	ProviderLinked       string `json:"providerLinked"`
+	CaptchaBlocked       string `json:"captchaBlocked"`
+	CaptchaFailed        Notice `json:"noCaptcha"`
 	WrongCredentials     Notice `json:"mismatch"`
 	WrongPassword        Notice `json:"wrongPassword"`
 	WrongEntry           Notice `json:"wrongEntry"`

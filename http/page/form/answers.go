@@ -71,7 +71,7 @@ func ParseAnswers(fields url.Values) (Answers, error) {
 			if confirmation, hasConfirmation := fields[id+confirmSuffix]; hasConfirmation && present && in.Name == "" {
 				a.PasswordMismatch = a.PasswordMismatch || confirmation[0] != values[0]
 			}
-			if present {
+			if present && (c.Type != callback.Captcha || !fields.Has(FieldLive)) { // validation while typing must not use up the single-use token
 				c.Input[j].Value = parseFieldValue(in.Value, values[0])
 			}
 			if in.Name == "validateOnly" && fields.Has(FieldLive) {
@@ -161,7 +161,7 @@ func (a Answers) Username() string {
 // form can be prefilled. It never returns secrets, such as passwords.
 func (a Answers) previousValue(typ callback.Type, n int) (any, bool) {
 	switch typ {
-	case callback.Password, callback.CreatePassword, callback.HiddenValue, "KbaCreateCallback", "":
+	case callback.Password, callback.CreatePassword, callback.HiddenValue, callback.Captcha, "KbaCreateCallback", "":
 		return nil, false
 	}
 	for _, c := range a.step.Callbacks {

@@ -52,6 +52,8 @@ type Form struct {
 	// Passkey holds the WebAuthn options, as JSON, that the browser needs to use or register a
 	// passkey.
 	Passkey string
+	// Captcha is set if the form shows a CAPTCHA.
+	Captcha *Captcha
 	// NativeOnly is true if the login step has a callback that a web page cannot answer, such as
 	// device binding in a mobile app. The form then submits itself immediately to tell the journey
 	// that the callback is unsupported.
@@ -128,6 +130,7 @@ const (
 	AsChallengeNumber = "bignumber"
 	AsRecoveryCodes   = "codes"
 	AsDeviceProfile   = "device"
+	AsCaptcha         = "captcha"
 )
 
 // localLoginProvider is the pseudo identity provider that means logging in with the username and
@@ -266,10 +269,12 @@ func (b *builder) addExtendedCallback(f Field, c callback.Callback) {
 	case "DeviceProfileCallback":
 		f.Widget, f.Text, f.Value = AsDeviceProfile, SanitizeHTML(outputString(c, "message")), requestedProfileParts(c)
 		b.addField(f)
+	case callback.Captcha:
+		b.addCaptcha(f, c)
 	case "LanguageCallback":
 		b.addLanguageSelect(f)
 	case "DeviceBindingCallback", "DeviceSigningVerifierCallback", "AppIntegrityCallback", "PingOneProtectInitializeCallback",
-		"PingOneProtectEvaluationCallback", callback.Provider, "ReCaptchaCallback", "ReCaptchaEnterpriseCallback", "NameValueOutputCallback":
+		"PingOneProtectEvaluationCallback", callback.Provider, "ReCaptchaEnterpriseCallback", "NameValueOutputCallback":
 		// Only native apps or third-party scripts can answer these callbacks. The form submits
 		// itself to report them as unsupported, so that the journey can take its branch for
 		// unsupported clients.

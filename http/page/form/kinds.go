@@ -83,7 +83,7 @@ func inputTypeAndDefault(c callback.Callback, input callback.Entry) (typeCode, d
 		return "c", ""
 	case callback.ProviderChoice:
 		return "s", localLoginProvider
-	case "DeviceProfileCallback", "ReCaptchaCallback":
+	case "DeviceProfileCallback", callback.Captcha:
 		return "s", ""
 	case callback.HiddenValue:
 		return "s", defaultInput(c)
