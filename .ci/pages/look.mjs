@@ -10,7 +10,10 @@ const [base, folder, ...trees] = process.argv.slice(2);
 const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core'), 'utf8');
 const faults = [];
 const fault = (where, what) => faults.push(`${where}: ${what}`);
-const browser = await chromium.launch({ executablePath: '/usr/bin/chromium', args: ['--no-sandbox'] });
+// Playwright does not intercept the target of a redirect, so the application's host resolves to the gallery.
+const browser = await chromium.launch({
+  executablePath: '/usr/bin/chromium', args: ['--no-sandbox', '--no-proxy-server', `--host-resolver-rules=MAP elsewhere.test 127.0.0.1:${new URL(base).port}`],
+});
 
 // These mocks replace the scripts of CAPTCHA providers, so that no request leaves the browser.
 const captchaScripts = {
