@@ -14,12 +14,12 @@ cases:
       - resume
       - ask: {PasswordCallback: Password}
         answer: [Secret1!]
-    mails: [{template: forgottenUsername, to: barbara@example.com, subject: Your user name, text: bjensen}]
+    mails: [{template: forgottenUsername, to: barbara@example.com, subject: Your username, text: bjensen}]
 
   - name: nobody learns that there is no such account
     steps:
       - [nobody@example.com]
-      - ask: {SuspendedTextOutputCallback: 'If an account has this email address, we have sent the user name to it.'}
+      - ask: {SuspendedTextOutputCallback: 'If an account has this email address, we have sent the username to it.'}
     mails: []
 
   - name: a wrong password

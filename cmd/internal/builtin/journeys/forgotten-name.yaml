@@ -1,9 +1,9 @@
 # Recover a forgotten user name by email
 journeys:
   ForgottenUsername:
-    description: Sends the user name and a sign-in link to the email address of the account.
+    description: Sends the username and a sign-in link to the email address of the account.
     loginLink:
-      en: Forgot your user name?
+      en: Forgot your username?
       de: Benutzernamen vergessen?
       fr: Nom d’utilisateur oublié ?
       es: ¿Olvidó su nombre de usuario?
@@ -12,13 +12,13 @@ journeys:
       Your address:
         type: PageNode
         pageHeader:
-          en: Forgot your user name?
+          en: Forgot your username?
           de: Benutzernamen vergessen?
           fr: Nom d’utilisateur oublié ?
           es: ¿Olvidó su nombre de usuario?
           ar: هل نسيت اسم المستخدم؟
         pageDescription:
-          en: Enter your email address. We will send you your user name.
+          en: Enter your email address. We will send you your username.
           de: Geben Sie Ihre E-Mail-Adresse ein. Wir schicken den Namen dorthin.
           fr: Saisissez votre adresse e-mail. Nous y enverrons le nom.
           es: Escriba su correo electrónico. Le enviaremos el nombre.
@@ -41,7 +41,7 @@ journeys:
         objectLookup: true
         identityAttribute: mail
         emailSuspendMessage:
-          en: If an account has this email address, we have sent the user name to it.
+          en: If an account has this email address, we have sent the username to it.
           de: Wenn es ein Konto mit dieser Adresse gibt, ist sein Name dorthin unterwegs.
           fr: S’il existe un compte avec cette adresse, son nom est en route.
           es: Si existe una cuenta con esta dirección, su nombre va de camino.
@@ -62,21 +62,21 @@ emailTemplates:
       es: Iniciar sesión
       ar: تسجيل الدخول
     subject:
-      en: Your user name
+      en: Your username
       de: Ihr Benutzername
       fr: Votre nom d’utilisateur
       es: Su nombre de usuario
       ar: اسم المستخدم الخاص بك
     message:
       en: |
-        We received a request for the user name of your account at {{object.site}}. Your user name is:
+        We received a request for the username of your account at {{object.site}}. Your username is:
 
         {{object.userName}}
 
         Open this link to sign in. The link works only once:
         {{object.resumeURI}}
 
-        If you did not make this request, you can ignore this email. Your user name was not shown to anyone else.
+        If you did not make this request, you can ignore this email. Your username was not shown to anyone else.
       de: |
         Jemand hat nach dem Benutzernamen Ihres Kontos bei {{object.site}} gefragt. Er lautet:
 

@@ -18,7 +18,7 @@ journeys:
           es: ¿Olvidó su contraseña?
           ar: هل نسيت كلمة المرور؟
         pageDescription:
-          en: Enter your user name or your email address. We will send you a link.
+          en: Enter your username or your email address. We will send you a link.
           de: Geben Sie Ihren Benutzernamen oder Ihre E-Mail-Adresse ein. Wir schicken Ihnen einen Link.
           fr: Saisissez votre nom d’utilisateur ou votre adresse e-mail. Nous vous enverrons un lien.
           es: Escriba su nombre de usuario o su correo electrónico. Le enviaremos un enlace.
