@@ -55,6 +55,10 @@ const life = async (way, { page, context, sees, press, types, opens }) => {
   const isIn = () => sees('You are signed in');
   const says = (text) => page.waitForSelector(`main:has-text("${text}")`);
 
+  const followLink = async (to) => {
+    await page.goto((await mailTo(to)).link);
+    await press('Continue');
+  };
   const arrives = () => page.waitForURL((to) => to.href.startsWith(app) && to.searchParams.has('code'));
 
   // An account, by a mail, on the way to an application.
@@ -63,7 +67,7 @@ const life = async (way, { page, context, sees, press, types, opens }) => {
   await sees('Create an account');
   await types('Ann', 'Smith', name);
   await page.waitForSelector('text=We have sent you a link');
-  await page.goto((await mailTo(name)).link);
+  await followLink(name);
   await sees('Choose a password');
   await types(first);
   await arrives();
@@ -91,7 +95,7 @@ const life = async (way, { page, context, sees, press, types, opens }) => {
   await sees('Your new email address');
   await types(`new-${name}`);
   await page.waitForSelector('text=We have sent a link');
-  await page.goto((await mailTo(`new-${name}`)).link);
+  await followLink(`new-${name}`);
   await sees('Your account');
   await says(`new-${name}`);
   // The notification of the password change may come first. mailTo fails if no other one follows.
@@ -199,7 +203,7 @@ const life = async (way, { page, context, sees, press, types, opens }) => {
   await press('Forgot your password?');
   await types(`new-${name}`);
   await page.waitForSelector('text=we have sent a link to its email address');
-  await page.goto((await mailTo(`new-${name}`)).link);
+  await followLink(`new-${name}`);
   await sees('Choose a new password');
   must(await page.inputValue('[autocomplete=username]') === name, 'password managers do not get the username');
   await types(third);
