@@ -215,7 +215,7 @@ func (n oathRegistration) createPendingDevice(c *node.Context) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	device, err := newDevice(c, factor.DefaultAppName)
+	device, err := newDevice(c, "Authenticator app")
 	if err != nil {
 		return nil, err
 	}

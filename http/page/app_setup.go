@@ -4,7 +4,6 @@ import (
 	"net/url"
 	"slices"
 
-	"sojourn/actors/callback"
 	"sojourn/http/api"
 	"sojourn/http/page/form"
 	"sojourn/http/wire"
@@ -21,14 +20,11 @@ const fieldAppSetup = "setup"
 // leads to the prompt for a code. It returns the next reply, and saves the skipped step in v. It
 // returns any other reply unchanged.
 func (p *Pages) skipToAppCode(v *view, reply wire.Reply, resp *api.InternalResponse) (wire.Reply, *api.InternalResponse) {
-	if reply.Step == nil || !slices.ContainsFunc(reply.Step.Callbacks, func(c callback.Callback) bool { return c.Out(callback.OutputCodeFollows) == true }) {
+	if reply.Step == nil || !form.LeadsToAppCode(reply.Step) {
 		return reply, resp
 	}
 	v.appSetup, v.cacheKey = reply.Step, nil
-	query, _ := url.ParseQuery(v.apiQuery()) // keep the parameters that can be parsed
-	query.Del("suspendedId")                 // the emailed link has already been used
-	resp = p.postAPI(v, "authenticate", query.Encode(), apiVersion, wire.AppendStep(nil, *reply.Step))
-	return decodeAuthReply(resp), resp
+	return p.authenticate(v, wire.AppendStep(nil, *reply.Step))
 }
 
 // addAppSetup puts the QR code of an authenticator app above the form that asks for its first code.

@@ -13,7 +13,6 @@ import (
 	"sojourn/http/page/form"
 	"sojourn/http/wire"
 	"sojourn/internal/language"
-	"sojourn/internal/users/factor"
 )
 
 // Query parameters that identify a device.
@@ -42,7 +41,7 @@ func isNewAuthenticator(kind wire.DeviceKind, d wire.Device, now time.Time) bool
 
 // deviceName returns the device's name, or the label of its kind if nobody has named it.
 func (v *view) deviceName(kind wire.DeviceKind, d wire.Device) string {
-	if d.Called() == factor.DefaultName || d.Called() == factor.DefaultAppName { // these are English, and the first is misleading for a phone or laptop
+	if d.Called() == "New Security Key" || d.Called() == "Authenticator app" { // the API's default names are English, and the first is misleading for a phone or laptop
 		return v.deviceKindLabel(kind)
 	}
 	return cmp.Or(d.Called(), v.deviceKindLabel(kind))

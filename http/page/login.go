@@ -5,10 +5,8 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 
-	"sojourn/actors/callback"
 	"sojourn/actors/node"
 	"sojourn/cts/session"
 	"sojourn/http/api"
@@ -223,7 +221,7 @@ func (p *Pages) renderStep(v *view, step *wire.Step, msg *alert, previous form.A
 	if v.hasLink() { // turn the history entry into a GET, so that a reload shows the step without a warning
 		v.DisplayURL = v.loginURLWithout()
 	}
-	if slices.ContainsFunc(step.Callbacks, func(c callback.Callback) bool { return c.Type == callback.SuspendedText }) {
+	if f.Suspended {
 		v.offerEmailActions(previous)
 	}
 	if f.HasConfirmation {

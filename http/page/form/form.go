@@ -46,6 +46,8 @@ type Form struct {
 	// MessagesOnly is true if the page shows only messages and no inputs, for example because the
 	// login waits for an emailed link.
 	MessagesOnly bool
+	// Suspended is true if the login waits for an emailed link.
+	Suspended bool
 	// PollMillis is the polling interval in milliseconds after which the form submits itself. Zero
 	// disables polling.
 	PollMillis int
@@ -327,12 +329,11 @@ func (b *builder) finish() {
 	}
 	b.HasExplanation = b.HasExplanation || hasNote && !b.HasTextInput
 	b.choosePrimaryButton()
-	suspended := false
 	for _, c := range b.step.Callbacks {
-		suspended = suspended || c.Type == callback.SuspendedText
+		b.Suspended = b.Suspended || c.Type == callback.SuspendedText
 	}
 	b.NativeOnly = b.NativeOnly && !answerable
-	b.MessagesOnly = suspended || b.Redirect != nil || !answerable && b.PollMillis == 0 && len(b.UnsupportedTypes) > 0
+	b.MessagesOnly = b.Suspended || b.Redirect != nil || !answerable && b.PollMillis == 0 && len(b.UnsupportedTypes) > 0
 }
 
 // choosePrimaryButton chooses the default button in each group of buttons. If the form has no text

@@ -3,9 +3,13 @@ package form
 import (
 	"fmt"
 	"html/template"
+	"slices"
 	"strings"
 
 	"rsc.io/qr"
+
+	"sojourn/actors/callback"
+	"sojourn/http/wire"
 )
 
 // qrQuietZone is the width of the blank border that a QR code needs, in modules.
@@ -33,4 +37,10 @@ func drawQRCode(content string) (path template.HTMLAttr, size int, err error) {
 	}
 	b.WriteByte('"')
 	return template.HTMLAttr(b.String()), code.Size + 2*qrQuietZone, nil //nolint:gosec // contains only generated numbers and path commands
+}
+
+// LeadsToAppCode reports whether step shows an authenticator app's QR code, and confirming it stores
+// nothing and leads to the prompt for the app's first code.
+func LeadsToAppCode(step *wire.Step) bool {
+	return slices.ContainsFunc(step.Callbacks, func(c callback.Callback) bool { return c.Out(callback.OutputCodeFollows) == true })
 }

@@ -189,12 +189,6 @@ func FindByCredential(devices []Device, credentialID string) (Device, bool) {
 	return devices[index], true
 }
 
-// Names of new devices. DefaultName is PingAM's name for a passkey that the client did not name.
-const (
-	DefaultName    = "New Security Key"
-	DefaultAppName = "Authenticator app"
-)
-
 // maxNameLength is the maximum length of a device name, in characters.
 const maxNameLength = 100
 
@@ -206,7 +200,7 @@ func NormalizeName(name string) string {
 		name = string(runes[:maxNameLength])
 	}
 	if name == "" {
-		return DefaultName
+		return "New Security Key"
 	}
 	return name
 }
