@@ -81,9 +81,6 @@ func (s *State) AuthorizeChange(p *Plan, env Env, user identity.Identity, change
 	if s.reliesOnRevokedSession(env, user) {
 		return errRevoked
 	}
-	if user.Directory.AwaitsNewPassword() && !changes.Password {
-		return errAwaitsNewPassword
-	}
 	if env.MixedCluster || !env.Settings.Account.StrongestLogin {
 		return nil
 	}
