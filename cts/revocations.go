@@ -40,10 +40,10 @@ func newRevocations(deps storeDeps, cluster *Cluster) *Revocations {
 }
 
 const (
-	// maxClockSkew is how far another member's clock is assumed to lag behind at most. A revocation
-	// is still stored if its session expired less than this long ago, because such a member would
-	// still accept the session.
-	maxClockSkew = time.Minute
+	// revocationPadding extends each revocation so that it outlasts session.MaxClockSkew. The state
+	// machine adds the remaining minute. The padding is part of the command, so that members of all
+	// releases store the same expiry.
+	revocationPadding = session.MaxClockSkew - time.Minute
 	// These constants limit the number of stored revocations while any member runs release 0.3.0.
 	// That release holds all revocations in memory, so the leader enforces its limits to keep such
 	// a member from running out of memory.
@@ -55,7 +55,8 @@ const (
 var ErrNoExpiry = errors.New("a denylist entry must have an expiry time")
 
 // Revoke adds up to record.MaxRevocations client-side sessions to the revocation list, skipping
-// those that have already expired. After a successful call, no member accepts any of the sessions.
+// those that have expired on every member. After a successful call, no member accepts any of the
+// sessions.
 func (s *Revocations) Revoke(ctx context.Context, reason session.EndReason, revocations ...session.Revocation) (err error) {
 	defer s.opStats.Observe(ctx, kindRevocation, opCreate, time.Now(), &err)
 	now := s.config.Now()
@@ -64,7 +65,8 @@ func (s *Revocations) Revoke(ctx context.Context, reason session.EndReason, revo
 		if rev.Until.IsZero() {
 			return ErrNoExpiry
 		}
-		if now.Before(rev.Until.Add(maxClockSkew)) {
+		if now.Before(rev.Until.Add(session.MaxClockSkew)) {
+			rev.Until = rev.Until.Add(revocationPadding)
 			unexpired = append(unexpired, rev)
 		}
 	}
@@ -84,7 +86,7 @@ func (s *Revocations) RevokeBefore(ctx context.Context, key session.RevocationKe
 	if until.IsZero() {
 		return ErrNoExpiry
 	}
-	_, err = s.actor.Write(ctx, record.RevokeBefore{Key: key, Before: cutoff, Until: until})
+	_, err = s.actor.Write(ctx, record.RevokeBefore{Key: key, Before: cutoff, Until: until.Add(revocationPadding)})
 	return err
 }
 

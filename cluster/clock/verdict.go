@@ -7,8 +7,8 @@ import (
 	"sojourn/cluster/placement"
 )
 
-// Tolerance is the largest difference between two clocks that still counts as agreement. It is
-// slightly above the minute of skew for which the store retains expired revocations.
+// Tolerance is the largest difference between two clocks that still counts as agreement. The store
+// retains expired revocations for twice as long (session.MaxClockSkew).
 const Tolerance = 65 * time.Second
 
 // minElectors is the smallest number of clocks of which a majority can outvote one.

@@ -11,6 +11,11 @@ import (
 // sessions.
 const MaxClientSideLifetime = 30 * 24 * time.Hour
 
+// MaxClockSkew is how far apart the clocks of two members in service can be: each may be up to
+// clock.Tolerance from the majority's time, in opposite directions. A revocation must outlast the
+// expiry of its session or token by this long.
+const MaxClockSkew = 130 * time.Second
+
 // AsClientSide returns a client-side copy of the session. As in PingAM, the copy has no idle
 // timeout, because its accesses are not recorded. Its lifetime is at most MaxClientSideLifetime,
 // and its expiry is truncated to a whole second to match the token's exp claim.

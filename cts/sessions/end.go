@@ -82,7 +82,7 @@ func (s *Service) EndByHandle(ctx context.Context, cause session.Cause, handles 
 		id, err := handle.ID()
 		revocation, clientSide := handle.Revocation()
 		switch {
-		case err != nil, clientSide && !now.Before(revocation.Until.Add(expiryClockSkew)):
+		case err != nil, clientSide && !now.Before(revocation.Until.Add(session.MaxClockSkew)): // expired on every member
 			ended[i] = true
 		case clientSide:
 			revocation.Until = earlier(revocation.Until, now.Add(session.MaxClientSideLifetime))
@@ -126,11 +126,6 @@ func (s *Service) EndByHandle(ctx context.Context, cause session.Cause, handles 
 	}
 	return ended, nil
 }
-
-// expiryClockSkew is how far one member's clock may lag behind another's. A client-side session
-// that expired less than this long ago is still revoked, because another member may consider it
-// valid.
-const expiryClockSkew = time.Minute
 
 func earlier(a, b time.Time) time.Time {
 	if a.Before(b) {

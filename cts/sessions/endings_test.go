@@ -99,7 +99,7 @@ func TestEndAllByDifferentClocks(t *testing.T) {
 func TestEndByHandleByDifferentClocks(t *testing.T) {
 	r := newRig(t)
 	held := r.hold(1, "demo")
-	for after, want := range map[time.Duration]int{50 * time.Second: 1, 2 * time.Minute: 0} {
+	for after, want := range map[time.Duration]int{50 * time.Second: 1, 129 * time.Second: 1, 3 * time.Minute: 0} {
 		r.store.denied, r.now = nil, held.Session.MaxExpires().Add(after)
 		if _, err := r.s.EndByHandle(t.Context(), logout(), held.Session.Handle()); err != nil || len(r.store.denied) != want {
 			t.Errorf("%v after its end: %d denials, %v", after, len(r.store.denied), err)

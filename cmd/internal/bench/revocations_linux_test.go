@@ -24,6 +24,7 @@ import (
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/cts"
 	"sojourn/cts/ctstest"
+	"sojourn/cts/session"
 	"sojourn/http/client"
 )
 
@@ -184,12 +185,13 @@ func (r *revocationBench) measureStore() {
 	_ = s.Backup(r.Context(), stopWriter{}) // waits for the integrity check, and then fails
 
 	const written = 120_000
+	until := r.firstExpiry.Add(time.Minute - session.MaxClockSkew) // RevokeBefore extends this to firstExpiry
 	start = time.Now()
 	var writers errgroup.Group
 	writers.SetLimit(64)
 	for n := range uint32(written) {
 		writers.Go(func() error {
-			return s.RevokeBefore(r.Context(), ctstest.LogoutKey(r.count+n), r.firstExpiry, r.firstExpiry)
+			return s.RevokeBefore(r.Context(), ctstest.LogoutKey(r.count+n), r.firstExpiry, until)
 		})
 	}
 	r.must(writers.Wait())
