@@ -301,8 +301,7 @@ func (op *editOperation) writeEmbedded(ctx context.Context, before identity.Iden
 			return identity.Identity{}, err
 		}
 	}
-	change.At = op.Now()
-	change.Fingerprint = before.Fingerprint(change.At)
+	change = change.IfUnchanged(before, op.Now())
 	after, err := op.Users.Update(ctx, op.realm, before.Name, change)
 	if err == nil && change.Hash != "" && after.MustChangePassword() && !identity.Apply(before, change).MustChangePassword() {
 		// A Raft leader of release 0.2.0 does not clear the must-change-password flag when the

@@ -293,3 +293,22 @@ func TestRevokeAllWhileTheDirectoryIsDown(t *testing.T) {
 	}
 	w.wantCalls(t, "end all")
 }
+
+// An edit that was authorized for an ordinary user must not reach a user who has meanwhile become
+// an administrator of the realm.
+func TestEditConflictsWithPromotion(t *testing.T) {
+	w := embeddedWorld()
+	w.once("hash", func() error {
+		w.who.RealmAdmin = true
+		return nil
+	})
+	err := w.apply(t, account.Edit{Password: "new"}, account.Actor{Authorize: func(before identity.Identity, _ account.Changes) error {
+		if before.IsAdmin() {
+			return errInjected
+		}
+		return nil
+	}})
+	if !errors.Is(err, errInjected) || w.who.Hash != "hash of old" {
+		t.Errorf("%+v, %v", w.who, err)
+	}
+}

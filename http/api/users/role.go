@@ -87,7 +87,7 @@ func (c Config) updateAsSupport(r *api.Request, name string, u wire.User, precon
 			// a password change at the next login. In the other order, an LDAP directory could
 			// accept the password but reject the attribute, making the temporary password
 			// permanent.
-			reset := identity.CompareAndSet{Fingerprint: stored.Fingerprint(r.Now), At: r.Now, Attributes: u.Attributes}
+			reset := identity.CompareAndSet{Attributes: u.Attributes}.IfUnchanged(stored, r.Now)
 			if stored, err = c.applyEdit(r, stored.Name, account.Edit{Change: reset}); errors.Is(err, realm.ErrConflict) {
 				continue
 			}

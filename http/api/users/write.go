@@ -199,7 +199,7 @@ func (c Config) updateUser(r *api.Request, stored identity.Identity, u wire.User
 		return stored, api.InvalidAttribute("_admin", "LDAP users become administrators through a group; set roles.administrators")
 	}
 	if edit.Change.Admin != nil || conditional {
-		edit.Change.Fingerprint, edit.Change.At = stored.Fingerprint(r.Now), r.Now
+		edit.Change = edit.Change.IfUnchanged(stored, r.Now)
 	}
 	callerSess, err := callerSession(r)
 	if err != nil {
@@ -279,7 +279,7 @@ func (c Config) deleteUser(r *api.Request) error {
 		return realm.ErrConflict
 	}
 	if precondition.IfMatch != "" && precondition.IfMatch != "*" {
-		disable := identity.CompareAndSet{Fingerprint: stored.Fingerprint(r.Now), At: r.Now, Status: identity.Inactive}
+		disable := identity.CompareAndSet{Status: identity.Inactive}.IfUnchanged(stored, r.Now)
 		actor := account.Actor{Cause: sessionEndCause(r), Transaction: r.TransactionID(), Bulk: true} // Bulk leaves the sessions alone, because they are ended after the deletion
 		if _, err := c.Editor.Apply(r.Context(), r.Realm, stored.Name, account.Edit{Change: disable}, actor); err != nil {
 			return err

@@ -241,10 +241,23 @@ type CompareAndSet struct {
 	// leader that runs an older release ignores this field, so the caller must check that the
 	// stored user has changed.
 	Admin *bool `json:",omitempty"`
+	// WasRealmAdmin, if not nil, is the value of Identity.RealmAdmin that the caller read. It is not
+	// part of the fingerprint, which all releases must compute alike. A raft leader that runs 0.3.0
+	// ignores this field.
+	WasRealmAdmin *bool `json:",omitempty"`
 }
 
-// Matches reports whether the identity still has the fingerprint that the caller read.
-func (c CompareAndSet) Matches(i Identity) bool { return i.Fingerprint(c.At) == c.Fingerprint }
+// IfUnchanged returns c with the condition that the user, including its administrator rights, is
+// still as the caller read it at now.
+func (c CompareAndSet) IfUnchanged(read Identity, now time.Time) CompareAndSet {
+	c.Fingerprint, c.At, c.WasRealmAdmin = read.Fingerprint(now), now, new(read.RealmAdmin)
+	return c
+}
+
+// Matches reports whether the identity is still as the caller read it.
+func (c CompareAndSet) Matches(i Identity) bool {
+	return i.Fingerprint(c.At) == c.Fingerprint && (c.WasRealmAdmin == nil || *c.WasRealmAdmin == i.RealmAdmin)
+}
 
 // apply sets the password hash, attributes, status and administrator rights that c specifies. It
 // does not compare fingerprints: the store must check Matches first.
