@@ -39,7 +39,7 @@ func authenticationAttributes(b *builder) []attribute {
 			withDescription("The time window in which wrong passwords count toward account lockout."),
 		durationAttr(lockout, "lockoutDuration", &b.Lockout.Duration, time.Minute, 0).
 			withDescription("How long an account stays locked. With 0, the account is disabled until an administrator " +
-				"enables it. An administrator's account is locked for at most one hour."),
+				"enables it. Administrators of the top-level realm are locked for at most one hour."),
 		intAttr(lockout, "lockoutDurationMultiplier", &b.Lockout.Multiplier, 1).
 			withDescription("Multiplies the lockout duration for each repeated lockout, up to one day."),
 		intAttr(lockout, "lockoutWarnUserCount", &b.Lockout.WarnAfter, 0).
