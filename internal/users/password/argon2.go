@@ -31,7 +31,7 @@ func (p Params) Check() error {
 	if p.Time < 1 || p.Threads < 1 || p.Memory < 8*uint32(p.Threads) {
 		return fmt.Errorf("%w: argon2 requires at least one pass, one lane and 8 KiB of memory per lane", ErrHash)
 	}
-	return p.cost().check()
+	return p.Cost().check()
 }
 
 // Argon2 is an implementation of the key derivation functions of golang.org/x/crypto/argon2. Its
@@ -59,8 +59,8 @@ func (StandardArgon2) Key(_ context.Context, password, salt []byte, time, memory
 // is a constant and not measured at run time, so that all members accept the same hashes.
 const argon2TimePerKiB = 650 * time.Nanosecond
 
-// cost estimates the memory and time that one Argon2 hash with these parameters takes.
-func (p Params) cost() Cost {
+// Cost estimates the memory and time that one Argon2 hash with these parameters takes.
+func (p Params) Cost() Cost {
 	return Cost{
 		Memory: int64(p.Memory) << 10,
 		Time:   scaleDuration(float64(p.Memory)*float64(p.Time), argon2TimePerKiB),
@@ -118,7 +118,7 @@ func parseArgon2(encoded string) (scheme, error) {
 	return h, err
 }
 
-func (h argon2Hash) cost() Cost { return h.params.cost() }
+func (h argon2Hash) cost() Cost { return h.params.Cost() }
 
 func (h argon2Hash) verify(ctx context.Context, a Argon2, password identity.Secret) (bool, error) {
 	derive := a.IDKey

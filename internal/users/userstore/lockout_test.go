@@ -2,6 +2,7 @@ package userstore
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"sync"
@@ -12,6 +13,7 @@ import (
 	"sojourn/internal/realm"
 	"sojourn/internal/unavailable"
 	"sojourn/internal/users/identity"
+	"sojourn/internal/users/password"
 	"sojourn/internal/users/userstore/userstoretest"
 )
 
@@ -120,21 +122,27 @@ func TestRateLimitReservesAttemptsForLoginsInProgress(t *testing.T) {
 // However quick or slow a user's hash is, a refusal takes as long as that of a name that
 // nobody has. Computing takes no time here.
 func TestRefusalsTakeTheSameTime(t *testing.T) {
-	store := userstoretest.New(identity.Identity{Name: "old", Hash: "$2b$04$/1VrAhmx/biF92qmqeg4tOXfqi/wpebWoxxlLz07QZOjyRT0pH80u"})
-	synctest.Test(t, func(t *testing.T) {
-		e := newEmbedded(t, EmbeddedConfig{Users: store})
-		took := map[string]time.Duration{}
-		for _, user := range []string{"old", "nobody"} {
-			began := time.Now()
-			if _, _, err := e.Authenticate(t.Context(), "/", user, "wrong", identity.Guess{}); err != nil {
-				t.Fatal(err)
+	costlier, err := password.Hash(horse, password.Params{Memory: 64, Time: 2, Threads: 1}, rand.Reader)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, hash := range map[string]identity.Hash{"outdated": "$2b$04$/1VrAhmx/biF92qmqeg4tOXfqi/wpebWoxxlLz07QZOjyRT0pH80u", "costlier": costlier} {
+		store := userstoretest.New(identity.Identity{Name: name, Hash: hash})
+		synctest.Test(t, func(t *testing.T) {
+			e := newEmbedded(t, EmbeddedConfig{Users: store})
+			took := map[string]time.Duration{}
+			for _, user := range []string{name, "nobody"} {
+				began := time.Now()
+				if _, _, err := e.Authenticate(t.Context(), "/", user, "wrong", identity.Guess{}); err != nil {
+					t.Fatal(err)
+				}
+				took[user] = time.Since(began)
 			}
-			took[user] = time.Since(began)
-		}
-		if took["old"] != took["nobody"] || took["old"] == 0 {
-			t.Errorf("refused after %v", took)
-		}
-	})
+			if took[name] != took["nobody"] || took[name] == 0 {
+				t.Errorf("refused after %v", took)
+			}
+		})
+	}
 }
 
 // A guess waits while others have all permits, no longer than its request, and

@@ -55,8 +55,8 @@ type EmbeddedConfig struct {
 //
 // To prevent username enumeration by timing, every password check costs one hash, even if the user
 // is unknown, locked or has no password. In those cases it verifies a decoy hash with the pool's
-// parameters. Once this process has checked a hash that needs a rehash, it delays every failed
-// check to match the slowest such hash.
+// parameters. Once this process has checked a hash that is outdated or costlier, it delays every
+// failed check to match the slowest such hash.
 type Embedded struct {
 	users              Users
 	now                func() time.Time
@@ -64,14 +64,11 @@ type Embedded struct {
 	rehash             bool
 	digestImportedHash func(identity.Hash) identity.Digest
 	decoy              identity.Hash
-	// A failed password check is padded to a minimum duration (minFailureTime), so that its timing
-	// does not reveal whether the user exists. decoyCostRecorded is true once that minimum accounts
-	// for the dummy hash that is verified for unknown users.
-	decoyCostRecorded atomic.Bool
-	nameKey           []byte
-	lockout           lockoutGate
-	rateLimiter       *ratelimit.Limiter[string] // wrong passwords per client address
-	minFailureTime    atomic.Int64               // minimum duration of a failed password check, in nanoseconds
+	decoyTime          time.Duration // estimated time to verify decoy
+	nameKey            []byte
+	lockout            lockoutGate
+	rateLimiter        *ratelimit.Limiter[string] // wrong passwords per client address
+	minFailureTime     atomic.Int64               // minimum duration of a failed password check, in nanoseconds
 
 	rehashed, notRehashed, unusable, checked atomic.Uint64
 }
@@ -101,6 +98,7 @@ func NewEmbedded(c EmbeddedConfig) (*Embedded, error) {
 	}
 	return &Embedded{
 		users: c.Users, now: c.Now, hashPool: c.HashPool, rehash: c.Rehash, digestImportedHash: c.DigestImportedHash, decoy: decoy, nameKey: c.NameKey,
+		decoyTime:   c.HashPool.Params().Cost().Time,
 		lockout:     lockoutGate{users: c.Users, rand: c.Rand, now: c.Now, queues: map[string]*waitQueue{}},
 		rateLimiter: newAddressRateLimiter(),
 	}, nil
@@ -235,25 +233,17 @@ func (e *Embedded) padFailureTime(ctx context.Context, start time.Time) {
 	}
 }
 
-// recordHashCost keeps the timing of failed logins from revealing which users have outdated hashes.
-// If hash is outdated, it raises the minimum duration of a failed check (minFailureTime) to the
-// time needed to verify that hash, or the dummy hash for unknown users if that is slower. The times
-// are estimates, so it adds a margin of 50%.
+// recordHashCost keeps the timing of failed logins from revealing which users have hashes that are
+// outdated, or costlier than the dummy hash for unknown users. For such a hash, it raises the
+// minimum duration of a failed check (minFailureTime) to the time needed to verify the slower of
+// the two. The times are estimates, so it adds a margin of 50%.
 func (e *Embedded) recordHashCost(hash identity.Hash, secret identity.Secret) {
-	if !password.NeedsRehash(hash, e.hashPool.Params()) {
+	v, err := password.Prepare(hash, secret)
+	if err != nil || v.Cost().Time <= e.decoyTime && !password.NeedsRehash(hash, e.hashPool.Params()) {
 		return
 	}
-	hashes := []identity.Hash{hash, e.decoy}
-	if e.decoyCostRecorded.Load() {
-		hashes = hashes[:1]
-	}
-	defer e.decoyCostRecorded.Store(true)
-	for _, h := range hashes {
-		if v, err := password.Prepare(h, secret); err == nil {
-			cost := int64(v.Cost().Time * 3 / 2)
-			for previous := e.minFailureTime.Load(); cost > previous && !e.minFailureTime.CompareAndSwap(previous, cost); previous = e.minFailureTime.Load() {
-			}
-		}
+	cost := int64(max(v.Cost().Time, e.decoyTime) * 3 / 2)
+	for previous := e.minFailureTime.Load(); cost > previous && !e.minFailureTime.CompareAndSwap(previous, cost); previous = e.minFailureTime.Load() {
 	}
 }
 
