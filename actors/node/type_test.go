@@ -186,3 +186,14 @@ func config(t *testing.T, typeName, attributes string) tree.Config {
 	}
 	return c
 }
+
+// The choice among regional variants must not depend on map order, because a login's first step is
+// replayed and must produce the same texts.
+func TestLocalizePicksFirstRegionalVariant(t *testing.T) {
+	texts := map[string]string{"de-LU": "Luxembourg", "de-DE": "Germany", "de-CH": "Switzerland", "de-AT": "Austria", "en": "English"}
+	for range 100 {
+		if got := node.Localize(texts, []string{"de"}, ""); got != "Austria" {
+			t.Fatalf("got %q, want the text of de-AT", got)
+		}
+	}
+}
