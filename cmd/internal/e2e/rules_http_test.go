@@ -15,7 +15,7 @@ func httpRules() importRules {
 			"http/oauth2":       {"internal/amjson", "http/api", "http/wire", "cts/grant", "cts/session", "cts/token", "actors/account", "internal/users/identity", "actors/journey", "internal/realm", "actors/script", "internal/ratelimit"},
 			"http/page":         {"http/page/*", "internal/language", "http/api", "http/logbook", "http/wire", "actors/account", "actors/callback", "actors/journey", "actors/node", "internal/realm", "cts/session"},
 			"http/page/operate": {"http/api", "http/logbook", "http/wire", "internal/realm", "cts/session"},
-			"http/page/form":    {"internal/language", "http/wire", "actors/callback"},
+			"http/page/form":    {"internal/language", "http/wire", "actors/callback", "actors/node"},
 			"http/outbound":     {"internal/mail", "internal/realm", "actors/script", "cts/session"},
 		},
 		pure: []string{

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"sojourn/actors/callback"
+	"sojourn/actors/node"
 )
 
 // stage holds the display settings that a journey editor stores as JSON in a step's "stage" field.
@@ -52,8 +53,8 @@ func parseStage(raw, lang string) stage {
 	return s
 }
 
-// localizedString picks a translation from a JSON object keyed by locale. It prefers an exact match
-// of lang, then English, then any other entry. A plain JSON string is returned as is.
+// localizedString picks a translation from a JSON object keyed by locale, by the same rule as for a
+// node's texts. A plain JSON string is returned as is.
 func localizedString(raw json.RawMessage, lang string) string {
 	var translations map[string]string
 	if json.Unmarshal(raw, &translations) != nil {
@@ -63,16 +64,5 @@ func localizedString(raw json.RawMessage, lang string) string {
 		}
 		return ""
 	}
-	fallback := ""
-	for _, wanted := range [...]string{lang, "en"} {
-		for tag, translation := range translations {
-			if tag == wanted {
-				return translation
-			}
-			if strings.HasPrefix(strings.ReplaceAll(tag, "_", "-"), wanted+"-") || fallback == "" {
-				fallback = translation
-			}
-		}
-	}
-	return fallback
+	return node.Localize(translations, []string{lang}, "")
 }
