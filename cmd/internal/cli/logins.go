@@ -144,11 +144,12 @@ func formatLoginRow(l logbook.Login) []string {
 const followPollInterval = time.Second
 
 // followLogins polls the login history until ctx is canceled. It prints each login that matches q
-// when the login first appears, and again whenever the login has new activity.
+// when the login first appears, and again whenever the login has new activity. q.Limit applies only
+// to the first poll.
 func followLogins(ctx context.Context, env command.Env, c *client.Client, q logbook.Query, asJSON bool) error {
 	printed := map[string]time.Time{}
-	for {
-		logins, err := c.Logins(ctx, q)
+	for first := true; ; first = false {
+		logins, err := pollLogins(ctx, c, q, first)
 		if ctx.Err() != nil {
 			return nil
 		}
@@ -164,8 +165,11 @@ func followLogins(ctx context.Context, env command.Env, c *client.Client, q logb
 				return err
 			}
 		}
+		if first && len(logins) == q.Limit { // the next poll must not return the older logins that the limit left out
+			q.Since = logins[len(logins)-1].Latest
+		}
 		if len(logins) > 0 { // overlap the next query by one second to allow for clock skew between members
-			q.Since = logins[0].Latest.Add(-followPollInterval)
+			q.Since = slices.MaxFunc([]time.Time{q.Since, logins[0].Latest.Add(-followPollInterval)}, time.Time.Compare)
 		}
 		for id, at := range printed {
 			if at.Before(q.Since) {
@@ -177,6 +181,26 @@ func followLogins(ctx context.Context, env command.Env, c *client.Client, q logb
 			return nil
 		case <-time.After(followPollInterval):
 		}
+	}
+}
+
+// pollLogins returns the logins that match q, newest first. Unless limited is true, it ignores
+// q.Limit and fetches all pages. Consecutive pages overlap, so a login can appear twice.
+func pollLogins(ctx context.Context, c *client.Client, q logbook.Query, limited bool) ([]logbook.Login, error) {
+	if limited {
+		return c.Logins(ctx, q)
+	}
+	var all []logbook.Login
+	for q.Limit = logbook.MaxLimit; ; {
+		page, err := c.Logins(ctx, q)
+		if all = append(all, page...); err != nil || len(page) < q.Limit {
+			return all, err
+		}
+		oldest := page[len(page)-1].Latest
+		if !q.Until.IsZero() && !oldest.Before(q.Until) { // the next request would return the same page
+			return all, nil
+		}
+		q.Until = oldest
 	}
 }
 
