@@ -31,6 +31,16 @@ func isYAML(name string) bool {
 	return strings.EqualFold(ext, ".yaml") || strings.EqualFold(ext, ".yml")
 }
 
+// isUnrelatedYAML reports whether a file is YAML that does not mention journeys, and so belongs to
+// another application. The content raw may be in any encoding, even an invalid one.
+func isUnrelatedYAML(name string, raw []byte) bool {
+	if !isYAML(name) {
+		return false
+	}
+	withoutZeros := bytes.ReplaceAll(raw, []byte{0}, nil) // UTF-16 adds a zero byte to each ASCII letter
+	return !bytes.Contains(withoutZeros, []byte("journeys"))
+}
+
 // fileFinder recursively lists the JSON and YAML files in a directory.
 type fileFinder struct {
 	files fs.FS
@@ -117,8 +127,8 @@ func readRealmFiles(fsys fs.FS) ([]realmFile, error) {
 		if err != nil {
 			return nil, fmt.Errorf("read directory: %w", err)
 		}
-		if isYAML(name) && !bytes.Contains(raw, []byte("journeys")) {
-			continue // a YAML file without journeys belongs to another application
+		if isUnrelatedYAML(name, raw) {
+			continue
 		}
 		files = append(files, realmFile{name, raw})
 	}

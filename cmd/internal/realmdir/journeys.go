@@ -92,18 +92,8 @@ func readJourneyFS(fsys fs.FS, absDir string, filter JourneyFilter) (tree.Export
 	files := tree.Files{Read: reader.read}
 	var errs []error
 	for _, name := range finder.found {
-		text, err := reader.read(name)
-		isShortForm := false
-		if err == nil {
-			var expanded []byte
-			if expanded, isShortForm, err = shortform.Expand(text); isShortForm {
-				text = expanded
-			}
-		}
-		if isYAML(name) && !isShortForm {
-			continue // a YAML file without journeys belongs to another application
-		}
-		if err == nil {
+		text, skip, err := reader.readExport(name)
+		if err == nil && !skip {
 			err = files.Add(tree.File{Name: name, Realm: realmFromPath(path.Join(absDir, name)), Text: text})
 		}
 		if err != nil {
@@ -138,10 +128,39 @@ type fileReader struct {
 	dirCache  map[string][]fs.DirEntry
 }
 
-// read returns the content of the named file as UTF-8. If no file has exactly that name, it falls
-// back to a case-insensitive match, because the export may come from a case-insensitive file
-// system.
+// readExport returns the named JSON or YAML file as JSON. skip is true for a YAML file without
+// journeys, which belongs to another application.
+func (r *fileReader) readExport(name string) (export []byte, skip bool, err error) {
+	raw, err := r.readRaw(name)
+	if err != nil || isUnrelatedYAML(name, raw) {
+		return nil, err == nil, err
+	}
+	text, err := textfile.Decode(raw)
+	if err != nil {
+		return nil, false, err
+	}
+	switch expanded, isShortForm, err := shortform.Expand(text); {
+	case isShortForm:
+		return expanded, false, err
+	case isYAML(name):
+		return nil, true, nil
+	default:
+		return text, false, err
+	}
+}
+
+// read returns the content of the named file as UTF-8.
 func (r *fileReader) read(name string) ([]byte, error) {
+	raw, err := r.readRaw(name)
+	if err != nil {
+		return nil, err
+	}
+	return textfile.Decode(raw)
+}
+
+// readRaw returns the bytes of the named file. If no file has exactly that name, it falls back to a
+// case-insensitive match, because the export may come from a case-insensitive file system.
+func (r *fileReader) readRaw(name string) ([]byte, error) {
 	info, err := fs.Stat(r.files, name)
 	if errors.Is(err, fs.ErrNotExist) {
 		if name, err = r.findIgnoringCase(name); err != nil {
@@ -160,11 +179,7 @@ func (r *fileReader) read(name string) ([]byte, error) {
 	if r.bytesRead += info.Size(); r.bytesRead > maxBytes {
 		return nil, errTooLarge
 	}
-	raw, err := fs.ReadFile(r.files, name)
-	if err != nil {
-		return nil, err
-	}
-	return textfile.Decode(raw)
+	return fs.ReadFile(r.files, name)
 }
 
 // findIgnoringCase returns the actual path of the file that matches name case-insensitively.
