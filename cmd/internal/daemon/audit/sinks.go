@@ -95,10 +95,11 @@ func (r *rotatingFile) rotate() error {
 	if !errors.Is(renameErr, fs.ErrNotExist) { // ErrNotExist means that another program moved or deleted the file
 		err = errors.Join(err, renameErr)
 	}
-	backups, _ := filepath.Glob(r.name + ".*") // Glob fails only for a malformed pattern
+	dir := filepath.Dir(r.name)
+	backups, _ := fs.Glob(os.DirFS(dir), filepath.Base(r.name)+".*") // Glob fails only for a malformed pattern
 	slices.Sort(backups)
 	for _, name := range backups[:max(len(backups)-r.maxBackups, 0)] {
-		err = errors.Join(err, os.Remove(name))
+		err = errors.Join(err, os.Remove(filepath.Join(dir, name)))
 	}
 	return err
 }

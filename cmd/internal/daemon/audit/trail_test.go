@@ -97,7 +97,10 @@ func TestFileTakenAway(t *testing.T) {
 // A file that has grown is put aside, and of these the latest are kept.
 func TestRotation(t *testing.T) {
 	at := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
-	folder := t.TempDir()
+	folder := filepath.Join(t.TempDir(), "logs[1]") // must not be read as a glob pattern
+	if err := os.Mkdir(folder, 0o700); err != nil {
+		t.Fatal(err)
+	}
 	r := &rotatingFile{name: filepath.Join(folder, "access.audit.json"), maxBytes: 10, maxBackups: 2, now: func() time.Time { at = at.Add(time.Second); return at }}
 	for i := range 9 {
 		if err := r.write(fmt.Appendf(nil, "line%d\n", i)); err != nil {
