@@ -67,7 +67,7 @@ func OpenLog(opts LogOptions) (s *Log, err error) {
 	if err := os.MkdirAll(opts.Dir, 0o700); err != nil {
 		return nil, fmt.Errorf("create raft log directory: %w", err)
 	}
-	segments, err := filepath.Glob(filepath.Join(opts.Dir, "*.wal"))
+	segments, err := Glob(opts.Dir, "*.wal")
 	if err != nil {
 		return nil, fmt.Errorf("list raft log files: %w", err)
 	}

@@ -172,7 +172,7 @@ func WriteFileAtomic(path string, data []byte) error {
 // disappeared has become a table, which Badger has already flushed.
 func (f *Machine) Sync() error {
 	for _, pattern := range []string{"*.mem", "*.vlog"} {
-		paths, err := filepath.Glob(filepath.Join(f.opts.Dir, pattern))
+		paths, err := disk.Glob(f.opts.Dir, pattern)
 		if err != nil {
 			return fmt.Errorf("list tables: %w", err)
 		}

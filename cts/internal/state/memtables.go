@@ -3,7 +3,8 @@ package state
 import (
 	"fmt"
 	"os"
-	"path/filepath"
+
+	"sojourn/cts/internal/disk"
 )
 
 // requiredMemTableSize returns the memtable size with which to open Badger: the larger size of
@@ -13,7 +14,7 @@ import (
 // always fits, including the memtable's index. Any other file may be from an earlier release,
 // because Badger truncates the files when it opens them.
 func requiredMemTableSize(dir string) (int64, error) {
-	paths, err := filepath.Glob(filepath.Join(dir, "*.mem"))
+	paths, err := disk.Glob(dir, "*.mem")
 	if err != nil {
 		return 0, fmt.Errorf("list data directory: %w", err)
 	}

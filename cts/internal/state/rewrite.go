@@ -5,8 +5,9 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"time"
+
+	"sojourn/cts/internal/disk"
 )
 
 // maxValueLogBytes is the size at which a Badger value log left by an earlier release triggers a
@@ -15,7 +16,7 @@ const maxValueLogBytes = 64 << 20
 
 // valueLogSize returns the total size in bytes of Badger's value log files in dir.
 func valueLogSize(dir string) (total int64, err error) {
-	paths, err := filepath.Glob(filepath.Join(dir, "*.vlog"))
+	paths, err := disk.Glob(dir, "*.vlog")
 	if err != nil {
 		return 0, fmt.Errorf("list data directory: %w", err)
 	}

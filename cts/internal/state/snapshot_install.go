@@ -41,7 +41,7 @@ func (c *Checkpoints) RemoveStaleSpools() (interrupted bool, err error) {
 	if _, err := os.Stat(keep); interrupted && (len(id) == 0 || err != nil) {
 		return false, disk.WrapDamaged(path, errors.New("the previous process stopped while installing a snapshot, and the snapshot is missing"))
 	}
-	spools, err := filepath.Glob(c.spoolPath("*"))
+	spools, err := disk.Glob(c.dir, spoolPrefix+"*")
 	if err != nil {
 		return false, fmt.Errorf("list snapshots: %w", err)
 	}

@@ -98,7 +98,7 @@ func (c *tableChecker) close() error {
 // open if one exists (https://github.com/dgraph-io/badger/issues/2207). It returns the total number
 // of memtable files found, including the deleted ones.
 func removeEmptyMemTables(dir string) (total int, err error) {
-	paths, err := filepath.Glob(filepath.Join(dir, "*.mem"))
+	paths, err := disk.Glob(dir, "*.mem")
 	if err != nil {
 		return 0, fmt.Errorf("list data directory: %w", err)
 	}
@@ -118,7 +118,7 @@ func removeEmptyMemTables(dir string) (total int, err error) {
 // manifest is missing, which is valid only for a new database.
 func checkNoTables(dir string) error {
 	for _, pattern := range []string{"*.sst", "*.mem"} {
-		paths, err := filepath.Glob(filepath.Join(dir, pattern))
+		paths, err := disk.Glob(dir, pattern)
 		if err != nil {
 			return fmt.Errorf("list data directory: %w", err)
 		}
@@ -191,7 +191,7 @@ func storeMax(v *atomic.Uint64, value uint64) {
 // new data. An unlisted table is harmless if it was being created or deleted and has nothing newer
 // than the listed tables. Otherwise its manifest entry may have been lost.
 func (c *tableChecker) manifestIsComplete(dir string, manifest badger.Manifest) bool {
-	tables, err := filepath.Glob(filepath.Join(dir, "*.sst"))
+	tables, err := disk.Glob(dir, "*.sst")
 	if err != nil {
 		return false
 	}
