@@ -115,7 +115,10 @@ func (j *Journey) createSession(ctx context.Context) error {
 	if creation.Quota.Limit > 0 && done.Quota > 0 {
 		creation.Quota.Limit = done.Quota
 	}
-	if caller != nil && caller.ID != sess.ID {
+	if done.Renamed {
+		sess = sess.UpgradedFrom(*caller)
+		delete(sess.Properties, session.PropertyOIDCSessionID) // the rename revoked the old session and its grants
+	} else if caller != nil && caller.ID != sess.ID {
 		if !realm.IsSameUser(caller.Principal.UniversalID, sess.Principal.UniversalID) {
 			return journey.ErrOtherUser
 		}

@@ -1,6 +1,7 @@
 package cts
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -57,6 +58,9 @@ type Config struct {
 	// changed, once the change is readable on this member. An empty kind and realm mean that any
 	// document may have changed. It must not block.
 	OnDocument func(kind realm.DocumentKind, r realm.Name)
+	// UniqueEmail, if set, reports whether a realm requires unique email addresses. The leader calls it
+	// during a write that gives a user a new address. It may read the store, but must not write.
+	UniqueEmail func(ctx context.Context, r realm.Name) (bool, error)
 	// OnSession, if set, is called when a session has been created, has ended or has changed
 	// properties, once the change is readable on this member. Every member calls it from one
 	// goroutine, in raft log order. It must not block or call the store.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"sojourn/cluster/placement"
 	"sojourn/cts/internal/replication"
 	"sojourn/cts/internal/state"
 	"sojourn/cts/record"
@@ -22,12 +23,22 @@ const cryptHashProtocol = 9
 
 // PutIdentity creates or replaces a user. If createOnly is set and the user exists, it returns
 // ErrExists. As with all writes of users, the change is visible on every member after a successful
-// call.
+// call, and it fails with identity.ErrEmailTaken if it violates Config.UniqueEmail.
 func (s *Directory) PutIdentity(ctx context.Context, user identity.Identity, createOnly bool) error {
 	if err := s.CheckHashSupported(user.Hash); err != nil {
 		return err
 	}
 	_, err := s.actor.Write(ctx, record.StoreIdentity{Identity: user, CreateOnly: createOnly})
+	return err
+}
+
+// PutRestoredIdentity creates or replaces a user from a backup. It allows duplicate email addresses,
+// because the realm may have had them before it required unique ones.
+func (s *Directory) PutRestoredIdentity(ctx context.Context, user identity.Identity) error {
+	if err := s.CheckHashSupported(user.Hash); err != nil {
+		return err
+	}
+	_, err := s.actor.Write(ctx, record.StoreIdentity{Identity: user, AllowDuplicateEmail: s.rpc.AllSupport(placement.ProtocolEmailIdentifier)})
 	return err
 }
 
@@ -55,6 +66,9 @@ func (s *Directory) UpdateIdentity(ctx context.Context, r realm.Name, name strin
 	if m, ok := change.(identity.CompareAndSet); ok {
 		if err := s.CheckHashSupported(m.Hash); err != nil {
 			return identity.Identity{}, err
+		}
+		if m.Name != "" && !s.rpc.AllSupport(placement.ProtocolEmailIdentifier) {
+			return identity.Identity{}, replication.ErrUpgradeIncomplete()
 		}
 	}
 	result, err := s.actor.Write(ctx, record.UpdateIdentity{Realm: r, Name: name, Change: change})
@@ -111,16 +125,16 @@ func (s *Directory) executePutIdentity(ctx context.Context, op record.StoreIdent
 	if err := validateIdentity(user); err != nil {
 		return err
 	}
-	done, err := s.actor.ReadModifyWrite(ctx, needsSpace, func(uint64) ([]record.Command, error) {
-		if op.CreateOnly {
-			if _, err := s.loadIdentity(user.Realm, user.Name); err == nil {
-				return nil, record.ErrExists
-			} else if !errors.Is(err, identity.ErrNotFound) {
-				return nil, err
-			}
+	done, err := s.writeUser(ctx, needsSpace, user.Realm, user.Name, func() (userWrite, error) {
+		before, err := s.loadIdentity(user.Realm, user.Name)
+		switch {
+		case err == nil && op.CreateOnly:
+			err = record.ErrExists
+		case errors.Is(err, identity.ErrNotFound):
+			err = nil
 		}
-		return []record.Command{record.PutIdentity{Identity: user}}, nil
-	}, record.IdentityKey(user.Realm, user.Name))
+		return userWrite{before: before, after: user, commands: []record.Command{record.PutIdentity{Identity: user}}, allowDuplicateEmail: op.AllowDuplicateEmail}, err
+	})
 	if err != nil {
 		return err
 	}
@@ -133,15 +147,18 @@ func (s *Directory) executeUpdateIdentity(ctx context.Context, op record.UpdateI
 	var plan updatePlan
 	// Allow updates of existing users even when the disk is nearly full (needsNoSpace), so that
 	// failed logins are still counted toward account lockout.
-	done, err := s.actor.ReadModifyWrite(ctx, needsNoSpace, func(uint64) (commands []record.Command, err error) {
+	done, err := s.writeUser(ctx, needsNoSpace, op.Realm, op.Name, func() (w userWrite, err error) {
 		if plan, err = s.planUpdate(op); err == nil {
 			err = validateIdentity(plan.updated)
 		}
-		if plan.command != nil {
-			commands = append(commands, plan.command)
+		if w = (userWrite{before: plan.current, after: plan.updated}); w.renames() { // both commands share one log entry, so the rename is atomic
+			w.commands = append(w.commands, record.DeleteIdentity{Realm: op.Realm, Name: plan.current.Name})
 		}
-		return commands, err
-	}, record.IdentityKey(op.Realm, op.Name))
+		if plan.command != nil {
+			w.commands = append(w.commands, plan.command)
+		}
+		return w, err
+	})
 	if err == nil && plan.awaitMembers {
 		if plan.command == nil { // nothing was written, but all members must have applied the state that is returned
 			done.Position.Index = s.leases.Applied()
@@ -168,6 +185,7 @@ func (s *Directory) executeDeleteIdentity(ctx context.Context, op record.DeleteI
 
 // updatePlan is the result of evaluating an UpdateIdentity operation on the leader.
 type updatePlan struct {
+	current identity.Identity // the user as stored
 	updated identity.Identity // the user to return to the caller
 	command record.Command    // the raft command to commit, or nil if nothing changes
 	// awaitMembers is true if the update must not return until every member has applied the
@@ -194,7 +212,7 @@ func (s *Directory) planUpdate(op record.UpdateIdentity) (updatePlan, error) {
 		change = once.Change
 	}
 	change = s.stripAddressIfUnsupported(change)
-	plan := updatePlan{updated: current, awaitMembers: !isLeaderOnlyChange(change)}
+	plan := updatePlan{current: current, updated: current, awaitMembers: !isLeaderOnlyChange(change)}
 	if hasKey {
 		saved, applied, err := s.lookupIdempotencyKey(once)
 		if err != nil {

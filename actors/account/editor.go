@@ -15,7 +15,7 @@ import (
 
 // Users is the part of identity.Repository that an Editor needs.
 type Users interface {
-	Lookup(ctx context.Context, r realm.Name, name string) (identity.Identity, error)
+	Finder
 	Authenticate(ctx context.Context, r realm.Name, name string, password identity.Secret, g identity.Guess) (identity.Verdict, identity.Identity, error)
 	Update(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error)
 }
@@ -51,6 +51,9 @@ type Editor struct {
 	// Sessions revokes the sessions that an edit invalidates. It may be nil if there are no
 	// sessions.
 	Sessions Sessions
+	// CanRename reports whether all members support renaming users. If it is nil or returns false, a
+	// name does not follow its email address.
+	CanRename func() bool
 	// OnChange is called once for each edit that was stored. It may be nil, and must not block.
 	OnChange func(ctx context.Context, e Event)
 	Now      func() time.Time
@@ -58,8 +61,8 @@ type Editor struct {
 
 // Edit is a requested change of an account.
 type Edit struct {
-	// Change holds the new attributes, status, administrator flag and precomputed password hash. If
-	// it has a precondition that the account no longer meets, Apply returns realm.ErrConflict.
+	// Change holds the new attributes, status, administrator flag, name and precomputed password hash.
+	// If it has a precondition that the account no longer meets, Apply returns realm.ErrConflict.
 	Change identity.CompareAndSet
 	// Password is a new password in clear text. The caller has checked it against the password policy.
 	Password identity.Secret
@@ -76,6 +79,8 @@ type Edit struct {
 	// Invitation, if not nil, replaces the account's invitation. The zero value removes it. Apply returns
 	// a *NotInvitableError if the account cannot be invited.
 	Invitation *Invitation
+	// NameFollowsEmail also renames the account if identity.NameAfterEmailChange says so.
+	NameFollowsEmail bool
 }
 
 // CurrentPassword is the password that a user enters in order to replace it.
@@ -169,6 +174,8 @@ type editOperation struct {
 	realm realm.Name
 	edit  Edit
 	actor Actor
+	// change is the edit's change as the current attempt writes it, including any new name.
+	change identity.CompareAndSet
 	// newHash caches the hash of the new password, so that a retry of the edit does not compute it
 	// again. verifiedHash is the account's stored hash against which the user's current password
 	// was verified.
@@ -184,6 +191,11 @@ func (op *editOperation) tryApply(ctx context.Context, before identity.Identity)
 	if change.Fingerprint != (identity.Digest{}) && !change.Matches(before) {
 		return identity.Identity{}, realm.ErrConflict
 	}
+	change, err := op.planRename(ctx, before, change)
+	if err != nil {
+		return identity.Identity{}, err
+	}
+	op.change = change
 	changes := Diff(before, identity.Apply(before, change))
 	changes.Password = changes.Password || op.edit.Password != ""
 	if op.actor.Authorize != nil {
@@ -226,7 +238,7 @@ func (op *editOperation) notifyAndRevokeSessions(ctx context.Context, before, af
 	if op.OnChange != nil {
 		op.OnChange(ctx, Event{Before: before, After: after, Changes: changes, Actor: op.actor})
 	}
-	return op.endSessions(ctx, after.Name, revoked)
+	return op.endSessions(ctx, before.Name, revoked)
 }
 
 // revocationScope specifies what an edit revokes. Each value includes the ones before it.
@@ -243,7 +255,7 @@ const (
 // revocationScopeFor returns which logins, tokens and sessions the edit must revoke.
 func (op *editOperation) revocationScopeFor(before identity.Identity, changes Changes) revocationScope {
 	switch {
-	case op.edit.Change.Status == identity.Inactive && !op.edit.Lock:
+	case op.edit.Change.Status == identity.Inactive && !op.edit.Lock, op.change.Name != "": // sessions and tokens carry the name
 		return revokeAccount
 	case op.edit.Revoke, changes.Password && !op.actor.KeepSessions:
 		return revokeSessions
@@ -273,7 +285,7 @@ func (op *editOperation) withNextMarker(attributes map[string][]string, user ide
 // the edit revokes logins, the timestamp that invalidates them is written in the same
 // compare-and-set.
 func (op *editOperation) writeEmbedded(ctx context.Context, before identity.Identity, changes Changes, revoked revocationScope) (identity.Identity, error) {
-	change := op.edit.Change
+	change := op.change
 	if revoked == revokeNothing && !changes.NeedStrongestLogin() && change.Fingerprint == (identity.Digest{}) && change.Admin == nil && op.edit.Invitation == nil {
 		return op.writeUnconditionally(ctx, before, change)
 	}
@@ -295,8 +307,9 @@ func (op *editOperation) writeEmbedded(ctx context.Context, before identity.Iden
 	}
 	// A password change revokes the user's sessions after the write, but revoke them beforehand
 	// too. Otherwise a crash right after the write would leave them valid, and the client could not
-	// retry, because its old password no longer works.
-	if changes.Password && revoked == revokeSessions && op.Sessions != nil && !op.actor.Bulk {
+	// retry, because its old password no longer works. Likewise, sessions under a former name must
+	// not survive, because another user may get that name.
+	if (changes.Password && revoked == revokeSessions || change.Name != "") && op.Sessions != nil && !op.actor.Bulk {
 		if err := op.Sessions.EndServerSide(ctx, op.actor.Cause, op.realm, before.Name, op.actor.Session); err != nil {
 			return identity.Identity{}, err
 		}
@@ -306,7 +319,7 @@ func (op *editOperation) writeEmbedded(ctx context.Context, before identity.Iden
 	if err == nil && change.Hash != "" && after.MustChangePassword() && !identity.Apply(before, change).MustChangePassword() {
 		// A Raft leader of release 0.2.0 does not clear the must-change-password flag when the
 		// password changes, so clear it here.
-		return op.Users.Update(ctx, op.realm, before.Name, identity.SetAttributes{Attributes: map[string][]string{identity.AttributeReset: nil}})
+		return op.Users.Update(ctx, op.realm, after.Name, identity.SetAttributes{Attributes: map[string][]string{identity.AttributeReset: nil}})
 	}
 	return after, err
 }

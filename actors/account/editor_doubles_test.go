@@ -189,3 +189,7 @@ func attributes(pairs ...string) map[string][]string {
 func setAttributes(pairs ...string) identity.CompareAndSet {
 	return identity.CompareAndSet{Attributes: attributes(pairs...)}
 }
+
+func (*world) Search(context.Context, realm.Name, string, string) (identity.Identity, error) {
+	return identity.Identity{}, identity.ErrNotFound
+}

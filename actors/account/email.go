@@ -10,7 +10,7 @@ import (
 // TrackUnverifiedEmail returns the attributes to write to an account, extended by its list of
 // unverified email addresses if that list changes. A new address is unverified if a self-service
 // actor adds it without having verified it. An address that the account already has keeps its
-// status.
+// status, unless the actor has verified it.
 func (actor Actor) TrackUnverifiedEmail(before identity.Identity, attributes map[string][]string) map[string][]string {
 	changed := identity.Identity{Attributes: attributes}
 	if _, explicit := attributes[identity.AttributeUnverifiedEmail]; explicit && !actor.SelfService || changed.Values(identity.AttributeEmail) == nil {
@@ -26,7 +26,7 @@ func (actor Actor) TrackUnverifiedEmail(before identity.Identity, attributes map
 		same := func(other string) bool { return strings.EqualFold(other, address) }
 		verified := !actor.SelfService || same(actor.VerifiedEmail)
 		if slices.ContainsFunc(existing, same) {
-			verified = before.EmailVerified(address)
+			verified = before.EmailVerified(address) || same(actor.VerifiedEmail)
 		}
 		if !verified && !slices.ContainsFunc(unverified, same) {
 			unverified = append(unverified, address)

@@ -48,12 +48,19 @@ func (e *Runner) patchObject(ctx context.Context, inv Invocation, r realm.Name, 
 	if p.Object, err = e.hashAnswers(ctx, p.Object); err != nil {
 		return node.UserResult{}, err
 	}
-	edit := account.Edit{Change: diffAccount(user, p.Object), Password: p.Password}
+	edit := account.Edit{Change: diffAccount(user, p.Object), Password: p.Password, NameFollowsEmail: p.NameFollowsEmail}
+	if addresses := p.Attributes[identity.AttributeEmail]; slices.Contains(addresses, inv.VerifiedEmail) && !user.EmailVerified(inv.VerifiedEmail) {
+		edit.Change.Attributes[identity.AttributeEmail] = addresses // even an unchanged address must be written, to record that it is verified
+	}
 	if edit.Password == "" && len(edit.Change.Changes()) == 0 {
 		return found, nil
 	}
 	user, err = e.editAccount(ctx, inv, r, user.Name, edit)
-	return e.toWriteResult(r, p.Object, user, err)
+	result, err := e.toWriteResult(r, p.Object, user, err)
+	if result.OK && user.Name != found.Identity.Name {
+		result.FormerName = found.Identity.Name
+	}
+	return result, err
 }
 
 // diffAccount returns the change that gives the user the attributes and status in o. It omits

@@ -72,10 +72,10 @@ func (e *Runner) syncEmail(ctx context.Context, inv Invocation, r realm.Name, us
 		return user, nil
 	}
 	const taken = "another account has the address"
-	switch _, err := e.config.Users.Search(ctx, r, identity.AttributeEmail, address); {
-	case err == nil, errors.Is(err, identity.ErrAmbiguous):
+	switch other, err := e.config.Users.Search(ctx, r, identity.AttributeEmail, address); {
+	case err == nil && other.EmailVerified(address), errors.Is(err, identity.ErrAmbiguous):
 		return skip(taken)
-	case !errors.Is(err, identity.ErrNotFound):
+	case err != nil && !errors.Is(err, identity.ErrNotFound):
 		return user, err
 	}
 	inv.VerifiedEmail = address
@@ -83,6 +83,9 @@ func (e *Runner) syncEmail(ctx context.Context, inv Invocation, r realm.Name, us
 	stored, err := e.editAccount(ctx, inv, r, user.Name, account.Edit{Change: identity.CompareAndSet{Attributes: map[string][]string{identity.AttributeEmail: addresses}}})
 	if weak, isWeak := errors.AsType[*journey.WeakLoginError](err); isWeak {
 		return skip(weak.Error())
+	}
+	if errors.Is(err, identity.ErrEmailTaken) {
+		return skip(taken)
 	}
 	return stored, err
 }

@@ -157,6 +157,8 @@ func (h *scriptHost) toScriptIdentity(user identity.Identity, err error) (*scrip
 	switch {
 	case errors.Is(err, identity.ErrNotFound), errors.Is(err, identity.ErrAmbiguous):
 		return nil, nil
+	case errors.Is(err, identity.ErrEmailTaken):
+		return nil, forbiddenException("another user has this email address, and the realm requires unique addresses")
 	case errors.Is(err, identity.ErrReadOnly), errors.Is(err, identity.ErrInvalidValue):
 		return nil, forbiddenException("the user store rejected the change")
 	case err != nil:

@@ -219,6 +219,7 @@ func (e *executor) successResult(username, universalID string) Done {
 		FailureURL:      e.failureURL(),
 		Session:         sess,
 		NoSession:       !e.mayCreateSession(username),
+		Renamed:         e.renamedSession,
 		Quota:           int(positiveIntAttribute(user, attributeSessionQuota)),
 		Details:         e.state.Ending.SuccessDetails,
 		PropertyDetails: e.state.Ending.SuccessProperties,

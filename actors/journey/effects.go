@@ -20,6 +20,7 @@ func (e *executor) Do(effect any) any {
 		return nil
 	}
 	e.inheritSessionAuthTime()
+	effect = e.guardEmailLogin(effect)
 	result, now, err := e.env.RunEffect(&e.state, e.completeTransactionEffect(effect))
 	if err != nil {
 		if IsRefusal(err) {
@@ -70,6 +71,9 @@ func (e *executor) recordEffectResult(result any) {
 	case node.UserResult:
 		if result.OK {
 			e.lastAccount = &result
+		}
+		if result.FormerName != "" {
+			e.followRename(result)
 		}
 	case node.CookieOpened:
 		if result.Account.OK {

@@ -106,6 +106,8 @@ func refusalFromEffect(effect, result any) node.Refusal {
 		case result.OK:
 		case isLookup:
 			return noSuchUserRefusal()
+		case errors.Is(result.Rejection, identity.ErrEmailTaken):
+			return node.Refusal{Reason: node.EmailTaken, Text: "another user has this email address, and the realm requires unique addresses"}
 		default:
 			return node.Refusal{Text: "the user could not be updated"}
 		}
@@ -233,11 +235,13 @@ func reasonFromUserResult(effect any, result node.UserResult, previous node.Reas
 	switch {
 	case errors.Is(result.Rejection, identity.ErrNameTaken):
 		return node.NameTaken
+	case errors.Is(result.Rejection, identity.ErrEmailTaken):
+		return node.EmailTaken
 	case errors.Is(result.Rejection, identity.ErrPassword):
 		return node.PasswordRejected
 	case isLookup && !result.OK && previous == "":
 		return node.NoSuchUser
-	case !isLookup && result.OK && (previous == node.NameTaken || previous == node.PasswordRejected):
+	case !isLookup && result.OK && (previous == node.NameTaken || previous == node.EmailTaken || previous == node.PasswordRejected):
 		return ""
 	}
 	return previous

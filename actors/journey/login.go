@@ -41,6 +41,9 @@ type Login struct {
 	// StepUpOnly is true if the login skips the journey's nodes and only adds a factor to an
 	// existing session.
 	StepUpOnly bool `json:"stepUpOnly,omitempty"`
+	// EmailEntered is true if the user entered an email address as the username, and no node can have
+	// taken it for a name since. See guardEmailLogin.
+	EmailEntered bool `json:"emailEntered,omitempty"`
 	// VerifiedEmail is the email address that the user most recently proved to own during this
 	// login, as reported by a node.
 	VerifiedEmail string `json:"verifiedEmail,omitempty"`
@@ -59,7 +62,7 @@ func (l *Login) serialize(c *codec.Codec) {
 	hasVerifiedEmail, hasSessionID := l.VerifiedEmail != "", l.Session != ""
 	hasProviderUpdate := l.ProviderUpdate != nil
 	c.Serialize(&l.User, &methods, &l.ID, &l.Email)
-	if c.SerializeFlags(&hasSeen, &l.Counted, &l.StepUpOnly, &hasFirstAnswer, &hasVerifiedEmail, &hasSessionID, &hasProviderUpdate); hasSeen {
+	if c.SerializeFlags(&hasSeen, &l.Counted, &l.StepUpOnly, &hasFirstAnswer, &hasVerifiedEmail, &hasSessionID, &hasProviderUpdate, &l.EmailEntered); hasSeen {
 		c.Serialize(&l.Seen)
 	}
 	if hasFirstAnswer {
@@ -212,6 +215,9 @@ func (e *executor) observeAccount(user identity.Identity) {
 // recordVerification adds the authentication methods and the verified email address that the
 // running node has reported to the login's state.
 func (e *executor) recordVerification() {
+	if e.context.NameEntered {
+		e.state.Login.EmailEntered, e.context.NameEntered = identity.MayBeEmail(e.state.Values.GetString(node.KeyUsername)), false
+	}
 	if e.context.VerifiedEmail != "" {
 		e.state.Login.VerifiedEmail, e.context.VerifiedEmail = e.context.VerifiedEmail, ""
 	}

@@ -26,6 +26,7 @@ const (
 	NotAllowed       Reason = "outsider" // failed logins only: the external identity is outside the allowed domains, tenants or organizations
 	PasswordExpired  Reason = "expired"
 	NameTaken        Reason = "taken"
+	EmailTaken       Reason = "email"    // another account has the email address
 	PasswordRejected Reason = "unfit"    // the new password violates the password policy
 	PasswordManaged  Reason = "managed"  // failed logins only: the password can be changed only in the LDAP directory
 	AccountLocked    Reason = "locked"   // the account is locked after too many failed attempts

@@ -3,6 +3,8 @@ package node
 import (
 	"maps"
 	"strings"
+
+	"sojourn/internal/users/identity"
 )
 
 // Well-known keys of the login state, with the names that PingAM uses.
@@ -178,4 +180,17 @@ func withoutKey(m Values, key string) Values {
 	out := maps.Clone(m)
 	delete(out, key)
 	return out
+}
+
+// ReplaceUsername replaces the name former with name wherever the state holds it as the username.
+func (s *State) ReplaceUsername(former, name string) {
+	for _, key := range []string{KeyUsername, KeyObjectID} {
+		if identity.SameName(s.GetString(key), former) {
+			s.Remove(key)
+			s.PutShared(key, name)
+		}
+	}
+	if collected, _ := s.Attribute("userName").(string); identity.SameName(collected, former) {
+		s.PutSharedAttribute("userName", name)
+	}
 }

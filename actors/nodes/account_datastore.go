@@ -31,10 +31,13 @@ func dataStoreDecisionType() node.Type {
 	}
 }
 
+// emailLoginHelp documents when a password check accepts an email address.
+const emailLoginHelp = "The user can enter an email address instead of the username, unless an earlier node or script has already used the entered text. "
+
 func describeDataStoreDecision() node.Help {
 	return node.Help{
 		Category: node.CategoryAccounts,
-		Purpose: "Verifies the collected username and password against the realm's user store. " +
+		Purpose: "Verifies the collected username and password against the realm's user store. " + emailLoginHelp +
 			"A locked account gives the outcome `false`. " +
 			"To handle locked accounts and expired passwords separately, use Identity Store Decision.",
 	}
@@ -78,7 +81,7 @@ func (n dataStoreDecision) Process(c *node.Context) (node.Action, error) {
 	if !n.agentsOnly {
 		c.DefaultToSessionUser()
 	}
-	result := node.Do(c, node.Authenticate{User: c.State.GetString(node.KeyUsername), Password: identity.Secret(password), Lockout: c.Settings.Lockout})
+	result := node.Do(c, node.Authenticate{User: c.State.GetString(node.KeyUsername), Password: identity.Secret(password), Lockout: c.Settings.Lockout, AllowEmail: true})
 	// Take the outcome False unless the password is correct. MatchButLocked means a correct
 	// password for an account that may not log in, in a realm with account lockout turned off. As
 	// in PingAM, such a login passes here and is rejected at the end of the journey, so the reason is
@@ -94,6 +97,7 @@ func (n dataStoreDecision) Process(c *node.Context) (node.Action, error) {
 		}
 		c.Ending.SetProperty(session.PropertyAgent, agentType)
 	}
+	useAccountName(c, result.Identity.Name)
 	setIdentifiedUser(c, result.Identity, result.UniversalID)
 	c.Verified(result.Identity.Name, account.Password)
 	return node.Goto(node.True), nil

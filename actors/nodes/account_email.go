@@ -45,7 +45,7 @@ func emailSuspendType() node.Type {
 				identityAttribute: readIdentityAttribute(c, "userName"),
 				duration:          c.Minutes("suspendDuration", "Suspend Duration (minutes)"),
 			}
-			c.Inputs(keyLinkRecipient)
+			c.Inputs(keyLinkRecipient, keySharedRecipients)
 			if n.duration < 0 {
 				return nil, errors.New("suspendDuration: must not be negative")
 			}
@@ -77,6 +77,10 @@ func describeEmailSuspend() node.Help {
 // or the email address as verified and continues. An unknown recipient gets no email but sees the
 // same message, which prevents account enumeration.
 func (n emailSuspend) Process(c *node.Context) (node.Action, error) {
+	if shared := toStrings(c.State.Get(keySharedRecipients)); len(shared) > 0 && (c.Resumed || len(c.Answers) > 0) {
+		return resumeSharedAddress(c, shared)
+	}
+	c.State.Remove(keySharedRecipients)
 	recipient := c.State.GetString(keyLinkRecipient)
 	c.State.Remove(keyLinkRecipient)
 	if c.Resumed {
@@ -96,7 +100,7 @@ func (n emailSuspend) Process(c *node.Context) (node.Action, error) {
 	if n.useStoredAddress {
 		user, err := findUser(c, n.identityAttribute)
 		if err != nil {
-			return suspend, nil //nolint:nilerr // prevents account enumeration
+			return suspend, n.sendToSharedAddress(c) // an unknown user gets the same page, which prevents account enumeration
 		}
 		address, values = emailRecipient(user, n.addressAttribute)
 		c.State.PutTransient(keyLinkRecipient, user.Name)

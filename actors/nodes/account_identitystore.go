@@ -57,7 +57,10 @@ type realmPasswordVerifier struct{}
 // newPassword is not empty, it also changes the password.
 func (realmPasswordVerifier) verifyPassword(c *node.Context, username, password, newPassword string) (passwordResult, error) {
 	if newPassword == "" {
-		result := node.Do(c, node.Authenticate{User: username, Password: identity.Secret(password), Lockout: c.Settings.Lockout})
+		result := node.Do(c, node.Authenticate{User: username, Password: identity.Secret(password), Lockout: c.Settings.Lockout, AllowEmail: true})
+		if result.Verdict == identity.Match || result.Verdict == identity.Expired {
+			useAccountName(c, result.Identity.Name)
+		}
 		return passwordResult{verdict: result.Verdict, name: result.Identity.Name, universalID: result.UniversalID, readOnly: result.Identity.Directory.PasswordReadOnly}, nil
 	}
 	result := node.Do(c, node.ChangePassword{
@@ -91,7 +94,7 @@ func describeIdentityStoreDecision() node.Help {
 	return node.Help{
 		Category: node.CategoryAccounts,
 		Purpose: "Verifies the collected username and password against the realm's user store, with separate outcomes for locked accounts and expired passwords. " +
-			"If the password must be changed, the node prompts for a new one.",
+			emailLoginHelp + "If the password must be changed, the node prompts for a new one.",
 		Attributes: map[string]string{
 			"minimumPasswordLength":              minimumChangedPasswordHelp,
 			"useUniversalIdForUsername":          "After a successful check, replaces `username` in shared state with the user's universal ID.",

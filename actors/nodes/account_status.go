@@ -39,7 +39,7 @@ func (accountActiveDecision) Process(c *node.Context) (node.Action, error) {
 	if c.User() == "" {
 		return nil, errNoUser
 	}
-	found := node.Do(c, node.Lookup{User: c.User()})
+	found := node.Do(c, node.Lookup{User: c.User(), Entered: c.Ending.User == ""})
 	if !found.OK {
 		return nil, errNoUser
 	}

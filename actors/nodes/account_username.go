@@ -2,6 +2,7 @@ package nodes
 
 import (
 	"errors"
+	"strings"
 
 	"sojourn/actors/callback"
 	"sojourn/actors/node"
@@ -137,6 +138,13 @@ func (n identifyExistingUser) Process(c *node.Context) (node.Action, error) {
 	lookup, ok := buildUserLookup(c, n.identityAttribute)
 	if !ok {
 		return node.Goto(node.False), nil
+	}
+	if strings.EqualFold(lookup.Attribute, identity.AttributeEmail) {
+		// An address that is also the collected userName is about to name a new account. Another
+		// user's unverified claim to it must not stop that registration.
+		collected, _ := c.State.Attribute(lookup.Attribute).(string)
+		lookup.Entered = collected == "" && lookup.Value == c.State.GetString(node.KeyUsername)
+		lookup.VerifiedOnly = collected != "" && c.State.Attribute(attributeUserName) == any(collected)
 	}
 	found := node.Do(c, lookup)
 	if !found.OK {

@@ -41,6 +41,7 @@ func (usernameCollector) Process(c *node.Context) (node.Action, error) {
 		}
 		if name != "" {
 			c.State.PutShared(node.KeyUsername, name)
+			c.NameEntered = true
 			if c.State.Attribute(attributeUserName) != nil { // overwrite an earlier userName attribute, or lookups would find the previous user
 				c.State.PutSharedAttribute(attributeUserName, name)
 			}
@@ -148,6 +149,7 @@ func (n validatedUsername) acceptUsername(c *node.Context, name string) node.Act
 	if name != "" {
 		c.State.PutSharedAttribute(n.attribute, name)
 		c.State.PutShared(node.KeyUsername, name)
+		c.NameEntered = true
 	}
 	return node.Goto(node.Next)
 }

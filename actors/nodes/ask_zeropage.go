@@ -69,6 +69,7 @@ func (n zeroPageLogin) Process(c *node.Context) (node.Action, error) {
 	}
 	for _, name := range names {
 		c.State.PutShared(node.KeyUsername, decodeRFC2047(name))
+		c.NameEntered = true
 	}
 	for _, password := range passwords {
 		c.State.PutTransient(node.KeyPassword, decodeRFC2047(password))

@@ -117,7 +117,9 @@ func (n deviceSigning) Process(c *node.Context) (node.Action, error) {
 		case len(factor.Devices(found.Identity, factor.Bound)) == 0:
 			return node.Goto(outcomeNoBoundDevice), nil
 		}
-		user = found.UniversalID
+		if user = found.UniversalID; len(factor.DeviceIDs(found.Identity, factor.Bound)) > 0 {
+			user = boundUniversalID(found, factor.DeviceIDs(found.Identity, factor.Bound)[0])
+		}
 	}
 	challenge, err := c.State.GetString(n.dataKey), error(nil)
 	if n.dataKey == "" {
@@ -139,20 +141,23 @@ func (n deviceSigning) verifySignature(c *node.Context, jws string) (node.Action
 	if !ok {
 		return n.failWithReason(c, "INVALID_SUBJECT"), nil
 	}
-	name := c.User()
-	if name == "" {
-		name, _, _ = realm.ParseUniversalID(token.claims.Subject)
+	keyID := token.jws.Signatures[0].Header.KeyID
+	var found node.UserResult
+	if c.User() != "" {
+		found = node.Do(c, node.Lookup{User: c.User()})
+	} else {
+		name, _, _ := realm.ParseUniversalID(token.claims.Subject)
+		found = findDeviceOwner(c, factor.Bound, name, keyID)
 	}
-	found := node.Do(c, node.Lookup{User: name})
 	devices := factor.Devices(found.Identity, factor.Bound)
-	deviceUUID := findDeviceByKeyID(devices, token.jws.Signatures[0].Header.KeyID)
+	deviceUUID := findDeviceByKeyID(devices, keyID)
 	i := slices.IndexFunc(devices, func(d factor.Device) bool { return deviceUUID != "" && d.UUID == deviceUUID })
 	switch {
 	case !found.OK:
 		return n.failWithReason(c, "INVALID_USER"), nil
 	case found.Identity.Status == identity.Inactive:
 		return n.failWithReason(c, "NOT_ACTIVE_USER"), nil
-	case !realm.IsSameUser(found.UniversalID, token.claims.Subject):
+	case !realm.IsSameUser(boundUniversalID(found, keyID), token.claims.Subject):
 		return n.failWithReason(c, "INVALID_SUBJECT"), nil
 	case len(devices) == 0:
 		return node.Goto(outcomeNoBoundDevice), nil
@@ -173,6 +178,12 @@ func (n deviceSigning) verifySignature(c *node.Context, jws string) (node.Action
 	c.State.PutShared(node.KeyUsername, found.Identity.Name)
 	c.State.PutTransient(keySignedJWT, jws)
 	return node.Goto(outcomeSuccess), nil
+}
+
+// boundUniversalID returns the universal ID under which a mobile app stores its key. It has the name
+// that the user had when the key was bound.
+func boundUniversalID(found node.UserResult, keyID string) string {
+	return realm.RenameUniversalID(found.UniversalID, factor.RegisteredName(found.Identity, keyID))
 }
 
 func (deviceSigning) failWithReason(c *node.Context, reason string) node.Action {

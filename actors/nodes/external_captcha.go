@@ -167,7 +167,7 @@ func (n captcha) verifyToken(c *node.Context, token string) (bool, error) {
 	if secret == "" {
 		return false, errNoCaptchaSecret
 	}
-	response := node.Do(c, node.SendHTTPRequest{Timeout: captchaTimeout, Essential: true, Request: script.Request{
+	response := node.Do(c, node.SendHTTPRequest{Anonymous: true, Timeout: captchaTimeout, Essential: true, Request: script.Request{
 		Method: "POST", URL: n.verifyURL, Body: url.Values{"secret": {secret}, "response": {token}}.Encode(),
 		Headers: map[string][]string{"Content-Type": {"application/x-www-form-urlencoded"}},
 	}}).Response

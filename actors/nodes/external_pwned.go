@@ -79,7 +79,7 @@ func (n pwnedPassword) Process(c *node.Context) (node.Action, error) {
 		return node.Goto(node.True), nil // treat a missing password as breached, like the published PingAM node
 	}
 	hash := fmt.Sprintf("%X", sha1.Sum([]byte(password))) //nolint:gosec // the Have I Been Pwned API identifies passwords by SHA-1 hash
-	result := node.Do(c, node.SendHTTPRequest{Timeout: pwnedTimeout, Request: script.Request{
+	result := node.Do(c, node.SendHTTPRequest{Anonymous: true, Timeout: pwnedTimeout, Request: script.Request{
 		Method: "GET", URL: strings.TrimSuffix(n.url, "/") + "/" + hash[:5],
 		// Request a padded response, so that its size does not reveal which hash prefix was
 		// queried.

@@ -162,17 +162,10 @@ func (n webAuthnAuthentication) verifyAssertion(c *node.Context) (node.Action, e
 		return finishCeremony(c, outcome), nil
 	}
 	credential, handle := response.ClaimedCredential()
-	user := c.User()
-	if n.requireResidentKey && handle != "" {
-		user = passkey.UsernameFromHandle(handle)
-		if user == "" && identity.CheckID(handle) == nil { // the handle of a passkey that was imported from Keycloak is the user's ID
-			user = node.Do(c, node.Lookup{Attribute: identity.AttributeID, Value: handle}).Identity.Name
-		}
-	}
-	if user == "" || c.Ending.User != "" && !identity.SameName(user, c.Ending.User) {
+	found, ok := n.findCredentialOwner(c, credential, handle)
+	if !ok {
 		return finishCeremony(c, outcomeFailure), nil
 	}
-	found := node.Do(c, node.Lookup{User: user})
 	device, _ := factor.FindByCredential(factor.Devices(found.Identity, factor.WebAuthn), credential)
 	relyingParty := n.relyingParty(c)
 	signCount, err := relyingParty.Authenticate(response, c.State.GetString(keyWebAuthnChallenge), device)
@@ -186,6 +179,26 @@ func (n webAuthnAuthentication) verifyAssertion(c *node.Context) (node.Action, e
 		c.Verified(found.Identity.Name, account.SecurityKey)
 	}
 	return n.acceptAssertion(c, found, device, signCount)
+}
+
+// findCredentialOwner returns the account against which to verify an assertion. It returns false if no
+// user is known, or if a discoverable credential's user handle names another user than the login's.
+func (n webAuthnAuthentication) findCredentialOwner(c *node.Context, credential, handle string) (found node.UserResult, ok bool) {
+	name, fromHandle := c.User(), n.requireResidentKey && handle != ""
+	if fromHandle {
+		name = passkey.UsernameFromHandle(handle)
+		if name == "" && identity.CheckID(handle) == nil { // the handle of a passkey that was imported from Keycloak is the user's ID
+			name = node.Do(c, node.Lookup{Attribute: identity.AttributeID, Value: handle}).Identity.Name
+		}
+	}
+	switch {
+	case name == "":
+		return found, false
+	case fromHandle && c.Ending.User == "":
+		return findDeviceOwner(c, factor.WebAuthn, name, credential), true
+	}
+	found = node.Do(c, node.Lookup{User: c.User()})
+	return found, identity.SameName(name, c.User()) || identity.SameName(name, factor.RegisteredName(found.Identity, credential))
 }
 
 // acceptAssertion identifies the user after a valid WebAuthn assertion, checks the signature

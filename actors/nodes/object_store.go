@@ -65,7 +65,7 @@ func describePatchObject() node.Help {
 		},
 		Outcomes: map[string]string{
 			"PATCHED": "The profile was updated.",
-			"FAILURE": "The change would rename the user, or the user store rejected it, as a read-only LDAP directory does.",
+			"FAILURE": "The change would rename the user, another user has the email address, or the user store rejected it, as a read-only LDAP directory does.",
 		},
 	}
 }
@@ -101,7 +101,7 @@ func (n patchObject) Process(c *node.Context) (node.Action, error) {
 	if !slices.Contains(n.ignored, identity.AttributeLinks) && !addPendingLink(c, &object, lookup) {
 		return node.Goto(outcomeFailureUpper), nil
 	}
-	result := node.Do(c, node.PatchObject{User: lookup, Object: object})
+	result := node.Do(c, node.PatchObject{User: lookup, Object: object, NameFollowsEmail: c.Settings.NameFollowsEmail()})
 	if violation, ok := errors.AsType[*identity.PasswordPolicyError](result.Rejection); ok {
 		ask := collector.buildPrompt(passwordPolicies(collector.attribute, c.State.GetString(node.KeyUsername), c.Settings.Passwords), nil)
 		ask.Callbacks = append(ask.Callbacks, callback.NewTextOutput(callback.ErrorText, violation.Prompt()))
@@ -145,7 +145,7 @@ func describeCreateObject() node.Help {
 		},
 		Outcomes: map[string]string{
 			"CREATED": "The account was created.",
-			"FAILURE": "A required attribute is missing, the username is in use, or the user store rejected the account, as a read-only LDAP directory does.",
+			"FAILURE": "A required attribute is missing, the username or email address is in use, or the user store rejected the account, as a read-only LDAP directory does.",
 		},
 	}
 }

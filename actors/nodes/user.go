@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"sojourn/actors/account"
 	"sojourn/actors/node"
 	"sojourn/actors/tree"
+	"sojourn/internal/users/factor"
 	"sojourn/internal/users/identity"
 )
 
@@ -86,6 +88,28 @@ var errNoUser = errors.New("the node needs a user, but none has been identified 
 func setIdentifiedUser(c *node.Context, user identity.Identity, universalID string) {
 	c.Ending.User, c.Ending.UniversalID = user.Name, universalID
 	c.State.PutShared(node.KeyUniversalID, universalID)
+}
+
+// useAccountName replaces the entered username in the login state with the account's name if the user
+// entered something else, such as an email address. Call it only after the password was verified.
+func useAccountName(c *node.Context, name string) {
+	if entered := c.State.GetString(node.KeyUsername); name != "" && !identity.SameName(entered, name) {
+		c.State.ReplaceUsername(entered, name)
+	}
+}
+
+// findDeviceOwner returns the account of a device that presents the given username. The account has
+// another name if it was renamed after the device was registered.
+func findDeviceOwner(c *node.Context, kind factor.Kind, name, deviceID string) node.UserResult {
+	found := node.Do(c, node.Lookup{User: name})
+	isDevice := func(id string) bool { return factor.FormerNameValue(id, "") == factor.FormerNameValue(deviceID, "") }
+	if found.Identity.InDirectory || slices.ContainsFunc(factor.DeviceIDs(found.Identity, kind), isDevice) {
+		return found
+	}
+	if renamed := node.Do(c, node.Lookup{Attribute: factor.AttributeFormerNames, Value: factor.FormerNameValue(deviceID, name)}); renamed.OK {
+		return renamed
+	}
+	return found
 }
 
 // errTooManyAttempts ends a login whose authenticator is locked after too many wrong codes. No node

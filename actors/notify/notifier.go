@@ -152,7 +152,7 @@ func firstValue(user identity.Identity, attribute string) string {
 // administrator.
 func (n *Notifier) originOf(e account.Event) origin {
 	switch {
-	case realm.IsSameUser(e.Actor.Cause.By, e.After.Realm.UniversalID(e.After.Name, n.config.UserSuffix)):
+	case realm.IsSameUser(e.Actor.Cause.By, e.After.Realm.UniversalID(e.Before.Name, n.config.UserSuffix)):
 		return byUser
 	case e.Actor.Login != identity.Digest{}:
 		return byJourney

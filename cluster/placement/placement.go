@@ -148,6 +148,10 @@ const ProtocolClockComparison = 9
 // read leases for distant leaders.
 const ProtocolReadIndex = 9
 
+// ProtocolEmailIdentifier is the first protocol version whose members rename users and enforce unique
+// email addresses.
+const ProtocolEmailIdentifier = 9
+
 // AllSupport reports whether every member in the view supports the given protocol version.
 func (v View) AllSupport(protocol int) bool {
 	return !slices.ContainsFunc(v.members, func(m Member) bool { return m.Protocol < protocol })

@@ -110,6 +110,8 @@ const (
 	CodeRefused     Code = 11 // decoded as ErrRefused
 	CodeNoToken     Code = 12 // decoded as token.ErrNotFound
 	CodeQuota       Code = 13 // decoded as session.ErrQuotaExceeded
+	CodeEmailTaken  Code = 14 // decoded as identity.ErrEmailTaken; needs protocol 9
+	CodeNameTaken   Code = 15 // decoded as identity.ErrNameTaken; needs protocol 9
 )
 
 // sentinelsByCode maps wire codes to sentinel errors, so that errors.Is still matches an error
@@ -126,6 +128,8 @@ func sentinelsByCode() map[Code]error {
 		CodeRefused:    ErrRefused,
 		CodeNoToken:    token.ErrNotFound,
 		CodeQuota:      session.ErrQuotaExceeded,
+		CodeEmailTaken: identity.ErrEmailTaken,
+		CodeNameTaken:  identity.ErrNameTaken,
 	}
 }
 

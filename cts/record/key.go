@@ -176,9 +176,20 @@ func IsIndexedAttribute(attribute string) bool {
 // AttributePrefix returns the common prefix of the index keys for a realm's users whose attribute
 // has the given value. The rest of each key is the normalized username.
 func AttributePrefix(r realm.Name, attribute, value string) []byte {
-	b := appendName([]byte{tagAttributeIndex}, string(r))
-	b = appendName(b, strings.ToLower(attribute))
-	return appendName(b, identity.Key(value))
+	return appendName(AttributeIndexPrefix(r, attribute), identity.Key(value))
+}
+
+// AttributeIndexPrefix returns the common prefix of the index keys for all values of an attribute in a
+// realm. SplitAttributeKey decodes the rest of each key.
+func AttributeIndexPrefix(r realm.Name, attribute string) []byte {
+	return appendName(appendName([]byte{tagAttributeIndex}, string(r)), strings.ToLower(attribute))
+}
+
+// SplitAttributeKey splits the part of an index key after its AttributeIndexPrefix into the normalized
+// value and the normalized username.
+func SplitAttributeKey(rest []byte) (value, name []byte) {
+	end := 2 + int(binary.BigEndian.Uint16(rest))
+	return rest[2:end], rest[end:]
 }
 
 // DocumentsPrefix returns the common prefix of the database keys of a realm's configuration

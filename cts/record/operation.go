@@ -38,26 +38,28 @@ const (
 	opCreateWithQuota   = 16 // a Create operation that enforces a session quota
 	opWriteDocuments    = 17
 	opCreateWithRelease = 18 // a Create that also releases a reserved password attempt; needs protocol 9
+	opRestoreIdentity   = 19 // a StoreIdentity that allows duplicate email addresses; needs protocol 9
 )
 
 // zeroOperation returns the zero value of the operation type for code, or nil if code is unknown.
 func zeroOperation(code byte) Operation {
 	operations := [...]Operation{
 		opCreate: Create{}, opCreateWithQuota: Create{}, opCreateWithRelease: Create{},
-		opDelete:         DeleteSessions{},
-		opSetProperties:  ChangeProperties{},
-		opTouch:          Touch{},
-		opPutIdentity:    StoreIdentity{},
-		opUpdateIdentity: UpdateIdentity{},
-		opDeleteIdentity: DeleteIdentity{},
-		opPutDocument:    StoreDocument{},
-		opDeleteDocument: RemoveDocument{},
-		opWriteDocuments: WriteDocuments{},
-		opRemoveMember:   RemoveMember{},
-		opPromoteMember:  PromoteMember{},
-		opPutToken:       PutToken{},
-		opRevokeSessions: RevokeSessions{},
-		opRevokeBefore:   RevokeBefore{},
+		opDelete:          DeleteSessions{},
+		opSetProperties:   ChangeProperties{},
+		opTouch:           Touch{},
+		opPutIdentity:     StoreIdentity{},
+		opRestoreIdentity: StoreIdentity{},
+		opUpdateIdentity:  UpdateIdentity{},
+		opDeleteIdentity:  DeleteIdentity{},
+		opPutDocument:     StoreDocument{},
+		opDeleteDocument:  RemoveDocument{},
+		opWriteDocuments:  WriteDocuments{},
+		opRemoveMember:    RemoveMember{},
+		opPromoteMember:   PromoteMember{},
+		opPutToken:        PutToken{},
+		opRevokeSessions:  RevokeSessions{},
+		opRevokeBefore:    RevokeBefore{},
 	}
 	if int(code) >= len(operations) {
 		return nil
@@ -218,11 +220,19 @@ func (o ChangeProperties) serializeOperation(c *recordCodec) Operation {
 type StoreIdentity struct {
 	Identity   identity.Identity
 	CreateOnly bool
+	// AllowDuplicateEmail stores the user even if the realm requires unique email addresses.
+	AllowDuplicateEmail bool
 }
 
-func (StoreIdentity) operationCode() byte { return opPutIdentity }
+func (o StoreIdentity) operationCode() byte {
+	if o.AllowDuplicateEmail {
+		return opRestoreIdentity
+	}
+	return opPutIdentity
+}
 
 func (o StoreIdentity) serializeOperation(c *recordCodec) Operation {
+	o.AllowDuplicateEmail = c.Version == opRestoreIdentity
 	c.Serialize(&o.CreateOnly)
 	o.Identity = serializeTrailingCommand(c, PutIdentity{o.Identity}).Identity
 	return o

@@ -414,12 +414,13 @@ paths:
         - `import`: Creates users from a body with one JSON object per line. Requires the administrator role.
         - `export`: Returns all users, one JSON object per line. Requires the administrator role.
         - `idFromSession`: Returns the user of the session.
+        - `duplicateEmails`: Lists up to 1,000 email addresses that several users have, as an address or as a name.
         - `validateGoto`: Returns `goto` if the realm allows that URL, and otherwise the default success URL.
       parameters:
         - name: _action
           in: query
           required: true
-          schema: {type: string, enum: [create, import, export, idFromSession, validateGoto]}
+          schema: {type: string, enum: [create, import, export, duplicateEmails, idFromSession, validateGoto]}
         - {name: overwrite, in: query, description: 'For `import`: replace existing users. If an import fails with 503, `detail.newLines` lists the comma-separated numbers of the lines whose users it may have created.', schema: {type: boolean}}
         - name: secrets
           in: query
@@ -441,6 +442,24 @@ paths:
               schema:
                 anyOf:
                   - {title: import, $ref: '#/components/schemas/ImportReport'}
+                  - title: duplicateEmails
+                    type: object
+                    required: [result, truncated]
+                    properties:
+                      truncated: {type: boolean}
+                      result:
+                        type: array
+                        items:
+                          type: object
+                          required: [email, users]
+                          properties:
+                            email: {type: string}
+                            users:
+                              type: array
+                              items:
+                                type: object
+                                required: [username, active]
+                                properties: {username: {type: string}, active: {type: boolean}, unverified: {type: boolean}, nameOnly: {type: boolean}}
                   - {title: idFromSession, $ref: '#/components/schemas/SessionUser'}
                   - {title: validateGoto, type: object, required: [successURL], properties: {successURL: {type: string}}}
             application/x-ndjson: {schema: {type: string}}
@@ -528,13 +547,14 @@ paths:
     post:
       tags: [Users]
       operationId: runUserAction
-      summary: Change your password, revoke your other sessions, or invite a user
+      summary: Change your password, revoke your other sessions, or invite or rename a user
       description: |
         - `changePassword`: Changes the password of the caller.
         - `logoutOthers`: Revokes all other sessions of the caller.
         - `invite`: Invites a user without a password or passkey to choose one, and replaces any earlier invitation. Requires the support role.
+        - `rename`: Changes the name of a user, and revokes the user's sessions and tokens. Requires an administrator.
       parameters:
-        - {name: _action, in: query, required: true, schema: {type: string, enum: [changePassword, logoutOthers, invite]}}
+        - {name: _action, in: query, required: true, schema: {type: string, enum: [changePassword, logoutOthers, invite, rename]}}
         - {$ref: '#/components/parameters/KeepSessions'}
       requestBody:
         content:
@@ -548,10 +568,11 @@ paths:
                 goto: {type: string, description: 'For `invite`: the URL to open afterwards.'}
                 locale: {type: string, description: 'For `invite`: the language of the email.'}
                 returnLink: {type: boolean, description: 'For `invite`: returns the link instead of emailing it.'}
+                username: {type: string, description: New name. Required for `rename`.}
       responses:
         '200':
-          description: The action succeeded. `invite` returns the invitation.
-          content: {application/json: {schema: {anyOf: [{$ref: '#/components/schemas/Empty'}, {$ref: '#/components/schemas/Invitation'}]}}}
+          description: The action succeeded. `invite` returns the invitation, and `rename` the renamed user.
+          content: {application/json: {schema: {anyOf: [{$ref: '#/components/schemas/Empty'}, {$ref: '#/components/schemas/Invitation'}, {$ref: '#/components/schemas/User'}]}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}

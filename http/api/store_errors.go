@@ -25,6 +25,8 @@ func MapStoreError(err error) (Error, bool) {
 		return Error{Status: http.StatusNotFound}, true
 	case errors.Is(err, realm.ErrConflict):
 		return Error{Status: http.StatusPreconditionFailed}, true
+	case errors.Is(err, identity.ErrEmailTaken):
+		return Error{Status: http.StatusConflict, Message: err.Error() + "; use another address, or turn off the realm setting account.uniqueEmail"}, true
 	case errors.Is(err, identity.ErrReadOnly):
 		return Error{Status: http.StatusForbidden, Message: "The identity store is read only"}, true
 	case errors.Is(err, identity.ErrName), errors.Is(err, identity.ErrPassword),

@@ -111,6 +111,8 @@ func (v *view) failureAlert(message string) *alert {
 		return errorAlert(v.Locale.NoAccess)
 	case message == "The session is too large.", v.failureReason == node.InternalError && slices.Contains(genericMessages, message):
 		return &alert{Notice: v.Locale.ServerError, IsError: true, ID: v.r.TransactionID()}
+	case v.failureReason == node.EmailTaken: // more specific than a journey's message for any rejected change
+		return errorAlert(v.Locale.EmailTaken)
 	case slices.Contains(genericMessages, message), strings.Contains(message, "org.forgerock."), strings.Contains(message, "Exception"):
 		return errorAlert(v.reasonNotice())
 	}
@@ -141,6 +143,8 @@ func (v *view) reasonNotice() language.Notice {
 		return v.Locale.LinkedElsewhere
 	case node.PasswordExpired:
 		return v.Locale.PasswordExpired
+	case node.EmailTaken:
+		return v.Locale.EmailTaken
 	case node.NameTaken:
 		return v.Locale.NameTaken
 	case node.PasswordRejected:

@@ -138,3 +138,8 @@ func Attributes(f Filter) (names []string) {
 	})
 	return names
 }
+
+// IsUsernameField reports whether a field of a filter for users stands for the username.
+func IsUsernameField(field string) bool {
+	return field == "_id" || field == "username" || field == "uid"
+}

@@ -148,6 +148,7 @@ type Texts struct {
 	WrongCode            Notice `json:"wrongCode"`
 	WrongAnswer          Notice `json:"wrongAnswer"`
 	PasswordExpired      Notice `json:"expired"`
+	EmailTaken           Notice `json:"emailTaken"`
 	NameTaken            Notice `json:"nameTaken"`
 	PasswordManaged      Notice `json:"managedPassword"`
 	PasswordRejected     Notice `json:"unfitPassword"`

@@ -23,6 +23,14 @@ type AccountPolicy struct {
 	EditableAttributes []string
 	// Deletable allows users to delete their own account.
 	Deletable bool
+	// UniqueEmail rejects an email address that another user has, as an address or as a name.
+	UniqueEmail bool
+}
+
+// NameFollowsEmail reports whether a user who is named after an email address is renamed when that
+// address changes. That requires unique addresses, and that OAuth clients do not identify users by name.
+func (s *Settings) NameFollowsEmail() bool {
+	return s.Account.UniqueEmail && (s.Provider == nil || s.Provider.StableSubject)
 }
 
 // DefaultAccountPolicy returns the self-service policy of a realm that configures none.

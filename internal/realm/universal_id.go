@@ -14,7 +14,18 @@ const userOUSeparator = ",ou=user,"
 // DN>". As in AM, the user name is lowercased. A dotted capital I keeps its dot, so İpek and ipek
 // remain different users.
 func (n Name) UniversalID(username, suffix string) string {
-	return "id=" + escapeDN(strings.ToLower(strings.ReplaceAll(username, "İ", "i\u0307"))) + userOUSeparator + n.DN(suffix)
+	return userRDN(username) + userOUSeparator + n.DN(suffix)
+}
+
+// userRDN returns the first component of a user's universal ID.
+func userRDN(username string) string {
+	return "id=" + escapeDN(strings.ToLower(strings.ReplaceAll(username, "İ", "i\u0307")))
+}
+
+// RenameUniversalID returns the universal ID of the named user in the realm of the universal ID id.
+func RenameUniversalID(id, username string) string {
+	_, realmDN, _ := strings.Cut(id, userOUSeparator)
+	return userRDN(username) + userOUSeparator + realmDN
 }
 
 // DN returns the realm's distinguished name below the base DN suffix, as AM writes it in the DNs

@@ -41,7 +41,8 @@ checks the cluster secret, disk, memory, ports and certificates. The command als
 connections to the other members, the SMTP server and the LDAP servers.
 
 If the server is running, pass its URL with --server. With --server, the doctor command also
-compares the clocks and releases of all members, and reports outdated built-in journeys.
+compares the clocks and releases of all members, and reports outdated built-in journeys and
+duplicate email addresses.
 
 The command changes nothing, sends no email and logs no user in. Each line of the report
 starts with "ok", "warning" or "fault", and each problem comes with a suggested fix. The
@@ -115,10 +116,11 @@ func runDoctorChecks(ctx context.Context, env command.Env, flags *configFlags, m
 	}
 	checks := slices.Concat(buildLocalChecks(c, member.Server != ""), buildConnectivityChecks(c))
 	if member.Server != "" {
-		forJourneys, forSubjects := member, member // each concurrent check needs a separate copy
+		forJourneys, forSubjects, forEmails := member, member, member // each concurrent check needs a separate copy
 		checks = append(checks,
 			func(ctx context.Context) []doctor.Finding { return checkCluster(ctx, &member) },
 			func(ctx context.Context) []doctor.Finding { return checkBuiltInJourneys(ctx, forJourneys, c.RealmsDir) },
+			func(ctx context.Context) []doctor.Finding { return checkDuplicateEmails(ctx, forEmails) },
 			func(ctx context.Context) []doctor.Finding { return checkSubjects(ctx, forSubjects) })
 	} else {
 		fmt.Fprintln(env.Stderr, "skipped the checks of a running server: pass --server URL to include them")

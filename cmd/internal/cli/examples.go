@@ -163,6 +163,8 @@ sojourn users passwd alice --password-stdin --must-change`,
 		"users set": `sojourn users set alice mail=alice@example.com sn=
 sojourn users set alice --group staff`,
 		"users remove-device": `sojourn users remove-device alice oath`,
+		"users rename":        `sojourn users rename alice alice.lee`,
+		"users duplicates":    `sojourn users duplicates --realm /alpha`,
 		"users delete":        `sojourn users delete alice`,
 		"users export": `sojourn users export people.jsonl --realm /alpha
 sojourn users export people.csv --csv userName,mail,givenName,sn`,

@@ -164,6 +164,9 @@ can be nested, as "sojourn realms get" prints it, or use dotted keys such as
 			if realmPath != client.Global && slices.Contains(keys, "core.orgConfig") {
 				warnIfDefaultJourneyMissing(ctx, env, c, realmPath)
 			}
+			if slices.Contains(keys, "account.uniqueEmail") {
+				warnOfDuplicateEmails(ctx, env, c, realmPath)
+			}
 			return nil
 		})
 	}

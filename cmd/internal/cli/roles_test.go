@@ -114,6 +114,8 @@ func tried(o *office) [][]string {
 		{"users show", "anna", in},
 		{"users add", "eve", "--no-password", in},
 		{"users invite", "eve", "--print-link", in},
+		{"users rename", "eve", "Eve", in},
+		{"users duplicates", in},
 		{"users delete", "eve", in},
 		{"users import", o.file("users.jsonl", `{"username":"new"}`), in},
 		{"users export", filepath.Join(o.dir, "exported.jsonl"), in},

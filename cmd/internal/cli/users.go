@@ -18,6 +18,7 @@ import (
 	"sojourn/cmd/internal/textfile"
 	"sojourn/http/client"
 	"sojourn/http/wire"
+	"sojourn/internal/users/identity"
 )
 
 // Status values of users, OAuth clients and identity providers.
@@ -31,7 +32,8 @@ func newUsersCommand(env Env) *cobra.Command {
 	member := command.AddRealmFlags(env, cmd)
 	return command.Group(
 		cmd, newUsersAddCommand(env, member), newUsersListCommand(env, member), newUsersStatusCommand(env, member, "enable", statusActive), newUsersStatusCommand(env, member, "disable", statusInactive),
-		newUsersPasswdCommand(env, member), newUsersShowCommand(env, member), newUsersSetCommand(env, member), newUsersRemoveDeviceCommand(env, member),
+		newUsersPasswdCommand(env, member), newUsersShowCommand(env, member), newUsersSetCommand(env, member), newUsersRenameCommand(env, member), newUsersDuplicatesCommand(env, member),
+		newUsersRemoveDeviceCommand(env, member),
 		newUsersPromoteCommand(env, member), newUsersDemoteCommand(env, member), newUsersDeleteCommand(env, member), newUsersImportCommand(env, member), newUsersExportCommand(env, member),
 		newUsersInviteCommand(env, member),
 	)
@@ -44,19 +46,15 @@ func newUsersAddCommand(env Env, member *command.Member) *cobra.Command {
 	noPassword := fs.Bool("no-password", false, "create the user without a password")
 	admin := fs.Bool("admin", false, "make the user an administrator of the realm and its sub-realms; same as --role administrator")
 	role := addRoleFlag(cmd, "")
-	groups := addUserGroupFlag(cmd)
-	attributes := fs.StringArray("attribute", nil, "profile attribute as `name=value`, such as mail=bob@example.com; repeatable")
+	attributes := fs.StringArray("attribute", nil, "profile attribute as `name=value`, such as givenName=Bob; repeatable")
+	email, groups := addEmailFlags(cmd), addUserGroupFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		user := wire.User{Name: args[0], Status: statusActive, Attributes: map[string][]string{}}
 		if *stdin == *noPassword {
 			return command.UsageErrorf("pass either --password-stdin or --no-password")
 		}
-		for _, pair := range *attributes {
-			name, value, ok := strings.Cut(pair, "=")
-			if !ok || name == "" {
-				return command.UsageErrorf("--attribute: %q is not name=value: use the form mail=bob@example.com", pair)
-			}
-			user.Attributes[name] = append(user.Attributes[name], value)
+		if err := setNewAttributes(env, user.Attributes, *attributes, email); err != nil {
+			return err
 		}
 		if *admin {
 			*role = cmp.Or(*role, roleAdministrator)
@@ -86,6 +84,26 @@ func newUsersAddCommand(env Env, member *command.Member) *cobra.Command {
 		})
 	}
 	return cmd
+}
+
+// setNewAttributes adds a new user's attributes from the flags --attribute, --email and --email-verified.
+func setNewAttributes(env Env, attributes map[string][]string, pairs []string, email *emailFlags) error {
+	addresses, err := email.assignments()
+	if err != nil {
+		return err
+	}
+	for _, pair := range slices.Concat(addresses, pairs) {
+		name, value, ok := strings.Cut(pair, "=")
+		if !ok || name == "" {
+			return command.UsageErrorf("--attribute: %q is not name=value: use the form mail=bob@example.com", pair)
+		}
+		name = storedAttributeName(env, name)
+		attributes[name] = append(attributes[name], value)
+	}
+	if !email.verified {
+		attributes[identity.AttributeUnverifiedEmail] = attributes[identity.AttributeEmail]
+	}
+	return nil
 }
 
 func addPasswordStdinFlag(cmd *cobra.Command) *bool {
@@ -125,20 +143,27 @@ type userRow struct {
 	LockedUntil string              `json:"lockedUntil,omitempty"`
 	Attributes  map[string][]string `json:"attributes,omitempty"`
 	Role        string              `json:"role,omitempty"`
+	// EmailVerified is nil if the user has no email address.
+	EmailVerified *bool `json:"emailVerified,omitempty"`
 }
 
 func newUserRow(user wire.User) userRow {
 	role := userRole(user)
-	return userRow{user.Name, user.Realm, user.Status, role == roleAdministrator, user.LockedUntil, user.Attributes, role}
+	return userRow{user.Name, user.Realm, user.Status, role == roleAdministrator, user.LockedUntil, user.Attributes, role, isEmailVerified(user)}
 }
 
 func newUsersListCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{Use: "list", Short: "List the users of a realm", Args: command.RequireArgs()}
 	asJSON := command.JSONFlag(cmd)
+	email := cmd.Flags().String("email", "", "list only the users with this email `ADDRESS`")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realm string) error {
+			users := c.Users(ctx, realm)
+			if *email != "" {
+				users = c.UsersWithEmail(ctx, realm, *email)
+			}
 			var all []userRow
-			for user, err := range c.Users(ctx, realm) {
+			for user, err := range users {
 				if err != nil {
 					return fmt.Errorf("list users of realm %s: %w", realm, err)
 				}

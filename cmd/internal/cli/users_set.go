@@ -10,6 +10,7 @@ import (
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/http/client"
 	"sojourn/http/wire"
+	"sojourn/internal/users/identity"
 )
 
 func newUsersSetCommand(env Env, member *command.Member) *cobra.Command {
@@ -19,37 +20,81 @@ func newUsersSetCommand(env Env, member *command.Member) *cobra.Command {
 
   ATTRIBUTE=VALUE    replaces the attribute; repeat it to set several values
   ATTRIBUTE+=VALUE   adds a value
-  ATTRIBUTE=         removes the attribute`,
+  ATTRIBUTE=         removes the attribute
+
+Common names such as email, firstName, lastName and groups mean the same attributes as in
+"sojourn users import".`,
 	}
-	groups := addUserGroupFlag(cmd)
+	email, groups := addEmailFlags(cmd), addUserGroupFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if len(*groups) == 0 {
-			if err := command.RequireArgs("NAME", "ATTRIBUTE=VALUE", "...")(cmd, args); err != nil {
-				return err
-			}
-		}
-		patch, err := parseAttributeAssignments(args[1:])
+		addresses, err := email.assignments()
 		if err != nil {
 			return err
 		}
+		patch, err := parseAttributeAssignments(env, slices.Concat(addresses, args[1:]))
+		if err != nil {
+			return err
+		}
+		changesProfile := len(patch) > 0 || email.setsVerified()
+		if !changesProfile && len(*groups) == 0 {
+			return command.UsageErrorf("ATTRIBUTE=VALUE is missing; usage: %s", cmd.UseLine())
+		}
 		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
-			if len(patch) > 0 {
-				_, err := c.PatchUser(ctx, realmPath, args[0], patch...)
-				if err := reportUserChange(env, realmPath, "change", args[0], "attributes updated", err); err != nil {
-					return err
-				}
+			if !changesProfile {
+				return joinGroups(ctx, env, c, realmPath, args[0], *groups)
 			}
-			return joinGroups(ctx, env, c, realmPath, args[0], *groups)
+			user, err := patchUser(ctx, c, realmPath, args[0], patch, email)
+			message := "attributes updated"
+			if identity.MayBeEmail(args[0]) && !identity.SameName(user.Name, args[0]) {
+				message += "; the user's name is " + command.Printable(user.Name)
+			}
+			if err := reportUserChange(env, realmPath, "change", args[0], message, err); err != nil {
+				return err
+			}
+			return joinGroups(ctx, env, c, realmPath, user.Name, *groups)
 		})
 	}
 	return cmd
 }
 
+// patchUser applies the patch to a user, together with the flag --email-verified.
+func patchUser(ctx context.Context, c *client.Client, realmPath, name string, patch []wire.PatchOperation, email *emailFlags) (wire.User, error) {
+	if email.setsVerified() {
+		unverified := wire.PatchOperation{Operation: "remove", Field: "/" + identity.AttributeUnverifiedEmail}
+		if !email.verified {
+			user, err := c.User(ctx, realmPath, name)
+			if err != nil {
+				return user, err
+			}
+			unverified.Operation, unverified.Values = "replace", addressesAfterPatch(user, patch)
+		}
+		patch = append(patch, unverified)
+	}
+	return c.PatchUser(ctx, realmPath, name, patch...)
+}
+
+// addressesAfterPatch returns the email addresses that the user has once the patch is applied.
+func addressesAfterPatch(user wire.User, patch []wire.PatchOperation) []string {
+	addresses := user.Attributes[identity.AttributeEmail]
+	for _, op := range patch {
+		switch {
+		case op.Field != "/"+identity.AttributeEmail:
+		case op.Operation == "add":
+			addresses = slices.Concat(addresses, op.Values)
+		default:
+			addresses = op.Values
+		}
+	}
+	return addresses
+}
+
 // parseAttributeAssignments converts command-line arguments to patch operations on a user:
 // "name=value" replaces an attribute, "name+=value" adds a value, and "name=" removes the
-// attribute.
-func parseAttributeAssignments(args []string) ([]wire.PatchOperation, error) {
+// attribute. Removing a common name such as "email" also removes an attribute of exactly that name,
+// which an earlier release may have stored.
+func parseAttributeAssignments(env Env, args []string) ([]wire.PatchOperation, error) {
 	var patch []wire.PatchOperation
+	pointer := func(name string) string { return "/" + strings.NewReplacer("~", "~0", "/", "~1").Replace(name) }
 	for _, arg := range args {
 		name, value, ok := strings.Cut(arg, "=")
 		name, adds := strings.CutSuffix(name, "+")
@@ -58,8 +103,10 @@ func parseAttributeAssignments(args []string) ([]wire.PatchOperation, error) {
 			return nil, command.UsageErrorf("%q is not ATTRIBUTE=VALUE: use the form mail=bob@example.com", arg)
 		case strings.EqualFold(name, "userpassword") || strings.EqualFold(name, "password"):
 			return nil, command.UsageErrorf("passwords are not accepted as arguments: use \"sojourn users passwd\"")
+		case strings.EqualFold(name, "username"):
+			return nil, command.UsageErrorf("the name is not an attribute: use \"sojourn users rename\"")
 		}
-		field := "/" + strings.NewReplacer("~", "~0", "/", "~1").Replace(name)
+		field := pointer(storedAttributeName(env, name))
 		before := slices.IndexFunc(patch, func(p wire.PatchOperation) bool { return p.Field == field })
 		switch {
 		case adds:
@@ -67,7 +114,9 @@ func parseAttributeAssignments(args []string) ([]wire.PatchOperation, error) {
 		case before >= 0 && value != "":
 			patch[before].Operation, patch[before].Values = "replace", append(patch[before].Values, value)
 		case value == "":
-			patch = append(patch, wire.PatchOperation{Operation: "remove", Field: field})
+			for _, field := range slices.Compact([]string{field, pointer(name)}) {
+				patch = append(patch, wire.PatchOperation{Operation: "remove", Field: field})
+			}
 		default:
 			patch = append(patch, wire.PatchOperation{Operation: "replace", Field: field, Values: []string{value}})
 		}

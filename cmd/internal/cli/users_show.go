@@ -128,6 +128,9 @@ func printUserDetails(env Env, d userDetails) error {
 	} else if d.Role != "" {
 		line("role", d.Role)
 	}
+	if d.EmailVerified != nil {
+		line("email verified", map[bool]string{true: "yes", false: "no"}[*d.EmailVerified])
+	}
 	line("sessions", strconv.Itoa(d.Sessions))
 	for _, name := range slices.Sorted(maps.Keys(d.Attributes)) {
 		line(name, strings.Join(d.Attributes[name], ", "))

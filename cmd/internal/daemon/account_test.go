@@ -46,6 +46,7 @@ func accountEffects() map[string]func(*testing.T, *site) {
 	}
 	return map[string]func(*testing.T, *site){
 		"sojourn account.notifications": showNotificationsSetting,
+		"sojourn account.uniqueEmail":   showUniqueEmailSetting,
 
 		"sojourn account.attributes": takes(http.MethodPut, `{"mail":"o@example.com"}`, `{"account":{"attributes":["mail"]}}`),
 		"sojourn account.deletion":   takes(http.MethodDelete, "", `{"account":{"deletion":true}}`),

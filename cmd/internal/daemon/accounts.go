@@ -60,12 +60,12 @@ func (a accountStore) CodeLocks(ctx context.Context, realmName realm.Name, name 
 }
 
 // Candidates returns a page of up to limit users that may match filter f, starting after the
-// username after. Only LDAP directories evaluate f; the embedded store returns all users, so the
-// caller must apply the filter.
+// username after. The embedded store uses f only to choose an index, so the caller must apply the
+// filter.
 func (a accountStore) Candidates(ctx context.Context, realmName realm.Name, f filter.Filter, after string, limit int) ([]identity.Identity, error) {
 	d, isLDAP := a.directories[realmName.Key()]
 	if !isLDAP {
-		return a.Identities(ctx, realmName, after, limit)
+		return userstore.Candidates(ctx, a.normalizingStore, realmName, f, after, limit)
 	}
 	if name := d.UnreadAttribute(f); name != "" {
 		return nil, api.BadRequest(d.messagePrefix() + " can be filtered only by uid, inetUserStatus, " + strings.Join(d.Attributes(), ", ") + ", not by " + api.Shorten(name))
@@ -79,6 +79,15 @@ func (a accountStore) Candidates(ctx context.Context, realmName realm.Name, f fi
 		found[i], err = d.users.AddLocalState(ctx, realmName, found[i])
 	}
 	return found, err
+}
+
+// DuplicateEmails returns email addresses that several users of a realm share. It returns none for a
+// realm whose users are in LDAP.
+func (a accountStore) DuplicateEmails(ctx context.Context, realmName realm.Name, limit int) ([]string, error) {
+	if _, isLDAP := a.directories[realmName.Key()]; isLDAP {
+		return nil, nil
+	}
+	return a.auditedStore.DuplicateEmails(ctx, realmName, limit)
 }
 
 // Search returns the user in a realm whose attribute has the given value.

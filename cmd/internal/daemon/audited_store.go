@@ -132,8 +132,14 @@ func auditAccountChange(trail *audit.Trail, userSuffix string, e account.Event) 
 	switch {
 	case e.Before.Name == "":
 		change.Operation = "CREATE"
-	case len(change.ChangedFields) == 0 && (e.Actor.Tracking != "" || e.Before.Revocation() != e.After.Revocation()):
+	case len(change.ChangedFields) == 0 && e.Before.Name == e.After.Name && (e.Actor.Tracking != "" || e.Before.Revocation() != e.After.Revocation()):
 		return // a login changed nothing, or only sessions were revoked, which is audited separately
+	}
+	if e.Before.Name != "" && e.Before.Name != e.After.Name { // log a rename under both names
+		change.ChangedFields = append(change.ChangedFields, "username")
+		former := change
+		former.User = e.Before.Realm.UniversalID(e.Before.Name, userSuffix)
+		trail.LogUserChange(former)
 	}
 	trail.LogUserChange(change)
 }

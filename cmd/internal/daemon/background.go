@@ -5,6 +5,7 @@ import (
 	"errors"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"sojourn/actors/catalog"
 	"sojourn/cluster/placement"
@@ -12,6 +13,7 @@ import (
 	"sojourn/cts/sessions"
 	"sojourn/http/outbound"
 	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 )
 
 // startBackgroundTasks starts the member's maintenance goroutines, and returns a function that
@@ -115,6 +117,16 @@ func (d *storeEventDispatcher) onSessionEvent(e session.Event) {
 	if subs := d.subscribers.Load(); subs != nil && e.Kind == session.EventEnded && e.Local {
 		subs.webhooks.Ended(e.Session, e.Reason)
 	}
+}
+
+// requiresUniqueEmail reports whether a realm's setting account.uniqueEmail is on.
+func (d *storeEventDispatcher) requiresUniqueEmail(ctx context.Context, realmName realm.Name) (bool, error) {
+	subs := d.subscribers.Load()
+	if subs == nil {
+		return false, &unavailable.Error{Reason: "this member is starting", RetryAfter: time.Second}
+	}
+	settings, err := realmsWithFallback{subs.catalog}.SettingsIncludingInactive(ctx, realmName)
+	return err == nil && settings.Account.UniqueEmail, err
 }
 
 // onDocumentChange invalidates the cached data that depends on documents of the given kind. An

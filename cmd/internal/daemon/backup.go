@@ -49,7 +49,7 @@ func (a auditedStore) OpenBackup(ctx context.Context, src io.Reader) (admin.Back
 // logs the change to the audit log.
 func (a auditedStore) RestoreIdentity(ctx context.Context, user identity.Identity) error {
 	before, existed := a.userForAudit(ctx, user.Realm, user.Name)
-	err := toAPIError(a.normalizingStore.PutIdentity(ctx, user, false))
+	err := toAPIError(a.PutRestoredIdentity(ctx, user))
 	switch {
 	case err != nil:
 	case existed:

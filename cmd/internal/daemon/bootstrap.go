@@ -92,7 +92,13 @@ func defaultLockoutSettings() realm.Document {
 		`{"defaults":{"accountlockout":{"loginFailureLockoutMode":true,"lockoutDuration":5,"lockoutDurationMultiplier":2}}}`)}
 }
 
-// installDefaultJourney stores the default journey and lockout settings if the cluster is new and
+// defaultAccountSettings returns the global settings that require unique email addresses in a new
+// cluster. Clusters of earlier releases lack this document, and may have duplicates.
+func defaultAccountSettings() realm.Document {
+	return realm.Document{Kind: realm.KindGlobal, Realm: realm.Root, ID: realm.DocumentSojourn, Body: json.RawMessage(`{"defaults":{"account":{"uniqueEmail":true}}}`)}
+}
+
+// installDefaultJourney stores the default journey and the default settings if the cluster is new and
 // has no journeys. It reports whether this member installed the journey.
 func (d *Daemon) installDefaultJourney(ctx context.Context) (installed bool, err error) {
 	if established, err := d.registry.IsClusterEstablished(ctx); err != nil || established {
@@ -111,7 +117,7 @@ func (d *Daemon) installDefaultJourney(ctx context.Context) (installed bool, err
 		return false, err
 	}
 	dependencies, treeDoc := documents[:len(documents)-1], documents[len(documents)-1] // the tree refers to the other documents, so it is stored last
-	writes := []realm.DocumentWrite{{Document: defaultLockoutSettings()}}
+	writes := []realm.DocumentWrite{{Document: defaultLockoutSettings()}, {Document: defaultAccountSettings()}}
 	for _, doc := range dependencies {
 		writes = append(writes, realm.DocumentWrite{Document: doc})
 	}

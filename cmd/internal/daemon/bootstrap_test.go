@@ -88,7 +88,7 @@ func TestFirstJourney(t *testing.T) {
 	}
 	said = founded(t, c, func(d *Daemon) {
 		want("Login")(d)
-		for id, kind := range map[string]realm.DocumentKind{"Login": realm.KindTree, realm.DocumentAuthentication: realm.KindGlobal} {
+		for id, kind := range map[string]realm.DocumentKind{"Login": realm.KindTree, realm.DocumentAuthentication: realm.KindGlobal, realm.DocumentSojourn: realm.KindGlobal} {
 			if _, err := d.store.DeleteDocument(t.Context(), kind, realm.Root, id, realm.Precondition{}); err != nil {
 				t.Error(id, err)
 			}

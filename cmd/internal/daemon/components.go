@@ -62,6 +62,7 @@ func (d *Daemon) storeConfig(storeKey []byte, events *storeEventDispatcher) cts.
 		CheckClock:      d.clock.Err,
 		BeforeLogFlush:  c.BeforeLogFlush,
 		OnDocument:      events.onDocumentChange,
+		UniqueEmail:     events.requiresUniqueEmail,
 		OnSession:       events.onSessionEvent,
 	}
 }

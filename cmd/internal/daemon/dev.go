@@ -111,7 +111,7 @@ func (d *Daemon) seedJourneys(ctx context.Context, subrealm realm.Name) error {
 	}
 	body := json.RawMessage(`{"parentPath":"/","active":true,"name":"` + path.Base(string(subrealm)) + `","aliases":[]}`) // the same JSON that the REST API stores for a realm
 	writes := []realm.DocumentWrite{
-		{Document: realm.Document{Kind: realm.KindRealm, Realm: realm.Root, ID: string(subrealm), Body: body}}, {Document: defaultLockoutSettings()},
+		{Document: realm.Document{Kind: realm.KindRealm, Realm: realm.Root, ID: string(subrealm), Body: body}}, {Document: defaultLockoutSettings()}, {Document: defaultAccountSettings()},
 	}
 	for _, r := range []realm.Name{realm.Root, subrealm} {
 		writes = append(writes, realm.DocumentWrite{Document: realm.Document{Kind: realm.KindSettings, Realm: r, ID: realm.DocumentValidation, Body: json.RawMessage(devGotoSettings)}})

@@ -160,6 +160,7 @@ func TestNotificationsHaveTheirOwnHourlyLimit(t *testing.T) {
 		}
 	}
 	// Another account with the demo user's address reaches its limit.
+	s.set(realm.DocumentSojourn, allowSharedEmail)
 	s.addWithEmail("eve", "demo@example.com")
 	changePassword("eve", limit+3)
 	expectNotifications("eve", limit)

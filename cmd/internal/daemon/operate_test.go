@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // page asks for the page of operators.
@@ -33,6 +34,7 @@ func TestOperatorsPage(t *testing.T) {
 		t.Fatal(err)
 	}
 	who.Realm = realm.Root
+	who = identity.Apply(who, identity.SetAttributes{Attributes: map[string][]string{identity.AttributeEmail: nil}})
 	token := func(name string, admin bool) string {
 		who.Name, who.Admin = name, admin
 		if err := s.store.PutIdentity(ctx, who, true); err != nil {

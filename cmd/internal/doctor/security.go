@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"encoding/json"
+	"strconv"
 	"strings"
 
 	"sojourn/cluster/placement"
@@ -45,4 +46,15 @@ func CheckSubjectClaim(realm string, providerSettings json.RawMessage) Finding {
 // OpenID provider settings failed with err.
 func SubjectCheckFailed(err error) Finding {
 	return newFinding("subject", "cannot read the OpenID provider settings: %v", err).withRemedy(Warning, "run doctor again when the cluster is available")
+}
+
+// DuplicateEmails returns the warning that users of a realm share count email addresses, or more than
+// that if truncated is true.
+func DuplicateEmails(realm string, count int, truncated bool) Finding {
+	amount := strconv.Itoa(count)
+	if truncated {
+		amount = "more than " + amount
+	}
+	return newFinding("email", "realm %s has duplicate email addresses (%s), with which their users may be unable to log in", realm, amount).
+		withRemedy(Warning, `list them with "sojourn users duplicates --realm `+realm+`"`)
 }

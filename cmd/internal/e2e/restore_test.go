@@ -38,7 +38,7 @@ func TestRestoreRealmAfterKill(t *testing.T) {
 
 	hash, err := bcrypt.GenerateFromPassword([]byte("of-somebody-else"), bcrypt.MinCost)
 	must(t, err)
-	wrong := strings.ReplaceAll(before, `"attributes":{`, `"attributes":{"mail":["wrong@example.com"],`)
+	wrong := strings.ReplaceAll(before, `"attributes":{`, `"attributes":{"mail":["wrong"],`)
 	for line := range strings.Lines(before) {
 		_, old, _ := strings.Cut(line, `"hash":"`)
 		old, _, _ = strings.Cut(old, `"`)

@@ -80,7 +80,7 @@ func TestNodes(t *testing.T) {
 		{Name: "a value that is none", Method: "PUT", Path: alphaTrees + "nodes/RetryLimitDecisionNode/" + apitest.NodeID, Body: `{"retryLimit":"many"}`, Status: 400},
 		{Name: "outcomes", Method: "POST", Path: alphaTrees + "nodes/DataStoreDecisionNode?_action=listOutcomes", Body: "{}", Status: 200, Want: `[{"displayName":"True","id":"true"},{"displayName":"False","id":"false"}]`},
 		{Name: "type", Method: "POST", Path: alphaTrees + "nodes/DataStoreDecisionNode?_action=getType", Status: 200, Want: `{"_id":"DataStoreDecisionNode","name":"Data Store Decision","collection":true,"tags":[],"metadata":{"tags":[]},"help":"Verifies the collected username and password against the realm's user store. ` +
-			"A locked account gives the outcome `false`. To handle locked accounts and expired passwords separately, use Identity Store Decision.\"}"},
+			"The user can enter an email address instead of the username, unless an earlier node or script has already used the entered text. A locked account gives the outcome `false`. To handle locked accounts and expired passwords separately, use Identity Store Decision.\"}"},
 		{Name: "versions", Method: "POST", Path: alphaTrees + "nodes/DataStoreDecisionNode?_action=versionInfo", Status: 200, Want: `[{"version":"1.0","changelog":""}]`},
 		{Name: "schema", Method: "POST", Path: alphaTrees + "nodes/DataStoreDecisionNode/1.0?_action=schema", Status: 200, Want: `{"type":"object","properties":{}}`},
 		{Name: "delete", Method: "DELETE", Path: path, Status: 200, Want: one},
@@ -234,7 +234,7 @@ func TestSettings(t *testing.T) {
 			`{"_id":"amSessionPropertyWhitelist","_rev":"#","_type":{"_id":"amSessionPropertyWhitelist","name":"Session Property Whitelist Service","collection":false},`+
 			`"sessionPropertyWhitelist":["AMCtxId"],"whitelistedQueryProperties":[]},`+
 			`{"_id":"validation","_rev":"#","_type":{"_id":"validation","name":"Validation Service","collection":false},"validGotoDestinations":[]},`+
-			`{"_id":"sojourn","_rev":"2","_type":{"_id":"sojourn","name":"Sojourn","collection":false},"account":{"attributes":["cn","displayName","givenName","preferredLanguage","sn","telephoneNumber"],"deletion":false,"freshLogin":15,"notifications":true,"strongestLogin":true},"administrators":{"journey":"","level":0},"consents":{"texts":{}},"forwardAuth":{"headers":[]},"journeys":{"allowedForLogin":[],"replicas":5,"resumeElsewhere":true},"mfa":{"groups":[],"mode":"builtIn","role":"none"},`+
+			`{"_id":"sojourn","_rev":"2","_type":{"_id":"sojourn","name":"Sojourn","collection":false},"account":{"attributes":["cn","displayName","givenName","preferredLanguage","sn","telephoneNumber"],"deletion":false,"freshLogin":15,"notifications":true,"strongestLogin":true,"uniqueEmail":false},"administrators":{"journey":"","level":0},"consents":{"texts":{}},"forwardAuth":{"headers":[]},"journeys":{"allowedForLogin":[],"replicas":5,"resumeElsewhere":true},"mfa":{"groups":[],"mode":"builtIn","role":"none"},`+
 			`"pages":{"accent":"","forgottenPasswordUrl":"","links":[],"logo":"","name":"","registrationUrl":"","stylesheet":"","texts":{}},`+
 			`"passwords":{"keepSessions":false,"minimumLength":8,"refuseCommon":true},"questions":{"asked":1,"minimum":2,"texts":{"1":{"en":"What's your favorite color?","en_GB":"What is your favourite colour?","fr":"Quelle est votre couleur préférée?"},"2":{"en":"Who was your first employer?"}}},`+
 			`"roles":{"administrators":[],"readers":[],"support":[]},"terms":{"date":"","texts":{},"version":""}}]}`)
@@ -248,7 +248,7 @@ func TestRealms(t *testing.T) {
 		path  = "/global-config/realms"
 		root  = `{"_id":"Lw","_rev":"#","active":true,"aliases":[],"name":"/","parentPath":null}`
 		beta  = `{"_id":"L2JldGE","_rev":"1","active":true,"aliases":[],"name":"beta","parentPath":"/"}`
-		below = `{"_id":"L2JldGEvYw","_rev":"2","active":true,"aliases":["x"],"name":"c","parentPath":"/beta"}`
+		below = `{"_id":"L2JldGEvYw","_rev":"3","active":true,"aliases":["x"],"name":"c","parentPath":"/beta"}`
 	)
 	r := apitest.New(t)
 	steps := []apitest.Step{

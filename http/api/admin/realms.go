@@ -172,7 +172,24 @@ func (c Config) createRealm(r *api.Request) error {
 	if d, err = c.createDocument(r, d); err != nil {
 		return err
 	}
+	if err := c.requireUniqueEmail(r, realm.Name(d.ID)); err != nil {
+		return err
+	}
 	return c.realmHandler().writeSaved(r, d, true, realmID(realm.Name(d.ID)))
+}
+
+// requireUniqueEmail turns on unique email addresses in a new realm, unless it inherits that setting.
+func (c Config) requireUniqueEmail(r *api.Request, name realm.Name) error {
+	layers, err := c.loadSettingsLayers(r, name)
+	if err != nil {
+		return err
+	}
+	if inherited, _ := layers.Settings(); inherited.Account.UniqueEmail { // invalid settings count as absent
+		return nil
+	}
+	d := realm.Document{Kind: realm.KindSettings, Realm: name, ID: realm.DocumentSojourn, Body: json.RawMessage(`{"account":{"uniqueEmail":true}}`)}
+	_, _, err = c.Documents.PutDocument(r.Context(), d, realm.Precondition{})
+	return err
 }
 
 // putRealm updates the aliases of an existing realm. A realm cannot be renamed.

@@ -17,7 +17,7 @@ func (c Config) requireUpgrade(feature string) error {
 }
 
 // checkNewFeatures rejects a settings change that members of release 0.3.0 would ignore, while the
-// cluster has such members. Those changes are a stricter MFA policy, and using the user's ID as the
+// cluster has such members. Those changes are a stricter MFA policy, unique email addresses, and using the user's ID as the
 // OpenID Connect sub claim.
 func (c Config) checkNewFeatures(before, after *realm.Settings) error {
 	oldMFA, newMFA := before.MFA, after.MFA
@@ -28,6 +28,8 @@ func (c Config) checkNewFeatures(before, after *realm.Settings) error {
 		return c.requireUpgrade("An MFA policy")
 	case hasStableSubject(after) && !hasStableSubject(before):
 		return c.requireUpgrade("The user ID as subject")
+	case after.Account.UniqueEmail && !before.Account.UniqueEmail:
+		return c.requireUpgrade("The setting account.uniqueEmail")
 	}
 	return nil
 }

@@ -119,6 +119,9 @@ func (m *Users) Candidates(ctx context.Context, r realm.Name, _ filter.Filter, a
 	return m.Identities(ctx, r, after, limit)
 }
 
+// DuplicateEmails implements users.Store. This store has no index, and reports no duplicates.
+func (*Users) DuplicateEmails(context.Context, realm.Name, int) ([]string, error) { return nil, nil }
+
 // PutIdentity stores a user and reports whether the user is new. If createOnly is set, an existing
 // user is left unchanged.
 func (m *Users) PutIdentity(_ context.Context, i identity.Identity, createOnly bool) (bool, error) {
@@ -151,7 +154,8 @@ func (m *Users) UpdateIdentity(ctx context.Context, r realm.Name, name string, c
 		return i, realm.ErrConflict
 	}
 	i = identity.Apply(i, c)
-	m.All[r][identity.Key(name)] = i
+	delete(m.All[r], identity.Key(name))
+	m.All[r][identity.Key(i.Name)] = i
 	return i, nil
 }
 

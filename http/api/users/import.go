@@ -204,6 +204,9 @@ func (im *importer) replaceUser(ctx context.Context, old identity.Identity, u wi
 	if err := im.unique.checkNew(ctx, next); err != nil {
 		return err
 	}
+	if err := im.checkEmailsFree(ctx, im.r, next); err != nil {
+		return err
+	}
 	disable := identity.CompareAndSet{Fingerprint: old.Fingerprint(im.r.Now), At: im.r.Now, Status: identity.Inactive}
 	if _, err := im.Editor.Apply(ctx, old.Realm, old.Name, account.Edit{Change: disable}, im.actor); err != nil {
 		return err

@@ -43,7 +43,7 @@ func (c Config) editAttributes(r *api.Request, required realm.Role, change func(
 		}
 		_, err = c.applyEdit(r, user.Name, account.Edit{Change: identity.CompareAndSet{Fingerprint: user.Fingerprint(r.Now), At: r.Now, Attributes: attributes}})
 		if !errors.Is(err, realm.ErrConflict) {
-			return redactConflict(err, role)
+			return redactEmailConflict(redactConflict(err, role), role)
 		}
 	}
 	return realm.ErrConflict

@@ -61,13 +61,11 @@ func (c Config) queryUsers(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	filter.Walk(queryFilter, func(part filter.Filter) {
-		if c, ok := part.(*filter.Comparison); ok && c.Op == "eq" && isUsernameField(c.Attribute) {
-			c.Value = identity.Key(identity.StripInvisible(c.Value))
-		}
-	})
 	role, err := r.AuthorizeOnUser(session.Principal{Realm: r.Realm}, realm.Reader)
 	if err != nil {
+		return err
+	}
+	if err := c.normalizeUsernames(r, queryFilter); err != nil {
 		return err
 	}
 	size, last, err := api.ParsePaging(r, maxUserPageSize)
@@ -101,8 +99,15 @@ func (c Config) queryUsers(r *api.Request) error {
 	}))
 }
 
-func isUsernameField(field string) bool {
-	return field == "_id" || field == "username" || field == "uid"
+// normalizeUsernames replaces each username that f compares for equality with its normalized form.
+func (c Config) normalizeUsernames(r *api.Request, f filter.Filter) (err error) {
+	filter.Walk(f, func(part filter.Filter) {
+		if eq, ok := part.(*filter.Comparison); ok && err == nil && eq.Op == "eq" && filter.IsUsernameField(eq.Attribute) {
+			eq.Value, err = api.ResolveUsername(r.Context(), c.Store, r.Realm, eq.Value)
+			eq.Value = identity.Key(eq.Value)
+		}
+	})
+	return err
 }
 
 // filterRecord adapts a user to filter.Record, for evaluating query filters.
@@ -113,7 +118,7 @@ type filterRecord identity.Identity
 // filters cannot probe them.
 func (rec filterRecord) Values(field string) []string {
 	switch {
-	case isUsernameField(field):
+	case filter.IsUsernameField(field):
 		return []string{rec.Name, identity.Key(rec.Name), identity.Key(identity.StripInvisible(rec.Name))}
 	case field == identity.AttributeID && !rec.InDirectory:
 		return []string{identity.Identity(rec).StableID()}

@@ -36,6 +36,9 @@ type Store interface {
 	// Search returns the only user whose attribute has the given value, or identity.ErrAmbiguous if
 	// there are several.
 	Search(ctx context.Context, r realm.Name, attribute, value string) (identity.Identity, error)
+	// DuplicateEmails returns up to limit email addresses that several users have, as an address or as
+	// a name.
+	DuplicateEmails(ctx context.Context, r realm.Name, limit int) ([]string, error)
 	// PutIdentity stores a complete user and reports whether it was newly created. If createOnly is
 	// true, an existing user is left unchanged.
 	PutIdentity(ctx context.Context, i identity.Identity, createOnly bool) (bool, error)
@@ -112,6 +115,8 @@ func (c Config) Mount() (api.RouteTable, error) {
 			{Method: "POST", Action: "create", Access: api.Admin, Run: c.createUser},
 			{Method: "POST", Action: "import", Access: api.Admin, Run: c.importUsers},
 			{Method: "POST", Action: "export", Access: api.Admin, Run: c.exportUsers},
+			{Method: "POST", Action: "duplicateEmails", Access: api.Reader, Run: c.listDuplicateEmails},
+			{Method: "POST", Path: "{id}", Action: "rename", Access: api.Admin, Run: c.renameUser},
 			{Method: "GET", Path: "{id}", Access: api.AnySession, Run: c.readUser},
 			{Method: "PUT", Path: "{id}", Access: api.AnySession, Run: c.putUser},
 			{Method: "PATCH", Path: "{id}", Access: api.AnySession, Run: c.patchUser},

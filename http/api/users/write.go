@@ -184,7 +184,7 @@ func (c Config) putUser(r *api.Request) error {
 // updateUser applies the fields set in u to the stored user and returns the result. If conditional
 // is true, the write fails with realm.ErrConflict if the user has changed since stored was read.
 func (c Config) updateUser(r *api.Request, stored identity.Identity, u wire.User, conditional bool) (identity.Identity, error) {
-	var edit account.Edit
+	edit := account.Edit{NameFollowsEmail: r.Settings.NameFollowsEmail()}
 	if u.Password != "" {
 		if err := identity.CheckNewPassword(identity.Secret(u.Password), stored.Name, r.Settings.Passwords); err != nil {
 			return stored, err
@@ -216,10 +216,11 @@ func (c Config) updateUser(r *api.Request, stored identity.Identity, u wire.User
 	if edit.Password == "" && len(edit.Change.Changes()) == 0 && edit.Change.Admin == nil && !demoted {
 		return stored, nil
 	}
-	if stored, err = c.Editor.Apply(r.AuditContext(r.Context()), r.Realm, stored.Name, edit, actor); err != nil {
+	name := stored.Name
+	if stored, err = c.Editor.Apply(r.AuditContext(r.Context()), r.Realm, name, edit, actor); err != nil {
 		return stored, err
 	}
-	if (edit.Password != "" || edit.Change.Hash != "") && !actor.KeepSessions && !demoted && stored.Status != identity.Inactive {
+	if (edit.Password != "" || edit.Change.Hash != "") && !actor.KeepSessions && !demoted && stored.Status != identity.Inactive && stored.Name == name {
 		_, err = c.renewSession(r, callerSess, stored.Name)
 	}
 	return stored, err

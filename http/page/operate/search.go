@@ -224,7 +224,7 @@ func (v *view) searchUsers(term string, logins []logbook.Login) (users []userDet
 		}
 	}
 	exactMatches = len(users)
-	for _, user := range v.findUsersContaining(v.HomeRealm(), term) {
+	for _, user := range v.findSimilarUsers(v.HomeRealm(), term, exactMatches > 0) {
 		if !slices.ContainsFunc(users, func(other userDetails) bool { return other.Name == user.Name && other.Realm == user.Realm }) {
 			users = append(users, user)
 		}
@@ -232,16 +232,25 @@ func (v *view) searchUsers(term string, logins []logbook.Login) (users []userDet
 	return users, exactMatches
 }
 
-// findUsersContaining returns up to maxSearchUsers users of a realm whose username, full name or
-// email address contains term.
-func (v *view) findUsersContaining(realmName realm.Name, term string) []userDetails {
+// findSimilarUsers returns up to maxSearchUsers users of a realm whose username, full name or email
+// address contains term. That query reads all users. If term is a known username or email address, it
+// therefore returns only what the indexes hold: users with that address, or whose name starts with term.
+func (v *view) findSimilarUsers(realmName realm.Name, term string, isUsername bool) []userDetails {
 	quoted := `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(term) + `"`
-	parts := []string{}
-	for _, name := range []string{"username", "cn", "mail"} {
-		parts = append(parts, name+" co "+quoted)
+	find := func(comparisons ...string) []userDetails {
+		filter := strings.Join(comparisons, " "+quoted+" or ") + " " + quoted
+		query := url.Values{"_queryFilter": {filter}, "_pageSize": {fmt.Sprint(maxSearchUsers)}}
+		return fetchList[userDetails](v.viewer, realmPath(realmName, "users"), query)
 	}
-	query := url.Values{"_queryFilter": {strings.Join(parts, " or ")}, "_pageSize": {fmt.Sprint(maxSearchUsers)}}
-	return fetchList[userDetails](v.viewer, realmPath(realmName, "users"), query)
+	if isUsername {
+		return find("mail eq", "username sw")
+	}
+	if strings.Contains(term, "@") {
+		if users := find("mail eq"); len(users) > 0 {
+			return users
+		}
+	}
+	return find("username co", "cn co", "mail co")
 }
 
 // showLogin fills v with the step-by-step history of the login with the given ID, and returns the

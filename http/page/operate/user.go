@@ -201,10 +201,10 @@ func (v *view) showUserNotFound(realmName realm.Name, name string) {
 	typed := strings.TrimSuffix(name, "…")
 	v.Title = "No user named “" + name + "”"
 	v.Subtitle = "The name is shown as it was entered. Realm " + string(realmName) + " has no user with this name."
-	v.UserDetails.Similar = v.findUsersContaining(realmName, typed)
+	v.UserDetails.Similar = v.findSimilarUsers(realmName, typed, false)
 	const prefixLen = 3
 	if letters := []rune(typed); len(v.UserDetails.Similar) == 0 && len(letters) > prefixLen {
-		v.UserDetails.Similar = v.findUsersContaining(realmName, string(letters[:prefixLen]))
+		v.UserDetails.Similar = v.findSimilarUsers(realmName, string(letters[:prefixLen]), false)
 		slices.SortStableFunc(v.UserDetails.Similar, func(a, b userDetails) int {
 			return cmp.Compare(commonPrefixLen(b.Name, typed), commonPrefixLen(a.Name, typed))
 		})

@@ -75,6 +75,7 @@ var samples = map[string][]string{
 	"sojourn mfa.groups":                                                     {`["admins"]`, `[]`},
 	"sojourn mfa.role":                                                       {`"support"`, `"none"`},
 	"sojourn account.notifications":                                          {"false", "true"},
+	"sojourn account.uniqueEmail":                                            {"true", "false"},
 	"sojourn account.deletion":                                               {"true", "false"},
 	"sojourn forwardAuth.headers":                                            {`["mail|Remote-Email"]`, `[]`},
 	"sojourn roles.administrators":                                           {`["chiefs"]`, `[]`},

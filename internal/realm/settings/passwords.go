@@ -39,6 +39,9 @@ func accountAttributes(a *realm.AccountPolicy) []attribute {
 			withDescription("The profile attributes that users may edit themselves. Attributes that control login or administration are not allowed."),
 		boolAttr(group, "deletion", &a.Deletable).
 			withDescription("Allows users to delete their own account."),
+		boolAttr(group, "uniqueEmail", &a.UniqueEmail).
+			withDescription("Rejects an email address that another user already has, as an address or as a name. Existing duplicates " +
+				"stay valid. New installations and new realms start with this setting on."),
 		boolAttr(group, "notifications", &a.Notifications).
 			withDescription("Sends users an email when their password, email address, authenticators, recovery codes or " +
 				"linked identity providers change. Requires `mail.host` in the configuration file."),

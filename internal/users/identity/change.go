@@ -245,6 +245,9 @@ type CompareAndSet struct {
 	// part of the fingerprint, which all releases must compute alike. A raft leader that runs 0.3.0
 	// ignores this field.
 	WasRealmAdmin *bool `json:",omitempty"`
+	// Name, if not empty, renames the user. The store returns ErrNameTaken if another account has the
+	// name. It requires protocol 9 on all members.
+	Name string `json:",omitempty"`
 }
 
 // IfUnchanged returns c with the condition that the user, including its administrator rights, is
@@ -259,8 +262,8 @@ func (c CompareAndSet) Matches(i Identity) bool {
 	return i.Fingerprint(c.At) == c.Fingerprint && (c.WasRealmAdmin == nil || *c.WasRealmAdmin == i.RealmAdmin)
 }
 
-// apply sets the password hash, attributes, status and administrator rights that c specifies. It
-// does not compare fingerprints: the store must check Matches first.
+// apply sets the password hash, attributes, status, administrator rights and name that c specifies.
+// It does not compare fingerprints: the store must check Matches first.
 func (c CompareAndSet) apply(i Identity) Identity {
 	for _, change := range c.Changes() {
 		i = change.apply(i)
@@ -268,12 +271,15 @@ func (c CompareAndSet) apply(i Identity) Identity {
 	if c.Admin != nil {
 		i = i.WithAdmin(*c.Admin)
 	}
+	if c.Name != "" {
+		i = i.withName(c.Name, c.At)
+	}
 	return i
 }
 
 // Changes splits c into separate changes of the password hash, the attributes and the status, which
-// apply without checking for concurrent modifications. A change of administrator rights (c.Admin)
-// is left out.
+// apply without checking for concurrent modifications. Changes of the administrator rights and
+// of the name are left out.
 func (c CompareAndSet) Changes() (changes []Change) {
 	if c.Hash != "" {
 		changes = append(changes, SetPassword{Hash: c.Hash, Imported: c.Imported})

@@ -208,7 +208,8 @@ type Repository interface {
 	// Lookup finds a user by name. It returns ErrNotFound if there is no such user.
 	Lookup(ctx context.Context, r realm.Name, name string) (Identity, error)
 	// Search finds the single user whose attribute has the value. It returns ErrNotFound if no user
-	// matches, and ErrAmbiguous if several do.
+	// matches, and ErrAmbiguous if several do. For an email address, the embedded store first
+	// applies the rule of EmailOwner.
 	Search(ctx context.Context, r realm.Name, attribute, value string) (Identity, error)
 	// Authenticate verifies a user's password. An unknown username costs the same work as a wrong
 	// password. A store that counts failures itself enforces the lockout policy in g: it first

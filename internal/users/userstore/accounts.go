@@ -30,6 +30,9 @@ func (e *Embedded) Create(ctx context.Context, user identity.Identity, secret id
 	if err := identity.CheckName(user.Name); err != nil {
 		return identity.Identity{}, err
 	}
+	if err := e.checkNameIsNoEmail(ctx, user); err != nil {
+		return identity.Identity{}, err
+	}
 	if secret != "" {
 		if user.Hash, err = e.hashPool.Hash(ctx, secret); err != nil {
 			return identity.Identity{}, err

@@ -24,7 +24,7 @@ const maxUnknownUserRecords = 1 << 14
 
 // unknownUserKey returns the key of the record that counts the failures for an unknown username.
 func (e *Embedded) unknownUserKey(r realm.Name, name string) auxiliaryKey {
-	counter := binary.BigEndian.Uint16(e.hashUsername("unknown", r, name)) % maxUnknownUserRecords
+	counter := binary.BigEndian.Uint16(e.hashUsername("unknown", r, identity.StripInvisible(name))) % maxUnknownUserRecords
 	return auxiliaryKey{strconv.Itoa(int(counter))}
 }
 
@@ -75,4 +75,17 @@ func (e *Embedded) updateAuxiliary(ctx context.Context, key auxiliaryKey, c iden
 // checkWithCounter is checkWithPermit for a guess that is counted in an auxiliary record.
 func (e *Embedded) checkWithCounter(ctx context.Context, key auxiliaryKey, check identity.CheckFunc, guess identity.Guess) (identity.Verdict, identity.Identity, error) {
 	return e.checkWithPermit(ctx, identity.PseudoRealm, identity.Identity{Name: key.name}, check, guess)
+}
+
+// moveFailures moves the failures that one auxiliary record counts to another.
+func (e *Embedded) moveFailures(ctx context.Context, from, to auxiliaryKey) error {
+	counter, err := e.readAuxiliary(ctx, from)
+	if err != nil || from == to || counter.Failures == (identity.Failures{}) {
+		return err
+	}
+	if err := e.users.PutIdentity(ctx, identity.Identity{Realm: identity.PseudoRealm, Name: to.name, Failures: counter.Failures}, false); err != nil {
+		return err
+	}
+	_, err = e.updateAuxiliary(ctx, from, identity.ClearFailures{})
+	return err
 }

@@ -26,6 +26,12 @@ func (b ByRealm) repositoryFor(r realm.Name) identity.Repository {
 	return b.Default
 }
 
+// HasDirectory reports whether the realm's users are in an LDAP directory.
+func (b ByRealm) HasDirectory(r realm.Name) bool {
+	_, ok := b.Realms[r.Key()]
+	return ok
+}
+
 // Revocation returns an account's ID and its revocation marker, which records when its logins and
 // tokens were last revoked. It never queries an LDAP directory, so for an LDAP user the ID is empty
 // and a deleted account is not detected.

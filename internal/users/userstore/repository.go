@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -20,6 +21,9 @@ import (
 type Users interface {
 	Identity(ctx context.Context, r realm.Name, name string) (identity.Identity, error)
 	SearchIdentity(ctx context.Context, r realm.Name, attribute, value string) (identity.Identity, error)
+	// IdentitiesByEmail returns up to limit users who have the email address and whose names sort
+	// after the name after.
+	IdentitiesByEmail(ctx context.Context, r realm.Name, address, after string, limit int) ([]identity.Identity, error)
 	// UpdateIdentity applies a change, and returns once it is durable on a quorum of members.
 	UpdateIdentity(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error)
 	// PutIdentity creates or overwrites a whole identity. With createOnly, it fails if the name
@@ -116,8 +120,12 @@ func (e *Embedded) Lookup(ctx context.Context, r realm.Name, name string) (ident
 	return e.users.Identity(ctx, r, name)
 }
 
-// Search finds the single user whose attribute has the value.
+// Search finds the single user whose attribute has the value. Among several users with the same email
+// address, it chooses by the rule of identity.EmailOwner.
 func (e *Embedded) Search(ctx context.Context, r realm.Name, attribute, value string) (identity.Identity, error) {
+	if strings.EqualFold(attribute, identity.AttributeEmail) {
+		return e.findEmailOwner(ctx, r, value)
+	}
 	return e.users.SearchIdentity(ctx, r, attribute, value)
 }
 
@@ -130,6 +138,9 @@ func (e *Embedded) Update(ctx context.Context, r realm.Name, name string, c iden
 	}
 	if errors.Is(err, identity.ErrNotFound) {
 		return e.countUnknownUserFailure(ctx, r, name, c)
+	}
+	if change, ok := c.(identity.CompareAndSet); ok && err == nil && change.Name != "" {
+		e.moveCodeFailures(ctx, r, name, user.Name)
 	}
 	return user, err
 }

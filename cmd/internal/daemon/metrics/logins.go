@@ -81,7 +81,7 @@ func classifyFailure(cause node.Reason) Reason {
 	case node.InternalError:
 		return ReasonError
 	case node.PasswordExpired, node.NameTaken, node.PasswordRejected, node.Repeated, node.Denied, node.NoProvider, node.NotLinked, node.LinkedElsewhere,
-		node.NotAllowed, node.NoCaptcha, node.Revoked, node.LoginRequired, node.MFARequired:
+		node.EmailTaken, node.NotAllowed, node.NoCaptcha, node.Revoked, node.LoginRequired, node.MFARequired:
 	}
 	return ReasonOther
 }

@@ -178,11 +178,20 @@ func (s *sequence) answerChallenge(l *login) (r request, ok bool) {
 	}
 }
 
+// pickIdentifier returns the victim's name or email address. It avoids an unverified address, with which
+// the holder of the mailbox may have registered another account.
+func (s *sequence) pickIdentifier() string {
+	if s.stored.email == s.unverifiedEmail {
+		return s.victim
+	}
+	return pick(s, []string{s.victim, s.stored.email})
+}
+
 // answerForm answers a step that collects something new, or a choice.
 func (s *sequence) answerForm(l *login) request {
 	switch st := l.step; st.prompt {
 	case promptName:
-		name := pick(s, []string{s.victim, s.stored.email})
+		name := s.pickIdentifier()
 		st.fill(nameCallback, name)
 		return request{description: name}
 	case promptProfile:
@@ -263,7 +272,7 @@ func (s *sequence) choosePassword(l *login) (name, password string, r request) {
 	if password == "" || s.makesMistake(l, knownPassword) {
 		password = wrongGuess
 	}
-	return s.victim, password, s.presentGuess(l, knownPassword, password == s.password)
+	return s.pickIdentifier(), password, s.presentGuess(l, knownPassword, password == s.password)
 }
 
 func (s *sequence) answerEmailCode(l *login) request {

@@ -5,13 +5,14 @@
 //
 // An attacker holds a random subset of the account's password, its mailbox, an old session, a
 // waiting login and an old link. The attacker runs built-in journeys, header logins, REST calls and
-// OAuth requests, and uses whatever they yield. The owner and an operator act in between.
+// OAuth requests, and uses whatever they yield. The owner and an operator act in between. Logins
+// name the account by its username or by its email address.
 //
 // The model (model_test.go) records which valid credentials each login has presented. After every
 // request it checks the response and the stored account against the rules of docs/concepts/account-security.md:
 //
-//   - Revocation: nothing counts that predates a password change, an email change, "users disable" or
-//     "sessions end --user".
+//   - Revocation: nothing counts that predates a password change, an email change, a rename,
+//     "users disable" or "sessions end --user".
 //   - Strongest login: a session needs a first factor, and a second factor if the account has one. So
 //     does a change of the account, for which a remember-me cookie is not recent enough.
 //   - MFA policy: no session or token is below the policy, and account journeys never act as a login.

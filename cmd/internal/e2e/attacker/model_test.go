@@ -116,6 +116,8 @@ type model struct {
 	stored   account
 	password string
 	disabled bool
+	// unverifiedEmail is the latest address that a REST call has stored without proof.
+	unverifiedEmail string
 	// mfaPolicy is true while a policy of the realm, a group or a role applies to the account.
 	mfaPolicy bool
 	// revocations counts the revocations so far. An email is valid while it stays the same.

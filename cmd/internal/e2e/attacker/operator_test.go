@@ -20,6 +20,7 @@ var defenderActions = []action{
 	{"operator sets the password", 6, (*sequence).setPassword},
 	{"operator sets the email address", 6, (*sequence).setEmailAddress},
 	{"operator sets the email address in the LDAP directory", 6, (*sequence).setEmailAddressInDirectory},
+	{"operator renames the account", 6, (*sequence).renameAccount},
 	{"operator removes a device", 8, (*sequence).removeDevice},
 	{"operator unlinks the identity provider", 8, (*sequence).unlinkProvider},
 	{"operator disables the account", 7, (*sequence).disableAccount},
@@ -61,6 +62,18 @@ func (s *sequence) setEmailAddress() bool {
 	s.updateUser(wire.User{Attributes: attributes{"mail": {s.generateEmailAddress()}}})
 	s.revoke(nil, false)
 	return true
+}
+
+// renameAccount gives the victim a new name. The owner's devices still know the old one.
+func (s *sequence) renameAccount() bool {
+	if s.realm.users != embedded {
+		return false
+	}
+	renamed, err := s.server.operator.RenameUser(s.t.Context(), s.realm.name, s.victim, s.generateName("victim"))
+	must(s.t, err)
+	s.victim = renamed.Name
+	s.reloadAccount()
+	return s.revokeAll()
 }
 
 func (s *sequence) setEmailAddressInDirectory() bool {

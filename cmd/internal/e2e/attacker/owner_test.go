@@ -29,7 +29,10 @@ func (s *sequence) listOwnerJourneys() (journeys []string) {
 	if s.password == "" {
 		return journeys
 	}
-	journeys = append(journeys, "Login", "Login", "Provider", "MailCode", "Passkey", "RememberMe", "StepUp", "ForgottenUsername", "Registration")
+	journeys = append(journeys, "Login", "Login", "MailCode", "Passkey", "RememberMe", "StepUp")
+	if s.stored.email != s.unverifiedEmail { // these find the account by its address
+		journeys = append(journeys, "Provider", "ForgottenUsername", "Registration")
+	}
 	if s.secondFactors()&app != 0 {
 		journeys = append(journeys, "AuthenticatorApp")
 	}

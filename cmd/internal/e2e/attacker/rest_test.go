@@ -121,6 +121,9 @@ func (s *sequence) callREST(by *party, session *credential, call restCall) *oper
 	if slices.Contains(o.changes, replacedCodes) {
 		s.replaceCodes(by, &codeList{reply.RecoveryCodes})
 	}
+	if slices.Contains(o.changes, changedEmail) {
+		s.unverifiedEmail = s.stored.email
+	}
 	if call.name == logoutOthersCall && got.StatusCode == http.StatusOK {
 		s.revoke(&o.attempt, true)
 	}

@@ -117,7 +117,8 @@ func (d *directory) configure(t *testing.T, r realmConfig) config.LDAP {
 	}
 	return config.LDAP{
 		Realm: r.name, Servers: []string{d.url}, Plaintext: true, BindDN: serviceDN, PasswordFile: writeFile(t, "password", bindPassword),
-		BaseDN: r.baseDN(), UserAttribute: "uid", Filter: "(objectClass=person)", Writable: writable, Connections: 2, Timeout: time.Minute,
+		BaseDN: r.baseDN(), UserAttribute: "uid", LoginAttributes: []string{"mail"},
+		Filter: "(objectClass=person)", Writable: writable, Connections: 2, Timeout: time.Minute,
 	}
 }
 

@@ -4,6 +4,7 @@ package userstoretest
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"sync"
 
@@ -75,6 +76,18 @@ func (u *Users) SearchIdentity(_ context.Context, _ realm.Name, attribute, value
 	return identity.Identity{}, identity.ErrNotFound
 }
 
+// IdentitiesByEmail returns a page of the users who have the email address, regardless of realm.
+func (u *Users) IdentitiesByEmail(_ context.Context, _ realm.Name, address, after string, limit int) (page []identity.Identity, err error) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	for _, key := range slices.Sorted(maps.Keys(u.byKey)) {
+		if has, _ := u.byKey[key].HasEmail(address); has && key > identity.Key(after) && len(page) < limit {
+			page = append(page, u.byKey[key])
+		}
+	}
+	return page, nil
+}
+
 // UpdateIdentity applies a change to a stored user and returns the result. Like the real store, it
 // honors idempotency keys and rejects a stale identity.CompareAndSet. It first calls u.BeforeWrite
 // and fails with u.Err, if those are set.
@@ -109,7 +122,8 @@ func (u *Users) UpdateIdentity(_ context.Context, r realm.Name, name string, c i
 	if result, ok := once.RecordResult(i); hasKey && ok {
 		u.idempotentResults[once.Key] = result
 	}
-	u.byKey[key] = i
+	delete(u.byKey, key)
+	u.byKey[storeKey(r, i.Name)] = i
 	return i, nil
 }
 
@@ -125,7 +139,7 @@ func (u *Users) PutIdentity(_ context.Context, i identity.Identity, createOnly b
 	if _, exists := u.byKey[identity.Key(i.Name)]; exists && createOnly {
 		return errors.New("it exists")
 	}
-	u.byKey[identity.Key(i.Name)] = i
+	u.byKey[storeKey(i.Realm, i.Name)] = i
 	return u.Err
 }
 

@@ -1,0 +1,38 @@
+package identity
+
+import (
+	"slices"
+	"time"
+)
+
+// withName returns the identity under a new username. An account of release 0.1.0 keeps its stable ID,
+// which was derived from the old name. A uid attribute that repeats the name follows it.
+func (i Identity) withName(name string, now time.Time) Identity {
+	if i.AccountID() == "" {
+		i = i.WithID(i.DerivedID(), now)
+	}
+	if uid := i.Attributes["uid"]; len(uid) == 1 && SameName(uid[0], i.Name) {
+		i = SetAttributes{Attributes: map[string][]string{"uid": {name}}}.apply(i)
+	}
+	i.Name = name
+	return i
+}
+
+// NameAfterEmailChange returns the name that an account should get when its attributes change from
+// before to after, or "" to keep its name. An account that is named after its email address follows
+// when that address is replaced by a verified one. The old address is then free for its next owner.
+func NameAfterEmailChange(before, after Identity) string {
+	had, _ := before.HasEmail(before.Name)
+	has, _ := after.HasEmail(before.Name)
+	addresses := after.Values(AttributeEmail)
+	if before.InDirectory || !MayBeEmail(before.Name) || !had || has {
+		return ""
+	}
+	usable := slices.IndexFunc(addresses, func(address string) bool {
+		return MayBeEmail(address) && after.EmailVerified(address) && CheckName(address) == nil
+	})
+	if usable < 0 {
+		return ""
+	}
+	return addresses[usable]
+}
