@@ -3,10 +3,9 @@
 //
 //   node walk.mjs BASE APP [WAY]     BASE is http://localhost:PORT/am, APP where the application "rota" gets its answers;
 //                                    each line of the input is a mail: to, link, text
-import { createHmac } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
-import { live, must } from './people.mjs';
+import { codeOf, live, must } from './people.mjs';
 
 const [base, app, only] = process.argv.slice(2);
 
@@ -25,18 +24,6 @@ const mailTo = async (to) => {
   for (let i = 0; i < 300 && !mails[to]?.length; i += 1) await new Promise((go) => { setTimeout(go, 100); });
   must(mails[to]?.length, `no mail has come to ${to}`);
   return mails[to].shift();
-};
-
-// What an authenticator app shows. Each code is good once: the app shows the next one early.
-const steps = {};
-const codeOf = (secret) => {
-  const bits = [...secret].map((c) => 'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567'.indexOf(c).toString(2).padStart(5, '0')).join('');
-  const key = Buffer.from(bits.match(/.{8}/g).map((byte) => parseInt(byte, 2)));
-  steps[secret] = Math.max(Math.floor(Date.now() / 30000), (steps[secret] || 0) + 1);
-  const counter = Buffer.alloc(8);
-  counter.writeBigUInt64BE(BigInt(steps[secret]));
-  const sum = createHmac('sha1', key).update(counter).digest();
-  return String((sum.readUInt32BE(sum[19] & 15) & 0x7fffffff) % 1e6).padStart(6, '0');
 };
 
 // asks is where the application sends people who are to sign in.
