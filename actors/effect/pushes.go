@@ -284,7 +284,7 @@ func (p *Pushes) HandleResponse(ctx context.Context, r realm.Name, isRegistratio
 func (p *Pushes) UpdateDeviceToken(ctx context.Context, r realm.Name, username, mechanism, signed string) error {
 	for range maxCASAttempts {
 		user, err := p.config.Users.Lookup(ctx, r, username)
-		if !user.InDirectory && (errors.Is(err, identity.ErrNotFound) || err == nil && !slices.Contains(factor.DeviceIDs(user, factor.Push), mechanism)) { // the user may have been renamed
+		if errors.Is(err, identity.ErrNotFound) || err == nil && !slices.Contains(factor.DeviceIDs(user, factor.Push), mechanism) { // the user may have been renamed
 			user, err = p.config.Users.Search(ctx, r, factor.AttributeFormerNames, factor.FormerNameValue(mechanism, username))
 		}
 		if err != nil && !errors.Is(err, identity.ErrNotFound) && !errors.Is(err, identity.ErrAmbiguous) {

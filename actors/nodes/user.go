@@ -103,7 +103,7 @@ func useAccountName(c *node.Context, name string) {
 func findDeviceOwner(c *node.Context, kind factor.Kind, name, deviceID string) node.UserResult {
 	found := node.Do(c, node.Lookup{User: name})
 	isDevice := func(id string) bool { return factor.FormerNameValue(id, "") == factor.FormerNameValue(deviceID, "") }
-	if found.Identity.InDirectory || slices.ContainsFunc(factor.DeviceIDs(found.Identity, kind), isDevice) {
+	if slices.ContainsFunc(factor.DeviceIDs(found.Identity, kind), isDevice) {
 		return found
 	}
 	if renamed := node.Do(c, node.Lookup{Attribute: factor.AttributeFormerNames, Value: factor.FormerNameValue(deviceID, name)}); renamed.OK {
