@@ -61,7 +61,7 @@ await again.waitForSelector('input[type=password][autocomplete=new-password]');
 for (const field of await again.locator('input[type=password]').all()) {
   await field.fill(await field.getAttribute('autocomplete') === 'new-password' ? chosen : made);
 }
-await again.click('button:has-text("Submit")');
+await again.click('button:has-text("Continue")');
 await heads(again, 'This page is for operators and support staff');
 await desk.waitForFunction(() => document.querySelector('h1').innerText === 'anna can log in'); // by itself
 await desk.waitForSelector('.wide td:has-text("succeeded")');
