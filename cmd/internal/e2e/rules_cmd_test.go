@@ -31,7 +31,7 @@ func cmdRules() importRules {
 			"cmd/internal/cli": {
 				"actors/script/workers",
 				"cmd/internal/cli/command", "cmd/internal/bench", "cmd/internal/chaos", "cmd/internal/journeytest", "cmd/internal/realmdir", "cmd/internal/builtin", "cmd/internal/shortform", "cmd/internal/config", "cmd/internal/secret", "cmd/internal/textfile", "cmd/internal/doctor", "cmd/internal/daemon",
-				"cts/clientside", "cts/session", "http/client", "http/logbook", "http/page/form", "internal/language", "http/wire", "internal/users/identity", "actors/node", "actors/nodes", "internal/realm", "actors/script", "actors/script/scriptcheck", "internal/realm/settings", "actors/tree", "internal/users/userfile", "internal/keycloak",
+				"cts/clientside", "cts/session", "http/client", "http/logbook", "http/page/form", "internal/language", "internal/mail", "http/wire", "internal/users/identity", "actors/node", "actors/nodes", "internal/realm", "actors/script", "actors/script/scriptcheck", "internal/realm/settings", "actors/tree", "internal/users/userfile", "internal/keycloak",
 			},
 			"cmd/internal/cli/command":         {"cmd/internal/config", "cmd/internal/secret", "cmd/internal/textfile", "http/client", "http/wire", "internal/realm"},
 			"cmd/internal/doctor":              {"internal/users/ldap", "internal/users/identity", "cluster/placement", "cluster/quorum", "cmd/internal/config", "cmd/internal/textfile", "http/client", "http/wire"},

@@ -19,7 +19,7 @@ func internalRules() importRules {
 			"internal/users/passkey/passkeytest":     {"internal/users/passkey"},
 			"internal/users/password":                {"internal/users/identity"},
 			"internal/users/userfile":                {"internal/users/factor", "internal/users/identity", "internal/users/passkey", "internal/users/password", "internal/amjson", "internal/realm"},
-			"internal/users/userstore":               {"internal/users/factor", "internal/users/identity", "internal/users/password", "internal/ratelimit", "internal/realm", "internal/telemetry"},
+			"internal/users/userstore":               {"internal/users/factor", "internal/users/identity", "internal/users/password", "internal/filter", "internal/ratelimit", "internal/realm", "internal/telemetry"},
 			"internal/users/userstore/userstoretest": {"internal/realm", "internal/users/identity"},
 		},
 		pure: []string{
