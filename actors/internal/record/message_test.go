@@ -100,12 +100,13 @@ func TestEveryFieldCrosses(t *testing.T) {
 	start.Request.Goal = nil                                                              // has become a tree there
 	crosses(t, &start)
 	advance, more := filled[ForwardedStep](t)
+	advance.Request.RepeatPrompt = false // such a request is never forwarded
 	crosses(t, &advance)
 	if n := len(paths) + len(more); n < 80 {
 		t.Errorf("only %d fields were filled", n)
 	}
 	reply, _ := filled[journey.Reply](t)
-	reply.Done.Quota, reply.Done.FailureURL = 0, "" // count where the session is made
+	reply.Done.Quota, reply.Done.FailureURL, reply.Done.Renamed = 0, "", false // used only where the session is created
 	got, err := DecodeResponse(Response{Reply: reply}.Encode())
 	if err != nil {
 		t.Fatal(err)
@@ -120,9 +121,10 @@ func TestEveryFieldCrosses(t *testing.T) {
 func TestEveryFieldIsKept(t *testing.T) {
 	want, _ := filled[journey.State](t)
 	want.Values.Transient, want.Transaction.Data = nil, nil
+	want.HasStartNonce = false // used only before the first page is sent
 	want.Request = node.Request{Locales: want.Request.Locales, Parameters: want.Request.Parameters}
 	want.Login.Methods = account.Methods{}.With(account.Password, want.Started).With(account.TOTP, want.Started.Add(time.Minute))
-	for format, wantSum := range map[journey.Format]string{journey.FormatJSON: "", journey.FormatBinary: "19a6b55783185181", journey.FormatWithLogin: "fcfe910ab43494e9"} {
+	for format, wantSum := range map[journey.Format]string{journey.FormatJSON: "", journey.FormatBinary: "19a6b55783185181", journey.FormatWithLogin: "154657d6e81545d3"} {
 		raw, err := want.Encode(format)
 		if err != nil {
 			t.Fatal(err)
