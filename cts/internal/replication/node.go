@@ -254,6 +254,7 @@ func (n *Node) Close() error {
 		return nil
 	}
 	shutdown := n.Shutdown()
+	defer n.transport.awaitHeartbeats() // the caller closes the log next
 	return errors.Join(n.transport.shutdown(), shutdown.Error())
 }
 
