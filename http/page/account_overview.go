@@ -67,7 +67,7 @@ func (p *Pages) renderAccount(v *view, user wire.SessionInfo) {
 func (v *view) profileSection(profile userProfile, changeEmail []action) section {
 	email := row{Label: v.Locale.TranslatePrompt("Email Address"), Details: []rowDetail{{Text: profile.attribute("mail")}}}
 	if len(changeEmail) > 0 {
-		email.Action = linkAction(v.Locale.Change, changeEmail[0].URL)
+		email.Action = action{Text: v.Locale.Change, FullText: changeEmail[0].Text, URL: changeEmail[0].URL}
 	}
 	return section{Title: v.Locale.Profile, Rows: []row{
 		{Label: v.Locale.FullName, Details: []rowDetail{{Text: profile.fullName()}}, Action: linkAction(v.Locale.Change, v.Base+accountPath+"/profile")},

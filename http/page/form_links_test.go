@@ -147,7 +147,7 @@ func TestAccountActionsAreNextToTheirSubjects(t *testing.T) {
 	g.offerAllLinks()
 	g.rig.Users.All["/alpha"]["bjensen"].Attributes["webauthnDeviceProfiles"] = []string{`{"uuid":"w1","deviceName":"New Security Key","credentialId":"AQ"}`}
 	page := parse(t, g.get(account+"?saved=email", as(token)).Body.String())
-	for _, want := range []string{`service=UpdateMail" aria-label="Change: Email address"`, `aria-label="Manage: Passkey"`, "Link corp", "Custom change"} {
+	for _, want := range []string{`service=UpdateMail"><span aria-hidden="true">Change</span>`, `aria-label="Manage: Passkey"`, "Link corp", "Custom change"} {
 		if !strings.Contains(page.text, want) {
 			t.Errorf("the page has no %s:\n%s", want, page.text)
 		}

@@ -83,6 +83,7 @@ func infoAlert(notice language.Notice) *alert  { return &alert{Notice: notice} }
 // action is a link, or a button that submits a form.
 type action struct {
 	Text, URL   string
+	FullText    string // what screen readers announce for a link in a row, instead of Text
 	Description string // explanatory text shown next to the button
 	Post, Get   bool   // render a form with this HTTP method instead of a link
 	Fields      map[string]string
