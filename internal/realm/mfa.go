@@ -47,8 +47,10 @@ func (m MFA) IsRequired(role Role, groups []string) bool {
 // matches by the value of its first RDN, so that a policy for "admins" does not silently miss
 // "cn=admins,ou=groups,dc=example".
 func (m MFA) includesGroup(group string) bool {
-	rdn, _, _ := strings.Cut(group, ",")
-	_, short, _ := strings.Cut(rdn, "=")
+	if len(m.Groups) == 0 {
+		return false
+	}
+	_, short, _ := strings.Cut(DNComponents(group)[0], "=")
 	return slices.ContainsFunc(m.Groups, func(name string) bool {
 		return strings.EqualFold(name, group) || short != "" && strings.EqualFold(name, strings.TrimSpace(short))
 	})

@@ -21,6 +21,7 @@ func TestMFARequired(t *testing.T) {
 		"another group":              {admins, User, []string{"admins2"}, true, false},
 		"the first RDN":              {admins, User, []string{"CN= admins ,ou=groups,dc=example"}, true, true},
 		"a later RDN":                {admins, User, []string{"cn=staff,ou=admins"}, true, false},
+		"an escaped comma":           {MFA{Groups: []string{"Sales, EU"}}, User, []string{`cn=Sales\, EU,dc=a`}, true, true},
 		"the whole DN":               {MFA{Groups: []string{"cn=admins,dc=a"}}, User, []string{"CN=Admins,DC=a"}, true, true},
 		"another DN":                 {MFA{Groups: []string{"cn=admins,dc=a"}}, User, []string{"cn=admins,dc=b"}, true, false},
 	} {

@@ -100,6 +100,19 @@ func ParseDN(dn string) (Name, bool) {
 	return path, err == nil
 }
 
+// DNComponents returns the components of a distinguished name (RFC 4514), such as "cn=Sales, EU",
+// with their escapes decoded. It returns at least one. A component with an invalid escape stays as it is.
+func DNComponents(dn string) []string {
+	var components []string
+	for part := range splitDN(dn) {
+		if plain, ok := unescapeDN(part); ok {
+			part = plain
+		}
+		components = append(components, part)
+	}
+	return components
+}
+
 // splitDN returns an iterator over the components of a distinguished name, splitting at unescaped
 // commas.
 func splitDN(dn string) func(yield func(string) bool) {

@@ -8,6 +8,7 @@ import (
 
 	"sojourn/actors/groups"
 	"sojourn/http/api"
+	"sojourn/internal/realm"
 )
 
 // groupInput is a group as a client sends it. members is nil if the client sent no list.
@@ -85,9 +86,8 @@ func decodeMembers(value json.RawMessage) ([]string, error) {
 		return nil, api.InvalidAttribute("uniqueMember", "must be a list of usernames")
 	}
 	for n, member := range members {
-		if _, rest, isDN := strings.Cut(member, "="); isDN {
-			name, _, _ := strings.Cut(rest, ",")
-			members[n] = strings.ReplaceAll(name, `\`, "")
+		if _, name, isDN := strings.Cut(realm.DNComponents(member)[0], "="); isDN {
+			members[n] = name
 		}
 	}
 	return members, nil

@@ -2,7 +2,6 @@ package userfile
 
 import (
 	"cmp"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
 
@@ -126,7 +126,7 @@ func (r *Reader) shortenGroup(group string) string {
 // GroupName returns the name that a group of another system gets in Sojourn: "staff" for
 // "cn=staff,dc=example", and "staff/berlin" for Keycloak's path "/staff/berlin".
 func GroupName(group string) string {
-	if rdns := splitDN(group); len(rdns) > 1 && !strings.HasPrefix(group, "/") {
+	if rdns := realm.DNComponents(group); len(rdns) > 1 && !strings.HasPrefix(group, "/") {
 		if attribute, value, ok := strings.Cut(rdns[0], "="); ok && strings.Contains(rdns[1], "=") && !strings.Contains(strings.TrimSpace(attribute), " ") {
 			return strings.TrimSpace(value)
 		}
@@ -134,29 +134,9 @@ func GroupName(group string) string {
 	return strings.TrimPrefix(group, "/")
 }
 
-// splitDN returns the components of a distinguished name (RFC 4514), with escapes resolved.
-func splitDN(dn string) (rdns []string) {
-	var rdn []byte
-	for i := 0; i < len(dn); i++ {
-		switch {
-		case dn[i] == ',':
-			rdns, rdn = append(rdns, string(rdn)), rdn[:0]
-		case dn[i] != '\\' || i+1 == len(dn):
-			rdn = append(rdn, dn[i])
-		default:
-			if b, err := hex.DecodeString(dn[i+1 : min(i+3, len(dn))]); err == nil {
-				rdn, i = append(rdn, b...), i+2
-			} else {
-				rdn, i = append(rdn, dn[i+1]), i+1
-			}
-		}
-	}
-	return append(rdns, string(rdn))
-}
-
 // normalizeDN returns a string that is the same for all spellings of a distinguished name.
 func normalizeDN(dn string) string {
-	rdns := splitDN(dn)
+	rdns := realm.DNComponents(dn)
 	for i, rdn := range rdns {
 		attribute, value, _ := strings.Cut(rdn, "=")
 		rdns[i] = strings.TrimSpace(attribute) + "=" + strings.TrimSpace(value)
