@@ -26,7 +26,7 @@ type invitationText struct {
 // SendInvitation queues the email with an invitation's link for the user's first email address. locale,
 // if not empty, takes precedence over the languages of the user and the realm.
 func (n *Notifier) SendInvitation(ctx context.Context, user identity.Identity, link mail.Secret, lifetime time.Duration, locale string) error {
-	to, err := mail.NormalizeAddress(firstValue(user, identity.AttributeEmail))
+	to, err := mail.NormalizeAddress(user.FirstValue(identity.AttributeEmail))
 	if err != nil {
 		return err
 	}
@@ -44,7 +44,7 @@ func (n *Notifier) SendInvitation(ctx context.Context, user identity.Identity, l
 	languages := slices.Concat([]string{locale}, preferredLanguages(user), []string{settings.Locale, template.DefaultLocale})
 	m := template.Compose(to, mail.Content{
 		Brand: mail.NewBrand(settings, n.config.Site), LinkLifetime: lifetime,
-		Values:   map[string]any{"userName": removeBidiControls(user.Name), "givenName": removeBidiControls(firstValue(user, "givenName")), mail.LinkVariable: link},
+		Values:   map[string]any{"userName": removeBidiControls(user.Name), "givenName": removeBidiControls(user.FirstValue("givenName")), mail.LinkVariable: link},
 		Localize: func(translations map[string]string) string { return node.Localize(translations, languages, "") },
 	})
 	m.ID = rand.Text()

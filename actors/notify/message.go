@@ -142,7 +142,7 @@ const maxLanguageList = 256
 func preferredLanguages(user identity.Identity) []string {
 	var languages []string
 	for _, attribute := range []string{"preferredLanguage", "preferredLocale"} {
-		list := firstValue(user, attribute)
+		list := user.FirstValue(attribute)
 		if len(list) > maxLanguageList {
 			continue
 		}

@@ -114,7 +114,7 @@ func (n *Notifier) Notify(e account.Event) {
 		return
 	}
 	notif := notification{
-		realm: e.After.Realm, user: e.After.Name, givenName: firstValue(e.Before, "givenName"), recipients: recipientsOf(e),
+		realm: e.After.Realm, user: e.After.Name, givenName: e.Before.FirstValue("givenName"), recipients: recipientsOf(e),
 		// Write the notification in the language that the account had before the reported change,
 		// so that an attacker cannot switch the email to a language that the owner cannot read.
 		languages: preferredLanguages(e.Before),
@@ -134,18 +134,11 @@ func (n *Notifier) Notify(e account.Event) {
 func recipientsOf(e account.Event) []string {
 	var recipients []string
 	for _, user := range []identity.Identity{e.Before, e.After} {
-		if address, err := mail.NormalizeAddress(firstValue(user, identity.AttributeEmail)); err == nil {
+		if address, err := mail.NormalizeAddress(user.FirstValue(identity.AttributeEmail)); err == nil {
 			recipients = append(recipients, address)
 		}
 	}
 	return slices.CompactFunc(recipients, strings.EqualFold)
-}
-
-func firstValue(user identity.Identity, attribute string) string {
-	if values := user.Values(attribute); len(values) > 0 {
-		return values[0]
-	}
-	return ""
 }
 
 // originOf reports whether an account was changed by its owner, by another user's login or by an

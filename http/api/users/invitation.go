@@ -54,7 +54,7 @@ func (c Config) invite(r *api.Request) error {
 	if err != nil {
 		return api.Error{Status: http.StatusConflict, Message: err.Error()}
 	}
-	_, addressErr := mail.NormalizeAddress(firstAddress(user))
+	_, addressErr := mail.NormalizeAddress(user.FirstValue(identity.AttributeEmail))
 	invitation := account.Invitation{
 		Secret: secret, Expires: r.Now.Add(lifetime).UTC().Truncate(time.Second), BySupport: role == realm.Support,
 		Emailed: c.Invitations.Send != nil && addressErr == nil && !request.ReturnLink,
@@ -145,14 +145,7 @@ func (c Config) readInvitee(r *api.Request) (identity.Identity, realm.Role, erro
 func describeInvitation(user identity.Identity, invitation account.Invitation) wire.Invitation {
 	described := wire.Invitation{Expires: invitation.Expires}
 	if invitation.Emailed {
-		described.EmailedTo = firstAddress(user)
+		described.EmailedTo = user.FirstValue(identity.AttributeEmail)
 	}
 	return described
-}
-
-func firstAddress(user identity.Identity) string {
-	if addresses := user.Values(identity.AttributeEmail); len(addresses) > 0 {
-		return addresses[0]
-	}
-	return ""
 }

@@ -10,7 +10,7 @@ import (
 // Case, spaces and punctuation are ignored. For any other field, it returns the name unchanged and
 // false.
 func StoredAttributeName(name string) (stored string, known bool) {
-	switch lettersAndDigits(name) {
+	switch FoldAttributeName(name) {
 	case "mail", "email", "emails", "emailaddress", "useremail", "mailaddress", "primaryemail":
 		return AttributeEmail, true
 	case "givenname", "firstname":
@@ -35,8 +35,9 @@ func StoredAttributeName(name string) (stored string, known bool) {
 	return name, false
 }
 
-// lettersAndDigits returns the letters and digits of name in lowercase.
-func lettersAndDigits(name string) string {
+// FoldAttributeName returns the letters and digits of name in lowercase, so that different
+// spellings of a field name compare equal.
+func FoldAttributeName(name string) string {
 	return strings.Map(func(r rune) rune {
 		if !unicode.IsLetter(r) && !unicode.IsDigit(r) {
 			return -1

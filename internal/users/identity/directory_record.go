@@ -29,7 +29,7 @@ const (
 // RecordOwner returns the realm and the last known name of the user whom a directory record belongs
 // to.
 func (i Identity) RecordOwner() (realm.Name, string) {
-	return realm.Name(strings.TrimPrefix(string(i.Realm), string(PseudoRealm))), i.firstValue(RecordUsername)
+	return realm.Name(strings.TrimPrefix(string(i.Realm), string(PseudoRealm))), i.firstExactValue(RecordUsername)
 }
 
 // RestoreRecord returns the directory record saved with the revocation state of the record current,

@@ -129,7 +129,7 @@ const AttributeQuestions = "kbaInfo"
 
 // IsMachine reports whether the account belongs to an agent or an IoT device.
 func (i Identity) IsMachine() bool {
-	return i.firstValue(AttributeAgent) != "" || i.firstValue(AttributeThing) != ""
+	return i.firstExactValue(AttributeAgent) != "" || i.firstExactValue(AttributeThing) != ""
 }
 
 // Values returns the values of an attribute. The attribute name is compared case-insensitively.
@@ -148,6 +148,14 @@ func (i Identity) Values(attribute string) []string {
 	return slices.Concat(values, others)
 }
 
+// FirstValue returns the first of the attribute's Values, or "" if it has none.
+func (i Identity) FirstValue(attribute string) string {
+	if values := i.Values(attribute); len(values) > 0 {
+		return values[0]
+	}
+	return ""
+}
+
 // GrantsRole reports whether an attribute can give its user a role, directly or through a group.
 // Users must not be able to set such an attribute in a form.
 func GrantsRole(attribute string) bool {
@@ -161,7 +169,7 @@ func (i Identity) Role(groups realm.RoleGroups) realm.Role {
 		return realm.Administrator
 	}
 	role := groups.HighestRole(i.trustedGroups())
-	if assigned, err := realm.ParseRole(i.firstValue(AttributeRole)); err == nil && assigned < realm.Administrator {
+	if assigned, err := realm.ParseRole(i.firstExactValue(AttributeRole)); err == nil && assigned < realm.Administrator {
 		role = max(role, assigned)
 	}
 	return role
@@ -268,7 +276,7 @@ const AttributeReset = "pwdReset"
 
 // MustChangePassword reports whether the user must change the password before a login can succeed.
 func (i Identity) MustChangePassword() bool {
-	return strings.EqualFold(i.firstValue(AttributeReset), "TRUE")
+	return strings.EqualFold(i.firstExactValue(AttributeReset), "TRUE")
 }
 
 // IsSystemAttribute reports whether only the server writes an attribute: the account's ID, its creation
@@ -311,11 +319,10 @@ func (i Identity) withIDAttributes(id, created []string) Identity {
 
 // AccountID returns the ID that distinguishes the account from earlier and later accounts with the
 // same name. It is empty for accounts created by release 0.1.0.
-func (i Identity) AccountID() string { return i.firstValue(attributeID) }
+func (i Identity) AccountID() string { return i.firstExactValue(attributeID) }
 
-// firstValue returns the first value of an attribute, or "" if it has none. The name is
-// case-sensitive.
-func (i Identity) firstValue(attribute string) string {
+// firstExactValue is like FirstValue, but the attribute name is case-sensitive.
+func (i Identity) firstExactValue(attribute string) string {
 	if values := i.Attributes[attribute]; len(values) > 0 {
 		return values[0]
 	}
@@ -337,7 +344,7 @@ func (i Identity) MatchesAccountRef(refID string, refCreated time.Time) bool {
 
 // Created returns when the account was created, if that is recorded.
 func (i Identity) Created() (created time.Time, known bool) {
-	created, err := time.Parse(createdLayout, i.firstValue(attributeCreated))
+	created, err := time.Parse(createdLayout, i.firstExactValue(attributeCreated))
 	return created, err == nil
 }
 
@@ -357,7 +364,7 @@ func (i Identity) IsNewAccount(previous Identity) bool { return i.Hash != previo
 // Profile returns the user's attributes, except those that only the server writes: the account ID,
 // the creation time and the record of revocations.
 func (i Identity) Profile() map[string][]string {
-	if i.AccountID() == "" && i.firstValue(AttributeRevocation) == "" && i.firstValue(AttributeInvitation) == "" {
+	if i.AccountID() == "" && i.firstExactValue(AttributeRevocation) == "" && i.firstExactValue(AttributeInvitation) == "" {
 		return i.Attributes
 	}
 	profile := i.withIDAttributes(nil, nil).Attributes

@@ -40,7 +40,7 @@ type Revocation struct {
 // Revocation returns the account's revocation marker, which records when its logins in progress,
 // remember-me cookies and OAuth grants were last revoked. It is zero if they never were.
 func (i Identity) Revocation() Revocation {
-	value := i.firstValue(AttributeRevocation)
+	value := i.firstExactValue(AttributeRevocation)
 	if value == "" {
 		return Revocation{}
 	}

@@ -23,7 +23,7 @@ type nameRule struct {
 // can edit an email address therefore cannot capture the name of another user.
 func (c Config) nameRules(dom domain, name string) []nameRule {
 	rules := []nameRule{{filter: equalityFilter(c.NameAttribute, name)}}
-	isAddress := strings.Contains(name, "@")
+	isAddress := identity.MayBeEmail(name)
 	if dom.isActiveDirectory() && isAddress {
 		rules = append(rules, nameRule{filter: equalityFilter("userPrincipalName", name)})
 	}

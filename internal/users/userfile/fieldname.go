@@ -153,14 +153,7 @@ func stripNotes(label string) (bare string, isEntraTemplate bool) {
 func normalizeFieldName(name string) string { return translateToEnglish(foldName(name)) }
 
 // foldName returns the letters and digits of name in lower case and without accents.
-func foldName(name string) string {
-	return strings.Map(func(r rune) rune {
-		if !unicode.IsLetter(r) && !unicode.IsDigit(r) {
-			return -1
-		}
-		return unicode.ToLower(r)
-	}, norm.NFD.String(name))
-}
+func foldName(name string) string { return identity.FoldAttributeName(norm.NFD.String(name)) }
 
 // splitWords splits a name at punctuation and before capitals, and normalizes each word.
 func splitWords(name string) []string {

@@ -199,7 +199,7 @@ func (u *entry) offerUsername(f field, name fieldName) {
 		return
 	}
 	if name.usernameRank == rankEmail {
-		addresses := slices.DeleteFunc(u.textOf(f, name.attribute), func(s string) bool { return !strings.Contains(s, "@") })
+		addresses := slices.DeleteFunc(u.textOf(f, name.attribute), func(s string) bool { return !identity.MayBeEmail(s) })
 		if len(addresses) == 0 {
 			return
 		}

@@ -48,11 +48,11 @@ func (d Directory) PruneRecords(ctx context.Context, store Records, r realm.Name
 		if err != nil && !isMissing(err) {
 			return err
 		}
-		since, parseErr := time.Parse(time.RFC3339, firstValue(record, identity.RecordMissingSince))
+		since, parseErr := time.Parse(time.RFC3339, record.FirstValue(identity.RecordMissingSince))
 		isMarked := parseErr == nil
 		var change map[string][]string
 		switch {
-		case err == nil && (isMarked || entry.Name != firstValue(record, identity.RecordUsername)):
+		case err == nil && (isMarked || entry.Name != record.FirstValue(identity.RecordUsername)):
 			change = map[string][]string{identity.RecordMissingSince: nil, identity.RecordUsername: {entry.Name}}
 		case !errors.Is(err, identity.ErrNotFound), isMarked && d.Local.now().Sub(since) < recordRetention:
 			return nil
@@ -60,7 +60,7 @@ func (d Directory) PruneRecords(ctx context.Context, store Records, r realm.Name
 			if err := store.DeleteIdentity(ctx, record.Realm, record.Name); err != nil {
 				return err
 			}
-			deleted = append(deleted, firstValue(record, identity.RecordUsername))
+			deleted = append(deleted, record.FirstValue(identity.RecordUsername))
 			return nil
 		default:
 			change = map[string][]string{identity.RecordMissingSince: {d.Local.now().UTC().Format(time.RFC3339)}}
@@ -84,11 +84,4 @@ func StoresSecondFactors(ctx context.Context, store Records, r realm.Name) (bool
 		return true, nil
 	}
 	return false, err
-}
-
-func firstValue(record identity.Identity, attribute string) string {
-	if values := record.Attributes[attribute]; len(values) > 0 {
-		return values[0]
-	}
-	return ""
 }

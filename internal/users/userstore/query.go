@@ -65,7 +65,7 @@ func indexFor(c *filter.Comparison) indexKind {
 		return byName
 	case strings.EqualFold(c.Attribute, identity.AttributeEmail):
 		return byEmail
-	case strings.EqualFold(c.Attribute, "isMemberOf"), strings.EqualFold(c.Attribute, "memberOf"):
+	case identity.IsGroupAttribute(c.Attribute):
 		return byGroup
 	}
 	return noIndex
