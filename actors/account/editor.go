@@ -79,7 +79,7 @@ type Edit struct {
 	// Invitation, if not nil, replaces the account's invitation. The zero value removes it. Apply returns
 	// a *NotInvitableError if the account cannot be invited.
 	Invitation *Invitation
-	// NameFollowsEmail also renames the account if identity.NameAfterEmailChange says so.
+	// NameFollowsEmail also renames the account to the result of identity.NameAfterEmailChange, if any.
 	NameFollowsEmail bool
 }
 

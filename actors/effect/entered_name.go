@@ -23,7 +23,7 @@ func (e *Runner) hasDirectory(r realm.Name) bool {
 }
 
 // findByEmail returns the account that entered identifies as an email address. It returns the zero
-// Identity if entered is a username or identifies nobody.
+// Identity if entered is a username or identifies no account.
 func (e *Runner) findByEmail(ctx context.Context, r realm.Name, entered string) (identity.Identity, error) {
 	if !identity.MayBeEmail(entered) || e.hasDirectory(r) {
 		return identity.Identity{}, nil

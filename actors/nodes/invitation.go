@@ -21,7 +21,7 @@ const (
 // choosePassword is the outcome of a credentialChoice other than choosePasskey.
 const choosePassword tree.Outcome = "password"
 
-// errInvalidInvitation ends a login whose link is no pending invitation. It is the same for an unknown
+// errInvalidInvitation ends a login whose link is not a pending invitation. It is the same for an unknown
 // user, which prevents account enumeration.
 var errInvalidInvitation = node.Refusal{ //nolint:gochecknoglobals // sentinel error
 	Reason: node.Revoked, Text: "the invitation is unknown, was accepted, replaced or revoked, or has expired",

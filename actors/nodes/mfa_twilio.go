@@ -171,7 +171,7 @@ func (n twilioSender) Process(c *node.Context) (node.Action, error) {
 }
 
 // normalizePhoneNumber returns a number with a country code in E.164 format, and "" for text without
-// digits. It passes any other number on for Twilio to judge, because a "+" before it would turn its
+// digits. It passes any other number on for Twilio to validate, because a "+" before it would turn its
 // area code into another country's code.
 func normalizePhoneNumber(number string) string {
 	number = strings.TrimSpace(number)

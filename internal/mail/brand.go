@@ -10,10 +10,10 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Brand is a realm's name and look, as emails show them.
+// Brand is a realm's name, logo and color, as emails show them.
 type Brand struct {
 	Theme realm.Theme
-	// Host is the server's public host name, which stands in for a realm without a name.
+	// Host is the server's public host name, which emails use if the realm has no name.
 	Host string
 	// Origin is the server's public origin. Without it, a logo that is a path cannot be shown.
 	Origin string

@@ -106,7 +106,8 @@ address with "sojourn users set NAME --email ADDRESS".`,
 	return cmd
 }
 
-// describeDuplicateUsers lists the users who share an address, each with what weakens its right to it.
+// describeDuplicateUsers lists the users who share an address. It notes if a user is disabled, has
+// not verified the address or has it only as a name.
 func describeDuplicateUsers(users []wire.DuplicateUser) string {
 	names := make([]string, len(users))
 	for i, user := range users {

@@ -17,8 +17,8 @@ func (c Config) requireUpgrade(feature string) error {
 }
 
 // checkNewFeatures rejects a settings change that members of release 0.3.0 would ignore, while the
-// cluster has such members. Those changes are a stricter MFA policy, unique email addresses, and using the user's ID as the
-// OpenID Connect sub claim.
+// cluster has such members. Those changes are a stricter MFA policy, unique email addresses, and using
+// the user's ID as the OpenID Connect sub claim.
 func (c Config) checkNewFeatures(before, after *realm.Settings) error {
 	oldMFA, newMFA := before.MFA, after.MFA
 	switch {

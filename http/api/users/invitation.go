@@ -20,7 +20,7 @@ import (
 
 // Invitations holds what the invite action needs.
 type Invitations struct {
-	// LoginPage is the URL of the server's login page, for realms that have none of their own.
+	// LoginPage is the URL of the server's login page, for realms without a custom login page.
 	LoginPage string
 	// Send queues the email with an invitation's link. It is nil if the server cannot send email.
 	Send func(ctx context.Context, user identity.Identity, link mail.Secret, lifetime time.Duration, locale string) error

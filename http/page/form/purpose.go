@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// describePurpose gives a step that has no heading of its own one that says what the form is for.
+// describePurpose adds a heading that states the form's purpose to a step that has no heading.
 // It leaves the title empty for a sign-in form, whose heading depends on the request.
 func (b *builder) describePurpose() {
 	title := ""

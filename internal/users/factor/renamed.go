@@ -16,7 +16,7 @@ const AttributeFormerNames = "sojournDeviceNames"
 
 // FormerNameValue returns the value of AttributeFormerNames for a device that knows its user by the
 // given name. deviceID is what the device identifies itself with: a WebAuthn credential ID, the key
-// ID of a bound app, or a push mechanism ID. Including it tells apart users who had the same name.
+// ID of a bound app, or a push mechanism ID. Including it distinguishes users who had the same name.
 func FormerNameValue(deviceID, name string) string {
 	sum := sha256.Sum256([]byte(strings.NewReplacer("+", "-", "/", "_", "=", "").Replace(deviceID)))
 	return hex.EncodeToString(sum[:16]) + " " + name

@@ -17,7 +17,7 @@ func (i Identity) EmailVerified(address string) bool {
 }
 
 // MayBeEmail reports whether a name or an attribute value has the form of an email address. Other
-// values of AttributeEmail, such as "n/a", identify nobody and need not be unique.
+// values of AttributeEmail, such as "n/a", identify no account and need not be unique.
 func MayBeEmail(value string) bool { return strings.Contains(value, "@") }
 
 // HasEmail reports whether the user has the email address, compared by Key, and whether it is

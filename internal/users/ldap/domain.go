@@ -24,7 +24,7 @@ const (
 	anyEntryFilter    = "(objectClass=*)"
 )
 
-// ErrNotActiveDirectory means that Config.ActiveDirectory is set, but the server is no domain
+// ErrNotActiveDirectory means that Config.ActiveDirectory is set, but the server is not a domain
 // controller.
 var ErrNotActiveDirectory = errors.New("the server is not an Active Directory domain controller")
 

@@ -176,7 +176,7 @@ func (c Config) shortGroupName(dom domain, dn, accountName string) string {
 		name = first[0].Value
 	}
 	// A name with "=" could pose as a distinguished name. A name that is not normalized could equal
-	// another name in Sojourn's comparisons, although the directory tells the two apart.
+	// another name in Sojourn's comparisons, although the directory distinguishes the two.
 	if identity.CheckGroupName(name) != nil || strings.Contains(name, "=") || !norm.NFKC.IsNormalString(name) ||
 		strings.Join(strings.Fields(identity.StripInvisible(name)), " ") != name {
 		return ""

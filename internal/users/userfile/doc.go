@@ -4,5 +4,5 @@
 // A Reader splits a file into entries of named fields (json.go, csv.go, ldif.go, authelia.go,
 // htpasswd.go). One decoder then interprets the fields of every format by their names (fieldname.go,
 // foreign.go), and records each decision in an Interpretation, so that nothing is stored or
-// dropped without the operator being told.
+// dropped without a report to the operator.
 package userfile

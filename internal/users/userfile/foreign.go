@@ -87,7 +87,7 @@ func (u *entry) decodeForeign(fields []field) (decoded, error) {
 	return u.decoded, nil
 }
 
-// finishEmail records whether the user's email addresses are verified, if the entry says so.
+// finishEmail records whether the user's email addresses are verified, if the entry has that field.
 func (u *entry) finishEmail() {
 	switch addresses := u.Attributes[identity.AttributeEmail]; {
 	case u.emailUnverified && len(addresses) > 0:

@@ -100,7 +100,7 @@ type Reader struct {
 	groupSource map[string]string // the first group of the file that got each short name
 	report      recorder
 	// hasForeignUsers is true if an entry came from a system that may have second factors.
-	// namesFactors is true if the file has a field that tells which users have one.
+	// namesFactors is true if the file has a field that shows which users have one.
 	hasForeignUsers, namesFactors bool
 }
 

@@ -57,7 +57,7 @@ const (
 // indexFor returns the index that holds all users who match c.
 func indexFor(c *filter.Comparison) indexKind {
 	switch {
-	case c.IsNumber: // many texts equal the same number
+	case c.IsNumber: // many strings equal the same number
 	case c.Op == "sw" && filter.IsUsernameField(c.Attribute) && identity.Key(c.Value) == strings.ToLower(c.Value) && c.Value != "":
 		return byNamePrefix
 	case c.Op != "eq":
