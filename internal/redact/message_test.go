@@ -8,7 +8,7 @@ import (
 )
 
 func TestMessage(t *testing.T) {
-	const traceID = "Trace ID: 0000aaaa-11bb-cccc-dd22-eeeeee333333"
+	const traceID = "Trace ID: 12345678-90ab-4cde-8f01-234567890abc"
 	for text, want := range map[string]string{
 		"AADSTS7000222: expired.\r\n" + traceID:   "AADSTS7000222: expired. " + traceID,
 		"wrong secret 'p@ss w/rd+1'":              "wrong secret '[redacted]'",
