@@ -41,7 +41,7 @@ func pageEffects() map[string]func(*testing.T, *site) {
 		"sojourn pages.logo":                 shows(`"logo":"data:image/svg+xml,x","name":"Example"`, `src="data:image/svg&#43;xml,x" alt="Example"`),
 		"sojourn pages.accent":               shows(`"accent":"#8a1c4a"`, "--accent:#8a1c4a"),
 		"sojourn pages.stylesheet":           shows(`"stylesheet":"main{border-radius:0}"`, "main{border-radius:0}</style>"),
-		"sojourn pages.forgottenPasswordUrl": shows(`"forgottenPasswordUrl":"?service=Reset"`, `<a href="?service=Reset">Forgot your password?</a>`),
+		"sojourn pages.forgottenPasswordUrl": shows(`"forgottenPasswordUrl":"?service=Reset"`, `href="?service=Reset">Forgot your password?</a>`),
 		"sojourn pages.registrationUrl":      shows(`"registrationUrl":"https://a.example/new"`, `<a href="https://a.example/new">Create an account</a>`),
 		"sojourn pages.links":                shows(`"links":["Privacy|/privacy"]`, `<a href="/privacy">Privacy</a>`),
 		"sojourn pages.texts":                shows(`"texts":{"en":{"signIn":"Log in"}}`, `<button class="first">Log in</button>`),

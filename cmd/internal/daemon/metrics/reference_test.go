@@ -14,7 +14,7 @@ var rewrite = flag.Bool("rewrite", false, "write the table of docs/reference/met
 // routesOf are those of a member, which the daemon's tests compare with the page.
 func routesOf() []string {
 	return []string{
-		"authenticate", "forward-auth", "global-config", "health", "metrics", "oauth2", "operate", "pages", "push", "realm-config", "scripts", "serverinfo", "sessions", "users", "other",
+		"authenticate", "forward-auth", "global-config", "groups", "health", "metrics", "oauth2", "operate", "pages", "push", "realm-config", "scripts", "serverinfo", "sessions", "users", "other",
 	}
 }
 
