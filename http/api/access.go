@@ -100,7 +100,7 @@ func (r *Request) HasRole(sess session.Session, role realm.Role, realmName realm
 
 // requireRole returns nil if a session has at least the given role in a realm, or else a 403 error
 // that explains what is missing: the role itself, a specific journey, an authentication level or a
-// second factor.
+// second factor. A session that a change in the LDAP directory has invalidated has no role.
 func (r *Request) requireRole(sess session.Session, role realm.Role, realmName realm.Name) error {
 	if role == realm.User {
 		return nil
@@ -118,6 +118,9 @@ func (r *Request) requireRole(sess session.Session, role realm.Role, realmName r
 		return err
 	case userRole < role:
 		return MissingRole(role, realmName)
+	}
+	if err := r.checkDirectorySession(sess); err != nil {
+		return err
 	}
 	settings, err := r.RealmSettings(homeRealm)
 	if err != nil {

@@ -91,6 +91,20 @@ func (r *Request) RequireLogin(user identity.Identity, required account.Requirem
 	return apiErr
 }
 
+// checkDirectorySession returns a 403 error if a change in the LDAP directory, such as a password
+// reset, has invalidated a session. The leader ends such a session only later, and never ends a
+// client-side one.
+func (r *Request) checkDirectorySession(sess session.Session) error {
+	if sess.Properties[session.PropertyPasswordChange] == "" { // only sessions of LDAP users have this property
+		return nil
+	}
+	user, err := r.handler.cfg.User(r.Context(), sess.Principal.Realm, sess.Principal.Username)
+	if errors.Is(err, identity.ErrNotFound) || err == nil && account.IsSessionRevoked(user, sess.Properties) {
+		return Error{Status: http.StatusForbidden, Message: "Your password or account has changed in the LDAP directory: log in again"}
+	}
+	return err
+}
+
 // requirePolicyMFA returns a 403 error if a session does not meet the realm's MFA policy, so that
 // the session cannot use an administrative role. This happens to sessions created before the
 // policy, or before the user got the role or group.
