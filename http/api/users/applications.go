@@ -40,15 +40,15 @@ func (c Config) authorizedApplications(r *api.Request) ([]*application, error) {
 	if err != nil {
 		return nil, err
 	}
-	grants, err := c.Grants.ListByUser(r.Context(), r.Realm, name)
-	if err != nil {
-		return nil, err
-	}
 	user, err := c.Store.Identity(r.Context(), r.Realm, name)
 	if err != nil && !errors.Is(err, identity.ErrNotFound) {
 		return nil, err
 	}
-	if err == nil {
+	grants, err := c.Grants.ListByUser(r.Context(), r.Realm, cmp.Or(user.Name, name))
+	if err != nil {
+		return nil, err
+	}
+	if user.Name != "" {
 		grants = slices.DeleteFunc(grants, func(g grant.Grant) bool { return g.RevokedBy(user.StableID(), user.Revocation()) })
 	}
 	var apps []*application

@@ -29,7 +29,7 @@ const passwordAttemptTTL = time.Minute
 // changePassword implements PingAM's changePassword action, which requires the current password.
 // Users can change their own password, and administrators can change any user's.
 func (c Config) changePassword(r *api.Request) error {
-	name, _, err := authorizeTargetUser(r, realm.Administrator)
+	name, role, err := authorizeTargetUser(r, realm.Administrator)
 	if err != nil {
 		return err
 	}
@@ -47,6 +47,9 @@ func (c Config) changePassword(r *api.Request) error {
 		return err
 	case oldPassword == "" || newPassword == "":
 		return api.BadRequest("currentpassword and userpassword are required")
+	}
+	if name, err = api.FindAccountName(r.Context(), c.Store, r.Realm, name); err != nil { // the name decides whether the account is the caller's own
+		return redactConflict(err, role)
 	}
 	if err := identity.CheckNewPassword(identity.Secret(newPassword), name, r.Settings.Passwords); err != nil {
 		return err
