@@ -126,7 +126,20 @@ func (h *handler) findSessions(ctx context.Context, criteria sessionFilter, afte
 		}
 		return []session.Session{sess}, nil
 	case criteria.user.Username != "":
-		return store.ListByUser(ctx, criteria.user.Realm, criteria.user.Username, after, limit)
+		return h.findUserSessions(ctx, criteria.user, after, limit)
 	}
 	return store.ListByRealm(ctx, criteria.user.Realm, after, limit)
+}
+
+// findUserSessions is findSessions for one user, who may be named by any login name that an LDAP
+// directory accepts. While the directory is unavailable, only the username finds the sessions.
+func (h *handler) findUserSessions(ctx context.Context, user session.Principal, after session.ID, limit int) ([]session.Session, error) {
+	found, err := h.Store.ListByUser(ctx, user.Realm, user.Username, after, limit)
+	if err != nil || len(found) > 0 {
+		return found, err
+	}
+	if name, err := api.FindAccountName(ctx, h.Users, user.Realm, user.Username); err == nil && name != user.Username {
+		return h.Store.ListByUser(ctx, user.Realm, name, after, limit)
+	}
+	return found, nil
 }
