@@ -40,8 +40,8 @@ func (t *transport) Consumer() <-chan raft.RPC { return t.filter.admitted }
 // separated the sender from this member.
 func (t *transport) SetHeartbeatHandler(handle func(raft.RPC)) {
 	t.NetworkTransport.SetHeartbeatHandler(func(rpc raft.RPC) {
-		t.heartbeats.RLock()
-		defer t.heartbeats.RUnlock()
+		t.handlingHeartbeat.RLock()
+		defer t.handlingHeartbeat.RUnlock()
 		if t.admit(rpc) {
 			handle(rpc)
 		}
@@ -51,8 +51,8 @@ func (t *transport) SetHeartbeatHandler(handle func(raft.RPC)) {
 // awaitHeartbeats waits for running heartbeat handlers. Raft ignores new heartbeats after its
 // shutdown, but does not wait for these, and panics if one cannot store a new term.
 func (t *transport) awaitHeartbeats() {
-	t.heartbeats.Lock()
-	defer t.heartbeats.Unlock()
+	t.handlingHeartbeat.Lock()
+	defer t.handlingHeartbeat.Unlock()
 }
 
 // filterLoop passes incoming raft requests to raft, in order, until ctx is done. It rejects the

@@ -32,8 +32,8 @@ type transport struct {
 	streams *streamLayer
 	filter  epochFilter
 	log     *observedLog
-	// heartbeats is read-locked while raft handles an incoming heartbeat.
-	heartbeats sync.RWMutex
+	// handlingHeartbeat is read-locked while raft handles an incoming heartbeat.
+	handlingHeartbeat sync.RWMutex
 	// onHeartbeat is called before each raft heartbeat and must not block.
 	onHeartbeat func(store string)
 	// eager is true while the leader sends replication requests at once even if they have nothing
