@@ -46,7 +46,7 @@ func TestActiveDirectoryAttacker(t *testing.T) {
 func configureDomain(d *sambatest.Domain) config.LDAP {
 	return config.LDAP{
 		Realm: domainRealm.name, Type: config.LDAPActiveDirectory, Servers: []string{d.URL}, CAFile: d.CAFile, BindDN: sambatest.Writer, PasswordFile: d.PasswordFile,
-		BaseDN: domainUsersDN, UserAttribute: "sAMAccountName", Filter: "(objectClass=person)", NestedGroups: "auto", GroupNames: config.GroupNamesShort,
+		BaseDN: domainUsersDN, UserAttribute: "sAMAccountName", LoginAttributes: []string{"mail"}, Filter: "(objectClass=person)", NestedGroups: "auto", GroupNames: config.GroupNamesShort,
 		Writable: []string{"userPassword", "mail", "userAccountControl"}, Connections: 2, Timeout: time.Minute,
 	}
 }
