@@ -94,6 +94,13 @@ func TestReport(t *testing.T) {
 	}
 }
 
+func TestReportOmitsRealmName(t *testing.T) {
+	plan, err := translate(nil, `{"realm":"shop","enabled":true}`)
+	if err != nil || slices.ContainsFunc(plan.LeftOut, func(line string) bool { return strings.HasSuffix(line, ": realm") }) {
+		t.Errorf("left out: %q, %v", plan.LeftOut, err)
+	}
+}
+
 func TestMandatoryMFA(t *testing.T) {
 	plan, err := translate(nil, strings.Replace(readSample(t), `"CONDITIONAL"`, `"REQUIRED"`, 1))
 	if err != nil || !slices.ContainsFunc(plan.Settings, func(s Setting) bool { return s.Path == "mfa.mode" && s.Value == "always" }) {

@@ -141,7 +141,7 @@ func (t *translator) reportRest() {
 		}
 	}
 	t.leaveOutAll("required actions for new users", defaults)
-	r.ignore("id", "keycloakVersion", "defaultRole", "browserFlow", "registrationFlow", "directGrantFlow", "resetCredentialsFlow", "clientAuthenticationFlow",
+	r.ignore("id", "realm", "keycloakVersion", "defaultRole", "browserFlow", "registrationFlow", "directGrantFlow", "resetCredentialsFlow", "clientAuthenticationFlow",
 		"dockerAuthenticationFlow", "firstBrokerLoginFlow", "otpSupportedApplications")
 	t.leaveOutAll("realm attributes", r.child("attributes").unread())
 	t.leaveOutAll("realm settings without an equivalent", r.unread())
