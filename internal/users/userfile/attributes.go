@@ -149,12 +149,20 @@ func (u *entry) textOf(f field, attribute string) []string {
 	case f.isText():
 		return slices.DeleteFunc(slices.Clone(f.values), func(s string) bool { return s == "" })
 	}
-	var list []struct { // the form in which SCIM and Google list email addresses and phone numbers
+	type contact struct { // the form in which SCIM and Google list email addresses and phone numbers
 		Value, Address string
 		Primary        bool
 	}
+	var list []contact
 	if json.Unmarshal(f.raw, &list) != nil {
 		return nil
+	}
+	// Google lists unverified contact addresses next to the primary one. They must not become ways to
+	// log in or to reset the password.
+	primary := slices.IndexFunc(list, func(item contact) bool { return item.Primary && item.Address != "" })
+	if attribute == identity.AttributeEmail && primary >= 0 && len(list) > 1 {
+		u.noteNotImported("email addresses other than the primary one")
+		list = list[primary : primary+1]
 	}
 	var values []string
 	for _, item := range list {

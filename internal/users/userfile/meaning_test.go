@@ -45,6 +45,13 @@ func TestAddressIsName(t *testing.T) {
 	})
 }
 
+func TestGoogleContactAddressesAreNotLogins(t *testing.T) {
+	u, _ := readOne(t, `{"primaryEmail":"a@example.com","emails":[{"address":"home@example.net","type":"home"},{"address":"a@example.com","primary":true}]}`, testOptions())
+	if !slices.Equal(u.Attributes["mail"], []string{"a@example.com"}) || len(u.NotImported) != 1 {
+		t.Errorf("mail %q, not imported %q", u.Attributes["mail"], u.NotImported)
+	}
+}
+
 func TestSecretsAreNeverAttributes(t *testing.T) {
 	var texts []string
 	for _, column := range []string{
