@@ -50,10 +50,16 @@ func factorKind(n fieldName) fieldKind {
 	return factorField
 }
 
+// coversAllFactors reports whether a field says which users have a second factor. Entra's
+// authentication phones do not, because most of its users have only an authenticator app.
+func (n fieldName) coversAllFactors() bool {
+	return n.kind == factorField && !n.contains("authenticationphone", "authenticationalternativephone")
+}
+
 // decodeFactor decodes a field about a second factor. It imports a TOTP secret in base32. Any other
 // value but "no" counts as a second factor that the user had.
 func (u *entry) decodeFactor(f field, name fieldName) {
-	u.reader.namesFactors = true
+	u.reader.namesFactors = u.reader.namesFactors || name.coversAllFactors()
 	var auth0 []struct{ TOTP struct{ Secret string } }
 	var secrets []string
 	if json.Unmarshal(f.raw, &auth0) == nil {

@@ -126,7 +126,7 @@ func (u *entry) decodeFields(fields []field) error {
 
 // decodeField decodes one field of an entry according to the kind of its name.
 func (u *entry) decodeField(f field, name fieldName) error {
-	if name.kind == factorField || name.kind == loginField && strings.HasSuffix(name.key, "deviceprofiles") {
+	if name.coversAllFactors() || name.kind == loginField && strings.HasSuffix(name.key, "deviceprofiles") {
 		u.reader.namesFactors = true
 	}
 	if f.isEmpty() {

@@ -52,6 +52,13 @@ func TestGoogleContactAddressesAreNotLogins(t *testing.T) {
 	}
 }
 
+func TestEntraPhoneDoesNotListAllFactors(t *testing.T) {
+	_, interpretation := readValid(t, readSample(t, "entra-download.csv"), testOptions())
+	if !strings.Contains(fmt.Sprint(interpretation.Warnings), warningUnknownFactors) {
+		t.Errorf("warnings: %v", interpretation.Warnings)
+	}
+}
+
 func TestSecretsAreNeverAttributes(t *testing.T) {
 	var texts []string
 	for _, column := range []string{
