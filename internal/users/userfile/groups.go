@@ -52,7 +52,7 @@ func groupsInField(f field) (groups []string, ok bool) {
 	switch {
 	case f.isCell:
 		separators := ";,|\n"
-		if strings.Contains(f.values[0], "=") { // distinguished names contain commas
+		if strings.ContainsAny(f.values[0], "=;") { // the commas belong to distinguished names or group names
 			separators = ";|\n"
 		}
 		for group := range strings.FieldsFuncSeq(f.values[0], func(r rune) bool { return strings.ContainsRune(separators, r) }) {

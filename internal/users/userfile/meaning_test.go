@@ -59,6 +59,14 @@ func TestEntraPhoneDoesNotListAllFactors(t *testing.T) {
 	}
 }
 
+func TestCommaInGroupName(t *testing.T) {
+	checkSummaries(t, testOptions(), map[string]string{
+		"login,Groups\nann,\"Sales, EMEA;staff\"": "ann +Sales, EMEA +staff",
+		"login,Groups\nann,\"Sales, EMEA;\"":      "ann +Sales, EMEA",
+		"login,Groups\nann,\"sales, staff\"":      "ann +sales +staff",
+	})
+}
+
 func TestSecretsAreNeverAttributes(t *testing.T) {
 	var texts []string
 	for _, column := range []string{
