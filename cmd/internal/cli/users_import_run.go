@@ -28,8 +28,7 @@ type userImport struct {
 	// mfaMode and mfaGroups are the realm's settings mfa.mode and mfa.groups.
 	mfaMode   string
 	mfaGroups []string
-	// existing holds identity.Key of the realm's usernames. Only a dry run needs it.
-	existing map[string]bool
+	predictor importPredictor // only a dry run needs it
 }
 
 // readPolicy reads what the import must know about the realm: the groups that carry a role, the MFA
@@ -42,7 +41,7 @@ func (im *userImport) readPolicy(ctx context.Context, c *client.Client, realm st
 	roles := &im.options.Roles
 	targets := map[string]any{
 		"roles.administrators": &roles.Administrators, "roles.support": &roles.Support, "roles.readers": &roles.Readers,
-		"mfa.mode": &im.mfaMode, "mfa.groups": &im.mfaGroups,
+		"mfa.mode": &im.mfaMode, "mfa.groups": &im.mfaGroups, "account.uniqueEmail": &im.predictor.uniqueEmail,
 	}
 	for _, setting := range settings {
 		if target := targets[setting.Setting]; target != nil {
@@ -64,12 +63,11 @@ func (im *userImport) readPolicy(ctx context.Context, c *client.Client, realm st
 	if !im.dryRun {
 		return nil
 	}
-	im.existing = map[string]bool{}
 	for user, err := range c.Users(ctx, realm) {
 		if err != nil {
 			return fmt.Errorf("import users: list the users of realm %s: %w", realm, err)
 		}
-		im.existing[identity.Key(user.Name)] = true
+		im.predictor.store(identity.Identity{Name: user.Name, Attributes: user.Attributes})
 	}
 	return nil
 }
@@ -93,7 +91,7 @@ func (im *userImport) importFile(ctx context.Context, c *client.Client, realm, p
 	entries := &importReader{next: next, result: &userImportResult{DryRun: im.dryRun, Errors: []importFailure{}}}
 	var report wire.ImportReport
 	if im.dryRun {
-		entries.onUser = func(user userfile.User) { im.predict(&report, user) }
+		entries.onUser = func(user userfile.User) { im.predictor.predict(&report, entries.entry, user.Identity, im.overwrite) }
 		_, err = io.Copy(io.Discard, entries)
 	} else {
 		progress := command.NewProgress(im.env)
@@ -129,18 +127,6 @@ func (im *userImport) report(result *userImportResult) error {
 		return errors.New("some users were not imported: fix the entries listed above and run the import again")
 	default:
 		return err
-	}
-}
-
-// predict counts a user as the server would.
-func (im *userImport) predict(report *wire.ImportReport, user userfile.User) {
-	switch {
-	case !im.existing[identity.Key(identity.StripInvisible(user.Name))]:
-		report.Created++
-	case im.overwrite:
-		report.Replaced++
-	default:
-		report.Existing++
 	}
 }
 
