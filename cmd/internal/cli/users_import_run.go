@@ -16,6 +16,7 @@ import (
 	"sojourn/cmd/internal/textfile"
 	"sojourn/http/client"
 	"sojourn/http/wire"
+	"sojourn/internal/mail"
 	"sojourn/internal/users/identity"
 	"sojourn/internal/users/userfile"
 )
@@ -130,6 +131,8 @@ func (im *userImport) report(result *userImportResult) error {
 	}
 }
 
+const warningInvalidEmail = "the email address of some users is not valid, so they receive no invitation or password reset: use the form bob@example.com"
+
 // maxReportedImportErrors is the maximum number of invalid entries that are reported individually.
 const maxReportedImportErrors = 100
 
@@ -190,9 +193,17 @@ func (r *importReader) encodeUser(user userfile.User) error {
 	if r.onUser != nil {
 		r.onUser(user)
 	}
+	if slices.ContainsFunc(user.Values(identity.AttributeEmail), isInvalidEmail) {
+		r.result.invalidEmailUsers = append(r.result.invalidEmailUsers, user.Name)
+	}
 	r.result.hasFactors = r.result.hasFactors || user.HasSecondFactor()
 	r.line.Write(encoded)
 	return nil
+}
+
+func isInvalidEmail(address string) bool {
+	_, err := mail.NormalizeAddress(address)
+	return err != nil
 }
 
 // importFailure records why one entry of the input file was not imported.
@@ -216,12 +227,17 @@ type userImportResult struct {
 
 	hasFactors bool // whether a user in the file has a second factor
 	uncertain  int  // see wire.ImportReport.Uncertain
+
+	invalidEmailUsers []string // the users who have a malformed email address
 }
 
 // finish adds the server's report and the interpretation of the file.
 func (r *userImportResult) finish(report wire.ImportReport, interpretation userfile.Interpretation) {
 	r.Added, r.Replaced, r.Existing, r.Failed = report.Created, report.Replaced, report.Existing, r.Failed+report.Failed
 	r.Interpretation, r.uncertain = interpretation, report.Uncertain
+	if len(r.invalidEmailUsers) > 0 {
+		r.Warnings = append(r.Warnings, userfile.Finding{Text: warningInvalidEmail, Users: r.invalidEmailUsers})
+	}
 	for _, e := range report.Errors { // the server's line numbers equal the entry numbers in the input file
 		r.Errors = append(r.Errors, importFailure{e.Line, fmt.Sprintf("entry %d: %s", e.Line, e.Message)})
 	}

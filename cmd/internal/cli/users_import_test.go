@@ -95,6 +95,15 @@ func TestImportedUsersSignIn(t *testing.T) {
 	}
 }
 
+func TestImportWarnsOfInvalidAddresses(t *testing.T) {
+	testenv.SkipInRaceRun(t, "the member is another process")
+	t.Parallel()
+	_, _, stderr := openOffice(t).as("", "login,email\na,a@example.com\nb,b.example.com\nc,C <c@example.com>\n", "users", "import", "-", "--dry-run")
+	if !strings.Contains(stderr, warningInvalidEmail+" (2 users, such as b)") {
+		t.Errorf("no warning:\n%s", stderr)
+	}
+}
+
 func (o *office) checkImportedLogin(name string, hasPassword, isTemporary bool) {
 	password := samplePassword
 	if !hasPassword {
