@@ -35,13 +35,21 @@ func (f *emailFlags) setsVerified() bool { return f.cmd.Flags().Changed("email-v
 // assignments returns the addresses as ATTRIBUTE=VALUE arguments, or an error if one is malformed.
 func (f *emailFlags) assignments() (args []string, err error) {
 	for _, address := range f.addresses {
-		address = strings.TrimSpace(identity.StripInvisible(address))
-		if _, err := mail.NormalizeAddress(address); err != nil {
-			return nil, command.UsageErrorf("--email: %q is not an email address: use the form bob@example.com", address)
+		if address, err = parseEmailFlag(address); err != nil {
+			return nil, err
 		}
 		args = append(args, identity.AttributeEmail+"="+address)
 	}
 	return args, nil
+}
+
+// parseEmailFlag returns the trimmed value of --email, or a usage error if it is malformed.
+func parseEmailFlag(address string) (string, error) {
+	address = strings.TrimSpace(identity.StripInvisible(address))
+	if _, err := mail.NormalizeAddress(address); err != nil {
+		return "", command.UsageErrorf("--email: %q is not an email address: use the form bob@example.com", address)
+	}
+	return address, nil
 }
 
 // storedAttributeName returns the attribute in which a common name such as "email" is stored, and

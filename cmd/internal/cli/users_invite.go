@@ -44,19 +44,25 @@ for you to pass on.`,
 		if invites := slices.ContainsFunc([]string{"email", "valid-for", "goto", "locale", "print-link"}, fs.Changed); *revoke && *status || (*revoke || *status) && invites {
 			return command.UsageErrorf("--revoke and --status cannot be combined with each other or with the options of an invitation")
 		}
+		if *email != "" {
+			var err error
+			if *email, err = parseEmailFlag(*email); err != nil {
+				return err
+			}
+		}
 		options.ValidForSeconds = int64(*validFor / time.Second)
 		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realm string) error {
 			switch {
 			case *revoke:
 				if err := c.RevokeInvitation(ctx, realm, args[0]); err != nil {
-					return fmt.Errorf("revoke the invitation of %s in realm %s: %w", args[0], realm, err)
+					return explainInvitationError(ctx, c, "revoke", wire.User{Realm: realm, Name: args[0]}, err)
 				}
 				fmt.Fprintf(env.Stderr, "%s: invitation revoked\n", command.Printable(args[0]))
 				return nil
 			case *status:
 				invitation, err := c.Invitation(ctx, realm, args[0])
 				if err != nil {
-					return fmt.Errorf("read the invitation of %s in realm %s: %w", args[0], realm, err)
+					return explainInvitationError(ctx, c, "read", wire.User{Realm: realm, Name: args[0]}, err)
 				}
 				fmt.Fprintf(env.Stdout, "pending until %s\n", invitation.Expires.Format(time.RFC3339))
 				return nil
@@ -65,6 +71,17 @@ for you to pass on.`,
 		})
 	}
 	return cmd
+}
+
+// explainInvitationError describes why an action on a user's invitation failed. The server responds
+// with 404 both if the user has no invitation and if there is no such user.
+func explainInvitationError(ctx context.Context, c *client.Client, action string, user wire.User, err error) error {
+	if client.IsStatus(err, http.StatusNotFound) {
+		if _, userErr := c.User(ctx, user.Realm, user.Name); client.IsStatus(userErr, http.StatusNotFound) {
+			return fmt.Errorf(`there is no user %q in realm %s; check --realm, or list the users with "sojourn users list"`, user.Name, user.Realm)
+		}
+	}
+	return fmt.Errorf("%s the invitation of %s in realm %s: %w", action, user.Name, user.Realm, err)
 }
 
 // inviteUser invites a user, and prints where the link went. With an email address, it first creates
@@ -77,6 +94,8 @@ func inviteUser(ctx context.Context, env Env, c *client.Client, user wire.User, 
 	}
 	invitation, err := c.InviteUser(ctx, user.Realm, user.Name, options)
 	switch name, until := command.Printable(user.Name), invitation.Expires.Format(time.RFC3339); {
+	case client.IsStatus(err, http.StatusNotFound) && strings.Contains(user.Name, "@"):
+		return fmt.Errorf(`there is no user named %q in realm %s; find the name with "sojourn users list --email ADDRESS", or pass --email ADDRESS to create the user`, user.Name, user.Realm)
 	case client.IsStatus(err, http.StatusNotFound):
 		return fmt.Errorf("there is no user %q in realm %s; check --realm, or pass --email ADDRESS to create the user", user.Name, user.Realm)
 	case err != nil:
@@ -84,6 +103,9 @@ func inviteUser(ctx context.Context, env Env, c *client.Client, user wire.User, 
 	case invitation.Link == "":
 		fmt.Fprintf(env.Stderr, "%s: invitation sent to %s, valid until %s\n", name, command.Printable(invitation.EmailedTo), until)
 	default:
+		if !options.ReturnLink {
+			fmt.Fprintf(env.Stderr, "%s: the user has no valid email address, or the server has no SMTP server\n", name)
+		}
 		fmt.Fprintf(env.Stderr, "%s: no email was sent; give this link only to the user, it is valid until %s\n", name, until)
 		fmt.Fprintln(env.Stdout, invitation.Link)
 	}

@@ -7,14 +7,20 @@ import (
 
 func TestUsersInvite(t *testing.T) {
 	o := openOffice(t)
+	o.must("", "", "users", "add", "carol", "--no-password")
 	for _, step := range []struct {
 		args   string
 		code   int
 		output string
 	}{
 		{"bob", 1, "pass --email ADDRESS"},
+		{"bob --status", 1, `there is no user "bob"`},
+		{"bob --revoke", 1, `there is no user "bob"`},
+		{"bob --email bob.example.com", 2, "is not an email address"},
 		{"bob --email bob@example.com --valid-for 30d", 0, "invitation sent to bob@example.com"},
 		{"bob --email robert@example.com", 1, "does not have this email address"},
+		{"bob@example.com", 1, "users list --email"},
+		{"carol", 0, "no valid email address"},
 		{"bob --print-link", 0, "suspendedId=invite-"},
 		{"bob --valid-for 91d", 1, "at most 90 days"},
 		{"bob --valid-for 0s", 2, "must be a positive duration"},
