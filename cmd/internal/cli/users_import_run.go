@@ -118,6 +118,9 @@ func (im *userImport) report(result *userImportResult) error {
 	if im.mfaMode == "journey" && result.hasFactors {
 		result.Warnings = append(result.Warnings, userfile.Finding{Text: "the realm setting mfa.mode is journey, so a journey may let users in without their second factor: set it to enrolled"})
 	}
+	if result.hasFactors && result.Existing > 0 {
+		result.Warnings = append(result.Warnings, userfile.Finding{Text: "users who were there already did not get second factors from this file: if they came from another file, repeat the import with --overwrite"})
+	}
 	if im.mfaMode == "always" || slices.Contains(im.mfaGroups, userfile.MFAGroup) {
 		result.Warnings = slices.DeleteFunc(result.Warnings, func(f userfile.Finding) bool { return f.Text == userfile.WarningMFAGroup })
 	}

@@ -104,6 +104,18 @@ func TestImportWarnsOfInvalidAddresses(t *testing.T) {
 	}
 }
 
+func TestImportWarnsThatSkippedUsersGetNoFactor(t *testing.T) {
+	testenv.SkipInRaceRun(t, "the member is another process")
+	t.Parallel()
+	o := openOffice(t)
+	for flag, want := range map[string]bool{"--overwrite=false": true, "--overwrite": false} {
+		_, _, stderr := o.as("", "login,mfaEnabled\ndemo,yes\n", "users", "import", "-", "--dry-run", flag)
+		if strings.Contains(stderr, "did not get second factors") != want {
+			t.Errorf("%s:\n%s", flag, stderr)
+		}
+	}
+}
+
 func (o *office) checkImportedLogin(name string, hasPassword, isTemporary bool) {
 	password := samplePassword
 	if !hasPassword {
