@@ -126,7 +126,7 @@ func describeDeviceBinding() node.Help {
 	return node.Help{
 		Category: node.CategoryDevices,
 		Purpose: "Binds a mobile device to the user's account. " +
-			"The app creates a key pair and signs a challenge, and Sojourn stores the public key for the Device Signing Verifier node. " + deviceStorageHelp,
+			"The app creates a key pair and signs a challenge, and Sojourn stores the public key for the Device Signing Verifier node.",
 		Attributes: node.MergeMaps(describeDeviceKeyAttributes(), map[string]string{
 			"authenticationType":           "How the user unlocks the private key on the device.",
 			"maxSavedDevices":              "The maximum number of bound devices per user. 0 means no limit.",

@@ -208,7 +208,7 @@ func describeDeviceSave() node.Help {
 	return node.Help{
 		Category: node.CategoryDevices,
 		Purpose: "Saves the collected device profile in the user's `deviceProfiles` attribute, in PingAM's format. " +
-			"Requires an earlier Device Profile Collector. " + deviceStorageHelp,
+			"Requires an earlier Device Profile Collector.",
 		Attributes: map[string]string{
 			"variableName":       "The state key that contains a name for the device. If empty, a new profile gets the name that the device reports.",
 			"maxSavedProfiles":   "The maximum number of profiles per user, capped at 20. The least recently used profiles are removed first.",
@@ -241,7 +241,7 @@ func (n deviceSave) Process(c *node.Context) (node.Action, error) {
 		return profiles[max(0, len(profiles)-n.maxProfiles):]
 	})
 	if err == nil && !stored {
-		err = errors.New("the user store rejected the device profile: for an LDAP directory, add " + string(factor.Profiles) + " to the writable attributes")
+		err = errors.New("the user store rejected the device profile: for an LDAP user, the server log gives the cause")
 	}
 	return node.Goto(node.Next), err
 }

@@ -25,7 +25,6 @@ const (
 const (
 	templateSyntaxHelp = "In an email template, `{{object.mail}}` inserts the user's `mail` attribute and `{{object.site}}` inserts the server's name. " +
 		"For conditional text in an email template, write `{{#if object.mail}}...{{else}}...{{/if}}`."
-	deviceStorageHelp   = "For users in an LDAP directory, Sojourn needs write access to the LDAP attribute that stores the user's devices."
 	scriptReferenceHelp = "The value is a script ID. In YAML, it can also be the source code, or a file such as `file://check.js`."
 )
 

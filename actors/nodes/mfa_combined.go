@@ -40,7 +40,7 @@ func combinedRegistrationType() node.Type {
 func describeCombinedRegistration() node.Help {
 	help := describePushRegistration()
 	help.Purpose = "Registers the user's phone for both push notifications and TOTP or HOTP codes with one QR code, and waits for the app to respond. " +
-		"The app must read `mfauth://` URIs, as apps that use Ping's SDKs do. " + deviceStorageHelp
+		"The app must read `mfauth://` URIs, as apps that use Ping's SDKs do."
 	help.Attributes = node.MergeMaps(describeOATHRegistration().Attributes, help.Attributes)
 	delete(help.Attributes, "postponeDeviceProfileStorage")
 	help.Attributes["policiesJson"] = "Policies in JSON that the app enforces, such as a check for a tampered device. Sojourn only passes them to the app."

@@ -55,7 +55,7 @@ func describePasskeyStorage() node.Help {
 	return node.Help{
 		Category: node.CategoryMFA,
 		Purpose: "Saves a newly registered passkey in the user's profile. " +
-			"Use this node after a WebAuthn Registration Node that has `postponeDeviceProfileStorage` set. " + deviceStorageHelp,
+			"Use this node after a WebAuthn Registration Node that has `postponeDeviceProfileStorage` set.",
 		Attributes: map[string]string{
 			"generateRecoveryCodes": recoveryCodesHelp,
 			"maxSavedDevices":       "The maximum number of passkeys per user. 0 means no limit.",
@@ -111,7 +111,7 @@ func describeOATHStorage() node.Help {
 	return node.Help{
 		Category: node.CategoryMFA,
 		Purpose: "Saves a newly enrolled authenticator app in the user's profile. " +
-			"Use this node after an OATH Registration node that has `postponeDeviceProfileStorage` set. " + deviceStorageHelp,
+			"Use this node after an OATH Registration node that has `postponeDeviceProfileStorage` set.",
 		Outcomes: map[string]string{
 			"successOutcome": "The authenticator app was stored.",
 			"failureOutcome": "There is no new authenticator app, or it could not be stored.",
@@ -153,7 +153,7 @@ func describeDeviceBindingStorage() node.Help {
 		Category: node.CategoryDevices,
 		Purpose: "Saves a newly bound device in the user's profile. " +
 			"Use this node after a Device Binding node that has `postponeDeviceProfileStorage` set. " +
-			"The outcome is `true` if the device was stored. " + deviceStorageHelp,
+			"The outcome is `true` if the device was stored.",
 	}
 }
 

@@ -41,7 +41,7 @@ func webAuthnRegistrationType() node.Type {
 func describeWebAuthnRegistration() node.Help {
 	return node.Help{
 		Category: node.CategoryMFA,
-		Purpose:  "Registers a passkey or security key (WebAuthn, FIDO2) for the user. Attestation certificates are not verified. " + deviceStorageHelp,
+		Purpose:  "Registers a passkey or security key (WebAuthn, FIDO2) for the user. Attestation certificates are not verified.",
 		Attributes: node.MergeMaps(describeWebAuthnAttributes(), map[string]string{
 			"relyingPartyName":      "The service name that the browser shows.",
 			"attestationPreference": "Must be `NONE`. PingAM's values `INDIRECT` and `DIRECT` are rejected, because attestation is not verified.",

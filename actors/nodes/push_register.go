@@ -60,7 +60,7 @@ func describePushRegistration() node.Help {
 	return node.Help{
 		Category: node.CategoryMFA,
 		Purpose: "Registers the user's phone for push notifications by showing a QR code, and waits for the app to respond. " +
-			"Each user can have one phone. " + deviceStorageHelp,
+			"Each user can have one phone.",
 		Attributes: node.MergeMaps(describeAppRegistrationAttributes(), map[string]string{
 			"timeout": "How long the user has to scan the QR code, in seconds, capped at 3600.",
 		}),
