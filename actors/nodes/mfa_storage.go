@@ -2,7 +2,6 @@ package nodes
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -180,7 +179,10 @@ func readDevices(user identity.Identity, kind factor.Kind) ([]factor.Device, err
 		return nil, fmt.Errorf("the user's %s cannot be read: check the LDAP directory's access rules, import them unencrypted, or remove them", kind)
 	}
 	if factor.OnlyMissing(all) {
-		return nil, errors.New(`the user had a second factor that the import could not take over: confirm the user's identity, then run "sojourn users remove-device NAME oath"`)
+		return nil, node.Refusal{
+			Reason: node.MFARequired,
+			Text:   `the user had a second factor that the import could not take over: confirm the user's identity, then run "sojourn users remove-device NAME oath"`,
+		}
 	}
 	return all, nil
 }
