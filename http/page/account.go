@@ -34,22 +34,29 @@ func (p *Pages) requireSession(v *view) (wire.SessionInfo, bool) {
 	info, status := p.fetchSession(v)
 	switch {
 	case info.Username != "":
-		if userRealm := realm.Name(info.Realm); userRealm != v.r.Realm {
-			settings, err := v.r.RealmSettings(userRealm)
-			if err != nil {
-				p.renderRequestError(v, err)
-				return info, false
-			}
-			v.r.Realm, v.r.Settings = userRealm, settings
-			*v = *p.newView(v.r)
-		}
-		return info, true
+		return info, p.switchRealm(v, realm.Name(info.Realm))
 	case status == http.StatusServiceUnavailable:
 		p.renderUnavailable(v, "")
 	default:
 		v.redirect(v.signInURL(string(v.r.Realm), false))
 	}
 	return info, false
+}
+
+// switchRealm gives v the settings and the branding of a realm. If the settings cannot be read, it
+// writes an error page and returns false.
+func (p *Pages) switchRealm(v *view, name realm.Name) bool {
+	if name == v.r.Realm {
+		return true
+	}
+	settings, err := v.r.RealmSettings(name)
+	if err != nil {
+		p.renderRequestError(v, err)
+		return false
+	}
+	v.r.Realm, v.r.Settings = name, settings
+	*v = *p.newView(v.r)
+	return true
 }
 
 // requireSessionAndForm returns the user's session and, for a POST request, the submitted form

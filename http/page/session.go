@@ -3,9 +3,11 @@ package page
 import (
 	"encoding/json"
 	"net/http"
+	"net/url"
 
 	"sojourn/http/api"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
 )
 
 // paramSignedIn is the query parameter that marks the redirect after a successful login. If that
@@ -48,17 +50,27 @@ func (p *Pages) serveLanding(v *view) {
 	case status == http.StatusServiceUnavailable:
 		p.renderUnavailable(v, "")
 	case info.Username != "":
-		v.Title, v.Username = v.Locale.SignedInAs, info.Username
-		v.Actions = []action{
-			linkAction(v.Locale.Account, v.Base+accountPath),
-			{Text: v.Locale.SignOut, URL: v.Base + "/XUI/logout", Post: true},
+		if !p.switchRealm(v, realm.Name(info.Realm)) {
+			return
 		}
+		v.Title, v.Username = v.Locale.SignedInAs, info.Username
+		v.Actions = []action{linkAction(v.Locale.Account, v.Base+accountPath), v.signOutAction()}
 		v.render(http.StatusOK, "notice")
 	case v.r.Query.Get(paramSignedIn) != "":
 		v.renderNotice(http.StatusOK, errorAlert(v.Locale.CookieNotStored), v.restartAction())
 	default:
 		v.redirect(v.Base + "/XUI/")
 	}
+}
+
+// signOutAction returns the button that logs out. It names the realm, so that the next page links to
+// that realm's login page.
+func (v *view) signOutAction() action {
+	target := v.Base + "/XUI/logout"
+	if v.r.Realm != realm.Root {
+		target += "?realm=" + url.QueryEscape(string(v.r.Realm))
+	}
+	return action{Text: v.Locale.SignOut, URL: target, Post: true}
 }
 
 // serveLogout serves the logout page. A GET only shows a confirmation form, because any site could

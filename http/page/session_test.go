@@ -1,0 +1,22 @@
+package page_test
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+)
+
+func TestSignOutStaysInRealm(t *testing.T) {
+	g := newGallery(t)
+	alpha := *g.rig.Realms["/alpha"]
+	alpha.Theme.Name = "Alpha Shop"
+	g.rig.Realms["/alpha"] = &alpha
+	token, _ := g.rig.Login("/alpha", "bjensen")
+	const logout = "/am/XUI/logout?realm=%2Falpha"
+	if page := g.get("/am/console", as(token)).Body.String(); !strings.Contains(page, "Alpha Shop") || !strings.Contains(page, logout) {
+		t.Errorf("the landing page is not that of /alpha: %s", page)
+	}
+	if page := g.do(http.MethodPost, logout, "", as(token)).Body.String(); !strings.Contains(page, `href="/am/XUI/?realm=%2Falpha"`) {
+		t.Errorf("no link to the login page of /alpha: %s", page)
+	}
+}
