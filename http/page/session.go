@@ -11,7 +11,7 @@ import (
 )
 
 // paramSignedIn is the query parameter that marks the redirect after a successful login. If that
-// request has no session, the browser did not store the session cookie.
+// request has no session cookie, the browser did not store it.
 const paramSignedIn = "signed-in"
 
 // API versions of the sessions endpoint. The older version returns the session's handle, and the
@@ -56,6 +56,8 @@ func (p *Pages) serveLanding(v *view) {
 		v.Title, v.Username = v.Locale.SignedInAs, info.Username
 		v.Actions = []action{linkAction(v.Locale.Account, v.Base+accountPath), v.signOutAction()}
 		v.render(http.StatusOK, "notice")
+	case v.r.Query.Get(paramSignedIn) != "" && len(v.r.CookieTokens()) > 0: // the page was reloaded after the session ended
+		p.renderLoggedOut(v, "")
 	case v.r.Query.Get(paramSignedIn) != "":
 		v.renderNotice(http.StatusOK, errorAlert(v.Locale.CookieNotStored), v.restartAction())
 	default:

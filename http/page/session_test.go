@@ -20,3 +20,15 @@ func TestSignOutStaysInRealm(t *testing.T) {
 		t.Errorf("no link to the login page of /alpha: %s", page)
 	}
 }
+
+func TestLandingAfterSessionEnded(t *testing.T) {
+	g := newGallery(t)
+	token, session := g.rig.Login("/", "bjensen")
+	delete(g.rig.Store.All, session.ID)
+	if alert := parse(t, g.get("/am/console?signed-in=1", as(token)).Body.String()).alert(); !strings.Contains(alert, "signed out") {
+		t.Errorf("with the cookie of an ended session: %q", alert)
+	}
+	if alert := parse(t, g.get("/am/console?signed-in=1").Body.String()).alert(); !strings.Contains(alert, "did not store") {
+		t.Errorf("without a cookie: %q", alert)
+	}
+}
