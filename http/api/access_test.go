@@ -220,6 +220,7 @@ token	POST sessions/{tokenId}?updateSessionProperties
 token	POST sessions/{tokenId}?validate
 reader	GET users
 admin	POST users?create
+reader	POST users?duplicateEmails
 admin	POST users?export
 admin	POST users?import
 caller	POST users?idFromSession
@@ -227,6 +228,7 @@ caller	POST users?validateGoto
 caller	GET users/{id}
 caller	POST users/{id}?changePassword
 caller	POST users/{id}?logoutOthers
+admin	POST users/{id}?rename
 support	POST users/{id}?invite
 support	GET users/{id}/invitation
 support	DELETE users/{id}/invitation
