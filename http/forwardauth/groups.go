@@ -18,7 +18,8 @@ func mapsGroups(m realm.AttributeMapping, sess session.Session) bool {
 }
 
 // listGroups returns the user's current groups as a comma-separated header value, in which a comma
-// within a name is percent-encoded. It loads the user only if a custom header needs the groups.
+// within a name is percent-encoded. For a user who is in no group, it returns the attribute "groups",
+// as release 0.3.0 did. It loads the user only if a custom header needs the groups.
 func (g *Guard) listGroups(r *api.Request, sess session.Session, settings *realm.Settings) (string, error) {
 	if !slices.ContainsFunc(settings.ForwardHeaders, func(m realm.AttributeMapping) bool { return mapsGroups(m, sess) }) {
 		return "", nil
@@ -28,6 +29,9 @@ func (g *Guard) listGroups(r *api.Request, sess session.Session, settings *realm
 		return "", err
 	}
 	groups := user.Groups()
+	if len(groups) == 0 {
+		return escapeHeaderValue(strings.Join(user.Attributes["groups"], ",")), nil
+	}
 	for n, group := range groups {
 		groups[n] = strings.ReplaceAll(escapeHeaderValue(group), ",", "%2C")
 	}

@@ -17,7 +17,9 @@ func TestGroupsHeaderIsCurrent(t *testing.T) {
 	headers := append(visit("GET", page), "Cookie", "iPlanetDirectoryPro="+string(token))
 	for want, attributes := range map[string]map[string][]string{
 		"a%2C b,caf%C3%A9,staff": {"isMemberOf": {"staff", "a, b"}, "memberOf": {"café", "staff"}},
-		"":                       {"groups": {"admins"}},
+		"":                       {"mail": {"ann@example.com"}},
+		"dev,ops,qa":             {"groups": {"dev,ops", "qa"}},
+		"staff":                  {"groups": {"admins"}, "isMemberOf": {"staff"}},
 	} {
 		s.Users.All["/alpha"] = map[string]identity.Identity{"ann": {Realm: "/alpha", Name: "ann", Attributes: attributes}}
 		if got := s.ask("/am/forward-auth", headers...).Header()["Remote-Groups"]; len(got) != 1 || got[0] != want {
