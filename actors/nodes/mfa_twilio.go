@@ -171,15 +171,17 @@ func (n twilioSender) Process(c *node.Context) (node.Action, error) {
 }
 
 // normalizePhoneNumber returns a number with a country code in E.164 format, and "" for text without
-// digits. It passes any other number on for Twilio to validate, because a "+" before it would turn its
-// area code into another country's code.
+// digits. A number has a country code if it starts with "+", or if it is longer than the usual national
+// number and starts with neither a trunk prefix nor a parenthesized area code. Any other number is
+// returned unchanged, because a "+" before it would turn its area code into another country's code.
 func normalizePhoneNumber(number string) string {
+	const nationalDigits = 10
 	number = strings.TrimSpace(number)
 	digits := strings.Map(keepDigit, strings.ReplaceAll(number, "(0)", "")) // the trunk prefix in "+44 (0)20" is not dialed from abroad
 	switch beforeDigits := number[:max(0, strings.IndexAny(number, "0123456789"))]; {
 	case digits == "":
 		return ""
-	case strings.Contains(beforeDigits, "+"):
+	case strings.Contains(beforeDigits, "+"), beforeDigits == "" && len(digits) > nationalDigits && digits[0] != '0':
 		return "+" + digits
 	}
 	return number
