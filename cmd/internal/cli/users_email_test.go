@@ -5,6 +5,22 @@ import (
 	"testing"
 )
 
+// Release 0.3.0 stored common names such as "email" as attributes of exactly that name.
+func TestUsersSetKeepsExistingAttributeName(t *testing.T) {
+	o := openOffice(t)
+	o.must("", `{"name":"ann","attributes":{"email":["old@example.net"],"mail":["ann@example.com"]}}`, "users", "import", "-")
+	for _, step := range []struct{ assignment, want string }{
+		{"email=new@example.net", `(?sm)^email +new@example.net$.*^mail +ann@example.com$`},
+		{"email=", `(?m)^sessions +0\nmail +ann@example.com$`},
+		{"email=next@example.com", `(?m)^sessions +0\nmail +next@example.com$`},
+	} {
+		o.must("", "", "users", "set", "ann", step.assignment)
+		if shown := o.must("", "", "users", "show", "ann"); !regexp.MustCompile(step.want).MatchString(shown) {
+			t.Errorf("after %s, want %q in:\n%s", step.assignment, step.want, shown)
+		}
+	}
+}
+
 func TestUsersEmailCommands(t *testing.T) {
 	o := openOffice(t)
 	for _, step := range []struct {

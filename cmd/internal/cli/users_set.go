@@ -2,8 +2,10 @@ package cli
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -23,7 +25,7 @@ func newUsersSetCommand(env Env, member *command.Member) *cobra.Command {
   ATTRIBUTE=         removes the attribute
 
 Common names such as email, firstName, lastName and groups mean the same attributes as in
-"sojourn users import".`,
+"sojourn users import", unless the user already has an attribute of exactly that name.`,
 	}
 	email, groups := addEmailFlags(cmd), addUserGroupFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -31,7 +33,7 @@ Common names such as email, firstName, lastName and groups mean the same attribu
 		if err != nil {
 			return err
 		}
-		patch, err := parseAttributeAssignments(env, slices.Concat(addresses, args[1:]))
+		patch, err := parseAttributeAssignments(slices.Concat(addresses, args[1:]))
 		if err != nil {
 			return err
 		}
@@ -42,6 +44,10 @@ Common names such as email, firstName, lastName and groups mean the same attribu
 		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
 			if !changesProfile {
 				return joinGroups(ctx, env, c, realmPath, args[0], *groups)
+			}
+			patch, err := resolveCommonNames(ctx, env, c, realmPath, args[0], patch)
+			if err != nil {
+				return reportUserChange(env, realmPath, "change", args[0], "", err)
 			}
 			user, err := patchUser(ctx, c, realmPath, args[0], patch, email)
 			message := "attributes updated"
@@ -55,6 +61,33 @@ Common names such as email, firstName, lastName and groups mean the same attribu
 		})
 	}
 	return cmd
+}
+
+// resolveCommonNames returns the patch with common names such as "email" replaced by the attributes
+// that they stand for. A name is retained if the user has an attribute of exactly that name, which
+// release 0.3.0 or the REST API stored.
+func resolveCommonNames(ctx context.Context, env Env, c *client.Client, realmPath, userName string, patch []wire.PatchOperation) ([]wire.PatchOperation, error) {
+	loadUser := sync.OnceValues(func() (wire.User, error) { return c.User(ctx, realmPath, userName) })
+	var resolved []wire.PatchOperation
+	for _, op := range patch {
+		name := strings.NewReplacer("~1", "/", "~0", "~").Replace(op.Field[1:])
+		if stored, _ := identity.StoredAttributeName(name); stored != name {
+			user, err := loadUser()
+			if err != nil {
+				return nil, err
+			}
+			if len(user.Attributes[name]) == 0 {
+				op.Field = "/" + storedAttributeName(env, name)
+			} else {
+				fmt.Fprintf(env.Stderr, "note: changing the user's attribute %s, which is separate from %s\n", command.Printable(name), stored)
+			}
+		}
+		if op.Operation == "replace" && slices.ContainsFunc(resolved, func(other wire.PatchOperation) bool { return other.Field == op.Field }) {
+			op.Operation = "add" // two names of one attribute set several values, as a repeated name does
+		}
+		resolved = append(resolved, op)
+	}
+	return resolved, nil
 }
 
 // patchUser applies the patch to a user, together with the flag --email-verified.
@@ -90,11 +123,9 @@ func addressesAfterPatch(user wire.User, patch []wire.PatchOperation) []string {
 
 // parseAttributeAssignments converts command-line arguments to patch operations on a user:
 // "name=value" replaces an attribute, "name+=value" adds a value, and "name=" removes the
-// attribute. Removing a common name such as "email" also removes an attribute of exactly that name,
-// which an earlier release may have stored.
-func parseAttributeAssignments(env Env, args []string) ([]wire.PatchOperation, error) {
+// attribute.
+func parseAttributeAssignments(args []string) ([]wire.PatchOperation, error) {
 	var patch []wire.PatchOperation
-	pointer := func(name string) string { return "/" + strings.NewReplacer("~", "~0", "/", "~1").Replace(name) }
 	for _, arg := range args {
 		name, value, ok := strings.Cut(arg, "=")
 		name, adds := strings.CutSuffix(name, "+")
@@ -106,7 +137,7 @@ func parseAttributeAssignments(env Env, args []string) ([]wire.PatchOperation, e
 		case strings.EqualFold(name, "username"):
 			return nil, command.UsageErrorf("the name is not an attribute: use \"sojourn users rename\"")
 		}
-		field := pointer(storedAttributeName(env, name))
+		field := "/" + strings.NewReplacer("~", "~0", "/", "~1").Replace(name)
 		before := slices.IndexFunc(patch, func(p wire.PatchOperation) bool { return p.Field == field })
 		switch {
 		case adds:
@@ -114,9 +145,7 @@ func parseAttributeAssignments(env Env, args []string) ([]wire.PatchOperation, e
 		case before >= 0 && value != "":
 			patch[before].Operation, patch[before].Values = "replace", append(patch[before].Values, value)
 		case value == "":
-			for _, field := range slices.Compact([]string{field, pointer(name)}) {
-				patch = append(patch, wire.PatchOperation{Operation: "remove", Field: field})
-			}
+			patch = append(patch, wire.PatchOperation{Operation: "remove", Field: field})
 		default:
 			patch = append(patch, wire.PatchOperation{Operation: "replace", Field: field, Values: []string{value}})
 		}
