@@ -39,9 +39,9 @@ mustChangePassword or mfaEnabled, or else the name of an attribute.
 
 Passwords, hashes and other secrets are never stored as ordinary attributes. You can import
 argon2, bcrypt, scrypt, yescrypt, PBKDF2, SHA-crypt, MD5 crypt, apr1 and {SSHA}-family
-hashes. Weak hashes are hashed again. A user whose hash cannot be verified is imported
-without a password, and is reported. So is a user whose password is not hashed, unless you
-pass --plaintext-passwords.
+hashes. Weak hashes are hashed again. An entry is invalid if its hash cannot be verified,
+or if its password is not hashed and you do not pass --plaintext-passwords. To import such
+users without a password, import FILE again with --drop for that field.
 
 A user who had a second factor that cannot be imported cannot log in until you run "sojourn
 users remove-device NAME oath".
@@ -80,7 +80,7 @@ func newUsersImportCommand(env Env, member *command.Member) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		im.options.SourceRealm = *sourceRealm
+		im.options.SourceRealm, im.options.RejectUnusablePasswords = *sourceRealm, true
 		if im.options.Fields, err = parseFieldMapping(*mappings, *dropped); err != nil {
 			return err
 		}

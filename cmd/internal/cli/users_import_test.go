@@ -76,8 +76,15 @@ func TestImportedUsersSignIn(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, file := range files {
+		args := []string{"users", "import", filepath.Join(samplesDir, file.Name()), "--json"}
+		if file.Name() == "htpasswd" || file.Name() == "pingidm.json" { // one entry has an unusable password
+			if code, _, stderr := o.as("", "", args...); code != 1 || !strings.Contains(stderr, `pass --drop "password"`) {
+				t.Fatalf("%s: exit code %d: %s", file.Name(), code, stderr)
+			}
+			args = append(args, "--drop", "password")
+		}
 		var result userImportResult
-		if err := json.Unmarshal([]byte(o.must("", "", "users", "import", filepath.Join(samplesDir, file.Name()), "--json")), &result); err != nil || result.Added == 0 {
+		if err := json.Unmarshal([]byte(o.must("", "", args...)), &result); err != nil || result.Added == 0 {
 			t.Fatalf("%s: %+v, %v", file.Name(), result, err)
 		}
 	}

@@ -37,6 +37,7 @@ type entry struct {
 
 	emailVerified, emailUnverified bool
 	mustChangePassword             bool
+	passwordLoss                   string              // why the password field that is being decoded is unusable
 	hashFunction                   string              // names the function of a bare digest in the password field
 	groups                         map[string][]string // the groups as the file names them, by the attribute that will list them
 	// claimedFactors names the fields that say that the user has a second factor. lostFactors names

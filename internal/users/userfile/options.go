@@ -24,6 +24,9 @@ type Options struct {
 	Fields map[string][]string
 	// PlaintextPasswords accepts passwords that are not hashed. Their users must change them.
 	PlaintextPasswords bool
+	// RejectUnusablePasswords makes an entry invalid if Sojourn cannot use its password. It does not
+	// apply to temporary passwords, or to Keycloak's credentials, which also hold second factors.
+	RejectUnusablePasswords bool
 	// SourceRealm selects one realm of a Keycloak export.
 	SourceRealm string
 	// Groups maps the file's groups, by their full or their short name, to the realm's groups. A

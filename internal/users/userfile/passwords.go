@@ -44,9 +44,23 @@ func (u *entry) decodeMustChange(f field, name fieldName) {
 	u.store(f, targetMustChange)
 }
 
+// marksTemporaryPassword reports whether the name of a password field describes a first password.
+func (n fieldName) marksTemporaryPassword() bool {
+	return n.contains("initial", "temp", "start", "first", "erst", "einmal", "provisoire", "provisional", "inicial", "passwordprofile", "onetime")
+}
+
 // decodePassword decodes a field that holds a password or its hash. A password that Sojourn cannot
-// use is noted as not imported, and does not make the entry invalid.
+// use is noted as not imported, unless Options.RejectUnusablePasswords makes the entry invalid.
 func (u *entry) decodePassword(f field, name fieldName) error {
+	u.passwordLoss = ""
+	err := u.decodePasswordField(f, name)
+	if err == nil && u.reader.options.RejectUnusablePasswords && u.passwordLoss != "" && u.Hash == "" && !name.marksTemporaryPassword() {
+		return fmt.Errorf("cannot use the password: %s; to import the user without it, pass --drop %q", u.passwordLoss, f.name)
+	}
+	return err
+}
+
+func (u *entry) decodePasswordField(f field, name fieldName) error {
 	if f.isObject() {
 		return u.decodePasswordObject(f, name)
 	}
@@ -54,7 +68,7 @@ func (u *entry) decodePassword(f field, name fieldName) error {
 		u.losePassword(f, "it is not text")
 		return nil
 	}
-	isTemporary := name.contains("initial", "temp", "start", "first", "erst", "einmal", "provisoire", "provisional", "inicial", "passwordprofile", "onetime")
+	isTemporary := name.marksTemporaryPassword()
 	var err error
 	for _, value := range f.values {
 		if yes, isBool := parseBool(value); isBool && isTemporary { // a flag such as "Temporary password: yes"
@@ -129,6 +143,7 @@ func (u *entry) setHash(f field, hash identity.Hash) error {
 
 // losePassword records that the user's password cannot be imported.
 func (u *entry) losePassword(f field, reason string) {
+	u.passwordLoss = reason
 	u.leaveOut(f, reason)
 	u.noteNotImported("the password: " + reason)
 }
@@ -182,6 +197,7 @@ func (u *entry) decodePasswordObject(f field, name fieldName) error {
 		return u.decodePasswordText(f, object.Value)
 	default:
 		u.losePassword(f, "the file does not contain its hash")
+		u.passwordLoss = "" // the entry has no password that could be rejected
 	}
 	return nil
 }
