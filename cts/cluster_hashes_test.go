@@ -18,7 +18,7 @@ func TestCryptHashWaitsForTheUpgrade(t *testing.T) {
 			c.old = old
 			c.mu.Unlock()
 			time.Sleep(time.Second) // the cluster runs on a simulated clock
-			err := c.member("a").Directory.PutIdentity(t.Context(), user, false)
+			err := c.member("a").PutIdentity(t.Context(), user, false)
 			if (err == nil) != (old == nil) || err != nil && unavailableReason(err) == "" {
 				t.Errorf("with members of protocols %v: %v", old, err)
 			}

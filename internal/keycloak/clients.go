@@ -55,7 +55,7 @@ func (t *translator) translateClient(client object, realmName string) {
 	c.translateFlow()
 	client.ignore("id", "nodeReRegistrationTimeout", "fullScopeAllowed", "access")
 	c.attributes.ignore("client.secret.creation.time", "realm_client")
-	t.leaveOutAll("protocol mappers of client "+id, client.names("protocolMappers", "name"))
+	t.leaveOutAll("protocol mappers of client "+id, client.names("protocolMappers"))
 	t.leaveOutAll("settings of client "+id, slices.Concat(client.unread(), c.attributes.unread()))
 	if len(t.Clients) == 0 {
 		t.warn(`applications need the new issuer URL from "sojourn clients show ID", and APIs must check access tokens by introspection, because they are not JWTs`)

@@ -76,10 +76,10 @@ func (o object) objects(name string) (objects []object) {
 	return objects
 }
 
-// names returns one field of each object in a list.
-func (o object) names(list, field string) (names []string) {
+// names returns the name of each object in a list.
+func (o object) names(list string) (names []string) {
 	for _, item := range o.objects(list) {
-		names = append(names, item.text(field))
+		names = append(names, item.text("name"))
 	}
 	return names
 }

@@ -115,21 +115,21 @@ func (t *translator) translateGroups(groups []object, parent string, mapping ide
 func (t *translator) reportRest() {
 	r := t.realm
 	roles := r.child("roles")
-	t.leaveOutAll("realm roles (applications receive groups instead)", slices.DeleteFunc(roles.names("realm", "name"), func(name string) bool {
+	t.leaveOutAll("realm roles (applications receive groups instead)", slices.DeleteFunc(roles.names("realm"), func(name string) bool {
 		return name == "offline_access" || name == "uma_authorization" || strings.HasPrefix(name, "default-roles-")
 	}))
 	clientRoles := roles.child("client")
 	for _, client := range slices.Sorted(maps.Keys(clientRoles.fields)) {
 		if !isBuiltInClient(client, r.text("realm")) {
-			t.leaveOutAll("roles of client "+client, clientRoles.names(client, "name"))
+			t.leaveOutAll("roles of client "+client, clientRoles.names(client))
 		}
 	}
-	t.leaveOutAll("client scopes and their mappers", r.names("clientScopes", "name"))
-	t.leaveOutAll("identity provider mappers", r.names("identityProviderMappers", "name"))
+	t.leaveOutAll("client scopes and their mappers", r.names("clientScopes"))
+	t.leaveOutAll("identity provider mappers", r.names("identityProviderMappers"))
 	t.leaveOutAll("custom authentication flows (write them as journeys)", t.flows.custom)
 	components := r.child("components")
-	t.leaveOutAll("user federation and its users (configure LDAP in Sojourn)", components.names("org.keycloak.storage.UserStorageProvider", "name"))
-	t.leaveOutAll("signing keys (applications fetch Sojourn's keys by discovery)", components.names("org.keycloak.keys.KeyProvider", "name"))
+	t.leaveOutAll("user federation and its users (configure LDAP in Sojourn)", components.names("org.keycloak.storage.UserStorageProvider"))
+	t.leaveOutAll("signing keys (applications fetch Sojourn's keys by discovery)", components.names("org.keycloak.keys.KeyProvider"))
 	t.leaveOutAll("components", components.unread())
 	if len(r.child("smtpServer").fields) > 0 {
 		t.leaveOut("the SMTP server (set mail.host and mail.from in Sojourn's configuration file)")

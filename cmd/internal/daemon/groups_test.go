@@ -32,7 +32,7 @@ func TestGroupsAPI(t *testing.T) {
 		{operator, "GET /groups/%2FIT%2Fops", "", 200, `"members":{"uniqueMember":["ann"]}`},
 		{operator, "PUT /groups/staff", `{"uniquemember":["nobody"]}`, 400, "nobody"},
 		{operator, "PUT /groups/staff", `{"privileges":{"RealmAdmin":true}}`, 400, "roles.administrators"},
-		{operator, "PUT /groups/staff", `{"descripton":"typo"}`, 400, "only a name"},
+		{operator, "PUT /groups/staff", `{"color":"unknown field"}`, 400, "only a name"},
 		{operator, "PUT /groups/staff", `{"description":"a\nb"}`, 400, "one line"},
 		{operator, "PUT /groups/staff", `{"username":"other"}`, 400, "rename"},
 		{operator, "PUT /groups/%20staff", `{}`, 400, "space"},

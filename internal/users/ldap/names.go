@@ -30,14 +30,14 @@ func (c Config) nameRules(dom domain, name string) []nameRule {
 	if account := dom.accountName(name); account != "" {
 		rules = append(rules, nameRule{filter: equalityFilter("sAMAccountName", account), ownDomain: true})
 	}
-	var others string
+	var others strings.Builder
 	for _, attribute := range c.LoginAttributes {
 		if !strings.EqualFold(attribute, c.NameAttribute) && (isAddress || !strings.EqualFold(attribute, identity.AttributeEmail)) {
-			others += equalityFilter(attribute, name)
+			others.WriteString(equalityFilter(attribute, name))
 		}
 	}
-	if others != "" {
-		rules = append(rules, nameRule{filter: "(|" + others + ")"})
+	if others.Len() > 0 {
+		rules = append(rules, nameRule{filter: "(|" + others.String() + ")"})
 	}
 	return rules
 }

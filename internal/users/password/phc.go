@@ -30,9 +30,9 @@ func parsePHCParams(encoded string, names ...string) ([]uint32, error) {
 		return nil, fmt.Errorf("%w: expected the parameters %s", ErrHash, strings.Join(names, ","))
 	}
 	values := make([]uint32, len(names))
-	for i, field := range fields {
-		name, digits, _ := strings.Cut(field, "=")
-		if name != names[i] {
+	for i, want := range names {
+		name, digits, _ := strings.Cut(fields[i], "=")
+		if name != want {
 			return nil, fmt.Errorf("%w: expected the parameters %s", ErrHash, strings.Join(names, ","))
 		}
 		n, err := parseDecimal(digits)

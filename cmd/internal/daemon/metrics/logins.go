@@ -80,8 +80,8 @@ func classifyFailure(cause node.Reason) Reason {
 		return ReasonLocked
 	case node.InternalError:
 		return ReasonError
-	case node.PasswordExpired, node.NameTaken, node.PasswordRejected, node.Repeated, node.Denied, node.NoProvider, node.NotLinked, node.LinkedElsewhere,
-		node.EmailTaken, node.NotAllowed, node.NoCaptcha, node.Revoked, node.LoginRequired, node.MFARequired:
+	case node.PasswordExpired, node.NameTaken, node.PasswordRejected, node.PasswordManaged, node.Repeated, node.Denied, node.NoProvider, node.NotLinked,
+		node.LinkedElsewhere, node.EmailTaken, node.NotAllowed, node.NoCaptcha, node.Revoked, node.LoginRequired, node.MFARequired:
 	}
 	return ReasonOther
 }

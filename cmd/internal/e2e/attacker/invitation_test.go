@@ -15,10 +15,9 @@ import (
 // This file runs random actions against a second account, which has no password. The attacker holds every
 // invitation that was ever issued for it, and every login that one has started.
 
-const (
-	invitationRule    rule = "invitation"
-	actionsPerInvitee      = 24
-)
+const invitationRule rule = "invitation"
+
+const actionsPerInvitee = 24
 
 // invitee is the expected state of the invited account.
 type invitee struct {
