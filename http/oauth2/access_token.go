@@ -12,33 +12,11 @@ import (
 	"sojourn/cts/grant"
 	"sojourn/http/api"
 	"sojourn/http/wire"
-	"sojourn/internal/realm"
 )
 
 // scopeIntrospectAll is PingAM's scope that lets a client introspect tokens issued to other
 // clients.
 const scopeIntrospectAll = "am-introspect-all-tokens"
-
-// verifyAccessToken decrypts an access token, checks that it is valid in the request's realm, and
-// returns it with its client. Deleting or deactivating the client invalidates its tokens. The check
-// sends no request to another member or to an LDAP directory.
-func (s *Server) verifyAccessToken(r *api.Request, rawToken string) (t grant.Token, c *realm.Client, err error) {
-	t, err = s.config.Grants.Open(r.Context(), grant.Access, rawToken)
-	if err == nil && t.Realm != r.Realm {
-		err = grant.ErrInvalidToken
-	}
-	if err != nil {
-		return t, nil, err
-	}
-	c, err = s.config.Clients.Client(r.Context(), r.Realm, t.Client)
-	if errors.Is(err, realm.ErrNoClient) || err == nil && !t.IssuedTo(c) {
-		err = grant.ErrInvalidToken
-	}
-	if err == nil {
-		err = s.checkRevocation(r, t.Grant)
-	}
-	return t, c, err
-}
 
 // userinfo serves the OpenID Connect UserInfo endpoint, which returns the claims about the access
 // token's user.
@@ -47,7 +25,7 @@ func (s *Server) userinfo(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	t, c, err := s.verifyAccessToken(r, rawToken)
+	t, c, err := s.validateToken(r, grant.Access, rawToken)
 	if err == nil && !slices.Contains(t.Scopes, scopeOpenID) {
 		return oauthError{http.StatusForbidden, "insufficient_scope", "The access token lacks the scope openid: request that scope at the authorization endpoint"}
 	}
@@ -85,7 +63,7 @@ func (s *Server) introspect(r *api.Request) error {
 	if c.Public { // public clients cannot authenticate, so they may not introspect
 		return errInvalidClient
 	}
-	t, _, err := s.verifyAccessToken(r, params.get("token", maxTokenBytes))
+	t, _, err := s.validateToken(r, grant.Access, params.get("token", maxTokenBytes))
 	if err == nil && t.Client != c.ID && !slices.Contains(c.Scopes, scopeIntrospectAll) {
 		err = grant.ErrInvalidToken
 	}
@@ -150,7 +128,7 @@ func (s *Server) tokeninfo(r *api.Request) error {
 			return err
 		}
 	}
-	t, _, err := s.verifyAccessToken(r, rawToken)
+	t, _, err := s.validateToken(r, grant.Access, rawToken)
 	if err != nil {
 		return toBearerError(err)
 	}
@@ -173,22 +151,18 @@ func (s *Server) revoke(r *api.Request) error {
 	if params.err != nil {
 		return params.err
 	}
-	for _, kind := range [...]grant.Kind{grant.Access, grant.Refresh} {
-		t, err := s.config.Grants.Open(r.Context(), kind, rawToken)
-		switch {
-		case errors.Is(err, grant.ErrInvalidToken):
-			continue
-		case err != nil:
-			return err
-		case t.Client != c.ID || t.Realm != r.Realm:
-		case kind == grant.Access:
-			err = s.config.Grants.RevokeToken(r.Context(), t)
-		default:
-			err = s.config.Grants.Revoke(r.Context(), t.Grant)
-		}
-		if err != nil {
-			return err
-		}
+	t, _, err := s.validateAccessOrRefreshToken(r, rawToken)
+	switch {
+	case errors.Is(err, grant.ErrInvalidToken):
+		err = nil
+	case err != nil, t.Client != c.ID:
+	case t.Kind == grant.Access:
+		err = s.config.Grants.RevokeToken(r.Context(), t)
+	default:
+		err = s.config.Grants.Revoke(r.Context(), t.Grant)
+	}
+	if err != nil {
+		return err
 	}
 	return r.WriteOK(append(r.Buf[:0], "{}"...))
 }

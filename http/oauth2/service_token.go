@@ -17,7 +17,7 @@ func (s *Server) AuthorizeService(r *api.Request, scope string) (clientID string
 	if err != nil || r.Settings.Provider == nil {
 		return "", api.ErrUnauthorized
 	}
-	t, c, err := s.verifyAccessToken(r, rawToken)
+	t, c, err := s.validateToken(r, grant.Access, rawToken)
 	switch {
 	case errors.Is(err, grant.ErrInvalidToken):
 		return "", api.ErrUnauthorized

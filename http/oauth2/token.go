@@ -149,15 +149,15 @@ func (tr tokenRequest) issueClientToken(params *paramReader) (tokenResponse, err
 	return tr.issueTokens(g, g, user{}, "", false, 0)
 }
 
-// openToken decrypts an authorization code or refresh token and checks that it was issued to this
+// openToken validates an authorization code or refresh token and checks that it was issued to this
 // client. It removes scopes that the client is no longer registered for, and fails if that removes
 // all of them.
 func (tr tokenRequest) openToken(kind grant.Kind, rawToken string) (grant.Token, error) {
-	t, err := tr.config.Grants.Open(tr.r.Context(), kind, rawToken)
+	t, _, err := tr.validateToken(tr.r, kind, rawToken)
 	if err != nil {
 		return t, err
 	}
-	if t.Realm != tr.r.Realm || !t.IssuedTo(tr.client) {
+	if t.Client != tr.client.ID {
 		return t, errInvalidGrant
 	}
 	allowedScopes := slices.DeleteFunc(slices.Clone(t.Scopes), func(scope string) bool { return !slices.Contains(tr.client.Scopes, scope) })

@@ -1,0 +1,42 @@
+package oauth2
+
+import (
+	"errors"
+
+	"sojourn/cts/grant"
+	"sojourn/http/api"
+	"sojourn/internal/realm"
+)
+
+// validateToken is the one check of an authorization code, access token or refresh token, which
+// every endpoint uses. It returns the token with its client if the token is of the given kind,
+// belongs to the request's realm, and is neither expired nor revoked. Otherwise the error matches
+// grant.ErrInvalidToken, unless an outage prevented the check. Deleting or deactivating a client
+// invalidates its tokens. The check sends no request to another member or to an LDAP directory.
+func (s *Server) validateToken(r *api.Request, kind grant.Kind, rawToken string) (t grant.Token, c *realm.Client, err error) {
+	t, err = s.config.Grants.Open(r.Context(), kind, rawToken)
+	if err == nil && t.Realm != r.Realm {
+		err = grant.ErrInvalidToken
+	}
+	if err != nil {
+		return t, nil, err
+	}
+	c, err = s.config.Clients.Client(r.Context(), r.Realm, t.Client)
+	if errors.Is(err, realm.ErrNoClient) || err == nil && !t.IssuedTo(c) {
+		err = grant.ErrInvalidToken
+	}
+	if err == nil {
+		err = s.checkRevocation(r, t.Grant)
+	}
+	return t, c, err
+}
+
+// validateAccessOrRefreshToken is validateToken for the endpoints that accept both kinds of token.
+// The kind is in the result.
+func (s *Server) validateAccessOrRefreshToken(r *api.Request, rawToken string) (grant.Token, *realm.Client, error) {
+	t, c, err := s.validateToken(r, grant.Access, rawToken)
+	if errors.Is(err, grant.ErrInvalidToken) {
+		return s.validateToken(r, grant.Refresh, rawToken)
+	}
+	return t, c, err
+}
