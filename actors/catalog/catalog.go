@@ -297,6 +297,14 @@ func (c *Catalog) readSettings(ctx context.Context, r realm.Name) (*realm.Settin
 	if layers.Realm, err = c.readDocumentBodies(ctx, realm.KindSettings, r); err != nil {
 		return nil, fmt.Errorf("read settings of %s: %w", r, err)
 	}
+	for id, body := range layers.Realm {
+		c.logIneffective(r, id, settings.IneffectiveInDocument(id, false, body))
+	}
+	if r == realm.Root { // global documents apply to every realm, so log them only for one
+		for id, body := range layers.Global {
+			c.logIneffective(r, "global "+id, settings.IneffectiveInDocument(id, true, body))
+		}
+	}
 	settings, err := layers.Settings()
 	if err != nil {
 		c.logger.Error("ignoring invalid stored settings: correct them with \"sojourn realms set\"", "realm", r, "err", err)
@@ -305,6 +313,14 @@ func (c *Catalog) readSettings(ctx context.Context, r realm.Name) (*realm.Settin
 		return nil, fmt.Errorf("read identity providers of %s: %w", r, err)
 	}
 	return &settings, nil
+}
+
+// logIneffective logs the stored settings that have no effect. owner names the service or the OAuth
+// client that has them.
+func (c *Catalog) logIneffective(r realm.Name, owner string, found []settings.Ineffective) {
+	if len(found) > 0 {
+		c.logger.Warn("stored settings have no effect", "realm", r, "of", owner, "settings", fmt.Sprint(found))
+	}
 }
 
 // readIdentityProviders reads a realm's identity providers and resolves their placeholders. It logs

@@ -87,6 +87,7 @@ func (c *Catalog) loadClients(ctx context.Context, cache *realmCache, r realm.Na
 				if client.Client, err = settings.DecodeStoredClient(d.ID, d.Body); err != nil {
 					c.logger.Error("ignoring invalid settings of a stored OAuth client: correct them", "realm", r, "client", d.ID, "err", err)
 				}
+				c.logIneffective(r, "client "+d.ID, settings.IneffectiveInClient(d.Body))
 				client.rev = d.Rev
 			}
 			set.add(client)

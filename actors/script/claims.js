@@ -41,7 +41,7 @@ var byScope = {
   groups: function () {
     var groups = all("isMemberOf").concat(all("memberOf")).sort();
     groups = groups.filter(function (group, i) { return group !== groups[i - 1]; });
-    return {groups: groups.length > 0 ? groups : null};
+    return {groups: groups};
   },
 };
 

@@ -24,6 +24,12 @@ type Binding struct {
 	RevocationMarker time.Time
 	// Methods lists how the user authenticated, in the string format of account.Methods.
 	Methods string
+	// Offline marks a grant that outlives the logout of its session. It is set when the
+	// authorization code is redeemed, so a logout still invalidates the code.
+	Offline bool
+	// Subject is the sub claim of the grant's latest ID token if a claims script has replaced the
+	// usual value, and otherwise empty.
+	Subject string
 }
 
 // IssuedTo reports whether the grant belongs to client, and not to an earlier OAuth client with the
@@ -79,5 +85,5 @@ func (b *Binding) serialize(c *codec.Codec) {
 }
 
 func (b *Binding) serializeFields(c *codec.Codec) {
-	c.Serialize(&b.ClientID, &b.ClientCreated, &b.UserID, &b.RevocationMarker, &b.Methods)
+	c.Serialize(&b.ClientID, &b.ClientCreated, &b.UserID, &b.RevocationMarker, &b.Methods, &b.Offline, &b.Subject)
 }

@@ -27,7 +27,7 @@ type Grant struct {
 	Username string
 	Scopes   []string
 	// Session is the OIDC session ID of the session that authorized the grant. Logging out of that
-	// session revokes the grant, but a session timeout does not.
+	// session revokes the grant unless it is Offline. A session timeout does not.
 	Session session.ID
 	// GrantedAt is the time at which the user authorized the client. AuthTime is the time at which
 	// the user last authenticated, and AuthLevel is the authentication level.
@@ -66,6 +66,18 @@ type Token struct {
 
 	nonce [nonceSize]byte // AEAD nonce; also the token's unique ID for revocation
 }
+
+// InvalidTokenError is ErrInvalidToken with a reason for the log. The reason must not contain the
+// token.
+type InvalidTokenError string
+
+func (e InvalidTokenError) Error() string { return string(e) }
+
+// Is makes the error match ErrInvalidToken.
+func (InvalidTokenError) Is(target error) bool { return target == ErrInvalidToken }
+
+// ErrUnknownToken means that a text is not a token of this cluster, so anybody can have sent it.
+const ErrUnknownToken InvalidTokenError = "the token is malformed, or was not issued by this cluster"
 
 var (
 	// ErrInvalidToken means that a token is malformed, of the wrong kind, expired or revoked.

@@ -122,8 +122,13 @@ func (s *Service) Open(ctx context.Context, kind Kind, encoded string) (Token, e
 		}
 		t, err = s.config.Keys().open(encoded)
 	}
-	if err != nil || t.Kind != kind || !s.config.Now().Before(t.Expires) {
-		return Token{}, ErrInvalidToken
+	switch {
+	case err != nil:
+		return Token{}, ErrUnknownToken
+	case t.Kind != kind:
+		return Token{}, InvalidTokenError("the token is of another kind")
+	case !s.config.Now().Before(t.Expires):
+		return Token{}, InvalidTokenError("the token has expired")
 	}
 	return t, s.checkNotRevoked(ctx, t)
 }
@@ -134,18 +139,26 @@ func (s *Service) checkNotRevoked(ctx context.Context, t Token) error {
 	if t.ID == (token.ID{}) {
 		return nil
 	}
-	keys := [...]session.RevocationKey{session.GrantKey(t.ID), session.AccessTokenKey(t.nonce), session.OIDCSessionKey(t.Session), session.UserKey(t.Realm, t.Username)}
-	n := len(keys)
-	if t.Username == "" {
-		n = 2
+	checks := [...]struct {
+		key     session.RevocationKey
+		applies bool
+		reason  InvalidTokenError
+	}{
+		{session.GrantKey(t.ID), true, "the token's grant was revoked, by request or because a token was used twice"},
+		{session.AccessTokenKey(t.nonce), true, "the token was revoked"},
+		{session.OIDCSessionKey(t.Session), t.Username != "" && !t.Offline, "the user has logged out of the token's session"},
+		{session.UserKey(t.Realm, t.Username), t.Username != "", "all tokens of the user were revoked"},
 	}
-	for _, key := range keys[:n] {
-		cutoff, err := s.config.Store.RevokedBefore(ctx, key)
+	for i := range checks {
+		if !checks[i].applies {
+			continue
+		}
+		cutoff, err := s.config.Store.RevokedBefore(ctx, checks[i].key)
 		if err != nil {
 			return err
 		}
 		if t.GrantedAt.Before(cutoff) {
-			return ErrInvalidToken
+			return checks[i].reason
 		}
 	}
 	return nil
@@ -202,7 +215,7 @@ func (s *Service) RotateRefreshToken(ctx context.Context, t Token, lifetime, gra
 	stored, swapped, err := s.advanceSequence(ctx, t.Grant, t.Seq, s.config.Now().Add(lifetime))
 	switch {
 	case errors.Is(err, token.ErrNotFound):
-		return ErrInvalidToken
+		return InvalidTokenError("the token's grant has expired")
 	case err != nil:
 		return err
 	case swapped:
@@ -216,6 +229,16 @@ func (s *Service) RotateRefreshToken(ctx context.Context, t Token, lifetime, gra
 		}
 	}
 	return s.revokeOnReuse(ctx, t.Grant)
+}
+
+// CheckUnused returns an InvalidTokenError if the refresh token t has been replaced by rotation. It
+// reads this member's copy of the grant, which can lag behind a refresh at another member.
+func (s *Service) CheckUnused(ctx context.Context, t Token) error {
+	stored, err := s.config.Store.ListTokens(ctx, token.Grant, t.ID[:], 1)
+	if err == nil && len(stored) > 0 && stored[0].Seq > t.Seq {
+		return InvalidTokenError("the refresh token has been used")
+	}
+	return err
 }
 
 // advanceSequence uses up a grant's authorization code or refresh token. It increments the stored
@@ -315,8 +338,9 @@ func (s *Service) notifyChange(ctx context.Context, g Grant, revoked bool) {
 	}
 }
 
-// RevokeSession revokes all grants that are linked to the OIDC session ID sid. When it returns, no
-// member accepts their tokens. The realm and username are empty if they are unknown.
+// RevokeSession revokes all grants that are linked to the OIDC session ID sid, except offline
+// grants. When it returns, no member accepts their tokens. The realm and username are empty if they
+// are unknown.
 func (s *Service) RevokeSession(ctx context.Context, r realm.Name, username string, sid session.ID) error {
 	maxExpiry, err := s.maxExpiry(ctx, r)
 	if err != nil {
@@ -324,7 +348,7 @@ func (s *Service) RevokeSession(ctx context.Context, r realm.Name, username stri
 	}
 	var until time.Time
 	err = s.forEachGrant(ctx, r, username, maxExpiry, func(rec *grantRecord, expires time.Time) error {
-		if rec.Session == sid && expires.After(until) {
+		if rec.Session == sid && !rec.Offline && expires.After(until) {
 			until = expires
 		}
 		return nil

@@ -54,7 +54,8 @@ const (
 type endpoint struct {
 	Endpoint
 
-	versions versions
+	versions  versions
+	longQuery bool // exempts the query string from maxQueryBytes
 }
 
 // mount registers an endpoint. If another module has registered the same name, mount merges the
@@ -68,7 +69,7 @@ func (h *Handler) mount(e Endpoint) error {
 	existing := h.jsonRoutes.endpoints[e.Name]
 	if existing == nil {
 		versions, err := newVersions(e.Versions)
-		h.jsonRoutes.endpoints[e.Name] = &endpoint{e, versions}
+		h.jsonRoutes.endpoints[e.Name] = &endpoint{Endpoint: e, versions: versions}
 		return err
 	}
 	if e.Scope != existing.Scope || e.Style != existing.Style || e.MaxBody != existing.MaxBody || e.LargeBody != existing.LargeBody ||

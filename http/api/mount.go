@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"net/http"
+	"slices"
 
 	"sojourn/cts/session"
 	"sojourn/internal/realm"
@@ -38,11 +39,12 @@ func (r *Request) ReplaceQuery(query string) (err error) {
 
 // MountPrefix returns a handler for the named endpoints under a prefix other than /json, such as
 // /oauth2/. Paths specify the realm in the same ways as under /json. The handler calls serve with
-// each request and its routing error, if any.
-func (h *Handler) MountPrefix(prefix string, endpointNames []string, serve func(*Request, error)) http.Handler {
+// each request and its routing error, if any. For the endpoints in longQuery, only the server's
+// limit on headers bounds the query string.
+func (h *Handler) MountPrefix(prefix string, endpointNames []string, serve func(*Request, error), longQuery ...string) http.Handler {
 	group := routeGroup{h.cfg.Path + prefix, map[string]*endpoint{}}
 	for _, name := range endpointNames {
-		group.endpoints[name] = &endpoint{Endpoint: Endpoint{Name: name, Style: ActionStyle}}
+		group.endpoints[name] = &endpoint{Endpoint: Endpoint{Name: name, Style: ActionStyle}, longQuery: slices.Contains(longQuery, name)}
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		r := h.acquireRequest(w, req)

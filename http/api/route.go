@@ -50,7 +50,11 @@ func (h *Handler) route(r *Request, group *routeGroup) (*endpoint, error) {
 	if r.Path, err = appendPathSegments(r.segmentBuf[:0], tail, escaped); err != nil {
 		return nil, err
 	}
-	if r.Query, err = parseQuery(r.HTTP.URL.RawQuery); err != nil {
+	parse := parseQuery
+	if e.longQuery {
+		parse = parseURLEncoded
+	}
+	if r.Query, err = parse(r.HTTP.URL.RawQuery); err != nil {
 		return nil, err
 	}
 	return e, h.loadRealm(r, parsed, e)

@@ -27,7 +27,7 @@ func (s *Server) userinfo(r *api.Request) error {
 	}
 	t, c, err := s.validateToken(r, grant.Access, rawToken)
 	if err == nil && !slices.Contains(t.Scopes, scopeOpenID) {
-		return oauthError{http.StatusForbidden, "insufficient_scope", "The access token lacks the scope openid: request that scope at the authorization endpoint"}
+		return oauthError{http.StatusForbidden, codeInsufficientScope, "The access token lacks the scope openid: request that scope at the authorization endpoint"}
 	}
 	if err != nil {
 		return toBearerError(err)
@@ -63,7 +63,13 @@ func (s *Server) introspect(r *api.Request) error {
 	if c.Public { // public clients cannot authenticate, so they may not introspect
 		return errInvalidClient
 	}
-	t, _, err := s.validateToken(r, grant.Access, params.get("token", maxTokenBytes))
+	if err := checkEnforceable(r.Settings.Provider, c); err != nil {
+		return err
+	}
+	t, _, err := s.validateAccessOrRefreshToken(r, params.get("token", maxTokenBytes))
+	if err == nil && t.Kind == grant.Refresh {
+		err = s.checkRefreshActive(r, c, t)
+	}
 	if err == nil && t.Client != c.ID && !slices.Contains(c.Scopes, scopeIntrospectAll) {
 		err = grant.ErrInvalidToken
 	}
@@ -100,9 +106,13 @@ func (s *Server) appendIntrospection(b []byte, r *api.Request, t grant.Token) []
 		addString("user_id", t.Username)
 		addString("username", t.Username)
 	}
-	addString("token_type", "Bearer")
+	if t.Kind == grant.Refresh {
+		addString("token_type", grantTypeRefresh)
+	} else {
+		addString("token_type", "Bearer")
+	}
 	addInt("exp", t.Expires.Unix())
-	addString("sub", cmp.Or(subjectClaim(r.Settings.Provider, t.Username, t.UserID), t.Client))
+	addString("sub", cmp.Or(t.Subject, subjectClaim(r.Settings.Provider, t.Username, t.UserID), t.Client))
 	if r.Settings.Provider.IncludeSubname {
 		addString("subname", cmp.Or(t.Username, t.Client))
 	}

@@ -118,7 +118,10 @@ func (f *authorizeFlow) resolveClientAndRedirect() (err error) {
 // run validates the request, checks the user's session and consent, and returns an authorization
 // code. It returns an empty code and no error if it has written a page or a login redirect instead.
 func (f *authorizeFlow) run() (code string, err error) {
-	if f.validated, err = validateAuthRequest(f.req, f.client, &f.provider); err != nil {
+	if err = checkEnforceable(&f.provider, f.client); err == nil {
+		f.validated, err = validateAuthRequest(f.req, f.client, &f.provider)
+	}
+	if err != nil {
 		f.logRejection(toOAuthError(f.r, err))
 		return "", err
 	}
@@ -225,7 +228,8 @@ func (f *authorizeFlow) checkConsent(sess session.Session, u user) (pageShown bo
 // redirect and so impersonate this public client. Earlier consent must not be reused for such
 // clients (RFC 8252 section 8.6).
 func (f *authorizeFlow) isImpersonableNativeClient() bool {
-	return f.client.Public && !strings.HasPrefix(f.redirectURI, "https://") && (f.client.AnyLoopbackPort || !strings.HasPrefix(f.redirectURI, "http://"))
+	anyPort := f.client.AnyLoopbackPort || !slices.Contains(f.client.RedirectURIs, f.redirectURI)
+	return f.client.Public && !strings.HasPrefix(f.redirectURI, "https://") && (anyPort || !strings.HasPrefix(f.redirectURI, "http://"))
 }
 
 // hasPriorConsent reports whether one of the user's unrevoked grants already gives client c all of

@@ -69,6 +69,26 @@ func (s *Server) userClaims(r *api.Request, c *realm.Client, g grant.Grant, u us
 	return claims, nil
 }
 
+// idTokenUserClaims returns the user's claims for the ID token of g, or nil if g gets no ID token.
+// If a script has replaced the sub claim, it records the value in g, so that introspection reports
+// the same subject without running the script.
+func (tr tokenRequest) idTokenUserClaims(g *grant.Grant, u user) (map[string]json.RawMessage, error) {
+	if !slices.Contains(g.Scopes, scopeOpenID) {
+		return nil, nil
+	}
+	claims, err := tr.userClaims(tr.r, tr.client, *g, u)
+	if err != nil {
+		return nil, err
+	}
+	if err := json.Unmarshal(claims["sub"], &g.Subject); err != nil {
+		return nil, fmt.Errorf("read the claim sub: %w", err)
+	}
+	if g.Subject == subjectClaim(&tr.provider, g.Username, u.id) {
+		g.Subject = ""
+	}
+	return claims, nil
+}
+
 const claimEmailVerified = "email_verified"
 
 // addEmailVerified adds the email_verified claim if the email claim is one of the user's own
@@ -136,7 +156,8 @@ func (s *Server) userSessions(ctx context.Context, realmName realm.Name, usernam
 }
 
 // standardClaims maps the user's attributes to OpenID Connect claims for the grant's scopes, as
-// PingAM does. Claims whose attributes are empty are omitted.
+// PingAM does. Claims whose attributes are empty are omitted, except groups: an application
+// must be able to tell that a user has lost the last group.
 func standardClaims(g grant.Grant, ident identity.Identity) map[string]any {
 	p := userProfile(ident.Profile())
 	claims := map[string]any{}
@@ -163,21 +184,21 @@ func standardClaims(g grant.Grant, ident identity.Identity) map[string]any {
 				"postal_code": p.firstValue("postalCode"),
 				"country":     p.firstValue("country", "co"),
 			})
-		case "groups":
-			claims["groups"] = ident.Groups()
 		}
 	}
-	return removeEmpty(claims)
+	claims = removeEmpty(claims)
+	if slices.Contains(g.Scopes, "groups") {
+		claims["groups"] = append([]string{}, ident.Groups()...)
+	}
+	return claims
 }
 
-// removeEmpty deletes the empty strings, lists and objects from claims, and returns the same map.
+// removeEmpty deletes the empty strings and objects from claims, and returns the same map.
 func removeEmpty(claims map[string]any) map[string]any {
 	maps.DeleteFunc(claims, func(_ string, value any) bool {
 		switch value := value.(type) {
 		case string:
 			return value == ""
-		case []string:
-			return len(value) == 0
 		case map[string]any:
 			return len(value) == 0
 		}

@@ -58,7 +58,7 @@ func TestClaims(t *testing.T) {
 		"address":      {ann(), []string{"address"}, `{"address":{"formatted":"1 High Street","locality":"Bath"},"sub":"ann"}`},
 		"groups":       {ann(), []string{"groups"}, `{"groups":["admins","staff"],"sub":"ann"}`},
 		"one group":    {identity.Identity{Name: "bob", Attributes: map[string][]string{"memberOf": {"staff"}}}, []string{"groups"}, `{"groups":["staff"],"sub":"bob"}`},
-		"no profile":   {identity.Identity{Name: "bob"}, []string{"profile", "email", "phone", "address", "groups"}, `{"preferred_username":"bob","sub":"bob"}`},
+		"no profile":   {identity.Identity{Name: "bob"}, []string{"profile", "email", "phone", "address", "groups"}, `{"groups":[],"preferred_username":"bob","sub":"bob"}`},
 		"no full name": {identity.Identity{Name: "bob", Attributes: map[string][]string{"sn": {"Ray"}}}, []string{"profile"}, `{"family_name":"Ray","name":"Ray","preferred_username":"bob","sub":"bob"}`},
 	} {
 		if got, err := tell(t, Config{}, tt.who, realm.Provider{}, tt.scopes...); err != nil || got != tt.want {

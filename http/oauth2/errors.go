@@ -37,6 +37,8 @@ var (
 	errInvalidToken  = oauthError{http.StatusUnauthorized, "invalid_token", "The access token provided is expired, revoked, malformed, or invalid for other reasons."}
 )
 
+const codeInsufficientScope = "insufficient_scope"
+
 func newOAuthError(code, description string) oauthError {
 	return oauthError{http.StatusBadRequest, code, description}
 }
@@ -87,6 +89,9 @@ func writeError(r *api.Request, err error) {
 		if scheme == "Bearer" || len(r.HTTP.Header["Authorization"]) > 0 {
 			r.Writer.Header()["Www-Authenticate"] = []string{scheme + ` realm="` + string(r.Realm) + `", error="` + oauthErr.code + `"`}
 		}
+	}
+	if oauthErr.code == codeInsufficientScope { // RFC 6750 section 3
+		r.Writer.Header()["Www-Authenticate"] = []string{`Bearer realm="` + string(r.Realm) + `", error="` + oauthErr.code + `"`}
 	}
 	r.Buf = append(wire.AppendString(append(r.Buf[:0], `{"error_description":`...), oauthErr.description), `,"error":"`...)
 	r.Buf = append(append(r.Buf, oauthErr.code...), '"')

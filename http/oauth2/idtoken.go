@@ -136,8 +136,9 @@ func (h idTokenHint) matchesSession(sid session.ID) bool {
 // of this realm.
 var errInvalidIDToken = invalidRequest("The token is not an ID token issued by this realm")
 
-// maxIDTokenBytes limits the size of an ID token in a request.
-const maxIDTokenBytes = 16 << 10
+// maxIDTokenBytes limits the size of an ID token in a request. It leaves room for a user with
+// thousands of groups.
+const maxIDTokenBytes = 256 << 10
 
 // parseIDTokenHint verifies the signature of an ID token, checks that it belongs to the realm, and
 // returns its claims. It accepts expired tokens and any URL form of the issuer.

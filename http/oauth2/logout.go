@@ -22,7 +22,9 @@ func (s *Server) endSession(r *api.Request) error {
 	}
 	isBrowser := strings.Contains(r.HTTP.Header.Get("Accept"), "text/html")
 	if isBrowser && params.Get(paramIDTokenHint) == "" {
-		redirectToLogoutPage(r)
+		if err := s.confirmLogout(r, params); err != nil {
+			s.showErrorPage(r, err, paramsForResubmit(params))
+		}
 		return nil
 	}
 	redirectURI, err := s.logout(r, params)
@@ -35,17 +37,61 @@ func (s *Server) endSession(r *api.Request) error {
 	case redirectURI != "":
 		redirect(r, redirectURI)
 	case isBrowser:
-		redirectToLogoutPage(r)
+		redirectToLogoutPage(r, "")
 	default:
 		r.Write(http.StatusNoContent, nil)
 	}
 	return nil
 }
 
+// paramLoggedOut marks the request with which the logout page returns to endSession. It needs no
+// protection, because it ends no session and leads only to a registered redirect URI.
+const paramLoggedOut = "logged_out"
+
+// confirmLogout serves a browser's logout request without an ID token. Any site can send such a
+// request, so the logout page asks the user. If the request has a client_id and one of that client's
+// post-logout redirect URIs, the page then returns here, and the user is redirected to that URI.
+func (s *Server) confirmLogout(r *api.Request, params api.Query) error {
+	reader := paramReader{Query: params}
+	clientID, redirectURI, state := reader.get("client_id", maxParamBytes), reader.get("post_logout_redirect_uri", maxParamBytes), reader.get("state", maxStateBytes)
+	err := reader.err
+	if err == nil {
+		err = s.checkPostLogoutRedirect(r, clientID, redirectURI)
+	}
+	oauthErr, isInvalid := errors.AsType[oauthError](err)
+	switch {
+	case isInvalid: // a mistake of the application must not prevent the logout
+		logClientError(r, oauthErr, clientID)
+		redirectToLogoutPage(r, "")
+	case err != nil:
+		return err
+	case redirectURI == "":
+		redirectToLogoutPage(r, "")
+	case params.Get(paramLoggedOut) != "":
+		redirect(r, withState(redirectURI, state))
+	default:
+		back := url.Values{"realm": {string(r.Realm)}, "client_id": {clientID}, "post_logout_redirect_uri": {redirectURI}, paramLoggedOut: {"1"}}
+		redirectToLogoutPage(r, withState(appendQuery(r.HTTP.URL.EscapedPath(), back), state))
+	}
+	return nil
+}
+
+// withState adds the state parameter to the URL target, unless either is empty.
+func withState(target, state string) string {
+	if target == "" || state == "" {
+		return target
+	}
+	return appendQuery(target, url.Values{"state": {state}})
+}
+
 // redirectToLogoutPage redirects to the logout page, which asks a user who is still logged in to
-// confirm the logout.
-func redirectToLogoutPage(r *api.Request) {
-	redirect(r, r.Base+"/XUI/logout?"+url.Values{"ask": {"1"}, "realm": {string(r.Realm)}}.Encode())
+// confirm the logout. The page then continues to next, unless that is empty.
+func redirectToLogoutPage(r *api.Request, next string) {
+	query := url.Values{"ask": {"1"}, "realm": {string(r.Realm)}}
+	if next != "" {
+		query.Set("goto", next)
+	}
+	redirect(r, r.Base+"/XUI/logout?"+query.Encode())
 }
 
 // logout ends the session identified by id_token_hint and returns the post-logout redirect URI, if
@@ -73,10 +119,7 @@ func (s *Server) logout(r *api.Request, params api.Query) (redirectURI string, e
 	if err := s.endHintedSession(r, hint); err != nil {
 		return "", err
 	}
-	if redirectURI != "" && state != "" {
-		redirectURI = appendQuery(redirectURI, url.Values{"state": {state}})
-	}
-	return redirectURI, nil
+	return withState(redirectURI, state), nil
 }
 
 // checkPostLogoutRedirect returns an error unless redirectURI is empty or is a registered

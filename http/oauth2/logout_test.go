@@ -205,3 +205,38 @@ func TestInfo(t *testing.T) {
 		}
 	}
 }
+
+func TestLogoutByClientID(t *testing.T) {
+	s := newStand(t)
+	cookie, _ := s.login("ann")
+	const bye = "https://app.example.com/bye"
+	open := func(path string) (string, url.Values) {
+		return s.sent(s.ask(asked{path: path, cookie: cookie, header: map[string]string{"Accept": "text/html"}}))
+	}
+	page, query := open("/alpha/connect/endSession?client_id=app&state=s+1&post_logout_redirect_uri=" + bye)
+	if page != "/am/XUI/logout" || query.Get("ask") != "1" || !s.lives(cookie) {
+		t.Fatalf("the user is not asked: %s %v", page, query)
+	}
+	if target, back := open(strings.TrimPrefix(query.Get("goto"), "/am/oauth2")); target != bye || back.Encode() != "state=s+1" {
+		t.Errorf("after the logout page, the user is sent to %s %v", target, back)
+	}
+	for _, client := range []string{"", "spa", "missing"} {
+		page, query := open("/alpha/connect/endSession?logged_out=1&post_logout_redirect_uri=" + bye + "&client_id=" + client)
+		if page != "/am/XUI/logout" || query.Has("goto") {
+			t.Errorf("client %q has not registered the URI, but the user is sent to %s %v", client, page, query)
+		}
+	}
+}
+
+func TestLogoutWithLargeIDToken(t *testing.T) {
+	s := newStand(t)
+	s.Realms["/alpha"].Provider.ClaimsInIDToken = true
+	ann := s.Users.All["/alpha"]["ann"]
+	ann.Attributes = map[string][]string{"cn": {strings.Repeat("x", 20<<10)}}
+	s.Users.All["/alpha"]["ann"] = ann
+	cookie, _ := s.login("ann")
+	got, _ := s.redeem(s.code(cookie, "scope", "openid profile"))
+	if status := s.logout(cookie, "id_token_hint", got.IDToken); len(got.IDToken) < 20<<10 || status != http.StatusNoContent || s.lives(cookie) {
+		t.Errorf("logout with an ID token of %d bytes: status %d", len(got.IDToken), status)
+	}
+}

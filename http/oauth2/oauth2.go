@@ -208,7 +208,7 @@ func (s *Server) Handler(router *api.Handler) http.Handler {
 		name, _, _ := strings.Cut(path, "/")
 		names = append(names, name)
 	}
-	return router.MountPrefix(Path, names, s.route)
+	return router.MountPrefix(Path, names, s.route, "connect") // the query of connect/endSession can hold a large ID token
 }
 
 // route handles CORS for a request, dispatches it to its endpoint and writes any error. routeErr is

@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"crypto/rsa"
 	"encoding/json"
+	"io"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
@@ -39,9 +40,10 @@ type stand struct {
 	grants   *grant.Service
 	clients  clients
 	http     http.Handler
-	outage   error // of those who may have newer keys
-	away     error // what is said of every session
-	mixed    bool  // the cluster has members of release 0.3.0
+	outage   error        // of those who may have newer keys
+	away     error        // what is said of every session
+	log      bytes.Buffer // the log of the endpoints
+	mixed    bool         // the cluster has members of release 0.3.0
 }
 
 const (
@@ -79,6 +81,7 @@ func newStand(t testing.TB) *stand {
 			t.Fatal(err)
 		}
 		c.API.Sessions, c.API.Now = s, s.clock.Now
+		c.API.Log = slog.New(slog.NewTextHandler(io.MultiWriter(&s.log, t.Output()), nil))
 		c.API.Origins = []string{"https://listed.example.com"}
 	})
 	hash, err := realm.HashClientSecret(secret, [16]byte{1})

@@ -47,19 +47,28 @@ func (s *Server) token(r *api.Request) error {
 	}
 	tr := tokenRequest{s, r, c, r.Settings.Provider.ForClient(c)}
 	grantType := params.get("grant_type", maxParamBytes)
+	resp, err := tr.serveGrant(grantType, params)
+	if err != nil {
+		tr.logRefusedGrant(grantType, err)
+		return err
+	}
+	return writeJSON(r, resp)
+}
+
+// serveGrant checks that the client may use grantType, and calls the handler for it.
+func (tr tokenRequest) serveGrant(grantType string, params *paramReader) (tokenResponse, error) {
+	if err := checkEnforceable(&tr.provider, tr.client); err != nil {
+		return tokenResponse{}, err
+	}
 	handlers := map[string]func(*paramReader) (tokenResponse, error){grantTypeCode: tr.redeemCode, grantTypeRefresh: tr.redeemRefreshToken, grantTypeClientCredentials: tr.issueClientToken}
 	handler := handlers[grantType]
 	switch {
 	case handler == nil:
-		return newOAuthError("unsupported_grant_type", "Grant type is not supported: "+api.Shorten(grantType))
-	case !slices.Contains(c.GrantTypes, grantType):
-		return newOAuthError("unauthorized_client", "The client may not use the grant type "+grantType+": add it to the client's grantTypes")
+		return tokenResponse{}, newOAuthError("unsupported_grant_type", "Grant type is not supported: "+api.Shorten(grantType))
+	case !slices.Contains(tr.client.GrantTypes, grantType):
+		return tokenResponse{}, newOAuthError("unauthorized_client", "The client may not use the grant type "+grantType+": add it to the client's grantTypes")
 	}
-	resp, err := handler(params)
-	if err != nil {
-		return err
-	}
-	return writeJSON(r, resp)
+	return handler(params)
 }
 
 // redeemCode exchanges an authorization code for tokens. The code is marked as used only after the
@@ -76,14 +85,18 @@ func (tr tokenRequest) redeemCode(params *paramReader) (tokenResponse, error) {
 	if err != nil {
 		return tokenResponse{}, err
 	}
-	if code.RedirectURI != redirect && (code.RedirectURI != "" || !tr.client.AllowsRedirectURI(redirect)) || !verifyPKCE(verifier, code.CodeChallenge) {
-		return tokenResponse{}, errInvalidGrant
+	if code.RedirectURI != redirect && (code.RedirectURI != "" || !tr.client.AllowsRedirectURI(redirect)) {
+		return tokenResponse{}, grant.InvalidTokenError("redirect_uri differs from the one in the authorization request")
 	}
+	if !verifyPKCE(verifier, code.CodeChallenge) {
+		return tokenResponse{}, grant.InvalidTokenError("code_verifier does not match the code_challenge of the authorization request (PKCE)")
+	}
+	code.Offline = allowsOffline(&tr.provider, tr.client, code.Scopes)
 	u, err := tr.authorizeUser(&code.Grant)
 	if err != nil {
 		return tokenResponse{}, err
 	}
-	resp, err := tr.issueTokens(code.Grant, code.Grant, u, rawToken, tr.allowsRefresh(), 1)
+	resp, err := tr.issueTokens(code.Grant, code.Grant, u, rawToken, allowsRefresh(&tr.provider, tr.client), 1)
 	if err != nil {
 		return tokenResponse{}, err
 	}
@@ -104,8 +117,8 @@ func (tr tokenRequest) redeemRefreshToken(params *paramReader) (tokenResponse, e
 	if err != nil {
 		return tokenResponse{}, err
 	}
-	if !tr.allowsRefresh() {
-		return tokenResponse{}, errInvalidGrant
+	if err := checkRefreshAllowed(&tr.provider, tr.client, t.Grant); err != nil {
+		return tokenResponse{}, err
 	}
 	u, err := tr.authorizeUser(&t.Grant)
 	if err != nil {
@@ -158,24 +171,21 @@ func (tr tokenRequest) openToken(kind grant.Kind, rawToken string) (grant.Token,
 		return t, err
 	}
 	if t.Client != tr.client.ID {
-		return t, errInvalidGrant
+		return t, errOtherClient
 	}
 	allowedScopes := slices.DeleteFunc(slices.Clone(t.Scopes), func(scope string) bool { return !slices.Contains(tr.client.Scopes, scope) })
 	if len(allowedScopes) == 0 && len(t.Scopes) > 0 {
-		return t, errInvalidGrant
+		return t, grant.InvalidTokenError("the client has none of the token's scopes anymore")
 	}
 	t.Scopes = allowedScopes
 	return t, nil
 }
 
-// allowsRefresh reports whether both the provider and the client have refresh tokens enabled.
-func (tr tokenRequest) allowsRefresh() bool {
-	return tr.provider.IssueRefreshTokens && slices.Contains(tr.client.GrantTypes, grantTypeRefresh)
-}
+const errOtherClient grant.InvalidTokenError = "the token was issued to another client"
 
 // maxTokenLifetime returns the longest lifetime of any token that this request can issue.
 func (tr tokenRequest) maxTokenLifetime() time.Duration {
-	if tr.allowsRefresh() {
+	if allowsRefresh(&tr.provider, tr.client) {
 		return max(tr.provider.RefreshTokenLifetime, tr.provider.AccessTokenLifetime)
 	}
 	return tr.provider.AccessTokenLifetime
@@ -186,6 +196,11 @@ func (tr tokenRequest) maxTokenLifetime() time.Duration {
 // scope. If withRefresh is set, a refresh token is added that covers fullGrant and has the sequence
 // number rotation.
 func (tr tokenRequest) issueTokens(fullGrant, g grant.Grant, u user, code string, withRefresh bool, rotation uint64) (tokenResponse, error) {
+	userClaims, err := tr.idTokenUserClaims(&g, u)
+	if err != nil {
+		return tokenResponse{}, err
+	}
+	fullGrant.Subject = g.Subject
 	access := grant.Token{Grant: g, Kind: grant.Access}
 	access.Nonce, access.Methods = "", "" // only ID tokens need these fields, so keep the access token small
 	resp := tokenResponse{
@@ -193,16 +208,12 @@ func (tr tokenRequest) issueTokens(fullGrant, g grant.Grant, u user, code string
 		Scope:  strings.Join(g.Scopes, " "), Type: "Bearer", Expires: int64(tr.provider.AccessTokenLifetime/time.Second) - 1, // PingAM also reports one second less than the lifetime
 	}
 	if withRefresh {
-		resp.Refresh = tr.config.Grants.Seal(grant.Token{Grant: fullGrant, Kind: grant.Refresh, Seq: rotation}, tr.provider.RefreshTokenLifetime)
+		resp.Refresh = tr.config.Grants.Seal(grant.Token{Grant: fullGrant, Kind: grant.Refresh, Seq: rotation}, tr.refreshTokenLifetime(fullGrant))
 	}
 	if !slices.Contains(g.Scopes, scopeOpenID) {
 		return resp, nil
 	}
-	var err error
-	token := idToken{Grant: g, Issuer: tr.issuer(tr.r), Now: tr.r.Now, Access: resp.Access, Code: code}
-	if token.User, err = tr.userClaims(tr.r, tr.client, g, u); err != nil {
-		return resp, err
-	}
+	token := idToken{Grant: g, Issuer: tr.issuer(tr.r), Now: tr.r.Now, Access: resp.Access, Code: code, User: userClaims}
 	claims, err := token.marshalClaims(tr.provider)
 	if err != nil {
 		return resp, err
@@ -222,10 +233,11 @@ func (tr tokenRequest) authorizeUser(g *grant.Grant) (user, error) {
 	methods := account.ParseMethods(g.Methods)
 	need := account.Requirement{MFA: tr.client.RequireMFA || account.PolicyRequiresMFA(tr.r.Settings, u.Identity)}
 	if account.Check(u.Identity, account.Proof{Methods: methods}, need) != account.Satisfied {
-		logClientError(tr.r, errGrantLacksMFA, tr.client.ID)
 		return u, errGrantLacksMFA
 	}
+	offline, subject := g.Offline, g.Subject
 	g.Binding = newBinding(tr.client, u, methods)
+	g.Offline, g.Subject = offline, subject
 	return u, nil
 }
 

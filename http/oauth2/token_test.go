@@ -65,8 +65,8 @@ func TestCodeBecomesTokens(t *testing.T) {
 	if info.Code != http.StatusOK || !strings.Contains(info.Body.String(), `"sub":"ann"`) {
 		t.Errorf("userinfo: %d %s", info.Code, info.Body)
 	}
-	if !s.introspect(got.Access) || s.introspect(got.Refresh) {
-		t.Error("introspection does not know an access token from others")
+	if !s.introspect(got.Access) || s.introspect(got.IDToken) {
+		t.Error("introspection must accept the access token and not the ID token")
 	}
 }
 

@@ -21,6 +21,8 @@ type user struct {
 	id string
 }
 
+const errUserRevoked grant.InvalidTokenError = "the user's account was deleted, or all of its tokens were revoked"
+
 // missingIDError logs that a user's stable ID cannot be read, and returns an error that maps to
 // status 503. Tokens cannot be issued, because a substitute sub claim could differ from the user's
 // usual one.
@@ -41,7 +43,7 @@ func (s *Server) findUser(r *api.Request, name string) (user, error) {
 		id := uuid.NewSHA1(uuid.NameSpaceURL, []byte("sojourn:no-profile:"+string(r.Realm.Key())+"\x00"+identity.Key(name)))
 		return user{identity.Identity{Realm: r.Realm, Name: name}, id.String()}, nil
 	case errors.Is(err, identity.ErrNotFound), err == nil && account.IsBlocked(ident, r.Now):
-		return user{}, grant.ErrInvalidToken
+		return user{}, grant.InvalidTokenError("the user's account is inactive or was deleted")
 	case err != nil:
 		return user{}, err
 	case ident.StableID() == "" && r.Settings.Provider.StableSubject:
@@ -58,7 +60,7 @@ func (s *Server) grantUser(r *api.Request, g grant.Grant) (user, error) {
 	case err != nil:
 		return u, err
 	case u.hasRevoked(g):
-		return u, grant.ErrInvalidToken
+		return u, errUserRevoked
 	case g.UserID != "" && u.id == "":
 		return u, missingIDError(r, g.Username)
 	}
@@ -83,7 +85,7 @@ func (s *Server) checkRevocation(r *api.Request, g grant.Grant) error {
 	case errors.Is(err, identity.ErrNotFound) && !r.Settings.ProfileRequired:
 		return nil
 	case errors.Is(err, identity.ErrNotFound), err == nil && g.RevokedBy(id, marker):
-		return grant.ErrInvalidToken
+		return errUserRevoked
 	}
 	return err
 }

@@ -16,14 +16,19 @@ import (
 func (s *Server) validateToken(r *api.Request, kind grant.Kind, rawToken string) (t grant.Token, c *realm.Client, err error) {
 	t, err = s.config.Grants.Open(r.Context(), kind, rawToken)
 	if err == nil && t.Realm != r.Realm {
-		err = grant.ErrInvalidToken
+		err = grant.InvalidTokenError("the token belongs to another realm")
+	}
+	if err == nil && kind == grant.Refresh {
+		if t.Expires = limitRefreshExpiry(r.Settings.Provider, t.Grant, t.Expires); !r.Now.Before(t.Expires) {
+			err = grant.InvalidTokenError("the grant is older than refreshTokenMaxLifetime")
+		}
 	}
 	if err != nil {
 		return t, nil, err
 	}
 	c, err = s.config.Clients.Client(r.Context(), r.Realm, t.Client)
 	if errors.Is(err, realm.ErrNoClient) || err == nil && !t.IssuedTo(c) {
-		err = grant.ErrInvalidToken
+		err = grant.InvalidTokenError("the token's client was removed or deactivated")
 	}
 	if err == nil {
 		err = s.checkRevocation(r, t.Grant)

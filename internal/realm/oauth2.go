@@ -21,6 +21,14 @@ type Provider struct {
 	// IssueRefreshTokens enables refresh tokens. RotateRefreshTokens enables refresh token
 	// rotation, which makes each refresh token single-use.
 	IssueRefreshTokens, RotateRefreshTokens bool
+	// RefreshTokenMaxLifetime is how long after its authorization a grant can be refreshed, or zero
+	// for no limit. It does not apply to offline grants.
+	RefreshTokenMaxLifetime time.Duration
+	// OfflineAccess makes new grants with the scope offline_access outlive a logout.
+	OfflineAccess bool
+	// RequirePAR records SettingRequirePAR. Sojourn has no pushed authorization requests, so it
+	// refuses all clients that use the authorization endpoint.
+	RequirePAR bool
 	// RefreshGracePeriod is how long a used refresh token can be sent again and still returns the
 	// same new refresh token, so that a client can retry after a lost response.
 	RefreshGracePeriod time.Duration
@@ -52,6 +60,10 @@ type Provider struct {
 	// ClaimsScript is the ID of the script that produces a user's claims, or empty.
 	ClaimsScript string
 }
+
+// SettingRequirePAR is the path of the OpenID provider setting that requires pushed authorization
+// requests (RFC 9126).
+const SettingRequirePAR = "advancedOAuth2Config.requirePushedAuthorizationRequests"
 
 // DefaultClaimsScriptID is the ID of the OIDC claims script in a new AM installation. If a realm
 // has no script with this ID, Sojourn returns the claims that AM's script would.
@@ -90,6 +102,9 @@ type Client struct {
 	Description map[string]string
 	// Disabled makes the server treat the client as if it did not exist.
 	Disabled bool
+	// Unenforceable holds the paths of the client's settings that demand a protection that Sojourn
+	// lacks, such as certificate-bound tokens. If there are any, the client's requests are refused.
+	Unenforceable []string
 	// Public marks a client that cannot keep a secret, such as a single-page or native app.
 	Public bool
 	// Secret is the hash of the client secret, or empty. After a secret rotation, OldSecret is also
@@ -178,10 +193,14 @@ func (p Provider) ForClient(c *Client) Provider {
 }
 
 // AllowsRedirectURI reports whether uri exactly matches one of the client's registered redirect
-// URIs. With AnyLoopbackPort, the port of a loopback URI may differ.
+// URIs. With AnyLoopbackPort, the port of a loopback URI may differ. For a public client,
+// http://localhost without a port matches any port.
 func (c *Client) AllowsRedirectURI(uri string) bool {
 	if slices.Contains(c.RedirectURIs, uri) {
 		return uri != ""
+	}
+	if portless, ok := stripLocalhostPort(uri); ok {
+		return c.Public && slices.Contains(c.RedirectURIs, portless)
 	}
 	if !c.AnyLoopbackPort {
 		return false
@@ -191,6 +210,17 @@ func (c *Client) AllowsRedirectURI(uri string) bool {
 		stripped, ok := stripLoopbackPort(registered)
 		return ok && stripped == requested
 	})
+}
+
+// stripLocalhostPort returns uri without its port. It returns false unless uri is an http URI whose
+// host is localhost.
+func stripLocalhostPort(uri string) (string, bool) {
+	u, err := url.Parse(uri)
+	if err != nil || u.Scheme != "http" || u.User != nil || u.Hostname() != "localhost" || u.String() != uri {
+		return "", false
+	}
+	u.Host = u.Hostname()
+	return u.String(), true
 }
 
 // stripLoopbackPort returns uri without its port. It returns false unless uri is an http URI whose

@@ -150,3 +150,21 @@ func TestProviderForAClient(t *testing.T) {
 		t.Errorf("overridden: %+v", own)
 	}
 }
+
+func TestLocalhostMatchesAnyPortForPublicClient(t *testing.T) {
+	c := Client{Public: true, RedirectURIs: []string{"http://localhost/cb", "http://localhost:3000/fixed"}}
+	for uri, want := range map[string]bool{
+		"http://localhost:49152/cb":              true,
+		"http://localhost:3000/fixed":            true,
+		"http://localhost:49152/fixed":           false,
+		"http://localhost:49152/cb#":             false,
+		"https://localhost:49152/cb":             false,
+		"http://localhost.evil.example:49152/cb": false,
+		"http://localhost:49152@evil.example/cb": false,
+		"http://user@localhost:49152/cb":         false,
+	} {
+		if got := c.AllowsRedirectURI(uri); got != want {
+			t.Errorf("%s: got %t", uri, got)
+		}
+	}
+}

@@ -48,6 +48,10 @@ type oauthClient struct {
 	TokenURL        string   `json:"tokenURL,omitempty"`
 	UserInfoURL     string   `json:"userInfoURL,omitempty"`
 	LogoutURL       string   `json:"logoutURL,omitempty"`
+
+	// NoEffect holds the paths of the settings in ineffective.
+	NoEffect    []string `json:"noEffect,omitempty"`
+	ineffective []settings.Ineffective
 }
 
 // decodeOAuthClient converts an OAuth client from the REST API's JSON to the form that the
@@ -69,6 +73,11 @@ func decodeOAuthClient(realmPath string, raw json.RawMessage) (oauthClient, erro
 		Redirects: list(c.RedirectURIs), LogoutRedirects: list(c.PostLogoutRedirectURIs), Origins: list(c.Origins), Scopes: list(c.Scopes), Journey: c.Journey,
 		RequireMFA: c.RequireMFA, StableID: c.StableID,
 	}
+	app.ineffective = settings.IneffectiveInClient(raw)
+	for _, setting := range app.ineffective {
+		app.NoEffect = append(app.NoEffect, setting.Path)
+	}
+	app.NoEffect = slices.Compact(app.NoEffect)
 	if c.Disabled {
 		app.Status = statusInactive
 	}
@@ -83,6 +92,9 @@ func newClientsListCommand(env Env, member *command.Member) *cobra.Command {
 			all, err := listClients(ctx, c, realmPath)
 			if err != nil {
 				return err
+			}
+			for _, app := range all {
+				warnOfIneffective(env, "client "+app.ID, app.ineffective)
 			}
 			return command.WriteList(env, *asJSON, all, []string{"CLIENT", "TYPE", "STATUS", "REDIRECTS TO"}, func(app oauthClient) []string {
 				kind := "confidential"
@@ -155,6 +167,7 @@ func printClient(ctx context.Context, env Env, c *client.Client, app oauthClient
 	} else {
 		app.Issuer, app.AuthorizeURL, app.TokenURL, app.UserInfoURL, app.LogoutURL = urls.Issuer, urls.Authorization, urls.Token, urls.UserInfo, urls.EndSession
 	}
+	warnOfIneffective(env, "client "+app.ID, app.ineffective)
 	if app.Secret != "" {
 		fmt.Fprintln(env.Stderr, "copy the client secret now: it cannot be shown again")
 	}
@@ -180,6 +193,7 @@ func printClient(ctx context.Context, env Env, c *client.Client, app oauthClient
 		{"scopes", strings.Join(app.Scopes, " ")},
 		{"journey", app.Journey},
 		{"MFA", mfa},
+		{"no effect", strings.Join(app.NoEffect, " ")},
 	} {
 		if line[1] != "" {
 			fmt.Fprintf(t, "%s\t%s\n", line[0], command.Printable(line[1]))
@@ -202,7 +216,7 @@ func addClientFlags(cmd *cobra.Command) clientFlags {
 	required := fs.Bool("require-mfa", false, "require a login with two factors; --require-mfa=false removes the requirement")
 	return clientFlags{
 		mfa:             func() (bool, bool) { return *required, fs.Changed("require-mfa") },
-		redirects:       fs.StringArray("redirect", nil, "redirect URI (callback `URL`); repeatable; http://127.0.0.1 without a port matches any port"),
+		redirects:       fs.StringArray("redirect", nil, "redirect URI (callback `URL`); repeatable; http://127.0.0.1 without a port matches any port, as does http://localhost for a public client"),
 		logoutRedirects: fs.StringArray("logout-redirect", nil, "post-logout redirect `URL`; repeatable"),
 		scopes:          fs.StringSlice("scope", nil, "`scope` that the client may request; repeatable"),
 		journey:         fs.String("journey", "", "`name` of the journey for logins to this client (default: the realm's default journey)"),
@@ -322,6 +336,8 @@ func newClientsSetCommand(env Env, member *command.Member) *cobra.Command {
 				return err
 			}
 			fmt.Fprintf(env.Stderr, "changed client %s\n", command.Printable(args[0]))
+			warnOfIneffective(env, "client "+app.ID, app.ineffective)
+			warnIfClientJourneyMissing(ctx, env, c, realmPath, *flags.journey)
 			return nil
 		})
 	}

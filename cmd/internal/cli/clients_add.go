@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -76,6 +77,7 @@ offline_access. Users see no consent page unless you pass --consent.`,
 				return err
 			}
 			fmt.Fprintf(env.Stderr, "added client %s to realm %s\n", command.Printable(args[0]), realmPath)
+			warnIfClientJourneyMissing(ctx, env, c, realmPath, *flags.journey)
 			created, err := fetchClient(ctx, c, realmPath, args[0])
 			if err != nil {
 				return err
@@ -154,16 +156,20 @@ func ensureOpenIDProvider(ctx context.Context, env Env, c *client.Client, realmP
 	return nil
 }
 
+// defaultRefreshMaxSeconds is the absolute refresh token lifetime of a new OpenID provider: 30 days.
+const defaultRefreshMaxSeconds = 30 * 24 * 60 * 60
+
 // createOpenIDProvider enables OpenID Connect for a realm by creating its OpenID provider settings.
 // It returns an error with status 409 if the settings already exist. The settings make the "sub"
 // claim the user ID, or the username if a member still runs release 0.3.0, which supports only
-// usernames.
+// usernames. That release also lacks offline access and the absolute refresh token lifetime.
 func createOpenIDProvider(ctx context.Context, env Env, c *client.Client, realmPath string) error {
-	create := func(subject string) error {
+	create := func(extensions map[string]any) error {
 		body, err := json.Marshal(map[string]map[string]any{
 			"consent": {"clientsCanSkipConsent": true}, "advancedOAuth2Config": {"supportedScopes": defaultScopes()},
 			"advancedOIDCConfig": {"alwaysAddClaimsToToken": true}, // many applications never call the userinfo endpoint
-			"sojournConfig":      {"subject": subject},
+			"sojournConfig":      extensions,
+			"coreOIDCConfig":     {"supportedClaims": strings.Fields("sub name given_name family_name preferred_username zoneinfo locale email email_verified groups")},
 		})
 		if err != nil {
 			return err
@@ -172,12 +178,12 @@ func createOpenIDProvider(ctx context.Context, env Env, c *client.Client, realmP
 	}
 	_, err := fetchMFAPolicy(ctx, c, realmPath) // version probe: releases with MFA policies also support the subject setting
 	if err == nil {
-		err = create("id")
+		err = create(map[string]any{"subject": "id", "offlineAccess": true, "refreshTokenMaxLifetime": defaultRefreshMaxSeconds})
 	}
 	if !errors.Is(err, errOldMember) && !client.IsStatus(err, http.StatusConflict) {
 		return err
 	}
-	if err = create("username"); err == nil {
+	if err = create(map[string]any{"subject": "username"}); err == nil {
 		fmt.Fprintf(env.Stderr, "warning: the claim sub will be the user's name, because not all members run release 0.4.0. To use IDs, finish the upgrade and run this before the first login:\n"+
 			"  sojourn realms set %s %s sojournConfig.subject=id\n", realmPath, realm.DocumentProvider)
 	}

@@ -118,6 +118,7 @@ updates the user groups in FILE, and deletes none. To import journeys, use
 						return fmt.Errorf("set %s of %s: %w", id, args[0], err)
 					}
 					fmt.Fprintf(env.Stderr, "set %s\n", id)
+					warnOfIneffective(env, id, settings.IneffectiveInDocument(id, realmPath == client.Global, body))
 				}
 				for _, id := range slices.Sorted(maps.Keys(imported)) {
 					fmt.Fprintf(env.Stderr, "skipped %s: Sojourn has no such service\n", id)

@@ -64,6 +64,7 @@ For a description of each setting, run "sojourn config reference settings".`,
 			if err != nil {
 				return fmt.Errorf("list the settings of %s: %w", realmPath, err)
 			}
+			warnOfIneffectiveInRealm(ctx, env, c, realmPath)
 			if *changed {
 				all = slices.DeleteFunc(all, func(s wire.SettingInForce) bool { return s.Origin == string(settings.FromDefault) })
 			}
@@ -161,6 +162,9 @@ can be nested, as "sojourn realms get" prints it, or use dotted keys such as
 				return explainMissingService(service, fmt.Errorf("set %s of %s: %w", service, args[0], err))
 			}
 			fmt.Fprintf(env.Stderr, "set %s of %s: %s\n", service, args[0], cmp.Or(strings.Join(keys, ", "), "all settings were reset"))
+			warnOfIneffective(env, service, slices.DeleteFunc(settings.IneffectiveInDocument(service, realmPath == client.Global, body), func(s settings.Ineffective) bool {
+				return !slices.Contains(keys, s.Path) // unknown settings were reported above
+			}))
 			if realmPath != client.Global && slices.Contains(keys, "core.orgConfig") {
 				warnIfDefaultJourneyMissing(ctx, env, c, realmPath)
 			}

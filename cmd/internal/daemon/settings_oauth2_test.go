@@ -23,7 +23,7 @@ func (s *site) provider(settings string) {
 	s.t.Helper()
 	s.set(realm.DocumentProvider, settings)
 	path := below + "/realm-config/agents/OAuth2Client/app"
-	a := s.do(http.MethodPut, path, `{"coreOAuth2ClientConfig":{"userpassword":"`+appSecret+`","redirectionUris":["`+appHome+`"],"scopes":["openid","profile"]},`+
+	a := s.do(http.MethodPut, path, `{"coreOAuth2ClientConfig":{"userpassword":"`+appSecret+`","redirectionUris":["`+appHome+`"],"scopes":["openid","profile","offline_access"]},`+
 		`"advancedOAuth2ClientConfig":{"isConsentImplied":true,"grantTypes":["authorization_code","refresh_token"]}}`, s.operator()...)
 	if a.status != http.StatusCreated && a.status != http.StatusOK {
 		s.t.Fatalf("%d %s", a.status, a.text)
@@ -243,7 +243,38 @@ func providerEffects() map[string]func(*testing.T, *site) {
 				}
 			}
 		},
-		"oauth-oidc pluginsConfig.oidcClaimsScript":     claims("SCRIPTED", "yes"),
-		"oauth-oidc pluginsConfig.oidcClaimsPluginType": claims("JAVA", ""),
+		"oauth-oidc sojournConfig.offlineAccess":                             checkOfflineAccess,
+		"oauth-oidc sojournConfig.refreshTokenMaxLifetime":                   checkRefreshMaxLifetime,
+		"oauth-oidc advancedOAuth2Config.requirePushedAuthorizationRequests": checkRequiredPAR,
+		"oauth-oidc pluginsConfig.oidcClaimsScript":                          claims("SCRIPTED", "yes"),
+		"oauth-oidc pluginsConfig.oidcClaimsPluginType":                      claims("JAVA", ""),
+	}
+}
+
+func checkOfflineAccess(t *testing.T, s *site) {
+	t.Helper()
+	for _, on := range []string{"true", "false"} {
+		s.provider(`{` + skipping + `,"sojournConfig":{"offlineAccess":` + on + `}}`)
+		token, err := s.grants.Open(s.context(), grant.Refresh, s.tokens("scope", "openid offline_access").member(t, "refresh_token"))
+		if err != nil || token.Offline != (on == "true") {
+			t.Errorf("%s: the grant is offline: %t, %v", on, token.Offline, err)
+		}
+	}
+}
+
+func checkRefreshMaxLifetime(t *testing.T, s *site) {
+	t.Helper()
+	s.provider(`{` + skipping + `,"sojournConfig":{"refreshTokenMaxLifetime":86400}}`)
+	s.provider(`{` + skipping + `}`) // an import from AM must not remove the limit
+	if got := s.life(grant.Refresh, s.tokens().member(t, "refresh_token")); got.Round(time.Hour) != 24*time.Hour {
+		t.Errorf("the refresh token is valid for %s", got)
+	}
+}
+
+func checkRequiredPAR(t *testing.T, s *site) {
+	t.Helper()
+	s.provider(`{` + skipping + `,"advancedOAuth2Config":{"requirePushedAuthorizationRequests":true}}`)
+	if to := s.authorize(s.token()); to.Query().Get("error") != "unauthorized_client" {
+		t.Error(to)
 	}
 }

@@ -3,6 +3,7 @@ package admin
 import (
 	"crypto/rand"
 	"encoding/json"
+	"fmt"
 	"strconv"
 	"time"
 
@@ -118,6 +119,9 @@ func (c Config) buildClientBody(r *api.Request, id string, body json.RawMessage,
 	stored, err := settings.PrepareClientForStorage(id, body, w)
 	if err == nil && requiresMFA(stored) && !requiresMFA(w.Previous) {
 		err = c.requireUpgrade("MFA for a client")
+	}
+	if found := settings.IneffectiveInClient(stored); err == nil && len(found) > 0 {
+		r.Logger().Warn("an OAuth client is saved with settings that have no effect", "application", id, "settings", fmt.Sprint(found))
 	}
 	return stored, err
 }

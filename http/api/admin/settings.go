@@ -205,7 +205,7 @@ func (h settingsHandler) saveBody(r *api.Request, p realm.Precondition) (created
 		if err != nil && !errors.Is(err, realm.ErrNoDocument) {
 			return false, err
 		}
-		if d.Body, err = settings.KeepSubject(d.Body, previous.Body); err != nil {
+		if d.Body, err = settings.KeepExtensions(d.Body, previous.Body); err != nil {
 			return false, err
 		}
 	}

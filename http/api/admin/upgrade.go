@@ -17,8 +17,9 @@ func (c Config) requireUpgrade(feature string) error {
 }
 
 // checkNewFeatures rejects a settings change that members of release 0.3.0 would ignore, while the
-// cluster has such members. Those changes are a stricter MFA policy, unique email addresses, and using
-// the user's ID as the OpenID Connect sub claim.
+// cluster has such members. Those changes are a stricter MFA policy, unique email addresses, using
+// the user's ID as the OpenID Connect sub claim, offline access and an absolute refresh token
+// lifetime.
 func (c Config) checkNewFeatures(before, after *realm.Settings) error {
 	oldMFA, newMFA := before.MFA, after.MFA
 	switch {
@@ -28,10 +29,21 @@ func (c Config) checkNewFeatures(before, after *realm.Settings) error {
 		return c.requireUpgrade("An MFA policy")
 	case hasStableSubject(after) && !hasStableSubject(before):
 		return c.requireUpgrade("The user ID as subject")
+	case changesGrantLifetime(before.Provider, after.Provider):
+		return c.requireUpgrade("Offline access or an absolute refresh token lifetime")
 	case after.Account.UniqueEmail && !before.Account.UniqueEmail:
 		return c.requireUpgrade("The setting account.uniqueEmail")
 	}
 	return nil
+}
+
+// changesGrantLifetime reports whether after turns on offline access or an absolute refresh token
+// lifetime. A provider is nil if OpenID Connect is turned off.
+func changesGrantLifetime(before, after *realm.Provider) bool {
+	if before == nil {
+		before = &realm.Provider{}
+	}
+	return after != nil && (after.OfflineAccess && !before.OfflineAccess || after.RefreshTokenMaxLifetime > 0 && before.RefreshTokenMaxLifetime == 0)
 }
 
 func hasStableSubject(s *realm.Settings) bool { return s.Provider != nil && s.Provider.StableSubject }

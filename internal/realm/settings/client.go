@@ -70,7 +70,7 @@ func clientAttributes(b *clientBuilder) []attribute {
 		enumAttr(groupClientCore, "status", &b.Disabled, choice[bool]{"Active", false}, choice[bool]{"Inactive", true}).
 			withDescription("An inactive client is treated as if it did not exist."),
 		stringListAttr(groupClientCore, "redirectionUris", &b.RedirectURIs, realm.CheckRedirectURI).
-			withDescription("The allowed redirect URIs. A request must match one of them exactly."),
+			withDescription("The allowed redirect URIs. A request must match one of them exactly. For a public client, `http://localhost` without a port matches any port."),
 		boolAttr(groupClientCore, "loopbackInterfaceRedirection", &b.AnyLoopbackPort).
 			withDescription("Allows any port in redirect URIs on `127.0.0.1` or `[::1]`, for native applications."),
 		localizedStringAttr(groupClientCore, "clientName", &b.Name).

@@ -45,6 +45,7 @@ func DecodeStoredClient(id string, stored json.RawMessage) (*realm.Client, error
 	if b.overridesEnabled {
 		b.Overrides = &b.overrides
 	}
+	b.Unenforceable = unenforceableInClient(stored)
 	b.Secret, b.OldSecret, b.OldSecretExpiry = parseStoredSecrets(b.secrets)
 	return &b.Client, err
 }

@@ -24,6 +24,12 @@ func providerAttributes(b *builder) []attribute {
 				withDescription("The value of the `sub` claim: the user name, or the user's ID, which is never reused. With `id`, ID " +
 					"tokens always include `subname`. `sojourn clients add` selects `id` when it enables OpenID Connect for " +
 					"a realm. If you change this setting, applications see every user as a new user."),
+			boolAttr(groupSojourn, attributeOfflineAccess, &p.OfflineAccess).
+				withDescription("Lets refresh tokens with the scope `offline_access` outlive a logout. It applies to grants that are issued " +
+					"afterward. `sojourn clients add` turns it on when it enables OpenID Connect for a realm."),
+			durationAttr(groupSojourn, attributeRefreshMaxLifetime, &p.RefreshTokenMaxLifetime, time.Second, 0).
+				withDescription("The absolute refresh token lifetime, from the login to the application. 0 means no limit. Offline " +
+					"grants are exempt. `sojourn clients add` sets 30 days when it enables OpenID Connect for a realm."),
 		},
 		ignoredAttrs("consent", "Remote consent services are not supported.", map[string]any{
 			"enableRemoteConsent": false, "remoteConsentServiceId": nil,
@@ -46,22 +52,30 @@ func providerAttributes(b *builder) []attribute {
 	)
 }
 
-const attributeSubject = "subject"
+// The OpenID provider settings that exist only in Sojourn.
+const (
+	attributeSubject            = "subject"
+	attributeOfflineAccess      = "offlineAccess"
+	attributeRefreshMaxLifetime = "refreshTokenMaxLifetime"
+)
 
-// KeepSubject preserves the setting that selects the sub claim (username or account ID) when the
-// OpenID provider settings are overwritten. It returns the new document, body, with that setting
-// copied from the stored document if body lacks it. AM's exports lack the setting, and importing
-// one must not change every user's sub claim.
-func KeepSubject(body, stored json.RawMessage) (json.RawMessage, error) {
-	subjectOf := func(raw json.RawMessage) json.RawMessage {
-		top, _ := amjson.Object(raw) // an invalid document has no subject
+// KeepExtensions preserves Sojourn's own settings when the OpenID provider settings are
+// overwritten. It returns the new document, body, with those settings copied from the stored
+// document if body lacks them. AM's exports lack the settings, and importing one must not change
+// every user's sub claim or how long refresh tokens live.
+func KeepExtensions(body, stored json.RawMessage) (json.RawMessage, error) {
+	extensionsOf := func(raw json.RawMessage) map[string]json.RawMessage {
+		top, _ := amjson.Object(raw) // an invalid document has no extensions
 		extensions, _ := amjson.Object(top[groupSojourn])
-		return extensions[attributeSubject]
+		return extensions
 	}
-	if !amjson.IsAbsent(subjectOf(body)) {
-		return body, nil
+	written, previous, kept := extensionsOf(body), extensionsOf(stored), map[string]json.RawMessage{}
+	for _, name := range []string{attributeSubject, attributeOfflineAccess, attributeRefreshMaxLifetime} {
+		if amjson.IsAbsent(written[name]) {
+			kept[name] = previous[name]
+		}
 	}
-	return withAttributes(body, groupSojourn, map[string]json.RawMessage{attributeSubject: subjectOf(stored)})
+	return withAttributes(body, groupSojourn, kept)
 }
 
 // providerCoreAttributes defines the OpenID provider settings for token lifetimes and refresh
@@ -107,7 +121,7 @@ func providerAdvancedAttributes(p *realm.Provider) []attribute {
 		).withDescription("Which clients must use PKCE. `true` requires it of all clients. The other values require it of public clients only."),
 	}, ignoredAttrs(advanced, "The password grant, token exchange, pushed authorization requests (PAR) and request objects are not supported.", map[string]any{
 		"moduleMessageEnabledInPasswordGrant": false, "passwordGrantAuthService": realm.Unset, "allowedAudienceValues": []string{},
-		"parRequestUriLifetime": 90, "requirePushedAuthorizationRequests": false, "requestObjectProcessing": "OIDC",
+		"parRequestUriLifetime": 90, "requestObjectProcessing": "OIDC",
 		"nbfClaimRequiredInRequestObject": false, "expClaimRequiredInRequestObject": false,
 		"maxAgeOfRequestObjectNbfClaim": 0, "maxDifferenceBetweenRequestObjectNbfAndExp": 0,
 	}), ignoredAttrs(advanced, "Access tokens are always opaque, so their format is not configurable.", map[string]any{
@@ -117,6 +131,8 @@ func providerAdvancedAttributes(p *realm.Provider) []attribute {
 	}), ignoredAttrs(advanced, "Sojourn does not run Java classes.", map[string]any{
 		"responseTypeClasses": []string{}, "tokenValidatorClasses": []string{}, "tokenExchangeClasses": []string{},
 	}), []attribute{
+		boolAttr(advanced, "requirePushedAuthorizationRequests", &p.RequirePAR).
+			withDescription("Pushed authorization requests (PAR) are not supported. With `true`, Sojourn refuses all clients that have the grant type `authorization_code`."),
 		ignoredAttr(advanced, "grantTypes", amGrantTypes(), "Only the `grantTypes` list of each client applies."),
 		ignoredAttr(advanced, "supportedSubjectTypes", []string{"public", "pairwise"}, "Pairwise subject identifiers are not supported. A user has the same `sub` for all clients."),
 		ignoredAttr(advanced, "authenticationAttributes", []string{"uid"}, "This setting applies to the password grant, which is not supported."),

@@ -1,0 +1,41 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+
+	"sojourn/cmd/internal/cli/command"
+	"sojourn/http/client"
+	"sojourn/internal/realm"
+	"sojourn/internal/realm/settings"
+)
+
+// warnOfIneffective prints a warning for each setting without effect. owner names the service or
+// the OAuth client that has the settings.
+func warnOfIneffective(env Env, owner string, found []settings.Ineffective) {
+	for _, setting := range found {
+		fmt.Fprintf(env.Stderr, "warning: %s\n", command.Printable(owner+": "+setting.String()))
+	}
+}
+
+// warnOfIneffectiveInRealm prints a warning for each stored setting of a realm that has no effect.
+// It skips the services that it cannot read.
+func warnOfIneffectiveInRealm(ctx context.Context, env Env, c *client.Client, realmPath string) {
+	for _, id := range settings.RealmDocumentIDs() {
+		if body, err := c.Settings(ctx, realmPath, id); err == nil {
+			warnOfIneffective(env, id, settings.IneffectiveInDocument(id, false, body))
+		}
+	}
+}
+
+// warnIfClientJourneyMissing prints a warning if the journey that --journey names does not exist. It
+// prints nothing if journey is empty or the lookup fails.
+func warnIfClientJourneyMissing(ctx context.Context, env Env, c *client.Client, realmPath, journey string) {
+	if journey == "" || journey == realm.Unset {
+		return
+	}
+	if _, err := c.Tree(ctx, realmPath, journey); client.IsStatus(err, http.StatusNotFound) {
+		fmt.Fprintf(env.Stderr, "warning: realm %s has no journey %q, so nobody can log in to this client; \"sojourn journeys list\" shows all\n", realmPath, journey)
+	}
+}

@@ -1,0 +1,49 @@
+package oauth2_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestRefusedGrantIsLogged(t *testing.T) {
+	s := newStand(t)
+	cookie, _ := s.login("ann")
+	code, lateCode := s.code(cookie), s.code(cookie)
+	expect := func(reason, code string, more ...string) {
+		t.Helper()
+		s.log.Reset()
+		got, _ := s.redeem(code, more...)
+		if log := s.log.String(); got.Error != "invalid_grant" || !strings.Contains(log, reason) || !strings.Contains(log, "application=app") || strings.Contains(log, code) {
+			t.Errorf("want invalid_grant and %q, got %q and the log %q", reason, got.Error, log)
+		}
+	}
+	expect("malformed", "not-a-code")
+	expect("redirect_uri differs", code, "redirect_uri", home+"/")
+	expect("code_verifier", code, "code_verifier", strings.Repeat("w", 50))
+	got, _ := s.redeem(code)
+	expect("another kind", got.Access)
+	expect("may be stolen", code)
+	got, _ = s.redeem(s.code(cookie))
+	s.logout(cookie, "id_token_hint", got.IDToken)
+	expect("logged out", lateCode)
+	s.clock.Advance(time.Hour)
+	expect("expired", lateCode)
+}
+
+func TestUnenforceableRequirementRefusesClient(t *testing.T) {
+	for name, require := range map[string]func(*stand){
+		"client":   func(s *stand) { s.clients["app"].Unenforceable = []string{"some.setting"} },
+		"provider": func(s *stand) { s.Realms["/alpha"].Provider.RequirePAR = true },
+	} {
+		s := newStand(t)
+		cookie, _ := s.login("ann")
+		got, _ := s.redeem(s.code(cookie))
+		require(s)
+		_, response := s.authorize(cookie)
+		refreshed, _ := s.refresh(got.Refresh)
+		if response.Get("error") != "unauthorized_client" || refreshed.Error != "unauthorized_client" {
+			t.Errorf("%s: authorize returns %v, and refresh %q", name, response, refreshed.Error)
+		}
+	}
+}
