@@ -16,6 +16,8 @@ type clientSet struct {
 	byID             map[string]cachedClient
 	origins          map[string]bool // CORS origins of the active clients
 	maxTokenLifetime time.Duration   // longest token lifetime that any client overrides
+
+	maxAccessTokenLifetime time.Duration // likewise, but only of access tokens
 }
 
 type cachedClient struct {
@@ -69,6 +71,20 @@ func (c *Catalog) MaxTokenLifetime(ctx context.Context, r realm.Name) (time.Dura
 	return max(realmSettings.Provider.RefreshTokenLifetime, realmSettings.Provider.AccessTokenLifetime, clients.maxTokenLifetime), nil
 }
 
+// MaxAccessTokenLifetime returns the longest lifetime of an access token for any client of the
+// realm, or zero if the realm issues no tokens.
+func (c *Catalog) MaxAccessTokenLifetime(ctx context.Context, r realm.Name) (time.Duration, error) {
+	cache, realmSettings, err := c.loadRealm(ctx, r)
+	if err != nil || realmSettings.Provider == nil {
+		return 0, err
+	}
+	clients, err := c.loadClients(ctx, cache, r)
+	if err != nil {
+		return 0, err
+	}
+	return max(realmSettings.Provider.AccessTokenLifetime, clients.maxAccessTokenLifetime), nil
+}
+
 // loadClients returns the realm's OAuth clients, and first reloads them from the store if one has
 // changed.
 func (c *Catalog) loadClients(ctx context.Context, cache *realmCache, r realm.Name) (*clientSet, error) {
@@ -101,6 +117,7 @@ func (c *Catalog) loadClients(ctx context.Context, cache *realmCache, r realm.Na
 func (c *clientSet) add(client cachedClient) {
 	c.byID[client.ID] = client
 	c.maxTokenLifetime = max(c.maxTokenLifetime, client.RefreshTokenLifetime, client.AccessTokenLifetime)
+	c.maxAccessTokenLifetime = max(c.maxAccessTokenLifetime, client.AccessTokenLifetime)
 	if client.Disabled {
 		return
 	}

@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"errors"
+	"regexp"
 	"strings"
 	"unicode/utf8"
 )
@@ -22,6 +23,13 @@ const (
 	ClaimsContext   = "OIDC_CLAIMS"
 	ProfileContext  = "SOCIAL_IDP_PROFILE_TRANSFORMATION"
 )
+
+// AccessTokenContext is PingAM's script context for access token modification scripts.
+const AccessTokenContext = "OAUTH2_ACCESS_TOKEN_MODIFICATION"
+
+// emptyGroovyPattern matches Groovy source code that has only comments and imports, such as
+// PingAM's default access token modification script.
+var emptyGroovyPattern = regexp.MustCompile(`^(?:\s|/\*(?:[^*]|\*+[^*/])*\*+/|//.*(?:\n|$)|import [\w.* ]+;?)*$`)
 
 // IDs of built-in scripts, which need not be stored in a realm. DefaultProfileScriptID returns the
 // profile from an identity provider as Sojourn has normalized it. DefaultAccountScriptID maps that
@@ -49,6 +57,8 @@ func NewProgram(def Definition, libraries map[string]string) (*Program, error) {
 		if p.Text, err = translateGroovy(p.Text); err != nil {
 			return nil, err
 		}
+	case strings.EqualFold(def.Language, "GROOVY") && def.Context == AccessTokenContext && emptyGroovyPattern.MatchString(p.Text):
+		p.Text = emptyAccessTokenSource
 	case def.Language != "" && !strings.EqualFold(def.Language, "JAVASCRIPT"):
 		return nil, errors.New("the script is written in " + def.Language + ", but only JavaScript is supported")
 	}
@@ -104,6 +114,8 @@ func Builtin(id string) (Definition, bool) {
 		return Definition{Name: "Scripted Decision Node Script", Text: `action.goTo("true");`, Evaluator: "2.0"}, true
 	case "36863ffb-40ec-48b9-94b1-9a99f71cc3b5":
 		return Definition{Name: "OIDC Claims Script", Text: defaultClaimsSource, Context: ClaimsContext, Evaluator: "2.0"}, true
+	case "d22f9a0c-426a-4466-b95e-d0f125b0d5fa":
+		return Definition{Name: "OAuth2 Access Token Modification Script", Text: emptyAccessTokenSource, Context: AccessTokenContext}, true
 	case DefaultAccountScriptID, "ed685f9f-5909-4726-86e8-22bd38b47663":
 		return Definition{Name: "Normalized Profile to Managed User", Text: defaultAccountSource, Context: ProfileContext, Evaluator: "2.0"}, true
 	case "58d29080-4563-480b-89bb-1e7719776a21", "bae1d54a-e97d-4997-aa5d-c027f21af82c", "484e6246-dbc6-4288-97e6-54e55431402e", // profile scripts of Google, Facebook and Apple
@@ -113,6 +125,9 @@ func Builtin(id string) (Definition, bool) {
 	}
 	return Definition{}, false
 }
+
+// emptyAccessTokenSource is an access token modification script that changes nothing.
+const emptyAccessTokenSource = `// Add claims with accessToken.setField("name", "value").`
 
 // defaultClaimsSource is a claims script that produces the claims that clients receive in a realm
 // without a custom script. It is the starting point for writing a custom script.

@@ -104,6 +104,10 @@ type ClaimsInput struct {
 	RequestPath string              `json:"address"`
 	Headers     map[string][]string `json:"headers"`
 	Parameters  map[string][]string `json:"parameters"`
+	// AccessToken is set only for an access token modification script, and holds the token's
+	// claims. Such a script's result is the claims that it has set, with null for a removed claim.
+	// User is empty if the token is for the client itself.
+	AccessToken map[string]any `json:"accessToken,omitempty"`
 }
 
 // OAuthClient describes the client that receives the claims of a claims script.

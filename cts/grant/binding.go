@@ -30,6 +30,9 @@ type Binding struct {
 	// Subject is the sub claim of the grant's latest ID token if a claims script has replaced the
 	// usual value, and otherwise empty.
 	Subject string
+	// Audience holds the resources (RFC 8707) to which the grant or access token is restricted,
+	// separated by newlines. Use Grant.Resources and Grant.SetResources.
+	Audience string
 }
 
 // IssuedTo reports whether the grant belongs to client, and not to an earlier OAuth client with the
@@ -85,5 +88,5 @@ func (b *Binding) serialize(c *codec.Codec) {
 }
 
 func (b *Binding) serializeFields(c *codec.Codec) {
-	c.Serialize(&b.ClientID, &b.ClientCreated, &b.UserID, &b.RevocationMarker, &b.Methods, &b.Offline, &b.Subject)
+	c.Serialize(&b.ClientID, &b.ClientCreated, &b.UserID, &b.RevocationMarker, &b.Methods, &b.Offline, &b.Subject, &b.Audience)
 }

@@ -39,7 +39,7 @@ func TestEncodingIsCompatibleWithRelease3(t *testing.T) {
 	}
 
 	bound := plain
-	bound.Binding = Binding{ClientID: "c", ClientCreated: noon, UserID: "u", RevocationMarker: noon.Add(time.Microsecond), Methods: "password=1"}
+	bound.Binding = Binding{ClientID: "c", ClientCreated: noon, UserID: "u", RevocationMarker: noon.Add(time.Microsecond), Methods: "password=1", Audience: "https://a.example\nb"}
 	var old release3Grant
 	if err := recode(bound.serialize, old.pass); err != nil || !reflect.DeepEqual(old.Grant, plain) {
 		t.Errorf("0.3.0 reads a bound grant as %+v, %v", old.Grant, err)

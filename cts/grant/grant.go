@@ -45,10 +45,11 @@ type Kind byte
 
 // Kinds of tokens.
 const (
-	Code        Kind = iota + 1 // authorization code, which can be exchanged for tokens once
-	Access                      // access token, which the client presents to resource servers
-	Refresh                     // refresh token, which can be exchanged for new tokens
-	AuthRequest                 // state of an authorization request during login or consent; not for clients
+	Code         Kind = iota + 1 // authorization code, which can be exchanged for tokens once
+	Access                       // access token, which the client presents to resource servers
+	Refresh                      // refresh token, which can be exchanged for new tokens
+	AuthRequest                  // state of an authorization request during login or consent; not for clients
+	JWTReference                 // the server's own data inside a JWT access token; worthless without that JWT
 )
 
 // Token is the decrypted content of an authorization code, access token or refresh token.

@@ -106,9 +106,14 @@ func (s *Service) Seal(t Token, lifetime time.Duration) string {
 	if int(t.Kind) < len(s.counters.issued) {
 		s.counters.issued[t.Kind].Add(1)
 	}
-	t.Issued = s.config.Now().UTC().Truncate(time.Second)
-	t.Expires = t.Issued.Add(min(lifetime, realm.MaxGrantLifetime))
+	t.Issued, t.Expires = s.validityPeriod(lifetime)
 	return s.config.Keys().seal(t)
+}
+
+// validityPeriod returns the issue and expiry times of a token that is issued now.
+func (s *Service) validityPeriod(lifetime time.Duration) (issued, expires time.Time) {
+	issued = s.config.Now().UTC().Truncate(time.Second)
+	return issued, issued.Add(min(lifetime, realm.MaxGrantLifetime))
 }
 
 // Open decrypts and validates a token of the given kind, using only local data. It returns

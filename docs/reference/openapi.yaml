@@ -1140,6 +1140,7 @@ paths:
         - {name: nonce, in: query, schema: {type: string}}
         - {name: code_challenge, in: query, description: PKCE challenge., schema: {type: string}}
         - {name: code_challenge_method, in: query, schema: {type: string, enum: [S256]}}
+        - {name: resource, in: query, description: API for which the access token is requested (RFC 8707). Repeatable., schema: {type: string}}
         - {name: response_mode, in: query, schema: {type: string, enum: [query, form_post]}}
         - {name: prompt, in: query, schema: {type: string}}
         - {name: max_age, in: query, schema: {type: integer}}
@@ -1178,6 +1179,7 @@ paths:
                 nonce: {type: string}
                 code_challenge: {type: string, description: PKCE challenge.}
                 code_challenge_method: {type: string, enum: [S256]}
+                resource: {type: string, description: API for which the access token is requested (RFC 8707). Repeatable.}
                 response_mode: {type: string, enum: [query, form_post]}
                 prompt: {type: string}
                 max_age: {type: integer}
@@ -1217,6 +1219,7 @@ paths:
                 code: {type: string}
                 redirect_uri: {type: string}
                 code_verifier: {type: string}
+                resource: {type: string, description: API for which the access token is requested (RFC 8707). Repeatable.}
                 refresh_token: {type: string}
                 scope: {type: string}
                 client_id: {type: string}
@@ -3933,7 +3936,7 @@ components:
       additionalProperties: true
     Introspection:
       type: object
-      description: For an invalid token, only `active` is present.
+      description: For an invalid token, only `active` is present. For a JWT access token, the groups and a script's claims are also present.
       required: [active]
       properties:
         active: {type: boolean}
@@ -3942,7 +3945,7 @@ components:
         client_id: {type: string}
         user_id: {type: string}
         username: {type: string}
-        token_type: {type: string, enum: [Bearer]}
+        token_type: {type: string, enum: [Bearer, refresh_token]}
         exp: {type: integer}
         iat: {type: integer}
         sub: {type: string}
@@ -3951,6 +3954,10 @@ components:
         auth_level: {type: integer}
         authGrantId: {type: string}
         expires_in: {type: integer}
+        aud:
+          description: The audience of an access token. It is a list if several resources were requested.
+          oneOf: [{type: string}, {type: array, items: {type: string}}]
+      additionalProperties: true
     TokenInfo:
       type: object
       required: [access_token, token_type, realm, client_id, scope, auth_level, expires_in]

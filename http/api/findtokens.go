@@ -1,6 +1,8 @@
 package api
 
 import (
+	"bytes"
+	"encoding/base64"
 	"iter"
 	"strconv"
 	"strings"
@@ -80,6 +82,8 @@ func classifyWord(s string, start, end int) (kind tokenKind, from, to int) {
 		return persistentCookieToken, start, skipDotted(s, end)
 	case clientside.Session.HasTokenPrefix(word):
 		return bareSessionToken, start, skipDotted(s, end)
+	case isAccessTokenHeader(word):
+		return opaqueToken, start, skipDotted(s, end)
 	}
 	return opaqueToken, start, end
 }
@@ -93,9 +97,16 @@ func skipDotted(s string, i int) int {
 }
 
 // looksLikeOAuthToken reports whether word may be an OAuth token of this server. The first byte of
-// such a token is a small version number, which base64 encodes as "A".
+// an opaque token is a small version number, which base64 encodes as "A". A word with dots is a JWT
+// access token.
 func looksLikeOAuthToken(word string) bool {
-	return len(word) >= minOAuthTokenLength && word[0] == 'A'
+	return len(word) >= minOAuthTokenLength && (word[0] == 'A' || strings.Contains(word, "."))
+}
+
+// isAccessTokenHeader reports whether word is the encoded header of a JWT access token (RFC 9068).
+func isAccessTokenHeader(word string) bool {
+	header, _ := base64.RawURLEncoding.DecodeString(word) // a word that does not decode is no header
+	return bytes.Contains(header, []byte(`"at+jwt"`))
 }
 
 func isBase64URL(c byte) bool {

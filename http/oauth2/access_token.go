@@ -54,7 +54,7 @@ func toBearerError(err error) error {
 
 // introspect serves the token introspection endpoint (RFC 7662). It reports tokens of other clients
 // as inactive unless the calling client has the scope for introspecting all tokens
-// (scopeIntrospectAll).
+// (scopeIntrospectAll) or is in the token's audience.
 func (s *Server) introspect(r *api.Request) error {
 	params, c, err := s.parseClientRequest(r, "token")
 	if err != nil {
@@ -66,11 +66,12 @@ func (s *Server) introspect(r *api.Request) error {
 	if err := checkEnforceable(r.Settings.Provider, c); err != nil {
 		return err
 	}
-	t, _, err := s.validateAccessOrRefreshToken(r, params.get("token", maxTokenBytes))
+	rawToken := params.get("token", maxAccessTokenBytes)
+	t, _, err := s.validateAccessOrRefreshToken(r, rawToken)
 	if err == nil && t.Kind == grant.Refresh {
 		err = s.checkRefreshActive(r, c, t)
 	}
-	if err == nil && t.Client != c.ID && !slices.Contains(c.Scopes, scopeIntrospectAll) {
+	if err == nil && t.Client != c.ID && !isAudience(t, c) && !slices.Contains(c.Scopes, scopeIntrospectAll) {
 		err = grant.ErrInvalidToken
 	}
 	if err == nil && t.Username != "" && t.UserID == "" && r.Settings.Provider.StableSubject { // tokens issued by release 0.3.0 lack the user ID
@@ -82,7 +83,11 @@ func (s *Server) introspect(r *api.Request) error {
 	case params.err != nil:
 		return params.err
 	case err == nil:
-		return r.WriteOK(s.appendIntrospection(r.Buf[:0], r, t))
+		response, err := s.appendAccessClaims(r.Context(), s.appendIntrospection(r.Buf[:0], r, t), t, rawToken)
+		if err != nil {
+			return err
+		}
+		return r.WriteOK(response)
 	case !errors.Is(err, grant.ErrInvalidToken):
 		return err
 	}
@@ -128,7 +133,7 @@ func (s *Server) appendIntrospection(b []byte, r *api.Request, t grant.Token) []
 // introspection, it requires no client authentication.
 func (s *Server) tokeninfo(r *api.Request) error {
 	params := paramReader{Query: r.Query}
-	rawToken := params.get("access_token", maxTokenBytes)
+	rawToken := params.get("access_token", maxAccessTokenBytes)
 	if params.err != nil {
 		return params.err
 	}
@@ -157,7 +162,7 @@ func (s *Server) revoke(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	rawToken := params.get("token", maxTokenBytes)
+	rawToken := params.get("token", maxAccessTokenBytes)
 	if params.err != nil {
 		return params.err
 	}

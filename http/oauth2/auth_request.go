@@ -99,6 +99,8 @@ func (req authRequest) resolveRedirectURI(client *realm.Client) (string, bool) {
 // registration, with defaults applied.
 type validatedRequest struct {
 	scopes []string
+	// resources lists the APIs for which the client requests access tokens (RFC 8707).
+	resources []string
 	// These flags come from the prompt parameter. promptNone forbids showing any page, promptLogin
 	// forces reauthentication, and promptConsent forces the consent page.
 	promptNone, promptLogin, promptConsent bool

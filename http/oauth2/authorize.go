@@ -121,6 +121,9 @@ func (f *authorizeFlow) run() (code string, err error) {
 	if err = checkEnforceable(&f.provider, f.client); err == nil {
 		f.validated, err = validateAuthRequest(f.req, f.client, &f.provider)
 	}
+	if err == nil {
+		f.validated.resources, err = parseResources(f.params, f.client)
+	}
 	if err != nil {
 		f.logRejection(toOAuthError(f.r, err))
 		return "", err
@@ -275,6 +278,7 @@ func (f *authorizeFlow) issueCode(sess session.Session, u user) (string, error) 
 	case err != nil:
 		return "", err
 	}
+	g.SetResources(f.validated.resources)
 	f.r.Touch(sess)
 	f.r.CallerID = sess.Principal.UniversalID // records the authorizing user for the audit log
 	return f.config.Grants.Seal(grant.Token{Grant: g, Kind: grant.Code, RedirectURI: f.req.redirectURI, CodeChallenge: f.req.codeChallenge}, f.provider.CodeLifetime), nil

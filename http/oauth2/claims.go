@@ -37,7 +37,7 @@ func (s *Server) userClaims(r *api.Request, c *realm.Client, g grant.Grant, u us
 		}
 		scriptClaims, scriptFound, err = s.config.Claims(r.Context(), r.Realm, p.ClaimsScript, script.ClaimsInput{
 			User: u.Name, BaseClaims: defaults, Scopes: g.Scopes, RequestPath: r.HTTP.URL.Path, Headers: headers, Parameters: parameters,
-			Client: script.OAuthClient{ID: c.ID, GrantTypes: c.GrantTypes, Scopes: c.Scopes, RedirectURIs: c.RedirectURIs, Properties: c.Properties},
+			Client: scriptClient(c),
 		}, func(ctx context.Context) (map[string]string, error) { return s.grantSessionProperties(ctx, g) })
 		if err != nil { // fail as PingAM does: falling back to the standard claims could mislead the client
 			return nil, fmt.Errorf("build claims: %w", err)
@@ -69,11 +69,12 @@ func (s *Server) userClaims(r *api.Request, c *realm.Client, g grant.Grant, u us
 	return claims, nil
 }
 
-// idTokenUserClaims returns the user's claims for the ID token of g, or nil if g gets no ID token.
+// tokenUserClaims returns the user's claims for the ID token and the JWT access token of g, or nil
+// if g has no user or gets neither token.
 // If a script has replaced the sub claim, it records the value in g, so that introspection reports
 // the same subject without running the script.
-func (tr tokenRequest) idTokenUserClaims(g *grant.Grant, u user) (map[string]json.RawMessage, error) {
-	if !slices.Contains(g.Scopes, scopeOpenID) {
+func (tr tokenRequest) tokenUserClaims(g *grant.Grant, u user) (map[string]json.RawMessage, error) {
+	if g.Username == "" || !slices.Contains(g.Scopes, scopeOpenID) && !tr.useJWT {
 		return nil, nil
 	}
 	claims, err := tr.userClaims(tr.r, tr.client, *g, u)
@@ -98,6 +99,11 @@ func addEmailVerified(claims map[string]json.RawMessage, ident identity.Identity
 	if json.Unmarshal(claims["email"], &email) == nil && slices.ContainsFunc(ident.Values(identity.AttributeEmail), func(candidate string) bool { return strings.EqualFold(candidate, email) }) {
 		claims[claimEmailVerified] = strconv.AppendBool(nil, ident.EmailVerified(email))
 	}
+}
+
+// scriptClient returns the view of an OAuth client that scripts get.
+func scriptClient(c *realm.Client) script.OAuthClient {
+	return script.OAuthClient{ID: c.ID, GrantTypes: c.GrantTypes, Scopes: c.Scopes, RedirectURIs: c.RedirectURIs, Properties: c.Properties}
 }
 
 // scriptVisibleRequest returns the request's headers and parameters without credentials, for use by

@@ -101,7 +101,7 @@ func bearerToken(r *api.Request) (string, error) {
 		return "", err
 	}
 	params := paramReader{Query: body}
-	token := params.get("access_token", maxTokenBytes)
+	token := params.get("access_token", maxAccessTokenBytes)
 	if params.err == nil && token == "" {
 		return "", errInvalidToken
 	}

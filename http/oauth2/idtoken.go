@@ -150,22 +150,13 @@ func parseIDTokenHint(rawJWT string, keys *jose.JSONWebKeySet, realmName realm.N
 	if err != nil {
 		return idTokenHint{}, errInvalidIDToken
 	}
-	// Use only keys from our own key set, and only with the algorithm that the key declares.
-	for _, key := range keys.Key(signed.Signatures[0].Header.KeyID) {
-		if key.Algorithm != "" && key.Algorithm != signed.Signatures[0].Header.Algorithm {
-			continue
-		}
-		raw, err := signed.Verify(key)
-		if err != nil {
-			continue
-		}
-		var h idTokenHint
-		if json.Unmarshal(raw, &h) == nil && h.Name == idTokenName && h.Realm == realmName {
-			h.Subject, h.payload = cmp.Or(h.Subname, h.Subject), raw
-			return h, nil
-		}
+	raw := verifySignature(signed, keys)
+	var h idTokenHint
+	if hasAccessTokenType(signed) || json.Unmarshal(raw, &h) != nil || h.Name != idTokenName || h.Realm != realmName {
+		return idTokenHint{}, errInvalidIDToken
 	}
-	return idTokenHint{}, errInvalidIDToken
+	h.Subject, h.payload = cmp.Or(h.Subname, h.Subject), raw
+	return h, nil
 }
 
 // verifyIDTokenHint verifies an ID token against the provider's public keys and returns its claims.

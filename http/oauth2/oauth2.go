@@ -67,13 +67,15 @@ type Clients interface {
 	AllowsClientOrigin(ctx context.Context, r realm.Name, origin string) (bool, error)
 }
 
-// Signer signs ID tokens and publishes the keys that verify them.
+// Signer signs ID tokens and JWT access tokens, and publishes the keys that verify them.
 type Signer interface {
 	// Sign returns claims as a JWT, signed with the active key for algorithm (RS256, PS256 or
 	// ES256).
 	Sign(ctx context.Context, algorithm string, claims []byte) (string, error)
+	// SignAccessToken is like Sign, but sets the typ header to AccessTokenType.
+	SignAccessToken(ctx context.Context, algorithm string, claims []byte) (string, error)
 	// Public returns the public keys for all tokens that may still be presented, and the keys that
-	// will soon become active.
+	// will soon become active. A key set is never modified after it has been returned.
 	Public(ctx context.Context) (*jose.JSONWebKeySet, error)
 }
 
@@ -142,6 +144,7 @@ type Server struct {
 	clientJWKS    *jwksCache
 	secretLimiter *clientSecretRateLimiter
 	endpoints     map[string]endpoint
+	verifiedJWTs  *verifiedJWTs
 }
 
 // New returns a Server, or an error if c lacks a required dependency.
@@ -150,7 +153,7 @@ func New(c Config) (*Server, error) {
 		return nil, errors.New("oauth2: Clients, Grants, Signer, Sessions, Pages, User, Revocation and Mixed are required")
 	}
 	c.Site = strings.TrimSuffix(c.Site, "/")
-	return &Server{c, newJWKSCache(c.Call), newClientSecretRateLimiter(), endpoints()}, nil
+	return &Server{c, newJWKSCache(c.Call), newClientSecretRateLimiter(), endpoints(), new(verifiedJWTs)}, nil
 }
 
 // Endpoint paths, relative to the realm's issuer URL. They are the same as in PingAM.

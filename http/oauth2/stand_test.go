@@ -187,7 +187,15 @@ var signingKey = sync.OnceValue(func() jose.JSONWebKey {
 })
 
 func (signer) Sign(_ context.Context, algorithm string, claims []byte) (string, error) {
-	with, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.SignatureAlgorithm(algorithm), Key: signingKey()}, nil)
+	return signWithType("JWT", algorithm, claims)
+}
+
+func (signer) SignAccessToken(_ context.Context, algorithm string, claims []byte) (string, error) {
+	return signWithType(oauth2.AccessTokenType, algorithm, claims)
+}
+
+func signWithType(typ jose.ContentType, algorithm string, claims []byte) (string, error) {
+	with, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.SignatureAlgorithm(algorithm), Key: signingKey()}, new(jose.SignerOptions).WithType(typ))
 	if err != nil {
 		return "", err
 	}
@@ -198,10 +206,12 @@ func (signer) Sign(_ context.Context, algorithm string, claims []byte) (string, 
 	return made.CompactSerialize()
 }
 
-func (signer) Public(context.Context) (*jose.JSONWebKeySet, error) {
+var publicKeys = sync.OnceValue(func() *jose.JSONWebKeySet {
 	key := signingKey()
-	return &jose.JSONWebKeySet{Keys: []jose.JSONWebKey{key.Public()}}, nil
-}
+	return &jose.JSONWebKeySet{Keys: []jose.JSONWebKey{key.Public()}}
+})
+
+func (signer) Public(context.Context) (*jose.JSONWebKeySet, error) { return publicKeys(), nil }
 
 // pages say which was shown.
 type pages struct{}

@@ -36,6 +36,10 @@ type tokenRequest struct {
 	r        *api.Request
 	client   *realm.Client
 	provider realm.Provider
+
+	grantType string
+	useJWT    bool     // the access token is a JWT
+	resources []string // the validated values of the resource parameter
 }
 
 // token serves the token endpoint (RFC 6749 section 3.2). It authenticates the client and
@@ -45,8 +49,9 @@ func (s *Server) token(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	tr := tokenRequest{s, r, c, r.Settings.Provider.ForClient(c)}
 	grantType := params.get("grant_type", maxParamBytes)
+	tr := tokenRequest{Server: s, r: r, client: c, provider: r.Settings.Provider.ForClient(c), grantType: grantType}
+	tr.useJWT = tr.provider.AccessTokens.JWT && !s.config.Mixed() // members of release 0.3.0 would reject a JWT
 	resp, err := tr.serveGrant(grantType, params)
 	if err != nil {
 		tr.logRefusedGrant(grantType, err)
@@ -58,6 +63,10 @@ func (s *Server) token(r *api.Request) error {
 // serveGrant checks that the client may use grantType, and calls the handler for it.
 func (tr tokenRequest) serveGrant(grantType string, params *paramReader) (tokenResponse, error) {
 	if err := checkEnforceable(&tr.provider, tr.client); err != nil {
+		return tokenResponse{}, err
+	}
+	var err error
+	if tr.resources, err = parseResources(params.Query, tr.client); err != nil {
 		return tokenResponse{}, err
 	}
 	handlers := map[string]func(*paramReader) (tokenResponse, error){grantTypeCode: tr.redeemCode, grantTypeRefresh: tr.redeemRefreshToken, grantTypeClientCredentials: tr.issueClientToken}
@@ -196,15 +205,24 @@ func (tr tokenRequest) maxTokenLifetime() time.Duration {
 // scope. If withRefresh is set, a refresh token is added that covers fullGrant and has the sequence
 // number rotation.
 func (tr tokenRequest) issueTokens(fullGrant, g grant.Grant, u user, code string, withRefresh bool, rotation uint64) (tokenResponse, error) {
-	userClaims, err := tr.idTokenUserClaims(&g, u)
+	resources, err := accessResources(g, tr.resources, tr.client)
+	if err != nil {
+		return tokenResponse{}, err
+	}
+	if g.SetResources(resources); code != "" && fullGrant.Audience == "" { // resources that were first requested with the code also apply to refreshes
+		fullGrant.SetResources(resources)
+	}
+	userClaims, err := tr.tokenUserClaims(&g, u)
 	if err != nil {
 		return tokenResponse{}, err
 	}
 	fullGrant.Subject = g.Subject
-	access := grant.Token{Grant: g, Kind: grant.Access}
-	access.Nonce, access.Methods = "", "" // only ID tokens need these fields, so keep the access token small
+	access, err := tr.issueAccessToken(g, u, userClaims)
+	if err != nil {
+		return tokenResponse{}, err
+	}
 	resp := tokenResponse{
-		Access: tr.config.Grants.Seal(access, tr.provider.AccessTokenLifetime),
+		Access: access,
 		Scope:  strings.Join(g.Scopes, " "), Type: "Bearer", Expires: int64(tr.provider.AccessTokenLifetime/time.Second) - 1, // PingAM also reports one second less than the lifetime
 	}
 	if withRefresh {
@@ -235,9 +253,9 @@ func (tr tokenRequest) authorizeUser(g *grant.Grant) (user, error) {
 	if account.Check(u.Identity, account.Proof{Methods: methods}, need) != account.Satisfied {
 		return u, errGrantLacksMFA
 	}
-	offline, subject := g.Offline, g.Subject
+	offline, subject, audience := g.Offline, g.Subject, g.Audience
 	g.Binding = newBinding(tr.client, u, methods)
-	g.Offline, g.Subject = offline, subject
+	g.Offline, g.Subject, g.Audience = offline, subject, audience
 	return u, nil
 }
 

@@ -14,7 +14,7 @@ import (
 // grant.ErrInvalidToken, unless an outage prevented the check. Deleting or deactivating a client
 // invalidates its tokens. The check sends no request to another member or to an LDAP directory.
 func (s *Server) validateToken(r *api.Request, kind grant.Kind, rawToken string) (t grant.Token, c *realm.Client, err error) {
-	t, err = s.config.Grants.Open(r.Context(), kind, rawToken)
+	t, err = s.OpenToken(r.Context(), kind, rawToken)
 	if err == nil && t.Realm != r.Realm {
 		err = grant.InvalidTokenError("the token belongs to another realm")
 	}

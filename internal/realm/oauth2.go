@@ -59,6 +59,8 @@ type Provider struct {
 	AllowSkipConsent bool
 	// ClaimsScript is the ID of the script that produces a user's claims, or empty.
 	ClaimsScript string
+	// AccessTokens selects the format of access tokens.
+	AccessTokens AccessTokenSettings
 }
 
 // SettingRequirePAR is the path of the OpenID provider setting that requires pushed authorization
@@ -77,6 +79,7 @@ func DefaultProvider() Provider {
 		CodeLifetime: 2 * time.Minute, AccessTokenLifetime: time.Hour, RefreshTokenLifetime: 7 * 24 * time.Hour, IDTokenLifetime: time.Hour,
 		IssueRefreshTokens: true, RotateRefreshTokens: true, RefreshGracePeriod: 10 * time.Second,
 		IncludeSubname: true, ClaimsScript: DefaultClaimsScriptID,
+		AccessTokens: AccessTokenSettings{Algorithm: "RS256"},
 	}
 }
 
@@ -122,6 +125,10 @@ type Client struct {
 	// Scopes lists the scopes that the client may request. DefaultScopes applies if it requests
 	// none.
 	Scopes, DefaultScopes []string
+	// Audiences lists the values of the resource parameter (RFC 8707) that the client may send.
+	Audiences []string
+	// AccessTokenFormat overrides the format that the OpenID provider settings select.
+	AccessTokenFormat AccessTokenFormat
 	// GrantTypes lists the grant_type values that the client may use.
 	GrantTypes []string
 	// ImpliedConsent skips the consent page for this client, if the OpenID provider settings have
@@ -157,6 +164,10 @@ type Client struct {
 // client can override.
 type ProviderOverrides struct {
 	IssueRefreshTokens, RotateRefreshTokens, AllowSkipConsent bool
+	// JWTAccessTokens replaces AccessTokenSettings.JWT. AccessTokenScript replaces
+	// AccessTokenSettings.Script, unless it is empty.
+	JWTAccessTokens   bool
+	AccessTokenScript string
 	// ClaimsScript is the ID of the script that produces a user's claims for this client. Empty
 	// selects the script in the realm's OpenID provider settings.
 	ClaimsScript string
@@ -189,6 +200,7 @@ func (p Provider) ForClient(c *Client) Provider {
 		p.IssueRefreshTokens, p.RotateRefreshTokens, p.AllowSkipConsent = o.IssueRefreshTokens, o.RotateRefreshTokens, o.AllowSkipConsent
 		p.ClaimsScript = cmp.Or(o.ClaimsScript, p.ClaimsScript)
 	}
+	p.AccessTokens = p.AccessTokens.forClient(c)
 	return p
 }
 

@@ -96,3 +96,18 @@ func TestScriptOfClaims(t *testing.T) {
 		})
 	}
 }
+
+func TestAccessTokenScript(t *testing.T) {
+	const text = `accessToken.setField("who", identity === null ? accessToken.getClientId() : "user");
+		accessToken.setFields({all: accessToken.getScope(), again: accessToken.getField("who")});
+		accessToken.removeField("groups"); 42`
+	for _, next := range []bool{false, true} {
+		r, err := machine.DefaultLimits().Run(t.Context(), &script.Program{Name: "Token", Text: text, Next: next, Context: script.AccessTokenContext}, &script.Input{
+			Realm: "/alpha", Claims: &script.ClaimsInput{BaseClaims: map[string]any{}, Scopes: []string{"read"}, AccessToken: map[string]any{"client_id": "app"}},
+		}, newHost())
+		got, _ := json.Marshal(r.Claims)
+		if want := `{"again":"app","all":["read"],"groups":null,"who":"app"}`; err != nil || string(got) != want {
+			t.Errorf("next generation %t: got %s, %v, want %s", next, got, err, want)
+		}
+	}
+}

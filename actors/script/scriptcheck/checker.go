@@ -198,6 +198,9 @@ func (c Checker) runProbe(ctx context.Context, p *script.Program, src string, re
 	if p.Context == script.ClaimsContext {
 		input.Claims = &script.ClaimsInput{BaseClaims: map[string]any{}}
 	}
+	if p.Context == script.AccessTokenContext {
+		input.Claims = &script.ClaimsInput{BaseClaims: map[string]any{}, AccessToken: map[string]any{"scope": ""}}
+	}
 	r, err := c.Engine.Run(ctx, &script.Program{Name: p.Name, Next: p.Next, Text: src + "\nvar outcome = JSON.stringify(answer); void 0;"}, input, nil)
 	if err != nil {
 		return fmt.Errorf("inspect script %q: %w", p.Name, err)

@@ -52,6 +52,9 @@ type oauthClient struct {
 	// NoEffect holds the paths of the settings in ineffective.
 	NoEffect    []string `json:"noEffect,omitempty"`
 	ineffective []settings.Ineffective
+
+	Audiences         []string `json:"audiences,omitempty"`
+	AccessTokenFormat string   `json:"accessTokenFormat,omitempty"`
 }
 
 // decodeOAuthClient converts an OAuth client from the REST API's JSON to the form that the
@@ -78,6 +81,7 @@ func decodeOAuthClient(realmPath string, raw json.RawMessage) (oauthClient, erro
 		app.NoEffect = append(app.NoEffect, setting.Path)
 	}
 	app.NoEffect = slices.Compact(app.NoEffect)
+	app.Audiences, app.AccessTokenFormat = c.Audiences, describeTokenFormat(c)
 	if c.Disabled {
 		app.Status = statusInactive
 	}
@@ -191,6 +195,8 @@ func printClient(ctx context.Context, env Env, c *client.Client, app oauthClient
 		{"after a logout", strings.Join(app.LogoutRedirects, " ")},
 		{"pages at", strings.Join(app.Origins, " ")},
 		{"scopes", strings.Join(app.Scopes, " ")},
+		{"audiences", strings.Join(app.Audiences, " ")},
+		{"access tokens", app.AccessTokenFormat},
 		{"journey", app.Journey},
 		{"MFA", mfa},
 		{"no effect", strings.Join(app.NoEffect, " ")},
@@ -206,6 +212,7 @@ func printClient(ctx context.Context, env Env, c *client.Client, app oauthClient
 type clientFlags struct {
 	redirects, logoutRedirects, scopes *[]string
 	journey                            *string
+	tokens                             tokenFlags
 	// mfa returns the value of --require-mfa, and whether the user passed that flag.
 	mfa func() (required, given bool)
 }
@@ -215,6 +222,7 @@ func addClientFlags(cmd *cobra.Command) clientFlags {
 	fs := cmd.Flags()
 	required := fs.Bool("require-mfa", false, "require a login with two factors; --require-mfa=false removes the requirement")
 	return clientFlags{
+		tokens:          addTokenFlags(cmd),
 		mfa:             func() (bool, bool) { return *required, fs.Changed("require-mfa") },
 		redirects:       fs.StringArray("redirect", nil, "redirect URI (callback `URL`); repeatable; http://127.0.0.1 without a port matches any port, as does http://localhost for a public client"),
 		logoutRedirects: fs.StringArray("logout-redirect", nil, "post-logout redirect `URL`; repeatable"),
@@ -261,7 +269,7 @@ func (f clientFlags) buildPatch() (clientAttributes, error) {
 	if required, given := f.mfa(); given {
 		body[clientGroupSojourn] = map[string]any{attributeRequireMFA: required}
 	}
-	return body, nil
+	return body, f.tokens.addTo(body)
 }
 
 // checkMFASupport returns an error if --require-mfa is set and the server runs a release that would
@@ -307,8 +315,8 @@ func newClientsSetCommand(env Env, member *command.Member) *cobra.Command {
 	flags := addClientFlags(cmd)
 	enabled := cmd.Flags().Bool("enabled", true, "allow the client to be used; --enabled=false disables it")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if _, mfa := flags.mfa(); len(*flags.redirects)+len(*flags.logoutRedirects)+len(*flags.scopes)+len(*flags.journey) == 0 && !mfa && !cmd.Flags().Changed("enabled") {
-			return command.UsageErrorf("nothing to change: pass --enabled, --redirect, --logout-redirect, --scope, --journey or --require-mfa")
+		if _, mfa := flags.mfa(); len(*flags.redirects)+len(*flags.logoutRedirects)+len(*flags.scopes)+len(*flags.journey) == 0 && !mfa && !flags.tokens.given() && !cmd.Flags().Changed("enabled") {
+			return command.UsageErrorf("nothing to change: pass --enabled, --redirect, --logout-redirect, --scope, --audience, --jwt, --journey or --require-mfa")
 		}
 		patch, err := flags.buildPatch()
 		if err != nil {
@@ -323,6 +331,9 @@ func newClientsSetCommand(env Env, member *command.Member) *cobra.Command {
 				return err
 			}
 			if err := flags.checkMFASupport(ctx, c, realmPath); err != nil {
+				return err
+			}
+			if err := flags.tokens.checkSupport(ctx, c, realmPath); err != nil {
 				return err
 			}
 			if app.Public && len(*flags.redirects) > 0 {

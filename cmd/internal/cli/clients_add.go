@@ -57,6 +57,9 @@ offline_access. Users see no consent page unless you pass --consent.`,
 		if err != nil {
 			return err
 		}
+		if *flags.tokens.jwt {
+			body[clientGroupCore]["accessTokenLifetime"] = newJWTLifetimeSeconds
+		}
 		secret := ""
 		if *public {
 			body[clientGroupCore]["clientType"] = "Public"
@@ -68,6 +71,9 @@ offline_access. Users see no consent page unless you pass --consent.`,
 		body[clientGroupAdvanced]["grantTypes"], body[clientGroupAdvanced]["isConsentImplied"] = grants, !*consent
 		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
 			if err := flags.checkMFASupport(ctx, c, realmPath); err != nil {
+				return err
+			}
+			if err := flags.tokens.checkSupport(ctx, c, realmPath); err != nil {
 				return err
 			}
 			if err := ensureOpenIDProvider(ctx, env, c, realmPath, *consent || *service); err != nil {
@@ -165,6 +171,7 @@ const defaultRefreshMaxSeconds = 30 * 24 * 60 * 60
 // usernames. That release also lacks offline access and the absolute refresh token lifetime.
 func createOpenIDProvider(ctx context.Context, env Env, c *client.Client, realmPath string) error {
 	create := func(extensions map[string]any) error {
+		extensions["scopeClaim"] = "string"
 		body, err := json.Marshal(map[string]map[string]any{
 			"consent": {"clientsCanSkipConsent": true}, "advancedOAuth2Config": {"supportedScopes": defaultScopes()},
 			"advancedOIDCConfig": {"alwaysAddClaimsToToken": true}, // many applications never call the userinfo endpoint

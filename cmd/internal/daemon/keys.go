@@ -53,6 +53,7 @@ type documentStore interface {
 type realmSettings interface {
 	SettingsIncludingInactive(ctx context.Context, r realm.Name) (*realm.Settings, error)
 	MaxTokenLifetime(ctx context.Context, r realm.Name) (time.Duration, error)
+	MaxAccessTokenLifetime(ctx context.Context, r realm.Name) (time.Duration, error)
 }
 
 // keyManager provides this member's signing and encryption keys. It caches the key rings from the
@@ -85,7 +86,7 @@ type keySet struct {
 	sessionKeys    session.TokenKeys
 	clientSideKeys *clientside.Keys
 	grants         *grant.Keys
-	signers        map[clientside.Algorithm]jose.Signer // ID token signers by algorithm
+	signers        map[signerID]jose.Signer // signers of ID tokens and JWT access tokens
 	jwks           *jose.JSONWebKeySet
 }
 

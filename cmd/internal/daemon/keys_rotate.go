@@ -152,7 +152,11 @@ func (k *keyManager) rotateRing(ctx context.Context, purpose clientside.RingID, 
 			return ring, k.reloadIfStale(ctx)
 		}
 		if purpose == clientside.GrantSigning {
-			ring = ring.DropOldestIfFull(k.now(), idTokenVerificationPeriod)
+			period, err := k.verificationPeriod(ctx)
+			if err != nil {
+				return clientside.Ring{}, err
+			}
+			ring = ring.DropOldestIfFull(k.now(), period)
 		}
 		if _, ok := ring.Announced(); !ok && private == nil {
 			if private, err = k.generatePrivateKeys(purpose, ring, extraAlgorithms); err != nil {

@@ -120,6 +120,13 @@ func (o *oneRealm) SettingsIncludingInactive(_ context.Context, r realm.Name) (*
 	return &o.settings, nil
 }
 
+func (o *oneRealm) MaxAccessTokenLifetime(context.Context, realm.Name) (time.Duration, error) {
+	if o.settings.Provider == nil {
+		return 0, nil
+	}
+	return o.settings.Provider.AccessTokenLifetime, nil
+}
+
 func (o *oneRealm) MaxTokenLifetime(context.Context, realm.Name) (time.Duration, error) {
 	if o.settings.Provider == nil {
 		return 0, nil

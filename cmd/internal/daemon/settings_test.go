@@ -271,7 +271,7 @@ func (s *site) define(path, body string) {
 func effects() map[string]func(*testing.T, *site) {
 	all := map[string]func(*testing.T, *site){}
 	for _, some := range []map[string]func(*testing.T, *site){
-		journeyEffects(), lockoutEffects(), loginEffects(), sessionEffects(), quotaEffects(), cookieEffects(), apiEffects(), storeEffects(), clientSideEffects(), suspendEffects(), pageEffects(), askedEffects(), passwordEffects(), administratorEffects(), accountEffects(), mfaEffects(), providerEffects(),
+		journeyEffects(), lockoutEffects(), loginEffects(), sessionEffects(), quotaEffects(), cookieEffects(), apiEffects(), storeEffects(), clientSideEffects(), suspendEffects(), pageEffects(), askedEffects(), passwordEffects(), administratorEffects(), accountEffects(), mfaEffects(), providerEffects(), accessTokenEffects(),
 	} {
 		maps.Copy(all, some)
 	}

@@ -14,7 +14,7 @@ import (
 // codes.
 func (d *Daemon) findOAuthTokenRealm(ctx context.Context, rawToken string) (realm.Name, error) {
 	for _, kind := range [...]grant.Kind{grant.Access, grant.Refresh} {
-		if token, err := d.grants.Open(ctx, kind, rawToken); !errors.Is(err, grant.ErrInvalidToken) {
+		if token, err := d.oauth.OpenToken(ctx, kind, rawToken); !errors.Is(err, grant.ErrInvalidToken) {
 			return token.Realm, err
 		}
 	}

@@ -117,6 +117,9 @@ func (c Config) buildClientBody(r *api.Request, id string, body json.RawMessage,
 	_, _ = rand.Read(w.Salt[:]) // crypto/rand.Read never fails
 	w.NewID, w.Now = uuid.New(), r.Now
 	stored, err := settings.PrepareClientForStorage(id, body, w)
+	if err == nil && requestsJWTs(stored) && !requestsJWTs(w.Previous) {
+		err = c.requireUpgrade(featureJWTAccessTokens)
+	}
 	if err == nil && requiresMFA(stored) && !requiresMFA(w.Previous) {
 		err = c.requireUpgrade("MFA for a client")
 	}

@@ -258,7 +258,7 @@ func (c Config) checkScriptUnused(r *api.Request, id string) error {
 	if _, stock := script.Builtin(id); stock {
 		return nil
 	}
-	if p := r.Settings.Provider; p != nil && strings.EqualFold(p.ClaimsScript, id) {
+	if p := r.Settings.Provider; p != nil && (strings.EqualFold(p.ClaimsScript, id) || strings.EqualFold(p.AccessTokens.Script, id)) {
 		return api.Error{Status: http.StatusConflict, Message: "The script is used by the OAuth2 provider: remove it from the oauth-oidc settings first"}
 	}
 	for _, p := range r.Settings.IdentityProviders {
@@ -271,7 +271,8 @@ func (c Config) checkScriptUnused(r *api.Request, id string) error {
 		return err
 	}
 	for _, d := range clients {
-		if client, err := settings.DecodeStoredClient(d.ID, d.Body); err == nil && client.Overrides != nil && strings.EqualFold(client.Overrides.ClaimsScript, id) {
+		if client, err := settings.DecodeStoredClient(d.ID, d.Body); err == nil && client.Overrides != nil &&
+			(strings.EqualFold(client.Overrides.ClaimsScript, id) || strings.EqualFold(client.Overrides.AccessTokenScript, id)) {
 			return api.Error{Status: http.StatusConflict, Message: "The script is used by client " + api.Shorten(d.ID) + ": change or delete the client first"}
 		}
 	}

@@ -1,10 +1,12 @@
 package admin
 
 import (
+	"encoding/json"
 	"slices"
 
 	"sojourn/http/api"
 	"sojourn/internal/realm"
+	"sojourn/internal/realm/settings"
 )
 
 // requireUpgrade returns a conflict error while the cluster has members of release 0.3.0, which
@@ -18,8 +20,8 @@ func (c Config) requireUpgrade(feature string) error {
 
 // checkNewFeatures rejects a settings change that members of release 0.3.0 would ignore, while the
 // cluster has such members. Those changes are a stricter MFA policy, unique email addresses, using
-// the user's ID as the OpenID Connect sub claim, offline access and an absolute refresh token
-// lifetime.
+// the user's ID as the OpenID Connect sub claim, offline access, an absolute refresh token
+// lifetime and JWT access tokens.
 func (c Config) checkNewFeatures(before, after *realm.Settings) error {
 	oldMFA, newMFA := before.MFA, after.MFA
 	switch {
@@ -31,6 +33,8 @@ func (c Config) checkNewFeatures(before, after *realm.Settings) error {
 		return c.requireUpgrade("The user ID as subject")
 	case changesGrantLifetime(before.Provider, after.Provider):
 		return c.requireUpgrade("Offline access or an absolute refresh token lifetime")
+	case issuesJWTs(after) && !issuesJWTs(before):
+		return c.requireUpgrade(featureJWTAccessTokens)
 	case after.Account.UniqueEmail && !before.Account.UniqueEmail:
 		return c.requireUpgrade("The setting account.uniqueEmail")
 	}
@@ -47,3 +51,13 @@ func changesGrantLifetime(before, after *realm.Provider) bool {
 }
 
 func hasStableSubject(s *realm.Settings) bool { return s.Provider != nil && s.Provider.StableSubject }
+
+const featureJWTAccessTokens = "The JWT format for access tokens"
+
+func issuesJWTs(s *realm.Settings) bool { return s.Provider != nil && s.Provider.AccessTokens.JWT }
+
+// requestsJWTs reports whether a stored OAuth client's own settings select JWT access tokens.
+func requestsJWTs(stored json.RawMessage) bool {
+	c, _ := settings.DecodeStoredClient("", stored) // ignore the error: invalid attributes are treated as absent
+	return realm.Provider{}.ForClient(c).AccessTokens.JWT
+}

@@ -13,6 +13,8 @@ func TestNewFeaturesWaitForAllMembers(t *testing.T) {
 	for _, tt := range []struct{ path, on, off string }{
 		{google, `{"clientId":"c","allowedDomains":["example.com"]}`, `{"clientId":"c"}`},
 		{google, `{"clientId":"c","syncGroups":true}`, `{"clientId":"c"}`},
+		{alphaProvider, `{"coreOAuth2Config":{"statelessTokensEnabled":true}}`, `{}`},
+		{alphaClients + "/app", `{"sojournConfig":{"accessTokenFormat":"jwt"}}`, `{}`},
 		{policy, `{"mfa":{"mode":"always"}}`, `{"mfa":{"mode":"journey"}}`},
 		{policy, `{"mfa":{"mode":"enrolled"}}`, `{}`},
 		{policy, `{"mfa":{"groups":["staff"]}}`, `{}`},

@@ -84,7 +84,7 @@ func clientAttributes(b *clientBuilder) []attribute {
 		lifetimeAttr(groupClientCore, "refreshTokenLifetime", &b.RefreshTokenLifetime, 0).withDescription("The refresh token lifetime for this client. 0 uses the OpenID provider setting."),
 		ignoredAttr(groupClientCore, "agentgroup", nil, "Sojourn has no client groups."),
 		ignoredAttr(groupClientCore, "secretLabelIdentifier", nil, "A client secret is stored with its client, not in a secret store."),
-	}, clientAdvancedAttributes(b), clientOpenIDAttributes(b), clientKeyAttributes(b), clientOverrideAttributes(b), clientSojournAttributes(b))
+	}, clientAdvancedAttributes(b), clientOpenIDAttributes(b), clientKeyAttributes(b), clientOverrideAttributes(b), clientSojournAttributes(b), clientAccessTokenAttributes(b))
 }
 
 // clientAdvancedAttributes defines the settings in an OAuth client's advancedOAuth2ClientConfig
@@ -174,7 +174,7 @@ func clientOverrideAttributes(b *clientBuilder) []attribute {
 	} {
 		classes[kind+"Class"], classes[kind+"PluginType"], scripts[kind+"Script"] = class, "PROVIDER", realm.Unset
 	}
-	classes["accessTokenModificationPluginType"], scripts["accessTokenModificationScript"] = "PROVIDER", realm.Unset
+	classes["accessTokenModificationPluginType"] = "PROVIDER"
 	scripts["accessTokenMayActScript"], scripts["oidcMayActScript"] = realm.Unset, realm.Unset
 	return slices.Concat([]attribute{
 		boolAttr(groupClientOverrides, "providerOverridesEnabled", &b.overridesEnabled).withDescription("Makes the settings in `overrideOAuth2ClientConfig` override the OpenID provider settings for this client."),
@@ -182,9 +182,9 @@ func clientOverrideAttributes(b *clientBuilder) []attribute {
 		boolAttr(groupClientOverrides, "issueRefreshTokenOnRefreshedToken", &o.RotateRefreshTokens).withDescription("Enables refresh token rotation for this client. Requires `providerOverridesEnabled`."),
 		boolAttr(groupClientOverrides, "clientsCanSkipConsent", &o.AllowSkipConsent).withDescription("Lets this client skip the consent page if it has `isConsentImplied`. Requires `providerOverridesEnabled`."),
 		scriptIDAttr(groupClientOverrides, "oidcClaimsScript", &o.ClaimsScript).withDescription("The script that produces the claims for this client. If unset, the OpenID provider's script is used. Requires `providerOverridesEnabled`."),
-	}, ignoredAttrs(groupClientOverrides, "Sojourn does not run Java classes.", classes), ignoredAttrs(groupClientOverrides, "Of AM's OAuth 2.0 scripts, only the OIDC claims script is supported.", scripts),
+	}, ignoredAttrs(groupClientOverrides, "Sojourn does not run Java classes.", classes), ignoredAttrs(groupClientOverrides, "Of AM's OAuth 2.0 scripts, only the OIDC claims script and the access token modification script are supported.", scripts),
 		ignoredAttrs(groupClientOverrides, "These overrides have no effect. See the OpenID provider settings of the same names.", map[string]any{
-			"oidcClaimsPluginType": "PROVIDER", "statelessTokensEnabled": false, "usePolicyEngineForScope": false, "scopesPolicySet": "oauth2Scopes",
+			"oidcClaimsPluginType": "PROVIDER", "usePolicyEngineForScope": false, "scopesPolicySet": "oauth2Scopes",
 			"tokenEncryptionEnabled": false, "enableRemoteConsent": false, "remoteConsentServiceId": nil, "overrideableOIDCClaims": []string{},
 			"useForceAuthnForMaxAge": false, "useForceAuthnForPromptLogin": false, "customLoginUrlTemplate": nil,
 		}))

@@ -121,6 +121,9 @@ func (l Layers) merge() (*builder, []error) {
 		if b.claimsFromJavaClass {
 			provider.ClaimsScript = ""
 		}
+		if b.accessTokenFromJavaClass {
+			provider.AccessTokens.Script = ""
+		}
 		b.Provider = &provider
 	}
 	return b, errs
@@ -184,6 +187,8 @@ type builder struct {
 
 	provider            realm.Provider // used only if the realm has OpenID provider settings
 	claimsFromJavaClass bool           // the claims plugin type is JAVA, so no claims script runs
+
+	accessTokenFromJavaClass bool // likewise for the access token modification script
 }
 
 // newBuilder returns a builder that holds the default settings and the process configuration.

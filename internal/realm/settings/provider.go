@@ -17,6 +17,7 @@ func providerAttributes(b *builder) []attribute {
 	p := &b.provider
 	return slices.Concat(
 		providerCoreAttributes(p), providerAdvancedAttributes(p), providerOpenIDAttributes(p), providerPluginAttributes(b),
+		providerAccessTokenAttributes(b),
 		[]attribute{
 			boolAttr("consent", "clientsCanSkipConsent", &p.AllowSkipConsent).
 				withDescription("Skips the consent page for clients that have `isConsentImplied`."),
@@ -70,7 +71,7 @@ func KeepExtensions(body, stored json.RawMessage) (json.RawMessage, error) {
 		return extensions
 	}
 	written, previous, kept := extensionsOf(body), extensionsOf(stored), map[string]json.RawMessage{}
-	for _, name := range []string{attributeSubject, attributeOfflineAccess, attributeRefreshMaxLifetime} {
+	for _, name := range []string{attributeSubject, attributeOfflineAccess, attributeRefreshMaxLifetime, attributeScopeClaim} {
 		if amjson.IsAbsent(written[name]) {
 			kept[name] = previous[name]
 		}
@@ -94,8 +95,8 @@ func providerCoreAttributes(p *realm.Provider) []attribute {
 		boolAttr(core, "issueRefreshTokenOnRefreshedToken", &p.RotateRefreshTokens).
 			withDescription("Enables refresh token rotation: each refresh issues a new refresh token and " +
 				"invalidates the old one. Refresh tokens of public clients are always rotated."),
-	}, ignoredAttrs(core, "Access tokens are opaque. JWT access tokens, macaroons and token exchange are not supported. Use token introspection.", map[string]any{
-		"statelessTokensEnabled": false, "macaroonTokensEnabled": false, "accessTokenMayActScript": realm.Unset, "oidcMayActScript": realm.Unset,
+	}, ignoredAttrs(core, "Macaroons and token exchange are not supported.", map[string]any{
+		"macaroonTokensEnabled": false, "accessTokenMayActScript": realm.Unset, "oidcMayActScript": realm.Unset,
 	}), ignoredAttrs(core, "Sojourn has no policy engine.", map[string]any{"usePolicyEngineForScope": false, "scopesPolicySet": "oauth2Scopes"}))
 }
 
@@ -124,8 +125,8 @@ func providerAdvancedAttributes(p *realm.Provider) []attribute {
 		"parRequestUriLifetime": 90, "requestObjectProcessing": "OIDC",
 		"nbfClaimRequiredInRequestObject": false, "expClaimRequiredInRequestObject": false,
 		"maxAgeOfRequestObjectNbfClaim": 0, "maxDifferenceBetweenRequestObjectNbfAndExp": 0,
-	}), ignoredAttrs(advanced, "Access tokens are always opaque, so their format is not configurable.", map[string]any{
-		"tokenSigningAlgorithm": "HS256", "tokenCompressionEnabled": false, "tokenEncryptionEnabled": false, "macaroonTokenFormat": "V2", "persistentClaims": []string{},
+	}), ignoredAttrs(advanced, "Compressed or encrypted JWT access tokens, macaroons and persistent claims are not supported.", map[string]any{
+		"tokenCompressionEnabled": false, "tokenEncryptionEnabled": false, "macaroonTokenFormat": "V2", "persistentClaims": []string{},
 	}), ignoredAttrs(advanced, "Mutual TLS (mTLS) client authentication and certificate-bound tokens are not supported.", map[string]any{
 		"tlsCertificateBoundAccessTokensEnabled": true, "tlsCertificateRevocationCheckingEnabled": false, "tlsClientCertificateHeaderFormat": "URLENCODED_PEM",
 	}), ignoredAttrs(advanced, "Sojourn does not run Java classes.", map[string]any{
@@ -184,8 +185,8 @@ func providerOpenIDAttributes(p *realm.Provider) []attribute {
 }
 
 // providerPluginAttributes defines the OpenID provider settings for AM's plugins, which are scripts
-// or Java classes. Only two have an effect and are stored in b: the OIDC claims script, and its
-// plugin type, whose value JAVA disables the script.
+// or Java classes, except for access token modification. Only two have an effect and are stored in
+// b: the OIDC claims script, and its plugin type, whose value JAVA disables the script.
 func providerPluginAttributes(b *builder) []attribute {
 	const group = "pluginsConfig"
 	classes, scripts := map[string]any{}, map[string]any{}
@@ -195,7 +196,6 @@ func providerPluginAttributes(b *builder) []attribute {
 		classes[kind+"Class"] = "org.forgerock.oauth2.core.plugins.registry." + class
 		classes[kind+"PluginType"], scripts[kind+"Script"] = "JAVA", realm.Unset
 	}
-	scripts["accessTokenModificationScript"], classes["accessTokenModificationPluginType"] = realm.Unset, "SCRIPTED"
 	for _, name := range []string{"accessTokenEnricherClass", "accessTokenModifierClass", "oidcClaimsClass", "userCodeGeneratorClass"} {
 		classes[name] = nil
 	}
@@ -204,7 +204,7 @@ func providerPluginAttributes(b *builder) []attribute {
 			withDescription("The ID of the realm's script that produces a user's claims. If the realm has no such script, Sojourn returns AM's default claims."),
 		enumAttr(group, "oidcClaimsPluginType", &b.claimsFromJavaClass, choice[bool]{"SCRIPTED", false}, choice[bool]{"JAVA", true}, choice[bool]{"PROVIDER", false}).
 			withDescription("With `JAVA`, Sojourn skips the claims script and returns AM's default claims."),
-	}, ignoredAttrs(group, "Sojourn does not run Java classes.", classes), ignoredAttrs(group, "Of AM's OAuth 2.0 scripts, only the OIDC claims script is supported.", scripts))
+	}, ignoredAttrs(group, "Sojourn does not run Java classes.", classes), ignoredAttrs(group, "Of AM's OAuth 2.0 scripts, only the OIDC claims script and the access token modification script are supported.", scripts))
 }
 
 // ignoredAttrs defines several AM settings that have no effect in Sojourn for the same reason.

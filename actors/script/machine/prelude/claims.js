@@ -67,11 +67,34 @@ const parseClientProperties = (all) => {
   return toJava(found);
 };
 
-const claimsBindings = ({ user, told: defaultClaims, scopes: requestedScopes, client, address, headers, parameters }) => {
+// AccessToken is the binding of an access token modification script. It only records changes: the server
+// decides which of them apply.
+class AccessToken extends JavaObject {
+  #claims;
+  #scopes;
+  #changes = new Map();
+  constructor(claims, scopes) { super(); this.#claims = new Map(Object.entries(claims)); this.#scopes = scopes; }
+  static changesOf(token) { return Object.fromEntries(token.#changes); }
+  setField(name, value) { for (const map of [this.#claims, this.#changes]) map.set(String(name), toPlain(value) ?? null); }
+  setFields(fields) { for (const [name, value] of Object.entries(toPlain(fields))) this.setField(name, value); }
+  removeField(name) { this.setField(name, null); }
+  getField(name) { return toJava(this.#claims.get(String(name)) ?? null); }
+  getScope() { return this.#scopes; }
+  getClientId() { return this.getField('client_id'); }
+  getResourceOwnerId() { return this.getField('sub'); }
+  getRealm() { return this.getField('realm'); }
+  getGrantType() { return this.getField('grant_type'); }
+  getAuthGrantId() { return this.getField('authGrantId'); }
+  getTokenName() { return this.getField('tokenName'); }
+}
+
+const claimsBindings = ({ accessToken, user, told: defaultClaims, scopes: requestedScopes, client, address, headers, parameters }) => {
   const collectionOf = isLegacy ? setOf : listOf;
   return {
     claims: toJava(defaultClaims), scopes: collectionOf(requestedScopes || []), requestedClaims: mapOf({}), claimsLocales: listOf([]), claimLocales: listOf([]),
     identity: isLegacy ? new AMIdentity(user) : new ScriptedIdentity(user),
+    ...(accessToken ? { accessToken: new AccessToken(accessToken, collectionOf(requestedScopes || [])) } : {}),
+    ...(accessToken && !user ? { identity: null } : {}),
     requestProperties: mapOf({ requestUri: address, realm: currentRun.realm, requestParams: toMultiValueMap(parameters, false), requestHeaders: toMultiValueMap(lowercaseKeys(headers || {}), true) }),
     clientProperties: immutableMap(Object.entries({
       clientId: toJavaString(client.id), allowedGrantTypes: collectionOf(client.grants || []), allowedScopes: collectionOf(client.scopes || []), allowedResponseTypes: collectionOf(['code']),

@@ -43,7 +43,7 @@ globalThis.__begin = (text) => {
       callHost('log', 'info', `audit: ${formatLogArgument(audit)}`);
     }
     if (world.claims) {
-      result.claims = extractClaims(value);
+      result.claims = world.claims.accessToken ? AccessToken.changesOf(bindings.accessToken) : extractClaims(value);
       result.outcome = outcome; // only read by the test that lists the available bindings
     } else if (world.profile) {
       if (!isPlain(toPlain(value))) throw new Error('Script must end with an object.');

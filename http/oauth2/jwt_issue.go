@@ -1,0 +1,134 @@
+package oauth2
+
+import (
+	"cmp"
+	"context"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+
+	"sojourn/actors/script"
+	"sojourn/cts/grant"
+	"sojourn/http/api"
+)
+
+const (
+	// AccessTokenType is the typ header of a JWT access token (RFC 9068 section 2.1).
+	AccessTokenType = "at+jwt"
+	// claimReference holds the encrypted grant. This server validates a JWT access token by its
+	// signature and this claim, so the checks are those of an opaque token and nothing is stored.
+	claimReference = "sojournGrant"
+	// maxAccessTokenBytes limits the size of a JWT access token, which grows with a user's groups.
+	maxAccessTokenBytes = 32 << 10
+)
+
+// isProtocolClaim reports whether only the server may set the named claim of an access token. It
+// ignores case, as some JSON parsers do.
+func isProtocolClaim(name string) bool {
+	return slices.ContainsFunc([]string{
+		"iss", "sub", "aud", "exp", "iat", "nbf", "jti", "client_id", "azp", "scope", "auth_time", "acr", "amr", "cnf", "sid", "events",
+		"tokenName", "realm", "authGrantId", "grant_type", "subname", "subid", claimReference,
+	}, func(reserved string) bool { return strings.EqualFold(reserved, name) })
+}
+
+// issueAccessToken returns an access token for g in the client's format. userClaims is the result
+// of tokenUserClaims.
+func (tr tokenRequest) issueAccessToken(g grant.Grant, u user, userClaims map[string]json.RawMessage) (string, error) {
+	g.Nonce, g.Methods = "", "" // only ID tokens need these fields, so keep the access token small
+	if !tr.useJWT {
+		return tr.config.Grants.Seal(grant.Token{Grant: g, Kind: grant.Access}, tr.provider.AccessTokenLifetime), nil
+	}
+	claims := tr.grantClaims(g)
+	if g.Username != "" {
+		addUserClaims(claims, g, u, userClaims)
+	}
+	if err := tr.runAccessTokenScript(claims, g, u); err != nil {
+		return "", err
+	}
+	reference, issued, expires := tr.config.Grants.SealJWTReference(g, tr.provider.AccessTokenLifetime)
+	claims[claimReference], claims["jti"], claims["iat"], claims["exp"] = reference, halfHash(reference), issued.Unix(), expires.Unix()
+	payload, err := json.Marshal(claims)
+	if err != nil {
+		return "", fmt.Errorf("write an access token: %w", err)
+	}
+	token, err := tr.config.Signer.SignAccessToken(tr.r.Context(), tr.provider.AccessTokens.Algorithm, payload)
+	if len(token) > maxAccessTokenBytes {
+		return "", invalidRequest("The access token would exceed 32 KiB: omit the scope groups, add fewer claims by script, or use opaque access tokens")
+	}
+	return token, err
+}
+
+// grantClaims returns the access token claims that follow from g alone. Nonstandard claims use
+// PingAM's names.
+func (tr tokenRequest) grantClaims(g grant.Grant) map[string]any {
+	claims := map[string]any{
+		"iss": tr.issuer(tr.r), "sub": g.Client, "aud": audienceClaim(g), "client_id": g.Client,
+		"tokenName": "access_token", "realm": g.Realm, "authGrantId": hex.EncodeToString(g.ID[:]), "grant_type": tr.grantType,
+	}
+	if tr.provider.AccessTokens.ScopeAsString {
+		claims["scope"] = strings.Join(g.Scopes, " ")
+	} else {
+		claims["scope"] = append([]string{}, g.Scopes...)
+	}
+	if tr.provider.IncludeSubname {
+		claims["subname"] = cmp.Or(g.Username, g.Client)
+	}
+	return claims
+}
+
+// addUserClaims adds the claims about g's user to an access token's claims. about holds the claims
+// of the ID token, so that both tokens agree.
+func addUserClaims(claims map[string]any, g grant.Grant, u user, about map[string]json.RawMessage) {
+	claims["sub"], claims["auth_time"] = about["sub"], g.AuthTime.Unix()
+	if g.ACR != "" {
+		claims["acr"] = g.ACR
+	}
+	if !slices.Contains(g.Scopes, "groups") {
+		return
+	}
+	if groups, ok := about["groups"]; ok {
+		claims["groups"] = groups
+	} else {
+		claims["groups"] = append([]string{}, u.Groups()...)
+	}
+}
+
+// runAccessTokenScript applies the access token modification script, if there is one, to claims. It
+// logs and ignores changes to protocol claims.
+func (tr tokenRequest) runAccessTokenScript(claims map[string]any, g grant.Grant, u user) error {
+	r, c, id := tr.r, tr.client, tr.provider.AccessTokens.Script
+	if id == "" || tr.config.Claims == nil {
+		return nil
+	}
+	headers, parameters, err := scriptVisibleRequest(r)
+	if err != nil {
+		return err
+	}
+	changes, _, err := tr.config.Claims(r.Context(), r.Realm, id, script.ClaimsInput{
+		AccessToken: claims, User: u.Name, BaseClaims: map[string]any{}, Scopes: g.Scopes, RequestPath: r.HTTP.URL.Path, Headers: headers, Parameters: parameters,
+		Client: scriptClient(c),
+	}, func(ctx context.Context) (map[string]string, error) {
+		if g.Username == "" {
+			return nil, nil
+		}
+		return tr.grantSessionProperties(ctx, g)
+	})
+	if err != nil { // a token without the script's changes could grant too much
+		return fmt.Errorf("run the access token modification script: %w", err)
+	}
+	for name, value := range changes {
+		switch {
+		case isProtocolClaim(name):
+			r.Logger().LogAttrs(r.Context(), r.WarnLevel(), "ignored a script's change to a protocol claim of an access token: remove the change from the script",
+				slog.String("script", id), slog.String("claim", api.Shorten(name)))
+		case string(value) == "null":
+			delete(claims, name)
+		default:
+			claims[name] = value
+		}
+	}
+	return nil
+}

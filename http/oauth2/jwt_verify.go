@@ -1,0 +1,147 @@
+package oauth2
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/go-jose/go-jose/v4"
+
+	"sojourn/cts/grant"
+	"sojourn/http/wire"
+)
+
+// verifiedJWT is a JWT access token whose signature has been verified.
+type verifiedJWT struct {
+	sum  [sha256.Size]byte   // hash of the whole token
+	keys *jose.JSONWebKeySet // the key set that verified the token
+	// reference is the encrypted grant, from the claim claimReference.
+	reference string
+	// customClaims holds the groups and a script's claims, as JSON members that each start with a
+	// comma.
+	customClaims []byte
+}
+
+// verifiedJWTs caches signature checks, which cost several times as much as the rest of an
+// introspection. Each token has one slot. Expiry and revocation are never cached.
+type verifiedJWTs [4096]atomic.Pointer[verifiedJWT]
+
+// maxCachedJWTBytes is the size of the largest token that is cached, which bounds the cache's memory.
+const maxCachedJWTBytes = 4 << 10
+
+// isJWT distinguishes a JWT from an opaque token, which has no dots.
+func isJWT(rawToken string) bool { return strings.Contains(rawToken, ".") }
+
+// OpenToken is grant.Service.Open for tokens that clients present: it also accepts a JWT where kind
+// is grant.Access. It does not check the token's realm, client or user.
+func (s *Server) OpenToken(ctx context.Context, kind grant.Kind, rawToken string) (grant.Token, error) {
+	if kind != grant.Access || !isJWT(rawToken) {
+		return s.config.Grants.Open(ctx, kind, rawToken)
+	}
+	verified, err := s.verifyJWT(ctx, rawToken)
+	if err != nil {
+		return grant.Token{}, err
+	}
+	t, err := s.config.Grants.Open(ctx, grant.JWTReference, verified.reference)
+	t.Kind = grant.Access
+	return t, err
+}
+
+// verifyJWT checks the type and signature of a JWT access token. It returns grant.ErrInvalidToken
+// if either is wrong.
+func (s *Server) verifyJWT(ctx context.Context, rawToken string) (*verifiedJWT, error) {
+	if len(rawToken) > maxAccessTokenBytes {
+		return nil, grant.ErrInvalidToken
+	}
+	sum := sha256.Sum256([]byte(rawToken))
+	slot := &s.verifiedJWTs[int(binary.BigEndian.Uint16(sum[:]))%len(s.verifiedJWTs)]
+	if cached := slot.Load(); cached != nil && cached.sum == sum {
+		if keys, err := s.config.Signer.Public(ctx); err == nil && keys == cached.keys {
+			return cached, nil
+		}
+	}
+	signed, err := jose.ParseSignedCompact(rawToken, signingAlgorithms())
+	if err != nil || !hasAccessTokenType(signed) {
+		return nil, grant.ErrInvalidToken
+	}
+	var claims map[string]json.RawMessage
+	verified := &verifiedJWT{sum: sum}
+	if json.Unmarshal(signed.UnsafePayloadWithoutVerification(), &claims) != nil || json.Unmarshal(claims[claimReference], &verified.reference) != nil {
+		return nil, grant.ErrInvalidToken
+	}
+	// Open the reference before checking the signature. That rejects forgeries cheaply, and reports
+	// an outage if this member is partitioned and may have missed a key rotation.
+	if _, err := s.config.Grants.Open(ctx, grant.JWTReference, verified.reference); err != nil {
+		return nil, err
+	}
+	if verified.keys, err = s.config.Signer.Public(ctx); err != nil {
+		return nil, err
+	}
+	if verifySignature(signed, verified.keys) == nil {
+		return nil, grant.ErrInvalidToken
+	}
+	verified.customClaims = encodeCustomClaims(claims)
+	if len(rawToken) <= maxCachedJWTBytes {
+		slot.Store(verified)
+	}
+	return verified, nil
+}
+
+func hasAccessTokenType(signed *jose.JSONWebSignature) bool {
+	return signed.Signatures[0].Header.ExtraHeaders[jose.HeaderType] == AccessTokenType
+}
+
+// verifySignature returns the payload of a JWT, or nil unless one of keys has signed it with the
+// algorithm that the key declares.
+func verifySignature(signed *jose.JSONWebSignature, keys *jose.JSONWebKeySet) []byte {
+	header := signed.Signatures[0].Header
+	for _, key := range keys.Key(header.KeyID) {
+		if key.Algorithm != "" && key.Algorithm != header.Algorithm {
+			continue
+		}
+		if payload, err := signed.Verify(key); err == nil {
+			return payload
+		}
+	}
+	return nil
+}
+
+// encodeCustomClaims returns the claims that an introspection response does not already have, as
+// JSON members that each start with a comma.
+func encodeCustomClaims(claims map[string]json.RawMessage) []byte {
+	var b []byte
+	for _, name := range slices.Sorted(maps.Keys(claims)) {
+		isResponseField := slices.ContainsFunc([]string{"active", "user_id", "username", "token_type", "auth_level", "expires_in"},
+			func(field string) bool { return strings.EqualFold(field, name) })
+		if !isResponseField && !isProtocolClaim(name) {
+			b = append(append(wire.AppendString(append(b, ','), name), ':'), claims[name]...)
+		}
+	}
+	return b
+}
+
+// appendAccessClaims adds the audience of the valid access token t to an introspection response,
+// and the custom claims if the token is a JWT. response is a complete JSON object.
+func (s *Server) appendAccessClaims(ctx context.Context, response []byte, t grant.Token, rawToken string) ([]byte, error) {
+	if t.Kind != grant.Access {
+		return response, nil
+	}
+	audience, err := json.Marshal(audienceClaim(t.Grant))
+	if err != nil {
+		return nil, err
+	}
+	b := append(append(response[:len(response)-1], `,"aud":`...), audience...)
+	if isJWT(rawToken) {
+		verified, err := s.verifyJWT(ctx, rawToken)
+		if err != nil {
+			return nil, err
+		}
+		b = append(b, verified.customClaims...)
+	}
+	return append(b, '}'), nil
+}
