@@ -172,3 +172,22 @@ func TestEmailVerified(t *testing.T) {
 		}
 	}
 }
+
+func TestScriptedSubjectIsRecordedInGrant(t *testing.T) {
+	for sub, want := range map[string]string{"E-1017": "E-1017", "ann": ""} {
+		p := realm.Provider{ClaimsScript: "script"}
+		tr := tokenRequest{client: &realm.Client{ID: "app"}, provider: p, Server: &Server{config: Config{
+			Claims: func(context.Context, realm.Name, string, script.ClaimsInput, func(context.Context) (map[string]string, error)) (map[string]json.RawMessage, bool, error) {
+				return map[string]json.RawMessage{"sub": json.RawMessage(`"` + sub + `"`)}, true, nil
+			},
+		}}}
+		tr.r = &api.Request{
+			HTTP:     httptest.NewRequestWithContext(t.Context(), "GET", "/am/oauth2/access_token", nil),
+			Settings: &realm.Settings{Deployment: realm.DefaultDeployment(), Provider: &p},
+		}
+		g := grant.Grant{Username: "ann", Scopes: []string{scopeOpenID}}
+		if _, err := tr.idTokenUserClaims(&g, user{Identity: ann()}); err != nil || g.Subject != want {
+			t.Errorf("the script sets sub to %q, and the grant records %q: %v", sub, g.Subject, err)
+		}
+	}
+}

@@ -40,5 +40,5 @@ func (tr tokenRequest) logRefusedGrant(grantType string, err error) {
 		level = max(level, slog.LevelInfo)
 	}
 	tr.r.Logger().LogAttrs(tr.r.Context(), level, "refused a token request",
-		slog.String("application", tr.client.ID), slog.String("grant_type", api.Shorten(grantType)), slog.String("why", why))
+		slog.String("application", tr.client.ID), slog.String("grantType", api.Shorten(grantType)), slog.String("why", why))
 }
