@@ -186,7 +186,7 @@ func TestScriptedSubjectIsRecordedInGrant(t *testing.T) {
 			Settings: &realm.Settings{Deployment: realm.DefaultDeployment(), Provider: &p},
 		}
 		g := grant.Grant{Username: "ann", Scopes: []string{scopeOpenID}}
-		if _, err := tr.idTokenUserClaims(&g, user{Identity: ann()}); err != nil || g.Subject != want {
+		if _, err := tr.tokenUserClaims(&g, user{Identity: ann()}); err != nil || g.Subject != want {
 			t.Errorf("the script sets sub to %q, and the grant records %q: %v", sub, g.Subject, err)
 		}
 	}
