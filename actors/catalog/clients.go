@@ -3,6 +3,8 @@ package catalog
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"sojourn/internal/realm"
@@ -44,6 +46,26 @@ func (c *Catalog) Client(ctx context.Context, r realm.Name, id string) (*realm.C
 		return nil, fmt.Errorf("%w: %q is inactive", realm.ErrNoClient, id)
 	}
 	return found.Client, nil
+}
+
+// ActiveClients returns a new slice with a realm's active OAuth clients, sorted by ID. The clients
+// are shared and must not be modified.
+func (c *Catalog) ActiveClients(ctx context.Context, r realm.Name) ([]*realm.Client, error) {
+	cache, _, err := c.loadActiveRealm(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	set, err := c.loadClients(ctx, cache, r)
+	if err != nil {
+		return nil, err
+	}
+	var active []*realm.Client
+	for _, id := range slices.Sorted(maps.Keys(set.byID)) {
+		if client := set.byID[id].Client; !client.Disabled {
+			active = append(active, client)
+		}
+	}
+	return active, nil
 }
 
 // AllowsClientOrigin reports whether any active OAuth client of the realm allows CORS requests from

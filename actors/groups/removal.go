@@ -33,7 +33,8 @@ func (s *Service) Delete(ctx context.Context, r realm.Name, name string, p realm
 }
 
 // Rename moves a group's ID, description and members to an unused name. Its results are like those
-// of Delete. It refuses a name that would change what the realm's settings grant or require.
+// of Delete. It refuses a name that would change what the realm's settings or clients grant or
+// require.
 func (s *Service) Rename(ctx context.Context, r realm.Name, settings *realm.Settings, name, newName string, p realm.Precondition, actor account.Actor) (g Group, done bool, err error) {
 	if err := identity.CheckGroupName(newName); err != nil {
 		return g, false, err
@@ -85,7 +86,7 @@ func (s *Service) checkNewName(ctx context.Context, r realm.Name, settings *real
 	if policy := (realm.MFA{Groups: settings.MFA.Groups}); policy.IsRequired(realm.User, from) && !policy.IsRequired(realm.User, to) {
 		return &StateError{fmt.Sprintf("Renaming %q to %q would exempt its members from the MFA policy: first require MFA for the new name", name, newName)}
 	}
-	return nil
+	return s.checkClientAccess(ctx, r, name, newName)
 }
 
 func nameTaken(name string) error {

@@ -36,6 +36,10 @@ type Guard struct {
 	// upgrade. That release does not record how a user authenticated, which affects the check for a
 	// second factor.
 	Mixed func() bool
+	// OnAccessDenied is called for each request whose user is in none of the allowed groups.
+	OnAccessDenied func(r *api.Request, host, username string, allowed realm.AllowedGroups)
+	// ShowAccessDenied renders the 403 page for such a user, with a link to logoutURL.
+	ShowAccessDenied func(r *api.Request, host, username, logoutURL string)
 
 	firstRealm atomic.Pointer[realm.Name] // realm of the first user allowed by a request without a realm parameter
 }
@@ -69,7 +73,8 @@ func (g *Guard) Serve(r *api.Request, routeErr error) {
 }
 
 // allowOrStepUp responds with 200 and the user's identity headers. If the session does not meet its
-// realm's MFA policy, it requires step-up authentication instead.
+// realm's MFA policy, it requires step-up authentication instead. A user who is in none of the
+// allowed groups gets 403.
 func (g *Guard) allowOrStepUp(r *api.Request, orig originalRequest, sess session.Session) error {
 	settings, err := r.RealmSettings(sess.Principal.Realm)
 	if err != nil {
@@ -81,6 +86,12 @@ func (g *Guard) allowOrStepUp(r *api.Request, orig originalRequest, sess session
 	}
 	if stepUp != nil {
 		requireLogin(r, orig, stepUp)
+		return nil
+	}
+	if allowed, err := g.isInAllowedGroup(r, orig, sess); err != nil {
+		return err
+	} else if !allowed {
+		g.denyAccess(r, orig, sess, settings)
 		return nil
 	}
 	groups, err := g.listGroups(r, sess, settings)
@@ -225,24 +236,27 @@ func canReturnAfterLogin(r *api.Request, orig originalRequest, root *realm.Setti
 	return root.AllowsGoto(orig.url)
 }
 
-// loginPageURL returns the realm's custom login page if it has one. Otherwise it returns the
-// built-in login page at the public URL, or at the request's host if no public URL is configured.
+// loginPageURL returns the realm's custom login page if it has one, and otherwise the built-in one.
 func loginPageURL(r *api.Request, settings *realm.Settings) (*url.URL, error) {
-	rawURL := settings.LoginPage
-	if rawURL == "" {
-		site := settings.Deployment.PublicOrigin
-		if site == "" {
-			site = "http://" + r.HTTP.Host
-			if r.HTTP.TLS != nil {
-				site = "https://" + r.HTTP.Host
-			}
-			if u, err := url.Parse(site); err == nil && !isLoopbackHost(u.Hostname()) {
-				r.WarnOnce("forward auth at "+site, "forward auth redirects to the host name that the proxy uses, which browsers may not reach: set http.publicURL", slog.String("login", site))
-			}
-		}
-		rawURL = site + r.Base + "/XUI/"
+	if settings.LoginPage != "" {
+		return url.Parse(settings.LoginPage)
 	}
-	return url.Parse(rawURL)
+	return url.Parse(siteURL(r, settings) + r.Base + "/XUI/")
+}
+
+// siteURL returns the public URL, or the request's origin if no public URL is configured.
+func siteURL(r *api.Request, settings *realm.Settings) string {
+	if settings.Deployment.PublicOrigin != "" {
+		return settings.Deployment.PublicOrigin
+	}
+	site := "http://" + r.HTTP.Host
+	if r.HTTP.TLS != nil {
+		site = "https://" + r.HTTP.Host
+	}
+	if u, err := url.Parse(site); err == nil && !isLoopbackHost(u.Hostname()) {
+		r.WarnOnce("forward auth at "+site, "forward auth redirects to the host name that the proxy uses, which browsers may not reach: set http.publicURL", slog.String("login", site))
+	}
+	return site
 }
 
 // isLoopbackHost reports whether host is "localhost" or a loopback IP address.

@@ -7,15 +7,17 @@ import (
 	"strings"
 
 	"sojourn/http/api"
+	"sojourn/internal/realm"
 )
 
 // Path is the path of the forward auth endpoint, relative to the context path.
 const Path = "/forward-auth"
 
-// originalRequest is the application request that a proxy wants authorized, together with the realm
-// and acr (authentication level or journey name) that the proxy requires of the session.
+// originalRequest is the application request that a proxy wants authorized, together with the realm,
+// acr (authentication level or journey name) and groups that the proxy requires of the session.
 type originalRequest struct {
 	realm, acr string
+	groups     realm.AllowedGroups
 
 	method string
 	url    string // absolute URL, or empty if the proxy sent none
@@ -30,7 +32,7 @@ func parseOriginalRequest(r *http.Request, q api.Query) (originalRequest, bool) 
 	_, path, _ := strings.Cut(r.URL.EscapedPath(), Path)
 	proxyType, rest, hasPath := strings.Cut(strings.TrimPrefix(path, "/"), "/")
 	proxyType, requirements, _ := strings.Cut(proxyType, ";")
-	orig := originalRequest{realm: q.Get("realm"), acr: q.Get("acr")}
+	orig := originalRequest{realm: q.Get("realm"), acr: q.Get("acr")}.withGroups(q.All(func(name string) bool { return name != paramGroup })[paramGroup])
 	switch proxyType {
 	case "":
 		orig.method = cmp.Or(h.Get("X-Forwarded-Method"), http.MethodGet)
@@ -48,7 +50,8 @@ func parseOriginalRequest(r *http.Request, q api.Query) (originalRequest, bool) 
 		if r.URL.RawQuery != "" {
 			uri += "?" + r.URL.RawQuery
 		}
-		return originalRequest{realm: params.Get("realm"), acr: params.Get("acr"), method: r.Method, url: absoluteURL(h.Get("X-Forwarded-Proto"), r.Host, uri), envoy: true}, err == nil
+		orig = originalRequest{realm: params.Get("realm"), acr: params.Get("acr"), method: r.Method, url: absoluteURL(h.Get("X-Forwarded-Proto"), r.Host, uri), envoy: true}
+		return orig.withGroups(params[paramGroup]), err == nil
 	}
 	return originalRequest{}, false
 }

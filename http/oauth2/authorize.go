@@ -157,6 +157,9 @@ func (f *authorizeFlow) run() (code string, err error) {
 	if next != nil {
 		return "", f.redirectToLogin(*next)
 	}
+	if !f.admit(f.r, f.client, u) {
+		return "", f.denyAccess(u)
+	}
 	if pageShown, err := f.checkConsent(sess, u); err != nil || pageShown {
 		return "", err
 	}

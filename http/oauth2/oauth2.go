@@ -6,6 +6,7 @@
 //	    parseAuthRequest     errors produce a page, never a redirect
 //	    validateAuthRequest  from here on, errors go to the redirect URI
 //	    missingLogin         redirect to the login page if the session is insufficient
+//	    admit                refuse a user who is in none of the client's allowed groups
 //	    issueCode            create the authorization code
 //	  token                exchange a code or refresh token for tokens
 //	  userinfo, introspect, revoke, endSession
@@ -96,6 +97,9 @@ type Pages interface {
 	// ShowConsent renders a page that asks the user to grant scopes to the client. The page posts
 	// the request parameters in fields back to the same URL, with decision=allow or decision=deny.
 	ShowConsent(r *api.Request, c *realm.Client, scopes []string, fields url.Values)
+	// ShowAccessDenied renders a page with status 403 for a user who may not use the client. fields
+	// holds the request's parameters, so that the user can repeat it with another account.
+	ShowAccessDenied(r *api.Request, c *realm.Client, username string, fields url.Values)
 	// ShowAuthorizeError renders an error page with status 400 for an invalid request. The user is
 	// not redirected to the client.
 	ShowAuthorizeError(r *api.Request, message string)
@@ -127,6 +131,8 @@ type Config struct {
 	// upgrade. That release does not record how a user authenticated, which affects the check for a
 	// second factor.
 	Mixed func() bool
+	// OnAccessDenied, if not nil, is called for each user who is in none of a client's allowed groups.
+	OnAccessDenied func(r *api.Request, clientID, username string, allowed realm.AllowedGroups)
 	// Claims runs the realm's script with the given ID to compute a user's OpenID Connect claims.
 	// Its result found is false if the script does not exist. The function argument session returns
 	// the properties of the user's session, or nil if the session has ended. If Claims is nil,

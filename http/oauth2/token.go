@@ -253,6 +253,9 @@ func (tr tokenRequest) authorizeUser(g *grant.Grant) (user, error) {
 	if account.Check(u.Identity, account.Proof{Methods: methods}, need) != account.Satisfied {
 		return u, errGrantLacksMFA
 	}
+	if !tr.admit(tr.r, tr.client, u) {
+		return u, errGrantNotAllowed
+	}
 	offline, subject, audience := g.Offline, g.Subject, g.Audience
 	g.Binding = newBinding(tr.client, u, methods)
 	g.Offline, g.Subject, g.Audience = offline, subject, audience

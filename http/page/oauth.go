@@ -40,8 +40,7 @@ func (p *Pages) ShowConsent(r *api.Request, client *realm.Client, scopes []strin
 	if redirectURI, err := url.Parse(fields.Get("redirect_uri")); err == nil && (redirectURI.Scheme == "https" || redirectURI.Scheme == "http") {
 		v.Consent.Host = redirectURI.Hostname()
 	}
-	authorizeURL := r.HTTP.URL.EscapedPath() + querySuffix(authorizeParams(r, fields).Encode())
-	v.SwitchUserURL = v.Base + "/XUI/logout?" + url.Values{"realm": {string(r.Realm)}, "goto": {authorizeURL}}.Encode()
+	v.ClientLogo, v.SwitchUserURL = clientLogo(client), v.switchUserURL(authorizeParams(r, fields))
 	target := r.HTTP.URL.EscapedPath()
 	if realmName := r.Query.Get("realm"); realmName != "" {
 		target += querySuffix(url.Values{"realm": {realmName}}.Encode())

@@ -39,6 +39,8 @@ type Config struct {
 	// Client looks up an OAuth client, so that the login page can show its name. On any error the
 	// page omits the name.
 	Client func(ctx context.Context, r realm.Name, id string) (*realm.Client, error)
+	// AllowedClients, if not nil, lists the OAuth clients that a user may use, for the signed-in page.
+	AllowedClients func(ctx context.Context, r realm.Name, username string) ([]*realm.Client, error)
 	// OnFormRejected, if not nil, is called with the reason when a form is rejected before it
 	// reaches a journey.
 	OnFormRejected func(r *api.Request, reason error)

@@ -56,6 +56,12 @@ type view struct {
 	EncryptedStep        string // the encrypted login step, set if the form may have to be shown again
 	RetryDelayMillis     int64  // delay before an automatic retry, in milliseconds
 
+	ClientLogo template.URL // logo of the OAuth client that the page is about
+	Launchers  []launcher   // applications that the user may open
+	// AtApplicationHost is set if a reverse proxy serves the page at an application's host, where the
+	// script and the icon are not available.
+	AtApplicationHost bool
+
 	links         *realm.TreeLinks
 	appSetup      *wire.Step  // the step with an authenticator app's QR code, if this request skipped it
 	failureReason node.Reason // why the API rejected the last answers

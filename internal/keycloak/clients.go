@@ -171,6 +171,6 @@ func (c clientTranslator) translateFlow() {
 	}
 	if len(c.flows.unknownAuthenticators(flow)) > 0 || len(c.flows.authenticators(flow, false)) == 0 {
 		c.core["status"] = "Inactive"
-		c.warn(`client %s is disabled, because its own authentication flow may restrict access: restrict it, then run "sojourn clients set ID --enabled"`, c.id)
+		c.warn(`client %s is disabled, because its own authentication flow may restrict access: restrict and enable it with "sojourn clients set ID --group NAME --enabled"`, c.id)
 	}
 }

@@ -109,6 +109,8 @@ type Texts struct {
 	ConsentRedirect      string `json:"eitherWay"` // placeholder: {host}
 	RevokeAccessHelp     string `json:"canTakeBack"`
 	Applications         string `json:"applications"`
+	YourApplications     string `json:"yourApplications"`
+	NoAccessTo           string `json:"noAccessTo"` // placeholder: {name}
 	RevokeAccess         string `json:"takeBack"`
 	NoAccount            string `json:"noAccount"`
 	HaveAccount          string `json:"haveAccount"`
@@ -187,6 +189,8 @@ type Texts struct {
 	Saved                Notice `json:"saved"`
 	NotSaved             Notice `json:"notSaved"`
 	Deleted              Notice `json:"deleted"`
+	AccessDenied         Notice `json:"accessDenied"`
+	NoApplicationList    Notice `json:"noApplicationList"`
 	BadApplication       Notice `json:"badApplication"`
 
 	// Rules maps the names of PingAM's input validation rules, such as a minimum password length,

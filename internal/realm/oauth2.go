@@ -103,6 +103,12 @@ type Client struct {
 	Name     map[string]string // display name by locale; "" is the fallback
 	// Description is the client's description for users, by locale.
 	Description map[string]string
+	// Logo is an image data URL, the path of an image on this site, or empty.
+	Logo string
+	// HomeURL is the application's start page, by locale. It is not validated: see LaunchURL.
+	HomeURL map[string]string
+	// AllowedGroups limits which users may use the client.
+	AllowedGroups AllowedGroups
 	// Disabled makes the server treat the client as if it did not exist.
 	Disabled bool
 	// Unenforceable holds the paths of the client's settings that demand a protection that Sojourn

@@ -43,6 +43,10 @@ type oauthClient struct {
 	Journey         string   `json:"journey,omitempty"`
 	RequireMFA      bool     `json:"requireMfa"`
 	StableID        string   `json:"stableId"`
+	Groups          []string `json:"groups"`
+	Name            string   `json:"name,omitempty"`
+	URL             string   `json:"url,omitempty"`
+	HasLogo         bool     `json:"hasLogo"`
 	Issuer          string   `json:"issuer,omitempty"`
 	AuthorizeURL    string   `json:"authorizeURL,omitempty"`
 	TokenURL        string   `json:"tokenURL,omitempty"`
@@ -75,6 +79,7 @@ func decodeOAuthClient(realmPath string, raw json.RawMessage) (oauthClient, erro
 		ID: c.ID, Realm: realmPath, Public: c.Public, Status: statusActive,
 		Redirects: list(c.RedirectURIs), LogoutRedirects: list(c.PostLogoutRedirectURIs), Origins: list(c.Origins), Scopes: list(c.Scopes), Journey: c.Journey,
 		RequireMFA: c.RequireMFA, StableID: c.StableID,
+		Groups: list(c.AllowedGroups), Name: c.Name[""], URL: c.HomeURL[""], HasLogo: c.Logo != "",
 	}
 	app.ineffective = settings.IneffectiveInClient(raw)
 	for _, setting := range app.ineffective {
@@ -199,6 +204,9 @@ func printClient(ctx context.Context, env Env, c *client.Client, app oauthClient
 		{"access tokens", app.AccessTokenFormat},
 		{"journey", app.Journey},
 		{"MFA", mfa},
+		{"groups", quoteGroups(app.Groups)},
+		{"name", app.Name},
+		{"URL", app.URL},
 		{"no effect", strings.Join(app.NoEffect, " ")},
 	} {
 		if line[1] != "" {
@@ -214,7 +222,8 @@ type clientFlags struct {
 	journey                            *string
 	tokens                             tokenFlags
 	// mfa returns the value of --require-mfa, and whether the user passed that flag.
-	mfa func() (required, given bool)
+	mfa    func() (required, given bool)
+	access accessFlags
 }
 
 // addClientFlags registers the flags that "clients add" and "clients set" share.
@@ -223,6 +232,7 @@ func addClientFlags(cmd *cobra.Command) clientFlags {
 	required := fs.Bool("require-mfa", false, "require a login with two factors; --require-mfa=false removes the requirement")
 	return clientFlags{
 		tokens:          addTokenFlags(cmd),
+		access:          addAccessFlags(fs),
 		mfa:             func() (bool, bool) { return *required, fs.Changed("require-mfa") },
 		redirects:       fs.StringArray("redirect", nil, "redirect URI (callback `URL`); repeatable; http://127.0.0.1 without a port matches any port, as does http://localhost for a public client"),
 		logoutRedirects: fs.StringArray("logout-redirect", nil, "post-logout redirect `URL`; repeatable"),
@@ -269,16 +279,21 @@ func (f clientFlags) buildPatch() (clientAttributes, error) {
 	if required, given := f.mfa(); given {
 		body[clientGroupSojourn] = map[string]any{attributeRequireMFA: required}
 	}
-	return body, f.tokens.addTo(body)
+	if err := f.tokens.addTo(body); err != nil {
+		return nil, err
+	}
+	return body, f.access.addTo(body)
 }
 
-// checkMFASupport returns an error if --require-mfa is set and the server runs a release that would
-// ignore the requirement.
-func (f clientFlags) checkMFASupport(ctx context.Context, c *client.Client, realmPath string) (err error) {
+// checkRestrictions returns an error if --require-mfa or --group is set and the server runs a release
+// that would ignore the restriction.
+func (f clientFlags) checkRestrictions(ctx context.Context, env Env, c *client.Client, realmPath string) error {
 	if required, _ := f.mfa(); required {
-		_, err = fetchMFAPolicy(ctx, c, realmPath)
+		if _, err := fetchMFAPolicy(ctx, c, realmPath); err != nil {
+			return err
+		}
 	}
-	return err
+	return f.access.checkGroups(ctx, env, c, realmPath)
 }
 
 // isLoopbackWithoutPort reports whether redirectURI is an http URL with a loopback IP address and
@@ -308,15 +323,17 @@ const (
 
 func newClientsSetCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "set ID", Short: "Change a client's redirect URIs, scopes, journey or MFA requirement", Args: command.RequireArgs("ID"),
-		Long: "Change a client's redirect URIs, scopes, journey or MFA requirement. A flag such as\n" +
+		Use: "set ID", Short: "Change a client's redirect URIs, scopes, allowed groups or other settings", Args: command.RequireArgs("ID"),
+		Long: "Change a client's redirect URIs, scopes, allowed groups or other settings. A flag such as\n" +
 			"--redirect replaces the client's whole stored list instead of adding to it.",
 	}
 	flags := addClientFlags(cmd)
 	enabled := cmd.Flags().Bool("enabled", true, "allow the client to be used; --enabled=false disables it")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if _, mfa := flags.mfa(); len(*flags.redirects)+len(*flags.logoutRedirects)+len(*flags.scopes)+len(*flags.journey) == 0 && !mfa && !flags.tokens.given() && !cmd.Flags().Changed("enabled") {
-			return command.UsageErrorf("nothing to change: pass --enabled, --redirect, --logout-redirect, --scope, --audience, --jwt, --journey or --require-mfa")
+		_, mfa := flags.mfa()
+		hasValues := len(*flags.redirects)+len(*flags.logoutRedirects)+len(*flags.scopes)+len(*flags.journey) > 0
+		if !hasValues && !mfa && !flags.tokens.given() && !flags.access.isAnySet() && !cmd.Flags().Changed("enabled") {
+			return command.UsageErrorf(`nothing to change: pass a flag such as --redirect, --scope or --group; "sojourn clients set --help" lists all`)
 		}
 		patch, err := flags.buildPatch()
 		if err != nil {
@@ -330,7 +347,7 @@ func newClientsSetCommand(env Env, member *command.Member) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := flags.checkMFASupport(ctx, c, realmPath); err != nil {
+			if err := flags.checkRestrictions(ctx, env, c, realmPath); err != nil {
 				return err
 			}
 			if err := flags.tokens.checkSupport(ctx, c, realmPath); err != nil {

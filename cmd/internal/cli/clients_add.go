@@ -44,8 +44,8 @@ offline_access. Users see no consent page unless you pass --consent.`,
 			return command.UsageErrorf("%w", err)
 		case *service == (len(*flags.redirects) > 0):
 			return command.UsageErrorf("pass either --redirect URL or --service; the application's documentation gives its redirect URI (callback URL)")
-		case *service && (*public || *consent || mfa):
-			return command.UsageErrorf("a --service client has a secret and no users: omit --public, --consent and --require-mfa")
+		case *service && (*public || *consent || mfa || len(*flags.access.groups) > 0):
+			return command.UsageErrorf("a --service client has a secret and no users: omit --public, --consent, --group and --require-mfa")
 		}
 		grants := []string{"authorization_code", "refresh_token"}
 		if *service {
@@ -70,7 +70,7 @@ offline_access. Users see no consent page unless you pass --consent.`,
 		}
 		body[clientGroupAdvanced]["grantTypes"], body[clientGroupAdvanced]["isConsentImplied"] = grants, !*consent
 		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
-			if err := flags.checkMFASupport(ctx, c, realmPath); err != nil {
+			if err := flags.checkRestrictions(ctx, env, c, realmPath); err != nil {
 				return err
 			}
 			if err := flags.tokens.checkSupport(ctx, c, realmPath); err != nil {

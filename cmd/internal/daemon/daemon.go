@@ -287,7 +287,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	if err != nil {
 		return nil, err
 	}
-	pages, err := d.newPages(api, catalog)
+	pages, err := d.newPages(api, catalog, users)
 	if err != nil {
 		return nil, err
 	}

@@ -61,7 +61,10 @@ func (d *Daemon) serverConfig(
 	if err != nil {
 		return server.Config{}, err
 	}
-	forward := handler.MountPage(api.AllRealms, (&forwardauth.Guard{User: userStore.Lookup, Mixed: d.isMixedCluster}).Serve)
+	guard := &forwardauth.Guard{
+		User: userStore.Lookup, Mixed: d.isMixedCluster, OnAccessDenied: d.recordAccessDenied("ForwardAuth"), ShowAccessDenied: pages.ShowProxyAccessDenied,
+	}
+	forward := handler.MountPage(api.AllRealms, guard.Serve)
 	var hsts time.Duration
 	if c.HTTP.UsesHTTPS() {
 		hsts = c.HTTP.HSTS
@@ -97,7 +100,7 @@ func (d *Daemon) serverConfig(
 
 // newPages creates the server-rendered HTML pages, such as the login page. The pages call the REST
 // API through handler.
-func (d *Daemon) newPages(handler *api.Handler, catalog *catalog.Catalog) (*page.Pages, error) {
+func (d *Daemon) newPages(handler *api.Handler, catalog *catalog.Catalog, userStore userstore.ByRealm) (*page.Pages, error) {
 	block, err := aes.NewCipher(d.config.Secret.Original().Derive(secret.PageAnswers))
 	if err != nil {
 		return nil, fmt.Errorf("derive login page key: %w", err)
@@ -106,10 +109,14 @@ func (d *Daemon) newPages(handler *api.Handler, catalog *catalog.Catalog) (*page
 	if err != nil {
 		return nil, fmt.Errorf("derive login page key: %w", err)
 	}
-	return page.New(page.Config{API: handler, FormCipher: aead, Site: deploymentSettings(d.config.Config).PublicOrigin, TreeLinks: catalog.TreeLinks, Client: catalog.Client, OnFormRejected: func(r *api.Request, cause error) {
-		req := node.Request{Headers: map[string][]string{node.TransactionHeader: {r.TransactionID()}}, ClientIP: r.ClientIP()}
-		d.logins.History.RecordRefusal(logbook.Login{Realm: string(r.Realm)}, &req, cause)
-	}})
+	return page.New(page.Config{
+		API: handler, FormCipher: aead, Site: deploymentSettings(d.config.Config).PublicOrigin, TreeLinks: catalog.TreeLinks,
+		Client: catalog.Client, AllowedClients: newAllowedClientsLookup(catalog, userStore),
+		OnFormRejected: func(r *api.Request, cause error) {
+			req := node.Request{Headers: map[string][]string{node.TransactionHeader: {r.TransactionID()}}, ClientIP: r.ClientIP()}
+			d.logins.History.RecordRefusal(logbook.Login{Realm: string(r.Realm)}, &req, cause)
+		},
+	})
 }
 
 // deploymentSettings extracts the settings that apply to all realms, such as cookie attributes and

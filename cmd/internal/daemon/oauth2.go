@@ -20,7 +20,7 @@ func (d *Daemon) newOAuthHandler(
 ) (http.Handler, error) {
 	provider, err := oauth2.New(oauth2.Config{
 		Site: issuerBaseURL(d.config.Config, listenAddr), Clients: catalog, Grants: d.grants, Signer: d.keys, Sessions: d.sessions, Pages: pages, Call: client.Call,
-		User: users.Lookup, Revocation: users.Revocation, Mixed: d.isMixedCluster,
+		User: users.Lookup, Revocation: users.Revocation, Mixed: d.isMixedCluster, OnAccessDenied: d.recordAccessDenied("OAuth"),
 		Claims: effect.ClaimsRunner{Scripts: scripts, Users: users, Suffix: d.config.UserSuffix, Program: catalog.LoadScript}.Claims,
 	})
 	if err != nil {

@@ -9,7 +9,7 @@ func actorsRules() importRules {
 			"actors/realm":               {"internal/realm"},
 			"actors/callback":            {"internal/codec"},
 			"actors/account":             {"internal/users/factor", "internal/users/identity", "internal/realm", "cts/session"},
-			"actors/groups":              {"actors/account", "internal/users/identity", "internal/realm"},
+			"actors/groups":              {"actors/account", "internal/users/identity", "internal/realm", "internal/realm/settings"},
 			"actors/tree":                {"internal/mail", "internal/realm", "internal/amjson"},
 			"actors/transaction":         {"internal/realm", "cts/session"},
 			"actors/notify":              {"actors/account", "internal/users/factor", "internal/users/identity", "internal/mail", "actors/node", "internal/realm"},

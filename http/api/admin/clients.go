@@ -4,6 +4,7 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
@@ -111,8 +112,8 @@ func newClientDocument(r *api.Request, id string) realm.Document {
 }
 
 // buildClientBody validates the OAuth client in a request body and returns the JSON to store. It
-// refuses to enable MFA for the client while the cluster has members of release 0.3.0, which would
-// ignore that setting.
+// refuses to enable MFA or a group rule for the client while the cluster has members of release
+// 0.3.0, which would ignore those settings.
 func (c Config) buildClientBody(r *api.Request, id string, body json.RawMessage, w settings.ClientWrite) (json.RawMessage, error) {
 	_, _ = rand.Read(w.Salt[:]) // crypto/rand.Read never fails
 	w.NewID, w.Now = uuid.New(), r.Now
@@ -123,10 +124,22 @@ func (c Config) buildClientBody(r *api.Request, id string, body json.RawMessage,
 	if err == nil && requiresMFA(stored) && !requiresMFA(w.Previous) {
 		err = c.requireUpgrade("MFA for a client")
 	}
+	if err == nil && restrictsUsers(w.Previous, stored) {
+		err = c.requireUpgrade("A group rule for a client")
+	}
 	if found := settings.IneffectiveInClient(stored); err == nil && len(found) > 0 {
 		r.Logger().Warn("an OAuth client is saved with settings that have no effect", "application", id, "settings", fmt.Sprint(found))
 	}
 	return stored, err
+}
+
+// restrictsUsers reports whether the stored client after refuses users whom the stored client before
+// allows.
+func restrictsUsers(before, after json.RawMessage) bool {
+	old, _ := settings.DecodeStoredClient("", before) // ignore the error: invalid attributes are treated as absent
+	c, _ := settings.DecodeStoredClient("", after)
+	return len(c.AllowedGroups) > 0 && len(old.AllowedGroups) == 0 ||
+		slices.ContainsFunc(old.AllowedGroups, func(group string) bool { return !c.AllowedGroups.Allows([]string{group}) })
 }
 
 func requiresMFA(stored json.RawMessage) bool {

@@ -21,6 +21,7 @@ func TestNewFeaturesWaitForAllMembers(t *testing.T) {
 		{policy, `{"mfa":{"role":"support"}}`, `{}`},
 		{"/global-config/services/sojourn", `{"defaults":{"mfa":{"mode":"always"}}}`, `{}`},
 		{alphaProvider, `{"sojournConfig":{"subject":"id"}}`, `{"sojournConfig":{"subject":"username"}}`},
+		{alphaClients + "/app", `{"sojournConfig":{"allowedGroups":["staff"]}}`, `{}`},
 		{alphaClients + "/app", `{"sojournConfig":{"requireMfa":true}}`, `{}`},
 	} {
 		var mixed bool

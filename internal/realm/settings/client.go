@@ -84,7 +84,8 @@ func clientAttributes(b *clientBuilder) []attribute {
 		lifetimeAttr(groupClientCore, "refreshTokenLifetime", &b.RefreshTokenLifetime, 0).withDescription("The refresh token lifetime for this client. 0 uses the OpenID provider setting."),
 		ignoredAttr(groupClientCore, "agentgroup", nil, "Sojourn has no client groups."),
 		ignoredAttr(groupClientCore, "secretLabelIdentifier", nil, "A client secret is stored with its client, not in a secret store."),
-	}, clientAdvancedAttributes(b), clientOpenIDAttributes(b), clientKeyAttributes(b), clientOverrideAttributes(b), clientSojournAttributes(b), clientAccessTokenAttributes(b))
+	}, clientAdvancedAttributes(b), clientOpenIDAttributes(b), clientKeyAttributes(b), clientOverrideAttributes(b), clientSojournAttributes(b),
+		clientAccessTokenAttributes(b), clientAccessAttributes(b))
 }
 
 // clientAdvancedAttributes defines the settings in an OAuth client's advancedOAuth2ClientConfig
@@ -110,7 +111,7 @@ func clientAdvancedAttributes(b *clientBuilder) []attribute {
 		ignoredAttr(groupClientAdvanced, "sectorIdentifierUri", "", "Pairwise subject identifiers are not supported. A user has the same `sub` for all clients."),
 		ignoredAttr(groupClientAdvanced, "mixUpMitigation", false, "Mix-up mitigation is always on: authorization responses include the issuer (`iss`)."),
 	}, ignoredAttrs(groupClientAdvanced, "This client metadata is informational. Sojourn does not use it.", map[string]any{
-		"clientUri": []string{}, "logoUri": []string{}, "policyUri": []string{}, "tosURI": []string{}, "contacts": []string{},
+		"logoUri": []string{}, "policyUri": []string{}, "tosURI": []string{}, "contacts": []string{},
 		"softwareIdentity": "", "softwareVersion": "",
 	}), ignoredAttrs(groupClientAdvanced, "Request URIs, pushed authorization requests (PAR), token exchange and dynamic client registration are not supported.", map[string]any{
 		"requestUris": []string{}, "require_pushed_authorization_requests": false, "tokenExchangeAuthLevel": 0, "updateAccessToken": "",

@@ -128,10 +128,10 @@ func FuzzClient(f *testing.F) {
 
 // bare makes what is empty nil.
 func bare(c realm.Client) realm.Client {
-	for _, list := range []*[]string{&c.RedirectURIs, &c.PostLogoutRedirectURIs, &c.Origins, &c.Properties, &c.Scopes, &c.DefaultScopes, &c.GrantTypes, &c.DefaultACR, &c.Audiences} {
+	for _, list := range []*[]string{&c.RedirectURIs, &c.PostLogoutRedirectURIs, &c.Origins, &c.Properties, &c.Scopes, &c.DefaultScopes, &c.GrantTypes, &c.DefaultACR, &c.Audiences, (*[]string)(&c.AllowedGroups)} {
 		*list = slices.Clip(append([]string{}, *list...))
 	}
-	for _, texts := range []*map[string]string{&c.Name, &c.Description} {
+	for _, texts := range []*map[string]string{&c.Name, &c.Description, &c.HomeURL} {
 		all := map[string]string{}
 		maps.Copy(all, *texts)
 		*texts = all

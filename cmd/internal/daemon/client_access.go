@@ -1,0 +1,45 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+
+	"sojourn/actors/catalog"
+	"sojourn/cmd/internal/daemon/audit"
+	"sojourn/http/api"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
+	"sojourn/internal/users/userstore"
+)
+
+// recordAccessDenied returns a function that writes a refusal by an application's access rule to the
+// log and the audit log. component is the audit log's name for the endpoint.
+func (d *Daemon) recordAccessDenied(component string) func(*api.Request, string, string, realm.AllowedGroups) {
+	return func(r *api.Request, application, username string, allowed realm.AllowedGroups) {
+		r.Logger().LogAttrs(r.Context(), slog.LevelInfo, "denied access to an application, because the user is in none of its allowed groups",
+			slog.String("application", api.Shorten(application)), slog.String("user", username), slog.Any("groups", allowed))
+		d.audit.LogAccessDenied(audit.AccessDenied{
+			Transaction: r.TransactionID(), User: r.Realm.UniversalID(username, d.config.UserSuffix), Application: application,
+			Component: component, ClientIP: r.ClientIP(), Realm: r.Realm,
+		})
+	}
+}
+
+// newAllowedClientsLookup returns a function that lists the active OAuth clients that a user may
+// use. It loads the user only if a client has an access rule.
+func newAllowedClientsLookup(catalog *catalog.Catalog, users userstore.ByRealm) func(context.Context, realm.Name, string) ([]*realm.Client, error) {
+	return func(ctx context.Context, r realm.Name, username string) ([]*realm.Client, error) {
+		clients, err := catalog.ActiveClients(ctx, r)
+		if err != nil || !slices.ContainsFunc(clients, func(c *realm.Client) bool { return len(c.AllowedGroups) > 0 }) {
+			return clients, err
+		}
+		user, err := users.Lookup(ctx, r, username)
+		if err != nil && !errors.Is(err, identity.ErrNotFound) {
+			return nil, err
+		}
+		groups := user.GroupsAndDNs()
+		return slices.DeleteFunc(clients, func(c *realm.Client) bool { return !c.AllowedGroups.Allows(groups) }), nil
+	}
+}

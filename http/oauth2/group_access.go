@@ -1,0 +1,46 @@
+package oauth2
+
+import (
+	"sojourn/cts/grant"
+	"sojourn/http/api"
+	"sojourn/internal/realm"
+)
+
+// Errors for a user who is in none of the client's allowed groups. They do not name the groups.
+var (
+	errUserNotAllowed  = newOAuthError("access_denied", "The user is not in a group that may use this application")
+	errGrantNotAllowed = newOAuthError(errInvalidGrant.code, errUserNotAllowed.description)
+)
+
+// admit reports whether u's current groups allow the use of client c, and records a refusal. Every
+// path that issues a code or a token for a user calls it.
+func (s *Server) admit(r *api.Request, c *realm.Client, u user) bool {
+	allowed := c.AllowedGroups.Allows(u.GroupsAndDNs())
+	if !allowed && s.config.OnAccessDenied != nil {
+		s.config.OnAccessDenied(r, c.ID, u.Name, c.AllowedGroups)
+	}
+	return allowed
+}
+
+// checkGrantAllowed returns an error that matches grant.ErrInvalidToken if the user of g may not use
+// client c. It records no refusal, and loads the user only if the client has an access rule.
+func (s *Server) checkGrantAllowed(r *api.Request, c *realm.Client, g grant.Grant) error {
+	if len(c.AllowedGroups) == 0 {
+		return nil
+	}
+	u, err := s.grantUser(r, g)
+	if err == nil && !c.AllowedGroups.Allows(u.GroupsAndDNs()) {
+		return grant.InvalidTokenError("the user is in none of the client's allowed groups")
+	}
+	return err
+}
+
+// denyAccess shows u that the client is restricted to other users. With prompt=none, which forbids
+// pages, it returns the error for the client instead.
+func (f *authorizeFlow) denyAccess(u user) error {
+	if f.validated.promptNone {
+		return errUserNotAllowed
+	}
+	f.config.Pages.ShowAccessDenied(f.r, f.client, u.Name, f.resubmitParams())
+	return nil
+}

@@ -1,0 +1,48 @@
+package realm
+
+import (
+	"net/url"
+	"slices"
+	"strings"
+)
+
+// AllowedGroups is the access rule of an application: the groups whose members may use it. An empty
+// list allows every user.
+type AllowedGroups []string
+
+// Allows reports whether a user who is a member of groups may use the application. Names are
+// compared as in RoleGroups. An empty name matches no group.
+func (a AllowedGroups) Allows(groups []string) bool {
+	return len(a) == 0 || slices.ContainsFunc(a, func(name string) bool {
+		return name != "" && slices.ContainsFunc(groups, func(group string) bool { return strings.EqualFold(name, group) })
+	})
+}
+
+// LaunchURL returns the URL at which users open the application: home if that is a web URL, and
+// otherwise the origin of the first redirect URI that a browser can open. It returns "" for a client
+// that has neither, and for a client that does not sign users in.
+func (c *Client) LaunchURL(home string) string {
+	if !slices.Contains(c.GrantTypes, "authorization_code") {
+		return ""
+	}
+	if WebOrigin(home) != "" {
+		return home
+	}
+	for _, uri := range c.RedirectURIs {
+		_, isLoopback := stripLoopbackPort(uri)
+		isNative := c.AnyLoopbackPort && (isLoopback || strings.HasPrefix(uri, "http://localhost"))
+		if origin := WebOrigin(uri); origin != "" && !isNative {
+			return origin + "/"
+		}
+	}
+	return ""
+}
+
+// WebOrigin returns the scheme and host of an absolute http or https URL, or "" for any other text.
+func WebOrigin(rawURL string) string {
+	u, err := url.Parse(rawURL)
+	if err != nil || CheckURL(rawURL) != nil || u.Scheme != "https" && u.Scheme != "http" || u.Hostname() == "" {
+		return ""
+	}
+	return u.Scheme + "://" + u.Host
+}
