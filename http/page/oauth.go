@@ -49,7 +49,7 @@ func (p *Pages) ShowConsent(r *api.Request, client *realm.Client, scopes []strin
 		formFields := firstValues(fields)
 		formFields["decision"] = button.decision
 		delete(formFields, "realm")
-		v.Actions = append(v.Actions, action{Text: button.text, URL: target, Post: true, Fields: formFields})
+		v.Actions = append(v.Actions, action{Text: button.text, URL: target, Post: true, Fields: formFields, Repeated: furtherResources(fields)})
 	}
 	v.allowExternalFormAction()
 	v.render(http.StatusOK, "consent")
@@ -70,7 +70,7 @@ func (p *Pages) ShowAuthorizeError(r *api.Request, reason string) {
 func (p *Pages) ShowUnavailable(r *api.Request, err error, fields url.Values) {
 	v := p.newView(r)
 	v.allowExternalFormAction()
-	retry := action{Text: v.Locale.TryAgain, URL: r.HTTP.URL.EscapedPath(), Get: true, Fields: firstValues(authorizeParams(r, fields))}
+	retry := action{Text: v.Locale.TryAgain, URL: r.HTTP.URL.EscapedPath(), Get: true, Fields: firstValues(authorizeParams(r, fields)), Repeated: furtherResources(fields)}
 	if e, _ := r.ToAPIError(err); e.Status == http.StatusServiceUnavailable {
 		v.renderRetry("", retry)
 		return
@@ -161,6 +161,15 @@ func authorizeParams(r *api.Request, fields url.Values) url.Values {
 		params.Set("realm", realmName)
 	}
 	return params
+}
+
+// furtherResources returns the values of the resource parameter that firstValues omits. It is the
+// only parameter of an authorization request that may be repeated (RFC 8707).
+func furtherResources(fields url.Values) url.Values {
+	if resources := fields["resource"]; len(resources) > 1 {
+		return url.Values{"resource": resources[1:]}
+	}
+	return nil
 }
 
 // firstValues converts fields to a map that holds the first value of each key.

@@ -166,3 +166,17 @@ func TestSignInForApplication(t *testing.T) {
 		t.Errorf("whose password is wanted says the application:\n%s", words(page.all("main")[0]))
 	}
 }
+
+// The forms that repeat an authorization request retain all of its resource parameters.
+func TestFormsRetainAllResources(t *testing.T) {
+	g := newGallery(t)
+	token, _ := g.rig.Login("/", "bjensen")
+	for _, state := range []string{"consent", "busy"} {
+		body := g.get(asks(state)+"&resource=a&resource=b&resource=c", as(token)).Body.String()
+		for _, resource := range []string{"a", "b", "c"} {
+			if got, want := strings.Count(body, `name="resource" value="`+resource+`"`), strings.Count(body, "<form"); got != want || want == 0 {
+				t.Errorf("%s: %d of %d forms send the resource %s", state, got, want, resource)
+			}
+		}
+	}
+}

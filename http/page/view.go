@@ -93,6 +93,7 @@ type action struct {
 	Description string // explanatory text shown next to the button
 	Post, Get   bool   // render a form with this HTTP method instead of a link
 	Fields      map[string]string
+	Repeated    url.Values // further values of Fields, for parameters that occur more than once
 	Lang        string
 	Destructive bool // the action removes or deletes something
 }
