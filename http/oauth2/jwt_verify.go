@@ -2,9 +2,8 @@ package oauth2
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/binary"
 	"encoding/json"
+	"hash/crc32"
 	"maps"
 	"slices"
 	"strings"
@@ -18,8 +17,8 @@ import (
 
 // verifiedJWT is a JWT access token whose signature has been verified.
 type verifiedJWT struct {
-	sum  [sha256.Size]byte   // hash of the whole token
-	keys *jose.JSONWebKeySet // the key set that verified the token
+	token string
+	keys  *jose.JSONWebKeySet // the key set that verified the token
 	// reference is the encrypted grant, from the claim claimReference.
 	reference string
 	// customClaims holds the groups and a script's claims, as JSON members that each start with a
@@ -29,7 +28,9 @@ type verifiedJWT struct {
 
 // verifiedJWTs caches signature checks, which cost several times as much as the rest of an
 // introspection. Each token has one slot. Expiry and revocation are never cached.
-type verifiedJWTs [4096]atomic.Pointer[verifiedJWT]
+type verifiedJWTs [cachedJWTs]atomic.Pointer[verifiedJWT]
+
+const cachedJWTs = 4096
 
 // maxCachedJWTBytes is the size of the largest token that is cached, which bounds the cache's memory.
 const maxCachedJWTBytes = 4 << 10
@@ -58,9 +59,9 @@ func (s *Server) verifyJWT(ctx context.Context, rawToken string) (*verifiedJWT, 
 	if len(rawToken) > maxAccessTokenBytes {
 		return nil, grant.ErrInvalidToken
 	}
-	sum := sha256.Sum256([]byte(rawToken))
-	slot := &s.verifiedJWTs[int(binary.BigEndian.Uint16(sum[:]))%len(s.verifiedJWTs)]
-	if cached := slot.Load(); cached != nil && cached.sum == sum {
+	end := rawToken[max(0, len(rawToken)-32):] // part of the signature, so the slots are evenly used
+	slot := &s.verifiedJWTs[crc32.ChecksumIEEE([]byte(end))%cachedJWTs]
+	if cached := slot.Load(); cached != nil && cached.token == rawToken {
 		if keys, err := s.config.Signer.Public(ctx); err == nil && keys == cached.keys {
 			return cached, nil
 		}
@@ -70,7 +71,7 @@ func (s *Server) verifyJWT(ctx context.Context, rawToken string) (*verifiedJWT, 
 		return nil, grant.ErrInvalidToken
 	}
 	var claims map[string]json.RawMessage
-	verified := &verifiedJWT{sum: sum}
+	verified := &verifiedJWT{token: strings.Clone(rawToken)}
 	if json.Unmarshal(signed.UnsafePayloadWithoutVerification(), &claims) != nil || json.Unmarshal(claims[claimReference], &verified.reference) != nil {
 		return nil, grant.ErrInvalidToken
 	}
