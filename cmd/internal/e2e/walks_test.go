@@ -41,6 +41,9 @@ func TestWalks(t *testing.T) {
 	first := members[0]
 	first.place.run(t, 0, "", "journeys", "add", "login", "registration", "forgotten-password", "passkey", "authenticator-app", "update-mail",
 		"--server", first.base(), "--secret", first.place.secretFile)
+	// With unique addresses, the change of address would also rename the user. A member that is killed
+	// during a rename signs the user out, and the walk expects to stay signed in.
+	first.place.run(t, 0, "", "realms", "set", "/", "sojourn", "account.uniqueEmail=false", "--server", first.base(), "--secret", first.place.secretFile)
 
 	app, _ := webPage(t)
 	first.place.run(t, 0, "", "clients", "add", "rota", "--public", "--redirect", app+"/", "--server", first.base(), "--secret", first.place.secretFile)
