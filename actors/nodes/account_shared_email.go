@@ -16,7 +16,7 @@ import (
 )
 
 // If several accounts share an email address, the Email Suspend node sends one email for each account.
-// All of these emails go to the same mailbox and resume the same login, so whoever opens one link may
+// All of these emails go to the same mailbox and resume the same login, so the mailbox's owner may
 // continue as any of the accounts.
 
 // keySharedRecipients is the state key for the accounts that were sent a link. Each value comes from

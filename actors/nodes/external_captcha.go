@@ -28,7 +28,7 @@ const (
 	maxCaptchaTokenBytes = 32 << 10
 )
 
-// Help texts that both CAPTCHA nodes share.
+// Attribute descriptions that both CAPTCHA nodes use in their help.
 const (
 	captchaSiteKeyHelp   = "The site key from the CAPTCHA provider."
 	captchaSecretHelp    = "The secret key from the CAPTCHA provider. Use a placeholder such as `&{esv.captcha.secret}`."

@@ -165,7 +165,7 @@ func (n firstPassword) Process(c *node.Context) (node.Action, error) {
 	return action, err
 }
 
-// invitationTexts holds the texts of the journey for invitations in one language.
+// invitationTexts holds the translated strings of the invitation journey for one language.
 type invitationTexts struct{ header, question, password, passkey string }
 
 func lookupInvitationTexts(c *node.Context) invitationTexts {

@@ -77,7 +77,7 @@ func (e InvalidTokenError) Error() string { return string(e) }
 // Is makes the error match ErrInvalidToken.
 func (InvalidTokenError) Is(target error) bool { return target == ErrInvalidToken }
 
-// ErrUnknownToken means that a text is not a token of this cluster, so anybody can have sent it.
+// ErrUnknownToken means that this cluster did not issue the token, so its sender is unauthenticated.
 const ErrUnknownToken InvalidTokenError = "the token is malformed, or was not issued by this cluster"
 
 var (

@@ -163,7 +163,7 @@ func (s *Server) userSessions(ctx context.Context, realmName realm.Name, usernam
 
 // standardClaims maps the user's attributes to OpenID Connect claims for the grant's scopes, as
 // PingAM does. Claims whose attributes are empty are omitted, except groups: an application
-// must be able to tell that a user has lost the last group.
+// needs the empty list to remove a user from the last group.
 func standardClaims(g grant.Grant, ident identity.Identity) map[string]any {
 	p := userProfile(ident.Profile())
 	claims := map[string]any{}

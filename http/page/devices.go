@@ -39,7 +39,7 @@ func isNewAuthenticator(kind wire.DeviceKind, d wire.Device, now time.Time) bool
 	return kind != wire.RememberedDevice && now.Sub(time.UnixMilli(d.Created)) < newAuthenticatorAge
 }
 
-// deviceName returns the device's name, or the label of its kind if nobody has named it.
+// deviceName returns the device's name, or the label of its kind if it has no name.
 func (v *view) deviceName(kind wire.DeviceKind, d wire.Device) string {
 	if d.Called() == "New Security Key" || d.Called() == "Authenticator app" { // the API's default names are English, and the first is misleading for a phone or laptop
 		return v.deviceKindLabel(kind)

@@ -23,7 +23,7 @@ type Invitation struct {
 	Expires time.Time `json:"expires"`
 	// EmailedTo is the address to which the link was sent, or empty if the link was returned instead.
 	EmailedTo string `json:"emailedTo,omitempty"`
-	// Link is set only in the response to the invite action, and only if no email was sent. Whoever has
-	// the link can set up the account.
+	// Link is set only in the response to the invite action, and only if no email was sent. The link is
+	// a bearer credential: it is enough to set up the account.
 	Link string `json:"link,omitempty"`
 }

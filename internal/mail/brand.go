@@ -34,7 +34,7 @@ func (b Brand) Name() string { return cmp.Or(sanitizeLine(b.Theme.Name), b.Host)
 type Layout struct {
 	// Language is the language tag of the message.
 	Language string
-	// Link is a URL on a line of its own, which becomes a button with the label Button.
+	// Link is a URL on a separate line, which becomes a button with the label Button.
 	Link   Secret
 	Button string
 	// Note is a sentence to add after the link.

@@ -36,6 +36,6 @@ func warnIfClientJourneyMissing(ctx context.Context, env Env, c *client.Client, 
 		return
 	}
 	if _, err := c.Tree(ctx, realmPath, journey); client.IsStatus(err, http.StatusNotFound) {
-		fmt.Fprintf(env.Stderr, "warning: realm %s has no journey %q, so nobody can log in to this client; \"sojourn journeys list\" shows all\n", realmPath, journey)
+		fmt.Fprintf(env.Stderr, "warning: realm %s has no journey %q, so every login to this client fails; \"sojourn journeys list\" shows all\n", realmPath, journey)
 	}
 }

@@ -54,7 +54,7 @@ func parseStage(raw, lang string) stage {
 }
 
 // localizedString picks a translation from a JSON object keyed by locale, by the same rule as for a
-// node's texts. A plain JSON string is returned as is.
+// node's prompts. A plain JSON string is returned as is.
 func localizedString(raw json.RawMessage, lang string) string {
 	var translations map[string]string
 	if json.Unmarshal(raw, &translations) != nil {

@@ -72,7 +72,7 @@ func (i Identity) JoinGroup(group string) Identity {
 	return i.withGroup(group).withProviderGroups(slices.DeleteFunc(i.ProviderGroups(), func(p ProviderGroup) bool { return strings.EqualFold(p.Name, group) }))
 }
 
-// LeaveGroup returns the user without group, whoever granted it.
+// LeaveGroup returns the user without group, even if an identity provider granted it.
 func (i Identity) LeaveGroup(group string) Identity { return i.JoinGroup(group).withoutGroup(group) }
 
 // RenameGroup returns the user as a member of the group to instead of from. A membership that an

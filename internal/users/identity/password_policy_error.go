@@ -38,7 +38,7 @@ func (e *PasswordPolicyError) Error() string {
 	return ErrPassword.Error() + ": " + reason
 }
 
-// Prompt returns the message that tells the user why the password was refused. The login pages
+// Prompt returns the user-facing reason why the password was refused. The login pages
 // translate it.
 func (e *PasswordPolicyError) Prompt() string {
 	switch e.Rule {

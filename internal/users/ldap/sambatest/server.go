@@ -43,7 +43,7 @@ const (
 	startTimeout  = 2 * time.Minute
 )
 
-// Domain is a running domain controller. It serves only LDAP, on a loopback address of its own.
+// Domain is a running domain controller. It serves only LDAP, on a dedicated loopback address.
 type Domain struct {
 	// URL is the server's ldaps:// URL.
 	URL string
