@@ -1859,6 +1859,28 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         default: {$ref: '#/components/responses/Error'}
 
+  /json/realms/{realm}/realm-config/sojourn/source:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [Settings]
+      operationId: getConfigSource
+      summary: Check whether the configuration is loaded from files
+      description: Any administrative role may call this operation.
+      responses:
+        '200':
+          description: The source of the realm's configuration.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [fromFiles, readOnly]
+                properties:
+                  fromFiles: {type: boolean, description: Whether the server loads the configuration from `realmsDir`.}
+                  readOnly: {type: array, items: {type: string}, description: 'The kinds of configuration that the files manage, such as `settings` or `client`.'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
   /json/global-config/authentication:
     get:
       tags: [Settings]

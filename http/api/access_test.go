@@ -74,6 +74,7 @@ admin	PATCH realm-config/services/sojourn
 admin	DELETE realm-config/services/sojourn
 admin	POST realm-config/services/sojourn?nextdescendents
 admin	GET realm-config/sojourn/settings
+reader	GET realm-config/sojourn/source
 admin	PUT realm-config/sojourn/journeys/{name}
 admin	GET global-config/authentication
 admin	PUT global-config/authentication

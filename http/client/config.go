@@ -273,7 +273,27 @@ func (c *Client) PutSettings(ctx context.Context, realm, id string, settings []b
 // patch omits are unchanged, and null resets a setting. Concurrent patches of different settings
 // both take effect. A server of release 0.1.0 responds with an *Error with status 405 or 501.
 func (c *Client) ChangeSettings(ctx context.Context, realm, id string, changes []byte) error {
-	_, err := c.doChecked(ctx, request{method: http.MethodPatch, path: settingsPath(realm, id), admin: true, body: changes})
+	return c.ChangeSettingsIfMatch(ctx, realm, id, "", changes)
+}
+
+// SettingsWithRevision is like Settings, and also returns the document's revision for
+// ChangeSettingsIfMatch.
+func (c *Client) SettingsWithRevision(ctx context.Context, realm, id string) (settings json.RawMessage, rev string, err error) {
+	resp, err := c.doChecked(ctx, request{method: http.MethodGet, path: settingsPath(realm, id), admin: true})
+	if err != nil {
+		return nil, "", err
+	}
+	return resp.body, strings.Trim(resp.header.Get("Etag"), `"`), nil
+}
+
+// ChangeSettingsIfMatch is like ChangeSettings, but returns an *Error with status 412 and changes
+// nothing unless the settings document still has the revision rev. An empty rev matches any revision.
+func (c *Client) ChangeSettingsIfMatch(ctx context.Context, realm, id, rev string, changes []byte) error {
+	req := request{method: http.MethodPatch, path: settingsPath(realm, id), admin: true, body: changes}
+	if rev != "" {
+		req.header = map[string]string{"If-Match": rev}
+	}
+	_, err := c.doChecked(ctx, req)
 	return err
 }
 
@@ -286,4 +306,10 @@ func (c *Client) ResetSettings(ctx context.Context, realm, id string) error {
 // SettingsInForce lists the effective value and the origin of every setting of a realm.
 func (c *Client) SettingsInForce(ctx context.Context, realm string) ([]wire.SettingInForce, error) {
 	return listAll[wire.SettingInForce](ctx, c, realmPath(realm)+"/realm-config/sojourn/settings")
+}
+
+// ConfigSource reports whether a realm's configuration is loaded from files, and is therefore
+// read-only. Any administrative role may call it. Servers before release 0.4.0 respond with status 404.
+func (c *Client) ConfigSource(ctx context.Context, realm string) (wire.ConfigSource, error) {
+	return doJSON[wire.ConfigSource](ctx, c, request{method: http.MethodGet, path: realmPath(realm) + "/realm-config/sojourn/source", admin: true})
 }

@@ -71,3 +71,10 @@ type SettingInForce struct {
 	Value    json.RawMessage `json:"value"`
 	Origin   string          `json:"origin"`
 }
+
+// ConfigSource reports whether a realm's configuration is loaded from files (the setting realmsDir).
+// ReadOnly lists the kinds of configuration that the files manage, such as "settings" or "client".
+type ConfigSource struct {
+	FromFiles bool     `json:"fromFiles"`
+	ReadOnly  []string `json:"readOnly"`
+}

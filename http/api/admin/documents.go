@@ -134,6 +134,13 @@ func (c Config) updateDocument(r *api.Request, d realm.Document, update func(cur
 	if err != nil {
 		return d, false, err
 	}
+	return c.updateDocumentIf(r, d, requested, update)
+}
+
+// updateDocumentIf is like updateDocument, with the precondition requested instead of the request's.
+func (c Config) updateDocumentIf(
+	r *api.Request, d realm.Document, requested realm.Precondition, update func(current json.RawMessage) (json.RawMessage, error),
+) (realm.Document, bool, error) {
 	for {
 		current, err := c.Documents.Document(r.Context(), d.Kind, d.Realm, d.ID)
 		p := realm.Precondition{IfMatch: current.Rev}

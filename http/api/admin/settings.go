@@ -65,7 +65,9 @@ func (c Config) settingsOperations(global bool) []api.Operation {
 		}
 	}
 	if !global {
-		operations = append(operations, api.Operation{Method: "GET", Path: "sojourn/settings", Run: c.listEffectiveSettings})
+		operations = append(operations,
+			api.Operation{Method: "GET", Path: "sojourn/settings", Run: c.listEffectiveSettings},
+			api.Operation{Method: "GET", Path: "sojourn/source", Access: api.Reader, Run: c.getConfigSource})
 	}
 	return operations
 }
@@ -162,10 +164,29 @@ func (h settingsHandler) get(r *api.Request) error {
 	return api.WriteResource(r, body, rev)
 }
 
+// parsePrecondition returns the request's precondition for the stored settings document. A document
+// that is not stored has a revision that is computed from its inherited values. If-Match with that
+// revision becomes the condition that the document is still not stored.
+func (h settingsHandler) parsePrecondition(r *api.Request) (realm.Precondition, error) {
+	p, err := api.ParsePrecondition(r)
+	if err != nil || p.IfMatch == "" || h.isOptional() {
+		return p, err
+	}
+	d := h.emptyDocument(r)
+	if _, err := h.Documents.Document(r.Context(), d.Kind, d.Realm, d.ID); !errors.Is(err, realm.ErrNoDocument) {
+		return p, err
+	}
+	_, rev, err := h.render(r, "")
+	if err == nil && !api.MatchesRevision(p, rev) {
+		err = realm.ErrConflict
+	}
+	return realm.Precondition{IfNoneMatch: true}, err
+}
+
 // put stores the request body as the settings document, subject to If-Match or If-None-Match, and
 // responds with the resulting settings.
 func (h settingsHandler) put(r *api.Request) error {
-	p, err := api.ParsePrecondition(r)
+	p, err := h.parsePrecondition(r)
 	if err != nil {
 		return err
 	}
@@ -223,7 +244,11 @@ func (h settingsHandler) patch(r *api.Request) error {
 	if patch, err = api.WithoutMeta(patch, false); err != nil {
 		return api.ErrNotJSON
 	}
-	_, _, err = h.updateDocument(r, h.emptyDocument(r), func(current json.RawMessage) (json.RawMessage, error) {
+	p, err := h.parsePrecondition(r)
+	if err != nil {
+		return err
+	}
+	_, _, err = h.updateDocumentIf(r, h.emptyDocument(r), p, func(current json.RawMessage) (json.RawMessage, error) {
 		if current == nil && h.isOptional() {
 			return nil, realm.ErrNoDocument
 		}

@@ -187,6 +187,8 @@ type Documents struct {
 	All  map[DocumentKey]realm.Document
 	revs int
 	Fail error
+	// FromFiles lists the kinds of documents that are read-only, as if they were loaded from files.
+	FromFiles []realm.DocumentKind
 }
 
 // DocumentKey identifies a document in Documents.All.
@@ -203,7 +205,13 @@ func (m *Documents) FailWith(err error) {
 	m.Fail = err
 }
 
-func (m *Documents) Writable(realm.DocumentKind) error { return nil }
+// Writable returns a conflict for the kinds in FromFiles.
+func (m *Documents) Writable(kind realm.DocumentKind) error {
+	if slices.Contains(m.FromFiles, kind) {
+		return &api.ConflictError{Reason: "This configuration is read-only, because it is loaded from files: edit the files instead"}
+	}
+	return nil
+}
 
 func (m *Documents) Document(_ context.Context, kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error) {
 	m.mu.Lock()
@@ -260,8 +268,8 @@ func (m *Documents) PutDocument(_ context.Context, d realm.Document, p realm.Pre
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	key := DocumentKey{d.Kind, d.Realm, d.ID}
-	if m.Fail != nil {
-		return d, false, m.Fail
+	if err := cmp.Or(m.Fail, m.Writable(d.Kind)); err != nil {
+		return d, false, err
 	}
 	if !m.preconditionHolds(key, p) {
 		return d, false, realm.ErrConflict
@@ -295,7 +303,7 @@ func (m *Documents) WriteDocuments(ctx context.Context, writes []realm.DocumentW
 // precondition fails.
 func (m *Documents) DeleteDocument(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string, p realm.Precondition) (realm.Document, error) {
 	d, err := m.Document(ctx, kind, r, id)
-	if err != nil {
+	if err := cmp.Or(m.Writable(kind), err); err != nil {
 		return d, err
 	}
 	m.mu.Lock()
