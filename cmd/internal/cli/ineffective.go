@@ -3,11 +3,9 @@ package cli
 import (
 	"context"
 	"fmt"
-	"net/http"
 
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/http/client"
-	"sojourn/internal/realm"
 	"sojourn/internal/realm/settings"
 )
 
@@ -26,16 +24,5 @@ func warnOfIneffectiveInRealm(ctx context.Context, env Env, c *client.Client, re
 		if body, err := c.Settings(ctx, realmPath, id); err == nil {
 			warnOfIneffective(env, id, settings.IneffectiveInDocument(id, false, body))
 		}
-	}
-}
-
-// warnIfClientJourneyMissing prints a warning if the journey that --journey names does not exist. It
-// prints nothing if journey is empty or the lookup fails.
-func warnIfClientJourneyMissing(ctx context.Context, env Env, c *client.Client, realmPath, journey string) {
-	if journey == "" || journey == realm.Unset {
-		return
-	}
-	if _, err := c.Tree(ctx, realmPath, journey); client.IsStatus(err, http.StatusNotFound) {
-		fmt.Fprintf(env.Stderr, "warning: realm %s has no journey %q, so every login to this client fails; \"sojourn journeys list\" shows all\n", realmPath, journey)
 	}
 }

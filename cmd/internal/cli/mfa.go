@@ -12,6 +12,7 @@ import (
 
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/http/client"
+	"sojourn/http/manage/clients"
 	"sojourn/internal/realm"
 )
 
@@ -71,11 +72,11 @@ func newMFAShowCommand(env Env, member *command.Member) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			clients, err := listClients(ctx, c, realmPath)
+			apps, err := clients.List(ctx, c, realmPath)
 			if err != nil {
 				return err
 			}
-			for _, app := range clients {
+			for _, app := range apps {
 				if app.RequireMFA {
 					p.Clients = append(p.Clients, app.ID)
 				}

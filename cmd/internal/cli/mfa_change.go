@@ -11,6 +11,7 @@ import (
 
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/http/client"
+	"sojourn/http/manage/clients"
 	"sojourn/internal/realm"
 )
 
@@ -104,11 +105,8 @@ func setMFASetting(ctx context.Context, c *client.Client, realmPath, setting str
 }
 
 func setClientMFA(ctx context.Context, c *client.Client, realmPath, id string, required bool) error {
-	patch, err := json.Marshal(clientAttributes{clientGroupSojourn: {attributeRequireMFA: required}})
-	if err != nil {
-		return err
-	}
-	return wrapClientError("change", realmPath, id, c.ChangeOAuthClient(ctx, realmPath, id, patch, 0))
+	_, err := clients.Change(ctx, c, realmPath, id, clients.Options{RequireMFA: &required})
+	return err
 }
 
 func newMFARequireCommand(env Env, member *command.Member) *cobra.Command {

@@ -14,6 +14,7 @@ import (
 	"sojourn/cmd/internal/builtin"
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/http/client"
+	"sojourn/http/manage/clients"
 	"sojourn/http/wire"
 	"sojourn/internal/keycloak"
 	"sojourn/internal/realm/settings"
@@ -117,7 +118,9 @@ func (m *keycloakMove) applySettings(ctx context.Context, c *client.Client) erro
 	verb := "would set"
 	if !m.users.dryRun {
 		verb = "set"
-		if err := ensureOpenIDProvider(ctx, m.env, c, m.realmPath, false); err != nil {
+		notes, err := clients.EnsureOpenIDProvider(ctx, c, m.realmPath, false)
+		printNotes(m.env, notes)
+		if err != nil {
 			return err
 		}
 	}
@@ -229,9 +232,9 @@ func (m *keycloakMove) addProviders(ctx context.Context, c *client.Client) (err 
 }
 
 func (m *keycloakMove) addClients(ctx context.Context, c *client.Client) (err error) {
-	var existing []oauthClient
+	var existing []clients.Client
 	if m.canRead() {
-		if existing, err = listClients(ctx, c, m.realmPath); err != nil {
+		if existing, err = clients.List(ctx, c, m.realmPath); err != nil {
 			return err
 		}
 	}
@@ -240,7 +243,7 @@ func (m *keycloakMove) addClients(ctx context.Context, c *client.Client) (err er
 		if err != nil {
 			return err
 		}
-		exists := slices.ContainsFunc(existing, func(other oauthClient) bool { return other.ID == app.Name })
+		exists := slices.ContainsFunc(existing, func(other clients.Client) bool { return other.ID == app.Name })
 		if err := m.add("client "+app.Name, exists, func() error { return c.CreateOAuthClient(ctx, m.realmPath, body) }); err != nil {
 			return err
 		}

@@ -1,0 +1,77 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"sojourn/cmd/internal/cli/command"
+	"sojourn/http/manage/clients"
+)
+
+// addClientFlags registers the flags that "clients add" and "clients set" share. The function that
+// it returns converts the parsed flags to options.
+func addClientFlags(cmd *cobra.Command) func() (clients.Options, error) {
+	fs := cmd.Flags()
+	var o clients.Options
+	fs.StringArrayVar(&o.Redirects, "redirect", nil, "redirect URI (callback `URL`); repeatable; http://127.0.0.1 without a port matches any port, as does http://localhost for a public client")
+	fs.StringArrayVar(&o.LogoutRedirects, "logout-redirect", nil, "post-logout redirect `URL`; repeatable")
+	scopes := fs.StringSlice("scope", nil, "`scope` that the client may request; repeatable")
+	journey := fs.String("journey", "", "`name` of the journey for logins to this client (default: the realm's default journey)")
+	requireMFA := fs.Bool("require-mfa", false, "require a login with two factors; --require-mfa=false removes the requirement")
+
+	fs.StringArrayVar(&o.Groups, "group", nil, "allow only members of the group with this `name` to use the client; repeatable")
+	allUsers := fs.Bool("all-users", false, "allow every user of the realm to use the client, as is the default for a new client")
+	name := fs.String("name", "", "display `name` that users see (default: the client ID)")
+	logo := fs.String("logo", "", "PNG, JPEG, GIF, WebP or SVG `file` with the logo that users see")
+	homeURL := fs.String("url", "", "`URL` that the signed-in page links to (default: the host of the first redirect URI)")
+
+	fs.StringArrayVar(&o.Audiences, "audience", nil, "`URI` of an API that the client may request access tokens for (resource parameter); repeatable; \"\" removes all")
+	jwt := fs.Bool("jwt", false, "issue JWT access tokens (RFC 9068), valid for 5 minutes for a new client; --jwt=false issues opaque tokens")
+
+	return func() (_ clients.Options, err error) {
+		if *allUsers && fs.Changed("group") {
+			return o, command.UsageErrorf("pass either --group or --all-users")
+		}
+		if *allUsers {
+			o.Groups = []string{}
+		}
+		if len(*scopes) > 0 {
+			o.Scopes = *scopes
+		}
+		if *journey != "" {
+			o.Journey = journey
+		}
+		o.Audiences = slices.DeleteFunc(o.Audiences, func(value string) bool { return value == "" })
+		o.RequireMFA, o.JWT = ifChanged(fs, "require-mfa", requireMFA), ifChanged(fs, "jwt", jwt)
+		o.Name, o.URL, o.Logo = ifChanged(fs, "name", name), ifChanged(fs, "url", homeURL), ifChanged(fs, "logo", logo)
+		if *logo != "" {
+			if *o.Logo, err = readLogo(*logo); err != nil {
+				return o, fmt.Errorf("--logo: %w", err)
+			}
+		}
+		return o, nil
+	}
+}
+
+// ifChanged returns value if the user passed the flag, and nil otherwise.
+func ifChanged[T any](fs *pflag.FlagSet, flag string, value *T) *T {
+	if !fs.Changed(flag) {
+		return nil
+	}
+	return value
+}
+
+// readLogo returns an image file as a data URL.
+func readLogo(path string) (string, error) {
+	file, err := os.Open(path) //nolint:gosec // the operator names the file
+	if err != nil {
+		return "", err
+	}
+	logo, err := clients.EncodeLogo(path, file)
+	return logo, errors.Join(err, file.Close())
+}

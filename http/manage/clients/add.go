@@ -1,0 +1,111 @@
+package clients
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"fmt"
+	"net/http"
+
+	"sojourn/http/client"
+	"sojourn/internal/realm"
+)
+
+// newJWTLifetimeSeconds is the access token lifetime of a client that is added with JWT access
+// tokens. It is short because an API that verifies JWTs itself does not learn of logouts.
+const newJWTLifetimeSeconds = 300
+
+// A Registration describes an OAuth client to add.
+type Registration struct {
+	ID string
+	Options
+	// Public creates a client without a secret. Service creates a machine-to-machine client that
+	// uses the client credentials grant. Consent shows users a consent page.
+	Public, Service, Consent bool
+}
+
+// Check returns an *OptionError if the registration is invalid.
+func (r Registration) Check() error {
+	switch err := realm.CheckClientID(r.ID); {
+	case err != nil:
+		return &OptionError{Err: err}
+	case r.Service == (len(r.Redirects) > 0):
+		return optionErrorf("", "pass either --redirect URL or --service; the application's documentation gives its redirect URI (callback URL)")
+	case r.Service && (r.Public || r.Consent || valueOf(r.RequireMFA) || len(r.Groups) > 0):
+		return optionErrorf("", "a --service client has a secret and no users: omit --public, --consent, --group and --require-mfa")
+	}
+	return r.Options.Check()
+}
+
+// buildClient returns the attributes of the new client, and its secret if it has one.
+func (r Registration) buildClient() (body attributes, secret string) {
+	grants := []string{"authorization_code", "refresh_token"}
+	if r.Service {
+		grants = []string{"client_credentials"}
+	} else if len(r.Scopes) == 0 {
+		r.Scopes = defaultScopes()
+	}
+	body = r.buildAttributes()
+	body.set(groupAdvanced, "grantTypes", grants)
+	body.set(groupAdvanced, "isConsentImplied", !r.Consent)
+	if valueOf(r.JWT) {
+		body.set(groupCore, "accessTokenLifetime", newJWTLifetimeSeconds)
+	}
+	if r.Public {
+		body.set(groupCore, "clientType", "Public")
+		body.set(groupAdvanced, "javascriptOrigins", extractOrigins(r.Redirects))
+	} else {
+		secret = rand.Text()
+		body.set(groupCore, "userpassword", secret)
+	}
+	return body, secret
+}
+
+// Add registers an OAuth client, and returns it with its secret. It enables OpenID Connect for the
+// realm if necessary. The notes are valid even if Add returns an error.
+func Add(ctx context.Context, c *client.Client, realmPath string, r Registration) (Client, []Note, error) {
+	if err := r.Check(); err != nil {
+		return Client{}, nil, err
+	}
+	if err := r.checkSupport(ctx, c, realmPath); err != nil {
+		return Client{}, nil, err
+	}
+	notes, err := EnsureOpenIDProvider(ctx, c, realmPath, r.Consent || r.Service)
+	if err != nil {
+		return Client{}, nil, err
+	}
+	body, secret := r.buildClient()
+	if err := createClient(ctx, c, realmPath, r.ID, body); err != nil {
+		return Client{}, notes, err
+	}
+	notes = append(notes, r.warnOfMissingReferences(ctx, c, realmPath)...)
+	created, err := Get(ctx, c, realmPath, r.ID)
+	created.Secret = secret
+	return created, notes, err
+}
+
+// defaultScopes returns the scopes that a new OAuth client may request by default. The list covers
+// what applications commonly request, because requesting a scope that is not allowed fails the
+// login.
+func defaultScopes() []string {
+	return []string{"openid", "profile", "email", "groups", "offline_access"}
+}
+
+func createClient(ctx context.Context, c *client.Client, realmPath, id string, body attributes) error {
+	fields := map[string]any{"_id": id}
+	for group, values := range body {
+		fields[group] = values
+	}
+	raw, err := json.Marshal(fields)
+	if err != nil {
+		return err
+	}
+	err = c.CreateOAuthClient(ctx, realmPath, raw)
+	if client.IsStatus(err, http.StatusConflict) {
+		return fmt.Errorf("realm %s already has a client %q: change it with \"sojourn clients set\" or \"sojourn clients rotate-secret\"", realmPath, id)
+	}
+	if err != nil {
+		return fmt.Errorf("add client %s to realm %s: %w", id, realmPath, err)
+	}
+	return nil
+}

@@ -1,0 +1,67 @@
+package clients
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"sojourn/http/client"
+)
+
+// DefaultSecretGrace is how long the old secret stays valid after a rotation, by default.
+const DefaultSecretGrace = 24 * time.Hour
+
+// Change applies the options to an OAuth client.
+func Change(ctx context.Context, c *client.Client, realmPath, id string, o Options) ([]Note, error) {
+	if err := o.Check(); err != nil {
+		return nil, err
+	}
+	app, err := Get(ctx, c, realmPath, id)
+	if err != nil {
+		return nil, err
+	}
+	if err := o.checkSupport(ctx, c, realmPath); err != nil {
+		return nil, err
+	}
+	patch := o.buildAttributes()
+	if app.Public && o.Redirects != nil {
+		patch.set(groupAdvanced, "javascriptOrigins", extractOrigins(o.Redirects))
+	}
+	if err := sendPatch(ctx, c, app, patch, 0); err != nil {
+		return nil, err
+	}
+	var notes []Note
+	for _, setting := range app.Ineffective {
+		notes = append(notes, warningf("client %s: %s", id, setting))
+	}
+	return append(notes, o.warnOfMissingReferences(ctx, c, realmPath)...), nil
+}
+
+// RotateSecret gives a confidential client a new secret, and returns the client with that secret.
+// The old secret stays valid for keepOld.
+func RotateSecret(ctx context.Context, c *client.Client, realmPath, id string, keepOld time.Duration) (Client, error) {
+	app, err := Get(ctx, c, realmPath, id)
+	if err != nil {
+		return Client{}, err
+	}
+	if app.Public {
+		return Client{}, fmt.Errorf("client %s is public and has no secret; to get one, remove the client and add it without --public", id)
+	}
+	app.Secret = rand.Text()
+	return app, sendPatch(ctx, c, app, attributes{groupCore: {"userpassword": app.Secret}}, keepOld)
+}
+
+func sendPatch(ctx context.Context, c *client.Client, app Client, patch attributes, keepOldSecret time.Duration) error {
+	raw, err := json.Marshal(patch)
+	if err != nil {
+		return err
+	}
+	return wrapError("change", app.Realm, app.ID, c.ChangeOAuthClient(ctx, app.Realm, app.ID, raw, keepOldSecret))
+}
+
+// Remove deletes an OAuth client.
+func Remove(ctx context.Context, c *client.Client, realmPath, id string) error {
+	return wrapError("remove", realmPath, id, c.DeleteOAuthClient(ctx, realmPath, id))
+}
