@@ -11,6 +11,7 @@ import (
 
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/http/manage/clients"
+	"sojourn/http/manage/logo"
 )
 
 // addClientFlags registers the flags that "clients add" and "clients set" share. The function that
@@ -72,6 +73,6 @@ func readLogo(path string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	logo, err := clients.EncodeLogo(path, file)
-	return logo, errors.Join(err, file.Close())
+	dataURL, err := logo.Read(file)
+	return dataURL, errors.Join(err, file.Close())
 }

@@ -10,6 +10,7 @@ func httpRules() importRules {
 			"http/api/apitest":    append(pureCore(), "internal/amjson", "internal/filter", "internal/users/factor", "actors/nodes", "actors/script", "http/api", "http/api/*", "http/client", "http/server", "http/wire", "http/logbook", "cts/grant", "cts/session", "cts/sessions"),
 			"http/client":         {"internal/amjson", "http/wire", "http/logbook"},
 			"http/manage/clients": {"http/client", "http/wire", "internal/realm", "internal/realm/settings"},
+			"http/manage/logo":    {},
 			"http/logbook":        {},
 			"http/server":         {"internal/telemetry", "http/wire"},
 			"http/forwardauth":    {"http/api", "actors/account", "internal/users/identity", "actors/journey", "internal/realm", "cts/session"},

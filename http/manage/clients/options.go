@@ -23,7 +23,7 @@ type Options struct {
 	// Groups lists the groups whose members may use the client. An empty list allows every user.
 	Groups    []string
 	Name, URL *string
-	// Logo is an image data URL, as EncodeLogo returns it.
+	// Logo is an image data URL, as logo.Read returns it.
 	Logo *string
 
 	Audiences []string
