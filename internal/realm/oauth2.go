@@ -126,6 +126,8 @@ type Client struct {
 	AnyLoopbackPort bool
 	// PostLogoutRedirectURIs lists where users may be redirected after a logout.
 	PostLogoutRedirectURIs []string
+	// BackchannelLogout specifies how the client is notified when a session ends.
+	BackchannelLogout BackchannelLogout
 	// Origins lists the origins whose pages may request tokens for this client (CORS).
 	Origins []string
 	// Scopes lists the scopes that the client may request. DefaultScopes applies if it requests

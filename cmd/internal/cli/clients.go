@@ -80,6 +80,10 @@ func printClient(ctx context.Context, env Env, c *client.Client, app clients.Cli
 	if app.RequireMFA {
 		mfa = "required"
 	}
+	backchannel := app.BackchannelLogout
+	if backchannel != "" && app.BackchannelLogoutOnTimeout {
+		backchannel += " (also on timeouts)"
+	}
 	t := tabwriter.NewWriter(env.Stdout, 0, 0, 2, ' ', 0)
 	for _, line := range [][2]string{
 		{"issuer", app.Issuer},
@@ -91,6 +95,7 @@ func printClient(ctx context.Context, env Env, c *client.Client, app clients.Cli
 		{"logout URL", app.LogoutURL},
 		{"redirects to", strings.Join(app.Redirects, " ")},
 		{"after a logout", strings.Join(app.LogoutRedirects, " ")},
+		{"back-channel", backchannel},
 		{"pages at", strings.Join(app.Origins, " ")},
 		{"scopes", strings.Join(app.Scopes, " ")},
 		{"audiences", strings.Join(app.Audiences, " ")},

@@ -34,6 +34,9 @@ func addClientFlags(cmd *cobra.Command) func() (clients.Options, error) {
 	fs.StringArrayVar(&o.Audiences, "audience", nil, "`URI` of an API that the client may request access tokens for (resource parameter); repeatable; \"\" removes all")
 	jwt := fs.Bool("jwt", false, "issue JWT access tokens (RFC 9068), valid for 5 minutes for a new client; --jwt=false issues opaque tokens")
 
+	backchannel := fs.String("backchannel-logout", "", "back-channel logout `URL`, which is notified when a user's session ends; \"\" removes it")
+	onTimeout := fs.Bool("backchannel-logout-on-timeout", false, "also notify the back-channel logout URL when a session times out")
+
 	return func() (_ clients.Options, err error) {
 		if *allUsers && fs.Changed("group") {
 			return o, command.UsageErrorf("pass either --group or --all-users")
@@ -50,6 +53,7 @@ func addClientFlags(cmd *cobra.Command) func() (clients.Options, error) {
 		o.Audiences = slices.DeleteFunc(o.Audiences, func(value string) bool { return value == "" })
 		o.RequireMFA, o.JWT = ifChanged(fs, "require-mfa", requireMFA), ifChanged(fs, "jwt", jwt)
 		o.Name, o.URL, o.Logo = ifChanged(fs, "name", name), ifChanged(fs, "url", homeURL), ifChanged(fs, "logo", logo)
+		o.BackchannelLogout, o.BackchannelLogoutOnTimeout = ifChanged(fs, "backchannel-logout", backchannel), ifChanged(fs, "backchannel-logout-on-timeout", onTimeout)
 		if *logo != "" {
 			if *o.Logo, err = readLogo(*logo); err != nil {
 				return o, fmt.Errorf("--logo: %w", err)

@@ -50,6 +50,9 @@ type Client struct {
 
 	Audiences         []string `json:"audiences,omitempty"`
 	AccessTokenFormat string   `json:"accessTokenFormat,omitempty"`
+
+	BackchannelLogout          string `json:"backchannelLogout,omitempty"`
+	BackchannelLogoutOnTimeout bool   `json:"backchannelLogoutOnTimeout,omitempty"`
 }
 
 // decode converts an OAuth client from the REST API's JSON to the form that the
@@ -78,6 +81,7 @@ func decode(realmPath string, raw json.RawMessage) (Client, error) {
 	}
 	app.NoEffect = slices.Compact(app.NoEffect)
 	app.Audiences, app.AccessTokenFormat = c.Audiences, describeTokenFormat(c)
+	app.BackchannelLogout, app.BackchannelLogoutOnTimeout = c.BackchannelLogout.URI, c.BackchannelLogout.OnTimeout
 	if c.Disabled {
 		app.Status = StatusInactive
 	}

@@ -28,6 +28,10 @@ type Options struct {
 
 	Audiences []string
 	JWT       *bool
+
+	// BackchannelLogout is the URI that receives logout tokens.
+	BackchannelLogout          *string
+	BackchannelLogoutOnTimeout *bool
 }
 
 // An OptionError reports invalid options. Nothing has been written.
@@ -72,6 +76,9 @@ func (o Options) Check() error {
 				return &OptionError{Flag: list.flag, Err: err}
 			}
 		}
+	}
+	if err := realm.CheckBackchannelLogoutURI(valueOf(o.BackchannelLogout)); err != nil {
+		return &OptionError{Flag: "backchannel-logout", Err: err}
 	}
 	switch {
 	case slices.Contains(o.Groups, ""): // an unset shell variable must not remove the access rule
@@ -166,6 +173,12 @@ func (o Options) buildAttributes() attributes {
 	}
 	if o.Logo != nil {
 		body.set(groupSojourn, "logo", *o.Logo)
+	}
+	if o.BackchannelLogout != nil {
+		body.set(groupOIDC, "backchannel_logout_uri", *o.BackchannelLogout)
+	}
+	if o.BackchannelLogoutOnTimeout != nil {
+		body.set(groupSojourn, "backchannelLogoutOnTimeout", *o.BackchannelLogoutOnTimeout)
 	}
 	if o.JWT != nil {
 		body.set(groupSojourn, "accessTokenFormat", map[bool]string{true: "jwt", false: "opaque"}[*o.JWT])

@@ -35,6 +35,8 @@ func (o Options) checkSupport(ctx context.Context, c *client.Client, realmPath s
 		refusal = "--group cannot be used, because the server runs release 0.3.0, which would allow every user"
 	case o.JWT != nil || o.Audiences != nil:
 		refusal = "the member runs release 0.3.0 or earlier, which would ignore --jwt and --audience"
+	case valueOf(o.BackchannelLogout) != "":
+		refusal = "the member runs release 0.3.0 or earlier, which would ignore --backchannel-logout"
 	default:
 		return nil
 	}

@@ -84,7 +84,7 @@ func clientAttributes(b *clientBuilder) []attribute {
 		lifetimeAttr(groupClientCore, "refreshTokenLifetime", &b.RefreshTokenLifetime, 0).withDescription("The refresh token lifetime for this client. 0 uses the OpenID provider setting."),
 		ignoredAttr(groupClientCore, "agentgroup", nil, "Sojourn has no client groups."),
 		ignoredAttr(groupClientCore, "secretLabelIdentifier", nil, "A client secret is stored with its client, not in a secret store."),
-	}, clientAdvancedAttributes(b), clientOpenIDAttributes(b), clientKeyAttributes(b), clientOverrideAttributes(b), clientSojournAttributes(b),
+	}, clientAdvancedAttributes(b), clientOpenIDAttributes(b), clientLogoutAttributes(b), clientKeyAttributes(b), clientOverrideAttributes(b), clientSojournAttributes(b),
 		clientAccessTokenAttributes(b), clientAccessAttributes(b))
 }
 
@@ -130,8 +130,6 @@ func clientOpenIDAttributes(b *clientBuilder) []attribute {
 		durationAttr(groupClientOpenID, "defaultMaxAge", &b.maxAge, time.Second, 1).withDescription("The maximum time since the user's last login. After that time, the user must log in again. Requires `defaultMaxAgeEnabled`."),
 		ignoredAttr(groupClientOpenID, "claims", []string{}, "A client gets the claims of its scopes."),
 		ignoredAttr(groupClientOpenID, "clientSessionUri", nil, "OpenID Connect session management (the check session iframe) is not supported."),
-		ignoredAttr(groupClientOpenID, "backchannel_logout_uri", nil, "Back-channel logout is not supported."),
-		ignoredAttr(groupClientOpenID, "backchannel_logout_session_required", false, "Back-channel logout is not supported."),
 		ignoredAttr(groupClientUMA, "claimsRedirectionUris", []string{}, "UMA is not supported."),
 	}
 }
