@@ -117,6 +117,8 @@ type actorOptions struct {
 	CheckDiskSpace func(addsData bool) error
 	// Execute runs a write operation. It is called only on the leader.
 	Execute func(context.Context, record.Operation) (record.OperationResult, error)
+	// OnLeadership is called after each call of SetLeaderTerm.
+	OnLeadership func()
 }
 
 // newActor starts the store's write actor. The actor proposes no log entries until this member

@@ -13,6 +13,7 @@ import (
 	"sojourn/cts/internal/replication"
 	"sojourn/cts/internal/state"
 	"sojourn/cts/session"
+	"sojourn/cts/token"
 	"sojourn/internal/realm"
 )
 
@@ -65,6 +66,12 @@ type Config struct {
 	// properties, once the change is readable on this member. Every member calls it from one
 	// goroutine, in raft log order. It must not block or call the store.
 	OnSession func(session.Event)
+	// OnLogoutQueued, if set, is called for each new token of kind token.PendingLogout, once the token
+	// is readable on this member. It must not block or call the store.
+	OnLogoutQueued func(token.Token)
+	// OnLeadership, if set, is called after this member has started or stopped accepting writes as the
+	// leader. It must not block.
+	OnLeadership func()
 
 	// Network connects this store to the stores of the other members. It may be nil for a single
 	// server.
@@ -137,6 +144,12 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	if c.bootID == nil {
 		c.bootID = state.BootID
+	}
+	if c.OnLogoutQueued == nil {
+		c.OnLogoutQueued = func(token.Token) {}
+	}
+	if c.OnLeadership == nil {
+		c.OnLeadership = func() {}
 	}
 	if c.OnDocument == nil {
 		c.OnDocument = func(realm.DocumentKind, realm.Name) {}

@@ -24,6 +24,7 @@ func (a *Actor) LeaderTerm() uint64 { return a.term.Load() }
 func (a *Actor) SetLeaderTerm(term uint64) {
 	a.term.Store(term)
 	a.opts.Raft.LeaderChanged.Notify()
+	a.opts.OnLeadership()
 }
 
 // Write executes a write operation on the leader, forwarding it if this member is a follower. For

@@ -8,7 +8,7 @@ import (
 )
 
 // observe passes the data changes (effects) that applied raft log entries made to the in-memory
-// caches, and to the OnSession and OnDocument callbacks.
+// caches, and to the callbacks in Config.
 func (s *Store) observe(effects []record.Effect) {
 	reloaded := false // a reload of the revocations covers all of these effects
 	for _, effect := range effects {
@@ -29,6 +29,8 @@ func (s *Store) observe(effects []record.Effect) {
 			}
 		case record.DocumentChanged:
 			s.config.OnDocument(e.Kind, e.Realm)
+		case record.LogoutQueued:
+			s.config.OnLogoutQueued(e.Token)
 		case record.ClusterIDSet:
 			s.Cluster.NotifyClusterID()
 		case record.RestoreStarted:

@@ -134,7 +134,8 @@ func (s *Tokens) PutToken(ctx context.Context, p token.Put) (current token.Token
 // the compare-and-set when it applies the command.
 func (s *Tokens) executePutToken(ctx context.Context, op record.PutToken) (record.OperationResult, error) {
 	op.At = s.config.Now()
-	done, err := s.actor.Commit(ctx, writeOptions{term: s.actor.LeaderTerm(), addsData: true}, op)
+	partOfLogout := op.Put.Kind == token.PendingLogout || op.Put.Kind == token.AppSession && len(op.Put.Body) == 0 // logouts continue on a nearly full disk
+	done, err := s.actor.Commit(ctx, writeOptions{term: s.actor.LeaderTerm(), addsData: !partOfLogout}, op)
 	switch {
 	case err != nil:
 		return record.OperationResult{}, err

@@ -31,6 +31,14 @@ const (
 	Push            Kind = 9 // a pending push notification, or a user's count of unapproved ones
 )
 
+// Kinds of generic tokens for back-channel logout.
+const (
+	AppSession      Kind = 20 // an ID token that an OAuth client got in a session
+	ClientSideOwner Kind = 21 // the user of a client-side session, which its handle does not name
+	PendingLogout   Kind = 22 // a logout notification that has not been delivered yet
+	FailedLogout    Kind = 23 // a logout notification that was abandoned
+)
+
 // ID identifies a token. It is unique only within one Kind.
 type ID [16]byte
 
