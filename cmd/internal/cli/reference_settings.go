@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"sojourn/internal/realm"
 	"sojourn/internal/realm/settings"
 )
 
@@ -125,40 +124,13 @@ func describeService(id string) string {
 	return text
 }
 
-// findSettingTopic returns the subheading under which the settings reference lists s, or "" if
-// there is none.
-func findSettingTopic(s settings.Setting) string {
-	group, _, _ := strings.Cut(s.Path, ".")
-	const properties, openID, login = "Session property allowlist", "OpenID Connect claims and ID tokens", "Default journey and login defaults"
-	topics := map[string]map[string]string{
-		realm.DocumentAuthentication: {
-			"trees": "Login timeout and login state", "accountlockout": "Account lockout", "general": login, "core": login, "userprofile": login,
-			"postauthprocess": "Redirects and session properties after login", "security": "Logout and zero page login",
-		},
-		realm.DocumentSession: {
-			"dynamic": "Session timeout", "general": "Session updates", "search": "Session queries", "notifications": "Session notifications",
-			"quotas": "Concurrent session limit (quota)", "stateless": "Client-side sessions", "sessionPropertyWhitelist": properties,
-		},
-		realm.DocumentProvider: {
-			"coreOAuth2Config": "Token lifetimes and refresh token rotation", "advancedOAuth2Config": "Scopes, refresh grace period and PKCE",
-			"coreOIDCConfig": openID, "advancedOIDCConfig": openID, "pluginsConfig": openID, "sojournConfig": openID, "consent": "Consent page",
-		},
-		realm.DocumentSojourn: {
-			"journeys": "Journeys", "forwardAuth": "Forward auth headers", "administrators": "Administrator login", "roles": "Roles by group",
-			"passwords": "Password policy", "account": "Account self-service", "mfa": "Multi-factor authentication (MFA) policy",
-			"terms": "Terms and conditions", "questions": "Security questions", "consents": "Consent to share data", "pages": "Branding of the login pages",
-		},
-	}
-	return topics[s.Document][group]
-}
-
 // renderSettingsReference returns the content of docs/reference/realm-settings.md.
 func renderSettingsReference() string {
 	var b strings.Builder
 	b.WriteString(settingsIntroduction)
 	for _, section := range listSettingsSections(false) {
 		fmt.Fprintf(&b, "\n## %s\n\n%s\n", section.path, section.usage)
-		topics, byTopic := groupSettings(section.settings, findSettingTopic)
+		topics, byTopic := groupSettings(section.settings, settings.Setting.Topic)
 		for _, topic := range topics {
 			if topic != "" {
 				fmt.Fprintf(&b, "\n### %s\n", topic)
