@@ -41,6 +41,8 @@ type attribute struct {
 	processDefault bool
 	// unit is the time unit of a duration attribute, and zero for other attributes.
 	unit time.Duration
+	// choices lists the values of an attribute that accepts only a few names.
+	choices []string
 }
 
 // path returns the attribute's dotted path in its document, such as "dynamic.maxIdleTime".
@@ -53,6 +55,12 @@ func (a attribute) path() string {
 
 func (a attribute) withDescription(description string) attribute {
 	a.description = description
+	return a
+}
+
+// withChoices documents that the attribute accepts only the given names.
+func (a attribute) withChoices(names []string) attribute {
+	a.choices, a.allowedValues = names, "`"+strings.Join(names, "`, `")+"`"
 	return a
 }
 
@@ -155,7 +163,7 @@ func enumAttr[T comparable](group, name string, dst *T, options ...choice[T]) at
 		}
 		return zero, fmt.Errorf("%.80q is not one of %s", s, strings.Join(names, ", "))
 	}
-	return newAttribute(group, name, "`"+strings.Join(names, "`, `")+"`", dst, decode, func(current T) any {
+	a := newAttribute(group, name, "", dst, decode, func(current T) any {
 		for _, c := range options {
 			if c.value == current {
 				return c.name
@@ -163,6 +171,7 @@ func enumAttr[T comparable](group, name string, dst *T, options ...choice[T]) at
 		}
 		return nil
 	})
+	return a.withChoices(names)
 }
 
 // intAttr defines an integer setting that must be at least low.
@@ -239,7 +248,7 @@ func stringListAttr(group, name string, dst *[]string, check func(string) error)
 // journeyNameAttr defines a setting that holds a journey name, stored in *dst. The value "[Empty]",
 // which AM writes for an unset option, leaves *dst unchanged.
 func journeyNameAttr(group, name string, dst *string) attribute {
-	return newAttribute(group, name, "journey name", dst, func(raw json.RawMessage) (string, error) {
+	return newAttribute(group, name, JourneyName, dst, func(raw json.RawMessage) (string, error) {
 		s, err := amjson.String(raw)
 		switch {
 		case err == nil && s == "":
@@ -271,19 +280,20 @@ func firstURLAttr(group, name string, dst *string, fallback string) attribute {
 // stores the answer in *required. Of AM's four values, only "false" (do not create profiles)
 // requires one; "ignore", "true" and "createAlias" do not.
 func profileModeAttr(group, name string, required *bool) attribute {
+	modes := []string{"false", "ignore", "true", "createAlias"}
 	decode := func(raw json.RawMessage) (bool, error) {
 		mode, err := amjson.String(raw)
-		if err == nil && !slices.Contains([]string{"false", "ignore", "true", "createAlias"}, mode) {
-			err = fmt.Errorf("%.40q is not one of false, ignore, true, createAlias", mode)
+		if err == nil && !slices.Contains(modes, mode) {
+			err = fmt.Errorf("%.40q is not one of %s", mode, strings.Join(modes, ", "))
 		}
 		return mode == "false", err
 	}
-	return newAttribute(group, name, "`false`, `ignore`, `true`, `createAlias`", required, decode, func(required bool) any {
+	return newAttribute(group, name, "", required, decode, func(required bool) any {
 		if required {
 			return "false"
 		}
 		return "ignore"
-	})
+	}).withChoices(modes)
 }
 
 // replicasAttr defines the setting for how many members hold a copy of each login: 1, 3 or 5. JSON

@@ -53,7 +53,7 @@ func accountAttributes(a *realm.AccountPolicy) []attribute {
 func adminLoginAttributes(a *realm.AdminLoginPolicy) []attribute {
 	const group = "administrators"
 	return []attribute{
-		stringAttr(group, "journey", &a.Journey, "journey name", checkNameLength).
+		stringAttr(group, "journey", &a.Journey, JourneyName, checkNameLength).
 			withDescription("The journey that users of this realm must log in with to use their role " +
 				"(administrator, support or reader). If empty, any journey is accepted."),
 		intAttr(group, "level", &a.Level, 0).

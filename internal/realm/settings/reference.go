@@ -27,7 +27,13 @@ type Setting struct {
 	ProcessDefault bool
 	// Unit is the unit of a duration setting: a second or a minute. It is zero for other settings.
 	Unit time.Duration
+	// Choices lists the values of a setting that accepts only a few names. It is nil for other
+	// settings.
+	Choices []string
 }
+
+// JourneyName is the AllowedValues of a setting that names a journey.
+const JourneyName = "journey name"
 
 // AnyValue is the AllowedValues of an ignored setting whose value is stored without validation.
 const AnyValue = "any"
@@ -72,7 +78,7 @@ func (a attribute) toSetting(document string, global bool) Setting {
 	}
 	return Setting{
 		Document: document, Path: a.path(), Global: global, Realm: !global, GlobalInAM: a.globalInAM, AllowedValues: a.allowedValues, Description: a.description,
-		Ignored: a.ignored, Default: defaultValue, ProcessDefault: a.processDefault, Unit: a.unit,
+		Ignored: a.ignored, Default: defaultValue, ProcessDefault: a.processDefault, Unit: a.unit, Choices: a.choices,
 	}
 }
 
