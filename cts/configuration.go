@@ -61,16 +61,22 @@ func (s *Configuration) ViewDocuments(ctx context.Context, read func(get realm.D
 
 // Documents returns all configuration documents of one kind in realm r, sorted by ID.
 func (s *Configuration) Documents(ctx context.Context, kind realm.DocumentKind, r realm.Name) (docs []realm.Document, err error) {
-	err = s.leases.ConsistentView(ctx, func(v state.View) error {
-		return v.Scan(record.DocumentsPrefix(kind, r), nil, func(_, value []byte) (bool, error) {
-			doc, err := record.DecodeDocument(value)
-			if err == nil {
-				docs = append(docs, doc)
-			}
-			return true, err
-		})
+	err = s.ScanDocuments(ctx, kind, r, "", func(d realm.Document) bool {
+		docs = append(docs, d)
+		return true
 	})
 	return docs, err
+}
+
+// ScanDocuments calls visit for the documents of one kind in realm r whose IDs are not less than
+// from, in the order of their IDs, until visit returns false.
+func (s *Configuration) ScanDocuments(ctx context.Context, kind realm.DocumentKind, r realm.Name, from string, visit func(realm.Document) bool) error {
+	return s.leases.ConsistentView(ctx, func(v state.View) error {
+		return v.Scan(record.DocumentsPrefix(kind, r), []byte(from), func(_, value []byte) (bool, error) {
+			doc, err := record.DecodeDocument(value)
+			return err == nil && visit(doc), err
+		})
+	})
 }
 
 // validateDocument returns an error if the document has no ID, or if its body, ID, realm or kind
@@ -94,11 +100,7 @@ func validateDocument(d realm.Document) error {
 func (s *Configuration) PutDocument(ctx context.Context, d realm.Document, p realm.Precondition) (
 	stored realm.Document, created bool, err error,
 ) {
-	result, err := s.actor.Write(ctx, record.StoreDocument{Document: d, Precondition: p})
-	if err != nil {
-		return stored, false, err
-	}
-	return *result.Document, !result.Existed, nil
+	return s.PutDocumentWith(ctx, d, p, nil)
 }
 
 // DeleteDocument deletes a configuration document and returns it. It returns realm.ErrNoDocument if
@@ -106,16 +108,21 @@ func (s *Configuration) PutDocument(ctx context.Context, d realm.Document, p rea
 func (s *Configuration) DeleteDocument(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string, p realm.Precondition) (
 	realm.Document, error,
 ) {
-	result, err := s.actor.Write(ctx, record.RemoveDocument{Kind: kind, Realm: r, ID: id, Precondition: p})
-	if err != nil {
-		return realm.Document{}, err
-	}
-	return *result.Document, nil
+	return s.DeleteDocumentWith(ctx, kind, r, id, p, nil)
 }
 
 // maxWriteBytes limits the total size of documents that are written atomically, because a follower
 // must forward them to the leader in one message.
 const maxWriteBytes = 3 << 20
+
+// fitsOneEntry reports whether a batch of writes is small enough to be committed atomically.
+func fitsOneEntry(writes []realm.DocumentWrite) bool {
+	size := 0
+	for _, w := range writes {
+		size += len(w.Body) + len(w.ID) + len(w.Realm) + 64
+	}
+	return size <= maxWriteBytes && len(writes) <= record.MaxWrites
+}
 
 // WriteDocuments atomically stores or deletes several documents, and reports whether each one
 // existed before. A batch of more than 3 MiB or record.MaxWrites documents is not atomic: it is
@@ -124,11 +131,7 @@ func (s *Configuration) WriteDocuments(ctx context.Context, writes []realm.Docum
 	if len(writes) == 0 {
 		return nil, nil
 	}
-	size := 0
-	for _, w := range writes {
-		size += len(w.Body) + len(w.ID) + len(w.Realm) + 64
-	}
-	if size <= maxWriteBytes && len(writes) <= record.MaxWrites {
+	if fitsOneEntry(writes) {
 		result, err := s.actor.Write(ctx, record.WriteDocuments{Writes: writes})
 		return result.Found, err
 	}
@@ -171,13 +174,7 @@ func (s *Configuration) executeWriteDocuments(ctx context.Context, op record.Wri
 				return nil, err
 			}
 			existed[i] = err == nil
-			if w.Delete {
-				commands[i] = record.DeleteDocument{Kind: w.Kind, Realm: w.Realm, ID: w.ID}
-				continue
-			}
-			d := w.Document
-			d.Rev = s.nextRevision(current)
-			commands[i] = record.PutDocument{Document: d}
+			commands[i] = s.commandFor(w, current)
 		}
 		return commands, nil
 	}, keys...)
@@ -185,6 +182,15 @@ func (s *Configuration) executeWriteDocuments(ctx context.Context, op record.Wri
 		err = s.leases.AwaitAppliedEverywhere(ctx, done.Position)
 	}
 	return record.OperationResult{Found: existed}, err
+}
+
+// commandFor returns the command that applies w to the stored document current.
+func (s *Configuration) commandFor(w realm.DocumentWrite, current realm.Document) record.Command {
+	if w.Delete {
+		return record.DeleteDocument{Kind: w.Kind, Realm: w.Realm, ID: w.ID}
+	}
+	w.Rev = s.nextRevision(current)
+	return record.PutDocument{Document: w.Document}
 }
 
 // executePutDocument runs PutDocument on the leader. It checks the precondition and assigns the new
@@ -204,7 +210,7 @@ func (s *Configuration) executePutDocument(ctx context.Context, op record.StoreD
 			return nil, realm.ErrConflict
 		}
 		d.Rev = s.nextRevision(current)
-		return []record.Command{record.PutDocument{Document: d}}, nil
+		return s.attach(record.PutDocument{Document: d}, op.Attached)
 	}, record.DocumentKey(d.Kind, d.Realm, d.ID))
 	if err == nil {
 		err = s.leases.AwaitAppliedEverywhere(ctx, done.Position)
@@ -223,7 +229,7 @@ func (s *Configuration) executeDeleteDocument(ctx context.Context, op record.Rem
 		if p := op.Precondition; p.IfMatch != "" && !matchesRevision(p.IfMatch, current, true) {
 			return nil, realm.ErrConflict
 		}
-		return []record.Command{record.DeleteDocument{Kind: op.Kind, Realm: op.Realm, ID: op.ID}}, nil
+		return s.attach(record.DeleteDocument{Kind: op.Kind, Realm: op.Realm, ID: op.ID}, op.Attached)
 	}, record.DocumentKey(op.Kind, op.Realm, op.ID))
 	if err == nil {
 		err = s.leases.AwaitAppliedEverywhere(ctx, done.Position)

@@ -148,6 +148,10 @@ const ProtocolClockComparison = 9
 // read leases for distant leaders.
 const ProtocolReadIndex = 9
 
+// ProtocolAttachedWrites is the first protocol version whose leader commits further document writes
+// together with a conditional one.
+const ProtocolAttachedWrites = 9
+
 // ProtocolEmailIdentifier is the first protocol version whose members rename users and enforce unique
 // email addresses.
 const ProtocolEmailIdentifier = 9

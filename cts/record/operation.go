@@ -21,24 +21,26 @@ type Operation interface {
 
 // Operation codes on the wire. A code must never be reused. Code 6 is unassigned.
 const (
-	opCreate            = 1
-	opDelete            = 2
-	opSetProperties     = 3
-	opTouch             = 4
-	opPutIdentity       = 5
-	opUpdateIdentity    = 7
-	opDeleteIdentity    = 8
-	opPutDocument       = 9
-	opDeleteDocument    = 10
-	opRemoveMember      = 11
-	opPromoteMember     = 12
-	opPutToken          = 13
-	opRevokeSessions    = 14
-	opRevokeBefore      = 15
-	opCreateWithQuota   = 16 // a Create operation that enforces a session quota
-	opWriteDocuments    = 17
-	opCreateWithRelease = 18 // a Create that also releases a reserved password attempt; needs protocol 9
-	opRestoreIdentity   = 19 // a StoreIdentity that allows duplicate email addresses; needs protocol 9
+	opCreate             = 1
+	opDelete             = 2
+	opSetProperties      = 3
+	opTouch              = 4
+	opPutIdentity        = 5
+	opUpdateIdentity     = 7
+	opDeleteIdentity     = 8
+	opPutDocument        = 9
+	opDeleteDocument     = 10
+	opRemoveMember       = 11
+	opPromoteMember      = 12
+	opPutToken           = 13
+	opRevokeSessions     = 14
+	opRevokeBefore       = 15
+	opCreateWithQuota    = 16 // a Create operation that enforces a session quota
+	opWriteDocuments     = 17
+	opCreateWithRelease  = 18 // a Create that also releases a reserved password attempt; needs protocol 9
+	opRestoreIdentity    = 19 // a StoreIdentity that allows duplicate email addresses; needs protocol 9
+	opPutDocumentWith    = 20 // a StoreDocument with attached writes; needs protocol 9
+	opDeleteDocumentWith = 21 // a RemoveDocument with attached writes; needs protocol 9
 )
 
 // zeroOperation returns the zero value of the operation type for code, or nil if code is unknown.
@@ -52,14 +54,14 @@ func zeroOperation(code byte) Operation {
 		opRestoreIdentity: StoreIdentity{},
 		opUpdateIdentity:  UpdateIdentity{},
 		opDeleteIdentity:  DeleteIdentity{},
-		opPutDocument:     StoreDocument{},
-		opDeleteDocument:  RemoveDocument{},
-		opWriteDocuments:  WriteDocuments{},
-		opRemoveMember:    RemoveMember{},
-		opPromoteMember:   PromoteMember{},
-		opPutToken:        PutToken{},
-		opRevokeSessions:  RevokeSessions{},
-		opRevokeBefore:    RevokeBefore{},
+		opPutDocument:     StoreDocument{}, opPutDocumentWith: StoreDocument{},
+		opDeleteDocument: RemoveDocument{}, opDeleteDocumentWith: RemoveDocument{},
+		opWriteDocuments: WriteDocuments{},
+		opRemoveMember:   RemoveMember{},
+		opPromoteMember:  PromoteMember{},
+		opPutToken:       PutToken{},
+		opRevokeSessions: RevokeSessions{},
+		opRevokeBefore:   RevokeBefore{},
 	}
 	if int(code) >= len(operations) {
 		return nil
@@ -258,11 +260,21 @@ func (o UpdateIdentity) serializeOperation(c *recordCodec) Operation {
 type StoreDocument struct {
 	Document     realm.Document
 	Precondition realm.Precondition
+	// Attached are committed together with the operation, and only if it succeeds.
+	Attached []realm.DocumentWrite
 }
 
-func (StoreDocument) operationCode() byte { return opPutDocument }
+func (o StoreDocument) operationCode() byte {
+	if len(o.Attached) > 0 {
+		return opPutDocumentWith
+	}
+	return opPutDocument
+}
 
 func (o StoreDocument) serializeOperation(c *recordCodec) Operation {
+	if c.Version == opPutDocumentWith {
+		c.serializeWrites(&o.Attached)
+	}
 	c.serializePrecondition(&o.Precondition)
 	o.Document = serializeTrailingCommand(c, putWithoutRevision(o.Document)).Document
 	return o
@@ -285,13 +297,23 @@ type RemoveDocument struct {
 	Realm        realm.Name
 	ID           string
 	Precondition realm.Precondition
+	// Attached are committed together with the operation, and only if it succeeds.
+	Attached []realm.DocumentWrite
 }
 
-func (RemoveDocument) operationCode() byte { return opDeleteDocument }
+func (o RemoveDocument) operationCode() byte {
+	if len(o.Attached) > 0 {
+		return opDeleteDocumentWith
+	}
+	return opDeleteDocument
+}
 
 // serializeOperation encodes or decodes the operation that deletes a configuration document,
 // depending on the direction of the codec c. It returns the operation with any decoded fields set.
 func (o RemoveDocument) serializeOperation(c *recordCodec) Operation {
+	if c.Version == opDeleteDocumentWith {
+		c.serializeWrites(&o.Attached)
+	}
 	c.serializePrecondition(&o.Precondition)
 	del := serializeTrailingCommand(c, DeleteDocument{Kind: o.Kind, Realm: o.Realm, ID: o.ID})
 	o.Kind, o.Realm, o.ID = del.Kind, del.Realm, del.ID
@@ -304,9 +326,14 @@ type WriteDocuments struct{ Writes []realm.DocumentWrite }
 
 func (WriteDocuments) operationCode() byte { return opWriteDocuments }
 
-// serializeOperation encodes or decodes each write as a PutDocument or DeleteDocument command.
 func (o WriteDocuments) serializeOperation(c *recordCodec) Operation {
-	serializeList(c, &o.Writes, MaxWrites, 3, func(w *realm.DocumentWrite) {
+	c.serializeWrites(&o.Writes)
+	return o
+}
+
+// serializeWrites encodes or decodes each write as a PutDocument or DeleteDocument command.
+func (c *recordCodec) serializeWrites(writes *[]realm.DocumentWrite) {
+	serializeList(c, writes, MaxWrites, 3, func(w *realm.DocumentWrite) {
 		var cmd Command = putWithoutRevision(w.Document)
 		if w.Delete {
 			cmd = DeleteDocument{Kind: w.Kind, Realm: w.Realm, ID: w.ID}
@@ -323,7 +350,6 @@ func (o WriteDocuments) serializeOperation(c *recordCodec) Operation {
 			c.Fail("unexpected command type %T in a write", cmd)
 		}
 	})
-	return o
 }
 
 // RemoveMember is the operation that removes a member from the raft cluster. PromoteMember is the

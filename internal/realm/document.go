@@ -38,8 +38,8 @@ func RealmScopedKinds() []DocumentKind {
 }
 
 // Kinds of documents that hold internal cluster state. No API returns or accepts them. All except
-// KindVersion are stored under Root. Package incarnation defines the bodies of KindIncarnation and
-// KindBootstrap, and package catalog the body of KindVersion.
+// KindVersion and KindChange are always stored under Root. Package incarnation defines the bodies of
+// KindIncarnation and KindBootstrap, and package catalog the body of KindVersion.
 const (
 	KindIncarnation DocumentKind = "run"      // which process uses a data directory; ID is the directory's ID
 	KindBootstrap   DocumentKind = "founding" // the new replica set of a login whose original replicas are all gone; ID is the journey ID
@@ -48,6 +48,9 @@ const (
 	// the version.
 	KindVersion DocumentKind = "version"
 	KindKeys    DocumentKind = "keys" // the key generations for one purpose; ID is the purpose; see package clientside
+	// KindChange documents hold the history of configuration changes. Package changelog defines
+	// their IDs and bodies.
+	KindChange DocumentKind = "change"
 )
 
 // IDs of the settings documents.
