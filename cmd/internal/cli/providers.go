@@ -7,13 +7,13 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"sojourn/actors/tree"
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/http/client"
+	"sojourn/http/manage/providers"
 	"sojourn/internal/realm"
 )
 
@@ -21,44 +21,6 @@ func newProvidersCommand(env Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "providers", Short: "Manage external identity providers (social login)"}
 	member := command.AddRealmFlags(env, cmd)
 	return command.Group(cmd, newProvidersAddCommand(env, member), newProvidersListCommand(env, member), newProvidersShowCommand(env, member), newProvidersSetCommand(env, member), newProvidersRemoveCommand(env, member))
-}
-
-// storedProvider is an identity provider fetched from the server, both decoded and as its generic
-// JSON document.
-type storedProvider struct {
-	*realm.IdentityProvider
-
-	document map[string]any
-}
-
-// fetchProviders fetches the external identity providers that are configured in a realm.
-func fetchProviders(ctx context.Context, c *client.Client, realmPath string) ([]storedProvider, error) {
-	bodies, err := c.IdentityProviders(ctx, realmPath)
-	all := make([]storedProvider, len(bodies))
-	for i := 0; err == nil && i < len(all); i++ {
-		if err = json.Unmarshal(bodies[i], &all[i].document); err == nil {
-			name, _ := all[i].document["_id"].(string)
-			all[i].IdentityProvider, err = realm.DecodeIdentityProvider(name, bodies[i])
-		}
-	}
-	if err != nil {
-		return nil, fmt.Errorf("list the identity providers of realm %s: %w", realmPath, err)
-	}
-	return all, nil
-}
-
-// findProvider fetches the realm's external identity provider with the given name. It returns an
-// error if there is none.
-func findProvider(ctx context.Context, c *client.Client, realmPath, name string) (storedProvider, error) {
-	all, err := fetchProviders(ctx, c, realmPath)
-	if err != nil {
-		return storedProvider{}, err
-	}
-	at := slices.IndexFunc(all, func(p storedProvider) bool { return p.Name == name })
-	if at < 0 {
-		return storedProvider{}, fmt.Errorf("there is no identity provider %q in realm %s; \"sojourn providers list\" shows all", name, realmPath)
-	}
-	return all[at], nil
 }
 
 func newProvidersListCommand(env Env, member *command.Member) *cobra.Command {
@@ -74,7 +36,7 @@ func newProvidersListCommand(env Env, member *command.Member) *cobra.Command {
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
-			found, err := fetchProviders(ctx, c, realmPath)
+			found, err := providers.List(ctx, c, realmPath)
 			if err != nil {
 				return err
 			}
@@ -84,7 +46,7 @@ func newProvidersListCommand(env Env, member *command.Member) *cobra.Command {
 			}
 			all := make([]providerRow, len(found))
 			for i, p := range found {
-				all[i] = providerRow{p.Name, strings.TrimSuffix(p.Type, "Config"), statusActive, p.ClientID, cmp.Or(p.Issuer, p.DiscoveryURL, p.AuthorizationURL), cmp.Or(p.RedirectURI, defaultRedirect)}
+				all[i] = providerRow{p.Name, p.Preset(), statusActive, p.ClientID, cmp.Or(p.Issuer, p.DiscoveryURL, p.AuthorizationURL), cmp.Or(p.RedirectURI, defaultRedirect)}
 				if p.Disabled {
 					all[i].Status = statusInactive
 				}
@@ -105,12 +67,12 @@ func newProvidersRemoveCommand(env Env, member *command.Member) *cobra.Command {
 			"were linked to the removed provider can log in through the new provider.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
-				p, err := findProvider(ctx, c, realmPath, args[0])
+				p, err := providers.Find(ctx, c, realmPath, args[0])
 				if err != nil {
 					return err
 				}
-				if err := c.DeleteIdentityProvider(ctx, realmPath, p.Type, p.Name); err != nil {
-					return fmt.Errorf("remove identity provider %s in realm %s: %w", p.Name, realmPath, err)
+				if err := providers.Remove(ctx, c, realmPath, p); err != nil {
+					return err
 				}
 				fmt.Fprintf(env.Stderr, "removed identity provider %s\n", command.Printable(p.Name))
 				return nil
@@ -130,7 +92,7 @@ func reportImportedProviders(ctx context.Context, env Env, c *client.Client, rea
 	if len(imported) == 0 {
 		return
 	}
-	existing, err := fetchProviders(ctx, c, realmPath)
+	existing, err := providers.List(ctx, c, realmPath)
 	if err != nil {
 		fmt.Fprintf(env.Stderr, "warning: %v\n", err)
 		return
@@ -141,7 +103,7 @@ func reportImportedProviders(ctx context.Context, env Env, c *client.Client, rea
 		switch {
 		case err != nil: // journey validation has already reported the invalid provider
 			continue
-		case slices.ContainsFunc(existing, func(own storedProvider) bool { return own.Name == name }):
+		case slices.ContainsFunc(existing, func(own providers.Provider) bool { return own.Name == name }):
 			status, p.RedirectURI = "already exists and is not changed", ""
 		case p.Secret == "":
 			status += ` and has no client secret: set one with "sojourn providers set"`

@@ -14,6 +14,7 @@ import (
 
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/http/client"
+	"sojourn/http/manage/providers"
 	"sojourn/internal/realm"
 )
 
@@ -45,7 +46,7 @@ func newProvidersShowCommand(env Env, member *command.Member) *cobra.Command {
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
-			p, err := findProvider(ctx, c, realmPath, args[0])
+			p, err := providers.Find(ctx, c, realmPath, args[0])
 			if err != nil {
 				return err
 			}

@@ -15,6 +15,7 @@ import (
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/http/client"
 	"sojourn/http/manage/clients"
+	"sojourn/http/manage/providers"
 	"sojourn/http/wire"
 	"sojourn/internal/keycloak"
 	"sojourn/internal/realm/settings"
@@ -213,16 +214,17 @@ func (m *keycloakMove) addGroups(ctx context.Context, c *client.Client) error {
 }
 
 func (m *keycloakMove) addProviders(ctx context.Context, c *client.Client) (err error) {
-	var existing []storedProvider
+	var existing []providers.Provider
 	if m.canRead() {
-		if existing, err = fetchProviders(ctx, c, m.realmPath); err != nil {
+		if existing, err = providers.List(ctx, c, m.realmPath); err != nil {
 			return err
 		}
 	}
 	for _, provider := range m.plan.Providers {
-		exists := slices.ContainsFunc(existing, func(other storedProvider) bool { return other.Name == provider.Name })
+		exists := slices.ContainsFunc(existing, func(other providers.Provider) bool { return other.Name == provider.Name })
 		if err := m.add("identity provider "+provider.Name, exists, func() error {
-			_, err := storeProvider(ctx, m.env, c, m.realmPath, provider.Name, provider.Body, false)
+			result, err := providers.Import(ctx, c, m.realmPath, provider.Name, provider.Body)
+			printProviderNotes(m.env, result)
 			return err
 		}); err != nil {
 			return err
