@@ -27,9 +27,9 @@ const find = async (page, text) => { await page.fill('input[type=search]', text)
 const chief = await signIn('chief');
 await heads(chief, 'Logins work.');
 await chief.waitForSelector('.members td:text-is("leader")');
-await chief.click('.who a:has-text("no…")');
+await chief.click('.user a:has-text("no…")');
 await heads(chief, 'No user named “no…”');
-await chief.click('.came a');
+await chief.click('.result a');
 await heads(chief, 'failed, no such user');
 
 // Anna has locked herself out.
@@ -38,13 +38,13 @@ await anna.waitForSelector('[role=alert]');
 const wall = await signIn('wall');
 await heads(wall, 'Logins work.');
 await find(wall, 'anna');
-await heads(wall, 'anna cannot log in: the account is locked');
+await heads(wall, 'anna cannot sign in: the account is locked');
 check('a reader sees buttons', await wall.locator('main button').count() === 0);
 
 const desk = await signIn('desk');
 await heads(desk, 'Logins work.');
 await find(desk, 'chief');
-await heads(desk, 'chief can log in');
+await heads(desk, 'chief can sign in');
 check('support may help an administrator', await desk.locator('main button').count() === 0);
 await find(desk, 'anna');
 await desk.click('button:has-text("Unlock anna")');
@@ -53,7 +53,7 @@ await desk.click('summary:has-text("Reset password")');
 await desk.click('button:has-text("Create a temporary password")');
 const made = await desk.innerText('output');
 await desk.click('a:has-text("Back")');
-await heads(desk, 'anna can log in, but must then choose a new password');
+await heads(desk, 'anna can sign in, but must then choose a new password');
 
 const again = await signIn('anna', made);
 const chosen = 'Another-Horse-8';
@@ -63,8 +63,8 @@ for (const field of await again.locator('input[type=password]').all()) {
 }
 await again.click('button:has-text("Continue")');
 await heads(again, 'This page is for operators and support staff');
-await desk.waitForFunction(() => document.querySelector('h1').innerText === 'anna can log in'); // by itself
-await desk.waitForSelector('.wide td:has-text("succeeded")');
+await desk.waitForFunction(() => document.querySelector('h1').innerText === 'anna can sign in'); // by itself
+await desk.waitForSelector('.logins td:has-text("succeeded")');
 await desk.click('summary:has-text("Revoke all sessions")');
 await desk.click('button:has-text("Revoke now")');
 await desk.waitForSelector('[role=status]:has-text("All sessions were revoked.")');

@@ -1,4 +1,4 @@
-// Looks at the page for operators as it lives (http/page/operate, TestBrowser): in each scene and
+// Looks at the page for operators as it lives (http/console, TestBrowser): in each scene and
 // view, on a desk, a phone and a wall; and goes on using it while it updates itself.
 //
 //   node wall.mjs BASE [PICTURES]     PICTURES is a folder for what it sees
@@ -21,7 +21,7 @@ const open = async (who, options = {}) => {
   await page.goto(`${base}/as?name=${who}`);
   return page;
 };
-const scene = (page, is) => page.request.get(`${base}/scene?is=${is}`);
+const scene = (page, is) => page.request.get(`${base}/scene?name=${is}`);
 
 // axe goes past the page's policy, as a browser's own tools do.
 const judge = async (page, where) => {
@@ -42,13 +42,13 @@ const looks = {
 for (const [look, options] of Object.entries(looks)) {
   const page = await open('chief', options);
   const wall = look.startsWith('wall');
-  for (const is of ['', 'away', 'seven', 'quiet', 'election']) {
+  for (const is of ['', 'member-down', 'seven-members', 'quiet', 'election']) {
     await scene(page, is);
     await page.goto(`${base}/am/operate`);
     if (wall) {
       await page.click('[data-wall]');
       await page.waitForSelector('.wall');
-      const [size, end] = await page.evaluate(() => [parseFloat(getComputedStyle(document.querySelector('h1')).fontSize), document.querySelector('.now').getBoundingClientRect().bottom]);
+      const [size, end] = await page.evaluate(() => [parseFloat(getComputedStyle(document.querySelector('h1')).fontSize), document.querySelector('.figures').getBoundingClientRect().bottom]);
       check(`${look}, ${is}: the first line is ${size}px high, and the figures end at ${end}`, size >= 60 && end <= 1080);
     }
     await judge(page, `${look}, ${is || 'well'}`);
@@ -60,7 +60,7 @@ for (const [look, options] of Object.entries(looks)) {
   }
   for (const [name, path] of wall ? [] : Object.entries(views)) {
     await page.goto(`${base}/am/operate${path}`);
-    for (const closed of await page.locator('summary').all()) await closed.click();
+    for (const closed of await page.locator('main summary').all()) await closed.click();
     check(`${look}, ${name} scrolls sideways`, await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth));
     await judge(page, `${look}, ${name}`);
   }
@@ -78,14 +78,14 @@ for (const [look, options] of Object.entries(looks)) {
   await page.goto(`${base}/am/operate`);
   await goesOn();
   const place = await page.evaluate(() => {
-    const row = document.querySelectorAll('.wide tbody tr')[9];
+    const row = document.querySelectorAll('.logins tbody tr')[9];
     row.scrollIntoView({ block: 'center' });
-    row.querySelector('.came a').focus({ preventScroll: true });
-    getSelection().selectAllChildren(row.querySelector('.who'));
+    row.querySelector('.result a').focus({ preventScroll: true });
+    getSelection().selectAllChildren(row.querySelector('.user'));
     window.was = row;
     return [row.getBoundingClientRect().top, String(getSelection())];
   });
-  await scene(page, 'more');
+  await scene(page, 'new-failure');
   await page.mouse.move(5, 5);
   await goesOn();
   await page.waitForSelector('bdi:text-is("newcomer")', { state: 'attached' });
@@ -96,13 +96,13 @@ for (const [look, options] of Object.entries(looks)) {
   // A wall does not show yesterday's green.
   await page.route('**/operate', (r) => r.fulfill({ status: 503, contentType: 'text/html', body: '<h1>This member starts.</h1>' }));
   await page.clock.runFor(6000);
-  await page.waitForSelector('#late:has-text("This member starts.")');
+  await page.waitForSelector('#stale:has-text("This member starts.")');
   await page.unroute('**/operate');
   await page.clock.runFor(6000);
-  await page.waitForSelector('#late', { state: 'hidden' });
+  await page.waitForSelector('#stale', { state: 'hidden' });
   await page.route('**/operate', (r) => r.abort());
   await page.clock.runFor(30000);
-  await page.waitForSelector('#late:has-text("Not up to date since")');
+  await page.waitForSelector('#stale:has-text("Not up to date since")');
   await judge(page, 'desk, late');
   await page.click('[data-wall]');
   await page.waitForSelector('.wall');
@@ -110,15 +110,15 @@ for (const [look, options] of Object.entries(looks)) {
   await page.evaluate(() => document.exitFullscreen());
   await page.unroute('**/operate');
   await page.clock.runFor(6000);
-  await page.waitForSelector('#late', { state: 'hidden' });
+  await page.waitForSelector('#stale', { state: 'hidden' });
   await page.evaluate(() => { window.seen = []; new MutationObserver(() => window.seen.push(document.documentElement.className)).observe(document.documentElement, { attributes: true }); });
   await page.clock.fastForward(8 * 3600 * 1000); // it sleeps
   await page.clock.runFor(2000);
-  await page.waitForFunction(() => window.seen.includes('late') && !document.documentElement.classList.contains('late'));
+  await page.waitForFunction(() => window.seen.includes('stale') && !document.documentElement.classList.contains('stale'));
   await page.context().clearCookies();
   await page.clock.runFor(6000);
-  await page.waitForSelector('#late:has-text("Signed out since") a:visible');
-  check('who is signed out still sees users', !await page.innerText('main'));
+  await page.waitForSelector('#stale:has-text("Signed out since") a:visible');
+  check('who is signed out still sees users', !await page.innerText('[data-live]'));
   await page.context().close();
 }
 

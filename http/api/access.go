@@ -98,6 +98,18 @@ func (r *Request) HasRole(sess session.Session, role realm.Role, realmName realm
 	return err == nil, err
 }
 
+// AdministrativeRole returns the role that a session has in its own realm and all its subrealms. If
+// it has none, AdministrativeRole returns a 403 error that explains what is missing.
+func (r *Request) AdministrativeRole(sess session.Session) (realm.Role, error) {
+	if err := r.requireRole(sess, realm.Reader, sess.Principal.Realm); err != nil {
+		return realm.User, err
+	}
+	if sess.Admin {
+		return realm.Administrator, nil
+	}
+	return r.handler.cfg.Role(r.Context(), sess.Principal)
+}
+
 // requireRole returns nil if a session has at least the given role in a realm, or else a 403 error
 // that explains what is missing: the role itself, a specific journey, an authentication level or a
 // second factor. A session that a change in the LDAP directory has invalidated has no role.
@@ -192,6 +204,11 @@ func MissingRole(role realm.Role, realmName realm.Name) Error {
 		Status: http.StatusForbidden, Message: fmt.Sprintf("This operation requires the role %s %s: ask an administrator", role, where),
 		Detail: []callback.Entry{{Name: "role", Value: role.String()}},
 	}
+}
+
+// IsMissingRole reports whether MissingRole has created err.
+func IsMissingRole(err Error) bool {
+	return slices.ContainsFunc(err.Detail, func(entry callback.Entry) bool { return entry.Name == "role" })
 }
 
 // IsOperator reports whether the request carries the operator token, the bearer token that

@@ -2,7 +2,10 @@ package api
 
 import (
 	"bytes"
+	"cmp"
+	"context"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 )
@@ -70,37 +73,67 @@ func (r *Request) trigger() Trigger {
 // authorization stays in one place. The caller should pass cookies in the response on to the
 // browser.
 func (r *Request) CallAPI(handler http.Handler, call InternalRequest) *InternalResponse {
-	outer := r.HTTP
 	path, err := url.PathUnescape(call.Path)
 	if err != nil {
 		panic(err) // the path is built by our own code, so this is a bug
 	}
-	header := make(http.Header, len(outer.Header)+2)
-	for name, values := range outer.Header {
-		switch name {
-		case "Origin", "Content-Length", "Authorization", "Sec-Fetch-Site", "If-None-Match", "If-Match", "Range":
-		default:
-			header[name] = values
-		}
-	}
-	header["Content-Type"] = []string{"application/json"}
-	header["Accept"] = header["Content-Type"]
+	req := r.newInternalRequest(r.Context(), call.Method, &url.URL{Path: r.Base + "/json/" + path, RawPath: r.Base + "/json/" + call.Path, RawQuery: call.Query})
+	req.Header["Content-Type"] = []string{"application/json"}
+	req.Header["Accept"] = req.Header["Content-Type"]
 	if call.Language != "" {
-		header["Accept-Language"] = []string{call.Language}
+		req.Header["Accept-Language"] = []string{call.Language}
 	}
 	if call.Version != "" {
-		header["Accept-Api-Version"] = []string{call.Version}
+		req.Header["Accept-Api-Version"] = []string{call.Version}
 	}
-	req := (&http.Request{
-		Method: call.Method, URL: &url.URL{Path: r.Base + "/json/" + path, RawPath: r.Base + "/json/" + call.Path, RawQuery: call.Query},
-		Proto: outer.Proto, ProtoMajor: outer.ProtoMajor, ProtoMinor: outer.ProtoMinor,
-		Header: header, Host: outer.Host, RemoteAddr: outer.RemoteAddr, TLS: outer.TLS,
-		Body: http.NoBody, ContentLength: int64(len(call.Body)),
-	}).WithContext(r.Context())
 	if len(call.Body) > 0 {
-		req.Body = io.NopCloser(bytes.NewReader(call.Body))
+		req.Body, req.ContentLength = io.NopCloser(bytes.NewReader(call.Body)), int64(len(call.Body))
 	}
 	resp := &InternalResponse{header: http.Header{}, trigger: call.Trigger}
 	handler.ServeHTTP(resp, req)
 	return resp
+}
+
+// newInternalRequest returns a request without a body that appears to come from the client of r. It
+// has the headers of r, except Authorization and those that apply only to r itself.
+func (r *Request) newInternalRequest(ctx context.Context, method string, target *url.URL) *http.Request {
+	outer := r.HTTP
+	header := make(http.Header, len(outer.Header)+2)
+	for name, values := range outer.Header {
+		switch name {
+		case "Origin", "Content-Length", "Content-Type", "Authorization", "Sec-Fetch-Site", "If-None-Match", "If-Match", "Range":
+		default:
+			header[name] = values
+		}
+	}
+	return (&http.Request{
+		Method: method, URL: target, Proto: outer.Proto, ProtoMajor: outer.ProtoMajor, ProtoMinor: outer.ProtoMinor,
+		Header: header, Host: outer.Host, RemoteAddr: outer.RemoteAddr, TLS: outer.TLS, Body: http.NoBody,
+	}).WithContext(ctx)
+}
+
+// APITransport returns a transport that sends an HTTP client's requests to handler in-process, with
+// the same credentials as CallAPI. The scheme and host of their URLs are ignored. The transport is
+// valid only as long as r.
+func (r *Request) APITransport(handler http.Handler, trigger Trigger) http.RoundTripper {
+	return internalTransport{r, handler, trigger}
+}
+
+type internalTransport struct {
+	outer   *Request
+	handler http.Handler
+	trigger Trigger
+}
+
+// RoundTrip implements http.RoundTripper.
+func (t internalTransport) RoundTrip(call *http.Request) (*http.Response, error) {
+	req := t.outer.newInternalRequest(call.Context(), call.Method, &url.URL{Path: call.URL.Path, RawPath: call.URL.RawPath, RawQuery: call.URL.RawQuery})
+	maps.Copy(req.Header, call.Header)
+	if call.Body != nil && call.Body != http.NoBody {
+		defer func() { _ = call.Body.Close() }()
+		req.Body, req.ContentLength = call.Body, cmp.Or(call.ContentLength, -1) // for a client, 0 with a body means unknown
+	}
+	resp := &InternalResponse{header: http.Header{}, trigger: t.trigger}
+	t.handler.ServeHTTP(resp, req)
+	return &http.Response{StatusCode: cmp.Or(resp.Status, http.StatusOK), Header: resp.header, Body: io.NopCloser(&resp.Body), Request: call}, nil
 }

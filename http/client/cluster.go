@@ -71,6 +71,11 @@ func (c *Client) CountLogins(ctx context.Context, q logbook.Query, by logbook.By
 	return fetchResults[logbook.Count](ctx, c, request{method: http.MethodGet, path: loginsPath(q), query: query})
 }
 
+// LoginFigures returns the last hour's login statistics of a realm and its sub-realms.
+func (c *Client) LoginFigures(ctx context.Context, realm string) (logbook.Figures, error) {
+	return doJSON[logbook.Figures](ctx, c, request{method: http.MethodGet, path: realmPath(realm) + "/realm-config/sojourn/figures", admin: true})
+}
+
 // loginsPath returns the API path of the login history: that of the realm q.Within if it is set,
 // and otherwise that of the whole cluster.
 func loginsPath(q logbook.Query) string {

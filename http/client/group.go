@@ -115,6 +115,11 @@ func (c *Client) GroupMembers(ctx context.Context, realm, name string) iter.Seq2
 	return queryPages[wire.Membership](ctx, c, request{path: groupPath(realm, name) + "/members", query: matchAllQuery(), version: groupsVersion})
 }
 
+// UserGroups lists the groups that a user is a member of.
+func (c *Client) UserGroups(ctx context.Context, realm, username string) ([]wire.Membership, error) {
+	return fetchResults[wire.Membership](ctx, c, request{method: http.MethodGet, path: userPath(realm, username) + "/groups", query: matchAllQuery(), version: usersVersion})
+}
+
 // AddGroupMember adds a user to an existing group. It succeeds if the user is already a member.
 func (c *Client) AddGroupMember(ctx context.Context, realm, group, username string) error {
 	return c.changeGroupMember(ctx, http.MethodPut, realm, group, username)

@@ -16,7 +16,7 @@
 // [Pages.ShowUnavailable] to render pages at its own URLs. The login page redirects back to those
 // URLs.
 //
-// Package operate serves the web console for operators and the help desk.
+// The admin console is in package http/console.
 //
 // # Design rules
 //

@@ -10,15 +10,14 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"sojourn/actors/nodes"
 	"sojourn/cmd/internal/builtin"
 	"sojourn/cmd/internal/config"
 	"sojourn/internal/realm"
+	"sojourn/internal/shellword"
 )
 
 // defaultJourney names the built-in journey that is installed in a new cluster.
@@ -143,24 +142,16 @@ func (d *Daemon) addAdminCommand() string {
 	if c.HTTP.TLSCert != "" { // the certificate may be valid only for the public host name
 		base = cmp.Or(c.HTTP.PublicURL, "https://"+net.JoinHostPort(host, port))
 	}
-	command := "sojourn users add " + demoAdmin + " --admin --password-stdin --server " + shellQuote(base+c.HTTP.Path)
+	command := "sojourn users add " + demoAdmin + " --admin --password-stdin --server " + shellword.Quote(base+c.HTTP.Path)
 	if c.SecretFile != "" { // without a file, the secret comes from the environment
 		file, err := filepath.Abs(c.SecretFile)
 		if err != nil {
 			file = c.SecretFile
 		}
-		command += " --secret " + shellQuote(file)
+		command += " --secret " + shellword.Quote(file)
 	}
 	if c.SecretShared {
 		command += " --secret-shared"
 	}
 	return command
-}
-
-// shellQuote returns s as a single POSIX shell word, and adds quotes only if s needs them.
-func shellQuote(s string) string {
-	if regexp.MustCompile(`^[A-Za-z0-9_./:@%+=,-]+$`).MatchString(s) {
-		return s
-	}
-	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
 }

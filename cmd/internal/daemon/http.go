@@ -26,11 +26,12 @@ import (
 	"sojourn/http/api/login"
 	"sojourn/http/api/session"
 	"sojourn/http/api/users"
+	"sojourn/http/console"
+	"sojourn/http/console/ui"
 	"sojourn/http/forwardauth"
 	"sojourn/http/logbook"
 	"sojourn/http/oauth2"
 	"sojourn/http/page"
-	"sojourn/http/page/operate"
 	"sojourn/http/server"
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
@@ -69,7 +70,7 @@ func (d *Daemon) serverConfig(
 	if c.HTTP.UsesHTTPS() {
 		hsts = c.HTTP.HSTS
 	}
-	console, err := operate.New(operate.Config{API: handler, Site: deploymentSettings(c.Config).PublicOrigin, Rand: rand.Reader})
+	adminConsole, err := console.New(ui.Config{API: handler, Site: deploymentSettings(c.Config).PublicOrigin}, rand.Reader)
 	if err != nil {
 		return server.Config{}, err
 	}
@@ -84,7 +85,8 @@ func (d *Daemon) serverConfig(
 			{Path: "/isAlive.jsp", Handler: admin.IsAliveHandler(d.newHealthChecker()), Essential: true, Route: "health"},
 			{Path: forwardauth.Path, Handler: forward, Route: "forward-auth", OmitHSTS: true},
 			{Path: forwardauth.Path + "/", Handler: forward, Route: "forward-auth", OmitHSTS: true},
-			{Path: operate.Path, Handler: handler.MountPage(api.AllRealms, console.Serve), Route: "operate"},
+			{Path: ui.Path, Handler: handler.MountPage(api.AllRealms, adminConsole.Serve), Route: "operate"},
+			{Path: ui.Path + "/", Handler: handler.MountPage(api.AllRealms, adminConsole.Serve), Route: "operate"},
 			{Path: oauth2.Path, Handler: oauthHandler, Route: "oauth2"},
 			{Path: "/", Handler: handler.MountPage(api.InRealm, pages.Serve), Route: "pages"},
 		}...),

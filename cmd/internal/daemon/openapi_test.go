@@ -15,9 +15,9 @@ import (
 
 	"sojourn/cmd/internal/config"
 	"sojourn/http/api"
+	"sojourn/http/console/ui"
 	"sojourn/http/forwardauth"
 	"sojourn/http/oauth2"
-	"sojourn/http/page/operate"
 )
 
 const (
@@ -86,7 +86,7 @@ func listServedRoutes(m *member) map[route]bool {
 			continue
 		}
 		switch mount.Path {
-		case "/", operate.Path:
+		case "/", ui.Path, ui.Path + "/":
 		case oauth2.Path:
 			add(mount.Path, oauth2.Routes()...)
 		case forwardauth.Path + "/":

@@ -17,9 +17,13 @@ func httpRules() importRules {
 			"http/forwardauth":      {"http/api", "actors/account", "internal/users/identity", "actors/journey", "internal/realm", "cts/session"},
 			"http/oauth2":           {"internal/amjson", "http/api", "http/wire", "cts/grant", "cts/session", "cts/token", "actors/account", "internal/users/identity", "actors/journey", "internal/realm", "actors/script", "internal/ratelimit"},
 			"http/page":             {"http/page/*", "internal/language", "http/api", "http/logbook", "http/wire", "actors/account", "actors/callback", "actors/journey", "actors/node", "internal/realm", "cts/session"},
-			"http/page/operate":     {"http/api", "http/logbook", "http/wire", "internal/realm", "cts/session"},
 			"http/page/form":        {"internal/language", "http/wire", "actors/callback", "actors/node"},
 			"http/outbound":         {"internal/mail", "internal/realm", "actors/script", "cts/session"},
+
+			"http/console":             {"http/console/*"},
+			"http/console/*":           {"http/console/*", "http/manage/*", "http/api", "http/client", "http/logbook", "http/wire", "internal/realm", "cts/session"},
+			"http/console/consoletest": {"http/api", "http/api/apitest", "http/console/ui", "http/logbook", "http/wire", "internal/realm", "internal/users/identity", "cts/session"},
+			"http/console/ui":          {"http/api", "http/client", "internal/realm", "internal/shellword", "cts/session"},
 		},
 		pure: []string{
 			"http/wire",

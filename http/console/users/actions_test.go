@@ -1,0 +1,121 @@
+package users_test
+
+import (
+	"crypto/rand"
+	"net/http"
+	"net/url"
+	"strings"
+	"testing"
+	"time"
+
+	"sojourn/http/console/consoletest"
+	"sojourn/http/console/ui"
+	"sojourn/http/console/users"
+	"sojourn/internal/users/identity"
+)
+
+// newServer returns the user pages, with an hour of logins and the users anna and annabel.
+func newServer(t *testing.T) *consoletest.Server {
+	s := consoletest.New(t, consoletest.Config{Screens: []ui.Screen{users.Screen(rand.Reader)}})
+	s.AddLockedUser("anna")
+	s.AddUser("/", "annabel", "")
+	s.SetScene("")
+	return s
+}
+
+func hasSession(s *consoletest.Server, username string) bool {
+	for _, session := range s.Store.All {
+		if session.Principal.Username == username {
+			return true
+		}
+	}
+	return false
+}
+
+func storedUser(s *consoletest.Server, name string) identity.Identity {
+	s.T.Helper()
+	user, err := s.Users.Identity(s.T.Context(), "/", name)
+	if err != nil {
+		s.T.Fatal(err)
+	}
+	return user
+}
+
+func TestUserPage(t *testing.T) {
+	reader := newServer(t).SignIn("/", "wall")
+	reader.Get("?user=anna").Expect(http.StatusOK, "anna cannot sign in: the account is locked after wrong passwords, until",
+		"10.1.0.7 Firefox on Linux Login", "Safari on iPhone 10.1.0.7 since", "Yubi Passkey, since 1 Jan 2026")
+	reader.Get("?user=chief").Expect(http.StatusOK, "chief can sign in")
+	reader.Get("?user=annabell").Expect(http.StatusNotFound, "No user named “annabell”", "Similar user names annabel")
+}
+
+func TestHelpDeskActions(t *testing.T) {
+	for viewer, isAllowed := range map[string]bool{"chief": true, "helper": true, "wall": false} {
+		for action, isDone := range map[string]func(s *consoletest.Server) bool{
+			"unlock":   func(s *consoletest.Server) bool { return !storedUser(s, "anna").Locked(time.Now()) },
+			"sessions": func(s *consoletest.Server) bool { return !hasSession(s, "anna") },
+			"password": func(s *consoletest.Server) bool {
+				return storedUser(s, "anna").Hash != "x" && storedUser(s, "anna").MustChangePassword() && !hasSession(s, "anna")
+			},
+			"device": func(s *consoletest.Server) bool {
+				return !strings.Contains(strings.Join(storedUser(s, "anna").Attributes["webauthnDeviceProfiles"], ""), "Yubi")
+			},
+		} {
+			s := newServer(t)
+			s.Realms["/"].Passwords.KeepSessions = true // applies only to users who change their own password
+			browser := s.SignIn("/", viewer)
+			if isShown := strings.Contains(browser.Get("?user=anna").HTML, `value="`+action+`"`); isShown != isAllowed {
+				t.Errorf("%s sees the button %s: %t", viewer, action, isShown)
+			}
+			fields := url.Values{"do": {action}, "kind": {"webauthn"}, "id": {"key-1"}}
+			browser.Header.Set("Sec-Fetch-Site", "cross-site")
+			if page := browser.Post("?user=anna", fields); page.Status != http.StatusForbidden || isDone(s) {
+				t.Errorf("another site's form runs %s for %s: %d", action, viewer, page.Status)
+			}
+			browser.Header.Set("Sec-Fetch-Site", "same-origin")
+			if page := browser.Post("?user=anna", fields); isDone(s) != isAllowed {
+				t.Errorf("%s runs %s: %t, %d %s", viewer, action, isDone(s), page.Status, page.Text())
+			}
+		}
+	}
+}
+
+// Support staff may change only users who have no role, and viewers cannot change themselves.
+func TestHelpDeskTargets(t *testing.T) {
+	s := newServer(t)
+	s.AddUser("/", "second", "administrator")
+	for _, tc := range []struct {
+		viewer, target string
+		isAllowed      bool
+	}{{"helper", "anna", true}, {"helper", "wall", false}, {"helper", "chief", false}, {"chief", "helper", true}, {"chief", "second", true}, {"chief", "chief", false}, {"wall", "anna", false}} {
+		browser := s.SignIn("/", tc.viewer)
+		if got := strings.Contains(browser.Get("?user="+tc.target).HTML, `value="password"`); got != tc.isAllowed {
+			t.Errorf("%s sees buttons for %s: %t", tc.viewer, tc.target, got)
+		}
+		oldHash := storedUser(s, tc.target).Hash
+		page := browser.Post("?user="+tc.target, url.Values{"do": {"password"}})
+		if got := storedUser(s, tc.target).Hash != oldHash; got != tc.isAllowed {
+			t.Errorf("%s resets the password of %s: %t, %d", tc.viewer, tc.target, got, page.Status)
+		}
+	}
+}
+
+func TestRemoveDeviceRevokesSessions(t *testing.T) {
+	for name, tc := range map[string]struct {
+		changes      url.Values
+		text         string
+		keepsSession bool
+	}{
+		"by default":     {nil, "The device was removed, and all sessions were revoked.", false},
+		"keep sessions":  {url.Values{"keepSessions": {"true"}}, "The device was removed. The user is still signed in.", true},
+		"unknown device": {url.Values{"id": {"key-9"}}, "Not found", true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newServer(t)
+			page := s.SignIn("/", "helper").Get("?user=anna").Submit("Remove device", tc.changes)
+			if hasSession(s, "anna") != tc.keepsSession || !strings.Contains(page.Text(), tc.text) {
+				t.Errorf("has a session: %t; page: %s", hasSession(s, "anna"), page.Text())
+			}
+		})
+	}
+}
