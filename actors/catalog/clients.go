@@ -68,6 +68,24 @@ func (c *Catalog) ActiveClients(ctx context.Context, r realm.Name) ([]*realm.Cli
 	return active, nil
 }
 
+// AllClients returns a new slice with a realm's OAuth clients in no particular order, even if they or
+// the realm are inactive. The clients are shared and must not be modified.
+func (c *Catalog) AllClients(ctx context.Context, r realm.Name) ([]*realm.Client, error) {
+	cache, _, err := c.loadRealm(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	set, err := c.loadClients(ctx, cache, r)
+	if err != nil {
+		return nil, err
+	}
+	all := make([]*realm.Client, 0, len(set.byID))
+	for _, client := range set.byID {
+		all = append(all, client.Client)
+	}
+	return all, nil
+}
+
 // AllowsClientOrigin reports whether any active OAuth client of the realm allows CORS requests from
 // origin.
 func (c *Catalog) AllowsClientOrigin(ctx context.Context, r realm.Name, origin string) (bool, error) {

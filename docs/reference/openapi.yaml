@@ -2550,6 +2550,37 @@ paths:
         '412': {$ref: '#/components/responses/PreconditionFailed'}
         default: {$ref: '#/components/responses/Error'}
 
+  /json/realms/{realm}/realm-config/sojourn/client-status:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [OAuth clients]
+      operationId: listClientStatuses
+      summary: Search OAuth clients, with their recent logins and errors
+      description: Returns up to 200 clients per page, sorted by display name. Each member records its requests in memory.
+      parameters:
+        - {name: search, in: query, description: 'A part of the client ID, name, start page or a redirect URI.', schema: {type: string}}
+        - {name: id, in: query, description: The ID of one client., schema: {type: string}}
+        - {$ref: '#/components/parameters/PageSize'}
+        - {$ref: '#/components/parameters/PageCookie'}
+      responses:
+        '200':
+          description: One page of OAuth clients.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [result, totalPagedResults, since]
+                properties:
+                  result: {type: array, items: {$ref: '#/components/schemas/OAuthClientStatus'}}
+                  totalPagedResults: {type: integer}
+                  pagedResultsCookie: {type: string}
+                  since: {type: string, description: The time from which all members that responded have recorded their requests.}
+                  missingMembers: {type: array, items: {type: string}, description: The members whose requests are not included.}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
   /json/realms/{realm}/realm-config/agents/OAuth2Client:
     parameters: [{$ref: '#/components/parameters/Realm'}]
     get:
@@ -3875,6 +3906,42 @@ components:
         ignoreEmailVerified: {type: boolean, description: 'Treats email addresses as verified even if `email_verified` is false.'}
         allowMissingNonce: {type: boolean, description: Accepts ID tokens without a nonce from the token endpoint.}
       additionalProperties: true
+    OAuthClientStatus:
+      type: object
+      required: [id, name, public, requireMfa, state, logins]
+      properties:
+        id: {type: string}
+        name: {type: string}
+        url: {type: string}
+        logo: {type: string}
+        public: {type: boolean}
+        grantTypes: {type: array, items: {type: string}}
+        redirects: {type: array, items: {type: string}}
+        groups: {type: array, items: {type: string}}
+        journey: {type: string}
+        requireMfa: {type: boolean}
+        oldSecretExpiry: {type: string, description: Present while the secret from before a rotation is accepted.}
+        state: {type: string, enum: [disabled, failing, oldSecret, working, unused, idle]}
+        logins: {type: array, items: {type: integer}, description: 'New grants on each of the last 14 days in UTC, ending with today.'}
+        lastSuccess: {type: string}
+        lastOldSecret: {type: string}
+        lastCurrentSecret: {type: string}
+        errors:
+          type: array
+          description: Up to 8 distinct refusals, newest first. Anyone can send a request with a client's ID, so do not trust their text.
+          items:
+            type: object
+            required: [endpoint, code, reason, count, first, last]
+            properties:
+              endpoint: {type: string}
+              grantType: {type: string}
+              code: {type: string}
+              reason: {type: string}
+              redirectUri: {type: string, description: The URI that is not registered.}
+              resolved: {type: boolean, description: Whether the URI has since been registered.}
+              count: {type: integer}
+              first: {type: string}
+              last: {type: string}
     OAuthClient:
       type: object
       description: 'An OAuth client. A single client has each attribute as `{"inherited": false, "value": ...}`, and a list has plain values. Requests can use either form.'

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"sojourn/http/clientstatus"
 )
 
 // Names in this file say "OAuthClient" in full, to distinguish a registered OAuth 2.0 client from
@@ -42,7 +44,14 @@ func (c *Client) CreateOAuthClient(ctx context.Context, realm string, body []byt
 // ChangeOAuthClient applies a JSON merge patch (RFC 7396) to an OAuth client. If the patch replaces
 // the client secret, the old secret remains valid for oldSecretGrace.
 func (c *Client) ChangeOAuthClient(ctx context.Context, realm, id string, patch []byte, oldSecretGrace time.Duration) error {
-	req := request{method: http.MethodPatch, path: oauthClientPath(realm, id), admin: true, body: patch}
+	return c.ChangeOAuthClientIfMatch(ctx, realm, id, "", patch, oldSecretGrace)
+}
+
+// ChangeOAuthClientIfMatch is like ChangeOAuthClient, but returns an *Error with status 412 and
+// changes nothing unless the client still has the revision rev. An empty rev matches any revision.
+func (c *Client) ChangeOAuthClientIfMatch(ctx context.Context, realm, id, rev string, patch []byte, oldSecretGrace time.Duration) error {
+	req := oauthClientWrite(http.MethodPatch, realm, id, rev)
+	req.body = patch
 	if oldSecretGrace > 0 {
 		req.query = url.Values{"oldSecretFor": {strconv.FormatInt(int64(oldSecretGrace/time.Second), 10)}}
 	}
@@ -53,6 +62,40 @@ func (c *Client) ChangeOAuthClient(ctx context.Context, realm, id string, patch 
 // DeleteOAuthClient deletes an OAuth client from a realm.
 func (c *Client) DeleteOAuthClient(ctx context.Context, realm, id string) error {
 	return c.deleteDocument(ctx, oauthClientPath(realm, id))
+}
+
+// DeleteOAuthClientIfMatch is like DeleteOAuthClient, with a revision as in ChangeOAuthClientIfMatch.
+func (c *Client) DeleteOAuthClientIfMatch(ctx context.Context, realm, id, rev string) error {
+	_, err := c.doChecked(ctx, oauthClientWrite(http.MethodDelete, realm, id, rev))
+	return err
+}
+
+// oauthClientWrite returns a request that changes an OAuth client if it has the revision rev.
+func oauthClientWrite(method, realm, id, rev string) request {
+	req := request{method: method, path: oauthClientPath(realm, id), admin: true}
+	if rev != "" {
+		req.header = map[string]string{"If-Match": rev}
+	}
+	return req
+}
+
+// ClientQuery selects OAuth clients. The zero value selects the first page of all clients.
+type ClientQuery struct {
+	// ID selects one client. Search selects the clients whose ID, name or URLs contain it.
+	ID, Search string
+	// After is the cursor Next of the previous page. Limit is the page size, if it is not zero.
+	After string
+	Limit int
+}
+
+// OAuthClientStatuses returns one page of a realm's OAuth clients with their recent logins and
+// errors. Servers before release 0.4.0 respond with status 404.
+func (c *Client) OAuthClientStatuses(ctx context.Context, realm string, q ClientQuery) (clientstatus.Page, error) {
+	query := url.Values{"id": {q.ID}, "search": {q.Search}, "_pagedResultsCookie": {q.After}}
+	if q.Limit > 0 {
+		query.Set("_pageSize", strconv.Itoa(q.Limit))
+	}
+	return doJSON[clientstatus.Page](ctx, c, request{method: http.MethodGet, path: realmPath(realm) + "/realm-config/sojourn/client-status", query: query, admin: true})
 }
 
 // CreateSettings creates a settings document that the realm does not have yet, such as

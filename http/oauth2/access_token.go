@@ -66,6 +66,7 @@ func (s *Server) introspect(r *api.Request) error {
 	if err := checkEnforceable(r.Settings.Provider, c); err != nil {
 		return err
 	}
+	s.config.Activity.RecordSuccess(activityKey(r, c), false, r.Now)
 	rawToken := params.get("token", maxAccessTokenBytes)
 	t, _, err := s.validateAccessOrRefreshToken(r, rawToken)
 	if err == nil && t.Kind == grant.Refresh {

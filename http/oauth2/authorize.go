@@ -4,7 +4,6 @@ import (
 	"crypto/subtle"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net/http"
 	"net/url"
 	"slices"
@@ -87,7 +86,7 @@ func (s *Server) authorize(r *api.Request) error {
 // logRejection logs why the authorization request was rejected, with its client ID and redirect
 // URI.
 func (f *authorizeFlow) logRejection(oauthErr oauthError) {
-	logClientError(f.r, oauthErr, f.params.Get("client_id"), slog.String("redirect", api.Shorten(f.params.Get("redirect_uri"))))
+	f.logClientError(f.r, oauthErr, f.params.Get("client_id"), f.params.Get("redirect_uri"))
 }
 
 func (f *authorizeFlow) resubmitParams() url.Values { return paramsForResubmit(f.params) }
@@ -109,7 +108,7 @@ func (f *authorizeFlow) resolveClientAndRedirect() (err error) {
 	}
 	var registered bool
 	if f.redirectURI, registered = f.req.resolveRedirectURI(f.client); !registered {
-		return newOAuthError("redirect_uri_mismatch", "The redirection URI provided does not match a pre-registered value.")
+		return newOAuthError(codeRedirectMismatch, "The redirection URI provided does not match a pre-registered value.")
 	}
 	f.provider = f.r.Settings.Provider.ForClient(f.client)
 	return nil

@@ -14,7 +14,7 @@ import (
 func (s *Server) requireClient(r *api.Request, params *paramReader) (*realm.Client, error) {
 	c, clientID, err := s.authenticateClient(r, params)
 	if oauthErr, ok := errors.AsType[oauthError](err); ok {
-		logClientError(r, oauthErr, clientID)
+		s.logClientError(r, oauthErr, clientID, "")
 	}
 	if err == nil {
 		r.CallerID = "id=" + c.ID + ",ou=agent" // PingAM's name for a client, which cannot be mistaken for a user or the operator
@@ -63,7 +63,8 @@ func (s *Server) authenticateClient(r *api.Request, params *paramReader) (c *rea
 	}
 	valid, err := s.secretLimiter.verifySecret(c, secret, r.Now)
 	if err == nil && !valid && secret != rawSecret {
-		valid, err = s.secretLimiter.verifySecret(c, rawSecret, r.Now)
+		secret = rawSecret
+		valid, err = s.secretLimiter.verifySecret(c, secret, r.Now)
 	}
 	switch {
 	case err != nil:
@@ -71,6 +72,7 @@ func (s *Server) authenticateClient(r *api.Request, params *paramReader) (c *rea
 	case !valid:
 		return nil, clientID, errInvalidClient
 	}
+	s.recordSecret(r, c, secret)
 	return c, clientID, nil
 }
 

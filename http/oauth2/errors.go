@@ -3,7 +3,6 @@ package oauth2
 import (
 	"cmp"
 	"errors"
-	"log/slog"
 	"net/http"
 	"net/url"
 
@@ -66,14 +65,6 @@ func toOAuthError(r *api.Request, err error) oauthError {
 		oauthErr.code = "not_found"
 	}
 	return oauthErr
-}
-
-// logClientError logs a rejected client request, to help operators who are setting up an
-// application. Anonymous callers can trigger it, so at most one entry per second is logged at
-// warning level.
-func logClientError(r *api.Request, oauthErr oauthError, clientID string, attrs ...slog.Attr) {
-	attrs = append(attrs, slog.String("application", api.Shorten(clientID)), slog.String("why", oauthErr.description))
-	r.Logger().LogAttrs(r.Context(), r.WarnLevel(), "refused a request from an OAuth client", attrs...)
 }
 
 // writeError writes err as an OAuth JSON error response. A 401 response gets a WWW-Authenticate

@@ -3,6 +3,7 @@ package oauth2
 import (
 	"sojourn/cts/grant"
 	"sojourn/http/api"
+	"sojourn/http/clientstatus"
 	"sojourn/internal/realm"
 )
 
@@ -15,11 +16,14 @@ var (
 // admit reports whether u's current groups allow the use of client c, and records a refusal. Every
 // path that issues a code or a token for a user calls it.
 func (s *Server) admit(r *api.Request, c *realm.Client, u user) bool {
-	allowed := c.AllowedGroups.Allows(u.GroupsAndDNs())
-	if !allowed && s.config.OnAccessDenied != nil {
+	if c.AllowedGroups.Allows(u.GroupsAndDNs()) {
+		return true
+	}
+	s.recordRefusal(r, c, clientstatus.Refusal{Code: errUserNotAllowed.code, Reason: errUserNotAllowed.description})
+	if s.config.OnAccessDenied != nil {
 		s.config.OnAccessDenied(r, c.ID, u.Name, c.AllowedGroups)
 	}
-	return allowed
+	return false
 }
 
 // checkGrantAllowed returns an error that matches grant.ErrInvalidToken if the user of g may not use

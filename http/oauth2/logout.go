@@ -61,7 +61,7 @@ func (s *Server) confirmLogout(r *api.Request, params api.Query) error {
 	oauthErr, isInvalid := errors.AsType[oauthError](err)
 	switch {
 	case isInvalid: // a mistake of the application must not prevent the logout
-		logClientError(r, oauthErr, clientID)
+		s.logClientError(r, oauthErr, clientID, redirectURI)
 		redirectToLogoutPage(r, "")
 	case err != nil:
 		return err
@@ -114,6 +114,9 @@ func (s *Server) logout(r *api.Request, params api.Query) (redirectURI string, e
 		return "", invalidRequest("The ID token was not issued to the client in client_id")
 	}
 	if err := s.checkPostLogoutRedirect(r, hint.Client, redirectURI); err != nil {
+		if oauthErr, isInvalid := errors.AsType[oauthError](err); isInvalid {
+			s.logClientError(r, oauthErr, hint.Client, redirectURI)
+		}
 		return "", err
 	}
 	if err := s.endHintedSession(r, hint); err != nil {
@@ -133,7 +136,7 @@ func (s *Server) checkPostLogoutRedirect(r *api.Request, clientID, redirectURI s
 		return err
 	}
 	if err != nil || !slices.Contains(c.PostLogoutRedirectURIs, redirectURI) {
-		return newOAuthError("redirect_uri_mismatch", "The post logout redirection URI provided does not match a pre-registered value.")
+		return newOAuthError(codeRedirectMismatch, "The post logout redirection URI provided does not match a pre-registered value.")
 	}
 	return nil
 }

@@ -51,6 +51,7 @@ import (
 	"sojourn/cts/grant"
 	"sojourn/cts/session"
 	"sojourn/http/api"
+	"sojourn/http/clientstatus"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
@@ -121,6 +122,8 @@ type Config struct {
 	Signer   Signer
 	Sessions Sessions
 	Pages    Pages
+	// Activity records the logins and refused requests of each client.
+	Activity *clientstatus.Recorder
 	// User looks up a user by name, and returns identity.ErrNotFound if there is none.
 	User func(ctx context.Context, r realm.Name, name string) (identity.Identity, error)
 	// Revocation returns a user's stored account ID and a marker of when all of the user's logins
@@ -155,8 +158,8 @@ type Server struct {
 
 // New returns a Server, or an error if c lacks a required dependency.
 func New(c Config) (*Server, error) {
-	if c.Clients == nil || c.Grants == nil || c.Signer == nil || c.User == nil || c.Revocation == nil || c.Mixed == nil || c.Sessions == nil || c.Pages == nil {
-		return nil, errors.New("oauth2: Clients, Grants, Signer, Sessions, Pages, User, Revocation and Mixed are required")
+	if c.Clients == nil || c.Grants == nil || c.Signer == nil || c.User == nil || c.Revocation == nil || c.Mixed == nil || c.Sessions == nil || c.Pages == nil || c.Activity == nil {
+		return nil, errors.New("oauth2: Clients, Grants, Signer, Sessions, Pages, Activity, User, Revocation and Mixed are required")
 	}
 	c.Site = strings.TrimSuffix(c.Site, "/")
 	return &Server{c, newJWKSCache(c.Call), newClientSecretRateLimiter(), endpoints(), new(verifiedJWTs)}, nil

@@ -8,6 +8,7 @@ import (
 
 	"sojourn/cts/grant"
 	"sojourn/http/api"
+	"sojourn/http/clientstatus"
 	"sojourn/internal/realm"
 )
 
@@ -24,7 +25,7 @@ func checkEnforceable(p *realm.Provider, c *realm.Client) error {
 	return newOAuthError("unauthorized_client", "The client has a security requirement that this server does not support: reset "+strings.Join(paths, ", "))
 }
 
-// logRefusedGrant logs why the token endpoint refused a request, because the response has one text
+// logRefusedGrant logs and records why the token endpoint refused a request, because the response has one text
 // for all invalid grants. It ignores outages, which are logged when the response is written.
 func (tr tokenRequest) logRefusedGrant(grantType string, err error) {
 	_, isOAuthError := errors.AsType[oauthError](err)
@@ -41,4 +42,7 @@ func (tr tokenRequest) logRefusedGrant(grantType string, err error) {
 	}
 	tr.r.Logger().LogAttrs(tr.r.Context(), level, "refused a token request",
 		slog.String("application", tr.client.ID), slog.String("grantType", api.Shorten(grantType)), slog.String("why", why))
+	if !errors.Is(err, errGrantNotAllowed) { // admit has recorded that refusal
+		tr.recordRefusal(tr.r, tr.client, clientstatus.Refusal{GrantType: api.Shorten(grantType), Code: toOAuthError(tr.r, err).code, Reason: why})
+	}
 }

@@ -101,7 +101,7 @@ func newStand(t testing.TB) *stand {
 	}
 	s.Users.All["/alpha"] = map[string]identity.Identity{"ann": {Realm: "/alpha", Name: "ann"}, "bob": {Realm: "/alpha", Name: "bob"}}
 	served, err := oauth2.New(oauth2.Config{
-		Site: site, Clients: s.clients, Grants: s.grants, Signer: signer{}, Sessions: s.sessions, Pages: pages{}, User: s.Users.Lookup,
+		Site: site, Clients: s.clients, Grants: s.grants, Signer: signer{}, Sessions: s.sessions, Pages: pages{}, Activity: s.Clients.Recorder, User: s.Users.Lookup,
 		Revocation: s.revocation, Mixed: func() bool { return s.mixed },
 	})
 	if err != nil {

@@ -57,6 +57,7 @@ func (s *Server) token(r *api.Request) error {
 		tr.logRefusedGrant(grantType, err)
 		return err
 	}
+	s.config.Activity.RecordSuccess(activityKey(r, c), grantType != grantTypeRefresh, r.Now)
 	return writeJSON(r, resp)
 }
 

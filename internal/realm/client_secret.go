@@ -117,3 +117,13 @@ func (c *Client) VerifySecret(secret string, now time.Time) bool {
 	}
 	return c.Secret.Verify(secret) || now.Before(c.OldSecretExpiry) && c.OldSecret.Verify(secret)
 }
+
+// IsOldSecret reports whether secret, which VerifySecret has accepted, is the client's previous
+// secret. known is false if the client has only one valid secret at now, or if the check would need a
+// slow hash.
+func (c *Client) IsOldSecret(secret string, now time.Time) (isOld, known bool) {
+	if !now.Before(c.OldSecretExpiry) || c.Secret.isGuessable() {
+		return false, false
+	}
+	return !c.Secret.Verify(secret), true
+}

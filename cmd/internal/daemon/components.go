@@ -27,6 +27,7 @@ import (
 	"sojourn/cts"
 	"sojourn/cts/sessions"
 	"sojourn/http/api"
+	"sojourn/http/clientstatus"
 	"sojourn/http/outbound"
 	"sojourn/internal/users/userstore"
 )
@@ -250,7 +251,10 @@ func (d *Daemon) openLoginHistory(storeKey []byte) error {
 		return err
 	}
 	d.addCleanup(history.Close)
-	d.logins = logins.Cluster{History: history, Self: d.links.ID(), Peers: d.links.LoginPeers(), LocalStatus: d.localStatus, Log: c.componentLog("logins")}
+	d.logins = logins.Cluster{
+		History: history, Clients: clientstatus.NewRecorder(d.clock.Now()),
+		Self: d.links.ID(), Peers: d.links.LoginPeers(), LocalStatus: d.localStatus, Log: c.componentLog("logins"),
+	}
 	d.links.LoginPeers().Serve(d.logins.ServePeer)
 	return nil
 }

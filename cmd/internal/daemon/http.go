@@ -230,6 +230,7 @@ func (d *Daemon) newAPIHandler(
 			Users:              stores,
 			Sessions:           d.sessions,
 			Archive:            stores,
+			Clients:            clientStatuses{catalog, d.newMemberAdmin()},
 			ProcessSettings:    shared,
 			NodeTypes:          nodes.Builtin(),
 			DefaultRedirectURI: providerRedirectURI(c.HTTP, listenAddr),

@@ -4,7 +4,7 @@ func cmdRules() importRules {
 	// The daemon wires all components together.
 	daemonImports := []string{
 		"actors", "actors/*", "actors/script/*", "cluster", "cluster/*", "cts", "cts/*",
-		"http/wire", "http/logbook", "http/api", "http/api/*", "http/forwardauth", "http/oauth2", "http/page", "http/console", "http/console/ui", "http/outbound", "http/server",
+		"http/wire", "http/logbook", "http/clientstatus", "http/api", "http/api/*", "http/forwardauth", "http/oauth2", "http/page", "http/console", "http/console/ui", "http/outbound", "http/server",
 		"cmd/internal/config", "cmd/internal/secret", "cmd/internal/textfile", "cmd/internal/realmdir", "cmd/internal/builtin", "cmd/internal/daemon/*",
 		"internal/filter", "internal/mail", "internal/mail/smtp", "internal/realm", "internal/realm/settings", "internal/users/*",
 	}
@@ -22,14 +22,14 @@ func cmdRules() importRules {
 			"cmd/internal/daemon":        daemonImports,
 			"cmd/internal/daemon/audit":  {"internal/realm", "actors", "http/api", "http/server", "actors/journey", "internal/telemetry"},
 			"cmd/internal/daemon/traces": {"actors", "http/api", "internal/telemetry"},
-			"cmd/internal/daemon/logins": {"actors", "actors/journey", "actors/node", "internal/realm", "cluster/placement", "cts/session", "http/logbook", "internal/codec"},
+			"cmd/internal/daemon/logins": {"actors", "actors/journey", "actors/node", "internal/realm", "cluster/placement", "cts/session", "http/logbook", "http/clientstatus", "internal/codec"},
 			"cmd/internal/daemon/metrics": {
 				"cluster/clock",
 				"actors", "actors/effect", "actors/journey", "actors/node", "internal/users/ldap", "internal/realm", "internal/mail/smtp", "internal/users/userstore",
 				"cts", "cts/grant", "cts/session", "cts/sessions", "http/logbook", "http/server", "http/outbound", "internal/telemetry",
 			},
 			"cmd/internal/cli": {
-				"actors/script/workers", "http/manage/*",
+				"actors/script/workers", "http/manage/*", "http/clientstatus",
 				"cmd/internal/cli/command", "cmd/internal/bench", "cmd/internal/chaos", "cmd/internal/journeytest", "cmd/internal/realmdir", "cmd/internal/builtin", "cmd/internal/shortform", "cmd/internal/config", "cmd/internal/secret", "cmd/internal/textfile", "cmd/internal/doctor", "cmd/internal/daemon",
 				"cts/clientside", "cts/session", "http/client", "http/logbook", "http/page/form", "internal/language", "internal/mail", "http/wire", "internal/users/identity", "actors/node", "actors/nodes", "internal/realm", "actors/script", "actors/script/scriptcheck", "internal/realm/settings", "actors/tree", "internal/users/userfile", "internal/keycloak",
 			},

@@ -60,6 +60,7 @@ type Config struct {
 	Users     Users
 	Sessions  Sessions
 	Archive   Archive
+	Clients   ClientStatuses
 	// ProcessSettings are the global settings from this process's configuration file. Stored
 	// settings override them.
 	ProcessSettings realm.Deployment
@@ -95,7 +96,7 @@ const treesPath = "authentication/authenticationtrees/"
 // settings operations of global-config. All operations except listing realms require an
 // administrator.
 func (c Config) Mount() (api.RouteTable, error) {
-	if c.Documents == nil || c.Users == nil || c.Sessions == nil || c.Archive == nil || c.NodeTypes == nil || c.CheckWebhook == nil || c.CheckScript == nil || c.CheckDraft == nil {
+	if c.Documents == nil || c.Users == nil || c.Sessions == nil || c.Archive == nil || c.Clients == nil || c.NodeTypes == nil || c.CheckWebhook == nil || c.CheckScript == nil || c.CheckDraft == nil {
 		return api.RouteTable{}, errors.New("admin: every field is required")
 	}
 	nodes := c.nodeHandler()

@@ -28,6 +28,7 @@ func (c Config) clientOperations() []api.Operation {
 		{Method: "PUT", Path: path + "/{id}", Run: single.putClient},
 		{Method: "PATCH", Path: path + "/{id}", Run: single.patchClient},
 		{Method: "DELETE", Path: path + "/{id}", Run: single.remove},
+		{Method: "GET", Path: "sojourn/client-status", Run: c.listClientStatuses},
 	}
 }
 

@@ -26,6 +26,7 @@ import (
 	"sojourn/http/api/login"
 	"sojourn/http/api/session"
 	"sojourn/http/api/users"
+	"sojourn/http/clientstatus"
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/factor"
@@ -58,6 +59,7 @@ type Rig struct {
 	Users     *Users
 	Docs      *Documents
 	Grants    *Grants
+	Clients   *Clients
 	Members   *Members
 	Keyring   *Keys
 	Realms    Realms
@@ -99,6 +101,7 @@ func New(t testing.TB, edit ...func(*Config)) *Rig {
 		Realms:  Realms{"/": newSettings("AMCtxId"), "/alpha": newSettings("AMCtxId", "LoginLocation", "am.x")},
 		Now:     Noon,
 	}
+	r.Clients = &Clients{Recorder: clientstatus.NewRecorder(Noon), rig: r}
 	editor := &account.Editor{Users: r.Users, Hash: r.Users.HashPassword, Sessions: r.Store, Now: func() time.Time { return r.Now }}
 	cfg := Config{
 		API: api.Config{
@@ -130,7 +133,7 @@ func New(t testing.TB, edit ...func(*Config)) *Rig {
 		Session: session.Config{Store: r.Store, Users: r.Users, RevokeAll: editor.RevokeAll, Changes: sessions.NewFeed(1), Ready: r.Ready, BeginStream: beginCanceledStream},
 		Users:   users.Config{Store: r.Users, Editor: editor, Sessions: r.Store, Grants: r.Grants, Client: r.Grants.Client, Rand: rand.Reader, Stream: r.Users.Stream, Exported: r.Users.Exported},
 		Admin: admin.Config{
-			Documents: r.Docs, Users: r.Users, Sessions: r.Store, Archive: &Backup{},
+			Documents: r.Docs, Users: r.Users, Sessions: r.Store, Archive: &Backup{}, Clients: r.Clients,
 			ProcessSettings: realm.DefaultDeployment(), NodeTypes: nodes.Builtin(), CheckWebhook: func(realm.Webhook) error { return nil },
 			CheckProvider: func(context.Context, *realm.IdentityProvider) (bool, error) { return false, nil },
 			CheckScript:   acceptAllScripts, CheckDraft: acceptAllScripts,

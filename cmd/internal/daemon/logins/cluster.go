@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"sojourn/cluster/placement"
+	"sojourn/http/clientstatus"
 	"sojourn/http/logbook"
 	"sojourn/internal/unavailable"
 )
@@ -26,6 +27,8 @@ type Peers interface {
 // Cluster queries the login histories of all members and merges the results.
 type Cluster struct {
 	History *History
+	// Clients holds this member's records of OAuth clients, which are queried in the same way.
+	Clients *clientstatus.Recorder
 	Self    placement.MemberID
 	Peers   Peers
 	// LocalStatus returns this member's version and latency statistics.
@@ -55,6 +58,8 @@ type peerRequest struct {
 	CountBy  logbook.By     `json:"count,omitempty"`
 	LoginIDs []string       `json:"known,omitempty"`
 	Member   bool           `json:"member,omitempty"`
+	// Clients requests the activity of OAuth clients.
+	Clients []clientstatus.Key `json:"clients,omitempty"`
 }
 
 // peerResponse is a member's response to a peerRequest. Only the field that was requested is set.
@@ -63,6 +68,7 @@ type peerResponse struct {
 	Figures *logbook.Figures `json:"figures,omitempty"`
 	Counts  []logbook.Count  `json:"counts,omitempty"`
 	Member  *MemberStatus    `json:"member,omitempty"`
+	Clients *clientReport    `json:"clients,omitempty"`
 }
 
 // Logins returns the most recent logins that match q, from all members.
@@ -219,6 +225,8 @@ func (c Cluster) queryLocal(ctx context.Context, req peerRequest) (resp peerResp
 	case req.Figures || req.Within != "":
 		f := c.History.Figures(req.Within)
 		resp.Figures = &f
+	case len(req.Clients) > 0:
+		resp.Clients = &clientReport{c.Clients.Report(req.Clients, c.History.config.Now()), c.History.config.Member}
 	case req.Member:
 		resp.Member = new(c.LocalStatus())
 	}
