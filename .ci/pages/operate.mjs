@@ -26,7 +26,7 @@ const find = async (page, text) => { await page.fill('input[type=search]', text)
 
 const chief = await signIn('chief');
 await heads(chief, 'Logins work.');
-await chief.waitForSelector('.members td:text-is("leader")');
+await chief.waitForSelector('.members .chip:text-is("leader")');
 await chief.click('.user a:has-text("no…")');
 await heads(chief, 'No user named “no…”');
 await chief.click('.result a');

@@ -33,7 +33,7 @@ const judge = async (page, where) => {
   if (pictures) await page.screenshot({ path: `${pictures}/${where.replaceAll(/\W+/g, '-')}.png`, fullPage: !where.startsWith('wall') });
 };
 
-const views = { search: '?q=10.1.0.0/16', people: '?q=ann', user: '?user=anna', nobody: '?user=annabell', login: '?login=9f3a0000' };
+const views = { cluster: '/cluster', search: '?q=10.1.0.0/16', people: '?q=ann', user: '?user=anna', nobody: '?user=annabell', login: '?login=9f3a0000' };
 const looks = {
   desk: {}, night: { colorScheme: 'dark' },
   phone: { viewport: { width: 320, height: 640 } }, 'phone at night': { viewport: { width: 390, height: 844 }, colorScheme: 'dark' },

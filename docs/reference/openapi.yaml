@@ -2991,6 +2991,29 @@ paths:
         '409': {$ref: '#/components/responses/Conflict'}
         default: {$ref: '#/components/responses/Error'}
 
+  /json/global-config/sojourn/setup:
+    get:
+      tags: [Operations]
+      operationId: getSetup
+      summary: Check which setup steps are done
+      responses:
+        '200':
+          description: The state of the admin console's checklist for a new installation.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [publicURL, email, administratorMFA, application, lastBackup]
+                properties:
+                  publicURL: {type: string, description: The origin in `http.publicURL`. It is empty if that key is not set.}
+                  email: {type: boolean, description: Whether the member can send email.}
+                  administratorMFA: {type: boolean, description: Whether the MFA policy of the top-level realm covers its administrators.}
+                  application: {type: boolean, description: Whether any realm has an OAuth client.}
+                  lastBackup: {type: [string, 'null'], format: date-time, description: When a backup was last downloaded from any member.}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
   /json/global-config/sojourn/keys:
     get:
       tags: [Operations]

@@ -206,9 +206,11 @@ func MissingRole(role realm.Role, realmName realm.Name) Error {
 	}
 }
 
-// IsMissingRole reports whether MissingRole has created err.
-func IsMissingRole(err Error) bool {
-	return slices.ContainsFunc(err.Detail, func(entry callback.Entry) bool { return entry.Name == "role" })
+// IsWeakLogin reports whether err, from AdministrativeRole, refuses a user who has a role because
+// the login did not meet the realm's requirements for administrators.
+func IsWeakLogin(err error) bool {
+	refusal, ok := errors.AsType[Error](err)
+	return ok && refusal.Status == http.StatusForbidden && !slices.ContainsFunc(refusal.Detail, func(entry callback.Entry) bool { return entry.Name == "role" })
 }
 
 // IsOperator reports whether the request carries the operator token, the bearer token that

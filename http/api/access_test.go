@@ -42,6 +42,7 @@ admin	POST global-config/sojourn/keys?rotate
 reader	GET global-config/sojourn/members
 admin	POST global-config/sojourn/members/{id}?promote
 admin	POST global-config/sojourn/members/{id}?remove
+admin	GET global-config/sojourn/setup
 admin	GET realm-config/authentication
 admin	PUT realm-config/authentication
 admin	PATCH realm-config/authentication

@@ -3,6 +3,7 @@ package console
 import (
 	"io"
 
+	"sojourn/http/console/cluster"
 	"sojourn/http/console/logins"
 	"sojourn/http/console/overview"
 	"sojourn/http/console/search"
@@ -21,6 +22,7 @@ func Screens(random io.Reader) []ui.Screen {
 	return []ui.Screen{
 		overview.Screen(),
 		users.Screen(random),
+		cluster.Screen(),
 		logins.Screen(),
 		search.Screen(),
 	}

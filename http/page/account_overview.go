@@ -54,6 +54,7 @@ func (p *Pages) renderAccount(v *view, user wire.SessionInfo) {
 	}, func(s section) bool { return len(s.Rows) == 0 && len(s.Additions) == 0 })
 	v.confirmChange(devices.justAdded)
 	v.Actions = append(v.Actions, journeys[""]...)
+	v.Actions = append(v.Actions, v.consoleActions()...)
 	v.Actions = append(v.Actions, v.signOutAction())
 	if v.r.Settings.Account.Deletable {
 		v.Actions = append(v.Actions, action{Text: v.Locale.DeleteAccount, URL: v.Base + accountPath + "/delete", Destructive: true})

@@ -54,7 +54,7 @@ func (p *Pages) serveLanding(v *view) {
 			return
 		}
 		v.Title, v.Username = v.Locale.SignedInAs, info.Username
-		v.Actions = []action{linkAction(v.Locale.Account, v.Base+accountPath), v.signOutAction()}
+		v.Actions = append(v.consoleActions(), linkAction(v.Locale.Account, v.Base+accountPath), v.signOutAction())
 		p.listLaunchers(v, info.Username)
 		v.render(http.StatusOK, "notice")
 	case v.r.Query.Get(paramSignedIn) != "" && len(v.r.CookieTokens()) > 0: // the page was reloaded after the session ended

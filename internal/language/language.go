@@ -90,6 +90,7 @@ type Texts struct {
 	EndOtherSessionsHelp string `json:"endOthersAbout"`
 	SessionsTruncated    string `json:"notAllOfThem"`
 	Account              string `json:"account"`
+	AdminConsole         string `json:"adminConsole"`
 	SignInMethods        string `json:"howYouSignIn"`
 	RememberedDevices    string `json:"remembered"`
 	FullName             string `json:"fullName"`

@@ -51,6 +51,7 @@ const (
 	// KindChange documents hold the history of configuration changes. Package changelog defines
 	// their IDs and bodies.
 	KindChange DocumentKind = "change"
+	KindBackup DocumentKind = "backup" // when the latest backup was made
 )
 
 // IDs of the settings documents.

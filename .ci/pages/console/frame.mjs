@@ -1,8 +1,10 @@
-// The pages that belong to no single screen: the overview, search results and error pages.
+// The pages that belong to no single screen: the overview, the cluster, search results and error pages.
 export default async ({ page, open, check, signIn }) => {
   await check('overview');
   await page.click('.realms summary');
   await check('realm menu');
+  await open('/cluster');
+  await check('cluster');
   await open('?q=nobody');
   await check('empty search');
   await open('/no-such-page');

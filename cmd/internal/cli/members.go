@@ -14,6 +14,7 @@ import (
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/cmd/internal/doctor"
 	"sojourn/http/client"
+	clustermembers "sojourn/http/manage/members"
 	"sojourn/http/wire"
 )
 
@@ -117,7 +118,7 @@ func printMembers(env Env, asJSON bool, members []wire.ClusterMember) error {
 	rows := make([]memberRow, len(members))
 	for i, m := range members {
 		rows[i] = memberRow{
-			m.ID, m.Process, m.Name, m.Address, m.HTTP, raftRole(m), m.Self, m.State, m.Disk,
+			m.ID, m.Process, m.Name, m.Address, m.HTTP, clustermembers.Role(m), m.Self, m.State, m.Disk,
 			m.Lease, m.Lag, m.Waiting, m.Outstanding, m.LastSeen, m.Sees, m.Protocol, m.Version, m.Median, m.Flush, m.Zone, m.RoundTrip, m.ReadIndex, m.ClockSkewed, m.Release(),
 		}
 	}
@@ -191,18 +192,6 @@ func dashIfEmpty(cells ...string) []string {
 	return cells
 }
 
-func raftRole(m wire.ClusterMember) string {
-	switch {
-	case m.Leader:
-		return "leader"
-	case m.Voter:
-		return "voter"
-	case m.Standby:
-		return "standby"
-	}
-	return "non-voter"
-}
-
 // uniqueIDPrefixLength returns the shortest prefix length, at least 8, that distinguishes the IDs
 // of all members.
 func uniqueIDPrefixLength(members []wire.ClusterMember) int {
@@ -231,7 +220,7 @@ a quorum.`,
 				if err := c.RemoveMember(ctx, m.ID); err != nil {
 					return fmt.Errorf("remove member %s: %w", formatMemberName(m), err)
 				}
-				fmt.Fprintf(env.Stderr, "removed %s (role: %s, state: %s)\n", formatMemberName(m), raftRole(m), command.Printable(m.State))
+				fmt.Fprintf(env.Stderr, "removed %s (role: %s, state: %s)\n", formatMemberName(m), clustermembers.Role(m), command.Printable(m.State))
 				return nil
 			})
 		},

@@ -232,10 +232,12 @@ User %s with password %s, journey %s in realm %s. Log in at http://localhost:%s%
 
   curl -X POST -H 'X-OpenAM-Username: %s' -H 'X-OpenAM-Password: %s' %s/json/authenticate
 
+Admin console: http://localhost:%s%s/operate (user %s, same password)
 Administer: sojourn users list --server %s --secret %s
 The login URL has the name localhost because passkeys do not work with an IP address.
 Stop with Ctrl-C.
-`, base, dataNote, event.User, event.Password, event.Journey, event.Realm, port, c.HTTP.Path, event.User, event.Password, base, base, c.SecretFile)
+`, base, dataNote, event.User, event.Password, event.Journey, event.Realm, port, c.HTTP.Path, event.User, event.Password, base,
+		port, c.HTTP.Path, daemon.DemoAdmin, base, c.SecretFile)
 }
 
 // setMemoryLimit sets the Go runtime's soft memory limit somewhat below the container limit that

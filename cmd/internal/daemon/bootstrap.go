@@ -142,7 +142,7 @@ func (d *Daemon) addAdminCommand() string {
 	if c.HTTP.TLSCert != "" { // the certificate may be valid only for the public host name
 		base = cmp.Or(c.HTTP.PublicURL, "https://"+net.JoinHostPort(host, port))
 	}
-	command := "sojourn users add " + demoAdmin + " --admin --password-stdin --server " + shellword.Quote(base+c.HTTP.Path)
+	command := "sojourn users add " + DemoAdmin + " --admin --password-stdin --server " + shellword.Quote(base+c.HTTP.Path)
 	if c.SecretFile != "" { // without a file, the secret comes from the environment
 		file, err := filepath.Abs(c.SecretFile)
 		if err != nil {

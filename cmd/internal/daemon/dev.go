@@ -25,7 +25,7 @@ type Demo struct{ Realm, Journey, User, Password string }
 // name.
 const (
 	demoUser  = "demo"
-	demoAdmin = "amadmin"
+	DemoAdmin = "amadmin"
 )
 
 // Seed stores demo data for development mode: journeys, allowed redirect URLs, the users demo and
@@ -37,7 +37,7 @@ func (d *Daemon) Seed(ctx context.Context) (Demo, error) {
 	if err != nil {
 		return Demo{}, fmt.Errorf("hash the demo password: %w", err)
 	}
-	users := []identity.Identity{{Realm: realm.Root, Name: demoUser}, {Realm: realm.Root, Name: demoAdmin, Admin: true}}
+	users := []identity.Identity{{Realm: realm.Root, Name: demoUser}, {Realm: realm.Root, Name: DemoAdmin, Admin: true}}
 	if d.realmsDir == nil {
 		const alpha = realm.Name("/alpha")
 		users = append(users, identity.Identity{Realm: alpha, Name: demoUser})

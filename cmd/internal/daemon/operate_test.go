@@ -56,7 +56,7 @@ func TestOperatorsPage(t *testing.T) {
 		t.Errorf("a user: %d %s", a.status, a.text)
 	}
 	a := s.page("", admin)
-	for _, want := range []string{"Logins work.", "1 of 3 in the last hour", "no such user", "&lt;b…", "<td>leader</td>", "<bdi>Login</bdi>"} {
+	for _, want := range []string{"Logins work.", "1 of 3 in the last hour", "no such user", "&lt;b…", ">leader<", "<bdi>Login</bdi>"} {
 		if !strings.Contains(a.text, want) {
 			t.Errorf("the overview lacks %q:\n%s", want, a.text[strings.Index(a.text, "<body>"):])
 		}

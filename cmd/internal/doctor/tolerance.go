@@ -1,33 +1,20 @@
 package doctor
 
 import (
-	"slices"
 	"strings"
 
-	"sojourn/cluster/quorum"
+	"sojourn/http/manage/members"
 	"sojourn/http/wire"
 )
-
-// votersOf returns, for each member that votes in raft, its availability zone and whether it is
-// alive.
-func votersOf(members []wire.ClusterMember) []quorum.Voter {
-	var voters []quorum.Voter
-	for _, m := range members {
-		if m.Voter {
-			voters = append(voters, quorum.Voter{Zone: m.Zone, Up: m.State == wire.MemberAlive})
-		}
-	}
-	return voters
-}
 
 // CheckTolerance reports how many more failures the cluster tolerates, and warns if the loss of one
 // zone would cost the quorum. It returns nothing for a single server, or for a cluster without a
 // quorum, which CheckCluster reports.
-func CheckTolerance(members []wire.ClusterMember) []Finding {
+func CheckTolerance(all []wire.ClusterMember) []Finding {
 	const check = "quorum"
-	voters := votersOf(members)
-	tolerance := quorum.Tolerance(voters)
-	if len(members) < 2 || tolerance < 0 {
+	quorum := members.QuorumOf(all)
+	tolerance := quorum.Tolerance()
+	if len(all) < 2 || tolerance < 0 {
 		return nil
 	}
 	failures := "failures"
@@ -35,16 +22,15 @@ func CheckTolerance(members []wire.ClusterMember) []Finding {
 		failures = "failure"
 	}
 	finding := newFinding(check, "the cluster tolerates %d more %s: %d of %d voters are alive, and %d are required",
-		tolerance, failures, tolerance+quorum.Size(len(voters)), len(voters), quorum.Size(len(voters)))
-	allUp := !slices.ContainsFunc(voters, func(v quorum.Voter) bool { return !v.Up })
+		tolerance, failures, quorum.Alive, quorum.Voters, quorum.Required)
 	switch {
-	case tolerance == 0 && allUp:
+	case tolerance == 0 && quorum.Alive == quorum.Voters:
 		finding = finding.withRemedy(Warning, "run at least three members")
 	case tolerance == 0:
 		finding = finding.withRemedy(Warning, "restart or replace the members that are down before you stop another one")
 	}
 	findings := []Finding{finding}
-	if zones := quorum.CriticalZones(voters); len(zones) > 0 {
+	if zones := quorum.CriticalZones; len(zones) > 0 {
 		findings = append(findings, newFinding(check, "the loss of zone %s would cost the quorum", strings.Join(zones, " or ")).
 			withRemedy(Warning, "run members in at least three zones, and set cluster.zone on each"))
 	}

@@ -34,7 +34,7 @@ func cmdRules() importRules {
 				"cts/clientside", "cts/session", "http/client", "http/logbook", "http/page/form", "internal/language", "internal/mail", "http/wire", "internal/users/identity", "actors/node", "actors/nodes", "internal/realm", "actors/script", "actors/script/scriptcheck", "internal/realm/settings", "actors/tree", "internal/users/userfile", "internal/keycloak",
 			},
 			"cmd/internal/cli/command":         {"cmd/internal/config", "cmd/internal/secret", "cmd/internal/textfile", "http/client", "http/wire", "internal/realm"},
-			"cmd/internal/doctor":              {"internal/users/ldap", "internal/users/identity", "cluster/placement", "cluster/quorum", "cmd/internal/config", "cmd/internal/textfile", "http/client", "http/wire"},
+			"cmd/internal/doctor":              {"internal/users/ldap", "internal/users/identity", "cluster/placement", "cmd/internal/config", "cmd/internal/textfile", "http/client", "http/manage/members", "http/wire"},
 			"cmd/internal/shortform":           {"internal/amjson", "cmd/internal/textfile", "actors/node", "actors/nodes", "internal/realm", "actors/script", "actors/tree"},
 			"cmd/internal/builtin":             {"cmd/internal/shortform", "cmd/internal/textfile", "actors/tree"},
 			"cmd/internal/builtin/builtintest": {"cmd/internal/builtin", "actors/tree"},

@@ -11,6 +11,7 @@ func httpRules() importRules {
 			"http/client":           {"internal/amjson", "http/wire", "http/clientstatus", "http/logbook"},
 			"http/manage/clients":   {"http/client", "http/clientstatus", "http/wire", "internal/realm", "internal/realm/settings"},
 			"http/manage/logo":      {},
+			"http/manage/members":   {"cluster/quorum", "http/wire"},
 			"http/manage/providers": {"http/client", "http/wire", "internal/realm"},
 			"http/clientstatus":     {"internal/cache"},
 			"http/logbook":          {},

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"net/http"
+	"time"
 
 	"sojourn/http/api"
 )
@@ -49,6 +50,7 @@ func (w *lazyHeaderWriter) writeHeaderOnce() {
 	w.headerWritten = true
 	w.r.Writer.Header().Set("Cache-Control", "no-store")
 	w.r.Writer.Header().Set("Content-Type", "application/octet-stream")
+	w.r.Writer.Header().Set("Content-Disposition", `attachment; filename="sojourn-`+w.r.Now.UTC().Format(time.DateOnly)+`.backup"`)
 	w.r.Writer.Header().Set("X-Content-Type-Options", "nosniff")
 	w.r.Writer.WriteHeader(http.StatusOK)
 }

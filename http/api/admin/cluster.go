@@ -1,9 +1,11 @@
 package admin
 
 import (
+	"context"
 	"net/http"
 
 	"sojourn/http/api"
+	"sojourn/http/wire"
 )
 
 // Cluster is the API module for operating the cluster. The endpoints of any nil field are not
@@ -16,6 +18,8 @@ type Cluster struct {
 	Backups Backups
 	Logins  Logins
 	Build   Build
+	// Setup reports which steps of setting up a new installation are done.
+	Setup func(context.Context) (wire.Setup, error)
 
 	limiter *callerLimiter // limits each caller to one login history query at a time
 }
@@ -36,6 +40,9 @@ func (c Cluster) Mount() (api.RouteTable, error) {
 		addOperation(api.Reader, http.MethodGet, "sojourn/members", "", c.listMembers)
 		addOperation(api.Admin, http.MethodPost, "sojourn/members/{id}", "remove", memberAction(c.Members.Remove))
 		addOperation(api.Admin, http.MethodPost, "sojourn/members/{id}", "promote", memberAction(c.Members.Promote))
+	}
+	if c.Setup != nil {
+		addOperation(api.Admin, http.MethodGet, "sojourn/setup", "", c.getSetup)
 	}
 	if c.Standby != nil {
 		addOperation(api.Admin, http.MethodPost, "sojourn/standby", "promote", c.promoteStandby)

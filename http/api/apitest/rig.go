@@ -140,6 +140,7 @@ func New(t testing.TB, edit ...func(*Config)) *Rig {
 		},
 		Ops: admin.Cluster{
 			Health: r, Members: r.Members, Keys: r.Keyring, Backups: r,
+			Setup: func(context.Context) (wire.Setup, error) { return wire.Setup{}, nil },
 			Build: admin.Build{Version: "0.1.0", Revision: "abc", Date: "2026-March-01 12:00"},
 		},
 	}

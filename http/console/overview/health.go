@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"sojourn/http/console/cluster"
 	"sojourn/http/console/ui"
 	"sojourn/http/logbook"
 	"sojourn/http/wire"
@@ -104,7 +105,7 @@ func unreachableWarnings(members []wire.ClusterMember, now time.Time) []string {
 	var unreachable []string
 	var since time.Time
 	for _, m := range members {
-		if isUnreachable(m) {
+		if (cluster.Member{ClusterMember: m}).IsUnreachable() {
 			unreachable = append(unreachable, memberName(m))
 			if m.LastSeen != nil && (since.IsZero() || m.LastSeen.Before(since)) {
 				since = *m.LastSeen
@@ -124,10 +125,6 @@ func unreachableWarnings(members []wire.ClusterMember, now time.Time) []string {
 		msg += ", last seen " + ui.Ago(now.Sub(since))
 	}
 	return []string{msg + "."}
-}
-
-func isUnreachable(m wire.ClusterMember) bool {
-	return m.State == wire.MemberDead || m.State == wire.MemberUnknown
 }
 
 // clockWarnings returns a warning for each member that is out of service because of its clock.
@@ -182,14 +179,4 @@ func mixedReleaseNotes(members []wire.ClusterMember) []string {
 	return []string{fmt.Sprintf("%d releases are running: %s.", len(order), strings.Join(parts, "; "))}
 }
 
-// memberName returns the member's name, or its abbreviated ID if it has no name.
-func memberName(m wire.ClusterMember) string {
-	const idLen = 8 // enough to distinguish IDs
-	switch {
-	case m.Name != "":
-		return m.Name
-	case len(m.ID) > idLen:
-		return m.ID[:idLen] + "…"
-	}
-	return m.ID
-}
+func memberName(m wire.ClusterMember) string { return cluster.Member{ClusterMember: m}.DisplayName() }

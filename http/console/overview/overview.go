@@ -12,9 +12,11 @@ import (
 	"sync"
 
 	"sojourn/http/client"
+	"sojourn/http/console/cluster"
 	"sojourn/http/console/logins"
 	"sojourn/http/console/ui"
 	"sojourn/http/logbook"
+	"sojourn/http/manage/members"
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
 )
@@ -24,15 +26,16 @@ var files embed.FS
 
 // Screen returns the overview.
 func Screen() ui.Screen {
-	return ui.Screen{Tab: "Overview", Files: []fs.FS{files, logins.Files()}, Routes: []ui.Route{{Get: showOverview, Role: realm.Reader}}}
+	return ui.Screen{Tab: "Overview", Files: []fs.FS{files, logins.Files(), cluster.Files()}, Routes: []ui.Route{{Get: showOverview, Role: realm.Reader}}}
 }
 
 // overview is the view model of the console's start page: cluster health and login statistics.
 type overview struct {
 	healthSummary
 
-	Members        []memberRow
-	QuorumSummary  string // sentence that states the number of voters and the quorum
+	Members        []cluster.Member
+	Checklist      *checklist // nil if the viewer has nothing to set up
+	QuorumSummary  string     // sentence that states the number of voters and the quorum
 	Figures        logbook.Figures
 	HasFigures     bool   // false if the login statistics could not be loaded
 	FailureSummary string // sentence that states how many of the last hour's logins failed
@@ -74,6 +77,11 @@ func showOverview(r *ui.Request) error {
 		failures, _ := r.Client.Logins(r.Context(), logbook.Query{Within: r.RealmPath(), Failed: true, Limit: maxFailures})
 		o.LatestFailures = logins.NewTable(r, failures, true)
 	})
+	if r.Realm == realm.Root && r.IsAdministrator() {
+		if setup, err := r.Client.Setup(r.Context()); err == nil {
+			o.Checklist = newChecklist(r, setup)
+		}
+	}
 	wg.Wait()
 	input.Minutes = o.completeMinutes()
 	o.healthSummary = assessHealth(input)
@@ -95,16 +103,12 @@ func notReadyReason(r *ui.Request) string {
 }
 
 // summarize fills in the overview's tables from the list of members and from o.Figures.
-func (o *overview) summarize(members []wire.ClusterMember) {
-	voters := 0
-	for _, m := range members {
-		o.Members = append(o.Members, newMemberRow(m))
-		if m.Voter {
-			voters++
-		}
+func (o *overview) summarize(all []wire.ClusterMember) {
+	for _, m := range all {
+		o.Members = append(o.Members, cluster.Member{ClusterMember: m})
 	}
-	if voters > 1 {
-		o.QuorumSummary = fmt.Sprintf("%d voting members, quorum is %d", voters, voters/2+1)
+	if quorum := members.QuorumOf(all); quorum.Voters > 1 {
+		o.QuorumSummary = fmt.Sprintf("%d voting members, quorum is %d", quorum.Voters, quorum.Required)
 	}
 	total := o.Figures.Total()
 	o.FailureSummary = "None in the last hour"

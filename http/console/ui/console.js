@@ -22,7 +22,7 @@ const patchDOM = (old, now) => {
   if (old.nodeName !== now.nodeName) return old.replaceWith(now)
   if (old.nodeType !== Node.ELEMENT_NODE) { old.data = now.data; return }
   for (const { name } of [...old.attributes]) if (name !== 'open' && !now.hasAttribute(name)) old.removeAttribute(name)
-  for (const { name, value } of now.attributes) if (old.getAttribute(name) !== value) old.setAttribute(name, value)
+  for (const { name, value } of now.attributes) if (name !== 'open' && old.getAttribute(name) !== value) old.setAttribute(name, value)
   const known = new Map([...old.children].filter((part) => part.id).map((part) => [part.id, part]))
   const keptIDs = new Set([...now.children].map((part) => part.id))
   for (const [id, part] of known) if (!keptIDs.has(id)) part.remove()
