@@ -79,8 +79,8 @@ type Service struct {
 	EditUser func(ctx context.Context, r realm.Name, name string, edit account.Edit, actor account.Actor) (identity.Identity, error)
 	// CheckRealm returns an error if the realm's groups are managed elsewhere, in an LDAP directory.
 	CheckRealm func(realm.Name) error
-	// OnChange is called for each stored change. It must not block.
-	OnChange func(Event)
+	// OnChange is called for each stored change, before the method that made it returns.
+	OnChange func(context.Context, Event)
 	Rand     io.Reader
 	Now      func() time.Time
 }
@@ -209,7 +209,7 @@ func (s *Service) setFields(ctx context.Context, r realm.Name, g Group, f Fields
 	}
 	g, err := s.save(ctx, r, g)
 	if err == nil {
-		s.OnChange(event)
+		s.OnChange(ctx, event)
 	}
 	return g, err
 }

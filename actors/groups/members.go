@@ -173,7 +173,7 @@ func (s *Service) editMember(ctx context.Context, r realm.Name, group, username 
 		if after.InGroup(group) {
 			event.Before, event.After = "", before.Name
 		}
-		s.OnChange(event)
+		s.OnChange(ctx, event)
 		return nil
 	}
 	return realm.ErrConflict

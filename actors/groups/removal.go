@@ -186,7 +186,7 @@ func (s *Service) continueRemoval(ctx context.Context, r realm.Name, g Group, li
 		return true, nil
 	}
 	if err == nil {
-		s.OnChange(event)
+		s.OnChange(ctx, event)
 	}
 	return err == nil, err
 }

@@ -39,7 +39,7 @@ func newService(memberships map[string][]string) (*groups.Service, *memoryStore)
 	}
 	return &groups.Service{
 		Store: m, EditUser: m.editUser, Rand: rand.Reader, Now: func() time.Time { return time.Time{} },
-		CheckRealm: func(realm.Name) error { return nil }, OnChange: func(groups.Event) {},
+		CheckRealm: func(realm.Name) error { return nil }, OnChange: func(context.Context, groups.Event) {},
 	}, m
 }
 

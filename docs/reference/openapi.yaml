@@ -1859,6 +1859,38 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         default: {$ref: '#/components/responses/Error'}
 
+  /json/realms/{realm}/realm-config/sojourn/changes:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [Settings]
+      operationId: listConfigChanges
+      summary: List configuration changes
+      description: Lists the changes in the realm and its sub-realms, newest first. Secrets are withheld.
+      parameters:
+        - name: kind
+          in: query
+          schema: {type: string, enum: [realm, settings, global, client, identityProvider, tree, node, script, emailTemplate, webhook, group, role, backup]}
+        - {name: object, in: query, description: A part of an object's ID or name., schema: {type: string}}
+        - {name: author, in: query, description: 'A username, or `operator`.', schema: {type: string}}
+        - {name: via, in: query, schema: {type: string, enum: [console, cli, rest, files, login, server]}}
+        - {name: since, in: query, schema: {type: string, format: date-time}}
+        - {name: until, in: query, schema: {type: string, format: date-time}}
+        - {name: id, in: query, description: Selects one change., schema: {type: string}}
+        - {name: _pageSize, in: query, description: 'At most 500. A page of large changes can be shorter.', schema: {type: integer, minimum: 1, default: 50}}
+        - {name: _pagedResultsCookie, in: query, description: The `pagedResultsCookie` of the previous page., schema: {type: string}}
+      responses:
+        '200':
+          description: A page of changes.
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Page'
+                properties: {result: {items: {$ref: '#/components/schemas/ConfigChange'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
   /json/realms/{realm}/realm-config/sojourn/source:
     parameters: [{$ref: '#/components/parameters/Realm'}]
     get:
@@ -3763,6 +3795,41 @@ components:
         _rev: {type: string, description: 'Revision, for the If-Match header.'}
         _type: {$ref: '#/components/schemas/ResourceType'}
       additionalProperties: true
+    ConfigChange:
+      type: object
+      required: [_id, time, realm, via, objects]
+      properties:
+        _id: {type: string}
+        time: {type: string, format: date-time}
+        realm: {type: string}
+        author: {type: string, description: 'A username, or `operator` for the cluster secret.'}
+        authorRealm: {type: string}
+        via: {type: string, enum: [console, cli, rest, files, login, server]}
+        transactionId: {type: string}
+        merged: {type: integer, description: The number of changes that this entry summarizes.}
+        removedBefore: {type: integer, description: The number of the realm's earlier changes that were removed because the history was full.}
+        objects:
+          type: array
+          items:
+            type: object
+            required: [kind, id, operation]
+            properties:
+              kind: {type: string}
+              id: {type: string}
+              name: {type: string}
+              operation: {type: string, enum: [created, modified, deleted, restored]}
+              incomplete: {type: boolean, description: Changed fields were left out to save space.}
+              fields:
+                type: array
+                items:
+                  type: object
+                  required: [path]
+                  properties:
+                    path: {type: string}
+                    before: {type: [string, number, boolean, array]}
+                    after: {type: [string, number, boolean, array]}
+                    secret: {type: boolean, description: The values are withheld.}
+                    excerpt: {type: boolean, description: 'The values were too long, so `before` and `after` list only the removed and added lines.'}
     EffectiveSetting:
       type: object
       required: [_id, document, setting, value, origin]

@@ -51,14 +51,34 @@ func (a Access) requiredRole() realm.Role {
 // token.
 const OperatorID = "operator"
 
-type callerIDKey struct{}
+// Caller describes the sender of an authorized request, for records of the changes that it makes.
+type Caller struct {
+	// ID is the request's CallerID.
+	ID string
+	// InProcess is true if one of the server's own pages made the request.
+	InProcess bool
+	UserAgent string
+}
+
+type callerKey struct{}
+
+// withCaller adds the authorized caller to the request's context.
+func (r *Request) withCaller() {
+	_, inProcess := r.Writer.(*InternalResponse)
+	caller := Caller{ID: r.CallerID, InProcess: inProcess, UserAgent: r.HTTP.UserAgent()}
+	r.HTTP = r.HTTP.WithContext(context.WithValue(r.HTTP.Context(), callerKey{}, caller))
+}
+
+// CallerFromContext returns the caller of the request that ctx belongs to. It returns the zero value
+// unless that is an authorized request that modifies data.
+func CallerFromContext(ctx context.Context) Caller {
+	caller, _ := ctx.Value(callerKey{}).(Caller)
+	return caller
+}
 
 // CallerIDFromContext returns the ID of the authorized caller, for audit records of changes. It
 // returns "" unless ctx belongs to an authorized request that modifies data.
-func CallerIDFromContext(ctx context.Context) string {
-	id, _ := ctx.Value(callerIDKey{}).(string)
-	return id
-}
+func CallerIDFromContext(ctx context.Context) string { return CallerFromContext(ctx).ID }
 
 // Authorize checks the caller against an access policy and sets r.CallerID. An unknown or expired
 // session results in 401 and a missing role in 403. If the session store is unavailable, Authorize

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -127,8 +126,8 @@ func (r *Request) dispatch(operations []Operation) error {
 			}
 			return err
 		}
-		if method != http.MethodGet && o.Access < TokenHolder && r.isObserved() {
-			r.HTTP = r.HTTP.WithContext(context.WithValue(r.HTTP.Context(), callerIDKey{}, r.CallerID))
+		if method != http.MethodGet && o.Access < TokenHolder {
+			r.withCaller()
 		}
 		return o.Run(r)
 	}

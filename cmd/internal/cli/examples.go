@@ -115,9 +115,14 @@ sojourn login --status`,
 		"standby":         `sojourn standby promote --server http://10.1.0.1:8080/am --secret cluster.secret`,
 		"standby promote": `sojourn standby promote --config /etc/sojourn/sojourn.yaml`,
 
-		"realms":                 `sojourn realms settings /alpha --changed`,
-		"realms list":            `sojourn realms list`,
-		"realms create":          `sojourn realms create /alpha`,
+		"realms":        `sojourn realms settings /alpha --changed`,
+		"realms list":   `sojourn realms list`,
+		"realms create": `sojourn realms create /alpha`,
+		"changes":       `sojourn changes list --since 7d`,
+		"changes list": `sojourn changes list --since 7d
+sojourn changes list --realm /alpha --kind client --object grafana
+sojourn changes list --author anna --via console --json`,
+		"changes show":           `sojourn changes show 7ff9b4a1c2d3e4f50a1b2c3d`,
 		"realms delete":          `sojourn realms delete /alpha --yes`,
 		"realms settings":        `sojourn realms settings /alpha --changed`,
 		"realms get":             `sojourn realms get @global server-advanced`,

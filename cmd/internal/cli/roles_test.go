@@ -169,6 +169,8 @@ func tried(o *office) [][]string {
 		{"realms export", "/alpha"},
 		{"realms import", "/alpha", o.file("settings.json", o.must("", "", "realms", "export", "/alpha"))},
 		{"realms reset", "/alpha", "session"},
+		{"changes list", in},
+		{"changes show", "nothing", in},
 		{"realms list"},
 		{"realms create", "/alpha/new"},
 		{"realms import-keycloak", o.file("keycloak.json", `{"realm":"moved","enabled":true}`)},

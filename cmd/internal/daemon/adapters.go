@@ -14,6 +14,7 @@ import (
 
 	"sojourn/actors/catalog"
 	"sojourn/actors/journey"
+	"sojourn/cmd/internal/daemon/changes"
 	"sojourn/cmd/internal/realmdir"
 	"sojourn/cmd/internal/secret"
 	"sojourn/cmd/internal/textfile"
@@ -41,6 +42,8 @@ type apiStore struct {
 	// realmsDir is the directory from which the realm configuration is loaded, or empty if there is
 	// none.
 	realmsDir string
+	// recorder writes configuration documents, and records the changes.
+	recorder changes.Recorder
 }
 
 // Writable returns nil if the API may change configuration documents of the given kind. It returns
@@ -138,7 +141,7 @@ func (s apiStore) PutDocument(ctx context.Context, d realm.Document, p realm.Pre
 	if err := s.Writable(d.Kind); err != nil && !s.changesOnlyClientSecret(ctx, d) {
 		return d, false, err
 	}
-	stored, created, err := s.Configuration.PutDocument(ctx, d, p)
+	stored, created, err := s.recorder.PutDocument(ctx, d, p)
 	return stored, created, toAPIError(err)
 }
 
@@ -157,7 +160,7 @@ func (s apiStore) DeleteDocument(ctx context.Context, kind realm.DocumentKind, r
 	if err := s.Writable(kind); err != nil {
 		return realm.Document{}, err
 	}
-	return s.Configuration.DeleteDocument(ctx, kind, realmName, id, p)
+	return s.recorder.DeleteDocument(ctx, kind, realmName, id, p)
 }
 
 // WriteDocuments applies a batch of document writes and reports, for each write, whether the
@@ -168,7 +171,7 @@ func (s apiStore) WriteDocuments(ctx context.Context, writes []realm.DocumentWri
 			return nil, err
 		}
 	}
-	existed, err := s.Configuration.WriteDocuments(ctx, writes)
+	existed, err := s.recorder.WriteDocuments(ctx, writes)
 	return existed, toAPIError(err)
 }
 

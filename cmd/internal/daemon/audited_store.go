@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"context"
+	"io"
 	"slices"
 
 	"sojourn/actors/account"
@@ -12,81 +13,24 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// auditedStore wraps apiStore and writes changes of configuration documents and users to the audit
-// log. userSuffix is the suffix of users' universal IDs.
+// auditedStore wraps apiStore, and writes changes of users to the audit log and changes of their roles to
+// the change history. userSuffix is the suffix of users' universal IDs.
 type auditedStore struct {
 	apiStore
 
+	changes    changeHistory
 	trail      *audit.Trail
 	userSuffix string
 }
 
-// documentForAudit returns the current body of a configuration document, to be logged as the state
-// before a change. It returns nil if the audit log is disabled or the document cannot be read.
-func (a auditedStore) documentForAudit(ctx context.Context, kind realm.DocumentKind, realmName realm.Name, id string) []byte {
-	if !a.trail.Enabled() {
-		return nil
-	}
-	d, err := a.Document(ctx, kind, realmName, id)
-	if err != nil {
-		return nil
-	}
-	return d.Body
-}
-
-func (a auditedStore) logConfigChange(ctx context.Context, d realm.Document, before, after []byte) {
-	a.trail.LogConfigChange(audit.ConfigChange{
-		RunAs: api.CallerIDFromContext(ctx), Transaction: server.TransactionID(ctx), Kind: d.Kind, Realm: d.Realm, ID: d.ID, Before: before, After: after,
-	})
-}
-
-// PutDocument stores a configuration document, logs the change to the audit log, and reports
-// whether the document is new.
-func (a auditedStore) PutDocument(ctx context.Context, d realm.Document, p realm.Precondition) (realm.Document, bool, error) {
-	before := a.documentForAudit(ctx, d.Kind, d.Realm, d.ID)
-	stored, created, err := a.apiStore.PutDocument(ctx, d, p)
-	if err == nil {
-		a.logConfigChange(ctx, d, before, stored.Body)
-	}
-	return stored, created, err
-}
-
-func (a auditedStore) DeleteDocument(ctx context.Context, kind realm.DocumentKind, realmName realm.Name, id string, p realm.Precondition) (realm.Document, error) {
-	d, err := a.apiStore.DeleteDocument(ctx, kind, realmName, id, p)
-	if err == nil {
-		a.logConfigChange(ctx, realm.Document{Kind: kind, Realm: realmName, ID: id}, d.Body, nil)
-	}
-	return d, err
-}
-
-// WriteDocuments applies a batch of document writes and logs an audit event for each. It reports,
-// for each write, whether the document existed before.
-func (a auditedStore) WriteDocuments(ctx context.Context, writes []realm.DocumentWrite) ([]bool, error) {
-	before := make([][]byte, len(writes))
-	for i, w := range writes {
-		before[i] = a.documentForAudit(ctx, w.Kind, w.Realm, w.ID)
-	}
-	existed, err := a.apiStore.WriteDocuments(ctx, writes)
-	if err != nil {
-		return existed, err
-	}
-	for i, w := range writes {
-		if w.Delete {
-			w.Body = nil
-		}
-		if w.Body != nil || before[i] != nil {
-			a.logConfigChange(ctx, w.Document, before[i], w.Body)
-		}
-	}
-	return existed, nil
+// Restore replaces the whole store with a backup, and retains the change history.
+func (a auditedStore) Restore(ctx context.Context, backup io.Reader) error {
+	return a.changes.RecordRestore(ctx, requestOrigin(ctx), func() error { return a.apiStore.Restore(ctx, backup) })
 }
 
 // userForAudit returns the stored user, to be logged as the state before a change. It returns false
-// if the audit log is disabled or the user cannot be read.
+// if the user cannot be read.
 func (a auditedStore) userForAudit(ctx context.Context, realmName realm.Name, name string) (identity.Identity, bool) {
-	if !a.trail.Enabled() {
-		return identity.Identity{}, false
-	}
 	user, err := a.Identity(ctx, realmName, name)
 	return user, err == nil
 }
@@ -95,6 +39,7 @@ func (a auditedStore) userForAudit(ctx context.Context, realmName realm.Name, na
 // the user's old and new state. The old state is zero for a creation, and the new state is zero for
 // a deletion.
 func (a auditedStore) logUserChange(ctx context.Context, operation string, before, after identity.Identity) {
+	a.changes.recordRole(ctx, before, after)
 	if !a.trail.Enabled() {
 		return
 	}
@@ -187,7 +132,10 @@ func changedFields(before, after identity.Identity) []string {
 // PutIdentity creates or replaces a user, logs the change to the audit log, and reports whether the
 // user was created.
 func (a auditedStore) PutIdentity(ctx context.Context, user identity.Identity, createOnly bool) (bool, error) {
-	before, _ := a.userForAudit(ctx, user.Realm, user.Name)
+	var before identity.Identity
+	if !createOnly {
+		before, _ = a.userForAudit(ctx, user.Realm, user.Name)
+	}
 	created, err := a.apiStore.PutIdentity(ctx, user, createOnly)
 	switch {
 	case err != nil || !created && createOnly: // nothing to audit: the write failed or the user already exists

@@ -36,6 +36,7 @@ func (d *Daemon) startBackgroundTasks(catalog *catalog.Catalog) (stop func()) {
 	wg.Go(func() { catalog.RunVersionGC(ctx) })
 	wg.Go(func() { d.registry.Run(ctx) })
 	wg.Go(func() { d.recordStandbys(ctx, isLeader) })
+	wg.Go(func() { d.changes.RunTrimmer(ctx, isLeader) })
 	wg.Go(func() { d.finishGroupRemovals(ctx, isLeader) })
 	wg.Go(func() { d.watchCertificateExpiry(ctx) })
 	wg.Go(func() { d.monitoring.latency.Run(ctx) })
@@ -97,6 +98,7 @@ type storeEventDispatcher struct {
 }
 
 type storeSubscribers struct {
+	changes  changeHistory
 	catalog  *catalog.Catalog
 	registry *incarnationRegistry
 	keys     *keyManager
@@ -144,6 +146,9 @@ func (d *storeEventDispatcher) onDocumentChange(kind realm.DocumentKind, realmNa
 	subs.keys.OnDocumentChange(kind)
 	if kind == realm.KindIncarnation || kind == "" {
 		subs.registry.NotifyChanged()
+	}
+	if kind == realm.KindChange || kind == "" {
+		subs.changes.NotifyGrown()
 	}
 	if kind == "" {
 		subs.sessions.HandleRestore()

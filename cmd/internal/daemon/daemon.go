@@ -106,6 +106,7 @@ type Daemon struct {
 	server      *server.Server // nil after Run has stopped the HTTP server
 
 	groups          *groups.Service
+	changes         changeHistory
 	directories     map[realm.Name]realmDirectory // LDAP directories that hold users, indexed by realm.Name.Key
 	nodeDirectories *ldap.Directories             // LDAP connections for servers that are configured in journey nodes
 
@@ -190,8 +191,9 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	catalog := catalog.New(d.store.Configuration, nodes.Builtin(), deploymentSettings(c.Config), c.Log, d.clock.Now)
 	values := configuredValues{c.Scripts.Values, c.componentLog("scripts"), publicHost(c.HTTP)}
 	catalog.LookupPlaceholder = values.resolvePlaceholder
+	d.changes = d.newChangeHistory(catalog)
 	if c.RealmsDir != "" {
-		if d.realmsDir, err = realmdir.Open(c.RealmsDir, d.store.Configuration, deploymentSettings(c.Config), c.componentLog("realms")); err != nil {
+		if d.realmsDir, err = realmdir.Open(c.RealmsDir, d.changes.recorder(filesOrigin), deploymentSettings(c.Config), c.componentLog("realms")); err != nil {
 			return nil, err
 		}
 	}
@@ -223,7 +225,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	if d.sessions, err = sessions.New(d.sessionsConfig(catalog, amTokens, sessionLog)); err != nil {
 		return nil, fmt.Errorf("start session service: %w", err)
 	}
-	events.subscribers.Store(&storeSubscribers{catalog, d.registry, d.keys, d.sessions, d.webhooks})
+	events.subscribers.Store(&storeSubscribers{d.changes, catalog, d.registry, d.keys, d.sessions, d.webhooks})
 
 	// Build the components that logins need: password hashing, users, email, scripts and the
 	// journey engine.

@@ -11,6 +11,7 @@ import (
 	"sojourn/cmd/internal/daemon/audit"
 	"sojourn/http/api"
 	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // groupRemovalInterval is how often the leader looks for unfinished deletions and renames of groups.
@@ -19,7 +20,10 @@ const groupRemovalInterval = 30 * time.Second
 // newGroups returns the service that manages groups, and changes their members through editor.
 func (d *Daemon) newGroups(editor *account.Editor) *groups.Service {
 	return &groups.Service{
-		Store: normalizingStore{d.store}, EditUser: editor.Apply, Rand: rand.Reader, Now: d.clock.Now,
+		Store: normalizingStore{d.store}, Rand: rand.Reader, Now: d.clock.Now,
+		EditUser: func(ctx context.Context, r realm.Name, name string, edit account.Edit, actor account.Actor) (identity.Identity, error) {
+			return editor.Apply(context.WithValue(ctx, groupServiceKey{}, true), r, name, edit, actor)
+		},
 		CheckRealm: func(name realm.Name) error {
 			if directory, isLDAP := d.directories[name.Key()]; isLDAP {
 				return &api.ConflictError{Reason: directory.messagePrefix() +
@@ -27,7 +31,8 @@ func (d *Daemon) newGroups(editor *account.Editor) *groups.Service {
 			}
 			return nil
 		},
-		OnChange: func(e groups.Event) {
+		OnChange: func(ctx context.Context, e groups.Event) {
+			d.changes.recordGroup(ctx, e)
 			d.audit.LogGroupChange(audit.GroupChange{
 				RunAs: e.Actor.Cause.By, Transaction: e.Actor.Transaction, Operation: e.Operation,
 				Realm: e.Realm, Group: e.Group, Field: e.Field, Before: e.Before, After: e.After,

@@ -162,8 +162,8 @@ func (d *Daemon) newAPIHandler(
 ) (*api.Handler, error) {
 	c := d.config
 	stores, shared := auditedStore{apiStore{
-		normalizingStore{d.store}, d.clock.Now, d.hashing, d.userHMACKey(), c.Argon2.KeepImported, c.RealmsDir,
-	}, d.audit, c.UserSuffix}, deploymentSettings(c.Config)
+		normalizingStore{d.store}, d.clock.Now, d.hashing, d.userHMACKey(), c.Argon2.KeepImported, c.RealmsDir, d.changes.recorder(requestOrigin),
+	}, d.changes, d.audit, c.UserSuffix}, deploymentSettings(c.Config)
 	allUsers := accountStore{stores, d.directories, userStore, d.newEditor(userStore)}
 	var operatorTokens [2]api.OperatorToken // the second token is set only during a rotation of the cluster secret
 	for i, s := range c.Secret.Accepted() {
@@ -231,6 +231,7 @@ func (d *Daemon) newAPIHandler(
 			Sessions:           d.sessions,
 			Archive:            stores,
 			Clients:            clientStatuses{catalog, d.newMemberAdmin()},
+			Changes:            d.changes,
 			ProcessSettings:    shared,
 			NodeTypes:          nodes.Builtin(),
 			DefaultRedirectURI: providerRedirectURI(c.HTTP, listenAddr),

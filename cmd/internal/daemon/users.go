@@ -66,7 +66,8 @@ func (d *Daemon) newEditor(users userstore.ByRealm) *account.Editor {
 	return &account.Editor{
 		Users: users, Hash: users.Default.HashPassword, Directory: users, SetDirectoryMarker: users.MoveDirectoryMarker, Sessions: d.sessions, Now: d.clock.Now,
 		CanRename: func() bool { return !d.isMixedCluster() },
-		OnChange: func(_ context.Context, e account.Event) {
+		OnChange: func(ctx context.Context, e account.Event) {
+			d.changes.recordAccount(ctx, e)
 			auditAccountChange(d.audit, d.config.UserSuffix, e)
 			if d.notifier != nil {
 				d.notifier.Notify(e)

@@ -5,15 +5,16 @@ func httpRules() importRules {
 		imports: map[string][]string{
 			"http/wire":             {"internal/amjson", "actors/callback", "actors/realm"},
 			"http/api":              {"internal/amjson", "internal/filter", "internal/telemetry", "internal/mail", "internal/users/password", "http/wire", "cts/session", "cts/clientside", "actors/account", "actors/callback", "internal/users/identity", "actors/journey", "internal/realm"},
-			"http/api/*":            append(pureCore(), "internal/amjson", "internal/filter", "internal/users/factor", "actors/script", "http/api", "http/wire", "http/clientstatus", "http/logbook", "cts/grant", "cts/session", "cts/clientside", "cts/sessions"),
+			"http/api/*":            append(pureCore(), "internal/amjson", "internal/filter", "internal/users/factor", "actors/script", "http/api", "http/wire", "http/clientstatus", "http/changelog", "http/logbook", "cts/grant", "cts/session", "cts/clientside", "cts/sessions"),
 			"http/api/groups":       {"actors/groups", "http/api", "http/wire", "internal/amjson", "internal/filter", "internal/realm", "internal/users/identity"},
-			"http/api/apitest":      append(pureCore(), "internal/amjson", "internal/filter", "internal/users/factor", "actors/nodes", "actors/script", "http/api", "http/api/*", "http/client", "http/clientstatus", "http/server", "http/wire", "http/logbook", "cts/grant", "cts/session", "cts/sessions"),
-			"http/client":           {"internal/amjson", "http/wire", "http/clientstatus", "http/logbook"},
+			"http/api/apitest":      append(pureCore(), "internal/amjson", "internal/filter", "internal/users/factor", "actors/nodes", "actors/script", "http/api", "http/api/*", "http/client", "http/clientstatus", "http/server", "http/wire", "http/changelog", "http/logbook", "cts/grant", "cts/session", "cts/sessions"),
+			"http/client":           {"internal/amjson", "http/wire", "http/clientstatus", "http/changelog", "http/logbook"},
 			"http/manage/clients":   {"http/client", "http/clientstatus", "http/wire", "internal/realm", "internal/realm/settings"},
 			"http/manage/logo":      {},
 			"http/manage/members":   {"cluster/quorum", "http/wire"},
 			"http/manage/providers": {"http/client", "http/wire", "internal/realm"},
 			"http/clientstatus":     {"internal/cache"},
+			"http/changelog":        {"internal/amjson"},
 			"http/logbook":          {},
 			"http/server":           {"internal/telemetry", "http/wire"},
 			"http/forwardauth":      {"http/api", "actors/account", "internal/users/identity", "actors/journey", "internal/realm", "cts/session"},
@@ -30,6 +31,7 @@ func httpRules() importRules {
 		pure: []string{
 			"http/wire",
 			"http/logbook",
+			"http/changelog",
 		},
 	}
 }

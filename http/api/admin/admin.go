@@ -61,6 +61,7 @@ type Config struct {
 	Sessions  Sessions
 	Archive   Archive
 	Clients   ClientStatuses
+	Changes   Changes
 	// ProcessSettings are the global settings from this process's configuration file. Stored
 	// settings override them.
 	ProcessSettings realm.Deployment
@@ -96,7 +97,7 @@ const treesPath = "authentication/authenticationtrees/"
 // settings operations of global-config. All operations except listing realms require an
 // administrator.
 func (c Config) Mount() (api.RouteTable, error) {
-	if c.Documents == nil || c.Users == nil || c.Sessions == nil || c.Archive == nil || c.Clients == nil || c.NodeTypes == nil || c.CheckWebhook == nil || c.CheckScript == nil || c.CheckDraft == nil {
+	if c.Documents == nil || c.Users == nil || c.Sessions == nil || c.Archive == nil || c.Changes == nil || c.Clients == nil || c.NodeTypes == nil || c.CheckWebhook == nil || c.CheckScript == nil || c.CheckDraft == nil {
 		return api.RouteTable{}, errors.New("admin: every field is required")
 	}
 	nodes := c.nodeHandler()
@@ -106,6 +107,7 @@ func (c Config) Mount() (api.RouteTable, error) {
 		api.Operation{Method: "GET", Path: treesPath + "nodes/{type}", Run: c.listNodesOfType},
 		api.Operation{Method: "POST", Path: treesPath + "nodes/{type}", Action: "create", Run: nodes.create},
 		api.Operation{Method: "PUT", Path: "sojourn/journeys/{name}", Run: c.putJourney},
+		api.Operation{Method: "GET", Path: "sojourn/changes", Run: c.listChanges},
 	)
 	for _, path := range []string{treesPath + "nodes/{type}/{id}", treesPath + "nodes/{type}/{version}/{id}"} {
 		realmOps = append(realmOps,

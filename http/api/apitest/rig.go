@@ -58,6 +58,7 @@ type Rig struct {
 	Store     *Sessions
 	Users     *Users
 	Docs      *Documents
+	Changes   *Changes
 	Grants    *Grants
 	Clients   *Clients
 	Members   *Members
@@ -96,6 +97,7 @@ func New(t testing.TB, edit ...func(*Config)) *Rig {
 		Users:   &Users{All: map[realm.Name]map[string]identity.Identity{}},
 		Docs:    &Documents{All: map[DocumentKey]realm.Document{}},
 		Grants:  &Grants{},
+		Changes: &Changes{},
 		Members: &Members{All: threeMembers()},
 		Keyring: &Keys{},
 		Realms:  Realms{"/": newSettings("AMCtxId"), "/alpha": newSettings("AMCtxId", "LoginLocation", "am.x")},
@@ -133,7 +135,7 @@ func New(t testing.TB, edit ...func(*Config)) *Rig {
 		Session: session.Config{Store: r.Store, Users: r.Users, RevokeAll: editor.RevokeAll, Changes: sessions.NewFeed(1), Ready: r.Ready, BeginStream: beginCanceledStream},
 		Users:   users.Config{Store: r.Users, Editor: editor, Sessions: r.Store, Grants: r.Grants, Client: r.Grants.Client, Rand: rand.Reader, Stream: r.Users.Stream, Exported: r.Users.Exported},
 		Admin: admin.Config{
-			Documents: r.Docs, Users: r.Users, Sessions: r.Store, Archive: &Backup{}, Clients: r.Clients,
+			Documents: r.Docs, Users: r.Users, Sessions: r.Store, Archive: &Backup{}, Changes: r.Changes, Clients: r.Clients,
 			ProcessSettings: realm.DefaultDeployment(), NodeTypes: nodes.Builtin(), CheckWebhook: func(realm.Webhook) error { return nil },
 			CheckProvider: func(context.Context, *realm.IdentityProvider) (bool, error) { return false, nil },
 			CheckScript:   acceptAllScripts, CheckDraft: acceptAllScripts,

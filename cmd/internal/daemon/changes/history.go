@@ -1,0 +1,100 @@
+// Package changes records the history of configuration changes in the replicated store, and reads and
+// trims it. Package changelog defines its entries.
+//
+// Entries are documents of realm.KindChange in the top-level realm, so they are replicated and backed up
+// like the configuration itself, and outlive the deletion of their realm.
+package changes
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"math/rand/v2"
+	"sync/atomic"
+	"time"
+
+	"sojourn/http/changelog"
+	"sojourn/internal/realm"
+)
+
+// Store is the replicated store of documents (cts.Configuration).
+type Store interface {
+	Document(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error)
+	Documents(ctx context.Context, kind realm.DocumentKind, r realm.Name) ([]realm.Document, error)
+	ScanDocuments(ctx context.Context, kind realm.DocumentKind, r realm.Name, from string, visit func(realm.Document) bool) error
+	PutDocumentWith(ctx context.Context, d realm.Document, p realm.Precondition, attached []realm.DocumentWrite) (realm.Document, bool, error)
+	DeleteDocumentWith(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string, p realm.Precondition, attached []realm.DocumentWrite) (realm.Document, error)
+	WriteDocumentsWith(ctx context.Context, writes, attached []realm.DocumentWrite) ([]bool, error)
+	WriteDocuments(ctx context.Context, writes []realm.DocumentWrite) ([]bool, error)
+}
+
+// History is the change history. Its exported fields are required. It is safe for concurrent use.
+type History struct {
+	Store Store
+	Now   func() time.Time
+	Log   *slog.Logger
+
+	lastMicros atomic.Int64 // the time of this member's latest entry
+	grown      atomic.Bool  // entries were written since the last check of the limits
+}
+
+// startID is the ID of the document in a sub-realm that holds the ID of the entry for its creation.
+// Earlier entries belong to a deleted realm of the same name, so only its parent realms show them.
+const startID = "start"
+
+// Changes returns a page of the changes that match q.
+func (h *History) Changes(ctx context.Context, q changelog.Query) (changelog.Page, error) {
+	search := changelog.NewSearch(q)
+	switch start, err := h.Store.Document(ctx, realm.KindChange, realm.Name(q.Within), startID); {
+	case err == nil:
+		search.LastID = min(search.LastID, string(start.Body))
+	case !errors.Is(err, realm.ErrNoDocument):
+		return changelog.Page{}, err
+	}
+	err := h.Store.ScanDocuments(ctx, realm.KindChange, realm.Root, search.FirstID, func(d realm.Document) bool { return search.Visit(d.ID, d.Body) })
+	return search.Page, err
+}
+
+// recordTimeout limits the write of an entry for a change that is in effect already.
+const recordTimeout = 10 * time.Second
+
+// Record adds an entry for objects that are not written through a Recorder, and have been changed already.
+// It continues if ctx is canceled, and logs a failure.
+func (h *History) Record(ctx context.Context, origin changelog.Origin, realmName realm.Name, objects ...changelog.Object) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), recordTimeout)
+	defer cancel()
+	if _, err := h.Store.WriteDocuments(ctx, h.newEntries(origin, realmName, objects)); err != nil {
+		h.Log.Error("cannot record a configuration change: the change is in effect, but the change history may lack it", "realm", realmName, "err", err)
+	}
+}
+
+// newEntries returns the writes that record a change of objects in one realm.
+func (h *History) newEntries(origin changelog.Origin, realmName realm.Name, objects []changelog.Object) (writes []realm.DocumentWrite) {
+	for _, pack := range changelog.Pack(objects) {
+		at := h.nextTime()
+		id := changelog.NewID(at, rand.Uint32()) //nolint:gosec // the ID must be unique, not secret
+		writes = append(writes, entryWrite(changelog.Change{ID: id, Time: at, Realm: string(realmName), Origin: origin, Objects: pack}))
+	}
+	for _, o := range objects {
+		if o.Kind == string(realm.KindRealm) && o.Operation != changelog.Modified {
+			start := realm.Document{Kind: realm.KindChange, Realm: realmName, ID: startID, Body: []byte(writes[0].ID)}
+			writes = append(writes, realm.DocumentWrite{Document: start, Delete: o.Operation == changelog.Deleted})
+		}
+	}
+	return writes
+}
+
+// nextTime returns the current time in microseconds, but always a later time than the previous call, so
+// that this member's entries stay in order.
+func (h *History) nextTime() time.Time {
+	for {
+		last := h.lastMicros.Load()
+		if next := max(last+1, h.Now().UnixMicro()); h.lastMicros.CompareAndSwap(last, next) {
+			return time.UnixMicro(next).UTC()
+		}
+	}
+}
+
+func entryWrite(c changelog.Change) realm.DocumentWrite {
+	return realm.DocumentWrite{Document: realm.Document{Kind: realm.KindChange, Realm: realm.Root, ID: c.ID, Body: c.Encode()}}
+}
