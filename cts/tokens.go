@@ -116,6 +116,9 @@ func (s *Tokens) PutToken(ctx context.Context, p token.Put) (current token.Token
 	if p.Kind == token.Grant && !s.rpc.AllSupport(placement.ProtocolOAuthGrants) { // a member of an older release would not revoke the grant at logout
 		return token.Token{}, false, replication.ErrUpgradeIncomplete()
 	}
+	if p.Kind.IsDeviceFlow() && !s.rpc.AllSupport(placement.ProtocolDeviceFlow) { // a member of an older release would reject the device's polls
+		return token.Token{}, false, replication.ErrUpgradeIncomplete()
+	}
 	result, err := s.actor.Write(ctx, record.PutToken{Put: p})
 	if err != nil {
 		return token.Token{}, false, err
@@ -145,5 +148,8 @@ func (s *Tokens) executePutToken(ctx context.Context, op record.PutToken) (recor
 	if done.Swapped {
 		done.Token.Body = nil // the caller already has the body, so omit it from the response
 	}
-	return record.OperationResult{Token: done.Token, Swapped: done.Swapped}, nil
+	if op.Put.Kind.IsDeviceFlow() {
+		err = s.leases.AwaitAppliedEverywhere(ctx, done.Position)
+	}
+	return record.OperationResult{Token: done.Token, Swapped: done.Swapped}, err
 }

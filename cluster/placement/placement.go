@@ -126,6 +126,9 @@ const ProtocolBinaryLoginState = 7
 // OAuth grants when the session ends.
 const ProtocolOAuthGrants = 8
 
+// ProtocolDeviceFlow is the first protocol version whose members serve the OAuth device flow.
+const ProtocolDeviceFlow = 9
+
 // ProtocolAccountSecurity is the protocol version of release 0.4.0, whose members record
 // authentication methods and check revocation markers.
 const ProtocolAccountSecurity = 9

@@ -45,11 +45,13 @@ type Kind byte
 
 // Kinds of tokens.
 const (
-	Code         Kind = iota + 1 // authorization code, which can be exchanged for tokens once
-	Access                       // access token, which the client presents to resource servers
-	Refresh                      // refresh token, which can be exchanged for new tokens
-	AuthRequest                  // state of an authorization request during login or consent; not for clients
-	JWTReference                 // the server's own data inside a JWT access token; worthless without that JWT
+	Code           Kind = iota + 1 // authorization code, which can be exchanged for tokens once
+	Access                         // access token, which the client presents to resource servers
+	Refresh                        // refresh token, which can be exchanged for new tokens
+	AuthRequest                    // state of an authorization request during login or consent; not for clients
+	JWTReference                   // the server's own data inside a JWT access token; worthless without that JWT
+	DeviceCode                     // lets a device poll for the result of its DeviceRequest, whose key is Grant.ID and whose ID is Grant.Nonce
+	DeviceApproval                 // the authorization code of an approved DeviceRequest, which never leaves the server
 )
 
 // Token is the decrypted content of an authorization code, access token or refresh token.
@@ -79,6 +81,9 @@ func (InvalidTokenError) Is(target error) bool { return target == ErrInvalidToke
 
 // ErrUnknownToken means that this cluster did not issue the token, so its sender is unauthenticated.
 const ErrUnknownToken InvalidTokenError = "the token is malformed, or was not issued by this cluster"
+
+// ErrExpired means that this cluster issued the token, but its lifetime is over.
+const ErrExpired InvalidTokenError = "the token has expired"
 
 var (
 	// ErrInvalidToken means that a token is malformed, of the wrong kind, expired or revoked.

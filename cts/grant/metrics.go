@@ -11,6 +11,9 @@ type Metrics struct {
 	// CodesRedeemed and Refreshes count the authorization codes and refresh tokens that were
 	// exchanged for tokens. ClientCredentials counts the grants without a user.
 	CodesRedeemed, Refreshes, ClientCredentials uint64
+	// DeviceCodes counts the issued device codes, and DeviceCodesRedeemed those that were exchanged
+	// for tokens.
+	DeviceCodes, DeviceCodesRedeemed uint64
 	// Revoked counts revocations of a grant or of all grants of a session. RevokedTokens counts
 	// revocations of single access tokens.
 	Revoked, RevokedTokens uint64
@@ -20,6 +23,7 @@ type Metrics struct {
 type counters struct {
 	issued                                                              [Refresh + 1]atomic.Uint64 // issued tokens, indexed by Kind
 	codesRedeemed, refreshes, clientCredentials, revoked, revokedTokens atomic.Uint64
+	deviceCodes, deviceCodesRedeemed                                    atomic.Uint64
 }
 
 // Metrics returns a snapshot of this member's OAuth token counters.
@@ -28,6 +32,7 @@ func (s *Service) Metrics() Metrics {
 	return Metrics{
 		Codes: c.issued[Code].Load(), Access: c.issued[Access].Load(), Refresh: c.issued[Refresh].Load(),
 		CodesRedeemed: c.codesRedeemed.Load(), Refreshes: c.refreshes.Load(), ClientCredentials: c.clientCredentials.Load(),
+		DeviceCodes: c.deviceCodes.Load(), DeviceCodesRedeemed: c.deviceCodesRedeemed.Load(),
 		Revoked: c.revoked.Load(), RevokedTokens: c.revokedTokens.Load(),
 	}
 }

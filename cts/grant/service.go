@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+	"golang.org/x/sync/semaphore"
 
 	"sojourn/cts/session"
 	"sojourn/cts/token"
@@ -58,12 +59,15 @@ type Config struct {
 
 // Service issues, validates and revokes OAuth tokens. It is safe for concurrent use.
 type Service struct {
-	config   Config
-	counters counters
+	config       Config
+	counters     counters
+	deviceStarts *semaphore.Weighted
 }
 
 // New returns a Service that issues and revokes OAuth tokens with the dependencies in config.
-func New(config Config) *Service { return &Service{config: config} }
+func New(config Config) *Service {
+	return &Service{config: config, deviceStarts: semaphore.NewWeighted(maxConcurrentDeviceStarts)}
+}
 
 // maxClockSkew is how far one member's clock may lag behind another's.
 const maxClockSkew = time.Minute
@@ -133,7 +137,7 @@ func (s *Service) Open(ctx context.Context, kind Kind, encoded string) (Token, e
 	case t.Kind != kind:
 		return Token{}, InvalidTokenError("the token is of another kind")
 	case !s.config.Now().Before(t.Expires):
-		return Token{}, InvalidTokenError("the token has expired")
+		return Token{}, ErrExpired
 	}
 	return t, s.checkNotRevoked(ctx, t)
 }
@@ -195,20 +199,28 @@ func (r *grantRecord) serialize(c *codec.Codec) {
 // be refreshed. If the code was used before, it revokes the grant and returns ErrAlreadyUsed. After
 // an *unavailable.Error, the code may or may not be used up.
 func (s *Service) RedeemCode(ctx context.Context, code Token, lifetime time.Duration) error {
+	created, err := s.storeNewGrant(ctx, code, lifetime)
+	switch {
+	case err != nil:
+		return err
+	case !created:
+		return s.revokeOnReuse(ctx, code.Grant)
+	}
+	s.counters.codesRedeemed.Add(1)
+	return nil
+}
+
+// storeNewGrant stores the grant of code for lifetime. created is false if the grant is already
+// stored, which means that the code was used before.
+func (s *Service) storeNewGrant(ctx context.Context, code Token, lifetime time.Duration) (created bool, err error) {
 	until := s.config.Now().Add(lifetime)
 	if minUntil := code.Expires.Add(maxClockSkew); until.Before(minUntil) {
 		until = minUntil // retain the record until the code expires, or the code could be reused
 	}
-	_, swapped, err := s.advanceSequence(ctx, code.Grant, 0, until)
-	switch {
-	case err != nil:
-		return err
-	case !swapped:
-		return s.revokeOnReuse(ctx, code.Grant)
+	if _, created, err = s.advanceSequence(ctx, code.Grant, 0, until); created {
+		s.notifyChange(ctx, code.Grant, false)
 	}
-	s.counters.codesRedeemed.Add(1)
-	s.notifyChange(ctx, code.Grant, false)
-	return nil
+	return created, err
 }
 
 // RotateRefreshToken implements refresh token rotation with reuse detection. It marks t as used and

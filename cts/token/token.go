@@ -39,6 +39,16 @@ const (
 	FailedLogout    Kind = 23 // a logout notification that was abandoned
 )
 
+// Kinds of generic tokens for the OAuth device flow. Every member has applied a write of these kinds
+// when it returns, so that polls and mistyped user codes need only a local read.
+const (
+	DeviceRequest Kind = 16 // a device authorization request, keyed by a hash of its user code
+	DeviceSlot    Kind = 17 // counts a pending DeviceRequest against the limits of its client
+)
+
+// IsDeviceFlow reports whether k is a kind of the OAuth device flow.
+func (k Kind) IsDeviceFlow() bool { return k == DeviceRequest || k == DeviceSlot }
+
 // ID identifies a token. It is unique only within one Kind.
 type ID [16]byte
 

@@ -61,6 +61,8 @@ type Provider struct {
 	ClaimsScript string
 	// AccessTokens selects the format of access tokens.
 	AccessTokens AccessTokenSettings
+	// DeviceFlow configures the device authorization grant.
+	DeviceFlow DeviceFlowSettings
 }
 
 // SettingRequirePAR is the path of the OpenID provider setting that requires pushed authorization
@@ -80,6 +82,7 @@ func DefaultProvider() Provider {
 		IssueRefreshTokens: true, RotateRefreshTokens: true, RefreshGracePeriod: 10 * time.Second,
 		IncludeSubname: true, ClaimsScript: DefaultClaimsScriptID,
 		AccessTokens: AccessTokenSettings{Algorithm: "RS256"},
+		DeviceFlow:   defaultDeviceFlow(),
 	}
 }
 

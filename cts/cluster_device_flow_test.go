@@ -1,0 +1,127 @@
+package cts
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	mathrand "math/rand/v2"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"sojourn/cluster/placement"
+	"sojourn/cts/clientside"
+	"sojourn/cts/grant"
+	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
+)
+
+func newDeviceStart() grant.DeviceStart {
+	return grant.DeviceStart{Realm: "/alpha", Client: &realm.Client{ID: "tv"}, Settings: realm.DefaultProvider().DeviceFlow}
+}
+
+// While members are killed and partitioned, every member that responds knows an acknowledged user
+// code and approval, and at most one of many concurrent polls gets tokens.
+func TestDeviceFlowUnderFaults(t *testing.T) {
+	keys, err := grant.NewKeys(clientside.Secrets{Active: make([]byte, 32)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for seed := range testenv.ChooseSize[uint64](4, 1) {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			underFaults(t, seed, func(t *testing.T, c *cluster, stop <-chan struct{}) func() {
+				apps := &applications{cluster: c, T: t, keys: keys}
+				var devices sync.WaitGroup
+				var connected atomic.Int32
+				for device := range uint64(3) {
+					r := mathrand.New(mathrand.NewPCG(seed, device))
+					devices.Go(func() { c.each(r, stop, func(m *member, _ uint64) { connected.Add(apps.connectDevice(m, r)) }) })
+				}
+				return func() {
+					devices.Wait()
+					if t.Logf("%d devices got tokens", connected.Load()); connected.Load() < 20 {
+						t.Error("too few devices got tokens")
+					}
+				}
+			})
+		})
+	}
+}
+
+// connectDevice starts a request at m, approves it at a random member, and polls every member twice
+// at once. It returns how many polls got tokens.
+func (a *applications) connectDevice(m *member, r *mathrand.Rand) int32 {
+	ctx, cancel := context.WithTimeout(a.Context(), 5*time.Second)
+	defer cancel()
+	deviceCode, userCode, err := m.grants(a.keys).StartDeviceRequest(ctx, newDeviceStart())
+	if m = a.member([]string{"a", "b", "c"}[r.IntN(3)]); err == nil && m != nil {
+		err = approveDevice(ctx, m.grants(a.keys), userCode)
+	}
+	if err != nil {
+		a.refused(err)
+	}
+	if err != nil || m == nil {
+		return 0
+	}
+	var polls sync.WaitGroup
+	var redeemed atomic.Int32
+	for _, name := range []string{"a", "b", "c", "a", "b", "c"} {
+		if m := a.member(name); m != nil {
+			polls.Go(func() {
+				if err := pollDevice(ctx, m.grants(a.keys), deviceCode); err == nil {
+					redeemed.Add(1)
+				} else if !errors.Is(err, grant.ErrDeviceCodeUsed) {
+					a.refused(err)
+				}
+			})
+		}
+	}
+	polls.Wait()
+	if redeemed.Load() > 1 {
+		a.Errorf("%d polls got tokens for one device code", redeemed.Load())
+	}
+	return redeemed.Load()
+}
+
+func approveDevice(ctx context.Context, s *grant.Service, userCode string) error {
+	d, err := s.FindByUserCode(ctx, "/alpha", userCode)
+	if err != nil {
+		return err
+	}
+	g, err := s.NewGrant(ctx, grant.Grant{Realm: "/alpha", Client: "tv", Username: "ann"})
+	if err != nil {
+		return err
+	}
+	_, err = s.DecideDeviceRequest(ctx, d, grant.DeviceDecision{Approval: s.Seal(grant.Token{Grant: g, Kind: grant.DeviceApproval}, time.Hour)})
+	return err
+}
+
+func pollDevice(ctx context.Context, s *grant.Service, deviceCode string) error {
+	code, err := s.Open(ctx, grant.DeviceCode, deviceCode)
+	if err != nil {
+		return err
+	}
+	d, err := s.FindByDeviceCode(ctx, code)
+	if err != nil {
+		return err
+	}
+	approval, err := s.Open(ctx, grant.DeviceApproval, d.Decision.Approval)
+	if err != nil {
+		return err
+	}
+	return s.RedeemDeviceApproval(ctx, approval, time.Hour)
+}
+
+func TestDeviceFlowWaitsForTheUpgrade(t *testing.T) {
+	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
+		c.formed(3)
+		c.mu.Lock()
+		c.old = map[string]int{"c": placement.ProtocolDeviceFlow - 1}
+		c.mu.Unlock()
+		time.Sleep(time.Second) // simulated time
+		if _, _, err := c.member("a").grants(nil).StartDeviceRequest(t.Context(), newDeviceStart()); unavailableReason(err) == "" {
+			t.Errorf("got %v, want an outage", err)
+		}
+	})
+}
