@@ -38,7 +38,7 @@ const open = async (where, options) => {
 const must = (where, ok, what) => ok || fault(where, what);
 const text = (page) => page.innerText('main');
 // at is where a page is: one that a tree shows, or one of those that an application leads to.
-const asked = ['busy', 'consent', 'post', 'wrong'];
+const asked = ['busy', 'consent', 'post', 'wrong', 'userCode', 'wrongUserCode', 'deviceConsent', 'deviceApproved'];
 const at = (shown) => (asked.includes(shown)
   ? `${base}/oauth2/authorize?client_id=plans&redirect_uri=${encodeURIComponent('http://elsewhere.test/back?a=1')}&state=${shown}` : `${base}/XUI/?service=${shown}`);
 
@@ -51,7 +51,7 @@ const looks = {
   plain: { javaScriptEnabled: false, colorScheme: 'dark', locale: 'de' },
 };
 // These looks change little: some pages stand for all.
-const some = { arabic: ['Code', 'Login', 'Notes', 'Register', 'Stage', 'consent'], plain: ['Login', 'Passkey', 'Poll', 'Register', 'Scan', 'consent', 'post'] };
+const some = { arabic: ['Code', 'Login', 'Notes', 'Register', 'Stage', 'consent', 'deviceConsent'], plain: ['Login', 'Passkey', 'Poll', 'Register', 'Scan', 'consent', 'post'] };
 await Promise.all(Object.entries(looks).map(async ([look, options]) => {
   const { page, close } = await open(look, { bypassCSP: true, ...options });
   for (const tree of [...trees, ...asked]) {

@@ -1215,8 +1215,9 @@ paths:
               type: object
               required: [grant_type]
               properties:
-                grant_type: {type: string, enum: [authorization_code, refresh_token, client_credentials]}
+                grant_type: {type: string, enum: [authorization_code, refresh_token, client_credentials, 'urn:ietf:params:oauth:grant-type:device_code']}
                 code: {type: string}
+                device_code: {type: string}
                 redirect_uri: {type: string}
                 code_verifier: {type: string}
                 resource: {type: string, description: API for which the access token is requested (RFC 8707). Repeatable.}
@@ -1232,6 +1233,110 @@ paths:
         '401': {$ref: '#/components/responses/OAuthError'}
         '404': {$ref: '#/components/responses/NoProvider'}
         default: {$ref: '#/components/responses/OAuthError'}
+
+  /oauth2/realms/{realm}/device/code:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    post:
+      tags: [OAuth 2.0 and OpenID Connect]
+      operationId: startDeviceFlow
+      summary: Start the device flow
+      security: [{clientSecret: []}, {}]
+      requestBody:
+        content:
+          application/x-www-form-urlencoded:
+            schema:
+              type: object
+              properties:
+                scope: {type: string}
+                resource: {type: string, description: API for which the access token is requested (RFC 8707). Repeatable.}
+                nonce: {type: string}
+                acr_values: {type: string}
+                max_age: {type: integer}
+                prompt: {type: string}
+                code_challenge: {type: string, description: PKCE challenge.}
+                code_challenge_method: {type: string, enum: [S256]}
+                client_id: {type: string}
+                client_secret: {type: string, description: Instead of HTTP Basic authentication.}
+                client_assertion: {type: string, description: For `private_key_jwt`.}
+                client_assertion_type: {type: string}
+      responses:
+        '200':
+          description: The codes, and the page at which the user approves the device.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [device_code, user_code, verification_uri, verification_uri_complete, expires_in]
+                properties:
+                  device_code: {type: string}
+                  user_code: {type: string}
+                  verification_uri: {type: string}
+                  verification_uri_complete: {type: string}
+                  verification_url: {type: string, description: The same as `verification_uri`.}
+                  expires_in: {type: integer}
+                  interval: {type: integer, description: Seconds between two polls.}
+        '400': {$ref: '#/components/responses/OAuthError'}
+        '401': {$ref: '#/components/responses/OAuthError'}
+        '404': {$ref: '#/components/responses/NoProvider'}
+        '429': {$ref: '#/components/responses/OAuthError'}
+        default: {$ref: '#/components/responses/OAuthError'}
+
+  /oauth2/realms/{realm}/device/user:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [OAuth 2.0 and OpenID Connect]
+      operationId: showDeviceRequest
+      summary: Enter a device's user code
+      security: [{}, {sessionCookie: []}]
+      parameters:
+        - {name: user_code, in: query, schema: {type: string}}
+      responses:
+        '200':
+          description: The form for the user code, the confirmation page, or the result.
+          content: {text/html: {schema: {type: string}}}
+        '302':
+          description: Redirect to the login page.
+          headers: {Location: {description: Target URL., required: true, schema: {type: string}}}
+        '400':
+          description: An error page, if the user code is wrong or has expired, or the request is invalid.
+          content: {text/html: {schema: {type: string}}}
+        '403':
+          description: An error page, if the user may not use the client.
+          content: {text/html: {schema: {type: string}}}
+        '429':
+          description: An error page, after too many wrong user codes.
+          content: {text/html: {schema: {type: string}}}
+    post:
+      tags: [OAuth 2.0 and OpenID Connect]
+      operationId: decideDeviceRequest
+      summary: Approve or deny a device
+      security: [{}, {sessionCookie: []}]
+      requestBody:
+        content:
+          application/x-www-form-urlencoded:
+            schema:
+              type: object
+              required: [user_code]
+              properties:
+                user_code: {type: string}
+                decision: {type: string, enum: [allow, deny]}
+                csrf: {type: string, description: The session token. Required with `decision`.}
+      responses:
+        '200':
+          description: The form for the user code, the confirmation page, or the result.
+          content: {text/html: {schema: {type: string}}}
+        '303':
+          description: Redirect to the login page.
+          headers: {Location: {description: Target URL., required: true, schema: {type: string}}}
+        '400':
+          description: An error page, if the user code is wrong or has expired, or the request is invalid.
+          content: {text/html: {schema: {type: string}}}
+        '403':
+          description: An error page, if the user may not use the client.
+          content: {text/html: {schema: {type: string}}}
+        '429':
+          description: An error page, after too many wrong user codes.
+          content: {text/html: {schema: {type: string}}}
 
   /oauth2/realms/{realm}/userinfo:
     parameters: [{$ref: '#/components/parameters/Realm'}]
@@ -4068,6 +4173,7 @@ components:
         introspection_endpoint: {type: string}
         revocation_endpoint: {type: string}
         end_session_endpoint: {type: string}
+        device_authorization_endpoint: {type: string}
         jwks_uri: {type: string}
         scopes_supported: {type: array, items: {type: string}}
         claims_supported: {type: array, items: {type: string}}

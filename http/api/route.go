@@ -101,13 +101,13 @@ func (g *routeGroup) splitPath(path string) (parsed pathRealm, name, tail string
 	}
 	if parsed.longForm {
 		parsed.prefix = path[:len(path)-len(rest)]
-		name, tail, _ = strings.Cut(rest, "/")
+		name, tail = g.cutEndpointName(rest)
 		return parsed, name, tail
 	}
 	// In a path without "realms/", such as alpha/eu/users, the realm consists of all segments
 	// before the first endpoint name.
 	for at := 0; at < len(path); {
-		name, tail, _ = strings.Cut(path[at:], "/")
+		name, tail = g.cutEndpointName(path[at:])
 		if name == "" {
 			break
 		}
@@ -122,6 +122,16 @@ func (g *routeGroup) splitPath(path string) (parsed pathRealm, name, tail string
 	}
 	name, _, _ = strings.Cut(path, "/")
 	return parsed, name, ""
+}
+
+// cutEndpointName splits path after its first segment, unless the whole path is the name of an
+// endpoint, such as "device/code". Such a name leaves its first segment available as a realm name.
+func (g *routeGroup) cutEndpointName(path string) (name, tail string) {
+	name, tail, _ = strings.Cut(path, "/")
+	if tail != "" && g.endpoints[path] != nil {
+		return path, ""
+	}
+	return name, tail
 }
 
 // childRealm appends a segment of the form "/name" to a realm name. It does not allocate if the

@@ -112,6 +112,8 @@ type Discovery struct {
 	Token         string `json:"token_endpoint"`
 	UserInfo      string `json:"userinfo_endpoint"`
 	EndSession    string `json:"end_session_endpoint"`
+	// DeviceAuthorization is the endpoint that starts the device flow (RFC 8628).
+	DeviceAuthorization string `json:"device_authorization_endpoint"`
 }
 
 // Discovery fetches a realm's OpenID Connect discovery document. It returns an *Error with status

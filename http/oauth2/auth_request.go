@@ -128,11 +128,10 @@ const acrUnmapped = "0"
 // resolves its scopes, prompt, max_age and acr_values. Its errors are sent to the client's redirect
 // URI.
 func validateAuthRequest(req authRequest, client *realm.Client, provider *realm.Provider) (vr validatedRequest, err error) {
+	if err := refuseRequestObject(req); err != nil {
+		return vr, err
+	}
 	switch {
-	case req.requestObject != "":
-		return vr, newOAuthError("request_not_supported", "The parameter request is not supported")
-	case req.requestURI != "":
-		return vr, newOAuthError("request_uri_not_supported", "The parameter request_uri is not supported")
 	case req.responseType == "":
 		return vr, invalidRequest("Missing parameters: response_type")
 	case req.responseType != responseTypeCode:
@@ -142,9 +141,25 @@ func validateAuthRequest(req authRequest, client *realm.Client, provider *realm.
 	case !slices.Contains(client.GrantTypes, grantTypeCode):
 		return vr, newOAuthError("unauthorized_client", "The client may not use the grant type authorization_code: add it to the client's grantTypes")
 	}
-	if err := validatePKCEChallenge(req, client, provider); err != nil {
+	if err := validatePKCEChallenge(req, client.Public || provider.PKCE == realm.PKCEAllClients); err != nil {
 		return vr, err
 	}
+	return resolveRequirements(req, client, provider)
+}
+
+// refuseRequestObject returns an error if the request has a request object (RFC 9101).
+func refuseRequestObject(req authRequest) error {
+	switch {
+	case req.requestObject != "":
+		return newOAuthError("request_not_supported", "The parameter request is not supported")
+	case req.requestURI != "":
+		return newOAuthError("request_uri_not_supported", "The parameter request_uri is not supported")
+	}
+	return nil
+}
+
+// resolveRequirements determines the scopes of a request and the login that it requires.
+func resolveRequirements(req authRequest, client *realm.Client, provider *realm.Provider) (vr validatedRequest, err error) {
 	if vr.scopes, err = resolveScopes(req.scope, client, provider); err != nil {
 		return vr, err
 	}

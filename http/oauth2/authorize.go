@@ -28,9 +28,11 @@ var (
 	errAccountInactive     = newOAuthError("access_denied", "The user's account is inactive or was deleted")
 )
 
-// authorizeFlow holds the state of one request to the authorization endpoint.
+// authorizeFlow holds the state of one request to the authorization endpoint. The device flow
+// uses it too, so that the same rules decide who may approve a device.
 type authorizeFlow struct {
 	*Server
+	forDevice   bool // the request is a device authorization request, which has no redirect URI
 	r           *api.Request
 	params      api.Query // all parameters from the query string and the form body
 	req         authRequest
@@ -64,7 +66,12 @@ func (s *Server) authorize(r *api.Request) error {
 		return nil
 	}
 	// The client and redirect URI are now verified, so errors can be sent to the redirect URI.
-	code, err := f.run()
+	var code string
+	if err = f.validate(); err == nil {
+		code, err = f.run()
+	} else {
+		f.logRejection(toOAuthError(r, err))
+	}
 	switch {
 	case err == nil && code == "": // a login redirect or a page has already been written
 	case err == nil:
@@ -92,7 +99,19 @@ func (f *authorizeFlow) logRejection(oauthErr oauthError) {
 func (f *authorizeFlow) resubmitParams() url.Values { return paramsForResubmit(f.params) }
 
 // resolveClientAndRedirect parses the request, looks up the client and verifies the redirect URI.
-func (f *authorizeFlow) resolveClientAndRedirect() (err error) {
+func (f *authorizeFlow) resolveClientAndRedirect() error {
+	if err := f.resolveClient(); err != nil {
+		return err
+	}
+	var registered bool
+	if f.redirectURI, registered = f.req.resolveRedirectURI(f.client); !registered {
+		return newOAuthError(codeRedirectMismatch, "The redirection URI provided does not match a pre-registered value.")
+	}
+	return nil
+}
+
+// resolveClient parses the request and looks up the client.
+func (f *authorizeFlow) resolveClient() (err error) {
 	if err := f.checkProviderEnabled(f.r); err != nil {
 		return err
 	}
@@ -106,27 +125,36 @@ func (f *authorizeFlow) resolveClientAndRedirect() (err error) {
 	if err != nil {
 		return err
 	}
-	var registered bool
-	if f.redirectURI, registered = f.req.resolveRedirectURI(f.client); !registered {
-		return newOAuthError(codeRedirectMismatch, "The redirection URI provided does not match a pre-registered value.")
-	}
 	f.provider = f.r.Settings.Provider.ForClient(f.client)
 	return nil
 }
 
-// run validates the request, checks the user's session and consent, and returns an authorization
-// code. It returns an empty code and no error if it has written a page or a login redirect instead.
-func (f *authorizeFlow) run() (code string, err error) {
+// endpointPath returns the path of the endpoint to which a login returns.
+func (f *authorizeFlow) endpointPath() string {
+	if f.forDevice {
+		return pathDeviceUser
+	}
+	return pathAuthorize
+}
+
+// validate checks the request against the client and provider settings, and sets f.validated.
+func (f *authorizeFlow) validate() (err error) {
+	validateRequest := validateAuthRequest
+	if f.forDevice {
+		validateRequest = validateDeviceRequest
+	}
 	if err = checkEnforceable(&f.provider, f.client); err == nil {
-		f.validated, err = validateAuthRequest(f.req, f.client, &f.provider)
+		f.validated, err = validateRequest(f.req, f.client, &f.provider)
 	}
 	if err == nil {
 		f.validated.resources, err = parseResources(f.params, f.client)
 	}
-	if err != nil {
-		f.logRejection(toOAuthError(f.r, err))
-		return "", err
-	}
+	return err
+}
+
+// run checks the user's session and consent for a validated request, and returns an authorization
+// code. It returns an empty code and no error if it has written a page or a login redirect instead.
+func (f *authorizeFlow) run() (code string, err error) {
 	if f.r.HTTP.Method == http.MethodGet && f.req.decision != "" && f.req.decision != decisionAllow { // "Cancel" on the login page; a denial needs no CSRF token
 		return "", errConsentDenied
 	}
@@ -206,6 +234,10 @@ func (f *authorizeFlow) checkConsent(sess session.Session, u user) (pageShown bo
 		}
 		return false, nil
 	}
+	if f.forDevice { // the user may have been sent someone else's code, so always ask (RFC 8628 section 5.4)
+		f.config.Pages.ShowDeviceConsent(f.r, f.client, f.validated.scopes, f.params.Get(paramUserCode), f.consentFields(sess))
+		return true, nil
+	}
 	if f.provider.AllowSkipConsent && f.client.ImpliedConsent {
 		return false, nil
 	}
@@ -221,12 +253,26 @@ func (f *authorizeFlow) checkConsent(sess session.Session, u user) (pageShown bo
 	if f.validated.promptNone {
 		return false, errConsentRequired
 	}
+	f.config.Pages.ShowConsent(f.r, f.client, f.validated.scopes, f.consentFields(sess))
+	return true, nil
+}
+
+// consentFields returns the fields of the consent form: the request's parameters and a CSRF token.
+func (f *authorizeFlow) consentFields(sess session.Session) url.Values {
 	params := f.resubmitParams()
 	params.Set(paramCSRF, f.config.Grants.Seal(grant.Token{
-		Kind: grant.AuthRequest, Grant: grant.Grant{Realm: f.r.Realm, Client: f.client.ID, Session: sess.ID}, RedirectURI: f.redirectURI,
+		Kind: grant.AuthRequest, Grant: grant.Grant{Realm: f.r.Realm, Client: f.client.ID, Session: sess.ID}, RedirectURI: f.consentRecipient(),
 	}, loginMarkerLifetime))
-	f.config.Pages.ShowConsent(f.r, f.client, f.validated.scopes, params)
-	return true, nil
+	return params
+}
+
+// consentRecipient identifies who receives the result of a consent decision, and is never empty. A
+// CSRF token is valid for only one recipient.
+func (f *authorizeFlow) consentRecipient() string {
+	if f.forDevice {
+		return f.req.fingerprint()
+	}
+	return f.redirectURI
 }
 
 // isImpersonableNativeClient reports whether any app on the user's device could receive the
@@ -255,7 +301,7 @@ func (f *authorizeFlow) verifyConsentCSRF(sess session.Session) (bool, error) {
 	}
 	t, err := f.config.Grants.Open(f.r.Context(), grant.AuthRequest, f.req.csrf)
 	switch {
-	case err == nil && t.Session == sess.ID && t.Client == f.client.ID && t.RedirectURI == f.redirectURI: // a login marker has no redirect URI, so it cannot pass as a CSRF token
+	case err == nil && t.Session == sess.ID && t.Client == f.client.ID && t.RedirectURI == f.consentRecipient(): // a login marker has no redirect URI, so it cannot pass as a CSRF token
 		return true, nil
 	case err != nil && !errors.Is(err, grant.ErrInvalidToken):
 		return false, err
@@ -283,7 +329,11 @@ func (f *authorizeFlow) issueCode(sess session.Session, u user) (string, error) 
 	g.SetResources(f.validated.resources)
 	f.r.Touch(sess)
 	f.r.CallerID = sess.Principal.UniversalID // records the authorizing user for the audit log
-	return f.config.Grants.Seal(grant.Token{Grant: g, Kind: grant.Code, RedirectURI: f.req.redirectURI, CodeChallenge: f.req.codeChallenge}, f.provider.CodeLifetime), nil
+	kind := grant.Code
+	if f.forDevice {
+		kind = grant.DeviceApproval
+	}
+	return f.config.Grants.Seal(grant.Token{Grant: g, Kind: kind, RedirectURI: f.req.redirectURI, CodeChallenge: f.req.codeChallenge}, f.provider.CodeLifetime), nil
 }
 
 // beginGrant creates the OAuth grant for this authorization request and ties it to the OpenID

@@ -115,7 +115,7 @@ func scriptVisibleRequest(r *api.Request) (headers http.Header, parameters map[s
 	}
 	params, err := requestParams(r)
 	parameters = params.All(func(name string) bool {
-		return slices.Contains([]string{"access_token", "client_assertion", "client_secret", "code", "code_verifier", paramIDTokenHint, "password", "refresh_token"}, name)
+		return slices.Contains([]string{"access_token", "client_assertion", "client_secret", "code", "code_verifier", "device_code", paramIDTokenHint, "password", "refresh_token"}, name)
 	})
 	headers, parameters = r.FilterForRealm(headers, parameters, api.FilterOptions{})
 	return headers, parameters, err

@@ -23,6 +23,7 @@ type providerMetadata struct {
 	Revocation    string `json:"revocation_endpoint"`
 	EndSession    string `json:"end_session_endpoint"`
 	Keys          string `json:"jwks_uri"`
+	Device        string `json:"device_authorization_endpoint"`
 
 	Scopes        []string `json:"scopes_supported"`
 	Claims        []string `json:"claims_supported"`
@@ -71,10 +72,11 @@ func buildMetadata(issuer string, provider *realm.Provider) providerMetadata {
 		Revocation:    issuer + "/" + pathRevoke,
 		EndSession:    issuer + "/" + pathEndSession,
 		Keys:          issuer + "/" + pathJWKS,
+		Device:        issuer + "/" + pathDeviceCode,
 
 		Scopes: scopes, Claims: claims, ACR: slices.Sorted(maps.Keys(provider.ACRJourneys)),
 		ResponseTypes: []string{responseTypeCode}, ResponseModes: []string{responseModeQuery, responseModeFormPost},
-		GrantTypes:   []string{grantTypeCode, grantTypeRefresh, grantTypeClientCredentials},
+		GrantTypes:   []string{grantTypeCode, grantTypeRefresh, grantTypeClientCredentials, realm.GrantTypeDeviceCode},
 		SubjectTypes: []string{"public"}, Challenges: []string{pkceMethodS256}, Signing: signing,
 		ClientAuth: allMethods, ClientSigning: signing, RevocationAuth: allMethods, IntrospectionAuth: confidentialMethods,
 		NamesIssuer: true, Version: "3.0",

@@ -152,7 +152,7 @@ func TestResourceRestrictsAudience(t *testing.T) {
 
 // Each kind of token works only at its own endpoints, and only in its own realm.
 func TestTokenKindsCannotBeConfused(t *testing.T) {
-	s := newJWTStand(t)
+	s := newJWTStand(t).withDeviceFlow()
 	beta := *s.Realms["/alpha"]
 	s.Realms["/beta"], s.Users.All["/beta"] = &beta, s.Users.All["/alpha"]
 	succeeds := func(path, field string, more ...string) func(string, string) bool {
@@ -165,12 +165,18 @@ func TestTokenKindsCannotBeConfused(t *testing.T) {
 			return status == http.StatusOK && response["active"] != false && response["token_type"] != "refresh_token"
 		}
 	}
+	guesses := 0
 	for _, endpoint := range []struct {
 		name, kinds string
 		accepts     func(in, token string) bool
 	}{
 		{"code grant", "code", succeeds("/access_token", "code", "authorization_code")},
 		{"refresh grant", "refresh", succeeds("/access_token", "refresh_token", "refresh_token")},
+		{"device grant", "device-code", succeeds("/access_token", "device_code", realm.GrantTypeDeviceCode)},
+		{"device page", "user-code", func(in, token string) bool {
+			guesses++ // each guess has its own client IP, to avoid the rate limit
+			return s.ask(asked{path: in + "/device/user?user_code=" + url.QueryEscape(token), clientIP: fmt.Sprint("192.0.2.", guesses)}).Code == http.StatusFound
+		}},
 		{"userinfo", "jwt opaque", succeeds("/userinfo", "access_token")},
 		{"introspection as access token", "jwt opaque", succeeds("/introspect", "token")},
 		{"idtokeninfo", "id", succeeds("/idtokeninfo", "id_token")},
@@ -214,7 +220,10 @@ func (s *stand) issueEachKind(t *testing.T) map[string]string {
 	claims["groups"] = []string{"admins"}
 	payload, _ = json.Marshal(claims)
 	wrongType, _ := signer{}.Sign(t.Context(), "RS256", payload)
+	approved, unpolled := s.startDevice().approve(cookie), s.startDevice().approve(cookie)
+	stored, _ := s.grants.FindByUserCode(t.Context(), "/alpha", unpolled.userCode)
 	return map[string]string{
+		"device-code": approved.deviceCode, "user-code": s.startDevice().userCode, "device approval": stored.Decision.Approval,
 		"code": s.code(cookie), "refresh": got.Refresh, "id": forID.IDToken, "jwt": got.Access, "opaque": opaque.Access, "session": string(cookie),
 		"reference": claims["sojournGrant"].(string), "access claims with typ JWT": wrongType, "ID claims with typ at+jwt": asIDToken,
 		"altered": parts[0] + "." + base64.RawURLEncoding.EncodeToString(payload) + "." + parts[2], "unsigned": parts[0] + "." + parts[1] + ".",

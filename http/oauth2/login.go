@@ -101,7 +101,7 @@ func (f *authorizeFlow) redirectToLogin(next loginRedirect) error {
 			Realm: f.r.Realm, Client: f.client.ID, Nonce: f.req.fingerprint(), Session: next.previousSession, Username: f.expectedName, Binding: grant.Binding{UserID: f.expectedID},
 		}}, loginMarkerLifetime))
 	}
-	resumeURL := f.r.Base + strings.TrimSuffix(Path, "/") + f.r.RealmPath() + "/" + pathAuthorize + "?" + strings.ReplaceAll(resumeParams.Encode(), "%2F", "/") // leave slashes unescaped, because this URL is escaped again as goto
+	resumeURL := f.r.Base + strings.TrimSuffix(Path, "/") + f.r.RealmPath() + "/" + f.endpointPath() + "?" + strings.ReplaceAll(resumeParams.Encode(), "%2F", "/") // leave slashes unescaped, because this URL is escaped again as goto
 	if !realm.IsAuthorizeURL(resumeURL) {
 		return invalidRequest("The authorization request is too long to resume after login: shorten its parameters, such as state")
 	}

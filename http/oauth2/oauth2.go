@@ -8,7 +8,9 @@
 //	    missingLogin         redirect to the login page if the session is insufficient
 //	    admit                refuse a user who is in none of the client's allowed groups
 //	    issueCode            create the authorization code
-//	  token                exchange a code or refresh token for tokens
+//	  deviceCode           start the device flow
+//	  deviceUser           approve a device, by the same steps as authorize
+//	  token                exchange a code, device code or refresh token for tokens
 //	  userinfo, introspect, revoke, endSession
 //
 // # Design rules
@@ -19,7 +21,8 @@
 //
 // Nothing is stored before a user has logged in: the authorization request travels in the login
 // page's URL. Authorization codes are not stored either. They are self-contained, and only their
-// redemption is written.
+// redemption is written. The exception is a device authorization request, which is too large for its
+// user code to carry.
 //
 // A user who must reauthenticate is redirected with an encrypted login marker that names the
 // insufficient session. A different session is accepted if the user has authenticated since the
@@ -52,6 +55,7 @@ import (
 	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/http/clientstatus"
+	"sojourn/internal/ratelimit"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
@@ -110,6 +114,13 @@ type Pages interface {
 	// ShowFormPost renders a page that makes the browser post fields to the client's redirect URI
 	// (response_mode=form_post).
 	ShowFormPost(r *api.Request, target string, fields url.Values)
+	// ShowUserCodeForm renders the form for the user code of the device flow. status is 200 for the
+	// empty form, 400 if the entered code is wrong, and 429 after too many wrong codes.
+	ShowUserCodeForm(r *api.Request, status int, entered string)
+	// ShowDeviceConsent is like ShowConsent, and also shows the user code.
+	ShowDeviceConsent(r *api.Request, c *realm.Client, scopes []string, userCode string, fields url.Values)
+	// ShowDeviceResult renders a page that confirms the user's decision on a device's request.
+	ShowDeviceResult(r *api.Request, approved bool)
 }
 
 // Config holds the dependencies of a Server.
@@ -154,6 +165,9 @@ type Server struct {
 	secretLimiter *clientSecretRateLimiter
 	endpoints     map[string]endpoint
 	verifiedJWTs  *verifiedJWTs
+
+	userCodeLimiter *ratelimit.Limiter[string]
+	devicePolls     *pollTracker
 }
 
 // New returns a Server, or an error if c lacks a required dependency.
@@ -162,7 +176,7 @@ func New(c Config) (*Server, error) {
 		return nil, errors.New("oauth2: Clients, Grants, Signer, Sessions, Pages, Activity, User, Revocation and Mixed are required")
 	}
 	c.Site = strings.TrimSuffix(c.Site, "/")
-	return &Server{c, newJWKSCache(c.Call), newClientSecretRateLimiter(), endpoints(), new(verifiedJWTs)}, nil
+	return &Server{c, newJWKSCache(c.Call), newClientSecretRateLimiter(), endpoints(), new(verifiedJWTs), newUserCodeLimiter(), new(pollTracker)}, nil
 }
 
 // Endpoint paths, relative to the realm's issuer URL. They are the same as in PingAM.
@@ -177,6 +191,8 @@ const (
 	pathEndSession  = "connect/endSession"
 	pathTokeninfo   = "tokeninfo"
 	pathIDTokenInfo = "idtokeninfo"
+	pathDeviceCode  = "device/code"
+	pathDeviceUser  = "device/user"
 )
 
 // endpoint is a handler with its comma-separated list of allowed HTTP methods.
@@ -198,6 +214,8 @@ func endpoints() map[string]endpoint {
 		pathEndSession:  {"GET, POST", (*Server).endSession},
 		pathTokeninfo:   {"GET", (*Server).tokeninfo},
 		pathIDTokenInfo: {"POST", (*Server).idTokenInfo},
+		pathDeviceCode:  {"POST", (*Server).deviceCode},
+		pathDeviceUser:  {"GET, POST", (*Server).deviceUser},
 	}
 }
 
@@ -218,6 +236,9 @@ func (s *Server) Handler(router *api.Handler) http.Handler {
 	var names []string // first path segments of the endpoints; duplicates are harmless
 	for path := range s.endpoints {
 		name, _, _ := strings.Cut(path, "/")
+		if name == "device" { // a realm may have this name, so only the whole path selects the endpoint
+			name = path
+		}
 		names = append(names, name)
 	}
 	return router.MountPrefix(Path, names, s.route, "connect") // the query of connect/endSession can hold a large ID token
@@ -226,7 +247,7 @@ func (s *Server) Handler(router *api.Handler) http.Handler {
 // route handles CORS for a request, dispatches it to its endpoint and writes any error. routeErr is
 // the API router's error, for example for an unknown realm, or nil.
 func (s *Server) route(r *api.Request, routeErr error) {
-	if routeErr != nil && strings.HasSuffix(r.HTTP.URL.Path, "/"+pathAuthorize) { // users see the authorization endpoint in a browser, so render a page
+	if routeErr != nil && servesPages(r.HTTP.URL.Path) {
 		s.showErrorPage(r, routeErr, paramsForResubmit(r.Query))
 		return
 	}
@@ -237,7 +258,7 @@ func (s *Server) route(r *api.Request, routeErr error) {
 	if routeErr == nil && strings.HasSuffix(r.HTTP.URL.Path, "/") {
 		routeErr = api.NotFound(path)
 	}
-	if path != pathAuthorize && r.HandleCORS(func(origin string) bool { // all endpoints except authorize support CORS
+	if !servesPages("/"+path) && r.HandleCORS(func(origin string) bool {
 		listed, err := s.config.Clients.AllowsClientOrigin(r.Context(), r.Realm, origin)
 		return err == nil && listed
 	}) {
@@ -246,6 +267,12 @@ func (s *Server) route(r *api.Request, routeErr error) {
 	if err := s.dispatch(r, path, routeErr); err != nil {
 		writeError(r, err)
 	}
+}
+
+// servesPages reports whether a URL path ends in an endpoint that users see in a browser. Such an
+// endpoint renders errors as pages, and does not support CORS.
+func servesPages(path string) bool {
+	return strings.HasSuffix(path, "/"+pathAuthorize) || strings.HasSuffix(path, "/"+pathDeviceUser)
 }
 
 // dispatch calls the endpoint at path, after checking routeErr, the HTTP method and that the realm
@@ -260,7 +287,7 @@ func (s *Server) dispatch(r *api.Request, path string, routeErr error) error {
 	case !allowsMethod(e.methods, r.HTTP.Method):
 		r.Writer.Header()["Allow"] = []string{e.methods}
 		return api.ErrMethod
-	case path == pathAuthorize: // authorize checks for a provider itself, so that it can render an error page
+	case servesPages("/" + path): // these endpoints check for a provider themselves, so that they can render an error page
 		return e.serve(s, r)
 	}
 	if err := s.checkProviderEnabled(r); err != nil {

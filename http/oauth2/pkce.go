@@ -4,8 +4,6 @@ import (
 	"crypto/sha256"
 	"crypto/subtle"
 	"encoding/base64"
-
-	"sojourn/internal/realm"
 )
 
 // Lengths in characters of an S256 code challenge and of a code verifier (PKCE, RFC 7636).
@@ -16,12 +14,12 @@ const (
 )
 
 // validatePKCEChallenge returns an error if the request's code challenge is malformed, does not use
-// S256, or is missing although the client must use PKCE.
-func validatePKCEChallenge(req authRequest, client *realm.Client, provider *realm.Provider) error {
+// S256, or is missing although it is required.
+func validatePKCEChallenge(req authRequest, required bool) error {
 	switch {
 	case req.codeChallenge == "" && req.codeChallengeMethod != "":
 		return invalidRequest("Missing parameters: code_challenge")
-	case req.codeChallenge == "" && (client.Public || provider.PKCE == realm.PKCEAllClients):
+	case req.codeChallenge == "" && required:
 		return invalidRequest("Missing parameters: code_challenge. This client must use PKCE")
 	case req.codeChallenge != "" && req.codeChallengeMethod != pkceMethodS256:
 		return invalidRequest("The parameter code_challenge_method must be S256")

@@ -25,12 +25,13 @@ func checkEnforceable(p *realm.Provider, c *realm.Client) error {
 	return newOAuthError("unauthorized_client", "The client has a security requirement that this server does not support: reset "+strings.Join(paths, ", "))
 }
 
-// logRefusedGrant logs and records why the token endpoint refused a request, because the response has one text
-// for all invalid grants. It ignores outages, which are logged when the response is written.
+// logRefusedGrant logs and records why the token endpoint refused a request, because the response
+// has one text for all invalid grants. It ignores outages, which are logged when the response is
+// written, and a device's polls while it waits for the user.
 func (tr tokenRequest) logRefusedGrant(grantType string, err error) {
 	_, isOAuthError := errors.AsType[oauthError](err)
 	isInvalid, isReused := errors.Is(err, grant.ErrInvalidToken), errors.Is(err, grant.ErrAlreadyUsed)
-	if !isOAuthError && !isInvalid && !isReused {
+	if !isOAuthError && !isInvalid && !isReused || errors.Is(err, errAuthorizationPending) {
 		return
 	}
 	level, why := tr.r.WarnLevel(), err.Error()

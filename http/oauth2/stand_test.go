@@ -2,6 +2,7 @@ package oauth2_test
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/rsa"
@@ -13,6 +14,7 @@ import (
 	"net/url"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -24,6 +26,7 @@ import (
 	"sojourn/cts/grant"
 	"sojourn/cts/session"
 	"sojourn/cts/sessions"
+	"sojourn/cts/token"
 	"sojourn/http/api"
 	"sojourn/http/api/apitest"
 	"sojourn/http/oauth2"
@@ -44,6 +47,19 @@ type stand struct {
 	away     error        // what is said of every session
 	log      bytes.Buffer // the log of the endpoints
 	mixed    bool         // the cluster has members of release 0.3.0
+
+	tokenWrites atomic.Int64
+}
+
+// countingStore counts the writes of generic tokens.
+type countingStore struct {
+	*cts.Store
+	writes *atomic.Int64
+}
+
+func (c countingStore) PutToken(ctx context.Context, put token.Put) (token.Token, bool, error) {
+	c.writes.Add(1)
+	return c.Store.PutToken(ctx, put)
 }
 
 const (
@@ -69,7 +85,7 @@ func newStand(t testing.TB) *stand {
 		t.Fatal(err)
 	}
 	s.grants = grant.New(grant.Config{
-		Store: s.store, Keys: func() *grant.Keys { return sealing }, CheckKeysCurrent: func(context.Context) error { return s.outage }, Now: s.clock.Now, Rand: rand.Reader,
+		Store: countingStore{s.store, &s.tokenWrites}, Keys: func() *grant.Keys { return sealing }, CheckKeysCurrent: func(context.Context) error { return s.outage }, Now: s.clock.Now, Rand: rand.Reader,
 		MaxLifetime: func(context.Context, realm.Name) (time.Duration, error) { return 7 * 24 * time.Hour, nil },
 	})
 	s.Rig = apitest.New(t, func(c *apitest.Config) {
@@ -240,6 +256,7 @@ type asked struct {
 	form         url.Values
 	cookie       session.TokenID
 	header       map[string]string
+	clientIP     string
 }
 
 func (s *stand) ask(a asked) *httptest.ResponseRecorder {
@@ -252,6 +269,7 @@ func (s *stand) ask(a asked) *httptest.ResponseRecorder {
 		}
 	}
 	in := httptest.NewRequestWithContext(s.T.Context(), method, "http://127.0.0.1/am/oauth2"+a.path, strings.NewReader(body))
+	in.RemoteAddr = cmp.Or(a.clientIP, in.RemoteAddr)
 	if a.form != nil {
 		in.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	}

@@ -70,7 +70,10 @@ func (tr tokenRequest) serveGrant(grantType string, params *paramReader) (tokenR
 	if tr.resources, err = parseResources(params.Query, tr.client); err != nil {
 		return tokenResponse{}, err
 	}
-	handlers := map[string]func(*paramReader) (tokenResponse, error){grantTypeCode: tr.redeemCode, grantTypeRefresh: tr.redeemRefreshToken, grantTypeClientCredentials: tr.issueClientToken}
+	handlers := map[string]func(*paramReader) (tokenResponse, error){
+		grantTypeCode: tr.redeemCode, grantTypeRefresh: tr.redeemRefreshToken, grantTypeClientCredentials: tr.issueClientToken,
+		realm.GrantTypeDeviceCode: tr.redeemDeviceCode,
+	}
 	handler := handlers[grantType]
 	switch {
 	case handler == nil:
@@ -98,6 +101,16 @@ func (tr tokenRequest) redeemCode(params *paramReader) (tokenResponse, error) {
 	if code.RedirectURI != redirect && (code.RedirectURI != "" || !tr.client.AllowsRedirectURI(redirect)) {
 		return tokenResponse{}, grant.InvalidTokenError("redirect_uri differs from the one in the authorization request")
 	}
+	resp, err := tr.issueForCode(&code, rawToken, verifier)
+	if err != nil {
+		return tokenResponse{}, err
+	}
+	return resp, tr.config.Grants.RedeemCode(tr.r.Context(), code, tr.maxTokenLifetime())
+}
+
+// issueForCode builds the first token response of a grant, from an authorization code or a device's
+// approval. It completes the grant in code, which the caller must then redeem.
+func (tr tokenRequest) issueForCode(code *grant.Token, rawToken, verifier string) (tokenResponse, error) {
 	if !verifyPKCE(verifier, code.CodeChallenge) {
 		return tokenResponse{}, grant.InvalidTokenError("code_verifier does not match the code_challenge of the authorization request (PKCE)")
 	}
@@ -106,11 +119,7 @@ func (tr tokenRequest) redeemCode(params *paramReader) (tokenResponse, error) {
 	if err != nil {
 		return tokenResponse{}, err
 	}
-	resp, err := tr.issueTokens(code.Grant, code.Grant, u, rawToken, allowsRefresh(&tr.provider, tr.client), 1)
-	if err != nil {
-		return tokenResponse{}, err
-	}
-	return resp, tr.config.Grants.RedeemCode(tr.r.Context(), code, tr.maxTokenLifetime())
+	return tr.issueTokens(code.Grant, code.Grant, u, rawToken, allowsRefresh(&tr.provider, tr.client), 1)
 }
 
 // redeemRefreshToken exchanges a refresh token for new tokens. It applies refresh token rotation if

@@ -22,12 +22,20 @@ type consentRequest struct {
 	Description string   // description of the OAuth client
 	Scopes      []string // descriptions of the requested scopes
 	Host        string   // host of the redirect URI; empty for a native app with a custom scheme
+	UserCode    string   // the code that the device must show, in the device flow
 }
 
 // ShowConsent renders the page that asks the user to grant scopes to an OAuth client. Its Allow and
 // Deny buttons post the authorization request's parameters, given in fields, back to the same path
 // with decision=allow or decision=deny. Only the realm parameter stays in the URL's query.
 func (p *Pages) ShowConsent(r *api.Request, client *realm.Client, scopes []string, fields url.Values) {
+	v := p.newConsentView(r, client, scopes, fields)
+	v.allowExternalFormAction()
+	v.render(http.StatusOK, "consent")
+}
+
+// newConsentView returns the view of the consent page.
+func (p *Pages) newConsentView(r *api.Request, client *realm.Client, scopes []string, fields url.Values) *view {
 	v := p.newView(r)
 	v.Username = p.currentSession(v).Username
 	v.Title = language.Interpolate(v.Locale.RequestsAccess, "name", bidiIsolate(v.clientName(client)))
@@ -51,8 +59,7 @@ func (p *Pages) ShowConsent(r *api.Request, client *realm.Client, scopes []strin
 		delete(formFields, "realm")
 		v.Actions = append(v.Actions, action{Text: button.text, URL: target, Post: true, Fields: formFields, Repeated: furtherResources(fields)})
 	}
-	v.allowExternalFormAction()
-	v.render(http.StatusOK, "consent")
+	return v
 }
 
 // ShowAuthorizeError renders a 400 error page for an invalid OAuth request that cannot be
@@ -110,19 +117,22 @@ func (v *view) allowExternalFormAction() {
 
 // requestingClientName returns the display name of the OAuth client whose authorization request is
 // in the goto parameter. It returns "" if goto is not such a request, the client is unknown, or the
-// redirect URI is not registered.
+// client has not registered the redirect URI or the device flow.
 func (p *Pages) requestingClientName(v *view) string {
 	target := v.r.Query.Get("goto")
 	if !realm.IsAuthorizeURL(target) {
 		return ""
 	}
-	_, raw, _ := strings.Cut(target, "?")
+	path, raw, _ := strings.Cut(target, "?")
 	query, err := url.ParseQuery(raw)
 	if err != nil {
 		return ""
 	}
 	client, err := p.Client(v.r.Context(), v.r.Realm, query.Get("client_id"))
-	if err != nil || !client.AllowsRedirectURI(query.Get("redirect_uri")) {
+	if err != nil {
+		return ""
+	}
+	if forDevice := strings.HasSuffix(path, "/device/user") && client.AllowsDeviceFlow(); !forDevice && !client.AllowsRedirectURI(query.Get("redirect_uri")) {
 		return ""
 	}
 	return bidiIsolate(v.clientName(client))

@@ -50,6 +50,15 @@ func application(pages *page.Pages) func(*api.Request, error) {
 		case fields.Get("state") == "consent":
 			fields.Set("csrf", "a secret")
 			pages.ShowConsent(r, client, []string{"openid", "profile", "phone", "rota", "x:y"}, fields)
+		case fields.Get("state") == "userCode":
+			pages.ShowUserCodeForm(r, http.StatusOK, "")
+		case fields.Get("state") == "wrongUserCode":
+			pages.ShowUserCodeForm(r, http.StatusBadRequest, `"><b>`)
+		case fields.Get("state") == "deviceConsent":
+			fields.Del("redirect_uri")
+			pages.ShowDeviceConsent(r, client, []string{"openid", "profile"}, "WDJBMJHT", fields)
+		case fields.Get("state") == "deviceApproved":
+			pages.ShowDeviceResult(r, true)
 		case fields.Get("state") == "post":
 			pages.ShowFormPost(r, to, url.Values{"code": {`a"b`}, "state": {"post"}})
 		case fields.Get("state") == "busy":

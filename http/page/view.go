@@ -49,6 +49,7 @@ type view struct {
 	Sections             []section
 	Details              []rowDetail // details of the item that the page shows, such as a device
 	Consent              *consentRequest
+	UserCodeForm         *userCodeForm
 	SwitchUserURL        string // URL of the consent page's link for signing in as a different user
 	CancelURL            string // URL of the Cancel link, which denies the OAuth request
 	SubmitIntervalMillis int64  // minimum time between automatic submissions of the form, in milliseconds

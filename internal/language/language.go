@@ -111,6 +111,12 @@ type Texts struct {
 	RevokeAccessHelp     string `json:"canTakeBack"`
 	Applications         string `json:"applications"`
 	YourApplications     string `json:"yourApplications"`
+	ConnectDevice        string `json:"connectDevice"`
+	EnterUserCode        string `json:"enterUserCode"`
+	UserCode             string `json:"userCode"`
+	CompareUserCode      string `json:"compareUserCode"`
+	DeviceConnected      string `json:"deviceConnected"`
+	DeviceNotConnected   string `json:"deviceNotConnected"`
 	NoAccessTo           string `json:"noAccessTo"` // placeholder: {name}
 	RevokeAccess         string `json:"takeBack"`
 	NoAccount            string `json:"noAccount"`
@@ -190,6 +196,10 @@ type Texts struct {
 	Saved                Notice `json:"saved"`
 	NotSaved             Notice `json:"notSaved"`
 	Deleted              Notice `json:"deleted"`
+	WrongUserCode        Notice `json:"wrongUserCode"`
+	TooManyUserCodes     Notice `json:"tooManyUserCodes"`
+	DeviceApproved       Notice `json:"deviceApproved"`
+	DeviceDenied         Notice `json:"deviceDenied"`
 	AccessDenied         Notice `json:"accessDenied"`
 	NoApplicationList    Notice `json:"noApplicationList"`
 	BadApplication       Notice `json:"badApplication"`

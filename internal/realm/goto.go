@@ -27,10 +27,11 @@ func (s *Settings) AllowsGoto(target string) bool {
 }
 
 // IsAuthorizeURL reports whether target is a relative URL of this server's OAuth authorization
-// endpoint. A login may return to such a URL even if it exceeds the usual goto length limit.
+// endpoint or its page for device approval. A login may return to such a URL even if it exceeds the
+// usual goto length limit.
 func IsAuthorizeURL(target string) bool {
 	path, _, _ := strings.Cut(target, "?")
-	return len(target) <= maxAuthorizeURLBytes && strings.Contains(path, "/oauth2/") && strings.HasSuffix(path, "/authorize") &&
+	return len(target) <= maxAuthorizeURLBytes && strings.Contains(path, "/oauth2/") && (strings.HasSuffix(path, "/authorize") || strings.HasSuffix(path, "/device/user")) &&
 		hasOnlySafeURLChars(target) && isSafeRelativeURL(target)
 }
 

@@ -13,7 +13,7 @@ import (
 
 func newClientsAddCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "add ID (--redirect URL | --service)", Short: "Register an OAuth client and print its credentials", Args: command.RequireArgs("ID"),
+		Use: "add ID (--redirect URL | --device | --service)", Short: "Register an OAuth client and print its credentials", Args: command.RequireArgs("ID"),
 		Long: `Register an application as an OpenID Connect client. The command prints the values to enter
 in the application: issuer, client ID, client secret and endpoint URLs. The secret cannot be
 shown again.
@@ -26,7 +26,7 @@ offline_access. Users see no consent page unless you pass --consent.`,
 	readOptions := addClientFlags(cmd)
 	var r clients.Registration
 	fs := cmd.Flags()
-	fs.BoolVar(&r.Public, "public", false, "create a public client without a secret, for single-page and mobile apps")
+	fs.BoolVar(&r.Public, "public", false, "create a public client without a secret, for single-page, mobile and command-line apps")
 	fs.BoolVar(&r.Service, "service", false, "create a machine-to-machine client that uses the client credentials grant")
 	fs.BoolVar(&r.Consent, "consent", false, "show users a consent page")
 	asJSON := command.JSONFlag(cmd)

@@ -24,6 +24,7 @@ func addClientFlags(cmd *cobra.Command) func() (clients.Options, error) {
 	scopes := fs.StringSlice("scope", nil, "`scope` that the client may request; repeatable")
 	journey := fs.String("journey", "", "`name` of the journey for logins to this client (default: the realm's default journey)")
 	requireMFA := fs.Bool("require-mfa", false, "require a login with two factors; --require-mfa=false removes the requirement")
+	device := fs.Bool("device", false, "allow the device flow (RFC 8628), for command-line tools and TVs, which needs no redirect URI; --device=false turns it off")
 
 	fs.StringArrayVar(&o.Groups, "group", nil, "allow only members of the group with this `name` to use the client; repeatable")
 	allUsers := fs.Bool("all-users", false, "allow every user of the realm to use the client, as is the default for a new client")
@@ -52,6 +53,7 @@ func addClientFlags(cmd *cobra.Command) func() (clients.Options, error) {
 		}
 		o.Audiences = slices.DeleteFunc(o.Audiences, func(value string) bool { return value == "" })
 		o.RequireMFA, o.JWT = ifChanged(fs, "require-mfa", requireMFA), ifChanged(fs, "jwt", jwt)
+		o.Device = ifChanged(fs, "device", device)
 		o.Name, o.URL, o.Logo = ifChanged(fs, "name", name), ifChanged(fs, "url", homeURL), ifChanged(fs, "logo", logo)
 		o.BackchannelLogout, o.BackchannelLogoutOnTimeout = ifChanged(fs, "backchannel-logout", backchannel), ifChanged(fs, "backchannel-logout-on-timeout", onTimeout)
 		if *logo != "" {

@@ -105,6 +105,7 @@ func TestApplications(t *testing.T) {
 		t.Run(name, func(t *testing.T) { testGuard(t, members[0], login, programs, name) })
 	}
 	t.Run("express-oauth2-jwt-bearer", func(t *testing.T) { testJWTBearerAPI(t, members, login, programs) })
+	t.Run("command line", func(t *testing.T) { testCommandLineApps(t, members[0], login, programs) })
 	t.Run("zitadel", func(t *testing.T) { testZitadel(t, members[0], login, programs) })
 
 	const back = "http://127.0.0.1:1/back"

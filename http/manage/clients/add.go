@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 
 	"sojourn/http/client"
 	"sojourn/internal/realm"
@@ -29,8 +30,8 @@ func (r Registration) Check() error {
 	switch err := realm.CheckClientID(r.ID); {
 	case err != nil:
 		return &OptionError{Err: err}
-	case r.Service == (len(r.Redirects) > 0):
-		return optionErrorf("", "pass either --redirect URL or --service; the application's documentation gives its redirect URI (callback URL)")
+	case r.Service == (len(r.Redirects) > 0 || valueOf(r.Device)):
+		return optionErrorf("", "pass either --redirect URL, --device or both, or --service; the application's documentation gives its redirect URI (callback URL)")
 	case r.Service && (r.Public || r.Consent || valueOf(r.RequireMFA) || len(r.Groups) > 0):
 		return optionErrorf("", "a --service client has a secret and no users: omit --public, --consent, --group and --require-mfa")
 	}
@@ -39,7 +40,10 @@ func (r Registration) Check() error {
 
 // buildClient returns the attributes of the new client, and its secret if it has one.
 func (r Registration) buildClient() (body attributes, secret string) {
-	grants := []string{"authorization_code", "refresh_token"}
+	grants := r.changeGrantTypes([]string{"refresh_token"})
+	if len(r.Redirects) > 0 {
+		grants = slices.Insert(grants, 0, "authorization_code")
+	}
 	if r.Service {
 		grants = []string{"client_credentials"}
 	} else if len(r.Scopes) == 0 {
@@ -70,7 +74,7 @@ func Add(ctx context.Context, c *client.Client, realmPath string, r Registration
 	if err := r.checkSupport(ctx, c, realmPath); err != nil {
 		return Client{}, nil, err
 	}
-	notes, err := EnsureOpenIDProvider(ctx, c, realmPath, r.Consent || r.Service)
+	notes, err := EnsureOpenIDProvider(ctx, c, realmPath, r.Consent || len(r.Redirects) == 0)
 	if err != nil {
 		return Client{}, nil, err
 	}

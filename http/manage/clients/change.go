@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"time"
 
 	"sojourn/http/client"
@@ -28,6 +29,13 @@ func Change(ctx context.Context, c *client.Client, realmPath, id string, o Optio
 	patch := o.buildAttributes()
 	if app.Public && o.Redirects != nil {
 		patch.set(groupAdvanced, "javascriptOrigins", extractOrigins(o.Redirects))
+	}
+	grants := o.changeGrantTypes(app.GrantTypes)
+	if app.Device && len(app.Redirects) == 0 && len(o.Redirects) > 0 && !slices.Contains(grants, "authorization_code") {
+		grants = slices.Insert(grants, 0, "authorization_code") // the first redirect URI of a device client would otherwise have no effect
+	}
+	if !slices.Equal(grants, app.GrantTypes) {
+		patch.set(groupAdvanced, "grantTypes", grants)
 	}
 	if err := sendPatch(ctx, c, app, patch, 0); err != nil {
 		return nil, err

@@ -44,6 +44,10 @@ type Client struct {
 	UserInfoURL     string   `json:"userInfoURL,omitempty"`
 	LogoutURL       string   `json:"logoutURL,omitempty"`
 
+	GrantTypes []string `json:"grantTypes"`
+	Device     bool     `json:"device"`
+	DeviceURL  string   `json:"deviceURL,omitempty"`
+
 	// NoEffect holds the paths of the settings in Ineffective.
 	NoEffect    []string               `json:"noEffect,omitempty"`
 	Ineffective []settings.Ineffective `json:"-"`
@@ -75,6 +79,7 @@ func decode(realmPath string, raw json.RawMessage) (Client, error) {
 		RequireMFA: c.RequireMFA, StableID: c.StableID,
 		Groups: list(c.AllowedGroups), Name: c.Name[""], URL: c.HomeURL[""], HasLogo: c.Logo != "",
 	}
+	app.GrantTypes, app.Device = list(c.GrantTypes), c.AllowsDeviceFlow()
 	app.Ineffective = settings.IneffectiveInClient(raw)
 	for _, setting := range app.Ineffective {
 		app.NoEffect = append(app.NoEffect, setting.Path)
@@ -144,6 +149,9 @@ func (app *Client) LoadEndpoints(ctx context.Context, c *client.Client) error {
 		return fmt.Errorf("cannot read the issuer and endpoint URLs from the discovery document: %w", err)
 	}
 	app.Issuer, app.AuthorizeURL, app.TokenURL, app.UserInfoURL, app.LogoutURL = urls.Issuer, urls.Authorization, urls.Token, urls.UserInfo, urls.EndSession
+	if app.Device {
+		app.DeviceURL = urls.DeviceAuthorization
+	}
 	return nil
 }
 

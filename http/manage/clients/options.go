@@ -19,6 +19,8 @@ type Options struct {
 	Journey                            *string
 	RequireMFA                         *bool
 	Enabled                            *bool
+	// Device allows the device flow (RFC 8628).
+	Device *bool
 
 	// Groups lists the groups whose members may use the client. An empty list allows every user.
 	Groups    []string
@@ -184,6 +186,19 @@ func (o Options) buildAttributes() attributes {
 		body.set(groupSojourn, "accessTokenFormat", map[bool]string{true: "jwt", false: "opaque"}[*o.JWT])
 	}
 	return body
+}
+
+// changeGrantTypes returns a client's grant types, given its current ones, after applying Device.
+func (o Options) changeGrantTypes(current []string) []string {
+	types := append([]string{}, current...)
+	switch {
+	case o.Device == nil:
+	case !*o.Device:
+		types = slices.DeleteFunc(types, func(name string) bool { return name == realm.GrantTypeDeviceCode })
+	case !slices.Contains(types, realm.GrantTypeDeviceCode):
+		types = append(types, realm.GrantTypeDeviceCode)
+	}
+	return types
 }
 
 func listOfNonEmpty(value string) []string {

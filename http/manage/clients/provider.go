@@ -54,6 +54,7 @@ func createOpenIDProvider(ctx context.Context, c *client.Client, realmPath strin
 			"consent": {"clientsCanSkipConsent": true}, "advancedOAuth2Config": {"supportedScopes": defaultScopes()},
 			"advancedOIDCConfig": {"alwaysAddClaimsToToken": true}, // many applications never call the userinfo endpoint
 			"sojournConfig":      extensions,
+			"deviceCodeConfig":   {"deviceUserCodeCharacterSet": realm.RecommendedUserCodeCharacters},
 			"coreOIDCConfig":     {"supportedClaims": strings.Fields("sub name given_name family_name preferred_username zoneinfo locale email email_verified groups")},
 		})
 		if err != nil {

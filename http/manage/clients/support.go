@@ -37,6 +37,8 @@ func (o Options) checkSupport(ctx context.Context, c *client.Client, realmPath s
 		refusal = "the member runs release 0.3.0 or earlier, which would ignore --jwt and --audience"
 	case valueOf(o.BackchannelLogout) != "":
 		refusal = "the member runs release 0.3.0 or earlier, which would ignore --backchannel-logout"
+	case valueOf(o.Device):
+		refusal = "the member runs release 0.3.0 or earlier, which has no device flow"
 	default:
 		return nil
 	}

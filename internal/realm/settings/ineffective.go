@@ -53,7 +53,7 @@ func IneffectiveInClient(body json.RawMessage) []Ineffective {
 	found := newClientBuilder("").document(plain).ineffective()
 	grantTypes, _ := amjson.Strings(groups[groupClientAdvanced]["grantTypes"]) // an invalid list counts as absent
 	for _, grantType := range grantTypes {
-		if !slices.Contains([]string{"", "authorization_code", "refresh_token", "client_credentials"}, grantType) {
+		if !slices.Contains([]string{"", "authorization_code", "refresh_token", "client_credentials", realm.GrantTypeDeviceCode}, grantType) {
 			found = append(found, Ineffective{Path: groupClientAdvanced + ".grantTypes", Reason: fmt.Sprintf("The grant type %.80q is not supported. The supported grant types in the list still apply.", grantType)})
 		}
 	}

@@ -47,10 +47,10 @@ func TestIneffectiveInClient(t *testing.T) {
 }
 
 func TestIneffectiveInDocument(t *testing.T) {
-	const body = `{"deviceCodeConfig":{"deviceCodeLifetime":"300","devicePollInterval":9},"coreOAuth2Config":{"codeLifetime":5},
+	const body = `{"cibaConfig":{"cibaAuthReqIdLifetime":"600","cibaMinimumPollingInterval":9},"deviceCodeConfig":{"devicePollInterval":9},"coreOAuth2Config":{"codeLifetime":5},
 		"advancedOAuth2Config":{"requirePushedAuthorizationRequests":true,"supportedSubjectTypes":["pairwise","public"],"hashSalt":"x"}}`
 	for global, document := range map[bool]string{false: body, true: `{"defaults":` + body + `}`} {
-		if got := summarize(settings.IneffectiveInDocument(realm.DocumentProvider, global, []byte(document))); got != "devicePollInterval requirePushedAuthorizationRequests!" {
+		if got := summarize(settings.IneffectiveInDocument(realm.DocumentProvider, global, []byte(document))); got != "cibaMinimumPollingInterval requirePushedAuthorizationRequests!" {
 			t.Errorf("global=%t: got %q", global, got)
 		}
 	}

@@ -38,10 +38,7 @@ func providerAttributes(b *builder) []attribute {
 			"supportedRcsRequestEncryptionAlgorithms": amKeyManagementAlgorithms(), "supportedRcsResponseEncryptionAlgorithms": amKeyManagementAlgorithms(),
 			"supportedRcsRequestEncryptionMethods": amContentEncryptionMethods(), "supportedRcsResponseEncryptionMethods": amContentEncryptionMethods(),
 		}),
-		ignoredAttrs("deviceCodeConfig", "The device authorization grant (device flow) is not supported.", map[string]any{
-			"deviceCodeLifetime": 300, "devicePollInterval": 5, "deviceUserCodeLength": 8,
-			"deviceUserCodeCharacterSet": "234567ACDEFGHJKLMNPQRSTWXYZabcdefhijkmnopqrstwxyz",
-		}),
+		providerDeviceFlowAttributes(&p.DeviceFlow),
 		ignoredAttrs("cibaConfig", "CIBA is not supported.", map[string]any{
 			"cibaAuthReqIdLifetime": 600, "cibaMinimumPollingInterval": 2, "supportedCibaSigningAlgorithms": []string{"ES256", "PS256"},
 		}),

@@ -61,6 +61,7 @@ func amFamilies() []family {
 			r.addCount(cur.Grants.CodesRedeemed, "authorization-code")
 			r.addCount(cur.Grants.Refreshes, "refresh")
 			r.addCount(cur.Grants.ClientCredentials, "client-credentials")
+			r.addCount(cur.Grants.DeviceCodesRedeemed, "device-code")
 		}},
 		{"am_oauth2_grant_revoke", "OAuth 2.0 grants that were revoked. A logout that revokes all grants of a session counts once.", amCount, []string{"grant_type"}, func(r *rowSet, cur, _ *Sample) {
 			r.addCount(cur.Grants.Revoked, "unknown")
@@ -69,6 +70,7 @@ func amFamilies() []family {
 			r.addCount(cur.Grants.Codes, "authorization-code")
 			r.addCount(cur.Grants.Access, "access-token")
 			r.addCount(cur.Grants.Refresh, "refresh-token")
+			r.addCount(cur.Grants.DeviceCodes, "device-code")
 		}},
 		{"am_oauth2_token_revoke", "Access tokens that were revoked individually.", amCount, []string{"token_type"}, func(r *rowSet, cur, _ *Sample) {
 			r.addCount(cur.Grants.RevokedTokens, "access-token")
