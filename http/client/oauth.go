@@ -61,7 +61,7 @@ func (c *Client) ChangeOAuthClientIfMatch(ctx context.Context, realm, id, rev st
 
 // DeleteOAuthClient deletes an OAuth client from a realm.
 func (c *Client) DeleteOAuthClient(ctx context.Context, realm, id string) error {
-	return c.deleteDocument(ctx, oauthClientPath(realm, id))
+	return c.DeleteOAuthClientIfMatch(ctx, realm, id, "")
 }
 
 // DeleteOAuthClientIfMatch is like DeleteOAuthClient, with a revision as in ChangeOAuthClientIfMatch.

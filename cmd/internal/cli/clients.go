@@ -49,14 +49,19 @@ func newClientsListCommand(env Env, member *command.Member) *cobra.Command {
 
 func newClientsShowCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{Use: "show ID", Short: "Show a client's settings and endpoint URLs, without its secret", Args: command.RequireArgs("ID")}
+	presetName := cmd.Flags().String("preset", "", "also print the configuration to paste into the application of this `name`: "+clients.PresetNames())
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		preset, err := findPreset(*presetName)
+		if err != nil {
+			return err
+		}
 		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
 			app, err := clients.Get(ctx, c, realmPath, args[0])
 			if err != nil {
 				return err
 			}
-			return printClient(ctx, env, c, app, *asJSON)
+			return printClient(ctx, env, c, app, preset, *asJSON)
 		})
 	}
 	return cmd
@@ -64,10 +69,16 @@ func newClientsShowCommand(env Env, member *command.Member) *cobra.Command {
 
 // printClient prints the settings of the OAuth client app, together with the realm's issuer and
 // endpoint URLs. If app includes a client secret, printClient also warns that the secret cannot be
-// shown again.
-func printClient(ctx context.Context, env Env, c *client.Client, app clients.Client, asJSON bool) error {
+// shown again. Unless preset is nil, it adds the preset's configuration.
+func printClient(ctx context.Context, env Env, c *client.Client, app clients.Client, preset *clients.Preset, asJSON bool) error {
 	if err := app.LoadEndpoints(ctx, c); err != nil {
 		fmt.Fprintf(env.Stderr, "warning: %v\n", err)
+	}
+	if preset != nil {
+		var err error
+		if app.Configuration, err = preset.Configure(app); err != nil {
+			fmt.Fprintf(env.Stderr, "warning: %v\n", err)
+		}
 	}
 	warnOfIneffective(env, "client "+app.ID, app.Ineffective)
 	if app.Secret != "" {
@@ -102,6 +113,7 @@ func printClient(ctx context.Context, env Env, c *client.Client, app clients.Cli
 		{"scopes", strings.Join(app.Scopes, " ")},
 		{"audiences", strings.Join(app.Audiences, " ")},
 		{"access tokens", app.AccessTokenFormat},
+		{"lifetimes", describeLifetimes(app)},
 		{"journey", app.Journey},
 		{"MFA", mfa},
 		{"groups", quoteGroups(app.Groups)},
@@ -113,7 +125,34 @@ func printClient(ctx context.Context, env Env, c *client.Client, app clients.Cli
 			fmt.Fprintf(t, "%s\t%s\n", line[0], command.Printable(line[1]))
 		}
 	}
-	return t.Flush()
+	err := t.Flush()
+	for _, step := range app.Configuration {
+		fmt.Fprintln(env.Stdout, strings.TrimRight("\n"+step.Instruction+"\n\n"+step.Text, "\n"))
+	}
+	return err
+}
+
+// findPreset returns the preset that the flag --preset names, or nil if name is empty.
+func findPreset(name string) (*clients.Preset, error) {
+	if name == "" {
+		return nil, nil
+	}
+	preset, err := clients.FindPreset(name)
+	if err != nil {
+		return nil, command.UsageErrorf("%w", err)
+	}
+	return &preset, nil
+}
+
+// describeLifetimes returns the token lifetimes that a client overrides.
+func describeLifetimes(app clients.Client) string {
+	var parts []string
+	for i, seconds := range []int64{app.AccessTokenLifetime, app.RefreshTokenLifetime, app.IDTokenLifetime} {
+		if seconds > 0 {
+			parts = append(parts, []string{"access", "refresh", "ID"}[i]+" token "+clients.FormatDuration(time.Duration(seconds)*time.Second))
+		}
+	}
+	return strings.Join(parts, ", ")
 }
 
 // quoteGroups formats a client's allowed groups, whose names may contain spaces and commas.
@@ -188,7 +227,7 @@ application. To revoke the old client secret immediately, pass --keep-old 0.`,
 			return command.UsageErrorf("--keep-old: %s is negative: pass 0 to revoke the old secret immediately", *keepOld)
 		}
 		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
-			app, err := clients.RotateSecret(ctx, c, realmPath, args[0], *keepOld)
+			app, err := clients.RotateSecret(ctx, c, realmPath, args[0], "", *keepOld)
 			if err != nil {
 				return err
 			}
@@ -197,7 +236,7 @@ application. To revoke the old client secret immediately, pass --keep-old 0.`,
 			} else {
 				fmt.Fprintln(env.Stderr, "the old secret is revoked")
 			}
-			return printClient(ctx, env, c, app, *asJSON)
+			return printClient(ctx, env, c, app, nil, *asJSON)
 		})
 	}
 	return cmd
@@ -208,7 +247,7 @@ func newClientsRemoveCommand(env Env, member *command.Member) *cobra.Command {
 		Use: "remove ID", Short: "Remove an OAuth client", Args: command.RequireArgs("ID"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
-				if err := clients.Remove(ctx, c, realmPath, args[0]); err != nil {
+				if err := clients.Remove(ctx, c, realmPath, args[0], ""); err != nil {
 					return err
 				}
 				fmt.Fprintf(env.Stderr, "removed client %s\n", command.Printable(args[0]))

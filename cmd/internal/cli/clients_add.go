@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -13,7 +14,7 @@ import (
 
 func newClientsAddCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "add ID (--redirect URL | --device | --service)", Short: "Register an OAuth client and print its credentials", Args: command.RequireArgs("ID"),
+		Use: "add ID (--redirect URL | --device | --service | --preset NAME)", Short: "Register an OAuth client and print its credentials", Args: command.RequireArgs("ID"),
 		Long: `Register an application as an OpenID Connect client. The command prints the values to enter
 in the application: issuer, client ID, client secret and endpoint URLs. The secret cannot be
 shown again.
@@ -29,13 +30,21 @@ offline_access. Users see no consent page unless you pass --consent.`,
 	fs.BoolVar(&r.Public, "public", false, "create a public client without a secret, for single-page, mobile and command-line apps")
 	fs.BoolVar(&r.Service, "service", false, "create a machine-to-machine client that uses the client credentials grant")
 	fs.BoolVar(&r.Consent, "consent", false, "show users a consent page")
+	presetName := fs.String("preset", "", "use the settings for the application of this `name`, and print its configuration; most products need --url: "+clients.PresetNames())
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		r.ID = args[0]
 		if r.Options, err = readOptions(); err != nil {
 			return err
 		}
-		if err := r.Check(); err != nil {
+		preset, err := findPreset(*presetName)
+		if err != nil {
+			return err
+		}
+		if preset != nil {
+			r, err = preset.Apply(r)
+		}
+		if err := cmp.Or(err, r.Check()); err != nil {
 			return command.UsageErrorf("%w", err)
 		}
 		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
@@ -45,7 +54,7 @@ offline_access. Users see no consent page unless you pass --consent.`,
 				return err
 			}
 			fmt.Fprintf(env.Stderr, "added client %s to realm %s\n", command.Printable(r.ID), realmPath)
-			return printClient(ctx, env, c, created, *asJSON)
+			return printClient(ctx, env, c, created, preset, *asJSON)
 		})
 	}
 	return cmd

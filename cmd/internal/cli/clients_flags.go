@@ -21,6 +21,7 @@ func addClientFlags(cmd *cobra.Command) func() (clients.Options, error) {
 	var o clients.Options
 	fs.StringArrayVar(&o.Redirects, "redirect", nil, "redirect URI (callback `URL`); repeatable; http://127.0.0.1 without a port matches any port, as does http://localhost for a public client")
 	fs.StringArrayVar(&o.LogoutRedirects, "logout-redirect", nil, "post-logout redirect `URL`; repeatable")
+	noLogoutRedirects := fs.Bool("no-logout-redirects", false, "remove all post-logout redirect URLs")
 	scopes := fs.StringSlice("scope", nil, "`scope` that the client may request; repeatable")
 	journey := fs.String("journey", "", "`name` of the journey for logins to this client (default: the realm's default journey)")
 	requireMFA := fs.Bool("require-mfa", false, "require a login with two factors; --require-mfa=false removes the requirement")
@@ -34,6 +35,9 @@ func addClientFlags(cmd *cobra.Command) func() (clients.Options, error) {
 
 	fs.StringArrayVar(&o.Audiences, "audience", nil, "`URI` of an API that the client may request access tokens for (resource parameter); repeatable; \"\" removes all")
 	jwt := fs.Bool("jwt", false, "issue JWT access tokens (RFC 9068), valid for 5 minutes for a new client; --jwt=false issues opaque tokens")
+	accessLifetime := fs.Duration("access-token-lifetime", 0, "`duration` for which access tokens are valid; 0 selects the realm's setting")
+	refreshLifetime := fs.Duration("refresh-token-lifetime", 0, "`duration` for which refresh tokens are valid; 0 selects the realm's setting")
+	idLifetime := fs.Duration("id-token-lifetime", 0, "`duration` for which ID tokens are valid; 0 selects the realm's setting")
 
 	backchannel := fs.String("backchannel-logout", "", "back-channel logout `URL`, which is notified when a user's session ends; \"\" removes it")
 	onTimeout := fs.Bool("backchannel-logout-on-timeout", false, "also notify the back-channel logout URL when a session times out")
@@ -45,6 +49,14 @@ func addClientFlags(cmd *cobra.Command) func() (clients.Options, error) {
 		if *allUsers {
 			o.Groups = []string{}
 		}
+		if *noLogoutRedirects && o.LogoutRedirects != nil {
+			return o, command.UsageErrorf("pass either --logout-redirect or --no-logout-redirects")
+		}
+		if *noLogoutRedirects {
+			o.LogoutRedirects = []string{}
+		}
+		o.AccessTokenLifetime, o.RefreshTokenLifetime = ifChanged(fs, "access-token-lifetime", accessLifetime), ifChanged(fs, "refresh-token-lifetime", refreshLifetime)
+		o.IDTokenLifetime = ifChanged(fs, "id-token-lifetime", idLifetime)
 		if len(*scopes) > 0 {
 			o.Scopes = *scopes
 		}

@@ -52,7 +52,7 @@ func (r Registration) buildClient() (body attributes, secret string) {
 	body = r.buildAttributes()
 	body.set(groupAdvanced, "grantTypes", grants)
 	body.set(groupAdvanced, "isConsentImplied", !r.Consent)
-	if valueOf(r.JWT) {
+	if valueOf(r.JWT) && r.AccessTokenLifetime == nil {
 		body.set(groupCore, "accessTokenLifetime", newJWTLifetimeSeconds)
 	}
 	if r.Public {
@@ -106,7 +106,7 @@ func createClient(ctx context.Context, c *client.Client, realmPath, id string, b
 	}
 	err = c.CreateOAuthClient(ctx, realmPath, raw)
 	if client.IsStatus(err, http.StatusConflict) {
-		return fmt.Errorf("realm %s already has a client %q: change it with \"sojourn clients set\" or \"sojourn clients rotate-secret\"", realmPath, id)
+		return fmt.Errorf("realm %s %w %q: change it with \"sojourn clients set\" or \"sojourn clients rotate-secret\"", realmPath, ErrExists, id)
 	}
 	if err != nil {
 		return fmt.Errorf("add client %s to realm %s: %w", id, realmPath, err)

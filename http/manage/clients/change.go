@@ -16,6 +16,12 @@ const DefaultSecretGrace = 24 * time.Hour
 
 // Change applies the options to an OAuth client.
 func Change(ctx context.Context, c *client.Client, realmPath, id string, o Options) ([]Note, error) {
+	return ChangeRevision(ctx, c, realmPath, id, "", o)
+}
+
+// ChangeRevision is like Change, but fails with status 412 unless the client still has the given
+// revision. Here and in the other functions, an empty revision matches any.
+func ChangeRevision(ctx context.Context, c *client.Client, realmPath, id, revision string, o Options) ([]Note, error) {
 	if err := o.Check(); err != nil {
 		return nil, err
 	}
@@ -37,7 +43,7 @@ func Change(ctx context.Context, c *client.Client, realmPath, id string, o Optio
 	if !slices.Equal(grants, app.GrantTypes) {
 		patch.set(groupAdvanced, "grantTypes", grants)
 	}
-	if err := sendPatch(ctx, c, app, patch, 0); err != nil {
+	if err := sendPatch(ctx, c, app, revision, patch, 0); err != nil {
 		return nil, err
 	}
 	var notes []Note
@@ -49,7 +55,7 @@ func Change(ctx context.Context, c *client.Client, realmPath, id string, o Optio
 
 // RotateSecret gives a confidential client a new secret, and returns the client with that secret.
 // The old secret stays valid for keepOld.
-func RotateSecret(ctx context.Context, c *client.Client, realmPath, id string, keepOld time.Duration) (Client, error) {
+func RotateSecret(ctx context.Context, c *client.Client, realmPath, id, revision string, keepOld time.Duration) (Client, error) {
 	app, err := Get(ctx, c, realmPath, id)
 	if err != nil {
 		return Client{}, err
@@ -58,18 +64,18 @@ func RotateSecret(ctx context.Context, c *client.Client, realmPath, id string, k
 		return Client{}, fmt.Errorf("client %s is public and has no secret; to get one, remove the client and add it without --public", id)
 	}
 	app.Secret = rand.Text()
-	return app, sendPatch(ctx, c, app, attributes{groupCore: {"userpassword": app.Secret}}, keepOld)
+	return app, sendPatch(ctx, c, app, revision, attributes{groupCore: {"userpassword": app.Secret}}, keepOld)
 }
 
-func sendPatch(ctx context.Context, c *client.Client, app Client, patch attributes, keepOldSecret time.Duration) error {
+func sendPatch(ctx context.Context, c *client.Client, app Client, revision string, patch attributes, keepOldSecret time.Duration) error {
 	raw, err := json.Marshal(patch)
 	if err != nil {
 		return err
 	}
-	return wrapError("change", app.Realm, app.ID, c.ChangeOAuthClient(ctx, app.Realm, app.ID, raw, keepOldSecret))
+	return wrapError("change", app.Realm, app.ID, c.ChangeOAuthClientIfMatch(ctx, app.Realm, app.ID, revision, raw, keepOldSecret))
 }
 
 // Remove deletes an OAuth client.
-func Remove(ctx context.Context, c *client.Client, realmPath, id string) error {
-	return wrapError("remove", realmPath, id, c.DeleteOAuthClient(ctx, realmPath, id))
+func Remove(ctx context.Context, c *client.Client, realmPath, id, revision string) error {
+	return wrapError("remove", realmPath, id, c.DeleteOAuthClientIfMatch(ctx, realmPath, id, revision))
 }

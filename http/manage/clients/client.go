@@ -5,9 +5,11 @@ package clients
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
+	"time"
 
 	"sojourn/http/client"
 	"sojourn/internal/realm"
@@ -18,6 +20,12 @@ import (
 const (
 	StatusActive   = "Active"
 	StatusInactive = "Inactive"
+)
+
+// Errors about a client ID. Their texts are completed by the errors that wrap them.
+var (
+	ErrNotFound = errors.New("there is no client")
+	ErrExists   = errors.New("already has a client")
 )
 
 // Client is an OAuth client as the "clients" commands print it.
@@ -55,6 +63,16 @@ type Client struct {
 	Audiences         []string `json:"audiences,omitempty"`
 	AccessTokenFormat string   `json:"accessTokenFormat,omitempty"`
 
+	// The lifetimes in seconds are zero if the realm's settings apply.
+	AccessTokenLifetime  int64 `json:"accessTokenLifetime,omitempty"`
+	RefreshTokenLifetime int64 `json:"refreshTokenLifetime,omitempty"`
+	IDTokenLifetime      int64 `json:"idTokenLifetime,omitempty"`
+
+	// Configuration is set by the commands if a preset is selected.
+	Configuration []Step `json:"configuration,omitempty"`
+	// Revision changes with each write.
+	Revision string `json:"-"`
+
 	BackchannelLogout          string `json:"backchannelLogout,omitempty"`
 	BackchannelLogoutOnTimeout bool   `json:"backchannelLogoutOnTimeout,omitempty"`
 }
@@ -63,7 +81,8 @@ type Client struct {
 // "clients" commands print.
 func decode(realmPath string, raw json.RawMessage) (Client, error) {
 	var named struct {
-		ID string `json:"_id"`
+		ID       string `json:"_id"`
+		Revision string `json:"_rev"`
 	}
 	if err := json.Unmarshal(raw, &named); err != nil {
 		return Client{}, err
@@ -74,7 +93,7 @@ func decode(realmPath string, raw json.RawMessage) (Client, error) {
 	}
 	list := func(values []string) []string { return append([]string{}, values...) } // an empty list must encode as [] instead of null
 	app := Client{
-		ID: c.ID, Realm: realmPath, Public: c.Public, Status: StatusActive,
+		ID: c.ID, Revision: named.Revision, Realm: realmPath, Public: c.Public, Status: StatusActive,
 		Redirects: list(c.RedirectURIs), LogoutRedirects: list(c.PostLogoutRedirectURIs), Origins: list(c.Origins), Scopes: list(c.Scopes), Journey: c.Journey,
 		RequireMFA: c.RequireMFA, StableID: c.StableID,
 		Groups: list(c.AllowedGroups), Name: c.Name[""], URL: c.HomeURL[""], HasLogo: c.Logo != "",
@@ -87,6 +106,8 @@ func decode(realmPath string, raw json.RawMessage) (Client, error) {
 	app.NoEffect = slices.Compact(app.NoEffect)
 	app.Audiences, app.AccessTokenFormat = c.Audiences, describeTokenFormat(c)
 	app.BackchannelLogout, app.BackchannelLogoutOnTimeout = c.BackchannelLogout.URI, c.BackchannelLogout.OnTimeout
+	seconds := func(d time.Duration) int64 { return int64(d / time.Second) }
+	app.AccessTokenLifetime, app.RefreshTokenLifetime, app.IDTokenLifetime = seconds(c.AccessTokenLifetime), seconds(c.RefreshTokenLifetime), seconds(c.IDTokenLifetime)
 	if c.Disabled {
 		app.Status = StatusInactive
 	}
@@ -134,7 +155,7 @@ func Get(ctx context.Context, c *client.Client, realmPath, id string) (Client, e
 // into a "no such client" message. It returns nil if err is nil.
 func wrapError(action, realmPath, id string, err error) error {
 	if client.IsStatus(err, http.StatusNotFound) {
-		return fmt.Errorf("there is no client %q in realm %s; \"sojourn clients list\" shows all", id, realmPath)
+		return fmt.Errorf("%w %q in realm %s; \"sojourn clients list\" shows all", ErrNotFound, id, realmPath)
 	}
 	if err != nil {
 		return fmt.Errorf("%s client %s in realm %s: %w", action, id, realmPath, err)

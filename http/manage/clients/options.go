@@ -1,12 +1,14 @@
 package clients
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/netip"
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 
 	"sojourn/internal/realm"
@@ -30,6 +32,8 @@ type Options struct {
 
 	Audiences []string
 	JWT       *bool
+	// A token lifetime of zero selects the realm's setting.
+	AccessTokenLifetime, RefreshTokenLifetime, IDTokenLifetime *time.Duration
 
 	// BackchannelLogout is the URI that receives logout tokens.
 	BackchannelLogout          *string
@@ -82,6 +86,11 @@ func (o Options) Check() error {
 	if err := realm.CheckBackchannelLogoutURI(valueOf(o.BackchannelLogout)); err != nil {
 		return &OptionError{Flag: "backchannel-logout", Err: err}
 	}
+	for _, lifetime := range o.lifetimes() {
+		if d := valueOf(lifetime.value); d < 0 || d%time.Second != 0 {
+			return optionErrorf(lifetime.flag, "%s is negative or not a whole number of seconds: pass a duration such as 15m, or 0 for the realm's setting", d)
+		}
+	}
 	switch {
 	case slices.Contains(o.Groups, ""): // an unset shell variable must not remove the access rule
 		return optionErrorf("group", "the value is empty: pass a group's name, or --all-users to allow every user")
@@ -91,6 +100,20 @@ func (o Options) Check() error {
 		return optionErrorf("url", "%.200q is not a web URL: start it with https:// or http://", *o.URL)
 	}
 	return nil
+}
+
+// lifetimeOption is a token lifetime, with its flag and its attribute.
+type lifetimeOption struct {
+	value                  *time.Duration
+	flag, group, attribute string
+}
+
+func (o Options) lifetimes() []lifetimeOption {
+	return []lifetimeOption{
+		{o.AccessTokenLifetime, "access-token-lifetime", groupCore, "accessTokenLifetime"},
+		{o.RefreshTokenLifetime, "refresh-token-lifetime", groupCore, "refreshTokenLifetime"},
+		{o.IDTokenLifetime, "id-token-lifetime", groupOIDC, "jwtTokenLifetime"},
+	}
 }
 
 // withoutWildcard extends the check of a URI so that it also rejects wildcards.
@@ -158,7 +181,7 @@ func (o Options) buildAttributes() attributes {
 		body.set(groupCore, "loopbackInterfaceRedirection", true)
 	}
 	if o.Journey != nil {
-		body.set(groupAdvanced, "treeName", *o.Journey)
+		body.set(groupAdvanced, "treeName", cmp.Or(*o.Journey, realm.Unset))
 	}
 	if o.RequireMFA != nil {
 		body.set(groupSojourn, "requireMfa", *o.RequireMFA)
@@ -181,6 +204,11 @@ func (o Options) buildAttributes() attributes {
 	}
 	if o.BackchannelLogoutOnTimeout != nil {
 		body.set(groupSojourn, "backchannelLogoutOnTimeout", *o.BackchannelLogoutOnTimeout)
+	}
+	for _, lifetime := range o.lifetimes() {
+		if lifetime.value != nil {
+			body.set(lifetime.group, lifetime.attribute, int64(*lifetime.value/time.Second))
+		}
 	}
 	if o.JWT != nil {
 		body.set(groupSojourn, "accessTokenFormat", map[bool]string{true: "jwt", false: "opaque"}[*o.JWT])
