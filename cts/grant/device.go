@@ -2,10 +2,12 @@ package grant
 
 import (
 	"context"
+	"crypto/rand"
 	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
+	"math/big"
 	"time"
 
 	"sojourn/cts/session"
@@ -94,7 +96,7 @@ func (s *Service) StartDeviceRequest(ctx context.Context, start DeviceStart) (de
 		return "", "", err
 	}
 	for range maxUserCodeTries {
-		if userCode, err = start.Settings.NewUserCode(s.config.Rand); err != nil {
+		if userCode, err = s.newUserCode(start.Settings); err != nil {
 			return "", "", err
 		}
 		d.key = deviceRequestKey(start.Realm, userCode)
@@ -108,6 +110,19 @@ func (s *Service) StartDeviceRequest(ctx context.Context, start DeviceStart) (de
 		}
 	}
 	return "", "", ErrTooManyDeviceRequests
+}
+
+// newUserCode returns a user code whose characters are chosen uniformly at random.
+func (s *Service) newUserCode(settings realm.DeviceFlowSettings) (string, error) {
+	alphabet, code := settings.UserCodeAlphabet(), make([]rune, settings.UserCodeLength)
+	for i := range code {
+		n, err := rand.Int(s.config.Rand, big.NewInt(int64(len(alphabet))))
+		if err != nil {
+			return "", fmt.Errorf("generate a user code: %w", err)
+		}
+		code[i] = alphabet[n.Int64()]
+	}
+	return string(code), nil
 }
 
 func deviceRequestKey(r realm.Name, userCode string) token.ID {

@@ -143,6 +143,9 @@ func TestDeviceCodeResponse(t *testing.T) {
 		if got["verification_uri"] != uri || got["verification_uri_complete"] != fmt.Sprint(uri, "?user_code=", got["user_code"]) || got["expires_in"] != 300.0 || got["interval"] != 5.0 {
 			t.Errorf("%s: got %v", issuer, got)
 		}
+		if code, _ := got["user_code"].(string); len(code) != 8 || strings.Trim(code, realm.RecommendedUserCodeCharacters) != "" {
+			t.Errorf("the user code %q does not follow the settings", code)
+		}
 	}
 	for want, pairs := range map[string][]string{
 		"invalid_scope": {"scope", "admin"}, "invalid_target": {"resource", ordersAPI}, "invalid_request": {"prompt", "none"}, "request_not_supported": {"request", "x"},

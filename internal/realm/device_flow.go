@@ -1,11 +1,8 @@
 package realm
 
 import (
-	"crypto/rand"
 	"errors"
 	"fmt"
-	"io"
-	"math/big"
 	"slices"
 	"strings"
 	"time"
@@ -59,18 +56,8 @@ func isUserCodeSeparator(c rune) bool { return unicode.IsSpace(c) || unicode.Is(
 
 func distinctRunes(s string) []rune { return slices.Compact(slices.Sorted(slices.Values([]rune(s)))) }
 
-// NewUserCode returns a user code whose characters are chosen uniformly with random.
-func (s DeviceFlowSettings) NewUserCode(random io.Reader) (string, error) {
-	set, code := distinctRunes(s.UserCodeCharacters), make([]rune, s.UserCodeLength)
-	for i := range code {
-		n, err := rand.Int(random, big.NewInt(int64(len(set))))
-		if err != nil {
-			return "", fmt.Errorf("generate a user code: %w", err)
-		}
-		code[i] = set[n.Int64()]
-	}
-	return string(code), nil
-}
+// UserCodeAlphabet returns the distinct characters of user codes.
+func (s DeviceFlowSettings) UserCodeAlphabet() []rune { return distinctRunes(s.UserCodeCharacters) }
 
 // NormalizeUserCode returns the user code that a user meant to enter. It drops spaces and hyphens,
 // and corrects the case of each letter that the character set has only in the other case.

@@ -1,10 +1,8 @@
 package realm
 
 import (
-	"math/rand/v2"
 	"strings"
 	"testing"
-	"unicode/utf8"
 
 	"pgregory.net/rapid"
 )
@@ -12,11 +10,8 @@ import (
 func TestUserCodesSurviveTyping(t *testing.T) {
 	sets := []string{RecommendedUserCodeCharacters, defaultDeviceFlow().UserCodeCharacters, "0123456789", "бвгджзклмнп"}
 	rapid.Check(t, func(t *rapid.T) {
-		s := DeviceFlowSettings{UserCodeLength: rapid.IntRange(6, 32).Draw(t, "length"), UserCodeCharacters: rapid.SampledFrom(sets).Draw(t, "set")}
-		code, err := s.NewUserCode(rand.NewChaCha8([32]byte{rapid.Byte().Draw(t, "seed")}))
-		if err != nil || utf8.RuneCountInString(code) != s.UserCodeLength || strings.Trim(code, s.UserCodeCharacters) != "" {
-			t.Fatalf("got the code %q, %v", code, err)
-		}
+		s := DeviceFlowSettings{UserCodeCharacters: rapid.SampledFrom(sets).Draw(t, "set")}
+		code := string(rapid.SliceOfN(rapid.SampledFrom(s.UserCodeAlphabet()), 4, 64).Draw(t, "code"))
 		typed := strings.Join(strings.Split(code, ""), rapid.SampledFrom([]string{"", "-", " ", "–"}).Draw(t, "separator"))
 		if s.UserCodeCharacters != sets[1] { // only AM's set mixes cases
 			typed = rapid.SampledFrom([]string{strings.ToLower(typed), strings.ToUpper(typed)}).Draw(t, "case")

@@ -36,12 +36,17 @@ func runGuideCLI(t *testing.T, programs, name, issuer string, logIn func(address
 // testCommandLineApps logs in to a sub-realm with openid-client, by the device flow and by a loopback
 // redirect.
 func testCommandLineApps(t *testing.T, m *member, site, programs string) {
-	register(t, m, "deploy-cli", "--realm", "/alpha", "--public", "--device", "--redirect", "http://127.0.0.1/callback")
+	register(t, m, "deploy-cli", "--realm", "/alpha", "--public", "--device", "--redirect", "http://127.0.0.1/callback", "--name", "Deploy CLI")
 	m.place.run(t, 0, "", "realms", "set", "/alpha", "oauth-oidc", "deviceCodeConfig.devicePollInterval=1", "--server", m.base(), "--secret", m.place.secretFile)
 	for _, issuer := range []string{site + "/am/oauth2/alpha", site + "/am/oauth2/realms/root/realms/alpha"} {
 		runGuideCLI(t, programs, "login-device.mjs", issuer, func(address string) {
 			user := newBrowser(t, "user0", cheapPassword)
-			_, page, err := user.visit(address, nil, "")
+			loginURL, _, err := user.visit(address, nil, site+"/am/XUI/")
+			must(t, err)
+			if page, err := user.open(loginURL, nil); err != nil || !strings.Contains(page.body, "Deploy CLI") {
+				t.Errorf("the login page does not name the application: %s, %v", afterBody(page.body), err)
+			}
+			_, page, err := user.visit(loginURL, nil, "")
 			must(t, err)
 			form := url.Values{"user_code": {hidden(page.body, "user_code")}, "csrf": {hidden(page.body, "csrf")}, "decision": {"allow"}}
 			if page, err = user.open(issuer+"/device/user", form); err != nil || !strings.Contains(page.body, "Device connected") {
