@@ -117,6 +117,9 @@ type Config struct {
 	// revocationFilterBytes is the maximum size of the Bloom filter that lets checks for revoked
 	// sessions skip the disk. 0 selects the default. Tests lower it.
 	revocationFilterBytes int
+	// nameIndexBytes is the maximum size of the index of users by name. 0 selects the default. Tests
+	// lower it.
+	nameIndexBytes int
 }
 
 // maxSlow is the largest allowed value of the timeout multiplier Config.Slow.
@@ -174,6 +177,7 @@ func (c Config) withDefaults() (Config, error) {
 		errs = append(errs, fmt.Errorf("the timeout multiplier is %d, must be 1 to %d", c.Slow, maxSlow))
 	}
 	c.HotSessions = orDefault(c.HotSessions, 1_000_000)
+	c.nameIndexBytes = orDefault(c.nameIndexBytes, nameIndexBytes(debug.SetMemoryLimit(-1)))
 	c.revocationFilterBytes = orDefault(c.revocationFilterBytes, revocationFilterBytes(debug.SetMemoryLimit(-1)))
 	c.SweepInterval = orDefault(c.SweepInterval, 5*time.Second)
 	c.FlushInterval = orDefault(c.FlushInterval, 5*time.Second)

@@ -20,14 +20,15 @@ type Directory struct {
 	storeDeps
 	cache   *memory.ReadCache[identity.Identity]
 	indexes searchIndexes
-	// groups is replaced when all data is replaced. groupsDue signals that it must be built.
-	groups    atomic.Pointer[groupIndex]
-	groupsDue chan struct{}
+	// groups and names are replaced when all data is replaced. indexesDue signals that they must be built.
+	groups     atomic.Pointer[groupIndex]
+	names      atomic.Pointer[nameIndex]
+	indexesDue chan struct{}
 }
 
 func newDirectory(deps storeDeps) *Directory {
-	s := &Directory{storeDeps: deps, cache: memory.NewReadCache[identity.Identity](identityCacheSize), groupsDue: make(chan struct{}, 1)}
-	s.resetGroupIndex()
+	s := &Directory{storeDeps: deps, cache: memory.NewReadCache[identity.Identity](identityCacheSize), indexesDue: make(chan struct{}, 1)}
+	s.resetUserIndexes()
 	return s
 }
 
@@ -40,8 +41,10 @@ func (s *Directory) observe(effect record.Effect) {
 		s.indexes.markChanged(e.Key)
 	case record.GroupsChanged:
 		s.groups.Load().update(e)
+	case record.NamesChanged:
+		s.names.Load().update(e)
 	case record.RestoreStarted, record.RestoreCompleted:
-		s.resetGroupIndex()
+		s.resetUserIndexes()
 		s.cache.Clear()
 		s.indexes.clear()
 	}

@@ -6,37 +6,40 @@ import (
 	"errors"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/google/btree"
 
-	"sojourn/cts/internal/disk"
-	"sojourn/cts/internal/replication"
 	"sojourn/cts/internal/state"
 	"sojourn/cts/record"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
 
-// groupScanBatch is how many users one step of building the group index reads. A change of a user's
-// groups waits for the step in progress.
-const groupScanBatch = 256
-
-// groupIndex lists the members of each group of each realm, in name order. A scan of all users
-// builds it while applied changes already update it. A step of the scan holds mu from before it
-// opens its database view, so it never adds a membership whose removal was already observed.
+// groupIndex lists the members of each group of each realm, in name order.
 type groupIndex struct {
-	mu       sync.Mutex
-	realms   map[string]map[string]*indexedGroup // by record.IdentitiesPrefix, then by realm.GroupKey
-	spare    *btree.FreeListG[string]            // shared by all groups, to keep small groups small
-	next     []byte                              // where the scan continues, relative to record.AllIdentitiesPrefix
-	complete bool
+	userScan
+
+	realms map[string]map[string]*indexedGroup // by record.IdentitiesPrefix, then by realm.GroupKey
+	spare  *btree.FreeListG[string]            // shared by all groups, to keep small groups small
 }
 
 // indexedGroup is a group that has at least one member.
 type indexedGroup struct {
 	name    string                // the first in sort order of the spellings that were seen
 	members *btree.BTreeG[string] // normalized usernames
+}
+
+func newGroupIndex() *groupIndex {
+	x := &groupIndex{realms: map[string]map[string]*indexedGroup{}, spare: btree.NewFreeListG[string](btree.DefaultFreeListSize)}
+	x.index = func(key, value []byte) error {
+		if !bytes.Contains(bytes.ToLower(value), []byte("memberof")) { // much cheaper than decoding a user without groups
+			return nil
+		}
+		user, err := record.DecodeIdentity(value)
+		x.add(key, user.Groups())
+		return err
+	}
+	return x
 }
 
 // update applies a change of one user's groups.
@@ -81,45 +84,6 @@ func (x *groupIndex) add(userKey []byte, groups []string) {
 	}
 }
 
-// scanBatch indexes the next groupScanBatch users, and reports whether the index is complete.
-func (x *groupIndex) scanBatch(view func(func(state.View) error) error) (complete bool, err error) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	if x.complete {
-		return true, nil
-	}
-	prefix, read := record.AllIdentitiesPrefix(), 0
-	err = view(func(v state.View) error {
-		return v.Scan(prefix, x.next, func(key, value []byte) (bool, error) {
-			if read++; read > groupScanBatch {
-				x.next = bytes.Clone(key[len(prefix):])
-				return false, nil
-			}
-			if !bytes.Contains(bytes.ToLower(value), []byte("memberof")) { // much cheaper than decoding a user without groups
-				return true, nil
-			}
-			user, err := record.DecodeIdentity(value)
-			x.add(key, user.Groups())
-			return true, err
-		})
-	})
-	x.complete = err == nil && read <= groupScanBatch
-	return x.complete, err
-}
-
-// build continues the scan until the index is complete. If ctx is done first, it returns
-// identity.ErrUnavailable, and the next call resumes the scan.
-func (x *groupIndex) build(ctx context.Context, view func(func(state.View) error) error) error {
-	for {
-		if complete, err := x.scanBatch(view); complete || err != nil {
-			return err
-		}
-		if ctx.Err() != nil {
-			return identity.ErrUnavailable
-		}
-	}
-}
-
 // memberNames returns up to limit normalized names of a group's members that sort after afterKey.
 func (x *groupIndex) memberNames(r realm.Name, groupKey, afterKey string, limit int) (names []string) {
 	x.mu.Lock()
@@ -131,32 +95,6 @@ func (x *groupIndex) memberNames(r realm.Name, groupKey, afterKey string, limit 
 		})
 	}
 	return names
-}
-
-// resetGroupIndex replaces the group index with an empty one, and has it built in the background.
-func (s *Directory) resetGroupIndex() {
-	s.groups.Store(&groupIndex{realms: map[string]map[string]*indexedGroup{}, spare: btree.NewFreeListG[string](btree.DefaultFreeListSize)})
-	replication.Signal(s.groupsDue)
-}
-
-// buildGroupIndexes builds each new group index, so that the first query need not wait for the scan.
-// It runs until the store closes.
-func (s *Directory) buildGroupIndexes() {
-	ctx := s.rpc.Ctx
-	view := func(read func(state.View) error) (err error) {
-		defer disk.RecoverAsDamaged(s.config.Dir, &err)
-		return s.fsm.View(read)
-	}
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-s.groupsDue:
-		}
-		if err := s.groups.Load().build(ctx, view); err != nil && ctx.Err() == nil {
-			s.config.Log.Warn("cannot index users by group: the next query for a group's members tries again", "err", err)
-		}
-	}
 }
 
 // currentGroupIndex returns the complete group index, which includes every acknowledged write.

@@ -94,14 +94,14 @@ func TestGroupMembersSurviveRestartAndRestore(t *testing.T) {
 func TestGroupIndexFollowsChangesDuringScan(t *testing.T) {
 	s := openStore(t, testConfig(t, t.TempDir()))
 	random, groups := rand.New(rand.NewPCG(1, 2)), []string{"a", "b", "c"}
-	users := make([]identity.Identity, 3*groupScanBatch)
+	users := make([]identity.Identity, 3*userScanBatch)
 	for range 3 {
 		for i := range users {
 			users[i] = userWith(fmt.Sprintf("u%04d", i), "isMemberOf", groups[random.IntN(3):]...)
 		}
 		var writer sync.WaitGroup
 		writer.Go(func() { putUsers(t, s, users...) })
-		s.resetGroupIndex()
+		s.resetUserIndexes()
 		writer.Wait()
 		want := map[string]int{}
 		for _, user := range users {

@@ -172,7 +172,7 @@ func BenchmarkUserQueries(b *testing.B) {
 			query("group-page-of-50", "isMemberOf", "team%d", total/100, 50)
 			b.Run("group-index-build", func(b *testing.B) {
 				for b.Loop() {
-					s.resetGroupIndex()
+					s.resetUserIndexes()
 					if _, err := s.GroupSizes(b.Context(), "/"); err != nil {
 						b.Fatal(err)
 					}

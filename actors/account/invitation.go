@@ -110,6 +110,11 @@ func checkInvitable(user identity.Identity, lockout realm.Lockout) error {
 	return nil
 }
 
+// IsInvitable reports whether the account is enabled, and has no credential that could begin a login.
+func IsInvitable(user identity.Identity, lockout realm.Lockout) bool {
+	return checkInvitable(user, lockout) == nil
+}
+
 // PendingInvitation returns the account's invitation if it can be accepted at the time now.
 func PendingInvitation(user identity.Identity, settings *realm.Settings, now time.Time) (Invitation, bool) {
 	var invitation Invitation
@@ -117,7 +122,7 @@ func PendingInvitation(user identity.Identity, settings *realm.Settings, now tim
 	if len(values) != 1 || json.Unmarshal([]byte(values[0]), &invitation) != nil {
 		return Invitation{}, false
 	}
-	valid := now.Before(invitation.Expires) && invitation.Account == hashInvitedState(user) && checkInvitable(user, settings.Lockout) == nil &&
+	valid := now.Before(invitation.Expires) && invitation.Account == hashInvitedState(user) && IsInvitable(user, settings.Lockout) &&
 		(!invitation.BySupport || user.Role(settings.Roles) == realm.User)
 	if !valid {
 		return Invitation{}, false

@@ -120,6 +120,13 @@ type GroupsChanged struct {
 	Before, After []string
 }
 
+// NamesChanged is the effect of changing the identity.Identity.SearchTerms of the user with this
+// database key. Before and After list all of the user's terms.
+type NamesChanged struct {
+	Key           []byte
+	Before, After []string
+}
+
 // DocumentChanged is the effect of storing or deleting a configuration document of this kind in
 // this realm.
 type DocumentChanged struct {
@@ -141,6 +148,7 @@ func (SessionDeleted) effect()   {}
 func (SessionTouched) effect()   {}
 func (IdentityChanged) effect()  {}
 func (GroupsChanged) effect()    {}
+func (NamesChanged) effect()     {}
 func (DocumentChanged) effect()  {}
 func (ClusterIDSet) effect()     {}
 func (RestoreStarted) effect()   {}

@@ -58,6 +58,9 @@ func (a *applier) reportIdentityChange(key []byte, before, after identity.Identi
 	if oldGroups, newGroups := before.Groups(), after.Groups(); !slices.Equal(oldGroups, newGroups) {
 		a.report(GroupsChanged{Key: key, Before: oldGroups, After: newGroups})
 	}
+	if oldTerms, newTerms := before.SearchTerms(), after.SearchTerms(); !slices.Equal(oldTerms, newTerms) {
+		a.report(NamesChanged{Key: key, Before: oldTerms, After: newTerms})
+	}
 }
 
 // ChangeIdentity is the command that replaces a user record at most once. If its idempotency key is

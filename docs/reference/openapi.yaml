@@ -389,9 +389,13 @@ paths:
       tags: [Users]
       operationId: listUsers
       summary: List users
-      description: Returns at most 500 users per page, sorted by name. Requires the reader role.
+      description: Returns at most 500 users per page, sorted by name. Send either `_queryFilter` or `search`. Requires the reader role.
       parameters:
-        - {$ref: '#/components/parameters/QueryFilter'}
+        - {name: _queryFilter, in: query, description: 'Filter, such as `mail eq "ann@example.com"`. Use `true` for all users.', schema: {type: string}}
+        - name: search
+          in: query
+          description: The start of a username, a name or an email address. The results are sorted by what matched.
+          schema: {type: string, maxLength: 255}
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/PageCookie'}
         - {$ref: '#/components/parameters/Fields'}
@@ -3785,6 +3789,18 @@ components:
         _admin: {type: boolean, description: Whether the user administers all realms.}
         _role: {type: string, enum: [administrator, support, reader], description: The user's highest role.}
         _stableId: {type: string, description: Permanent ID of the account. It is returned only if `_fields` names it.}
+        _account:
+          type: object
+          description: What decides whether the user can sign in. It is returned only if `_fields` names it, as in `_fields=*,_account`.
+          properties:
+            hasPassword: {type: boolean}
+            invitable: {type: boolean, description: 'The account is enabled and has no password, passkey, bound device or linked identity provider.'}
+            invitation: {type: object, description: The pending invitation., properties: {expires: {type: string, format: date-time}, emailedTo: {type: string}}}
+            lockedOut: {type: boolean, description: The status is Inactive because of wrong passwords.}
+            ldap: {type: boolean, description: The user is in an LDAP directory.}
+            expired: {type: boolean, description: The account has expired in the LDAP directory.}
+            passwordExpired: {type: boolean, description: The LDAP directory requires a new password.}
+            passwordReadOnly: {type: boolean, description: The password can be changed only in the LDAP directory.}
         _lockedUntil: {type: string, format: date-time, description: End of the current lockout.}
         _codeLocks:
           type: object

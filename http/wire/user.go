@@ -31,7 +31,10 @@ type User struct {
 	// StableID (_stableId, a Sojourn extension) is the account's ID, which is never reused. A
 	// response includes it only if the _fields parameter names it. An import assigns it to a new
 	// user, and other requests ignore it.
-	StableID   string
+	StableID string
+	// Account (_account, a Sojourn extension) appears only in responses, and only if the _fields
+	// parameter names it.
+	Account    *AccountState
 	Attributes map[string][]string
 	// Status is the inetUserStatus field: "Active" or "Inactive". In an update, an empty string
 	// leaves the status unchanged.
@@ -80,6 +83,26 @@ const (
 // FieldStableID is the JSON key of User.StableID.
 const FieldStableID = "_stableId"
 
+// FieldAccount is the JSON key of User.Account.
+const FieldAccount = "_account"
+
+// AccountState holds the facts that decide whether a user can sign in, other than the status and
+// temporary lockouts.
+type AccountState struct {
+	HasPassword bool `json:"hasPassword"`
+	// Invitable is true if the account is enabled and has no password, passkey, bound device or
+	// linked identity provider. Invitation is the pending invitation, if any.
+	Invitable  bool        `json:"invitable,omitempty"`
+	Invitation *Invitation `json:"invitation,omitempty"`
+	// LockedOut is true if the status is Inactive because of wrong passwords.
+	LockedOut bool `json:"lockedOut,omitempty"`
+	// LDAP is true for a user of an LDAP directory. The remaining fields report that directory's state.
+	LDAP             bool `json:"ldap,omitempty"`
+	Expired          bool `json:"expired,omitempty"`
+	PasswordExpired  bool `json:"passwordExpired,omitempty"`
+	PasswordReadOnly bool `json:"passwordReadOnly,omitempty"`
+}
+
 // AppendUser appends u to b as JSON for a server response, without the password and its hash.
 func AppendUser(b []byte, u User) []byte {
 	b = AppendString(append(b, `{"_id":`...), u.Name)
@@ -88,6 +111,10 @@ func AppendUser(b []byte, u User) []byte {
 	b = AppendString(append(b, `,"username":`...), u.Name)
 	if u.StableID != "" {
 		b = AppendString(append(b, `,"_stableId":`...), u.StableID)
+	}
+	if u.Account != nil {
+		state, _ := json.Marshal(u.Account) // booleans, a string and a time within 90 days always encode
+		b = append(append(b, `,"_account":`...), state...)
 	}
 	if u.Admin != nil && *u.Admin {
 		b = append(b, `,"_admin":true`...)
@@ -223,6 +250,11 @@ func (u *User) setField(name string, value []byte, id *string) error {
 		return setString((*string)(&u.Hash))
 	case name == FieldStableID:
 		return setString(&u.StableID)
+	case name == FieldAccount:
+		if json.Unmarshal(value, &u.Account) != nil {
+			return &SyntaxError{Problem: "expected the state of an account"}
+		}
+		return nil
 	case name == keyRole:
 		return setString(&u.Role)
 	case name == keyLockedUntil:

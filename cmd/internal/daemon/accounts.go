@@ -81,6 +81,26 @@ func (a accountStore) Candidates(ctx context.Context, realmName realm.Name, f fi
 	return found, err
 }
 
+// FindIdentities returns a page of the users who have a name or an email address that starts with text.
+// An LDAP directory compares the start of each attribute that is read from it, by its own rules.
+func (a accountStore) FindIdentities(ctx context.Context, realmName realm.Name, text, after string, limit int) (page identity.SearchPage, err error) {
+	d, isLDAP := a.directories[realmName.Key()]
+	if !isLDAP {
+		return a.auditedStore.FindIdentities(ctx, realmName, text, after, limit)
+	}
+	var anyName filter.AnyOf
+	for _, attribute := range append(identity.SearchAttributes(), "uid") {
+		if starts := (&filter.Comparison{Attribute: attribute, Op: "sw", Value: text}); d.UnreadAttribute(starts) == "" {
+			anyName = append(anyName, starts)
+		}
+	}
+	page.Users, err = a.Candidates(ctx, realmName, anyName, after, limit+1)
+	if len(page.Users) > limit {
+		page.Users, page.Next = page.Users[:limit], page.Users[limit-1].Name
+	}
+	return page, err
+}
+
 // DuplicateEmails returns email addresses that several users of a realm share. It returns none for a
 // realm whose users are in LDAP.
 func (a accountStore) DuplicateEmails(ctx context.Context, realmName realm.Name, limit int) ([]string, error) {

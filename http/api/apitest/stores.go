@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -117,6 +118,19 @@ func (m *Users) Identities(_ context.Context, r realm.Name, after string, limit 
 // use.
 func (m *Users) Candidates(ctx context.Context, r realm.Name, _ filter.Filter, after string, limit int) ([]identity.Identity, error) {
 	return m.Identities(ctx, r, after, limit)
+}
+
+// FindIdentities implements users.Store. It reads all users, and sorts them by username.
+func (m *Users) FindIdentities(ctx context.Context, r realm.Name, text, after string, limit int) (page identity.SearchPage, err error) {
+	page.Users, err = m.Identities(ctx, r, after, math.MaxInt)
+	page.Users = slices.DeleteFunc(page.Users, func(user identity.Identity) bool {
+		_, found := user.FirstSearchTerm(identity.SearchKey(text))
+		return !found
+	})
+	if len(page.Users) > limit {
+		page.Users, page.Next = page.Users[:limit], page.Users[limit-1].Name
+	}
+	return page, err
 }
 
 // DuplicateEmails implements users.Store. This store has no index, and reports no duplicates.

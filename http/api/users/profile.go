@@ -61,7 +61,7 @@ func (c Config) readUser(r *api.Request) error {
 		if err != nil {
 			return err
 		}
-		return c.writeUserWithLocks(r, redactForRole(stored, role))
+		return c.writeUserWithLocks(r, stored, role)
 	}
 	stored, err := c.Store.Identity(r.Context(), r.Realm, name)
 	if err != nil {

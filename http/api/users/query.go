@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"sojourn/actors/account"
 	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/http/wire"
@@ -40,14 +41,31 @@ func writeUser(r *api.Request, user identity.Identity, created bool, id string) 
 	return api.WriteSaved(r, api.AppendSelectedFields(r, nil, wire.AppendUser(nil, u)), u.Rev, created, id)
 }
 
+// describeUser returns a user as a caller with the given role may read it. It adds the account's state,
+// which is not part of the revision, if the request's _fields parameter names it.
+func describeUser(r *api.Request, user identity.Identity, role realm.Role) wire.User {
+	u := toWireUser(r, redactForRole(user, role))
+	if !strings.Contains(r.Query.Get("_fields"), wire.FieldAccount) {
+		return u
+	}
+	u.Account = &wire.AccountState{
+		HasPassword: user.HasPassword(), Invitable: account.IsInvitable(user, r.Settings.Lockout), LockedOut: user.LockedOut(r.Settings.Lockout),
+		LDAP: user.InDirectory, Expired: user.Directory.AccountExpired, PasswordExpired: user.Directory.PasswordExpired, PasswordReadOnly: user.Directory.PasswordReadOnly,
+	}
+	if invitation, pending := account.PendingInvitation(user, r.Settings, r.Now); pending {
+		u.Account.Invitation = new(describeInvitation(user, invitation))
+	}
+	return u
+}
+
 // writeUserWithLocks responds with a user and the lockouts of the user's one-time codes. These
 // lockouts are stored separately from the user and are not part of the revision.
-func (c Config) writeUserWithLocks(r *api.Request, user identity.Identity) error {
+func (c Config) writeUserWithLocks(r *api.Request, user identity.Identity, role realm.Role) error {
 	locks, err := c.Store.CodeLocks(r.Context(), r.Realm, user.Name, r.Now)
 	if err != nil {
 		return err
 	}
-	u := toWireUser(r, user)
+	u := describeUser(r, user, role)
 	u.CodeLocks = make(map[string]string, len(locks))
 	for authenticator, until := range locks {
 		u.CodeLocks[string(authenticator)] = until.UTC().Format(time.RFC3339)
@@ -57,6 +75,9 @@ func (c Config) writeUserWithLocks(r *api.Request, user identity.Identity) error
 
 // queryUsers responds with one page of the users that match the request's filter, in name order.
 func (c Config) queryUsers(r *api.Request) error {
+	if r.Query.Get(paramSearch) != "" {
+		return c.searchUsers(r)
+	}
 	queryFilter, err := api.ParseQueryFilter(r)
 	if err != nil {
 		return err
@@ -81,8 +102,7 @@ func (c Config) queryUsers(r *api.Request) error {
 		}
 		for _, i := range candidates {
 			after = i.Name
-			i = redactForRole(i, role) // redact before filtering, so that filters cannot probe hidden attributes
-			if queryFilter.Matches(filterRecord(i)) {
+			if queryFilter.Matches(filterRecord(redactForRole(i, role))) { // redact before filtering, so that filters cannot probe hidden attributes
 				found = append(found, i)
 			}
 			if len(found) == size {
@@ -94,8 +114,13 @@ func (c Config) queryUsers(r *api.Request) error {
 			break
 		}
 	}
-	return r.WriteOK(wire.AppendPage(r.Buf[:0], len(found), cookie, func(b []byte, i int) []byte {
-		return api.AppendSelectedFields(r, b, wire.AppendUser(nil, toWireUser(r, found[i])))
+	return writeUserPage(r, found, role, cookie)
+}
+
+// writeUserPage responds with one page of query results, redacted for the caller's role.
+func writeUserPage(r *api.Request, users []identity.Identity, role realm.Role, cookie string) error {
+	return r.WriteOK(wire.AppendPage(r.Buf[:0], len(users), cookie, func(b []byte, i int) []byte {
+		return api.AppendSelectedFields(r, b, wire.AppendUser(nil, describeUser(r, users[i], role)))
 	}))
 }
 

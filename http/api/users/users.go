@@ -33,6 +33,10 @@ type Store interface {
 	// normalized name. The argument after is the last name of the previous page, or empty for the
 	// first page. No matching user is skipped, but users who do not match may be included.
 	Candidates(ctx context.Context, r realm.Name, f filter.Filter, after string, limit int) ([]identity.Identity, error)
+	// FindIdentities returns a page of up to limit users who have a name or an email address that starts
+	// with text. The argument after is the previous page's Next. The error may be
+	// identity.ErrSearchUnsupported.
+	FindIdentities(ctx context.Context, r realm.Name, text, after string, limit int) (identity.SearchPage, error)
 	// Search returns the only user whose attribute has the given value, or identity.ErrAmbiguous if
 	// there are several.
 	Search(ctx context.Context, r realm.Name, attribute, value string) (identity.Identity, error)
