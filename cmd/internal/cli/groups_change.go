@@ -4,14 +4,15 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 
 	"github.com/spf13/cobra"
 
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/cmd/internal/realmdir"
 	"sojourn/http/client"
+	"sojourn/http/manage/users"
 	"sojourn/http/wire"
-	"sojourn/internal/users/identity"
 )
 
 func addGroupDescriptionFlag(cmd *cobra.Command) *string {
@@ -27,18 +28,20 @@ func newGroupsAddCommand(env Env, member *command.Member) *cobra.Command {
 			if err != nil {
 				return fmt.Errorf("add group %s to realm %s: %w", args[0], realm, err)
 			}
-			reportNewGroup(env, g)
+			reportNewGroups(env, g)
 			return nil
 		})
 	}
 	return cmd
 }
 
-// reportNewGroup prints that a group was added, and the role that the realm's settings give it.
-func reportNewGroup(env Env, g wire.Group) {
-	fmt.Fprintf(env.Stderr, "added group %s to realm %s\n", command.Printable(g.Name), g.Realm)
-	if g.Role != "" {
-		fmt.Fprintf(env.Stderr, "its members have the role %s, because the realm settings roles.* list this group\n", g.Role)
+// reportNewGroups prints that groups were added, and the roles that the realm's settings give them.
+func reportNewGroups(env Env, groups ...wire.Group) {
+	for _, g := range groups {
+		fmt.Fprintf(env.Stderr, "added group %s to realm %s\n", command.Printable(g.Name), g.Realm)
+		if g.Role != "" {
+			fmt.Fprintf(env.Stderr, "its members have the role %s, because the realm settings roles.* list this group\n", g.Role)
+		}
 	}
 }
 
@@ -142,39 +145,12 @@ func addUserGroupFlag(cmd *cobra.Command) *[]string {
 	return cmd.Flags().StringArray("group", nil, "add the user to the group with this `name`, and create the group if necessary; repeatable")
 }
 
-// ensureGroups creates the named groups that do not exist, and returns the names as the server
-// spells them.
-func ensureGroups(ctx context.Context, env Env, c *client.Client, realm string, names []string) ([]string, error) {
-	var spellings []string
-	for _, name := range names {
-		if name == "" {
-			return nil, command.UsageErrorf("--group needs the name of a group")
-		}
-		g, created, err := c.PutGroup(ctx, realm, name, wire.GroupFields{})
-		if err != nil {
-			return nil, fmt.Errorf("add group %s to realm %s: %w", name, realm, err)
-		}
-		if created {
-			reportNewGroup(env, g)
-		}
-		spellings = append(spellings, g.Name)
+// checkGroupFlag returns a usage error if a value of --group is empty.
+func checkGroupFlag(names []string) error {
+	if slices.Contains(names, "") {
+		return command.UsageErrorf("--group needs the name of a group")
 	}
-	return spellings, nil
-}
-
-// createUserInGroups creates a user who is a member of the named groups from the start, and creates
-// the groups that do not exist.
-func createUserInGroups(ctx context.Context, env Env, c *client.Client, realm string, user wire.User, names []string) error {
-	names, err := ensureGroups(ctx, env, c, realm, names)
-	if err != nil {
-		return err
-	}
-	profile := identity.Identity{Attributes: user.Attributes}
-	for _, name := range names {
-		profile = profile.JoinGroup(name)
-	}
-	user.Attributes = profile.Attributes
-	return c.CreateUser(ctx, realm, user)
+	return nil
 }
 
 // joinGroups adds an existing user to the named groups, and creates those that do not exist.
@@ -185,7 +161,11 @@ func joinGroups(ctx context.Context, env Env, c *client.Client, realm, username 
 	if _, err := c.User(ctx, realm, username); err != nil { // create no group for a mistyped user
 		return reportUserChange(env, realm, "change", username, "", err)
 	}
-	names, err := ensureGroups(ctx, env, c, realm, names)
+	if err := checkGroupFlag(names); err != nil {
+		return err
+	}
+	names, newGroups, err := users.EnsureGroups(ctx, c, realm, names)
+	reportNewGroups(env, newGroups...)
 	if err != nil {
 		return err
 	}

@@ -12,9 +12,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"sojourn/cmd/internal/cli/command"
-	"sojourn/cmd/internal/textfile"
 	"sojourn/http/client"
 	"sojourn/internal/keycloak"
+	"sojourn/internal/textencoding"
 )
 
 func newRealmsImportKeycloakCommand(env Env, member *command.Member) *cobra.Command {
@@ -77,7 +77,7 @@ func readKeycloakExport(env Env, path, source string) ([]*keycloak.Realm, error)
 		if err != nil {
 			return nil, err
 		}
-		if err := errors.Join(export.AddFile(name, textfile.NewReader(file)), file.Close()); err != nil {
+		if err := errors.Join(export.AddFile(name, textencoding.NewReader(file)), file.Close()); err != nil {
 			return nil, fmt.Errorf("read %s: %w", name, err)
 		}
 	}
@@ -124,11 +124,11 @@ func planKeycloakMove(env Env, flags *userImportFlags, realm *keycloak.Realm, ta
 	if err != nil {
 		return nil, err
 	}
-	users.options.SourceRealm = realm.Name
+	users.Options.SourceRealm = realm.Name
 	move := &keycloakMove{env: env, source: realm, users: users}
 	if move.realmPath, err = command.ParseRealmFlag(cmp.Or(target, "/"+realm.Name)); err != nil {
 		return nil, fmt.Errorf("import the Keycloak realm %.80q: %w; choose a realm with --source-realm and --to", realm.Name, err)
 	}
-	move.plan, err = keycloak.Translate(realm, users.options.Groups)
+	move.plan, err = keycloak.Translate(realm, users.Options.Groups)
 	return move, err
 }

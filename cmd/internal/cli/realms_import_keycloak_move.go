@@ -16,6 +16,7 @@ import (
 	"sojourn/http/client"
 	"sojourn/http/manage/clients"
 	"sojourn/http/manage/providers"
+	"sojourn/http/manage/userimport"
 	"sojourn/http/wire"
 	"sojourn/internal/keycloak"
 	"sojourn/internal/realm/settings"
@@ -66,7 +67,7 @@ func (m *keycloakMove) printf(format string, args ...any) {
 }
 
 // canRead reports whether the realm exists on the server, which a dry run does not ensure.
-func (m *keycloakMove) canRead() bool { return !m.isNew || !m.users.dryRun }
+func (m *keycloakMove) canRead() bool { return !m.isNew || !m.users.DryRun }
 
 // add creates a group, client or identity provider unless it exists or this is a dry run. A rejected
 // item is counted and does not stop the move.
@@ -74,7 +75,7 @@ func (m *keycloakMove) add(what string, exists bool, create func() error) error 
 	switch {
 	case exists:
 		m.printf("%s already exists and was not changed", what)
-	case m.users.dryRun:
+	case m.users.DryRun:
 		m.printf("would add %s", what)
 	default:
 		err := create()
@@ -99,7 +100,7 @@ func (m *keycloakMove) createRealm(ctx context.Context, c *client.Client) error 
 	m.isNew = !slices.ContainsFunc(realms, func(other string) bool { return strings.EqualFold(other, m.realmPath) })
 	switch {
 	case !m.isNew:
-	case m.users.dryRun:
+	case m.users.DryRun:
 		m.printf("would create realm %s", m.realmPath)
 	default:
 		if err := c.CreateRealm(ctx, path.Dir(m.realmPath), path.Base(m.realmPath)); err != nil {
@@ -117,7 +118,7 @@ func (m *keycloakMove) applySettings(ctx context.Context, c *client.Client) erro
 		return err
 	}
 	verb := "would set"
-	if !m.users.dryRun {
+	if !m.users.DryRun {
 		verb = "set"
 		notes, err := clients.EnsureOpenIDProvider(ctx, c, m.realmPath, false)
 		printNotes(m.env, notes)
@@ -131,7 +132,7 @@ func (m *keycloakMove) applySettings(ctx context.Context, c *client.Client) erro
 			return err
 		}
 		body, _, _, err := settings.Normalize(document, false, values)
-		if err == nil && !m.users.dryRun {
+		if err == nil && !m.users.DryRun {
 			err = c.ChangeSettings(ctx, m.realmPath, document, body)
 		}
 		if err != nil {
@@ -164,7 +165,7 @@ func (m *keycloakMove) chooseSettings(ctx context.Context, c *client.Client) (ma
 		case err != nil:
 			return nil, err
 		case string(inForce.Value) == string(value):
-		case inForce.Origin == "realm" && !m.isNew && !m.users.overwrite && !isPolicy:
+		case inForce.Origin == "realm" && !m.isNew && !m.users.Overwrite && !isPolicy:
 			m.printf("warning: %s stays %s instead of %s; to change it, pass --overwrite", s.Path, inForce.Value, value)
 		case changes[s.Document] == nil:
 			changes[s.Document] = map[string]any{s.Path: s.Value}
@@ -180,7 +181,7 @@ func (m *keycloakMove) chooseSettings(ctx context.Context, c *client.Client) (ma
 }
 
 func (m *keycloakMove) addJourneys(ctx context.Context, c *client.Client) error {
-	if m.users.dryRun {
+	if m.users.DryRun {
 		m.printf("would add the built-in journeys %s", strings.Join(m.plan.Journeys, ", "))
 		return nil
 	}
@@ -256,18 +257,18 @@ func (m *keycloakMove) addClients(ctx context.Context, c *client.Client) (err er
 // importUsers imports each file of users. Invalid users in one file do not keep out the next file.
 func (m *keycloakMove) importUsers(ctx context.Context, c *client.Client) (err error) {
 	if m.canRead() {
-		if err := m.users.readPolicy(ctx, c, m.realmPath); err != nil {
+		if err := m.users.ReadPolicy(ctx, c, m.realmPath); err != nil {
 			return err
 		}
 	}
-	if m.users.dryRun { // the plan's setting has not been stored
-		m.users.mfaGroups = append(m.users.mfaGroups, userfile.MFAGroup)
+	if m.users.DryRun { // the plan's setting has not been stored
+		m.users.MFAGroups = append(m.users.MFAGroups, userfile.MFAGroup)
 	}
-	total := &userImportResult{DryRun: m.users.dryRun}
+	total := &userimport.Result{DryRun: m.users.DryRun}
 	for _, file := range m.source.UserFiles {
-		var result *userImportResult
+		var result *userimport.Result
 		if result, err = m.users.importFile(ctx, c, m.realmPath, file); result != nil {
-			total.add(file, result)
+			total.Add(file, result)
 		}
 		if err != nil {
 			break

@@ -15,9 +15,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"sojourn/cmd/internal/cli/command"
-	"sojourn/cmd/internal/textfile"
 	"sojourn/http/client"
+	"sojourn/http/manage/users"
 	"sojourn/http/wire"
+	"sojourn/internal/textencoding"
 	"sojourn/internal/users/identity"
 )
 
@@ -72,7 +73,11 @@ func newUsersAddCommand(env Env, member *command.Member) *cobra.Command {
 			}
 		}
 		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realm string) error {
-			err := createUserInGroups(ctx, env, c, realm, user, *groups)
+			if err := checkGroupFlag(*groups); err != nil {
+				return err
+			}
+			newGroups, err := users.Add(ctx, c, realm, user, *groups)
+			reportNewGroups(env, newGroups...)
 			if client.IsStatus(err, http.StatusConflict) {
 				err = fmt.Errorf("%w; to change an existing user, use \"sojourn users set\" or \"sojourn users passwd\"", err)
 			}
@@ -120,7 +125,7 @@ func readPassword(ctx context.Context, env Env) (wire.Password, error) {
 		}
 		return wire.Password(password), nil
 	}
-	line, err := bufio.NewReader(textfile.NewReader(io.LimitReader(env.Stdin, 64<<10))).ReadString('\n')
+	line, err := bufio.NewReader(textencoding.NewReader(io.LimitReader(env.Stdin, 64<<10))).ReadString('\n')
 	if err != nil && !errors.Is(err, io.EOF) {
 		return "", fmt.Errorf("read the password: %w", err)
 	}
@@ -148,7 +153,7 @@ type userRow struct {
 }
 
 func newUserRow(user wire.User) userRow {
-	role := userRole(user)
+	role := users.Role(user)
 	return userRow{user.Name, user.Realm, user.Status, role == roleAdministrator, user.LockedUntil, user.Attributes, role, isEmailVerified(user)}
 }
 
@@ -158,12 +163,12 @@ func newUsersListCommand(env Env, member *command.Member) *cobra.Command {
 	email := cmd.Flags().String("email", "", "list only the users with this email `ADDRESS`")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realm string) error {
-			users := c.Users(ctx, realm)
+			found := c.Users(ctx, realm)
 			if *email != "" {
-				users = c.UsersWithEmail(ctx, realm, *email)
+				found = c.UsersWithEmail(ctx, realm, *email)
 			}
 			var all []userRow
-			for user, err := range users {
+			for user, err := range found {
 				if err != nil {
 					return fmt.Errorf("list users of realm %s: %w", realm, err)
 				}

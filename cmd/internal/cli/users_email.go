@@ -10,8 +10,8 @@ import (
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/cmd/internal/doctor"
 	"sojourn/http/client"
+	"sojourn/http/manage/users"
 	"sojourn/http/wire"
-	"sojourn/internal/mail"
 	"sojourn/internal/users/identity"
 )
 
@@ -45,9 +45,9 @@ func (f *emailFlags) assignments() (args []string, err error) {
 
 // parseEmailFlag returns the trimmed value of --email, or a usage error if it is malformed.
 func parseEmailFlag(address string) (string, error) {
-	address = strings.TrimSpace(identity.StripInvisible(address))
-	if _, err := mail.NormalizeAddress(address); err != nil {
-		return "", command.UsageErrorf("--email: %q is not an email address: use the form bob@example.com", address)
+	address, err := users.ParseEmail(address)
+	if err != nil {
+		return "", command.UsageErrorf("--email: %v", err)
 	}
 	return address, nil
 }

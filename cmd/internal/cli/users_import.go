@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/http/client"
+	"sojourn/http/manage/userimport"
 	"sojourn/internal/users/identity"
 	"sojourn/internal/users/userfile"
 )
@@ -80,12 +80,12 @@ func newUsersImportCommand(env Env, member *command.Member) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		im.options.SourceRealm, im.options.RejectUnusablePasswords = *sourceRealm, true
-		if im.options.Fields, err = parseFieldMapping(*mappings, *dropped); err != nil {
+		im.Options.SourceRealm, im.Options.RejectUnusablePasswords = *sourceRealm, true
+		if im.Options.Fields, err = parseFieldMapping(*mappings, *dropped); err != nil {
 			return err
 		}
 		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realm string) error {
-			if err := im.readPolicy(ctx, c, realm); err != nil {
+			if err := im.ReadPolicy(ctx, c, realm); err != nil {
 				return err
 			}
 			result, err := im.importFile(ctx, c, realm, args[0])
@@ -125,7 +125,7 @@ func (f *userImportFlags) newImport(env Env) (*userImport, error) {
 		groups[group] = append(groups[group], group)
 	}
 	for _, mapping := range f.groupMappings {
-		from, to, ok := cutMapping(mapping)
+		from, to, ok := userimport.CutMapping(mapping)
 		if !ok {
 			return nil, fmt.Errorf("--map-group %q is not FROM=TO", mapping)
 		}
@@ -135,14 +135,15 @@ func (f *userImportFlags) newImport(env Env) (*userImport, error) {
 		}
 		groups[from] = targets
 	}
-	return &userImport{env: env, overwrite: f.overwrite, dryRun: f.dryRun, options: userfile.Options{Groups: groups, PlaintextPasswords: f.plaintextPasswords}}, nil
+	options := userfile.Options{Groups: groups, PlaintextPasswords: f.plaintextPasswords}
+	return &userImport{userimport.Importer{Options: options, Overwrite: f.overwrite, DryRun: f.dryRun}, env}, nil
 }
 
 // parseFieldMapping converts the values of --map and --drop to userfile.Options.Fields.
 func parseFieldMapping(mappings, dropped []string) (map[string][]string, error) {
 	fields := map[string][]string{}
 	for _, mapping := range mappings {
-		column, target, ok := cutMapping(mapping)
+		column, target, ok := userimport.CutMapping(mapping)
 		if !ok || target == "" {
 			return nil, fmt.Errorf("--map %q is not COLUMN=TARGET; to leave a column out, use --drop", mapping)
 		}
@@ -155,13 +156,4 @@ func parseFieldMapping(mappings, dropped []string) (map[string][]string, error) 
 		fields[column] = nil
 	}
 	return fields, nil
-}
-
-// cutMapping splits "FROM=TO" at the last "=", because FROM may be a distinguished name.
-func cutMapping(mapping string) (from, to string, ok bool) {
-	i := strings.LastIndexByte(mapping, '=')
-	if i <= 0 {
-		return "", "", false
-	}
-	return strings.TrimSpace(mapping[:i]), strings.TrimSpace(mapping[i+1:]), true
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"testing"
 
+	"sojourn/http/manage/userimport"
 	"sojourn/internal/testenv"
 )
 
@@ -13,7 +14,7 @@ func TestDryRunPredictsEmailConflicts(t *testing.T) {
 	o := openOffice(t)
 	importTable := func(rows string, flags ...string) (counts [4]int) {
 		_, stdout, stderr := o.as("", "login,email\n"+rows, append([]string{"users", "import", "-", "--json", "--realm", "/staff"}, flags...)...)
-		var result userImportResult
+		var result userimport.Result
 		if err := json.Unmarshal([]byte(stdout), &result); err != nil {
 			t.Fatalf("%v: %s", err, stderr)
 		}

@@ -7,19 +7,20 @@ import (
 	"strings"
 
 	"sojourn/cmd/internal/cli/command"
+	"sojourn/http/manage/userimport"
 	"sojourn/internal/users/userfile"
 )
 
-// print writes the result to standard error. The counts come first, because scripts read them.
-func (r *userImportResult) print(env Env) error {
+// printImportResult writes the result to standard error. The counts come first, because scripts read them.
+func printImportResult(env Env, r *userimport.Result) error {
 	w := env.Stderr
 	if r.DryRun {
 		fmt.Fprintf(w, "dry run: %d to add, %d to replace, %d there already, %d failed\n", r.Added, r.Replaced, r.Existing, r.Failed)
 	} else {
 		fmt.Fprintf(w, "%d added, %d replaced, %d there already, %d failed\n", r.Added, r.Replaced, r.Existing, r.Failed)
 	}
-	if r.uncertain > 0 {
-		fmt.Fprintf(w, "up to %d of the users counted as replaced or there already were added by a request that had to be repeated\n", r.uncertain)
+	if r.Uncertain > 0 {
+		fmt.Fprintf(w, "up to %d of the users counted as replaced or there already were added by a request that had to be repeated\n", r.Uncertain)
 	}
 	for _, f := range r.Errors {
 		fmt.Fprintln(w, command.Printable(f.Message))
@@ -27,15 +28,15 @@ func (r *userImportResult) print(env Env) error {
 	if more := r.Failed - len(r.Errors); more > 0 {
 		fmt.Fprintf(w, "and %d more\n", more)
 	}
-	if err := r.printFields(env); err != nil {
+	if err := printImportFields(env, r); err != nil {
 		return err
 	}
-	r.printFindings(w)
+	printImportFindings(w, r)
 	return nil
 }
 
-// printFields writes a table of how each column or field was interpreted.
-func (r *userImportResult) printFields(env Env) error {
+// printImportFields writes a table of how each column or field was interpreted.
+func printImportFields(env Env, r *userimport.Result) error {
 	if len(r.Fields) == 0 {
 		return nil
 	}
@@ -48,8 +49,8 @@ func (r *userImportResult) printFields(env Env) error {
 	})
 }
 
-// printFindings writes which data and entries were not imported, and what the operator has to do.
-func (r *userImportResult) printFindings(w io.Writer) {
+// printImportFindings writes which data and entries were not imported, and what the operator has to do.
+func printImportFindings(w io.Writer, r *userimport.Result) {
 	hasUnnamedUsers := false
 	write := func(prefix string, findings []userfile.Finding) {
 		for _, f := range findings {

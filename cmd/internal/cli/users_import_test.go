@@ -13,6 +13,7 @@ import (
 
 	"sojourn/actors/callback"
 	"sojourn/http/client"
+	"sojourn/http/manage/userimport"
 	"sojourn/http/wire"
 	"sojourn/internal/testenv"
 	"sojourn/internal/users/factor"
@@ -83,7 +84,7 @@ func TestImportedUsersSignIn(t *testing.T) {
 			}
 			args = append(args, "--drop", "password")
 		}
-		var result userImportResult
+		var result userimport.Result
 		if err := json.Unmarshal([]byte(o.must("", "", args...)), &result); err != nil || result.Added == 0 {
 			t.Fatalf("%s: %+v, %v", file.Name(), result, err)
 		}
@@ -106,7 +107,7 @@ func TestImportWarnsOfInvalidAddresses(t *testing.T) {
 	testenv.SkipInRaceRun(t, "the member is another process")
 	t.Parallel()
 	_, _, stderr := openOffice(t).as("", "login,email\na,a@example.com\nb,b.example.com\nc,C <c@example.com>\n", "users", "import", "-", "--dry-run")
-	if !strings.Contains(stderr, warningInvalidEmail+" (2 users, such as b)") {
+	if !strings.Contains(stderr, userimport.WarningInvalidEmail+" (2 users, such as b)") {
 		t.Errorf("no warning:\n%s", stderr)
 	}
 }

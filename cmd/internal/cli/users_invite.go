@@ -13,6 +13,7 @@ import (
 
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/http/client"
+	"sojourn/http/manage/users"
 	"sojourn/http/wire"
 )
 
@@ -88,8 +89,15 @@ func explainInvitationError(ctx context.Context, c *client.Client, action string
 // the user if necessary.
 func inviteUser(ctx context.Context, env Env, c *client.Client, user wire.User, email string, options wire.InvitationRequest) error {
 	if email != "" {
-		if err := ensureInvitee(ctx, env, c, user, email); err != nil {
+		added, err := users.EnsureInvitee(ctx, c, user.Realm, wire.User{Name: user.Name, Attributes: map[string][]string{"mail": {email}}})
+		if errors.Is(err, users.ErrOtherEmail) {
+			err = fmt.Errorf(`%w; choose another name, or change the address with "sojourn users set"`, err)
+		}
+		if err != nil {
 			return fmt.Errorf("invite %s to realm %s: %w", user.Name, user.Realm, err)
+		}
+		if added {
+			fmt.Fprintf(env.Stderr, "added %s to realm %s\n", command.Printable(user.Name), user.Realm)
 		}
 	}
 	invitation, err := c.InviteUser(ctx, user.Realm, user.Name, options)
@@ -110,20 +118,4 @@ func inviteUser(ctx context.Context, env Env, c *client.Client, user wire.User, 
 		fmt.Fprintln(env.Stdout, invitation.Link)
 	}
 	return nil
-}
-
-// ensureInvitee creates a user with the given email address, unless the user exists. It fails if the
-// existing user has another address, so that a name collision does not invite the wrong person.
-func ensureInvitee(ctx context.Context, env Env, c *client.Client, user wire.User, email string) error {
-	existing, err := c.User(ctx, user.Realm, user.Name)
-	if client.IsStatus(err, http.StatusNotFound) {
-		if err = c.CreateUser(ctx, user.Realm, wire.User{Name: user.Name, Status: statusActive, Attributes: map[string][]string{"mail": {email}}}); err == nil {
-			fmt.Fprintf(env.Stderr, "added %s to realm %s\n", command.Printable(user.Name), user.Realm)
-		}
-		return err
-	}
-	if addresses := existing.Attributes["mail"]; err == nil && (len(addresses) == 0 || !strings.EqualFold(addresses[0], email)) {
-		return errors.New(`the user exists and does not have this email address; choose another name, or change the address with "sojourn users set"`)
-	}
-	return err
 }

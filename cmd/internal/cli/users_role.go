@@ -9,9 +9,9 @@ import (
 
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/http/client"
+	"sojourn/http/manage/users"
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
-	"sojourn/internal/users/identity"
 )
 
 // roleAdministrator is the name of the administrator role. Unlike other roles, it is stored in the
@@ -25,34 +25,15 @@ func addRoleFlag(cmd *cobra.Command, defaultRole string) *string {
 // setUserRole sets the fields of user that assign the named role, without contacting the server. An
 // empty role changes nothing, and an unknown role is a usage error.
 func setUserRole(user *wire.User, role string) error {
+	if role == "" {
+		return nil
+	}
 	parsed, err := realm.ParseRole(role)
-	switch {
-	case role == "":
-	case err != nil || parsed == realm.User:
+	if err != nil || parsed == realm.User {
 		return command.UsageErrorf("--role: %q is not a role: use reader, support or administrator", role)
-	case parsed == realm.Administrator:
-		user.Admin = new(true)
-	default:
-		if user.Attributes == nil {
-			user.Attributes = map[string][]string{}
-		}
-		user.Attributes[identity.AttributeRole] = []string{parsed.String()}
 	}
+	users.AssignRole(user, parsed)
 	return nil
-}
-
-// userRole returns the name of the user's role, or "" if the user has none. Earlier releases do not
-// return the Role field, so userRole falls back to the Admin flag and the role attribute.
-func userRole(user wire.User) string {
-	switch values := user.Attributes[identity.AttributeRole]; {
-	case user.Role != "":
-		return user.Role
-	case user.Admin != nil && *user.Admin:
-		return roleAdministrator
-	case len(values) > 0:
-		return strings.ToLower(values[0])
-	}
-	return ""
 }
 
 func newUsersPromoteCommand(env Env, member *command.Member) *cobra.Command {
@@ -86,7 +67,8 @@ func newUsersDemoteCommand(env Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
 		Use: "demote NAME", Short: "Remove a user's role and end the user's sessions", Args: command.RequireArgs("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			user := wire.User{Name: args[0], Admin: new(false), Attributes: map[string][]string{identity.AttributeRole: {}}}
+			user := wire.User{Name: args[0]}
+			users.AssignRole(&user, realm.User)
 			return updateUserRole(cmd.Context(), env, member, "demote", user, "is no longer an administrator")
 		},
 	}
@@ -100,17 +82,14 @@ func updateUserRole(ctx context.Context, env Env, member *command.Member, verb s
 		if err != nil {
 			return reportUserChange(env, realmPath, verb, user.Name, "", err)
 		}
-		if user.Admin == nil && before.Admin != nil && *before.Admin {
-			user.Admin = new(false)
-		}
-		if verb == "demote" && userRole(before) != roleAdministrator {
+		if verb == "demote" && users.Role(before) != roleAdministrator {
 			successMessage = "now has no role"
 		}
-		after, err := c.UpdateUser(ctx, realmPath, user)
+		after, err := c.UpdateUser(ctx, realmPath, users.ReplaceRole(before, user))
 		if err != nil {
 			return reportUserChange(env, realmPath, verb, user.Name, "", err)
 		}
-		if actualRole := userRole(after); actualRole != userRole(user) {
+		if actualRole := users.Role(after); actualRole != users.Role(user) {
 			return fmt.Errorf("%s still has the role %s through a group: remove the user from the group, or change the settings roles.* of realm %s", user.Name, actualRole, realmPath)
 		}
 		return reportUserChange(env, realmPath, verb, user.Name, successMessage, nil)

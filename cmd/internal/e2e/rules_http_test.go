@@ -23,6 +23,9 @@ func httpRules() importRules {
 			"http/page/form":        {"internal/language", "http/wire", "actors/callback", "actors/node"},
 			"http/outbound":         {"internal/mail", "internal/realm", "actors/script", "cts/session"},
 
+			"http/manage/users":      {"http/client", "http/wire", "internal/mail", "internal/realm", "internal/users/identity"},
+			"http/manage/userimport": {"http/client", "http/wire", "internal/mail", "internal/textencoding", "internal/users/identity", "internal/users/userfile"},
+
 			"http/console":             {"http/console/*"},
 			"http/console/*":           {"http/console/*", "http/manage/*", "http/api", "http/client", "http/clientstatus", "http/logbook", "http/wire", "internal/realm", "cts/session"},
 			"http/console/consoletest": {"http/api", "http/api/apitest", "http/console/ui", "http/logbook", "http/wire", "internal/realm", "internal/users/identity", "cts/session"},

@@ -34,6 +34,7 @@ func internalRules() importRules {
 			"internal/realm/settings",
 			"internal/redact",
 			"internal/stringprep",
+			"internal/textencoding",
 			"internal/unavailable",
 			"internal/users/factor",
 			"internal/users/identity",

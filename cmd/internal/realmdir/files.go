@@ -16,6 +16,7 @@ import (
 	"sojourn/cmd/internal/shortform"
 	"sojourn/cmd/internal/textfile"
 	"sojourn/internal/realm"
+	"sojourn/internal/textencoding"
 )
 
 // These limits apply to a directory of realm or journey files.
@@ -202,8 +203,8 @@ func decodeFile(f realmFile) (d decodedFile, errs []fileError) {
 	if len(f.raw) > tree.MaxFileSize {
 		return d, singleError(0, fmt.Errorf("larger than %d bytes", tree.MaxFileSize))
 	}
-	text, err := textfile.Decode(f.raw)
-	if encodingErr, ok := errors.AsType[*textfile.Error](err); ok {
+	text, err := textencoding.Decode(f.raw)
+	if encodingErr, ok := errors.AsType[*textencoding.Error](err); ok {
 		return d, singleError(encodingErr.Line, encodingErr.Err)
 	}
 	if err != nil {

@@ -12,8 +12,8 @@ import (
 
 	"sojourn/actors/tree"
 	"sojourn/cmd/internal/shortform"
-	"sojourn/cmd/internal/textfile"
 	"sojourn/internal/realm"
+	"sojourn/internal/textencoding"
 )
 
 // maxReportedErrors is the maximum number of unreadable files that an error message lists.
@@ -135,7 +135,7 @@ func (r *fileReader) readExport(name string) (export []byte, skip bool, err erro
 	if err != nil || isUnrelatedYAML(name, raw) {
 		return nil, err == nil, err
 	}
-	text, err := textfile.Decode(raw)
+	text, err := textencoding.Decode(raw)
 	if err != nil {
 		return nil, false, err
 	}
@@ -155,7 +155,7 @@ func (r *fileReader) read(name string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return textfile.Decode(raw)
+	return textencoding.Decode(raw)
 }
 
 // readRaw returns the bytes of the named file. If no file has exactly that name, it falls back to a

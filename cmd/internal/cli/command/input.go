@@ -7,7 +7,7 @@ import (
 	"os"
 
 	"sojourn/cmd/internal/config"
-	"sojourn/cmd/internal/textfile"
+	"sojourn/internal/textencoding"
 )
 
 // ReadFile returns the text in the file at path as UTF-8. It returns an error if the content
@@ -42,8 +42,8 @@ func InputName(path string) string {
 // readText reads r as text, converted to UTF-8, and returns an error if it exceeds limit bytes.
 // name identifies the input in errors.
 func readText(r io.Reader, name string, limit int64) ([]byte, error) {
-	data, err := io.ReadAll(io.LimitReader(textfile.NewReader(r), limit+1))
-	var encodingErr *textfile.Error
+	data, err := io.ReadAll(io.LimitReader(textencoding.NewReader(r), limit+1))
+	var encodingErr *textencoding.Error
 	switch {
 	case errors.As(err, &encodingErr):
 		return nil, fmt.Errorf("%s: %w", name, err)

@@ -11,7 +11,7 @@ import (
 	"github.com/muesli/cancelreader"
 	"golang.org/x/term"
 
-	"sojourn/cmd/internal/textfile"
+	"sojourn/internal/textencoding"
 )
 
 // Terminal prompts the user for input on an interactive terminal.
@@ -91,6 +91,6 @@ func (t *Terminal) readInRawMode(ctx context.Context, read func() (string, error
 	case err != nil && !errors.Is(err, term.ErrPasteIndicator):
 		return "", fmt.Errorf("read from the terminal: %w", err)
 	}
-	decoded, err := textfile.Decode([]byte(line))
+	decoded, err := textencoding.Decode([]byte(line))
 	return string(decoded), err
 }

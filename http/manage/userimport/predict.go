@@ -1,4 +1,4 @@
-package cli
+package userimport
 
 import (
 	"slices"
@@ -7,9 +7,9 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// importPredictor holds the names and email addresses of a realm's users, to predict the server's
+// predictor holds the names and email addresses of a realm's users, to predict the server's
 // report in a dry run. The zero value stands for an empty realm.
-type importPredictor struct {
+type predictor struct {
 	uniqueEmail bool                         // the realm setting account.uniqueEmail
 	users       map[string]identity.Identity // by identity.Key of the name
 	// holders lists, by identity.Key of an email address, the keys of the users who have or had it.
@@ -17,7 +17,7 @@ type importPredictor struct {
 }
 
 // predict counts the user in an entry of the file as the server would.
-func (p *importPredictor) predict(report *wire.ImportReport, entry int, user identity.Identity, overwrite bool) {
+func (p *predictor) predict(report *wire.ImportReport, entry int, user identity.Identity, overwrite bool) {
 	user.Name = identity.StripInvisible(user.Name)
 	before, exists := p.users[identity.Key(user.Name)]
 	if exists && !overwrite {
@@ -27,7 +27,7 @@ func (p *importPredictor) predict(report *wire.ImportReport, entry int, user ide
 	after := withEmailsOf(before, user)
 	if err := p.checkEmails(before, after); err != nil {
 		report.Failed++
-		if len(report.Errors) < maxReportedImportErrors {
+		if len(report.Errors) < maxReportedErrors {
 			report.Errors = append(report.Errors, wire.ImportError{Line: entry, Message: err.Error()})
 		}
 		return
@@ -41,7 +41,7 @@ func (p *importPredictor) predict(report *wire.ImportReport, entry int, user ide
 }
 
 // checkEmails returns an error if the change gives a user a name or an address that is taken.
-func (p *importPredictor) checkEmails(before, after identity.Identity) error {
+func (p *predictor) checkEmails(before, after identity.Identity) error {
 	if !p.uniqueEmail {
 		return nil
 	}
@@ -59,7 +59,7 @@ func (p *importPredictor) checkEmails(before, after identity.Identity) error {
 }
 
 // store records a user's name and email addresses.
-func (p *importPredictor) store(user identity.Identity) {
+func (p *predictor) store(user identity.Identity) {
 	if p.users == nil {
 		p.users, p.holders = map[string]identity.Identity{}, map[string][]string{}
 	}

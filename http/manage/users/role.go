@@ -1,0 +1,48 @@
+package users
+
+import (
+	"strings"
+
+	"sojourn/http/wire"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
+)
+
+// Role returns the name of the user's role, or "" if the user has none. Earlier releases do not return
+// the Role field, so Role falls back to the Admin flag and the role attribute.
+func Role(user wire.User) string {
+	switch values := user.Attributes[identity.AttributeRole]; {
+	case user.Role != "":
+		return user.Role
+	case user.Admin != nil && *user.Admin:
+		return realm.Administrator.String()
+	case len(values) > 0:
+		return strings.ToLower(values[0])
+	}
+	return ""
+}
+
+// AssignRole sets the fields of user that assign a role, without contacting the server. realm.User
+// removes the role, which also revokes the user's sessions.
+func AssignRole(user *wire.User, role realm.Role) {
+	if role == realm.Administrator {
+		user.Admin = new(true)
+		return
+	}
+	if user.Attributes == nil {
+		user.Attributes = map[string][]string{}
+	}
+	user.Attributes[identity.AttributeRole] = []string{role.String()}
+	if role == realm.User {
+		user.Admin, user.Attributes[identity.AttributeRole] = new(false), []string{}
+	}
+}
+
+// ReplaceRole returns the update that replaces the role of the user stored with the role that AssignRole
+// has set in update.
+func ReplaceRole(stored, update wire.User) wire.User {
+	if update.Admin == nil && stored.Admin != nil && *stored.Admin {
+		update.Admin = new(false)
+	}
+	return update
+}
