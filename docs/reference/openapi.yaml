@@ -729,6 +729,46 @@ paths:
         '412': {$ref: '#/components/responses/PreconditionFailed'}
         default: {$ref: '#/components/responses/Error'}
 
+  /json/realms/{realm}/groups/{group}/usage:
+    parameters:
+      - {$ref: '#/components/parameters/Realm'}
+      - {name: group, in: path, required: true, schema: {type: string}}
+    get:
+      tags: [Groups]
+      operationId: getGroupUsage
+      summary: List what depends on a group
+      description: Requires the reader role.
+      responses:
+        '200':
+          description: The role, MFA requirement, OAuth clients and identity providers.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/GroupUsage'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/users/{username}/groups/usage:
+    parameters:
+      - {$ref: '#/components/parameters/Realm'}
+      - {name: username, in: path, required: true, schema: {type: string}}
+    get:
+      tags: [Groups]
+      operationId: getUserGroupUsage
+      summary: List what depends on the groups of a user
+      description: Requires the reader role.
+      responses:
+        '200':
+          description: The role, MFA requirement, OAuth clients and identity providers.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/GroupUsage'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+
   /json/realms/{realm}/groups/{group}/members:
     parameters:
       - {$ref: '#/components/parameters/Realm'}
@@ -3652,6 +3692,20 @@ components:
         username: {type: string}
         groupname: {type: string}
         _providers: {type: array, items: {type: string}, description: The identity providers that grant the membership.}
+        _fullName: {type: string, description: The member's full name.}
+        _email: {type: string, description: The member's first email address.}
+    GroupUsage:
+      type: object
+      required: [requiresMfa, applicationCount]
+      properties:
+        role: {type: string, enum: [administrator, support, reader], description: The role that the realm's settings give the members.}
+        requiresMfa: {type: boolean, description: Whether the setting mfa.groups lists the group.}
+        applicationCount: {type: integer, description: The number of active OAuth clients that list the group as an allowed group.}
+        applications:
+          type: array
+          description: The first 100 of those OAuth clients.
+          items: {type: object, properties: {_id: {type: string}, name: {type: string}}}
+        identityProviders: {type: array, items: {type: string}, description: The identity providers that map one of their groups to the group.}
     Success: {type: object, required: [success], properties: {success: {type: boolean}}}
     BooleanResult: {type: object, required: [result], properties: {result: {type: boolean}}}
     Empty: {type: object, maxProperties: 0}

@@ -323,30 +323,39 @@ func doJSON[T any](ctx context.Context, c *Client, req request) (out T, err erro
 // queryPages yields all results of a paginated query, and fetches further pages as needed. An error
 // ends the sequence.
 func queryPages[T any](ctx context.Context, c *Client, req request) iter.Seq2[T, error] {
-	req.method, req.admin = http.MethodGet, true
 	return func(yield func(T, error) bool) {
 		for cookie := ""; ; {
-			if req.query = maps.Clone(req.query); cookie != "" {
-				req.query.Set("_pagedResultsCookie", cookie)
-			}
-			page, err := doJSON[struct {
-				Result []T    `json:"result"`
-				Cookie string `json:"pagedResultsCookie"`
-			}](ctx, c, req)
+			results, next, err := fetchPageAt[T](ctx, c, req, cookie, 0)
 			if err != nil {
 				yield(*new(T), err)
 				return
 			}
-			for _, result := range page.Result {
+			for _, result := range results {
 				if !yield(result, nil) {
 					return
 				}
 			}
-			if cookie = page.Cookie; cookie == "" {
+			if cookie = next; cookie == "" {
 				return
 			}
 		}
 	}
+}
+
+// fetchPageAt returns the page of a query's results that starts at cursor, and the next page's cursor.
+func fetchPageAt[T any](ctx context.Context, c *Client, req request, cursor string, size int) (results []T, next string, err error) {
+	req.method, req.admin, req.query = http.MethodGet, true, maps.Clone(req.query)
+	if cursor != "" {
+		req.query.Set("_pagedResultsCookie", cursor)
+	}
+	if size > 0 {
+		req.query.Set("_pageSize", strconv.Itoa(size))
+	}
+	page, err := doJSON[struct {
+		Result []T    `json:"result"`
+		Cookie string `json:"pagedResultsCookie"`
+	}](ctx, c, req)
+	return page.Result, page.Cookie, err
 }
 
 // matchAllQuery returns the query parameters for a filter that matches every resource.

@@ -24,9 +24,35 @@ func (c *Client) Groups(ctx context.Context, realm string) iter.Seq2[wire.Group,
 	return queryPages[wire.Group](ctx, c, request{path: realmPath(realm) + "/groups", query: matchAllQuery(), version: groupsVersion})
 }
 
+// GroupsPage returns one page of the groups whose names or descriptions contain text, and the cursor of
+// the next page, which is empty after the last.
+func (c *Client) GroupsPage(ctx context.Context, realm, text, cursor string, size int) (groups []wire.Group, next string, err error) {
+	query := matchAllQuery()
+	if text != "" {
+		query.Set("_queryFilter", "_id co "+quoteFilterValue(text)+" or description co "+quoteFilterValue(text))
+	}
+	return fetchPageAt[wire.Group](ctx, c, request{path: realmPath(realm) + "/groups", query: query, version: groupsVersion}, cursor, size)
+}
+
+// GroupUsage returns what depends on a group's name.
+func (c *Client) GroupUsage(ctx context.Context, realm, name string) (wire.GroupUsage, error) {
+	return doJSON[wire.GroupUsage](ctx, c, request{method: http.MethodGet, path: groupPath(realm, name) + "/usage", version: groupsVersion, admin: true})
+}
+
+// UserGroupUsage is like GroupUsage for all groups of a user.
+func (c *Client) UserGroupUsage(ctx context.Context, realm, username string) (wire.GroupUsage, error) {
+	return doJSON[wire.GroupUsage](ctx, c, request{method: http.MethodGet, path: userPath(realm, username) + "/groups/usage", version: groupsVersion, admin: true})
+}
+
 // Group returns one group. It returns an *Error with status 404 if the group does not exist.
 func (c *Client) Group(ctx context.Context, realm, name string) (wire.Group, error) {
 	return doJSON[wire.Group](ctx, c, request{method: http.MethodGet, path: groupPath(realm, name), version: groupsVersion, admin: true})
+}
+
+// GroupWithoutMembers is like Group, but the server does not read the list of members.
+func (c *Client) GroupWithoutMembers(ctx context.Context, realm, name string) (wire.Group, error) {
+	query := url.Values{"_fields": {"username,realm,cn,description,_stableId,_memberCount,_role,_deleting,_renamingTo"}}
+	return doJSON[wire.Group](ctx, c, request{method: http.MethodGet, path: groupPath(realm, name), query: query, version: groupsVersion, admin: true})
 }
 
 // CreateGroup creates a group. It returns an *Error with status 409 if the group already exists.
@@ -45,7 +71,12 @@ func (c *Client) CreateGroup(ctx context.Context, realm, name string, fields wir
 
 // UpdateGroup changes an existing group. It returns an *Error with status 404 if there is none.
 func (c *Client) UpdateGroup(ctx context.Context, realm, name string, fields wire.GroupFields) (wire.Group, error) {
-	g, _, err := c.putGroup(ctx, realm, name, fields, map[string]string{"If-Match": "*"})
+	return c.UpdateGroupIfMatch(ctx, realm, name, "", fields)
+}
+
+// UpdateGroupIfMatch is like UpdateGroup, but fails with status 412 unless the group has the revision rev.
+func (c *Client) UpdateGroupIfMatch(ctx context.Context, realm, name, rev string, fields wire.GroupFields) (wire.Group, error) {
+	g, _, err := c.putGroup(ctx, realm, name, fields, ifMatchHeader(rev))
 	return g, err
 }
 
@@ -80,11 +111,38 @@ func (c *Client) DeleteGroup(ctx context.Context, realm, name string) error {
 // RenameGroup renames a group, which keeps its ID and members. If it fails after the server has
 // started, the server finishes the rename by itself.
 func (c *Client) RenameGroup(ctx context.Context, realm, name, newName string) error {
-	body, err := amjson.Marshal(map[string]string{"name": newName})
+	req, err := renameGroupRequest(newName)
 	if err != nil {
 		return err
 	}
-	return c.removeGroup(ctx, realm, name, request{method: http.MethodPost, query: url.Values{"_action": {"rename"}}, body: body})
+	return c.removeGroup(ctx, realm, name, req)
+}
+
+func renameGroupRequest(newName string) (request, error) {
+	body, err := amjson.Marshal(map[string]string{"name": newName})
+	return request{method: http.MethodPost, query: url.Values{"_action": {"rename"}}, body: body}, err
+}
+
+// StartDeleteGroup is like DeleteGroup, but makes one request, which fails with status 412 unless the
+// group has the revision rev. done is false if the server is still removing members.
+func (c *Client) StartDeleteGroup(ctx context.Context, realm, name, rev string) (done bool, err error) {
+	return c.startRemoval(ctx, realm, name, rev, request{method: http.MethodDelete})
+}
+
+// StartRenameGroup is to RenameGroup what StartDeleteGroup is to DeleteGroup.
+func (c *Client) StartRenameGroup(ctx context.Context, realm, name, rev, newName string) (done bool, err error) {
+	req, err := renameGroupRequest(newName)
+	if err != nil {
+		return false, err
+	}
+	return c.startRemoval(ctx, realm, name, rev, req)
+}
+
+// startRemoval sends one request to delete or rename a group, and reports whether that has finished.
+func (c *Client) startRemoval(ctx context.Context, realm, name, rev string, req request) (done bool, err error) {
+	req.path, req.version, req.admin, req.header = groupPath(realm, name), groupsVersion, true, ifMatchHeader(rev)
+	resp, err := c.doChecked(ctx, req)
+	return resp.status != http.StatusAccepted, err
 }
 
 // removeGroup repeats a request to delete or rename a group until the server has finished. The
@@ -94,15 +152,14 @@ func (c *Client) removeGroup(ctx context.Context, realm, name string, req reques
 	if err != nil {
 		return err
 	}
-	req.path, req.version, req.admin, req.header = groupPath(realm, name), groupsVersion, true, map[string]string{"If-Match": g.Rev}
 	started, sent := g.Deleting || g.RenamingTo != "", false
 	return c.cfg.Retry.Do(ctx, func() error {
 		for {
-			resp, err := c.doChecked(ctx, req)
+			done, err := c.startRemoval(ctx, realm, name, g.Rev, req)
 			if (started || sent) && IsStatus(err, http.StatusNotFound) || started && IsStatus(err, http.StatusPreconditionFailed) {
 				return nil // the server has finished by itself
 			}
-			if sent = true; err != nil || resp.status != http.StatusAccepted {
+			if sent = true; err != nil || done {
 				return err
 			}
 			started = true
@@ -118,6 +175,12 @@ func (c *Client) GroupMembers(ctx context.Context, realm, name string) iter.Seq2
 // UserGroups lists the groups that a user is a member of.
 func (c *Client) UserGroups(ctx context.Context, realm, username string) ([]wire.Membership, error) {
 	return fetchResults[wire.Membership](ctx, c, request{method: http.MethodGet, path: userPath(realm, username) + "/groups", query: matchAllQuery(), version: usersVersion})
+}
+
+// GroupMembersPage returns one page of a group's members, and the cursor of the next page, which is empty
+// after the last.
+func (c *Client) GroupMembersPage(ctx context.Context, realm, name, cursor string, size int) (members []wire.Membership, next string, err error) {
+	return fetchPageAt[wire.Membership](ctx, c, request{path: groupPath(realm, name) + "/members", query: matchAllQuery(), version: groupsVersion}, cursor, size)
 }
 
 // AddGroupMember adds a user to an existing group. It succeeds if the user is already a member.

@@ -63,7 +63,7 @@ func (c *Client) CreateUser(ctx context.Context, realm string, u wire.User) erro
 // removes an attribute), status and password. It returns an *Error with status 404 if the user does
 // not exist.
 func (c *Client) UpdateUser(ctx context.Context, realm string, u wire.User) (wire.User, error) {
-	return c.updateUser(ctx, realm, u, nil)
+	return c.updateUser(ctx, realm, "", u, nil)
 }
 
 // SetPassword sets a user's password. The user's sessions end, unless keepSessions is true or the
@@ -85,7 +85,7 @@ func (c *Client) setPassword(ctx context.Context, realm string, u wire.User, kee
 	if keepSessions {
 		query.Set("keepSessions", "true")
 	}
-	_, err := c.updateUser(ctx, realm, u, query)
+	_, err := c.updateUser(ctx, realm, "", u, query)
 	return err
 }
 
@@ -115,14 +115,14 @@ func (c *Client) RemoveDevice(ctx context.Context, realm, name string, kind wire
 
 // updateUser changes the fields that are set in u for the existing user u.Name, and returns the
 // updated user. It never creates a user.
-func (c *Client) updateUser(ctx context.Context, realm string, u wire.User, query url.Values) (wire.User, error) {
+func (c *Client) updateUser(ctx context.Context, realm, rev string, u wire.User, query url.Values) (wire.User, error) {
 	body, err := u.MarshalJSON()
 	if err != nil {
 		return wire.User{}, err
 	}
 	return doJSON[wire.User](ctx, c, request{
 		method: http.MethodPut, path: userPath(realm, u.Name), version: usersVersion, admin: true, body: body,
-		query: query, header: map[string]string{"If-Match": "*"},
+		query: query, header: ifMatchHeader(rev),
 	})
 }
 
@@ -148,6 +148,26 @@ func mayNeedHashing(line []byte) bool {
 	return slices.ContainsFunc([]string{`password"`, `"_hash":"{`, `"_hash":"$pbkdf2`, `"_hash":"$1$`, `"_hash":"$apr1$`, `"_hash":"$5$`, `"_hash":"$6$`}, func(part string) bool {
 		return bytes.Contains(line, []byte(part))
 	})
+}
+
+// importCost returns how much one line counts toward maxBatchCost.
+func importCost(line []byte) int {
+	if mayNeedHashing(line) {
+		return hashingLineCost
+	}
+	return 1
+}
+
+// CutImportBatch splits the input of ImportUsers after the lines that fit into one request.
+func CutImportBatch(lines []byte) (batch, rest []byte) {
+	end, cost := 0, 0
+	for line := range bytes.Lines(lines) {
+		if cost += importCost(line); end > 0 && (cost > maxBatchCost || end+len(line) > maxBatchBytes) {
+			break
+		}
+		end += len(line)
+	}
+	return lines[:end], lines[end:]
 }
 
 // MaxImportLine is the maximum length of one line of a user import in bytes, including the newline.
@@ -186,10 +206,7 @@ func (c *Client) ImportUsers(ctx context.Context, realm string, r io.Reader, ove
 	lines := bufio.NewScanner(r)
 	lines.Buffer(nil, MaxImportLine)
 	for lines.Scan() {
-		cost := 1
-		if mayNeedHashing(lines.Bytes()) {
-			cost = hashingLineCost
-		}
+		cost := importCost(lines.Bytes())
 		if batchCost+cost > maxBatchCost || batch.Len()+len(lines.Bytes()) > maxBatchBytes {
 			if err := flush(); err != nil {
 				return total, err

@@ -43,4 +43,26 @@ type Membership struct {
 	// Providers lists the identity providers that grant the membership. It is empty for a
 	// membership that no provider can withdraw.
 	Providers []string `json:"_providers,omitempty"`
+	// FullName and Email describe the user in a list of a group's members.
+	FullName string `json:"_fullName,omitempty"`
+	Email    string `json:"_email,omitempty"`
+}
+
+// GroupUsage reports the configuration of a realm that refers to a group by its name.
+type GroupUsage struct {
+	// Role is the administrative role of the group's members, if any.
+	Role        string `json:"role,omitempty"`
+	RequiresMFA bool   `json:"requiresMfa"`
+	// ApplicationCount counts the active OAuth clients that list the group as an allowed group.
+	// Applications lists the first 100 of them.
+	ApplicationCount int                `json:"applicationCount"`
+	Applications     []GroupApplication `json:"applications,omitempty"`
+	// IdentityProviders lists the identity providers that map one of their groups to the group.
+	IdentityProviders []string `json:"identityProviders,omitempty"`
+}
+
+// GroupApplication is an OAuth client that depends on a group.
+type GroupApplication struct {
+	ID   string `json:"_id"`
+	Name string `json:"name"`
 }

@@ -210,6 +210,13 @@ func IsAttribute(name string) bool {
 	return !strings.HasPrefix(name, "_")
 }
 
+// SuggestsSecret reports whether an attribute's name suggests that it holds a secret. Scripts can store
+// anything in a profile.
+func SuggestsSecret(attribute string) bool {
+	name := strings.ToLower(attribute)
+	return slices.ContainsFunc([]string{"password", "secret", "key", "token", "credential"}, func(word string) bool { return strings.Contains(name, word) })
+}
+
 // parseSingleValue decodes a JSON value that must hold at most one scalar, which may be wrapped in
 // a list. present is false for null and for an empty list. name is used in error messages.
 func parseSingleValue(name string, value []byte) (str string, present bool, err error) {

@@ -168,6 +168,8 @@ sojourn users passwd alice --password-stdin --must-change`,
 		"users set": `sojourn users set alice mail=alice@example.com sn=
 sojourn users set alice --group staff`,
 		"users remove-device": `sojourn users remove-device alice oath`,
+		"users unlink":        `sojourn users unlink alice google`,
+		"users revoke-client": `sojourn users revoke-client alice grafana`,
 		"users rename":        `sojourn users rename alice alice.lee`,
 		"users duplicates":    `sojourn users duplicates --realm /alpha`,
 		"users delete":        `sojourn users delete alice`,

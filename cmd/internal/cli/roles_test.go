@@ -123,6 +123,8 @@ func tried(o *office) [][]string {
 		{"users passwd --must-change", "anna", "--password-stdin", in},
 		{"users set", "anna", "mail=anna@example.com", in},
 		{"users remove-device", "anna", "oath", in},
+		{"users unlink", "anna", "office", in},
+		{"users revoke-client", "anna", "grafana", in},
 		{"users enable", "anna", in},
 		{"users disable", "anna", in},
 		{"users promote", "anna", in},

@@ -36,7 +36,7 @@ func newUsersCommand(env Env) *cobra.Command {
 		newUsersPasswdCommand(env, member), newUsersShowCommand(env, member), newUsersSetCommand(env, member), newUsersRenameCommand(env, member), newUsersDuplicatesCommand(env, member),
 		newUsersRemoveDeviceCommand(env, member),
 		newUsersPromoteCommand(env, member), newUsersDemoteCommand(env, member), newUsersDeleteCommand(env, member), newUsersImportCommand(env, member), newUsersExportCommand(env, member),
-		newUsersInviteCommand(env, member),
+		newUsersInviteCommand(env, member), newUsersRevokeClientCommand(env, member), newUsersUnlinkCommand(env, member),
 	)
 }
 
@@ -161,11 +161,17 @@ func newUsersListCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{Use: "list", Short: "List the users of a realm", Args: command.RequireArgs()}
 	asJSON := command.JSONFlag(cmd)
 	email := cmd.Flags().String("email", "", "list only the users with this email `ADDRESS`")
+	search := cmd.Flags().String("search", "", "list only the users with a name or an email address that starts with this `TEXT`")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		if *email != "" && *search != "" {
+			return command.UsageErrorf("pass either --email or --search")
+		}
 		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realm string) error {
 			found := c.Users(ctx, realm)
 			if *email != "" {
 				found = c.UsersWithEmail(ctx, realm, *email)
+			} else if *search != "" {
+				found = searchUsers(ctx, env, c, realm, *search)
 			}
 			var all []userRow
 			for user, err := range found {

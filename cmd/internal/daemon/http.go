@@ -224,7 +224,7 @@ func (d *Daemon) newAPIHandler(
 
 			Invitations: d.invitationsConfig(listenAddr),
 		},
-		groups.Config{Groups: d.groups},
+		groups.Config{Groups: d.groups, User: allUsers.Identity, Clients: catalog.ActiveClients},
 		admin.Config{
 			Documents:          stores,
 			Users:              stores,

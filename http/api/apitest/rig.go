@@ -23,6 +23,7 @@ import (
 	"sojourn/cts/sessions"
 	"sojourn/http/api"
 	"sojourn/http/api/admin"
+	"sojourn/http/api/groups"
 	"sojourn/http/api/login"
 	"sojourn/http/api/session"
 	"sojourn/http/api/users"
@@ -78,13 +79,14 @@ type Config struct {
 	Login   login.Config
 	Session session.Config
 	Users   users.Config
+	Groups  groups.Config
 	Admin   admin.Config
 	Ops     admin.Cluster
 }
 
 // Modules returns the configured API modules, for passing to api.New.
 func (c Config) Modules() []api.Module {
-	return []api.Module{c.Login, c.Session, c.Users, c.Admin, c.Ops}
+	return []api.Module{c.Login, c.Session, c.Users, c.Groups, c.Admin, c.Ops}
 }
 
 // New returns a test fixture (Rig) that serves the REST API from in-memory stores, with the realms
@@ -134,6 +136,7 @@ func New(t testing.TB, edit ...func(*Config)) *Rig {
 		},
 		Session: session.Config{Store: r.Store, Users: r.Users, RevokeAll: editor.RevokeAll, Changes: sessions.NewFeed(1), Ready: r.Ready, BeginStream: beginCanceledStream},
 		Users:   users.Config{Store: r.Users, Editor: editor, Sessions: r.Store, Grants: r.Grants, Client: r.Grants.Client, Rand: rand.Reader, Stream: r.Users.Stream, Exported: r.Users.Exported},
+		Groups:  r.groupsConfig(editor),
 		Admin: admin.Config{
 			Documents: r.Docs, Users: r.Users, Sessions: r.Store, Archive: &Backup{}, Changes: r.Changes, Clients: r.Clients,
 			ProcessSettings: realm.DefaultDeployment(), NodeTypes: nodes.Builtin(), CheckWebhook: func(realm.Webhook) error { return nil },

@@ -3,20 +3,28 @@
 package groups
 
 import (
+	"context"
 	"errors"
 	"net/http"
 
 	"sojourn/actors/groups"
 	"sojourn/http/api"
+	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
 
 // Config holds the dependencies of the groups API module.
-type Config struct{ Groups *groups.Service }
+type Config struct {
+	Groups *groups.Service
+	// User returns a user, who may be in an LDAP directory.
+	User func(ctx context.Context, r realm.Name, name string) (identity.Identity, error)
+	// Clients returns the active OAuth clients of a realm, sorted by ID.
+	Clients func(ctx context.Context, r realm.Name) ([]*realm.Client, error)
+}
 
 // Mount implements api.Module.
 func (c Config) Mount() (api.RouteTable, error) {
-	if c.Groups == nil {
+	if c.Groups == nil || c.User == nil || c.Clients == nil {
 		return api.RouteTable{}, errors.New("groups: every field is required")
 	}
 	versions := []string{"1.2", "2.1", "3.0", "4.0"}
@@ -29,11 +37,13 @@ func (c Config) Mount() (api.RouteTable, error) {
 				{Method: "PUT", Path: "{name}", Access: api.Admin, Run: c.putGroup},
 				{Method: "DELETE", Path: "{name}", Access: api.Admin, Run: c.deleteGroup},
 				{Method: "POST", Path: "{name}", Action: "rename", Access: api.Admin, Run: c.renameGroup},
+				{Method: "GET", Path: "{name}/usage", Access: api.Reader, Run: c.readGroupUsage},
 				{Method: "GET", Path: "{name}/members", Access: api.Reader, Run: c.queryMembers},
 				{Method: "PUT", Path: "{name}/members/{username}", Access: api.Admin, Run: c.addMember},
 				{Method: "DELETE", Path: "{name}/members/{username}", Access: api.Admin, Run: c.removeMember},
 			}},
 			{Name: "users", Versions: versions, Operations: []api.Operation{
+				{Method: "GET", Path: "{id}/groups/usage", Access: api.Reader, Run: c.readUserGroupUsage},
 				{Method: "POST", Path: "{id}/groups", Action: "updateMemberships", Access: api.Admin, Run: c.updateMemberships},
 			}},
 		},

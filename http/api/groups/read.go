@@ -1,12 +1,15 @@
 package groups
 
 import (
+	"strings"
+
 	"sojourn/actors/groups"
 	"sojourn/http/api"
 	"sojourn/http/wire"
 	"sojourn/internal/amjson"
 	"sojourn/internal/filter"
 	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // maxPageSize limits the groups or members in one page of query results.
@@ -37,7 +40,8 @@ func (c Config) writeGroup(r *api.Request, name string, created bool, location s
 		return err
 	}
 	w := toWireGroup(r, g)
-	if g.Members <= groups.MaxListed {
+	fields := r.Query.Get("_fields")
+	if g.Members <= groups.MaxListed && (fields == "" || strings.Contains(fields, "*") || strings.Contains(fields, "members")) {
 		members, err := c.Groups.Members(r.Context(), r.Realm, name, "", groups.MaxListed)
 		if err != nil {
 			return err
@@ -127,7 +131,10 @@ func (c Config) queryMembers(r *api.Request) error {
 	}
 	page := make([]wire.Membership, len(members))
 	for n, user := range members {
-		page[n] = wire.Membership{ID: user.Name, Username: user.Name, Group: group, Providers: user.GroupProviders(group)}
+		page[n] = wire.Membership{
+			ID: user.Name, Username: user.Name, Group: group, Providers: user.GroupProviders(group),
+			FullName: user.FullName(), Email: user.FirstValue(identity.AttributeEmail),
+		}
 	}
 	return writePage(r, page, cookie)
 }

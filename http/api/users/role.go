@@ -3,7 +3,6 @@ package users
 import (
 	"errors"
 	"maps"
-	"slices"
 	"strings"
 
 	"sojourn/actors/account"
@@ -42,9 +41,7 @@ func redactForRole(user identity.Identity, role realm.Role) identity.Identity {
 	}
 	user.Attributes = maps.Clone(user.Attributes)
 	maps.DeleteFunc(user.Attributes, func(name string, _ []string) bool {
-		name = strings.ToLower(name)
-		return realm.IsCredentialAttribute(name) || name == strings.ToLower(string(factor.Profiles)) ||
-			slices.ContainsFunc([]string{"password", "secret", "key", "token", "credential"}, func(word string) bool { return strings.Contains(name, word) })
+		return realm.IsCredentialAttribute(name) || strings.EqualFold(name, string(factor.Profiles)) || wire.SuggestsSecret(name)
 	})
 	return user
 }

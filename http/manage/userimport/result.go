@@ -29,19 +29,16 @@ type Result struct {
 
 	HasFactors bool `json:"-"` // whether a user in the file has a second factor
 	Uncertain  int  `json:"-"` // see wire.ImportReport.Uncertain
-
-	invalidEmailUsers []string // the users who have a malformed email address
 }
 
-// finish adds the server's report and the interpretation of the file.
-func (r *Result) finish(report wire.ImportReport, interpretation userfile.Interpretation) {
-	r.Added, r.Replaced, r.Existing, r.Failed = report.Created, report.Replaced, report.Existing, r.Failed+report.Failed
-	r.Interpretation, r.Uncertain = interpretation, report.Uncertain
-	if len(r.invalidEmailUsers) > 0 {
-		r.Warnings = append(r.Warnings, userfile.Finding{Text: WarningInvalidEmail, Users: r.invalidEmailUsers})
-	}
-	for _, e := range report.Errors { // the server's line numbers equal the entry numbers in the input file
-		r.Errors = append(r.Errors, Failure{e.Line, fmt.Sprintf("entry %d: %s", e.Line, e.Message)})
+// addReport adds the server's report on a batch that followed entriesBefore other entries. Each entry is
+// one line of a batch.
+func (r *Result) addReport(report wire.ImportReport, entriesBefore int) {
+	r.Added, r.Replaced, r.Existing, r.Failed = r.Added+report.Created, r.Replaced+report.Replaced, r.Existing+report.Existing, r.Failed+report.Failed
+	r.Uncertain += report.Uncertain
+	for _, e := range report.Errors {
+		entry := entriesBefore + e.Line
+		r.Errors = append(r.Errors, Failure{entry, fmt.Sprintf("entry %d: %s", entry, e.Message)})
 	}
 	slices.SortStableFunc(r.Errors, func(a, b Failure) int { return a.Entry - b.Entry })
 }

@@ -3,21 +3,16 @@
 package userimport
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
-	"iter"
 	"net/http"
 	"slices"
 	"strings"
 
 	"sojourn/http/client"
 	"sojourn/http/wire"
-	"sojourn/internal/mail"
-	"sojourn/internal/textencoding"
 	"sojourn/internal/users/identity"
 	"sojourn/internal/users/userfile"
 )
@@ -78,14 +73,11 @@ func (im *Importer) ReadPolicy(ctx context.Context, c *client.Client, realm stri
 // are done. The result is nil if the import did not start. Invalid entries are counted in the result,
 // and are not an error.
 func (im *Importer) Import(ctx context.Context, c *client.Client, realm string, input io.Reader, progress func(done int)) (*Result, error) {
-	im.Options.Decode = textencoding.NewReader
-	file, err := userfile.NewReader(input, im.Options)
+	entries, err := im.openEntries(input)
 	if err != nil {
 		return nil, err
 	}
-	next, stop := iter.Pull2(file.Users())
-	defer stop()
-	entries := &entryReader{next: next, result: &Result{DryRun: im.DryRun, Errors: []Failure{}}}
+	defer entries.stop()
 	var report wire.ImportReport
 	if im.DryRun {
 		entries.onUser = func(user userfile.User) { im.predictor.predict(&report, entries.entry, user.Identity, im.Overwrite) }
@@ -95,11 +87,10 @@ func (im *Importer) Import(ctx context.Context, c *client.Client, realm string, 
 			progress(r.Created + r.Replaced + r.Existing + r.Failed + entries.result.Failed)
 		})
 	}
-	entries.result.finish(report, file.Interpretation())
 	if err != nil {
 		err = fmt.Errorf("import users: %w; it is safe to run the same import again", err)
 	}
-	return entries.result, err
+	return entries.finish(report), err
 }
 
 // ReviseWarnings adds and removes the warnings of a final result that depend on the realm's settings.
@@ -113,82 +104,6 @@ func (im *Importer) ReviseWarnings(result *Result) {
 	if im.mfaMode == "always" || slices.Contains(im.MFAGroups, userfile.MFAGroup) {
 		result.Warnings = slices.DeleteFunc(result.Warnings, func(f userfile.Finding) bool { return f.Text == userfile.WarningMFAGroup })
 	}
-}
-
-// WarningInvalidEmail is the text of the warning about malformed email addresses.
-const WarningInvalidEmail = "the email address of some users is not valid, so they receive no invitation or password reset: use the form bob@example.com"
-
-// maxReportedErrors is the maximum number of invalid entries that are reported individually.
-const maxReportedErrors = 100
-
-// entryReader is an io.Reader that converts parsed users to the JSON lines that client.ImportUsers
-// sends. An invalid or skipped entry becomes an empty line, so that line numbers equal entry
-// numbers.
-type entryReader struct {
-	next   func() (userfile.User, error, bool)
-	onUser func(userfile.User) // if set, it is called for each valid user
-	entry  int                 // number of the entry that was read last, starting at 1
-	line   bytes.Buffer        // unread part of the current entry's JSON line
-	result *Result
-}
-
-// Read reads the users of the import file as JSON, one line per user, and converts each entry of
-// the file on demand. An invalid entry is counted and yields an empty line instead of an error.
-func (r *entryReader) Read(p []byte) (int, error) {
-	if r.line.Len() == 0 {
-		user, err, ok := r.next()
-		if !ok {
-			return 0, io.EOF
-		}
-		r.entry++
-		if err == nil {
-			err = r.encodeUser(user)
-		}
-		switch {
-		case errors.Is(err, userfile.ErrNotUser):
-			r.result.Skipped++
-		case err != nil:
-			r.result.Failed++
-			if len(r.result.Errors) < maxReportedErrors {
-				r.result.Errors = append(r.result.Errors, Failure{r.entry, err.Error()})
-			}
-		}
-		r.line.WriteByte('\n')
-	}
-	return r.line.Read(p)
-}
-
-// encodeUser writes user as JSON to the line buffer. It writes nothing and returns an error if the
-// API would not accept the line.
-func (r *entryReader) encodeUser(user userfile.User) error {
-	record := wire.User{
-		Name: user.Name, StableID: user.SourceID, Attributes: user.Attributes, Hash: wire.Password(user.Hash), Password: wire.Password(user.Password), Status: string(user.Status),
-	}
-	if user.IsAdmin() {
-		record.Admin = &user.Admin
-		r.result.Administrators = append(r.result.Administrators, user.Name)
-	}
-	encoded, err := record.MarshalJSON()
-	switch {
-	case err != nil:
-		return fmt.Errorf("entry %d: %w", r.entry, err)
-	case len(encoded) >= client.MaxImportLine:
-		return fmt.Errorf("entry %d: the entry exceeds the limit of %d bytes", r.entry, client.MaxImportLine)
-	}
-	if r.onUser != nil {
-		r.onUser(user)
-	}
-	if slices.ContainsFunc(user.Values(identity.AttributeEmail), isInvalidEmail) {
-		r.result.invalidEmailUsers = append(r.result.invalidEmailUsers, user.Name)
-	}
-	r.result.HasFactors = r.result.HasFactors || user.HasSecondFactor()
-	r.line.Write(encoded)
-	return nil
-}
-
-func isInvalidEmail(address string) bool {
-	_, err := mail.NormalizeAddress(address)
-	return err != nil
 }
 
 // CutMapping splits "FROM=TO" at the last "=", because FROM may be a distinguished name.

@@ -1,6 +1,7 @@
 package identity
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strings"
@@ -19,6 +20,11 @@ const (
 // SearchAttributes returns the attributes by which a search finds a user, in addition to the username.
 func SearchAttributes() []string {
 	return []string{AttributeEmail, "givenName", "sn", "cn", "displayName"}
+}
+
+// FullName returns the name by which people know the user, or "" if the profile has none.
+func (i Identity) FullName() string {
+	return cmp.Or(i.FirstValue("displayName"), i.FirstValue("cn"), strings.TrimSpace(i.FirstValue("givenName")+" "+i.FirstValue("sn")))
 }
 
 // SearchKey normalizes text for a search. In addition to what Key does, it removes accents, treats

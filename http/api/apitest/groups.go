@@ -1,0 +1,70 @@
+package apitest
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"math"
+	"slices"
+	"time"
+
+	"sojourn/actors/account"
+	"sojourn/actors/groups"
+	groupsapi "sojourn/http/api/groups"
+	"sojourn/internal/realm"
+	"sojourn/internal/realm/settings"
+	"sojourn/internal/users/identity"
+)
+
+// groupsConfig returns the configuration of the groups API module on the rig's users and documents.
+func (r *Rig) groupsConfig(editor *account.Editor) groupsapi.Config {
+	store := groupStore{r.Docs, r.Users}
+	return groupsapi.Config{
+		Groups: &groups.Service{
+			Store: store, EditUser: editor.Apply, Rand: rand.Reader, Now: func() time.Time { return r.Now },
+			CheckRealm: func(realm.Name) error { return nil }, OnChange: func(groups.Event) {},
+		},
+		User: r.Users.Identity, Clients: store.clients,
+	}
+}
+
+// documents lets groupStore embed Documents without a field that hides the method of that name.
+type documents = Documents
+
+// groupStore is a groups.Store that reads all users for each query.
+type groupStore struct {
+	*documents
+	*Users
+}
+
+func (s groupStore) GroupMembers(ctx context.Context, r realm.Name, group, after string, limit int) ([]identity.Identity, error) {
+	users, err := s.Identities(ctx, r, after, math.MaxInt)
+	users = slices.DeleteFunc(users, func(user identity.Identity) bool { return !user.InGroup(group) })
+	return users[:min(len(users), limit)], err
+}
+
+func (s groupStore) GroupSizes(ctx context.Context, r realm.Name) (map[string]int, error) {
+	users, err := s.Identities(ctx, r, "", math.MaxInt)
+	sizes := map[string]int{}
+	for _, user := range users {
+		for _, group := range user.Groups() {
+			sizes[group]++
+		}
+	}
+	return sizes, err
+}
+
+func (s groupStore) GroupSize(ctx context.Context, r realm.Name, group string) (spelling string, members int, err error) {
+	users, err := s.GroupMembers(ctx, r, group, "", math.MaxInt)
+	return group, len(users), err
+}
+
+// clients decodes the stored OAuth clients of a realm.
+func (s groupStore) clients(ctx context.Context, r realm.Name) (clients []*realm.Client, err error) {
+	stored, err := s.Documents(ctx, realm.KindClient, r)
+	for _, d := range stored {
+		client, decodeErr := settings.DecodeStoredClient(d.ID, d.Body)
+		clients, err = append(clients, client), errors.Join(err, decodeErr)
+	}
+	return clients, err
+}

@@ -1,0 +1,61 @@
+package groups
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"sojourn/actors/node"
+	"sojourn/http/api"
+	"sojourn/http/wire"
+	"sojourn/internal/realm"
+)
+
+// maxListedApplications limits the applications that a usage report names.
+const maxListedApplications = 100
+
+// readGroupUsage responds with what depends on the name of the group in the request path.
+func (c Config) readGroupUsage(r *api.Request) error {
+	g, err := c.Groups.Get(r.Context(), r.Realm, r.Path[0])
+	if err != nil {
+		return err
+	}
+	return c.writeUsage(r, []string{g.Name})
+}
+
+// readUserGroupUsage responds with what depends on the groups of the user in the request path.
+func (c Config) readUserGroupUsage(r *api.Request) error {
+	user, err := c.User(r.Context(), r.Realm, r.Path[0])
+	if err != nil {
+		return err
+	}
+	return c.writeUsage(r, user.GroupsAndDNs())
+}
+
+// writeUsage responds with the settings, active OAuth clients and identity providers that name one of
+// the groups.
+func (c Config) writeUsage(r *api.Request, groups []string) error {
+	clients, err := c.Clients(r.Context(), r.Realm)
+	if err != nil {
+		return err
+	}
+	namesGroup := func(names realm.AllowedGroups) bool { return len(names) > 0 && names.Allows(groups) }
+	usage := wire.GroupUsage{RequiresMFA: namesGroup(r.Settings.MFA.Groups)}
+	if role := r.Settings.Roles.HighestRole(groups); role > realm.User {
+		usage.Role = role.String()
+	}
+	for _, client := range clients {
+		if !namesGroup(client.AllowedGroups) {
+			continue
+		}
+		if usage.ApplicationCount++; len(usage.Applications) < maxListedApplications {
+			usage.Applications = append(usage.Applications, wire.GroupApplication{ID: client.ID, Name: cmp.Or(node.Localize(client.Name, r.Locales(), ""), client.ID)})
+		}
+	}
+	for _, provider := range r.Settings.IdentityProviders {
+		if slices.ContainsFunc(slices.Collect(maps.Values(provider.Sync.GroupMapping)), func(targets []string) bool { return namesGroup(targets) }) {
+			usage.IdentityProviders = append(usage.IdentityProviders, provider.Name)
+		}
+	}
+	return api.WriteJSON(r, usage)
+}
