@@ -22,7 +22,7 @@ func (r *Rig) groupsConfig(editor *account.Editor) groupsapi.Config {
 	return groupsapi.Config{
 		Groups: &groups.Service{
 			Store: store, EditUser: editor.Apply, Rand: rand.Reader, Now: func() time.Time { return r.Now },
-			CheckRealm: func(realm.Name) error { return nil }, OnChange: func(groups.Event) {},
+			CheckRealm: func(realm.Name) error { return nil }, OnChange: func(context.Context, groups.Event) {},
 		},
 		User: r.Users.Identity, Clients: store.clients,
 	}
