@@ -2,11 +2,13 @@ package catalog
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"time"
 
+	"sojourn/actors/journey"
 	"sojourn/internal/realm"
 	"sojourn/internal/realm/settings"
 )
@@ -20,6 +22,8 @@ type clientSet struct {
 	maxTokenLifetime time.Duration   // longest token lifetime that any client overrides
 
 	maxAccessTokenLifetime time.Duration // likewise, but only of access tokens
+
+	withLogoutURI map[string]*realm.Client // active clients with a back-channel logout URI, by ID
 }
 
 type cachedClient struct {
@@ -97,6 +101,27 @@ func (c *Catalog) AllowsClientOrigin(ctx context.Context, r realm.Name, origin s
 	return err == nil && set.origins[origin], err
 }
 
+// LogoutClients returns a realm's active OAuth clients that have a back-channel logout URI, by ID. It
+// also serves an inactive realm, and returns no clients for a deleted one. The result is shared and
+// must not be modified.
+func (c *Catalog) LogoutClients(ctx context.Context, r realm.Name) (map[string]*realm.Client, error) {
+	if r == "" { // the realm of a session that is known only by its ID
+		return nil, nil
+	}
+	cache, realmSettings, err := c.loadRealm(ctx, r)
+	if errors.Is(err, journey.ErrNoRealm) {
+		return nil, nil
+	}
+	if err != nil || realmSettings.Provider == nil {
+		return nil, err
+	}
+	set, err := c.loadClients(ctx, cache, r)
+	if err != nil {
+		return nil, err
+	}
+	return set.withLogoutURI, nil
+}
+
 // MaxTokenLifetime returns the longest lifetime of an access or refresh token for any client of the
 // realm. It returns zero if the realm issues no tokens.
 func (c *Catalog) MaxTokenLifetime(ctx context.Context, r realm.Name) (time.Duration, error) {
@@ -133,7 +158,7 @@ func (c *Catalog) loadClients(ctx context.Context, cache *realmCache, r realm.Na
 		if err != nil {
 			return nil, fmt.Errorf("read the clients of %s: %w", r, err)
 		}
-		set := &clientSet{byID: map[string]cachedClient{}, origins: map[string]bool{}}
+		set := &clientSet{byID: map[string]cachedClient{}, origins: map[string]bool{}, withLogoutURI: map[string]*realm.Client{}}
 		for _, d := range documents {
 			var client cachedClient
 			if old != nil {
@@ -160,6 +185,9 @@ func (c *clientSet) add(client cachedClient) {
 	c.maxAccessTokenLifetime = max(c.maxAccessTokenLifetime, client.AccessTokenLifetime)
 	if client.Disabled {
 		return
+	}
+	if client.BackchannelLogout.URI != "" {
+		c.withLogoutURI[client.ID] = client.Client
 	}
 	for _, origin := range client.Origins {
 		c.origins[origin] = true

@@ -142,6 +142,11 @@ func (s *Service) Open(ctx context.Context, kind Kind, encoded string) (Token, e
 	return t, s.checkNotRevoked(ctx, t)
 }
 
+// CheckGrant returns ErrInvalidToken if g has been revoked, by itself or through its session or user.
+func (s *Service) CheckGrant(ctx context.Context, g Grant) error {
+	return s.checkNotRevoked(ctx, Token{Grant: g})
+}
+
 // checkNotRevoked returns ErrInvalidToken if the token has been revoked individually, or through
 // its grant, its session or its user. A token without a grant ID cannot be revoked.
 func (s *Service) checkNotRevoked(ctx context.Context, t Token) error {

@@ -73,6 +73,9 @@ func (s *Service) createClientSide(ctx context.Context, sess session.Session) (s
 	if len(token) > session.MaxTokenBytes {
 		return session.CreateResult{}, newTokenSizeError(sess, len(token))
 	}
+	if err := s.config.Applications.RememberOwner(ctx, sess); err != nil {
+		return session.CreateResult{}, err
+	}
 	s.reportCreated(ctx, sess)
 	return session.CreateResult{Session: sess, Token: token}, nil
 }

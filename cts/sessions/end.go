@@ -13,10 +13,10 @@ import (
 // MaxEndBatch is the maximum number of sessions that one call can end.
 const MaxEndBatch = 500
 
-// End ends up to MaxEndBatch sessions, revokes their OAuth grants, and reports for each session
-// whether it existed. When it returns, no member accepts the sessions or their grants. As in
-// PingAM, a client-side session stays valid until it expires if its realm has disabled the
-// revocation list.
+// End ends up to MaxEndBatch sessions, revokes their OAuth grants, notifies their applications, and
+// reports for each session whether it existed. When it returns, no member accepts the sessions or
+// their grants. As in PingAM, a client-side session stays valid until it expires if its realm has
+// disabled the revocation list.
 func (s *Service) End(ctx context.Context, cause session.Cause, list ...session.Session) ([]bool, error) {
 	// Revoke the OAuth grants before the sessions. If this step fails, the sessions still exist, so
 	// the client can retry the logout.
@@ -111,7 +111,7 @@ func (s *Service) EndByHandle(ctx context.Context, cause session.Cause, handles 
 		for i, revocation := range revocations {
 			clientSide[i] = session.Session{ID: revocation.ID, ClientSide: true, Created: revocation.Until.Add(-time.Second), Policy: session.Policy{MaxSession: time.Second}}
 		}
-		if err := s.revokeGrants(ctx, cause, clientSide...); err != nil {
+		if err := s.revokeGrantsByHandle(ctx, cause, clientSide); err != nil {
 			return ended, err
 		}
 		if err := s.config.Store.Revoke(ctx, cause.Reason, revocations...); err != nil {
@@ -203,9 +203,13 @@ const maxClockSkew = 2 * time.Second
 
 // revokeAllForUsers revokes the users' client-side sessions, persistent cookies and OAuth grants
 // that were created before a cutoff, which is the current time plus cutoffOffset. retention is how
-// long after the cutoff the store keeps each revocation.
+// long after the cutoff the store keeps each revocation. The users' applications are notified first,
+// because the cutoff marks the whole operation as complete (AllEndedSince).
 func (s *Service) revokeAllForUsers(ctx context.Context, cause session.Cause, r realm.Name, cutoffOffset, retention time.Duration, usernames ...string) error {
 	for _, username := range usernames {
+		if err := s.config.Applications.NotifyUser(ctx, r, username); err != nil {
+			return err
+		}
 		cutoff := s.config.Now().Add(cutoffOffset)
 		if err := s.config.Store.RevokeBefore(ctx, session.UserKey(r, username), cutoff, cutoff.Add(retention)); err != nil {
 			return err

@@ -87,13 +87,27 @@ type Grants interface {
 	IssuesTokens(ctx context.Context, r realm.Name) (bool, error)
 }
 
+// Applications notifies the OAuth clients that got ID tokens in a session (back-channel logout). Its
+// methods return once the notifications are replicated, and do not wait for their delivery.
+type Applications interface {
+	// NotifySession notifies the applications of the session with the OIDC session ID sid.
+	NotifySession(ctx context.Context, r realm.Name, username string, sid session.ID, reason session.EndReason) error
+	// NotifyUser notifies the applications of all of a user's sessions, even of expired ones.
+	NotifyUser(ctx context.Context, r realm.Name, username string) error
+	// RememberOwner records the user of a new client-side session, if ResolveOwner may need it.
+	RememberOwner(ctx context.Context, sess session.Session) error
+	// ResolveOwner adds the user and the OIDC session ID, if they were recorded, to a client-side
+	// session that is known only by its handle.
+	ResolveOwner(ctx context.Context, sess session.Session) (session.Session, error)
+}
+
 // ForeignTokenReader decodes session tokens that another system, such as PingAM, has issued. Any
 // error means that the token is invalid. The returned session may have expired.
 type ForeignTokenReader interface {
 	Open(token string, now time.Time) (session.Session, error)
 }
 
-// Config holds the dependencies of a Service. Grants, CheckKeysCurrent, Foreign and
+// Config holds the dependencies of a Service. Grants, Applications, CheckKeysCurrent, Foreign and
 // OnClientSideEnded are optional.
 type Config struct {
 	Store  Store
@@ -101,6 +115,8 @@ type Config struct {
 	// Grants revokes a session's OAuth grants at logout. It may be nil if no grants are ever
 	// issued.
 	Grants Grants
+	// Applications may be nil if no application is ever notified of a logout.
+	Applications Applications
 	// Keys returns the keys that create and verify server-side session tokens. It is called for
 	// each token, because the MAC keys rotate.
 	Keys func() session.TokenKeys
@@ -151,6 +167,9 @@ func New(config Config) (*Service, error) {
 	}
 	if config.Grants == nil {
 		config.Grants = noGrants{}
+	}
+	if config.Applications == nil {
+		config.Applications = noApplications{}
 	}
 	return &Service{
 		config: config, codec: clientside.New(config.ClientSideKeys, config.Rand),

@@ -2868,6 +2868,40 @@ paths:
         '412': {$ref: '#/components/responses/PreconditionFailed'}
         default: {$ref: '#/components/responses/Error'}
 
+  /json/realms/{realm}/realm-config/sojourn/backchannel-logout:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [OAuth clients]
+      operationId: listLogoutStatuses
+      summary: List pending and failed back-channel logouts by client
+      parameters: [{$ref: '#/components/parameters/QueryFilter'}]
+      responses:
+        '200':
+          description: One entry for each active client that has a back-channel logout URI.
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Page'
+                properties: {result: {items: {$ref: '#/components/schemas/LogoutStatus'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/sojourn/backchannel-logout/{clientId}:
+    parameters: [{$ref: '#/components/parameters/Realm'}, {name: clientId, in: path, required: true, schema: {type: string}}]
+    get:
+      tags: [OAuth clients]
+      operationId: getLogoutStatus
+      summary: Get a client's pending and failed back-channel logouts
+      responses:
+        '200': {description: The client's deliveries., content: {application/json: {schema: {$ref: '#/components/schemas/LogoutStatus'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+
   /json/realms/{realm}/realm-config/services/SocialIdentityProviders:
     parameters: [{$ref: '#/components/parameters/Realm'}]
     get:
@@ -4005,6 +4039,26 @@ components:
                     after: {type: [string, number, boolean, array]}
                     secret: {type: boolean, description: The values are withheld.}
                     excerpt: {type: boolean, description: 'The values were too long, so `before` and `after` list only the removed and added lines.'}
+    LogoutStatus:
+      type: object
+      required: [_id, uri, pending, failures]
+      properties:
+        _id: {type: string, description: The client ID.}
+        uri: {type: string}
+        problem: {type: string, description: Why the server refuses to call the URI. Absent if the URI is allowed.}
+        pending: {type: integer, description: The number of notifications that wait for their first attempt or for a retry.}
+        failures:
+          type: array
+          description: The latest 100 notifications of the last 7 days whose last attempt has failed, newest first.
+          items:
+            type: object
+            required: [user, endedAt, attempts, error]
+            properties:
+              user: {type: string}
+              endedAt: {type: string, format: date-time}
+              attempts: {type: integer}
+              nextAttempt: {type: string, format: date-time, description: Absent if the notification has been abandoned.}
+              error: {type: string}
     EffectiveSetting:
       type: object
       required: [_id, document, setting, value, origin]
@@ -4262,6 +4316,8 @@ components:
         claims_parameter_supported: {type: boolean}
         request_parameter_supported: {type: boolean}
         request_uri_parameter_supported: {type: boolean}
+        backchannel_logout_supported: {type: boolean}
+        backchannel_logout_session_supported: {type: boolean}
         version: {type: string}
     JSONWebKey:
       type: object

@@ -75,6 +75,8 @@ admin	PATCH realm-config/services/sojourn
 admin	DELETE realm-config/services/sojourn
 admin	POST realm-config/services/sojourn?nextdescendents
 admin	GET realm-config/sojourn/settings
+admin	GET realm-config/sojourn/backchannel-logout
+admin	GET realm-config/sojourn/backchannel-logout/{id}
 admin	GET realm-config/sojourn/changes
 reader	GET realm-config/sojourn/source
 admin	PUT realm-config/sojourn/journeys/{name}

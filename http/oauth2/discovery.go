@@ -40,6 +40,9 @@ type providerMetadata struct {
 	RevocationAuth    []string `json:"revocation_endpoint_auth_methods_supported"`
 	IntrospectionAuth []string `json:"introspection_endpoint_auth_methods_supported"`
 
+	BackchannelLogout        bool `json:"backchannel_logout_supported"`
+	BackchannelLogoutSession bool `json:"backchannel_logout_session_supported"`
+
 	NamesIssuer        bool   `json:"authorization_response_iss_parameter_supported"`
 	ClaimsParameter    bool   `json:"claims_parameter_supported"`
 	RequestParameter   bool   `json:"request_parameter_supported"`
@@ -79,6 +82,7 @@ func buildMetadata(issuer string, provider *realm.Provider) providerMetadata {
 		GrantTypes:   []string{grantTypeCode, grantTypeRefresh, grantTypeClientCredentials, realm.GrantTypeDeviceCode},
 		SubjectTypes: []string{"public"}, Challenges: []string{pkceMethodS256}, Signing: signing,
 		ClientAuth: allMethods, ClientSigning: signing, RevocationAuth: allMethods, IntrospectionAuth: confidentialMethods,
+		BackchannelLogout: true, BackchannelLogoutSession: true,
 		NamesIssuer: true, Version: "3.0",
 	}
 }

@@ -209,7 +209,7 @@ func (s *stand) issueEachKind(t *testing.T) map[string]string {
 	s.mixed = true
 	opaque, _ := s.redeem(s.code(cookie))
 	s.mixed = false
-	other, _ := s.login("ann") // a logout with the ID token must not revoke the other tokens
+	other, otherSession := s.login("ann") // a logout with the ID token must not revoke the other tokens
 	forID, _ := s.redeem(s.code(other))
 	got, _ := s.redeem(s.code(cookie))
 	claims, parts := jwtPart(t, got.Access, 1), strings.Split(got.Access, ".")
@@ -225,6 +225,7 @@ func (s *stand) issueEachKind(t *testing.T) map[string]string {
 	return map[string]string{
 		"device-code": approved.deviceCode, "user-code": s.startDevice().userCode, "device approval": stored.Decision.Approval,
 		"code": s.code(cookie), "refresh": got.Refresh, "id": forID.IDToken, "jwt": got.Access, "opaque": opaque.Access, "session": string(cookie),
+		"logout":    s.signLogoutToken(otherSession),
 		"reference": claims["sojournGrant"].(string), "access claims with typ JWT": wrongType, "ID claims with typ at+jwt": asIDToken,
 		"altered": parts[0] + "." + base64.RawURLEncoding.EncodeToString(payload) + "." + parts[2], "unsigned": parts[0] + "." + parts[1] + ".",
 	}

@@ -167,21 +167,35 @@ func (s *Server) endHintedSession(r *api.Request, hint idTokenHint) error {
 			return err
 		}
 	}
-	grants, err := s.config.Grants.ListByUser(r.Context(), r.Realm, hint.Subject)
-	if err != nil {
-		return err
-	}
-	for _, g := range grants {
-		if !hint.matchesSession(g.Session) {
-			continue
-		}
-		if err := s.config.Grants.RevokeSession(r.Context(), g.Realm, g.Username, g.Session); err != nil {
+	if len(found) == 0 {
+		if err := s.endAbsentSession(r, hint); err != nil {
 			return err
 		}
-		break // one call revokes all grants of the session
 	}
 	if callerMatches {
 		r.ClearCookies()
 	}
 	return nil
+}
+
+// endAbsentSession revokes the tokens and notifies the applications of a session that has expired, or of
+// a client-side session whose cookie the request lacks. It finds the session through the records of its
+// grants and applications.
+func (s *Server) endAbsentSession(r *api.Request, hint idTokenHint) error {
+	sids, err := s.config.Logouts.SessionIDs(r.Context(), r.Realm, hint.Subject)
+	if err != nil {
+		return err
+	}
+	grants, err := s.config.Grants.ListByUser(r.Context(), r.Realm, hint.Subject)
+	if err != nil {
+		return err
+	}
+	for _, g := range grants {
+		sids = append(sids, g.Session)
+	}
+	i := slices.IndexFunc(sids, hint.matchesSession)
+	if i < 0 {
+		return nil
+	}
+	return s.config.Sessions.EndOIDCSession(r.Context(), session.Cause{Reason: session.Logout}, r.Realm, hint.Subject, sids[i])
 }

@@ -52,6 +52,7 @@ import (
 
 	"sojourn/actors/script"
 	"sojourn/cts/grant"
+	"sojourn/cts/logout"
 	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/http/clientstatus"
@@ -73,13 +74,15 @@ type Clients interface {
 	AllowsClientOrigin(ctx context.Context, r realm.Name, origin string) (bool, error)
 }
 
-// Signer signs ID tokens and JWT access tokens, and publishes the keys that verify them.
+// Signer signs ID tokens, JWT access tokens and logout tokens, and publishes the keys that verify them.
 type Signer interface {
 	// Sign returns claims as a JWT, signed with the active key for algorithm (RS256, PS256 or
 	// ES256).
 	Sign(ctx context.Context, algorithm string, claims []byte) (string, error)
 	// SignAccessToken is like Sign, but sets the typ header to AccessTokenType.
 	SignAccessToken(ctx context.Context, algorithm string, claims []byte) (string, error)
+	// SignLogoutToken is like Sign, but sets the typ header to LogoutTokenType.
+	SignLogoutToken(ctx context.Context, algorithm string, claims []byte) (string, error)
 	// Public returns the public keys for all tokens that may still be presented, and the keys that
 	// will soon become active. A key set is never modified after it has been returned.
 	Public(ctx context.Context) (*jose.JSONWebKeySet, error)
@@ -95,6 +98,9 @@ type Sessions interface {
 	// End ends the sessions and revokes the tokens issued in them. It returns once no member
 	// accepts any of them.
 	End(ctx context.Context, cause session.Cause, sessions ...session.Session) ([]bool, error)
+	// EndOIDCSession revokes the tokens that were issued under the OIDC session ID sid, and notifies
+	// their applications.
+	EndOIDCSession(ctx context.Context, cause session.Cause, r realm.Name, username string, sid session.ID) error
 }
 
 // Pages renders the HTML pages of the authorization and logout endpoints.
@@ -130,6 +136,7 @@ type Config struct {
 	Site     string
 	Clients  Clients
 	Grants   *grant.Service
+	Logouts  *logout.Service
 	Signer   Signer
 	Sessions Sessions
 	Pages    Pages
@@ -172,8 +179,8 @@ type Server struct {
 
 // New returns a Server, or an error if c lacks a required dependency.
 func New(c Config) (*Server, error) {
-	if c.Clients == nil || c.Grants == nil || c.Signer == nil || c.User == nil || c.Revocation == nil || c.Mixed == nil || c.Sessions == nil || c.Pages == nil || c.Activity == nil {
-		return nil, errors.New("oauth2: Clients, Grants, Signer, Sessions, Pages, Activity, User, Revocation and Mixed are required")
+	if c.Clients == nil || c.Grants == nil || c.Logouts == nil || c.Signer == nil || c.User == nil || c.Revocation == nil || c.Mixed == nil || c.Sessions == nil || c.Pages == nil || c.Activity == nil {
+		return nil, errors.New("oauth2: Clients, Grants, Logouts, Signer, Sessions, Pages, Activity, User, Revocation and Mixed are required")
 	}
 	c.Site = strings.TrimSuffix(c.Site, "/")
 	return &Server{c, newJWKSCache(c.Call), newClientSecretRateLimiter(), endpoints(), new(verifiedJWTs), newUserCodeLimiter(), new(pollTracker)}, nil

@@ -24,6 +24,7 @@ import (
 	"sojourn/cts/clientside"
 	"sojourn/cts/ctstest"
 	"sojourn/cts/grant"
+	"sojourn/cts/logout"
 	"sojourn/cts/session"
 	"sojourn/cts/sessions"
 	"sojourn/cts/token"
@@ -49,6 +50,9 @@ type stand struct {
 	mixed    bool         // the cluster has members of release 0.3.0
 
 	tokenWrites atomic.Int64
+
+	logouts     *logout.Service
+	logoutStore hookedStore
 }
 
 // countingStore counts the writes of generic tokens.
@@ -88,9 +92,17 @@ func newStand(t testing.TB) *stand {
 		Store: countingStore{s.store, &s.tokenWrites}, Keys: func() *grant.Keys { return sealing }, CheckKeysCurrent: func(context.Context) error { return s.outage }, Now: s.clock.Now, Rand: rand.Reader,
 		MaxLifetime: func(context.Context, realm.Name) (time.Duration, error) { return 7 * 24 * time.Hour, nil },
 	})
+	s.logoutStore.Store = s.store
+	s.logouts = logout.New(logout.Config{
+		Store: &s.logoutStore, Now: s.clock.Now, Rand: rand.Reader,
+		Clients: func(ctx context.Context, r realm.Name) (map[string]*realm.Client, error) {
+			return s.clients.withLogoutURI(ctx, r)
+		},
+	})
 	s.Rig = apitest.New(t, func(c *apitest.Config) {
 		s.sessions, err = sessions.New(sessions.Config{
 			Store: s.store, Realms: c.API.Realms, Keys: sessionKeys, ClientSideKeys: func() *clientside.Keys { return holders },
+			Grants: s.grants, Applications: s.logouts,
 			ServerID: "01", Audit: slog.New(slog.DiscardHandler), Now: s.clock.Now, Rand: rand.Reader,
 		})
 		if err != nil {
@@ -117,7 +129,7 @@ func newStand(t testing.TB) *stand {
 	}
 	s.Users.All["/alpha"] = map[string]identity.Identity{"ann": {Realm: "/alpha", Name: "ann"}, "bob": {Realm: "/alpha", Name: "bob"}}
 	served, err := oauth2.New(oauth2.Config{
-		Site: site, Clients: s.clients, Grants: s.grants, Signer: signer{}, Sessions: s.sessions, Pages: pages{}, Activity: s.Clients.Recorder, User: s.Users.Lookup,
+		Site: site, Clients: s.clients, Grants: s.grants, Logouts: s.logouts, Signer: signer{}, Sessions: s.sessions, Pages: pages{}, Activity: s.Clients.Recorder, User: s.Users.Lookup,
 		Revocation: s.revocation, Mixed: func() bool { return s.mixed },
 	})
 	if err != nil {

@@ -1,7 +1,6 @@
 package oauth2
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -210,7 +209,7 @@ func (tr tokenRequest) maxTokenLifetime() time.Duration {
 	return tr.provider.AccessTokenLifetime
 }
 
-// issueTokens builds the token response without writing to the store. The access token covers g,
+// issueTokens builds the token response without using up a code or token. The access token covers g,
 // which is fullGrant with possibly fewer scopes, and an ID token is added if g has the openid
 // scope. If withRefresh is set, a refresh token is added that covers fullGrant and has the sequence
 // number rotation.
@@ -246,7 +245,10 @@ func (tr tokenRequest) issueTokens(fullGrant, g grant.Grant, u user, code string
 	if err != nil {
 		return resp, err
 	}
-	resp.IDToken, err = tr.config.Signer.Sign(tr.r.Context(), cmp.Or(tr.client.IDTokenAlg, string(signingAlgorithms()[0])), claims)
+	if err := tr.trackAppSession(g, claims); err != nil {
+		return tokenResponse{}, err
+	}
+	resp.IDToken, err = tr.config.Signer.Sign(tr.r.Context(), idTokenAlgorithm(tr.client), claims)
 	return resp, err
 }
 

@@ -20,7 +20,8 @@ func newClientsCommand(env Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "clients", Short: "Manage OAuth 2.0 and OpenID Connect clients (applications)"}
 	member := command.AddRealmFlags(env, cmd)
 	return command.Group(cmd, newClientsAddCommand(env, member), newClientsListCommand(env, member), newClientsShowCommand(env, member), newClientsSetCommand(env, member),
-		newClientsRotateSecretCommand(env, member), newClientsStatusCommand(env, member), newClientsErrorsCommand(env, member), newClientsRemoveCommand(env, member))
+		newClientsRotateSecretCommand(env, member), newClientsStatusCommand(env, member), newClientsErrorsCommand(env, member), newClientsFailedLogoutsCommand(env, member),
+		newClientsRemoveCommand(env, member))
 }
 
 func newClientsListCommand(env Env, member *command.Member) *cobra.Command {
@@ -61,6 +62,7 @@ func newClientsShowCommand(env Env, member *command.Member) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			printNotes(env, clients.WarnOfLogoutProblems(ctx, c, app))
 			return printClient(ctx, env, c, app, preset, *asJSON)
 		})
 	}

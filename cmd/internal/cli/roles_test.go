@@ -161,6 +161,7 @@ func tried(o *office) [][]string {
 		{"clients show", "grafana", in},
 		{"clients set", "grafana", "--redirect=https://grafana.example.com/", in},
 		{"clients rotate-secret", "grafana", in},
+		{"clients failed-logouts", in},
 		{"mfa require", "--client=grafana", in},
 		{"mfa show", in},
 		{"mfa remove", "--client=grafana", in},

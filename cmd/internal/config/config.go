@@ -187,13 +187,13 @@ type Encryption struct {
 	KeyFile string `yaml:"keyFile"`
 }
 
-// Webhooks restricts the outgoing requests of logout webhooks, which realm administrators
-// configure.
+// Webhooks restricts the outgoing requests of logout webhooks and of back-channel logout, whose
+// URLs realm administrators configure.
 type Webhooks struct {
-	// Hosts lists the hosts, as "name" or "name:port", that webhooks may call without TLS or at
-	// loopback and link-local addresses. All other hosts require TLS and must not have such an
-	// address. This SSRF protection keeps realm administrators from reaching local services.
-	// Default: none.
+	// Hosts lists the hosts, as "name" or "name:port", that webhooks and back-channel logout may
+	// call without TLS or at loopback and link-local addresses. All other hosts require TLS and must
+	// not have such an address. This SSRF protection keeps realm administrators from reaching local
+	// services. Default: none.
 	Hosts []string `yaml:"hosts"`
 }
 

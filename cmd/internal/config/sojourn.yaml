@@ -146,11 +146,12 @@ encryption:
   # derived from the cluster secret.
   keyFile: ""
 
-# Outgoing requests of logout webhooks.
+# Outgoing requests of logout webhooks and back-channel logout.
 webhooks:
-  # Hosts, as NAME or NAME:PORT, that webhooks may call without TLS or at loopback
-  # and link-local addresses. All other hosts require HTTPS and cannot have such an
-  # address, which protects against server-side request forgery (SSRF).
+  # Hosts, as NAME or NAME:PORT, that webhooks and back-channel logout may call
+  # without TLS or at loopback and link-local addresses. All other hosts require
+  # HTTPS and cannot have such an address, which protects against server-side
+  # request forgery (SSRF).
   hosts: []
 
 # This section sets which hosts journey scripts and nodes may call, and which

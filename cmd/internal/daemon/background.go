@@ -9,8 +9,10 @@ import (
 
 	"sojourn/actors/catalog"
 	"sojourn/cluster/placement"
+	"sojourn/cts/logout"
 	"sojourn/cts/session"
 	"sojourn/cts/sessions"
+	"sojourn/cts/token"
 	"sojourn/http/outbound"
 	"sojourn/internal/realm"
 	"sojourn/internal/unavailable"
@@ -33,6 +35,9 @@ func (d *Daemon) startBackgroundTasks(catalog *catalog.Catalog) (stop func()) {
 	wg.Go(func() { d.compareClocks(ctx) })
 	listener := d.sessionFeed.Listen()
 	wg.Go(func() { d.auditSessionEvents(ctx, listener) })
+	endedSessions := d.sessionFeed.Listen()
+	wg.Go(func() { d.followEndedSessions(ctx, endedSessions) })
+	wg.Go(func() { d.logoutDispatcher.Run(ctx) })
 	wg.Go(func() { catalog.RunVersionGC(ctx) })
 	wg.Go(func() { d.registry.Run(ctx) })
 	wg.Go(func() { d.recordStandbys(ctx, isLeader) })
@@ -104,6 +109,7 @@ type storeSubscribers struct {
 	keys     *keyManager
 	sessions *sessions.Service
 	webhooks *outbound.Webhooks
+	logouts  *logout.Dispatcher
 }
 
 // onSessionEvent publishes a session event from the store to the feed of session changes. On the
@@ -118,6 +124,20 @@ func (d *storeEventDispatcher) onSessionEvent(e session.Event) {
 	d.changes.Publish(e)
 	if subs := d.subscribers.Load(); subs != nil && e.Kind == session.EventEnded && e.Local {
 		subs.webhooks.Ended(e.Session, e.Reason)
+	}
+}
+
+// onLogoutQueued passes a new back-channel logout notification to its dispatcher.
+func (d *storeEventDispatcher) onLogoutQueued(t token.Token) {
+	if subs := d.subscribers.Load(); subs != nil {
+		subs.logouts.Add(t)
+	}
+}
+
+// onLeadershipChange starts or stops the delivery of back-channel logout notifications.
+func (d *storeEventDispatcher) onLeadershipChange() {
+	if subs := d.subscribers.Load(); subs != nil {
+		subs.logouts.Restart()
 	}
 }
 
@@ -152,5 +172,6 @@ func (d *storeEventDispatcher) onDocumentChange(kind realm.DocumentKind, realmNa
 	}
 	if kind == "" {
 		subs.sessions.HandleRestore()
+		subs.logouts.Restart()
 	}
 }

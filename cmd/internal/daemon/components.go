@@ -65,6 +65,8 @@ func (d *Daemon) storeConfig(storeKey []byte, events *storeEventDispatcher) cts.
 		OnDocument:      events.onDocumentChange,
 		UniqueEmail:     events.requiresUniqueEmail,
 		OnSession:       events.onSessionEvent,
+		OnLogoutQueued:  events.onLogoutQueued,
+		OnLeadership:    events.onLeadershipChange,
 	}
 }
 
@@ -76,6 +78,7 @@ func (d *Daemon) sessionsConfig(catalog *catalog.Catalog, amTokens sessions.Fore
 		Store:             sessionStore{d.store},
 		Realms:            realmsWithFallback{catalog},
 		Grants:            d.grants,
+		Applications:      d.logouts,
 		Keys:              d.keys.SessionKeys,
 		ClientSideKeys:    d.keys.ClientSideKeys,
 		CheckKeysCurrent:  d.keys.Sync,

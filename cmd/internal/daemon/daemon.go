@@ -33,6 +33,7 @@ import (
 	"sojourn/cmd/internal/secret"
 	"sojourn/cts"
 	"sojourn/cts/grant"
+	"sojourn/cts/logout"
 	"sojourn/cts/sessions"
 	"sojourn/http/api/admin"
 	"sojourn/http/oauth2"
@@ -104,6 +105,9 @@ type Daemon struct {
 	notifier    *notify.Notifier // nil if this member cannot send email
 	journeys    *actors.Journeys
 	server      *server.Server // nil after Run has stopped the HTTP server
+
+	logouts          *logout.Service // back-channel logout
+	logoutDispatcher *logout.Dispatcher
 
 	groups          *groups.Service
 	changes         changeHistory
@@ -218,6 +222,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 		return nil, fmt.Errorf("start webhooks: %w", err)
 	}
 	d.addCleanup(withNilError(d.webhooks.Close))
+	d.openBackchannelLogout(catalog)
 	amTokens, err := newAMTokenReader(c.Migration, c.UserSuffix)
 	if err != nil {
 		return nil, err
@@ -225,7 +230,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	if d.sessions, err = sessions.New(d.sessionsConfig(catalog, amTokens, sessionLog)); err != nil {
 		return nil, fmt.Errorf("start session service: %w", err)
 	}
-	events.subscribers.Store(&storeSubscribers{d.changes, catalog, d.registry, d.keys, d.sessions, d.webhooks})
+	events.subscribers.Store(&storeSubscribers{d.changes, catalog, d.registry, d.keys, d.sessions, d.webhooks, d.logoutDispatcher})
 
 	// Build the components that logins need: password hashing, users, email, scripts and the
 	// journey engine.

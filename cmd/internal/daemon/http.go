@@ -230,6 +230,7 @@ func (d *Daemon) newAPIHandler(
 			Users:              stores,
 			Sessions:           d.sessions,
 			Archive:            stores,
+			Logouts:            logoutReporter{catalog, d.logouts, d.webhooks},
 			Clients:            clientStatuses{catalog, d.newMemberAdmin()},
 			Changes:            d.changes,
 			ProcessSettings:    shared,

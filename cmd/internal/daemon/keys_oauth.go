@@ -55,6 +55,11 @@ func (k *keyManager) SignAccessToken(ctx context.Context, algorithm string, clai
 	return k.signWithType(ctx, oauth2.AccessTokenType, algorithm, claims)
 }
 
+// SignLogoutToken is like Sign, for a back-channel logout token. It implements oauth2.Signer.
+func (k *keyManager) SignLogoutToken(ctx context.Context, algorithm string, claims []byte) (string, error) {
+	return k.signWithType(ctx, oauth2.LogoutTokenType, algorithm, claims)
+}
+
 func (k *keyManager) signWithType(ctx context.Context, typ jose.ContentType, algorithm string, claims []byte) (string, error) {
 	keys, err := k.ensureSigningKeys(ctx)
 	if err != nil {
@@ -124,7 +129,7 @@ func buildIDTokenSigners(ring clientside.Ring, derive clientside.DeriveFunc, now
 		if !signingKey.Active {
 			continue
 		}
-		for _, typ := range []jose.ContentType{idTokenType, oauth2.AccessTokenType} {
+		for _, typ := range []jose.ContentType{idTokenType, oauth2.AccessTokenType, oauth2.LogoutTokenType} {
 			signers[signerID{signingKey.Algorithm, typ}], err = jose.NewSigner(jose.SigningKey{Algorithm: jose.SignatureAlgorithm(signingKey.Algorithm), Key: key}, new(jose.SignerOptions).WithType(typ))
 			if err != nil {
 				return nil, nil, fmt.Errorf("prepare key for %s: %w", signingKey.Algorithm, err)

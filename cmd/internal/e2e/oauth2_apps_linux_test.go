@@ -96,7 +96,7 @@ func applications(t *testing.T) string {
 func TestApplications(t *testing.T) {
 	programs := applications(t)
 	front := newFront(t)
-	login, members := front.site, founded(t, 3, "--set", "http.publicURL="+front.site)
+	login, members := front.site, founded(t, 3, "--set", "http.publicURL="+front.site, "--set", "webhooks.hosts=127.0.0.1")
 	for _, m := range members {
 		front.hosts = append(front.hosts, m.HTTP)
 	}
@@ -106,6 +106,7 @@ func TestApplications(t *testing.T) {
 	}
 	t.Run("express-oauth2-jwt-bearer", func(t *testing.T) { testJWTBearerAPI(t, members, login, programs) })
 	t.Run("command line", func(t *testing.T) { testCommandLineApps(t, members[0], login, programs) })
+	t.Run("express-openid-connect", func(t *testing.T) { testSingleLogout(t, members, login, programs) })
 	t.Run("zitadel", func(t *testing.T) { testZitadel(t, members[0], login, programs) })
 
 	const back = "http://127.0.0.1:1/back"

@@ -35,7 +35,7 @@ type signers struct {
 }
 
 // newSigners starts members, of which the second may run another program.
-func newSigners(t *testing.T, second string) *signers {
+func newSigners(t *testing.T, second string, flags ...string) *signers {
 	t.Helper()
 	binary, err := build()
 	must(t, err)
@@ -50,7 +50,7 @@ func newSigners(t *testing.T, second string) *signers {
 	s.runs(second)
 	s.Fleet, err = fleet.Start(t.Context(), fleet.Config{
 		Binary: binary, PreviousBinary: s.program, Dir: dir, SecretFile: secretFile, Members: 3, FirstMemberArgs: []string{"--dev"},
-		Args: []string{"--set", "limits.minFreeDisk=64MiB", "--set", "http.publicURL=http://login.example.com"},
+		Args: append([]string{"--set", "limits.minFreeDisk=64MiB", "--set", "http.publicURL=http://login.example.com"}, flags...),
 	})
 	must(t, err)
 	t.Cleanup(func() { must(t, s.Close()) })

@@ -8,6 +8,7 @@ func ctsRules() importRules {
 			"cts/clientside": {"cts/session", "internal/hmacpool", "internal/realm"},
 			"cts/sessions":   {"cts/session", "cts/token", "cts/clientside", "internal/realm"},
 			"cts/grant":      {"cts/session", "cts/token", "cts/clientside", "internal/codec", "internal/users/identity", "internal/realm"},
+			"cts/logout":     {"cts/session", "cts/token", "internal/codec", "internal/users/identity", "internal/realm"},
 			"cts/record":     {"cts/session", "cts/token", "internal/codec", "internal/users/identity", "internal/realm"},
 			"cts":            {"cluster/placement", "cts/session", "cts/token", "cts/record", "cts/internal/*", "internal/users/identity", "internal/users/password", "internal/realm", "internal/actorsystem", "internal/telemetry"},
 			"cts/internal/*": {"cluster/placement", "cluster/quorum", "cluster/clock", "cluster/incarnation", "internal/codec", "internal/actorsystem", "internal/telemetry", "cts/session", "cts/token", "cts/record", "cts/internal/*", "internal/users/identity", "internal/realm"},

@@ -18,7 +18,7 @@ func httpRules() importRules {
 			"http/logbook":          {},
 			"http/server":           {"internal/telemetry", "http/wire"},
 			"http/forwardauth":      {"http/api", "actors/account", "internal/users/identity", "actors/journey", "internal/realm", "cts/session"},
-			"http/oauth2":           {"internal/amjson", "http/api", "http/wire", "http/clientstatus", "cts/grant", "cts/session", "cts/token", "actors/account", "internal/users/identity", "actors/journey", "internal/realm", "actors/script", "internal/ratelimit"},
+			"http/oauth2":           {"internal/amjson", "http/api", "http/wire", "http/clientstatus", "cts/grant", "cts/logout", "cts/session", "cts/token", "actors/account", "internal/users/identity", "actors/journey", "internal/realm", "actors/script", "internal/ratelimit"},
 			"http/page":             {"http/page/*", "internal/language", "http/api", "http/logbook", "http/wire", "actors/account", "actors/callback", "actors/journey", "actors/node", "internal/realm", "cts/session"},
 			"http/page/form":        {"internal/language", "http/wire", "actors/callback", "actors/node"},
 			"http/outbound":         {"internal/mail", "internal/realm", "actors/script", "cts/session"},

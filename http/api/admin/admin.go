@@ -60,6 +60,7 @@ type Config struct {
 	Users     Users
 	Sessions  Sessions
 	Archive   Archive
+	Logouts   Logouts
 	Clients   ClientStatuses
 	Changes   Changes
 	// ProcessSettings are the global settings from this process's configuration file. Stored
@@ -97,7 +98,7 @@ const treesPath = "authentication/authenticationtrees/"
 // settings operations of global-config. All operations except listing realms require an
 // administrator.
 func (c Config) Mount() (api.RouteTable, error) {
-	if c.Documents == nil || c.Users == nil || c.Sessions == nil || c.Archive == nil || c.Changes == nil || c.Clients == nil || c.NodeTypes == nil || c.CheckWebhook == nil || c.CheckScript == nil || c.CheckDraft == nil {
+	if c.Documents == nil || c.Users == nil || c.Sessions == nil || c.Archive == nil || c.Logouts == nil || c.Changes == nil || c.Clients == nil || c.NodeTypes == nil || c.CheckWebhook == nil || c.CheckScript == nil || c.CheckDraft == nil {
 		return api.RouteTable{}, errors.New("admin: every field is required")
 	}
 	nodes := c.nodeHandler()
@@ -126,6 +127,7 @@ func (c Config) Mount() (api.RouteTable, error) {
 	realmOps = append(realmOps, c.emailTemplateHandler().operations("emailTemplates")...)
 	realmOps = append(realmOps, c.webhookHandler().operations("webhooks")...)
 	realmOps = append(realmOps, c.clientOperations()...)
+	realmOps = append(realmOps, c.logoutOperations()...)
 	realmOps = append(realmOps, c.providerOperations()...)
 	realmOps = append(realmOps, c.settingsOperations(false)...)
 	globalOps := append(c.realmOperations(), c.settingsOperations(true)...)

@@ -85,7 +85,7 @@ func Add(ctx context.Context, c *client.Client, realmPath string, r Registration
 	notes = append(notes, r.warnOfMissingReferences(ctx, c, realmPath)...)
 	created, err := Get(ctx, c, realmPath, r.ID)
 	created.Secret = secret
-	return created, notes, err
+	return created, append(notes, WarnOfLogoutProblems(ctx, c, created)...), err
 }
 
 // defaultScopes returns the scopes that a new OAuth client may request by default. The list covers

@@ -50,6 +50,10 @@ func ChangeRevision(ctx context.Context, c *client.Client, realmPath, id, revisi
 	for _, setting := range app.Ineffective {
 		notes = append(notes, warningf("client %s: %s", id, setting))
 	}
+	if o.BackchannelLogout != nil {
+		app.BackchannelLogout = *o.BackchannelLogout
+	}
+	notes = append(notes, WarnOfLogoutProblems(ctx, c, app)...)
 	return append(notes, o.warnOfMissingReferences(ctx, c, realmPath)...), nil
 }
 

@@ -23,6 +23,8 @@ import (
 type App struct {
 	// Realm is the path of the client's realm, such as "/alpha". Empty means the top-level realm.
 	Realm string
+	// ID is the client ID.
+	ID string
 	// HTTP sends the requests. It does not follow redirects, so that RequestCode can read the code
 	// from the Location header.
 	HTTP *http.Client
@@ -31,18 +33,18 @@ type App struct {
 // NewApp returns an App for realm that sends requests through transport, each with the given
 // timeout.
 func NewApp(realm string, transport http.RoundTripper, timeout time.Duration) *App {
-	return &App{Realm: strings.TrimSuffix(realm, "/"), HTTP: &http.Client{
+	return &App{ID: defaultAppID, Realm: strings.TrimSuffix(realm, "/"), HTTP: &http.Client{
 		Transport: transport, Timeout: timeout, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}
 }
 
 // Registration data of the test application. Consent is implied, so users never see a consent page.
 const (
-	appID                = "chaos"
+	defaultAppID         = "chaos"
 	appSecret            = "a secret that everybody may know" //nolint:gosec // this secret is public and only used in test clusters
 	appRedirectURI       = "https://app.example.com/callback"
 	providerSettingsJSON = `{"consent":{"clientsCanSkipConsent":true},"advancedOAuth2Config":{"refreshTokenGracePeriod":0},"coreOAuth2Config":{"accessTokenLifetime":259200}}`
-	appClientJSON        = `{"_id":"` + appID + `","coreOAuth2ClientConfig":{"userpassword":"` + appSecret + `","redirectionUris":["` + appRedirectURI + `"],"scopes":["openid"]},` +
+	appClientJSON        = `{"_id":%q,"coreOAuth2ClientConfig":{"userpassword":"` + appSecret + `","redirectionUris":["` + appRedirectURI + `"],"scopes":["openid"]},` +
 		`"advancedOAuth2ClientConfig":{"grantTypes":["authorization_code","refresh_token"],"isConsentImplied":true}}`
 )
 
@@ -51,7 +53,7 @@ const (
 func (a *App) Register(ctx context.Context, c *client.Client) error {
 	err := c.PutSettings(ctx, a.Realm, "oauth-oidc", []byte(providerSettingsJSON))
 	if err == nil {
-		err = c.CreateOAuthClient(ctx, a.Realm, []byte(appClientJSON))
+		err = c.CreateOAuthClient(ctx, a.Realm, fmt.Appendf(nil, appClientJSON, a.ID))
 	}
 	if err != nil && !client.IsStatus(err, http.StatusConflict) { // 409 means that the client already exists
 		return fmt.Errorf("register an application: %w", err)
@@ -62,13 +64,14 @@ func (a *App) Register(ctx context.Context, c *client.Client) error {
 // IntrospectionRequest returns the parts of a raw token introspection request for accessToken: the
 // path relative to a member's base URL, the Authorization header line, and the form body.
 func (a *App) IntrospectionRequest(accessToken string) (path, header, body string) {
-	return a.endpointPath("introspect"), "Authorization: Basic " + base64.StdEncoding.EncodeToString([]byte(appID+":"+url.QueryEscape(appSecret))) + "\r\n", url.Values{"token": {accessToken}}.Encode()
+	return a.endpointPath("introspect"), "Authorization: Basic " + base64.StdEncoding.EncodeToString([]byte(a.ID+":"+url.QueryEscape(appSecret))) + "\r\n", url.Values{"token": {accessToken}}.Encode()
 }
 
 // Tokens holds the tokens from a response of the token endpoint.
 type Tokens struct {
 	Access  string `json:"access_token"`
 	Refresh string `json:"refresh_token"`
+	ID      string `json:"id_token"`
 }
 
 // ErrInvalidGrant means that the server rejected an authorization code or a refresh token, or
@@ -79,7 +82,7 @@ var ErrInvalidGrant = errors.New("the grant is invalid, expired or revoked")
 // returns the authorization code.
 func (a *App) RequestCode(ctx context.Context, baseURL string, session wire.TokenID) (string, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, baseURL+a.endpointPath("authorize")+"?"+url.Values{
-		"client_id": {appID}, "response_type": {"code"}, "redirect_uri": {appRedirectURI}, "scope": {"openid"}, "prompt": {"none"},
+		"client_id": {a.ID}, "response_type": {"code"}, "redirect_uri": {appRedirectURI}, "scope": {"openid"}, "prompt": {"none"},
 	}.Encode(), http.NoBody)
 	if err != nil {
 		return "", err
@@ -158,7 +161,7 @@ func (a *App) post(ctx context.Context, baseURL, endpoint string, form url.Value
 		return nil, err
 	}
 	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	req.SetBasicAuth(appID, url.QueryEscape(appSecret))
+	req.SetBasicAuth(a.ID, url.QueryEscape(appSecret))
 	_, body, err := a.send(req)
 	return body, err
 }

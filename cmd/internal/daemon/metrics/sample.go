@@ -9,6 +9,7 @@ import (
 	"sojourn/cluster/clock"
 	"sojourn/cts"
 	"sojourn/cts/grant"
+	"sojourn/cts/logout"
 	"sojourn/cts/sessions"
 	"sojourn/http/logbook"
 	"sojourn/http/outbound"
@@ -40,6 +41,7 @@ type Sample struct {
 	Server         server.Metrics
 	Requests       []server.RouteStats
 	Webhooks       outbound.WebhookMetrics
+	Logouts        logout.Metrics
 	Mail           smtp.Metrics
 	// AuditDropped counts audit events that could not be written. It is nil if the audit log is
 	// disabled.

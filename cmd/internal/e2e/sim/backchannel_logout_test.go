@@ -1,0 +1,259 @@
+package sim
+
+import (
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"sojourn/cmd/internal/chaos/load"
+	"sojourn/cmd/internal/config"
+	"sojourn/http/client"
+	"sojourn/http/wire"
+	"sojourn/internal/testenv"
+)
+
+const (
+	logoutRealm    = "/alpha"
+	logoutHost     = "apps"
+	logoutPassword = "a long password for tests"
+	// deliveryTime is how long a test waits for a logout token, in simulated time.
+	deliveryTime = 30 * time.Second
+)
+
+// logoutScene is a cluster with two applications in a sub-realm. Only wiki is notified of timeouts.
+type logoutScene struct {
+	*cluster
+	t       *testing.T
+	clients []*client.Client
+	apps    []*load.App
+	users   int
+
+	mu       sync.Mutex
+	isDown   bool
+	received []string // logout tokens that the applications have accepted
+}
+
+func withLogoutScene(t *testing.T, test func(s *logoutScene)) {
+	testenv.SkipInRaceRun(t, "the goroutines are those of TestSimulatedFaults")
+	address := fmt.Sprint(logoutHost, ":", hookPort)
+	inThreeWith(t, func(c *config.Config) {
+		c.HTTP.PublicURL, c.Webhooks.Hosts = "http://login.example.com", []string{address}
+	}, func(t *testing.T, c *cluster, g *guesser) {
+		s := &logoutScene{cluster: c, t: t, clients: g.clients}
+		listener, err := c.network.Host(logoutHost).Listen(hookPort)
+		must(t, err)
+		server := &http.Server{Handler: s}
+		go func() { _ = server.Serve(listener) }()
+		defer server.Close()
+		transport := &http.Transport{DialContext: c.dial}
+		defer transport.CloseIdleConnections()
+		for _, id := range []string{"wiki", "shop"} {
+			app := load.NewApp(logoutRealm, transport, 20*time.Second)
+			app.ID = id
+			must(t, app.Register(t.Context(), s.clients[0]))
+			must(t, s.clients[0].ChangeOAuthClient(t.Context(), logoutRealm, id, fmt.Appendf(nil,
+				`{"coreOpenIDClientConfig":{"backchannel_logout_uri":"http://%s/"},"sojournConfig":{"backchannelLogoutOnTimeout":%t}}`, address, id == "wiki"), 0))
+			s.apps = append(s.apps, app)
+		}
+		test(s)
+	})
+}
+
+func (s *logoutScene) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	token := r.PostFormValue("logout_token")
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.isDown {
+		w.WriteHeader(http.StatusBadGateway)
+		return
+	}
+	s.received = append(s.received, token)
+}
+
+func (s *logoutScene) setDown(isDown bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.isDown = isDown
+}
+
+func (s *logoutScene) countReceived() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.received)
+}
+
+func (s *logoutScene) changeSettings(document, changes string) {
+	s.t.Helper()
+	must(s.t, s.clients[0].ChangeSettings(s.t.Context(), logoutRealm, document, []byte(changes)))
+}
+
+// appUser is a user who is logged in to the applications, and has one ID token of each.
+type appUser struct {
+	name     string
+	session  wire.TokenID
+	idTokens []string
+}
+
+func (s *logoutScene) logIn(name string, previous wire.TokenID) wire.TokenID {
+	s.t.Helper()
+	reply, err := s.clients[1].Start(s.t.Context(), client.Journey{Realm: logoutRealm, Username: name, Password: logoutPassword, Session: previous, ForceAuth: previous != ""})
+	must(s.t, err)
+	return reply.Success.TokenID
+}
+
+func (s *logoutScene) newUser() *appUser {
+	s.t.Helper()
+	s.users++
+	u := &appUser{name: fmt.Sprint("user", s.users)}
+	must(s.t, s.clients[0].CreateUser(s.t.Context(), logoutRealm, wire.User{Name: u.name, Password: logoutPassword}))
+	u.session = s.logIn(u.name, "")
+	for i, app := range s.apps {
+		code, err := app.RequestCode(s.t.Context(), s.bases()[2], u.session)
+		must(s.t, err)
+		tokens, err := app.RedeemCode(s.t.Context(), s.bases()[i], code)
+		must(s.t, err)
+		u.idTokens = append(u.idTokens, tokens.ID)
+	}
+	return u
+}
+
+func (s *logoutScene) decodeJWTPart(token string, index int) (members map[string]any) {
+	s.t.Helper()
+	raw, err := base64.RawURLEncoding.DecodeString(strings.Split(token, ".")[index])
+	must(s.t, err)
+	must(s.t, json.Unmarshal(raw, &members))
+	return members
+}
+
+// expect waits for deliveries, and requires exactly one logout token for each of the ID tokens.
+func (s *logoutScene) expect(what, cause string, idTokens ...string) {
+	s.t.Helper()
+	for deadline := time.Now().Add(deliveryTime); s.countReceived() < len(idTokens) && time.Now().Before(deadline); {
+		time.Sleep(10 * time.Millisecond)
+	}
+	time.Sleep(100 * time.Millisecond) // for tokens that must not arrive
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var got, want []string
+	for _, token := range idTokens {
+		c := s.decodeJWTPart(token, 1)
+		want = append(want, fmt.Sprintln("logout+jwt", c["iss"], c["aud"], c["sub"], c["sid"], cause, "map[http://schemas.openid.net/event/backchannel-logout:map[]]", nil))
+	}
+	for _, token := range s.received {
+		c := s.decodeJWTPart(token, 1)
+		got = append(got, fmt.Sprintln(s.decodeJWTPart(token, 0)["typ"], c["iss"], c["aud"], c["sub"], c["sid"], c["cause"], c["events"], c["nonce"]))
+	}
+	slices.Sort(got)
+	slices.Sort(want)
+	if s.received = nil; !slices.Equal(got, want) {
+		s.t.Errorf("%s: the applications got\n%v\nwant\n%v", what, got, want)
+	}
+}
+
+func (s *logoutScene) logOut(u *appUser) error {
+	_, err := s.clients[2].Logout(s.t.Context(), u.session)
+	return err
+}
+
+func (s *logoutScene) endByHandle(u *appUser) error {
+	request, err := http.NewRequest(http.MethodPost, s.bases()[1]+"/json/sessions?_action=getSessionInfo", nil)
+	must(s.t, err)
+	request.Header.Set("iPlanetDirectoryPro", string(u.session))
+	request.Header.Set("Accept-API-Version", "resource=3.1") // later versions omit the handle
+	response, err := s.apps[0].HTTP.Do(request)
+	must(s.t, err)
+	defer response.Body.Close()
+	var info struct {
+		Handle string `json:"sessionHandle"`
+	}
+	must(s.t, json.NewDecoder(response.Body).Decode(&info))
+	_, err = s.clients[0].LogoutByHandle(s.t.Context(), info.Handle)
+	return err
+}
+
+func (s *logoutScene) endFromApplication(u *appUser) error {
+	response, err := s.apps[0].HTTP.PostForm(s.bases()[1]+"/oauth2"+logoutRealm+"/connect/endSession", url.Values{"id_token_hint": {u.idTokens[0]}})
+	must(s.t, err)
+	return response.Body.Close()
+}
+
+func (s *logoutScene) disable(u *appUser) error {
+	_, err := s.clients[2].UpdateUser(s.t.Context(), logoutRealm, wire.User{Name: u.name, Status: "Inactive"})
+	return err
+}
+
+func TestEveryEndOfASessionNotifiesApplications(t *testing.T) {
+	withLogoutScene(t, func(s *logoutScene) {
+		ctx, operator := s.t.Context(), s.clients[1]
+		s.changeSettings("session", `{"dynamic":{"quotaLimit":1},"quotas":{"iplanet-am-session-enable-session-constraint":"ON"}}`)
+		evicted := s.newUser()
+		s.logIn(evicted.name, "")
+		s.expect("eviction", "SESSION_TERMINATION", evicted.idTokens...)
+		for _, clientSide := range []bool{false, true} {
+			s.changeSettings("authentication", fmt.Sprintf(`{"general":{"statelessSessionsEnabled":%t}}`, clientSide))
+			bystander := s.newUser()
+			for _, way := range []struct {
+				name, cause string
+				end         func(*appUser) error
+			}{
+				{"logout", "CLIENT_LOGOUT", s.logOut},
+				{"RP-initiated logout", "CLIENT_LOGOUT", s.endFromApplication},
+				{"logoutByHandle", "SESSION_TERMINATION", s.endByHandle},
+				{"logoutByUser", "SESSION_TERMINATION", func(u *appUser) error { return operator.LogoutByUser(ctx, logoutRealm, u.name) }},
+				{"new password", "SESSION_TERMINATION", func(u *appUser) error {
+					return operator.SetPassword(ctx, logoutRealm, u.name, logoutPassword+"!", false)
+				}},
+				{"disabled", "SESSION_TERMINATION", s.disable},
+				{"deleted", "SESSION_TERMINATION", func(u *appUser) error { return operator.DeleteUser(ctx, logoutRealm, u.name) }},
+			} {
+				u := s.newUser()
+				u.session = s.logIn(u.name, u.session) // an upgrade notifies nobody, and keeps the sid
+				must(s.t, way.end(u))
+				s.expect(fmt.Sprintf("%s, client-side %t", way.name, clientSide), way.cause, u.idTokens...)
+			}
+			must(s.t, s.logOut(bystander))
+			s.expect("logout without an upgrade", "CLIENT_LOGOUT", bystander.idTokens...)
+		}
+	})
+}
+
+func TestTimeoutNotifiesOnlyOptedInApplications(t *testing.T) {
+	testenv.SkipUnlessLong(t, "simulates minutes until the session is swept")
+	withLogoutScene(t, func(s *logoutScene) {
+		s.changeSettings("session", `{"dynamic":{"maxSessionTime":1}}`)
+		u := s.newUser()
+		time.Sleep(sweepTime)
+		s.expect("timeout", "SESSION_MAX_TIMEOUT", u.idTokens[0])
+		must(s.t, s.disable(u))
+		s.expect("disabled after the timeout", "SESSION_TERMINATION", u.idTokens[1])
+	})
+}
+
+func TestLogoutNotificationOutlivesTheLeader(t *testing.T) {
+	withLogoutScene(t, func(s *logoutScene) {
+		u := s.newUser()
+		all, err := s.clients[0].Members(s.t.Context())
+		must(s.t, err)
+		leader := slices.IndexFunc(s.members, func(m *member) bool {
+			return slices.ContainsFunc(all, func(listed wire.ClusterMember) bool { return listed.Leader && listed.Name == m.name })
+		})
+		s.setDown(true)
+		_, err = s.clients[leader].Logout(s.t.Context(), u.session)
+		must(s.t, err)
+		time.Sleep(500 * time.Millisecond) // between the first attempt and the second
+		status, err := s.clients[(leader+1)%3].LogoutStatus(s.t.Context(), logoutRealm, "wiki")
+		if err != nil || status.Pending != 1 || len(status.Failures) != 1 || status.Failures[0].User != u.name || !strings.Contains(status.Failures[0].Error, "502") {
+			s.t.Errorf("status at a follower: %+v, %v", status, err)
+		}
+		s.members[leader].crash()
+		s.setDown(false)
+		s.expect("after the leader's crash", "CLIENT_LOGOUT", u.idTokens...)
+	})
+}

@@ -1,0 +1,52 @@
+package logout
+
+import (
+	"context"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"sojourn/cts/session"
+)
+
+// maxEventAge is the age above which Follow ignores an event. Such an event reaches a member that is
+// catching up, and the other members have handled it.
+const maxEventAge = time.Minute
+
+// Follow queues the notifications for sessions that the store ends by itself, because of a quota or a
+// timeout. It handles the events that next returns until next fails.
+//
+// Every member follows the events, so that a notification survives the failure of any of them. This also
+// covers server-side sessions that a member of release 0.3.0 ends.
+func (s *Service) Follow(ctx context.Context, next func() (session.Event, error)) {
+	var group errgroup.Group
+	group.SetLimit(maxConcurrentWrites)
+	for e, err := next(); err == nil; e, err = next() {
+		sid, mayHaveGrants := e.Session.OIDCSessionID()
+		if e.Kind != session.EventEnded || e.Reason == session.Upgraded || e.Session.ClientSide || !mayHaveGrants || s.config.Now().Sub(e.At) > maxEventAge {
+			continue
+		}
+		user := e.Session.Principal
+		group.Go(func() error {
+			retryUntilDone(ctx, func() error { return s.NotifySession(ctx, user.Realm, user.Username, sid, e.Reason) })
+			return nil
+		})
+	}
+	_ = group.Wait() // the goroutines return no errors
+}
+
+// storeRetryDelay is the pause before a failed store operation is repeated.
+const storeRetryDelay = 100 * time.Millisecond
+
+// retryUntilDone calls a store operation until it succeeds, and returns false if ctx is done first. The
+// store itself logs why it is unavailable.
+func retryUntilDone(ctx context.Context, operation func() error) bool {
+	for operation() != nil {
+		select {
+		case <-time.After(storeRetryDelay):
+		case <-ctx.Done():
+			return false
+		}
+	}
+	return true
+}

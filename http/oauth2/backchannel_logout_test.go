@@ -1,0 +1,137 @@
+package oauth2_test
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"strings"
+	"testing"
+	"time"
+
+	"sojourn/cts"
+	"sojourn/cts/logout"
+	"sojourn/cts/session"
+	"sojourn/cts/token"
+	"sojourn/http/oauth2"
+	"sojourn/internal/realm"
+)
+
+// withLogoutURI implements logout.Config.Clients.
+func (c clients) withLogoutURI(context.Context, realm.Name) (map[string]*realm.Client, error) {
+	found := map[string]*realm.Client{}
+	for id, client := range c {
+		if client.BackchannelLogout.URI != "" {
+			found[id] = client
+		}
+	}
+	return found, nil
+}
+
+func (signer) SignLogoutToken(_ context.Context, algorithm string, claims []byte) (string, error) {
+	return signWithType(oauth2.LogoutTokenType, algorithm, claims)
+}
+
+// hookedStore calls before, if it is set, ahead of the next write.
+type hookedStore struct {
+	*cts.Store
+	before func()
+}
+
+func (h *hookedStore) PutToken(ctx context.Context, put token.Put) (token.Token, bool, error) {
+	if hook := h.before; hook != nil {
+		h.before = nil
+		hook()
+	}
+	return h.Store.PutToken(ctx, put)
+}
+
+func newLogoutStand(t *testing.T) *stand {
+	s := newStand(t)
+	s.clients["app"].BackchannelLogout.URI = "https://app.example.com/logout"
+	return s
+}
+
+func (s *stand) countPendingLogouts() int {
+	s.T.Helper()
+	status, err := s.logouts.Status(s.T.Context(), "/alpha", "app")
+	if err != nil {
+		s.T.Fatal(err)
+	}
+	return status.Pending
+}
+
+// signLogoutToken returns a logout token for ann's session at the client app.
+func (s *stand) signLogoutToken(sess session.Session) string {
+	s.T.Helper()
+	app := logout.AppSession{Realm: "/alpha", Username: "ann", Session: sess.ID, Client: "app", Issuer: site + "/am/oauth2/alpha", Subject: "ann"}
+	signed, err := oauth2.SignLogoutToken(s.T.Context(), signer{}, s.clients["app"], logout.Notification{AppSession: app, Reason: session.Logout}, s.clock.Now())
+	if err != nil {
+		s.T.Fatal(err)
+	}
+	return signed
+}
+
+// An application without a refresh token has no grant left when its user finally logs out.
+func TestLogoutAfterSessionAndGrantHaveExpired(t *testing.T) {
+	s := newLogoutStand(t)
+	s.clients["app"].GrantTypes = []string{"authorization_code"}
+	cookie, _ := s.login("ann")
+	got, _ := s.redeem(s.code(cookie))
+	other, _ := s.login("ann")
+	s.redeem(s.code(other))
+	s.clock.Advance(20 * 24 * time.Hour)
+	if status := s.logout("", "id_token_hint", got.IDToken); status != http.StatusNoContent || s.countPendingLogouts() != 1 {
+		t.Errorf("status %d, %d notifications", status, s.countPendingLogouts())
+	}
+}
+
+func TestDeviceFlowIsNotifiedOfLogout(t *testing.T) {
+	s := newLogoutStand(t).withDeviceFlow()
+	cookie, _ := s.login("ann")
+	got := s.startDevice().approve(cookie).expectPoll("")
+	if status := s.logout(cookie, "id_token_hint", got.IDToken); status != http.StatusNoContent || s.countPendingLogouts() != 1 {
+		t.Errorf("status %d, %d notifications", status, s.countPendingLogouts())
+	}
+}
+
+func TestLogoutDuringCodeRedemptionYieldsNoIDToken(t *testing.T) {
+	s := newLogoutStand(t)
+	s.Realms["/alpha"].Provider.OfflineAccess = true
+	s.clients["app"].Scopes = append(s.clients["app"].Scopes, "offline_access")
+	for _, scope := range []string{"openid", "openid offline_access"} {
+		cookie, sess := s.login("ann")
+		code := s.code(cookie, "scope", scope)
+		s.logoutStore.before = func() {
+			if err := s.sessions.EndOIDCSession(t.Context(), session.Cause{Reason: session.Logout}, "/alpha", "ann", sess.ID); err != nil {
+				t.Error(err)
+			}
+		}
+		if got, _ := s.redeem(code); got.Error != "invalid_grant" {
+			t.Errorf("%s: the application gets an ID token that the logout has missed (error %q)", scope, got.Error)
+		}
+	}
+}
+
+func TestLogoutTokenIsNoClientAssertionOrRevocationHandle(t *testing.T) {
+	s := newLogoutStand(t)
+	cookie, sess := s.login("ann")
+	got, _ := s.redeem(s.code(cookie))
+	logoutToken := s.signLogoutToken(sess)
+	s.postAs("app", "/alpha/token/revoke", url.Values{"token": {logoutToken}})
+	s.logout(cookie, "id_token_hint", logoutToken)
+	if !s.introspect(got.Access) || !s.lives(cookie) {
+		t.Error("a logout token has revoked a token or ended the session")
+	}
+	asserted, _ := s.exchange("grant_type", "client_credentials", "client_id", "app",
+		"client_assertion_type", "urn:ietf:params:oauth:client-assertion-type:jwt-bearer", "client_assertion", logoutToken)
+	if asserted.Error != "invalid_client" {
+		t.Errorf("a logout token as a client assertion: %+v", asserted)
+	}
+}
+
+func TestDiscoveryAnnouncesBackchannelLogout(t *testing.T) {
+	body := newStand(t).ask(asked{path: "/alpha/.well-known/openid-configuration"}).Body.String()
+	if !strings.Contains(body, `"backchannel_logout_supported":true,"backchannel_logout_session_supported":true`) {
+		t.Error(body)
+	}
+}
