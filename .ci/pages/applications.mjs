@@ -46,9 +46,8 @@ await scene('a React page', async (page, context) => {
   await press(page, 'Sign out');
   await page.waitForSelector('button:text-is("Sign in")');
   must(page.url() === react, `a sign-out ends at ${page.url()}`);
-  await press(page, 'Sign in'); // a logout has taken back what was allowed
+  await press(page, 'Sign in'); // the consent outlives the logout
   await signIn(page);
-  await press(page, 'Allow');
   await page.waitForSelector('button:text-is("Sign out")');
   await page.evaluate(() => sessionStorage.clear()); // as in another tab: nobody is asked again
   await page.reload();

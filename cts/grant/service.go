@@ -268,17 +268,22 @@ func (s *Service) CheckUnused(ctx context.Context, t Token) error {
 // parameter until sets when the stored grant expires. If the number did not match, swapped is false
 // and stored is the current record.
 func (s *Service) advanceSequence(ctx context.Context, g Grant, seq uint64, until time.Time) (stored token.Token, swapped bool, err error) {
+	return s.putRecord(ctx, token.Grant, g, seq, until)
+}
+
+// putRecord stores g as a record of the given kind, if the stored sequence number equals seq.
+func (s *Service) putRecord(ctx context.Context, kind token.Kind, g Grant, seq uint64, until time.Time) (stored token.Token, swapped bool, err error) {
 	now := s.config.Now().UTC()
 	if maxUntil := now.Add(realm.MaxGrantLifetime + maxClockSkew); until.After(maxUntil) {
 		until = maxUntil
 	}
 	r := grantRecord{Grant: g, RefreshedAt: now}
 	if _, err := io.ReadFull(s.config.Rand, r.AttemptID[:]); err != nil {
-		return stored, false, fmt.Errorf("refresh grant: %w", err)
+		return stored, false, fmt.Errorf("store grant: %w", err)
 	}
 	c := codec.NewEncoder(nil, errMalformed)
 	r.serialize(&c)
-	return s.config.Store.PutToken(ctx, token.Put{Kind: token.Grant, ID: g.ID, Seq: seq, Expires: until.UTC(), Body: c.Bytes()})
+	return s.config.Store.PutToken(ctx, token.Put{Kind: kind, ID: g.ID, Seq: seq, Expires: until.UTC(), Body: c.Bytes()})
 }
 
 // revokeOnReuse revokes a grant whose code or refresh token was presented twice, because one of the
@@ -301,13 +306,18 @@ func (s *Service) Revoke(ctx context.Context, grants ...Grant) error {
 	if len(grants) == 0 {
 		return nil
 	}
-	stored, err := s.config.Store.ListTokens(ctx, token.Grant, userPrefix(grants[0].Realm, grants[0].Username), maxGrantsPerScan)
-	switch {
-	case err != nil:
-		return err
-	case len(stored) == maxGrantsPerScan:
+	var stored []token.Token
+	for _, kind := range []token.Kind{token.Grant, token.Consent} {
+		found, err := s.config.Store.ListTokens(ctx, kind, userPrefix(grants[0].Realm, grants[0].Username), maxGrantsPerScan)
+		if err != nil {
+			return err
+		}
+		stored = append(stored, found...)
+	}
+	var err error
+	if len(stored) >= maxGrantsPerScan {
 		err = s.revokeAllForUser(ctx, grants)
-	default:
+	} else {
 		err = s.revokeEach(ctx, grants, stored)
 	}
 	if err == nil {
@@ -369,7 +379,7 @@ func (s *Service) RevokeSession(ctx context.Context, r realm.Name, username stri
 		return err
 	}
 	var until time.Time
-	err = s.forEachGrant(ctx, r, username, maxExpiry, func(rec *grantRecord, expires time.Time) error {
+	err = s.forEachGrant(ctx, token.Grant, r, username, maxExpiry, func(rec *grantRecord, expires time.Time) error {
 		if rec.Session == sid && !rec.Offline && expires.After(until) {
 			until = expires
 		}
@@ -430,8 +440,12 @@ func (s *Service) storeRevocation(ctx context.Context, key session.RevocationKey
 
 // ListByUser returns a user's grants that have neither expired nor been revoked, newest first.
 func (s *Service) ListByUser(ctx context.Context, r realm.Name, username string) ([]Grant, error) {
+	return s.listValid(ctx, token.Grant, r, username)
+}
+
+func (s *Service) listValid(ctx context.Context, kind token.Kind, r realm.Name, username string) ([]Grant, error) {
 	var grants []Grant
-	err := s.forEachGrant(ctx, r, username, s.config.Now(), func(rec *grantRecord, _ time.Time) error {
+	err := s.forEachGrant(ctx, kind, r, username, s.config.Now(), func(rec *grantRecord, _ time.Time) error {
 		err := s.checkNotRevoked(ctx, Token{Grant: rec.Grant})
 		if errors.Is(err, ErrInvalidToken) {
 			return nil
@@ -450,8 +464,8 @@ const maxGrantsPerScan = 10_000
 // forEachGrant calls fn with the stored record and expiry time of each of a user's grants. It skips
 // grants that expire at or before the time given by the parameter after. It reads this member's
 // local copy, and stops at the first error from fn.
-func (s *Service) forEachGrant(ctx context.Context, r realm.Name, username string, after time.Time, fn func(*grantRecord, time.Time) error) error {
-	found, err := s.config.Store.ListTokens(ctx, token.Grant, userPrefix(r, username), maxGrantsPerScan)
+func (s *Service) forEachGrant(ctx context.Context, kind token.Kind, r realm.Name, username string, after time.Time, fn func(*grantRecord, time.Time) error) error {
+	found, err := s.config.Store.ListTokens(ctx, kind, userPrefix(r, username), maxGrantsPerScan)
 	if err != nil {
 		return err
 	}

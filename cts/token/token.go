@@ -20,15 +20,16 @@ type Kind byte
 
 // Kinds of generic tokens.
 const (
-	Journey         Kind = 1 // state of a login, in realms that keep logins in the store
-	Suspended       Kind = 2 // a suspended login, keyed by a hash of its one-time ID
-	Transaction     Kind = 3 // a transaction that is waiting for authorization
-	Allowlist       Kind = 4 // current step of a login whose state is stored on the client
-	ClientSideRealm Kind = 5 // marks a realm that may have client-side sessions
-	Script          Kind = 6 // side effects of a step's script, which a retry must not repeat
-	Grant           Kind = 7 // an OAuth grant; Seq drives refresh token rotation
-	Assertion       Kind = 8 // a used OAuth client assertion, to prevent replay
-	Push            Kind = 9 // a pending push notification, or a user's count of unapproved ones
+	Journey         Kind = 1  // state of a login, in realms that keep logins in the store
+	Suspended       Kind = 2  // a suspended login, keyed by a hash of its one-time ID
+	Transaction     Kind = 3  // a transaction that is waiting for authorization
+	Allowlist       Kind = 4  // current step of a login whose state is stored on the client
+	ClientSideRealm Kind = 5  // marks a realm that may have client-side sessions
+	Script          Kind = 6  // side effects of a step's script, which a retry must not repeat
+	Grant           Kind = 7  // an OAuth grant; Seq drives refresh token rotation
+	Assertion       Kind = 8  // a used OAuth client assertion, to prevent replay
+	Push            Kind = 9  // a pending push notification, or a user's count of unapproved ones
+	Consent         Kind = 10 // a user's consent to an OAuth client's scopes
 )
 
 // Kinds of generic tokens for back-channel logout.

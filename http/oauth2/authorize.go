@@ -232,22 +232,18 @@ func (f *authorizeFlow) checkConsent(sess session.Session, u user) (pageShown bo
 		if f.req.decision != decisionAllow {
 			return false, errConsentDenied
 		}
-		return false, nil
+		return false, f.rememberConsent(sess, u)
 	}
 	if f.forDevice { // the user may have been sent someone else's code, so always ask (RFC 8628 section 5.4)
 		f.config.Pages.ShowDeviceConsent(f.r, f.client, f.validated.scopes, f.params.Get(paramUserCode), f.consentFields(sess))
 		return true, nil
 	}
-	if f.provider.AllowSkipConsent && f.client.ImpliedConsent {
+	if f.skipsConsent() {
 		return false, nil
 	}
 	if !f.validated.promptConsent && !f.isImpersonableNativeClient() {
-		grants, err := f.config.Grants.ListByUser(f.r.Context(), f.r.Realm, sess.Principal.Username)
-		if err != nil {
+		if consented, err := f.hasPriorConsent(sess, u); err != nil || consented {
 			return false, err
-		}
-		if hasPriorConsent(grants, f.client, u, f.validated.scopes) {
-			return false, nil
 		}
 	}
 	if f.validated.promptNone {
@@ -281,14 +277,6 @@ func (f *authorizeFlow) consentRecipient() string {
 func (f *authorizeFlow) isImpersonableNativeClient() bool {
 	anyPort := f.client.AnyLoopbackPort || !slices.Contains(f.client.RedirectURIs, f.redirectURI)
 	return f.client.Public && !strings.HasPrefix(f.redirectURI, "https://") && (anyPort || !strings.HasPrefix(f.redirectURI, "http://"))
-}
-
-// hasPriorConsent reports whether one of the user's unrevoked grants already gives client c all of
-// the scopes.
-func hasPriorConsent(grants []grant.Grant, c *realm.Client, u user, scopes []string) bool {
-	return slices.ContainsFunc(grants, func(g grant.Grant) bool {
-		return g.IssuedTo(c) && !u.hasRevoked(g) && !slices.ContainsFunc(scopes, func(scope string) bool { return !slices.Contains(g.Scopes, scope) })
-	})
 }
 
 // verifyConsentCSRF reports whether a consent decision has a valid CSRF token, and writes an error

@@ -11,20 +11,31 @@ import (
 
 // Grants is an in-memory store of OAuth grants and clients.
 type Grants struct {
-	All     []grant.Grant
-	Clients map[string]*realm.Client
+	All      []grant.Grant
+	Consents []grant.Grant
+	Clients  map[string]*realm.Client
 }
 
 // ListByUser implements users.Grants.
 func (g *Grants) ListByUser(_ context.Context, r realm.Name, username string) ([]grant.Grant, error) {
-	return slices.DeleteFunc(slices.Clone(g.All), func(item grant.Grant) bool { return item.Realm != r || !identity.SameName(item.Username, username) }), nil
+	return grantsOfUser(g.All, r, username), nil
 }
 
-// Revoke removes the given OAuth grants from the in-memory store.
+// ListConsents implements users.Grants.
+func (g *Grants) ListConsents(_ context.Context, r realm.Name, username string) ([]grant.Grant, error) {
+	return grantsOfUser(g.Consents, r, username), nil
+}
+
+func grantsOfUser(all []grant.Grant, r realm.Name, username string) []grant.Grant {
+	return slices.DeleteFunc(slices.Clone(all), func(item grant.Grant) bool { return item.Realm != r || !identity.SameName(item.Username, username) })
+}
+
+// Revoke removes the given OAuth grants and consents from the in-memory store.
 func (g *Grants) Revoke(_ context.Context, revoked ...grant.Grant) error {
-	g.All = slices.DeleteFunc(g.All, func(item grant.Grant) bool {
+	isRevoked := func(item grant.Grant) bool {
 		return slices.ContainsFunc(revoked, func(other grant.Grant) bool { return item.ID == other.ID })
-	})
+	}
+	g.All, g.Consents = slices.DeleteFunc(g.All, isRevoked), slices.DeleteFunc(g.Consents, isRevoked)
 	return nil
 }
 

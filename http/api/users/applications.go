@@ -20,8 +20,10 @@ import (
 type Grants interface {
 	// ListByUser returns a user's valid grants, newest first.
 	ListByUser(ctx context.Context, r realm.Name, username string) ([]grant.Grant, error)
-	// Revoke revokes grants that all belong to one user. It returns once no member accepts their
-	// tokens.
+	// ListConsents returns a user's stored consents, which have the form of grants.
+	ListConsents(ctx context.Context, r realm.Name, username string) ([]grant.Grant, error)
+	// Revoke revokes grants and consents that all belong to one user. It returns once no member
+	// accepts their tokens.
 	Revoke(ctx context.Context, all ...grant.Grant) error
 }
 
@@ -33,8 +35,8 @@ type application struct {
 	grants []grant.Grant
 }
 
-// authorizedApplications returns the OAuth clients that hold a valid grant from the user in the
-// request path, most recent first.
+// authorizedApplications returns the OAuth clients that hold a valid grant or consent from the user
+// in the request path, most recent first.
 func (c Config) authorizedApplications(r *api.Request) ([]*application, error) {
 	name, _, err := authorizeTargetUser(r, realm.Administrator)
 	if err != nil {
@@ -44,7 +46,7 @@ func (c Config) authorizedApplications(r *api.Request) ([]*application, error) {
 	if err != nil && !errors.Is(err, identity.ErrNotFound) {
 		return nil, err
 	}
-	grants, err := c.Grants.ListByUser(r.Context(), r.Realm, cmp.Or(user.Name, name))
+	grants, err := c.listGrantsAndConsents(r, cmp.Or(user.Name, name))
 	if err != nil {
 		return nil, err
 	}
@@ -74,6 +76,29 @@ func (c Config) authorizedApplications(r *api.Request) ([]*application, error) {
 		}
 	}
 	return apps, nil
+}
+
+// listGrantsAndConsents returns a user's grants and consents, newest first. It omits consents to
+// clients that were removed or deactivated, which would otherwise be listed for a year.
+func (c Config) listGrantsAndConsents(r *api.Request, username string) ([]grant.Grant, error) {
+	all, err := c.Grants.ListByUser(r.Context(), r.Realm, username)
+	if err != nil {
+		return nil, err
+	}
+	consents, err := c.Grants.ListConsents(r.Context(), r.Realm, username)
+	if err != nil {
+		return nil, err
+	}
+	for _, consent := range consents {
+		switch _, err := c.Client(r.Context(), r.Realm, consent.Client); {
+		case err == nil:
+			all = append(all, consent)
+		case !errors.Is(err, realm.ErrNoClient):
+			return nil, err
+		}
+	}
+	slices.SortStableFunc(all, func(a, b grant.Grant) int { return b.GrantedAt.Compare(a.GrantedAt) })
+	return all, nil
 }
 
 // scopeDescription returns the localized description of scope from the realm's OpenID provider
@@ -110,8 +135,8 @@ func (c Config) listApplications(r *api.Request) error {
 	return api.WriteList(r, bodies)
 }
 
-// revokeApplication revokes all grants that the user has given to the OAuth client in the request
-// path.
+// revokeApplication revokes all grants and consents that the user has given to the OAuth client in
+// the request path.
 func (c Config) revokeApplication(r *api.Request) error {
 	apps, err := c.authorizedApplications(r)
 	if err != nil {

@@ -57,3 +57,19 @@ func TestApplications(t *testing.T) {
 		t.Errorf("left are %v", r.Grants.All)
 	}
 }
+
+func TestConsentWithoutTokensCanBeWithdrawn(t *testing.T) {
+	r := apitest.New(t)
+	r.Grants.Clients = map[string]*realm.Client{"plans": {ID: "plans"}}
+	for i, client := range []string{"plans", "removed"} {
+		r.Grants.Consents = append(r.Grants.Consents, grant.Grant{ID: token.ID{byte(i)}, Realm: "/alpha", Client: client, Username: "bjensen", GrantedAt: apitest.Noon})
+	}
+	const (
+		path  = "/realms/root/realms/alpha/users/bjensen/oauth2/applications"
+		plans = `{"_id":"plans","_rev":"#","expiryDateTime":null,"givenDateTime":"2026-03-01T12:00:00Z","name":"plans","scopes":{}}`
+	)
+	owner, _ := r.Login("/alpha", "bjensen")
+	r.Expect("list", apitest.Request{Method: "GET", Path: path + "?_queryFilter=true", Cookie: owner}, 200, listOf(plans))
+	r.Expect("withdraw", apitest.Request{Method: "DELETE", Path: path + "/plans", Cookie: owner}, 200, plans)
+	r.Expect("withdraw again", apitest.Request{Method: "DELETE", Path: path + "/plans", Cookie: owner}, 404, apitest.NotFound)
+}
