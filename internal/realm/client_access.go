@@ -30,7 +30,8 @@ func (c *Client) LaunchURL(home string) string {
 	}
 	for _, uri := range c.RedirectURIs {
 		_, isLoopback := stripLoopbackPort(uri)
-		isNative := c.AnyLoopbackPort && (isLoopback || strings.HasPrefix(uri, "http://localhost"))
+		portless, isLocalhost := stripLocalhostPort(uri)
+		isNative := c.AnyLoopbackPort && (isLoopback || isLocalhost) || c.Public && portless == uri
 		if origin := WebOrigin(uri); origin != "" && !isNative {
 			return origin + "/"
 		}

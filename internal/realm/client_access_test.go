@@ -43,3 +43,13 @@ func TestLaunchURL(t *testing.T) {
 		}
 	}
 }
+
+func TestLaunchURLOfPublicClientOnLocalhost(t *testing.T) {
+	for redirect, want := range map[string]string{"http://localhost": "", "http://localhost/callback": "", "http://localhost:3000/": "http://localhost:3000/"} {
+		c := realm.DefaultClient("app")
+		c.Public, c.RedirectURIs = true, []string{redirect}
+		if got := c.LaunchURL(""); got != want {
+			t.Errorf("%s: got %q, want %q", redirect, got, want)
+		}
+	}
+}
