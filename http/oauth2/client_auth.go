@@ -2,6 +2,7 @@ package oauth2
 
 import (
 	"errors"
+	"net/http"
 	"net/url"
 	"strings"
 
@@ -24,7 +25,7 @@ func (s *Server) requireClient(r *api.Request, params *paramReader) (*realm.Clie
 
 // authenticateClient verifies the client's secret or JWT assertion and returns the client. It
 // returns the claimed client ID even on failure, for logging. A secret is accepted in the Basic
-// header or in the form, regardless of the client's configured method, but not in both.
+// header or in the form, but not in both, unless the client is registered for private_key_jwt.
 func (s *Server) authenticateClient(r *api.Request, params *paramReader) (c *realm.Client, clientID string, err error) {
 	clientID, secret := params.get("client_id", maxParamBytes), params.get("client_secret", maxParamBytes)
 	rawSecret := secret
@@ -58,6 +59,8 @@ func (s *Server) authenticateClient(r *api.Request, params *paramReader) (c *rea
 		return nil, clientID, errInvalidClient
 	case err != nil:
 		return nil, clientID, err
+	case c.RequiresAssertion():
+		return nil, clientID, errAssertionRequired
 	case c.Public: // public clients have no secret to verify
 		return c, clientID, nil
 	}
@@ -76,7 +79,10 @@ func (s *Server) authenticateClient(r *api.Request, params *paramReader) (c *rea
 	return c, clientID, nil
 }
 
-var errMultipleAuthMethods = invalidRequest("The client must use only one authentication method")
+var (
+	errMultipleAuthMethods = invalidRequest("The client must use only one authentication method")
+	errAssertionRequired   = oauthError{http.StatusUnauthorized, errInvalidClient.code, "The client is registered for private_key_jwt: send a client_assertion, or change its tokenEndpointAuthMethod"}
+)
 
 // decodeBasicCredential URL-decodes a client ID or secret from a Basic header (RFC 6749 section
 // 2.3.1). It returns s unchanged if decoding fails, because some clients skip the encoding.

@@ -47,3 +47,13 @@ func TestUnenforceableRequirementRefusesClient(t *testing.T) {
 		}
 	}
 }
+
+func TestSecretOfPrivateKeyJWTClientIsRefused(t *testing.T) {
+	s := newStand(t)
+	s.clients["app"].AuthMethod = "private_key_jwt"
+	for _, credentials := range [][]string{nil, {"client_id", "app", "client_secret", secret}} {
+		if got, out := s.exchange(append(credentials, "grant_type", "client_credentials", "scope", "profile")...); got.Error != "invalid_client" {
+			t.Errorf("got %s", out.Body)
+		}
+	}
+}

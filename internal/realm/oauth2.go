@@ -119,6 +119,8 @@ type Client struct {
 	Unenforceable []string
 	// Public marks a client that cannot keep a secret, such as a single-page or native app.
 	Public bool
+	// AuthMethod is the client's registered token_endpoint_auth_method. See RequiresAssertion.
+	AuthMethod string
 	// Secret is the hash of the client secret, or empty. After a secret rotation, OldSecret is also
 	// accepted until OldSecretExpiry.
 	Secret, OldSecret SecretHash
@@ -186,8 +188,12 @@ type ProviderOverrides struct {
 
 // DefaultClient returns an OAuth client with the given ID and AM's default settings.
 func DefaultClient(id string) Client {
-	return Client{ID: id, GrantTypes: []string{"authorization_code"}, IDTokenAlg: "RS256"}
+	return Client{ID: id, GrantTypes: []string{"authorization_code"}, IDTokenAlg: "RS256", AuthMethod: "client_secret_basic"}
 }
+
+// RequiresAssertion reports whether the client must authenticate with a signed JWT, even if it has a
+// secret.
+func (c *Client) RequiresAssertion() bool { return strings.EqualFold(c.AuthMethod, "private_key_jwt") }
 
 // ErrNoClient means that the realm definitely has no such OAuth client, as opposed to a failed
 // lookup.

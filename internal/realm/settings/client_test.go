@@ -50,7 +50,7 @@ func TestClientValues(t *testing.T) {
 		Scopes: []string{"openid", "email"}, DefaultScopes: []string{"openid"}, GrantTypes: []string{"authorization_code", "refresh_token"},
 		CodeLifetime: 30 * time.Second, AccessTokenLifetime: time.Minute, RefreshTokenLifetime: realm.Forever, IDTokenLifetime: 90 * time.Second, RefreshGracePeriod: 5 * time.Second,
 		ImpliedConsent: true, Origins: []string{"https://a.example"}, Journey: "Strong", Properties: []string{"tier=gold"}, PostLogoutRedirectURIs: []string{"https://a.example/#/bye"},
-		DefaultACR: []string{"mfa"}, MaxAge: 20 * time.Second, IDTokenAlg: "ES256", JWKSURL: "https://a.example/keys",
+		DefaultACR: []string{"mfa"}, MaxAge: 20 * time.Second, IDTokenAlg: "ES256", JWKSURL: "https://a.example/keys", AuthMethod: "client_secret_basic",
 		Overrides: &realm.ProviderOverrides{RotateRefreshTokens: true, AllowSkipConsent: true},
 	}
 	if !reflect.DeepEqual(got, want) {

@@ -60,7 +60,23 @@ func IneffectiveInClient(body json.RawMessage) []Ineffective {
 	if !slices.Contains([]string{"", "rs256", "ps256", "es256"}, canonicalValue(groups[groupClientSigning]["idTokenSignedResponseAlg"])) {
 		found = append(found, Ineffective{Path: groupClientSigning + ".idTokenSignedResponseAlg", Reason: "The algorithm is not supported, so ID tokens are signed with RS256."})
 	}
-	return found
+	return append(found, ineffectiveAuthMethod(groups)...)
+}
+
+// ineffectiveAuthMethod reports a client's tokenEndpointAuthMethod if Sojourn does not support it,
+// or if the client's type overrides it.
+func ineffectiveAuthMethod(groups map[string]map[string]json.RawMessage) []Ineffective {
+	const path = groupClientAdvanced + ".tokenEndpointAuthMethod"
+	switch canonicalValue(groups[groupClientAdvanced]["tokenEndpointAuthMethod"]) {
+	case "", "client_secret_basic", "client_secret_post", "private_key_jwt":
+		return nil
+	case "none":
+		if canonicalValue(groups[groupClientCore]["clientType"]) == "public" {
+			return nil
+		}
+		return []Ineffective{{Path: path, Reason: "A confidential client must authenticate: set clientType to Public."}}
+	}
+	return []Ineffective{{Path: path, Reason: "The supported methods are client_secret_basic, client_secret_post, private_key_jwt and none.", Blocking: true}}
 }
 
 // unenforceableInClient returns the paths of a stored OAuth client's security requirements that
@@ -115,8 +131,8 @@ func isSecurityRequirement(path, value string) bool {
 		return value == "true"
 	case groupClientSigning + ".requestParameterSignedAlg", groupClientSigning + ".requestParameterEncryptedAlg":
 		return value != "none"
-	case groupClientAdvanced + ".tokenEndpointAuthMethod":
-		return strings.HasSuffix(value, "tls_client_auth")
+	case groupClientSigning + ".userinfoResponseFormat", groupClientSigning + ".tokenIntrospectionResponseFormat":
+		return strings.Contains(value, "encrypted")
 	}
 	return false
 }

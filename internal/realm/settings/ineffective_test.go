@@ -30,12 +30,17 @@ func TestIneffectiveInClient(t *testing.T) {
 	}
 	for body, want := range map[string]string{
 		string(defaults): "",
-		`{"advancedOAuth2ClientConfig":{"subjectType":"Public","contacts":[""],"mixUpMitigation":"false","newer":false}}`: "",
-		`{"advancedOAuth2ClientConfig":{"subjectType":"pairwise","grantTypes":["implicit","refresh_token"],"newer":1}}`:   "grantTypes newer subjectType",
-		`{"advancedOAuth2ClientConfig":{"require_pushed_authorization_requests":"true"}}`:                                 "require_pushed_authorization_requests!",
-		`{"advancedOAuth2ClientConfig":{"tokenEndpointAuthMethod":"self_signed_tls_client_auth"}}`:                        "tokenEndpointAuthMethod!",
-		`{"signEncOAuth2ClientConfig":{"mTLSCertificateBoundAccessTokens":true,"requestParameterSignedAlg":"PS256"}}`:     "mTLSCertificateBoundAccessTokens! requestParameterSignedAlg!",
-		`{"signEncOAuth2ClientConfig":{"idTokenSignedResponseAlg":"HS256","requestParameterSignedAlg":"none"}}`:           "idTokenSignedResponseAlg requestParameterSignedAlg",
+		`{"advancedOAuth2ClientConfig":{"subjectType":"Public","contacts":[""],"mixUpMitigation":"false","newer":false}}`:                      "",
+		`{"advancedOAuth2ClientConfig":{"subjectType":"pairwise","grantTypes":["implicit","refresh_token"],"newer":1}}`:                        "grantTypes newer subjectType",
+		`{"advancedOAuth2ClientConfig":{"require_pushed_authorization_requests":"true"}}`:                                                      "require_pushed_authorization_requests!",
+		`{"advancedOAuth2ClientConfig":{"tokenEndpointAuthMethod":"self_signed_tls_client_auth"}}`:                                             "tokenEndpointAuthMethod!",
+		`{"advancedOAuth2ClientConfig":{"tokenEndpointAuthMethod":"client_secret_jwt"}}`:                                                       "tokenEndpointAuthMethod!",
+		`{"advancedOAuth2ClientConfig":{"tokenEndpointAuthMethod":"private_key_jwt"}}`:                                                         "",
+		`{"advancedOAuth2ClientConfig":{"tokenEndpointAuthMethod":"none"}}`:                                                                    "tokenEndpointAuthMethod",
+		`{"advancedOAuth2ClientConfig":{"tokenEndpointAuthMethod":"none"},"coreOAuth2ClientConfig":{"clientType":"Public"}}`:                   "",
+		`{"signEncOAuth2ClientConfig":{"userinfoResponseFormat":"SIGNED_THEN_ENCRYPTED_JWT","tokenIntrospectionResponseFormat":"SIGNED_JWT"}}`: "tokenIntrospectionResponseFormat userinfoResponseFormat!",
+		`{"signEncOAuth2ClientConfig":{"mTLSCertificateBoundAccessTokens":true,"requestParameterSignedAlg":"PS256"}}`:                          "mTLSCertificateBoundAccessTokens! requestParameterSignedAlg!",
+		`{"signEncOAuth2ClientConfig":{"idTokenSignedResponseAlg":"HS256","requestParameterSignedAlg":"none"}}`:                                "idTokenSignedResponseAlg requestParameterSignedAlg",
 	} {
 		if got := summarize(settings.IneffectiveInClient([]byte(body))); got != want {
 			t.Errorf("%.200s: got %q, want %q", body, got, want)
