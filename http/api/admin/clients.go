@@ -128,6 +128,9 @@ func (c Config) buildClientBody(r *api.Request, id string, body json.RawMessage,
 	if err == nil && restrictsUsers(w.Previous, stored) {
 		err = c.requireUpgrade("A group rule for a client")
 	}
+	if err == nil && restrictsTokens(w.Previous, stored) {
+		err = c.requireUpgrade("An audience for a client")
+	}
 	if found := settings.IneffectiveInClient(stored); err == nil && len(found) > 0 {
 		r.Logger().Warn("an OAuth client is saved with settings that have no effect", "application", id, "settings", fmt.Sprint(found))
 	}
@@ -141,6 +144,18 @@ func restrictsUsers(before, after json.RawMessage) bool {
 	c, _ := settings.DecodeStoredClient("", after)
 	return len(c.AllowedGroups) > 0 && len(old.AllowedGroups) == 0 ||
 		slices.ContainsFunc(old.AllowedGroups, func(group string) bool { return !c.AllowedGroups.Allows([]string{group}) })
+}
+
+// restrictsTokens reports whether the stored client after is the first to have audiences.
+func restrictsTokens(before, after json.RawMessage) bool {
+	old, _ := settings.DecodeStoredClient("", before) // ignore the error: invalid attributes are treated as absent
+	c, _ := settings.DecodeStoredClient("", after)
+	return hasAudience(c) && !hasAudience(old)
+}
+
+// hasAudience ignores empty entries, which lists exported from PingAM contain.
+func hasAudience(c *realm.Client) bool {
+	return slices.ContainsFunc(c.Audiences, func(audience string) bool { return audience != "" })
 }
 
 func requiresMFA(stored json.RawMessage) bool {

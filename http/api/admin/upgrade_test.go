@@ -15,6 +15,7 @@ func TestNewFeaturesWaitForAllMembers(t *testing.T) {
 		{google, `{"clientId":"c","syncGroups":true}`, `{"clientId":"c"}`},
 		{alphaProvider, `{"coreOAuth2Config":{"statelessTokensEnabled":true}}`, `{}`},
 		{alphaClients + "/app", `{"sojournConfig":{"accessTokenFormat":"jwt"}}`, `{}`},
+		{alphaClients + "/app", `{"advancedOAuth2ClientConfig":{"allowedResourceServerAudienceValues":["api"]}}`, `{}`},
 		{policy, `{"mfa":{"mode":"always"}}`, `{"mfa":{"mode":"journey"}}`},
 		{policy, `{"mfa":{"mode":"enrolled"}}`, `{}`},
 		{policy, `{"mfa":{"groups":["staff"]}}`, `{}`},
