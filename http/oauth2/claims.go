@@ -62,6 +62,9 @@ func (s *Server) userClaims(r *api.Request, c *realm.Client, g grant.Grant, u us
 	if _, decided := scriptClaims[claimEmailVerified]; !decided {
 		addEmailVerified(claims, u.Identity)
 	}
+	if err := limitGroupsClaim(claims, c); err != nil {
+		return nil, err
+	}
 	var sub string
 	if json.Unmarshal(claims["sub"], &sub) != nil || sub == "" {
 		return nil, fmt.Errorf("build claims: a script set sub to %s, but sub must be a string", claims["sub"])

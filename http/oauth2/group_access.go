@@ -1,6 +1,10 @@
 package oauth2
 
 import (
+	"encoding/json"
+	"fmt"
+	"slices"
+
 	"sojourn/cts/grant"
 	"sojourn/http/api"
 	"sojourn/http/clientstatus"
@@ -47,4 +51,25 @@ func (f *authorizeFlow) denyAccess(u user) error {
 	}
 	f.config.Pages.ShowAccessDenied(f.r, f.client, u.Name, f.resubmitParams())
 	return nil
+}
+
+// claimedGroups returns the groups that client c may be told of. The result is never nil, so that
+// it encodes as a list.
+func claimedGroups(groups []string, c *realm.Client) []string {
+	return slices.DeleteFunc(append([]string{}, groups...), func(group string) bool { return !c.ClaimGroups.Allows([]string{group}) })
+}
+
+// limitGroupsClaim removes the groups that client c may not be told of from the groups claim, also
+// if a script has set that claim.
+func limitGroupsClaim(claims map[string]json.RawMessage, c *realm.Client) (err error) {
+	raw, found := claims["groups"]
+	if !found || len(c.ClaimGroups) == 0 {
+		return nil
+	}
+	var groups []string
+	if json.Unmarshal(raw, &groups) != nil {
+		return fmt.Errorf("build claims: client %s has claimGroups, but a script set groups to something other than a list of names", c.ID)
+	}
+	claims["groups"], err = json.Marshal(claimedGroups(groups, c))
+	return err
 }

@@ -1,6 +1,7 @@
 package oauth2_test
 
 import (
+	"fmt"
 	"net/http"
 	"net/url"
 	"testing"
@@ -67,4 +68,25 @@ func TestGroupRuleUsesCurrentGroupsForCodesAndRefreshTokens(t *testing.T) {
 		t.Error("introspection reports the usable refresh token as inactive")
 	}
 	expect("")
+}
+
+func TestClaimGroupsLimitEveryGroupsClaim(t *testing.T) {
+	s := newJWTStand(t)
+	s.Realms["/alpha"].Provider.ClaimsInIDToken = true
+	s.setAnns("isMemberOf", "payroll", "Wiki-Admins", "staff")
+	s.clients["app"].AllowedGroups = realm.AllowedGroups{"staff"} // the access rule sees all groups
+	cookie, _ := s.login("ann")
+	for group, want := range map[string]string{"wiki-admins": "[Wiki-Admins]", "other": "[]"} {
+		s.clients["app"].ClaimGroups = realm.AllowedGroups{group}
+		got, _ := s.redeem(s.code(cookie, "scope", "openid groups"))
+		_, userinfo := s.postAs("app", "/alpha/userinfo", url.Values{"access_token": {got.Access}})
+		_, introspection := s.postAs("app", "/alpha/introspect", url.Values{"token": {got.Access}})
+		for source, claims := range map[string]map[string]any{
+			"ID token": jwtPart(t, got.IDToken, 1), "access token": jwtPart(t, got.Access, 1), "userinfo": userinfo, "introspection": introspection,
+		} {
+			if groups := fmt.Sprint(claims["groups"]); groups != want {
+				t.Errorf("%s: groups is %s, want %s", source, groups, want)
+			}
+		}
+	}
 }

@@ -43,7 +43,7 @@ func (tr tokenRequest) issueAccessToken(g grant.Grant, u user, userClaims map[st
 	}
 	claims := tr.grantClaims(g)
 	if g.Username != "" {
-		addUserClaims(claims, g, u, userClaims)
+		tr.addUserClaims(claims, g, u, userClaims)
 	}
 	if err := tr.runAccessTokenScript(claims, g, u); err != nil {
 		return "", err
@@ -81,7 +81,7 @@ func (tr tokenRequest) grantClaims(g grant.Grant) map[string]any {
 
 // addUserClaims adds the claims about g's user to an access token's claims. about holds the claims
 // of the ID token, so that both tokens agree.
-func addUserClaims(claims map[string]any, g grant.Grant, u user, about map[string]json.RawMessage) {
+func (tr tokenRequest) addUserClaims(claims map[string]any, g grant.Grant, u user, about map[string]json.RawMessage) {
 	claims["sub"], claims["auth_time"] = about["sub"], g.AuthTime.Unix()
 	if g.ACR != "" {
 		claims["acr"] = g.ACR
@@ -92,7 +92,7 @@ func addUserClaims(claims map[string]any, g grant.Grant, u user, about map[strin
 	if groups, ok := about["groups"]; ok {
 		claims["groups"] = groups
 	} else {
-		claims["groups"] = append([]string{}, u.Groups()...)
+		claims["groups"] = claimedGroups(u.Groups(), tr.client)
 	}
 }
 

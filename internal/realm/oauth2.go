@@ -112,6 +112,8 @@ type Client struct {
 	HomeURL map[string]string
 	// AllowedGroups limits which users may use the client.
 	AllowedGroups AllowedGroups
+	// ClaimGroups, unless empty, lists the only groups that the client's groups claim may contain.
+	ClaimGroups AllowedGroups
 	// Disabled makes the server treat the client as if it did not exist.
 	Disabled bool
 	// Unenforceable holds the paths of the client's settings that demand a protection that Sojourn

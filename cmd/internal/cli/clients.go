@@ -119,6 +119,7 @@ func printClient(ctx context.Context, env Env, c *client.Client, app clients.Cli
 		{"journey", app.Journey},
 		{"MFA", mfa},
 		{"groups", quoteGroups(app.Groups)},
+		{"claim groups", quoteGroups(app.ClaimGroups)},
 		{"name", app.Name},
 		{"URL", app.URL},
 		{"no effect", strings.Join(app.NoEffect, " ")},

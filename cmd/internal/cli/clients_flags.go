@@ -29,6 +29,7 @@ func addClientFlags(cmd *cobra.Command) func() (clients.Options, error) {
 
 	fs.StringArrayVar(&o.Groups, "group", nil, "allow only members of the group with this `name` to use the client; repeatable")
 	allUsers := fs.Bool("all-users", false, "allow every user of the realm to use the client, as is the default for a new client")
+	fs.StringArrayVar(&o.ClaimGroups, "claim-group", nil, "limit the groups claim to the group with this `name`; repeatable; \"\" removes the limit")
 	name := fs.String("name", "", "display `name` that users see (default: the client ID)")
 	logo := fs.String("logo", "", "PNG, JPEG, GIF, WebP or SVG `file` with the logo that users see")
 	homeURL := fs.String("url", "", "`URL` that the signed-in page links to (default: the host of the first redirect URI)")
@@ -63,7 +64,8 @@ func addClientFlags(cmd *cobra.Command) func() (clients.Options, error) {
 		if *journey != "" {
 			o.Journey = journey
 		}
-		o.Audiences = slices.DeleteFunc(o.Audiences, func(value string) bool { return value == "" })
+		isEmpty := func(value string) bool { return value == "" }
+		o.Audiences, o.ClaimGroups = slices.DeleteFunc(o.Audiences, isEmpty), slices.DeleteFunc(o.ClaimGroups, isEmpty)
 		o.RequireMFA, o.JWT = ifChanged(fs, "require-mfa", requireMFA), ifChanged(fs, "jwt", jwt)
 		o.Device = ifChanged(fs, "device", device)
 		o.Name, o.URL, o.Logo = ifChanged(fs, "name", name), ifChanged(fs, "url", homeURL), ifChanged(fs, "logo", logo)

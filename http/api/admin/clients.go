@@ -129,7 +129,7 @@ func (c Config) buildClientBody(r *api.Request, id string, body json.RawMessage,
 		err = c.requireUpgrade("A group rule for a client")
 	}
 	if err == nil && restrictsTokens(w.Previous, stored) {
-		err = c.requireUpgrade("An audience for a client")
+		err = c.requireUpgrade("An audience or a list of claim groups for a client")
 	}
 	if found := settings.IneffectiveInClient(stored); err == nil && len(found) > 0 {
 		r.Logger().Warn("an OAuth client is saved with settings that have no effect", "application", id, "settings", fmt.Sprint(found))
@@ -146,11 +146,12 @@ func restrictsUsers(before, after json.RawMessage) bool {
 		slices.ContainsFunc(old.AllowedGroups, func(group string) bool { return !c.AllowedGroups.Allows([]string{group}) })
 }
 
-// restrictsTokens reports whether the stored client after is the first to have audiences.
+// restrictsTokens reports whether the stored client after is the first to have audiences or claim
+// groups.
 func restrictsTokens(before, after json.RawMessage) bool {
 	old, _ := settings.DecodeStoredClient("", before) // ignore the error: invalid attributes are treated as absent
 	c, _ := settings.DecodeStoredClient("", after)
-	return hasAudience(c) && !hasAudience(old)
+	return hasAudience(c) && !hasAudience(old) || len(c.ClaimGroups) > 0 && len(old.ClaimGroups) == 0
 }
 
 // hasAudience ignores empty entries, which lists exported from PingAM contain.

@@ -16,6 +16,7 @@ func TestNewFeaturesWaitForAllMembers(t *testing.T) {
 		{alphaProvider, `{"coreOAuth2Config":{"statelessTokensEnabled":true}}`, `{}`},
 		{alphaClients + "/app", `{"sojournConfig":{"accessTokenFormat":"jwt"}}`, `{}`},
 		{alphaClients + "/app", `{"advancedOAuth2ClientConfig":{"allowedResourceServerAudienceValues":["api"]}}`, `{}`},
+		{alphaClients + "/app", `{"sojournConfig":{"claimGroups":["staff"]}}`, `{}`},
 		{policy, `{"mfa":{"mode":"always"}}`, `{"mfa":{"mode":"journey"}}`},
 		{policy, `{"mfa":{"mode":"enrolled"}}`, `{}`},
 		{policy, `{"mfa":{"groups":["staff"]}}`, `{}`},

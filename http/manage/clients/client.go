@@ -60,6 +60,7 @@ type Client struct {
 	NoEffect    []string               `json:"noEffect,omitempty"`
 	Ineffective []settings.Ineffective `json:"-"`
 
+	ClaimGroups       []string `json:"claimGroups,omitempty"`
 	Audiences         []string `json:"audiences,omitempty"`
 	AccessTokenFormat string   `json:"accessTokenFormat,omitempty"`
 
@@ -104,7 +105,7 @@ func decode(realmPath string, raw json.RawMessage) (Client, error) {
 		app.NoEffect = append(app.NoEffect, setting.Path)
 	}
 	app.NoEffect = slices.Compact(app.NoEffect)
-	app.Audiences, app.AccessTokenFormat = c.Audiences, describeTokenFormat(c)
+	app.Audiences, app.ClaimGroups, app.AccessTokenFormat = c.Audiences, c.ClaimGroups, describeTokenFormat(c)
 	app.BackchannelLogout, app.BackchannelLogoutOnTimeout = c.BackchannelLogout.URI, c.BackchannelLogout.OnTimeout
 	seconds := func(d time.Duration) int64 { return int64(d / time.Second) }
 	app.AccessTokenLifetime, app.RefreshTokenLifetime, app.IDTokenLifetime = seconds(c.AccessTokenLifetime), seconds(c.RefreshTokenLifetime), seconds(c.IDTokenLifetime)

@@ -34,6 +34,8 @@ type Options struct {
 	JWT       *bool
 	// A token lifetime of zero selects the realm's setting.
 	AccessTokenLifetime, RefreshTokenLifetime, IDTokenLifetime *time.Duration
+	// ClaimGroups limits the groups claim to these groups. An empty list removes the limit.
+	ClaimGroups []string
 
 	// BackchannelLogout is the URI that receives logout tokens.
 	BackchannelLogout          *string
@@ -176,6 +178,7 @@ func (o Options) buildAttributes() attributes {
 	body.setList(groupOIDC, "postLogoutRedirectUri", o.LogoutRedirects)
 	body.setList(groupCore, "scopes", o.Scopes)
 	body.setList(groupSojourn, "allowedGroups", o.Groups)
+	body.setList(groupSojourn, "claimGroups", o.ClaimGroups)
 	body.setList(groupAdvanced, "allowedResourceServerAudienceValues", o.Audiences)
 	if slices.ContainsFunc(o.Redirects, isLoopbackWithoutPort) {
 		body.set(groupCore, "loopbackInterfaceRedirection", true)

@@ -33,6 +33,8 @@ func (o Options) checkSupport(ctx context.Context, c *client.Client, realmPath s
 		refusal = "the member runs release 0.3.0 or earlier, which cannot enforce an MFA policy"
 	case len(o.Groups) > 0:
 		refusal = "--group cannot be used, because the server runs release 0.3.0, which would allow every user"
+	case len(o.ClaimGroups) > 0:
+		refusal = "the member runs release 0.3.0 or earlier, which would ignore --claim-group"
 	case o.JWT != nil || o.Audiences != nil:
 		refusal = "the member runs release 0.3.0 or earlier, which would ignore --jwt and --audience"
 	case valueOf(o.BackchannelLogout) != "":

@@ -21,6 +21,8 @@ func clientAccessAttributes(b *clientBuilder) []attribute {
 	}
 	return []attribute{
 		groups,
+		stringListAttr(groupSojourn, "claimGroups", (*[]string)(&b.ClaimGroups), checkAllowedGroup).
+			withDescription("The only groups that this client's `groups` claim may contain. If the list is empty, the claim has all of the user's groups."),
 		stringAttr(groupSojourn, "logo", &b.Logo, "image data URL of at most 16 KiB, or a path on this site", realm.CheckLogo).
 			withDescription("The client's logo, which users see."),
 		localizedStringAttr(groupClientAdvanced, "clientUri", &b.HomeURL).

@@ -128,7 +128,7 @@ func FuzzClient(f *testing.F) {
 
 // bare makes what is empty nil.
 func bare(c realm.Client) realm.Client {
-	for _, list := range []*[]string{&c.RedirectURIs, &c.PostLogoutRedirectURIs, &c.Origins, &c.Properties, &c.Scopes, &c.DefaultScopes, &c.GrantTypes, &c.DefaultACR, &c.Audiences, (*[]string)(&c.AllowedGroups)} {
+	for _, list := range []*[]string{&c.RedirectURIs, &c.PostLogoutRedirectURIs, &c.Origins, &c.Properties, &c.Scopes, &c.DefaultScopes, &c.GrantTypes, &c.DefaultACR, &c.Audiences, (*[]string)(&c.AllowedGroups), (*[]string)(&c.ClaimGroups)} {
 		*list = slices.Clip(append([]string{}, *list...))
 	}
 	for _, texts := range []*map[string]string{&c.Name, &c.Description, &c.HomeURL} {
