@@ -41,6 +41,13 @@ func (c *Client) CreateOAuthClient(ctx context.Context, realm string, body []byt
 	return err
 }
 
+// PutOAuthClient creates or replaces an OAuth client. An existing client keeps its secret, unless
+// body has one.
+func (c *Client) PutOAuthClient(ctx context.Context, realm, id string, body []byte) error {
+	_, err := c.doChecked(ctx, request{method: http.MethodPut, path: oauthClientPath(realm, id), admin: true, body: body})
+	return err
+}
+
 // ChangeOAuthClient applies a JSON merge patch (RFC 7396) to an OAuth client. If the patch replaces
 // the client secret, the old secret remains valid for oldSecretGrace.
 func (c *Client) ChangeOAuthClient(ctx context.Context, realm, id string, patch []byte, oldSecretGrace time.Duration) error {

@@ -14,7 +14,6 @@ import (
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/cmd/internal/realmdir"
 	"sojourn/http/client"
-	"sojourn/internal/realm"
 	"sojourn/internal/realm/settings"
 )
 
@@ -32,11 +31,11 @@ clients and identity providers are never exported.
 `
 
 func newRealmsExportCommand(env Env, member *command.Member) *cobra.Command {
-	dir := ""
+	dir, withClients := "", false
 	var includeSecrets *bool
 	cmd := &cobra.Command{
 		Use: "export REALM | --to DIR", Short: "Export a realm's settings, or all realms to a directory",
-		Long: "Print the settings and groups of a realm as one JSON document. The settings have the same\nformat as an export from frodo, a command-line tool for PingAM. Memberships are exported\nwith the users." +
+		Long: "Print the settings and groups of a realm as one JSON document. The settings have the same\nformat as an export from frodo, a command-line tool for PingAM. Memberships are exported\nwith the users. With --clients, the document also has the realm's OAuth clients." +
 			exportDirHelp + realmArgHelp,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if dir != "" {
@@ -77,11 +76,17 @@ func newRealmsExportCommand(env Env, member *command.Member) *cobra.Command {
 						return err
 					}
 				}
+				if withClients && realmPath != client.Global {
+					if file.Clients, err = realmdir.FetchClients(ctx, c, realmPath); err != nil {
+						return err
+					}
+				}
 				return command.WriteJSON(env.Stdout, file)
 			})
 		},
 	}
 	cmd.Flags().StringVar(&dir, "to", "", "`directory` to export all realms to")
+	cmd.Flags().BoolVar(&withClients, "clients", false, "also print the realm's OAuth clients, without their secrets")
 	includeSecrets = addIncludeSecretsFlag(cmd)
 	return member.AddRetryFlag(cmd)
 }
@@ -95,15 +100,15 @@ PingAM.
 
 For each service (group of settings) in FILE, the import replaces all stored settings. The
 import skips and lists PingAM services that Sojourn does not implement. The import adds or
-updates the user groups in FILE, and deletes none. To import journeys, use
-"sojourn journeys import".
+updates the user groups and OAuth clients in FILE, and deletes none. FILE can also be a client
+file from "sojourn realms export --to". To import journeys, use "sojourn journeys import".
 ` + realmArgHelp,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			realmPath, documentIDs, err := parseRealmArg(args[0])
 			if err != nil {
 				return err
 			}
-			imported, groups, err := readSettingsExport(env, args[1])
+			imported, file, err := readSettingsExport(env, args[1])
 			if err != nil {
 				return err
 			}
@@ -127,7 +132,10 @@ updates the user groups in FILE, and deletes none. To import journeys, use
 					return nil
 				}
 				warnIfDefaultJourneyMissing(ctx, env, c, realmPath)
-				return importGroups(ctx, env, c, realmPath, groups)
+				if err := importGroups(ctx, env, c, realmPath, file.Groups); err != nil {
+					return err
+				}
+				return importClients(ctx, env, c, realmPath, file.Clients)
 			})
 		},
 	}
@@ -147,10 +155,28 @@ func sortServerSettingsFirst(documentIDs []string) []string {
 	return slices.SortedStableFunc(slices.Values(documentIDs), func(a, b string) int { return rank(a) - rank(b) })
 }
 
+// importClients creates or replaces the OAuth clients of a realm export.
+func importClients(ctx context.Context, env Env, c *client.Client, realmPath string, all map[string]json.RawMessage) error {
+	for _, id := range slices.Sorted(maps.Keys(all)) {
+		if err := c.PutOAuthClient(ctx, realmPath, id, all[id]); err != nil {
+			return fmt.Errorf("import client %q into realm %s: %w", id, realmPath, err)
+		}
+		fmt.Fprintf(env.Stderr, "set client %s\n", command.Printable(id))
+		warnOfIneffective(env, "client "+command.Printable(id), settings.IneffectiveInClient(all[id]))
+	}
+	if len(all) > 0 {
+		fmt.Fprintln(env.Stderr, `exports have no client secrets: run "sojourn clients rotate-secret" for each confidential client that is new in this realm`)
+	}
+	return nil
+}
+
+// maxRealmExportBytes limits the file of "realms import". It leaves room for thousands of clients.
+const maxRealmExportBytes = 64 << 20
+
 // readSettingsExport reads a settings export from a file, or from standard input if path is "-",
-// and returns its documents by ID and its groups.
-func readSettingsExport(env Env, path string) (map[string]json.RawMessage, []realmdir.ExportedGroup, error) {
-	data, err := command.ReadInput(env, path, realm.MaxDocumentBytes)
+// and returns its documents by ID and the whole file.
+func readSettingsExport(env Env, path string) (map[string]json.RawMessage, *realmdir.SettingsFile, error) {
+	data, err := command.ReadInput(env, path, maxRealmExportBytes)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -162,8 +188,8 @@ func readSettingsExport(env Env, path string) (map[string]json.RawMessage, []rea
 	if err != nil {
 		return nil, nil, fmt.Errorf("%s: %w", path, err)
 	}
-	if len(all)+len(file.Groups) == 0 {
+	if len(all)+len(file.Groups)+len(file.Clients) == 0 {
 		return nil, nil, fmt.Errorf(`%s is not a settings export: it has no "authentication" or "service" field; for single settings, use "sojourn realms set"`, path)
 	}
-	return all, file.Groups, nil
+	return all, &file, nil
 }

@@ -16,6 +16,7 @@ import (
 	"sojourn/actors/nodes"
 	"sojourn/actors/tree"
 	"sojourn/http/client"
+	"sojourn/internal/amjson"
 	"sojourn/internal/realm"
 	"sojourn/internal/realm/settings"
 )
@@ -135,10 +136,22 @@ func buildRealmFiles(ctx context.Context, c *client.Client, name string, include
 	for _, id := range slices.Sorted(maps.Keys(fetched.Providers)) {
 		files[uniqueFileName(files, id, providerSuffix)] = map[string]any{"idp": map[string]any{id: objectWithout(fetched.Providers[id], "_rev")}}
 	}
-	clients, err := c.OAuthClients(ctx, name)
-	return files, omitted, decodeEach(clients, err, "clients", "a client", func(raw json.RawMessage) error {
+	clients, err := FetchClients(ctx, c, name)
+	for _, id := range slices.Sorted(maps.Keys(clients)) {
+		files[uniqueFileName(files, id, clientSuffix)] = map[string]any{"application": map[string]any{id: clients[id]}}
+	}
+	return files, omitted, err
+}
+
+// FetchClients fetches the OAuth clients of a realm from a member, by ID and without their secrets.
+func FetchClients(ctx context.Context, c *client.Client, realmName string) (map[string]json.RawMessage, error) {
+	all := map[string]json.RawMessage{}
+	listed, err := c.OAuthClients(ctx, realmName)
+	return all, decodeEach(listed, err, "clients", "a client", func(raw json.RawMessage) error {
 		id, err := decodeID(raw)
-		files[uniqueFileName(files, id, clientSuffix)] = map[string]any{"application": map[string]any{id: objectWithout(raw, "_rev")}}
+		if err == nil {
+			all[id], err = amjson.Marshal(objectWithout(raw, "_rev"))
+		}
 		return err
 	})
 }

@@ -24,6 +24,8 @@ type SettingsFile struct {
 	// Groups is set only in the export of a single realm. A realms directory does not define
 	// groups, because they change with the users, who are not in files either.
 	Groups []ExportedGroup `json:"groups,omitempty"`
+	// Clients holds OAuth clients by ID, as a client file does.
+	Clients map[string]json.RawMessage `json:"application,omitempty"`
 }
 
 // ExportedGroup is a group without its members, which are exported with the users.
