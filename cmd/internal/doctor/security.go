@@ -22,7 +22,7 @@ func CheckAccountSecurity(members []wire.ClusterMember) Finding {
 	if len(older) == 0 {
 		return newFinding(check, "all members enforce the account security rules")
 	}
-	return newFinding(check, "the account security rules are not enforced yet: release 0.3.0 or earlier, which ignores MFA policies, runs on %s", strings.Join(older, ", ")).
+	return newFinding(check, "the account security rules are not enforced yet: release 0.3.0 or earlier, which ignores MFA policies and applications' access rules, runs on %s", strings.Join(older, ", ")).
 		withRemedy(Warning, "finish the rolling upgrade")
 }
 
