@@ -16,14 +16,24 @@ import (
 // credentials and with introspection. The target for issue/budget is at most 1, where the budget is
 // one signature plus two echoes. The target for the introspection ratios is at most 1.5. The
 // operations alternate, so that other load on the machine affects all of them alike.
+//
+// issue/http-budget has the same budget, but measures the signature inside one of the two echoes. It
+// therefore excludes the delay with which the scheduler resumes a client after a slow response.
 func BenchmarkJWTAccessToken(b *testing.B) {
 	s := newJWTStand(b)
 	mux := http.NewServeMux()
 	mux.Handle("/", s.http)
-	mux.HandleFunc("/echo", func(w http.ResponseWriter, r *http.Request) {
+	echo := func(w http.ResponseWriter, r *http.Request) {
 		var body struct{ Token string }
 		_ = json.NewDecoder(r.Body).Decode(&body)
 		_ = json.NewEncoder(w).Encode(body)
+	}
+	payload := make([]byte, 600)
+	sign := func() { _, _ = signer{}.SignAccessToken(b.Context(), "RS256", payload) }
+	mux.HandleFunc("/echo", echo)
+	mux.HandleFunc("/sign", func(w http.ResponseWriter, r *http.Request) {
+		sign()
+		echo(w, r)
 	})
 	server := httptest.NewServer(mux)
 	defer server.Close()
@@ -41,13 +51,14 @@ func BenchmarkJWTAccessToken(b *testing.B) {
 	s.mixed = true
 	opaque, _ := s.exchange("grant_type", "client_credentials")
 	s.mixed = false
-	client, payload := "client_id=app&client_secret="+url.QueryEscape(secret), make([]byte, 600)
+	client := "client_id=app&client_secret=" + url.QueryEscape(secret)
 	operations := []func(){
 		post("/echo", `{"Token":"`+opaque.Access+`"}`),
-		func() { _, _ = signer{}.SignAccessToken(b.Context(), "RS256", payload) },
+		sign,
 		post("/am/oauth2/alpha/access_token", client+"&grant_type=client_credentials"),
 		post("/am/oauth2/alpha/introspect", client+"&token="+jwt.Access),
 		post("/am/oauth2/alpha/introspect", client+"&token="+opaque.Access),
+		post("/sign", `{"Token":"`+opaque.Access+`"}`),
 	}
 	samples, applied := make([][]time.Duration, len(operations)), s.store.Applied()
 	for b.Loop() {
@@ -60,6 +71,7 @@ func BenchmarkJWTAccessToken(b *testing.B) {
 	}
 	median := func(i int) float64 { return float64(slices.Sorted(slices.Values(samples[i]))[len(samples[i])/2]) }
 	b.ReportMetric(median(2)/(median(1)+2*median(0)), "issue/budget")
+	b.ReportMetric(median(2)/(median(5)+median(0)), "issue/http-budget")
 	b.ReportMetric(median(3)/median(0), "introspect-jwt/echo")
 	b.ReportMetric(median(4)/median(0), "introspect-opaque/echo")
 	b.ReportMetric(float64(s.store.Applied()-applied), "writes")
