@@ -13,9 +13,18 @@ import (
 	"sojourn/cluster/placement"
 	"sojourn/cts/clientside"
 	"sojourn/cts/grant"
+	"sojourn/cts/session"
 	"sojourn/internal/realm"
 	"sojourn/internal/testenv"
 )
+
+func newGrantKeys(t *testing.T) *grant.Keys {
+	keys, err := grant.NewKeys(clientside.Secrets{Active: make([]byte, 32)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return keys
+}
 
 func newDeviceStart() grant.DeviceStart {
 	return grant.DeviceStart{Realm: "/alpha", Client: &realm.Client{ID: "tv"}, Settings: realm.DefaultProvider().DeviceFlow}
@@ -24,10 +33,7 @@ func newDeviceStart() grant.DeviceStart {
 // While members are killed and partitioned, every member that responds knows an acknowledged user
 // code and approval, and at most one of many concurrent polls gets tokens.
 func TestDeviceFlowUnderFaults(t *testing.T) {
-	keys, err := grant.NewKeys(clientside.Secrets{Active: make([]byte, 32)})
-	if err != nil {
-		t.Fatal(err)
-	}
+	keys := newGrantKeys(t)
 	for seed := range testenv.ChooseSize[uint64](4, 1) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			underFaults(t, seed, func(t *testing.T, c *cluster, stop <-chan struct{}) func() {
@@ -93,7 +99,7 @@ func approveDevice(ctx context.Context, s *grant.Service, userCode string) error
 	if err != nil {
 		return err
 	}
-	_, err = s.DecideDeviceRequest(ctx, d, grant.DeviceDecision{Approval: s.Seal(grant.Token{Grant: g, Kind: grant.DeviceApproval}, time.Hour)})
+	_, err = s.DecideDeviceRequest(ctx, d, grant.DeviceDecision{Approval: s.Seal(grant.Token{Grant: g, Kind: grant.DeviceApproval}, time.Hour), Session: session.ID{1}})
 	return err
 }
 
@@ -114,13 +120,14 @@ func pollDevice(ctx context.Context, s *grant.Service, deviceCode string) error 
 }
 
 func TestDeviceFlowWaitsForTheUpgrade(t *testing.T) {
+	keys := newGrantKeys(t)
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
 		c.mu.Lock()
 		c.old = map[string]int{"c": placement.ProtocolDeviceFlow - 1}
 		c.mu.Unlock()
 		time.Sleep(time.Second) // simulated time
-		if _, _, err := c.member("a").grants(nil).StartDeviceRequest(t.Context(), newDeviceStart()); unavailableReason(err) == "" {
+		if _, _, err := c.member("a").grants(keys).StartDeviceRequest(t.Context(), newDeviceStart()); unavailableReason(err) == "" {
 			t.Errorf("got %v, want an outage", err)
 		}
 	})

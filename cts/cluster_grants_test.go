@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"sojourn/cluster/placement"
-	"sojourn/cts/clientside"
 	"sojourn/cts/grant"
 	"sojourn/cts/token"
 	"sojourn/internal/realm"
@@ -43,10 +42,7 @@ type applications struct {
 // tokens at most. If two came, nobody has any that are good. And what a logout has ended is good
 // nowhere from then on.
 func TestGrantsUnderFaults(t *testing.T) {
-	keys, err := grant.NewKeys(clientside.Secrets{Active: make([]byte, 32)})
-	if err != nil {
-		t.Fatal(err)
-	}
+	keys := newGrantKeys(t)
 	for seed := range testenv.ChooseSize[uint64](4, 1) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			underFaults(t, seed, func(t *testing.T, c *cluster, stop <-chan struct{}) func() {

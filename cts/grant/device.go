@@ -22,7 +22,7 @@ type DeviceRequest struct {
 	// ID is random, and ties the request to its device code. The key in the store cannot do that,
 	// because a user code may be issued again after it has expired.
 	ID token.ID
-	// Params holds the parameters of the authorization request as a query string.
+	// Params holds the parameters of the authorization request as a query string, until the decision.
 	Params string
 	// Decision is zero while the request is pending.
 	Decision DeviceDecision
@@ -174,14 +174,14 @@ func decodeDeviceRequest(t token.Token) (DeviceRequest, error) {
 // then stored on every member. If another decision came first, the result has that one. It returns
 // ErrNoDeviceRequest if d has expired.
 func (s *Service) DecideDeviceRequest(ctx context.Context, d DeviceRequest, decision DeviceDecision) (DeviceRequest, error) {
-	d.Decision, d.seq = decision, 1
+	d.Params, d.Decision, d.seq = "", decision, 1
 	stored, swapped, err := s.putDeviceRequest(ctx, d)
 	switch {
 	case errors.Is(err, token.ErrNotFound):
 		return DeviceRequest{}, ErrNoDeviceRequest
 	case err != nil:
 		return DeviceRequest{}, err
-	case swapped:
+	case swapped && decision.Session != session.ID{}: // otherwise an anonymous caller could start and cancel requests without limit
 		s.releaseDeviceSlot(ctx, d.slot)
 	}
 	return decodeDeviceRequest(stored)

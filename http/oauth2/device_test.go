@@ -333,9 +333,9 @@ func TestPendingDeviceRequestsAreLimitedPerNetwork(t *testing.T) {
 	start := func(ip string) int {
 		return s.ask(asked{path: "/alpha/device/code", form: deviceForm("client_id", "app"), clientIP: ip}).Code
 	}
-	var d device
-	for range 100 {
-		d = s.startDevice()
+	first, d := s.startDevice(), s.startDevice()
+	for range 98 {
+		s.startDevice()
 	}
 	writes := s.tokenWrites.Load()
 	if status := start(""); status != http.StatusTooManyRequests || s.tokenWrites.Load() != writes {
@@ -343,6 +343,10 @@ func TestPendingDeviceRequestsAreLimitedPerNetwork(t *testing.T) {
 	}
 	if status := start("192.0.2.7"); status != http.StatusOK {
 		t.Errorf("another network gets %d", status)
+	}
+	s.ask(asked{path: "/alpha/device/user?decision=deny&user_code=" + first.userCode})
+	if status := start(""); status != http.StatusTooManyRequests {
+		t.Errorf("after an anonymous denial, the network gets %d", status)
 	}
 	cookie, _ := s.login("ann")
 	d.approve(cookie)
