@@ -47,7 +47,7 @@ func (c *Catalog) Client(ctx context.Context, r realm.Name, id string) (*realm.C
 	case !ok:
 		return nil, realm.ErrNoClient
 	case found.Disabled:
-		return nil, fmt.Errorf("%w: %q is inactive", realm.ErrNoClient, id)
+		return nil, realm.ErrInactiveClient
 	}
 	return found.Client, nil
 }

@@ -1149,6 +1149,43 @@ paths:
         '404': {$ref: '#/components/responses/NoProvider'}
         default: {$ref: '#/components/responses/OAuthError'}
 
+  /oauth2/realms/{realm}/.well-known/oauth-authorization-server:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [OAuth 2.0 and OpenID Connect]
+      operationId: getAuthorizationServerMetadata
+      summary: Get the authorization server metadata (RFC 8414)
+      description: >-
+        The response equals the discovery document. Both are also served at the root of the host, followed by
+        the issuer's path, as in `/.well-known/oauth-authorization-server/am/oauth2/alpha`.
+      security: []
+      responses:
+        '200': {description: The metadata., content: {application/json: {schema: {$ref: '#/components/schemas/Discovery'}}}}
+        '404': {$ref: '#/components/responses/NoProvider'}
+        default: {$ref: '#/components/responses/OAuthError'}
+
+  /oauth2/realms/{realm}/register:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    post:
+      tags: [OAuth 2.0 and OpenID Connect]
+      operationId: registerClient
+      summary: Register a client (RFC 7591)
+      description: >-
+        Unless the realm has `allowDynamicRegistration`, the request needs a service's bearer token with the
+        scope `dynamic_client_registration`. Unknown fields, and grant types and scopes that the client may not
+        have, are dropped.
+      security: []
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/ClientMetadata'}}}
+      responses:
+        '201': {description: The registered client., content: {application/json: {schema: {$ref: '#/components/schemas/ClientMetadata'}}}}
+        '400': {$ref: '#/components/responses/OAuthError'}
+        '401': {$ref: '#/components/responses/OAuthError'}
+        '404': {$ref: '#/components/responses/NoProvider'}
+        '429': {$ref: '#/components/responses/OAuthError'}
+        default: {$ref: '#/components/responses/OAuthError'}
+
   /oauth2/realms/{realm}/connect/jwk_uri:
     parameters: [{$ref: '#/components/parameters/Realm'}]
     get:
@@ -1986,6 +2023,41 @@ paths:
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '409': {$ref: '#/components/responses/Conflict'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/sojourn/registrations:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [OAuth 2.0 and OpenID Connect]
+      operationId: listRegistrations
+      summary: List the clients that registered themselves
+      parameters: [{$ref: '#/components/parameters/QueryFilter'}]
+      responses:
+        '200':
+          description: The clients.
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Page'
+                properties: {result: {items: {$ref: '#/components/schemas/Registration'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/sojourn/registrations/{clientId}:
+    parameters:
+      - {$ref: '#/components/parameters/Realm'}
+      - {name: clientId, in: path, required: true, description: The client ID., schema: {type: string}}
+    delete:
+      tags: [OAuth 2.0 and OpenID Connect]
+      operationId: deleteRegistration
+      summary: Delete a client that registered itself
+      responses:
+        '200': {description: The deleted client., content: {application/json: {schema: {$ref: '#/components/schemas/Registration'}}}}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
         default: {$ref: '#/components/responses/Error'}
 
   /json/realms/{realm}/realm-config/sojourn/settings:
@@ -4277,6 +4349,33 @@ components:
         coreOpenIDClientConfig: {type: object}
         signEncOAuth2ClientConfig: {type: object}
       additionalProperties: true
+    ClientMetadata:
+      type: object
+      description: The metadata of a client that registers itself (RFC 7591).
+      required: [redirect_uris]
+      properties:
+        redirect_uris: {type: array, maxItems: 10, items: {type: string}}
+        client_name: {type: string}
+        token_endpoint_auth_method: {type: string, enum: [none, client_secret_basic, client_secret_post], default: client_secret_basic}
+        grant_types: {type: array, items: {type: string}}
+        response_types: {type: array, items: {type: string}}
+        scope: {type: string, description: The default scopes. The client may request every scope in the realm's `dynamicClientScopes`.}
+        client_id: {type: string, description: Only in the response.}
+        client_id_issued_at: {type: integer, description: Only in the response.}
+        client_secret: {type: string, description: 'Only in the response, unless the method is `none`.'}
+        client_secret_expires_at: {type: integer, description: 'Only in the response, where 0 means never.'}
+    Registration:
+      type: object
+      required: [_id, name, public, redirectUris, source, created, expires]
+      properties:
+        _id: {type: string}
+        name: {type: string, description: The unverified name that the client chose.}
+        public: {type: boolean}
+        redirectUris: {type: array, items: {type: string}}
+        source: {type: string, description: The IP address or IPv6 network that registered the client.}
+        firstUser: {type: string, description: The first user for whom the client got tokens.}
+        created: {type: string, format: date-time}
+        expires: {type: string, format: date-time}
     Discovery:
       type: object
       description: OpenID provider metadata (OpenID Connect Discovery 1.0).
@@ -4299,6 +4398,8 @@ components:
         end_session_endpoint: {type: string}
         device_authorization_endpoint: {type: string}
         jwks_uri: {type: string}
+        registration_endpoint: {type: string}
+        client_id_metadata_document_supported: {type: boolean}
         scopes_supported: {type: array, items: {type: string}}
         claims_supported: {type: array, items: {type: string}}
         acr_values_supported: {type: array, items: {type: string}}

@@ -170,6 +170,8 @@ admin	PUT realm-config/agents/OAuth2Client/{id}
 admin	PATCH realm-config/agents/OAuth2Client/{id}
 admin	DELETE realm-config/agents/OAuth2Client/{id}
 admin	GET realm-config/sojourn/client-status
+admin	GET realm-config/sojourn/registrations
+admin	DELETE realm-config/sojourn/registrations/{id}
 admin	GET realm-config/services/SocialIdentityProviders
 admin	POST realm-config/services/SocialIdentityProviders?nextdescendents
 admin	GET realm-config/services/SocialIdentityProviders/{type}/{id}

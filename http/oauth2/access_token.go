@@ -12,11 +12,8 @@ import (
 	"sojourn/cts/grant"
 	"sojourn/http/api"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
 )
-
-// scopeIntrospectAll is PingAM's scope that lets a client introspect tokens issued to other
-// clients.
-const scopeIntrospectAll = "am-introspect-all-tokens"
 
 // userinfo serves the OpenID Connect UserInfo endpoint, which returns the claims about the access
 // token's user.
@@ -54,7 +51,7 @@ func toBearerError(err error) error {
 
 // introspect serves the token introspection endpoint (RFC 7662). It reports tokens of other clients
 // as inactive unless the calling client has the scope for introspecting all tokens
-// (scopeIntrospectAll) or is in the token's audience.
+// (realm.ScopeIntrospectAll) or is in the token's audience.
 func (s *Server) introspect(r *api.Request) error {
 	params, c, err := s.parseClientRequest(r, "token")
 	if err != nil {
@@ -72,7 +69,7 @@ func (s *Server) introspect(r *api.Request) error {
 	if err == nil && t.Kind == grant.Refresh {
 		err = s.checkRefreshActive(r, c, t)
 	}
-	if err == nil && t.Client != c.ID && !isAudience(t, c) && !slices.Contains(c.Scopes, scopeIntrospectAll) {
+	if err == nil && t.Client != c.ID && !isAudience(t, c) && !slices.Contains(c.Scopes, realm.ScopeIntrospectAll) {
 		err = grant.ErrInvalidToken
 	}
 	if err == nil && t.Username != "" && t.UserID == "" && r.Settings.Provider.StableSubject { // tokens issued by release 0.3.0 lack the user ID

@@ -12,7 +12,12 @@ import (
 // codeRedirectMismatch is the error code for a redirect URI that is not registered.
 const codeRedirectMismatch = "redirect_uri_mismatch"
 
+// activityKey returns the key under which a client's activity is recorded. All dynamic clients of a
+// realm share one key, because anybody could otherwise displace the records of other clients.
 func activityKey(r *api.Request, c *realm.Client) clientstatus.Key {
+	if c.Dynamic {
+		return clientstatus.Key{Realm: string(r.Realm)}
+	}
 	return clientstatus.Key{Realm: string(r.Realm), ID: c.ID, StableID: c.StableID}
 }
 

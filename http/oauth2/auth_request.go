@@ -141,7 +141,7 @@ func validateAuthRequest(req authRequest, client *realm.Client, provider *realm.
 	case !slices.Contains(client.GrantTypes, grantTypeCode):
 		return vr, newOAuthError("unauthorized_client", "The client may not use the grant type authorization_code: add it to the client's grantTypes")
 	}
-	if err := validatePKCEChallenge(req, client.Public || provider.PKCE == realm.PKCEAllClients); err != nil {
+	if err := validatePKCEChallenge(req, client.Public || client.Dynamic || provider.PKCE == realm.PKCEAllClients); err != nil {
 		return vr, err
 	}
 	return resolveRequirements(req, client, provider)

@@ -48,6 +48,8 @@ type authorizeFlow struct {
 	// expectedName and expectedID identify the user named by id_token_hint. Each is empty if
 	// unknown.
 	expectedName, expectedID string
+	// hasDecided is set if the request is the user's decision on the consent page.
+	hasDecided bool
 }
 
 // authorize serves the authorization endpoint (RFC 6749 section 3.1). An invalid client ID or
@@ -76,6 +78,8 @@ func (s *Server) authorize(r *api.Request) error {
 	case err == nil && code == "": // a login redirect or a page has already been written
 	case err == nil:
 		f.sendResponse(url.Values{"code": {code}, "client_id": {f.client.ID}})
+	case !f.mayRedirectError():
+		s.showErrorPage(r, err, f.resubmitParams())
 	default:
 		oauthErr, ok := errors.AsType[oauthError](err)
 		if !ok && !f.validated.promptNone {
@@ -101,6 +105,9 @@ func (f *authorizeFlow) resubmitParams() url.Values { return paramsForResubmit(f
 // resolveClientAndRedirect parses the request, looks up the client and verifies the redirect URI.
 func (f *authorizeFlow) resolveClientAndRedirect() error {
 	if err := f.resolveClient(); err != nil {
+		return err
+	}
+	if err := f.describeClient(); err != nil {
 		return err
 	}
 	var registered bool
@@ -229,6 +236,7 @@ func (f *authorizeFlow) checkConsent(sess session.Session, u user) (pageShown bo
 		if valid, err := f.verifyConsentCSRF(sess); err != nil || !valid {
 			return err == nil, err
 		}
+		f.hasDecided = true
 		if f.req.decision != decisionAllow {
 			return false, errConsentDenied
 		}
@@ -241,7 +249,7 @@ func (f *authorizeFlow) checkConsent(sess session.Session, u user) (pageShown bo
 	if f.skipsConsent() {
 		return false, nil
 	}
-	if !f.validated.promptConsent && !f.isImpersonableNativeClient() {
+	if !f.validated.promptConsent && !f.alwaysAsksConsent() {
 		if consented, err := f.hasPriorConsent(sess, u); err != nil || consented {
 			return false, err
 		}

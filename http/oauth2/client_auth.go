@@ -18,10 +18,14 @@ func (s *Server) requireClient(r *api.Request, params *paramReader) (*realm.Clie
 		s.logClientError(r, oauthErr, clientID, "")
 	}
 	if err == nil {
-		r.CallerID = "id=" + c.ID + ",ou=agent" // PingAM's name for a client, which cannot be mistaken for a user or the operator
+		r.CallerID = clientCallerID(c.ID)
 	}
 	return c, err
 }
+
+// clientCallerID returns PingAM's name for a client in the audit log, which cannot be mistaken for a
+// user or the operator.
+func clientCallerID(clientID string) string { return "id=" + clientID + ",ou=agent" }
 
 // authenticateClient verifies the client's secret or JWT assertion and returns the client. It
 // returns the claimed client ID even on failure, for logging. A secret is accepted in the Basic

@@ -14,11 +14,17 @@ func (f *authorizeFlow) skipsConsent() bool {
 	return f.provider.AllowSkipConsent && f.client.ImpliedConsent
 }
 
+// alwaysAsksConsent reports whether an earlier consent must not be reused, because the client's
+// identity is unverified.
+func (f *authorizeFlow) alwaysAsksConsent() bool {
+	return f.client.Dynamic || f.isImpersonableNativeClient()
+}
+
 // rememberConsent stores the user's consent to the requested scopes, unless it is already stored or
 // would never be used. It stores nothing while the cluster has members of release 0.3.0, whose
 // account page cannot withdraw a stored consent.
 func (f *authorizeFlow) rememberConsent(sess session.Session, u user) error {
-	if f.skipsConsent() || f.forDevice || f.isImpersonableNativeClient() || f.config.Mixed() {
+	if f.skipsConsent() || f.forDevice || f.alwaysAsksConsent() || f.config.Mixed() {
 		return nil
 	}
 	consents, err := f.config.Grants.ListConsents(f.r.Context(), f.r.Realm, sess.Principal.Username)

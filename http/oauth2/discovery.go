@@ -25,6 +25,9 @@ type providerMetadata struct {
 	Keys          string `json:"jwks_uri"`
 	Device        string `json:"device_authorization_endpoint"`
 
+	Registration      string `json:"registration_endpoint,omitempty"`
+	MetadataDocuments bool   `json:"client_id_metadata_document_supported,omitempty"`
+
 	Scopes        []string `json:"scopes_supported"`
 	Claims        []string `json:"claims_supported"`
 	ACR           []string `json:"acr_values_supported,omitempty"`
@@ -88,7 +91,21 @@ func buildMetadata(issuer string, provider *realm.Provider) providerMetadata {
 }
 
 func (s *Server) discovery(r *api.Request) error {
-	return writeJSON(r, buildMetadata(s.issuer(r), r.Settings.Provider))
+	metadata := buildMetadata(s.issuer(r), r.Settings.Provider)
+	if !s.config.Mixed() {
+		metadata.addDynamicClients(r.Settings.Provider)
+	}
+	return writeJSON(r, metadata)
+}
+
+// addDynamicClients advertises the ways in which an application can become a client by itself.
+// Registration with an access token is advertised if the provider lists its scope.
+func (m *providerMetadata) addDynamicClients(provider *realm.Provider) {
+	policy := &provider.DynamicClients
+	if policy.OpenRegistration || slices.Contains(m.Scopes, policy.RegistrationScope) {
+		m.Registration = m.Issuer + "/" + pathRegister
+	}
+	m.MetadataDocuments = policy.MetadataDocuments
 }
 
 // jwks serves the JSON Web Key Set with the public keys that verify ID tokens.

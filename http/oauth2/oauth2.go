@@ -11,6 +11,7 @@
 //	  deviceCode           start the device flow
 //	  deviceUser           approve a device, by the same steps as authorize
 //	  token                exchange a code, device code or refresh token for tokens
+//	  register             dynamic client registration (package dynamic)
 //	  userinfo, introspect, revoke, endSession
 //
 // # Design rules
@@ -22,7 +23,7 @@
 // Nothing is stored before a user has logged in: the authorization request travels in the login
 // page's URL. Authorization codes are not stored either. They are self-contained, and only their
 // redemption is written. The exception is a device authorization request, which is too large for its
-// user code to carry.
+// user code to carry. A client that registers itself is stored too.
 //
 // A user who must reauthenticate is redirected with an encrypted login marker that names the
 // insufficient session. A different session is accepted if the user has authenticated since the
@@ -56,6 +57,7 @@ import (
 	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/http/clientstatus"
+	"sojourn/http/oauth2/dynamic"
 	"sojourn/internal/ratelimit"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
@@ -142,6 +144,11 @@ type Config struct {
 	Pages    Pages
 	// Activity records the logins and refused requests of each client.
 	Activity *clientstatus.Recorder
+	// Dynamic stores the clients that register themselves, and downloads metadata documents.
+	// Clients must find those clients too.
+	Dynamic *dynamic.Registry
+	// OnRegistered is called for each client that has registered itself.
+	OnRegistered func(r *api.Request, m dynamic.Metadata)
 	// User looks up a user by name, and returns identity.ErrNotFound if there is none.
 	User func(ctx context.Context, r realm.Name, name string) (identity.Identity, error)
 	// Revocation returns a user's stored account ID and a marker of when all of the user's logins
@@ -182,6 +189,9 @@ func New(c Config) (*Server, error) {
 	if c.Clients == nil || c.Grants == nil || c.Logouts == nil || c.Signer == nil || c.User == nil || c.Revocation == nil || c.Mixed == nil || c.Sessions == nil || c.Pages == nil || c.Activity == nil {
 		return nil, errors.New("oauth2: Clients, Grants, Logouts, Signer, Sessions, Pages, Activity, User, Revocation and Mixed are required")
 	}
+	if c.Dynamic == nil || c.OnRegistered == nil {
+		return nil, errors.New("oauth2: Dynamic and OnRegistered are required")
+	}
 	c.Site = strings.TrimSuffix(c.Site, "/")
 	return &Server{c, newJWKSCache(c.Call), newClientSecretRateLimiter(), endpoints(), new(verifiedJWTs), newUserCodeLimiter(), new(pollTracker)}, nil
 }
@@ -200,7 +210,11 @@ const (
 	pathIDTokenInfo = "idtokeninfo"
 	pathDeviceCode  = "device/code"
 	pathDeviceUser  = "device/user"
+	pathRegister    = "register"
 )
+
+// pathServerMetadata is the name of the discovery document in RFC 8414.
+const pathServerMetadata = ".well-known/oauth-authorization-server"
 
 // endpoint is a handler with its comma-separated list of allowed HTTP methods.
 type endpoint struct {
@@ -211,7 +225,11 @@ type endpoint struct {
 // endpoints returns all OAuth endpoints, keyed by their path relative to the issuer URL.
 func endpoints() map[string]endpoint {
 	return map[string]endpoint{
-		pathDiscovery:   {"GET, HEAD", (*Server).discovery},
+		pathDiscovery: {"GET, HEAD", (*Server).discovery},
+
+		pathServerMetadata: {"GET, HEAD", (*Server).discovery},
+		pathRegister:       {"POST", (*Server).register},
+
 		pathAuthorize:   {"GET, POST", (*Server).authorize},
 		pathToken:       {"POST", (*Server).token},
 		pathUserinfo:    {"GET, POST", (*Server).userinfo},
@@ -269,6 +287,9 @@ func (s *Server) route(r *api.Request, routeErr error) {
 		listed, err := s.config.Clients.AllowsClientOrigin(r.Context(), r.Realm, origin)
 		return err == nil && listed
 	}) {
+		return
+	}
+	if handlePublicCORS(r, path) {
 		return
 	}
 	if err := s.dispatch(r, path, routeErr); err != nil {

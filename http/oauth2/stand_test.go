@@ -31,6 +31,7 @@ import (
 	"sojourn/http/api"
 	"sojourn/http/api/apitest"
 	"sojourn/http/oauth2"
+	"sojourn/http/oauth2/dynamic"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
@@ -38,6 +39,8 @@ import (
 // stand serves applications over a real store, whose clock tests move.
 type stand struct {
 	*apitest.Rig
+	documentHost documentHost
+
 	clock    *ctstest.Clock
 	store    *cts.Store
 	sessions *sessions.Service
@@ -128,8 +131,10 @@ func newStand(t testing.TB) *stand {
 		ACRJourneys: map[string]string{"mfa": "Second"},
 	}
 	s.Users.All["/alpha"] = map[string]identity.Identity{"ann": {Realm: "/alpha", Name: "ann"}, "bob": {Realm: "/alpha", Name: "bob"}}
+	registry := s.newRegistry()
 	served, err := oauth2.New(oauth2.Config{
-		Site: site, Clients: s.clients, Grants: s.grants, Logouts: s.logouts, Signer: signer{}, Sessions: s.sessions, Pages: pages{}, Activity: s.Clients.Recorder, User: s.Users.Lookup,
+		Dynamic: registry, OnRegistered: func(*api.Request, dynamic.Metadata) {},
+		Site: site, Clients: withDynamic{s.clients, registry}, Grants: s.grants, Logouts: s.logouts, Signer: signer{}, Sessions: s.sessions, Pages: pages{}, Activity: s.Clients.Recorder, User: s.Users.Lookup,
 		Revocation: s.revocation, Mixed: func() bool { return s.mixed },
 	})
 	if err != nil {

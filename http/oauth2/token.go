@@ -268,6 +268,9 @@ func (tr tokenRequest) authorizeUser(g *grant.Grant) (user, error) {
 	if !tr.admit(tr.r, tr.client, u) {
 		return u, errGrantNotAllowed
 	}
+	if err := tr.recordClientUse(u); err != nil {
+		return u, err
+	}
 	offline, subject, audience := g.Offline, g.Subject, g.Audience
 	g.Binding = newBinding(tr.client, u, methods)
 	g.Offline, g.Subject, g.Audience = offline, subject, audience

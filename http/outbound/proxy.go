@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"regexp"
 	"strings"
+	"syscall"
 	"time"
 
 	"golang.org/x/net/http/httpproxy"
@@ -33,6 +34,8 @@ type ProxyConfig struct {
 type Proxy struct {
 	selectFor func(*url.URL) (*url.URL, error)
 	lookup    func(ctx context.Context, network, host string) ([]netip.Addr, error)
+	// checkAddress returns an error for a target address that SSRF protection blocks.
+	checkAddress func(network, address string, conn syscall.RawConn) error
 }
 
 // NewProxy validates c and returns its Proxy, or nil if c names no proxy. The error never quotes a
@@ -61,7 +64,7 @@ func NewProxy(c ProxyConfig) (*Proxy, error) {
 		c.Lookup = net.DefaultResolver.LookupNetIP
 	}
 	selector := httpproxy.Config{HTTPSProxy: c.HTTPS, HTTPProxy: c.HTTP, NoProxy: strings.Join(c.NoProxy, ",")}
-	return &Proxy{selectFor: selector.ProxyFunc(), lookup: c.Lookup}, nil
+	return &Proxy{selectFor: selector.ProxyFunc(), lookup: c.Lookup, checkAddress: rejectInternalAddress}, nil
 }
 
 // urlFor returns the proxy for a request to target, or nil for a direct connection. Requests to
@@ -117,7 +120,7 @@ func (p *Proxy) checkTarget(ctx context.Context, target *url.URL) error {
 		addresses, _ = p.lookup(ctx, "ip", host) // if this fails, only the proxy can resolve the name
 	}
 	for _, address := range addresses {
-		if err := rejectInternalAddress("tcp", netip.AddrPortFrom(address, 0).String(), nil); err != nil {
+		if err := p.checkAddress("tcp", netip.AddrPortFrom(address, 0).String(), nil); err != nil {
 			return err
 		}
 	}

@@ -23,6 +23,9 @@ type consentRequest struct {
 	Scopes      []string // descriptions of the requested scopes
 	Host        string   // host of the redirect URI; empty for a native app with a custom scheme
 	UserCode    string   // the code that the device must show, in the device flow
+	// Unverified is the warning about a dynamic client, or empty. Publisher is the host of such a
+	// client's metadata document, if it has one.
+	Unverified, Publisher string
 }
 
 // ShowConsent renders the page that asks the user to grant scopes to an OAuth client. Its Allow and
@@ -45,8 +48,9 @@ func (p *Pages) newConsentView(r *api.Request, client *realm.Client, scopes []st
 			v.Consent.Scopes = append(v.Consent.Scopes, text)
 		}
 	}
-	if redirectURI, err := url.Parse(fields.Get("redirect_uri")); err == nil && (redirectURI.Scheme == "https" || redirectURI.Scheme == "http") {
-		v.Consent.Host = redirectURI.Hostname()
+	v.Consent.Host = webHost(fields.Get("redirect_uri"))
+	if client.Dynamic {
+		v.warnOfUnverifiedClient(client, cmp.Or(fields.Get("redirect_uri"), client.RedirectURIs[0]))
 	}
 	v.ClientLogo, v.SwitchUserURL = clientLogo(client), v.switchUserURL(authorizeParams(r, fields))
 	target := r.HTTP.URL.EscapedPath()
@@ -60,6 +64,25 @@ func (p *Pages) newConsentView(r *api.Request, client *realm.Client, scopes []st
 		v.Actions = append(v.Actions, action{Text: button.text, URL: target, Post: true, Fields: formFields, Repeated: furtherResources(fields)})
 	}
 	return v
+}
+
+// warnOfUnverifiedClient adds to the consent page that a dynamic client chose its own name, and where
+// it receives the user's access: at a host, or at the custom scheme of an app.
+func (v *view) warnOfUnverifiedClient(client *realm.Client, redirectURI string) {
+	if v.Consent.Host = webHost(redirectURI); v.Consent.Host == "" {
+		scheme, _, _ := strings.Cut(redirectURI, ":")
+		v.Consent.Host = scheme + "://"
+	}
+	v.Consent.Unverified = language.Interpolate(v.Locale.UnverifiedClient, "host", bidiIsolate(v.Consent.Host))
+	v.Consent.Publisher = webHost(client.ID)
+}
+
+// webHost returns the host name of an http or https URL, or "" for any other text.
+func webHost(rawURL string) string {
+	if u, err := url.Parse(rawURL); err == nil && (u.Scheme == "https" || u.Scheme == "http") {
+		return u.Hostname()
+	}
+	return ""
 }
 
 // ShowAuthorizeError renders a 400 error page for an invalid OAuth request that cannot be

@@ -59,6 +59,9 @@ func application(pages *page.Pages) func(*api.Request, error) {
 			pages.ShowDeviceConsent(r, client, []string{"openid", "profile"}, "WDJBMJHT", fields)
 		case fields.Get("state") == "deviceApproved":
 			pages.ShowDeviceResult(r, true)
+		case fields.Get("state") == "dynamic":
+			dynamic := &realm.Client{ID: "https://agent.example.com/client.json", Dynamic: true, RedirectURIs: []string{"agent://bank.example.com/cb"}}
+			pages.ShowConsent(r, dynamic, nil, url.Values{})
 		case fields.Get("state") == "post":
 			pages.ShowFormPost(r, to, url.Values{"code": {`a"b`}, "state": {"post"}})
 		case fields.Get("state") == "busy":
@@ -78,6 +81,17 @@ func unmarked(text string) string {
 
 // People read who asks for what in whose name, in their language and as text, and either answer
 // comes with what the request had.
+func TestConsentWarnsOfDynamicClient(t *testing.T) {
+	g := newGallery(t)
+	token, _ := g.rig.Login("/", "bjensen")
+	text := unmarked(words(parse(t, g.get(asks("dynamic"), as(token)).Body.String()).all("main")[0]))
+	for _, want := range []string{"This application is unverified", "you trust agent://.", "details come from agent.example.com"} {
+		if !strings.Contains(text, want) {
+			t.Errorf("the page lacks %q: %s", want, text)
+		}
+	}
+}
+
 func TestConsent(t *testing.T) {
 	g := newGallery(t)
 	token, _ := g.rig.Login("/", "bjensen")

@@ -61,6 +61,8 @@ type Mount struct {
 	// trailing slash must match exactly.
 	Path    string
 	Handler http.Handler
+	// OutsideContext makes Path relative to the host, for well-known URIs (RFC 8615).
+	OutsideContext bool
 	// Route is the value of the route label in the metrics of this handler's requests. If it is
 	// empty, the handler labels each request itself by calling SetRoute.
 	Route string

@@ -146,26 +146,26 @@ func (mw *middleware) wrapRequest(e *exchange, r *http.Request, mount *Mount) *h
 // findMount returns the mount with the longest path that matches the URL path, or nil if none
 // matches.
 func (mw *middleware) findMount(path string) *Mount {
-	relPath, ok := strings.CutPrefix(path, mw.cfg.ContextPath)
+	relPath, inContext := strings.CutPrefix(path, mw.cfg.ContextPath)
 	switch {
 	case path == "/" && mw.cfg.ContextPath != "" && mw.cfg.Root != nil:
 		return &Mount{Path: path, Handler: mw.cfg.Root}
-	case !ok:
-		return nil
 	case relPath == "":
 		relPath = "/"
 	}
 	var best *Mount
 	for i := range mw.cfg.Mounts {
 		m := &mw.cfg.Mounts[i]
-		if relPath != m.Path && (!strings.HasSuffix(m.Path, "/") || !strings.HasPrefix(relPath, m.Path)) {
-			continue
-		}
-		if best == nil || len(m.Path) > len(best.Path) {
+		matches := m.OutsideContext && m.matches(path) || !m.OutsideContext && inContext && m.matches(relPath)
+		if matches && (best == nil || len(m.Path) > len(best.Path)) {
 			best = m
 		}
 	}
 	return best
+}
+
+func (m *Mount) matches(path string) bool {
+	return path == m.Path || strings.HasSuffix(m.Path, "/") && strings.HasPrefix(path, m.Path)
 }
 
 // finishRequest must be deferred for each request. It recovers from a handler panic, records the

@@ -107,7 +107,9 @@ type Texts struct {
 	DeleteAccountHelp    string `json:"deleteAbout"`
 	RequestsAccess       string `json:"asksAccess"` // placeholder: {name}
 	RequestedAccess      string `json:"whatItGets"`
-	ConsentRedirect      string `json:"eitherWay"` // placeholder: {host}
+	ConsentRedirect      string `json:"eitherWay"`        // placeholder: {host}
+	UnverifiedClient     string `json:"unverifiedClient"` // placeholder: {host}
+	ClientPublisher      string `json:"clientPublisher"`  // placeholder: {host}
 	RevokeAccessHelp     string `json:"canTakeBack"`
 	Applications         string `json:"applications"`
 	YourApplications     string `json:"yourApplications"`

@@ -28,6 +28,10 @@ const (
 	KindGroup DocumentKind = "group" // ID is the GroupKey of the group's name; package groups defines the body
 )
 
+// KindRegistration documents each store a Registration under its client ID. They are a realm's data
+// and not its configuration, so they are neither exported nor loaded from files.
+const KindRegistration DocumentKind = "registration"
+
 // Unset is AM's marker value for "no script" or "no journey" in a document.
 const Unset = "[Empty]"
 

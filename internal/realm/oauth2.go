@@ -63,6 +63,8 @@ type Provider struct {
 	AccessTokens AccessTokenSettings
 	// DeviceFlow configures the device authorization grant.
 	DeviceFlow DeviceFlowSettings
+	// DynamicClients holds the rules for the clients that no administrator has added.
+	DynamicClients DynamicClientPolicy
 }
 
 // SettingRequirePAR is the path of the OpenID provider setting that requires pushed authorization
@@ -80,6 +82,7 @@ func DefaultProvider() Provider {
 	return Provider{
 		CodeLifetime: 2 * time.Minute, AccessTokenLifetime: time.Hour, RefreshTokenLifetime: 7 * 24 * time.Hour, IDTokenLifetime: time.Hour,
 		IssueRefreshTokens: true, RotateRefreshTokens: true, RefreshGracePeriod: 10 * time.Second,
+		DynamicClients: defaultDynamicClientPolicy(),
 		IncludeSubname: true, ClaimsScript: DefaultClaimsScriptID,
 		AccessTokens: AccessTokenSettings{Algorithm: "RS256"},
 		DeviceFlow:   defaultDeviceFlow(),
@@ -114,6 +117,9 @@ type Client struct {
 	AllowedGroups AllowedGroups
 	// ClaimGroups, unless empty, lists the only groups that the client's groups claim may contain.
 	ClaimGroups AllowedGroups
+	// Dynamic marks a client that no administrator has added (see DynamicClientPolicy). Its name is
+	// unverified, it must use PKCE, and users must consent to each of its authorization requests.
+	Dynamic bool
 	// Disabled makes the server treat the client as if it did not exist.
 	Disabled bool
 	// Unenforceable holds the paths of the client's settings that demand a protection that Sojourn
@@ -200,6 +206,12 @@ func (c *Client) RequiresAssertion() bool { return strings.EqualFold(c.AuthMetho
 // ErrNoClient means that the realm definitely has no such OAuth client, as opposed to a failed
 // lookup.
 var ErrNoClient = errors.New("no such client")
+
+// ErrInactiveClient is the ErrNoClient of an OAuth client that an administrator has deactivated.
+var ErrInactiveClient = fmt.Errorf("%w: it is inactive", ErrNoClient)
+
+// ScopeIntrospectAll is PingAM's scope that lets a client introspect tokens issued to other clients.
+const ScopeIntrospectAll = "am-introspect-all-tokens"
 
 // MaxGrantLifetime caps the lifetime of a refresh token, regardless of the settings.
 const MaxGrantLifetime = 366 * 24 * time.Hour

@@ -21,7 +21,7 @@ func newClientsCommand(env Env) *cobra.Command {
 	member := command.AddRealmFlags(env, cmd)
 	return command.Group(cmd, newClientsAddCommand(env, member), newClientsListCommand(env, member), newClientsShowCommand(env, member), newClientsSetCommand(env, member),
 		newClientsRotateSecretCommand(env, member), newClientsStatusCommand(env, member), newClientsErrorsCommand(env, member), newClientsFailedLogoutsCommand(env, member),
-		newClientsRemoveCommand(env, member))
+		newClientsRemoveCommand(env, member), newClientsRegistrationCommand(env, member))
 }
 
 func newClientsListCommand(env Env, member *command.Member) *cobra.Command {
@@ -36,6 +36,7 @@ func newClientsListCommand(env Env, member *command.Member) *cobra.Command {
 			for _, app := range all {
 				warnOfIneffective(env, "client "+app.ID, app.Ineffective)
 			}
+			noteRegistrations(ctx, env, c, realmPath)
 			return command.WriteList(env, *asJSON, all, []string{"CLIENT", "TYPE", "STATUS", "REDIRECTS TO"}, func(app clients.Client) []string {
 				kind := "confidential"
 				if app.Public {

@@ -60,11 +60,15 @@ sojourn providers set github --enabled=false`,
 		"clients add": `sojourn clients add grafana --redirect https://grafana.example.com/login/generic_oauth
 sojourn clients add shop --public --redirect https://shop.example.com/ --realm /alpha
 sojourn clients add reports --service --scope read`,
-		"clients list":          `sojourn clients list --realm /alpha`,
-		"clients show":          `sojourn clients show grafana --json`,
-		"clients set":           `sojourn clients set grafana --redirect https://g.example.com/login/generic_oauth`,
-		"clients rotate-secret": `sojourn clients rotate-secret grafana --keep-old 1h`,
-		"clients remove":        `sojourn clients remove grafana`,
+		"clients list":                 `sojourn clients list --realm /alpha`,
+		"clients show":                 `sojourn clients show grafana --json`,
+		"clients set":                  `sojourn clients set grafana --redirect https://g.example.com/login/generic_oauth`,
+		"clients registration":         `sojourn clients registration enable --audience https://mcp.example.com/mcp`,
+		"clients registration enable":  `sojourn clients registration enable --audience https://mcp.example.com/mcp --scope mcp:tools --group staff`,
+		"clients registration disable": `sojourn clients registration disable --remove-clients`,
+		"clients registration list":    `sojourn clients registration list --realm /alpha`,
+		"clients rotate-secret":        `sojourn clients rotate-secret grafana --keep-old 1h`,
+		"clients remove":               `sojourn clients remove grafana`,
 
 		"mfa": `sojourn mfa require --role administrator`,
 		"mfa require": `sojourn mfa require --realm /alpha

@@ -193,7 +193,8 @@ type Webhooks struct {
 	// Hosts lists the hosts, as "name" or "name:port", that webhooks and back-channel logout may
 	// call without TLS or at loopback and link-local addresses. All other hosts require TLS and must
 	// not have such an address. This SSRF protection keeps realm administrators from reaching local
-	// services. Default: none.
+	// services. Client ID metadata documents can be at a private or local address only if their host
+	// is listed. Default: none.
 	Hosts []string `yaml:"hosts"`
 }
 

@@ -37,6 +37,7 @@ import (
 	"sojourn/cts/sessions"
 	"sojourn/http/api/admin"
 	"sojourn/http/oauth2"
+	"sojourn/http/oauth2/dynamic"
 	"sojourn/http/outbound"
 	"sojourn/http/server"
 	"sojourn/internal/realm"
@@ -90,6 +91,7 @@ type Daemon struct {
 	providers   *idp.Client
 	network     outbound.Network
 	oauth       *oauth2.Server
+	clients     *dynamic.Registry
 	sessions    *sessions.Service
 	sessionFeed *sessions.Feed
 	argon2      *argon2.Hasher
@@ -290,6 +292,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 		return nil, err
 	}
 	d.groups = d.newGroups(d.newEditor(users))
+	d.clients = d.newClientRegistry(catalog)
 	api, err := d.newAPIHandler(catalog, users, transactions, clientIP, listener.Addr())
 	if err != nil {
 		return nil, err

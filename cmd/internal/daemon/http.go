@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -78,7 +79,7 @@ func (d *Daemon) serverConfig(
 		Listener:    listener,
 		TLS:         serverTLSFiles(c.HTTP),
 		ContextPath: c.HTTP.Path,
-		Mounts: append(metricsMounts, []server.Mount{
+		Mounts: slices.Concat(metricsMounts, wellKnownMounts(oauthHandler), []server.Mount{
 			{Path: "/json/", Handler: handler},
 			{Path: "/json/health/", Handler: handler, Essential: true},
 			{Path: "/json/global-config/sojourn/backup", Handler: handler, Streaming: true},
@@ -89,7 +90,7 @@ func (d *Daemon) serverConfig(
 			{Path: ui.Path + "/", Handler: handler.MountPage(api.AllRealms, adminConsole.Serve), Route: "operate"},
 			{Path: oauth2.Path, Handler: oauthHandler, Route: "oauth2"},
 			{Path: "/", Handler: handler.MountPage(api.InRealm, pages.Serve), Route: "pages"},
-		}...),
+		}),
 		Routes:             handler.Endpoints(),
 		Root:               http.RedirectHandler(c.HTTP.Path+"/XUI/", http.StatusFound),
 		HSTS:               hsts,
@@ -217,7 +218,7 @@ func (d *Daemon) newAPIHandler(
 			Editor:   allUsers,
 			Sessions: d.sessions,
 			Grants:   d.grants,
-			Client:   catalog.Client,
+			Client:   d.clients.Client,
 			Rand:     rand.Reader,
 			Stream:   server.Stream,
 			Exported: d.audit.LogUserExport,

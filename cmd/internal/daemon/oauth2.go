@@ -19,8 +19,9 @@ func (d *Daemon) newOAuthHandler(
 	handler *api.Handler, catalog *catalog.Catalog, pages *page.Pages, users userstore.ByRealm, scripts *effect.Scripts, client *outbound.Client, listenAddr net.Addr,
 ) (http.Handler, error) {
 	provider, err := oauth2.New(oauth2.Config{
-		Site: issuerBaseURL(d.config.Config, listenAddr), Clients: catalog, Grants: d.grants, Logouts: d.logouts, Signer: d.keys, Sessions: d.sessions, Pages: pages, Activity: d.logins.Clients, Call: client.Call,
+		Site: issuerBaseURL(d.config.Config, listenAddr), Clients: allClients{catalog, d.clients}, Grants: d.grants, Logouts: d.logouts, Signer: d.keys, Sessions: d.sessions, Pages: pages, Activity: d.logins.Clients, Call: client.Call,
 		User: users.Lookup, Revocation: users.Revocation, Mixed: d.isMixedCluster, OnAccessDenied: d.recordAccessDenied("OAuth"),
+		Dynamic: d.clients, OnRegistered: d.recordRegistration,
 		Claims: effect.ClaimsRunner{Scripts: scripts, Users: users, Suffix: d.config.UserSuffix, Program: catalog.LoadScript}.Claims,
 	})
 	if err != nil {

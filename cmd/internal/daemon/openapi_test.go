@@ -85,6 +85,9 @@ func listServedRoutes(m *member) map[route]bool {
 			add("/json/", handler.Routes()...)
 			continue
 		}
+		if mount.OutsideContext { // aliases of the discovery document, outside the server URL of the OpenAPI document
+			continue
+		}
 		switch mount.Path {
 		case "/", ui.Path, ui.Path + "/":
 		case oauth2.Path:

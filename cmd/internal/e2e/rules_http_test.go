@@ -18,7 +18,7 @@ func httpRules() importRules {
 			"http/logbook":          {},
 			"http/server":           {"internal/telemetry", "http/wire"},
 			"http/forwardauth":      {"http/api", "actors/account", "internal/users/identity", "actors/journey", "internal/realm", "cts/session"},
-			"http/oauth2":           {"internal/amjson", "http/api", "http/wire", "http/clientstatus", "cts/grant", "cts/logout", "cts/session", "cts/token", "actors/account", "internal/users/identity", "actors/journey", "internal/realm", "actors/script", "internal/ratelimit"},
+			"http/oauth2":           {"http/oauth2/dynamic", "internal/amjson", "http/api", "http/wire", "http/clientstatus", "cts/grant", "cts/logout", "cts/session", "cts/token", "actors/account", "internal/users/identity", "actors/journey", "internal/realm", "actors/script", "internal/ratelimit"},
 			"http/page":             {"http/page/*", "internal/language", "http/api", "http/logbook", "http/wire", "actors/account", "actors/callback", "actors/journey", "actors/node", "internal/realm", "cts/session"},
 			"http/page/form":        {"internal/language", "http/wire", "actors/callback", "actors/node"},
 			"http/outbound":         {"internal/mail", "internal/realm", "actors/script", "cts/session"},
@@ -30,6 +30,8 @@ func httpRules() importRules {
 			"http/console/*":           {"http/console/*", "http/manage/*", "http/api", "http/client", "http/clientstatus", "http/logbook", "http/wire", "internal/realm", "cts/session"},
 			"http/console/consoletest": {"http/api", "http/api/apitest", "http/console/ui", "http/logbook", "http/wire", "internal/realm", "internal/users/identity", "cts/session"},
 			"http/console/ui":          {"http/api", "http/client", "internal/realm", "internal/shellword", "cts/session"},
+
+			"http/oauth2/dynamic": {"http/outbound", "http/wire", "internal/ratelimit", "internal/realm"},
 		},
 		pure: []string{
 			"http/wire",

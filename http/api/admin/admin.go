@@ -128,6 +128,7 @@ func (c Config) Mount() (api.RouteTable, error) {
 	realmOps = append(realmOps, c.webhookHandler().operations("webhooks")...)
 	realmOps = append(realmOps, c.clientOperations()...)
 	realmOps = append(realmOps, c.logoutOperations()...)
+	realmOps = append(realmOps, c.registrationOperations()...)
 	realmOps = append(realmOps, c.providerOperations()...)
 	realmOps = append(realmOps, c.settingsOperations(false)...)
 	globalOps := append(c.realmOperations(), c.settingsOperations(true)...)

@@ -287,7 +287,7 @@ func (c Config) deleteRealmContents(r *api.Request, realmName realm.Name) error 
 	if err := c.endRealmSessions(r, realmName); err != nil {
 		return err
 	}
-	for _, kind := range append(realm.RealmScopedKinds(), realm.KindVersion) {
+	for _, kind := range append(realm.RealmScopedKinds(), realm.KindVersion, realm.KindRegistration) {
 		documents, err := c.Documents.Documents(r.Context(), kind, realmName)
 		if err != nil {
 			return err

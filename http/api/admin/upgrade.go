@@ -21,7 +21,7 @@ func (c Config) requireUpgrade(feature string) error {
 // checkNewFeatures rejects a settings change that members of release 0.3.0 would ignore, while the
 // cluster has such members. Those changes are a stricter MFA policy, unique email addresses, using
 // the user's ID as the OpenID Connect sub claim, offline access, an absolute refresh token
-// lifetime and JWT access tokens.
+// lifetime, dynamic clients and JWT access tokens.
 func (c Config) checkNewFeatures(before, after *realm.Settings) error {
 	oldMFA, newMFA := before.MFA, after.MFA
 	switch {
@@ -35,6 +35,8 @@ func (c Config) checkNewFeatures(before, after *realm.Settings) error {
 		return c.requireUpgrade("Offline access or an absolute refresh token lifetime")
 	case issuesJWTs(after) && !issuesJWTs(before):
 		return c.requireUpgrade(featureJWTAccessTokens)
+	case admitsAnonymousClients(after) && !admitsAnonymousClients(before):
+		return c.requireUpgrade("Dynamic client registration")
 	case after.Account.UniqueEmail && !before.Account.UniqueEmail:
 		return c.requireUpgrade("The setting account.uniqueEmail")
 	}
@@ -48,6 +50,10 @@ func changesGrantLifetime(before, after *realm.Provider) bool {
 		before = &realm.Provider{}
 	}
 	return after != nil && (after.OfflineAccess && !before.OfflineAccess || after.RefreshTokenMaxLifetime > 0 && before.RefreshTokenMaxLifetime == 0)
+}
+
+func admitsAnonymousClients(s *realm.Settings) bool {
+	return s.Provider != nil && s.Provider.DynamicClients.AdmitsAnonymous()
 }
 
 func hasStableSubject(s *realm.Settings) bool { return s.Provider != nil && s.Provider.StableSubject }

@@ -14,6 +14,7 @@ func TestNewFeaturesWaitForAllMembers(t *testing.T) {
 		{google, `{"clientId":"c","allowedDomains":["example.com"]}`, `{"clientId":"c"}`},
 		{google, `{"clientId":"c","syncGroups":true}`, `{"clientId":"c"}`},
 		{alphaProvider, `{"coreOAuth2Config":{"statelessTokensEnabled":true}}`, `{}`},
+		{alphaProvider, `{"clientDynamicRegistrationConfig":{"allowDynamicRegistration":true}}`, `{}`},
 		{alphaClients + "/app", `{"sojournConfig":{"accessTokenFormat":"jwt"}}`, `{}`},
 		{alphaClients + "/app", `{"advancedOAuth2ClientConfig":{"allowedResourceServerAudienceValues":["api"]}}`, `{}`},
 		{alphaClients + "/app", `{"sojournConfig":{"claimGroups":["staff"]}}`, `{}`},

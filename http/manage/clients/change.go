@@ -5,10 +5,12 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"slices"
 	"time"
 
 	"sojourn/http/client"
+	"sojourn/internal/realm"
 )
 
 // DefaultSecretGrace is how long the old secret stays valid after a rotation, by default.
@@ -79,7 +81,12 @@ func sendPatch(ctx context.Context, c *client.Client, app Client, revision strin
 	return wrapError("change", app.Realm, app.ID, c.ChangeOAuthClientIfMatch(ctx, app.Realm, app.ID, revision, raw, keepOldSecret))
 }
 
-// Remove deletes an OAuth client.
+// Remove deletes an OAuth client, whether it registered itself or an administrator added it.
 func Remove(ctx context.Context, c *client.Client, realmPath, id, revision string) error {
+	if realm.IsRegistrationID(id) {
+		if err := c.DeleteRegistration(ctx, realmPath, id); !client.IsStatus(err, http.StatusNotFound) {
+			return wrapError("remove", realmPath, id, err)
+		}
+	}
 	return wrapError("remove", realmPath, id, c.DeleteOAuthClientIfMatch(ctx, realmPath, id, revision))
 }

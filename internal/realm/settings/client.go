@@ -114,7 +114,7 @@ func clientAdvancedAttributes(b *clientBuilder) []attribute {
 	}, ignoredAttrs(groupClientAdvanced, "This client metadata is informational. Sojourn does not use it.", map[string]any{
 		"logoUri": []string{}, "policyUri": []string{}, "tosURI": []string{}, "contacts": []string{},
 		"softwareIdentity": "", "softwareVersion": "",
-	}), ignoredAttrs(groupClientAdvanced, "Request URIs, pushed authorization requests (PAR), token exchange and dynamic client registration are not supported.", map[string]any{
+	}), ignoredAttrs(groupClientAdvanced, "Request URIs, pushed authorization requests (PAR), token exchange and registration access tokens are not supported.", map[string]any{
 		"requestUris": []string{}, "require_pushed_authorization_requests": false, "tokenExchangeAuthLevel": 0, "updateAccessToken": "",
 	}))
 }

@@ -146,6 +146,19 @@ var samples = map[string][]string{
 	"server-advanced org.forgerock.openam.session.stateless.signing.allownone": {"true", "false"},
 	"server-advanced org.forgerock.openam.session.stateless.encryption.method": {`"A128CBC-HS256"`},
 	"server-advanced org.forgerock.openam.session.stateless.rsa.padding":       {`"RSA-OAEP-256"`},
+
+	"oauth-oidc clientDynamicRegistrationConfig.allowDynamicRegistration":                           {`true`, `false`},
+	"oauth-oidc clientDynamicRegistrationConfig.dynamicClientRegistrationScope":                     {`"register"`, `"dcr"`},
+	"oauth-oidc clientDynamicRegistrationConfig.dynamicClientRegistrationSoftwareStatementRequired": {`true`, `false`},
+	"oauth-oidc sojournConfig.clientMetadataDocuments":                                              {`true`, `false`},
+	"oauth-oidc sojournConfig.clientMetadataHosts":                                                  {`["app.example.com"]`, `[]`},
+	"oauth-oidc sojournConfig.dynamicClientScopes":                                                  {`["tools"]`, `[]`},
+	"oauth-oidc sojournConfig.dynamicClientAudiences":                                               {`["https://mcp.example.com"]`, `[]`},
+	"oauth-oidc sojournConfig.dynamicClientGroups":                                                  {`["staff"]`, `[]`},
+	"oauth-oidc sojournConfig.dynamicClientJourney":                                                 {`"Login"`, `"Second"`},
+	"oauth-oidc sojournConfig.dynamicClientTokenFormat":                                             {`"opaque"`, `"jwt"`},
+	"oauth-oidc sojournConfig.dynamicClientLimit":                                                   {`5`, `10000`},
+	"oauth-oidc sojournConfig.dynamicClientIdleLifetime":                                            {`60`, `3600`},
 }
 
 // written is a choice of values for attributes, by document and path.
@@ -339,6 +352,7 @@ func plain(s realm.Settings) realm.Settings {
 	for _, list := range []*[]string{
 		&p.DefaultScopes, &p.Claims, &p.DefaultACR, &s.SessionProperties, &s.GotoPatterns, &s.NotifiedProperties, &s.ZeroPage.Referrers, &s.Deployment.Cookies.Domains, &s.Account.EditableAttributes,
 		&s.Roles.Administrators, &s.Roles.Support, &s.Roles.Readers, &s.MFA.Groups, &s.LoginJourneys,
+		&p.DynamicClients.MetadataHosts, &p.DynamicClients.Audiences, (*[]string)(&p.DynamicClients.AllowedGroups),
 	} {
 		if len(*list) == 0 {
 			*list = nil

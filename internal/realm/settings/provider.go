@@ -42,11 +42,7 @@ func providerAttributes(b *builder) []attribute {
 		ignoredAttrs("cibaConfig", "CIBA is not supported.", map[string]any{
 			"cibaAuthReqIdLifetime": 600, "cibaMinimumPollingInterval": 2, "supportedCibaSigningAlgorithms": []string{"ES256", "PS256"},
 		}),
-		ignoredAttrs("clientDynamicRegistrationConfig", "Dynamic client registration is not supported. Use `sojourn clients add`.", map[string]any{
-			"allowDynamicRegistration": false, "dynamicClientRegistrationScope": "dynamic_client_registration",
-			"dynamicClientRegistrationSoftwareStatementRequired": false, "generateRegistrationAccessTokens": true,
-			"requiredSoftwareStatementAttestedAttributes": []string{"redirect_uris"},
-		}),
+		dynamicRegistrationAttributes(&p.DynamicClients), dynamicClientAttributes(&p.DynamicClients),
 	)
 }
 
@@ -60,7 +56,7 @@ const (
 // KeepExtensions preserves Sojourn's own settings when the OpenID provider settings are
 // overwritten. It returns the new document, body, with those settings copied from the stored
 // document if body lacks them. AM's exports lack the settings, and importing one must not change
-// every user's sub claim or how long refresh tokens live.
+// every user's sub claim, how long refresh tokens live, or who may use dynamic clients.
 func KeepExtensions(body, stored json.RawMessage) (json.RawMessage, error) {
 	extensionsOf := func(raw json.RawMessage) map[string]json.RawMessage {
 		top, _ := amjson.Object(raw) // an invalid document has no extensions
@@ -68,9 +64,9 @@ func KeepExtensions(body, stored json.RawMessage) (json.RawMessage, error) {
 		return extensions
 	}
 	written, previous, kept := extensionsOf(body), extensionsOf(stored), map[string]json.RawMessage{}
-	for _, name := range []string{attributeSubject, attributeOfflineAccess, attributeRefreshMaxLifetime, attributeScopeClaim} {
-		if amjson.IsAbsent(written[name]) {
-			kept[name] = previous[name]
+	for _, a := range providerAttributes(&builder{}) {
+		if a.group == groupSojourn && amjson.IsAbsent(written[a.name]) {
+			kept[a.name] = previous[a.name]
 		}
 	}
 	return withAttributes(body, groupSojourn, kept)

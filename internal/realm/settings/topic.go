@@ -23,12 +23,16 @@ func (s Setting) Topic() string {
 		realm.DocumentProvider: {
 			"coreOAuth2Config": "Token lifetimes and refresh token rotation", "advancedOAuth2Config": "Scopes, refresh grace period and PKCE",
 			"coreOIDCConfig": openID, "advancedOIDCConfig": openID, "pluginsConfig": openID, "sojournConfig": openID, "consent": "Consent page",
+			"clientDynamicRegistrationConfig": topicDynamicClients,
 		},
 		realm.DocumentSojourn: {
 			"journeys": "Journeys", "forwardAuth": "Forward auth headers", "administrators": "Administrator login", "roles": "Roles by group",
 			"passwords": "Password policy", "account": "Account self-service", "mfa": "Multi-factor authentication (MFA) policy",
 			"terms": "Terms and conditions", "questions": "Security questions", "consents": "Consent to share data", "pages": "Branding of the login pages",
 		},
+	}
+	if s.Document == realm.DocumentProvider && isDynamicClientSetting(s.Path) {
+		return topicDynamicClients
 	}
 	return topics[s.Document][group]
 }
