@@ -6,6 +6,7 @@ import (
 
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/http/client"
+	"sojourn/http/manage/realms"
 	"sojourn/internal/realm/settings"
 )
 
@@ -20,9 +21,8 @@ func warnOfIneffective(env Env, owner string, found []settings.Ineffective) {
 // warnOfIneffectiveInRealm prints a warning for each stored setting of a realm that has no effect.
 // It skips the services that it cannot read.
 func warnOfIneffectiveInRealm(ctx context.Context, env Env, c *client.Client, realmPath string) {
-	for _, id := range settings.RealmDocumentIDs() {
-		if body, err := c.Settings(ctx, realmPath, id); err == nil {
-			warnOfIneffective(env, id, settings.IneffectiveInDocument(id, false, body))
-		}
+	found, _ := realms.FindIneffective(ctx, c, realmPath)
+	for _, setting := range found {
+		warnOfIneffective(env, setting.Service, []settings.Ineffective{setting.Ineffective})
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/cmd/internal/realmdir"
 	"sojourn/http/client"
+	"sojourn/http/manage/journeys"
 )
 
 func newJourneysAddCommand(env command.Env, member *command.Member) *cobra.Command {
@@ -107,7 +108,7 @@ func addMissingJourneys(ctx context.Context, env command.Env, c *client.Client, 
 				delete(j.EmailTemplates, template)
 			}
 		}
-		if err := storeJourney(ctx, c, realmPath, j, false); err != nil {
+		if err := journeys.Store(ctx, c, realmPath, j, false); err != nil {
 			return fmt.Errorf("store journey %q: %w", j.Tree.Name, err)
 		}
 		fmt.Fprintf(env.Stderr, "added journey %s to realm %s\n", j.Tree.Name, realmPath)

@@ -4,17 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"net/http"
-	"slices"
 
 	"github.com/spf13/cobra"
 
-	"sojourn/actors/nodes"
 	"sojourn/actors/tree"
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/cmd/internal/realmdir"
 	"sojourn/http/client"
+	"sojourn/http/manage/journeys"
 	"sojourn/internal/realm"
 )
 
@@ -123,7 +121,7 @@ func storeJourneys(ctx context.Context, env command.Env, c *client.Client, realm
 	var rejected []string
 	for i, journey := range valid {
 		progress.Show("%d of %d: %s", i+1, len(valid), command.Printable(journey.Tree.Name))
-		err := storeJourney(ctx, c, realmPath, journey, force)
+		err := journeys.Store(ctx, c, realmPath, journey, force)
 		if err == nil {
 			stored++
 			continue
@@ -149,54 +147,4 @@ func storeJourneys(ctx context.Context, env command.Env, c *client.Client, realm
 func isContentRejected(err error) bool {
 	apiErr, ok := errors.AsType[*client.Error](err)
 	return ok && (apiErr.Status == http.StatusBadRequest || apiErr.Status == http.StatusRequestEntityTooLarge)
-}
-
-// storeJourney stores a journey with its nodes, scripts and email templates in one atomic request.
-// Release 0.1.0 lacks that endpoint, so storeJourney then falls back to one request per part.
-func storeJourney(ctx context.Context, c *client.Client, realmPath string, j tree.Journey, force bool) error {
-	body, err := tree.EncodeExport([]tree.Journey{j}, tree.ExportMeta{}, nodes.Builtin())
-	if err != nil {
-		return fmt.Errorf("encode the journey: %w", err)
-	}
-	if _, err = c.PutJourney(ctx, realmPath, j.Tree.Name, body, force); client.IsStatus(err, http.StatusNotFound) {
-		err = storeJourneyParts(ctx, c, realmPath, j)
-	}
-	return err
-}
-
-// storeJourneyParts stores a journey with one request per script, email template and node. The tree
-// (the graph that connects the nodes) is stored last, so that no login sees a journey with missing
-// nodes.
-func storeJourneyParts(ctx context.Context, c *client.Client, realmPath string, j tree.Journey) error {
-	for _, id := range slices.Sorted(maps.Keys(j.Scripts)) {
-		body, err := tree.EncodeScript(j.Scripts[id])
-		if err == nil {
-			_, err = c.PutScript(ctx, realmPath, id, body)
-		}
-		if err != nil {
-			return fmt.Errorf("script %s: %w", id, err)
-		}
-	}
-	for _, id := range slices.Sorted(maps.Keys(j.EmailTemplates)) {
-		if _, err := c.PutEmailTemplate(ctx, realmPath, id, j.EmailTemplates[id]); err != nil {
-			return fmt.Errorf("email template %q: %w", id, err)
-		}
-	}
-	types := nodes.Builtin()
-	for _, id := range slices.Sorted(maps.Keys(j.Nodes)) {
-		n := j.Nodes[id]
-		d, _ := types.Describe(n) // an unknown node type, imported with --force, has no description
-		body, err := tree.EncodeNodeForAPI(n, d)
-		if err == nil {
-			_, err = c.PutNode(ctx, realmPath, n.Type, string(id), body)
-		}
-		if err != nil {
-			return fmt.Errorf("node %s: %w", id, err)
-		}
-	}
-	body, err := j.Tree.Encode()
-	if err == nil {
-		_, err = c.PutTree(ctx, realmPath, j.Tree.Name, body)
-	}
-	return err
 }

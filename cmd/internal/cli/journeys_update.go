@@ -16,6 +16,7 @@ import (
 	"sojourn/cmd/internal/doctor"
 	"sojourn/cmd/internal/realmdir"
 	"sojourn/http/client"
+	managejourneys "sojourn/http/manage/journeys"
 )
 
 // updateRow is one row of the output of "journeys update": a built-in journey or email template in
@@ -145,7 +146,7 @@ func applyUpdates(ctx context.Context, c *client.Client, rows []updateRow) error
 		case row.Kind == builtin.KindEmailTemplate:
 			_, err = c.PutEmailTemplate(ctx, row.Realm, row.Name, row.Template)
 		default:
-			err = storeJourney(ctx, c, row.Realm, row.Journey, false)
+			err = managejourneys.Store(ctx, c, row.Realm, row.Journey, false)
 		}
 		if client.IsStatus(err, http.StatusConflict) {
 			return fmt.Errorf("cannot update realm %s: %w\nFor realms that are served from a directory (realmsDir), replace the files "+

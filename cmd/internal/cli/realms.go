@@ -8,9 +8,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"sojourn/actors/tree"
 	"sojourn/cmd/internal/builtin"
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/http/client"
+	"sojourn/http/manage/realms"
 )
 
 func newRealmsCommand(env Env) *cobra.Command {
@@ -61,13 +63,23 @@ without any journey.`,
 		if err != nil {
 			return err
 		}
+		var initial tree.Export
+		if !*empty {
+			if initial, err = builtin.LoadJourneys("login"); err != nil {
+				return err
+			}
+		}
 		return member.WithClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
-			if err := c.CreateRealm(ctx, path.Dir(realmPath), path.Base(realmPath)); err != nil {
+			created, err := realms.Create(ctx, c, realmPath, initial.Journeys)
+			if err != nil {
 				return fmt.Errorf("create realm %s: %w", realmPath, explainCreateRealmError(realmPath, err))
 			}
 			fmt.Fprintf(env.Stderr, "created realm %s\n", realmPath)
-			if !*empty {
-				addLoginJourney(ctx, env, c, realmPath)
+			for _, name := range created.Journeys {
+				fmt.Fprintf(env.Stderr, "added journey %s to realm %s\n", name, realmPath)
+			}
+			if created.JourneyErr != nil { // a server of an earlier release may reject the journey
+				fmt.Fprintf(env.Stderr, "warning: could not add the built-in journey Login: %s\n", sanitizeError(created.JourneyErr))
 			}
 			warnIfDefaultJourneyMissing(ctx, env, c, realmPath)
 			return nil
@@ -86,18 +98,6 @@ func explainCreateRealmError(realmPath string, err error) error {
 		return fmt.Errorf("%w; check that its parent realm %s exists", err, path.Dir(realmPath))
 	}
 	return err
-}
-
-// addLoginJourney stores the built-in journey Login in a new realm. A failure is only a
-// warning: the realm exists, and a server of an earlier release may reject the journey.
-func addLoginJourney(ctx context.Context, env Env, c *client.Client, realmPath string) {
-	export, err := builtin.LoadJourneys("login")
-	if err == nil {
-		err = addMissingJourneys(ctx, env, c, realmPath, export)
-	}
-	if err != nil {
-		fmt.Fprintf(env.Stderr, "warning: could not add the built-in journey Login: %s\n", sanitizeError(err))
-	}
 }
 
 func newRealmsDeleteCommand(env Env, member *command.Member) *cobra.Command {
