@@ -1708,6 +1708,31 @@ paths:
         '409': {$ref: '#/components/responses/Conflict'}
         default: {$ref: '#/components/responses/Error'}
 
+  /json/global-config/realms/{id}/contents:
+    parameters:
+      - {name: id, in: path, required: true, description: The realm path in base64url., schema: {type: string}}
+    get:
+      tags: [Realms]
+      operationId: getRealmContents
+      summary: Count what deleting a realm would delete
+      responses:
+        '200':
+          description: The realm's contents.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [users, moreUsers, documents, subrealms]
+                properties:
+                  users: {type: integer, description: 'The number of users in the embedded store, up to 1,000.'}
+                  moreUsers: {type: boolean}
+                  documents: {type: object, additionalProperties: {type: integer}, description: The number of configuration objects by kind.}
+                  subrealms: {type: array, items: {type: string}}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+
   /json/global-config/realms/{id}:
     parameters:
       - name: id
@@ -1791,7 +1816,7 @@ paths:
       operationId: patchRealmAuthentication
       summary: Change the realm's authentication settings
       description: The body is a JSON merge patch (RFC 7396).
-      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      parameters: [{$ref: '#/components/parameters/IfMatch'}, {$ref: '#/components/parameters/KeepAccess'}]
       requestBody: {content: {application/json: {schema: {type: object}}}}
       responses:
         '200':
@@ -1801,6 +1826,7 @@ paths:
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '412': {$ref: '#/components/responses/PreconditionFailed'}
+        '422': {$ref: '#/components/responses/Error'}
         default: {$ref: '#/components/responses/Error'}
     delete:
       tags: [Settings]
@@ -1879,7 +1905,7 @@ paths:
       operationId: patchRealmService
       summary: Change the realm's settings of a service
       description: The body is a JSON merge patch (RFC 7396).
-      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      parameters: [{$ref: '#/components/parameters/IfMatch'}, {$ref: '#/components/parameters/KeepAccess'}]
       requestBody: {content: {application/json: {schema: {type: object}}}}
       responses:
         '200':
@@ -1889,6 +1915,7 @@ paths:
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '412': {$ref: '#/components/responses/PreconditionFailed'}
+        '422': {$ref: '#/components/responses/Error'}
         default: {$ref: '#/components/responses/Error'}
     delete:
       tags: [Settings]
@@ -1967,7 +1994,7 @@ paths:
       operationId: patchOpenIDProvider
       summary: Change the realm's OpenID provider settings
       description: The body is a JSON merge patch (RFC 7396).
-      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      parameters: [{$ref: '#/components/parameters/IfMatch'}, {$ref: '#/components/parameters/KeepAccess'}]
       requestBody: {content: {application/json: {schema: {type: object}}}}
       responses:
         '200':
@@ -1978,6 +2005,7 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/NotFound'}
         '412': {$ref: '#/components/responses/PreconditionFailed'}
+        '422': {$ref: '#/components/responses/Error'}
         default: {$ref: '#/components/responses/Error'}
     delete:
       tags: [Settings]
@@ -2134,6 +2162,26 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         default: {$ref: '#/components/responses/Error'}
 
+  /json/global-config/sojourn/settings:
+    get:
+      tags: [Settings]
+      operationId: listEffectiveGlobalSettings
+      summary: List effective global settings
+      description: Lists the values that apply to a realm without settings of its own.
+      parameters: [{$ref: '#/components/parameters/QueryFilter'}]
+      responses:
+        '200':
+          description: The effective settings.
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Page'
+                properties: {result: {items: {$ref: '#/components/schemas/EffectiveSetting'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
   /json/global-config/authentication:
     get:
       tags: [Settings]
@@ -2168,7 +2216,7 @@ paths:
       operationId: patchGlobalAuthentication
       summary: Change the global authentication settings
       description: The body is a JSON merge patch (RFC 7396).
-      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      parameters: [{$ref: '#/components/parameters/IfMatch'}, {$ref: '#/components/parameters/KeepAccess'}]
       requestBody: {content: {application/json: {schema: {type: object}}}}
       responses:
         '200':
@@ -2178,6 +2226,7 @@ paths:
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '412': {$ref: '#/components/responses/PreconditionFailed'}
+        '422': {$ref: '#/components/responses/Error'}
         default: {$ref: '#/components/responses/Error'}
     delete:
       tags: [Settings]
@@ -2254,7 +2303,7 @@ paths:
       operationId: patchGlobalService
       summary: Change the global settings of a service
       description: The body is a JSON merge patch (RFC 7396).
-      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      parameters: [{$ref: '#/components/parameters/IfMatch'}, {$ref: '#/components/parameters/KeepAccess'}]
       requestBody: {content: {application/json: {schema: {type: object}}}}
       responses:
         '200':
@@ -2264,6 +2313,7 @@ paths:
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '412': {$ref: '#/components/responses/PreconditionFailed'}
+        '422': {$ref: '#/components/responses/Error'}
         default: {$ref: '#/components/responses/Error'}
     delete:
       tags: [Settings]
@@ -2338,7 +2388,7 @@ paths:
       operationId: patchServerProperties
       summary: Change server properties
       description: The body is a JSON merge patch (RFC 7396).
-      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      parameters: [{$ref: '#/components/parameters/IfMatch'}, {$ref: '#/components/parameters/KeepAccess'}]
       requestBody: {content: {application/json: {schema: {type: object}}}}
       responses:
         '200':
@@ -2348,6 +2398,7 @@ paths:
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '412': {$ref: '#/components/responses/PreconditionFailed'}
+        '422': {$ref: '#/components/responses/Error'}
         default: {$ref: '#/components/responses/Error'}
     delete:
       tags: [Settings]
@@ -3684,6 +3735,11 @@ components:
       in: query
       description: Return secret attributes instead of null.
       schema: {type: boolean}
+    KeepAccess:
+      name: keepAccess
+      in: query
+      description: If `true`, a change that could lock administrators out is refused with status 422 and the reason.
+      schema: {type: boolean}
     KeepSessions:
       name: keepSessions
       in: query
@@ -4143,6 +4199,12 @@ components:
           type: string
           enum: [default, process, global, realm]
           description: Where the value comes from. `process` is the configuration file.
+        inherited:
+          type: object
+          description: What would apply if the setting were reset. Present if the setting is set at the listed level.
+          properties:
+            value: {type: [string, number, boolean, array, object, 'null']}
+            origin: {type: string, enum: [default, process, global]}
     JourneyNode:
       type: object
       required: [nodeType]

@@ -111,7 +111,11 @@ func (r *Request) Authorize(access Access) error {
 // user's own realm and all its subrealms, but only if the session meets the login requirements that
 // the user's realm sets for administrators.
 func (r *Request) HasRole(sess session.Session, role realm.Role, realmName realm.Name) (bool, error) {
-	err := r.requireRole(sess, role, realmName)
+	return isAllowed(r.requireRole(sess, role, realmName))
+}
+
+// isAllowed converts the result of a check to a boolean. A refusal (403) is not an error.
+func isAllowed(err error) (bool, error) {
 	if apiErr, ok := errors.AsType[Error](err); ok && apiErr.Status == http.StatusForbidden {
 		return false, nil
 	}
@@ -158,6 +162,24 @@ func (r *Request) requireRole(sess session.Session, role realm.Role, realmName r
 	if err != nil {
 		return err
 	}
+	return r.requireLoginPolicy(sess, settings)
+}
+
+// KeepsAdministratorRole reports whether an administrator's session would still have that role if its
+// realm had the given settings.
+func (r *Request) KeepsAdministratorRole(sess session.Session, homeSettings *realm.Settings) (bool, error) {
+	if !sess.Admin {
+		user, err := r.handler.cfg.User(r.Context(), sess.Principal.Realm, sess.Principal.Username)
+		if err != nil || user.Role(homeSettings.Roles) < realm.Administrator {
+			return false, err
+		}
+	}
+	return isAllowed(r.requireLoginPolicy(sess, homeSettings))
+}
+
+// requireLoginPolicy returns a 403 error unless a session meets the requirements that its realm's
+// settings have for logins of users with a role.
+func (r *Request) requireLoginPolicy(sess session.Session, settings *realm.Settings) error {
 	switch policy := settings.Administrators; {
 	case policy.Journey != "" && !slices.Contains(sess.Trees, policy.Journey):
 		return Error{Status: http.StatusForbidden, Message: "This operation requires a login with the journey " + policy.Journey + ": log in again with that journey"}

@@ -33,6 +33,8 @@ reader	GET global-config/realms
 admin	POST global-config/realms?create
 admin	GET global-config/realms/{id}
 admin	PUT global-config/realms/{id}
+admin	GET global-config/realms/{id}/contents
+admin	GET global-config/sojourn/settings
 admin	DELETE global-config/realms/{id}
 admin	GET global-config/sojourn/backup
 admin	POST global-config/sojourn/backup

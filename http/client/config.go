@@ -173,7 +173,16 @@ func (c *Client) CreateRealm(ctx context.Context, parent, name string) error {
 
 // DeleteRealm deletes a realm and everything in it.
 func (c *Client) DeleteRealm(ctx context.Context, realm string) error {
-	return c.deleteDocument(ctx, realmsPath+"/"+base64.RawURLEncoding.EncodeToString([]byte(realm)))
+	return c.deleteDocument(ctx, realmDocumentPath(realm))
+}
+
+func realmDocumentPath(realm string) string {
+	return realmsPath + "/" + base64.RawURLEncoding.EncodeToString([]byte(realm))
+}
+
+// RealmContents describes what DeleteRealm would delete. It requires release 0.4.0.
+func (c *Client) RealmContents(ctx context.Context, realm string) (wire.RealmContents, error) {
+	return doJSON[wire.RealmContents](ctx, c, request{method: http.MethodGet, path: realmDocumentPath(realm) + "/contents", admin: true})
 }
 
 const backupPath = "/json/global-config/sojourn/backup"
@@ -289,7 +298,17 @@ func (c *Client) SettingsWithRevision(ctx context.Context, realm, id string) (se
 // ChangeSettingsIfMatch is like ChangeSettings, but returns an *Error with status 412 and changes
 // nothing unless the settings document still has the revision rev. An empty rev matches any revision.
 func (c *Client) ChangeSettingsIfMatch(ctx context.Context, realm, id, rev string, changes []byte) error {
-	req := request{method: http.MethodPatch, path: settingsPath(realm, id), admin: true, body: changes}
+	return c.patchSettings(ctx, settingsPath(realm, id), rev, changes)
+}
+
+// ChangeSettingsKeepingAccess is like ChangeSettingsIfMatch, but returns an *Error with status 422 and
+// changes nothing if the change could lock administrators out. Servers before release 0.4.0 do not check.
+func (c *Client) ChangeSettingsKeepingAccess(ctx context.Context, realm, id, rev string, changes []byte) error {
+	return c.patchSettings(ctx, settingsPath(realm, id)+"?keepAccess=true", rev, changes)
+}
+
+func (c *Client) patchSettings(ctx context.Context, path, rev string, changes []byte) error {
+	req := request{method: http.MethodPatch, path: path, admin: true, body: changes}
 	if rev != "" {
 		req.header = map[string]string{"If-Match": rev}
 	}
@@ -303,8 +322,12 @@ func (c *Client) ResetSettings(ctx context.Context, realm, id string) error {
 	return c.deleteDocument(ctx, settingsPath(realm, id))
 }
 
-// SettingsInForce lists the effective value and the origin of every setting of a realm.
+// SettingsInForce lists the effective value and the origin of every setting of a realm. Pass Global as
+// realm for the settings of all realms, which requires release 0.4.0.
 func (c *Client) SettingsInForce(ctx context.Context, realm string) ([]wire.SettingInForce, error) {
+	if realm == Global {
+		return listAll[wire.SettingInForce](ctx, c, "/json/global-config/sojourn/settings")
+	}
 	return listAll[wire.SettingInForce](ctx, c, realmPath(realm)+"/realm-config/sojourn/settings")
 }
 

@@ -70,6 +70,26 @@ type SettingInForce struct {
 	Setting  string          `json:"setting"`
 	Value    json.RawMessage `json:"value"`
 	Origin   string          `json:"origin"`
+	// Inherited is what would apply if the setting were reset. It is nil unless the setting is set in the
+	// listed realm, or globally in the list of global settings.
+	Inherited *InheritedSetting `json:"inherited,omitempty"`
+}
+
+// InheritedSetting is the value that a setting overrides. Origin is as in SettingInForce.
+type InheritedSetting struct {
+	Value  json.RawMessage `json:"value"`
+	Origin string          `json:"origin"`
+}
+
+// RealmContents describes what the deletion of a realm would delete.
+type RealmContents struct {
+	// Users is the number of users in the embedded store. If MoreUsers is true, counting has stopped there.
+	Users     int  `json:"users"`
+	MoreUsers bool `json:"moreUsers"`
+	// Documents has the number of configuration objects by kind, such as "client" or "tree".
+	Documents map[string]int `json:"documents"`
+	// Subrealms must be deleted first.
+	Subrealms []string `json:"subrealms"`
 }
 
 // ConfigSource reports whether a realm's configuration is loaded from files (the setting realmsDir).

@@ -103,10 +103,20 @@ func explainCreateRealmError(realmPath string, err error) error {
 func newRealmsDeleteCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{Use: "delete PATH --yes", Short: "Delete a realm with its users, journeys and settings", Args: command.RequireArgs("PATH")}
 	yes := cmd.Flags().Bool("yes", false, "confirm the deletion")
+	dryRun := cmd.Flags().Bool("dry-run", false, "print what would be deleted as JSON, and delete nothing")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		realmPath, err := parseSubrealmPath(args[0])
 		if err != nil {
 			return err
+		}
+		if *dryRun {
+			return member.WithClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
+				contents, err := c.RealmContents(ctx, realmPath)
+				if err != nil {
+					return fmt.Errorf("count the contents of realm %s: %w", realmPath, err)
+				}
+				return command.WriteJSON(env.Stdout, contents)
+			})
 		}
 		if !*yes {
 			return command.UsageErrorf("this permanently deletes the users, journeys and settings of %s: pass --yes to confirm", realmPath)

@@ -50,19 +50,20 @@ func newRealmsSettingsCommand(env Env, member *command.Member) *cobra.Command {
 (group of settings), such as session. The column FROM shows where each value comes from:
 realm, global, process (the server's configuration file) or default.
 
-For a description of each setting, run "sojourn config reference settings".`,
+For a description of each setting, run "sojourn config reference settings".
+` + realmArgHelp,
 	}
 	asJSON := command.JSONFlag(cmd)
 	changed := cmd.Flags().Bool("changed", false, "list only settings that do not come from the default")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		realmPath, err := command.ParseRealmFlag(args[0])
+		realmPath, _, err := parseRealmArg(args[0])
 		if err != nil {
 			return err
 		}
 		return member.WithClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 			all, err := c.SettingsInForce(ctx, realmPath)
 			if err != nil {
-				return fmt.Errorf("list the settings of %s: %w", realmPath, err)
+				return fmt.Errorf("list the settings of %s: %w", args[0], err)
 			}
 			warnOfIneffectiveInRealm(ctx, env, c, realmPath)
 			if *changed {
@@ -130,6 +131,8 @@ can be nested, as "sojourn realms get" prints it, or use dotted keys such as
 ` + realmArgHelp,
 	}
 	replace := cmd.Flags().Bool("replace", false, "reset all other settings of the service")
+	keepAccess := cmd.Flags().Bool("keep-access", false, "refuse a change that could lock administrators out (requires 0.4.0)")
+	cmd.MarkFlagsMutuallyExclusive("replace", "keep-access")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		realmPath, service, err := parseRealmAndServiceArgs(args)
 		if err != nil {
@@ -150,11 +153,15 @@ can be nested, as "sojourn realms get" prints it, or use dotted keys such as
 			return fmt.Errorf("%s contains no setting of %s, so nothing was changed; \"sojourn config reference settings\" lists all settings", command.InputName(args[2]), service)
 		}
 		return member.WithClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
-			write := c.ChangeSettings
-			if *replace {
-				write = c.PutSettings
+			var err error
+			switch {
+			case *replace:
+				err = c.PutSettings(ctx, realmPath, service, body)
+			case *keepAccess:
+				err = c.ChangeSettingsKeepingAccess(ctx, realmPath, service, "", body)
+			default:
+				err = c.ChangeSettings(ctx, realmPath, service, body)
 			}
-			err := write(ctx, realmPath, service, body)
 			if client.IsStatus(err, http.StatusMethodNotAllowed) {
 				return fmt.Errorf("set %s of %s: the server at %s runs an older release that cannot change single settings: upgrade it, or pass all settings with --replace", service, args[0], member.URL())
 			}

@@ -133,7 +133,7 @@ func TestSettingsInForce(t *testing.T) {
 	r.T = t
 	w := r.Do(apitest.Request{Method: http.MethodGet, Path: "/realms/root/realms/alpha/realm-config/sojourn/settings?_queryFilter=true", Header: apitest.Bearer(apitest.OperatorToken)})
 	for _, want := range []string{
-		`{"_id":"session.dynamic.maxIdleTime","document":"session","setting":"dynamic.maxIdleTime","value":9,"origin":"realm"}`,
+		`{"_id":"session.dynamic.maxIdleTime","document":"session","setting":"dynamic.maxIdleTime","value":9,"origin":"realm","inherited":{"value":7,"origin":"global"}}`,
 		`"setting":"dynamic.maxSessionTime","value":70,"origin":"global"}`,
 		`"setting":"core.orgConfig","value":"Login","origin":"default"}`,
 	} {

@@ -29,6 +29,7 @@ func (c Config) realmOperations() []api.Operation {
 		{Method: "POST", Path: "realms", Action: "create", Run: c.createRealm},
 		{Method: "GET", Path: "realms/{id}", Run: c.getRealm},
 		{Method: "PUT", Path: "realms/{id}", Run: c.putRealm},
+		{Method: "GET", Path: "realms/{id}/contents", Run: c.getRealmContents},
 		{Method: "DELETE", Path: "realms/{id}", Run: c.deleteRealm},
 		{Method: "POST", Path: "sojourn/backup", Action: "restoreRealm", Run: c.restoreRealm},
 	}
@@ -56,10 +57,10 @@ type realmBody struct {
 // realmID returns PingAM's ID for a realm, which is its path in base64url.
 func realmID(n realm.Name) string { return base64.RawURLEncoding.EncodeToString([]byte(n)) }
 
-// realmFromURL decodes the realm ID in the last path segment and returns the realm's canonical
+// realmFromURL decodes the realm ID in the path "realms/{id}" and returns the realm's canonical
 // name. A malformed ID results in realm.ErrNoDocument.
 func realmFromURL(r *api.Request) (realm.Name, error) {
-	raw, err := base64.RawURLEncoding.DecodeString(strings.TrimRight(api.ResourceName(r), "="))
+	raw, err := base64.RawURLEncoding.DecodeString(strings.TrimRight(r.Path[1], "="))
 	if err != nil {
 		return "", realm.ErrNoDocument
 	}
@@ -236,14 +237,12 @@ func (c Config) deleteRealm(r *api.Request) error {
 	if !api.MatchesRevision(p, d.Rev) {
 		return realm.ErrConflict
 	}
-	all, err := c.Documents.Documents(r.Context(), realm.KindRealm, realm.Root)
+	subrealms, err := c.listSubrealms(r, realm.Name(d.ID))
 	if err != nil {
 		return err
 	}
-	for _, other := range all {
-		if strings.HasPrefix(other.ID, d.ID+"/") {
-			return api.Error{Status: http.StatusConflict, Message: "The realm has subrealms: delete them first"}
-		}
+	if len(subrealms) > 0 {
+		return api.Error{Status: http.StatusConflict, Message: "The realm has subrealms: delete them first"}
 	}
 	if err := c.Documents.Writable(realm.KindRealm); err != nil { // check this before deleting any users
 		return err

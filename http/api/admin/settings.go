@@ -64,10 +64,9 @@ func (c Config) settingsOperations(global bool) []api.Operation {
 			operations = append(operations, api.Operation{Method: "POST", Path: settings.DocumentPath(id), Action: "create", Run: h.create})
 		}
 	}
+	operations = append(operations, api.Operation{Method: "GET", Path: "sojourn/settings", Run: func(r *api.Request) error { return c.listEffectiveSettings(r, global) }})
 	if !global {
-		operations = append(operations,
-			api.Operation{Method: "GET", Path: "sojourn/settings", Run: c.listEffectiveSettings},
-			api.Operation{Method: "GET", Path: "sojourn/source", Access: api.Reader, Run: c.getConfigSource})
+		operations = append(operations, api.Operation{Method: "GET", Path: "sojourn/source", Access: api.Reader, Run: c.getConfigSource})
 	}
 	return operations
 }
@@ -368,6 +367,9 @@ func (h settingsHandler) validateChange(r *api.Request, body json.RawMessage) er
 		if err := h.checkNewFeatures(&oldSettings, &newSettings); err != nil {
 			return err
 		}
+		if err := h.checkLockout(r, name, &oldSettings, &newSettings); err != nil {
+			return err
+		}
 	}
 	return nil
 }
@@ -428,27 +430,3 @@ func (c Config) listServices(r *api.Request, documents []string, global bool) er
 // listNoDescendants responds to a service's nextdescendents action with an empty list, because no
 // service has child resources.
 func listNoDescendants(r *api.Request) error { return api.WriteResults(r, nil) }
-
-// listEffectiveSettings responds with each setting of the realm, its effective value and where that
-// value comes from.
-func (c Config) listEffectiveSettings(r *api.Request) error {
-	layers, err := c.loadSettingsLayers(r, r.Realm)
-	if err != nil {
-		return err
-	}
-	all, err := layers.EffectiveSettings()
-	if err != nil {
-		return err
-	}
-	bodies := make([][]byte, len(all))
-	for i, s := range all {
-		body, err := amjson.Marshal(wire.SettingInForce{
-			ID: s.Document + "." + s.Path, Document: s.Document, Setting: s.Path, Value: s.Value, Origin: string(s.Origin),
-		})
-		if err != nil {
-			return err
-		}
-		bodies[i] = body
-	}
-	return api.WriteList(r, bodies)
-}

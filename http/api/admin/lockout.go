@@ -1,0 +1,125 @@
+package admin
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"sojourn/http/api"
+	"sojourn/internal/realm"
+)
+
+// checkLockout returns a 422 error that explains how changing a realm's settings from before to after could
+// lock administrators out. It checks only requests with the parameter keepAccess=true.
+func (c Config) checkLockout(r *api.Request, realmName realm.Name, before, after *realm.Settings) error {
+	if r.Query.Get("keepAccess") != "true" {
+		return nil
+	}
+	check := lockoutCheck{Config: c, r: r, realm: realmName, before: before, after: after}
+	for _, find := range []func() (string, error){check.findCookieRisk, check.findJourneyRisk, check.findCallerRisk, check.findOthersRisk} {
+		switch risk, err := find(); {
+		case err != nil:
+			return err
+		case risk != "":
+			return api.Error{Status: http.StatusUnprocessableEntity, Message: risk}
+		}
+	}
+	return nil
+}
+
+// lockoutCheck compares the settings of one realm before and after a change. Each of its methods returns a
+// sentence that describes a risk, or "".
+type lockoutCheck struct {
+	Config
+
+	r             *api.Request
+	realm         realm.Name
+	before, after *realm.Settings
+}
+
+// findCookieRisk checks that browsers at the request's URL would still send the session cookie.
+func (c lockoutCheck) findCookieRisk() (string, error) {
+	before, after := c.before.Deployment.Cookies, c.after.Deployment.Cookies
+	host := strings.ToLower((&url.URL{Host: c.r.HTTP.Host}).Hostname())
+	coversHost := func(domain string) bool {
+		return strings.HasSuffix("."+host, "."+strings.ToLower(strings.TrimPrefix(domain, ".")))
+	}
+	switch {
+	case after.Name != before.Name:
+		return "A new cookie name signs out every user, including you", nil
+	case after.Secure && !before.Secure && c.r.HTTP.TLS == nil && !strings.HasPrefix(c.after.Deployment.PublicOrigin, "https:"):
+		return "Browsers send a Secure cookie only over HTTPS, so nobody could sign in over plain HTTP", nil
+	case len(after.Domains) > 0 && !slices.Equal(after.Domains, before.Domains) && !slices.ContainsFunc(after.Domains, coversHost):
+		return "None of the cookie domains covers " + host + ", so nobody could sign in at this host", nil
+	}
+	return "", nil
+}
+
+// findJourneyRisk checks that the default journey and the administrators' journey can still be used.
+func (c lockoutCheck) findJourneyRisk() (string, error) {
+	allowed := c.after.LoginJourneys
+	for _, journey := range []struct{ purpose, before, after string }{
+		{"default journey", c.before.DefaultTree, c.after.DefaultTree},
+		{"administrators' journey", c.before.Administrators.Journey, c.after.Administrators.Journey},
+	} {
+		if journey.after == "" || journey.after == journey.before && slices.Equal(allowed, c.before.LoginJourneys) {
+			continue
+		}
+		if len(allowed) > 0 && !slices.Contains(allowed, journey.after) {
+			return fmt.Sprintf("The %s of realm %s, %q, would not be in journeys.allowedForLogin, so nobody could sign in with it", journey.purpose, c.realm, journey.after), nil
+		}
+		switch _, err := c.Documents.Document(c.r.Context(), realm.KindTree, c.realm, journey.after); {
+		case errors.Is(err, realm.ErrNoDocument) && journey.after != journey.before:
+			return fmt.Sprintf("Realm %s has no journey %q, so nobody could sign in with its %s", c.realm, journey.after, journey.purpose), nil
+		case err != nil && !errors.Is(err, realm.ErrNoDocument):
+			return "", err
+		}
+	}
+	return "", nil
+}
+
+// callerBelongsToRealm reports whether the caller is a user of the checked realm. The operator is not.
+func (c lockoutCheck) callerBelongsToRealm() bool {
+	if c.r.CallerID == api.OperatorID {
+		return false
+	}
+	caller, err := c.r.CallerSession()
+	return err == nil && caller.Principal.Realm == c.realm
+}
+
+// findCallerRisk checks that the caller's session would still be that of an administrator.
+func (c lockoutCheck) findCallerRisk() (string, error) {
+	if !c.callerBelongsToRealm() {
+		return "", nil
+	}
+	caller, err := c.r.CallerSession()
+	if err != nil {
+		return "", err
+	}
+	if keeps, err := c.r.KeepsAdministratorRole(caller, c.after); keeps || err != nil {
+		return "", err
+	}
+	return "Your current session would lose the administrator role. To get it back, you would have to sign in again and meet the new requirement", nil
+}
+
+// findOthersRisk checks for requirements that the realm's other administrators may not meet. A requirement
+// that the caller's own session meets is known to be achievable.
+func (c lockoutCheck) findOthersRisk() (string, error) {
+	before, after := c.before.Administrators, c.after.Administrators
+	for _, group := range c.before.Roles.Administrators {
+		if c.after.Roles.HighestRole([]string{group}) < realm.Administrator {
+			return fmt.Sprintf("The members of the group %q would lose the administrator role in realm %s", group, c.realm), nil
+		}
+	}
+	switch {
+	case c.callerBelongsToRealm():
+	case after.Level > before.Level:
+		return fmt.Sprintf("The administrators of realm %s would lose their role, unless they sign in with a journey that reaches authentication level %d", c.realm, after.Level), nil
+	case after.Journey != "" && after.Journey != before.Journey:
+		return fmt.Sprintf("The administrators of realm %s would lose their role, unless they can sign in with the journey %q", c.realm, after.Journey), nil
+	}
+	return "", nil
+}
