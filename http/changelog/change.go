@@ -58,6 +58,9 @@ const (
 	ViaServer      Via = "server" // a background task
 )
 
+// Vias returns all interfaces.
+func Vias() []Via { return []Via{ViaConsole, ViaCommandLine, ViaREST, ViaFiles, ViaLogin, ViaServer} }
+
 // Operation is what a change did to an object.
 type Operation string
 

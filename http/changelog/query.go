@@ -65,8 +65,8 @@ func ParseQuery(get func(name string) string) (q Query, err error) {
 	if q.Kind != "" && !slices.Contains(Kinds(), q.Kind) {
 		return q, fmt.Errorf("the kind %.40q is not one of %s", q.Kind, strings.Join(Kinds(), ", "))
 	}
-	if vias := []Via{ViaConsole, ViaCommandLine, ViaREST, ViaFiles, ViaLogin, ViaServer}; q.Via != "" && !slices.Contains(vias, q.Via) {
-		return q, fmt.Errorf("the interface %.40q is not one of %s", q.Via, vias)
+	if q.Via != "" && !slices.Contains(Vias(), q.Via) {
+		return q, fmt.Errorf("the interface %.40q is not one of %s", q.Via, Vias())
 	}
 	if q.Since, err = parseTime(get("since")); err != nil {
 		return q, err

@@ -3,25 +3,30 @@ package console
 import (
 	"io"
 
+	"sojourn/actors/tree"
+	"sojourn/http/console/audit"
 	"sojourn/http/console/cluster"
 	"sojourn/http/console/logins"
 	"sojourn/http/console/overview"
 	"sojourn/http/console/search"
+	"sojourn/http/console/settings"
 	"sojourn/http/console/ui"
 	"sojourn/http/console/users"
 )
 
 // New returns the console's handler. random is the source of temporary passwords, and must be safe
-// for concurrent use.
-func New(cfg ui.Config, random io.Reader) (*ui.Handler, error) {
-	return ui.NewHandler(cfg, Screens(random)...)
+// for concurrent use. defaultJourneys loads the journeys that a new realm starts with.
+func New(cfg ui.Config, random io.Reader, defaultJourneys func() (tree.Export, error)) (*ui.Handler, error) {
+	return ui.NewHandler(cfg, Screens(random, defaultJourneys)...)
 }
 
 // Screens returns all screens of the console, in the order of their tabs.
-func Screens(random io.Reader) []ui.Screen {
+func Screens(random io.Reader, defaultJourneys func() (tree.Export, error)) []ui.Screen {
 	return []ui.Screen{
 		overview.Screen(),
 		users.Screen(random),
+		settings.Screen(defaultJourneys),
+		audit.Screen(),
 		cluster.Screen(),
 		logins.Screen(),
 		search.Screen(),

@@ -71,7 +71,7 @@ func (d *Daemon) serverConfig(
 	if c.HTTP.UsesHTTPS() {
 		hsts = c.HTTP.HSTS
 	}
-	adminConsole, err := console.New(ui.Config{API: handler, Site: deploymentSettings(c.Config).PublicOrigin}, rand.Reader)
+	adminConsole, err := console.New(ui.Config{API: handler, Site: deploymentSettings(c.Config).PublicOrigin}, rand.Reader, loadDefaultJourneys)
 	if err != nil {
 		return server.Config{}, err
 	}

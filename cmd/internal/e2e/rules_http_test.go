@@ -28,9 +28,11 @@ func httpRules() importRules {
 			"http/manage/users":      {"http/client", "http/wire", "internal/mail", "internal/realm", "internal/users/identity"},
 			"http/manage/userimport": {"http/client", "http/wire", "internal/mail", "internal/textencoding", "internal/users/identity", "internal/users/userfile"},
 
-			"http/console":             {"http/console/*"},
+			"http/console":             {"actors/tree", "http/console/*"},
 			"http/console/*":           {"http/console/*", "http/manage/*", "http/api", "http/client", "http/clientstatus", "http/logbook", "http/wire", "internal/realm", "cts/session"},
-			"http/console/consoletest": {"http/api", "http/api/apitest", "http/console/ui", "http/logbook", "http/wire", "internal/realm", "internal/users/identity", "cts/session"},
+			"http/console/consoletest": {"actors/tree", "http/api", "http/api/apitest", "http/console/ui", "http/logbook", "http/wire", "internal/realm", "internal/users/identity", "cts/session"},
+			"http/console/audit":       {"http/changelog", "http/console/ui", "internal/realm"},
+			"http/console/settings":    {"actors/tree", "http/client", "http/console/ui", "http/manage/realms", "http/wire", "internal/amjson", "internal/realm", "internal/realm/settings"},
 			"http/console/ui":          {"http/api", "http/client", "internal/realm", "internal/shellword", "cts/session"},
 
 			"http/oauth2/dynamic": {"http/outbound", "http/wire", "internal/ratelimit", "internal/realm"},

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"sojourn/actors/tree"
 	"sojourn/http/api"
 	"sojourn/http/api/apitest"
 	"sojourn/http/console/ui"
@@ -122,3 +123,6 @@ func (h *History) Figures(_ context.Context, within string) (logbook.Figures, er
 	stats.Journeys = slices.DeleteFunc(slices.Clone(stats.Journeys), func(c logbook.Count) bool { return !strings.HasPrefix(c.Realm, within) })
 	return stats, nil
 }
+
+// NoJourneys loads the journeys of a new realm, of which there are none.
+func NoJourneys() (tree.Export, error) { return tree.Export{}, nil }

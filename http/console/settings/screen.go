@@ -1,0 +1,74 @@
+// Package settings is the console's screen for realms and their settings. Its list and forms are generated
+// from the definitions in internal/realm/settings, like the settings reference.
+package settings
+
+import (
+	"embed"
+	"html/template"
+	"io/fs"
+
+	"sojourn/actors/tree"
+	"sojourn/http/client"
+	"sojourn/http/console/ui"
+	"sojourn/internal/realm"
+)
+
+//go:embed *.html *.css
+var files embed.FS
+
+// Screen returns the screen. defaultJourneys loads the journeys that a new realm starts with.
+func Screen(defaultJourneys func() (tree.Export, error)) ui.Screen {
+	const role = realm.Administrator
+	own, global, add := scope{}, scope{global: true}, realmAdder(defaultJourneys).serve
+	return ui.Screen{
+		Tab: "Settings", Files: []fs.FS{files}, Funcs: template.FuncMap{"markup": renderMarkup},
+		Routes: []ui.Route{
+			{Path: own.path(), Role: role, Get: own.list},
+			{Path: own.editPath(), Role: role, Get: own.edit, Post: own.edit, MaxBodyBytes: realm.MaxDocumentBytes},
+			{Path: global.path(), Role: role, Global: true, Get: global.list},
+			{Path: global.editPath(), Role: role, Global: true, Get: global.edit, Post: global.edit, MaxBodyBytes: realm.MaxDocumentBytes},
+			{Path: realmsPath, Role: role, Global: true, Get: listRealms},
+			{Path: realmsPath + "/add", Role: role, Global: true, Get: add, Post: add},
+			{Path: realmsPath + "/delete", Role: role, Global: true, Get: deleteRealm, Post: deleteRealm},
+		},
+	}
+}
+
+// scope selects the settings of the selected realm, or the global settings that all realms inherit.
+type scope struct{ global bool }
+
+func (s scope) path() string {
+	if s.global {
+		return "/settings/global"
+	}
+	return "/settings"
+}
+
+func (s scope) editPath() string { return s.path() + "/edit" }
+
+// apiRealm returns the scope as the API client's argument.
+func (s scope) apiRealm(r *ui.Request) string {
+	if s.global {
+		return client.Global
+	}
+	return r.RealmPath()
+}
+
+// commandRealm returns the scope as the argument REALM of a command.
+func (s scope) commandRealm(r *ui.Request) string {
+	if s.global {
+		return "@global"
+	}
+	return r.RealmPath()
+}
+
+// sections returns the links between the screen's lists, or none if the viewer may open only one of them.
+func sections(r *ui.Request, currentPath string) (links []ui.Link) {
+	if !r.SeesCluster() {
+		return nil
+	}
+	for _, section := range [][2]string{{"This realm", scope{}.path()}, {"Global settings", scope{global: true}.path()}, {"Realms", realmsPath}} {
+		links = append(links, ui.Link{Text: section[0], URL: r.URL(section[1]), Current: section[1] == currentPath})
+	}
+	return links
+}
