@@ -20,7 +20,7 @@ import (
 func (d *Daemon) newClientRegistry(catalog *catalog.Catalog) *dynamic.Registry {
 	return dynamic.NewRegistry(dynamic.Config{
 		Store: d.store, Configured: catalog.Client, Settings: catalog.SettingsIncludingInactive, Now: d.clock.Now,
-		HTTP: d.network.NewPublicClient(outbound.NewHosts(d.config.Config.Webhooks.Hosts)),
+		HTTP: d.network.NewPublicClient(outbound.NewHosts(d.config.Webhooks.Hosts)),
 	})
 }
 
