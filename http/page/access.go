@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 
 	"sojourn/http/api"
@@ -59,7 +60,18 @@ func clientLogo(client *realm.Client) template.URL {
 type launcher struct {
 	Name, URL string
 	Logo      template.URL
+	lowerName string
 }
+
+// launcherSearch is the search field of the signed-in page.
+type launcherSearch struct{ Label, Text string }
+
+// maxLaunchers limits the applications on the signed-in page. If a user has more, the page offers a
+// search by name, whose text is in the parameter paramApplication.
+const (
+	maxLaunchers     = 50
+	paramApplication = "app"
+)
 
 // listLaunchers sets v.Launchers to the applications that the user may open, sorted by name. During
 // an outage it sets an alert instead, so that the user can still sign out.
@@ -73,10 +85,22 @@ func (p *Pages) listLaunchers(v *view, username string) {
 		v.Alert = infoAlert(v.Locale.NoApplicationList)
 		return
 	}
+	search := strings.ToLower(strings.TrimSpace(v.r.Query.Get(paramApplication)))
+	total := 0
 	for _, client := range clients {
-		if target := client.LaunchURL(v.localize(client.HomeURL, "")); target != "" {
-			v.Launchers = append(v.Launchers, launcher{v.clientName(client), target, clientLogo(client)})
+		target := client.LaunchURL(v.localize(client.HomeURL, ""))
+		if target == "" {
+			continue
+		}
+		total++
+		name := v.clientName(client)
+		if lowerName := strings.ToLower(name); strings.Contains(lowerName, search) {
+			v.Launchers = append(v.Launchers, launcher{name, target, clientLogo(client), lowerName})
 		}
 	}
-	slices.SortStableFunc(v.Launchers, func(a, b launcher) int { return strings.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name)) })
+	slices.SortStableFunc(v.Launchers, func(a, b launcher) int { return strings.Compare(a.lowerName, b.lowerName) })
+	v.Launchers = v.Launchers[:min(len(v.Launchers), maxLaunchers)]
+	if total > maxLaunchers || search != "" {
+		v.LauncherSearch = &launcherSearch{language.Interpolate(v.Locale.SearchApplications, "count", strconv.Itoa(total)), v.r.Query.Get(paramApplication)}
+	}
 }

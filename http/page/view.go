@@ -57,8 +57,9 @@ type view struct {
 	EncryptedStep        string // the encrypted login step, set if the form may have to be shown again
 	RetryDelayMillis     int64  // delay before an automatic retry, in milliseconds
 
-	ClientLogo template.URL // logo of the OAuth client that the page is about
-	Launchers  []launcher   // applications that the user may open
+	ClientLogo     template.URL // logo of the OAuth client that the page is about
+	Launchers      []launcher   // applications that the user may open
+	LauncherSearch *launcherSearch
 	// AtApplicationHost is set if a reverse proxy serves the page at an application's host, where the
 	// script and the icon are not available.
 	AtApplicationHost bool

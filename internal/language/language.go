@@ -119,7 +119,8 @@ type Texts struct {
 	CompareUserCode      string `json:"compareUserCode"`
 	DeviceConnected      string `json:"deviceConnected"`
 	DeviceNotConnected   string `json:"deviceNotConnected"`
-	NoAccessTo           string `json:"noAccessTo"` // placeholder: {name}
+	SearchApplications   string `json:"searchApplications"` // placeholder: {count}
+	NoAccessTo           string `json:"noAccessTo"`         // placeholder: {name}
 	RevokeAccess         string `json:"takeBack"`
 	NoAccount            string `json:"noAccount"`
 	HaveAccount          string `json:"haveAccount"`

@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"fmt"
 	"net/http"
 	"path/filepath"
 	"slices"
@@ -8,6 +9,7 @@ import (
 	"testing"
 
 	"sojourn/cmd/internal/config"
+	"sojourn/internal/realm"
 )
 
 func TestApplicationAccessRule(t *testing.T) {
@@ -73,4 +75,24 @@ func requestRestrictedApplication(t *testing.T, s *site) {
 	get(asksForCode(), http.StatusOK, logo)
 	change("DELETE /groups/team", "", 200)
 	get(asksForCode(), http.StatusForbidden)
+}
+
+func TestSignedInPageSearchesManyApplications(t *testing.T) {
+	s := newSite(t)
+	s.provider(`{` + skipping + `}`)
+	var writes []realm.DocumentWrite
+	for i := range 51 {
+		body := []byte(`{"coreOAuth2ClientConfig":{"redirectionUris":["https://tool.example.com/back"]}}`)
+		writes = append(writes, realm.DocumentWrite{Document: realm.Document{Kind: realm.KindClient, Realm: where, ID: fmt.Sprintf("tool%02d", i), Body: body}})
+	}
+	if _, err := s.store.Configuration.WriteDocuments(t.Context(), writes); err != nil {
+		t.Fatal(err)
+	}
+	cookie := "iPlanetDirectoryPro=" + s.token()
+	for query, want := range map[string][2]string{"": {"tool00", "tool50"}, "?app=TOOL5": {"tool50", "tool00"}} {
+		a := s.outside("/console"+query, "Cookie", cookie, "Accept", "text/html")
+		if !strings.Contains(a.text, "Search all applications") || !strings.Contains(a.text, want[0]) || strings.Contains(a.text, want[1]) {
+			t.Errorf("%q: want %s without %s: %d %s", query, want[0], want[1], a.status, a.text)
+		}
+	}
 }
