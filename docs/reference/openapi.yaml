@@ -4370,6 +4370,7 @@ components:
         public: {type: boolean}
         grantTypes: {type: array, items: {type: string}}
         redirects: {type: array, items: {type: string}}
+        logoutRedirects: {type: array, items: {type: string}}
         groups: {type: array, items: {type: string}}
         journey: {type: string}
         requireMfa: {type: boolean}

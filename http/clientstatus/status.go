@@ -32,14 +32,15 @@ type Status struct {
 	// Name is the display name, which is the client ID by default.
 	Name string `json:"name"`
 	// URL is the application's start page, or empty.
-	URL        string   `json:"url,omitempty"`
-	Logo       string   `json:"logo,omitempty"`
-	Public     bool     `json:"public"`
-	GrantTypes []string `json:"grantTypes,omitempty"`
-	Redirects  []string `json:"redirects,omitempty"`
-	Groups     []string `json:"groups,omitempty"`
-	Journey    string   `json:"journey,omitempty"`
-	RequireMFA bool     `json:"requireMfa"`
+	URL             string   `json:"url,omitempty"`
+	Logo            string   `json:"logo,omitempty"`
+	Public          bool     `json:"public"`
+	GrantTypes      []string `json:"grantTypes,omitempty"`
+	Redirects       []string `json:"redirects,omitempty"`
+	LogoutRedirects []string `json:"logoutRedirects,omitempty"`
+	Groups          []string `json:"groups,omitempty"`
+	Journey         string   `json:"journey,omitempty"`
+	RequireMFA      bool     `json:"requireMfa"`
 	// OldSecretExpiry is set while the secret from before a rotation is still accepted.
 	OldSecretExpiry time.Time `json:"oldSecretExpiry,omitzero"`
 	State           State     `json:"state"`
@@ -75,9 +76,10 @@ func (a Activity) Failure() *Error {
 }
 
 // isRoutine reports whether the error also occurs for a client that is set up correctly: a user was
-// not allowed to use the client, or a refresh token had expired or been revoked.
+// not allowed to use the client, a device flow has waited for its user, or a refresh token had expired
+// or been revoked.
 func (e Error) isRoutine() bool {
-	return e.Code == "access_denied" || e.Code == "invalid_grant" && e.GrantType == "refresh_token"
+	return e.Code == "access_denied" || e.Code == "slow_down" || e.Code == "expired_token" || e.Code == "invalid_grant" && e.GrantType == "refresh_token"
 }
 
 // DeriveState returns the state of an enabled client that was created at the given time.

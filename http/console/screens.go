@@ -4,6 +4,7 @@ import (
 	"io"
 
 	"sojourn/actors/tree"
+	"sojourn/http/console/applications"
 	"sojourn/http/console/audit"
 	"sojourn/http/console/cluster"
 	"sojourn/http/console/logins"
@@ -25,6 +26,7 @@ func Screens(random io.Reader, defaultJourneys func() (tree.Export, error)) []ui
 	return []ui.Screen{
 		overview.Screen(),
 		users.Screen(random),
+		applications.Screen(),
 		settings.Screen(defaultJourneys),
 		audit.Screen(),
 		cluster.Screen(),

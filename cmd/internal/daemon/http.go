@@ -71,7 +71,7 @@ func (d *Daemon) serverConfig(
 	if c.HTTP.UsesHTTPS() {
 		hsts = c.HTTP.HSTS
 	}
-	adminConsole, err := console.New(ui.Config{API: handler, Site: deploymentSettings(c.Config).PublicOrigin}, rand.Reader, loadDefaultJourneys)
+	adminConsole, err := console.New(ui.Config{API: routeConsoleCalls(c.HTTP.Path, handler, oauthHandler), Site: deploymentSettings(c.Config).PublicOrigin}, rand.Reader, loadDefaultJourneys)
 	if err != nil {
 		return server.Config{}, err
 	}
@@ -99,6 +99,18 @@ func (d *Daemon) serverConfig(
 		Log:                c.componentLog("http"),
 		AccessLog:          d.accessLog(),
 	}, nil
+}
+
+// routeConsoleCalls returns the handler for the console's in-process calls, which go to the REST API
+// and to the discovery document of the OpenID provider.
+func routeConsoleCalls(contextPath string, restAPI, oauthHandler http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasPrefix(r.URL.Path, contextPath+oauth2.Path) {
+			oauthHandler.ServeHTTP(w, r)
+		} else {
+			restAPI.ServeHTTP(w, r)
+		}
+	})
 }
 
 // newPages creates the server-rendered HTML pages, such as the login page. The pages call the REST

@@ -12,9 +12,12 @@ import (
 )
 
 // threeSites are the members of one cluster.
-func threeSites(t *testing.T) []*site {
+func threeSites(t *testing.T, changes ...func(*config.Config)) []*site {
 	t.Helper()
 	founder := testConfig(t, func(c *config.Config) { c.Name, c.Cluster.Addr = "m1", "127.0.0.1:0" })
+	for _, change := range changes {
+		change(&founder.Config)
+	}
 	founder.Build.Version = "1.2.3"
 	founder.Hashing = password.Params{Memory: 64, Time: 1, Threads: 1}
 	all := []*site{{member: start(t, founder, nil), t: t}}

@@ -116,6 +116,6 @@ func summarizeClient(c *realm.Client, activity clientstatus.Activity) clientstat
 	}
 	return clientstatus.Status{
 		ID: c.ID, Name: clientDisplayName(c), URL: c.LaunchURL(c.HomeURL[""]), Logo: c.Logo, Public: c.Public, GrantTypes: c.GrantTypes,
-		Redirects: c.RedirectURIs, Groups: c.AllowedGroups, Journey: c.Journey, RequireMFA: c.RequireMFA, Activity: activity,
+		Redirects: c.RedirectURIs, LogoutRedirects: c.PostLogoutRedirectURIs, Groups: c.AllowedGroups, Journey: c.Journey, RequireMFA: c.RequireMFA, Activity: activity,
 	}
 }

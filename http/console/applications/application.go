@@ -1,0 +1,65 @@
+package applications
+
+import (
+	"cmp"
+
+	"sojourn/http/clientstatus"
+	"sojourn/http/console/ui"
+	"sojourn/http/manage/clients"
+)
+
+// applicationView is the data of an application's pages.
+type applicationView struct {
+	clientstatus.Coverage
+
+	Row    row
+	Client clients.Client
+	Tabs   []ui.Link
+	// Failure is the error that makes the application fail, if any. Problems are all its latest errors.
+	Failure  *problem
+	Problems []*problem
+	Setup    setup
+}
+
+// loadApplication returns the settings and the activity of the application that the request names.
+// currentPath selects the current tab.
+func loadApplication(r *ui.Request, currentPath string) (view applicationView, err error) {
+	if view.Client, err = loadClient(r); err != nil {
+		return view, err
+	}
+	status, coverage, err := clients.GetStatus(r.Context(), r.Client, r.RealmPath(), view.Client.ID)
+	if err != nil {
+		return view, explain(err)
+	}
+	view.Row, view.Coverage = newRow(r, status), coverage
+	if status.State == clientstatus.Failing {
+		view.Failure = newProblem(r, status, *status.Failure())
+	}
+	for _, e := range status.Errors {
+		view.Problems = append(view.Problems, newProblem(r, status, e))
+	}
+	for _, tab := range [][2]string{{"Overview", viewPath}, {"Configuration to paste", setupPath}} {
+		view.Tabs = append(view.Tabs, ui.Link{Text: tab[0], URL: r.URL(tab[1], "name", status.ID), Current: tab[1] == currentPath})
+	}
+	return view, nil
+}
+
+func showApplication(r *ui.Request) error {
+	view, err := loadApplication(r, viewPath)
+	if err != nil {
+		return err
+	}
+	id := view.Client.ID
+	commands := []string{clientCommand(r, "show", id), clientCommand(r, "errors", id)}
+	return r.Render(ui.Page{Title: view.Row.Name, Template: "application", Data: view, Commands: commands})
+}
+
+// TokenFacts returns the token settings as pairs of a label and a value.
+func (v applicationView) TokenFacts() [][2]string {
+	return [][2]string{
+		{"Format", cmp.Or(map[string]string{"jwt": "JWT", "opaque": "Opaque"}[v.Client.AccessTokenFormat], realmSetting)},
+		{"Access token", describeLifetime(v.Client.AccessTokenLifetime)},
+		{"Refresh token", describeLifetime(v.Client.RefreshTokenLifetime)},
+		{"ID token", describeLifetime(v.Client.IDTokenLifetime)},
+	}
+}
