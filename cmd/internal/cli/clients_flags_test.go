@@ -23,7 +23,7 @@ func TestClientOptionsRoundTripThroughFlags(t *testing.T) {
 		},
 		{
 			Name: new(""), URL: new(""), Logo: new(""), LogoutRedirects: []string{}, BackchannelLogout: new(""), Groups: []string{}, Journey: new(realm.Unset),
-			RequireMFA: new(false), Audiences: []string{}, JWT: new(false), AccessTokenLifetime: new(time.Duration(0)),
+			RequireMFA: new(false), Audiences: []string{}, ClaimGroups: []string{}, JWT: new(false), AccessTokenLifetime: new(time.Duration(0)),
 		},
 	} {
 		cmd := &cobra.Command{}

@@ -78,6 +78,9 @@ func newAddDialog(r *ui.Request, preset clients.Preset) (ui.Dialog, error) {
 		})
 	case preset.NeedsRedirect():
 		fields = append(fields, redirectField(nil, true))
+		if !preset.Public {
+			fields = append(fields, backchannelField(""))
+		}
 	case preset.Name == "cli":
 		fields = append(fields, deviceField(false))
 	case preset.Name == "service":

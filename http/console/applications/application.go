@@ -6,6 +6,7 @@ import (
 	"sojourn/http/clientstatus"
 	"sojourn/http/console/ui"
 	"sojourn/http/manage/clients"
+	"sojourn/http/wire"
 )
 
 // applicationView is the data of an application's pages.
@@ -19,6 +20,8 @@ type applicationView struct {
 	Failure  *problem
 	Problems []*problem
 	Setup    setup
+	// Logouts is the state of back-channel logout, or nil if it is not known.
+	Logouts *wire.LogoutStatus
 }
 
 // loadApplication returns the settings and the activity of the application that the request names.
@@ -51,7 +54,16 @@ func showApplication(r *ui.Request) error {
 	}
 	id := view.Client.ID
 	commands := []string{clientCommand(r, "show", id), clientCommand(r, "errors", id)}
-	return r.Render(ui.Page{Title: view.Row.Name, Template: "application", Data: view, Commands: commands})
+	var alert string
+	if view.Client.BackchannelLogout != "" && view.Row.State != clientstatus.Disabled {
+		commands = append(commands, clientCommand(r, "failed-logouts", id))
+		if logouts, err := r.Client.LogoutStatus(r.Context(), r.RealmPath(), id); err != nil {
+			alert = "Failed back-channel logouts cannot be shown. " + r.Explain(err).Message
+		} else {
+			view.Logouts = &logouts
+		}
+	}
+	return r.Render(ui.Page{Title: view.Row.Name, Alert: alert, Template: "application", Data: view, Commands: commands})
 }
 
 // TokenFacts returns the token settings as pairs of a label and a value.

@@ -2,6 +2,7 @@ package applications_test
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"mime/multipart"
 	"net/http"
@@ -12,12 +13,12 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/http/api"
 	"sojourn/http/api/apitest"
 	"sojourn/http/clientstatus"
 	"sojourn/http/console/applications"
 	"sojourn/http/console/consoletest"
 	"sojourn/http/console/ui"
+	"sojourn/http/wire"
 	"sojourn/internal/realm"
 	"sojourn/internal/realm/settings"
 )
@@ -37,7 +38,7 @@ type fixture struct {
 }
 
 func newFixture(t *testing.T) fixture {
-	s := consoletest.New(t, consoletest.Config{Screens: []ui.Screen{applications.Screen()}})
+	s := consoletest.New(t, consoletest.Config{Screens: []ui.Screen{applications.Screen()}, API: func(c *apitest.Config) { c.Admin.Logouts = failedLogouts{} }})
 	s.Mux.HandleFunc("/am/oauth2/", func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprint(w, `{"issuer":"https://login.example.com/am/oauth2","token_endpoint":"https://login.example.com/am/oauth2/access_token"}`)
 	})
@@ -168,6 +169,7 @@ func TestRefusedURINeedsItsHostTyped(t *testing.T) {
 	f.chief.Get(f.refuse("https://grafana.example.com@other.example/")).Expect(http.StatusOK, "No registered URI has the host other.example").
 		Submit("Register the URI", host).Expect(http.StatusBadRequest, "another host name")
 	f.chief.Post(f.refuse("https://grafana.example.com/\u202e"), host).Expect(http.StatusBadRequest, `\u202e`, "cannot be registered")
+	f.chief.Post(f.refuse("other-app://grafana.example.com/"), host).Expect(http.StatusBadRequest, "another host name")
 	f.chief.Post(review+"x", host).Expect(http.StatusNotFound)
 	f.chief.Get(review).Submit("Register the URI", host).Expect(http.StatusOK, "The URI was registered", "Registered since")
 	if got := f.stored("grafana").RedirectURIs; !slices.Equal(got, []string{callback, moved}) {
@@ -215,16 +217,28 @@ func TestOnlyTheRealmsAdministratorsHaveAccess(t *testing.T) {
 
 func TestRealmFromFilesAllowsOnlyNewSecrets(t *testing.T) {
 	f := newFixture(t)
-	console, err := ui.NewHandler(ui.Config{API: f.Mux, RealmsFromFiles: true}, applications.Screen())
-	if err != nil {
-		t.Fatal(err)
-	}
-	token, _ := f.Login("/", "chief")
-	chief := consoletest.NewBrowser(t, f.MountPage(api.AllRealms, console.Serve), string(token))
-	if page := chief.Get(view).Expect(http.StatusOK, "managed from files", "Rotate secret"); strings.Contains(page.HTML, "/applications/edit") {
+	f.Docs.FromFiles = []realm.DocumentKind{realm.KindClient, realm.KindSettings}
+	if page := f.chief.Get(view).Expect(http.StatusOK, "managed from files", "Rotate secret"); strings.Contains(page.HTML, "/applications/edit") {
 		t.Error("the page offers to edit the application")
 	}
 	for _, path := range []string{edit, "/applications/add", "/applications/delete?name=grafana"} {
-		chief.Get(path).Expect(http.StatusForbidden, "managed from files")
+		f.chief.Get(path).Expect(http.StatusForbidden, "managed from files")
 	}
+}
+
+// failedLogouts is an admin.Logouts for which a logout at Grafana has failed.
+type failedLogouts struct{}
+
+func (failedLogouts) Clients(context.Context, realm.Name) (map[string]*realm.Client, error) {
+	return map[string]*realm.Client{"grafana": {}}, nil
+}
+
+func (failedLogouts) Status(context.Context, realm.Name, *realm.Client) (wire.LogoutStatus, error) {
+	return wire.LogoutStatus{Failures: []wire.LogoutFailure{{User: "anna", Attempts: 3, Error: "status 502"}}}, nil
+}
+
+func TestFailedLogoutsAreShown(t *testing.T) {
+	f := newFixture(t)
+	f.chief.Get(edit).Submit("Save changes", url.Values{"backchannel-logout": {"https://grafana.example.com/out"}}).
+		Expect(http.StatusOK, "Back-channel logouts anna : status 502", "3 attempts", "sojourn clients failed-logouts grafana")
 }

@@ -27,7 +27,7 @@ func editApplication(r *ui.Request) error {
 	}
 	dialog := ui.Dialog{
 		Title: "Edit " + view.Row.Name, Form: ui.Form{Fields: fields, Submit: "Save changes", Cancel: view.Row.Link},
-		Commands: []string{clientCommand(r, "set", app.ID, "--help")},
+		Commands: []string{clientCommand(r, "set", app.ID, "--name", app.Name)},
 	}
 	if !r.IsPost() {
 		return r.RenderDialog(dialog, nil)
@@ -145,7 +145,8 @@ func newEditFields(r *ui.Request, view applicationView) ([]ui.Field, error) {
 	if view.Row.HasUsers() {
 		fields = append(fields,
 			lifetimeField("refresh-token-lifetime", "Refresh token lifetime", app.RefreshTokenLifetime),
-			lifetimeField("id-token-lifetime", "ID token lifetime", app.IDTokenLifetime))
+			lifetimeField("id-token-lifetime", "ID token lifetime", app.IDTokenLifetime),
+			listField("claim-group", "Groups in the groups claim", "One on each line. Leave this empty to send all groups of the user.", app.ClaimGroups))
 	}
 	return fields, nil
 }
@@ -165,10 +166,7 @@ func newSignInFields(r *ui.Request, app clients.Client) ([]ui.Field, error) {
 		{Type: ui.URL, Name: "url", Label: "Start page", Value: app.URL, Code: true, Help: "Optional. Users' list of applications links to it."},
 		redirectField(app.Redirects, len(app.Redirects) > 0),
 		listField("logout-redirect", "Post-logout redirect URIs", "Optional. Where the application may send users after they sign out, one on each line.", app.LogoutRedirects),
-		{
-			Type: ui.URL, Name: "backchannel-logout", Label: "Back-channel logout URI", Value: app.BackchannelLogout, Code: true,
-			Help: "Optional. Sojourn calls it when a user signs out or is disabled, so that the application ends its own session.",
-		},
+		backchannelField(app.BackchannelLogout),
 		{Type: ui.Checkbox, Name: "backchannel-logout-on-timeout", Label: "Also call it when a session times out", Checked: app.BackchannelLogoutOnTimeout},
 	}, err
 }

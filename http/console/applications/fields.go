@@ -45,6 +45,13 @@ func mfaField(required bool) ui.Field {
 	return ui.Field{Type: ui.Checkbox, Name: "require-mfa", Label: "Require MFA", Checked: required, Help: "Users who have no second factor are asked to set one up."}
 }
 
+func backchannelField(uri string) ui.Field {
+	return ui.Field{
+		Type: ui.URL, Name: "backchannel-logout", Label: "Back-channel logout URI", Value: uri, Code: true,
+		Help: "Optional. Sojourn calls it when a user signs out or is disabled, so that the application ends its own session.",
+	}
+}
+
 func deviceField(allowed bool) ui.Field {
 	return ui.Field{Type: ui.Checkbox, Name: "device", Label: "Allow the device flow", Checked: allowed, Help: "For tools without a browser: users enter a code on another device."}
 }
@@ -169,7 +176,7 @@ func findChangedFields(r *ui.Request, fields []ui.Field) []ui.Field {
 // readOptions returns the options for the submitted values of the given fields.
 func readOptions(r *ui.Request, fields []ui.Field) (o clients.Options) {
 	texts := map[string]**string{"name": &o.Name, "url": &o.URL, "journey": &o.Journey, "backchannel-logout": &o.BackchannelLogout}
-	lists := map[string]*[]string{"redirect": &o.Redirects, "logout-redirect": &o.LogoutRedirects, "group": &o.Groups, "audience": &o.Audiences}
+	lists := map[string]*[]string{"redirect": &o.Redirects, "logout-redirect": &o.LogoutRedirects, "group": &o.Groups, "audience": &o.Audiences, "claim-group": &o.ClaimGroups}
 	switches := map[string]**bool{"enabled": &o.Enabled, "device": &o.Device, "require-mfa": &o.RequireMFA, "backchannel-logout-on-timeout": &o.BackchannelLogoutOnTimeout}
 	lifetimes := map[string]**time.Duration{
 		"access-token-lifetime": &o.AccessTokenLifetime, "refresh-token-lifetime": &o.RefreshTokenLifetime, "id-token-lifetime": &o.IDTokenLifetime,

@@ -1,7 +1,6 @@
 package applications
 
 import (
-	"cmp"
 	"net/http"
 	"net/url"
 	"slices"
@@ -14,7 +13,7 @@ import (
 // reviewView is the data of the page on which a refused URI can be registered.
 type reviewView struct {
 	Problem *problem
-	// Host is the refused URI's host, or its scheme if it has none. IsNewHost is true if no registered
+	// Host is the refused URI's host, as hostOf returns it. IsNewHost is true if no registered
 	// URI has the same.
 	Host      string
 	IsNewHost bool
@@ -70,18 +69,22 @@ func newReview(app applicationView, p *problem, options clients.Options) reviewV
 	view.Form.Submit = "Register the URI"
 	view.Form.Fields = []ui.Field{revisionField(app.Client), {
 		Name: "host", Label: "Host name of the application", Required: true, Code: true,
-		Help: "To confirm, type the host name that you know the application by. For a custom URI scheme without a host, type the scheme.",
+		Help: "To confirm, type the host name that you know the application by. For an app with a custom URI scheme, type the scheme.",
 	}}
 	return view
 }
 
-// hostOf returns the host name of a URI in lower case, or its scheme if it has no host.
+// hostOf returns the host name of a web URL in lower case. For a custom scheme it returns the scheme,
+// which selects the app that receives the redirect.
 func hostOf(uri string) string {
 	u, err := url.Parse(uri)
-	if err != nil {
+	switch {
+	case err != nil:
 		return ""
+	case u.Scheme != "https" && u.Scheme != "http":
+		return u.Scheme
 	}
-	return strings.ToLower(cmp.Or(u.Hostname(), u.Scheme))
+	return strings.ToLower(u.Hostname())
 }
 
 // registerURI saves options if the viewer has confirmed the host.

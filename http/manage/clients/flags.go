@@ -29,6 +29,7 @@ func (o Options) Flags(logoFile string) []string {
 	f.addSwitch("device", o.Device)
 	f.addList("scope", o.Scopes)
 	f.addList("audience", o.Audiences, "--audience", "")
+	f.addList("claim-group", o.ClaimGroups, "--claim-group", "")
 	f.addSwitch("jwt", o.JWT)
 	f.addDuration("access-token-lifetime", o.AccessTokenLifetime)
 	f.addDuration("refresh-token-lifetime", o.RefreshTokenLifetime)

@@ -25,8 +25,8 @@ type Preset struct {
 func Presets() []Preset {
 	return []Preset{
 		{Name: "web", Title: "Web application", Summary: "Runs on a server, and can keep a client secret."},
-		{Name: "spa", Title: "Single-page app", Summary: "Runs in the browser, with PKCE instead of a secret.", Public: true},
-		{Name: "cli", Title: "Command-line tool", Summary: "Runs on the user's computer, and opens a browser to sign in.", Public: true, Redirects: []string{"http://127.0.0.1"}},
+		{Name: "spa", Title: "Single-page app", Summary: "Runs in the browser, without a secret.", Public: true},
+		{Name: "cli", Title: "Command-line tool", Summary: "Runs on the user's computer.", Public: true, Redirects: []string{"http://127.0.0.1"}},
 		{Name: "service", Title: "Service", Summary: "Calls APIs in its own name, without users.", Service: true},
 		{Name: "api", Title: "API", Summary: "Checks the access tokens that it receives.", Service: true},
 		{
