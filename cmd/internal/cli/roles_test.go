@@ -159,6 +159,8 @@ func tried(o *office) [][]string {
 		{"providers remove", "office", in},
 		{"clients list", in},
 		{"clients show", "grafana", in},
+		{"clients status", in},
+		{"clients errors", "grafana", in},
 		{"clients set", "grafana", "--redirect=https://grafana.example.com/", in},
 		{"clients rotate-secret", "grafana", in},
 		{"clients failed-logouts", in},
