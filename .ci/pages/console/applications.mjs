@@ -41,6 +41,7 @@ export default async ({ base, page, open, check, press, api, expect }) => {
   await api('PUT', `${clients}/${long}`, { coreOAuth2ClientConfig: { redirectionUris: [`https://example.com/${long}`] }, sojournConfig: { allowedGroups: [long, 'b', 'c', 'd'] } });
   await authorize('grafana', `https://other.example/${long}`);
   await authorize('grafana', 'https://grafana.example.com/grafana/login/generic_oauth');
+  await api('PATCH', `${clients}/grafana`, { coreOpenIDClientConfig: { backchannel_logout_uri: `${base}/isAlive.jsp` } });
   await open('/applications');
   for (const state of ['Requests refused', 'Still uses the old secret', 'Working', 'Not used yet']) await shows(state);
   await check('list');
@@ -63,4 +64,10 @@ export default async ({ base, page, open, check, press, api, expect }) => {
   await check('delete');
   await press('Delete application');
   await shows('Grafana was deleted.');
+
+  await api('PATCH', 'realm-config/services/oauth-oidc', { clientDynamicRegistrationConfig: { allowDynamicRegistration: true } });
+  await page.request.post(`${base}/oauth2/register`, { data: { client_name: 'Editor', redirect_uris: ['http://127.0.0.1/callback'], token_endpoint_auth_method: 'none' } });
+  await press('Self-registered applications');
+  await shows('Editor');
+  await check('self-registered');
 };

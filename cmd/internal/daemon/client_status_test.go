@@ -61,13 +61,16 @@ func BenchmarkManyClients(b *testing.B) {
 	cfg.Hashing, cfg.Log = password.Params{Memory: 64, Time: 1, Threads: 1}, slog.New(slog.DiscardHandler)
 	m := start(b, cfg, nil)
 	c := m.operatorClient(b)
+	if _, err := manage.EnsureOpenIDProvider(b.Context(), c, "/", true); err != nil {
+		b.Fatal(err)
+	}
 	logo := "data:image/png;base64," + strings.Repeat("AAAA", 1000)
 	var elapsed []float64
 	for first := 0; first < total; first += batch {
 		began := b.Elapsed()
 		for i := first; i < first+batch; i++ {
-			options := manage.Options{Name: new(fmt.Sprint("Application ", i)), Logo: &logo, Redirects: []string{fmt.Sprintf("https://app%d.example.com/callback", i)}}
-			if _, _, err := manage.Add(b.Context(), c, "/", manage.Registration{ID: fmt.Sprint("app", i), Options: options}); err != nil {
+			body := fmt.Sprintf(`{"_id":"app%d","coreOAuth2ClientConfig":{"clientName":["Application %[1]d"],"redirectionUris":["https://app%[1]d.example.com/"]},"sojournConfig":{"logo":%q}}`, i, logo)
+			if err := c.CreateOAuthClient(b.Context(), "/", []byte(body)); err != nil {
 				b.Fatal(err)
 			}
 		}

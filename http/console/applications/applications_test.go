@@ -242,3 +242,17 @@ func TestFailedLogoutsAreShown(t *testing.T) {
 	f.chief.Get(edit).Submit("Save changes", url.Values{"backchannel-logout": {"https://grafana.example.com/out"}}).
 		Expect(http.StatusOK, "Back-channel logouts anna : status 502", "3 attempts", "sojourn clients failed-logouts grafana")
 }
+
+func TestSelfRegisteredApplicationsAreMarked(t *testing.T) {
+	f := newFixture(t)
+	body := fmt.Sprintf(`{"name":"<i>Grafana","firstUser":"anna","source":"192.0.2.1","expires":%q}`, time.Now().Add(time.Hour).Format(time.RFC3339))
+	doc := realm.Document{Kind: realm.KindRegistration, Realm: "/", ID: realm.RegistrationIDPrefix + "1", Body: []byte(body)}
+	if _, _, err := f.Docs.PutDocument(t.Context(), doc, realm.Precondition{}); err != nil {
+		t.Fatal(err)
+	}
+	f.chief.Get("/applications/registered?search=ANNA").Expect(http.StatusOK, "<i>Grafana Self-registered")
+	f.chief.Get("/applications/registered?search=bob").Expect(http.StatusOK, "No self-registered applications found")
+	form := f.chief.Get("/applications/registered/delete?name="+doc.ID).Expect(http.StatusOK, "anna was the first user")
+	form.Submit("Delete application", nil).Expect(http.StatusOK, "was deleted", "No self-registered applications")
+	form.Submit("Delete application", nil).Expect(http.StatusOK, "already been deleted")
+}

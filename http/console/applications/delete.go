@@ -14,7 +14,7 @@ func deleteApplication(r *ui.Request) error {
 	}
 	view, err := loadApplication(r, deletePath)
 	if errors.Is(err, errNotFound) && r.IsPost() { // the form may have been sent twice
-		return r.Redirect(r.URL(listPath), ui.Notice{Text: "The application has already been deleted."})
+		return r.Redirect(r.URL(listPath), alreadyDeleted())
 	}
 	if err != nil {
 		return err
@@ -44,6 +44,8 @@ func deleteApplication(r *ui.Request) error {
 	}
 	return r.Redirect(r.URL(listPath), ui.Notice{Text: app.Name + " was deleted.", Command: command})
 }
+
+func alreadyDeleted() ui.Notice { return ui.Notice{Text: "The application has already been deleted."} }
 
 // describeUse returns a sentence about how much an application is used.
 func describeUse(view applicationView) string {

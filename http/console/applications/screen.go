@@ -29,6 +29,9 @@ const (
 	redirectPath = "/applications/review-redirect"
 	rotatePath   = "/applications/rotate-secret"
 	deletePath   = "/applications/delete"
+
+	registeredPath       = "/applications/registered"
+	deleteRegisteredPath = "/applications/registered/delete"
 )
 
 // Screen returns the applications screen, which requires the administrator role.
@@ -42,6 +45,8 @@ func Screen() ui.Screen {
 		{Path: redirectPath, Get: reviewRedirect, Post: reviewRedirect},
 		{Path: rotatePath, Get: rotateSecret, Post: rotateSecret},
 		{Path: deletePath, Get: deleteApplication, Post: deleteApplication},
+		{Path: registeredPath, Get: showRegistered},
+		{Path: deleteRegisteredPath, Get: deleteRegistered, Post: deleteRegistered},
 	}
 	for i := range routes {
 		routes[i].Role = realm.Administrator
