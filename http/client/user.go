@@ -26,12 +26,6 @@ func (c *Client) Users(ctx context.Context, realm string) iter.Seq2[wire.User, e
 	return queryPages[wire.User](ctx, c, request{path: realmPath(realm) + "/users", query: matchAllQuery(), version: usersVersion})
 }
 
-// FindUsers returns up to limit users of a realm that match a query filter, such as `username sw "an"`.
-func (c *Client) FindUsers(ctx context.Context, realm, filter string, limit int) ([]wire.User, error) {
-	query := url.Values{"_queryFilter": {filter}, "_pageSize": {strconv.Itoa(limit)}}
-	return fetchResults[wire.User](ctx, c, request{method: http.MethodGet, path: realmPath(realm) + "/users", query: query, version: usersVersion})
-}
-
 // User returns one user. It returns an *Error with status 404 if the user does not exist.
 func (c *Client) User(ctx context.Context, realm, name string) (wire.User, error) {
 	return doJSON[wire.User](ctx, c, request{method: http.MethodGet, path: userPath(realm, name), version: usersVersion, admin: true})

@@ -7,6 +7,7 @@ import (
 	"sojourn/http/console/applications"
 	"sojourn/http/console/audit"
 	"sojourn/http/console/cluster"
+	"sojourn/http/console/groups"
 	"sojourn/http/console/logins"
 	"sojourn/http/console/overview"
 	"sojourn/http/console/search"
@@ -26,6 +27,7 @@ func Screens(random io.Reader, defaultJourneys func() (tree.Export, error)) []ui
 	return []ui.Screen{
 		overview.Screen(),
 		users.Screen(random),
+		groups.Screen(),
 		applications.Screen(),
 		settings.Screen(defaultJourneys),
 		audit.Screen(),

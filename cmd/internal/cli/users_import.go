@@ -10,7 +10,6 @@ import (
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/http/client"
 	"sojourn/http/manage/userimport"
-	"sojourn/internal/users/identity"
 	"sojourn/internal/users/userfile"
 )
 
@@ -120,20 +119,12 @@ func addUserImportFlags(cmd *cobra.Command) *userImportFlags {
 
 // newImport returns an import with the options that the flags specify.
 func (f *userImportFlags) newImport(env Env) (*userImport, error) {
-	groups := identity.GroupMapping{}
+	groups, err := userimport.ParseGroupMappings(f.groupMappings)
+	if err != nil {
+		return nil, fmt.Errorf("--map-group %w", err)
+	}
 	for _, group := range f.allowedGroups {
 		groups[group] = append(groups[group], group)
-	}
-	for _, mapping := range f.groupMappings {
-		from, to, ok := userimport.CutMapping(mapping)
-		if !ok {
-			return nil, fmt.Errorf("--map-group %q is not FROM=TO", mapping)
-		}
-		targets := groups[from]
-		if to != "" {
-			targets = append(targets, to)
-		}
-		groups[from] = targets
 	}
 	options := userfile.Options{Groups: groups, PlaintextPasswords: f.plaintextPasswords}
 	return &userImport{userimport.Importer{Options: options, Overwrite: f.overwrite, DryRun: f.dryRun}, env}, nil

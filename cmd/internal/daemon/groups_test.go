@@ -67,7 +67,7 @@ func TestGroupsAPI(t *testing.T) {
 			t.Errorf("%s %s: %d %s, want %d with %s", step.request, step.body, a.status, a.text, step.status, step.want)
 		}
 	}
-	if _, page := m.ask(t, http.MethodGet, "/operate?user=ann&realm=/alpha", nil, "Cookie", sam[0]+"="+sam[1]); !strings.Contains(page, "Groups: <bdi>/it/ops</bdi>") {
+	if _, page := m.ask(t, http.MethodGet, "/operate?user=ann&realm=/alpha", nil, "Cookie", sam[0]+"="+sam[1]); !strings.Contains(page, "<bdi>/it/ops</bdi></a>") {
 		t.Errorf("the operator page lacks ann's group: %s", page)
 	}
 	if err := m.stop(); err != nil {
@@ -108,4 +108,8 @@ func TestGroupsOfAnLDAPRealmAreRefused(t *testing.T) {
 		}
 	}
 	s.requireOK(s.do(http.MethodGet, below+"/users/ann/groups?_queryFilter=true", "", s.operator()...))
+	s.requireOK(s.do(http.MethodGet, below+"/users/ann/groups/usage", "", s.operator()...))
+	if found := s.do(http.MethodGet, below+"/users?search=an&_fields=_account", "", s.operator()...); !strings.Contains(found.text, `"ldap":true`) {
+		t.Errorf("a search of the LDAP directory: %d %s", found.status, found.text)
+	}
 }

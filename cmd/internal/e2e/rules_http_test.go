@@ -25,7 +25,12 @@ func httpRules() importRules {
 			"http/page/form":        {"internal/language", "http/wire", "actors/callback", "actors/node"},
 			"http/outbound":         {"internal/mail", "internal/realm", "actors/script", "cts/session"},
 
-			"http/manage/users":      {"http/client", "http/wire", "internal/mail", "internal/realm", "internal/users/identity"},
+			"http/manage/users":   {"http/client", "http/wire", "internal/mail", "internal/realm", "internal/users/identity"},
+			"http/console/groups": {"http/console/ui", "http/client", "http/wire", "internal/realm", "internal/users/identity"},
+			"http/console/users": {
+				"http/console/*", "http/manage/*", "http/api", "http/client", "http/logbook", "http/wire", "cts/session",
+				"internal/realm", "internal/users/factor", "internal/users/identity", "internal/users/userfile",
+			},
 			"http/manage/userimport": {"http/client", "http/wire", "internal/mail", "internal/textencoding", "internal/users/identity", "internal/users/userfile"},
 
 			"http/console":             {"actors/tree", "http/console/*"},

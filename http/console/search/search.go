@@ -223,7 +223,7 @@ func searchUsers(r *ui.Request, term string, found []logbook.Login) (matches []u
 		}
 	}
 	exactMatches = len(matches)
-	similar, err := users.Find(r, r.Realm, term, exactMatches > 0)
+	similar, err := users.Find(r, term)
 	for _, user := range similar {
 		if !slices.ContainsFunc(matches, func(other users.Summary) bool { return other.Name == user.Name && other.Realm == user.Realm }) {
 			matches = append(matches, user)

@@ -96,6 +96,23 @@ func (f *Form) Reject(r *Request, err error) int {
 	return problem.Status
 }
 
+// acknowledgmentField is the name of the checkbox that Acknowledgment returns.
+const acknowledgmentField = "acknowledged"
+
+// Acknowledgment returns a checkbox that the viewer must check to accept a risk, such as losing access to
+// the console.
+func Acknowledgment(risk string) Field {
+	return Field{Type: Checkbox, Name: acknowledgmentField, Label: "I understand that this affects my own access", Help: risk, Required: true}
+}
+
+// CheckAcknowledgment returns an error for the form unless the viewer has checked its Acknowledgment.
+func (r *Request) CheckAcknowledgment() error {
+	if r.Checked(acknowledgmentField) {
+		return nil
+	}
+	return Invalid(acknowledgmentField, "Check this box to continue.")
+}
+
 // Dialog is a page that consists of one form: to add or edit an object, or to confirm an action.
 type Dialog struct {
 	Title string

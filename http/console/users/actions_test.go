@@ -43,9 +43,10 @@ func storedUser(s *consoletest.Server, name string) identity.Identity {
 
 func TestUserPage(t *testing.T) {
 	reader := newServer(t).SignIn("/", "wall")
-	reader.Get("?user=anna").Expect(http.StatusOK, "anna cannot sign in: the account is locked after wrong passwords, until",
+	reader.Get("?user=anna").Expect(http.StatusOK, "Anna Lee cannot sign in: the account is locked", "Locked until", "after too many wrong passwords",
+
 		"10.1.0.7 Firefox on Linux Login", "Safari on iPhone 10.1.0.7 since", "Yubi Passkey, since 1 Jan 2026")
-	reader.Get("?user=chief").Expect(http.StatusOK, "chief can sign in")
+	reader.Get("?user=chief").Expect(http.StatusOK, "Chief Lee can sign in")
 	reader.Get("?user=annabell").Expect(http.StatusNotFound, "No user named “annabell”", "Similar user names annabel")
 }
 

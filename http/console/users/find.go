@@ -4,56 +4,64 @@ import (
 	"cmp"
 	"slices"
 	"strings"
-	"time"
 
 	"sojourn/http/console/ui"
+	manage "sojourn/http/manage/users"
 	"sojourn/http/wire"
-	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
-// Summary is a user as lists show it.
-type Summary struct{ wire.User }
+const (
+	usersPerPage = 50
+	// maxFoundUsers limits the result of Find.
+	maxFoundUsers = 20
+)
 
-func (u Summary) isDisabled() bool { return strings.EqualFold(u.Status, "Inactive") }
-
-// IsBlocked reports whether the account is disabled or locked out, so that the user cannot sign in.
-func (u Summary) IsBlocked() bool { return u.isDisabled() || u.LockedUntil != "" }
-
-// LockEnd returns when the account's lockout ends, or the zero time if it is not locked.
-func (u Summary) LockEnd() time.Time {
-	end, _ := time.Parse(time.RFC3339, u.LockedUntil)
-	return end
+// userList is the view model of the list of users.
+type userList struct {
+	Users   []Summary
+	Search  string
+	Limited bool // see manage.Page
+	IsLDAP  bool
+	Pager   ui.Pager
 }
 
-// Description returns the user's full name and email addresses, separated by commas.
-func (u Summary) Description() string {
-	return strings.Join(slices.DeleteFunc(slices.Concat(u.Attributes["cn"], u.Attributes["mail"]), func(s string) bool { return s == "" }), ", ")
+// listUsers shows one page of all users, or of those that the search finds.
+func listUsers(r *ui.Request) error {
+	search := truncateSearch(r.Query("search"))
+	page, err := manage.Find(r.Context(), r.Client, r.RealmPath(), search, r.Cursor(), usersPerPage)
+	if err != nil {
+		return err
+	}
+	list := userList{Users: summarize(page.Users), Search: search, Limited: page.Limited, Pager: r.Pager(page.Next)}
+	list.IsLDAP = slices.ContainsFunc(list.Users, Summary.IsLDAP)
+	command := r.Command("users", "list")
+	if search != "" {
+		command = r.Command("users", "list", "--search", search)
+	}
+	return r.Render(ui.Page{Title: "Users", Template: "users", Data: list, Commands: []string{command}})
 }
 
-// maxFoundUsers limits the result of Find.
-const maxFoundUsers = 20
+// truncateSearch returns text without surrounding spaces, shortened to what the API accepts.
+func truncateSearch(text string) string {
+	return strings.TrimSpace(strings.ToValidUTF8(text[:min(len(text), identity.MaxNameBytes)], ""))
+}
 
-// Find returns up to maxFoundUsers users of a realm whose username, full name or email address
-// contains term. That query reads all users. If term is a known username or email address, it
-// therefore returns only what the indexes hold: users with that address, or whose name starts with term.
-func Find(r *ui.Request, realmName realm.Name, term string, isUsername bool) ([]Summary, error) {
-	quoted := string(wire.AppendString(nil, term))
-	find := func(comparisons ...string) (found []Summary, err error) {
-		users, err := r.Client.FindUsers(r.Context(), string(realmName), strings.Join(comparisons, " "+quoted+" or ")+" "+quoted, maxFoundUsers)
-		for _, user := range users {
-			found = append(found, Summary{user})
-		}
-		return found, err
+func summarize(users []wire.User) (summaries []Summary) {
+	for _, user := range users {
+		summaries = append(summaries, Summary{user})
 	}
-	if isUsername {
-		return find("mail eq", "username sw")
+	return summaries
+}
+
+// Find returns up to maxFoundUsers users of the selected realm who have a name or an email address that
+// starts with text.
+func Find(r *ui.Request, text string) ([]Summary, error) {
+	if text = truncateSearch(text); text == "" {
+		return nil, nil
 	}
-	if strings.Contains(term, "@") {
-		if users, err := find("mail eq"); len(users) > 0 || err != nil {
-			return users, err
-		}
-	}
-	return find("username co", "cn co", "mail co")
+	page, err := manage.Find(r.Context(), r.Client, r.RealmPath(), text, "", maxFoundUsers)
+	return summarize(page.Users), err
 }
 
 // findSimilar returns the users whom someone who typed name may have meant. name may end in "…" if
@@ -61,9 +69,9 @@ func Find(r *ui.Request, realmName realm.Name, term string, isUsername bool) ([]
 func findSimilar(r *ui.Request, name string) ([]Summary, error) {
 	const prefixLen = 3
 	typed := strings.TrimSuffix(name, "…")
-	similar, err := Find(r, r.Realm, typed, false)
+	similar, err := Find(r, typed)
 	if letters := []rune(typed); err == nil && len(similar) == 0 && len(letters) > prefixLen {
-		similar, err = Find(r, r.Realm, string(letters[:prefixLen]), false)
+		similar, err = Find(r, string(letters[:prefixLen]))
 		slices.SortStableFunc(similar, func(a, b Summary) int {
 			return cmp.Compare(commonPrefixLen(b.Name, typed), commonPrefixLen(a.Name, typed))
 		})

@@ -4,85 +4,169 @@ import (
 	"cmp"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
 
 	"sojourn/cts/session"
-	"sojourn/http/api"
 	"sojourn/http/client"
+	"sojourn/http/console/groups"
 	"sojourn/http/console/logins"
 	"sojourn/http/console/ui"
 	"sojourn/http/logbook"
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
+	"sojourn/internal/users/factor"
+	"sojourn/internal/users/identity"
 )
 
 // userDetails is the view model of a user's page.
 type userDetails struct {
 	Summary
 
-	Groups          []wire.Membership
 	Logins          logins.Table
+	Groups          []wire.Membership
+	GroupUsage      wire.GroupUsage
+	Devices         []device
+	Providers       []wire.LinkedProvider
 	Sessions        []wire.SessionInfo
 	HasMoreSessions bool // the user has more sessions than are listed
-	Devices         []device
-	CanManage       bool // the viewer may perform help desk actions on this user
-	IsViewer        bool // this user is the viewer
-	IsIncomplete    bool // some of the lists could not be loaded
-}
+	Applications    []wire.Application
 
-// device is one of a user's registered devices, together with its kind.
-type device struct {
-	wire.Device
-
-	Kind wire.DeviceKind
+	CanManage bool // the viewer may perform help desk actions on this user
+	IsViewer  bool // this user is the viewer
+	// Unavailable holds the names of the lists that could not be loaded.
+	Unavailable map[string]bool
 }
 
 // Limits on the lists of a user's page.
 const (
-	maxLoginsPerUser   = 20
+	maxLoginsPerUser   = 10
 	maxSessionsPerUser = 20
 )
 
-func (u userDetails) mustChangePassword() bool {
-	return slices.ContainsFunc(u.Attributes["pwdReset"], func(value string) bool { return strings.EqualFold(value, "TRUE") })
+// showUser shows whether a user can sign in, with everything that affects it.
+func showUser(r *ui.Request) error {
+	user, err := r.Client.UserWithAccount(r.Context(), r.RealmPath(), r.Query("user"))
+	if client.IsStatus(err, http.StatusNotFound) {
+		return showUnknownUser(r, r.Query("user"))
+	}
+	if err != nil {
+		return err
+	}
+	details := userDetails{Summary: Summary{user}, IsViewer: isViewer(r, user.Name), Unavailable: map[string]bool{}}
+	_, authErr := r.Raw.AuthorizeOnUser(session.Principal{Realm: r.Realm, Username: user.Name}, realm.Support)
+	details.CanManage = !details.IsViewer && authErr == nil
+	details.loadLists(r)
+	return r.Render(ui.Page{
+		Title: details.DisplayName() + " " + details.Verdict(), Template: "user", Data: details, AutoRefresh: true,
+		Commands: []string{r.Command("users", "show", user.Name)},
+	})
 }
 
-// CodeLockEnds maps each authenticator that is locked after wrong codes to the end of its lockout.
+// loadLists fetches the lists of the user's page. A list that the viewer may not see stays empty.
+func (u *userDetails) loadLists(r *ui.Request) {
+	check := func(list string, err error) {
+		if err != nil && r.Explain(err).Status >= http.StatusInternalServerError {
+			u.Unavailable[list] = true
+		}
+	}
+	ctx, c, realmPath := r.Context(), r.Client, r.RealmPath()
+	var err error
+	u.Logins, err = fetchLogins(r, u.Name)
+	check("logins", err)
+	u.Groups, err = c.UserGroups(ctx, realmPath, u.Name)
+	if check("groups", err); len(u.Groups) > 0 {
+		u.GroupUsage, err = c.UserGroupUsage(ctx, realmPath, u.Name)
+		check("groups", err)
+	}
+	for _, kind := range wire.DeviceKinds() {
+		devices, err := c.Devices(ctx, realmPath, u.Name, kind)
+		check("credentials", err)
+		for _, d := range devices {
+			u.Devices = append(u.Devices, device{d, kind})
+		}
+	}
+	u.Providers, err = c.UserProviders(ctx, realmPath, u.Name)
+	check("credentials", err)
+	u.Sessions, u.HasMoreSessions, err = fetchSessions(r, u.Name)
+	if check("sessions", err); r.IsAdministrator() {
+		u.Applications, err = c.UserApplications(ctx, realmPath, u.Name)
+		check("applications", err)
+	}
+}
+
+// fetchSessions returns up to maxSessionsPerUser sessions of a user, most recently used first, and
+// whether the user has more.
+func fetchSessions(r *ui.Request, username string) (sessions []wire.SessionInfo, hasMore bool, err error) {
+	query := client.SessionQuery{Username: username, PageSize: maxSessionsPerUser + 1}
+	for s, err := range r.Client.Sessions(r.Context(), r.RealmPath(), query) {
+		if err != nil {
+			return nil, false, err
+		}
+		if hasMore = len(sessions) == maxSessionsPerUser; hasMore {
+			break
+		}
+		sessions = append(sessions, s)
+	}
+	slices.SortFunc(sessions, func(a, b wire.SessionInfo) int { return b.LatestAccessTime.Compare(a.LatestAccessTime) })
+	return sessions, hasMore, nil
+}
+
+func fetchLogins(r *ui.Request, username string) (logins.Table, error) {
+	found, err := r.Client.Logins(r.Context(), logbook.Query{Within: r.RealmPath(), User: username, Limit: maxLoginsPerUser})
+	return logins.NewTable(r, found, false), err
+}
+
+// showUnknownUser says that no user has the given name, and shows users with similar names and the
+// logins that were attempted with that name.
+func showUnknownUser(r *ui.Request, name string) (err error) {
+	var page struct {
+		Similar []Summary
+		Logins  logins.Table
+	}
+	if page.Similar, err = findSimilar(r, name); err != nil {
+		return err
+	}
+	if page.Logins, err = fetchLogins(r, name); err != nil {
+		return err
+	}
+	return r.Render(ui.Page{Title: "No user named “" + name + "”", Template: "unknown-user", Data: page, Status: http.StatusNotFound})
+}
+
+// Verdict returns the phrase that follows the user's name in the page's heading.
+func (u userDetails) Verdict() string {
+	if u.MissingFactor() != nil {
+		return "cannot sign in: a second factor was not imported"
+	}
+	return u.State().Verdict
+}
+
+// MissingFactor returns the placeholder for a second factor that an import could not migrate, if that is
+// what keeps the user from signing in.
+func (u userDetails) MissingFactor() *device {
+	var factors []device
+	for _, d := range u.Devices {
+		if d.Kind != wire.RememberedDevice {
+			factors = append(factors, d)
+		}
+	}
+	if o := u.State().Obstacle; len(factors) != 1 || factors[0].ID != factor.Missing().UUID || o != "" && o != mustChange {
+		return nil
+	}
+	return &factors[0]
+}
+
+// CodeLockEnds maps what the user has entered wrongly too often, such as "recovery codes", to the end of
+// its lockout.
 func (u userDetails) CodeLockEnds() map[string]time.Time {
+	phrases := map[string]string{
+		"totp": "authenticator app codes", "recoveryCode": "recovery codes", "emailCode": "email codes", "smsCode": "SMS codes",
+		"questions": "answers to security questions",
+	}
 	ends := map[string]time.Time{}
 	for authenticator, end := range u.CodeLocks {
-		ends[authenticator], _ = time.Parse(time.RFC3339, end)
+		ends[cmp.Or(phrases[authenticator], "one-time codes")], _ = time.Parse(time.RFC3339, end)
 	}
 	return ends
-}
-
-// LoginStatus returns a phrase that says whether the user can sign in and, if not, why. The page's
-// heading shows it after the username.
-func (u userDetails) LoginStatus() string {
-	switch {
-	case u.isDisabled():
-		return "cannot sign in: the account is disabled"
-	case u.LockedUntil != "":
-		return "cannot sign in: the account is locked after wrong passwords"
-	case len(u.CodeLocks) > 0:
-		return "may be unable to sign in: an authenticator is locked"
-	case u.mustChangePassword():
-		return "can sign in, but must then choose a new password"
-	}
-	return "can sign in"
-}
-
-// DescribeAttempts returns the display phrase for what users enter with an authenticator, such as
-// "authenticator app codes" for "totp". The page uses it to explain a lockout after wrong entries.
-func (userDetails) DescribeAttempts(authenticator string) string {
-	return cmp.Or(map[string]string{
-		"totp":         "authenticator app codes",
-		"recoveryCode": "recovery codes",
-		"emailCode":    "email codes",
-		"smsCode":      "SMS codes",
-		"questions":    "answers to security questions",
-	}[authenticator], "one-time codes")
 }
 
 // LastFailure returns the user's most recent login if it failed, and otherwise nil. The page shows
@@ -92,6 +176,33 @@ func (u userDetails) LastFailure() *logins.Row {
 		return nil
 	}
 	return &u.Logins.Rows[0]
+}
+
+// LastSuccess returns the most recent successful login among those listed, or nil.
+func (u userDetails) LastSuccess() *logins.Row {
+	if i := slices.IndexFunc(u.Logins.Rows, func(row logins.Row) bool { return row.Outcome == logbook.Succeeded }); i >= 0 {
+		return &u.Logins.Rows[i]
+	}
+	return nil
+}
+
+// AllowedApplications names the applications that admit the user because of a group.
+func (u userDetails) AllowedApplications() string { return groups.ListApplications(u.GroupUsage) }
+
+// Addresses returns the user's email addresses.
+func (u userDetails) Addresses() []string { return u.profile().Values(identity.AttributeEmail) }
+
+// IsVerified reports whether one of the user's email addresses is verified.
+func (u userDetails) IsVerified(address string) bool { return u.profile().EmailVerified(address) }
+
+// Value returns the first value of an attribute.
+func (u userDetails) Value(attribute string) string { return u.profile().FirstValue(attribute) }
+
+// device is one of a user's registered devices, together with its kind.
+type device struct {
+	wire.Device
+
+	Kind wire.DeviceKind
 }
 
 // DisplayName returns the device's name, or the label of its kind if it has no name.
@@ -119,76 +230,4 @@ func (d device) Since() time.Time {
 		return time.Time{}
 	}
 	return time.UnixMilli(d.Created)
-}
-
-func isViewer(r *ui.Request, username string) bool {
-	return api.IsSessionOf(r.Viewer, session.Principal{Realm: r.Realm, Username: username})
-}
-
-// showUser shows whether a user can sign in, with the user's logins, sessions and devices.
-func showUser(r *ui.Request) error {
-	user, err := r.Client.User(r.Context(), r.RealmPath(), r.Query("user"))
-	if client.IsStatus(err, http.StatusNotFound) {
-		return showUnknownUser(r, r.Query("user"))
-	}
-	if err != nil {
-		return err
-	}
-	details := userDetails{Summary: Summary{user}, IsViewer: isViewer(r, user.Name)}
-	_, authErr := r.Raw.AuthorizeOnUser(session.Principal{Realm: r.Realm, Username: user.Name}, realm.Support)
-	details.CanManage = !details.IsViewer && authErr == nil
-	details.loadLists(r)
-	return r.Render(ui.Page{
-		Title: user.Name + " " + details.LoginStatus(), Template: "user", Data: details, AutoRefresh: true,
-		Commands: []string{r.Command("users", "show", user.Name)},
-	})
-}
-
-// loadLists fetches the user's logins, groups, devices and sessions. A list that the viewer may not
-// see stays empty.
-func (u *userDetails) loadLists(r *ui.Request) {
-	check := func(err error) {
-		u.IsIncomplete = u.IsIncomplete || err != nil && r.Explain(err).Status >= http.StatusInternalServerError
-	}
-	var err error
-	u.Logins, err = fetchLogins(r, u.Name)
-	check(err)
-	u.Groups, err = r.Client.UserGroups(r.Context(), r.RealmPath(), u.Name)
-	check(err)
-	for _, kind := range wire.DeviceKinds() {
-		devices, err := r.Client.Devices(r.Context(), r.RealmPath(), u.Name, kind)
-		check(err)
-		for _, d := range devices {
-			u.Devices = append(u.Devices, device{d, kind})
-		}
-	}
-	for s, err := range r.Client.Sessions(r.Context(), r.RealmPath(), client.SessionQuery{Username: u.Name}) {
-		check(err)
-		if u.HasMoreSessions = len(u.Sessions) == maxSessionsPerUser; err != nil || u.HasMoreSessions {
-			break
-		}
-		u.Sessions = append(u.Sessions, s)
-	}
-	slices.SortFunc(u.Sessions, func(a, b wire.SessionInfo) int { return b.LatestAccessTime.Compare(a.LatestAccessTime) })
-}
-
-// showUnknownUser says that no user has the given name, and shows users with similar names and the
-// logins that were attempted with that name.
-func showUnknownUser(r *ui.Request, name string) (err error) {
-	var page struct {
-		Similar []Summary
-		Logins  logins.Table
-	}
-	if page.Similar, err = findSimilar(r, name); err != nil {
-		return err
-	}
-	if page.Logins, err = fetchLogins(r, name); err != nil {
-		return err
-	}
-	return r.Render(ui.Page{Title: "No user named “" + name + "”", Template: "unknown-user", Data: page, Status: http.StatusNotFound})
-}
-
-func fetchLogins(r *ui.Request, username string) (logins.Table, error) {
-	found, err := r.Client.Logins(r.Context(), logbook.Query{Within: r.RealmPath(), User: username, Limit: maxLoginsPerUser})
-	return logins.NewTable(r, found, false), err
 }

@@ -44,6 +44,14 @@ func (im *Importer) Prepare(input io.Reader, maxEntries int) (*Job, error) {
 	return job, nil
 }
 
+// Usernames returns the names of the valid users of a new job, in no particular order.
+func (j *Job) Usernames() (names []string) {
+	for _, user := range j.users {
+		names = append(names, user.Name)
+	}
+	return names
+}
+
 // Predict returns the result that a new job would have. Its cost depends on the file, and not on the
 // number of users in the realm.
 func (im *Importer) Predict(ctx context.Context, c *client.Client, realm string, job *Job) (*Result, error) {

@@ -106,6 +106,24 @@ func (im *Importer) ReviseWarnings(result *Result) {
 	}
 }
 
+// ParseGroupMappings converts texts of the form FROM=TO to userfile.Options.Groups. An empty TO leaves the
+// group out.
+func ParseGroupMappings(mappings []string) (identity.GroupMapping, error) {
+	groups := identity.GroupMapping{}
+	for _, mapping := range mappings {
+		from, to, ok := CutMapping(mapping)
+		if !ok {
+			return nil, fmt.Errorf("%q is not FROM=TO", mapping)
+		}
+		targets := groups[from]
+		if to != "" {
+			targets = append(targets, to)
+		}
+		groups[from] = targets
+	}
+	return groups, nil
+}
+
 // CutMapping splits "FROM=TO" at the last "=", because FROM may be a distinguished name.
 func CutMapping(mapping string) (from, to string, ok bool) {
 	i := strings.LastIndexByte(mapping, '=')

@@ -68,10 +68,45 @@ func EnsureInvitee(ctx context.Context, c *client.Client, realmPath string, user
 		err = c.CreateUser(ctx, realmPath, user)
 		return err == nil, err
 	}
-	if address := firstEmail(existing); err == nil && (address == "" || !strings.EqualFold(address, firstEmail(user))) {
+	if err == nil && !hasSameEmail(existing, user) {
 		return false, ErrOtherEmail
 	}
 	return false, err
+}
+
+// ErrNotInvitable means that a name belongs to a user who is disabled or can already sign in.
+var ErrNotInvitable = errors.New("the user exists and cannot be invited")
+
+// AddInvitee is like Add for a user without a password. It can be repeated, because it accepts an existing
+// user who has the same email address and can still be invited.
+func AddInvitee(ctx context.Context, c *client.Client, realmPath string, user wire.User, groups []string) (created []wire.Group, err error) {
+	existing, err := c.UserWithAccount(ctx, realmPath, user.Name)
+	switch {
+	case client.IsStatus(err, http.StatusNotFound):
+		return Add(ctx, c, realmPath, user, groups)
+	case err != nil:
+		return nil, err
+	case !hasSameEmail(existing, user):
+		return nil, ErrOtherEmail
+	case existing.Account == nil || !existing.Account.Invitable:
+		return nil, ErrNotInvitable
+	}
+	return JoinGroups(ctx, c, realmPath, existing.Name, groups)
+}
+
+// JoinGroups adds an existing user to the named groups. It creates the groups that do not exist, and
+// returns them even if it fails.
+func JoinGroups(ctx context.Context, c *client.Client, realmPath, username string, groups []string) (created []wire.Group, err error) {
+	groups, created, err = EnsureGroups(ctx, c, realmPath, groups)
+	for i := 0; i < len(groups) && err == nil; i++ {
+		err = c.AddGroupMember(ctx, realmPath, groups[i], username)
+	}
+	return created, err
+}
+
+// hasSameEmail reports whether both users have the same first email address.
+func hasSameEmail(a, b wire.User) bool {
+	return firstEmail(a) != "" && strings.EqualFold(firstEmail(a), firstEmail(b))
 }
 
 func firstEmail(user wire.User) string {

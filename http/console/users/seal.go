@@ -1,0 +1,72 @@
+package users
+
+import (
+	"bytes"
+	"compress/flate"
+	"crypto/aes"
+	"crypto/cipher"
+	"crypto/hkdf"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/gob"
+	"errors"
+	"fmt"
+	"io"
+
+	"sojourn/http/console/ui"
+)
+
+// The state of an import includes the file's passwords, and the next request may reach any member. No
+// member stores that state. It travels in a hidden form field, encrypted with a key that is derived from
+// the viewer's session token.
+
+// newStateCipher returns the cipher for one kind of state, in the viewer's session and the selected realm.
+func newStateCipher(r *ui.Request, state any) (cipher.AEAD, error) {
+	const keyBytes = 32
+	token, _ := r.Raw.Token()
+	key, err := hkdf.Key(sha256.New, []byte(token), nil, fmt.Sprintf("sojourn console %T %s", state, r.Realm), keyBytes)
+	if err != nil {
+		return nil, err
+	}
+	block, err := aes.NewCipher(key)
+	if err != nil {
+		return nil, err
+	}
+	return cipher.NewGCMWithRandomNonce(block)
+}
+
+// sealState returns the value of the field "state" for state, which is a pointer to a struct.
+func sealState(r *ui.Request, state any) (string, error) {
+	aead, err := newStateCipher(r, state)
+	if err != nil {
+		return "", err
+	}
+	var packed bytes.Buffer
+	compressor, err := flate.NewWriter(&packed, flate.BestSpeed)
+	if err != nil {
+		return "", err
+	}
+	if err := errors.Join(gob.NewEncoder(compressor).Encode(state), compressor.Close()); err != nil {
+		return "", err
+	}
+	return base64.RawURLEncoding.EncodeToString(aead.Seal(nil, nil, packed.Bytes(), nil)), nil
+}
+
+// openState decodes the submitted field "state" into state, which has the type that sealState was given.
+func openState(r *ui.Request, state any) error {
+	aead, err := newStateCipher(r, state)
+	if err != nil {
+		return err
+	}
+	packed, err := base64.RawURLEncoding.DecodeString(r.Field("state"))
+	if err == nil {
+		packed, err = aead.Open(nil, nil, packed, nil)
+	}
+	if err == nil {
+		err = gob.NewDecoder(io.LimitReader(flate.NewReader(bytes.NewReader(packed)), maxOpenedStateBytes)).Decode(state)
+	}
+	if err != nil {
+		return ui.Invalid("", "This import was started in another session, or its form is damaged. Choose the file again: repeating an import is safe.")
+	}
+	return nil
+}
