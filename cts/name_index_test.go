@@ -4,10 +4,13 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"math"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
 
+	"sojourn/cts/record"
 	"sojourn/internal/users/identity"
 )
 
@@ -79,4 +82,22 @@ func TestNameIndexStaysWithinItsLimit(t *testing.T) {
 		}
 		s.resetUserIndexes()
 	}
+}
+
+// BenchmarkNameIndex measures the time and memory that the name index needs for one user.
+func BenchmarkNameIndex(b *testing.B) {
+	var before, after runtime.MemStats
+	runtime.GC()
+	runtime.ReadMemStats(&before)
+	index := newNameIndex(math.MaxInt)
+	for i := 0; b.Loop(); i++ {
+		surname := fmt.Sprint("Lee", i*7919%1_000_003)
+		user := userWith("a"+surname, "mail", "anna."+surname+"@example.com")
+		user.Attributes["givenName"], user.Attributes["sn"], user.Attributes["cn"] = []string{"Anna"}, []string{surname}, []string{"Anna " + surname}
+		index.update(record.NamesChanged{Key: record.IdentityKey("/", user.Name), After: user.SearchTerms()})
+	}
+	runtime.GC()
+	runtime.ReadMemStats(&after)
+	b.ReportMetric((float64(after.HeapAlloc)-float64(before.HeapAlloc))/float64(b.N), "heap-B/user")
+	runtime.KeepAlive(index)
 }

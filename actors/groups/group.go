@@ -64,6 +64,7 @@ type Removal struct {
 type Store interface {
 	Document(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error)
 	Documents(ctx context.Context, kind realm.DocumentKind, r realm.Name) ([]realm.Document, error)
+	ScanDocuments(ctx context.Context, kind realm.DocumentKind, r realm.Name, from string, visit func(realm.Document) bool) error
 	PutDocument(ctx context.Context, d realm.Document, p realm.Precondition) (realm.Document, bool, error)
 	DeleteDocument(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string, p realm.Precondition) (realm.Document, error)
 	Identity(ctx context.Context, r realm.Name, name string) (identity.Identity, error)
@@ -111,8 +112,9 @@ func (s *Service) Get(ctx context.Context, r realm.Name, name string) (Group, er
 	return g, err
 }
 
-// List returns all groups of a realm, sorted by realm.GroupKey.
-func (s *Service) List(ctx context.Context, r realm.Name) ([]Group, error) {
+// List returns the first limit groups of a realm that match and whose realm.GroupKey sorts after afterKey,
+// sorted by that key. It reads no documents beyond the last of them.
+func (s *Service) List(ctx context.Context, r realm.Name, afterKey string, limit int, matches func(Group) bool) ([]Group, error) {
 	if err := s.CheckRealm(r); err != nil {
 		return nil, err
 	}
@@ -120,25 +122,30 @@ func (s *Service) List(ctx context.Context, r realm.Name) ([]Group, error) {
 	if err != nil {
 		return nil, err
 	}
-	stored, err := s.loadAll(ctx, r)
-	if err != nil {
-		return nil, err
-	}
-	byKey := map[string]Group{}
+	byKey := make(map[string]Group, len(sizes))
 	for name, members := range sizes {
 		byKey[realm.GroupKey(name)] = Group{Name: name, Rev: unstoredRev, Members: members}
 	}
-	delete(byKey, "") // an empty attribute value names no group
-	for _, g := range stored {
-		key := realm.GroupKey(g.Name)
-		g.Members = byKey[key].Members
-		byKey[key] = g
+	var decodeErr error
+	found, lastKey := 0, ""
+	err = s.Store.ScanDocuments(ctx, realm.KindGroup, r, afterKey+"\x00", func(d realm.Document) bool {
+		var g Group
+		g, decodeErr = decodeGroup(d)
+		g.Members = byKey[d.ID].Members
+		if byKey[d.ID], lastKey = g, d.ID; matches(g) {
+			found++
+		}
+		return decodeErr == nil && found < limit
+	})
+	if err := errors.Join(err, decodeErr); err != nil {
+		return nil, err
 	}
-	var all []Group
-	for _, key := range slices.Sorted(maps.Keys(byKey)) {
-		all = append(all, byKey[key])
+	maps.DeleteFunc(byKey, func(key string, g Group) bool { return key <= afterKey || found == limit && key > lastKey || !matches(g) })
+	var page []Group
+	for _, key := range slices.Sorted(maps.Keys(byKey))[:min(limit, len(byKey))] {
+		page = append(page, byKey[key])
 	}
-	return all, nil
+	return page, nil
 }
 
 // Fields are the values that a caller can set in a group.

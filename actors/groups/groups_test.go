@@ -44,7 +44,7 @@ func remove(t *testing.T, s *groups.Service, name, newName string) (done bool, e
 
 func expectGroups(t *testing.T, s *groups.Service, want string) {
 	t.Helper()
-	all, err := s.List(t.Context(), realm.Root)
+	all, err := s.List(t.Context(), realm.Root, "", 100, func(groups.Group) bool { return true })
 	must(t, err)
 	got := ""
 	for _, g := range all {
@@ -204,5 +204,27 @@ func TestProviderMembershipGivesARoleOnlyAfterAddMember(t *testing.T) {
 	sync()
 	if role := store.users["ann"].Role(roles); role != realm.Support {
 		t.Errorf("role %v after AddMember and a login without groups", role)
+	}
+}
+
+func TestListPagesStoredAndUnstoredGroups(t *testing.T) {
+	s, _ := newService(map[string][]string{"ann": {"", "a", "b", "d", "e", "h"}})
+	for _, name := range []string{"b", "c", "e", "f", "g"} {
+		_, _, err := s.Put(t.Context(), realm.Root, name, groups.Fields{Description: new("stored")}, realm.Precondition{}, operator)
+		must(t, err)
+	}
+	for limit := 1; limit < 9; limit++ {
+		got := ""
+		for after, more := "", true; more; {
+			page, err := s.List(t.Context(), realm.Root, after, limit, func(g groups.Group) bool { return g.Name != "f" })
+			must(t, err)
+			for _, g := range page {
+				got, after = got+fmt.Sprintf("%s:%d%s ", g.Name, g.Members, g.Description), realm.GroupKey(g.Name)
+			}
+			more = len(page) == limit
+		}
+		if want := "a:1 b:1stored c:0stored d:1 e:1stored g:0stored h:1 "; got != want {
+			t.Errorf("pages of %d: got %q, want %q", limit, got, want)
+		}
 	}
 }

@@ -88,6 +88,17 @@ func (m *memoryStore) Documents(context.Context, realm.DocumentKind, realm.Name)
 	return slices.Collect(maps.Values(m.documents)), nil
 }
 
+func (m *memoryStore) ScanDocuments(_ context.Context, _ realm.DocumentKind, _ realm.Name, from string, visit func(realm.Document) bool) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, id := range slices.Sorted(maps.Keys(m.documents)) {
+		if id >= from && !visit(m.documents[id]) {
+			break
+		}
+	}
+	return nil
+}
+
 func (m *memoryStore) PutDocument(_ context.Context, d realm.Document, p realm.Precondition) (realm.Document, bool, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -37,6 +37,16 @@ type groupStore struct {
 	*Users
 }
 
+func (s groupStore) ScanDocuments(ctx context.Context, kind realm.DocumentKind, r realm.Name, from string, visit func(realm.Document) bool) error {
+	stored, err := s.Documents(ctx, kind, r)
+	for _, d := range stored {
+		if d.ID >= from && !visit(d) {
+			break
+		}
+	}
+	return err
+}
+
 func (s groupStore) GroupMembers(ctx context.Context, r realm.Name, group, after string, limit int) ([]identity.Identity, error) {
 	users, err := s.Identities(ctx, r, after, math.MaxInt)
 	users = slices.DeleteFunc(users, func(user identity.Identity) bool { return !user.InGroup(group) })

@@ -68,23 +68,19 @@ func (c Config) queryGroups(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	all, err := c.Groups.List(r.Context(), r.Realm)
+	found, err := c.Groups.List(r.Context(), r.Realm, string(after), size+1, func(g groups.Group) bool { return queryFilter.Matches(filterRecord(g)) })
 	if err != nil {
 		return err
 	}
-	var found []wire.Group
 	cookie := ""
-	for _, g := range all {
-		if realm.GroupKey(g.Name) <= string(after) || !queryFilter.Matches(filterRecord(g)) {
-			continue
-		}
-		if len(found) == size {
-			cookie = api.PageCookie([]byte(realm.GroupKey(found[size-1].Name)))
-			break
-		}
-		found = append(found, toWireGroup(r, g))
+	if len(found) > size {
+		found, cookie = found[:size], api.PageCookie([]byte(realm.GroupKey(found[size-1].Name)))
 	}
-	return writePage(r, found, cookie)
+	page := make([]wire.Group, len(found))
+	for n, g := range found {
+		page[n] = toWireGroup(r, g)
+	}
+	return writePage(r, page, cookie)
 }
 
 // filterRecord adapts a group to filter.Record.
