@@ -12,7 +12,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// maxNameIndexBytes limits the text in the name index. That is enough for about 2.5 million users.
+// maxNameIndexBytes limits the text in the name index. That is enough for about 2 million users.
 const maxNameIndexBytes = 256 << 20
 
 // nameIndexBytes returns the size limit of the name index for a process with the given memory limit.
