@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"bytes"
+	"context"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
@@ -60,8 +61,15 @@ func TestChangeHistory(t *testing.T) {
 	s := newSite(t)
 	const session, group = below + "/realm-config/services/session", below + "/groups/helpers"
 	asChief := []string{"iPlanetDirectoryPro", s.chief("chief")("Login")}
+	run := func(name string, test func(*testing.T, *site)) {
+		t.Run(name, func(t *testing.T) {
+			inSubtest := *s
+			inSubtest.t = t
+			test(t, &inSubtest)
+		})
+	}
 
-	t.Run("settings", func(*testing.T) {
+	run("settings", func(t *testing.T, s *site) {
 		s.changeAs(http.MethodPatch, session, `{"dynamic":{"maxIdleTime":15}}`, asChief...)
 		s.changeAs(http.MethodPatch, session, `{"dynamic":{"maxIdleTime":15}}`)
 		s.do(http.MethodPatch, session, `{"dynamic":{"maxIdleTime":16}}`, append(s.operator(), "If-Match", "1")...)
@@ -71,7 +79,7 @@ func TestChangeHistory(t *testing.T) {
 			"chief/alpha rest created settings session dynamic.maxIdleTime:>15")
 	})
 
-	t.Run("groups and roles", func(*testing.T) {
+	run("groups and roles", func(t *testing.T, s *site) {
 		s.changeAs(http.MethodPatch, below+"/realm-config/services/sojourn", `{"roles":{"support":["helpers"]}}`)
 		s.changeAs(http.MethodPut, group, `{}`)
 		s.add("ben", firstPassword)
@@ -87,7 +95,7 @@ func TestChangeHistory(t *testing.T) {
 			"operator rest deleted group helpers", `operator rest modified role ben role:"user">"support"`, "operator rest created group helpers")
 	})
 
-	t.Run("secrets", func(t *testing.T) {
+	run("secrets", func(t *testing.T, s *site) {
 		const config = below + "/realm-config"
 		s.changeAs(http.MethodPut, config+"/agents/OAuth2Client/wiki", `{"coreOAuth2ClientConfig":{"userpassword":"s3cret-s3cret-s3cret"},"advancedOAuth2ClientConfig":{"customProperties":["a=s3cret"]}}`)
 		s.changeAs(http.MethodPut, config+"/webhooks/chat", `{"url":"https://chat.example.com/s3cret","body":"s3cret","headers":{"X-Custom":"s3cret"}}`)
@@ -107,7 +115,7 @@ func TestChangeHistory(t *testing.T) {
 		}
 	})
 
-	t.Run("concurrent writes", func(t *testing.T) {
+	run("concurrent writes", func(t *testing.T, s *site) {
 		var writers sync.WaitGroup
 		for i := range 8 {
 			writers.Go(func() {
@@ -126,7 +134,7 @@ func TestChangeHistory(t *testing.T) {
 		}
 	})
 
-	t.Run("realm of a deleted one's name", func(*testing.T) {
+	run("realm of a deleted one's name", func(t *testing.T, s *site) {
 		const beta = "/realms/root/realms/beta"
 		s.changeAs(http.MethodPost, "/global-config/realms?_action=create", `{"name":"beta"}`)
 		s.changeAs(http.MethodPut, beta+"/realm-config/services/validation", `{}`)
@@ -136,7 +144,7 @@ func TestChangeHistory(t *testing.T) {
 		s.wantChanges("", "object=validation&_pageSize=2", "operator rest deleted settings validation", "operator rest created settings validation")
 	})
 
-	t.Run("restore", func(*testing.T) {
+	run("restore", func(t *testing.T, s *site) {
 		backup := s.do(http.MethodGet, "/global-config/sojourn/backup", "", s.operator()...).text
 		s.changeAs(http.MethodPut, session, `{"dynamic":{"maxIdleTime":44}}`)
 		before := s.listChanges("", "_pageSize=500")
@@ -144,7 +152,7 @@ func TestChangeHistory(t *testing.T) {
 		s.wantChanges("", "_pageSize=500", append([]string{"operator rest restored backup all realms"}, before...)...)
 	})
 
-	t.Run("files", func(t *testing.T) {
+	run("files", func(t *testing.T, s *site) {
 		dir := t.TempDir()
 		if err := os.Mkdir(filepath.Join(dir, "alpha"), 0o700); err != nil {
 			t.Fatal(err)
@@ -203,6 +211,42 @@ func BenchmarkChangeHistory(b *testing.B) {
 		b.Run(name, func(b *testing.B) {
 			for b.Loop() {
 				if _, err := m.changes.Changes(b.Context(), q); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
+	}
+}
+
+// BenchmarkRecordedWrites compares writes of clients with and without the history: one at a time, as an
+// import makes them, and in a batch, as a restore does.
+func BenchmarkRecordedWrites(b *testing.B) {
+	m := start(b, testConfig(b, nil), nil)
+	type store interface {
+		PutDocument(context.Context, realm.Document, realm.Precondition) (realm.Document, bool, error)
+		WriteDocuments(context.Context, []realm.DocumentWrite) ([]bool, error)
+	}
+	version := 0
+	newClient := func(i int) realm.Document {
+		version++
+		return realm.Document{Kind: realm.KindClient, Realm: realm.Root, ID: fmt.Sprint("client-", i), Body: fmt.Appendf(nil,
+			`{"coreOAuth2ClientConfig":{"userpassword":"%d","redirectionUris":["https://example.com/%[1]d"],"scopes":["openid","profile"]}}`, version)}
+	}
+	for name, s := range map[string]store{"unrecorded": m.store, "recorded": m.changes.recorder(filesOrigin)} {
+		b.Run("one/"+name, func(b *testing.B) {
+			for b.Loop() {
+				if _, _, err := s.PutDocument(b.Context(), newClient(0), realm.Precondition{}); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
+		b.Run("2500/"+name, func(b *testing.B) {
+			batch := make([]realm.DocumentWrite, 2500)
+			for b.Loop() {
+				for i := range batch {
+					batch[i].Document = newClient(i)
+				}
+				if _, err := s.WriteDocuments(b.Context(), batch); err != nil {
 					b.Fatal(err)
 				}
 			}

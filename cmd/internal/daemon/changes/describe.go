@@ -15,9 +15,9 @@ import (
 )
 
 // describe returns the history's description of a write, with its difference if compare is set. It reports
-// false if the write changes nothing, or concerns the server's internal state.
+// false if the write changes nothing, or concerns data that is not configuration.
 func describe(w Write, nodeTypes *node.Registry, compare bool) (object changelog.Object, changed bool) {
-	if w.Kind == realm.KindVersion || bytes.Equal(w.Before, w.After) {
+	if !slices.Contains(changelog.Kinds(), string(w.Kind)) || bytes.Equal(w.Before, w.After) {
 		return object, false
 	}
 	object = changelog.Object{Kind: string(w.Kind), ID: w.ID, Operation: changelog.Modified, Incomplete: !compare}
