@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/rand"
 	"slices"
-	"strings"
 	"time"
 
 	"sojourn/actors/node"
@@ -36,10 +35,7 @@ func (n *Notifier) SendInvitation(ctx context.Context, user identity.Identity, l
 	}
 	template := n.decodeTemplate(user.Realm, InvitationTemplateName, stored)
 	if template == nil {
-		template = &mail.Template{Subjects: map[string]string{}, Bodies: map[string]string{}, Buttons: map[string]string{}, Branded: true}
-		for tag, t := range n.translations {
-			template.Subjects[tag], template.Bodies[tag], template.Buttons[tag] = t.Invitation.Subject, strings.Join(t.Invitation.Body, "\n"), t.Invitation.Button
-		}
+		template = invitationTemplate(n.translations)
 	}
 	languages := slices.Concat([]string{locale}, preferredLanguages(user), []string{settings.Locale, template.DefaultLocale})
 	m := template.Compose(to, mail.Content{

@@ -70,16 +70,16 @@ func (n *Notifier) composeMessage(notif notification, settings *realm.Settings, 
 	builtIn := n.translations[tag]
 	template := override
 	if template == nil {
-		template = &mail.Template{Subjects: map[string]string{tag: builtIn.Subject}, Bodies: map[string]string{tag: strings.Join(builtIn.Body, "\n") + "\n"}, Branded: true}
+		template = notificationTemplate(map[string]translation{tag: builtIn})
 	}
 	return template.Compose("", mail.Content{
-		Brand: mail.NewBrand(settings, n.config.Site), Values: n.templateValues(notif, builtIn),
+		Brand: mail.NewBrand(settings, n.config.Site), Values: templateValues(notif, builtIn),
 		Localize: func(translations map[string]string) string { return node.Localize(translations, languages, "") },
 	})
 }
 
 // templateValues returns what a template can use as {{object.NAME}}.
-func (n *Notifier) templateValues(notif notification, t translation) map[string]any {
+func templateValues(notif notification, t translation) map[string]any {
 	var sentences []string
 	changed := map[string]any{}
 	for _, name := range changeNames(notif.changes) {

@@ -3071,25 +3071,40 @@ paths:
     post:
       tags: [Identity providers]
       operationId: checkIdentityProvider
-      summary: Check an identity provider's discovery document
-      description: The server reads the discovery document of the identity provider in the request, and stores nothing.
-      parameters: [{name: _action, in: query, required: true, schema: {type: string, enum: [check]}}]
+      summary: Check an identity provider, or run a test login
+      description: |
+        `check` reads the discovery document of the identity provider in the request, and stores nothing.
+        `startTrial` returns the URL of a test login at a stored identity provider. It is valid for ten minutes.
+        `finishTrial` takes the parameters of the identity provider's response, and returns the claims and their mapping.
+        A test login changes no user and creates no session.
+      parameters: [{name: _action, in: query, required: true, schema: {type: string, enum: [check, startTrial, finishTrial]}}]
       requestBody:
-        required: true
         content:
           application/json:
-            schema: {$ref: '#/components/schemas/IdentityProvider'}
+            schema:
+              anyOf:
+                - {$ref: '#/components/schemas/IdentityProvider'}
+                - type: object
+                  properties:
+                    parameters: {type: object, additionalProperties: {type: string}, description: 'For `finishTrial`: `state`, and `code` or `error`.'}
       responses:
         '200':
-          description: The result of the check.
+          description: The result of the action.
           content:
             application/json:
               schema:
                 type: object
-                required: [status]
                 properties:
-                  status: {type: string, enum: [usable, unreachable, invalid]}
+                  status: {type: string, enum: [usable, unreachable, invalid], description: The result of `check`.}
                   message: {type: string, description: Why the identity provider is not usable.}
+                  url: {type: string, description: The result of `startTrial`.}
+                  error: {type: string, description: Why a real login would fail. This and the following fields are the result of `finishTrial`.}
+                  subject: {type: string, description: The user's ID at the identity provider.}
+                  claims: {type: object, additionalProperties: true}
+                  attributes: {type: object, additionalProperties: true, description: The user attributes that the claims are mapped to.}
+                  groups: {type: array, items: {type: string}}
+                  refusedGroups: {type: object, additionalProperties: {type: string}, description: Why each of these groups is not granted.}
+                  linkedUser: {type: string, description: The account that is linked to the subject.}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -3156,6 +3171,75 @@ paths:
               schema:
                 $ref: '#/components/schemas/Page'
                 properties: {result: {items: {$ref: '#/components/schemas/EmailTemplate'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/sojourn/emails:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [Email templates and webhooks]
+      operationId: listEmails
+      summary: List the email templates that are in effect, including built-in ones
+      responses:
+        '200':
+          description: The templates, and how this member delivers emails.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [delivery, templates]
+                properties:
+                  delivery: {type: string, enum: [none, smtp, terminal]}
+                  templates:
+                    type: array
+                    items:
+                      type: object
+                      required: [name, revision, template, edited, optional]
+                      properties:
+                        name: {type: string}
+                        revision: {type: string, description: Empty if the realm stores no template with this name.}
+                        template: {type: object, additionalProperties: true}
+                        builtIn: {type: object, additionalProperties: true, description: 'The built-in version, if there is one.'}
+                        edited: {type: boolean, description: Whether the template differs from the built-in version.}
+                        optional: {type: boolean, description: Whether the built-in version applies while the realm stores no template.}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      tags: [Email templates and webhooks]
+      operationId: previewEmail
+      summary: Preview an email template, or send it as a test email
+      description: |
+        Both actions render the template with sample values, and store nothing. `test` sends it to the caller's own address.
+        It returns 409 without an SMTP server or an address, 429 after 10 emails in an hour, and 502 if the SMTP server refuses the email.
+      parameters: [{name: _action, in: query, required: true, schema: {type: string, enum: [preview, test]}}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [template]
+              properties:
+                template: {$ref: '#/components/schemas/EmailTemplate'}
+                language: {type: string}
+                to: {type: string, description: The recipient of a test email. Only the operator can specify it.}
+      responses:
+        '200':
+          description: The rendered email for `preview`, or the recipient for `test`.
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  subject: {type: string}
+                  text: {type: string}
+                  html: {type: string}
+                  to: {type: string}
+                  delivery: {type: string, enum: [smtp, terminal]}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}

@@ -165,6 +165,9 @@ admin	GET realm-config/emailTemplates
 admin	GET realm-config/emailTemplates/{id}
 admin	PUT realm-config/emailTemplates/{id}
 admin	DELETE realm-config/emailTemplates/{id}
+admin	GET realm-config/sojourn/emails
+admin	POST realm-config/sojourn/emails?preview
+admin	POST realm-config/sojourn/emails?test
 admin	GET realm-config/agents/OAuth2Client
 admin	POST realm-config/agents/OAuth2Client?create
 admin	GET realm-config/agents/OAuth2Client/{id}
@@ -179,6 +182,8 @@ admin	POST realm-config/services/SocialIdentityProviders?nextdescendents
 admin	GET realm-config/services/SocialIdentityProviders/{type}/{id}
 admin	PUT realm-config/services/SocialIdentityProviders/{type}/{id}
 admin	POST realm-config/services/SocialIdentityProviders/{type}/{id}?check
+admin	POST realm-config/services/SocialIdentityProviders/{type}/{id}?startTrial
+admin	POST realm-config/services/SocialIdentityProviders/{type}/{id}?finishTrial
 admin	DELETE realm-config/services/SocialIdentityProviders/{type}/{id}
 admin	GET realm-config/webhooks
 admin	GET realm-config/webhooks/{id}

@@ -52,3 +52,25 @@ func (c *Client) CheckIdentityProvider(ctx context.Context, realm, providerType,
 func (c *Client) DeleteIdentityProvider(ctx context.Context, realm, providerType, name string) error {
 	return c.deleteDocument(ctx, providerPath(realm, providerType, name))
 }
+
+// PutIdentityProviderIfMatch is like PutIdentityProvider if the stored identity provider has the
+// revision rev, or if rev is empty and none is stored. Otherwise it returns an *Error with status 412.
+func (c *Client) PutIdentityProviderIfMatch(ctx context.Context, realm, providerType, name, rev string, provider []byte) error {
+	return c.writeIfMatch(ctx, http.MethodPut, providerPath(realm, providerType, name), rev, provider)
+}
+
+// DeleteIdentityProviderIfMatch is like DeleteIdentityProvider if the identity provider has the
+// revision rev. Otherwise it returns an *Error with status 412.
+func (c *Client) DeleteIdentityProviderIfMatch(ctx context.Context, realm, providerType, name, rev string) error {
+	return c.writeIfMatch(ctx, http.MethodDelete, providerPath(realm, providerType, name), rev, nil)
+}
+
+// StartProviderTrial starts a test login at an identity provider. It requires release 0.4.0.
+func (c *Client) StartProviderTrial(ctx context.Context, realm, providerType, name string) (wire.ProviderTrial, error) {
+	return postAction[wire.ProviderTrial](ctx, c, providerPath(realm, providerType, name), "startTrial", struct{}{})
+}
+
+// FinishProviderTrial returns the result of a test login. It changes no user and creates no session.
+func (c *Client) FinishProviderTrial(ctx context.Context, realm, providerType, name string, response wire.ProviderTrialResponse) (wire.ProviderTrialResult, error) {
+	return postAction[wire.ProviderTrialResult](ctx, c, providerPath(realm, providerType, name), "finishTrial", response)
+}

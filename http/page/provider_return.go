@@ -107,7 +107,12 @@ func (p *Pages) serveReturn(v *view) {
 	if p.resumeAfterRedirect(v, params) {
 		return
 	}
-	if host, port, err := net.SplitHostPort(v.r.HTTP.Host); err == nil && host == "localhost" && p.Site == "" && v.r.HTTP.Method == http.MethodGet {
+	host, port, _ := net.SplitHostPort(v.r.HTTP.Host)
+	isLocalTest := host == "localhost" && p.Site == "" && v.r.HTTP.Method == http.MethodGet
+	if (!isLocalTest || len(v.r.CookieTokens()) > 0) && v.forwardTrial(params) {
+		return
+	}
+	if isLocalTest {
 		v.redirect("//127.0.0.1:" + port + v.r.HTTP.URL.RequestURI()) // in local testing, the login may have started at 127.0.0.1, which then has the cookie
 		return
 	}

@@ -63,6 +63,8 @@ type view struct {
 	// AtApplicationHost is set if a reverse proxy serves the page at an application's host, where the
 	// script and the icon are not available.
 	AtApplicationHost bool
+	// IsPreview is set if the console shows the page in a frame, without script or input.
+	IsPreview bool
 
 	links         *realm.TreeLinks
 	appSetup      *wire.Step  // the step with an authenticator app's QR code, if this request skipped it

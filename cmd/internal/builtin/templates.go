@@ -5,13 +5,18 @@ import "encoding/json"
 // UpgradeTemplate returns this release's version of a built-in email template if stored is an
 // unedited version that some release shipped. Otherwise it returns stored.
 func (c Catalog) UpgradeTemplate(name string, stored json.RawMessage) json.RawMessage {
-	if !c.wasShipped(KindEmailTemplate, name, fingerprintTemplate(stored)) {
-		return stored
+	if current := c.FindTemplate(name); current != nil && c.wasShipped(KindEmailTemplate, name, fingerprintTemplate(stored)) {
+		return current
 	}
+	return stored
+}
+
+// FindTemplate returns this release's version of a built-in email template, or nil.
+func (c Catalog) FindTemplate(name string) json.RawMessage {
 	for _, j := range c.builtIn.Journeys {
 		if current, ok := j.EmailTemplates[name]; ok {
 			return current
 		}
 	}
-	return stored
+	return nil
 }

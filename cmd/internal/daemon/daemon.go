@@ -89,6 +89,7 @@ type Daemon struct {
 	grants      *grant.Service // OAuth grants and tokens
 	webhooks    *outbound.Webhooks
 	providers   *idp.Client
+	dryRunner   *effect.Runner // for test logins at identity providers
 	network     outbound.Network
 	oauth       *oauth2.Server
 	clients     *dynamic.Registry
@@ -275,7 +276,11 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 		return nil, err
 	}
 	d.providers = d.openIdentityProviders(listener.Addr())
-	if d.journeys, err = actors.New(d.journeysConfig(catalog, users, transactions, mailer, scripts, d.providers, listener.Addr())); err != nil {
+	journeys := d.journeysConfig(catalog, users, transactions, mailer, scripts, d.providers, listener.Addr())
+	if d.dryRunner, err = effect.NewDryRunner(journeys.Effects); err != nil {
+		return nil, fmt.Errorf("set up test logins: %w", err)
+	}
+	if d.journeys, err = actors.New(journeys); err != nil {
 		return nil, fmt.Errorf("start journeys: %w", err)
 	}
 	d.addCleanup(withNilError(d.journeys.Close))

@@ -71,7 +71,7 @@ func (d *Daemon) serverConfig(
 	if c.HTTP.UsesHTTPS() {
 		hsts = c.HTTP.HSTS
 	}
-	adminConsole, err := console.New(ui.Config{API: routeConsoleCalls(c.HTTP.Path, handler, oauthHandler), Site: deploymentSettings(c.Config).PublicOrigin}, rand.Reader, loadDefaultJourneys)
+	adminConsole, err := console.New(ui.Config{API: routeConsoleCalls(c.HTTP.Path, handler, oauthHandler), Site: deploymentSettings(c.Config).PublicOrigin, LoginPreview: pages.RenderPreview}, rand.Reader, loadDefaultJourneys)
 	if err != nil {
 		return server.Config{}, err
 	}
@@ -182,6 +182,10 @@ func (d *Daemon) newAPIHandler(
 	for i, s := range c.Secret.Accepted() {
 		operatorTokens[i] = api.OperatorToken(s.OperatorToken().Reveal())
 	}
+	emails, err := d.emailsConfig(userStore, listenAddr)
+	if err != nil {
+		return nil, err
+	}
 	handler, err := api.New(
 		api.Config{
 			Path:               c.HTTP.Path,
@@ -250,6 +254,8 @@ func (d *Daemon) newAPIHandler(
 			NodeTypes:          nodes.Builtin(),
 			DefaultRedirectURI: providerRedirectURI(c.HTTP, listenAddr),
 			CheckProvider:      d.providers.Check,
+			ProviderTrials:     admin.ProviderTrials{Runner: trialRunner{d.dryRunner, d.clock.Now}, Key: c.Secret.Original().Derive(secret.AnswerDigest)},
+			Emails:             emails,
 			CheckWebhook:       d.webhooks.CheckURL,
 			CheckScript:        scriptcheck.Checker{Engine: d.scripts}.Check,
 			CheckDraft:         scriptcheck.Checker{Engine: d.scripts}.CheckDraft,

@@ -85,7 +85,11 @@ func (p printingMailer) Send(m mail.Message) error {
 	if m.To == "" {
 		return nil
 	}
-	_, err = fmt.Fprintf(p.out, "\n--- mail to %s\n%s\n\n%s\n---\n", m.To, m.Subject, strings.TrimSpace(m.Body))
+	return printEmail(p.out, m)
+}
+
+func printEmail(out io.Writer, m mail.Message) error {
+	_, err := fmt.Fprintf(out, "\n--- mail to %s\n%s\n\n%s\n---\n", m.To, m.Subject, strings.TrimSpace(m.Body))
 	return err
 }
 

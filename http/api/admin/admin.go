@@ -74,6 +74,9 @@ type Config struct {
 	// CheckProvider reads an identity provider's discovery document. invalid is true if the error
 	// proves the provider's settings wrong. The client receives the error's message.
 	CheckProvider func(context.Context, *realm.IdentityProvider) (invalid bool, err error)
+	// ProviderTrials runs test logins at identity providers.
+	ProviderTrials ProviderTrials
+	Emails         Emails
 	// CheckWebhook returns an error if this member would refuse to call a webhook. The client
 	// receives the error's message.
 	CheckWebhook func(realm.Webhook) error
@@ -125,6 +128,7 @@ func (c Config) Mount() (api.RouteTable, error) {
 			api.Operation{Method: "POST", Path: treesPath + "nodes/{type}/{version}", Action: action, Run: run})
 	}
 	realmOps = append(realmOps, c.emailTemplateHandler().operations("emailTemplates")...)
+	realmOps = append(realmOps, c.emailOperations()...)
 	realmOps = append(realmOps, c.webhookHandler().operations("webhooks")...)
 	realmOps = append(realmOps, c.clientOperations()...)
 	realmOps = append(realmOps, c.logoutOperations()...)

@@ -24,6 +24,8 @@ func (c Config) providerOperations() []api.Operation {
 		{Method: "GET", Path: service + "/{type}/{id}", Run: h.get},
 		{Method: "PUT", Path: service + "/{type}/{id}", Run: h.putProvider},
 		{Method: "POST", Path: service + "/{type}/{id}", Action: "check", Run: c.checkProvider},
+		{Method: "POST", Path: service + "/{type}/{id}", Action: "startTrial", Run: c.ProviderTrials.start},
+		{Method: "POST", Path: service + "/{type}/{id}", Action: "finishTrial", Run: c.ProviderTrials.finish},
 		{Method: "DELETE", Path: service + "/{type}/{id}", Run: h.remove},
 	}
 }

@@ -142,6 +142,8 @@ func New(t testing.TB, edit ...func(*Config)) *Rig {
 			ProcessSettings: realm.DefaultDeployment(), NodeTypes: nodes.Builtin(), CheckWebhook: func(realm.Webhook) error { return nil },
 			CheckProvider: func(context.Context, *realm.IdentityProvider) (bool, error) { return false, nil },
 			CheckScript:   acceptAllScripts, CheckDraft: acceptAllScripts,
+			ProviderTrials: admin.ProviderTrials{Runner: echoTrials{}, Key: []byte("test")},
+			Emails:         admin.Emails{BuiltIn: builtInEmails{}, Host: "login.example.com", LoginPage: "https://login.example.com/am/XUI/", Delivery: wire.DeliveryNone, User: r.Users.Identity},
 		},
 		Ops: admin.Cluster{
 			Health: r, Members: r.Members, Keys: r.Keyring, Backups: r,

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"sojourn/http/api"
+	"sojourn/internal/realm"
 )
 
 // Path is the console's URL path, relative to the context path.
@@ -20,6 +21,8 @@ type Config struct {
 	API http.Handler
 	// Site is the server's public origin, or empty if no public URL is configured.
 	Site string
+	// LoginPreview renders a realm's login page with an unsaved theme, as page.Pages.RenderPreview does.
+	LoginPreview func(r *api.Request, realmName realm.Name, theme realm.Theme, language, problem string) ([]byte, error)
 }
 
 // Handler serves the console.

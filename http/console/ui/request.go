@@ -75,6 +75,12 @@ func (r *Request) FromFiles() bool {
 // CanConfigure reports whether the viewer can change the selected realm's configuration.
 func (r *Request) CanConfigure() bool { return r.IsAdministrator() && !r.FromFiles() }
 
+// PreviewLogin returns the selected realm's login page with an unsaved theme, in a language or else the
+// realm's. The page shows problem as an error, unless that is empty.
+func (r *Request) PreviewLogin(theme realm.Theme, language, problem string) ([]byte, error) {
+	return r.handler.cfg.LoginPreview(r.Raw, r.Realm, theme, language, problem)
+}
+
 // Base returns the server's context path, such as "/am".
 func (r *Request) Base() string { return r.Raw.Base }
 

@@ -132,6 +132,16 @@ func (s *server) authenticate(ctx context.Context, c *client) error {
 	return s.auth.authenticate(c, s.usableMechanisms(c))
 }
 
+// SendNow makes one attempt to deliver m through the configured SMTP server, without the queue and its
+// rate limit. The caller must limit who receives it, and how often.
+func SendNow(ctx context.Context, c Config, m mail.Message) error {
+	s, err := newServer(c)
+	if err != nil {
+		return err
+	}
+	return s.sendMessage(ctx, m)
+}
+
 // Probe checks that the configured SMTP server is reachable and completes the EHLO and TLS
 // handshakes. With OAuth it also authenticates. It never tries a password, because a wrong one
 // could lock the account, and it sends no email.

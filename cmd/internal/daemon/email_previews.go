@@ -1,0 +1,58 @@
+package daemon
+
+import (
+	"context"
+	"encoding/json"
+	"net"
+	"strings"
+	"sync"
+
+	"sojourn/actors/notify"
+	"sojourn/cmd/internal/builtin"
+	"sojourn/http/api/admin"
+	"sojourn/http/wire"
+	"sojourn/internal/mail"
+	"sojourn/internal/mail/smtp"
+	"sojourn/internal/users/userstore"
+)
+
+// emailsConfig returns what the REST API needs to preview and test email templates.
+func (d *Daemon) emailsConfig(users userstore.ByRealm, listenAddr net.Addr) (admin.Emails, error) {
+	c := d.config
+	notifications, err := notify.LoadBuiltIn()
+	if err != nil {
+		return admin.Emails{}, err
+	}
+	_, host, _ := strings.Cut(serverBaseURL(c.HTTP, listenAddr, hostname()), "://")
+	emails := admin.Emails{
+		BuiltIn: builtInEmails{notifications, sync.OnceValues(builtin.LoadCatalog)},
+		Host:    host, LoginPage: loginPageURL(c.HTTP, listenAddr), User: users.Lookup, Delivery: wire.DeliveryNone,
+	}
+	switch {
+	case c.Mail.Host != "":
+		settings, loadErr := loadSMTPConfig(c.Config)
+		emails.Delivery, err = wire.DeliverySMTP, loadErr
+		emails.Send = func(ctx context.Context, m mail.Message) error { return smtp.SendNow(ctx, settings, m) }
+	case c.MailOutput != nil:
+		emails.Delivery = wire.DeliveryTerminal
+		emails.Send = func(_ context.Context, m mail.Message) error { return printEmail(c.MailOutput, m) }
+	}
+	return emails, err
+}
+
+// builtInEmails implements admin.BuiltInEmails. It loads the built-in journeys on first use.
+type builtInEmails struct {
+	notify.BuiltIn
+
+	loadCatalog func() (builtin.Catalog, error)
+}
+
+func (b builtInEmails) Optional() map[string]json.RawMessage { return b.Templates }
+
+func (b builtInEmails) ForJourney(name string, stored json.RawMessage) (builtIn, effective json.RawMessage) {
+	catalog, err := b.loadCatalog()
+	if err != nil { // not expected: the files are embedded in the binary
+		return nil, stored
+	}
+	return catalog.FindTemplate(name), catalog.UpgradeTemplate(name, stored)
+}

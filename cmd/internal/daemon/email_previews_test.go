@@ -1,0 +1,36 @@
+package daemon
+
+import (
+	"encoding/json"
+	"net/http"
+	"strings"
+	"testing"
+
+	"sojourn/http/wire"
+)
+
+func TestBuiltInEmailsCanBePreviewedAndSent(t *testing.T) {
+	s := newSite(t)
+	s.set("sojourn", `{"pages":{"name":"Shop","logo":"data:image/png;base64,AAAA"}}`)
+	const path = below + "/realm-config/sojourn/emails"
+	var overview wire.EmailOverview
+	if err := json.Unmarshal([]byte(s.requireOK(s.do(http.MethodGet, path, "", s.operator()...)).text), &overview); err != nil || len(overview.Templates) < 2 {
+		t.Fatal(err, overview)
+	}
+	for _, template := range overview.Templates {
+		if !template.Optional {
+			continue
+		}
+		draft := `{"language":"de","to":"ann@example.com","template":` + string(template.Template) + `}`
+		preview := s.requireOK(s.do(http.MethodPost, path+"?_action=preview", draft, s.operator()...)).member(t, "html")
+		for _, want := range []string{`lang="de"`, "bjensen", "Shop", `src="data:image/png;base64,AAAA"`} {
+			if !strings.Contains(preview, want) {
+				t.Errorf("the preview of %s lacks %q: %s", template.Name, want, preview)
+			}
+		}
+		s.requireOK(s.do(http.MethodPost, path+"?_action=test", draft, s.operator()...))
+		if email := receiveEmail(t, s.mails.mails); !strings.Contains(email, "bjensen") {
+			t.Errorf("the test email for %s is %s", template.Name, email)
+		}
+	}
+}
