@@ -56,6 +56,14 @@ sojourn providers set google --allow-domain example.com --sync-profile
 sojourn providers set github --allow-organization acme --sync-groups --map-group acme/it=admins
 sojourn providers set github --enabled=false`,
 		"providers remove": `sojourn providers remove github`,
+		"providers test":   `sojourn providers test google`,
+		"emails":           `sojourn emails list`,
+		"emails list":      `sojourn emails list --realm /alpha`,
+		"emails show":      `sojourn emails show invitation --language de`,
+		"emails set":       `sojourn emails set invitation --language en --subject 'Welcome to {{object.siteName}}'`,
+		"emails reset":     `sojourn emails reset invitation`,
+		"emails test":      `sojourn emails test invitation`,
+		"realms set-logo":  `sojourn realms set-logo /alpha logo.png`,
 		"clients":          `sojourn clients add grafana --redirect https://grafana.example.com/login/generic_oauth`,
 		"clients add": `sojourn clients add grafana --redirect https://grafana.example.com/login/generic_oauth
 sojourn clients add shop --public --redirect https://shop.example.com/ --realm /alpha

@@ -20,7 +20,7 @@ import (
 func newProvidersCommand(env Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "providers", Short: "Manage external identity providers (social login)"}
 	member := command.AddRealmFlags(env, cmd)
-	return command.Group(cmd, newProvidersAddCommand(env, member), newProvidersListCommand(env, member), newProvidersShowCommand(env, member), newProvidersSetCommand(env, member), newProvidersRemoveCommand(env, member))
+	return command.Group(cmd, newProvidersAddCommand(env, member), newProvidersListCommand(env, member), newProvidersShowCommand(env, member), newProvidersSetCommand(env, member), newProvidersTestCommand(env, member), newProvidersRemoveCommand(env, member))
 }
 
 func newProvidersListCommand(env Env, member *command.Member) *cobra.Command {

@@ -54,7 +54,7 @@ func newProvidersShowCommand(env Env, member *command.Member) *cobra.Command {
 			if err != nil {
 				return fmt.Errorf("read the server's redirect URI: %w", err)
 			}
-			details := describeProvider(p.IdentityProvider, defaultRedirect)
+			details := describeProvider(p, defaultRedirect)
 			if *asJSON {
 				return command.WriteJSON(env.Stdout, details)
 			}
@@ -64,10 +64,10 @@ func newProvidersShowCommand(env Env, member *command.Member) *cobra.Command {
 	return cmd
 }
 
-func describeProvider(p *realm.IdentityProvider, defaultRedirect string) providerDetails {
+func describeProvider(p providers.Provider, defaultRedirect string) providerDetails {
 	list := func(values []string) []string { return append([]string{}, values...) } // never null in JSON
 	d := providerDetails{
-		Name: p.Name, Type: strings.TrimSuffix(p.Type, "Config"), Status: statusActive, ClientID: p.ClientID, ClientAuth: "post",
+		Name: p.Name, Type: p.Preset(), Status: statusActive, ClientID: p.ClientID, ClientAuth: p.ClientAuth(),
 		At: cmp.Or(p.Issuer, p.DiscoveryURL, p.AuthorizationURL), Redirect: cmp.Or(p.RedirectURI, defaultRedirect), Scopes: list(p.RequestedScopes()),
 		AllowedDomains: list(p.Allowed.Domains), AllowedTenants: list(p.Allowed.Tenants), AllowedOrganizations: list(p.Allowed.Organizations),
 		SyncGroups: p.Sync.Groups, GroupsClaim: cmp.Or(p.Sync.GroupsClaim, realm.DefaultGroupsClaim), GroupMappings: map[string][]string{},
@@ -77,12 +77,6 @@ func describeProvider(p *realm.IdentityProvider, defaultRedirect string) provide
 	maps.Copy(d.GroupMappings, p.Sync.GroupMapping)
 	if p.Disabled {
 		d.Status = statusInactive
-	}
-	switch {
-	case p.DiscoverClientAuth:
-		d.ClientAuth = "auto"
-	case p.BasicAuth:
-		d.ClientAuth = "basic"
 	}
 	return d
 }

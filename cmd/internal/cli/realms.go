@@ -19,7 +19,7 @@ func newRealmsCommand(env Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "realms", Short: "Manage realms and their settings"}
 	member := command.AddMemberFlags(env, cmd)
 	return command.Group(cmd, newRealmsListCommand(env, member), newRealmsCreateCommand(env, member), newRealmsDeleteCommand(env, member),
-		newRealmsSettingsCommand(env, member), newRealmsGetCommand(env, member), newRealmsSetCommand(env, member), newRealmsResetCommand(env, member),
+		newRealmsSettingsCommand(env, member), newRealmsGetCommand(env, member), newRealmsSetCommand(env, member), newRealmsSetLogoCommand(env, member), newRealmsResetCommand(env, member),
 		newRealmsExportCommand(env, member), newRealmsImportCommand(env, member), newRealmsImportKeycloakCommand(env, member))
 }
 

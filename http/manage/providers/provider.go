@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"sojourn/http/client"
+	"sojourn/http/wire"
 	"sojourn/internal/realm"
 )
 
@@ -17,11 +18,32 @@ import (
 type Provider struct {
 	*realm.IdentityProvider
 
+	// Revision is the version that Change and Remove expect. They fail with status 412 for any other.
+	Revision string
 	document map[string]any
 }
 
 // Preset returns the provider's type as Add accepts it, such as "google".
 func (p Provider) Preset() string { return strings.TrimSuffix(p.Type, typeSuffix) }
+
+// Defaults returns the settings that a new identity provider gets from one of the Presets.
+func Defaults(preset string) *realm.IdentityProvider {
+	return new(realm.ProviderTemplate(preset + typeSuffix))
+}
+
+// ClientAuth returns how the client secret is sent, as Options.ClientAuth specifies it.
+func (p Provider) ClientAuth() string {
+	switch {
+	case p.DiscoverClientAuth:
+		return "auto"
+	case p.BasicAuth:
+		return "basic"
+	}
+	return "post"
+}
+
+// HasDiscovery reports whether the provider has a discovery document, which Check reads.
+func (p Provider) HasDiscovery() bool { return p.UsesOpenID() && p.DiscoveryURL != "" }
 
 // List returns the identity providers of a realm.
 func List(ctx context.Context, c *client.Client, realmPath string) ([]Provider, error) {
@@ -30,6 +52,7 @@ func List(ctx context.Context, c *client.Client, realmPath string) ([]Provider, 
 	for i := 0; err == nil && i < len(all); i++ {
 		if err = json.Unmarshal(bodies[i], &all[i].document); err == nil {
 			name, _ := all[i].document["_id"].(string)
+			all[i].Revision, _ = all[i].document["_rev"].(string)
 			all[i].IdentityProvider, err = realm.DecodeIdentityProvider(name, bodies[i])
 		}
 	}
@@ -59,9 +82,18 @@ func Find(ctx context.Context, c *client.Client, realmPath, name string) (Provid
 	return all[at], nil
 }
 
+// Check makes the server read the discovery document of an identity provider.
+func Check(ctx context.Context, c *client.Client, realmPath string, p Provider) (wire.ProviderCheck, error) {
+	body, err := json.Marshal(p.document)
+	if err != nil {
+		return wire.ProviderCheck{}, err
+	}
+	return c.CheckIdentityProvider(ctx, realmPath, p.Type, p.Name, body)
+}
+
 // Remove deletes an identity provider. Users' accounts stay linked to its name.
 func Remove(ctx context.Context, c *client.Client, realmPath string, p Provider) error {
-	if err := c.DeleteIdentityProvider(ctx, realmPath, p.Type, p.Name); err != nil {
+	if err := c.DeleteIdentityProviderIfMatch(ctx, realmPath, p.Type, p.Name, p.Revision); err != nil {
 		return fmt.Errorf("remove identity provider %s in realm %s: %w", p.Name, realmPath, err)
 	}
 	return nil

@@ -46,7 +46,7 @@ func Add(ctx context.Context, c *client.Client, realmPath, name, preset string, 
 	if _, isNew := errors.AsType[*NotFoundError](err); !isNew {
 		return Result{}, cmp.Or(err, error(&ExistsError{realmPath, name}))
 	}
-	return write{name: name, document: document, checkIssuer: o.needsIssuerCheck()}.store(ctx, c, realmPath)
+	return write{name: name, revision: new(""), document: document, checkIssuer: o.needsIssuerCheck()}.store(ctx, c, realmPath)
 }
 
 // Change applies options to an identity provider.
@@ -55,7 +55,7 @@ func Change(ctx context.Context, c *client.Client, realmPath string, p Provider,
 	if err := o.apply(p.Type, document); err != nil {
 		return Result{}, err
 	}
-	return write{name: p.Name, document: document, checkIssuer: o.needsIssuerCheck()}.store(ctx, c, realmPath)
+	return write{name: p.Name, revision: &p.Revision, document: document, checkIssuer: o.needsIssuerCheck()}.store(ctx, c, realmPath)
 }
 
 // Import creates or replaces an identity provider with a document in the format of the REST API.
@@ -68,6 +68,7 @@ func (o Options) needsIssuerCheck() bool { return o.Issuer != nil && !o.SkipChec
 // write is an identity provider's document that is about to be stored.
 type write struct {
 	name        string
+	revision    *string // required of the stored document; empty requires that there is none, and nil nothing
 	document    map[string]any
 	checkIssuer bool // make the server read the discovery document first
 }
@@ -86,13 +87,21 @@ func (w write) store(ctx context.Context, c *client.Client, realmPath string) (r
 		result.Warnings, err = checkIssuer(ctx, c, realmPath, p, body)
 	}
 	if err == nil {
-		_, err = c.PutIdentityProvider(ctx, realmPath, p.Type, w.name, body)
+		err = w.put(ctx, c, realmPath, p.Type, body)
 	}
 	if err != nil {
 		return Result{}, fmt.Errorf("store identity provider %s in realm %s: %w", w.name, realmPath, err)
 	}
 	result.RedirectURI, result.Notes = cmp.Or(p.RedirectURI, defaultRedirect), listNotes(p, defaultRedirect)
 	return result, nil
+}
+
+func (w write) put(ctx context.Context, c *client.Client, realmPath, providerType string, body []byte) error {
+	if w.revision != nil {
+		return c.PutIdentityProviderIfMatch(ctx, realmPath, providerType, w.name, *w.revision, body)
+	}
+	_, err := c.PutIdentityProvider(ctx, realmPath, providerType, w.name, body)
+	return err
 }
 
 // checkIssuer returns an *IssuerError if the identity provider's discovery document has another
