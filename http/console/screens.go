@@ -6,10 +6,12 @@ import (
 	"sojourn/actors/tree"
 	"sojourn/http/console/applications"
 	"sojourn/http/console/audit"
+	"sojourn/http/console/branding"
 	"sojourn/http/console/cluster"
 	"sojourn/http/console/groups"
 	"sojourn/http/console/logins"
 	"sojourn/http/console/overview"
+	"sojourn/http/console/providers"
 	"sojourn/http/console/search"
 	"sojourn/http/console/settings"
 	"sojourn/http/console/ui"
@@ -29,6 +31,8 @@ func Screens(random io.Reader, defaultJourneys func() (tree.Export, error)) []ui
 		users.Screen(random),
 		groups.Screen(),
 		applications.Screen(),
+		providers.Screen(),
+		branding.Screen(),
 		settings.Screen(defaultJourneys),
 		audit.Screen(),
 		cluster.Screen(),

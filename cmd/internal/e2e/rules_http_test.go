@@ -5,7 +5,7 @@ func httpRules() importRules {
 		imports: map[string][]string{
 			"http/wire":             {"internal/amjson", "actors/callback", "actors/realm"},
 			"http/api":              {"internal/amjson", "internal/filter", "internal/telemetry", "internal/mail", "internal/users/password", "http/wire", "cts/session", "cts/clientside", "actors/account", "actors/callback", "internal/users/identity", "actors/journey", "internal/realm"},
-			"http/api/*":            append(pureCore(), "internal/amjson", "internal/filter", "internal/users/factor", "actors/script", "http/api", "http/wire", "http/clientstatus", "http/changelog", "http/logbook", "cts/grant", "cts/session", "cts/clientside", "cts/sessions"),
+			"http/api/*":            append(pureCore(), "internal/ratelimit", "internal/amjson", "internal/filter", "internal/users/factor", "actors/script", "http/api", "http/wire", "http/clientstatus", "http/changelog", "http/logbook", "cts/grant", "cts/session", "cts/clientside", "cts/sessions"),
 			"http/api/groups":       {"actors/groups", "actors/node", "http/api", "http/wire", "internal/amjson", "internal/filter", "internal/realm", "internal/users/identity"},
 			"http/api/apitest":      append(pureCore(), "internal/amjson", "internal/filter", "internal/users/factor", "actors/groups", "actors/nodes", "actors/script", "http/api", "http/api/*", "http/client", "http/clientstatus", "http/server", "http/wire", "http/changelog", "http/logbook", "cts/grant", "cts/session", "cts/sessions"),
 			"http/client":           {"internal/amjson", "http/wire", "http/clientstatus", "http/changelog", "http/logbook"},
@@ -14,7 +14,8 @@ func httpRules() importRules {
 			"http/manage/realms":    {"http/client", "http/manage/journeys", "actors/tree", "internal/realm/settings"},
 			"http/manage/logo":      {},
 			"http/manage/members":   {"cluster/quorum", "http/wire"},
-			"http/manage/providers": {"http/client", "http/wire", "internal/realm"},
+			"http/manage/providers": {"http/client", "http/wire", "internal/realm", "internal/users/identity"},
+			"http/manage/emails":    {"http/client", "http/wire", "internal/mail"},
 			"http/clientstatus":     {"internal/cache"},
 			"http/changelog":        {"internal/amjson"},
 			"http/logbook":          {},
@@ -35,7 +36,8 @@ func httpRules() importRules {
 
 			"http/console":             {"actors/tree", "http/console/*"},
 			"http/console/*":           {"http/console/*", "http/manage/*", "http/api", "http/client", "http/clientstatus", "http/logbook", "http/wire", "internal/realm", "cts/session"},
-			"http/console/consoletest": {"actors/tree", "http/api", "http/api/apitest", "http/console/ui", "http/logbook", "http/wire", "internal/realm", "internal/users/identity", "cts/session"},
+			"http/console/branding":    {"http/console/ui", "http/manage/*", "http/wire", "internal/language", "internal/realm", "internal/realm/settings"},
+			"http/console/consoletest": {"http/page", "actors/tree", "http/api", "http/api/apitest", "http/console/ui", "http/logbook", "http/wire", "internal/realm", "internal/users/identity", "cts/session"},
 			"http/console/audit":       {"http/changelog", "http/console/ui", "internal/realm"},
 			"http/console/settings":    {"actors/tree", "http/client", "http/console/ui", "http/manage/realms", "http/wire", "internal/amjson", "internal/realm", "internal/realm/settings"},
 			"http/console/ui":          {"http/api", "http/client", "internal/realm", "internal/shellword", "cts/session"},

@@ -53,7 +53,7 @@ func New(t testing.TB, cfg Config) *Server {
 		}
 	})
 	s.Now = time.Now()
-	console, err := ui.NewHandler(ui.Config{API: s.Mux}, cfg.Screens...)
+	console, err := ui.NewHandler(ui.Config{API: s.Mux, LoginPreview: newPages(t, s.Handler).RenderPreview}, cfg.Screens...)
 	if err != nil {
 		t.Fatal(err)
 	}
