@@ -167,7 +167,10 @@ func TestRenameIsCanceledIfTheNameIsTakenMeanwhile(t *testing.T) {
 	expectGroups(t, s, "staff:1 team:0 ")
 }
 
-func TestRenameKeepsRolesAndMFA(t *testing.T) {
+func TestRenameKeepsWhatTheSettingsGrant(t *testing.T) {
+	allowDynamicClients := func(names ...string) realm.Settings {
+		return realm.Settings{Provider: &realm.Provider{DynamicClients: realm.DynamicClientPolicy{AllowedGroups: names}}}
+	}
 	for name, tt := range map[string]struct {
 		settings realm.Settings
 		allowed  bool
@@ -177,6 +180,10 @@ func TestRenameKeepsRolesAndMFA(t *testing.T) {
 		"same role":    {realm.Settings{Roles: realm.RoleGroups{Support: []string{"staff", "team"}}}, true},
 		"loses MFA":    {realm.Settings{MFA: realm.MFA{Groups: []string{"staff"}}}, false},
 		"keeps MFA":    {realm.Settings{MFA: realm.MFA{Groups: []string{"staff", "team"}}}, true},
+
+		"loses dynamic clients": {allowDynamicClients("staff"), false},
+		"gains dynamic clients": {allowDynamicClients("team"), false},
+		"keeps dynamic clients": {allowDynamicClients("staff", "team"), true},
 	} {
 		s, _ := newService(map[string][]string{"ann": {"staff"}})
 		if _, _, err := s.Rename(t.Context(), realm.Root, &tt.settings, "staff", "team", always, operator); (err == nil) != tt.allowed {

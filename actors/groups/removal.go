@@ -86,6 +86,9 @@ func (s *Service) checkNewName(ctx context.Context, r realm.Name, settings *real
 	if policy := (realm.MFA{Groups: settings.MFA.Groups}); policy.IsRequired(realm.User, from) && !policy.IsRequired(realm.User, to) {
 		return &StateError{fmt.Sprintf("Renaming %q to %q would exempt its members from the MFA policy: first require MFA for the new name", name, newName)}
 	}
+	if p := settings.Provider; p != nil && p.DynamicClients.AllowedGroups.Allows(from) != p.DynamicClients.AllowedGroups.Allows(to) {
+		return &StateError{fmt.Sprintf("Renaming %q to %q would change who may use dynamic clients: first list both names or neither in the setting dynamicClientGroups", name, newName)}
+	}
 	return s.checkClientAccess(ctx, r, name, newName)
 }
 
