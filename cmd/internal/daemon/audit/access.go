@@ -2,6 +2,7 @@ package audit
 
 import (
 	"net/http"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"sojourn/actors/journey"
 	"sojourn/http/api"
 	"sojourn/http/server"
+	"sojourn/internal/redact"
 )
 
 // OnRequest logs an AM-ACCESS-ATTEMPT audit event before the request is handled.
@@ -81,11 +83,18 @@ func filterQuery(r *api.Request) map[string][]string {
 	var allowed map[string][]string
 	for name, values := range r.HTTP.URL.Query() {
 		if slices.Contains(allowedParameters[:], name) {
+			for i, value := range values {
+				values[i] = userCodeParameter.ReplaceAllString(value, "${1}"+redact.Mark)
+			}
 			allowed = appendTruncated(allowed, name, values)
 		}
 	}
 	return allowed
 }
+
+// userCodeParameter matches the user code of the device flow in a URL such as the value of goto.
+// Anyone who knows a pending user code can approve or cancel the device's request.
+var userCodeParameter = regexp.MustCompile(`(user_code(?:=|%3D))[^&]*`)
 
 // appendTruncated appends values to m[name], each truncated to maxValueBytes, and returns m. It
 // allocates m if m is nil.
