@@ -55,6 +55,7 @@ type endpoint struct {
 
 	versions  versions
 	longQuery bool // exempts the query string from maxQueryBytes
+	exact     bool // see PrefixEndpoint.Exact
 }
 
 // mount registers an endpoint. If another module has registered the same name, mount merges the

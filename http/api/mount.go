@@ -3,7 +3,6 @@ package api
 import (
 	"context"
 	"net/http"
-	"slices"
 
 	"sojourn/cts/session"
 	"sojourn/internal/realm"
@@ -37,14 +36,23 @@ func (r *Request) ReplaceQuery(query string) (err error) {
 	return r.handler.loadRealm(r, pathRealm{realm: realm.Root}, r.endpoint)
 }
 
-// MountPrefix returns a handler for the named endpoints under a prefix other than /json, such as
+// PrefixEndpoint describes an endpoint for MountPrefix.
+type PrefixEndpoint struct {
+	// Name is the first path segment after the realm, or the endpoint's whole path.
+	Name string
+	// LongQuery leaves the server's limit on headers as the only bound on the query string.
+	LongQuery bool
+	// Exact selects the endpoint only if nothing follows Name, so that a realm can have that name.
+	Exact bool
+}
+
+// MountPrefix returns a handler for the given endpoints under a prefix other than /json, such as
 // /oauth2/. Paths specify the realm in the same ways as under /json. The handler calls serve with
-// each request and its routing error, if any. For the endpoints in longQuery, only the server's
-// limit on headers bounds the query string.
-func (h *Handler) MountPrefix(prefix string, endpointNames []string, serve func(*Request, error), longQuery ...string) http.Handler {
+// each request and its routing error, if any.
+func (h *Handler) MountPrefix(prefix string, endpoints []PrefixEndpoint, serve func(*Request, error)) http.Handler {
 	group := routeGroup{h.cfg.Path + prefix, map[string]*endpoint{}}
-	for _, name := range endpointNames {
-		group.endpoints[name] = &endpoint{Endpoint: Endpoint{Name: name, Style: ActionStyle}, longQuery: slices.Contains(longQuery, name)}
+	for _, e := range endpoints {
+		group.endpoints[e.Name] = &endpoint{Endpoint: Endpoint{Name: e.Name, Style: ActionStyle}, longQuery: e.LongQuery, exact: e.Exact}
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		r := h.acquireRequest(w, req)

@@ -111,7 +111,7 @@ func (g *routeGroup) splitPath(path string) (parsed pathRealm, name, tail string
 		if name == "" {
 			break
 		}
-		if g.endpoints[name] != nil {
+		if e := g.endpoints[name]; e != nil && (tail == "" || !e.exact) {
 			parsed.prefix = path[:at]
 			if parsed.explicit = at > 0; parsed.explicit && path[:at-1] != "root" {
 				parsed.realm = realm.Name("/" + path[:at-1])

@@ -80,7 +80,11 @@ func newDynamicStand(t *testing.T) (*stand, *realm.DynamicClientPolicy) {
 }
 
 func (s *stand) postRegistration(body, bearer string) (dynamic.Response, *httptest.ResponseRecorder) {
-	req := httptest.NewRequestWithContext(s.T.Context(), http.MethodPost, "/am/oauth2/alpha/register", strings.NewReader(body))
+	return s.postRegistrationAt("/alpha", body, bearer)
+}
+
+func (s *stand) postRegistrationAt(realmPath, body, bearer string) (dynamic.Response, *httptest.ResponseRecorder) {
+	req := httptest.NewRequestWithContext(s.T.Context(), http.MethodPost, "/am/oauth2"+realmPath+"/register", strings.NewReader(body))
 	if bearer != "" {
 		req.Header.Set("Authorization", "Bearer "+bearer)
 	}
@@ -161,6 +165,21 @@ func TestClosedRegistrationRequiresServiceToken(t *testing.T) {
 	}
 	if page, _ := s.authorize("", dynamicParams(documentURL, loopbackURI)...); !strings.Contains(page, "There is no client") || s.documentHost.requests > 0 {
 		t.Errorf("got %q after %d downloads", page, s.documentHost.requests)
+	}
+}
+
+// Release 0.3.0 served a realm named "register" at its short issuer URL.
+func TestRealmMayBeNamedRegister(t *testing.T) {
+	s, _ := newDynamicStand(t)
+	s.Realms["/register"], s.Realms["/alpha/register"] = s.Realms["/alpha"], s.Realms["/alpha"]
+	for _, issuer := range []string{"/register", "/alpha/register", "/realms/root/realms/register"} {
+		discovery := s.ask(asked{path: issuer + "/.well-known/openid-configuration"}).Body.String()
+		if want := fmt.Sprintf(`"registration_endpoint":"%s/am/oauth2%s/register"`, site, issuer); !strings.Contains(discovery, want) {
+			t.Errorf("%s: the discovery document is %s", issuer, discovery)
+		}
+		if _, w := s.postRegistrationAt(issuer, metadataFor(home, "none"), ""); w.Code != http.StatusCreated {
+			t.Errorf("%s: a registration gets %s", issuer, w.Body)
+		}
 	}
 }
 

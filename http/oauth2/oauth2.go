@@ -258,15 +258,17 @@ func Routes() []api.Route {
 // Handler returns the HTTP handler for all URLs under Path. It uses the API router to parse each
 // request and resolve its realm.
 func (s *Server) Handler(router *api.Handler) http.Handler {
-	var names []string // first path segments of the endpoints; duplicates are harmless
+	var mounted []api.PrefixEndpoint // duplicates are harmless
 	for path := range s.endpoints {
 		name, _, _ := strings.Cut(path, "/")
-		if name == "device" { // a realm may have this name, so only the whole path selects the endpoint
-			name = path
+		e := api.PrefixEndpoint{Name: name, LongQuery: name == "connect"} // the query of connect/endSession can hold a large ID token
+		// Release 0.3.0 served realms with these names, so only the whole path selects the endpoint.
+		if name == "device" || name == pathRegister {
+			e.Name, e.Exact = path, true
 		}
-		names = append(names, name)
+		mounted = append(mounted, e)
 	}
-	return router.MountPrefix(Path, names, s.route, "connect") // the query of connect/endSession can hold a large ID token
+	return router.MountPrefix(Path, mounted, s.route)
 }
 
 // route handles CORS for a request, dispatches it to its endpoint and writes any error. routeErr is
