@@ -153,6 +153,7 @@ func TestResourceRestrictsAudience(t *testing.T) {
 // Each kind of token works only at its own endpoints, and only in its own realm.
 func TestTokenKindsCannotBeConfused(t *testing.T) {
 	s := newJWTStand(t).withDeviceFlow()
+	s.Realms["/alpha"].Provider.DynamicClients = realm.DynamicClientPolicy{RegistrationScope: "profile", MaxClients: 1}
 	beta := *s.Realms["/alpha"]
 	s.Realms["/beta"], s.Users.All["/beta"] = &beta, s.Users.All["/alpha"]
 	succeeds := func(path, field string, more ...string) func(string, string) bool {
@@ -178,10 +179,19 @@ func TestTokenKindsCannotBeConfused(t *testing.T) {
 			return s.ask(asked{path: in + "/device/user?user_code=" + url.QueryEscape(token), clientIP: fmt.Sprint("192.0.2.", guesses)}).Code == http.StatusFound
 		}},
 		{"userinfo", "jwt opaque", succeeds("/userinfo", "access_token")},
-		{"introspection as access token", "jwt opaque", succeeds("/introspect", "token")},
+		{"introspection as access token", "jwt opaque service", succeeds("/introspect", "token")},
 		{"idtokeninfo", "id", succeeds("/idtokeninfo", "id_token")},
-		{"tokeninfo", "jwt opaque", func(in, token string) bool {
+		{"tokeninfo", "jwt opaque service", func(in, token string) bool {
 			return s.ask(asked{path: in + "/tokeninfo?access_token=" + token}).Code == http.StatusOK
+		}},
+		{"registration", "service", func(in, token string) bool {
+			_, w := s.postRegistrationAt(in, metadataFor(home, "none"), token)
+			return w.Code == http.StatusCreated
+		}},
+		{"client assertion", "", func(in, token string) bool {
+			return s.ask(asked{path: in + "/access_token", form: url.Values{
+				"grant_type": {"client_credentials"}, "client_assertion_type": {"urn:ietf:params:oauth:client-assertion-type:jwt-bearer"}, "client_assertion": {token},
+			}}).Code != http.StatusUnauthorized
 		}},
 		{"logout", "id", func(in, token string) bool {
 			to, _ := s.sent(s.ask(asked{path: in + "/connect/endSession?post_logout_redirect_uri=https://app.example.com/bye&id_token_hint=" + token}))
@@ -203,6 +213,31 @@ func TestTokenKindsCannotBeConfused(t *testing.T) {
 	}
 }
 
+// Revocation responds with 200 to every token, so only its effect shows which kinds it accepts.
+func TestRevocationIgnoresOtherKindsAndRealms(t *testing.T) {
+	s := newJWTStand(t).withDeviceFlow()
+	s.Realms["/beta"], s.Users.All["/beta"] = s.Realms["/alpha"], s.Users.All["/alpha"]
+	issued := s.issueEachKind(t)
+	revocable := []string{"jwt", "opaque", "service", "refresh"}
+	for kind, token := range issued {
+		s.postAs("app", "/beta/token/revoke", url.Values{"token": {token}})
+		if !slices.Contains(revocable, kind) {
+			s.postAs("app", "/alpha/token/revoke", url.Values{"token": {token}})
+		}
+	}
+	for _, kind := range revocable {
+		if !s.introspect(issued[kind]) {
+			t.Errorf("the token of the kind %s was revoked", kind)
+		}
+	}
+	if got, _ := s.redeem(issued["code"]); got.Error != "" {
+		t.Errorf("the code gets %s", got.Error)
+	}
+	if got, _ := s.exchange("grant_type", realm.GrantTypeDeviceCode, "device_code", issued["device-code"]); got.Error != "" {
+		t.Errorf("the device code gets %s", got.Error)
+	}
+}
+
 // issueEachKind returns a new token of each kind, and forgeries that are made of them.
 func (s *stand) issueEachKind(t *testing.T) map[string]string {
 	cookie, _ := s.login("ann")
@@ -212,6 +247,7 @@ func (s *stand) issueEachKind(t *testing.T) map[string]string {
 	other, otherSession := s.login("ann") // a logout with the ID token must not revoke the other tokens
 	forID, _ := s.redeem(s.code(other))
 	got, _ := s.redeem(s.code(cookie))
+	service, _ := s.exchange("grant_type", "client_credentials", "scope", "profile")
 	claims, parts := jwtPart(t, got.Access, 1), strings.Split(got.Access, ".")
 	claims["tokenName"] = "id_token"
 	payload, _ := json.Marshal(claims)
@@ -225,7 +261,7 @@ func (s *stand) issueEachKind(t *testing.T) map[string]string {
 	return map[string]string{
 		"device-code": approved.deviceCode, "user-code": s.startDevice().userCode, "device approval": stored.Decision.Approval,
 		"code": s.code(cookie), "refresh": got.Refresh, "id": forID.IDToken, "jwt": got.Access, "opaque": opaque.Access, "session": string(cookie),
-		"logout":    s.signLogoutToken(otherSession),
+		"logout": s.signLogoutToken(otherSession), "service": service.Access,
 		"reference": claims["sojournGrant"].(string), "access claims with typ JWT": wrongType, "ID claims with typ at+jwt": asIDToken,
 		"altered": parts[0] + "." + base64.RawURLEncoding.EncodeToString(payload) + "." + parts[2], "unsigned": parts[0] + "." + parts[1] + ".",
 	}
