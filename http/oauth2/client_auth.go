@@ -2,6 +2,7 @@ package oauth2
 
 import (
 	"errors"
+	"log/slog"
 	"net/http"
 	"net/url"
 	"strings"
@@ -63,9 +64,14 @@ func (s *Server) authenticateClient(r *api.Request, params *paramReader) (c *rea
 		return nil, clientID, errInvalidClient
 	case err != nil:
 		return nil, clientID, err
-	case c.RequiresAssertion():
+	case c.RequiresAssertion() && !c.Created.IsZero():
 		return nil, clientID, errAssertionRequired
-	case c.Public: // public clients have no secret to verify
+	case c.RequiresAssertion(): // release 0.3.0 stored the client and ignored its method, so its application may rely on that
+		r.WarnOnce("auth method "+string(r.Realm)+" "+c.ID,
+			"private_key_jwt is not enforced for a client that was created before release 0.4.0: to enforce it, remove the client and add it again",
+			slog.String("application", c.ID))
+	}
+	if c.Public { // public clients have no secret to verify
 		return c, clientID, nil
 	}
 	valid, err := s.secretLimiter.verifySecret(c, secret, r.Now)

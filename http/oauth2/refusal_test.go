@@ -50,10 +50,21 @@ func TestUnenforceableRequirementRefusesClient(t *testing.T) {
 
 func TestSecretOfPrivateKeyJWTClientIsRefused(t *testing.T) {
 	s := newStand(t)
-	s.clients["app"].AuthMethod = "private_key_jwt"
+	s.clients["app"].AuthMethod, s.clients["app"].Created = "private_key_jwt", s.clock.Now()
 	for _, credentials := range [][]string{nil, {"client_id", "app", "client_secret", secret}} {
 		if got, out := s.exchange(append(credentials, "grant_type", "client_credentials", "scope", "profile")...); got.Error != "invalid_client" {
 			t.Errorf("got %s", out.Body)
 		}
+	}
+}
+
+func TestPrivateKeyJWTClientOfRelease030KeepsItsSecret(t *testing.T) {
+	s := newStand(t)
+	s.clients["app"].AuthMethod, s.clients["app"].Created = "private_key_jwt", time.Time{}
+	if got, out := s.exchange("grant_type", "client_credentials", "scope", "profile"); got.Access == "" {
+		t.Errorf("got %s", out.Body)
+	}
+	if log := s.log.String(); !strings.Contains(log, "private_key_jwt") {
+		t.Errorf("the log does not name the setting:\n%s", log)
 	}
 }

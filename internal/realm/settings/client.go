@@ -106,7 +106,7 @@ func clientAdvancedAttributes(b *clientBuilder) []attribute {
 		optionalNameAttr(groupClientAdvanced, "treeName", "journey name, or `"+realm.Unset+"` for the realm's default", &b.Journey).
 			withDescription("The journey that users of this client must complete, in addition to any journey that `acr_values` selects."),
 		stringAttr(groupClientAdvanced, "tokenEndpointAuthMethod", &b.AuthMethod, "`client_secret_basic`, `client_secret_post`, `private_key_jwt`, `none`", func(string) error { return nil }).
-			withDescription("With `private_key_jwt`, the client must authenticate with a signed JWT, and its secret is refused. With the other values, it may use any method for which it has credentials."),
+			withDescription("With `private_key_jwt`, the client must authenticate with a signed JWT, and its secret is refused, unless it was created before release 0.4.0. With the other values, it may use any method for which it has credentials."),
 		ignoredAttr(groupClientAdvanced, "responseTypes", strings.Split("code,token,id_token,code token,token id_token,code id_token,code token id_token,device_code,device_code id_token", ","), "Only the `code` response type is supported."),
 		ignoredAttr(groupClientAdvanced, "subjectType", "public", "Pairwise subject identifiers are not supported. A user has the same `sub` for all clients."),
 		ignoredAttr(groupClientAdvanced, "sectorIdentifierUri", "", "Pairwise subject identifiers are not supported. A user has the same `sub` for all clients."),
