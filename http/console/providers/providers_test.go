@@ -28,8 +28,8 @@ func newServer(t testing.TB) (*consoletest.Server, *consoletest.Browser) {
 	s := consoletest.New(t, consoletest.Config{Screens: []ui.Screen{providers.Screen()}, API: func(c *apitest.Config) {
 		c.Admin.DefaultRedirectURI = "https://login.example.com/am/XUI/return"
 		c.Admin.CheckProvider = func(_ context.Context, p *realm.IdentityProvider) (bool, error) {
-			if strings.HasSuffix(p.Issuer, "/") {
-				return true, fmt.Errorf("the discovery document has the issuer %q", strings.TrimSuffix(p.Issuer, "/"))
+			if issuer, found := strings.CutSuffix(p.Issuer, "/"); found {
+				return true, fmt.Errorf("the discovery document has the issuer %q", issuer)
 			}
 			return false, nil
 		}
@@ -93,6 +93,12 @@ func TestWrongIssuerIsShownAtItsField(t *testing.T) {
 	addOffice(b, "office").Submit("Check the connection", nil).Expect(http.StatusOK, "has read the discovery document")
 	b.Get("/providers/edit?name=office").Submit("Save changes", url.Values{"issuer": {"https://idp.example.com/"}}).
 		Expect(http.StatusBadRequest, `Issuer URL The discovery document has the issuer "https://idp.example.com"`)
+}
+
+func TestNewIssuerHostWarnsAboutTheSecret(t *testing.T) {
+	_, b := newServer(t)
+	addOffice(b, "office")
+	b.Get("/providers/edit?name=office").Submit("Save changes", url.Values{"issuer": {"https://new.example.com"}}).Expect(http.StatusOK, "set the client secret again")
 }
 
 func TestConcurrentChangesConflict(t *testing.T) {

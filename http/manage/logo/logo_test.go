@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/base64"
 	"encoding/xml"
+	"errors"
 	"image"
 	"image/color"
 	"image/jpeg"
@@ -132,7 +133,7 @@ func FuzzRead(f *testing.F) {
 
 func checkInert(t *testing.T, svg []byte) {
 	decoder := xml.NewDecoder(bytes.NewReader(svg))
-	for token, err := decoder.Token(); err != io.EOF; token, err = decoder.Token() {
+	for token, err := decoder.Token(); !errors.Is(err, io.EOF); token, err = decoder.Token() {
 		switch token := token.(type) {
 		case xml.CharData, xml.EndElement:
 		case xml.StartElement:

@@ -55,7 +55,11 @@ func Change(ctx context.Context, c *client.Client, realmPath string, p Provider,
 	if err := o.apply(p.Type, document); err != nil {
 		return Result{}, err
 	}
-	return write{name: p.Name, revision: &p.Revision, document: document, checkIssuer: o.needsIssuerCheck()}.store(ctx, c, realmPath)
+	result, err := write{name: p.Name, revision: &p.Revision, document: document, checkIssuer: o.needsIssuerCheck()}.store(ctx, c, realmPath)
+	if err == nil && o.Issuer != nil && o.Secret == "" && realm.WebOrigin(*o.Issuer) != realm.WebOrigin(cmp.Or(p.TokenURL, p.DiscoveryURL)) {
+		result.Warnings = append(result.Warnings, "a stored client secret is not sent to another host: set the client secret again")
+	}
+	return result, err
 }
 
 // Import creates or replaces an identity provider with a document in the format of the REST API.
