@@ -25,7 +25,7 @@ func (v *view) forwardTrial(params url.Values) bool {
 	}
 	target := v.Base + trialResultPath + "?" + url.Values{"realm": {realmName}, "name": {provider}}.Encode()
 	v.Title, v.Actions = v.Locale.PleaseWait, []action{{Text: v.Locale.Continue, URL: target, Post: true, Fields: fields}}
-	v.SubmitIntervalMillis = 1000 // the next test login in this tab is submitted automatically too
+	v.SubmitIntervalMillis = 1 // the next test login in this tab is submitted automatically too
 	v.render(http.StatusOK, "press")
 	return true
 }

@@ -35,6 +35,8 @@ func describeEmail(t emails.Template) email {
 		e.Title, e.Purpose = "Forgotten username", "Sent when a user has forgotten their username."
 	case "registration":
 		e.Title, e.Purpose = "Registration", "Sent to confirm the email address of a new account."
+	case "alreadyRegistered":
+		e.Title, e.Purpose = "Already registered", "Sent when someone registers with the email address of an existing account."
 	case "confirmAddress":
 		e.Title, e.Purpose = "New email address", "Sent to confirm a changed email address."
 	}
@@ -64,6 +66,7 @@ func listEmails(r *ui.Request) error {
 	for _, t := range templates {
 		all = append(all, describeEmail(t))
 	}
+	slices.SortStableFunc(all, func(a, b email) int { return strings.Compare(a.Title, b.Title) })
 	return r.Render(ui.Page{Title: "Emails", Template: "emails", Commands: []string{r.Command("emails", "list")}, Data: struct {
 		Sections []ui.Link
 		All      []email
