@@ -88,9 +88,9 @@ func decode(realmPath string, raw json.RawMessage) (Client, error) {
 	if err := json.Unmarshal(raw, &named); err != nil {
 		return Client{}, err
 	}
-	c, err := settings.DecodeAPIClient(named.ID, raw)
-	if err != nil {
-		return Client{}, err
+	c, decodeErr := settings.DecodeAPIClient(named.ID, raw)
+	if c == nil {
+		return Client{}, decodeErr
 	}
 	list := func(values []string) []string { return append([]string{}, values...) } // an empty list must encode as [] instead of null
 	app := Client{
@@ -100,7 +100,7 @@ func decode(realmPath string, raw json.RawMessage) (Client, error) {
 		Groups: list(c.AllowedGroups), Name: c.Name[""], URL: c.HomeURL[""], HasLogo: c.Logo != "",
 	}
 	app.GrantTypes, app.Device = list(c.GrantTypes), c.AllowsDeviceFlow()
-	app.Ineffective = settings.IneffectiveInClient(raw)
+	app.Ineffective = append(settings.IneffectiveInClient(raw), invalidSettings(decodeErr)...)
 	for _, setting := range app.Ineffective {
 		app.NoEffect = append(app.NoEffect, setting.Path)
 	}
@@ -113,6 +113,21 @@ func decode(realmPath string, raw json.RawMessage) (Client, error) {
 		app.Status = StatusInactive
 	}
 	return app, nil
+}
+
+// invalidSettings returns the settings that a client's joined decoding errors name. An older release
+// may have stored their values without validation, and the server ignores them.
+func invalidSettings(decodeErr error) (found []settings.Ineffective) {
+	var joined interface{ Unwrap() []error }
+	if !errors.As(decodeErr, &joined) {
+		return nil
+	}
+	for _, err := range joined.Unwrap() {
+		if invalid, ok := errors.AsType[*realm.SettingError](err); ok {
+			found = append(found, settings.Ineffective{Path: invalid.Attribute, Reason: "Its value is invalid: " + invalid.Detail})
+		}
+	}
+	return found
 }
 
 // describeTokenFormat returns the access token format that the client's own settings select, or ""
