@@ -165,10 +165,11 @@ func (c *Catalog) loadClients(ctx context.Context, cache *realmCache, r realm.Na
 				client = old.byID[d.ID]
 			}
 			if client.Client == nil || client.rev != d.Rev {
-				if client.Client, err = settings.DecodeStoredClient(d.ID, d.Body); err != nil {
+				var ineffective []settings.Ineffective
+				if client.Client, ineffective, err = settings.InspectStoredClient(d.ID, d.Body); err != nil {
 					c.logger.Error("ignoring invalid settings of a stored OAuth client: correct them", "realm", r, "client", d.ID, "err", err)
 				}
-				c.logIneffective(r, "client "+d.ID, settings.IneffectiveInClient(d.Body))
+				c.logIneffective(r, "client "+d.ID, ineffective)
 				client.rev = d.Rev
 			}
 			set.add(client)

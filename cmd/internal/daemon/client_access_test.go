@@ -85,7 +85,7 @@ func TestSignedInPageSearchesManyApplications(t *testing.T) {
 		body := []byte(`{"coreOAuth2ClientConfig":{"redirectionUris":["https://tool.example.com/back"]}}`)
 		writes = append(writes, realm.DocumentWrite{Document: realm.Document{Kind: realm.KindClient, Realm: where, ID: fmt.Sprintf("tool%02d", i), Body: body}})
 	}
-	if _, err := s.store.Configuration.WriteDocuments(t.Context(), writes); err != nil {
+	if _, err := s.store.WriteDocuments(t.Context(), writes); err != nil {
 		t.Fatal(err)
 	}
 	cookie := "iPlanetDirectoryPro=" + s.token()

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/google/uuid"
@@ -20,6 +21,12 @@ import (
 // DecodeStoredClient decodes an OAuth client from its stored document. It always returns a client:
 // invalid attributes keep their defaults and are reported in the error.
 func DecodeStoredClient(id string, stored json.RawMessage) (*realm.Client, error) {
+	c, _, err := InspectStoredClient(id, stored)
+	return c, err
+}
+
+// InspectStoredClient is like DecodeStoredClient, and also returns the client's settings without effect.
+func InspectStoredClient(id string, stored json.RawMessage) (*realm.Client, []Ineffective, error) {
 	b := newClientBuilder(id)
 	err := errors.Join(b.document(stored).decode()...)
 	if len(b.shortName) > 0 {
@@ -45,10 +52,25 @@ func DecodeStoredClient(id string, stored json.RawMessage) (*realm.Client, error
 	if b.overridesEnabled {
 		b.Overrides = &b.overrides
 	}
-	b.Unenforceable = unenforceableInClient(stored)
+	ineffective := IneffectiveInClient(stored)
+	b.Unenforceable = blockingPaths(ineffective)
 	b.Secret, b.OldSecret, b.OldSecretExpiry = parseStoredSecrets(b.secrets)
-	return &b.Client, err
+	return &b.Client, ineffective, err
 }
+
+// defaultClientAttributes returns the attributes of a client with default settings. They are shared,
+// because building them takes longer than decoding a client, so nothing may be decoded into them.
+var defaultClientAttributes = sync.OnceValue(func() []attribute { return clientAttributes(newClientBuilder("")) }) //nolint:gochecknoglobals // read-only
+
+// clientAttributePaths maps the lowercase names of a client's groups and attributes to their paths.
+var clientAttributePaths = sync.OnceValue(func() map[string]string { //nolint:gochecknoglobals // read-only
+	paths := map[string]string{}
+	for _, a := range defaultClientAttributes() {
+		paths[strings.ToLower(a.group)] = a.group
+		paths[strings.ToLower(a.name)] = a.path()
+	}
+	return paths
+})
 
 func (b *clientBuilder) document(raw json.RawMessage) document {
 	return document{clientDocument, "", raw, clientAttributes(b)}
@@ -151,14 +173,9 @@ func parseClientGroups(body json.RawMessage) (map[string]map[string]json.RawMess
 	for _, name := range []string{"_id", "_rev", "_type", "_provider"} { // _provider is added by frodo exports
 		delete(top, name)
 	}
-	known := map[string]string{} // maps lowercase names to their correct paths
-	for _, a := range clientAttributes(newClientBuilder("")) {
-		known[strings.ToLower(a.group)] = a.group
-		known[strings.ToLower(a.name)] = a.path()
-	}
 	groups := map[string]map[string]json.RawMessage{groupClientCore: {}}
 	for _, name := range slices.Sorted(maps.Keys(top)) {
-		if canonical, ok := known[strings.ToLower(name)]; ok && canonical != name {
+		if canonical, ok := clientAttributePaths()[strings.ToLower(name)]; ok && canonical != name {
 			return nil, settingErr(name, fmt.Errorf("wrong position or spelling: write it as %s", canonical))
 		}
 		fields, err := amjson.Object(top[name])

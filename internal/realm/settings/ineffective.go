@@ -50,7 +50,7 @@ func IneffectiveInClient(body json.RawMessage) []Ineffective {
 	if err != nil {
 		return nil
 	}
-	found := newClientBuilder("").document(plain).ineffective()
+	found := document{clientDocument, "", plain, defaultClientAttributes()}.ineffective()
 	grantTypes, _ := amjson.Strings(groups[groupClientAdvanced]["grantTypes"]) // an invalid list counts as absent
 	for _, grantType := range grantTypes {
 		if !slices.Contains([]string{"", "authorization_code", "refresh_token", "client_credentials", realm.GrantTypeDeviceCode}, grantType) {
@@ -79,10 +79,9 @@ func ineffectiveAuthMethod(groups map[string]map[string]json.RawMessage) []Ineff
 	return []Ineffective{{Path: path, Reason: "The supported methods are client_secret_basic, client_secret_post, private_key_jwt and none.", Blocking: true}}
 }
 
-// unenforceableInClient returns the paths of a stored OAuth client's security requirements that
-// Sojourn cannot enforce.
-func unenforceableInClient(stored json.RawMessage) (paths []string) {
-	for _, setting := range IneffectiveInClient(stored) {
+// blockingPaths returns the paths of the security requirements among settings without effect.
+func blockingPaths(found []Ineffective) (paths []string) {
+	for _, setting := range found {
 		if setting.Blocking {
 			paths = append(paths, setting.Path)
 		}
@@ -98,7 +97,7 @@ func (d document) ineffective() (found []Ineffective) {
 		return nil // decode reports this error
 	}
 	for _, a := range d.attributes {
-		if !a.ignored && a.path() != realm.SettingRequirePAR || a.secret {
+		if !a.ignored && a.path() != realm.SettingRequirePAR || a.secret || c.value(a) == nil {
 			continue
 		}
 		value := canonicalValue(c.value(a))
