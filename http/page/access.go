@@ -1,11 +1,11 @@
 package page
 
 import (
+	"cmp"
 	"html/template"
 	"net/http"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 
 	"sojourn/http/api"
@@ -60,11 +60,7 @@ func clientLogo(client *realm.Client) template.URL {
 type launcher struct {
 	Name, URL string
 	Logo      template.URL
-	lowerName string
 }
-
-// launcherSearch is the search field of the signed-in page.
-type launcherSearch struct{ Label, Text string }
 
 // maxLaunchers limits the applications on the signed-in page. If a user has more, the page offers a
 // search by name, whose text is in the parameter paramApplication.
@@ -85,22 +81,40 @@ func (p *Pages) listLaunchers(v *view, username string) {
 		v.Alert = infoAlert(v.Locale.NoApplicationList)
 		return
 	}
-	search := strings.ToLower(strings.TrimSpace(v.r.Query.Get(paramApplication)))
-	total := 0
-	for _, client := range clients {
+	search := strings.TrimSpace(v.r.Query.Get(paramApplication))
+	if search != "" {
+		v.LauncherSearch = &search
+	}
+	for _, client := range v.findClients(clients, search) {
 		target := client.LaunchURL(v.localize(client.HomeURL, ""))
 		if target == "" {
 			continue
 		}
-		total++
-		name := v.clientName(client)
-		if lowerName := strings.ToLower(name); strings.Contains(lowerName, search) {
-			v.Launchers = append(v.Launchers, launcher{name, target, clientLogo(client), lowerName})
+		if len(v.Launchers) == maxLaunchers {
+			v.LauncherSearch = &search
+			return
+		}
+		v.Launchers = append(v.Launchers, launcher{v.clientName(client.Client), target, clientLogo(client.Client)})
+	}
+}
+
+// namedClient is an OAuth client with its display name in lower case.
+type namedClient struct {
+	*realm.Client
+
+	lowerName string
+}
+
+// findClients returns the clients whose display name contains search, sorted by that name.
+func (v *view) findClients(clients []*realm.Client, search string) (found []namedClient) {
+	search = strings.ToLower(search)
+	for _, client := range clients {
+		if name := strings.ToLower(v.clientName(client)); strings.Contains(name, search) {
+			found = append(found, namedClient{client, name})
 		}
 	}
-	slices.SortStableFunc(v.Launchers, func(a, b launcher) int { return strings.Compare(a.lowerName, b.lowerName) })
-	v.Launchers = v.Launchers[:min(len(v.Launchers), maxLaunchers)]
-	if total > maxLaunchers || search != "" {
-		v.LauncherSearch = &launcherSearch{language.Interpolate(v.Locale.SearchApplications, "count", strconv.Itoa(total)), v.r.Query.Get(paramApplication)}
-	}
+	slices.SortFunc(found, func(a, b namedClient) int {
+		return cmp.Or(strings.Compare(a.lowerName, b.lowerName), strings.Compare(a.ID, b.ID))
+	})
+	return found
 }

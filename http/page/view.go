@@ -59,7 +59,7 @@ type view struct {
 
 	ClientLogo     template.URL // logo of the OAuth client that the page is about
 	Launchers      []launcher   // applications that the user may open
-	LauncherSearch *launcherSearch
+	LauncherSearch *string      // text in the field that searches Launchers, or nil for no field
 	// AtApplicationHost is set if a reverse proxy serves the page at an application's host, where the
 	// script and the icon are not available.
 	AtApplicationHost bool

@@ -119,8 +119,8 @@ type Texts struct {
 	CompareUserCode      string `json:"compareUserCode"`
 	DeviceConnected      string `json:"deviceConnected"`
 	DeviceNotConnected   string `json:"deviceNotConnected"`
-	SearchApplications   string `json:"searchApplications"` // placeholder: {count}
-	NoAccessTo           string `json:"noAccessTo"`         // placeholder: {name}
+	SearchApplications   string `json:"searchApplications"`
+	NoAccessTo           string `json:"noAccessTo"` // placeholder: {name}
 	RevokeAccess         string `json:"takeBack"`
 	NoAccount            string `json:"noAccount"`
 	HaveAccount          string `json:"haveAccount"`
