@@ -60,7 +60,7 @@ for (const [look, options] of Object.entries(looks)) {
   }
   for (const [name, path] of wall ? [] : Object.entries(views)) {
     await page.goto(`${base}/am/operate${path}`);
-    for (const closed of await page.locator('main summary').all()) await closed.click();
+    for (const closed of await page.locator('main summary').all()) await closed.press('Enter'); // an open menu may cover the next one
     check(`${look}, ${name} scrolls sideways`, await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth));
     await judge(page, `${look}, ${name}`);
   }

@@ -140,7 +140,9 @@ func (s *Service) List(ctx context.Context, r realm.Name, afterKey string, limit
 	if err := errors.Join(err, decodeErr); err != nil {
 		return nil, err
 	}
-	maps.DeleteFunc(byKey, func(key string, g Group) bool { return key <= afterKey || found == limit && key > lastKey || !matches(g) })
+	maps.DeleteFunc(byKey, func(key string, g Group) bool {
+		return key <= afterKey || found == limit && key > lastKey || !matches(g)
+	})
 	var page []Group
 	for _, key := range slices.Sorted(maps.Keys(byKey))[:min(limit, len(byKey))] {
 		page = append(page, byKey[key])

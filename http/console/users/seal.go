@@ -49,7 +49,7 @@ func sealState(r *ui.Request, state any) (string, error) {
 	if err := errors.Join(gob.NewEncoder(compressor).Encode(state), compressor.Close()); err != nil {
 		return "", err
 	}
-	return base64.RawURLEncoding.EncodeToString(aead.Seal(nil, nil, packed.Bytes(), nil)), nil
+	return base64.RawURLEncoding.EncodeToString(aead.Seal(nil, nil, packed.Bytes(), nil)), nil //nolint:gosec // the cipher generates its own random nonce
 }
 
 // openState decodes the submitted field "state" into state, which has the type that sealState was given.
