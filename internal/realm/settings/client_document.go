@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/google/uuid"
@@ -58,19 +57,21 @@ func InspectStoredClient(id string, stored json.RawMessage) (*realm.Client, []In
 	return &b.Client, ineffective, err
 }
 
-// defaultClientAttributes returns the attributes of a client with default settings. They are shared,
+// defaultClientAttributes holds the attributes of a client with default settings. They are shared,
 // because building them takes longer than decoding a client, so nothing may be decoded into them.
-var defaultClientAttributes = sync.OnceValue(func() []attribute { return clientAttributes(newClientBuilder("")) }) //nolint:gochecknoglobals // read-only
+var defaultClientAttributes = clientAttributes(newClientBuilder("")) //nolint:gochecknoglobals // read-only
 
 // clientAttributePaths maps the lowercase names of a client's groups and attributes to their paths.
-var clientAttributePaths = sync.OnceValue(func() map[string]string { //nolint:gochecknoglobals // read-only
+var clientAttributePaths = indexAttributePaths(defaultClientAttributes) //nolint:gochecknoglobals // read-only
+
+func indexAttributePaths(attributes []attribute) map[string]string {
 	paths := map[string]string{}
-	for _, a := range defaultClientAttributes() {
+	for _, a := range attributes {
 		paths[strings.ToLower(a.group)] = a.group
 		paths[strings.ToLower(a.name)] = a.path()
 	}
 	return paths
-})
+}
 
 func (b *clientBuilder) document(raw json.RawMessage) document {
 	return document{clientDocument, "", raw, clientAttributes(b)}
@@ -175,7 +176,7 @@ func parseClientGroups(body json.RawMessage) (map[string]map[string]json.RawMess
 	}
 	groups := map[string]map[string]json.RawMessage{groupClientCore: {}}
 	for _, name := range slices.Sorted(maps.Keys(top)) {
-		if canonical, ok := clientAttributePaths()[strings.ToLower(name)]; ok && canonical != name {
+		if canonical, ok := clientAttributePaths[strings.ToLower(name)]; ok && canonical != name {
 			return nil, settingErr(name, fmt.Errorf("wrong position or spelling: write it as %s", canonical))
 		}
 		fields, err := amjson.Object(top[name])

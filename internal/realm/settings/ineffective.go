@@ -50,7 +50,7 @@ func IneffectiveInClient(body json.RawMessage) []Ineffective {
 	if err != nil {
 		return nil
 	}
-	found := document{clientDocument, "", plain, defaultClientAttributes()}.ineffective()
+	found := document{clientDocument, "", plain, defaultClientAttributes}.ineffective()
 	grantTypes, _ := amjson.Strings(groups[groupClientAdvanced]["grantTypes"]) // an invalid list counts as absent
 	for _, grantType := range grantTypes {
 		if !slices.Contains([]string{"", "authorization_code", "refresh_token", "client_credentials", realm.GrantTypeDeviceCode}, grantType) {
