@@ -6,7 +6,7 @@ func cmdRules() importRules {
 		"actors", "actors/*", "actors/script/*", "cluster", "cluster/*", "cts", "cts/*",
 		"http/wire", "http/changelog", "http/logbook", "http/clientstatus", "http/api", "http/api/*", "http/forwardauth", "http/oauth2", "http/oauth2/dynamic", "http/page", "http/console", "http/console/ui", "http/outbound", "http/server",
 		"cmd/internal/config", "cmd/internal/secret", "cmd/internal/textfile", "cmd/internal/realmdir", "cmd/internal/builtin", "cmd/internal/daemon/*",
-		"internal/filter", "internal/mail", "internal/mail/smtp", "internal/realm", "internal/realm/settings", "internal/users/*",
+		"internal/filter", "internal/mail", "internal/mail/smtp", "internal/shellword", "internal/realm", "internal/realm/settings", "internal/users/*",
 	}
 	return importRules{
 		imports: map[string][]string{
@@ -39,7 +39,7 @@ func cmdRules() importRules {
 			"cmd/internal/shortform":           {"internal/amjson", "cmd/internal/textfile", "actors/node", "actors/nodes", "internal/realm", "actors/script", "actors/tree"},
 			"cmd/internal/builtin":             {"cmd/internal/shortform", "cmd/internal/textfile", "actors/tree"},
 			"cmd/internal/builtin/builtintest": {"cmd/internal/builtin", "actors/tree"},
-			"cmd/internal/realmdir":            {"internal/textencoding", "cmd/internal/shortform", "cmd/internal/textfile", "http/client", "actors/node", "actors/nodes", "actors/tree", "internal/realm", "internal/realm/settings"},
+			"cmd/internal/realmdir":            {"internal/textencoding", "internal/amjson", "cmd/internal/shortform", "cmd/internal/textfile", "http/client", "actors/node", "actors/nodes", "actors/tree", "internal/realm", "internal/realm/settings"},
 			"cmd/internal/e2e/attacker":        {},
 			"cmd/internal/e2e/sim":             {},
 			"cmd/internal/e2e": {
