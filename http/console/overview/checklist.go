@@ -5,6 +5,7 @@ import (
 
 	"sojourn/http/console/ui"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
 )
 
 // checklist is the view model of the steps that set up a new installation.
@@ -51,7 +52,7 @@ func newChecklist(r *ui.Request, setup wire.Setup) *checklist {
 		{
 			Title: "Require MFA for administrators", IsDone: setup.AdministratorMFA, Setting: "sojourn mfa require --role administrator",
 			Help:   "Administrators then set up a second factor the next time they sign in.",
-			Action: ui.Link{Text: "Open the MFA policy", URL: r.URL("/settings", "q", "mfa.role")},
+			Action: ui.Link{Text: "Open the MFA policy", URL: r.URL("/settings/edit", "service", realm.DocumentSojourn, "name", "mfa.role")},
 		},
 		{
 			Title: "Add the first application", IsDone: setup.Application, Setting: "sojourn clients add ID --redirect URL",
