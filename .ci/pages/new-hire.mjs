@@ -7,7 +7,8 @@
 // one that the administrator sets later. The script prints the name of each action that it needs from
 // the administrator, and waits for a line of input.
 import { createInterface } from 'node:readline';
-import { codeOf, live, must } from './people.mjs';
+import { live, must } from './people.mjs';
+import { totpCode } from './totp.mjs';
 
 const [base, app, firstPassword, resetPassword] = process.argv.slice(2);
 const ownPassword = 'Chosen-Horse-8';
@@ -71,13 +72,13 @@ await live(base, async (_, { page, context, press, types, opens }) => {
   await types(ownPassword);
   const secret = new URL(await page.getAttribute('main a[href^="otpauth:"]', 'href')).searchParams.get('secret');
   if (await page.locator('[autocomplete=one-time-code]').count() === 0) await page.click('button.first');
-  await types(codeOf(secret));
+  await types(totpCode(secret));
   await page.waitForSelector('.codes');
   await page.click('button.first');
   await reachApp();
   const enterCode = async () => {
     await page.waitForSelector('[autocomplete=one-time-code]');
-    await types(codeOf(secret));
+    await types(totpCode(secret));
   };
 
   await start('AddPasskey');

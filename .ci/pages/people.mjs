@@ -1,5 +1,4 @@
 // People with browsers: with a click, by keyboard alone, on a phone, and without script.
-import { createHmac } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { chromium } from 'playwright-core';
@@ -7,18 +6,6 @@ import { chromium } from 'playwright-core';
 const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core'), 'utf8');
 const faults = [];
 export const must = (ok, what) => { if (!ok) throw new Error(what); };
-
-// What an authenticator app shows. Each code is good once: the app shows the next one early.
-const steps = {};
-export const codeOf = (secret) => {
-  const bits = [...secret].map((c) => 'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567'.indexOf(c).toString(2).padStart(5, '0')).join('');
-  const key = Buffer.from(bits.match(/.{8}/g).map((byte) => parseInt(byte, 2)));
-  steps[secret] = Math.max(Math.floor(Date.now() / 30000), (steps[secret] || 0) + 1);
-  const counter = Buffer.alloc(8);
-  counter.writeBigUInt64BE(BigInt(steps[secret]));
-  const sum = createHmac('sha1', key).update(counter).digest();
-  return String((sum.readUInt32BE(sum[19] & 15) & 0x7fffffff) % 1e6).padStart(6, '0');
-};
 
 const ways = {
   click: {},

@@ -5,7 +5,8 @@
 //                                    each line of the input is a mail: to, link, text
 import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
-import { codeOf, live, must } from './people.mjs';
+import { live, must } from './people.mjs';
+import { totpCode } from './totp.mjs';
 
 const [base, app, only] = process.argv.slice(2);
 
@@ -97,7 +98,7 @@ const life = async (way, { page, context, sees, press, types, opens }) => {
   await sees('Set up your authenticator app');
   await types('000000');
   await page.waitForSelector('main:has([role=alert]) svg.qr');
-  await types(codeOf(secret));
+  await types(totpCode(secret));
   await sees('Your recovery codes');
   const codes = (await page.innerText('.codes')).trim().split(/\s+/);
   const download = page.waitForEvent('download');
@@ -121,7 +122,7 @@ const life = async (way, { page, context, sees, press, types, opens }) => {
   await opens('/XUI/?service=AuthenticatorApp');
   await types(name, second);
   await page.waitForSelector('[autocomplete=one-time-code]');
-  await types(codeOf(secret));
+  await types(totpCode(secret));
   await isIn();
   await signOut();
   await opens('/XUI/?service=AuthenticatorApp');

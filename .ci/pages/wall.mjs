@@ -114,7 +114,7 @@ for (const [look, options] of Object.entries(looks)) {
   await page.evaluate(() => { window.seen = []; new MutationObserver(() => window.seen.push(document.documentElement.className)).observe(document.documentElement, { attributes: true }); });
   await page.clock.fastForward(8 * 3600 * 1000); // it sleeps
   await page.clock.runFor(2000);
-  await page.waitForFunction(() => window.seen.includes('stale') && !document.documentElement.classList.contains('stale'));
+  await page.waitForFunction(() => window.seen.some((classes) => classes.includes('stale')) && !document.documentElement.classList.contains('stale'));
   await page.context().clearCookies();
   await page.clock.runFor(6000);
   await page.waitForSelector('#stale:has-text("Signed out since") a:visible');

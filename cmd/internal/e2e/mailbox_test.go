@@ -19,7 +19,7 @@ type mailbox struct {
 	links map[string][]string
 }
 
-var suspendedIDPattern = regexp.MustCompile(`suspendedId=([\w-]+)`)
+var linkPattern = regexp.MustCompile(`http\S*suspendedId=[\w-]+\S*`)
 
 func openMailbox(t *testing.T) *mailbox {
 	t.Helper()
@@ -50,10 +50,10 @@ func (m *mailbox) storeLink(raw string) error {
 		return err
 	}
 	body, err := io.ReadAll(quotedprintable.NewReader(message.Body))
-	if match := suspendedIDPattern.FindSubmatch(body); match != nil {
+	if match := linkPattern.Find(body); match != nil {
 		m.mu.Lock()
 		defer m.mu.Unlock()
-		m.links[to.Address] = append(m.links[to.Address], string(match[1]))
+		m.links[to.Address] = append(m.links[to.Address], string(match))
 	}
 	return err
 }
@@ -61,13 +61,19 @@ func (m *mailbox) storeLink(raw string) error {
 // takeLink waits for the next link to an email address, and returns its suspendedId.
 func (m *mailbox) takeLink(t *testing.T, address string) (id string) {
 	t.Helper()
+	return regexp.MustCompile(`suspendedId=([\w-]+)`).FindStringSubmatch(m.takeURL(t, address))[1]
+}
+
+// takeURL waits for the next link to an email address.
+func (m *mailbox) takeURL(t *testing.T, address string) (link string) {
+	t.Helper()
 	eventually(t, readyLimit, "a link is sent to "+address, func() bool {
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		if links := m.links[address]; len(links) > 0 {
-			id, m.links[address] = links[0], links[1:]
+			link, m.links[address] = links[0], links[1:]
 		}
-		return id != ""
+		return link != ""
 	})
-	return id
+	return link
 }

@@ -40,10 +40,10 @@ type testCluster struct {
 func startTestCluster(t *testing.T, binary string, size int, flags ...string) *testCluster {
 	t.Helper()
 	c := &testCluster{mailbox: openMailbox(t), gateway: startPushGateway(t), home: newPlaceOf(t, t.TempDir(), binary)}
-	c.flags = slices.Concat(flags, c.mailbox.server.settings(), []string{
+	c.flags = slices.Concat(c.mailbox.server.settings(), []string{
 		"--set", "http.publicURL=" + publicURL, "--set", "webhooks.hosts=127.0.0.1", "--set", "scripts.hosts=127.0.0.1",
 		"--set", "argon2.keepImported=true", "--set", unhurried,
-	})
+	}, flags)
 	c.members = []*member{c.home.start(t, append([]string{"--cluster", "127.0.0.1:0"}, c.flags...)...)}
 	for i := 1; i < size; i++ {
 		c.members = append(c.members, another(t, c.members[0], fmt.Sprint("member", i), c.flags...))

@@ -41,7 +41,7 @@ func NewBrowser(t testing.TB, handler http.Handler, token string) *Browser {
 		t.Fatal(err)
 	}
 	if token != "" {
-		jar.SetCookies(&url.URL{Scheme: "http", Host: "login.example.com"}, []*http.Cookie{{Name: "iPlanetDirectoryPro", Value: token}})
+		jar.SetCookies(&url.URL{Scheme: "http", Host: "login.example.com"}, []*http.Cookie{{Name: "iPlanetDirectoryPro", Value: token}}) //nolint:gosec // a request cookie has no attributes
 	}
 	return &Browser{Header: http.Header{"Sec-Fetch-Site": {"same-origin"}}, t: t, handler: handler, cookies: jar}
 }
@@ -122,24 +122,56 @@ func (p Page) Expect(status int, texts ...string) Page {
 // that the page shows, including hidden ones, after changes have replaced some of them.
 func (p Page) Submit(label string, changes url.Values) Page {
 	p.browser.t.Helper()
-	document, err := nethtml.Parse(strings.NewReader(p.HTML))
-	if err != nil {
-		p.browser.t.Fatal(err)
-	}
-	for button := range document.Descendants() {
-		if !isElement(button, "button") || strings.Join(strings.Fields(textOf(button)), " ") != label {
-			continue
-		}
-		for form := range button.Ancestors() {
-			if isElement(form, "form") {
-				fields := formValues(form, button)
-				maps.Copy(fields, changes)
-				return p.browser.Post(attributeOr(button, "formaction", attributeOr(form, "action", p.Path)), fields)
-			}
+	for _, form := range p.Forms() {
+		if form.Button == label {
+			maps.Copy(form.Fields, changes)
+			return p.browser.Post(form.Action, form.Fields)
 		}
 	}
 	p.browser.t.Fatalf("%s has no form with the button %q: %s", p.Path, label, p.Text())
 	return Page{}
+}
+
+// Form is what a browser sends when a button of a POST form is pressed.
+type Form struct {
+	Button, Action string
+	Fields         url.Values
+	// TextFields names the fields into which a user can type.
+	TextFields []string
+}
+
+// Forms returns one Form for each button of the page's POST forms.
+func (p Page) Forms() (forms []Form) {
+	for button := range p.Document().Descendants() {
+		for form := range button.Ancestors() {
+			if isElement(button, "button") && isElement(form, "form") && attributeOr(form, "method", "get") == "post" {
+				forms = append(forms, Form{
+					Button: strings.Join(strings.Fields(textOf(button)), " "), Action: attributeOr(button, "formaction", attributeOr(form, "action", p.Path)),
+					Fields: formValues(form, button), TextFields: textFields(form),
+				})
+			}
+		}
+	}
+	return forms
+}
+
+// Document returns the page as a browser parses it.
+func (p Page) Document() *nethtml.Node {
+	document, err := nethtml.Parse(strings.NewReader(p.HTML))
+	if err != nil {
+		p.browser.t.Fatal(err)
+	}
+	return document
+}
+
+func textFields(form *nethtml.Node) (names []string) {
+	for control := range form.Descendants() {
+		kind := attributeOr(control, "type", "text")
+		if isElement(control, "textarea") || isElement(control, "input") && (kind == "text" || kind == "url" || kind == "email") {
+			names = append(names, attributeOr(control, "name", ""))
+		}
+	}
+	return names
 }
 
 // formValues returns the fields that a browser sends when button submits form.

@@ -1,0 +1,125 @@
+// Plays the first administrator of a new cluster, who uses only the admin console, and the first user
+// (cmd/internal/e2e, TestConsoleTour).
+//
+//   node console-tour.mjs BASE PASSWORD APP mouse|keyboard
+//
+// APP is the URL at which the test starts the application. The script prints each request to the test
+// on a line that starts with "?", and reads the reply from a line of input.
+import { createInterface } from 'node:readline';
+import { openConsole } from './console-browser.mjs';
+import { totpCode } from './totp.mjs';
+
+const [base, password, app, inputDevice] = process.argv.slice(2);
+const replies = createInterface({ input: process.stdin })[Symbol.asyncIterator]();
+const askTest = async (request) => {
+  console.log(`? ${request}`);
+  return (await replies.next()).value;
+};
+
+// operate returns the actions of a person who uses page with the mouse, or with only the keyboard.
+const operate = (page) => {
+  const activate = async (control, key) => {
+    if (inputDevice === 'mouse') return control.click();
+    await control.waitFor();
+    for (let tabs = 0; !await control.evaluate((element) => element === document.activeElement); tabs++) {
+      if (tabs === 100) throw new Error(`the Tab key does not lead to ${control}`);
+      await page.keyboard.press('Tab');
+    }
+    return key && page.keyboard.press(key);
+  };
+  const typeInto = async (control, text) => {
+    await activate(control);
+    await page.keyboard.press('Control+A');
+    await page.keyboard.type(text);
+  };
+  const follow = (control) => Promise.all([page.waitForEvent('load'), activate(control.first(), 'Enter')]);
+  return {
+    typeInto,
+    follow,
+    type: (label, text) => typeInto(page.getByLabel(label, { exact: true }), text),
+    select: (label) => activate(page.getByLabel(label, { exact: true }), 'Space'),
+    openMenu: (name) => activate(page.locator(`summary:text-is("${name}")`), 'Enter'),
+    openTab: (name) => follow(page.getByRole('navigation', { name: 'Console' }).getByRole('link', { name, exact: true })),
+    press: (name) => follow(page.getByRole('main').getByRole('button', { name }).or(page.getByRole('main').getByRole('link', { name }))),
+  };
+};
+
+const session = await openConsole(base, password, `tour-${inputDevice}`);
+await session.run(async ({ page, newPage, expect }) => {
+  const admin = operate(page);
+  await admin.openTab('Branding');
+  await admin.type('Name', 'Example Corp');
+  await admin.type('Color', '#8a1c4a');
+  await admin.press('Save changes');
+
+  await admin.openTab('Groups');
+  await admin.press('Add group');
+  await admin.type('Name', 'engineers');
+  await admin.press('Add group');
+
+  if (inputDevice === 'mouse') await askTest('kill the leader');
+  await admin.openTab('Users');
+  await admin.press('Invite user');
+  await admin.type('User name', 'ann');
+  await admin.type('Email address', 'ann@example.com');
+  await admin.select('engineers');
+  await admin.press('Invite user');
+
+  await admin.openTab('Applications');
+  await admin.press('Add an application');
+  await admin.press('Web application');
+  await admin.type('Client ID', 'wiki');
+  await admin.type('Name', 'Wiki');
+  await admin.type('Redirect URIs', `${app}/callback`);
+  await admin.type('Back-channel logout URI', `${app}/backchannel-logout`);
+  await admin.select('engineers');
+  await admin.select('Require MFA');
+  await admin.press('Add application');
+  await askTest(`start the application with secret ${await page.innerText('output')}`);
+
+  const userPage = await newPage();
+  const user = operate(userPage);
+  const submit = () => user.follow(userPage.locator('button.first'));
+  await userPage.goto(await askTest('read the invitation'));
+  expect('the login pages show the brand', (await userPage.innerText('body')).includes('Example Corp'));
+  const newPassword = userPage.locator('[autocomplete=new-password]');
+  if (!await newPassword.count()) await submit(); // a link is confirmed first, so that a mail scanner does not use it
+  for (const field of await newPassword.all()) await user.typeInto(field, 'Chosen-Horse-8');
+  await submit();
+
+  await userPage.goto(app); // the application requires MFA, so the user has to enroll
+  while (!await userPage.locator('[autocomplete=one-time-code]').count()) {
+    for (const field of await userPage.locator('[type=password]').all()) await user.typeInto(field, 'Chosen-Horse-8');
+    await submit();
+  }
+  const secret = new URL(await userPage.getAttribute('main a[href^="otpauth:"]', 'href')).searchParams.get('secret');
+  await user.typeInto(userPage.locator('[autocomplete=one-time-code]'), totpCode(secret));
+  await submit();
+  await userPage.waitForSelector('.codes');
+  await submit();
+  await userPage.getByText('Hello, ann').waitFor();
+
+  const outsiderPage = await page.context().newPage();
+  await outsiderPage.goto(app);
+  expect('a user outside the group does not get in', !(await outsiderPage.innerText('body')).includes('Hello'));
+  await outsiderPage.close();
+
+  if (inputDevice === 'keyboard') await askTest('kill the leader');
+  await admin.openTab('Users');
+  await admin.follow(page.getByRole('main').getByRole('link', { name: 'ann', exact: true }));
+  await admin.openMenu('More');
+  await admin.press('Disable');
+  await admin.press('Disable user');
+  await page.getByRole('heading', { name: 'ann cannot sign in' }).waitFor();
+
+  // The application has a cookie of its own, and learns of the change by back-channel logout.
+  for (let attempt = 0; (await userPage.request.get(app, { maxRedirects: 0 })).ok(); attempt++) {
+    if (attempt === 600) throw new Error('the application still has the session');
+    await userPage.waitForTimeout(200);
+  }
+  await userPage.goto(app);
+  await userPage.waitForSelector('#IDToken1');
+
+  await admin.openTab('Cluster');
+  await page.getByRole('heading', { name: 'The cluster tolerates no more failures' }).waitFor();
+});
