@@ -21,6 +21,7 @@ func actorsRules() importRules {
 			"actors/idp":                 {"internal/mail", "actors/node", "internal/realm", "actors/script"},
 			"actors/nodes":               {"actors/transaction", "actors/account", "actors/callback", "actors/script", "internal/realm", "internal/mail", "internal/users/factor", "internal/users/passkey", "actors/tree", "actors/node", "internal/users/identity", "cts/session", "internal/filter"},
 			"actors/journey":             {"internal/codec", "actors/account", "actors/callback", "actors/tree", "actors/node", "internal/users/identity", "internal/realm", "cts/session"},
+			"actors/analysis":            {"actors/node", "actors/tree", "internal/users/factor", "internal/users/identity"},
 			"actors/catalog":             {"actors/journey", "actors/node", "internal/realm", "actors/script", "internal/realm/settings", "actors/tree"},
 			"actors/catalog/catalogtest": {"internal/realm"},
 			"actors/effect":              append(pureCore(), "actors/script", "internal/users/factor", "actors/internal/record", "cts/session", "cts/token", "cts/clientside", "internal/actorsystem"),
@@ -41,6 +42,7 @@ func actorsRules() importRules {
 			"actors/node",
 			"actors/nodes",
 			"actors/journey",
+			"actors/analysis",
 		},
 		libraries: map[string][]string{
 			"github.com/asynkron/protoactor-go": {"actors"},

@@ -1,0 +1,86 @@
+// Package analysis finds the paths on which a journey succeeds without verifying a credential, or
+// with fewer credentials than an earlier version required. It reads only journey definitions.
+//
+//   - state.go models what a login has established about its user.
+//   - rules.go specifies how each node outcome changes that state. The transcripts of package nodes
+//     test these rules against what every node type reports to the engine.
+//   - graph.go resolves pages, inner journeys and outcomes.
+//   - search.go finds a shortest path to each state in which a login can succeed.
+//   - baseline.go computes what the earlier version required.
+//
+// The result describes the journey as written. It ignores the step-up authentication that the
+// engine may add, because that depends on the realm's settings.
+package analysis
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"sojourn/actors/node"
+	"sojourn/actors/tree"
+)
+
+// Analyze returns the findings for the named journey in set, which also holds its inner journeys.
+// If earlier is not nil and has a journey of that name, the two versions are compared. An
+// inner-only journey has no findings, because it is analyzed as a part of its callers.
+//
+// A journey with a loop has infinitely many paths, so one finding stands for all paths of its kind
+// that end with the same decision, which is an outcome of a node that has several.
+func Analyze(set, earlier *tree.Set, name string, types *node.Registry) []Finding {
+	current := buildGraph(set, name, types)
+	if current == nil {
+		return nil
+	}
+	baselines := computeBaselines(buildGraph(earlier, name, types))
+	type group struct {
+		kind     Kind
+		decision *edge
+	}
+	worst := map[group]Finding{}
+	for _, s := range allSituations() {
+		for _, end := range findSuccesses(current, s, baselines.countLimit()) {
+			finding, found := classify(end.state, baselines)
+			if !found {
+				continue
+			}
+			finding.Path, finding.Decider, finding.Truncated = end.trace()
+			key := group{finding.Kind, end.decision}
+			if other, exists := worst[key]; !exists || compareFindings(finding, other) < 0 {
+				worst[key] = finding
+			}
+		}
+	}
+	return slices.SortedFunc(maps.Values(worst), compareFindings)
+}
+
+// classify returns the finding, without a path, for a login that succeeds in state s. It returns
+// false if the login has verified enough credentials.
+func classify(s state, earlier baselines) (Finding, bool) {
+	switch {
+	case s.user == nobody:
+		return Finding{Kind: SessionOnly}, true
+	case s.verified == 0:
+		return Finding{Kind: NoCredential, Unknown: s.isUncertain()}, true
+	}
+	before, unknown, fewer := earlier.compare(s)
+	return Finding{Kind: FewerCredentials, Unknown: unknown, Verified: s.verified, Before: before}, fewer
+}
+
+// compareFindings orders findings by severity, and then by the length of their paths.
+func compareFindings(a, b Finding) int {
+	if a.Unknown != b.Unknown {
+		if b.Unknown {
+			return -1
+		}
+		return 1
+	}
+	return cmp.Or(
+		cmp.Compare(a.Verified.Count(), b.Verified.Count()),
+		cmp.Compare(len(a.Path), len(b.Path)),
+		cmp.Compare(a.Kind, b.Kind),
+		slices.CompareFunc(a.Path, b.Path, func(a, b Step) int {
+			return cmp.Or(cmp.Compare(a.Journey, b.Journey), cmp.Compare(a.Name, b.Name), cmp.Compare(a.Node, b.Node), cmp.Compare(a.Outcome, b.Outcome))
+		}),
+	)
+}

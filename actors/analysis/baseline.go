@@ -1,0 +1,96 @@
+package analysis
+
+// pathClass groups the paths whose credentials are compared with each other. A registration is
+// compared only with registrations, so that it does not hide a weaker login of existing users.
+type pathClass struct{ created, uncertain bool }
+
+// baseline holds the fewest credentials with which a journey succeeds, for each class of paths.
+type baseline map[pathClass]int
+
+// record lowers the baseline of a class to count.
+func (b baseline) record(class pathClass, count int) {
+	if known, exists := b[class]; !exists || count < known {
+		b[class] = count
+	}
+}
+
+// baselines holds what the earlier version of a journey required in each situation. It is empty if
+// there is no earlier version.
+type baselines map[situation]baseline
+
+// computeBaselines returns the baselines of g, which may be nil.
+func computeBaselines(g *graph) baselines {
+	all := baselines{}
+	if g == nil {
+		return all
+	}
+	for _, s := range allSituations() {
+		all[s] = computeBaseline(g, s)
+	}
+	return all
+}
+
+// computeBaseline returns the baseline of g in one situation. It raises the search's limit only
+// until every class has a path below it, because larger sets of credentials make the search slower.
+func computeBaseline(g *graph, s situation) baseline {
+	for limit := 2; ; limit++ {
+		b, exact := baseline{}, true
+		for _, end := range findSuccesses(g, s, limit) {
+			b.record(pathClass{end.state.created, end.state.isUncertain()}, end.state.verified.Count())
+		}
+		for _, count := range b {
+			exact = exact && count < limit
+		}
+		if exact {
+			return b
+		}
+	}
+}
+
+// countLimit returns the lowest number of credentials that can never cause a finding.
+func (all baselines) countLimit() int {
+	limit := 1
+	for _, b := range all {
+		for class, count := range b {
+			if class.uncertain {
+				count++
+			}
+			limit = max(limit, count)
+		}
+	}
+	return limit
+}
+
+// baselineFor returns the baseline for a login that succeeds in state s. If the earlier version had
+// no such path in that situation, it returns the lowest baseline of all situations.
+func (all baselines) baselineFor(s state) baseline {
+	for class := range all[s.situation] {
+		if class.created == s.created {
+			return all[s.situation]
+		}
+	}
+	lowest := baseline{}
+	for _, b := range all {
+		for class, count := range b {
+			lowest.record(class, count)
+		}
+	}
+	return lowest
+}
+
+// compare reports whether a login that succeeds in state s has, or may have, verified fewer
+// credentials than the earlier version required, and how many that were.
+func (all baselines) compare(s state) (before int, unknown, fewer bool) {
+	b, count := all.baselineFor(s), s.verified.Count()
+	certain, hasCertain := b[pathClass{s.created, false}]
+	uncertain, hasUncertain := b[pathClass{s.created, true}]
+	switch {
+	case !hasUncertain, hasCertain && !s.isUncertain():
+		return certain, s.isUncertain(), count < certain
+	case !s.isUncertain(): // a script that the path no longer passes may have verified a credential
+		return uncertain, count == uncertain, count <= uncertain
+	case hasCertain:
+		uncertain = min(uncertain, certain)
+	}
+	return uncertain, true, count < uncertain
+}

@@ -1,0 +1,90 @@
+package analysis
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"sojourn/actors/tree"
+)
+
+// Kind is the machine-readable code of a Finding.
+type Kind string
+
+// Kinds of findings.
+const (
+	// NoCredential is a path that verifies no credential of the user whom it logs in.
+	NoCredential Kind = "no-credential"
+	// SessionOnly is a path that neither names a user nor verifies a credential. The engine then
+	// uses the user of the request's session, and fails a login that has no session.
+	SessionOnly Kind = "session-only"
+	// FewerCredentials is a path that verifies fewer credentials than the earlier version required
+	// of the same user.
+	FewerCredentials Kind = "fewer-credentials"
+)
+
+// Finding reports a path to success that verifies too few credentials.
+type Finding struct {
+	Kind Kind
+	// Unknown is true if the result depends on a node that the analysis cannot see into: a script,
+	// an external service, an unknown node type or a missing inner journey.
+	Unknown bool
+	// Decider is the step at such a node. It is nil if the path has none.
+	Decider *Step
+	// Verified holds the credentials that the path verifies, and Before is how many the earlier
+	// version required. Both are set only for FewerCredentials.
+	Verified Credentials
+	Before   int
+	// Path is a shortest example. The steps of an inner journey precede the step of the node that
+	// calls it. Truncated is true if the path is so long that its beginning is omitted.
+	Path      []Step
+	Truncated bool
+}
+
+// Step is a node on a path, and the outcome that the path takes there.
+type Step struct {
+	Journey string       `json:"journey"`
+	Node    tree.NodeID  `json:"node"`
+	Name    string       `json:"name"`
+	Outcome tree.Outcome `json:"outcome"`
+}
+
+// label returns the node's quoted name, which is safe to print on a terminal.
+func (s Step) label() string { return fmt.Sprintf("%q", cmp.Or(s.Name, string(s.Node))) }
+
+// Summary describes the finding in one sentence, without its path.
+func (f Finding) Summary() string {
+	text := "a path to success verifies no credential"
+	switch {
+	case f.Kind == SessionOnly:
+		text += ", and succeeds only for users who already have a session"
+	case f.Kind == FewerCredentials && f.Before == f.Verified.Count():
+		return fmt.Sprintf("a path to success verifies only %s, and it is unknown whether a script or other node of the earlier version verified more", f.Verified)
+	case f.Kind == FewerCredentials:
+		text = fmt.Sprintf("a path to success verifies only %s, but the earlier version required %d credentials", f.Verified, f.Before)
+	}
+	switch {
+	case !f.Unknown:
+		return text
+	case f.Decider == nil: // the node is in the omitted part of the path
+		return text + "; the result is unknown"
+	}
+	return fmt.Sprintf("%s; the result is unknown, because it depends on node %s", text, f.Decider.label())
+}
+
+// FormatPath returns the example path as one line. Nodes that are not in the named journey are
+// prefixed with the name of their inner journey.
+func (f Finding) FormatPath(journey string) string {
+	var parts []string
+	if f.Truncated {
+		parts = append(parts, "...")
+	}
+	for _, step := range f.Path {
+		part := step.label()
+		if step.Journey != journey {
+			part = fmt.Sprintf("%q/%s", step.Journey, part)
+		}
+		parts = append(parts, fmt.Sprintf("%s (%s)", part, step.Outcome))
+	}
+	return strings.Join(append(parts, "success"), " > ")
+}
