@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,10 +18,10 @@ import (
 func newJourneysCommand(env command.Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "journeys", Short: "Manage journeys (authentication flows)"}
 	member := command.AddRealmFlags(env, cmd)
-	return command.Group(cmd, newJourneysCheckCommand(env), newJourneysTestCommand(env, member), newJourneysAddCommand(env, member), newJourneysUpdateCommand(env, member), newJourneysListCommand(env, member), newJourneysImportCommand(env, member), newJourneysExportCommand(env, member), newJourneysDeleteCommand(env, member))
+	return command.Group(cmd, newJourneysCheckCommand(env, member), newJourneysTestCommand(env, member), newJourneysAddCommand(env, member), newJourneysUpdateCommand(env, member), newJourneysListCommand(env, member), newJourneysImportCommand(env, member), newJourneysExportCommand(env, member), newJourneysDeleteCommand(env, member))
 }
 
-func newJourneysCheckCommand(env command.Env) *cobra.Command {
+func newJourneysCheckCommand(env command.Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "check FILE [NAME...]", Short: "Validate journeys without a server",
 		Long: `Validate the journeys in FILE ("-" for standard input) without a server. If you pass journey
@@ -31,23 +32,45 @@ journeys, invalid attributes and scripts that cannot run. The output ends with o
 journey that says whether Sojourn can run that journey. Errors make the exit code 1;
 warnings do not.
 
+The command also reports paths to success that verify no credential, each with an example,
+on standard error. With --compare or --compare-server, it reports paths that verify fewer
+credentials than before. Where a script decides, the result is "unknown". These findings
+change the exit code only with --fail-on.
+
 FILE is a journey file in YAML, or an export from frodo, a command-line tool for PingAM.
 FILE can also be a directory exported by one of the PingAM tools frodo, fr-config-manager
 and Amster. A directory with PingAM's file-based configuration works too. If an exported
 directory contains several realms, select one with --realm.`,
 		Args: command.RequireArgs("FILE", "NAME..."),
 	}
-	asJSON := command.JSONFlag(cmd)
+	asJSON, flags := command.JSONFlag(cmd), addCredentialFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if err := flags.validate(args[0]); err != nil {
+			return err
+		}
 		export, err := readJourneys(cmd, env, args[0], args[1:]...)
 		if err != nil {
 			return err
 		}
+		earlier, err := flags.readEarlier(cmd, env, member)
+		if err != nil {
+			return err
+		}
 		reports, _, err := validateAndReportJourneys(cmd.Context(), env, &tree.Set{}, export, nil, *asJSON)
-		for _, j := range reports {
-			if !*asJSON {
-				fmt.Fprintf(env.Stdout, "journey %q %s\n", j.Journey, command.Printable(j.Support.String()))
+		if reports == nil {
+			return err
+		}
+		findings := analyzeCredentials(earlier, export)
+		err = cmp.Or(err, findings.check(flags.failOn))
+		if *asJSON {
+			for i := range reports {
+				reports[i].Credentials = findings[reports[i].Journey]
 			}
+			return errors.Join(command.WriteJSON(env.Stdout, reports), err)
+		}
+		findings.write(env.Stderr)
+		for _, j := range reports {
+			fmt.Fprintf(env.Stdout, "journey %q %s\n", j.Journey, command.Printable(j.Support.String()))
 		}
 		return err
 	}
@@ -101,6 +124,8 @@ type journeyReport struct {
 	Nodes    int              `json:"nodes"`
 	Problems []journeyProblem `json:"problems"`
 	Support  journeySupport   `json:"support"`
+	// Credentials lists the paths to success that verify too few credentials.
+	Credentials []credentialFinding `json:"credentials,omitempty"`
 }
 
 type journeyProblem struct {
@@ -114,10 +139,10 @@ type journeyProblem struct {
 var errInvalidJourneys = errors.New("the journeys have errors")
 
 // validateAndReportJourneys checks whether the journeys in export would work if they were imported
-// into a realm, and prints the problems. The parameters stored and resources describe that realm:
-// its journeys, and its scripts and email templates (nil if unknown). It returns one report per
-// journey and the journeys that have no errors. If any journey has an error, it also returns
-// errInvalidJourneys.
+// into a realm, and prints the problems unless asJSON is true. The parameters stored and resources
+// describe that realm: its journeys, and its scripts and email templates (nil if unknown). It
+// returns one report per journey and the journeys that have no errors. If any journey has an error,
+// it also returns errInvalidJourneys.
 func validateAndReportJourneys(ctx context.Context, env command.Env, stored *tree.Set, export tree.Export, resources *realmResources, asJSON bool) (results []journeyReport, valid []tree.Journey, err error) {
 	results = []journeyReport{}
 	scriptErrs, err := validateExportScripts(ctx, export, resources)
@@ -157,9 +182,6 @@ func validateAndReportJourneys(ctx context.Context, env command.Env, stored *tre
 	valid = tree.ValidJourneys(reports)
 	if len(valid) < len(results) {
 		err = errInvalidJourneys
-	}
-	if asJSON {
-		err = errors.Join(command.WriteJSON(env.Stdout, results), err)
 	}
 	return results, valid, err
 }

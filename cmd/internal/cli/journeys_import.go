@@ -30,6 +30,9 @@ or not at all. A journey with errors is skipped and makes the exit code 1. With 
 journey with errors is imported anyway, unless it cannot be parsed. Logins in progress
 continue with the version of the journey that they started with.
 
+The import warns about paths to success that verify no credential, or fewer credentials than
+the stored journey. These warnings do not stop the import.
+
 If FILE omits a node's secret, such as an LDAP bind password, the import keeps the stored
 secret. The stored secret is dropped if the imported node connects to a different server.
 
@@ -58,6 +61,7 @@ are imported.`,
 			if err != nil && !errors.Is(err, errInvalidJourneys) {
 				return err
 			}
+			warnAboutCredentials(ctx, env, c, realmPath, export)
 			reportImportedProviders(ctx, env, c, realmPath, valid)
 			return storeJourneys(ctx, env, c, realmPath, export, valid, *force)
 		})

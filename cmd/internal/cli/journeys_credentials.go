@@ -1,0 +1,157 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"sojourn/actors/analysis"
+	"sojourn/actors/nodes"
+	"sojourn/actors/tree"
+	"sojourn/cmd/internal/cli/command"
+	"sojourn/cmd/internal/realmdir"
+	"sojourn/http/client"
+)
+
+// The levels of credential findings, which are also the values of --fail-on.
+const (
+	levelWarning = "warning"
+	levelUnknown = "unknown"
+)
+
+var errTooFewCredentials = errors.New("a path to success verifies too few credentials")
+
+// credentialFinding is a finding of the credential analysis, as "journeys check --json" prints it.
+type credentialFinding struct {
+	// Journey is the journey in which the path starts, which may be a caller of the checked journey.
+	Journey  string          `json:"journey"`
+	Level    string          `json:"level"`
+	Kind     analysis.Kind   `json:"kind"`
+	Text     string          `json:"text"`
+	Verified []string        `json:"verified,omitempty"`
+	Before   int             `json:"before,omitempty"`
+	Path     []analysis.Step `json:"path"`
+
+	formattedPath string
+}
+
+// credentialFindings holds the findings of the journeys in a file, by journey name.
+type credentialFindings map[string][]credentialFinding
+
+// analyzeCredentials analyzes the journeys in export as they would run after being imported over
+// earlier. A journey of earlier that calls a changed journey is analyzed too, and its findings are
+// listed under that inner journey.
+func analyzeCredentials(earlier *tree.Set, export tree.Export) credentialFindings {
+	merged, types, findings := earlier.WithExport(export), nodes.Builtin(), credentialFindings{}
+	analyze := func(name, listedUnder string) {
+		for _, f := range analysis.Analyze(merged, earlier, name, types) {
+			level := levelWarning
+			if f.Unknown {
+				level = levelUnknown
+			}
+			findings[listedUnder] = append(findings[listedUnder], credentialFinding{
+				name, level, f.Kind, f.Summary(), f.Verified.Names(), f.Before, f.Path, f.FormatPath(name),
+			})
+		}
+	}
+	inFile := map[string]bool{}
+	for _, j := range export.Journeys {
+		inFile[j.Tree.Name] = true
+		analyze(j.Tree.Name, j.Tree.Name)
+	}
+	for _, caller := range slices.Sorted(maps.Keys(earlier.Trees)) {
+		called, _ := merged.Dependencies(caller)
+		i := slices.IndexFunc(called.Trees, func(name string) bool { return inFile[name] })
+		if !inFile[caller] && i >= 0 && merged.Version(caller) != earlier.Version(caller) {
+			analyze(caller, called.Trees[i])
+		}
+	}
+	return findings
+}
+
+// write prints each finding with its example path.
+func (all credentialFindings) write(w io.Writer) {
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		for _, f := range all[name] {
+			fmt.Fprintf(w, "%s journey %q: %s\n        path: %s\n", f.Level, f.Journey, f.Text, command.Printable(f.formattedPath))
+		}
+	}
+}
+
+// check returns an error if a finding has at least the level failOn. An empty failOn accepts all.
+func (all credentialFindings) check(failOn string) error {
+	for _, findings := range all {
+		if slices.ContainsFunc(findings, func(f credentialFinding) bool { return failOn == levelUnknown || f.Level == failOn }) {
+			return fmt.Errorf("%w (--fail-on %s): add a node that verifies the user, or connect the path to failure", errTooFewCredentials, failOn)
+		}
+	}
+	return nil
+}
+
+// credentialFlags holds the flags of "journeys check" that control the credential analysis.
+type credentialFlags struct {
+	compareFile   string
+	compareServer bool
+	failOn        string
+}
+
+func addCredentialFlags(cmd *cobra.Command) *credentialFlags {
+	f := &credentialFlags{}
+	cmd.Flags().StringVar(&f.compareFile, "compare", "", "also report paths that verify fewer credentials than in this earlier `file` or directory")
+	cmd.Flags().BoolVar(&f.compareServer, "compare-server", false, "also report paths that verify fewer credentials than the server's journeys")
+	cmd.Flags().StringVar(&f.failOn, "fail-on", "", "exit with code 1 for credential findings of this `level`: warning, or unknown (includes warning)")
+	return f
+}
+
+// validate returns a usage error for an invalid combination of the flags and the checked file.
+func (f *credentialFlags) validate(checkedFile string) error {
+	switch {
+	case f.failOn != "" && f.failOn != levelWarning && f.failOn != levelUnknown:
+		return command.UsageErrorf("--fail-on: %q is not a level: use warning or unknown", f.failOn)
+	case f.compareFile != "" && f.compareServer:
+		return command.UsageErrorf("--compare and --compare-server cannot be combined: pass only one")
+	case f.compareFile == "-" && checkedFile == "-":
+		return command.UsageErrorf("FILE and --compare cannot both be standard input: pass one as a file")
+	}
+	return nil
+}
+
+// readEarlier returns the journeys to compare with, or an empty set if no flag specifies any.
+func (f *credentialFlags) readEarlier(cmd *cobra.Command, env command.Env, member *command.Member) (*tree.Set, error) {
+	earlier := &tree.Set{}
+	switch {
+	case f.compareServer:
+		err := member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+			stored, err := realmdir.Fetch(ctx, c, realmPath)
+			earlier = stored.Set
+			return err
+		})
+		return earlier, err
+	case f.compareFile != "":
+		export, err := readJourneys(cmd, env, f.compareFile)
+		if err == nil {
+			err = export.Err()
+		}
+		if err != nil {
+			return nil, fmt.Errorf("--compare: %w", err)
+		}
+		return earlier.WithExport(export), nil
+	}
+	return earlier, nil
+}
+
+// warnAboutCredentials prints the credential findings of an import, compared with the realm's
+// journeys. The findings are only advice, so the import continues if those cannot be read.
+func warnAboutCredentials(ctx context.Context, env command.Env, c *client.Client, realmPath string, export tree.Export) {
+	stored, err := realmdir.Fetch(ctx, c, realmPath)
+	if err != nil {
+		fmt.Fprintf(env.Stderr, "warning: credentials were not compared with the stored journeys: %s\n", command.Printable(err.Error()))
+		stored.Set = &tree.Set{}
+	}
+	analyzeCredentials(stored.Set, export).write(env.Stderr)
+}
