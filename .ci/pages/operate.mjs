@@ -1,4 +1,4 @@
-// Has a team use the page for operators of a real member (cmd/internal/e2e, TestOperatorsInABrowser):
+// A team uses the admin console of a real member (cmd/internal/e2e, TestOperatorsInABrowser):
 // an administrator finds out why logins fail, the support desk helps Anna, and a reader only reads.
 //
 //   node operate.mjs BASE PASSWORD     BASE is http://localhost:PORT/am; all have the same password
@@ -62,7 +62,7 @@ for (const field of await again.locator('input[type=password]').all()) {
   await field.fill(await field.getAttribute('autocomplete') === 'new-password' ? chosen : made);
 }
 await again.click('button:has-text("Continue")');
-await heads(again, 'This page is for operators and support staff');
+await heads(again, 'The admin console requires an administrative role');
 await desk.waitForFunction(() => document.querySelector('h1').innerText === 'anna can sign in'); // by itself
 await desk.waitForSelector('.logins td:has-text("succeeded")');
 await desk.click('summary:has-text("Revoke all sessions")');

@@ -1,4 +1,4 @@
-// Looks at the page for operators as it lives (http/console, TestBrowser): in each scene and
+// Looks at the admin console as it lives (http/console, TestBrowser): in each scene and
 // view, on a desk, a phone and a wall; and goes on using it while it updates itself.
 //
 //   node wall.mjs BASE [PICTURES]     PICTURES is a folder for what it sees

@@ -32,7 +32,7 @@ func (c change) All() []object {
 	return append(first, rest...)
 }
 
-// Who names the author.
+// Who returns the display name of the change's author.
 func (c change) Who() string {
 	switch {
 	case c.Author == "":

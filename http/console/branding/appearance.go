@@ -74,7 +74,7 @@ func appearanceFields(current storedTheme) []ui.Field {
 		ui.Field{Name: "accent", Label: "Color", Value: current.Accent, Placeholder: realm.Theme{}.AccentColor().String(), Code: true, Help: "A color such as #17604f."},
 		ui.Field{
 			Type: ui.TextArea, Name: "links", Label: "Footer links", Value: strings.Join(formatLinks(current.Links), "\n"), Rows: 2, Code: true,
-			Placeholder: "Privacy|https://example.com/privacy", Help: "One per line, as text|URL.",
+			Placeholder: "Privacy|https://example.com/privacy", Help: "One on each line, as text|URL.",
 		},
 		ui.Field{
 			Type: ui.TextArea, Name: "stylesheet", Label: "Custom CSS", Value: current.Style, Rows: 5, Code: true,

@@ -122,16 +122,16 @@ func describeRename(g group) (effects []string) {
 
 const nothingDepends = "No active application, role or MFA rule of this realm depends on the group."
 
-// describeLoss lists what members lose with the group. who names them, such as "Its members".
-func describeLoss(g group, who string) (effects []string) {
+// describeLoss lists what members lose with the group. subject starts each sentence, such as "Its members".
+func describeLoss(g group, subject string) (effects []string) {
 	if g.Usage.ApplicationCount > 0 {
-		effects = append(effects, who+" will lose access to "+g.ApplicationNames()+", unless another group allows it.")
+		effects = append(effects, subject+" will lose access to "+g.ApplicationNames()+", unless another group allows it.")
 	}
 	if g.Usage.Role != "" {
-		effects = append(effects, who+" will lose the role "+g.Usage.Role+", unless it also comes from elsewhere.")
+		effects = append(effects, subject+" will lose the role "+g.Usage.Role+", unless it also comes from elsewhere.")
 	}
 	if g.Usage.RequiresMFA {
-		effects = append(effects, who+" will no longer need MFA because of this group.")
+		effects = append(effects, subject+" will no longer need MFA because of this group.")
 	}
 	if len(effects) == 0 {
 		effects = append(effects, nothingDepends)

@@ -121,7 +121,7 @@ func secretSetting(p *realm.IdentityProvider) setting {
 		field.Type, field.Label, field.Code, field.Help = ui.TextArea, "Private key", true, "The content of Apple's .p8 file. It is never shown again."
 	}
 	if p.Name != "" {
-		field.Help = "Leave it empty to retain the stored one, which is never shown."
+		field.Help = "Leave it empty to keep the stored value, which is never shown."
 	}
 	return setting{field, realm.ProviderSecretAttribute, func(r *ui.Request, o *providers.Options) []string {
 		o.Secret = realm.ProviderSecret(r.Field(secretField))
@@ -131,7 +131,7 @@ func secretSetting(p *realm.IdentityProvider) setting {
 
 func restrictionSettings(p *realm.IdentityProvider) []setting {
 	all := []setting{
-		heading("Who can sign in", "Enter one value per line. An empty list allows everyone."),
+		heading("Who can sign in", "Enter one value on each line. An empty list allows everyone."),
 		listSetting(ui.Field{Name: "allow-domain", Label: "Allowed domains", Placeholder: "example.com"}, "allowedDomains", p.Allowed.Domains,
 			func(o *providers.Options, values []string) { o.AllowedDomains = values }),
 	}
@@ -173,7 +173,7 @@ func mappingSetting(current map[string][]string) setting {
 	}
 	field := ui.Field{
 		Type: ui.TextArea, Name: "map-group", Label: "Group mappings", Value: strings.Join(lines, "\n"), Code: true, Rows: max(2, len(lines)), Placeholder: "IT => admins",
-		Help: "One per line: the identity provider's group, => and your group. A group that has a role is granted only through a mapping.",
+		Help: "One on each line: the identity provider's group, => and your group. A group that has a role is granted only through a mapping.",
 	}
 	return setting{field, "groupMappings", func(r *ui.Request, o *providers.Options) (flags []string) {
 		o.MapGroups = r.Lines(field.Name)

@@ -74,7 +74,7 @@ func explainMissingRole(err error) error {
 	case !ok || refusal.Status != http.StatusForbidden:
 		return err
 	case !api.IsWeakLogin(refusal):
-		return &Error{Status: refusal.Status, Title: "This page is for operators and support staff", Message: "Ask an administrator to assign you a role."}
+		return &Error{Status: refusal.Status, Title: "The admin console requires an administrative role", Message: "Ask an administrator to assign you a role."}
 	}
 	return &Error{Status: refusal.Status, Title: "Your sign-in is not strong enough for the console", Message: toSentence(refusal.Message)}
 }

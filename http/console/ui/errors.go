@@ -58,7 +58,7 @@ func (r *Request) Explain(err error) *Error {
 	return &Error{Status: status, Title: errorTitle(status), Message: r.errorMessage(status, message)}
 }
 
-// errorMessage returns what the viewer is told about an API error with the given status and
+// errorMessage returns the message that the viewer sees for an API error with the given status and
 // message.
 func (r *Request) errorMessage(status int, message string) string {
 	if message == http.StatusText(status) {

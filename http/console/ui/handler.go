@@ -128,7 +128,7 @@ func (r *Request) selectMethod() (func(*Request) error, error) {
 			r.Raw.Writer.Header().Add("Allow", method)
 		}
 	}
-	return nil, &Error{Status: http.StatusMethodNotAllowed, Title: "This page cannot be opened that way", Message: "Choose a page from the navigation."}
+	return nil, &Error{Status: http.StatusMethodNotAllowed, Title: "This page does not accept the request method", Message: "Choose a page from the navigation."}
 }
 
 // renderError responds with a page that explains err, or with a redirect to the login page.

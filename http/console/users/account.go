@@ -49,7 +49,7 @@ func disableUser(r *ui.Request, user Summary) error {
 			Effects: append(effects, "The user cannot sign in until you enable the account again. The profile, groups and credentials are retained."),
 			Form:    ui.Form{Submit: "Disable user", Destructive: true},
 		},
-		selfRisk: "You will be signed out, and only another administrator can enable it again.",
+		selfRisk: "You will be signed out, and only another administrator can enable your account again.",
 		submit: func(rev string) (string, ui.Notice, error) {
 			_, err := r.Client.UpdateUserIfMatch(r.Context(), r.RealmPath(), rev, wire.User{Name: user.Name, Status: string(identity.Inactive)})
 			return userURL(r, user.Name), notice, err
