@@ -11,7 +11,6 @@ import (
 	"sojourn/actors/tree"
 	"sojourn/cmd/internal/builtin"
 	"sojourn/cmd/internal/cli/command"
-	"sojourn/cmd/internal/realmdir"
 	"sojourn/http/client"
 	"sojourn/http/manage/journeys"
 )
@@ -85,7 +84,7 @@ func printBuiltInJourney(env command.Env, name string) error {
 // addMissingJourneys stores the journeys and email templates of export that the realm does not have
 // yet. Existing journeys and templates are not changed.
 func addMissingJourneys(ctx context.Context, env command.Env, c *client.Client, realmPath string, export tree.Export) error {
-	stored, err := realmdir.FetchTrees(ctx, c, realmPath)
+	stored, err := journeys.FetchTrees(ctx, c, realmPath)
 	if err != nil {
 		return err
 	}

@@ -18,6 +18,7 @@ import (
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/cmd/internal/realmdir"
 	"sojourn/http/client"
+	"sojourn/http/manage/journeys"
 )
 
 type journeyRow struct {
@@ -33,7 +34,7 @@ func newJourneysListCommand(env command.Env, member *command.Member) *cobra.Comm
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, name string) error {
-			set, err := realmdir.FetchTrees(ctx, c, name)
+			set, err := journeys.FetchTrees(ctx, c, name)
 			if err != nil {
 				return err
 			}
@@ -78,18 +79,18 @@ pass --include-secrets.`,
 			if err != nil {
 				return err
 			}
-			journeys, err := selectJourneysWithInner(stored, names)
+			selected, err := selectJourneysWithInner(stored, names)
 			if err != nil {
 				return err
 			}
-			for i, j := range journeys {
+			for i, j := range selected {
 				if !*includeSecrets {
 					var omitted []string
-					journeys[i], omitted = realmdir.OmitSecrets(j)
+					selected[i], omitted = realmdir.OmitSecrets(j)
 					reportOmittedSecrets(env, omitted)
 				}
 			}
-			data, err := tree.EncodeExport(journeys, tree.ExportMeta{}, nodes.Builtin())
+			data, err := tree.EncodeExport(selected, tree.ExportMeta{}, nodes.Builtin())
 			if err != nil {
 				return fmt.Errorf("write journeys: %w", err)
 			}

@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"net/http"
 	"slices"
@@ -15,6 +14,7 @@ import (
 	"sojourn/cmd/internal/realmdir"
 	"sojourn/cmd/internal/textfile"
 	"sojourn/http/client"
+	"sojourn/http/manage/journeys"
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
 	"sojourn/internal/realm/settings"
@@ -223,16 +223,10 @@ func matchSettingPath(path, name string) string {
 // warnIfDefaultJourneyMissing prints a warning if a realm's default journey does not exist, which
 // breaks the realm's login page. It prints nothing if the lookup fails.
 func warnIfDefaultJourneyMissing(ctx context.Context, env Env, c *client.Client, realmPath string) {
-	var settings struct {
-		Core struct {
-			OrgConfig string `json:"orgConfig"`
-		} `json:"core"`
-	}
-	body, err := c.Settings(ctx, realmPath, realm.DocumentAuthentication)
-	if err != nil || json.Unmarshal(body, &settings) != nil {
+	journey, err := journeys.FetchDefaultName(ctx, c, realmPath)
+	if err != nil {
 		return
 	}
-	journey := settings.Core.OrgConfig
 	if _, err := c.Tree(ctx, realmPath, journey); !client.IsStatus(err, http.StatusNotFound) {
 		return
 	}

@@ -39,7 +39,7 @@ func cmdRules() importRules {
 			"cmd/internal/shortform":           {"internal/amjson", "cmd/internal/textfile", "actors/node", "actors/nodes", "internal/realm", "actors/script", "actors/tree"},
 			"cmd/internal/builtin":             {"cmd/internal/shortform", "cmd/internal/textfile", "actors/tree"},
 			"cmd/internal/builtin/builtintest": {"cmd/internal/builtin", "actors/tree"},
-			"cmd/internal/realmdir":            {"internal/textencoding", "internal/amjson", "cmd/internal/shortform", "cmd/internal/textfile", "http/client", "actors/node", "actors/nodes", "actors/tree", "internal/realm", "internal/realm/settings"},
+			"cmd/internal/realmdir":            {"internal/textencoding", "internal/amjson", "cmd/internal/shortform", "cmd/internal/textfile", "http/client", "http/manage/journeys", "actors/node", "actors/nodes", "actors/tree", "internal/realm", "internal/realm/settings"},
 			"cmd/internal/e2e/attacker":        {},
 			"cmd/internal/e2e/sim":             {},
 			"cmd/internal/e2e": {

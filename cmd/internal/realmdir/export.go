@@ -16,8 +16,8 @@ import (
 	"sojourn/actors/nodes"
 	"sojourn/actors/tree"
 	"sojourn/http/client"
+	"sojourn/http/manage/journeys"
 	"sojourn/internal/amjson"
-	"sojourn/internal/realm"
 	"sojourn/internal/realm/settings"
 )
 
@@ -306,32 +306,14 @@ type Content struct {
 	Providers map[string]json.RawMessage
 }
 
-// FetchTrees fetches the journey definitions (trees) of a realm from a member, without the
-// configuration of their nodes.
-func FetchTrees(ctx context.Context, c *client.Client, realmName string) (*tree.Set, error) {
-	set := &tree.Set{Realm: realm.Name(realmName), Trees: map[string]*tree.Tree{}, Nodes: map[tree.NodeID]tree.Config{}}
-	trees, err := c.Trees(ctx, realmName)
-	return set, decodeEach(trees, err, "journeys", "a journey", func(raw json.RawMessage) error {
-		id, err := decodeID(raw)
-		if err != nil {
-			return err
-		}
-		set.Trees[id], err = tree.DecodeTree(id, raw)
-		return err
-	})
-}
-
 // Fetch fetches the trees, nodes, scripts, email templates and identity providers of a realm from a
 // member. The nodes include their secrets: see OmitSecrets.
 func Fetch(ctx context.Context, c *client.Client, realmName string) (Content, error) {
-	set, err := FetchTrees(ctx, c, realmName)
+	set, err := journeys.FetchSet(ctx, c, realmName)
 	if err != nil {
 		return Content{}, err
 	}
 	content := Content{set, map[string]tree.Script{}, map[string]json.RawMessage{}, map[string]json.RawMessage{}}
-	if set.Nodes, err = fetchNodes(ctx, c, realmName); err != nil {
-		return Content{}, err
-	}
 	scripts, err := c.Scripts(ctx, realmName)
 	if err := decodeEach(scripts, err, "scripts", "a script", func(raw json.RawMessage) error {
 		s, err := tree.DecodeScript(raw)
@@ -355,16 +337,6 @@ func Fetch(ctx context.Context, c *client.Client, realmName string) (Content, er
 	return content, decodeEach(templates, err, "email templates", "an email template", func(raw json.RawMessage) error {
 		id, err := decodeID(raw)
 		content.Templates[id] = raw
-		return err
-	})
-}
-
-func fetchNodes(ctx context.Context, c *client.Client, realmName string) (map[tree.NodeID]tree.Config, error) {
-	all := map[tree.NodeID]tree.Config{}
-	listed, err := c.Nodes(ctx, realmName)
-	return all, decodeEach(listed, err, "nodes", "a node", func(raw json.RawMessage) error {
-		n, err := tree.DecodeNode(raw)
-		all[n.ID] = n
 		return err
 	})
 }

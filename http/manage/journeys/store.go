@@ -1,4 +1,4 @@
-// Package journeys stores journeys through the REST API, for the command line and the console.
+// Package journeys fetches and stores journeys through the REST API, for the command line and the console.
 package journeys
 
 import (
