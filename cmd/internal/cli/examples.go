@@ -105,6 +105,9 @@ sojourn journeys update --realm /alpha --yes`,
 		"journeys import": `sojourn journeys import journeys.json Login Register --realm /alpha`,
 		"journeys export": `sojourn journeys export Login --indent --file login.json`,
 		"journeys delete": `sojourn journeys delete Register --realm /alpha`,
+		"journeys draw": `sojourn journeys draw Login --file login.svg
+sojourn journeys draw Staff --from staff.yaml --file staff.svg
+sojourn journeys draw Registration --built-in > registration.svg`,
 
 		"scripts":       `sojourn scripts check journeys.json`,
 		"scripts list":  `sojourn scripts list --realm /alpha`,

@@ -26,19 +26,21 @@ func TestReferencesAreUpToDate(t *testing.T) {
 		if code := Main(t.Context(), Env{Stdout: &out, Stderr: t.Output()}, []string{"config", "reference", of}); code != command.ExitOK {
 			t.Fatalf("reference of %s: exit code %d", of, code)
 		}
-		text := out.String()
-		path := "../../../docs/" + page
-		raw, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if string(raw) == text {
-			continue
-		}
-		if !*rewrite {
-			t.Errorf("docs/%s is out of date: go test ./cmd/internal/cli -run References -rewrite", page)
-		} else if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		expectGeneratedPage(t, page, out.String())
+	}
+}
+
+// expectGeneratedPage compares a file in docs with the generated text, or replaces the file if
+// -rewrite is set.
+func expectGeneratedPage(t *testing.T, page, text string) {
+	t.Helper()
+	path := "../../../docs/" + page
+	if raw, err := os.ReadFile(path); err == nil && string(raw) == text {
+		return
+	}
+	if !*rewrite {
+		t.Errorf("docs/%s is out of date: go test ./cmd/internal/cli -run References -rewrite", page)
+	} else if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
 	}
 }

@@ -145,6 +145,7 @@ func tried(o *office) [][]string {
 		{"logins show", "nothing"},
 		{"journeys list", in},
 		{"journeys export", in},
+		{"journeys draw", "Login", in},
 		{"journeys import", filepath.Join(o.dir, "journeys.json"), in},
 		{"journeys add", "registration", in},
 		{"journeys update", "--yes", in},
