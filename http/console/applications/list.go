@@ -93,9 +93,7 @@ func approximate(d time.Duration) string {
 }
 
 // HasUsers reports whether users sign in to the application.
-func (a row) HasUsers() bool {
-	return slices.ContainsFunc(a.GrantTypes, func(grant string) bool { return grant != "client_credentials" && grant != "refresh_token" })
-}
+func (a row) HasUsers() bool { return clients.HasUsers(a.GrantTypes) }
 
 // Kind names the type of the OAuth client.
 func (a row) Kind() string {

@@ -68,19 +68,27 @@ func (row Row) Tone() string {
 	}
 }
 
+// Find returns the login whose ID starts with id.
+func Find(r *ui.Request, id string) (Row, error) {
+	found, err := r.Client.Logins(r.Context(), logbook.Query{Within: string(r.HomeRealm()), ID: id, Limit: 1})
+	if err != nil {
+		return Row{}, err
+	}
+	if len(found) == 0 {
+		return Row{}, ui.NotFound("No member has a record of this login", "Old logins are deleted from the history, and the logins that a member handled are missing while it is down.")
+	}
+	return newRow(r, found[0]), nil
+}
+
 // showLogin shows the steps of the login whose ID starts with the login parameter.
 func showLogin(r *ui.Request) error {
-	found, err := r.Client.Logins(r.Context(), logbook.Query{Within: string(r.HomeRealm()), ID: r.Query("login"), Limit: 1})
+	login, err := Find(r, r.Query("login"))
 	if err != nil {
 		return err
 	}
-	if len(found) == 0 {
-		return ui.NotFound("No member has a record of this login", "Old logins are deleted from the history, and the logins that a member handled are missing while it is down.")
-	}
-	login := found[0]
 	title := cmp.Or(login.User, "Unknown user") + ": " + string(login.Outcome)
 	if login.Reason != "" {
 		title += ", " + login.Reason
 	}
-	return r.Render(ui.Page{Title: title, Template: "login", Data: newRow(r, login), Commands: []string{ui.GlobalCommand("logins", "show", login.ID)}})
+	return r.Render(ui.Page{Title: title, Template: "login", Data: login, Commands: []string{ui.GlobalCommand("logins", "show", login.ID)}})
 }

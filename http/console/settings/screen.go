@@ -4,7 +4,6 @@ package settings
 
 import (
 	"embed"
-	"html/template"
 	"io/fs"
 
 	"sojourn/actors/tree"
@@ -21,7 +20,7 @@ func Screen(defaultJourneys func() (tree.Export, error)) ui.Screen {
 	const role = realm.Administrator
 	own, global, add := scope{}, scope{global: true}, realmAdder(defaultJourneys).serve
 	return ui.Screen{
-		Tab: "Settings", Files: []fs.FS{files}, Funcs: template.FuncMap{"markup": renderMarkup},
+		Tab: "Settings", Files: []fs.FS{files},
 		Routes: []ui.Route{
 			{Path: own.path(), Role: role, Get: own.list},
 			{Path: own.editPath(), Role: role, Get: own.edit, Post: own.edit, MaxBodyBytes: realm.MaxDocumentBytes},

@@ -3,7 +3,6 @@ package settings
 import (
 	"cmp"
 	"encoding/json"
-	"html/template"
 	"reflect"
 	"strconv"
 	"strings"
@@ -130,16 +129,4 @@ func toLines(value json.RawMessage) []string {
 func equalJSON(a, b json.RawMessage) bool {
 	var first, second any
 	return json.Unmarshal(a, &first) == nil && json.Unmarshal(b, &second) == nil && reflect.DeepEqual(first, second)
-}
-
-// renderMarkup converts a text of the settings reference, which has code in backticks, to HTML.
-func renderMarkup(text string) template.HTML {
-	var html strings.Builder
-	for i, part := range strings.Split(text, "`") {
-		if part = template.HTMLEscapeString(part); i%2 == 1 {
-			part = "<code>" + part + "</code>"
-		}
-		html.WriteString(part)
-	}
-	return template.HTML(html.String()) //nolint:gosec // all parts are escaped
 }

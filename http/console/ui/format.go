@@ -13,7 +13,7 @@ import (
 func sharedFuncs() template.FuncMap {
 	return template.FuncMap{
 		"moment": formatMoment, "minute": formatMinute, "number": Number, "count": Count, "list": List,
-		"initial": initial, "sparkline": sparkline,
+		"initial": initial, "sparkline": sparkline, "markup": renderMarkup,
 	}
 }
 
@@ -95,4 +95,16 @@ func sparkline(values []int) template.HTML {
 	}
 	return template.HTML(fmt.Sprintf( //nolint:gosec // contains only numbers
 		`<svg class="sparkline" viewBox="0 0 %d %d" preserveAspectRatio="none" aria-hidden="true"><polyline points="%s"/></svg>`, width, height, points.String()))
+}
+
+// renderMarkup converts a text of the reference, which has code in backticks, to HTML.
+func renderMarkup(text string) template.HTML {
+	var html strings.Builder
+	for i, part := range strings.Split(text, "`") {
+		if part = template.HTMLEscapeString(part); i%2 == 1 {
+			part = "<code>" + part + "</code>"
+		}
+		html.WriteString(part)
+	}
+	return template.HTML(html.String()) //nolint:gosec // all parts are escaped
 }

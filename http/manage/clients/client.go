@@ -142,6 +142,11 @@ func describeTokenFormat(c *realm.Client) string {
 	return ""
 }
 
+// HasUsers reports whether users sign in to a client that has the given grant types.
+func HasUsers(grantTypes []string) bool {
+	return slices.ContainsFunc(grantTypes, func(grant string) bool { return grant != "client_credentials" && grant != "refresh_token" })
+}
+
 // List returns all OAuth clients of a realm.
 func List(ctx context.Context, c *client.Client, realmPath string) ([]Client, error) {
 	bodies, err := c.OAuthClients(ctx, realmPath)
