@@ -9,6 +9,7 @@ import (
 	"sojourn/http/console/branding"
 	"sojourn/http/console/cluster"
 	"sojourn/http/console/groups"
+	"sojourn/http/console/journeys"
 	"sojourn/http/console/logins"
 	"sojourn/http/console/overview"
 	"sojourn/http/console/providers"
@@ -31,6 +32,7 @@ func Screens(random io.Reader, defaultJourneys func() (tree.Export, error)) []ui
 		users.Screen(random),
 		groups.Screen(),
 		applications.Screen(),
+		journeys.Screen(),
 		providers.Screen(),
 		branding.Screen(),
 		settings.Screen(defaultJourneys),

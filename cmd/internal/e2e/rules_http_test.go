@@ -42,6 +42,11 @@ func httpRules() importRules {
 			"http/console/settings":    {"actors/tree", "http/client", "http/console/ui", "http/manage/realms", "http/wire", "internal/amjson", "internal/realm", "internal/realm/settings"},
 			"http/console/ui":          {"http/api", "http/client", "internal/realm", "internal/shellword", "cts/session"},
 
+			"http/console/journeys": {
+				"http/console/logins", "http/console/ui", "http/manage/clients", "http/manage/journeys", "http/client", "http/logbook",
+				"actors/diagram", "actors/node", "actors/nodes", "actors/tree", "internal/amjson", "internal/realm",
+			},
+
 			"http/oauth2/dynamic": {"http/outbound", "http/wire", "internal/ratelimit", "internal/realm"},
 		},
 		pure: []string{

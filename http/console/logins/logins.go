@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"embed"
 	"io/fs"
+	"strings"
 
 	"sojourn/http/console/ui"
 	"sojourn/http/logbook"
@@ -67,6 +68,10 @@ func (row Row) Tone() string {
 		return ""
 	}
 }
+
+// HasDiagram reports whether the login ran a journey that is stored in its realm. The names of the
+// journeys that the server provides itself contain a slash.
+func (row Row) HasDiagram() bool { return row.Tree != "" && !strings.Contains(row.Tree, "/") }
 
 // Find returns the login whose ID starts with id.
 func Find(r *ui.Request, id string) (Row, error) {

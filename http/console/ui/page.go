@@ -20,6 +20,7 @@ type Width string
 const (
 	Standard Width = ""
 	Narrow   Width = "narrow" // a single form
+	Full     Width = "full"   // the whole window, without a margin
 )
 
 // Page describes a response that is rendered inside the console's layout.

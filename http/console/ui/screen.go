@@ -73,7 +73,7 @@ func loadScreen(screen Screen) (*loadedScreen, error) {
 	templates := template.New("").Funcs(sharedFuncs()).Funcs(screen.Funcs)
 	var style, script bytes.Buffer
 	for _, files := range append([]fs.FS{sharedFiles}, screen.Files...) {
-		if _, err := templates.ParseFS(files, "*.html"); err != nil {
+		if err := parseTemplates(templates, files); err != nil {
 			return nil, err
 		}
 		if err := appendFiles(&style, files, "*.css"); err != nil {
@@ -92,6 +92,15 @@ func loadScreen(screen Screen) (*loadedScreen, error) {
 		Screen: screen, templates: templates, csp: buildCSP(style.Bytes(), script.Bytes(), screen.Sources),
 		style: template.CSS(style.String()), script: template.JS(script.String()), //nolint:gosec // both are embedded in the binary
 	}, nil
+}
+
+// parseTemplates adds the templates in files, if there are any, to dst.
+func parseTemplates(dst *template.Template, files fs.FS) error {
+	names, err := fs.Glob(files, "*.html")
+	if err == nil && len(names) > 0 {
+		_, err = dst.ParseFS(files, names...)
+	}
+	return err
 }
 
 // appendFiles appends the content of all files that match pattern to dst, in the order of their

@@ -1,0 +1,111 @@
+package journeys
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"sojourn/actors/tree"
+	"sojourn/http/client"
+	"sojourn/http/console/ui"
+	"sojourn/http/manage/clients"
+	"sojourn/http/manage/journeys"
+)
+
+const (
+	// maxCheckedApplications is the number of applications whose journey is looked up. It is the
+	// API's largest page.
+	maxCheckedApplications = 200
+	// maxNamedApplications is the number of applications that are named for one journey.
+	maxNamedApplications = 4
+)
+
+// summary describes a journey and what uses it.
+type summary struct {
+	*tree.Tree
+
+	URL       string
+	IsDefault bool
+	// Applications links to some of the applications that use the journey, and MoreApplications
+	// counts the others.
+	Applications     []ui.Link
+	MoreApplications int
+	// Callers links to the journeys that call this one.
+	Callers []ui.Link
+}
+
+// overview holds the summaries of a realm's journeys.
+type overview struct {
+	// Journeys is sorted by name, except that the default journey is first.
+	Journeys []*summary
+	// MissingDefault is the name of the default journey if that journey does not exist.
+	MissingDefault string
+	// UncheckedApplications counts the applications that the summaries leave out.
+	UncheckedApplications int
+
+	byName map[string]*summary
+}
+
+// showList lists the realm's journeys.
+func showList(r *ui.Request) error {
+	set, err := journeys.FetchSet(r.Context(), r.Client, r.RealmPath())
+	if err != nil {
+		return err
+	}
+	all, err := loadOverview(r, set)
+	if err != nil {
+		return err
+	}
+	return r.Render(ui.Page{Title: "Journeys", Template: "journeys", Data: all, Commands: []string{r.Command("journeys", "list")}})
+}
+
+// loadOverview finds out which applications and journeys use each journey in set.
+func loadOverview(r *ui.Request, set *tree.Set) (*overview, error) {
+	defaultName, err := journeys.FetchDefaultName(r.Context(), r.Client, r.RealmPath())
+	if err != nil {
+		return nil, err
+	}
+	all := &overview{byName: map[string]*summary{}, MissingDefault: defaultName}
+	for _, name := range slices.Sorted(maps.Keys(set.Trees)) {
+		journey := &summary{Tree: set.Trees[name], URL: r.URL(diagramPath, "name", name), IsDefault: name == defaultName}
+		all.byName[name] = journey
+		if journey.IsDefault {
+			all.Journeys, all.MissingDefault = slices.Insert(all.Journeys, 0, journey), ""
+		} else {
+			all.Journeys = append(all.Journeys, journey)
+		}
+	}
+	all.addCallers(set)
+	return all, all.addApplications(r, defaultName)
+}
+
+// addCallers adds each journey to the Callers of its inner journeys.
+func (o *overview) addCallers(set *tree.Set) {
+	for _, caller := range o.Journeys {
+		link := ui.Link{Text: caller.Name, URL: caller.URL}
+		for id := range caller.Nodes {
+			if inner := o.byName[tree.InnerTreeName(set.Nodes[id])]; inner != nil && !slices.Contains(inner.Callers, link) {
+				inner.Callers = append(inner.Callers, link)
+			}
+		}
+	}
+}
+
+// addApplications adds each application to the summary of the journey that its users sign in with.
+func (o *overview) addApplications(r *ui.Request, defaultName string) error {
+	page, err := r.Client.OAuthClientStatuses(r.Context(), r.RealmPath(), client.ClientQuery{Limit: maxCheckedApplications})
+	if err != nil {
+		return err
+	}
+	o.UncheckedApplications = page.Total - len(page.Clients)
+	for _, app := range page.Clients {
+		switch journey := o.byName[cmp.Or(app.Journey, defaultName)]; {
+		case journey == nil || !clients.HasUsers(app.GrantTypes):
+		case len(journey.Applications) < maxNamedApplications:
+			journey.Applications = append(journey.Applications, ui.Link{Text: app.Name, URL: r.URL("/applications/view", "name", app.ID)})
+		default:
+			journey.MoreApplications++
+		}
+	}
+	return nil
+}

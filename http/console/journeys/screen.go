@@ -1,0 +1,40 @@
+// Package journeys shows a realm's journeys in the console: their list, and each journey as a diagram
+// or as a list of nodes.
+package journeys
+
+import (
+	"embed"
+	"io/fs"
+
+	"sojourn/actors/diagram"
+	"sojourn/actors/node"
+	"sojourn/actors/nodes"
+	"sojourn/http/console/ui"
+	"sojourn/internal/realm"
+)
+
+//go:embed *.html *.css *.js
+var files embed.FS
+
+// The paths of the screen's pages.
+const (
+	listPath    = "/journeys"
+	diagramPath = "/journeys/view"
+	outlinePath = "/journeys/nodes"
+)
+
+// screen holds what all requests share.
+type screen struct{ types *node.Registry }
+
+// Screen returns the Journeys tab.
+func Screen() ui.Screen {
+	s := screen{types: nodes.Builtin()}
+	return ui.Screen{
+		Tab: "Journeys", Files: []fs.FS{files, diagram.Styles()},
+		Routes: []ui.Route{
+			{Path: listPath, Get: showList, Role: realm.Administrator},
+			{Path: diagramPath, Get: s.showDiagram, Role: realm.Administrator},
+			{Path: outlinePath, Get: s.showOutline, Role: realm.Administrator},
+		},
+	}
+}
