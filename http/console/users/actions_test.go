@@ -11,6 +11,7 @@ import (
 	"sojourn/http/console/consoletest"
 	"sojourn/http/console/ui"
 	"sojourn/http/console/users"
+	"sojourn/http/logbook"
 	"sojourn/internal/users/identity"
 )
 
@@ -118,5 +119,13 @@ func TestRemoveDeviceRevokesSessions(t *testing.T) {
 				t.Errorf("has a session: %t; page: %s", hasSession(s, "anna"), page.Text())
 			}
 		})
+	}
+}
+
+func TestUserPageOmitsTheLoginsOfANamesakeInASubrealm(t *testing.T) {
+	s := newServer(t)
+	s.History.All = append(s.History.All, logbook.Login{ID: "namesake", Realm: "/alpha", User: "annabel", Client: "10.9.9.9", Outcome: logbook.Succeeded})
+	if text := s.SignIn("/", "wall").Get("?user=annabel").Expect(http.StatusOK).Text(); strings.Contains(text, "10.9.9.9") {
+		t.Errorf("the page shows a login of the realm /alpha: %s", text)
 	}
 }

@@ -112,7 +112,7 @@ func fetchSessions(r *ui.Request, username string) (sessions []wire.SessionInfo,
 }
 
 func fetchLogins(r *ui.Request, username string) (logins.Table, error) {
-	found, err := r.Client.Logins(r.Context(), logbook.Query{Within: r.RealmPath(), User: username, Limit: maxLoginsPerUser})
+	found, err := r.Client.Logins(r.Context(), logbook.Query{Within: r.RealmPath(), Realm: r.RealmPath(), User: username, Limit: maxLoginsPerUser})
 	return logins.NewTable(r, found, false), err
 }
 
