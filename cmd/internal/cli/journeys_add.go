@@ -84,33 +84,25 @@ func printBuiltInJourney(env command.Env, name string) error {
 // addMissingJourneys stores the journeys and email templates of export that the realm does not have
 // yet. Existing journeys and templates are not changed.
 func addMissingJourneys(ctx context.Context, env command.Env, c *client.Client, realmPath string, export tree.Export) error {
-	stored, err := journeys.FetchTrees(ctx, c, realmPath)
-	if err != nil {
-		return err
-	}
-	resources, err := fetchRealmResources(ctx, c, realmPath)
-	if err != nil {
-		return err
-	}
 	var emailJourneys []string
 	for _, j := range export.Journeys {
 		if len(j.EmailTemplateNames()) > 0 {
 			emailJourneys = append(emailJourneys, j.Tree.Name)
 		}
-		if _, exists := stored.Trees[j.Tree.Name]; exists {
-			fmt.Fprintf(env.Stderr, "journey %s already exists and was not changed\n", j.Tree.Name)
+	}
+	additions, err := journeys.AddMissing(ctx, c, realmPath, export.Journeys)
+	for _, j := range additions {
+		if j.Existed {
+			fmt.Fprintf(env.Stderr, "journey %s already exists and was not changed\n", j.Name)
 			continue
 		}
-		for template := range j.EmailTemplates {
-			if resources != nil && resources.templates[template] {
-				fmt.Fprintf(env.Stderr, "email template %s already exists and was not changed\n", template)
-				delete(j.EmailTemplates, template)
-			}
+		for _, template := range j.ExistingTemplates {
+			fmt.Fprintf(env.Stderr, "email template %s already exists and was not changed\n", template)
 		}
-		if err := journeys.Store(ctx, c, realmPath, j, false); err != nil {
-			return fmt.Errorf("store journey %q: %w", j.Tree.Name, err)
-		}
-		fmt.Fprintf(env.Stderr, "added journey %s to realm %s\n", j.Tree.Name, realmPath)
+		fmt.Fprintf(env.Stderr, "added journey %s to realm %s\n", j.Name, realmPath)
+	}
+	if err != nil {
+		return err
 	}
 	return warnIfNoSMTP(ctx, env, c, emailJourneys)
 }

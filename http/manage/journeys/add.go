@@ -1,0 +1,71 @@
+package journeys
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+
+	"sojourn/actors/tree"
+	"sojourn/http/client"
+)
+
+// Addition reports what AddMissing did with one journey.
+type Addition struct {
+	Name string
+	// Existed is true if the realm already had a journey with this name.
+	Existed bool
+	// ExistingTemplates names the journey's email templates that the realm already had.
+	ExistingTemplates []string
+}
+
+// AddMissing stores the journeys and email templates that the realm does not have yet, and changes no
+// existing ones. With an error, it reports the journeys that it has handled until then.
+func AddMissing(ctx context.Context, c *client.Client, realmPath string, journeys []tree.Journey) (additions []Addition, err error) {
+	stored, err := FetchTrees(ctx, c, realmPath)
+	if err != nil {
+		return nil, err
+	}
+	storedTemplates, err := fetchTemplateNames(ctx, c, realmPath)
+	if err != nil {
+		return nil, err
+	}
+	for _, j := range journeys {
+		addition := Addition{Name: j.Tree.Name, Existed: stored.Trees[j.Tree.Name] != nil}
+		if !addition.Existed {
+			for _, name := range slices.Sorted(maps.Keys(j.EmailTemplates)) {
+				if storedTemplates[name] {
+					addition.ExistingTemplates = append(addition.ExistingTemplates, name)
+					delete(j.EmailTemplates, name)
+				}
+			}
+			if err := Store(ctx, c, realmPath, j, false); err != nil {
+				return additions, fmt.Errorf("store journey %q: %w", j.Tree.Name, err)
+			}
+		}
+		additions = append(additions, addition)
+	}
+	return additions, nil
+}
+
+// fetchTemplateNames returns the names of a realm's email templates. It returns none if the server runs
+// release 0.1.0, which cannot list them.
+func fetchTemplateNames(ctx context.Context, c *client.Client, realmPath string) (map[string]bool, error) {
+	templates, err := c.EmailTemplates(ctx, realmPath)
+	if err != nil && !client.IsStatus(err, http.StatusNotFound) {
+		return nil, fmt.Errorf("read the email templates of the realm: %w", err)
+	}
+	names := map[string]bool{}
+	for _, raw := range templates {
+		var template struct {
+			ID string `json:"_id"`
+		}
+		if err := json.Unmarshal(raw, &template); err != nil {
+			return nil, fmt.Errorf("parse a stored email template: %w", err)
+		}
+		names[template.ID] = true
+	}
+	return names, nil
+}
