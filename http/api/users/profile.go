@@ -69,6 +69,7 @@ func (c Config) readUser(r *api.Request) error {
 	}
 	u := toWireUser(r, redactOwnProfile(r, stored))
 	u.NoPassword, u.PasswordReadOnly = !stored.HasPassword(), stored.Directory.PasswordReadOnly
+	u.Account = describeAccount(r, stored)
 	return api.WriteSaved(r, api.AppendSelectedFields(r, nil, wire.AppendUser(nil, u)), u.Rev, false, "")
 }
 

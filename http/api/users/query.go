@@ -45,17 +45,24 @@ func writeUser(r *api.Request, user identity.Identity, created bool, id string) 
 // which is not part of the revision, if the request's _fields parameter names it.
 func describeUser(r *api.Request, user identity.Identity, role realm.Role) wire.User {
 	u := toWireUser(r, redactForRole(user, role))
+	u.Account = describeAccount(r, user)
+	return u
+}
+
+// describeAccount returns the state of a user's account, or nil unless the request's _fields parameter
+// names it.
+func describeAccount(r *api.Request, user identity.Identity) *wire.AccountState {
 	if !strings.Contains(r.Query.Get("_fields"), wire.FieldAccount) {
-		return u
+		return nil
 	}
-	u.Account = &wire.AccountState{
+	state := &wire.AccountState{
 		HasPassword: user.HasPassword(), Invitable: account.IsInvitable(user, r.Settings.Lockout), LockedOut: user.LockedOut(r.Settings.Lockout),
 		LDAP: user.InDirectory, Expired: user.Directory.AccountExpired, PasswordExpired: user.Directory.PasswordExpired, PasswordReadOnly: user.Directory.PasswordReadOnly,
 	}
 	if invitation, pending := account.PendingInvitation(user, r.Settings, r.Now); pending {
-		u.Account.Invitation = new(describeInvitation(user, invitation))
+		state.Invitation = new(describeInvitation(user, invitation))
 	}
-	return u
+	return state
 }
 
 // writeUserWithLocks responds with a user and the lockouts of the user's one-time codes. These

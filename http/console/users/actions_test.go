@@ -129,3 +129,10 @@ func TestUserPageOmitsTheLoginsOfANamesakeInASubrealm(t *testing.T) {
 		t.Errorf("the page shows a login of the realm /alpha: %s", text)
 	}
 }
+
+func TestEveryRoleCanOpenItsOwnUserPage(t *testing.T) {
+	s := newServer(t)
+	for _, name := range []string{"chief", "helper", "wall"} {
+		s.SignIn("/", name).Get("?user="+name).Expect(http.StatusOK, "can sign in", "This is your own account")
+	}
+}
