@@ -2,7 +2,9 @@ package overview_test
 
 import (
 	"context"
+	"html"
 	"net/http"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -10,6 +12,7 @@ import (
 	"sojourn/http/api/apitest"
 	"sojourn/http/console/consoletest"
 	"sojourn/http/console/overview"
+	"sojourn/http/console/settings"
 	"sojourn/http/console/ui"
 	"sojourn/http/wire"
 )
@@ -32,4 +35,13 @@ func TestChecklist(t *testing.T) {
 	if text := chief.Get("").Text(); strings.Contains(text, "Finish the setup") {
 		t.Errorf("the checklist is shown although all steps are done: %s", text)
 	}
+}
+
+func TestChecklistLinksToTheMFAPolicy(t *testing.T) {
+	screens := []ui.Screen{overview.Screen(), settings.Screen(consoletest.NoJourneys)}
+	chief := consoletest.New(t, consoletest.Config{Screens: screens, API: func(c *apitest.Config) {
+		c.Ops.Setup = func(context.Context) (wire.Setup, error) { return wire.Setup{}, nil }
+	}}).SignIn("/", "chief")
+	link := regexp.MustCompile(`href="([^"]+)">Open the MFA policy`).FindStringSubmatch(chief.Get("").HTML)[1]
+	chief.Get(html.UnescapeString(link)).Expect(http.StatusOK, "mfa.role", "Save")
 }
