@@ -3,7 +3,6 @@ package console
 import (
 	"io"
 
-	"sojourn/actors/tree"
 	"sojourn/http/console/applications"
 	"sojourn/http/console/audit"
 	"sojourn/http/console/branding"
@@ -17,25 +16,26 @@ import (
 	"sojourn/http/console/settings"
 	"sojourn/http/console/ui"
 	"sojourn/http/console/users"
+	manage "sojourn/http/manage/journeys"
 )
 
 // New returns the console's handler. random is the source of temporary passwords, and must be safe
-// for concurrent use. defaultJourneys loads the journeys that a new realm starts with.
-func New(cfg ui.Config, random io.Reader, defaultJourneys func() (tree.Export, error)) (*ui.Handler, error) {
-	return ui.NewHandler(cfg, Screens(random, defaultJourneys)...)
+// for concurrent use.
+func New(cfg ui.Config, random io.Reader, loadJourneys manage.LoadBuiltIn) (*ui.Handler, error) {
+	return ui.NewHandler(cfg, Screens(random, loadJourneys)...)
 }
 
 // Screens returns all screens of the console, in the order of their tabs.
-func Screens(random io.Reader, defaultJourneys func() (tree.Export, error)) []ui.Screen {
+func Screens(random io.Reader, loadJourneys manage.LoadBuiltIn) []ui.Screen {
 	return []ui.Screen{
 		overview.Screen(),
 		users.Screen(random),
 		groups.Screen(),
 		applications.Screen(),
 		journeys.Screen(),
-		providers.Screen(),
+		providers.Screen(loadJourneys),
 		branding.Screen(),
-		settings.Screen(defaultJourneys),
+		settings.Screen(loadJourneys),
 		audit.Screen(),
 		cluster.Screen(),
 		logins.Screen(),

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"sojourn/actors/nodes"
-	"sojourn/actors/tree"
 	"sojourn/cmd/internal/builtin"
 	"sojourn/cmd/internal/config"
 	"sojourn/internal/realm"
@@ -98,9 +97,6 @@ func defaultAccountSettings() realm.Document {
 	return realm.Document{Kind: realm.KindGlobal, Realm: realm.Root, ID: realm.DocumentSojourn, Body: json.RawMessage(`{"defaults":{"account":{"uniqueEmail":true}}}`)}
 }
 
-// loadDefaultJourneys returns the built-in journeys that a new cluster or realm starts with.
-func loadDefaultJourneys() (tree.Export, error) { return builtin.LoadJourneys(defaultJourney) }
-
 // installDefaultJourney stores the default journey and the default settings if the cluster is new and
 // has no journeys. It reports whether this member installed the journey.
 func (d *Daemon) installDefaultJourney(ctx context.Context) (installed bool, err error) {
@@ -111,7 +107,7 @@ func (d *Daemon) installDefaultJourney(ctx context.Context) (installed bool, err
 	if err != nil || len(trees) > 0 {
 		return false, err
 	}
-	export, err := loadDefaultJourneys()
+	export, err := builtin.LoadJourneys(defaultJourney)
 	if err != nil {
 		return false, err
 	}

@@ -18,6 +18,7 @@ import (
 	"sojourn/actors/node"
 	"sojourn/actors/nodes"
 	"sojourn/actors/script/scriptcheck"
+	"sojourn/cmd/internal/builtin"
 	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/daemon/logins"
 	"sojourn/cmd/internal/secret"
@@ -71,7 +72,7 @@ func (d *Daemon) serverConfig(
 	if c.HTTP.UsesHTTPS() {
 		hsts = c.HTTP.HSTS
 	}
-	adminConsole, err := console.New(ui.Config{API: routeConsoleCalls(c.HTTP.Path, handler, oauthHandler), Site: deploymentSettings(c.Config).PublicOrigin, LoginPreview: pages.RenderPreview}, rand.Reader, loadDefaultJourneys)
+	adminConsole, err := console.New(ui.Config{API: routeConsoleCalls(c.HTTP.Path, handler, oauthHandler), Site: deploymentSettings(c.Config).PublicOrigin, LoginPreview: pages.RenderPreview}, rand.Reader, builtin.LoadJourneys)
 	if err != nil {
 		return server.Config{}, err
 	}

@@ -124,5 +124,5 @@ func (h *History) Figures(_ context.Context, within string) (logbook.Figures, er
 	return stats, nil
 }
 
-// NoJourneys loads the journeys of a new realm, of which there are none.
-func NoJourneys() (tree.Export, error) { return tree.Export{}, nil }
+// NoJourneys implements journeys.LoadBuiltIn, and returns no journeys.
+func NoJourneys(...string) (tree.Export, error) { return tree.Export{}, nil }

@@ -12,6 +12,7 @@ import (
 	"slices"
 
 	"sojourn/http/console/ui"
+	"sojourn/http/manage/journeys"
 	"sojourn/http/manage/providers"
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
@@ -21,7 +22,7 @@ import (
 var files embed.FS
 
 // Screen returns the screen for identity providers.
-func Screen() ui.Screen {
+func Screen(loadJourneys journeys.LoadBuiltIn) ui.Screen {
 	const role = realm.Administrator
 	return ui.Screen{
 		Tab: "Providers", Files: []fs.FS{files},
@@ -30,6 +31,7 @@ func Screen() ui.Screen {
 			{Path: "/providers", Get: showList, Role: role},
 			{Path: "/providers/add", Get: choosePreset, Role: role},
 			{Path: "/providers/add", Params: []string{"type"}, Get: add, Post: add, Role: role},
+			{Path: "/providers/add-journeys", Post: addJourneys(loadJourneys), Role: role},
 			{Path: "/providers/show", Get: withProvider(show), Role: role},
 			{Path: "/providers/edit", Get: withProvider(edit), Post: withProvider(edit), Role: role},
 			{Path: "/providers/check", Post: withProvider(check), Role: role},
@@ -92,7 +94,7 @@ func (u usage) IsOffered() bool {
 }
 
 func loadUsage(r *ui.Request) (u usage, err error) {
-	u.AddJourney = r.Command("journeys", "add", "providers")
+	u.AddJourney = addJourneysCommand(r)
 	if u.RedirectURI, err = r.Client.ProviderRedirect(r.Context(), r.RealmPath()); err != nil {
 		return u, err
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"sojourn/actors/tree"
 	"sojourn/http/api/apitest"
 	"sojourn/http/console/consoletest"
 	"sojourn/http/console/providers"
@@ -25,7 +26,7 @@ const (
 )
 
 func newServer(t testing.TB) (*consoletest.Server, *consoletest.Browser) {
-	s := consoletest.New(t, consoletest.Config{Screens: []ui.Screen{providers.Screen()}, API: func(c *apitest.Config) {
+	s := consoletest.New(t, consoletest.Config{Screens: []ui.Screen{providers.Screen(loadProviderJourney)}, API: func(c *apitest.Config) {
 		c.Admin.DefaultRedirectURI = "https://login.example.com/am/XUI/return"
 		c.Admin.CheckProvider = func(_ context.Context, p *realm.IdentityProvider) (bool, error) {
 			if issuer, found := strings.CutSuffix(p.Issuer, "/"); found {
@@ -169,4 +170,27 @@ func BenchmarkList(b *testing.B) {
 	for b.Loop() {
 		browser.Get("/providers")
 	}
+}
+
+func TestAddBuiltInJourneys(t *testing.T) {
+	const notOffered, button = "does not offer identity providers yet", "Add the built-in journeys"
+	s, b := newServer(t)
+	page := addOffice(b, "office").Expect(http.StatusOK, notOffered)
+	s.Docs.FromFiles = []realm.DocumentKind{realm.KindTree}
+	if text := b.Get("/providers").Expect(http.StatusOK, notOffered, "realms directory").Text(); strings.Contains(text, button) {
+		t.Errorf("a realm that is managed from files offers the form: %s", text)
+	}
+	s.Docs.FromFiles = nil
+	if text := page.Submit(button, nil).Expect(http.StatusOK, "Added 1 journey: Provider.").Text(); strings.Contains(text, notOffered) {
+		t.Errorf("the warning remains: %s", text)
+	}
+	page.Submit(button, nil).Expect(http.StatusOK, "nothing was changed")
+}
+
+// loadProviderJourney implements journeys.LoadBuiltIn with one journey that uses identity providers.
+func loadProviderJourney(...string) (tree.Export, error) {
+	const nodeType = "SocialProviderHandlerNodeV2"
+	graph := strings.NewReplacer(`{"entryNodeId"`, `{"_id":"Provider","entryNodeId"`, "DataStoreDecisionNode", nodeType,
+		`"true"`, `"ACCOUNT_EXISTS"`, `"false"`, `"NO_ACCOUNT"`).Replace(apitest.Tree)
+	return tree.DecodeExport(fmt.Appendf(nil, `{"tree":%s,"nodes":{%q:{"_id":%[2]q,"_type":{"_id":%q}}}}`, graph, apitest.NodeID, nodeType))
 }

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"sojourn/actors/tree"
 	"sojourn/http/client"
 	"sojourn/http/console/ui"
+	"sojourn/http/manage/journeys"
 	"sojourn/http/manage/realms"
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
@@ -46,7 +46,7 @@ func listRealms(r *ui.Request) error {
 }
 
 // realmAdder loads the journeys that a new realm starts with.
-type realmAdder func() (tree.Export, error)
+type realmAdder journeys.LoadBuiltIn
 
 // serve shows the form for a new realm, and creates the realm.
 func (loadJourneys realmAdder) serve(r *ui.Request) error {
@@ -77,7 +77,7 @@ func (loadJourneys realmAdder) serve(r *ui.Request) error {
 	if slices.Contains(parents, realmPath) {
 		return r.RenderDialog(dialog, &ui.Error{Status: http.StatusConflict, Field: "name", Message: "The realm " + realmPath + " already exists."})
 	}
-	initial, err := loadJourneys()
+	initial, err := loadJourneys("login")
 	if err != nil {
 		return err
 	}

@@ -6,19 +6,19 @@ import (
 	"embed"
 	"io/fs"
 
-	"sojourn/actors/tree"
 	"sojourn/http/client"
 	"sojourn/http/console/ui"
+	"sojourn/http/manage/journeys"
 	"sojourn/internal/realm"
 )
 
 //go:embed *.html *.css
 var files embed.FS
 
-// Screen returns the screen. defaultJourneys loads the journeys that a new realm starts with.
-func Screen(defaultJourneys func() (tree.Export, error)) ui.Screen {
+// Screen returns the screen.
+func Screen(loadJourneys journeys.LoadBuiltIn) ui.Screen {
 	const role = realm.Administrator
-	own, global, add := scope{}, scope{global: true}, realmAdder(defaultJourneys).serve
+	own, global, add := scope{}, scope{global: true}, realmAdder(loadJourneys).serve
 	return ui.Screen{
 		Tab: "Settings", Files: []fs.FS{files},
 		Routes: []ui.Route{
