@@ -147,15 +147,16 @@ func TestJourneyWithoutNodes(t *testing.T) {
 func TestNodesAreInReadingOrder(t *testing.T) {
 	f := newFixture()
 	f.add("a", "DataStoreDecisionNode", `{}`, connections{"true": "z", "false": "c"})
-	for _, id := range []tree.NodeID{"b", "c", "z"} {
+	f.tree.Entry = "s"
+	for _, id := range []tree.NodeID{"b", "c", "s", "z"} {
 		f.add(id, "UsernameCollectorNode", `{}`, connections{"outcome": "a"})
 	}
 	var names []string
 	for _, n := range f.draw().Nodes {
 		names = append(names, n.Name)
 	}
-	if got := strings.Join(names, ""); got != "azcb" {
-		t.Errorf("the order is %s, want azcb", got)
+	if got := strings.Join(names, ""); got != "sazcb" {
+		t.Errorf("the order is %s, want sazcb", got)
 	}
 }
 

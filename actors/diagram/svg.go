@@ -262,6 +262,8 @@ func selectIcon(n *Node) string {
 		return "M8 1.5l7 13H1zM8 6.5v3.5M8 12.2v.1" // warning sign
 	case n.InnerJourney != "":
 		return "M1 5h10v10H1zM5 5V1h10v10h-4" // two frames
+	case n.Type.Help.Category == node.CategoryScripts:
+		return "M5 4L1 8l4 4M11 4l4 4-4 4" // angle brackets
 	case n.Type.CountsRetries:
 		return "M14 8a6 6 0 1 1-2-4.5M12 0v4H8" // circular arrow
 	case n.Type.Suspends:
@@ -270,8 +272,6 @@ func selectIcon(n *Node) string {
 		return "M2 2h12v12H2zM5 6h6M5 10h4" // form
 	case n.Type.Help.Category == node.CategoryMFA || n.Type.Help.Category == node.CategoryDevices:
 		return "M4 1h8v14H4zM7 12h2" // phone
-	case n.Type.Help.Category == node.CategoryScripts:
-		return "M5 4L1 8l4 4M11 4l4 4-4 4" // angle brackets
 	case len(n.Ports) > 1:
 		return "M8 1l7 7-7 7-7-7z" // diamond
 	}
