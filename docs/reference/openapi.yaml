@@ -2512,12 +2512,29 @@ paths:
 
   /json/realms/{realm}/realm-config/sojourn/journeys/{name}:
     parameters: [{$ref: '#/components/parameters/Realm'}, {name: name, in: path, required: true, schema: {type: string}}]
+    get:
+      tags: [Journeys and nodes]
+      operationId: exportJourney
+      summary: Export a journey with its nodes and scripts
+      description: The `ETag` header is a revision that changes whenever the journey, one of its nodes or one of its scripts does.
+      parameters: [{$ref: '#/components/parameters/IncludeSecrets'}]
+      responses:
+        '200': {description: The journey., content: {application/json: {schema: {$ref: '#/components/schemas/JourneyExport'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
     put:
       tags: [Journeys and nodes]
       operationId: importJourney
       summary: Import a journey with its nodes, scripts and email templates
       description: Stores everything in one step. Import inner journeys first.
-      parameters: [{name: force, in: query, description: Store the journey even if it cannot run., schema: {type: boolean}}]
+      parameters:
+        - {name: force, in: query, description: Store the journey even if it cannot run., schema: {type: boolean}}
+        - {name: note, in: query, description: Describes the new version in the journey's history., schema: {type: string, maxLength: 500}}
+        - {$ref: '#/components/parameters/IfMatch'}
+        - {$ref: '#/components/parameters/IfNoneMatch'}
       requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/JourneyExport'}}}}
       responses:
         '200':
@@ -2539,6 +2556,107 @@ paths:
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      tags: [Journeys and nodes]
+      operationId: rollBackJourney
+      summary: Roll back a journey
+      description: Publishes an earlier version, with its nodes and scripts, as a new version.
+      parameters:
+        - {name: _action, in: query, required: true, schema: {type: string, enum: [rollback]}}
+        - {$ref: '#/components/parameters/IfMatch'}
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [version]
+              properties:
+                version: {type: integer, minimum: 1, description: The version to restore.}
+                note: {type: string, maxLength: 500}
+                dryRun: {type: boolean, description: Only report what the rollback would do.}
+                force: {type: boolean, description: Restore the version even if it cannot run.}
+      responses:
+        '200':
+          description: The result of the rollback.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [version]
+                properties:
+                  version: {type: integer, description: 'The new version, or 0 if the journey already had that content.'}
+                  affectedJourneys: {type: array, items: {type: string}, description: The other journeys that share a restored script or node.}
+                  warnings: {type: array, items: {type: string}, description: 'Errors in scripts, and secrets that you have to set again.'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/sojourn/journeys/{name}/versions:
+    parameters: [{$ref: '#/components/parameters/Realm'}, {name: name, in: path, required: true, schema: {type: string}}]
+    get:
+      tags: [Journeys and nodes]
+      operationId: listJourneyVersions
+      summary: List the versions of a journey
+      responses:
+        '200':
+          description: The retained versions, newest first.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [result]
+                properties:
+                  result:
+                    type: array
+                    items:
+                      type: object
+                      required: [version]
+                      properties:
+                        version: {type: integer}
+                        time: {type: string, format: date-time, description: Absent if the version was not recorded when it was published.}
+                        author: {type: string, description: 'A username, or `operator` for the cluster secret.'}
+                        authorRealm: {type: string}
+                        via: {type: string, enum: [console, cli, rest, files]}
+                        note: {type: string}
+                        restoredFrom: {type: integer, description: The version that a rollback restored.}
+                        changedWith: {type: string, description: Another journey whose publication changed a shared script or node.}
+                        tooLarge: {type: boolean, description: The content was not retained.}
+                        current: {type: boolean, description: New logins use this version.}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/sojourn/journeys/{name}/difference:
+    parameters: [{$ref: '#/components/parameters/Realm'}, {name: name, in: path, required: true, schema: {type: string}}]
+    get:
+      tags: [Journeys and nodes]
+      operationId: compareJourneyVersions
+      summary: Compare two versions of a journey
+      parameters:
+        - {name: from, in: query, description: The default is the version before `to`., schema: {type: integer, minimum: 1}}
+        - {name: to, in: query, description: The default is the latest version., schema: {type: integer, minimum: 1}}
+      responses:
+        '200':
+          description: The tree, nodes and scripts that differ.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [from, to, objects]
+                properties: {from: {type: integer}, to: {type: integer}, objects: {$ref: '#/components/schemas/ChangedObjects'}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
         default: {$ref: '#/components/responses/Error'}
 
   /json/realms/{realm}/realm-config/authentication/authenticationtrees/nodes:
@@ -4229,28 +4347,29 @@ components:
         transactionId: {type: string}
         merged: {type: integer, description: The number of changes that this entry summarizes.}
         removedBefore: {type: integer, description: The number of the realm's earlier changes that were removed because the history was full.}
-        objects:
-          type: array
-          items:
-            type: object
-            required: [kind, id, operation]
-            properties:
-              kind: {type: string}
-              id: {type: string}
-              name: {type: string}
-              operation: {type: string, enum: [created, modified, deleted, restored]}
-              incomplete: {type: boolean, description: Changed fields were left out to save space.}
-              fields:
-                type: array
-                items:
-                  type: object
-                  required: [path]
-                  properties:
-                    path: {type: string}
-                    before: {type: [string, number, boolean, array]}
-                    after: {type: [string, number, boolean, array]}
-                    secret: {type: boolean, description: The values are withheld.}
-                    excerpt: {type: boolean, description: 'The values were too long, so `before` and `after` list only the removed and added lines.'}
+        objects: {$ref: '#/components/schemas/ChangedObjects'}
+    ChangedObjects:
+      type: array
+      items:
+        type: object
+        required: [kind, id, operation]
+        properties:
+          kind: {type: string}
+          id: {type: string}
+          name: {type: string}
+          operation: {type: string, enum: [created, modified, deleted, restored]}
+          incomplete: {type: boolean, description: Changed fields were left out to save space.}
+          fields:
+            type: array
+            items:
+              type: object
+              required: [path]
+              properties:
+                path: {type: string}
+                before: {type: [string, number, boolean, array]}
+                after: {type: [string, number, boolean, array]}
+                secret: {type: boolean, description: The values are withheld.}
+                excerpt: {type: boolean, description: 'The values were too long, so `before` and `after` list only the removed and added lines.'}
     LogoutStatus:
       type: object
       required: [_id, uri, pending, failures]

@@ -81,7 +81,11 @@ admin	GET realm-config/sojourn/backchannel-logout
 admin	GET realm-config/sojourn/backchannel-logout/{id}
 admin	GET realm-config/sojourn/changes
 reader	GET realm-config/sojourn/source
+admin	GET realm-config/sojourn/journeys/{name}
 admin	PUT realm-config/sojourn/journeys/{name}
+admin	POST realm-config/sojourn/journeys/{name}?rollback
+admin	GET realm-config/sojourn/journeys/{name}/versions
+admin	GET realm-config/sojourn/journeys/{name}/difference
 admin	GET global-config/authentication
 admin	PUT global-config/authentication
 admin	PATCH global-config/authentication

@@ -66,11 +66,7 @@ func (c *Client) DeleteTree(ctx context.Context, realm, name string) error {
 // the journey even if it has validation errors. Servers without this operation respond with status
 // 404.
 func (c *Client) PutJourney(ctx context.Context, realm, name string, export []byte, force bool) (created bool, err error) {
-	path := realmPath(realm) + "/realm-config/sojourn/journeys/" + url.PathEscape(name)
-	if force {
-		path += "?force=true"
-	}
-	return c.putDocument(ctx, path, export)
+	return c.PutJourneyWith(ctx, realm, name, export, JourneyOptions{Force: force})
 }
 
 func nodePath(realm, nodeType, id string) string {
@@ -308,12 +304,16 @@ func (c *Client) ChangeSettingsKeepingAccess(ctx context.Context, realm, id, rev
 }
 
 func (c *Client) patchSettings(ctx context.Context, path, rev string, changes []byte) error {
-	req := request{method: http.MethodPatch, path: path, admin: true, body: changes}
-	if rev != "" {
-		req.header = map[string]string{"If-Match": rev}
-	}
-	_, err := c.doChecked(ctx, req)
+	_, err := c.doChecked(ctx, request{method: http.MethodPatch, path: path, admin: true, body: changes, header: optionalIfMatch(rev)})
 	return err
+}
+
+// optionalIfMatch returns the header that makes a request conditional on rev, or none if rev is empty.
+func optionalIfMatch(rev string) map[string]string {
+	if rev == "" {
+		return nil
+	}
+	return map[string]string{"If-Match": rev}
 }
 
 // ResetSettings deletes a settings document, so that the inherited values and defaults apply again.

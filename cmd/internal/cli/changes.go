@@ -115,7 +115,12 @@ func formatChange(c changelog.Change) []string {
 	if c.RemovedBefore > 0 {
 		lines = append(lines, fmt.Sprintf("earlier changes removed because the history was full: %d", c.RemovedBefore))
 	}
-	for _, o := range c.Objects {
+	return append(lines, formatDifferences(c.Objects)...)
+}
+
+// formatDifferences returns a paragraph for each changed object, with the old and new values.
+func formatDifferences(objects []changelog.Object) (lines []string) {
+	for _, o := range objects {
 		lines = append(lines, "", formatChangedObject(o))
 		for _, f := range o.Fields {
 			if f.Secret {

@@ -109,6 +109,10 @@ sojourn journeys update --realm /alpha --yes`,
 sojourn journeys draw Staff --from staff.yaml --file staff.svg
 sojourn journeys draw Registration --built-in > registration.svg`,
 
+		"journeys history":  `sojourn journeys history Login --realm /alpha`,
+		"journeys diff":     `sojourn journeys diff Login --from 3 --to 5`,
+		"journeys rollback": `sojourn journeys rollback Login 3 --note "The retry limit locks users out"`,
+
 		"scripts":       `sojourn scripts check journeys.json`,
 		"scripts list":  `sojourn scripts list --realm /alpha`,
 		"scripts check": `sojourn scripts check journeys.json`,

@@ -41,7 +41,9 @@ If the directory contains several realms, only the journeys of the realm given w
 are imported.`,
 		Args: command.RequireArgs("FILE", "NAME..."),
 	}
-	force := cmd.Flags().Bool("force", false, "import journeys even if they have errors")
+	var options client.JourneyOptions
+	cmd.Flags().BoolVar(&options.Force, "force", false, "import journeys even if they have errors")
+	cmd.Flags().StringVar(&options.Note, "note", "", noteFlagUsage)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		export, err := readJourneys(cmd, env, args[0], args[1:]...)
 		if err != nil {
@@ -63,7 +65,7 @@ are imported.`,
 			}
 			warnAboutCredentials(ctx, env, c, realmPath, export)
 			reportImportedProviders(ctx, env, c, realmPath, valid)
-			return storeJourneys(ctx, env, c, realmPath, export, valid, *force)
+			return storeJourneys(ctx, env, c, realmPath, export, valid, options)
 		})
 	}
 	return member.AddRetryFlag(cmd)
@@ -102,11 +104,11 @@ func fetchInnerJourneys(ctx context.Context, c *client.Client, realmPath string,
 }
 
 // storeJourneys uploads the journeys that passed validation to the realm, and prints those that the
-// server rejects. If force is true, it uploads every journey in export that could be parsed. It
+// server rejects. With options.Force, it uploads every journey in export that could be parsed. It
 // returns an error unless all journeys in export were stored.
-func storeJourneys(ctx context.Context, env command.Env, c *client.Client, realmPath string, export tree.Export, valid []tree.Journey, force bool) error {
+func storeJourneys(ctx context.Context, env command.Env, c *client.Client, realmPath string, export tree.Export, valid []tree.Journey, options client.JourneyOptions) error {
 	total, advice := len(export.Journeys)+len(export.Rejected), "fix them, or pass --force"
-	if force {
+	if options.Force {
 		valid, advice = export.Journeys, "fix them"
 	}
 	if len(valid) == 0 && total > 0 {
@@ -125,7 +127,7 @@ func storeJourneys(ctx context.Context, env command.Env, c *client.Client, realm
 	var rejected []string
 	for i, journey := range valid {
 		progress.Show("%d of %d: %s", i+1, len(valid), command.Printable(journey.Tree.Name))
-		err := journeys.Store(ctx, c, realmPath, journey, force)
+		err := journeys.StoreWith(ctx, c, realmPath, journey, options)
 		if err == nil {
 			stored++
 			continue

@@ -21,6 +21,7 @@ import (
 	"sojourn/cts"
 	"sojourn/cts/session"
 	"sojourn/http/api"
+	"sojourn/http/journeyhistory"
 	"sojourn/internal/realm"
 	"sojourn/internal/realm/settings"
 	"sojourn/internal/unavailable"
@@ -173,6 +174,15 @@ func (s apiStore) WriteDocuments(ctx context.Context, writes []realm.DocumentWri
 	}
 	existed, err := s.recorder.WriteDocuments(ctx, writes)
 	return existed, toAPIError(err)
+}
+
+// PublishJourney writes a whole journey, unless journeys are read-only.
+func (s apiStore) PublishJourney(ctx context.Context, p journeyhistory.Publication) (journeyhistory.Result, error) {
+	if err := s.Writable(realm.KindTree); err != nil {
+		return journeyhistory.Result{}, err
+	}
+	result, err := s.recorder.PublishJourney(ctx, p)
+	return result, toAPIError(err)
 }
 
 func (s apiStore) Restore(ctx context.Context, backup io.Reader) error {

@@ -4,7 +4,7 @@ func cmdRules() importRules {
 	// The daemon wires all components together.
 	daemonImports := []string{
 		"actors", "actors/*", "actors/script/*", "cluster", "cluster/*", "cts", "cts/*",
-		"http/wire", "http/changelog", "http/logbook", "http/clientstatus", "http/api", "http/api/*", "http/forwardauth", "http/oauth2", "http/oauth2/dynamic", "http/page", "http/console", "http/console/ui", "http/outbound", "http/server",
+		"http/wire", "http/changelog", "http/journeyhistory", "http/logbook", "http/clientstatus", "http/api", "http/api/*", "http/forwardauth", "http/oauth2", "http/oauth2/dynamic", "http/page", "http/console", "http/console/ui", "http/outbound", "http/server",
 		"cmd/internal/config", "cmd/internal/secret", "cmd/internal/textfile", "cmd/internal/realmdir", "cmd/internal/builtin", "cmd/internal/daemon/*",
 		"internal/filter", "internal/mail", "internal/mail/smtp", "internal/shellword", "internal/realm", "internal/realm/settings", "internal/users/*",
 	}
@@ -21,7 +21,7 @@ func cmdRules() importRules {
 			"cmd/internal/config":         {"internal/realm", "cmd/internal/secret", "cmd/internal/textfile", "http/wire", "internal/users/argon2"},
 			"cmd/internal/daemon":         daemonImports,
 			"cmd/internal/daemon/audit":   {"internal/realm", "actors", "http/api", "http/server", "actors/journey", "internal/telemetry"},
-			"cmd/internal/daemon/changes": {"actors/node", "actors/tree", "http/changelog", "internal/amjson", "internal/realm"},
+			"cmd/internal/daemon/changes": {"actors/node", "actors/tree", "http/changelog", "http/journeyhistory", "internal/amjson", "internal/realm"},
 			"cmd/internal/daemon/traces":  {"actors", "http/api", "internal/telemetry"},
 			"cmd/internal/daemon/logins":  {"actors", "actors/journey", "actors/node", "internal/realm", "cluster/placement", "cts/session", "http/logbook", "http/clientstatus", "internal/codec"},
 			"cmd/internal/daemon/metrics": {

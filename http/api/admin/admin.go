@@ -9,6 +9,7 @@ import (
 	"sojourn/actors/tree"
 	"sojourn/cts/session"
 	"sojourn/http/api"
+	"sojourn/http/journeyhistory"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
@@ -28,6 +29,8 @@ type Documents interface {
 	// WriteDocuments applies a batch of writes, atomically if possible, and reports for each write
 	// whether the document already existed.
 	WriteDocuments(ctx context.Context, writes []realm.DocumentWrite) (existed []bool, err error)
+	// PublishJourney writes a whole journey if its precondition holds, and records the new version.
+	PublishJourney(ctx context.Context, p journeyhistory.Publication) (journeyhistory.Result, error)
 	// DeleteDocument deletes a document and returns its last version.
 	DeleteDocument(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string, p realm.Precondition) (realm.Document, error)
 }
@@ -110,7 +113,6 @@ func (c Config) Mount() (api.RouteTable, error) {
 		api.Operation{Method: "POST", Path: treesPath + "nodes", Action: "nextdescendents", Run: c.listAllNodes},
 		api.Operation{Method: "GET", Path: treesPath + "nodes/{type}", Run: c.listNodesOfType},
 		api.Operation{Method: "POST", Path: treesPath + "nodes/{type}", Action: "create", Run: nodes.create},
-		api.Operation{Method: "PUT", Path: "sojourn/journeys/{name}", Run: c.putJourney},
 		api.Operation{Method: "GET", Path: "sojourn/changes", Run: c.listChanges},
 	)
 	for _, path := range []string{treesPath + "nodes/{type}/{id}", treesPath + "nodes/{type}/{version}/{id}"} {
@@ -127,6 +129,7 @@ func (c Config) Mount() (api.RouteTable, error) {
 			api.Operation{Method: "POST", Path: treesPath + "nodes/{type}", Action: action, Run: run},
 			api.Operation{Method: "POST", Path: treesPath + "nodes/{type}/{version}", Action: action, Run: run})
 	}
+	realmOps = append(realmOps, c.journeyOperations()...)
 	realmOps = append(realmOps, c.emailTemplateHandler().operations("emailTemplates")...)
 	realmOps = append(realmOps, c.emailOperations()...)
 	realmOps = append(realmOps, c.webhookHandler().operations("webhooks")...)

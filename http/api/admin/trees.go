@@ -2,13 +2,16 @@ package admin
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"net/http"
 	"slices"
+	"unicode/utf8"
 
 	"sojourn/actors/tree"
 	"sojourn/http/api"
+	"sojourn/http/journeyhistory"
 	"sojourn/http/wire"
 	"sojourn/internal/amjson"
 	"sojourn/internal/realm"
@@ -61,7 +64,7 @@ func parseTree(r *api.Request, name string) (realm.Document, error) {
 // putJourney atomically imports a journey in the export format of the frodo tool, with its nodes,
 // scripts, email templates and identity providers. PingAM has no such operation. Inner journeys
 // must be imported separately. With force=true, a journey is stored even if it has errors, as in
-// PingAM. Script errors are only returned as warnings.
+// PingAM. Script errors are only returned as warnings. If-Match refers to the ETag of getJourney.
 func (c Config) putJourney(r *api.Request) error {
 	body, err := r.Body()
 	if err != nil {
@@ -77,40 +80,19 @@ func (c Config) putJourney(r *api.Request) error {
 	if len(export.Journeys) != 1 || export.Journeys[0].Tree.Name != api.ResourceName(r) {
 		return api.BadRequest("The body must contain only the journey named in the path")
 	}
-	types := c.NodeTypes
-	if r.Query.Get("force") != "true" {
-		if err := firstBlockingError(tree.ValidateImport(&tree.Set{Realm: r.Realm}, export, types)[0].Report); err != nil {
-			return err
-		}
-	}
-	warnings, err := c.collectScriptWarnings(r, slices.Collect(maps.Values(export.Journeys[0].AllScripts()))...)
+	p, warnings, err := c.preparePublication(r, export.Journeys[0], r.Query.Get("note"), r.Query.Get("force") == "true")
 	if err != nil {
 		return err
 	}
-	documents, err := export.Journeys[0].Documents(r.Realm, types)
+	result, err := c.Documents.PublishJourney(r.Context(), p)
 	if err != nil {
-		return api.BadRequest(api.ShortenTo(err.Error(), api.MaxDetailBytes))
-	}
-	if err := c.keepJourneySecrets(r, documents); err != nil {
-		return err
-	}
-	providers, err := c.missingProviders(r, export.Journeys[0])
-	if err != nil {
-		return err
-	}
-	documents = append(providers, documents...)
-	writes := make([]realm.DocumentWrite, len(documents))
-	for i, d := range documents {
-		writes[i].Document = d
-	}
-	existed, err := c.Documents.WriteDocuments(r.Context(), writes)
-	if err != nil {
-		return err
+		return explainJourneyConflict(err)
 	}
 	status := http.StatusOK
-	if !existed[len(existed)-1] { // the last document is the journey itself
+	if result.Created {
 		status = http.StatusCreated
 	}
+	api.SetETag(r, result.Revision)
 	resp := struct {
 		ID       string   `json:"_id"`
 		Warnings []string `json:"warnings,omitempty"`
@@ -120,6 +102,46 @@ func (c Config) putJourney(r *api.Request) error {
 	}
 	r.Write(status, r.Buf)
 	return nil
+}
+
+// preparePublication validates j, unless force is set, and returns the writes that store it under the
+// request's precondition. The warnings are the errors in its scripts.
+func (c Config) preparePublication(r *api.Request, j tree.Journey, note string, force bool) (p journeyhistory.Publication, warnings []string, err error) {
+	p = journeyhistory.Publication{Journey: j.Tree.Name, Note: note}
+	if utf8.RuneCountInString(note) > journeyhistory.MaxNoteLength {
+		return p, nil, api.BadRequest(fmt.Sprintf("The note is too long: use at most %d characters", journeyhistory.MaxNoteLength))
+	}
+	if p.Precondition, err = api.ParsePrecondition(r); err != nil {
+		return p, nil, err
+	}
+	if !force {
+		if err := firstBlockingError(tree.ValidateImport(&tree.Set{Realm: r.Realm}, tree.Export{Journeys: []tree.Journey{j}}, c.NodeTypes)[0].Report); err != nil {
+			return p, nil, err
+		}
+	}
+	if warnings, err = c.collectScriptWarnings(r, slices.Collect(maps.Values(j.AllScripts()))...); err != nil {
+		return p, nil, err
+	}
+	documents, err := j.Documents(r.Realm, c.NodeTypes)
+	if err != nil {
+		return p, nil, api.BadRequest(api.ShortenTo(err.Error(), api.MaxDetailBytes))
+	}
+	if err := c.keepJourneySecrets(r, documents); err != nil {
+		return p, nil, err
+	}
+	providers, err := c.missingProviders(r, j)
+	for _, d := range slices.Concat(providers, documents) {
+		p.Writes = append(p.Writes, realm.DocumentWrite{Document: d})
+	}
+	return p, warnings, err
+}
+
+// explainJourneyConflict adds a message to the failure of a journey's precondition.
+func explainJourneyConflict(err error) error {
+	if errors.Is(err, realm.ErrConflict) {
+		return api.Error{Status: http.StatusPreconditionFailed, Message: "The journey was not stored, because it or one of its nodes or scripts has changed: read it again and repeat your change"}
+	}
+	return err
 }
 
 // firstBlockingError returns a 400 error for the first error in a journey's validation report, or

@@ -5,7 +5,9 @@ import (
 	"context"
 	"slices"
 
+	"sojourn/actors/nodes"
 	"sojourn/http/changelog"
+	"sojourn/http/journeyhistory"
 )
 
 // Changes is a change history that a test fills. If Fail is set, queries return that error.
@@ -37,4 +39,17 @@ func (m *Changes) Changes(_ context.Context, q changelog.Query) (changelog.Page,
 		}
 	}
 	return search.Page, m.Fail
+}
+
+// PublishJourney writes a journey and its new version, not atomically. No other write records a version.
+func (m *Documents) PublishJourney(ctx context.Context, p journeyhistory.Publication) (journeyhistory.Result, error) {
+	history, err := journeyhistory.Load(ctx, m, p.Writes[0].Realm, nodes.Builtin())
+	if err != nil {
+		return journeyhistory.Result{}, err
+	}
+	versions, result, err := history.Plan(p, changelog.Origin{Via: changelog.ViaREST}, Noon)
+	if err == nil {
+		_, err = m.WriteDocuments(ctx, slices.Concat(p.Writes, versions))
+	}
+	return result, err
 }

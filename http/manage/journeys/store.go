@@ -16,11 +16,16 @@ import (
 // Store stores a journey with its nodes, scripts and email templates in one atomic request.
 // Release 0.1.0 lacks that endpoint, so Store then falls back to one request per part.
 func Store(ctx context.Context, c *client.Client, realmPath string, j tree.Journey, force bool) error {
+	return StoreWith(ctx, c, realmPath, j, client.JourneyOptions{Force: force})
+}
+
+// StoreWith is like Store, with a note for the new version or a precondition.
+func StoreWith(ctx context.Context, c *client.Client, realmPath string, j tree.Journey, options client.JourneyOptions) error {
 	body, err := tree.EncodeExport([]tree.Journey{j}, tree.ExportMeta{}, nodes.Builtin())
 	if err != nil {
 		return fmt.Errorf("encode the journey: %w", err)
 	}
-	if _, err = c.PutJourney(ctx, realmPath, j.Tree.Name, body, force); client.IsStatus(err, http.StatusNotFound) {
+	if _, err = c.PutJourneyWith(ctx, realmPath, j.Tree.Name, body, options); client.IsStatus(err, http.StatusNotFound) {
 		err = storeParts(ctx, c, realmPath, j)
 	}
 	return err

@@ -28,14 +28,23 @@ type Store interface {
 	WriteDocuments(ctx context.Context, writes []realm.DocumentWrite) ([]bool, error)
 }
 
-// History is the change history. Its exported fields are required. It is safe for concurrent use.
+// History is the change history. It is safe for concurrent use.
 type History struct {
 	Store Store
 	Now   func() time.Time
 	Log   *slog.Logger
+	// MixedCluster reports whether a member's release cannot commit attached writes atomically.
+	MixedCluster func() bool
 
 	lastMicros atomic.Int64 // the time of this member's latest entry
 	grown      atomic.Bool  // entries were written since the last check of the limits
+	// journeyTurn admits one write of journeys at a time, because concurrent ones make each other outdated.
+	journeyTurn chan struct{}
+}
+
+// NewHistory returns the history in store.
+func NewHistory(store Store, now func() time.Time, mixedCluster func() bool, log *slog.Logger) *History {
+	return &History{Store: store, Now: now, Log: log, MixedCluster: mixedCluster, journeyTurn: make(chan struct{}, 1)}
 }
 
 // startID is the ID of the document in a sub-realm that holds the ID of the entry for its creation.

@@ -1,18 +1,20 @@
 package changes
 
 import (
+	"bytes"
 	"context"
-	"errors"
 	"maps"
 	"slices"
 
 	"sojourn/actors/node"
 	"sojourn/http/changelog"
+	"sojourn/http/journeyhistory"
 	"sojourn/internal/realm"
 )
 
-// Recorder writes configuration documents, each together with its entry in the history. The REST API
-// and the realms directory both write through it. All fields are required.
+// Recorder writes configuration documents, each together with its entry in the history and with the journey
+// versions that it creates. The REST API and the realms directory both write through it.
+// All fields are required.
 type Recorder struct {
 	History *History
 	// NodeTypes declares which attributes of nodes are secret.
@@ -36,81 +38,79 @@ func (r Recorder) Documents(ctx context.Context, kind realm.DocumentKind, realmN
 	return r.History.Store.Documents(ctx, kind, realmName)
 }
 
-// PutDocument stores d if p holds. It returns d with its new revision, and whether it was created.
+// PutDocument stores d if p holds. It returns d with its new revision, and whether it was created. So that
+// the history describes the version that is really replaced, the write is conditional on that version.
 func (r Recorder) PutDocument(ctx context.Context, d realm.Document, p realm.Precondition) (stored realm.Document, created bool, err error) {
-	err = r.writeOne(ctx, realm.DocumentWrite{Document: d}, p, func(p realm.Precondition, entries []realm.DocumentWrite) (err error) {
-		stored, created, err = r.History.Store.PutDocumentWith(ctx, d, p, entries)
-		return err
+	_, err = r.apply(ctx, journeyhistory.Publication{Writes: []realm.DocumentWrite{{Document: d}}}, func(t transaction) (err error) {
+		current := t.replaced[0]
+		switch {
+		case !journeyhistory.Satisfies(current.Rev, p):
+			return realm.ErrConflict
+		case r.History.canGuard(t):
+			if err = r.History.commitGuarded(ctx, t); err == nil {
+				stored, created = r.readBack(ctx, d), current.Rev == ""
+			}
+			return err
+		}
+		stored, created, err = r.History.Store.PutDocumentWith(ctx, d, unchanged(current), t.attachedWithGuards())
+		return outdatedIfConflict(err)
 	})
 	return stored, created, err
+}
+
+// readBack returns d, which was just written, with its revision. If d has been replaced already or cannot be
+// read, the revision is one that no stored document has.
+func (r Recorder) readBack(ctx context.Context, d realm.Document) realm.Document {
+	stored, err := r.History.readIfExists(ctx, d)
+	if d.Rev = stored.Rev; err != nil || !bytes.Equal(stored.Body, d.Body) {
+		d.Rev = "0"
+	}
+	return d
 }
 
 // DeleteDocument deletes a document if p holds, and returns its last version.
 func (r Recorder) DeleteDocument(ctx context.Context, kind realm.DocumentKind, realmName realm.Name, id string, p realm.Precondition) (deleted realm.Document, err error) {
 	deletion := realm.DocumentWrite{Document: realm.Document{Kind: kind, Realm: realmName, ID: id}, Delete: true}
-	err = r.writeOne(ctx, deletion, realm.Precondition{IfMatch: p.IfMatch}, func(p realm.Precondition, entries []realm.DocumentWrite) (err error) {
-		if p.IfNoneMatch { // the document did not exist when it was read
+	_, err = r.apply(ctx, journeyhistory.Publication{Writes: []realm.DocumentWrite{deletion}}, func(t transaction) error {
+		switch deleted = t.replaced[0]; {
+		case deleted.Rev == "":
 			return realm.ErrNoDocument
+		case !journeyhistory.Satisfies(deleted.Rev, realm.Precondition{IfMatch: p.IfMatch}):
+			return realm.ErrConflict
+		case r.History.canGuard(t):
+			return r.History.commitGuarded(ctx, t)
 		}
-		deleted, err = r.History.Store.DeleteDocumentWith(ctx, kind, realmName, id, p, entries)
-		return err
+		_, err := r.History.Store.DeleteDocumentWith(ctx, kind, realmName, id, unchanged(deleted), t.attachedWithGuards())
+		return outdatedIfConflict(err)
 	})
 	return deleted, err
-}
-
-// writeOne calls commit with the history entries for w. So that they describe the version that is really
-// replaced, the write is conditional on that version, and is repeated after a concurrent write.
-func (r Recorder) writeOne(ctx context.Context, w realm.DocumentWrite, requested realm.Precondition, commit func(realm.Precondition, []realm.DocumentWrite) error) error {
-	for {
-		write, rev, err := r.prepare(ctx, w)
-		if err != nil {
-			return err
-		}
-		p := requested
-		if p == (realm.Precondition{}) || p.IfMatch == "*" && rev != "" {
-			p = realm.Precondition{IfMatch: rev, IfNoneMatch: rev == ""}
-		}
-		err = commit(p, r.entriesFor(ctx, []Write{write}))
-		if err == nil {
-			r.OnWrite(ctx, write)
-		}
-		if !errors.Is(err, realm.ErrConflict) || p == requested {
-			return err
-		}
-	}
 }
 
 // WriteDocuments applies a batch of unconditional writes, and reports for each whether the document
 // existed.
 func (r Recorder) WriteDocuments(ctx context.Context, batch []realm.DocumentWrite) (existed []bool, err error) {
-	writes := make([]Write, len(batch))
-	for i, w := range batch {
-		if writes[i], _, err = r.prepare(ctx, w); err != nil {
-			return nil, err
-		}
+	t, err := r.applyBatch(ctx, journeyhistory.Publication{Writes: batch})
+	for _, d := range t.replaced {
+		existed = append(existed, d.Rev != "")
 	}
-	if existed, err = r.History.Store.WriteDocumentsWith(ctx, batch, r.entriesFor(ctx, writes)); err != nil {
-		return existed, err
-	}
-	for _, w := range writes {
-		if w.Before != nil || w.After != nil {
-			r.OnWrite(ctx, w)
-		}
-	}
-	return existed, nil
+	return existed, err
 }
 
-// prepare reads the document that w replaces. rev is empty if there is none.
-func (r Recorder) prepare(ctx context.Context, w realm.DocumentWrite) (write Write, rev string, err error) {
-	current, err := r.History.Store.Document(ctx, w.Kind, w.Realm, w.ID)
-	if err != nil && !errors.Is(err, realm.ErrNoDocument) {
-		return Write{}, "", err
-	}
-	write = Write{Kind: w.Kind, Realm: w.Realm, ID: w.ID, Before: current.Body}
-	if !w.Delete {
-		write.After = w.Body
-	}
-	return write, current.Rev, nil
+// PublishJourney writes a whole journey, or returns realm.ErrConflict if the precondition does not hold. The
+// check is atomic with the write, unless the cluster is mixed or the write exceeds one raft entry.
+func (r Recorder) PublishJourney(ctx context.Context, p journeyhistory.Publication) (journeyhistory.Result, error) {
+	t, err := r.applyBatch(ctx, p)
+	return t.result, err
+}
+
+func (r Recorder) applyBatch(ctx context.Context, p journeyhistory.Publication) (transaction, error) {
+	return r.apply(ctx, p, func(t transaction) error {
+		if r.History.canGuard(t) {
+			return r.History.commitGuarded(ctx, t)
+		}
+		_, err := r.History.Store.WriteDocumentsWith(ctx, t.batch, t.attachedWithGuards())
+		return err
+	})
 }
 
 // maxCompared is the size of the largest batch whose differences are recorded. For a larger one, such as

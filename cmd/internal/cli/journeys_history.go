@@ -1,0 +1,148 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"sojourn/cmd/internal/cli/command"
+	"sojourn/http/changelog"
+	"sojourn/http/client"
+)
+
+func newJourneysHistoryCommand(env command.Env, member *command.Member) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "history NAME", Short: "List the versions of a journey, with author, time and note", Args: command.RequireArgs("NAME"),
+		Long: `List the retained versions of a journey, newest first. The journey may have been deleted.
+A version has no time or author if it was not recorded when it was published, for example
+before an upgrade.`,
+	}
+	asJSON := command.JSONFlag(cmd)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+			versions, err := c.JourneyVersions(ctx, realmPath, args[0])
+			if err != nil {
+				return explainHistoryError("list the versions of", args[0], realmPath, err)
+			}
+			return command.WriteList(env, *asJSON, versions, []string{"VERSION", "CURRENT", "TIME", "AUTHOR", "VIA", "NOTE"}, formatVersionRow)
+		})
+	}
+	return cmd
+}
+
+func formatVersionRow(v changelog.JourneyVersion) []string {
+	at, note := "", v.Note
+	if !v.Time.IsZero() {
+		at = v.Time.Local().Format(time.DateTime)
+	}
+	if v.RestoredFrom != 0 {
+		note += fmt.Sprintf(" (rollback to version %d)", v.RestoredFrom)
+	}
+	if v.ChangedWith != "" {
+		note += " (changed with journey " + v.ChangedWith + ")"
+	}
+	if v.TooLarge {
+		note += " (too large to retain)"
+	}
+	return dashIfEmpty(strconv.Itoa(v.Number), formatYesNo(v.Current), at, v.Author, string(v.Via), strings.TrimSpace(note))
+}
+
+// explainHistoryError describes the failure of an action on a journey's history.
+func explainHistoryError(action, journey, realmPath string, err error) error {
+	if client.IsStatus(err, http.StatusNotFound) {
+		return fmt.Errorf("there is no journey %q in realm %s, or the server is older than release 0.4.0; \"sojourn journeys list\" shows the journeys", journey, realmPath)
+	}
+	return fmt.Errorf("%s journey %q: %w", action, journey, err)
+}
+
+func newJourneysDiffCommand(env command.Env, member *command.Member) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "diff NAME", Short: "Compare two versions of a journey", Args: command.RequireArgs("NAME"),
+		Long: `Show how the connections, nodes and scripts of a journey differ between two versions.
+Without flags, the command shows the latest change.`,
+	}
+	asJSON := command.JSONFlag(cmd)
+	from := cmd.Flags().Int("from", 0, "the old `version` (default: the version before --to)")
+	to := cmd.Flags().Int("to", 0, "the new `version` (default: the latest version)")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+			d, err := c.CompareJourneyVersions(ctx, realmPath, args[0], *from, *to)
+			switch {
+			case err != nil:
+				return explainHistoryError("compare the versions of", args[0], realmPath, err)
+			case *asJSON:
+				return command.WriteJSON(env.Stdout, d)
+			}
+			fmt.Fprintf(env.Stdout, "from version %d to version %d\n", d.From, d.To)
+			if len(d.Objects) == 0 {
+				fmt.Fprintln(env.Stdout, "no differences")
+			}
+			for _, line := range formatDifferences(d.Objects) {
+				fmt.Fprintln(env.Stdout, command.Printable(line))
+			}
+			return nil
+		})
+	}
+	return cmd
+}
+
+func newJourneysRollbackCommand(env command.Env, member *command.Member) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "rollback NAME VERSION", Short: "Restore an earlier version of a journey", Args: command.RequireArgs("NAME", "VERSION"),
+		Long: `Publish an earlier version of a journey, with its nodes and scripts, as a new version. This
+also restores a deleted journey. Logins in progress finish on the version that they started
+with.
+
+A restored script or node also changes the other journeys that use it. The command names
+them; pass --dry-run to see them first. Nodes keep their current secrets.`,
+	}
+	asJSON := command.JSONFlag(cmd)
+	var request changelog.RollbackRequest
+	cmd.Flags().StringVar(&request.Note, "note", "", noteFlagUsage)
+	cmd.Flags().BoolVar(&request.DryRun, "dry-run", false, "only report what the rollback would do")
+	cmd.Flags().BoolVar(&request.Force, "force", false, "restore the version even if it has errors")
+	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
+		if request.Version, err = strconv.Atoi(args[1]); err != nil || request.Version < 1 {
+			return command.UsageErrorf("%q is not a version number; \"sojourn journeys history\" shows the versions", args[1])
+		}
+		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+			result, err := c.RollBackJourney(ctx, realmPath, args[0], "", request)
+			switch {
+			case err != nil:
+				return explainHistoryError("roll back", args[0], realmPath, err)
+			case *asJSON:
+				return command.WriteJSON(env.Stdout, result)
+			}
+			for _, line := range formatRollback(args[0], request, result) {
+				fmt.Fprintln(env.Stderr, command.Printable(line))
+			}
+			return nil
+		})
+	}
+	return cmd
+}
+
+const noteFlagUsage = "`text` that describes the new version in the journey's history"
+
+func formatRollback(journey string, request changelog.RollbackRequest, result changelog.Rollback) []string {
+	restored, changed := "restored", "changed"
+	if request.DryRun {
+		restored, changed = "would restore", "would change"
+	}
+	lines := []string{fmt.Sprintf("%s version %d of journey %s as version %d", restored, request.Version, journey, result.Version)}
+	if result.Version == 0 {
+		lines[0] = fmt.Sprintf("no new version: journey %s already has the content of version %d", journey, request.Version)
+	}
+	for _, other := range result.AffectedJourneys {
+		lines = append(lines, fmt.Sprintf("this also %s journey %s, which shares a restored script or node", changed, other))
+	}
+	for _, warning := range result.Warnings {
+		lines = append(lines, "warning: "+warning)
+	}
+	return lines
+}

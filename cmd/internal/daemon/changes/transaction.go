@@ -1,0 +1,203 @@
+package changes
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"sojourn/http/journeyhistory"
+	"sojourn/internal/realm"
+)
+
+// transaction is a batch of writes, with everything that was read and computed to record it.
+type transaction struct {
+	batch    []realm.DocumentWrite
+	replaced []realm.Document      // for each write of batch; zero if the document does not exist
+	attached []realm.DocumentWrite // history entries and journey versions
+	// guards holds the journeyhistory.Guard of each realm whose journeys the batch writes, with the
+	// revision that it had before anything else was read.
+	guards []realm.Document
+	result journeyhistory.Result
+}
+
+// errOutdated reports that a document has changed since a transaction was prepared.
+var errOutdated = errors.New("the transaction is outdated")
+
+// outdatedIfConflict converts the failure of a precondition that a transaction has added.
+func outdatedIfConflict(err error) error {
+	if errors.Is(err, realm.ErrConflict) {
+		return errOutdated
+	}
+	return err
+}
+
+// unchanged returns the precondition that d, which was read and has no revision if it did not exist, is
+// still current.
+func unchanged(d realm.Document) realm.Precondition {
+	return realm.Precondition{IfMatch: d.Rev, IfNoneMatch: d.Rev == ""}
+}
+
+// apply prepares a transaction for p and calls commit, again for as long as that returns errOutdated.
+func (r Recorder) apply(ctx context.Context, p journeyhistory.Publication, commit func(transaction) error) (transaction, error) {
+	realms := listJourneyRealms(p.Writes)
+	if len(realms) > 0 {
+		select {
+		case r.History.journeyTurn <- struct{}{}:
+			defer func() { <-r.History.journeyTurn }()
+		case <-ctx.Done():
+			return transaction{}, ctx.Err()
+		}
+	}
+	for {
+		t, err := r.prepare(ctx, p, realms)
+		if err == nil {
+			err = r.History.purgeJourneyVersions(ctx, t.listWrites())
+		}
+		if err == nil {
+			err = commit(t)
+		}
+		if errors.Is(err, errOutdated) {
+			continue
+		}
+		if err != nil {
+			return transaction{}, err
+		}
+		for _, w := range t.listWrites() {
+			if w.Before != nil || w.After != nil {
+				r.OnWrite(ctx, w)
+			}
+		}
+		return t, nil
+	}
+}
+
+// listJourneyRealms returns the realms in which batch writes a part of a journey.
+func listJourneyRealms(batch []realm.DocumentWrite) (realms []realm.Name) {
+	for _, w := range batch {
+		if journeyhistory.IsPart(w.Kind) && !slices.Contains(realms, w.Realm) {
+			realms = append(realms, w.Realm)
+		}
+	}
+	return realms
+}
+
+// prepare reads what p replaces, and computes the writes that record it. p writes journeys in realms.
+func (r Recorder) prepare(ctx context.Context, p journeyhistory.Publication, realms []realm.Name) (t transaction, err error) {
+	t.batch = p.Writes
+	for _, name := range realms {
+		if err := r.addJourneyVersions(ctx, &t, p, name); err != nil {
+			return t, err
+		}
+	}
+	t.replaced = make([]realm.Document, len(t.batch))
+	for i, w := range t.batch {
+		if t.replaced[i], err = r.History.readIfExists(ctx, w.Document); err != nil {
+			return t, err
+		}
+	}
+	t.attached = append(t.attached, r.entriesFor(ctx, t.listWrites())...)
+	return t, nil
+}
+
+// addJourneyVersions adds the guard of one realm to t, and the versions that p creates there.
+func (r Recorder) addJourneyVersions(ctx context.Context, t *transaction, p journeyhistory.Publication, name realm.Name) error {
+	guard := journeyhistory.Guard(name)
+	stored, err := r.History.readIfExists(ctx, guard)
+	if err != nil {
+		return err
+	}
+	guard.Rev = stored.Rev
+	history, err := journeyhistory.Load(ctx, r.History.Store, name, r.NodeTypes)
+	if err != nil {
+		return err
+	}
+	versions, result, err := history.Plan(p, r.Origin(ctx), r.History.Now())
+	t.guards, t.attached, t.result = append(t.guards, guard), append(t.attached, versions...), result
+	return err
+}
+
+// readIfExists returns the stored document with the key of d, or the zero document.
+func (h *History) readIfExists(ctx context.Context, d realm.Document) (realm.Document, error) {
+	stored, err := h.Store.Document(ctx, d.Kind, d.Realm, d.ID)
+	if errors.Is(err, realm.ErrNoDocument) {
+		return realm.Document{}, nil
+	}
+	return stored, err
+}
+
+func (t transaction) listWrites() []Write {
+	writes := make([]Write, len(t.batch))
+	for i, w := range t.batch {
+		writes[i] = Write{Kind: w.Kind, Realm: w.Realm, ID: w.ID, Before: t.replaced[i].Body}
+		if !w.Delete {
+			writes[i].After = w.Body
+		}
+	}
+	return writes
+}
+
+// The limits of a guarded commit, which must fit into one raft entry.
+const (
+	maxGuardedWrites = 4000
+	maxGuardedBytes  = 3 << 20
+)
+
+// canGuard reports whether commitGuarded can commit t.
+func (h *History) canGuard(t transaction) bool {
+	if len(t.guards) != 1 || len(t.batch)+len(t.attached) > maxGuardedWrites || h.MixedCluster() {
+		return false
+	}
+	const overhead = 64 // of a write's encoding
+	size := 0
+	for _, w := range slices.Concat(t.batch, t.attached) {
+		size += len(w.Body) + len(w.ID) + len(w.Realm) + overhead
+	}
+	return size <= maxGuardedBytes
+}
+
+// commitGuarded commits t atomically, provided that no journey of its realm has changed since it was
+// prepared.
+func (h *History) commitGuarded(ctx context.Context, t transaction) error {
+	guard := t.guards[0]
+	if guard.Rev == "" || !t.batch[0].Delete {
+		_, _, err := h.Store.PutDocumentWith(ctx, guard, unchanged(guard), slices.Concat(t.batch, t.attached))
+		return outdatedIfConflict(err)
+	}
+	// The store accepts a deletion even if disk space is low, so delete the guard and create it again.
+	_, err := h.Store.DeleteDocumentWith(ctx, guard.Kind, guard.Realm, guard.ID, unchanged(guard), slices.Concat(t.batch, t.attachedWithGuards()))
+	if errors.Is(err, realm.ErrNoDocument) {
+		return errOutdated
+	}
+	return outdatedIfConflict(err)
+}
+
+// attachedWithGuards returns the attached writes, and writes of the guards that make other transactions
+// outdated.
+func (t transaction) attachedWithGuards() []realm.DocumentWrite {
+	writes := slices.Clone(t.attached)
+	for _, guard := range t.guards {
+		writes = append(writes, realm.DocumentWrite{Document: journeyhistory.Guard(guard.Realm)})
+	}
+	return writes
+}
+
+// purgeJourneyVersions deletes the versions in the sub-realms that writes delete or create. A new realm can
+// have versions if an earlier release has deleted a realm of the same name.
+func (h *History) purgeJourneyVersions(ctx context.Context, writes []Write) error {
+	for _, w := range writes {
+		if w.Kind != realm.KindRealm || w.owner() == realm.Root || w.Before != nil && w.After != nil {
+			continue
+		}
+		var deletions []realm.DocumentWrite
+		if err := h.Store.ScanDocuments(ctx, journeyhistory.Kind, w.owner(), "", func(d realm.Document) bool {
+			deletions = append(deletions, realm.DocumentWrite{Document: realm.Document{Kind: d.Kind, Realm: d.Realm, ID: d.ID}, Delete: true})
+			return true
+		}); err != nil {
+			return err
+		}
+		if err := h.writeInBatches(ctx, deletions); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,144 @@
+package daemon
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"sojourn/cmd/internal/realmdir"
+	"sojourn/http/changelog"
+	"sojourn/http/journeyhistory"
+	"sojourn/internal/realm"
+)
+
+const (
+	wholeJourneys = below + "/realm-config/sojourn/journeys/"
+	verdictScript = "cccccccc-0000-4000-8000-000000000003"
+)
+
+// verdictJourney returns a journey that asks for a username, and then runs a shared script that chooses the
+// outcome. The IDs of its nodes start with the digit idPrefix.
+func verdictJourney(name string, idPrefix int, outcome string) string {
+	ask, decide := fmt.Sprint(idPrefix, "aaaaaaa-0000-4000-8000-000000000001"), fmt.Sprint(idPrefix, "bbbbbbb-0000-4000-8000-000000000002")
+	return fmt.Sprintf(`{"trees":{%q:{"tree":{"entryNodeId":%q,"nodes":{%[2]q:{"nodeType":"UsernameCollectorNode","connections":{"outcome":%[3]q}},
+		%[3]q:{"nodeType":"ScriptedDecisionNode","connections":{"true":%[4]q,"false":%[5]q}}}},
+		"nodes":{%[2]q:{"_type":{"_id":"UsernameCollectorNode"}},%[3]q:{"_type":{"_id":"ScriptedDecisionNode"},"script":%[6]q,"outcomes":["true","false"]}},
+		"scripts":{%[6]q:{"name":"Verdict","language":"JAVASCRIPT","script":["outcome = '%[7]s'"]}}}}}`, name, ask, decide, success, failure, verdictScript, outcome)
+}
+
+func (s *site) wantJourneyVersions(journey string, want ...string) {
+	s.t.Helper()
+	a := s.do(http.MethodGet, wholeJourneys+journey+"/versions", "", s.operator()...)
+	var page struct{ Result []changelog.JourneyVersion }
+	err := json.Unmarshal([]byte(a.text), &page)
+	var got []string
+	for _, v := range page.Result {
+		got = append(got, strings.Join(strings.Fields(fmt.Sprintln(v.Number, v.Author, v.Via, v.Note, v.ChangedWith)), " "))
+	}
+	if err != nil || !slices.Equal(got, want) {
+		s.t.Errorf("versions of %s: %q, %v; want %q", journey, got, err, want)
+	}
+}
+
+func (s *site) journeyRevision(journey string) string {
+	return s.do(http.MethodGet, wholeJourneys+journey, "", s.operator()...).header.Get("Etag")
+}
+
+func TestJourneyRollbackDuringALogin(t *testing.T) {
+	s := newSite(t)
+	s.changeAs(http.MethodPut, wholeJourneys+"Verdict?note=closed", verdictJourney("Verdict", 1, "false"))
+	s.changeAs(http.MethodPut, wholeJourneys+"Other?note=open", verdictJourney("Other", 2, "true"))
+	inProgress := s.begin("Verdict")
+
+	for _, body := range []string{`{"version":1,"dryRun":true}`, `{"version":1,"note":"again"}`} {
+		a := s.do(http.MethodPost, wholeJourneys+"Verdict?_action=rollback", body, s.operator()...)
+		if want := `{"version":3,"affectedJourneys":["Other"]}`; a.text != want {
+			t.Fatalf("%s: %d %s, want %s", body, a.status, a.text, want)
+		}
+	}
+	if a := s.reply(s.begin("Verdict"), "demo"); a.status != http.StatusUnauthorized {
+		t.Errorf("a new login: %d %s", a.status, a.text)
+	}
+	if a := s.reply(inProgress, "demo"); a.member(t, "tokenId") == "" {
+		t.Errorf("the login in progress: %d %s", a.status, a.text)
+	}
+	s.wantJourneyVersions("Verdict", "3 operator rest again", "2 operator rest open Other", "1 operator rest closed")
+	s.wantJourneyVersions("Other", "2 operator rest again Verdict", "1 operator rest open")
+}
+
+// Of several writers that have read the same revision, one succeeds, whichever members they use.
+func TestJourneyIfMatchIsAtomic(t *testing.T) {
+	s := newSite(t)
+	s.changeAs(http.MethodPut, wholeJourneys+"Verdict", verdictJourney("Verdict", 1, "true"), "If-None-Match", "*")
+	precondition := realm.Precondition{IfMatch: strings.Trim(s.journeyRevision("Verdict"), `"`)}
+	errs := make([]error, 8)
+	var writers sync.WaitGroup
+	for i := range errs {
+		member := s.newChangeHistory(s.changes.realms.Catalog).recorder(filesOrigin)
+		script := realm.Document{Kind: realm.KindScript, Realm: where, ID: verdictScript, Body: fmt.Appendf(nil, `{"name":"Verdict","script":["// %d"]}`, i)}
+		writers.Go(func() {
+			_, errs[i] = member.PublishJourney(t.Context(), journeyhistory.Publication{Journey: "Verdict", Precondition: precondition, Writes: []realm.DocumentWrite{{Document: script}}})
+		})
+	}
+	writers.Wait()
+	if failed := slices.DeleteFunc(errs, func(err error) bool { return err == nil }); len(failed) != 7 {
+		t.Errorf("7 of 8 writers must fail: %v", failed)
+	}
+	s.wantJourneyVersions("Verdict", "2 files", "1 operator rest")
+}
+
+func TestJourneyVersionsOfEveryPath(t *testing.T) {
+	for name, mixed := range map[string]bool{"uniform cluster": false, "mixed cluster": true} {
+		t.Run(name, func(t *testing.T) {
+			s := newSite(t)
+			s.changes.MixedCluster = func() bool { return mixed }
+			putIfMatch := func(revision string, want int) answered {
+				t.Helper()
+				a := s.do(http.MethodPut, wholeJourneys+"Verdict", verdictJourney("Verdict", 1, "true"), append(s.operator(), "If-Match", revision)...)
+				if a.status != want {
+					t.Fatalf("If-Match %s: %d %s, want %d", revision, a.status, a.text, want)
+				}
+				return a
+			}
+			putIfMatch("*", http.StatusPreconditionFailed)
+			s.changeAs(http.MethodPut, wholeJourneys+"Verdict", verdictJourney("Verdict", 1, "true"))
+			revision := s.journeyRevision("Verdict")
+			s.changeAs(http.MethodPut, below+"/scripts/"+verdictScript, `{"name":"Verdict","script":["outcome = 'false'"]}`)
+			putIfMatch(revision, http.StatusPreconditionFailed)
+			if a := putIfMatch(s.journeyRevision("Verdict"), http.StatusOK); a.header.Get("Etag") != s.journeyRevision("Verdict") {
+				t.Errorf("the write returned the revision %s", a.header.Get("Etag"))
+			}
+
+			backup := s.do(http.MethodGet, "/global-config/sojourn/backup", "", s.operator()...).text
+			s.changeAs(http.MethodDelete, below+"/realm-config/authentication/authenticationtrees/trees/Verdict", "")
+			s.changeAs(http.MethodPost, wholeJourneys+"Verdict?_action=rollback", `{"version":2}`)
+			s.wantJourneyVersions("Verdict", "4 operator rest", "3 operator rest", "2 operator rest", "1 operator rest")
+			s.changeAs(http.MethodPost, "/global-config/sojourn/backup", backup, "Content-Type", "application/octet-stream")
+
+			dir := t.TempDir()
+			if err := os.Mkdir(filepath.Join(dir, "alpha"), 0o700); err != nil {
+				t.Fatal(err)
+			}
+			if err := os.WriteFile(filepath.Join(dir, "alpha", "Verdict.json"), []byte(verdictJourney("Verdict", 1, "false")), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			syncer, err := realmdir.Open(dir, s.changes.recorder(filesOrigin), realm.DefaultDeployment(), s.changes.Log)
+			if err != nil {
+				t.Fatal(err)
+			}
+			syncer.InitialSync(t.Context())
+			s.wantJourneyVersions("Verdict", "4 files", "3 operator rest", "2 operator rest", "1 operator rest")
+
+			s.changeAs(http.MethodDelete, "/global-config/realms/L2FscGhh", "")
+			if left, err := s.store.Documents(t.Context(), journeyhistory.Kind, where); err != nil || len(left) > 0 {
+				t.Errorf("%d versions outlive their realm: %v", len(left), err)
+			}
+		})
+	}
+}
