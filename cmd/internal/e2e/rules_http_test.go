@@ -44,7 +44,7 @@ func httpRules() importRules {
 			"http/console/ui":          {"http/api", "http/client", "internal/realm", "internal/shellword", "cts/session"},
 
 			"http/console/journeys": {
-				"http/console/logins", "http/console/ui", "http/manage/clients", "http/manage/journeys", "http/client", "http/logbook",
+				"http/console/logins", "http/console/ui", "http/manage/clients", "http/manage/journeys", "http/changelog", "http/client", "http/logbook",
 				"actors/diagram", "actors/node", "actors/nodes", "actors/tree", "internal/amjson", "internal/realm",
 			},
 

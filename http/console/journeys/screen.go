@@ -1,5 +1,5 @@
 // Package journeys shows a realm's journeys in the console: their list, and each journey as a diagram
-// or as a list of nodes.
+// or as a list of nodes, and its history.
 package journeys
 
 import (
@@ -18,9 +18,11 @@ var files embed.FS
 
 // The paths of the screen's pages.
 const (
-	listPath    = "/journeys"
-	diagramPath = "/journeys/view"
-	outlinePath = "/journeys/nodes"
+	listPath     = "/journeys"
+	diagramPath  = "/journeys/view"
+	outlinePath  = "/journeys/nodes"
+	historyPath  = "/journeys/history"
+	rollbackPath = "/journeys/rollback"
 )
 
 // screen holds what all requests share.
@@ -35,6 +37,8 @@ func Screen() ui.Screen {
 			{Path: listPath, Get: showList, Role: realm.Administrator},
 			{Path: diagramPath, Get: s.showDiagram, Role: realm.Administrator},
 			{Path: outlinePath, Get: s.showOutline, Role: realm.Administrator},
+			{Path: historyPath, Get: s.showHistory, Role: realm.Administrator},
+			{Path: rollbackPath, Get: s.rollBack, Post: s.rollBack, Role: realm.Administrator},
 		},
 	}
 }

@@ -121,6 +121,7 @@ func (v *view) addNavigation(path string) {
 	v.Tabs = []ui.Link{
 		{Text: "Diagram", URL: v.DiagramURL(), Current: path == diagramPath},
 		{Text: "List", URL: v.journeyURL(outlinePath, v.Name, v.via), Current: path == outlinePath},
+		{Text: "History", URL: v.request.URL(historyPath, "name", v.Name), Current: path == historyPath},
 	}
 }
 
