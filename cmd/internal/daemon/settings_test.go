@@ -272,17 +272,19 @@ func effects() map[string]func(*testing.T, *site) {
 	all := map[string]func(*testing.T, *site){}
 	for _, some := range []map[string]func(*testing.T, *site){
 		journeyEffects(), lockoutEffects(), loginEffects(), sessionEffects(), quotaEffects(), cookieEffects(), apiEffects(), storeEffects(), clientSideEffects(), suspendEffects(), pageEffects(), askedEffects(), passwordEffects(), administratorEffects(), accountEffects(), mfaEffects(), providerEffects(), accessTokenEffects(),
+		deviceFlowEffects(), dynamicClientEffects(),
 	} {
 		maps.Copy(all, some)
 	}
 	return all
 }
 
-// elsewhere are the settings whose effect needs more than one member, or a store
-// that is slow: the file and the test that show it.
+// elsewhere are the settings whose effect needs more than one member, a slow store or a
+// simulated clock, with the file and the test that show the effect.
 var elsewhere = map[string][2]string{
-	"session search.sessionListRetrievalTimeout": {"http/api/session/list_test.go", "TestSessionListTime"},
-	"sojourn journeys.replicas":                  {"cmd/internal/daemon/settings_cluster_test.go", "TestReplicasOfARealm"},
+	"oauth-oidc sojournConfig.dynamicClientIdleLifetime": {"http/oauth2/dynamic_test.go", "TestRegistrationsExpire"},
+	"session search.sessionListRetrievalTimeout":         {"http/api/session/list_test.go", "TestSessionListTime"},
+	"sojourn journeys.replicas":                          {"cmd/internal/daemon/settings_cluster_test.go", "TestReplicasOfARealm"},
 }
 
 func TestSettingsTakeEffect(t *testing.T) {
