@@ -101,10 +101,7 @@ func submittedRevision(r *ui.Request) string {
 
 // clientCommand returns the command line "sojourn clients VERB ID FLAGS".
 func clientCommand(r *ui.Request, verb, id string, flags ...string) string {
-	if !strings.HasPrefix(id, "-") {
-		return r.Command(append([]string{"clients", verb, id}, flags...)...)
-	}
-	return ui.GlobalCommand(append(append([]string{"clients", verb}, flags...), "--realm", r.RealmPath(), "--", id)...)
+	return r.CommandOn("clients "+verb, []string{id}, flags...)
 }
 
 // warningsOf returns the notes that need the viewer's attention, as sentences.

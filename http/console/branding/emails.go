@@ -121,7 +121,7 @@ func editEmail(r *ui.Request, e email) error {
 	status := page.prepare(r, explainTextError(failure))
 	return r.Render(ui.Page{
 		Title: e.Title, Template: "email", Data: page, Status: status,
-		Commands: []string{r.Command("emails", "show", e.Name, "--language", tag), r.Command("emails", "test", e.Name, "--language", tag)},
+		Commands: []string{r.CommandOn("emails show", []string{e.Name}, "--language", tag), r.CommandOn("emails test", []string{e.Name}, "--language", tag)},
 	})
 }
 
@@ -168,7 +168,7 @@ func explainTextError(err error) error {
 // saveEmail stores the submitted text and redirects. It responds only if it succeeds.
 func saveEmail(r *ui.Request, e email) error {
 	tag, text := e.selectLanguage(r), e.selectText(r)
-	stored, command := e.Text(tag), []string{"emails", "set", e.Name, "--language", tag}
+	stored, flags := e.Text(tag), []string{"--language", tag}
 	if text == stored {
 		return r.Redirect(e.url(r, "edit", tag), ui.Notice{Text: "The email already has this text."})
 	}
@@ -178,10 +178,10 @@ func saveEmail(r *ui.Request, e email) error {
 	}
 	for _, part := range [][3]string{{"--subject", text.Subject, stored.Subject}, {"--button", text.Button, stored.Button}, {"--body", text.Body, stored.Body}} {
 		if part[1] != part[2] {
-			command = append(command, part[0], part[1])
+			flags = append(flags, part[0], part[1])
 		}
 	}
-	return r.Redirect(e.url(r, "edit", tag), ui.Notice{Text: "Your changes have been saved.", Command: r.Command(command...)})
+	return r.Redirect(e.url(r, "edit", tag), ui.Notice{Text: "Your changes have been saved.", Command: r.CommandOn("emails set", []string{e.Name}, flags...)})
 }
 
 // sendTestEmail sends the submitted text to the viewer, and returns the confirmation.
@@ -207,7 +207,7 @@ func resetEmail(r *ui.Request, e email) error {
 	dialog := ui.Dialog{
 		Title: "Reset the email “" + e.Title + "”?", Intro: "The built-in text replaces your version in all languages.",
 		Effects:  []string{"A custom sender or format is also reset."},
-		Commands: []string{r.Command("emails", "reset", e.Name)},
+		Commands: []string{r.CommandOn("emails reset", []string{e.Name})},
 		Form:     ui.Form{Fields: []ui.Field{{Type: ui.Hidden, Name: revisionField, Value: e.Revision}}, Submit: "Reset", Destructive: true, Cancel: e.url(r, "edit", "")},
 	}
 	if edited := e.EditedLanguages(); len(edited) > 0 {

@@ -47,9 +47,9 @@ func addGroup(r *ui.Request) error {
 	if err != nil {
 		return r.RenderDialog(dialog, blameField(r, err))
 	}
-	notice := ui.Notice{Text: "The group was added.", Command: r.Command("groups", "add", g.Name)}
+	notice := ui.Notice{Text: "The group was added.", Command: r.CommandOn("groups add", []string{g.Name})}
 	if description != "" {
-		notice.Command = r.Command("groups", "add", g.Name, "--description", description)
+		notice.Command = r.CommandOn("groups add", []string{g.Name}, "--description", description)
 	}
 	if g.Role != "" {
 		notice.Warnings = []string{"Its members have the role " + g.Role + ", because the realm's settings list this group."}
@@ -60,7 +60,7 @@ func addGroup(r *ui.Request) error {
 // editGroup shows and handles the form that changes a group's description.
 func editGroup(r *ui.Request, g group) error {
 	dialog := ui.Dialog{
-		Title: "Edit " + g.Name, Commands: []string{r.Command("groups", "set", g.Name, "--description", g.Description)},
+		Title: "Edit " + g.Name, Commands: []string{r.CommandOn("groups set", []string{g.Name}, "--description", g.Description)},
 		Form: ui.Form{Submit: "Save group", Cancel: groupURL(r, g.Name), Fields: []ui.Field{descriptionField(g.Description), revisionField(g)}},
 	}
 	if !r.IsPost() {
@@ -72,14 +72,14 @@ func editGroup(r *ui.Request, g group) error {
 			return r.RenderDialog(dialog, blameField(r, err))
 		}
 	}
-	return r.Redirect(groupURL(r, g.Name), ui.Notice{Text: "The group was saved.", Command: r.Command("groups", "set", g.Name, "--description", description)})
+	return r.Redirect(groupURL(r, g.Name), ui.Notice{Text: "The group was saved.", Command: r.CommandOn("groups set", []string{g.Name}, "--description", description)})
 }
 
 // renameGroup shows and handles the form that renames a group.
 func renameGroup(r *ui.Request, g group) error {
 	dialog := ui.Dialog{
 		Title: "Rename " + g.Name, Intro: "The group keeps its ID and its " + ui.Count(g.MemberCount, "member") + ".", Effects: describeRename(g),
-		Commands: []string{r.Command("groups", "rename", g.Name, "NEW_NAME")},
+		Commands: []string{r.CommandOn("groups rename", []string{g.Name, "NEW_NAME"})},
 		Form: ui.Form{Submit: "Rename group", Cancel: groupURL(r, g.Name), Fields: []ui.Field{
 			{Name: "name", Label: "New name", Value: g.Name, Required: true}, revisionField(g),
 		}},
@@ -92,7 +92,7 @@ func renameGroup(r *ui.Request, g group) error {
 	if err != nil {
 		return r.RenderDialog(dialog, blameField(r, err))
 	}
-	command := r.Command("groups", "rename", g.Name, newName)
+	command := r.CommandOn("groups rename", []string{g.Name, newName})
 	if !done {
 		return r.Redirect(r.URL("/groups"), ui.Notice{Text: "The group is being renamed. The server moves the remaining members in the background.", Command: command})
 	}
@@ -176,7 +176,7 @@ func deleteGroup(r *ui.Request, g group) error {
 	if providers := g.Usage.IdentityProviders; len(providers) > 0 {
 		effects = append(effects, "These identity providers map a group to it, and create it again at the next login: "+ui.List(providers)+".")
 	}
-	notice := ui.Notice{Text: "The group " + g.Name + " was deleted.", Command: r.Command("groups", "delete", g.Name)}
+	notice := ui.Notice{Text: "The group " + g.Name + " was deleted.", Command: r.CommandOn("groups delete", []string{g.Name})}
 	dialog := ui.Dialog{
 		Title: "Delete " + g.Name + "?", Intro: g.Description, Effects: append(effects, "You cannot undo this."), Commands: []string{notice.Command},
 		Form: ui.Form{Submit: "Delete group", Cancel: groupURL(r, g.Name), Fields: []ui.Field{revisionField(g)}},

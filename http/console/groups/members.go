@@ -11,7 +11,7 @@ import (
 // addMember handles the form on a group's page that adds a member, and shows it again after a refusal.
 func addMember(r *ui.Request, g group) error {
 	dialog := ui.Dialog{
-		Title: "Add a member to " + g.Name, Commands: []string{r.Command("groups", "add-member", g.Name, "USER")},
+		Title: "Add a member to " + g.Name, Commands: []string{r.CommandOn("groups add-member", []string{g.Name, "USER"})},
 		Form: ui.Form{Submit: "Add member", Cancel: groupURL(r, g.Name), Fields: []ui.Field{{Name: "member", Label: "User name or email address", Required: true}}},
 	}
 	if !r.IsPost() {
@@ -24,7 +24,7 @@ func addMember(r *ui.Request, g group) error {
 	if err != nil {
 		return r.RenderDialog(dialog, err)
 	}
-	notice := ui.Notice{Text: "The user " + username + " is a member of the group.", Command: r.Command("groups", "add-member", g.Name, username)}
+	notice := ui.Notice{Text: "The user " + username + " is a member of the group.", Command: r.CommandOn("groups add-member", []string{g.Name, username})}
 	if g.Role != "" {
 		notice.Warnings = []string{"The group gives " + username + " the role " + g.Role + "."}
 	}
@@ -64,7 +64,7 @@ func removeMember(r *ui.Request, g group) error {
 	if err != nil {
 		return err
 	}
-	notice := ui.Notice{Text: "The user " + username + " was removed from the group.", Command: r.Command("groups", "remove-member", g.Name, username)}
+	notice := ui.Notice{Text: "The user " + username + " was removed from the group.", Command: r.CommandOn("groups remove-member", []string{g.Name, username})}
 	dialog := ui.Dialog{
 		Title: "Remove " + username + " from " + g.Name + "?", Effects: describeLoss(g, "The user"), Commands: []string{notice.Command},
 		Form: ui.Form{Submit: "Remove member", Cancel: groupURL(r, g.Name)},

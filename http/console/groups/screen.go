@@ -105,7 +105,7 @@ func showGroup(r *ui.Request, g group) error {
 	if err != nil {
 		return err
 	}
-	return r.Render(ui.Page{Title: g.Name, Template: "group", Data: groupPage{g, members, r.Pager(next)}, Commands: []string{r.Command("groups", "show", g.Name)}})
+	return r.Render(ui.Page{Title: g.Name, Template: "group", Data: groupPage{g, members, r.Pager(next)}, Commands: []string{r.CommandOn("groups show", []string{g.Name})}})
 }
 
 // IsInRemoval reports whether the group is being deleted or renamed, and accepts no other change.

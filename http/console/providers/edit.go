@@ -127,13 +127,13 @@ func add(r *ui.Request) (err error) {
 	}
 	return r.Redirect(providerURL(r, r.Field("name")), ui.Notice{
 		Text: "The identity provider was added. Try it with a test login.", Warnings: listWarnings(result),
-		Command: r.Command(append([]string{"providers", "add", r.Field("name"), "--type", preset}, flags...)...),
+		Command: r.CommandOn("providers add", []string{r.Field("name")}, append([]string{"--type", preset}, flags...)...),
 	})
 }
 
 func edit(r *ui.Request, p providers.Provider) error {
 	e := newEditor(r, revisionInput(p), slices.Concat(basicSettings(p.IdentityProvider), syncSettings(p.IdentityProvider), protocolSettings(p)))
-	e.Title, e.command = "Edit "+p.DisplayName(), r.Command("providers", "show", p.Name)
+	e.Title, e.command = "Edit "+p.DisplayName(), r.CommandOn("providers show", []string{p.Name})
 	e.Form.Submit, e.Form.Cancel = "Save changes", providerURL(r, p.Name)
 	if !r.IsPost() {
 		return e.render(r, nil)
@@ -147,7 +147,7 @@ func edit(r *ui.Request, p providers.Provider) error {
 		return e.render(r, err)
 	}
 	return r.Redirect(providerURL(r, p.Name), ui.Notice{
-		Text: "Your changes have been saved.", Warnings: listWarnings(result), Command: r.Command(append([]string{"providers", "set", p.Name}, flags...)...),
+		Text: "Your changes have been saved.", Warnings: listWarnings(result), Command: r.CommandOn("providers set", []string{p.Name}, flags...),
 	})
 }
 

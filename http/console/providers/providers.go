@@ -122,7 +122,7 @@ func show(r *ui.Request, p providers.Provider) error {
 	if err != nil {
 		return err
 	}
-	return r.Render(ui.Page{Title: p.DisplayName(), Template: "provider", Commands: []string{r.Command("providers", "show", p.Name)}, Data: struct {
+	return r.Render(ui.Page{Title: p.DisplayName(), Template: "provider", Commands: []string{r.CommandOn("providers show", []string{p.Name})}, Data: struct {
 		Provider providers.Provider
 		Usage    usage
 	}{p, u}})
@@ -134,7 +134,7 @@ func check(r *ui.Request, p providers.Provider) error {
 	if err != nil {
 		return err
 	}
-	notice := ui.Notice{Text: "The server has read the discovery document. To check the client ID and secret, run a test login.", Command: r.Command("providers", "test", p.Name)}
+	notice := ui.Notice{Text: "The server has read the discovery document. To check the client ID and secret, run a test login.", Command: r.CommandOn("providers test", []string{p.Name})}
 	if result.Status != wire.ProviderUsable {
 		notice = ui.Notice{Warnings: []string{"The server cannot use this identity provider: " + result.Message + "."}}
 	}

@@ -29,7 +29,7 @@ func setEnabled(r *ui.Request, p providers.Provider, enabled bool) error {
 }
 
 func enabledCommand(r *ui.Request, p providers.Provider, enabled bool) string {
-	return r.Command("providers", "set", p.Name, "--enabled="+strconv.FormatBool(enabled))
+	return r.CommandOn("providers set", []string{p.Name}, "--enabled="+strconv.FormatBool(enabled))
 }
 
 func disable(r *ui.Request, p providers.Provider) (failure error) {
@@ -45,7 +45,7 @@ func disable(r *ui.Request, p providers.Provider) (failure error) {
 }
 
 func remove(r *ui.Request, p providers.Provider) (failure error) {
-	command := r.Command("providers", "remove", p.Name)
+	command := r.CommandOn("providers remove", []string{p.Name})
 	if r.IsPost() {
 		if failure = providers.Remove(r.Context(), r.Client, r.RealmPath(), atSubmittedRevision(r, p)); failure == nil {
 			return r.Redirect(r.URL("/providers"), ui.Notice{Text: "The identity provider " + p.Name + " was deleted.", Command: command})

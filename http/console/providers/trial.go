@@ -15,7 +15,7 @@ import (
 // startTrial shows the link to the identity provider. The browser follows a link, because the
 // Content-Security-Policy forbids a form to redirect to another site.
 func startTrial(r *ui.Request, p providers.Provider) error {
-	page := ui.Page{Title: "Test login", Template: "trial-start", Width: ui.Narrow, Commands: []string{r.Command("providers", "test", p.Name)}}
+	page := ui.Page{Title: "Test login", Template: "trial-start", Width: ui.Narrow, Commands: []string{r.CommandOn("providers test", []string{p.Name})}}
 	redirectURI, err := r.Client.ProviderRedirect(r.Context(), r.RealmPath())
 	if err != nil {
 		return err
@@ -54,7 +54,7 @@ func finishTrial(r *ui.Request, p providers.Provider) error {
 		return err
 	}
 	return r.Render(ui.Page{
-		Title: "Test login", Template: "trial-result", Commands: []string{r.Command("providers", "test", p.Name)},
+		Title: "Test login", Template: "trial-result", Commands: []string{r.CommandOn("providers test", []string{p.Name})},
 		Data: trialPage{p, result, listValues(result.Claims), listValues(result.Attributes)},
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -120,6 +121,16 @@ func (r *Request) Command(args ...string) string {
 		return GlobalCommand(args...)
 	}
 	return GlobalCommand(args...) + " " + shellword.Join("--realm", r.RealmPath())
+}
+
+// CommandOn is like Command, for a subcommand such as "users rename" whose operands are names that people
+// have chosen. If a name starts with a dash, the operands come last, after "--".
+func (r *Request) CommandOn(subcommand string, operands []string, flags ...string) string {
+	words := strings.Fields(subcommand)
+	if slices.ContainsFunc(operands, func(operand string) bool { return strings.HasPrefix(operand, "-") }) {
+		return r.Command(append(words, flags...)...) + " -- " + shellword.Join(operands...)
+	}
+	return r.Command(slices.Concat(words, operands, flags)...)
 }
 
 // GlobalCommand returns the command line "sojourn ARGS" for a command that has no --realm flag.

@@ -35,7 +35,7 @@ func describeAccess(r *ui.Request, user Summary) (effects []string, err error) {
 
 // disableUser shows and handles the confirmation for disabling an account.
 func disableUser(r *ui.Request, user Summary) error {
-	notice := ui.Notice{Text: "The account was disabled.", Command: r.Command("users", "disable", user.Name)}
+	notice := ui.Notice{Text: "The account was disabled.", Command: r.CommandOn("users disable", []string{user.Name})}
 	if user.IsDisabled() && r.IsPost() { // the form was sent twice
 		return r.Redirect(userURL(r, user.Name), notice)
 	}
@@ -69,7 +69,7 @@ func deleteUser(r *ui.Request, user Summary) error {
 	if user.Role != "" {
 		effects = append(effects, "The realm loses a user with the role "+user.Role+".")
 	}
-	notice := ui.Notice{Text: "The user " + user.Name + " was deleted.", Command: r.Command("users", "delete", user.Name)}
+	notice := ui.Notice{Text: "The user " + user.Name + " was deleted.", Command: r.CommandOn("users delete", []string{user.Name})}
 	return userForm{
 		Dialog: ui.Dialog{
 			Title: "Delete " + user.Name + "?", Intro: user.Description(), Commands: []string{notice.Command},
@@ -93,13 +93,13 @@ func renameUser(r *ui.Request, user Summary) error {
 		Dialog: ui.Dialog{
 			Title: "Rename " + user.Name, Intro: "The user keeps the ID, password, authenticators and groups.",
 			Effects:  append(effects, "Applications that identify users by name will see a different user."),
-			Commands: []string{r.Command("users", "rename", user.Name, "NEW_NAME")},
+			Commands: []string{r.CommandOn("users rename", []string{user.Name, "NEW_NAME"})},
 			Form:     ui.Form{Submit: "Rename user", Fields: []ui.Field{{Name: "name", Label: "New user name", Value: user.Name, Required: true}}},
 		},
 		selfRisk: "You will be signed out, and must sign in with the new name.",
 		submit: func(rev string) (string, ui.Notice, error) {
 			renamed, err := r.Client.RenameUserIfMatch(r.Context(), r.RealmPath(), user.Name, rev, r.Field("name"))
-			return userURL(r, renamed.Name), ui.Notice{Text: "The user was renamed.", Command: r.Command("users", "rename", user.Name, renamed.Name)}, err
+			return userURL(r, renamed.Name), ui.Notice{Text: "The user was renamed.", Command: r.CommandOn("users rename", []string{user.Name, renamed.Name})}, err
 		},
 	}.serve(r, user)
 }
@@ -125,9 +125,9 @@ func readRole(r *ui.Request) (realm.Role, error) {
 // roleCommand returns the command that gives a user the named role, or removes the role if it is "".
 func roleCommand(r *ui.Request, username, role string) string {
 	if role == "" {
-		return r.Command("users", "demote", username)
+		return r.CommandOn("users demote", []string{username})
 	}
-	return r.Command("users", "promote", username, "--role", role)
+	return r.CommandOn("users promote", []string{username}, "--role", role)
 }
 
 // changeRole shows and handles the form that assigns a role to a user.

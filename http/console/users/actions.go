@@ -35,13 +35,13 @@ func (s screen) runAction(r *ui.Request) error {
 		notice = ui.Notice{Text: "The session was revoked.", Command: r.Command("sessions", "end", id)}
 		_, err = c.LogoutByHandle(ctx, id)
 	case "uninvite":
-		notice = ui.Notice{Text: "The invitation was revoked.", Command: r.Command("users", "invite", user.Name, "--revoke")}
+		notice = ui.Notice{Text: "The invitation was revoked.", Command: r.CommandOn("users invite", []string{user.Name}, "--revoke")}
 		err = c.RevokeInvitation(ctx, r.RealmPath(), user.Name)
 	case "provider":
-		notice = ui.Notice{Text: "The identity provider was unlinked.", Command: r.Command("users", "unlink", user.Name, id)}
+		notice = ui.Notice{Text: "The identity provider was unlinked.", Command: r.CommandOn("users unlink", []string{user.Name, id})}
 		err = c.UnlinkUserProvider(ctx, r.RealmPath(), user.Name, id)
 	case "application":
-		notice = ui.Notice{Text: "The application's tokens were revoked.", Command: r.Command("users", "revoke-client", user.Name, id)}
+		notice = ui.Notice{Text: "The application's tokens were revoked.", Command: r.CommandOn("users revoke-client", []string{user.Name, id})}
 		err = c.RevokeUserApplication(ctx, r.RealmPath(), user.Name, id)
 	default:
 		return ui.Invalid("", "Unknown action. Reload the page and try again.")
@@ -55,7 +55,7 @@ func (s screen) runAction(r *ui.Request) error {
 // unlock enables the account and clears its lockouts. The form's revision keeps a click on a stale
 // "Unlock" button from enabling an account that was disabled in the meantime.
 func unlock(r *ui.Request, user Summary) (ui.Notice, error) {
-	notice, rev := ui.Notice{Text: "The account was unlocked.", Command: r.Command("users", "enable", user.Name)}, user.Rev
+	notice, rev := ui.Notice{Text: "The account was unlocked.", Command: r.CommandOn("users enable", []string{user.Name})}, user.Rev
 	if user.IsDisabled() {
 		notice.Text, rev = "The account was enabled.", r.Field("rev")
 	}
@@ -74,14 +74,14 @@ func removeDevice(r *ui.Request, username string) (ui.Notice, error) {
 		return ui.Notice{}, err
 	}
 	if r.Checked("keepSessions") {
-		return ui.Notice{Text: "The device was removed. The user is still signed in.", Command: r.Command("users", "remove-device", username, id, "--keep-sessions")}, nil
+		return ui.Notice{Text: "The device was removed. The user is still signed in.", Command: r.CommandOn("users remove-device", []string{username, id}, "--keep-sessions")}, nil
 	}
 	if err := r.Client.LogoutByUser(r.Context(), r.RealmPath(), username); err != nil {
 		problem := r.Explain(err)
 		problem.Title = "The device was removed, but the sessions could not be revoked"
 		return ui.Notice{}, problem
 	}
-	return ui.Notice{Text: "The device was removed, and all sessions were revoked.", Command: r.Command("users", "remove-device", username, id)}, nil
+	return ui.Notice{Text: "The device was removed, and all sessions were revoked.", Command: r.CommandOn("users remove-device", []string{username, id})}, nil
 }
 
 // resetPassword sets a random password that the user must change at the next login, revokes the
@@ -101,7 +101,7 @@ func (s screen) resetPassword(r *ui.Request, username string) error {
 	return showSecret(r, username, secret{
 		Title: "Temporary password for " + username, Text: string(password),
 		Explanation: "This password is shown only once. The user must change it at the next login. All sessions were revoked.",
-	}, r.Command("users", "passwd", username, "--must-change", "--password-stdin"))
+	}, r.CommandOn("users passwd", []string{username}, "--must-change", "--password-stdin"))
 }
 
 // newPassword returns a temporary password that meets the realm's minimum length.

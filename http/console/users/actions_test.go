@@ -136,3 +136,13 @@ func TestEveryRoleCanOpenItsOwnUserPage(t *testing.T) {
 		s.SignIn("/", name).Get("?user="+name).Expect(http.StatusOK, "can sign in", "This is your own account")
 	}
 }
+
+func TestCommandsDoNotPassANameAsAFlag(t *testing.T) {
+	s := newServer(t)
+	s.AddUser("/alpha", "-h", "")
+	chief := s.SignIn("/", "chief")
+	chief.Get("?realm=/alpha&user=-h").Expect(http.StatusOK, "sojourn users show --realm /alpha -- -h")
+	chief.Get("/users/role?realm=/alpha&user=-h").Submit("Save role", url.Values{"role": {"reader"}}).
+		Expect(http.StatusOK, "sojourn users promote --role reader --realm /alpha -- -h")
+	chief.Get("/users/rename?user=annabel").Submit("Rename user", url.Values{"name": {"-a"}}).Expect(http.StatusOK, "sojourn users rename -- annabel -a")
+}

@@ -27,30 +27,29 @@ func newUserFields(r *ui.Request, emailHelp string) (profile, groups []ui.Field,
 	}, groups, err
 }
 
-// readNewUser returns the user that the fields of newUserFields describe, and the arguments of "users add"
+// readNewUser returns the user that the fields of newUserFields describe, and the flags of "users add"
 // that do the same.
-func readNewUser(r *ui.Request) (user wire.User, args []string, err error) {
+func readNewUser(r *ui.Request) (user wire.User, flags []string, err error) {
 	user = wire.User{Name: r.Field("name"), Status: string(identity.Active), Attributes: map[string][]string{}}
 	if err := identity.CheckName(identity.StripInvisible(user.Name)); err != nil {
 		return user, nil, ui.Invalid("name", err.Error())
 	}
-	args = []string{"users", "add", user.Name}
 	if address := r.Field("mail"); address != "" {
 		if address, err = manage.ParseEmail(address); err != nil {
 			return user, nil, ui.Invalid("mail", err.Error())
 		}
-		user.Attributes[identity.AttributeEmail], args = []string{address}, append(args, "--email", address)
+		user.Attributes[identity.AttributeEmail], flags = []string{address}, append(flags, "--email", address)
 	}
 	fullName := strings.TrimSpace(r.Field("givenName") + " " + r.Field("sn"))
 	for _, attribute := range [][2]string{{"givenName", r.Field("givenName")}, {"sn", r.Field("sn")}, {"cn", fullName}} {
 		if name, value := attribute[0], attribute[1]; value != "" {
-			user.Attributes[name], args = []string{value}, append(args, "--attribute", name+"="+value)
+			user.Attributes[name], flags = []string{value}, append(flags, "--attribute", name+"="+value)
 		}
 	}
 	for _, group := range chosenGroups(r) {
-		args = append(args, "--group", group)
+		flags = append(flags, "--group", group)
 	}
-	return user, args, nil
+	return user, flags, nil
 }
 
 // blameField attaches the API's refusal of a user to the form field that it is about.
@@ -101,7 +100,7 @@ func (s screen) addUser(r *ui.Request) error {
 
 // submitNewUser adds the user in the form of addUser, and responds unless it fails.
 func (s screen) submitNewUser(r *ui.Request) error {
-	user, args, err := readNewUser(r)
+	user, flags, err := readNewUser(r)
 	if err != nil {
 		return err
 	}
@@ -109,7 +108,7 @@ func (s screen) submitNewUser(r *ui.Request) error {
 		return err
 	} else if role != realm.User {
 		manage.AssignRole(&user, role)
-		args = append(args, "--role", role.String())
+		flags = append(flags, "--role", role.String())
 	}
 	user.Password = wire.Password(r.RawField("password"))
 	isGenerated := user.Password == ""
@@ -119,13 +118,13 @@ func (s screen) submitNewUser(r *ui.Request) error {
 		}
 	}
 	if isGenerated || r.Checked("mustChange") {
-		user.Attributes[identity.AttributeReset], args = []string{"TRUE"}, append(args, "--attribute", identity.AttributeReset+"=TRUE")
+		user.Attributes[identity.AttributeReset], flags = []string{"TRUE"}, append(flags, "--attribute", identity.AttributeReset+"=TRUE")
 	}
 	newGroups, err := manage.Add(r.Context(), r.Client, r.RealmPath(), user, chosenGroups(r))
 	if err != nil {
 		return err
 	}
-	notice := ui.Notice{Text: "The user was added.", Warnings: describeNewGroups(newGroups), Command: r.Command(append(args, "--password-stdin")...)}
+	notice := ui.Notice{Text: "The user was added.", Warnings: describeNewGroups(newGroups), Command: r.CommandOn("users add", []string{user.Name}, append(flags, "--password-stdin")...)}
 	if !isGenerated {
 		return r.Redirect(userURL(r, user.Name), notice)
 	}
@@ -161,7 +160,7 @@ func inviteNewUser(r *ui.Request) error {
 // submitInvitee adds and invites the user in the form of inviteNewUser, and responds unless it fails. If
 // the form is sent again after a failure, it continues with the user that it has added.
 func submitInvitee(r *ui.Request) error {
-	user, args, err := readNewUser(r)
+	user, flags, err := readNewUser(r)
 	if err != nil {
 		return err
 	}
@@ -177,7 +176,7 @@ func submitInvitee(r *ui.Request) error {
 		return err
 	}
 	options := wire.InvitationRequest{ValidForSeconds: int64(days) * secondsPerDay, ReturnLink: r.Checked("showLink")}
-	added := ui.Notice{Text: "The user was added.", Warnings: describeNewGroups(newGroups), Command: r.Command(append(args, "--no-password")...)}
+	added := ui.Notice{Text: "The user was added.", Warnings: describeNewGroups(newGroups), Command: r.CommandOn("users add", []string{user.Name}, append(flags, "--no-password")...)}
 	invitation, err := r.Client.InviteUser(r.Context(), r.RealmPath(), user.Name, options)
 	if _, isRefusal := errors.AsType[*client.Error](err); isRefusal {
 		added.Warnings = append(added.Warnings, "The invitation failed. "+r.Explain(err).Message)
@@ -203,14 +202,14 @@ func sendInvitation(r *ui.Request, username string, options wire.InvitationReque
 // reportInvitation says where an invitation was sent, or shows its link if it was not emailed. added
 // describes the creation of the user, if that was part of the action.
 func reportInvitation(r *ui.Request, username string, options wire.InvitationRequest, invitation wire.Invitation, added ui.Notice) error {
-	args := []string{"users", "invite", username}
+	var flags []string
 	if options.ValidForSeconds > 0 {
-		args = append(args, "--valid-for", strconv.FormatInt(options.ValidForSeconds/secondsPerDay, 10)+"d")
+		flags = append(flags, "--valid-for", strconv.FormatInt(options.ValidForSeconds/secondsPerDay, 10)+"d")
 	}
 	if options.ReturnLink {
-		args = append(args, "--print-link")
+		flags = append(flags, "--print-link")
 	}
-	commands := slices.DeleteFunc([]string{added.Command, r.Command(args...)}, func(command string) bool { return command == "" })
+	commands := slices.DeleteFunc([]string{added.Command, r.CommandOn("users invite", []string{username}, flags...)}, func(command string) bool { return command == "" })
 	if invitation.Link == "" {
 		added.Text, added.Command = "The invitation was sent to "+invitation.EmailedTo+".", strings.Join(commands, " && ")
 		return r.Redirect(userURL(r, username), added)

@@ -77,7 +77,7 @@ func changeGroups(r *ui.Request, user Summary) error {
 	}
 	form := userForm{
 		Dialog: ui.Dialog{
-			Title: "Groups of " + user.Name, Commands: []string{r.Command("groups", "add-member", "GROUP", user.Name)},
+			Title: "Groups of " + user.Name, Commands: []string{r.CommandOn("groups add-member", []string{"GROUP", user.Name})},
 			Intro: "Groups decide which applications the user can sign in to, and can give a role.",
 			Form:  ui.Form{Submit: "Save groups", Fields: append(fields, ui.Field{Type: ui.Hidden, Name: "shown", Value: string(shown)})},
 		},
@@ -107,13 +107,13 @@ func applyGroupChanges(r *ui.Request, username string) (ui.Notice, error) {
 		return ui.Notice{}, err
 	}
 	for _, name := range added {
-		commands = append(commands, r.Command("users", "set", username, "--group", name))
+		commands = append(commands, r.CommandOn("users set", []string{username}, "--group", name))
 	}
 	for _, name := range slices.DeleteFunc(shown, func(name string) bool { return containsGroup(chosen, name) }) {
 		if err := r.Client.RemoveGroupMember(r.Context(), r.RealmPath(), name, username); err != nil {
 			return ui.Notice{}, err
 		}
-		commands = append(commands, r.Command("groups", "remove-member", name, username))
+		commands = append(commands, r.CommandOn("groups remove-member", []string{name, username}))
 	}
 	return ui.Notice{Text: "The groups were saved.", Warnings: describeNewGroups(newGroups), Command: strings.Join(commands, " && ")}, nil
 }

@@ -50,7 +50,7 @@ func editProfile(r *ui.Request, user Summary) error {
 		}
 	}
 	dialog := ui.Dialog{
-		Title: "Edit " + user.Name, Commands: []string{r.Command("users", "set", user.Name, "ATTRIBUTE=VALUE")},
+		Title: "Edit " + user.Name, Commands: []string{r.CommandOn("users set", []string{user.Name, "ATTRIBUTE=VALUE"})},
 		Form: ui.Form{Submit: "Save profile", Fields: append(fields, ui.Field{
 			Name: "attributes", Label: "Other attributes", Type: ui.TextArea, Code: true, Value: formatOtherAttributes(user),
 			Help: "One NAME=VALUE on each line, such as title=Engineer. Repeat a name for several values, such as a second mail.",
@@ -85,7 +85,7 @@ func saveProfile(r *ui.Request, user Summary, rev string) (next string, notice u
 	if len(changed) == 0 {
 		return userURL(r, user.Name), ui.Notice{Text: "The profile already has these values."}, nil
 	}
-	args := []string{"users", "set", user.Name}
+	args := []string{user.Name}
 	for _, name := range slices.Sorted(maps.Keys(changed)) {
 		if len(changed[name]) == 0 {
 			changed[name], args = []string{}, append(args, name+"=")
@@ -95,7 +95,7 @@ func saveProfile(r *ui.Request, user Summary, rev string) (next string, notice u
 		}
 	}
 	saved, err := r.Client.UpdateUserIfMatch(r.Context(), r.RealmPath(), rev, wire.User{Name: user.Name, Attributes: changed})
-	return userURL(r, saved.Name), ui.Notice{Text: "The profile was saved.", Command: r.Command(args...)}, err
+	return userURL(r, saved.Name), ui.Notice{Text: "The profile was saved.", Command: r.CommandOn("users set", args)}, err
 }
 
 // readProfile returns all attributes that user has once the submitted form is applied.

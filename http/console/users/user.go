@@ -58,7 +58,7 @@ func showUser(r *ui.Request) error {
 	details.loadLists(r)
 	return r.Render(ui.Page{
 		Title: details.DisplayName() + " " + details.Verdict(), Template: "user", Data: details, AutoRefresh: true,
-		Commands: []string{r.Command("users", "show", user.Name)},
+		Commands: []string{r.CommandOn("users show", []string{user.Name})},
 	})
 }
 
