@@ -103,7 +103,8 @@ sojourn mfa require --client grafana`,
 sojourn journeys update --realm /alpha --yes`,
 		"journeys list":   `sojourn journeys list --realm /alpha`,
 		"journeys import": `sojourn journeys import journeys.json Login Register --realm /alpha`,
-		"journeys export": `sojourn journeys export Login --indent --file login.json`,
+		"journeys export": `sojourn journeys export Login --indent --file login.json
+sojourn journeys export Login --format yaml --file login.yaml`,
 		"journeys delete": `sojourn journeys delete Register --realm /alpha`,
 		"journeys draw": `sojourn journeys draw Login --file login.svg
 sojourn journeys draw Staff --from staff.yaml --file staff.svg

@@ -17,6 +17,7 @@ import (
 	"sojourn/actors/tree"
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/cmd/internal/realmdir"
+	"sojourn/cmd/internal/shortform"
 	"sojourn/http/client"
 	"sojourn/http/manage/journeys"
 )
@@ -60,20 +61,27 @@ func formatYesNo(b bool) string {
 
 func newJourneysExportCommand(env command.Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "export [NAME...]", Short: "Export journeys in frodo's JSON format",
+		Use: "export [NAME...]", Short: "Export journeys as JSON (frodo's format) or YAML",
 		Long: `Export the named journeys, or all journeys, with the inner journeys that they call. Journeys
 are exported in the JSON format of frodo, a command-line tool for PingAM. The same journeys
 always produce the same output, and --indent makes the output easy to compare in git. To
 export each journey to a separate file, use "sojourn realms export --to".
+
+With --format yaml, journeys are exported in the YAML format that you write by hand. YAML
+does not retain node IDs, node positions, script names or identity providers.
 
 Secrets in journey nodes, such as an LDAP bind password, are exported as null unless you
 pass --include-secrets.`,
 		Args: command.RequireArgs("NAME..."),
 	}
 	file := cmd.Flags().String("file", "-", "output `file`; - for standard output")
+	format := cmd.Flags().String("format", "json", "output `format`: json or yaml")
 	indent := cmd.Flags().Bool("indent", false, "indent the JSON")
 	includeSecrets := addIncludeSecretsFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, names []string) error {
+		if *format != "json" && *format != "yaml" {
+			return command.UsageErrorf("--format must be json or yaml, not %q", *format)
+		}
 		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
 			stored, err := realmdir.Fetch(ctx, c, realmPath)
 			if err != nil {
@@ -83,23 +91,12 @@ pass --include-secrets.`,
 			if err != nil {
 				return err
 			}
-			for i, j := range selected {
-				if !*includeSecrets {
-					var omitted []string
-					selected[i], omitted = realmdir.OmitSecrets(j)
-					reportOmittedSecrets(env, omitted)
-				}
+			if !*includeSecrets && omitJourneySecrets(env, selected) && *format == "yaml" {
+				fmt.Fprintln(env.Stderr, "warning: importing this file retains a stored secret only if its node was imported from YAML under the same name; otherwise export with --include-secrets")
 			}
-			data, err := tree.EncodeExport(selected, tree.ExportMeta{}, nodes.Builtin())
+			data, err := encodeJourneyExport(selected, *format, *indent)
 			if err != nil {
-				return fmt.Errorf("write journeys: %w", err)
-			}
-			if *indent {
-				var indented bytes.Buffer
-				if err := command.WriteJSON(&indented, json.RawMessage(data)); err != nil {
-					return err
-				}
-				data = indented.Bytes()
+				return err
 			}
 			if *file == "-" {
 				_, err = env.Stdout.Write(data)
@@ -114,6 +111,39 @@ pass --include-secrets.`,
 		})
 	}
 	return member.AddRetryFlag(cmd)
+}
+
+// omitJourneySecrets replaces each journey in all with a copy that has no secrets, and lists the
+// omitted secrets. It reports whether there were any.
+func omitJourneySecrets(env command.Env, all []tree.Journey) (found bool) {
+	for i, j := range all {
+		var omitted []string
+		all[i], omitted = realmdir.OmitSecrets(j)
+		reportOmittedSecrets(env, omitted)
+		found = found || len(omitted) > 0
+	}
+	return found
+}
+
+// encodeJourneyExport returns the export file of all in the format "json" or "yaml".
+func encodeJourneyExport(all []tree.Journey, format string, indent bool) ([]byte, error) {
+	if format == "yaml" {
+		data, err := shortform.Encode(all)
+		if err != nil {
+			return nil, fmt.Errorf("cannot export as YAML: %w\ncorrect the journey, or export it with --format json", err)
+		}
+		return data, nil
+	}
+	data, err := tree.EncodeExport(all, tree.ExportMeta{}, nodes.Builtin())
+	if err != nil {
+		return nil, fmt.Errorf("write journeys: %w", err)
+	}
+	if !indent {
+		return data, nil
+	}
+	var indented bytes.Buffer
+	err = command.WriteJSON(&indented, json.RawMessage(data))
+	return indented.Bytes(), err
 }
 
 func addIncludeSecretsFlag(cmd *cobra.Command) *bool {

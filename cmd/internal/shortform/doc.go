@@ -3,8 +3,8 @@
 // node lists its attributes and the next node for each outcome.
 //
 // [Expand] does the conversion, so other packages handle only the export format. IDs are derived
-// from names, so the same file always produces the same journey.
+// from names, so the same file always produces the same journey. [Encode] is its inverse.
 //
 // expand.go converts the file and its journeys, node.go converts nodes and their connections, and
-// advice.go suggests replacements for unknown node types.
+// advice.go suggests replacements for unknown node types. The files encode*.go write the short form.
 package shortform

@@ -127,6 +127,9 @@ func (c *converter) marshal(n *yaml.Node, value any) json.RawMessage {
 // JSON-encoded strings.
 func uiConfigKeys() []string { return []string{"categories", "loginLink", "accountLink"} }
 
+// generatedKeys returns the tree attributes that Expand generates, and that the short form lacks.
+func generatedKeys() []string { return []string{"entryNodeId", "staticNodes", "uiConfig"} }
+
 // convertJourneys converts each journey in the YAML mapping n to the JSON export format, and
 // returns the results by journey name. Errors are collected in c.
 func (c *converter) convertJourneys(n *yaml.Node) map[string]any {
@@ -151,7 +154,7 @@ func (c *converter) convertJourney(p textfile.Pair) map[string]any {
 	for _, name := range append(tree.WritableAttributes(), uiConfigKeys()...) {
 		known[name] = true
 	}
-	for _, generated := range []string{"entryNodeId", "staticNodes", "uiConfig"} {
+	for _, generated := range generatedKeys() {
 		delete(known, generated)
 	}
 	definition, ui := map[string]any{"_id": p.Name()}, map[string]string{}

@@ -2,6 +2,7 @@ package shortform
 
 import (
 	"encoding/json"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -80,6 +81,7 @@ func (b *journeyBuilder) convertNodes(pairs []textfile.Pair) {
 			b.addError(textfile.NodeErrorf(p.Key, "node %q needs %q to specify the next node", p.Name(), keyThen))
 		} else {
 			v.connections = b.parseConnections(c, targets)
+			maps.DeleteFunc(v.connections, func(_ tree.Outcome, to tree.NodeID) bool { return to == notConnected })
 		}
 		b.nodes[string(c.ID)] = nodeDocument(c.Config)
 		b.vertices = append(b.vertices, v)
@@ -114,12 +116,7 @@ func (b *journeyBuilder) parseNode(n *yaml.Node, namePath ...string) parsedNode 
 		}
 		return c
 	}
-	switch { // frodo cannot export these node types without these attributes
-	case strings.HasPrefix(c.Type, providerHandlerPrefix):
-		c.Attributes["script"] = json.RawMessage(strconv.Quote(realm.Unset))
-	case c.Type == "SelectIdPNode":
-		c.Attributes["filteredProviders"] = json.RawMessage("[]")
-	}
+	maps.Copy(c.Attributes, frodoAttributes(c.Type))
 	for _, p := range attributes {
 		switch {
 		case p.Name() == "nodes" && c.Type == tree.PageType:
@@ -132,6 +129,17 @@ func (b *journeyBuilder) parseNode(n *yaml.Node, namePath ...string) parsedNode 
 	}
 	b.validateNode(&c, typeNode, attributes)
 	return c
+}
+
+// frodoAttributes returns the attributes without which frodo cannot export a node of the named type.
+func frodoAttributes(typeName string) map[string]json.RawMessage {
+	switch {
+	case strings.HasPrefix(typeName, providerHandlerPrefix):
+		return map[string]json.RawMessage{"script": json.RawMessage(strconv.Quote(realm.Unset))}
+	case typeName == "SelectIdPNode":
+		return map[string]json.RawMessage{"filteredProviders": json.RawMessage("[]")}
+	}
+	return nil
 }
 
 // validateNode records errors for an unsupported node type and for unknown or invalid attributes.
@@ -202,6 +210,18 @@ func (b *journeyBuilder) convertPageChildren(n *yaml.Node, pagePath []string) (j
 // script.
 const providerHandlerPrefix = "SocialProviderHandlerNode"
 
+// defaultScriptSettings returns the attributes that the script of a node of the named type has
+// unless the file sets them.
+func defaultScriptSettings(typeName string) map[string]string {
+	context := script.DecisionContext
+	if strings.HasPrefix(typeName, providerHandlerPrefix) {
+		context = script.ProfileContext
+	} else if typeName != "ScriptedDecisionNode" {
+		context = "CONFIG_PROVIDER_NODE"
+	}
+	return map[string]string{"context": context, "language": "JAVASCRIPT", "evaluatorVersion": "2.0"}
+}
+
 // convertScript converts a node's "script" attribute, adds the script to the export, and returns
 // its ID as JSON. The attribute is source code, a file:// reference, or a mapping with the source
 // and the script's other attributes. If the attribute is already a script ID, which refers to a
@@ -210,14 +230,9 @@ func (b *journeyBuilder) convertScript(n *yaml.Node, typeName string, namePath [
 	if tree.IsScriptID(n.Value) {
 		return b.toRawJSON(n)
 	}
-	context := script.DecisionContext
-	if strings.HasPrefix(typeName, providerHandlerPrefix) {
-		context = script.ProfileContext
-	} else if typeName != "ScriptedDecisionNode" {
-		context = "CONFIG_PROVIDER_NODE"
-	}
-	definition := map[string]any{
-		"name": strings.Join(append([]string{b.name}, namePath...), " - "), "context": context, "language": "JAVASCRIPT", "evaluatorVersion": "2.0",
+	definition := map[string]any{"name": strings.Join(append([]string{b.name}, namePath...), " - ")}
+	for name, value := range defaultScriptSettings(typeName) {
+		definition[name] = value
 	}
 	source := n
 	if n.Kind == yaml.MappingNode {
@@ -240,11 +255,18 @@ func (b *journeyBuilder) convertScript(n *yaml.Node, typeName string, namePath [
 	return b.marshal(n, id)
 }
 
+// notConnected is the next node of an outcome that the file leaves unconnected on purpose, with an
+// empty list instead of a node name. Unlike null, an empty list cannot be the name of a node.
+const notConnected tree.NodeID = "[]"
+
 // parseConnections returns the next node for each outcome of c, from its "then" key. That key holds
 // one node name if c has a single outcome, and otherwise a mapping from outcomes to node names, in
 // which "else" covers all unlisted outcomes.
 func (b *journeyBuilder) parseConnections(c parsedNode, targets map[string]tree.NodeID) map[tree.Outcome]tree.NodeID {
 	target := func(n *yaml.Node) tree.NodeID {
+		if n.Kind == yaml.SequenceNode && len(n.Content) == 0 {
+			return notConnected
+		}
 		id, ok := targets[n.Value]
 		if !ok || n.Kind != yaml.ScalarNode {
 			b.addError(textfile.NodeErrorf(n, "there is no node %s%s", textfile.DescribeNode(n), textfile.DidYouMean(n.Value, targets)))
