@@ -169,7 +169,7 @@ func TestAChangeIsMadeOnce(t *testing.T) {
 		return who.LoginCount
 	}
 	result, effects := apply(t, tx, 1, name(1))
-	if result.Existed || len(effects) != 1 || count() != 1 {
+	if result.Existed || len(effects) != 2 || count() != 1 { // a new user changes the record and the search terms
 		t.Fatalf("first = %+v, effects %v, count %d", result, effects, count())
 	}
 	result, effects = apply(t, tx, 2, name(2))
