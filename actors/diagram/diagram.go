@@ -1,7 +1,7 @@
 // Package diagram draws a journey as SVG.
 //
 // New converts a journey to a Diagram, which holds what is shown but no coordinates. The caller can
-// then add links and marks to its nodes and ports. Diagram.Document and Diagram.Element lay it out
+// then add links, marks and counts to its nodes and ports. Diagram.Document and Diagram.Element lay it out
 // and write the SVG.
 package diagram
 
@@ -53,6 +53,8 @@ type Node struct {
 	// URL, if set, makes the node a link, and InnerURL does the same for its inner journey.
 	URL, InnerURL string
 	Marks         []Mark
+	// Caption, if set, is shown as a warning below the node.
+	Caption string
 }
 
 // Port is an outcome of a node, with the edge or tag that follows it.
@@ -63,6 +65,9 @@ type Port struct {
 	// Target is the next node, tree.Success or tree.Failure. It is empty if the outcome is not
 	// connected, and may name a node that does not exist.
 	Target tree.NodeID
+
+	// Count, if set, is shown on the edge or in the tag. CountURL makes it a link.
+	Count, CountURL string
 
 	Marks []Mark
 }

@@ -112,18 +112,31 @@ func (n *Node) height() int {
 	return n.rowsTop() + 2*rowPadding + len(n.Ports)*rowHeight
 }
 
-// tag is the label that a port has instead of an edge if it does not lead to a node.
+// outerHeight returns the height of the node with its caption.
+func (n *Node) outerHeight() int {
+	if n.Caption == "" {
+		return n.height()
+	}
+	return n.height() + chipSpacing + tagHeight
+}
+
+// tag is a label with round ends: a node's caption, the count on an edge, or what a port has instead of
+// an edge if it does not lead to a node.
 type tag struct{ class, text string }
 
-// tagOf returns the tag of a port, or false if the port leads to a node.
+// tagOf returns the tag of a port, or false if the port leads to a node and has no count.
 func (d *Diagram) tagOf(p *Port) (tag, bool) {
+	if d.Node(p.Target) != nil {
+		return tag{"edge-count", p.Count}, p.Count != ""
+	}
+	text := strings.TrimSpace(d.TargetName(p) + " " + p.Count)
 	switch p.Target {
 	case tree.Success:
-		return tag{"success", "✓ " + d.TargetName(p)}, true
+		return tag{"success", "✓ " + text}, true
 	case tree.Failure:
-		return tag{"failure", "✕ " + d.TargetName(p)}, true
+		return tag{"failure", "✕ " + text}, true
 	}
-	return tag{"broken", d.TargetName(p)}, d.Node(p.Target) == nil
+	return tag{"broken", text}, true
 }
 
 func (t tag) width() int { return tagFont().measure(t.text) + tagHeight*3/5 }
@@ -141,14 +154,15 @@ func (d *Diagram) buildGraph() (g layout.Graph, edges []edge) {
 	g.Boxes = []layout.Box{{Width: startSize, Height: startSize, Margin: minMargin}}
 	for _, n := range d.Nodes {
 		boxOf[n.ID] = len(g.Boxes)
-		g.Boxes = append(g.Boxes, layout.Box{Width: nodeWidth, Height: n.height(), Margin: minMargin, Inlet: headerHeight / 2})
+		g.Boxes = append(g.Boxes, layout.Box{Width: nodeWidth, Height: n.outerHeight(), Margin: minMargin, Inlet: headerHeight / 2})
 	}
 	connect := func(box, outlet int, e edge) {
 		if t, isTag := d.tagOf(e.port); isTag {
 			g.Boxes[box].Margin = max(g.Boxes[box].Margin, tagDistance+t.width()+chipSpacing)
-			return
 		}
-		g.Edges, edges = append(g.Edges, layout.Edge{From: box, To: boxOf[e.port.Target], Outlet: outlet}), append(edges, e)
+		if d.Node(e.port.Target) != nil {
+			g.Edges, edges = append(g.Edges, layout.Edge{From: box, To: boxOf[e.port.Target], Outlet: outlet}), append(edges, e)
+		}
 	}
 	connect(0, startSize/2, edge{port: &d.Start})
 	for _, n := range d.Nodes {

@@ -127,7 +127,7 @@ func (c *canvas) drawStart(corner layout.Point) {
 	const radius = startSize / 2
 	c.printf(`<g class="start" transform="translate(%d %d)"><circle cx="%d" cy="%[3]d" r="%[3]d"/>`, corner.X, corner.Y, radius)
 	c.printf(`<text class="type" x="%d" y="-9">Start</text>`, radius)
-	c.drawTag(&c.diagram.Start, layout.Point{X: startSize, Y: radius})
+	c.drawPortTag(&c.diagram.Start, "start", layout.Point{X: startSize, Y: radius})
 	c.printf("</g>\n")
 }
 
@@ -182,7 +182,11 @@ func (c *canvas) drawNode(n *Node, corner layout.Point) {
 	}
 	for i, port := range n.Ports {
 		c.printf(`<circle class="%s" cx="%d" cy="%d" r="4.5"/>`, joinClasses("port", port.Marks), nodeWidth, n.portY(i))
-		c.drawTag(port, layout.Point{X: nodeWidth, Y: n.portY(i)})
+		c.drawPortTag(port, fmt.Sprintf("%s-%d", n.ID, i), layout.Point{X: nodeWidth, Y: n.portY(i)})
+	}
+	if n.Caption != "" {
+		caption := tag{"broken", n.Caption}
+		c.drawTag(caption, nil, layout.Point{X: (nodeWidth - caption.width()) / 2, Y: n.height() + chipSpacing})
 	}
 	c.printf("</g>\n")
 }
@@ -231,13 +235,22 @@ func (c *canvas) drawOutcomeRows(n *Node) {
 	}
 }
 
-// drawTag writes the tag of the port at the given point, if the port has one.
-func (c *canvas) drawTag(p *Port, at layout.Point) {
+// drawPortTag writes the tag of the port at the given point, if the port has one. id identifies the port.
+func (c *canvas) drawPortTag(p *Port, id string, at layout.Point) {
 	t, isTag := c.diagram.tagOf(p)
 	if !isTag {
 		return
 	}
-	c.printf(`<g class="%s" transform="translate(%d %d)">`, joinClasses("tag "+t.class, p.Marks), at.X+tagDistance, at.Y-tagHeight/2)
+	draw := func() { c.drawTag(t, p.Marks, layout.Point{X: at.X + tagDistance, Y: at.Y - tagHeight/2}) }
+	if p.CountURL == "" {
+		draw()
+		return
+	}
+	c.drawLink(p.CountURL, "count-"+id, p.Name+": "+p.Count+". Show the logins", draw)
+}
+
+func (c *canvas) drawTag(t tag, marks []Mark, corner layout.Point) {
+	c.printf(`<g class="%s" transform="translate(%d %d)">`, joinClasses("tag "+t.class, marks), corner.X, corner.Y)
 	c.printf(`<rect width="%d" height="%d" rx="%d"/><text x="%d" y="14">%s</text></g>`, t.width(), tagHeight, tagHeight/2, t.width()/2, escape(t.text))
 }
 

@@ -3652,6 +3652,8 @@ paths:
           description: Part of a user name, or a login ID, request ID or client IP.
           schema: {type: string}
         - {name: failed, in: query, description: Return only failed logins., schema: {type: boolean}}
+        - {name: node, in: query, description: Return only logins that completed the node with this ID., schema: {type: string}}
+        - {name: nodeOutcome, in: query, description: The outcome that this node must have had., schema: {type: string}}
         - {name: from, in: query, description: Client IP or network., schema: {type: string}}
         - {name: since, in: query, schema: {type: string, format: date-time}}
         - {name: until, in: query, schema: {type: string, format: date-time}}
@@ -3704,6 +3706,8 @@ paths:
           description: Part of a user name, or a login ID, request ID or client IP.
           schema: {type: string}
         - {name: failed, in: query, description: Return only failed logins., schema: {type: boolean}}
+        - {name: node, in: query, description: Return only logins that completed the node with this ID., schema: {type: string}}
+        - {name: nodeOutcome, in: query, description: The outcome that this node must have had., schema: {type: string}}
         - {name: from, in: query, description: Client IP or network., schema: {type: string}}
         - {name: since, in: query, schema: {type: string, format: date-time}}
         - {name: until, in: query, schema: {type: string, format: date-time}}
@@ -3736,6 +3740,26 @@ paths:
         '200':
           description: The statistics of the last hour.
           content: {application/json: {schema: {$ref: '#/components/schemas/LoginStatistics'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/sojourn/journeys/{name}/counts:
+    parameters: [{$ref: '#/components/parameters/Realm'}, {name: name, in: path, required: true, schema: {type: string}}]
+    get:
+      tags: [Operations]
+      operationId: getJourneyCounts
+      summary: Count the logins of a journey by node and outcome
+      parameters:
+        - name: since
+          in: query
+          description: Count only logins that started in the hour of this time, or later.
+          schema: {type: string, format: date-time}
+      responses:
+        '200':
+          description: The counts, summed over the members. They are zero for an unknown journey.
+          content: {application/json: {schema: {$ref: '#/components/schemas/JourneyCounts'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -4868,6 +4892,26 @@ components:
       required: [name, succeeded, failed]
       properties: {name: {type: string}, realm: {type: string}, succeeded: {type: integer}, failed: {type: integer}}
     Minute: {type: object, required: [succeeded, failed], properties: {succeeded: {type: integer}, failed: {type: integer}}}
+    JourneyCounts:
+      type: object
+      required: [started, succeeded, failed, edges]
+      properties:
+        started: {type: integer, description: Includes logins that never submitted their first page.}
+        succeeded: {type: integer}
+        failed: {type: integer}
+        edges:
+          type: array
+          description: The outcomes that logins took, also in inner journeys.
+          items:
+            type: object
+            required: [tree, node, outcome, name, count]
+            properties:
+              tree: {type: string, description: The journey that contains the node.}
+              node: {type: string, description: The node's ID.}
+              outcome: {type: string}
+              name: {type: string, description: The node's display name.}
+              count: {type: integer}
+        missingMembers: {type: array, items: {type: string}, description: Members whose counts are not included.}
     LoginStatistics:
       type: object
       required: [minutes, reasons, waiting]

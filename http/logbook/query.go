@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/netip"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -24,6 +25,9 @@ type Query struct {
 	// address is in the given network.
 	Within string
 	From   netip.Prefix
+	// Node restricts the query to logins in which the node with this ID had the outcome NodeOutcome,
+	// or any outcome if that is empty.
+	Node, NodeOutcome string
 	// Since and Until are inclusive bounds on the time of a login's latest activity.
 	Since, Until time.Time
 	// Limit is the maximum number of logins to return, newest first. Zero means DefaultLimit.
@@ -39,7 +43,7 @@ const (
 // Values encodes the query as URL parameters. It omits Within, which is part of the URL path.
 func (q Query) Values() url.Values {
 	v := url.Values{}
-	for name, value := range map[string]string{"id": q.ID, "realm": q.Realm, "tree": q.Tree, "user": q.User, "text": q.Text} {
+	for name, value := range map[string]string{"id": q.ID, "realm": q.Realm, "tree": q.Tree, "user": q.User, "text": q.Text, "node": q.Node, "nodeOutcome": q.NodeOutcome} {
 		if value != "" {
 			v.Set(name, value)
 		}
@@ -64,6 +68,7 @@ func (q Query) Values() url.Values {
 // ParseQuery decodes and validates URL parameters in the format of Query.Values.
 func ParseQuery(v url.Values) (Query, error) {
 	q := Query{ID: v.Get("id"), Realm: v.Get("realm"), Tree: v.Get("tree"), User: v.Get("user"), Text: v.Get("text"), Limit: DefaultLimit}
+	q.Node, q.NodeOutcome = v.Get("node"), v.Get("nodeOutcome")
 	var err error
 	if s := v.Get("failed"); s != "" {
 		if q.Failed, err = strconv.ParseBool(s); err != nil {
@@ -108,7 +113,13 @@ func (q Query) Matches(l *Login) bool {
 	return isWithinRealm(l.Realm, q.Within) && (!q.From.IsValid() || isInNetwork(l.Client, q.From)) && (q.Until.IsZero() || !l.Latest.After(q.Until)) &&
 		strings.HasPrefix(l.ID, q.ID) && (q.Realm == "" || q.Realm == l.Realm) && (q.Tree == "" || q.Tree == l.Tree) &&
 		(q.User == "" || matchesUser(l, q.User)) && (q.Text == "" || matchesText(l, q.Text)) &&
-		(!q.Failed || l.Outcome == Failed || l.Outcome == TimedOut || l.Outcome == Refused) && !l.Latest.Before(q.Since)
+		(!q.Failed || l.Outcome == Failed || l.Outcome == TimedOut || l.Outcome == Refused) && !l.Latest.Before(q.Since) &&
+		(q.Node == "" || slices.ContainsFunc(l.Steps, func(s Step) bool { return slices.ContainsFunc(s.Nodes, q.MatchesNode) }))
+}
+
+// MatchesNode reports whether n is the node and outcome that the query requires.
+func (q Query) MatchesNode(n Node) bool {
+	return n.ID == q.Node && (q.NodeOutcome == "" || n.Outcome == q.NodeOutcome)
 }
 
 // isWithinRealm reports whether realm is ancestor or one of its subrealms. An empty ancestor

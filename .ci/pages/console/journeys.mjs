@@ -59,4 +59,11 @@ export default async ({ base, page, open, press, check, api, expect }) => {
   await press('Show the path');
   expect('the path ends at a failure tag', await page.locator('.tag.failure.on-path').count() === 1);
   await check('login path');
+
+  await open('/journeys/view?name=Login');
+  await press('24 hours');
+  await check('counts');
+  await page.locator('.diagram a[id^=count-]').first().click();
+  await page.getByRole('link', { name: 'wrong password' }).first().waitFor();
+  await check('logins of a count');
 };

@@ -18,7 +18,7 @@ import (
 func newJourneysCommand(env command.Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "journeys", Short: "Manage journeys (authentication flows)"}
 	member := command.AddRealmFlags(env, cmd)
-	cmd.AddCommand(newJourneysHistoryCommand(env, member), newJourneysDiffCommand(env, member), newJourneysRollbackCommand(env, member))
+	cmd.AddCommand(newJourneysHistoryCommand(env, member), newJourneysDiffCommand(env, member), newJourneysRollbackCommand(env, member), newJourneysCountsCommand(env, member))
 	return command.Group(cmd, newJourneysCheckCommand(env, member), newJourneysTestCommand(env, member), newJourneysAddCommand(env, member), newJourneysUpdateCommand(env, member), newJourneysListCommand(env, member), newJourneysDrawCommand(env, member), newJourneysImportCommand(env, member), newJourneysExportCommand(env, member), newJourneysDeleteCommand(env, member))
 }
 

@@ -150,6 +150,7 @@ func tried(o *office) [][]string {
 		{"journeys add", "registration", in},
 		{"journeys update", "--yes", in},
 		{"journeys delete", "Registration", in},
+		{"journeys counts", "Login", in},
 		{"journeys history", "Login", in},
 		{"journeys diff", "Login", in},
 		{"journeys rollback", "Login", "1", "--dry-run", in},

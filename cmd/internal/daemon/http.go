@@ -270,6 +270,7 @@ func (d *Daemon) newAPIHandler(
 			Backups: recordedBackups{stores, d},
 			Setup:   setupChecker{d, catalog}.checkSetup,
 			Logins:  d.logins,
+			Traffic: d.newMemberAdmin().countTraffic,
 			Build:   c.Build,
 		},
 	)

@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math"
@@ -14,6 +15,7 @@ import (
 	"sojourn/cts"
 	"sojourn/http/api"
 	"sojourn/http/api/admin"
+	"sojourn/http/logbook"
 	"sojourn/http/wire"
 )
 
@@ -84,6 +86,22 @@ func (m memberAdmin) Members(ctx context.Context) ([]wire.ClusterMember, error) 
 		all = append(all, member)
 	}
 	return all, nil
+}
+
+// countTraffic sums the counts of a journey over the members, and names the members that provided none.
+func (m memberAdmin) countTraffic(ctx context.Context, q logbook.TrafficQuery) (logbook.Traffic, error) {
+	members, err := m.Members(ctx)
+	if err != nil {
+		return logbook.Traffic{}, err
+	}
+	traffic, responded, err := m.logins.Traffic(ctx, q)
+	for _, member := range members {
+		if !slices.Contains(responded, placement.MemberID(member.Process)) {
+			traffic.MissingMembers = append(traffic.MissingMembers, cmp.Or(member.Name, member.ID))
+		}
+	}
+	slices.Sort(traffic.MissingMembers)
+	return traffic, err
 }
 
 func diskLevelName(level int) string {

@@ -5,6 +5,7 @@ import (
 	"net/http"
 
 	"sojourn/http/api"
+	"sojourn/http/logbook"
 	"sojourn/http/wire"
 )
 
@@ -20,6 +21,8 @@ type Cluster struct {
 	Build   Build
 	// Setup reports which steps of setting up a new installation are done.
 	Setup func(context.Context) (wire.Setup, error)
+	// Traffic sums the counts of a journey over the members. It is required if Logins is set.
+	Traffic func(context.Context, logbook.TrafficQuery) (logbook.Traffic, error)
 
 	limiter *callerLimiter // limits each caller to one login history query at a time
 }
@@ -68,6 +71,7 @@ func (c Cluster) Mount() (api.RouteTable, error) {
 			Operations: []api.Operation{
 				{Method: http.MethodGet, Path: "sojourn/logins", Access: api.Reader, Run: c.listLogins},
 				{Method: http.MethodGet, Path: "sojourn/figures", Access: api.Reader, Run: c.getLoginStats},
+				{Method: http.MethodGet, Path: "sojourn/journeys/{name}/counts", Access: api.Reader, Run: c.getJourneyTraffic},
 			},
 		})
 	}

@@ -73,3 +73,21 @@ func (c Cluster) getLoginStats(r *api.Request) error {
 	}
 	return r.WriteOK(body)
 }
+
+// getJourneyTraffic responds with the counts of the journey that the path names. A journey that does not
+// exist has no counts, unless it was deleted after they were recorded.
+func (c Cluster) getJourneyTraffic(r *api.Request) error {
+	q, err := logbook.ParseQuery(url.Values{"since": r.HTTP.URL.Query()["since"]})
+	if err != nil {
+		return api.BadRequest(err.Error())
+	}
+	traffic, err := c.Traffic(r.Context(), logbook.TrafficQuery{Realm: string(r.Realm), Journey: r.Path[2], Since: q.Since})
+	if err != nil {
+		return err
+	}
+	body, err := amjson.Marshal(traffic)
+	if err != nil {
+		return err
+	}
+	return r.WriteOK(body)
+}

@@ -47,6 +47,7 @@ func New(t testing.TB, cfg Config) *Server {
 	s := &Server{Mux: http.NewServeMux()}
 	s.Rig = apitest.New(t, func(c *apitest.Config) {
 		c.API.Now, c.API.Observer, c.Ops.Logins = time.Now, requestCounter{&s.AuditedRequests}, &s.History
+		c.Ops.Traffic = s.History.countTraffic
 		c.API.ClientIP = func(r *http.Request) string { return strings.Split(r.RemoteAddr, ":")[0] }
 		if cfg.API != nil {
 			cfg.API(c)
@@ -99,6 +100,8 @@ type History struct {
 
 	All   []logbook.Login
 	Stats logbook.Figures
+	// Traffic holds the counts of journeys by name.
+	Traffic map[string]logbook.Traffic
 	// Err makes searches of the history fail.
 	Err error
 }
@@ -122,6 +125,12 @@ func (h *History) Figures(_ context.Context, within string) (logbook.Figures, er
 	stats := h.Stats
 	stats.Journeys = slices.DeleteFunc(slices.Clone(stats.Journeys), func(c logbook.Count) bool { return !strings.HasPrefix(c.Realm, within) })
 	return stats, nil
+}
+
+func (h *History) countTraffic(_ context.Context, q logbook.TrafficQuery) (logbook.Traffic, error) {
+	h.Lock()
+	defer h.Unlock()
+	return h.Traffic[q.Journey], h.Err
 }
 
 // NoJourneys implements journeys.LoadBuiltIn, and returns no journeys.

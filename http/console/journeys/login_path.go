@@ -54,7 +54,7 @@ func (p *loginPath) mark(d *diagram.Diagram, completed []logbook.Node) {
 	previous := &d.Start
 	for _, record := range completed {
 		n := d.Node(tree.NodeID(record.ID))
-		port := findPort(n, tree.Outcome(record.Outcome))
+		port := findPort(n, record.Outcome)
 		if port == nil {
 			p.Visits, p.IsOutdated, previous = append(p.Visits, visit{record.Name, record.Outcome, record.Reason}), true, nil
 			continue
@@ -68,13 +68,13 @@ func (p *loginPath) mark(d *diagram.Diagram, completed []logbook.Node) {
 	}
 }
 
-// findPort returns the port of n for an outcome. It returns nil if n is nil or has no such outcome.
-func findPort(n *diagram.Node, outcome tree.Outcome) *diagram.Port {
+// findPort returns the port of n for a recorded outcome. It returns nil if n is nil or has no such outcome.
+func findPort(n *diagram.Node, outcome string) *diagram.Port {
 	if n == nil {
 		return nil
 	}
 	for _, port := range n.Ports {
-		if port.Outcome == outcome {
+		if recordedOutcome(n, port) == outcome {
 			return port
 		}
 	}

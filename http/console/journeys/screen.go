@@ -9,6 +9,7 @@ import (
 	"sojourn/actors/diagram"
 	"sojourn/actors/node"
 	"sojourn/actors/nodes"
+	"sojourn/http/console/logins"
 	"sojourn/http/console/ui"
 	"sojourn/internal/realm"
 )
@@ -21,6 +22,7 @@ const (
 	listPath     = "/journeys"
 	diagramPath  = "/journeys/view"
 	outlinePath  = "/journeys/nodes"
+	loginsPath   = "/journeys/logins"
 	historyPath  = "/journeys/history"
 	rollbackPath = "/journeys/rollback"
 )
@@ -32,11 +34,12 @@ type screen struct{ types *node.Registry }
 func Screen() ui.Screen {
 	s := screen{types: nodes.Builtin()}
 	return ui.Screen{
-		Tab: "Journeys", Files: []fs.FS{files, diagram.Styles()},
+		Tab: "Journeys", Files: []fs.FS{files, diagram.Styles(), logins.Files()},
 		Routes: []ui.Route{
 			{Path: listPath, Get: showList, Role: realm.Administrator},
 			{Path: diagramPath, Get: s.showDiagram, Role: realm.Administrator},
 			{Path: outlinePath, Get: s.showOutline, Role: realm.Administrator},
+			{Path: loginsPath, Get: s.showEdgeLogins, Role: realm.Administrator, ShowsUsers: true},
 			{Path: historyPath, Get: s.showHistory, Role: realm.Administrator},
 			{Path: rollbackPath, Get: s.rollBack, Post: s.rollBack, Role: realm.Administrator},
 		},

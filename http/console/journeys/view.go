@@ -20,6 +20,7 @@ const trailSeparator = "/"
 //   - via: the journeys through which the viewer has reached it, outermost first
 //   - node: the ID of the selected node
 //   - login: the ID of the login whose path is shown
+//   - period: the period whose counts are shown
 type view struct {
 	*summary
 
@@ -31,6 +32,8 @@ type view struct {
 	UncheckedApplications int
 	// Login is nil unless a login's path is shown.
 	Login *loginPath
+	// Traffic is nil unless counts are shown.
+	Traffic *traffic
 
 	request *ui.Request
 	set     *tree.Set
@@ -95,13 +98,16 @@ func (s screen) loadView(r *ui.Request, path string) (*view, error) {
 	}
 	v.addNavigation(path)
 	v.linkNodes(path)
+	if v.Login == nil && (path == diagramPath || path == outlinePath) {
+		s.loadTraffic(v)
+	}
 	return v, nil
 }
 
 // journeyURL returns the URL of the page at path for a journey that is reached through via. The page
-// shows the same login as the current one.
+// shows the same login and period as the current one.
 func (v *view) journeyURL(path, name string, via []string, params ...string) string {
-	return v.request.URL(path, append(params, "name", name, "via", strings.Join(via, trailSeparator), "login", v.request.Query("login"))...)
+	return v.request.URL(path, append(params, "name", name, "via", strings.Join(via, trailSeparator), "login", v.request.Query("login"), "period", v.request.Query("period"))...)
 }
 
 // DiagramURL returns the URL of the journey's diagram with no node selected.

@@ -60,6 +60,8 @@ type peerRequest struct {
 	Member   bool           `json:"member,omitempty"`
 	// Clients requests the activity of OAuth clients.
 	Clients []clientstatus.Key `json:"clients,omitempty"`
+	// Traffic requests the counts of a journey.
+	Traffic *logbook.TrafficQuery `json:"traffic,omitempty"`
 }
 
 // peerResponse is a member's response to a peerRequest. Only the field that was requested is set.
@@ -69,6 +71,7 @@ type peerResponse struct {
 	Counts  []logbook.Count  `json:"counts,omitempty"`
 	Member  *MemberStatus    `json:"member,omitempty"`
 	Clients *clientReport    `json:"clients,omitempty"`
+	Traffic *trafficReport   `json:"traffic,omitempty"`
 }
 
 // Logins returns the most recent logins that match q, from all members.
@@ -227,6 +230,8 @@ func (c Cluster) queryLocal(ctx context.Context, req peerRequest) (resp peerResp
 		resp.Figures = &f
 	case len(req.Clients) > 0:
 		resp.Clients = &clientReport{c.Clients.Report(req.Clients, c.History.config.Now()), c.History.config.Member}
+	case req.Traffic != nil:
+		resp.Traffic = &trafficReport{c.History.Traffic.query(*req.Traffic), c.Self}
 	case req.Member:
 		resp.Member = new(c.LocalStatus())
 	}

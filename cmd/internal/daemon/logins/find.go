@@ -98,7 +98,7 @@ type search struct {
 	// and which of its strings (such as realm and user names) match the query.
 	contents                           fileContents
 	data                               []byte
-	realm, tree, user, client          stringFilter
+	realm, tree, user, client, node    stringFilter
 	textInUser, textInClient, textInID stringFilter
 }
 
@@ -134,7 +134,7 @@ func (f *stringFilter) matches(index uint32) bool {
 func (s *search) forEachLogin(ctx context.Context, visit func(logbook.Login)) error {
 	return s.scan(ctx, visit, func(table stringTable, records iter.Seq2[*record, *cursor]) {
 		for r, rest := range records {
-			if s.query.Text == "" {
+			if !s.filtersSteps() {
 				r.decodeSteps(rest)
 			}
 			visit(table.loginFromRecord(r, s.history.config.Member).At(s.now))
@@ -213,6 +213,9 @@ func (s *search) compileFilters() {
 	setFilter(&s.client, q.From.IsValid(), logbook.Query{From: q.From}, client)
 	setFilter(&s.textInUser, q.Text != "", logbook.Query{Text: q.Text}, user)
 	setFilter(&s.textInClient, q.Text != "", logbook.Query{Text: q.Text}, client)
+	if q.Node != "" {
+		s.node.predicate = func(value string) bool { return strings.Contains(value, q.Node) && q.MatchesNode(decodeNode(value)) }
+	}
 	s.textID, s.textIDPrefix = parseCompactID(q.Text)
 	if !s.textID.isJourneyID { // the search text may be a login's tracking ID from the audit log
 		if tracked, _ := parseCompactID(logbook.Journey(q.Text)); tracked.isJourneyID {
@@ -237,29 +240,32 @@ func (s *search) loadFile(f *fileView) error {
 }
 
 func (s *search) filters() []*stringFilter {
-	return []*stringFilter{&s.realm, &s.tree, &s.user, &s.client, &s.textInUser, &s.textInClient, &s.textInID}
+	return []*stringFilter{&s.realm, &s.tree, &s.user, &s.client, &s.node, &s.textInUser, &s.textInClient, &s.textInID}
 }
 
+// filtersSteps reports whether the query has a condition on the steps of a login.
+func (s *search) filtersSteps() bool { return s.query.Text != "" || s.query.Node != "" }
+
 // matchingRecords iterates over the records that match the query, among the newest limit records of
-// the loaded file. If Query.Text is set, the steps of each record are already decoded.
+// the loaded file. If filtersSteps is true, the steps of each record are already decoded.
 func (s *search) matchingRecords(limit int64) iter.Seq2[*record, *cursor] {
 	return func(yield func(*record, *cursor) bool) {
 		// A history file stores each distinct string once, in a table. If a query filter matches
 		// none of those strings, the whole file is skipped. inSteps is true if the search text may
 		// match a client IP or an ID, which requires decoding each login's steps.
 		inSteps := s.textInClient.anyMatch || s.textInID.anyMatch || s.textID.isJourneyID
-		if !s.realm.anyMatch || !s.tree.anyMatch || !s.user.anyMatch || !s.client.anyMatch || !s.textInUser.anyMatch && !inSteps {
+		if !s.realm.anyMatch || !s.tree.anyMatch || !s.user.anyMatch || !s.client.anyMatch || !s.node.anyMatch || !s.textInUser.anyMatch && !inSteps {
 			return
 		}
 		for r, rest := range s.contents.records(limit) {
 			if !s.matchesHeader(r) {
 				continue
 			}
-			if s.query.Text != "" {
+			if s.filtersSteps() {
 				if !inSteps && !s.textInUser.matches(r.user) {
 					continue
 				}
-				if r.decodeSteps(rest); !s.matchesText(r) {
+				if r.decodeSteps(rest); !s.matchesText(r) || !s.matchesNode(r) {
 					continue
 				}
 			}
@@ -270,7 +276,7 @@ func (s *search) matchingRecords(limit int64) iter.Seq2[*record, *cursor] {
 	}
 }
 
-// matchesHeader reports whether a record satisfies all conditions of the query except Query.Text.
+// matchesHeader reports whether a record satisfies all conditions of the query except those on its steps.
 func (s *search) matchesHeader(r *record) bool {
 	at, outcome := r.latest, int(r.outcome)
 	if r.expires != 0 && r.expires < toUnixNano(s.now) && !outcomes[outcome].Ended() {
@@ -304,6 +310,11 @@ func (s *search) matchesText(r *record) bool {
 		}
 	}
 	return false
+}
+
+// matchesNode reports whether the record satisfies Query.Node. The record's steps must be decoded.
+func (s *search) matchesNode(r *record) bool {
+	return s.query.Node == "" || slices.ContainsFunc(r.nodes, func(n nodeRecord) bool { return s.node.matches(n.details) })
 }
 
 // matchesID reports whether an encoded login ID or transaction ID equals the query's search text.

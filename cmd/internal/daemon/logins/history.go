@@ -45,6 +45,9 @@ type Config struct {
 // A login in progress is held in memory, and also written to a journal file in case the member
 // crashes. A finished login moves to an archive.
 type History struct {
+	// Traffic counts logins by journey and outcome. The history stores and expires its counts.
+	Traffic *TrafficCounter
+
 	config     Config
 	dir        historyDir
 	querySlots chan struct{} // semaphore that limits concurrent queries
@@ -70,13 +73,13 @@ type History struct {
 	// journal is the file that saves the logins in progress across restarts, and journalBaseSize is
 	// its size before any updates were appended. staleJournals names older journal files, to delete
 	// once the new one is complete.
-	writeMu                          sync.Mutex
-	journal                          *fileWriter
-	staleJournals                    []string
-	lastFileNumber                   int
-	journalBaseSize                  int64
-	lastExpiryScan, lastDiskEviction time.Time
-	writeFailing                     bool
+	writeMu                           sync.Mutex
+	journal                           *fileWriter
+	staleJournals                     []string
+	lastFileNumber                    int
+	journalBaseSize                   int64
+	lastExpiryScan, lastDiskEviction  time.Time
+	writeFailing, trafficWriteFailing bool
 }
 
 const (

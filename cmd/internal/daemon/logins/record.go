@@ -327,6 +327,15 @@ func (d *dictionary) internNode(n *logbook.Node) uint32 {
 	return d.intern(string(d.scratch))
 }
 
+// decodeNode returns the node that internNode has encoded as details.
+func decodeNode(details string) (n logbook.Node) {
+	c := cursor{[]byte(details)}
+	for _, field := range []*string{&n.Tree, &n.ID, &n.Type, &n.Name, &n.Outcome, &n.Reason} {
+		*field = string(c.readBytes())
+	}
+	return n
+}
+
 // fillRecord overwrites r with the stored form of login l, and adds the login's strings to the
 // string table.
 func (d *dictionary) fillRecord(r *record, l *logbook.Login) {
@@ -397,10 +406,7 @@ func (t stringTable) loginFromRecord(r *record, memberName string) logbook.Login
 		}
 		for j, v := range nodes[:count] {
 			n := &l.Steps[i].Nodes[j]
-			c := cursor{[]byte(t.at(v.details))}
-			for _, field := range []*string{&n.Tree, &n.ID, &n.Type, &n.Name, &n.Outcome, &n.Reason} {
-				*field = string(c.readBytes())
-			}
+			*n = decodeNode(t.at(v.details))
 			n.At = fromUnixNano(v.at)
 		}
 		nodes = nodes[count:]

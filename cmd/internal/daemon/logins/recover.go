@@ -25,7 +25,7 @@ const journalKind = "open"
 func Open(c Config) (*History, error) {
 	h := &History{
 		config: c, active: map[string]*activeLogin{}, journeyCounts: logbook.Counts{Most: maxJourneys}, querySlots: make(chan struct{}, maxConcurrentQueries), wake: make(chan struct{}, 1), stop: make(chan struct{}),
-		dir: historyDir{magic: magicForKey(c.Key), wrapWriter: c.wrapWriter},
+		dir: historyDir{magic: magicForKey(c.Key), wrapWriter: c.wrapWriter}, Traffic: newTrafficCounter(maxCounters),
 	}
 	for kind, a := range map[string]*archive{"failed": &h.failed, "succeeded": &h.succeeded, "strays": &h.incomplete} {
 		*a = archive{kind: kind, limits: newArchiveLimits(c.MaxLogins)}
@@ -99,7 +99,7 @@ func (h *History) loadDir() error {
 		slices.SortFunc(a.files, compareFileNumbers)
 	}
 	slices.SortFunc(journals, compareFileNumbers)
-	return errors.Join(append(errs, h.rebuildTally(), h.replayJournals(journals))...)
+	return errors.Join(append(errs, h.rebuildTally(), h.replayJournals(journals), h.loadTraffic(entries))...)
 }
 
 func compareFileNumbers(x, y fileInfo) int { return cmp.Compare(x.number, y.number) }

@@ -48,6 +48,7 @@ func (h *History) Close() error {
 		return nil
 	}
 	h.flush()
+	h.saveTraffic()
 	var errs []error
 	for _, a := range h.archives() {
 		errs = append(errs, h.finishFile(a))
@@ -63,12 +64,17 @@ func (h *History) Close() error {
 func (h *History) runWriter() {
 	cleanup := time.NewTicker(cleanupInterval)
 	defer cleanup.Stop()
+	saveTraffic := time.NewTicker(trafficSaveInterval)
+	defer saveTraffic.Stop()
 	for {
 		select {
 		case <-h.stop:
 			return
 		case <-h.wake:
 		case <-cleanup.C:
+		case <-saveTraffic.C:
+			h.saveTraffic()
+			continue
 		}
 		select {
 		case <-h.stop:
