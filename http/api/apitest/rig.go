@@ -71,6 +71,8 @@ type Rig struct {
 	// while requests are running, which is not safe with the HealthErr field.
 	NotReady   atomic.Bool
 	BackupData []byte
+
+	logins atomic.Uint64 // number of calls to Login, which makes each session's ID unique
 }
 
 // Config holds the configuration of the router and of every API module.

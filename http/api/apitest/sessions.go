@@ -48,9 +48,9 @@ func newSessions() *Sessions { return &Sessions{All: map[session.ID]session.Sess
 // session. The edit functions can change the session before it is stored.
 func (r *Rig) Login(realmName realm.Name, name string, edit ...func(*session.Session)) (session.TokenID, session.Session) {
 	r.T.Helper()
-	n := len(r.Store.All) + 1
+	n := r.logins.Add(1)
 	var journeyID [16]byte
-	binary.BigEndian.PutUint64(journeyID[8:], uint64(n)) //nolint:gosec // n is a small positive count
+	binary.BigEndian.PutUint64(journeyID[8:], n)
 	s := session.New(
 		session.Policy{MaxSession: 2 * time.Hour, MaxIdle: 30 * time.Minute, TouchInterval: time.Minute},
 		session.Principal{Realm: realmName, Username: name, UniversalID: realmName.UniversalID(name, "dc=example")}, r.Now)
@@ -60,7 +60,7 @@ func (r *Rig) Login(realmName realm.Name, name string, edit ...func(*session.Ses
 		e(&s)
 	}
 	r.Store.put(s)
-	return testKeys.NewToken(journeyID, uint64(n), "01"), s //nolint:gosec // n is a small positive count
+	return testKeys.NewToken(journeyID, n, "01"), s
 }
 
 // FailWith makes all later calls return err. It is safe to call while requests are running.
