@@ -55,6 +55,13 @@ func TestOperatorsPage(t *testing.T) {
 	if a := s.page("", ordinary); a.status != http.StatusForbidden || strings.Contains(a.text, "eve&lt;") {
 		t.Errorf("a user: %d %s", a.status, a.text)
 	}
+	for _, path := range []string{"/console", "/XUI/account"} {
+		for token, wantLink := range map[string]bool{ordinary: false, admin: true} {
+			if a := s.outside(path, "Cookie", "iPlanetDirectoryPro="+token); a.status != http.StatusOK || strings.Contains(a.text, `href="/am/operate"`) != wantLink {
+				t.Errorf("%s: status %d, want a link to the console: %t", path, a.status, wantLink)
+			}
+		}
+	}
 	a := s.page("", admin)
 	for _, want := range []string{"Logins work.", "1 of 3 in the last hour", "no such user", "&lt;b…", ">leader<", "<bdi>Login</bdi>"} {
 		if !strings.Contains(a.text, want) {
