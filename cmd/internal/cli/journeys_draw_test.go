@@ -13,7 +13,7 @@ import (
 
 const builtInJourneysIntro = `# Built-in journeys
 
-These diagrams show the [built-in journeys](../guides/journeys.md#add-a-built-in-journey) and the inner journeys that they call. Select a diagram to open it at full size. [Journey diagrams](../guides/journey-editor.md#journey-diagrams) explains the symbols.
+These diagrams show the [built-in journeys](../guides/journeys.md#add-a-built-in-journey) and the inner journeys that they call. Select a diagram to open it at full size. [Journey diagrams](../guides/journey-diagrams.md#journey-diagrams) explains the symbols.
 
 To draw one yourself, run ` + "`sojourn journeys draw NAME --built-in`.\n"
 
