@@ -134,6 +134,9 @@ func (d *Dispatcher) schedule(q *queue, t token.Token) {
 // process makes one attempt and stores its outcome. If retry is true, the next attempt is due after
 // delay.
 func (d *Dispatcher) process(ctx context.Context, j *job) (delay time.Duration, retry bool) {
+	if ctx.Err() != nil { // this member is no longer the leader, and its queue is about to close
+		return storeRetryDelay, true
+	}
 	if j.overLimit {
 		j.Error = fmt.Sprintf("the client already has %d pending notifications", d.config.QueueLimit)
 		d.abandon(ctx, j, 0)
