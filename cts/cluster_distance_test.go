@@ -89,6 +89,12 @@ func TestDistantFollower(t *testing.T) {
 		far := c.member(c.others(name)[0])
 		x, index := login(t, leader, 1)
 		c.moveAway(far.config.Name)
+		// The leader may have only just measured the distance, and the last lease is then still valid.
+		for deadline := time.Now().Add(3 * time.Second); far.leases.Remaining() > 0; time.Sleep(10 * time.Millisecond) {
+			if time.Now().After(deadline) {
+				t.Fatal("the distant member still gets a read lease")
+			}
+		}
 		if _, err := far.Session(t.Context(), x.ID, index); err != nil || far.Ready() != nil {
 			t.Errorf("a read at the distant member: %v; Ready = %v", err, far.Ready())
 		}
