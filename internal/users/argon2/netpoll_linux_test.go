@@ -40,13 +40,20 @@ func TestNetworkHasItsTurn(t *testing.T) {
 	}
 	for name, h := range hashers(t) {
 		h.yieldInterval, h.poller.interval = 0, 0
-		before := rounds.Load()
-		const passes = 50
-		if _, err := h.IDKey(t.Context(), []byte("password"), []byte("somesalt"), passes, 64, 1, 32); err != nil {
-			t.Error(err)
+		// A hash takes about a millisecond. If the kernel suspends the thread of a goroutine during its
+		// read or write, that goroutine misses the whole hash. So take the best of several hashes, none of
+		// which comes near the goal without polling.
+		const passes, goal, maxHashes = 50, 50 * slicesPerPass / 2, 200
+		var best int64
+		for hashes := 0; hashes < maxHashes && best < goal; hashes++ {
+			before := rounds.Load()
+			if _, err := h.IDKey(t.Context(), []byte("password"), []byte("somesalt"), passes, 64, 1, 32); err != nil {
+				t.Error(err)
+			}
+			best = max(best, rounds.Load()-before)
 		}
-		if n := rounds.Load() - before; n < passes*slicesPerPass/2 {
-			t.Errorf("%s: %d bytes were passed on while %d slices were made", name, n, passes*slicesPerPass)
+		if best < goal {
+			t.Errorf("%s: at most %d bytes were exchanged during the %d slices of a hash", name, best, passes*slicesPerPass)
 		}
 	}
 	_ = ends[0][0].Close()
