@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// NewID returns the ID for a change at the given time. IDs sort from newest to oldest. nonce tells
-// apart the changes of several members in the same microsecond.
+// NewID returns the ID for a change at the given time. IDs sort from newest to oldest. nonce
+// distinguishes changes that several members make in the same microsecond.
 func NewID(at time.Time, nonce uint32) string {
 	return fmt.Sprintf("%016x%08x", math.MaxInt64-max(0, at.UnixMicro()), nonce)
 }

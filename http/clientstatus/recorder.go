@@ -17,7 +17,7 @@ const (
 	maxTextBytes         = 500
 )
 
-// Key identifies an OAuth client. StableID tells it apart from a deleted client with the same ID.
+// Key identifies an OAuth client. StableID distinguishes it from a deleted client with the same ID.
 type Key struct {
 	Realm    string `json:"realm"`
 	ID       string `json:"id"`

@@ -13,7 +13,7 @@ import (
 const codeRedirectMismatch = "redirect_uri_mismatch"
 
 // activityKey returns the key under which a client's activity is recorded. All dynamic clients of a
-// realm share one key, because anybody could otherwise displace the records of other clients.
+// realm share one key, so that anonymous registrations cannot evict other clients' records.
 func activityKey(r *api.Request, c *realm.Client) clientstatus.Key {
 	if c.Dynamic {
 		return clientstatus.Key{Realm: string(r.Realm)}

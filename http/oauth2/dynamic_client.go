@@ -30,8 +30,8 @@ func (f *authorizeFlow) describeClient() error {
 	return err
 }
 
-// mayRedirectError reports whether an error may be sent to the redirect URI. Anybody can choose the
-// redirect URI of a dynamic client, so a redirect to another device requires that the user has seen
+// mayRedirectError reports whether an error may be sent to the redirect URI. A dynamic client chooses
+// its own redirect URI, so a redirect to another device requires that the user has seen
 // the consent page. Otherwise this endpoint would be an open redirector (RFC 9700 section 4.11.2).
 func (f *authorizeFlow) mayRedirectError() bool {
 	return !f.client.Dynamic || f.hasDecided || dynamic.IsLoopbackURI(f.redirectURI)

@@ -59,7 +59,7 @@ func claimedGroups(groups []string, c *realm.Client) []string {
 	return slices.DeleteFunc(append([]string{}, groups...), func(group string) bool { return !c.ClaimGroups.Allows([]string{group}) })
 }
 
-// limitGroupsClaim removes the groups that client c may not be told of from the groups claim, also
+// limitGroupsClaim reduces the groups claim to the groups that client c is allowed to receive, even
 // if a script has set that claim.
 func limitGroupsClaim(claims map[string]json.RawMessage, c *realm.Client) (err error) {
 	raw, found := claims["groups"]

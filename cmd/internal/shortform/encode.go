@@ -30,7 +30,7 @@ func Encode(journeys []tree.Journey) ([]byte, error) {
 }
 
 // verifyRoundTrip returns an error unless the short-form file data can be read, and its journeys
-// encode to the same bytes. Nobody should first learn at the import that an export is unusable.
+// encode to the same bytes. An unusable export thus fails when it is written, not when it is imported.
 func verifyRoundTrip(data []byte) error {
 	journeys, err := decodeFile(data)
 	if err != nil {

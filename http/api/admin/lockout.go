@@ -51,9 +51,9 @@ func (c lockoutCheck) findCookieRisk() (string, error) {
 	case after.Name != before.Name:
 		return "A new cookie name signs out every user, including you", nil
 	case after.Secure && !before.Secure && c.r.HTTP.TLS == nil && !strings.HasPrefix(c.after.Deployment.PublicOrigin, "https:"):
-		return "Browsers send a Secure cookie only over HTTPS, so nobody could sign in over plain HTTP", nil
+		return "Browsers send a Secure cookie only over HTTPS, so users could not sign in over plain HTTP", nil
 	case len(after.Domains) > 0 && !slices.Equal(after.Domains, before.Domains) && !slices.ContainsFunc(after.Domains, coversHost):
-		return "None of the cookie domains covers " + host + ", so nobody could sign in at this host", nil
+		return "None of the cookie domains covers " + host + ", so users could not sign in at this host", nil
 	}
 	return "", nil
 }
@@ -69,11 +69,11 @@ func (c lockoutCheck) findJourneyRisk() (string, error) {
 			continue
 		}
 		if len(allowed) > 0 && !slices.Contains(allowed, journey.after) {
-			return fmt.Sprintf("The %s of realm %s, %q, would not be in journeys.allowedForLogin, so nobody could sign in with it", journey.purpose, c.realm, journey.after), nil
+			return fmt.Sprintf("The %s of realm %s, %q, would not be in journeys.allowedForLogin, so users could not sign in with it", journey.purpose, c.realm, journey.after), nil
 		}
 		switch _, err := c.Documents.Document(c.r.Context(), realm.KindTree, c.realm, journey.after); {
 		case errors.Is(err, realm.ErrNoDocument) && journey.after != journey.before:
-			return fmt.Sprintf("Realm %s has no journey %q, so nobody could sign in with its %s", c.realm, journey.after, journey.purpose), nil
+			return fmt.Sprintf("Realm %s has no journey %q, so users could not sign in with its %s", c.realm, journey.after, journey.purpose), nil
 		case err != nil && !errors.Is(err, realm.ErrNoDocument):
 			return "", err
 		}

@@ -59,7 +59,7 @@ func newTrial(r *api.Request) (Trial, error) {
 	return Trial{Realm: r.Realm, Settings: r.Settings, Provider: providers[at]}, nil
 }
 
-// mac returns the keyed hash of a text for one purpose and one caller.
+// mac returns a message authentication code for text that is bound to a purpose and a caller.
 func (p ProviderTrials) mac(purpose, callerID, text string) string {
 	h := hmac.New(sha256.New, p.Key)
 	h.Write([]byte("provider trial\x00" + purpose + "\x00" + callerID + "\x00" + text))

@@ -106,7 +106,8 @@ func (a row) Kind() string {
 	return "OpenID Connect"
 }
 
-// Subtitle returns the application's host, or else what tells it apart.
+// Subtitle returns the application's host. Without a host, it returns the client ID or the kind of
+// application.
 func (a row) Subtitle() string {
 	switch u, err := url.Parse(a.URL); {
 	case err == nil && u.Host != "":

@@ -32,8 +32,8 @@ func (c change) All() []object {
 	return append(first, rest...)
 }
 
-// Who returns the display name of the change's author.
-func (c change) Who() string {
+// AuthorName returns the display name of the change's author.
+func (c change) AuthorName() string {
 	switch {
 	case c.Author == "":
 		return "Sojourn"

@@ -16,7 +16,7 @@ import (
 // loadLanguages parses the translations once.
 var loadLanguages = sync.OnceValues(language.Load) //nolint:gochecknoglobals // a cache of embedded files
 
-// prominentTexts returns the keys of the texts on the first page of a login, which the form shows first.
+// prominentTexts returns the translation keys of the sign-in page, which the form shows first.
 func prominentTexts() []string {
 	return []string{"signIn", "prompts.User Name", "prompts.Password", "to", "or", "continue"}
 }
@@ -68,7 +68,7 @@ func nestTexts[T any](flat map[string]T) map[string]any {
 	return object
 }
 
-// textField returns the name of the form field for a text's key, which may contain spaces.
+// textField returns the name of the form field for a translation key, which may contain spaces.
 func textField(key string) string { return "text." + url.QueryEscape(key) }
 
 func editTexts(r *ui.Request) error {

@@ -87,7 +87,7 @@ func (loadJourneys realmAdder) serve(r *ui.Request) error {
 	}
 	notice := ui.Notice{Text: "The realm " + realmPath + " was added.", Command: ui.GlobalCommand("realms", "create", realmPath)}
 	if created.JourneyErr != nil {
-		notice.Warnings = []string{"The journey Login could not be added, so nobody can sign in to the realm yet. " + r.Explain(created.JourneyErr).Message +
+		notice.Warnings = []string{"The journey Login could not be added, so users cannot sign in to the realm yet. " + r.Explain(created.JourneyErr).Message +
 			" To add it, run: " + ui.GlobalCommand("journeys", "add", "login", "--realm", realmPath)}
 	}
 	return r.Redirect(r.URL(realmsPath), notice)

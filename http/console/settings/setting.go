@@ -125,7 +125,7 @@ func toLines(value json.RawMessage) []string {
 	return []string{string(value)}
 }
 
-// equalJSON reports whether two JSON texts have the same value.
+// equalJSON reports whether two JSON documents have the same value.
 func equalJSON(a, b json.RawMessage) bool {
 	var first, second any
 	return json.Unmarshal(a, &first) == nil && json.Unmarshal(b, &second) == nil && reflect.DeepEqual(first, second)

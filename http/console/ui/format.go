@@ -97,7 +97,7 @@ func sparkline(values []int) template.HTML {
 		`<svg class="sparkline" viewBox="0 0 %d %d" preserveAspectRatio="none" aria-hidden="true"><polyline points="%s"/></svg>`, width, height, points.String()))
 }
 
-// renderMarkup converts a text of the reference, which has code in backticks, to HTML.
+// renderMarkup converts a description from the reference documentation to HTML. Backticks mark code.
 func renderMarkup(text string) template.HTML {
 	var html strings.Builder
 	for i, part := range strings.Split(text, "`") {

@@ -136,7 +136,8 @@ func (t Template) Draft(tag string, text Text) (wire.EmailDraft, error) {
 	return wire.EmailDraft{Template: raw, Language: tag}, err
 }
 
-// checkText rejects a text with which the email would be useless.
+// checkText returns an error if the language tag is invalid, the subject or body is empty, or the
+// body lacks a link that users need.
 func (t Template) checkText(tag string, text Text) error {
 	const link = "object." + mail.LinkVariable
 	_, isKnown := t.Decoded.Bodies[tag]
