@@ -17,9 +17,9 @@ import (
 	"slices"
 	"strings"
 
+	"sojourn/actors/shortform"
 	"sojourn/actors/tree"
-	"sojourn/cmd/internal/shortform"
-	"sojourn/cmd/internal/textfile"
+	"sojourn/internal/textfile"
 )
 
 //go:embed journeys

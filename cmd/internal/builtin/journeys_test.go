@@ -13,7 +13,7 @@ import (
 	"sojourn/actors/nodes"
 	"sojourn/actors/script/scriptcheck"
 	"sojourn/actors/tree"
-	"sojourn/cmd/internal/journeytest"
+	"sojourn/http/journeytest"
 	"sojourn/internal/language"
 )
 

@@ -19,7 +19,7 @@ import (
 	"sojourn/cmd/internal/daemon"
 	"sojourn/cmd/internal/doctor"
 	"sojourn/cmd/internal/secret"
-	"sojourn/cmd/internal/textfile"
+	"sojourn/internal/textfile"
 )
 
 // configFlags holds the flags that select and override the server's configuration.

@@ -22,10 +22,10 @@ import (
 	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/daemon"
 	"sojourn/cmd/internal/doctor"
-	"sojourn/cmd/internal/textfile"
 	"sojourn/http/client"
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
+	"sojourn/internal/textfile"
 )
 
 // doctorCheckTimeout is the time limit for each check. A service that does not respond in this time

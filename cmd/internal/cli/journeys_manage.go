@@ -14,10 +14,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"sojourn/actors/nodes"
+	"sojourn/actors/shortform"
 	"sojourn/actors/tree"
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/cmd/internal/realmdir"
-	"sojourn/cmd/internal/shortform"
 	"sojourn/http/client"
 	"sojourn/http/manage/journeys"
 )

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"sojourn/actors/script"
+	"sojourn/actors/shortform"
 	"sojourn/actors/tree"
-	"sojourn/cmd/internal/shortform"
 )
 
 // journeySupport records whether Sojourn can run a journey, and with which limitations.

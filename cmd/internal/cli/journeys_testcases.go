@@ -14,9 +14,9 @@ import (
 
 	"sojourn/actors/tree"
 	"sojourn/cmd/internal/cli/command"
-	"sojourn/cmd/internal/journeytest"
 	"sojourn/cmd/internal/realmdir"
 	"sojourn/http/client"
+	"sojourn/http/journeytest"
 	"sojourn/internal/realm"
 )
 

@@ -10,9 +10,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"sojourn/cmd/internal/cli/command"
-	"sojourn/cmd/internal/textfile"
 	"sojourn/http/client"
 	"sojourn/http/manage/providers"
+	"sojourn/internal/textfile"
 )
 
 func newProvidersAddCommand(env Env, member *command.Member) *cobra.Command {

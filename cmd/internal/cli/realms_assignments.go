@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"sojourn/cmd/internal/cli/command"
-	"sojourn/cmd/internal/textfile"
 	"sojourn/internal/realm"
 	"sojourn/internal/realm/settings"
+	"sojourn/internal/textfile"
 )
 
 // readSettingsArguments converts the trailing arguments of "realms set" to a JSON object of

@@ -12,12 +12,12 @@ import (
 
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/cmd/internal/realmdir"
-	"sojourn/cmd/internal/textfile"
 	"sojourn/http/client"
 	"sojourn/http/manage/journeys"
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
 	"sojourn/internal/realm/settings"
+	"sojourn/internal/textfile"
 )
 
 const realmArgHelp = `

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"sojourn/actors/nodes"
-	"sojourn/cmd/internal/shortform"
+	"sojourn/actors/shortform"
 )
 
 func TestNodeExamplesAreValid(t *testing.T) {

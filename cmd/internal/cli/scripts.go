@@ -17,8 +17,8 @@ import (
 	"sojourn/actors/script/scriptcheck"
 	"sojourn/actors/tree"
 	"sojourn/cmd/internal/cli/command"
-	"sojourn/cmd/internal/journeytest"
 	"sojourn/http/client"
+	"sojourn/http/journeytest"
 	"sojourn/internal/realm"
 )
 

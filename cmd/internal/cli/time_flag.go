@@ -4,7 +4,7 @@ import (
 	"errors"
 	"time"
 
-	"sojourn/cmd/internal/textfile"
+	"sojourn/internal/textfile"
 )
 
 // timeFlag is a pflag.Value for a point in time, given either as an absolute time or as a duration

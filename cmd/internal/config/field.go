@@ -10,7 +10,7 @@ import (
 	"unicode"
 
 	"sojourn/cmd/internal/secret"
-	"sojourn/cmd/internal/textfile"
+	"sojourn/internal/textfile"
 )
 
 // field describes one configuration value that can be set from a string.

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"sojourn/cmd/internal/secret"
-	"sojourn/cmd/internal/textfile"
+	"sojourn/internal/textfile"
 )
 
 const envPrefix = "SOJOURN_"

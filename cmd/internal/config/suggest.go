@@ -3,7 +3,7 @@ package config
 import (
 	"strings"
 
-	"sojourn/cmd/internal/textfile"
+	"sojourn/internal/textfile"
 )
 
 // commonKeyAliases maps lowercase configuration keys that other products use to the equivalent

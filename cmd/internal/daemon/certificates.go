@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"sojourn/cmd/internal/config"
-	"sojourn/cmd/internal/textfile"
+	"sojourn/internal/textfile"
 )
 
 // certificateExpiries returns the expiry time of each configured certificate file, by configuration

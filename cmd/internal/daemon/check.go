@@ -12,9 +12,9 @@ import (
 	"sojourn/cluster"
 	"sojourn/cluster/link"
 	"sojourn/cmd/internal/config"
-	"sojourn/cmd/internal/textfile"
 	"sojourn/http/server"
 	"sojourn/internal/realm"
+	"sojourn/internal/textfile"
 )
 
 // settingError is an error caused by the configuration setting or section named key.

@@ -17,9 +17,9 @@ import (
 	"sojourn/cluster/placement"
 	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/secret"
-	"sojourn/cmd/internal/textfile"
 	"sojourn/cts"
 	"sojourn/internal/cache"
+	"sojourn/internal/textfile"
 )
 
 // The oldest and newest versions of the protocol between members that this binary supports.

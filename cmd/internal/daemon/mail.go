@@ -16,10 +16,10 @@ import (
 	"sojourn/actors/effect"
 	"sojourn/cmd/internal/builtin"
 	"sojourn/cmd/internal/config"
-	"sojourn/cmd/internal/textfile"
 	"sojourn/http/outbound"
 	"sojourn/internal/mail"
 	"sojourn/internal/mail/smtp"
+	"sojourn/internal/textfile"
 )
 
 // openMailer starts the email sender for journeys. nodeServers connects to SMTP servers that are

@@ -11,9 +11,9 @@ import (
 	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/daemon/logins"
 	"sojourn/cmd/internal/daemon/metrics"
-	"sojourn/cmd/internal/textfile"
 	"sojourn/http/server"
 	"sojourn/internal/mail/smtp"
+	"sojourn/internal/textfile"
 	"sojourn/internal/users/ldap"
 )
 

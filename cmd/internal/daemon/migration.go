@@ -5,10 +5,10 @@ import (
 	"strings"
 
 	"sojourn/cmd/internal/config"
-	"sojourn/cmd/internal/textfile"
 	"sojourn/cts/clientside"
 	"sojourn/cts/sessions"
 	"sojourn/internal/realm"
+	"sojourn/internal/textfile"
 )
 
 // newAMTokenReader returns a reader for the client-side sessions that PingAM issued, or nil if no

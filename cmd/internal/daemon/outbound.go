@@ -10,10 +10,10 @@ import (
 	"strings"
 
 	"sojourn/cmd/internal/config"
-	"sojourn/cmd/internal/textfile"
 	"sojourn/http/outbound"
 	"sojourn/internal/mail/smtp"
 	"sojourn/internal/realm"
+	"sojourn/internal/textfile"
 )
 
 // loadProxy returns the configured outbound proxy, or nil if there is none.

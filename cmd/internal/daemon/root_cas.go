@@ -4,7 +4,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 
-	"sojourn/cmd/internal/textfile"
+	"sojourn/internal/textfile"
 )
 
 // loadRootCAs returns the system's CA certificates plus those in caFile, which is the "ca" setting.

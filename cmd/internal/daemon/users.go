@@ -12,8 +12,8 @@ import (
 	"sojourn/cluster/placement"
 	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/secret"
-	"sojourn/cmd/internal/textfile"
 	"sojourn/internal/realm"
+	"sojourn/internal/textfile"
 	"sojourn/internal/users/ldap"
 	"sojourn/internal/users/userstore"
 )

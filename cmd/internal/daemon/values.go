@@ -9,7 +9,7 @@ import (
 	"regexp"
 	"strings"
 
-	"sojourn/cmd/internal/textfile"
+	"sojourn/internal/textfile"
 )
 
 // configuredValues provides the variables and secrets that an operator sets for scripts and node

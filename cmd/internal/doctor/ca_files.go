@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"sojourn/cmd/internal/config"
-	"sojourn/cmd/internal/textfile"
+	"sojourn/internal/textfile"
 )
 
 // CheckCAFiles warns about configured CA certificate files that contain a private key or an expired

@@ -4,7 +4,7 @@ import (
 	"crypto/x509"
 	"time"
 
-	"sojourn/cmd/internal/textfile"
+	"sojourn/internal/textfile"
 )
 
 // renewBeforeExpiry is how long before its expiry a certificate should be renewed.

@@ -24,6 +24,7 @@ func actorsRules() importRules {
 			"actors/nodes":               {"actors/transaction", "actors/account", "actors/callback", "actors/script", "internal/realm", "internal/mail", "internal/users/factor", "internal/users/passkey", "actors/tree", "actors/node", "internal/users/identity", "cts/session", "internal/filter"},
 			"actors/journey":             {"internal/codec", "actors/account", "actors/callback", "actors/tree", "actors/node", "internal/users/identity", "internal/realm", "cts/session"},
 			"actors/analysis":            {"actors/node", "actors/tree", "internal/users/factor", "internal/users/identity"},
+			"actors/shortform":           {"internal/amjson", "internal/textfile", "actors/node", "actors/nodes", "internal/realm", "actors/script", "actors/tree"},
 			"actors/catalog":             {"actors/journey", "actors/node", "internal/realm", "actors/script", "internal/realm/settings", "actors/tree"},
 			"actors/catalog/catalogtest": {"internal/realm"},
 			"actors/effect":              append(pureCore(), "actors/script", "internal/users/factor", "actors/internal/record", "cts/session", "cts/token", "cts/clientside", "internal/actorsystem"),

@@ -5,7 +5,7 @@ func cmdRules() importRules {
 	daemonImports := []string{
 		"actors", "actors/*", "actors/script/*", "cluster", "cluster/*", "cts", "cts/*",
 		"http/wire", "http/changelog", "http/journeyhistory", "http/logbook", "http/clientstatus", "http/api", "http/api/*", "http/forwardauth", "http/oauth2", "http/oauth2/dynamic", "http/page", "http/console", "http/console/ui", "http/outbound", "http/server",
-		"cmd/internal/config", "cmd/internal/secret", "cmd/internal/textfile", "cmd/internal/realmdir", "cmd/internal/builtin", "cmd/internal/daemon/*",
+		"cmd/internal/config", "cmd/internal/secret", "internal/textfile", "cmd/internal/realmdir", "cmd/internal/builtin", "cmd/internal/daemon/*",
 		"internal/filter", "internal/mail", "internal/mail/smtp", "internal/shellword", "internal/realm", "internal/realm/settings", "internal/users/*",
 	}
 	return importRules{
@@ -16,9 +16,7 @@ func cmdRules() importRules {
 			"cmd/internal/chaos/history":  {},
 			"cmd/internal/chaos/fleet":    {},
 			"cmd/internal/chaos/load":     {"http/client", "http/wire", "cmd/internal/chaos/history"},
-			"cmd/internal/textfile":       {"internal/textencoding"},
-			"cmd/internal/journeytest":    append(pureCore(), "actors/catalog", "actors/effect", "internal/users/factor", "internal/users/factor/phonetest", "actors/idp", "internal/users/passkey", "internal/users/passkey/passkeytest", "actors/nodes", "actors/script", "actors/script/machine", "cts/clientside", "cts/session", "cts/token", "http/client", "http/wire", "cmd/internal/textfile"),
-			"cmd/internal/config":         {"internal/realm", "cmd/internal/secret", "cmd/internal/textfile", "http/wire", "internal/users/argon2"},
+			"cmd/internal/config":         {"internal/realm", "cmd/internal/secret", "internal/textfile", "http/wire", "internal/users/argon2"},
 			"cmd/internal/daemon":         daemonImports,
 			"cmd/internal/daemon/audit":   {"internal/realm", "actors", "http/api", "http/server", "actors/journey", "internal/telemetry"},
 			"cmd/internal/daemon/changes": {"actors/node", "actors/tree", "http/changelog", "http/journeyhistory", "internal/amjson", "internal/realm"},
@@ -31,15 +29,14 @@ func cmdRules() importRules {
 			},
 			"cmd/internal/cli": {
 				"actors/analysis", "actors/diagram", "actors/script/workers", "http/manage/*", "http/clientstatus",
-				"cmd/internal/cli/command", "cmd/internal/bench", "cmd/internal/chaos", "cmd/internal/journeytest", "cmd/internal/realmdir", "cmd/internal/builtin", "cmd/internal/shortform", "cmd/internal/config", "cmd/internal/secret", "cmd/internal/textfile", "cmd/internal/doctor", "cmd/internal/daemon",
+				"cmd/internal/cli/command", "cmd/internal/bench", "cmd/internal/chaos", "http/journeytest", "cmd/internal/realmdir", "cmd/internal/builtin", "actors/shortform", "cmd/internal/config", "cmd/internal/secret", "internal/textfile", "cmd/internal/doctor", "cmd/internal/daemon",
 				"cts/clientside", "cts/session", "http/client", "http/changelog", "http/logbook", "http/page/form", "internal/language", "internal/mail", "http/wire", "internal/users/identity", "actors/node", "actors/nodes", "internal/realm", "actors/script", "actors/script/scriptcheck", "internal/realm/settings", "actors/tree", "internal/users/userfile", "internal/keycloak", "internal/textencoding",
 			},
-			"cmd/internal/cli/command":         {"internal/textencoding", "cmd/internal/config", "cmd/internal/secret", "cmd/internal/textfile", "http/client", "http/wire", "internal/realm"},
-			"cmd/internal/doctor":              {"internal/users/ldap", "internal/users/identity", "cluster/placement", "cmd/internal/config", "cmd/internal/textfile", "http/client", "http/manage/members", "http/wire"},
-			"cmd/internal/shortform":           {"internal/amjson", "cmd/internal/textfile", "actors/node", "actors/nodes", "internal/realm", "actors/script", "actors/tree"},
-			"cmd/internal/builtin":             {"cmd/internal/shortform", "cmd/internal/textfile", "actors/tree"},
+			"cmd/internal/cli/command":         {"internal/textencoding", "cmd/internal/config", "cmd/internal/secret", "internal/textfile", "http/client", "http/wire", "internal/realm"},
+			"cmd/internal/doctor":              {"internal/users/ldap", "internal/users/identity", "cluster/placement", "cmd/internal/config", "internal/textfile", "http/client", "http/manage/members", "http/wire"},
+			"cmd/internal/builtin":             {"actors/shortform", "internal/textfile", "actors/tree"},
 			"cmd/internal/builtin/builtintest": {"cmd/internal/builtin", "actors/tree"},
-			"cmd/internal/realmdir":            {"internal/textencoding", "internal/amjson", "cmd/internal/shortform", "cmd/internal/textfile", "http/client", "http/manage/journeys", "actors/node", "actors/nodes", "actors/tree", "internal/realm", "internal/realm/settings"},
+			"cmd/internal/realmdir":            {"internal/textencoding", "internal/amjson", "actors/shortform", "internal/textfile", "http/client", "http/manage/journeys", "actors/node", "actors/nodes", "actors/tree", "internal/realm", "internal/realm/settings"},
 			"cmd/internal/e2e/attacker":        {},
 			"cmd/internal/e2e/sim":             {},
 			"cmd/internal/e2e": {
@@ -56,7 +53,7 @@ func cmdRules() importRules {
 			"github.com/prometheus":    {"cmd/internal/daemon/metrics"},
 			"github.com/spf13/cobra":   {"cmd/internal/cli", "cmd/internal/cli/*", "cmd/internal/bench", "cmd/internal/chaos"},
 			"go.opentelemetry.io/otel": {"cmd/internal/daemon/traces"},
-			"go.yaml.in/yaml/v3":       {"cmd/internal/config", "cmd/internal/journeytest", "cmd/internal/shortform", "cmd/internal/textfile", "internal/users/userfile"},
+			"go.yaml.in/yaml/v3":       {"cmd/internal/config", "http/journeytest", "actors/shortform", "internal/textfile", "internal/users/userfile"},
 		},
 	}
 }

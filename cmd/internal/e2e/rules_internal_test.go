@@ -5,6 +5,7 @@ func internalRules() importRules {
 		imports: map[string][]string{
 			"internal/*":                             {},
 			"internal/mail":                          {"internal/realm"},
+			"internal/textfile":                      {"internal/textencoding"},
 			"internal/keycloak":                      {"internal/realm", "internal/users/identity", "internal/users/userfile"},
 			"internal/mail/smtp":                     {"internal/mail", "internal/ratelimit", "internal/telemetry"},
 			"internal/realm":                         {"internal/amjson", "internal/stringprep"},

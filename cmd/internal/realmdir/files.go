@@ -12,11 +12,11 @@ import (
 	"slices"
 	"strings"
 
+	"sojourn/actors/shortform"
 	"sojourn/actors/tree"
-	"sojourn/cmd/internal/shortform"
-	"sojourn/cmd/internal/textfile"
 	"sojourn/internal/realm"
 	"sojourn/internal/textencoding"
+	"sojourn/internal/textfile"
 )
 
 // These limits apply to a directory of realm or journey files.

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
+	"sojourn/actors/shortform"
 	"sojourn/actors/tree"
-	"sojourn/cmd/internal/shortform"
 	"sojourn/internal/realm"
 	"sojourn/internal/textencoding"
 )

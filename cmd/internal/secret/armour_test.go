@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"testing"
 
-	"sojourn/cmd/internal/textfile"
+	"sojourn/internal/textfile"
 )
 
 // Secret files pass through textfile.DecodeArmored. It may make one readable that was

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"sojourn/cmd/internal/config"
-	"sojourn/cmd/internal/textfile"
+	"sojourn/internal/textfile"
 )
 
 // EnvConfig is the environment variable that names the server's configuration file.

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"sojourn/cmd/internal/textfile"
+	"sojourn/internal/textfile"
 )
 
 // verbAliases maps a command's name to the other names that it accepts.

@@ -8,7 +8,7 @@ import (
 	"os"
 
 	"sojourn/cmd/internal/secret"
-	"sojourn/cmd/internal/textfile"
+	"sojourn/internal/textfile"
 )
 
 // ReadSecret reads the cluster secret from the file at path. Unless shared is true, it rejects a

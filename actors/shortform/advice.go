@@ -8,7 +8,7 @@ import (
 
 	"sojourn/actors/nodes"
 	"sojourn/actors/tree"
-	"sojourn/cmd/internal/textfile"
+	"sojourn/internal/textfile"
 )
 
 // replacementAdvice lists the unsupported PingAM node types that a script cannot replace. Each

@@ -102,7 +102,7 @@ func TestEncodeRefuses(t *testing.T) {
 
 func TestEncodeBuiltInJourneys(t *testing.T) {
 	count := 0
-	err := filepath.WalkDir("../builtin/journeys", func(path string, entry fs.DirEntry, err error) error {
+	err := filepath.WalkDir("../../cmd/internal/builtin/journeys", func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err
 		}

@@ -15,8 +15,8 @@ import (
 	"sojourn/actors/node"
 	"sojourn/actors/nodes"
 	"sojourn/actors/tree"
-	"sojourn/cmd/internal/textfile"
 	"sojourn/internal/amjson"
+	"sojourn/internal/textfile"
 )
 
 // maxReportedErrors is the maximum number of errors that are listed for one file.

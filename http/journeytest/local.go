@@ -11,8 +11,8 @@ import (
 	"sojourn/actors/effect"
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
-	"sojourn/cmd/internal/textfile"
 	"sojourn/cts/session"
+	"sojourn/internal/textfile"
 	"sojourn/internal/users/identity"
 )
 

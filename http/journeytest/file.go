@@ -8,8 +8,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"sojourn/cmd/internal/textfile"
 	"sojourn/internal/realm"
+	"sojourn/internal/textfile"
 )
 
 // File is a parsed file of journey test cases.

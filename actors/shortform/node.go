@@ -12,8 +12,8 @@ import (
 	"sojourn/actors/node"
 	"sojourn/actors/script"
 	"sojourn/actors/tree"
-	"sojourn/cmd/internal/textfile"
 	"sojourn/internal/realm"
+	"sojourn/internal/textfile"
 )
 
 // These keys are reserved in a short-form node, and are not attributes of the node's type.

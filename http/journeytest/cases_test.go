@@ -8,7 +8,7 @@ import (
 
 // The page shows the file that TestExample runs.
 func TestPage(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/guides/testing-journeys.md")
+	page, err := os.ReadFile("../../docs/guides/testing-journeys.md")
 	if err != nil {
 		t.Fatal(err)
 	}

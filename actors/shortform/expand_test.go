@@ -11,7 +11,7 @@ import (
 
 	"sojourn/actors/nodes"
 	"sojourn/actors/tree"
-	"sojourn/cmd/internal/textfile"
+	"sojourn/internal/textfile"
 )
 
 const gate = `journeys:
@@ -168,7 +168,7 @@ func TestKeysAreFree(t *testing.T) {
 // Whatever is expanded can be read, and every mistake has a line.
 func FuzzExpand(f *testing.F) {
 	f.Add(gate)
-	ready, err := filepath.Glob("../builtin/journeys/*.yaml")
+	ready, err := filepath.Glob("../../cmd/internal/builtin/journeys/*.yaml")
 	if err != nil || len(ready) == 0 {
 		f.Fatal(err)
 	}

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"sojourn/actors/shortform"
 	"sojourn/actors/tree"
-	"sojourn/cmd/internal/builtin"
 )
 
 // suite reads a file of cases of testdata with its journeys.
@@ -109,12 +109,16 @@ cases:
 // A user who is signed in can change the password without entering the old one, as after a recent
 // login. A user who has a second factor is asked for it.
 func TestSignedInIsARecentLogin(t *testing.T) {
-	export, err := builtin.Decode([]byte(`journeys:
+	raw, _, err := shortform.Expand([]byte(`journeys:
   Change:
     nodes:
       New: {type: ValidatedPasswordNode, then: Store}
       Store: {type: PatchObjectNode, then: {PATCHED: success, FAILURE: failure}}
 `))
+	if err != nil {
+		t.Fatal(err)
+	}
+	export, err := tree.DecodeExport(raw)
 	if err != nil {
 		t.Fatal(err)
 	}

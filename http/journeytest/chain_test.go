@@ -155,7 +155,7 @@ func TestSurvived(t *testing.T) {
 // The scripts of journeys that docs/guides/scripts.md shows do what it says of them. A third one is for
 // applications: TestScriptedClaims runs it.
 func TestScriptsPage(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/guides/scripts.md")
+	page, err := os.ReadFile("../../docs/guides/scripts.md")
 	if err != nil {
 		t.Fatal(err)
 	}
