@@ -38,6 +38,7 @@ func cmdRules() importRules {
 			"cmd/internal/builtin/builtintest": {"cmd/internal/builtin", "actors/tree"},
 			"cmd/internal/realmdir":            {"internal/textencoding", "internal/amjson", "actors/shortform", "internal/textfile", "http/client", "http/manage/journeys", "actors/node", "actors/nodes", "actors/tree", "internal/realm", "internal/realm/settings"},
 			"cmd/internal/e2e/attacker":        {},
+			"cmd/internal/e2e/mutation":        {},
 			"cmd/internal/e2e/sim":             {},
 			"cmd/internal/e2e": {
 				"cluster/simnet", "cmd/internal/chaos", "cmd/internal/config", "cmd/internal/daemon", "cmd/internal/secret",

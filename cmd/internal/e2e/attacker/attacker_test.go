@@ -5,6 +5,7 @@ import (
 	"flag"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -16,6 +17,7 @@ import (
 var (
 	onlySeed = flag.Int("seed", -1, "run only the sequence of this seed, and print its requests")
 	rounds   = flag.Int("rounds", 0, "run this many sequences for each realm and mix of authenticators; 3 cover all expected events")
+	until    = flag.String("until", "", "stop all realms after a violation that matches this regular expression")
 )
 
 // longRounds is the number of rounds with LONG=1.
@@ -45,7 +47,7 @@ func TestAttacker(t *testing.T) {
 				if r == nil {
 					t.Skip("LDAP users need " + slapdPath + ": install Debian's package slapd")
 				}
-				for seed := first; seed < end; seed++ {
+				for seed := first; seed < end && !covered.hasViolation(*until); seed++ {
 					if seed%len(realms) == i {
 						runSequence(t, s, r, seed, covered)
 					}
@@ -72,14 +74,28 @@ func TestAttacker(t *testing.T) {
 
 // coverage counts events, so that a test that has stopped reaching a behavior fails.
 type coverage struct {
-	mu     sync.Mutex
-	counts map[string]int
+	mu         sync.Mutex
+	counts     map[string]int
+	violations []string
 }
 
 func (c *coverage) count(event string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.counts[event]++
+}
+
+func (c *coverage) addViolation(message string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.violations = append(c.violations, message)
+}
+
+// hasViolation reports whether a violation matches a regular expression. An empty one matches none.
+func (c *coverage) hasViolation(pattern string) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return pattern != "" && slices.ContainsFunc(c.violations, regexp.MustCompile(pattern).MatchString)
 }
 
 func (c *coverage) String() string {

@@ -30,5 +30,5 @@
 //	go test ./cmd/internal/e2e/attacker -run TestAttacker -seed 123 -v  # repeat one sequence
 //	go test ./cmd/internal/e2e/attacker -run TestAttacker -rounds 3     # 168 sequences, as in CI
 //	SAMBA=DIR go test ./cmd/internal/e2e/attacker -run TestActiveDirectory  # as root
-//	go test ./cmd/internal/e2e/attacker -run TestMutants -mutants -timeout 2h
+//	go test ./cmd/internal/e2e/attacker -run TestMutants -mutants -timeout 1h
 package attacker

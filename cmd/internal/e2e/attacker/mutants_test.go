@@ -3,12 +3,10 @@ package attacker
 import (
 	"flag"
 	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"regexp"
-	"strings"
 	"testing"
+
+	"sojourn/cmd/internal/e2e/mutation"
 )
 
 var runMutants = flag.Bool("mutants", false, "build the server without each of its rules, and check that TestAttacker fails")
@@ -146,21 +144,28 @@ var mutants = []mutant{
 	}},
 }
 
-// TestMutants builds the server without one mechanism at a time, and expects the default run of
+// TestMutants runs the server without one mechanism at a time, and expects the default run of
 // TestAttacker to fail for that reason. Without -mutants it only checks that each edit still applies.
 func TestMutants(t *testing.T) {
+	all := mutation.Mutants{}
+	for _, m := range mutants {
+		for _, e := range m.edits {
+			all[m.name] = append(all[m.name], mutation.Edit{File: e.file, Text: e.text, Replacement: e.replacement})
+		}
+	}
+	overlay := mutation.WriteOverlay(t, "../../../..", all)
+	if !*runMutants {
+		t.Skip("builds and runs a server of its own: use -mutants")
+	}
+	binary := overlay.Build(t)
 	for _, m := range mutants {
 		t.Run(m.name, func(t *testing.T) {
-			overlay := writeOverlay(t, m.edits)
-			if !*runMutants {
-				t.Skip("builds and runs a server of its own: use -mutants")
-			}
-			cmd := exec.CommandContext(t.Context(), "go", "test", "-overlay", overlay, "-count", "1", "-timeout", "15m", "-run", "^TestAttacker$", ".", "-rounds", "3")
-			output, err := cmd.CombinedOutput()
+			violation := fmt.Sprintf(`violation of %q: .*%s`, m.rule, m.message)
+			output, err := binary.Run(t, m.name, "-test.timeout", "15m", "-test.run", "^TestAttacker$", "-rounds", "3", "-until", violation)
 			if err == nil {
 				t.Fatal("TestAttacker passed")
 			}
-			want := regexp.MustCompile(fmt.Sprintf(`violation of %q: .*%s.*\n.*-seed \d+`, m.rule, m.message))
+			want := regexp.MustCompile(violation + `.*\n.*-seed \d+`)
 			found := want.Find(output)
 			if found == nil {
 				t.Fatalf("TestAttacker failed, but its output does not match %s:\n%s", want, output[:min(len(output), 4000)])
@@ -168,25 +173,4 @@ func TestMutants(t *testing.T) {
 			t.Logf("%s", found)
 		})
 	}
-}
-
-// writeOverlay writes the edited files, and returns the overlay file that makes the go command use them.
-func writeOverlay(t *testing.T, edits []edit) (overlay string) {
-	t.Helper()
-	replacements := map[string]string{}
-	for _, e := range edits {
-		path, err := filepath.Abs(filepath.Join("../../../..", e.file))
-		must(t, err)
-		current, edited := replacements[path]
-		if !edited {
-			current = path
-		}
-		source, err := os.ReadFile(current)
-		must(t, err)
-		if n := strings.Count(string(source), e.text); n != 1 {
-			t.Fatalf("%s contains this text %d times, want once: %s", e.file, n, e.text)
-		}
-		replacements[path] = writeFile(t, "mutant.go", strings.Replace(string(source), e.text, e.replacement, 1))
-	}
-	return writeFile(t, "overlay.json", string(encodeJSON(object{"Replace": replacements})))
 }

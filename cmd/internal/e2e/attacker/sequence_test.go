@@ -259,7 +259,9 @@ func (s *sequence) checkRevokedSessions() {
 func (s *sequence) check(violated rule, format string, args ...any) {
 	s.t.Helper()
 	if violated != "" {
-		s.t.Fatalf("violation of %q: %s", violated, fmt.Sprintf(format, args...))
+		message := fmt.Sprintf("violation of %q: %s", violated, fmt.Sprintf(format, args...))
+		s.coverage.addViolation(message)
+		s.t.Fatal(message)
 	}
 }
 
