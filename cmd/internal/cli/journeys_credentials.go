@@ -14,8 +14,8 @@ import (
 	"sojourn/actors/nodes"
 	"sojourn/actors/tree"
 	"sojourn/cmd/internal/cli/command"
-	"sojourn/cmd/internal/realmdir"
 	"sojourn/http/client"
+	"sojourn/http/manage/journeys"
 )
 
 // The levels of credential findings, which are also the values of --fail-on.
@@ -127,7 +127,7 @@ func (f *credentialFlags) readEarlier(cmd *cobra.Command, env command.Env, membe
 	switch {
 	case f.compareServer:
 		err := member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
-			stored, err := realmdir.Fetch(ctx, c, realmPath)
+			stored, err := journeys.FetchContent(ctx, c, realmPath)
 			earlier = stored.Set
 			return err
 		})
@@ -148,7 +148,7 @@ func (f *credentialFlags) readEarlier(cmd *cobra.Command, env command.Env, membe
 // warnAboutCredentials prints the credential findings of an import, compared with the realm's
 // journeys. The findings are only advice, so the import continues if those cannot be read.
 func warnAboutCredentials(ctx context.Context, env command.Env, c *client.Client, realmPath string, export tree.Export) {
-	stored, err := realmdir.Fetch(ctx, c, realmPath)
+	stored, err := journeys.FetchContent(ctx, c, realmPath)
 	if err != nil {
 		fmt.Fprintf(env.Stderr, "warning: credentials were not compared with the stored journeys: %s\n", command.Printable(err.Error()))
 		stored.Set = &tree.Set{}

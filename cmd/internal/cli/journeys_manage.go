@@ -83,7 +83,7 @@ pass --include-secrets.`,
 			return command.UsageErrorf("--format must be json or yaml, not %q", *format)
 		}
 		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
-			stored, err := realmdir.Fetch(ctx, c, realmPath)
+			stored, err := journeys.FetchContent(ctx, c, realmPath)
 			if err != nil {
 				return err
 			}
@@ -169,7 +169,7 @@ func writeExportFile(file string, data []byte, hasSecrets bool) error {
 
 // selectJourneysWithInner returns the named journeys and all inner journeys that they call directly
 // or indirectly, sorted by name. If names is empty, it returns all journeys.
-func selectJourneysWithInner(stored realmdir.Content, names []string) ([]tree.Journey, error) {
+func selectJourneysWithInner(stored journeys.Content, names []string) ([]tree.Journey, error) {
 	if len(names) == 0 {
 		names = slices.Collect(maps.Keys(stored.Set.Trees))
 	}
@@ -197,7 +197,7 @@ func newJourneysDeleteCommand(env command.Env, member *command.Member) *cobra.Co
 		Use: "delete NAME", Short: "Delete a journey and the nodes that no other journey uses", Args: command.RequireArgs("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
-				stored, err := realmdir.Fetch(ctx, c, realmPath)
+				stored, err := journeys.FetchContent(ctx, c, realmPath)
 				if err != nil {
 					return err
 				}

@@ -14,7 +14,6 @@ import (
 	"sojourn/cmd/internal/builtin"
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/cmd/internal/doctor"
-	"sojourn/cmd/internal/realmdir"
 	"sojourn/http/client"
 	managejourneys "sojourn/http/manage/journeys"
 )
@@ -107,7 +106,7 @@ func planUpdates(ctx context.Context, c *client.Client, realms []string) ([]upda
 	}
 	rows := []updateRow{}
 	for _, name := range slices.Sorted(slices.Values(realms)) {
-		content, err := realmdir.Fetch(ctx, c, name)
+		content, err := managejourneys.FetchContent(ctx, c, name)
 		if err != nil {
 			return nil, fmt.Errorf("realm %s: %w", name, err)
 		}
