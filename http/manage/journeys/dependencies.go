@@ -1,0 +1,74 @@
+package journeys
+
+import (
+	"context"
+	"encoding/json"
+	"maps"
+	"strings"
+
+	"sojourn/actors/catalog"
+	"sojourn/actors/nodes"
+	"sojourn/actors/script"
+	"sojourn/actors/tree"
+	"sojourn/http/client"
+)
+
+// FetchWithDependencies returns j with everything that it needs to run outside the realm: its inner
+// journeys, scripts, library scripts, email templates and identity providers. j may be a draft, whose
+// nodes and scripts replace the stored ones. It is the last journey of the result, and all secrets
+// of nodes are null.
+func FetchWithDependencies(ctx context.Context, c *client.Client, realmPath string, j tree.Journey) ([]tree.Journey, error) {
+	content, err := FetchContent(ctx, c, realmPath)
+	if err != nil {
+		return nil, err
+	}
+	content.Set = content.Set.WithExport(tree.Export{Journeys: []tree.Journey{j}})
+	maps.Copy(content.Scripts, j.Scripts)
+	maps.Copy(content.Templates, j.EmailTemplates)
+
+	var all []tree.Journey
+	dependencies, _ := content.Set.Dependencies(j.Tree.Name)
+	for _, name := range dependencies.Trees {
+		if name != j.Tree.Name && content.Set.Trees[name] != nil {
+			all = append(all, content.selfContained(name))
+		}
+	}
+	return append(all, content.selfContained(j.Tree.Name)), nil
+}
+
+// selfContained returns an existing journey without secrets, and with the libraries and email
+// templates that its scripts may use.
+func (c Content) selfContained(name string) tree.Journey {
+	j, _ := c.Journey(name)
+	types := nodes.Builtin()
+	for id, config := range j.Nodes {
+		j.Nodes[id], _ = types.OmitSecrets(config)
+	}
+	for _, s := range j.AllScripts() {
+		if script.MayRequireLibraries(s.Text) {
+			c.copyLibraries(j.Scripts)
+			break
+		}
+	}
+	for _, s := range j.AllScripts() {
+		c.copyTemplatesNamedIn(s.Text, j.EmailTemplates)
+	}
+	return j
+}
+
+func (c Content) copyLibraries(dst map[string]tree.Script) {
+	for id, s := range c.Scripts {
+		if catalog.IsLibrary(catalog.ScriptDefinition(s)) {
+			dst[id] = s
+		}
+	}
+}
+
+// copyTemplatesNamedIn copies the email templates whose names occur in a script's source code.
+func (c Content) copyTemplatesNamedIn(source string, dst map[string]json.RawMessage) {
+	for name, template := range c.Templates {
+		if strings.Contains(source, name) {
+			dst[name] = template
+		}
+	}
+}
