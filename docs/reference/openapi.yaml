@@ -2659,6 +2659,115 @@ paths:
         '409': {$ref: '#/components/responses/Conflict'}
         default: {$ref: '#/components/responses/Error'}
 
+  /json/realms/{realm}/realm-config/sojourn/journeys/{name}/draft:
+    parameters: [{$ref: '#/components/parameters/Realm'}, {name: name, in: path, required: true, schema: {type: string}}]
+    get:
+      tags: [Journeys and nodes]
+      operationId: getJourneyDraft
+      summary: Read the draft of a journey
+      responses:
+        '200': {description: The draft., content: {application/json: {schema: {$ref: '#/components/schemas/JourneyAttachment'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+    put:
+      tags: [Journeys and nodes]
+      operationId: putJourneyDraft
+      summary: Store the draft of a journey
+      description: No login runs on a draft, and the journey does not have to exist. A realm can have 50 drafts.
+      parameters: [{$ref: '#/components/parameters/IfMatch'}, {$ref: '#/components/parameters/IfNoneMatch'}]
+      requestBody:
+        content:
+          application/json:
+            schema: {type: object, required: [content], properties: {content: {type: object, additionalProperties: true, description: 'The state of the journey editor, in at most 1,000,000 bytes. Its format can change between releases.'}}}
+      responses:
+        '200': {description: The draft was replaced., content: {application/json: {schema: {$ref: '#/components/schemas/JourneyAttachment'}}}}
+        '201': {description: The draft was created., content: {application/json: {schema: {$ref: '#/components/schemas/JourneyAttachment'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      tags: [Journeys and nodes]
+      operationId: deleteJourneyDraft
+      summary: Delete the draft of a journey
+      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      responses:
+        '200': {description: The draft was deleted., content: {application/json: {schema: {type: object, properties: {success: {type: boolean}}}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/sojourn/journeys/{name}/tests:
+    parameters: [{$ref: '#/components/parameters/Realm'}, {name: name, in: path, required: true, schema: {type: string}}]
+    get:
+      tags: [Journeys and nodes]
+      operationId: getJourneyTests
+      summary: Read the test file of a journey
+      responses:
+        '200': {description: The test file., content: {application/json: {schema: {$ref: '#/components/schemas/JourneyAttachment'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+    put:
+      tags: [Journeys and nodes]
+      operationId: putJourneyTests
+      summary: Store the test file of a journey
+      description: The server does not validate the file. A realm can have 200 test files.
+      parameters: [{$ref: '#/components/parameters/IfMatch'}, {$ref: '#/components/parameters/IfNoneMatch'}]
+      requestBody:
+        content:
+          application/json:
+            schema: {type: object, required: [content], properties: {content: {type: string, description: 'A YAML file for `sojourn journeys test`, in at most 250,000 bytes.'}}}
+      responses:
+        '200': {description: The test file was replaced., content: {application/json: {schema: {$ref: '#/components/schemas/JourneyAttachment'}}}}
+        '201': {description: The test file was created., content: {application/json: {schema: {$ref: '#/components/schemas/JourneyAttachment'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      tags: [Journeys and nodes]
+      operationId: deleteJourneyTests
+      summary: Delete the test file of a journey
+      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      responses:
+        '200': {description: The test file was deleted., content: {application/json: {schema: {type: object, properties: {success: {type: boolean}}}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/sojourn/drafts:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [Journeys and nodes]
+      operationId: listJourneyDrafts
+      summary: List the drafts of journeys
+      responses:
+        '200':
+          description: The drafts, sorted by journey.
+          content:
+            application/json:
+              schema: {type: object, required: [result], properties: {result: {type: array, items: {$ref: '#/components/schemas/JourneyAttachment'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
   /json/realms/{realm}/realm-config/authentication/authenticationtrees/nodes:
     parameters: [{$ref: '#/components/parameters/Realm'}]
     post:
@@ -4460,6 +4569,18 @@ components:
         staticNodes: {type: object, description: Editor positions.}
         uiConfig: {type: object}
       additionalProperties: true
+    JourneyAttachment:
+      type: object
+      description: The draft or the test file of a journey.
+      required: [_id, _rev, author, time]
+      properties:
+        _id: {type: string, description: The journey's name.}
+        _rev: {type: string}
+        author: {type: string, description: 'The user who made the last write, or `operator` for the cluster secret.'}
+        time: {type: string, format: date-time}
+        content:
+          description: An object for a draft, and a string for a test file. Lists and the responses to writes omit it.
+          anyOf: [{type: object, additionalProperties: true}, {type: string}]
     JourneyExport:
       type: object
       description: One journey with its dependencies, in the export format of the frodo CLI.

@@ -86,6 +86,13 @@ admin	PUT realm-config/sojourn/journeys/{name}
 admin	POST realm-config/sojourn/journeys/{name}?rollback
 admin	GET realm-config/sojourn/journeys/{name}/versions
 admin	GET realm-config/sojourn/journeys/{name}/difference
+admin	GET realm-config/sojourn/journeys/{name}/draft
+admin	PUT realm-config/sojourn/journeys/{name}/draft
+admin	DELETE realm-config/sojourn/journeys/{name}/draft
+admin	GET realm-config/sojourn/journeys/{name}/tests
+admin	PUT realm-config/sojourn/journeys/{name}/tests
+admin	DELETE realm-config/sojourn/journeys/{name}/tests
+admin	GET realm-config/sojourn/drafts
 admin	GET global-config/authentication
 admin	PUT global-config/authentication
 admin	PATCH global-config/authentication

@@ -3,6 +3,8 @@
 // It reads a realm's documents and computes the writes that record new versions. The caller commits those
 // writes together with the change. Unlike the catalog's versions, which serve logins in progress, these
 // versions hold no secrets or resolved placeholders, and do not include inner journeys.
+//
+// The package also defines the stored format of a journey's draft and tests (see Attachment).
 package journeyhistory
 
 import (

@@ -245,6 +245,7 @@ func (d *Daemon) newAPIHandler(
 		groups.Config{Groups: d.groups, User: allUsers.Identity, Clients: catalog.ActiveClients},
 		admin.Config{
 			Documents:          stores,
+			Attachments:        attachmentStore{d.store.Configuration, d.audit},
 			Users:              stores,
 			Sessions:           d.sessions,
 			Archive:            stores,

@@ -66,6 +66,8 @@ type Config struct {
 	Logouts   Logouts
 	Clients   ClientStatuses
 	Changes   Changes
+	// Attachments stores the drafts and tests of journeys.
+	Attachments Attachments
 	// ProcessSettings are the global settings from this process's configuration file. Stored
 	// settings override them.
 	ProcessSettings realm.Deployment
@@ -104,7 +106,7 @@ const treesPath = "authentication/authenticationtrees/"
 // settings operations of global-config. All operations except listing realms require an
 // administrator.
 func (c Config) Mount() (api.RouteTable, error) {
-	if c.Documents == nil || c.Users == nil || c.Sessions == nil || c.Archive == nil || c.Logouts == nil || c.Changes == nil || c.Clients == nil || c.NodeTypes == nil || c.CheckWebhook == nil || c.CheckScript == nil || c.CheckDraft == nil {
+	if c.Documents == nil || c.Attachments == nil || c.Users == nil || c.Sessions == nil || c.Archive == nil || c.Logouts == nil || c.Changes == nil || c.Clients == nil || c.NodeTypes == nil || c.CheckWebhook == nil || c.CheckScript == nil || c.CheckDraft == nil {
 		return api.RouteTable{}, errors.New("admin: every field is required")
 	}
 	nodes := c.nodeHandler()
@@ -130,6 +132,7 @@ func (c Config) Mount() (api.RouteTable, error) {
 			api.Operation{Method: "POST", Path: treesPath + "nodes/{type}/{version}", Action: action, Run: run})
 	}
 	realmOps = append(realmOps, c.journeyOperations()...)
+	realmOps = append(realmOps, c.attachmentOperations()...)
 	realmOps = append(realmOps, c.emailTemplateHandler().operations("emailTemplates")...)
 	realmOps = append(realmOps, c.emailOperations()...)
 	realmOps = append(realmOps, c.webhookHandler().operations("webhooks")...)

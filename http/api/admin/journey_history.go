@@ -33,7 +33,7 @@ func (c Config) withHistory(run func(r *api.Request, h *journeyhistory.History, 
 		if err != nil {
 			return err
 		}
-		err = run(r, h, r.Path[2])
+		err = run(r, h, journeyName(r))
 		if unavailable, ok := errors.AsType[*journeyhistory.VersionError](err); ok {
 			return api.Error{Status: http.StatusConflict, Message: "The journey's " + api.ShortenTo(unavailable.Error(), api.MaxDetailBytes)}
 		}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"sojourn/http/api"
+	"sojourn/http/journeyhistory"
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
@@ -99,7 +100,7 @@ func (rr *realmRestorer) eachDocument(visit func(realm.Document) error) error {
 }
 
 // run restores the selected realms, or the selected user, from the backup. The documents that
-// define the realms are written last, so that a deleted realm reappears only when it is complete.
+// define the realms are written after their contents, so that a deleted realm reappears only when it is complete.
 func (rr *realmRestorer) run() error {
 	if err := rr.loadRealms(); err != nil {
 		return err
@@ -115,10 +116,13 @@ func (rr *realmRestorer) run() error {
 	if err := rr.restoreUsers(); err != nil {
 		return err
 	}
-	if rr.userKey == "" {
-		return rr.restoreRealmDocuments()
+	if rr.userKey != "" {
+		return nil
 	}
-	return nil
+	if err := rr.restoreRealmDocuments(); err != nil {
+		return err
+	}
+	return rr.eachDocument(rr.restoreMissingTests)
 }
 
 // loadRealms collects the affected realms from the store and from the backup. It returns a conflict
@@ -317,4 +321,23 @@ func (rr *realmRestorer) restoreRealmDocuments() error {
 		}
 	}
 	return rr.flush()
+}
+
+// restoreMissingTests stores d if it is the test file of a journey in a restored realm, and that journey has
+// none. The realm must exist already, because creating a realm deletes the test files under its name.
+func (rr *realmRestorer) restoreMissingTests(d realm.Document) error {
+	if _, inScope := rr.backupRealms[d.Realm]; !inScope || d.Kind != journeyhistory.KindTests {
+		return nil
+	}
+	if _, err := rr.Attachments.Document(rr.r.Context(), d.Kind, d.Realm, d.ID); !errors.Is(err, realm.ErrNoDocument) {
+		return err
+	}
+	rr.report.Documents.Back++
+	if !rr.commit {
+		return nil
+	}
+	if _, _, err := rr.Attachments.PutDocument(rr.r.Context(), d, realm.Precondition{IfNoneMatch: true}); !errors.Is(err, realm.ErrConflict) {
+		return err
+	}
+	return nil
 }

@@ -140,7 +140,7 @@ func New(t testing.TB, edit ...func(*Config)) *Rig {
 		Users:   users.Config{Store: r.Users, Editor: editor, Sessions: r.Store, Grants: r.Grants, Client: r.Grants.Client, Rand: rand.Reader, Stream: r.Users.Stream, Exported: r.Users.Exported},
 		Groups:  r.groupsConfig(editor),
 		Admin: admin.Config{
-			Documents: r.Docs, Users: r.Users, Sessions: r.Store, Archive: &Backup{}, Logouts: noLogouts{}, Changes: r.Changes, Clients: r.Clients,
+			Documents: r.Docs, Attachments: r.Docs, Users: r.Users, Sessions: r.Store, Archive: &Backup{}, Logouts: noLogouts{}, Changes: r.Changes, Clients: r.Clients,
 			ProcessSettings: realm.DefaultDeployment(), NodeTypes: nodes.Builtin(), CheckWebhook: func(realm.Webhook) error { return nil },
 			CheckProvider: func(context.Context, *realm.IdentityProvider) (bool, error) { return false, nil },
 			CheckScript:   acceptAllScripts, CheckDraft: acceptAllScripts,

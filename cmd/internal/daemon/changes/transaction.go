@@ -51,7 +51,7 @@ func (r Recorder) apply(ctx context.Context, p journeyhistory.Publication, commi
 	for {
 		t, err := r.prepare(ctx, p, realms)
 		if err == nil {
-			err = r.History.purgeJourneyVersions(ctx, t.listWrites())
+			err = r.History.purgeJourneyData(ctx, t.listWrites())
 		}
 		if err == nil {
 			err = commit(t)
@@ -181,19 +181,21 @@ func (t transaction) attachedWithGuards() []realm.DocumentWrite {
 	return writes
 }
 
-// purgeJourneyVersions deletes the versions in the sub-realms that writes delete or create. A new realm can
-// have versions if an earlier release has deleted a realm of the same name.
-func (h *History) purgeJourneyVersions(ctx context.Context, writes []Write) error {
+// purgeJourneyData deletes the versions, drafts and tests of journeys in the sub-realms that writes delete or
+// create. A new realm can have them if an earlier release has deleted a realm of the same name.
+func (h *History) purgeJourneyData(ctx context.Context, writes []Write) error {
 	for _, w := range writes {
 		if w.Kind != realm.KindRealm || w.owner() == realm.Root || w.Before != nil && w.After != nil {
 			continue
 		}
 		var deletions []realm.DocumentWrite
-		if err := h.Store.ScanDocuments(ctx, journeyhistory.Kind, w.owner(), "", func(d realm.Document) bool {
-			deletions = append(deletions, realm.DocumentWrite{Document: realm.Document{Kind: d.Kind, Realm: d.Realm, ID: d.ID}, Delete: true})
-			return true
-		}); err != nil {
-			return err
+		for _, kind := range []realm.DocumentKind{journeyhistory.Kind, journeyhistory.KindDraft, journeyhistory.KindTests} {
+			if err := h.Store.ScanDocuments(ctx, kind, w.owner(), "", func(d realm.Document) bool {
+				deletions = append(deletions, realm.DocumentWrite{Document: realm.Document{Kind: d.Kind, Realm: d.Realm, ID: d.ID}, Delete: true})
+				return true
+			}); err != nil {
+				return err
+			}
 		}
 		if err := h.writeInBatches(ctx, deletions); err != nil {
 			return err
