@@ -7,6 +7,7 @@
 //   - graph.go resolves pages, inner journeys and outcomes.
 //   - search.go finds a shortest path to each state in which a login can succeed.
 //   - baseline.go computes what the earlier version required.
+//   - sign_in.go uses the search to find out whether anyone can sign in.
 //
 // The result describes the journey as written. It ignores the step-up authentication that the
 // engine may add, because that depends on the realm's settings.

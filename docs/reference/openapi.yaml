@@ -2532,6 +2532,8 @@ paths:
       description: Stores everything in one step. Import inner journeys first.
       parameters:
         - {name: force, in: query, description: Store the journey even if it cannot run., schema: {type: boolean}}
+        - {name: prune, in: query, description: 'Delete the nodes that the journey stops using, unless another journey uses them.', schema: {type: boolean}}
+        - {name: keepAccess, in: query, description: Refuse a change that would lock administrators out., schema: {type: boolean}}
         - {name: note, in: query, description: Describes the new version in the journey's history., schema: {type: string, maxLength: 500}}
         - {$ref: '#/components/parameters/IfMatch'}
         - {$ref: '#/components/parameters/IfNoneMatch'}
@@ -2541,22 +2543,17 @@ paths:
           description: The journey was replaced.
           content:
             application/json:
-              schema:
-                type: object
-                required: [_id]
-                properties: {_id: {type: string}, warnings: {type: array, items: {type: string}, description: Errors in scripts.}}
+              schema: {$ref: '#/components/schemas/ImportedJourney'}
         '201':
           description: The journey was created.
           content:
             application/json:
-              schema:
-                type: object
-                required: [_id]
-                properties: {_id: {type: string}, warnings: {type: array, items: {type: string}, description: Errors in scripts.}}
+              schema: {$ref: '#/components/schemas/ImportedJourney'}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '412': {$ref: '#/components/responses/PreconditionFailed'}
+        '422': {description: 'With `keepAccess`: the change would lock administrators out.', content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}}
         default: {$ref: '#/components/responses/Error'}
     post:
       tags: [Journeys and nodes]
@@ -2577,6 +2574,7 @@ paths:
                 note: {type: string, maxLength: 500}
                 dryRun: {type: boolean, description: Only report what the rollback would do.}
                 force: {type: boolean, description: Restore the version even if it cannot run.}
+                keepAccess: {type: boolean, description: Refuse a rollback that would lock administrators out.}
       responses:
         '200':
           description: The result of the rollback.
@@ -2589,12 +2587,60 @@ paths:
                   version: {type: integer, description: 'The new version, or 0 if the journey already had that content.'}
                   affectedJourneys: {type: array, items: {type: string}, description: The other journeys that share a restored script or node.}
                   warnings: {type: array, items: {type: string}, description: 'Errors in scripts, and secrets that you have to set again.'}
+                  lockout: {$ref: '#/components/schemas/AdministratorLockout'}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/NotFound'}
         '409': {$ref: '#/components/responses/Conflict'}
         '412': {$ref: '#/components/responses/PreconditionFailed'}
+        '422': {description: 'With `keepAccess`: the change would lock administrators out.', content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/sojourn/journeys/{name}/preview:
+    parameters: [{$ref: '#/components/parameters/Realm'}, {name: name, in: path, required: true, schema: {type: string}}]
+    post:
+      tags: [Journeys and nodes]
+      operationId: previewJourneyImport
+      summary: Preview the import of a journey (dry run)
+      description: Stores nothing. It also works in a realm that is managed from files.
+      parameters:
+        - {name: _action, in: query, required: true, schema: {type: string, enum: [import]}}
+        - {name: force, in: query, description: Preview the journey even if it cannot run., schema: {type: boolean}}
+        - {name: prune, in: query, description: 'Delete the nodes that the journey stops using, unless another journey uses them.', schema: {type: boolean}}
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/JourneyExport'}}}}
+      responses:
+        '200':
+          description: The effect that the import would have.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [version, objects]
+                properties:
+                  version: {type: integer, description: 'The new version, or 0 if the journey already had that content.'}
+                  affectedJourneys: {type: array, items: {type: string}, description: The other journeys that share a changed script or node.}
+                  warnings: {type: array, items: {type: string}, description: 'Errors in scripts, and secrets that are lost.'}
+                  lockout: {$ref: '#/components/schemas/AdministratorLockout'}
+                  objects: {$ref: '#/components/schemas/ChangedObjects'}
+                  unchanged: {type: boolean, description: 'The stored journey has exactly this content, including secrets and positions.'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/sojourn/journeys/{name}/preview/deletion:
+    parameters: [{$ref: '#/components/parameters/Realm'}, {name: name, in: path, required: true, schema: {type: string}}]
+    get:
+      tags: [Journeys and nodes]
+      operationId: previewJourneyDeletion
+      summary: Check whether deleting a journey would lock administrators out
+      responses:
+        '200': {description: The effect on administrators., content: {application/json: {schema: {$ref: '#/components/schemas/AdministratorLockout'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
         default: {$ref: '#/components/responses/Error'}
 
   /json/realms/{realm}/realm-config/sojourn/journeys/{name}/versions:
@@ -4581,6 +4627,23 @@ components:
         content:
           description: An object for a draft, and a string for a test file. Lists and the responses to writes omit it.
           anyOf: [{type: object, additionalProperties: true}, {type: string}]
+    AdministratorLockout:
+      type: object
+      description: How a change affects the journeys with which administrators sign in.
+      properties:
+        journeys: {type: array, items: {type: string}, description: The journeys for signing in that change.}
+        problems: {type: array, items: {type: string}, description: What would newly prevent administrators from signing in.}
+        certain: {type: boolean, description: The problems lock administrators out.}
+        undoVersion: {type: integer, description: The version to roll back to. It is absent for a new journey.}
+    ImportedJourney:
+      type: object
+      required: [_id, version]
+      properties:
+        _id: {type: string}
+        version: {type: integer, description: 'The new version, or 0 if the journey already had that content.'}
+        affectedJourneys: {type: array, items: {type: string}, description: The other journeys that share a changed script or node.}
+        warnings: {type: array, items: {type: string}, description: 'Errors in scripts, and secrets that are lost.'}
+        lockout: {$ref: '#/components/schemas/AdministratorLockout'}
     JourneyExport:
       type: object
       description: One journey with its dependencies, in the export format of the frodo CLI.

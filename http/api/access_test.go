@@ -84,6 +84,8 @@ reader	GET realm-config/sojourn/source
 admin	GET realm-config/sojourn/journeys/{name}
 admin	PUT realm-config/sojourn/journeys/{name}
 admin	POST realm-config/sojourn/journeys/{name}?rollback
+admin	POST realm-config/sojourn/journeys/{name}/preview?import
+admin	GET realm-config/sojourn/journeys/{name}/preview/deletion
 admin	GET realm-config/sojourn/journeys/{name}/versions
 admin	GET realm-config/sojourn/journeys/{name}/difference
 admin	GET realm-config/sojourn/journeys/{name}/draft

@@ -39,14 +39,40 @@ type RollbackRequest struct {
 	DryRun bool `json:"dryRun,omitempty"`
 	// Force restores a version even if it has validation errors.
 	Force bool `json:"force,omitempty"`
+	// KeepAccess makes the request fail with status 422 if it would certainly lock administrators out.
+	KeepAccess bool `json:"keepAccess,omitempty"`
 }
 
-// Rollback is the result of a RollbackRequest.
-type Rollback struct {
+// Publication is the effect of storing a whole journey or rolling it back.
+type Publication struct {
 	// Version is the number of the new version, or zero if the journey already had that content.
 	Version int `json:"version"`
-	// AffectedJourneys names the other journeys that change, because they share a restored script or node.
+	// AffectedJourneys names the other journeys that change, because they share a script or node.
 	AffectedJourneys []string `json:"affectedJourneys,omitempty"`
 	// Warnings describes errors in scripts, and secrets that have to be set again.
 	Warnings []string `json:"warnings,omitempty"`
+	Lockout  Lockout  `json:"lockout,omitzero"`
+}
+
+// Preview is the effect that storing a whole journey would have.
+type Preview struct {
+	Publication
+
+	// Objects lists the tree, nodes and scripts that would differ, without the values of secrets.
+	Objects []Object `json:"objects"`
+	// Unchanged is true if the stored journey has exactly this content, including secrets and positions.
+	Unchanged bool `json:"unchanged,omitempty"`
+}
+
+// Lockout describes how a change affects the journeys with which administrators sign in. It is zero if the
+// change affects none of them.
+type Lockout struct {
+	// Journeys names those that change, possibly through an inner journey, a shared node or a script.
+	Journeys []string `json:"journeys,omitempty"`
+	// Problems describes what would newly prevent administrators from signing in with them.
+	Problems []string `json:"problems,omitempty"`
+	// Certain is true if the problems lock administrators out.
+	Certain bool `json:"certain,omitempty"`
+	// UndoVersion is the version of the changed journey to roll back to, or zero if the journey is new.
+	UndoVersion int `json:"undoVersion,omitempty"`
 }

@@ -66,7 +66,8 @@ func (c *Client) DeleteTree(ctx context.Context, realm, name string) error {
 // the journey even if it has validation errors. Servers without this operation respond with status
 // 404.
 func (c *Client) PutJourney(ctx context.Context, realm, name string, export []byte, force bool) (created bool, err error) {
-	return c.PutJourneyWith(ctx, realm, name, export, JourneyOptions{Force: force})
+	resp, err := c.doChecked(ctx, JourneyOptions{Force: force}.newRequest(http.MethodPut, journeyPath(realm, name), export))
+	return resp.status == http.StatusCreated, err
 }
 
 func nodePath(realm, nodeType, id string) string {

@@ -12,8 +12,8 @@ import (
 	"sojourn/internal/amjson"
 )
 
-// The methods in this file require release 0.4.0, except PutJourneyWith, whose Note and IfMatch earlier
-// releases ignore.
+// The methods in this file require release 0.4.0, except ImportJourney. Earlier releases ignore all of its
+// options but Force.
 
 func journeyPath(realm, name string) string {
 	return realmPath(realm) + "/realm-config/sojourn/journeys/" + url.PathEscape(name)
@@ -29,7 +29,7 @@ func (c *Client) ExportJourney(ctx context.Context, realm, name string) (export 
 	return resp.body, strings.Trim(resp.header.Get("Etag"), `"`), nil
 }
 
-// JourneyOptions are the options of PutJourneyWith.
+// JourneyOptions are the options of ImportJourney.
 type JourneyOptions struct {
 	// Force stores the journey even if it has validation errors.
 	Force bool
@@ -38,22 +38,47 @@ type JourneyOptions struct {
 	// IfMatch is a revision from ExportJourney. If the journey has another one, the request fails with
 	// status 412. An empty IfMatch matches any revision.
 	IfMatch string
+	// MustNotExist makes the request fail with status 412 if the journey exists. It overrides IfMatch.
+	MustNotExist bool
+	// Prune deletes the nodes that the journey stops using, unless another journey uses them.
+	Prune bool
+	// KeepAccess makes the request fail with status 422 if it would certainly lock administrators out.
+	KeepAccess bool
 }
 
-// PutJourneyWith is like PutJourney, with further options.
-func (c *Client) PutJourneyWith(ctx context.Context, realm, name string, export []byte, o JourneyOptions) (created bool, err error) {
-	req := request{
-		method: http.MethodPut, path: journeyPath(realm, name), query: url.Values{}, admin: true, body: export,
-		header: optionalIfMatch(o.IfMatch), idempotent: o.IfMatch == "",
+// newRequest returns the request that sends a journey with these options.
+func (o JourneyOptions) newRequest(method, path string, export []byte) request {
+	req := request{method: method, path: path, query: url.Values{}, admin: true, body: export, header: optionalIfMatch(o.IfMatch)}
+	if o.MustNotExist {
+		req.header = map[string]string{"If-None-Match": "*"}
 	}
-	if o.Force {
-		req.query.Set("force", "true")
+	req.idempotent = req.header == nil
+	for parameter, enabled := range map[string]bool{"force": o.Force, "prune": o.Prune, "keepAccess": o.KeepAccess} {
+		if enabled {
+			req.query.Set(parameter, "true")
+		}
 	}
 	if o.Note != "" {
 		req.query.Set("note", o.Note)
 	}
-	resp, err := c.doChecked(ctx, req)
-	return resp.status == http.StatusCreated, err
+	return req
+}
+
+// ImportJourney is like PutJourney, with further options, and returns the effect.
+func (c *Client) ImportJourney(ctx context.Context, realm, name string, export []byte, o JourneyOptions) (changelog.Publication, error) {
+	return doJSON[changelog.Publication](ctx, c, o.newRequest(http.MethodPut, journeyPath(realm, name), export))
+}
+
+// PreviewJourney returns the effect that ImportJourney would have, and stores nothing.
+func (c *Client) PreviewJourney(ctx context.Context, realm, name string, export []byte, o JourneyOptions) (changelog.Preview, error) {
+	req := o.newRequest(http.MethodPost, journeyPath(realm, name)+"/preview", export)
+	req.query.Set("_action", "import")
+	return doJSON[changelog.Preview](ctx, c, req)
+}
+
+// PreviewJourneyDeletion returns how deleting a journey would affect administrators.
+func (c *Client) PreviewJourneyDeletion(ctx context.Context, realm, name string) (changelog.Lockout, error) {
+	return doJSON[changelog.Lockout](ctx, c, request{method: http.MethodGet, path: journeyPath(realm, name) + "/preview/deletion", admin: true})
 }
 
 // JourneyVersions lists the retained versions of a journey, newest first.
@@ -75,12 +100,12 @@ func (c *Client) CompareJourneyVersions(ctx context.Context, realm, name string,
 
 // RollBackJourney publishes an earlier version of a journey as a new version. Unless rev is empty, it fails
 // with status 412 if the journey has another revision (see ExportJourney).
-func (c *Client) RollBackJourney(ctx context.Context, realm, name, rev string, rollback changelog.RollbackRequest) (changelog.Rollback, error) {
+func (c *Client) RollBackJourney(ctx context.Context, realm, name, rev string, rollback changelog.RollbackRequest) (changelog.Publication, error) {
 	body, err := amjson.Marshal(rollback)
 	if err != nil {
-		return changelog.Rollback{}, err
+		return changelog.Publication{}, err
 	}
-	return doJSON[changelog.Rollback](ctx, c, request{
+	return doJSON[changelog.Publication](ctx, c, request{
 		method: http.MethodPost, path: journeyPath(realm, name), query: url.Values{"_action": {"rollback"}}, admin: true, body: body, header: optionalIfMatch(rev),
 	})
 }

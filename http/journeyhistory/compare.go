@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"maps"
-	"regexp"
 	"slices"
-	"strings"
 
 	"sojourn/actors/tree"
 	"sojourn/http/changelog"
@@ -28,90 +26,123 @@ func (h *History) Compare(name string, from, to int) (d changelog.JourneyDiffere
 	if err == nil && d.From != 0 {
 		_, before, err = h.readVersion(name, d.From)
 	}
-	d.Objects = compareJourneys(before, after)
+	d.Objects = h.compareJourneys(before, after)
 	return d, err
 }
 
-// part is a tree, node or script in the form that is compared.
+// part is a tree, node or script in the form that is compared. It refers to nodes by name, and has no
+// positions.
 type part struct {
-	name string
-	body json.RawMessage
+	name    string
+	body    json.RawMessage
+	secrets []string // the paths in body whose values are secret
 }
-
-// listParts returns the parts of j, which may be zero.
-func listParts(j tree.Journey) map[partKey]part {
-	parts := map[partKey]part{}
-	if j.Tree == nil {
-		return parts
-	}
-	body, _ := j.Tree.Encode() // this and the next encoding cannot fail, because j was decoded from JSON
-	parts[partKey{realm.KindTree, j.Tree.Name}] = part{body: body}
-	for id, config := range j.Nodes {
-		attributes := map[string]any{"_type": config.Type}
-		for name, value := range config.Attributes {
-			attributes[name] = value
-		}
-		body, _ := amjson.Marshal(attributes)
-		parts[partKey{realm.KindNode, string(id)}] = part{cmp.Or(j.Tree.Nodes[id].DisplayName, config.Type), body}
-	}
-	for id, s := range j.Scripts {
-		parts[partKey{realm.KindScript, id}] = part{s.Name, encodeScript(s)}
-	}
-	return parts
-}
-
-// positionPath matches the paths of the attributes of a tree that only place its nodes in a diagram.
-var positionPath = regexp.MustCompile(`^(nodes|staticNodes)\.[^.]+\.[xy]$`)
 
 // compareJourneys returns the parts that differ: first the tree, then nodes, and then scripts.
-func compareJourneys(before, after tree.Journey) []changelog.Object {
-	oldParts, newParts := listParts(before), listParts(after)
+func (h *History) compareJourneys(before, after tree.Journey) []changelog.Object {
+	labels := labelNodes(before, after)
+	oldParts, newParts := h.listParts(before, labels), h.listParts(after, labels)
 	all := maps.Clone(oldParts)
 	maps.Copy(all, newParts)
 	objects := []changelog.Object{}
-	for _, key := range slices.SortedFunc(maps.Keys(all), compareKeys) {
-		oldBody, newBody := oldParts[key].body, newParts[key].body
-		o := changelog.Object{Kind: string(key.kind), ID: key.id, Name: all[key].name, Operation: changelog.Modified, Fields: changelog.Compare(oldBody, newBody, nil)}
+	for _, key := range slices.SortedFunc(maps.Keys(all), func(a, b partKey) int {
+		return cmp.Or(cmp.Compare(slices.Index(partKinds(), a.kind), slices.Index(partKinds(), b.kind)), cmp.Compare(all[a].name, all[b].name), cmp.Compare(a.id, b.id))
+	}) {
+		oldPart, newPart := oldParts[key], newParts[key]
+		o := changelog.Object{Kind: string(key.kind), ID: key.id, Name: all[key].name, Operation: changelog.Modified}
 		switch {
-		case oldBody == nil:
+		case oldPart.body == nil:
 			o.Operation = changelog.Created
-		case newBody == nil:
+		case newPart.body == nil:
 			o.Operation = changelog.Deleted
 		}
-		if key.kind == realm.KindTree {
-			o.Fields = nameNodes(slices.DeleteFunc(o.Fields, func(f changelog.Field) bool { return positionPath.MatchString(f.Path) }), all)
-		}
-		if len(o.Fields) > 0 {
+		if o.Fields = changelog.Compare(oldPart.body, newPart.body, slices.Concat(oldPart.secrets, newPart.secrets)); len(o.Fields) > 0 {
 			objects = append(objects, o)
 		}
 	}
 	return objects
 }
 
-func compareKeys(a, b partKey) int {
-	return cmp.Or(cmp.Compare(slices.Index(partKinds(), a.kind), slices.Index(partKinds(), b.kind)), cmp.Compare(a.id, b.id))
+// listParts returns the parts of j, which may be zero.
+func (h *History) listParts(j tree.Journey, labels nodeLabels) map[partKey]part {
+	parts := map[partKey]part{}
+	if j.Tree == nil {
+		return parts
+	}
+	encoded, _ := j.Tree.Encode() // no conversion here can fail, because j was decoded from JSON
+	settings, _ := amjson.Object(encoded)
+	delete(settings, "nodes")
+	delete(settings, "staticNodes")
+	settings["entryNodeId"], _ = amjson.Marshal(labels.of(j.Tree.Entry))
+	body, _ := amjson.Marshal(settings)
+	parts[partKey{realm.KindTree, j.Tree.Name}] = part{body: body}
+	for id, name := range NodeNames(j) {
+		body, _ := amjson.Marshal(listNodeFields(j, id, name, labels))
+		_, secrets := h.types.OmitSecrets(j.Nodes[id])
+		parts[partKey{realm.KindNode, string(id)}] = part{labels.of(id), body, secrets}
+	}
+	for id, s := range j.Scripts {
+		parts[partKey{realm.KindScript, id}] = part{name: s.Name, body: encodeScript(s)}
+	}
+	return parts
 }
 
-// nameNodes replaces the node IDs in the fields of a tree with the nodes' names and the start of their IDs.
-func nameNodes(fields []changelog.Field, parts map[partKey]part) []changelog.Field {
-	labels := map[string]string{string(tree.Success): "Success", string(tree.Failure): "Failure"}
-	for key, p := range parts {
-		if key.kind == realm.KindNode {
-			labels[key.id] = p.name + " (" + key.id[:min(len(key.id), 8)] + ")"
-		}
+// listNodeFields returns a node's attributes, together with its name, type and connections.
+func listNodeFields(j tree.Journey, id tree.NodeID, name string, labels nodeLabels) map[string]any {
+	config, vertex := j.Nodes[id], j.Tree.Nodes[id]
+	var connections, children []string
+	for _, outcome := range slices.Sorted(maps.Keys(vertex.Connections)) {
+		connections = append(connections, string(outcome)+" → "+labels.of(vertex.Connections[outcome]))
 	}
-	relabel := func(value json.RawMessage) json.RawMessage {
-		if id, _ := amjson.String(value); labels[id] != "" { // other values than strings are no IDs
-			value, _ = amjson.Marshal(labels[id])
-		}
-		return value
+	fields := map[string]any{"_type": cmp.Or(config.Type, vertex.Type), "displayName": name, "connections": connections}
+	for attribute, value := range config.Attributes {
+		fields[attribute] = value
 	}
-	for i, f := range fields {
-		segments := strings.Split(f.Path, ".")
-		for n, segment := range segments {
-			segments[n] = cmp.Or(labels[segment], segment)
-		}
-		fields[i].Path, fields[i].Before, fields[i].After = strings.Join(segments, "."), relabel(f.Before), relabel(f.After)
+	onPage, _ := tree.Children(config) // an invalid page is compared as it is stored
+	for _, child := range onPage {
+		children = append(children, labels.of(child.ID))
+		fields["nodes"] = children
 	}
 	return fields
+}
+
+// nodeLabels holds a distinct name for each node.
+type nodeLabels map[tree.NodeID]string
+
+func (l nodeLabels) of(id tree.NodeID) string { return cmp.Or(l[id], string(id)) }
+
+// labelNodes labels each node with its name in the last version that has it. If several nodes have one name,
+// their labels include the start of their IDs.
+func labelNodes(versions ...tree.Journey) nodeLabels {
+	labels, uses := nodeLabels{}, map[string]int{"Success": 1, "Failure": 1}
+	for _, j := range versions {
+		if j.Tree != nil {
+			for id, name := range NodeNames(j) {
+				labels[id] = cmp.Or(name, j.Nodes[id].Type)
+			}
+		}
+	}
+	for _, label := range labels {
+		uses[label]++
+	}
+	for id, label := range labels {
+		if uses[label] > 1 {
+			labels[id] = label + " (" + string(id[:min(len(id), 8)]) + ")"
+		}
+	}
+	labels[tree.Success], labels[tree.Failure] = "Success", "Failure"
+	return labels
+}
+
+// NodeNames returns the display names of a journey's nodes by ID, including the nodes on pages.
+func NodeNames(j tree.Journey) map[tree.NodeID]string {
+	names := map[tree.NodeID]string{}
+	for id, vertex := range j.Tree.Nodes {
+		names[id] = vertex.DisplayName
+		children, _ := tree.Children(j.Nodes[id]) // validation reports a malformed page
+		for _, child := range children {
+			names[child.ID] = child.DisplayName
+		}
+	}
+	return names
 }

@@ -203,7 +203,7 @@ func TestCompare(t *testing.T) {
 	d, err := s.load().Compare("Login", 0, 0)
 	got, _ := json.Marshal(d)
 	const want = `{"from":1,"to":2,"objects":[` +
-		`{"kind":"tree","id":"Login","operation":"modified","fields":[{"path":"nodes.Mail (dddddddd).connections.outcome","before":"Success","after":"Failure"}]},` +
+		`{"kind":"node","id":"` + mailID + `","name":"Mail","operation":"modified","fields":[{"path":"connections","before":["outcome → Success"],"after":["outcome → Failure"]}]},` +
 		`{"kind":"script","id":"` + scriptID + `","name":"Risk","operation":"modified","fields":[{"path":"script","before":"one","after":"two"}]}]}`
 	if err != nil || string(got) != want {
 		t.Errorf("got %s, %v\nwant %s", got, err, want)

@@ -12,6 +12,7 @@ import (
 	"sojourn/actors/tree"
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/cmd/internal/realmdir"
+	"sojourn/http/manage/journeys"
 	"sojourn/internal/realm"
 )
 
@@ -144,7 +145,7 @@ var errInvalidJourneys = errors.New("the journeys have errors")
 // describe that realm: its journeys, and its scripts and email templates (nil if unknown). It
 // returns one report per journey and the journeys that have no errors. If any journey has an error,
 // it also returns errInvalidJourneys.
-func validateAndReportJourneys(ctx context.Context, env command.Env, stored *tree.Set, export tree.Export, resources *realmResources, asJSON bool) (results []journeyReport, valid []tree.Journey, err error) {
+func validateAndReportJourneys(ctx context.Context, env command.Env, stored *tree.Set, export tree.Export, resources *journeys.Resources, asJSON bool) (results []journeyReport, valid []tree.Journey, err error) {
 	results = []journeyReport{}
 	scriptErrs, err := validateExportScripts(ctx, export, resources)
 	if err != nil {
@@ -152,7 +153,7 @@ func validateAndReportJourneys(ctx context.Context, env command.Env, stored *tre
 	}
 	reports := tree.ValidateImport(stored, export, nodes.Builtin())
 	for _, j := range reports {
-		j.Report = append(addAdvice(j.Journey, j.Report, export.Unselected), validateReferences(j.Journey, scriptErrs, resources)...)
+		j.Report = append(addAdvice(j.Journey, j.Report, export.Unselected), journeys.ValidateReferences(j.Journey, scriptErrs, resources)...)
 		report := journeyReport{Journey: j.Tree.Name, Nodes: len(j.Tree.Nodes), Problems: []journeyProblem{}, Support: assessSupport(j, results)}
 		for _, p := range j.Report {
 			report.Problems = append(report.Problems, journeyProblem{

@@ -11,7 +11,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"sojourn/actors/analysis"
-	"sojourn/actors/nodes"
 	"sojourn/actors/tree"
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/http/client"
@@ -44,32 +43,17 @@ type credentialFinding struct {
 type credentialFindings map[string][]credentialFinding
 
 // analyzeCredentials analyzes the journeys in export as they would run after being imported over
-// earlier. A journey of earlier that calls a changed journey is analyzed too, and its findings are
-// listed under that inner journey.
+// earlier. The findings of another journey that this changes are listed under the journey that changes it.
 func analyzeCredentials(earlier *tree.Set, export tree.Export) credentialFindings {
-	merged, types, findings := earlier.WithExport(export), nodes.Builtin(), credentialFindings{}
-	analyze := func(name, listedUnder string) {
-		for _, f := range analysis.Analyze(merged, earlier, name, types) {
-			level := levelWarning
-			if f.Unknown {
-				level = levelUnknown
-			}
-			findings[listedUnder] = append(findings[listedUnder], credentialFinding{
-				name, level, f.Kind, f.Summary(), f.Verified.Names(), f.Before, f.Path, f.FormatPath(name),
-			})
+	findings := credentialFindings{}
+	for _, f := range journeys.AnalyzeCredentials(earlier, export, nil) {
+		level := levelWarning
+		if f.Unknown {
+			level = levelUnknown
 		}
-	}
-	inFile := map[string]bool{}
-	for _, j := range export.Journeys {
-		inFile[j.Tree.Name] = true
-		analyze(j.Tree.Name, j.Tree.Name)
-	}
-	for _, caller := range slices.Sorted(maps.Keys(earlier.Trees)) {
-		called, _ := merged.Dependencies(caller)
-		i := slices.IndexFunc(called.Trees, func(name string) bool { return inFile[name] })
-		if !inFile[caller] && i >= 0 && merged.Version(caller) != earlier.Version(caller) {
-			analyze(caller, called.Trees[i])
-		}
+		findings[f.Cause] = append(findings[f.Cause], credentialFinding{
+			f.Journey, level, f.Kind, f.Summary(), f.Verified.Names(), f.Before, f.Path, f.FormatPath(f.Journey),
+		})
 	}
 	return findings
 }

@@ -106,6 +106,7 @@ them; pass --dry-run to see them first. Nodes keep their current secrets.`,
 	cmd.Flags().StringVar(&request.Note, "note", "", noteFlagUsage)
 	cmd.Flags().BoolVar(&request.DryRun, "dry-run", false, "only report what the rollback would do")
 	cmd.Flags().BoolVar(&request.Force, "force", false, "restore the version even if it has errors")
+	cmd.Flags().BoolVar(&request.KeepAccess, "keep-access", false, keepAccessUsage)
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		if request.Version, err = strconv.Atoi(args[1]); err != nil || request.Version < 1 {
 			return command.UsageErrorf("%q is not a version number; \"sojourn journeys history\" shows the versions", args[1])
@@ -121,6 +122,7 @@ them; pass --dry-run to see them first. Nodes keep their current secrets.`,
 			for _, line := range formatRollback(args[0], request, result) {
 				fmt.Fprintln(env.Stderr, command.Printable(line))
 			}
+			warnAboutLockout(env, realmPath, args[0], result.Lockout)
 			return nil
 		})
 	}
@@ -129,7 +131,7 @@ them; pass --dry-run to see them first. Nodes keep their current secrets.`,
 
 const noteFlagUsage = "`text` that describes the new version in the journey's history"
 
-func formatRollback(journey string, request changelog.RollbackRequest, result changelog.Rollback) []string {
+func formatRollback(journey string, request changelog.RollbackRequest, result changelog.Publication) []string {
 	restored, changed := "restored", "changed"
 	if request.DryRun {
 		restored, changed = "would restore", "would change"

@@ -11,6 +11,7 @@ import (
 	"sojourn/actors/tree"
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/cmd/internal/realmdir"
+	"sojourn/http/changelog"
 	"sojourn/http/client"
 	"sojourn/http/manage/journeys"
 	"sojourn/internal/realm"
@@ -31,7 +32,8 @@ journey with errors is imported anyway, unless it cannot be parsed. Logins in pr
 continue with the version of the journey that they started with.
 
 The import warns about paths to success that verify no credential, or fewer credentials than
-the stored journey. These warnings do not stop the import.
+the stored journey. It also warns about a change that locks administrators out. These
+warnings do not stop the import, but --keep-access refuses such a lockout.
 
 If FILE omits a node's secret, such as an LDAP bind password, the import keeps the stored
 secret. The stored secret is dropped if the imported node connects to a different server.
@@ -43,6 +45,7 @@ are imported.`,
 	}
 	var options client.JourneyOptions
 	cmd.Flags().BoolVar(&options.Force, "force", false, "import journeys even if they have errors")
+	cmd.Flags().BoolVar(&options.KeepAccess, "keep-access", false, keepAccessUsage)
 	cmd.Flags().StringVar(&options.Note, "note", "", noteFlagUsage)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		export, err := readJourneys(cmd, env, args[0], args[1:]...)
@@ -54,7 +57,7 @@ are imported.`,
 			if err != nil {
 				return err
 			}
-			resources, err := fetchRealmResources(ctx, c, realmPath)
+			resources, err := journeys.FetchResources(ctx, c, realmPath)
 			if err != nil {
 				return err
 			}
@@ -125,10 +128,12 @@ func storeJourneys(ctx context.Context, env command.Env, c *client.Client, realm
 	defer progress.Done()
 	stored := 0
 	var rejected []string
+	lockouts := map[string]changelog.Lockout{}
 	for i, journey := range valid {
 		progress.Show("%d of %d: %s", i+1, len(valid), command.Printable(journey.Tree.Name))
-		err := journeys.StoreWith(ctx, c, realmPath, journey, options)
+		result, err := journeys.StoreWith(ctx, c, realmPath, journey, options)
 		if err == nil {
+			lockouts[journey.Tree.Name] = result.Lockout
 			stored++
 			continue
 		}
@@ -138,6 +143,9 @@ func storeJourneys(ctx context.Context, env command.Env, c *client.Client, realm
 		rejected = append(rejected, fmt.Sprintf("not stored: journey %q: %s", journey.Tree.Name, command.Printable(err.Error())))
 	}
 	progress.Done()
+	for _, journey := range valid {
+		warnAboutLockout(env, realmPath, journey.Tree.Name, lockouts[journey.Tree.Name])
+	}
 	for _, message := range rejected {
 		fmt.Fprintln(env.Stderr, message)
 	}
@@ -148,9 +156,9 @@ func storeJourneys(ctx context.Context, env command.Env, c *client.Client, realm
 	return nil
 }
 
-// isContentRejected reports whether the server rejected a request body as invalid (400) or too
-// large (413). Other requests may still succeed after such an error.
+// isContentRejected reports whether the server rejected a request body as invalid (400), too
+// large (413) or a lockout (422). Other requests may still succeed after such an error.
 func isContentRejected(err error) bool {
 	apiErr, ok := errors.AsType[*client.Error](err)
-	return ok && (apiErr.Status == http.StatusBadRequest || apiErr.Status == http.StatusRequestEntityTooLarge)
+	return ok && (apiErr.Status == http.StatusBadRequest || apiErr.Status == http.StatusRequestEntityTooLarge || apiErr.Status == http.StatusUnprocessableEntity)
 }

@@ -193,7 +193,8 @@ func selectJourneysWithInner(stored journeys.Content, names []string) ([]tree.Jo
 }
 
 func newJourneysDeleteCommand(env command.Env, member *command.Member) *cobra.Command {
-	return &cobra.Command{
+	var keepAccess bool
+	cmd := &cobra.Command{
 		Use: "delete NAME", Short: "Delete a journey and the nodes that no other journey uses", Args: command.RequireArgs("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
@@ -201,14 +202,21 @@ func newJourneysDeleteCommand(env command.Env, member *command.Member) *cobra.Co
 				if err != nil {
 					return err
 				}
+				lockout, err := checkDeletion(ctx, c, realmPath, args[0], keepAccess)
+				if err != nil {
+					return err
+				}
 				if err := deleteJourney(ctx, env, c, stored.Set, args[0]); err != nil {
 					return err
 				}
+				warnAboutLockout(env, realmPath, args[0], lockout)
 				warnIfDefaultJourneyMissing(ctx, env, c, realmPath)
 				return nil
 			})
 		},
 	}
+	cmd.Flags().BoolVar(&keepAccess, "keep-access", false, keepAccessUsage)
+	return cmd
 }
 
 // deleteJourney deletes a journey from the server, together with the nodes that no other journey in

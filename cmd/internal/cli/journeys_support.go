@@ -10,6 +10,7 @@ import (
 	"sojourn/actors/script"
 	"sojourn/actors/shortform"
 	"sojourn/actors/tree"
+	"sojourn/http/journeyhistory"
 )
 
 // journeySupport records whether Sojourn can run a journey, and with which limitations.
@@ -52,7 +53,7 @@ func assessSupport(j tree.ValidatedJourney, earlier []journeyReport) journeySupp
 			limits.add(name, p.Text)
 		}
 	}
-	names := nodeDisplayNames(j.Journey)
+	names := journeyhistory.NodeNames(j.Journey)
 	for _, id := range slices.Sorted(maps.Keys(j.Nodes)) {
 		if called := tree.InnerTreeName(j.Nodes[id]); slices.ContainsFunc(earlier, func(o journeyReport) bool { return o.Journey == called && len(o.Support.Reasons) > 0 }) {
 			limits.add(displayNameOrID(names[id], id), fmt.Sprintf("the inner journey %q also has limits", called))

@@ -190,8 +190,8 @@ func TestScriptFaults(t *testing.T) {
 		{Name: "stored all the same", Method: "PUT", Path: path + "/" + nodeB, Body: `{"name":"N","script":["wrong"]}`, Status: 201, Location: "/am/json" + path + "/" + nodeB},
 		{Name: "through another", Method: "POST", Path: path + "?_action=validate", Body: `{"script":["loads"]}`, Status: 200, Want: `{"success":false,"errors":[{"line":1,"column":1,"message":"script \"N\", line 3: no"}]}`},
 		{Name: "Latin-1", Method: "POST", Path: path + "?_action=validate", Body: `{"script":"6w=="}`, Status: 200, Want: `{"success":true}`},
-		{Name: "a journey", Method: "PUT", Path: journey, Body: strings.Replace(sent, "%s", "wrong", 1), Status: 201, Want: `{"_id":"T","warnings":["script \"N\", line 2: no"]}`},
-		{Name: "a journey, mended", Method: "PUT", Path: journey, Body: strings.Replace(sent, "%s", "right", 1), Status: 200, Want: `{"_id":"T"}`},
+		{Name: "a journey", Method: "PUT", Path: journey, Body: strings.Replace(sent, "%s", "wrong", 1), Status: 201, Want: `{"_id":"T","version":1,"warnings":["script \"N\", line 2: no"]}`},
+		{Name: "a journey, mended", Method: "PUT", Path: journey, Body: strings.Replace(sent, "%s", "right", 1), Status: 200, Want: `{"_id":"T","version":2}`},
 	})
 	if !slices.Contains(judged, "\ufffd") {
 		t.Errorf("letters that cannot be read are not as in AM: %q", judged)

@@ -19,7 +19,9 @@ func (c Config) journeyOperations() []api.Operation {
 	const path = "sojourn/journeys/{name}"
 	return []api.Operation{
 		{Method: "GET", Path: path, Run: c.withHistory(c.getJourney)},
-		{Method: "PUT", Path: path, Run: c.putJourney},
+		{Method: "PUT", Path: path, Run: c.withHistory(c.putJourney)},
+		{Method: "POST", Path: path + "/preview", Action: "import", Run: c.withHistory(c.previewJourney)},
+		{Method: "GET", Path: path + "/preview/deletion", Run: c.withHistory(c.previewJourneyDeletion)},
 		{Method: "POST", Path: path, Action: "rollback", Run: c.withHistory(c.rollBackJourney)},
 		{Method: "GET", Path: path + "/versions", Run: c.withHistory(listJourneyVersions)},
 		{Method: "GET", Path: path + "/difference", Run: c.withHistory(compareJourneyVersions)},
@@ -123,19 +125,14 @@ func (c Config) rollBackJourney(r *api.Request, h *journeyhistory.History, name 
 		setAuthorAttributes(r, &s, h.Script(id))
 		j.Scripts[id] = s
 	}
-	p, warnings, err := c.preparePublication(r, j, request.Note, request.Force)
+	p, err := c.preparePublication(r, h, j, publishOptions{note: request.Note, force: request.Force, keepAccess: request.KeepAccess, dryRun: request.DryRun})
 	if err != nil {
 		return err
 	}
-	p.RestoredFrom = request.Version
-	var result journeyhistory.Result
-	if request.DryRun {
-		_, result, err = h.Plan(p, changelog.Origin{}, r.Now)
-	} else {
-		result, err = c.Documents.PublishJourney(r.Context(), p)
-	}
+	p.RestoredFrom, p.warnings = request.Version, append(secretWarnings, p.warnings...)
+	result, err := c.publish(r, h, p)
 	if err != nil {
-		return explainJourneyConflict(err)
+		return err
 	}
-	return api.WriteJSON(r, changelog.Rollback{Version: result.Version, AffectedJourneys: result.Affected, Warnings: append(secretWarnings, warnings...)})
+	return api.WriteJSON(r, p.describe(result))
 }

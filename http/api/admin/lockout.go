@@ -81,18 +81,18 @@ func (c lockoutCheck) findJourneyRisk() (string, error) {
 	return "", nil
 }
 
-// callerBelongsToRealm reports whether the caller is a user of the checked realm. The operator is not.
-func (c lockoutCheck) callerBelongsToRealm() bool {
-	if c.r.CallerID == api.OperatorID {
+// callerBelongsTo reports whether the caller is a user of a realm. The operator is not.
+func callerBelongsTo(r *api.Request, name realm.Name) bool {
+	if r.CallerID == api.OperatorID {
 		return false
 	}
-	caller, err := c.r.CallerSession()
-	return err == nil && caller.Principal.Realm == c.realm
+	caller, err := r.CallerSession()
+	return err == nil && caller.Principal.Realm == name
 }
 
 // findCallerRisk checks that the caller's session would still be that of an administrator.
 func (c lockoutCheck) findCallerRisk() (string, error) {
-	if !c.callerBelongsToRealm() {
+	if !callerBelongsTo(c.r, c.realm) {
 		return "", nil
 	}
 	caller, err := c.r.CallerSession()
@@ -115,7 +115,7 @@ func (c lockoutCheck) findOthersRisk() (string, error) {
 		}
 	}
 	switch {
-	case c.callerBelongsToRealm():
+	case callerBelongsTo(c.r, c.realm):
 	case after.Level > before.Level:
 		return fmt.Sprintf("The administrators of realm %s would lose their role, unless they sign in with a journey that reaches authentication level %d", c.realm, after.Level), nil
 	case after.Journey != "" && after.Journey != before.Journey:

@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"errors"
+	"log/slog"
 	"net/http"
 	"slices"
 	"strings"
@@ -103,7 +104,7 @@ func (c Config) parseScript(r *api.Request, id string) (realm.Document, error) {
 	}
 	setAuthorAttributes(r, &s, previous)
 	s.ID = id
-	if _, err := c.collectScriptWarnings(r, s); err != nil {
+	if _, err := c.collectScriptWarnings(r, r.Logger(), s); err != nil {
 		return realm.Document{}, err
 	}
 	raw, err := tree.EncodeScript(s)
@@ -184,7 +185,7 @@ func decodeScripts(documents []realm.Document) []tree.Script {
 
 // collectScriptWarnings validates scripts, and logs and returns their errors as warnings. Scripts
 // with errors are stored anyway, as in PingAM.
-func (c Config) collectScriptWarnings(r *api.Request, scripts ...tree.Script) (warnings []string, err error) {
+func (c Config) collectScriptWarnings(r *api.Request, log *slog.Logger, scripts ...tree.Script) (warnings []string, err error) {
 	libraries := scripts
 	if slices.ContainsFunc(scripts, func(s tree.Script) bool { return script.MayRequireLibraries(s.Text) }) {
 		stored, err := c.Documents.Documents(r.Context(), realm.KindScript, r.Realm)
@@ -196,10 +197,10 @@ func (c Config) collectScriptWarnings(r *api.Request, scripts ...tree.Script) (w
 	for _, s := range scripts {
 		problems, err := c.CheckScript(r.Context(), s, libraries)
 		if err != nil {
-			r.Logger().WarnContext(r.Context(), "stored a script without validating it", "script", s.Name, "err", err)
+			log.WarnContext(r.Context(), "stored a script without validating it", "script", s.Name, "err", err)
 		}
 		for _, problem := range problems {
-			r.Logger().WarnContext(r.Context(), "stored a script that has errors: fix it before a journey uses it", "script", s.Name, "err", problem)
+			log.WarnContext(r.Context(), "stored a script that has errors: fix it before a journey uses it", "script", s.Name, "err", problem)
 			warnings = append(warnings, problem.Error())
 		}
 	}

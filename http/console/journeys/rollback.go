@@ -15,19 +15,17 @@ func (s screen) rollBack(r *ui.Request) error {
 		return err
 	}
 	request := changelog.RollbackRequest{Version: parseVersion(r, "version")}
-	dialog, err := newRollbackDialog(v, request)
+	dialog, guard, err := newRollbackDialog(v, request)
 	if err != nil {
 		return err
 	}
 	if !r.IsPost() {
 		return r.RenderDialog(dialog, nil)
 	}
-	if v.affectsViewer() {
-		if err := r.CheckAcknowledgment(); err != nil {
-			return r.RenderDialog(dialog, err)
-		}
+	if err := guard.checkConsent(r); err != nil {
+		return r.RenderDialog(dialog, err)
 	}
-	request.Note = r.Field("note")
+	request.Note, request.KeepAccess = r.Field("note"), true
 	result, err := r.Client.RollBackJourney(r.Context(), r.RealmPath(), v.Name, r.Field("rev"), request)
 	if err != nil {
 		return r.RenderDialog(dialog, err)
@@ -39,22 +37,17 @@ func (s screen) rollBack(r *ui.Request) error {
 	return r.Redirect(dialog.Form.Cancel, ui.Notice{Text: text, Warnings: result.Warnings, Command: dialog.Commands[0]})
 }
 
-// affectsViewer reports whether the viewer is likely to sign in with the journey.
-func (v *view) affectsViewer() bool {
-	return v.request.Realm == v.request.HomeRealm() && (v.IsDefault || len(v.Callers) > 0)
-}
-
 // newRollbackDialog returns the confirmation of a rollback, with the effects that a dry run reports.
-func newRollbackDialog(v *view, request changelog.RollbackRequest) (ui.Dialog, error) {
+func newRollbackDialog(v *view, request changelog.RollbackRequest) (ui.Dialog, lockoutGuard, error) {
 	r := v.request
 	_, rev, err := r.Client.ExportJourney(r.Context(), r.RealmPath(), v.Name)
 	if err != nil {
-		return ui.Dialog{}, err
+		return ui.Dialog{}, lockoutGuard{}, err
 	}
 	request.DryRun = true
 	preview, err := r.Client.RollBackJourney(r.Context(), r.RealmPath(), v.Name, "", request)
 	if err != nil {
-		return ui.Dialog{}, err
+		return ui.Dialog{}, lockoutGuard{}, err
 	}
 	dialog := ui.Dialog{
 		Title:   fmt.Sprintf("Roll back %s to version %d", v.Name, request.Version),
@@ -72,8 +65,7 @@ func newRollbackDialog(v *view, request changelog.RollbackRequest) (ui.Dialog, e
 	for _, warning := range preview.Warnings {
 		dialog.Effects = append(dialog.Effects, "Warning: "+warning+".")
 	}
-	if v.affectsViewer() {
-		dialog.Form.Fields = append(dialog.Form.Fields, ui.Acknowledgment("You may need this journey to sign in. Test a login in another browser before you sign out."))
-	}
-	return dialog, nil
+	guard := v.guardLockout(preview.Lockout, dialog.Commands[0])
+	err = guard.addTo(&dialog)
+	return dialog, guard, err
 }

@@ -10,25 +10,36 @@ import (
 
 	"sojourn/actors/nodes"
 	"sojourn/actors/tree"
+	"sojourn/http/changelog"
 	"sojourn/http/client"
 )
 
 // Store stores a journey with its nodes, scripts and email templates in one atomic request.
 // Release 0.1.0 lacks that endpoint, so Store then falls back to one request per part.
 func Store(ctx context.Context, c *client.Client, realmPath string, j tree.Journey, force bool) error {
-	return StoreWith(ctx, c, realmPath, j, client.JourneyOptions{Force: force})
+	_, err := StoreWith(ctx, c, realmPath, j, client.JourneyOptions{Force: force})
+	return err
 }
 
-// StoreWith is like Store, with a note for the new version or a precondition.
-func StoreWith(ctx context.Context, c *client.Client, realmPath string, j tree.Journey, options client.JourneyOptions) error {
-	body, err := tree.EncodeExport([]tree.Journey{j}, tree.ExportMeta{}, nodes.Builtin())
+// StoreWith is like Store, with further options, and returns the effect as far as the server reports it.
+func StoreWith(ctx context.Context, c *client.Client, realmPath string, j tree.Journey, options client.JourneyOptions) (changelog.Publication, error) {
+	body, err := encodeJourney(j)
 	if err != nil {
-		return fmt.Errorf("encode the journey: %w", err)
+		return changelog.Publication{}, err
 	}
-	if _, err = c.PutJourneyWith(ctx, realmPath, j.Tree.Name, body, options); client.IsStatus(err, http.StatusNotFound) {
+	result, err := c.ImportJourney(ctx, realmPath, j.Tree.Name, body, options)
+	if client.IsStatus(err, http.StatusNotFound) {
 		err = storeParts(ctx, c, realmPath, j)
 	}
-	return err
+	return result, err
+}
+
+func encodeJourney(j tree.Journey) ([]byte, error) {
+	body, err := tree.EncodeExport([]tree.Journey{j}, tree.ExportMeta{}, nodes.Builtin())
+	if err != nil {
+		return nil, fmt.Errorf("encode the journey: %w", err)
+	}
+	return body, nil
 }
 
 // storeParts stores a journey with one request per script, email template and node. The tree

@@ -1,4 +1,4 @@
-package cli
+package journeys
 
 import (
 	"context"
@@ -10,9 +10,9 @@ import (
 	"strings"
 
 	"sojourn/actors/script"
-	"sojourn/actors/script/scriptcheck"
 	"sojourn/actors/tree"
 	"sojourn/http/client"
+	"sojourn/http/journeyhistory"
 )
 
 // Kinds of warnings about the scripts and email templates that a journey's nodes refer to.
@@ -21,17 +21,17 @@ const (
 	kindMissingDocument tree.Kind = "missing-document" // a script or email template is in neither the file nor the realm
 )
 
-// realmResources holds the scripts and the email template names that a realm stores. A nil
-// *realmResources means that they are unknown.
-type realmResources struct {
-	scripts   map[string]tree.Script
+// Resources holds the scripts and the email template names that a realm stores. A nil
+// *Resources means that they are unknown.
+type Resources struct {
+	Scripts   map[string]tree.Script
 	templates map[string]bool
 }
 
-// fetchRealmResources fetches a realm's scripts and the names of its email templates. It returns
+// FetchResources fetches a realm's scripts and the names of its email templates. It returns
 // nil and no error if the server runs release 0.1.0, which cannot list all of them.
-func fetchRealmResources(ctx context.Context, c *client.Client, realmPath string) (*realmResources, error) {
-	resources := &realmResources{map[string]tree.Script{}, map[string]bool{}}
+func FetchResources(ctx context.Context, c *client.Client, realmPath string) (*Resources, error) {
+	resources := &Resources{map[string]tree.Script{}, map[string]bool{}}
 	scripts, err := c.Scripts(ctx, realmPath)
 	if client.IsStatus(err, http.StatusNotFound) {
 		return nil, nil //nolint:nilnil // nil means that the server is too old to list its scripts
@@ -44,7 +44,7 @@ func fetchRealmResources(ctx context.Context, c *client.Client, realmPath string
 		if err != nil {
 			return nil, fmt.Errorf("parse a stored script: %w", err)
 		}
-		resources.scripts[s.ID] = s
+		resources.Scripts[s.ID] = s
 	}
 	templates, err := c.EmailTemplates(ctx, realmPath)
 	if client.IsStatus(err, http.StatusNotFound) {
@@ -65,38 +65,12 @@ func fetchRealmResources(ctx context.Context, c *client.Client, realmPath string
 	return resources, nil
 }
 
-// validateExportScripts checks the scripts of the journeys in export and returns their errors by
-// script ID. The script of a custom node type (from PingAM's Node Designer) is keyed by the type's
-// name. Scripts may load libraries from export or from the realm's scripts in resources, which can
-// be nil.
-func validateExportScripts(ctx context.Context, export tree.Export, resources *realmResources) (map[string][]*script.Error, error) {
-	exported := map[string]tree.Script{}
-	for _, j := range export.Journeys {
-		maps.Copy(exported, j.AllScripts())
-	}
-	all := maps.Clone(exported)
-	if resources != nil {
-		maps.Copy(all, resources.scripts)
-		maps.Copy(all, exported)
-	}
-	others := slices.Collect(maps.Values(all))
-	scriptErrs := map[string][]*script.Error{}
-	for id, s := range exported {
-		found, err := scriptcheck.NewInProcess().Check(ctx, s, others)
-		if err != nil {
-			return nil, err
-		}
-		scriptErrs[id] = found
-	}
-	return scriptErrs, nil
-}
-
-// validateReferences checks the scripts and email templates that the nodes of journey j refer to.
+// ValidateReferences checks the scripts and email templates that the nodes of journey j refer to.
 // It warns about each node whose script has errors in scriptErrs. If the target realm's resources
 // are known (not nil), it also warns about scripts and templates that are neither imported with j
 // nor in the realm.
-func validateReferences(j tree.Journey, scriptErrs map[string][]*script.Error, resources *realmResources) (report tree.Report) {
-	names := nodeDisplayNames(j)
+func ValidateReferences(j tree.Journey, scriptErrs map[string][]*script.Error, resources *Resources) (report tree.Report) {
+	names := journeyhistory.NodeNames(j)
 	problem := func(id tree.NodeID, kind tree.Kind, format string, args ...any) {
 		report = append(report, tree.Problem{
 			Severity: tree.Warning, Kind: kind, Tree: j.Tree.Name, Node: id, DisplayName: names[id], Text: fmt.Sprintf(format, args...),
@@ -116,7 +90,7 @@ func validateReferences(j tree.Journey, scriptErrs map[string][]*script.Error, r
 			problem(id, kindInvalidScript, "its script %q cannot run as written: %s", s.Name, strings.Join(formatScriptErrors(s, scriptErrs[name]), "; "))
 		case exists, stock, resources == nil, tree.IsDesignerType(name): // a missing Node Designer type is already reported as an error
 		default:
-			if _, exists := resources.scripts[name]; !exists {
+			if _, exists := resources.Scripts[name]; !exists {
 				problem(id, kindMissingDocument, "logins fail at this node, because its script %s is neither in the file nor in the realm: import the script", name)
 			}
 		}
@@ -129,20 +103,6 @@ func validateReferences(j tree.Journey, scriptErrs map[string][]*script.Error, r
 		}
 	}
 	return report
-}
-
-// nodeDisplayNames returns the display names of a journey's nodes by node ID, including the nodes
-// inside page nodes.
-func nodeDisplayNames(j tree.Journey) map[tree.NodeID]string {
-	names := map[tree.NodeID]string{}
-	for id, vertex := range j.Tree.Nodes {
-		names[id] = vertex.DisplayName
-		children, _ := tree.Children(j.Nodes[id]) // journey validation already reports a malformed page node
-		for _, child := range children {
-			names[child.ID] = child.DisplayName
-		}
-	}
-	return names
 }
 
 // formatScriptErrors returns a message for each error of script s. An error in a library that s

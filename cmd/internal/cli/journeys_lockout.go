@@ -1,0 +1,47 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"sojourn/cmd/internal/cli/command"
+	"sojourn/http/changelog"
+	"sojourn/http/client"
+	"sojourn/http/manage/journeys"
+	"sojourn/internal/shellword"
+)
+
+const keepAccessUsage = "refuse a change that would lock administrators out (requires 0.4.0)"
+
+// warnAboutLockout prints why administrators may be unable to sign in after a change of the named journey,
+// and the command that undoes the change.
+func warnAboutLockout(env command.Env, realmPath, name string, lockout changelog.Lockout) {
+	if len(lockout.Problems) == 0 {
+		return
+	}
+	verb := "may lock"
+	if lockout.Certain {
+		verb = "locks"
+	}
+	fmt.Fprintf(env.Stderr, "warning: this change %s administrators out: %s\n", verb, command.Printable(strings.Join(lockout.Problems, "; ")))
+	subcommand, operands, flags := journeys.UndoArguments(name, lockout)
+	arguments := shellword.Join(slices.Concat(operands, flags, []string{"--realm", realmPath})...)
+	fmt.Fprintf(env.Stderr, "to undo it with the cluster secret, run: sojourn %s %s\n", subcommand, command.Printable(arguments))
+}
+
+// checkDeletion returns how deleting a journey affects administrators. With keepAccess, a lockout is an error.
+func checkDeletion(ctx context.Context, c *client.Client, realmPath, name string, keepAccess bool) (changelog.Lockout, error) {
+	lockout, err := c.PreviewJourneyDeletion(ctx, realmPath, name)
+	switch {
+	case !keepAccess: // the result is only advice, and earlier releases have none
+		return lockout, nil
+	case client.IsStatus(err, http.StatusNotFound):
+		return lockout, explainHistoryError("delete", name, realmPath, err)
+	case lockout.Certain:
+		return lockout, fmt.Errorf("journey %q was not deleted, because that would lock administrators out: %s; to delete it anyway, omit --keep-access", name, lockout.Problems[0])
+	}
+	return lockout, err
+}

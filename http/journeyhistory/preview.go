@@ -1,0 +1,86 @@
+package journeyhistory
+
+import (
+	"bytes"
+	"maps"
+	"slices"
+
+	"sojourn/actors/tree"
+	"sojourn/http/changelog"
+	"sojourn/internal/realm"
+)
+
+// Difference returns the parts of the named journey that writes would change, without secrets.
+func (h *History) Difference(name string, writes []realm.DocumentWrite) []changelog.Object {
+	after, _ := h.current.with(h.realm, writes)
+	oldJourney, _ := h.Journey(name)
+	newJourney, _ := after.readJourney(name)
+	return h.compareJourneys(oldJourney, newJourney)
+}
+
+// UnusedNodes returns the sorted IDs of the named journey's nodes that no journey uses after writes.
+func (h *History) UnusedNodes(name string, writes []realm.DocumentWrite) []tree.NodeID {
+	after, _ := h.current.with(h.realm, writes)
+	oldJourney, _ := h.Journey(name)
+	unused := oldJourney.Nodes
+	removeUsed := func(user string) {
+		j, _ := after.readJourney(user)
+		for id := range j.Nodes {
+			delete(unused, id)
+		}
+	}
+	removeUsed(name)
+	var candidates []partKey
+	for id := range unused {
+		candidates = append(candidates, partKey{realm.KindNode, string(id)})
+	}
+	for _, other := range after.findJourneysUsing(candidates) {
+		removeUsed(other)
+	}
+	return slices.Sorted(maps.Keys(unused))
+}
+
+// Effect returns the named journeys with their inner journeys, before and after writes. changed names those
+// of them on which logins may run differently, because a tree, node, secret or script differs.
+func (h *History) Effect(names []string, writes []realm.DocumentWrite) (before, after *tree.Set, changed []string) {
+	written, _ := h.current.with(h.realm, writes)
+	before, after = (&tree.Set{Realm: h.realm}).WithExport(tree.Export{}), (&tree.Set{Realm: h.realm}).WithExport(tree.Export{})
+	for _, name := range names {
+		oldScripts, newScripts := h.current.addWithInner(before, name), written.addWithInner(after, name)
+		if before.Version(name) != after.Version(name) || !maps.EqualFunc(oldScripts, newScripts, bytes.Equal) {
+			changed = append(changed, name)
+		}
+	}
+	return before, after, changed
+}
+
+// addWithInner adds a journey and its inner journeys to set, and returns their encoded scripts by ID.
+func (d definitions) addWithInner(set *tree.Set, name string) (scripts map[string][]byte) {
+	scripts = map[string][]byte{}
+	for names, i := []string{name}, 0; i < len(names); i++ {
+		j, revision := d.readJourney(names[i])
+		if revision == "" {
+			continue
+		}
+		set.Trees[names[i]] = j.Tree
+		for id, config := range j.Nodes {
+			set.Nodes[id] = config
+			if inner := tree.InnerTreeName(config); inner != "" && !slices.Contains(names, inner) {
+				names = append(names, inner)
+			}
+		}
+		for id, s := range j.Scripts {
+			scripts[id] = encodeScript(s)
+		}
+	}
+	return scripts
+}
+
+// CurrentVersion returns the number of the version that new logins use, or zero if there is no such journey.
+func (h *History) CurrentVersion(name string) (int, error) {
+	versions, exists, err := h.listVersions(name)
+	if !exists {
+		return 0, err
+	}
+	return lastOf(versions).Number, err
+}

@@ -1,0 +1,97 @@
+package journeys
+
+import (
+	"maps"
+	"slices"
+
+	"sojourn/actors/analysis"
+	"sojourn/actors/nodes"
+	"sojourn/actors/tree"
+)
+
+// Finding is a path to success that verifies too few credentials.
+type Finding struct {
+	analysis.Finding
+
+	// Journey is the journey in which the path starts. Cause is the imported journey that is Journey, that
+	// it calls, or with which it shares a changed part.
+	Journey, Cause string
+	// Existed is true if the earlier version had the same finding, on the same path with the same scripts.
+	Existed bool
+}
+
+// AnalyzeCredentials analyzes the journeys in export as they would run after being imported over earlier,
+// and the other journeys that this changes. changedScripts holds the IDs of the scripts that it changes.
+func AnalyzeCredentials(earlier *tree.Set, export tree.Export, changedScripts []string) (findings []Finding) {
+	c := change{earlier, earlier.WithExport(export), changedScripts}
+	imported := map[string]bool{}
+	for _, j := range export.Journeys {
+		imported[j.Tree.Name] = true
+		findings = append(findings, c.analyze(j.Tree.Name, j.Tree.Name)...)
+	}
+	for _, name := range slices.Sorted(maps.Keys(earlier.Trees)) {
+		if cause := c.findCause(name, export); !imported[name] && cause != "" {
+			findings = append(findings, c.analyze(name, cause)...)
+		}
+	}
+	return findings
+}
+
+// change holds a realm's journeys before and after an import.
+type change struct {
+	before, after  *tree.Set
+	changedScripts []string
+}
+
+// findCause returns the journey in export that changes the named journey, or "" if that does not change.
+func (c change) findCause(name string, export tree.Export) string {
+	used, _ := c.after.Dependencies(name)
+	if used.Version == c.before.Version(name) && !slices.ContainsFunc(used.Nodes, c.runsChangedScript) {
+		return ""
+	}
+	for _, usesJourney := range []func(tree.Journey) bool{
+		func(j tree.Journey) bool { return slices.Contains(used.Trees, j.Tree.Name) },
+		func(j tree.Journey) bool {
+			return slices.ContainsFunc(used.Nodes, func(id tree.NodeID) bool {
+				_, sharesNode := j.Nodes[id]
+				_, sharesScript := j.Scripts[c.after.Nodes[id].ScriptKey()]
+				return sharesNode || sharesScript
+			})
+		},
+	} {
+		if i := slices.IndexFunc(export.Journeys, usesJourney); i >= 0 {
+			return export.Journeys[i].Tree.Name
+		}
+	}
+	return ""
+}
+
+// runsChangedScript reports whether a node, or a node on its page, runs another script than before.
+func (c change) runsChangedScript(id tree.NodeID) bool {
+	isChanged := func(id tree.NodeID) bool {
+		key := c.after.Nodes[id].ScriptKey()
+		return key != c.before.Nodes[id].ScriptKey() || slices.Contains(c.changedScripts, key)
+	}
+	children, _ := tree.Children(c.after.Nodes[id]) // validation reports a malformed page
+	return isChanged(id) || slices.ContainsFunc(children, func(child tree.Child) bool { return isChanged(child.ID) })
+}
+
+func (c change) analyze(name, cause string) (findings []Finding) {
+	current := analysis.Analyze(c.after, c.before, name, nodes.Builtin())
+	if len(current) == 0 {
+		return nil
+	}
+	earlier := analysis.Analyze(c.before, c.before, name, nodes.Builtin())
+	for _, f := range current {
+		existed := slices.ContainsFunc(earlier, func(old analysis.Finding) bool { return isSameFinding(old, f) }) &&
+			!slices.ContainsFunc(f.Path, func(s analysis.Step) bool { return c.runsChangedScript(s.Node) })
+		findings = append(findings, Finding{f, name, cause, existed})
+	}
+	return findings
+}
+
+// isSameFinding compares two findings, and ignores the names of nodes.
+func isSameFinding(a, b analysis.Finding) bool {
+	return a.Kind == b.Kind && a.Unknown == b.Unknown && a.Verified == b.Verified &&
+		slices.EqualFunc(a.Path, b.Path, func(a, b analysis.Step) bool { return a.Node == b.Node && a.Outcome == b.Outcome })
+}

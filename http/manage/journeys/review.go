@@ -1,0 +1,109 @@
+package journeys
+
+import (
+	"context"
+	"maps"
+	"net/http"
+	"slices"
+
+	"sojourn/actors/catalog"
+	"sojourn/actors/nodes"
+	"sojourn/actors/script"
+	"sojourn/actors/tree"
+	"sojourn/http/changelog"
+	"sojourn/http/client"
+	"sojourn/internal/realm"
+)
+
+// Review holds what an administrator must know before an edited journey is published.
+type Review struct {
+	// Preview is zero if the journey has errors that the server cannot even preview.
+	changelog.Preview
+
+	// Problems holds the journey's errors and warnings, and a warning for each caller if it is disabled.
+	Problems tree.Report
+	Findings []Finding
+
+	journey tree.Journey // without the scripts that the realm already has
+}
+
+// ReviewJourney returns the effects of publishing j, whose stored secrets may be null. It stores nothing.
+func ReviewJourney(ctx context.Context, c *client.Client, realmPath string, j tree.Journey) (*Review, error) {
+	stored, err := FetchSet(ctx, c, realmPath)
+	if err != nil {
+		return nil, err
+	}
+	resources, err := FetchResources(ctx, c, realmPath)
+	if err != nil {
+		return nil, err
+	}
+	export := tree.Export{Journeys: []tree.Journey{withStoredSecrets(j, stored)}}
+	r := &Review{journey: withoutKnownScripts(j, resources)}
+	r.Problems = slices.Concat(tree.ValidateImport(stored, export, nodes.Builtin())[0].Report, ValidateReferences(j, nil, resources), validateCallers(stored, export))
+	body, err := encodeJourney(r.journey)
+	if err == nil {
+		r.Preview, err = c.PreviewJourney(ctx, realmPath, j.Tree.Name, body, client.JourneyOptions{Force: true, Prune: true})
+	}
+	if err != nil && (!client.IsStatus(err, http.StatusBadRequest) || r.Problems.Err() == nil) {
+		return nil, err
+	}
+	var changedScripts []string
+	for _, o := range r.Objects {
+		if _, isWritten := r.journey.Scripts[o.ID]; isWritten && o.Kind == string(realm.KindScript) {
+			changedScripts = append(changedScripts, o.ID)
+		}
+	}
+	r.Findings = AnalyzeCredentials(stored, export, changedScripts)
+	return r, nil
+}
+
+// Publish stores the reviewed journey, and deletes the nodes that it leaves unused. base is the revision that
+// the stored journey must have, or empty if it must not exist. The server refuses a change that would lock
+// administrators out.
+func (r *Review) Publish(ctx context.Context, c *client.Client, realmPath, base, note string) (changelog.Publication, error) {
+	return StoreWith(ctx, c, realmPath, r.journey, client.JourneyOptions{Note: note, IfMatch: base, MustNotExist: base == "", Prune: true, KeepAccess: true})
+}
+
+// withStoredSecrets returns j as the server would store it.
+func withStoredSecrets(j tree.Journey, stored *tree.Set) tree.Journey {
+	types := nodes.Builtin()
+	j.Nodes = maps.Clone(j.Nodes)
+	for id, config := range j.Nodes {
+		j.Nodes[id], _ = types.KeepSecrets(config, stored.Nodes[id])
+	}
+	return j
+}
+
+// withoutKnownScripts returns j without its unchanged copies of stored and built-in scripts.
+func withoutKnownScripts(j tree.Journey, resources *Resources) tree.Journey {
+	if resources == nil {
+		return j
+	}
+	j.Scripts = maps.Clone(j.Scripts)
+	maps.DeleteFunc(j.Scripts, func(id string, s tree.Script) bool {
+		if stored, exists := resources.Scripts[id]; exists {
+			return catalog.ScriptDefinition(stored) == catalog.ScriptDefinition(s)
+		}
+		builtIn, exists := script.Builtin(id)
+		return exists && builtIn.Text == s.Text
+	})
+	return j
+}
+
+// validateCallers warns about the journeys that call the one journey of export, if that is disabled.
+func validateCallers(stored *tree.Set, export tree.Export) (report tree.Report) {
+	inner := export.Journeys[0].Tree
+	if inner.Enabled {
+		return nil
+	}
+	merged, types := stored.WithExport(export), nodes.Builtin()
+	for _, name := range slices.Sorted(maps.Keys(stored.Trees)) {
+		for _, p := range tree.Validate(merged, name, types) {
+			if p.Kind == tree.KindDisabledInner && tree.InnerTreeName(merged.Nodes[p.Node]) == inner.Name {
+				p.Severity = tree.Warning
+				report = append(report, p)
+			}
+		}
+	}
+	return report
+}
