@@ -25,6 +25,8 @@ type Diagram struct {
 	// Nodes is in reading order: depth first from the entry node, and then the nodes that no login
 	// can reach.
 	Nodes []*Node
+	// IsEditable adds a circle of the class "handle" to each port, from which a script can drag a connection.
+	IsEditable bool
 
 	byID map[tree.NodeID]*Node
 }
@@ -81,6 +83,8 @@ const (
 	// OnPath marks what one login has passed. If Diagram.Start has this mark, all edges without it
 	// are faded.
 	OnPath Mark = "on-path"
+	// Changed marks what a draft has added or changed.
+	Changed Mark = "changed"
 )
 
 // New returns the diagram of the journey t, whose node configurations are in set. It accepts invalid

@@ -12,6 +12,7 @@ import (
 
 	"sojourn/actors/diagram/layout"
 	"sojourn/actors/node"
+	"sojourn/actors/tree"
 )
 
 var (
@@ -128,6 +129,7 @@ func (c *canvas) drawStart(corner layout.Point) {
 	c.printf(`<g class="start" transform="translate(%d %d)"><circle cx="%d" cy="%[3]d" r="%[3]d"/>`, corner.X, corner.Y, radius)
 	c.printf(`<text class="type" x="%d" y="-9">Start</text>`, radius)
 	c.drawPortTag(&c.diagram.Start, "start", layout.Point{X: startSize, Y: radius})
+	c.drawHandle("", &c.diagram.Start, layout.Point{X: radius, Y: radius})
 	c.printf("</g>\n")
 }
 
@@ -183,12 +185,20 @@ func (c *canvas) drawNode(n *Node, corner layout.Point) {
 	for i, port := range n.Ports {
 		c.printf(`<circle class="%s" cx="%d" cy="%d" r="4.5"/>`, joinClasses("port", port.Marks), nodeWidth, n.portY(i))
 		c.drawPortTag(port, fmt.Sprintf("%s-%d", n.ID, i), layout.Point{X: nodeWidth, Y: n.portY(i)})
+		c.drawHandle(n.ID, port, layout.Point{X: nodeWidth, Y: n.portY(i)})
 	}
 	if n.Caption != "" {
 		caption := tag{"broken", n.Caption}
 		c.drawTag(caption, nil, layout.Point{X: (nodeWidth - caption.width()) / 2, Y: n.height() + chipSpacing})
 	}
 	c.printf("</g>\n")
+}
+
+// drawHandle writes the handle of a port if the diagram is editable. from is empty for the start.
+func (c *canvas) drawHandle(from tree.NodeID, p *Port, at layout.Point) {
+	if c.diagram.IsEditable {
+		c.printf(`<circle class="handle" cx="%d" cy="%d" r="%d" data-from="%s" data-outcome="%s"/>`, at.X, at.Y, rowHeight/2, escape(string(from)), escape(string(p.Outcome)))
+	}
 }
 
 // drawLink groups what drawContent writes under a title. If url is set, the group is a link with the

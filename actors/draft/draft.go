@@ -65,6 +65,32 @@ func (d *Draft) HasChanges() bool {
 	return slices.ContainsFunc(d.published.listDifferences(d.current), func(k key) bool { return k != yamlKey })
 }
 
+// ChangedNodes returns the nodes that the draft has added or renamed, or whose configuration or script it has
+// changed. A change to a node on a page also counts for the page.
+func (d *Draft) ChangedNodes() map[tree.NodeID]bool {
+	isChanged := func(k key) bool { return !isSamePart(d.published[k], d.current[k]) }
+	isReconfigured := func(id tree.NodeID) bool {
+		config, _ := d.current[newKey(nodeKind, id)].(tree.Config)
+		return isChanged(newKey(nodeKind, id)) || isChanged(newKey(scriptKind, config.ScriptKey()))
+	}
+	changed := map[tree.NodeID]bool{}
+	for k, part := range d.current {
+		vertex, isVertex := part.(tree.Vertex)
+		if !isVertex {
+			continue
+		}
+		_, id := k.split()
+		old, existed := d.published[k].(tree.Vertex)
+		config, _ := d.current[newKey(nodeKind, id)].(tree.Config)
+		children, _ := tree.Children(config) // a malformed page has no nodes
+		if !existed || old.DisplayName != vertex.DisplayName || isReconfigured(tree.NodeID(id)) ||
+			slices.ContainsFunc(children, func(child tree.Child) bool { return isReconfigured(child.ID) }) {
+			changed[tree.NodeID(id)] = true
+		}
+	}
+	return changed
+}
+
 // Commit replaces the journey with j, as one step that the label names. It adds no step if nothing changes.
 func (d *Draft) Commit(label string, j tree.Journey) error { return d.CommitYAML(label, j, d.YAML()) }
 

@@ -42,6 +42,16 @@ func (e Editor) MoveOnPage(id tree.NodeID, places int) error {
 	})
 }
 
+// FindOnPage returns the page that contains a node, and the page's entry for it. Both are zero if the node is on
+// no page.
+func (e Editor) FindOnPage(id tree.NodeID) (page tree.NodeID, child tree.Child) {
+	page, children, i := e.findPage(id)
+	if i < 0 {
+		return "", tree.Child{}
+	}
+	return page, children[i]
+}
+
 // findPage returns the page that contains a node, the page's nodes and the node's index among them. The index
 // is -1 if the node is on no page.
 func (e Editor) findPage(id tree.NodeID) (page tree.NodeID, children []tree.Child, index int) {

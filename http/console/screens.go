@@ -19,7 +19,7 @@ import (
 	manage "sojourn/http/manage/journeys"
 )
 
-// New returns the console's handler. random is the source of temporary passwords, and must be safe
+// New returns the console's handler. random is the source of temporary passwords and IDs, and must be safe
 // for concurrent use.
 func New(cfg ui.Config, random io.Reader, loadJourneys manage.LoadBuiltIn) (*ui.Handler, error) {
 	return ui.NewHandler(cfg, Screens(random, loadJourneys)...)
@@ -32,7 +32,7 @@ func Screens(random io.Reader, loadJourneys manage.LoadBuiltIn) []ui.Screen {
 		users.Screen(random),
 		groups.Screen(),
 		applications.Screen(),
-		journeys.Screen(),
+		journeys.Screen(random),
 		providers.Screen(loadJourneys),
 		branding.Screen(),
 		settings.Screen(loadJourneys),

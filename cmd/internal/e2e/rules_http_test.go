@@ -47,7 +47,7 @@ func httpRules() importRules {
 
 			"http/console/journeys": {
 				"http/console/logins", "http/console/ui", "http/manage/clients", "http/manage/journeys", "http/changelog", "http/client", "http/logbook",
-				"actors/diagram", "actors/node", "actors/nodes", "actors/tree", "internal/amjson", "internal/realm",
+				"actors/diagram", "actors/draft", "actors/shortform", "actors/node", "actors/nodes", "actors/tree", "internal/amjson", "internal/realm",
 			},
 
 			"http/oauth2/dynamic": {"http/outbound", "http/wire", "internal/ratelimit", "internal/realm"},

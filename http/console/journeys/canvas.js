@@ -1,6 +1,5 @@
 
-// The diagram is an ordinary scrolling element with links. This script adds zooming and dragging, and loads the side
-// panel without leaving the page.
+// The diagram is an ordinary scrolling element with links. This script adds zooming, dragging and a search for nodes.
 const canvas = $('.canvas')
 const zoomStep = 1.25, minZoom = 0.05, maxZoom = 2
 const minReadableZoom = 0.7
@@ -47,7 +46,7 @@ function enableDragging () {
   let last = null
   canvas.addEventListener('dragstart', (event) => event.preventDefault())
   canvas.addEventListener('pointerdown', (event) => {
-    last = event.pointerType === 'mouse' && event.button === 0 ? event : null
+    last = event.pointerType === 'mouse' && event.button === 0 && !event.target.matches('.handle') ? event : null
   })
   canvas.addEventListener('pointermove', (event) => {
     if (!last || event.buttons !== 1) return
@@ -63,22 +62,27 @@ function enableDragging () {
   canvas.classList.add('movable')
 }
 
-// selectNode follows a link that changes the selection, but replaces only the side panel. If that fails, for example
-// because the session has expired, the browser opens the link.
-let latestSelection
-async function selectNode (link, movesFocus) {
-  const url = latestSelection = link.getAttribute('href')
-  const html = await fetch(url).then((response) => response.text()).catch(() => '')
-  if (url !== latestSelection) return
-  const panel = new DOMParser().parseFromString(html, 'text/html').querySelector('.panel')
-  const [address] = url.split('#')
-  if (!panel) return location.assign(address)
-  const previous = $('.node.selected'), selected = link.closest('.node')
-  previous?.classList.remove('selected')
-  selected?.classList.add('selected')
-  $('.panel').replaceWith(panel)
-  history.replaceState(null, '', address)
-  if (movesFocus) (selected ? panel : previous?.querySelector('a'))?.focus()
+// isShortcut reports whether a key was pressed by itself, and not in a form field.
+const isShortcut = (event) => !event.ctrlKey && !event.metaKey && !event.altKey && !event.target.matches('input, select, textarea')
+
+// enableNodeSearch suggests the names of the nodes in a search field, and selects the node that is entered.
+function enableNodeSearch (field) {
+  const listLinks = () => [...canvas.querySelectorAll('a[id^=node-]')]
+  const nameOf = (link) => link.querySelector('title').textContent
+  field.hidden = false
+  field.addEventListener('focus', () => $('#node-names').replaceChildren(...listLinks().map((link) => new Option(nameOf(link)))))
+  field.addEventListener('change', () => {
+    const text = field.value.trim().toLowerCase(), links = listLinks()
+    const found = links.find((link) => nameOf(link).toLowerCase() === text) ?? links.find((link) => nameOf(link).toLowerCase().includes(text))
+    if (!text || !found) return
+    field.value = ''
+    found.dispatchEvent(new MouseEvent('click', { bubbles: true, cancelable: true }))
+  })
+  addEventListener('keydown', (event) => {
+    if (event.key !== '/' || !isShortcut(event) || !event.target.closest('.workspace')) return
+    event.preventDefault()
+    field.focus()
+  })
 }
 
 if (canvas) {
@@ -90,16 +94,9 @@ if (canvas) {
     event.preventDefault()
     zoomTo(currentZoom(canvas.firstElementChild) * 2 ** (-event.deltaY / 300), event)
   }, { passive: false })
-  $('.workspace').addEventListener('keydown', (event) => {
-    if (event.ctrlKey || event.metaKey || event.altKey) return
-    if (event.key === 'Escape') $('[data-deselect]')?.click()
-    if (event.target.closest('.stage') && zoomByKey(event.key)) event.preventDefault()
+  $('.stage').addEventListener('keydown', (event) => {
+    if (isShortcut(event) && zoomByKey(event.key)) event.preventDefault()
   })
-  $('.workspace').addEventListener('click', (event) => {
-    const button = event.target.closest('.zoom button'), link = event.target.closest('a[id^=node-], [data-deselect]')
-    if (button) zoomByKey(button.dataset.key)
-    if (!link || event.ctrlKey || event.metaKey || event.shiftKey) return
-    event.preventDefault()
-    selectNode(link, event.detail === 0) // a click by keyboard has no click count
-  })
+  $('.zoom').addEventListener('click', ({ target }) => zoomByKey(target.dataset.key))
+  if ($('#node-search')) enableNodeSearch($('#node-search'))
 }

@@ -40,23 +40,18 @@ type attribute struct {
 }
 
 // describeNode returns the side panel's content for n.
-func describeNode(n *diagram.Node, set *tree.Set, types *node.Registry) *nodeDetails {
-	details := &nodeDetails{Node: n, Config: describeConfiguration(n.Label, set, types)}
+func describeNode(n *diagram.Node, j tree.Journey, types *node.Registry) *nodeDetails {
+	details := &nodeDetails{Node: n, Config: describeConfiguration(n.Label, j, types)}
 	for _, child := range n.Children {
-		details.OnPage = append(details.OnPage, describeConfiguration(child, set, types))
+		details.OnPage = append(details.OnPage, describeConfiguration(child, j, types))
 	}
 	return details
 }
 
-// contains reports whether id identifies the node, or a node on its page.
-func (d *nodeDetails) contains(id tree.NodeID) bool {
-	return id == d.ID || slices.ContainsFunc(d.Children, func(child diagram.Label) bool { return child.ID == id })
-}
-
 // describeConfiguration returns the attributes of a node, without the values of secrets.
-func describeConfiguration(label diagram.Label, set *tree.Set, types *node.Registry) configuration {
+func describeConfiguration(label diagram.Label, j tree.Journey, types *node.Registry) configuration {
 	c := configuration{Label: label}
-	values := maps.Clone(set.Nodes[label.ID].Attributes)
+	values := maps.Clone(j.Nodes[label.ID].Attributes)
 	var properties []node.Property
 	if label.Type != nil {
 		properties, _ = types.Schema(label.Type.Name)
@@ -67,7 +62,11 @@ func describeConfiguration(label diagram.Label, set *tree.Set, types *node.Regis
 		if label.Type.Name == tree.PageType && p.Name == "nodes" { // shown as nodeDetails.OnPage
 			continue
 		}
-		if a, isDefault := describeAttribute(p, raw, label.Type.Help.Attributes[p.Name]); isDefault {
+		a, isDefault := describeAttribute(p, raw, label.Type.Help.Attributes[p.Name])
+		if script, exists := j.Scripts[readScriptID(j.Nodes[label.ID])]; exists && p.Name == scriptAttribute {
+			a.Lines, a.Help = []string{script.Name}, ""
+		}
+		if isDefault {
 			c.Defaults = append(c.Defaults, a)
 		} else {
 			c.Changed = append(c.Changed, a)
@@ -81,6 +80,9 @@ func describeConfiguration(label diagram.Label, set *tree.Set, types *node.Regis
 // default.
 func describeAttribute(p node.Property, raw json.RawMessage, help string) (a attribute, isDefault bool) {
 	defaultJSON, _ := json.Marshal(p.TemplateValue) // cannot fail: it is a scalar, or a list or map of strings
+	if p.Secret && string(raw) == "null" {          // the API has omitted it
+		return attribute{Title: p.Title, Help: help, IsSecret: true}, false
+	}
 	if amjson.IsAbsent(raw) {
 		raw = defaultJSON
 	}

@@ -1,6 +1,7 @@
 package journeys_test
 
 import (
+	"crypto/rand"
 	"fmt"
 	"html"
 	"net/http"
@@ -64,7 +65,7 @@ func (s server) storeJourney(name string, enabled bool, nodes ...node) {
 
 // newServer returns a server whose journey Login calls the journey Factor, which calls Login again.
 func newServer(t testing.TB) (server, *consoletest.Browser) {
-	s := server{consoletest.New(t, consoletest.Config{Screens: []ui.Screen{journeys.Screen(), logins.Screen()}})}
+	s := server{consoletest.New(t, consoletest.Config{Screens: []ui.Screen{journeys.Screen(rand.Reader), logins.Screen()}})}
 	s.storeJourney("Login", true,
 		node{"Ask", "UsernameCollectorNode", "", map[string]string{"outcome": "Check"}},
 		node{"Check", "DataStoreDecisionNode", "", map[string]string{"true": "Second factor", "false": "Again"}},
@@ -182,14 +183,18 @@ func TestLoginPath(t *testing.T) {
 	}
 }
 
-func BenchmarkPages(b *testing.B) {
-	s, chief := newServer(b)
-	var chain []node
-	for i := range 150 {
+// newChain returns a sequence of decisions, each of which can lead back to an earlier one.
+func newChain(length int) (chain []node) {
+	for i := range length {
 		next := map[string]string{"true": fmt.Sprint(i + 1), "false": fmt.Sprint(i / 5 * 5)}
 		chain = append(chain, node{fmt.Sprint(i), "DataStoreDecisionNode", "", next})
 	}
-	s.storeJourney("Large", true, chain...)
+	return chain
+}
+
+func BenchmarkPages(b *testing.B) {
+	s, chief := newServer(b)
+	s.storeJourney("Large", true, newChain(150)...)
 	for name, path := range map[string]string{"list": "/journeys", "150 nodes": "/journeys/view?name=Large"} {
 		b.Run(name, func(b *testing.B) {
 			for b.Loop() {

@@ -1,9 +1,19 @@
-// Package journeys shows a realm's journeys in the console: their list, and each journey as a diagram
-// or as a list of nodes, and its history.
+// Package journeys is the console's journey editor. It shows each journey with its counts and history, and
+// lets administrators change a draft of it, try the draft and publish it.
+//
+// An edit is a form that is sent to the diagram's URL:
+//
+//	editDraft     loads the stored draft (draft.go), and checks that the form was made from it
+//	edit.apply    changes the journey with a draft.Editor, and commits it as one step
+//	saveDraft     stores the draft under If-Match
+//	showEditor    draws the result after a redirect, with a side panel for the selected node
+//
+// Every page works without a script. canvas.js and editor.js send the same requests without leaving the page.
 package journeys
 
 import (
 	"embed"
+	"io"
 	"io/fs"
 
 	"sojourn/actors/diagram"
@@ -21,6 +31,8 @@ var files embed.FS
 const (
 	listPath     = "/journeys"
 	diagramPath  = "/journeys/view"
+	scriptPath   = "/journeys/script"
+	discardPath  = "/journeys/discard"
 	outlinePath  = "/journeys/nodes"
 	loginsPath   = "/journeys/logins"
 	historyPath  = "/journeys/history"
@@ -28,16 +40,21 @@ const (
 )
 
 // screen holds what all requests share.
-type screen struct{ types *node.Registry }
+type screen struct {
+	types  *node.Registry
+	random io.Reader
+}
 
-// Screen returns the Journeys tab.
-func Screen() ui.Screen {
-	s := screen{types: nodes.Builtin()}
+// Screen returns the Journeys tab. random is the source of IDs, and must be safe for concurrent use.
+func Screen(random io.Reader) ui.Screen {
+	s := screen{types: nodes.Builtin(), random: random}
 	return ui.Screen{
 		Tab: "Journeys", Files: []fs.FS{files, diagram.Styles(), logins.Files()},
 		Routes: []ui.Route{
 			{Path: listPath, Get: showList, Role: realm.Administrator},
-			{Path: diagramPath, Get: s.showDiagram, Role: realm.Administrator},
+			{Path: diagramPath, Get: s.showDiagram, Post: s.editDraft, Role: realm.Administrator},
+			{Path: scriptPath, Get: s.editScript, Post: s.editScript, Role: realm.Administrator, MaxBodyBytes: 3 * realm.MaxDocumentBytes},
+			{Path: discardPath, Get: s.discardDraft, Post: s.discardDraft, Role: realm.Administrator},
 			{Path: outlinePath, Get: s.showOutline, Role: realm.Administrator},
 			{Path: loginsPath, Get: s.showEdgeLogins, Role: realm.Administrator, ShowsUsers: true},
 			{Path: historyPath, Get: s.showHistory, Role: realm.Administrator},

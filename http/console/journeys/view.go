@@ -2,11 +2,13 @@ package journeys
 
 import (
 	"html/template"
+	"net/http"
 	"slices"
 	"strings"
 
 	"sojourn/actors/diagram"
 	"sojourn/actors/tree"
+	"sojourn/http/client"
 	"sojourn/http/console/ui"
 	"sojourn/http/manage/journeys"
 )
@@ -17,6 +19,7 @@ const trailSeparator = "/"
 
 // view is the data of the pages that show one journey. Their parameters are:
 //   - name: the journey
+//   - draft: if set, the journey's draft is shown instead of its published version
 //   - via: the journeys through which the viewer has reached it, outermost first
 //   - node: the ID of the selected node
 //   - login: the ID of the login whose path is shown
@@ -24,7 +27,9 @@ const trailSeparator = "/"
 type view struct {
 	*summary
 
-	Diagram *diagram.Diagram
+	// Draft is nil if the published version is shown. PendingDraft is then its draft, if that has changes.
+	Draft, PendingDraft *openDraft
+	Diagram             *diagram.Diagram
 	// Trail links to the journeys in the parameter "via".
 	Trail []ui.Link
 	Tabs  []ui.Link
@@ -36,11 +41,14 @@ type view struct {
 	Traffic *traffic
 
 	request *ui.Request
-	set     *tree.Set
-	via     []string
+	// journey is the journey that is shown, with its scripts but without stored secrets.
+	journey tree.Journey
+	// set holds the realm's journeys, with the draft in place of its published version.
+	set *tree.Set
+	via []string
 }
 
-// diagramView is the data of the page that shows a journey's diagram.
+// diagramView is the data of the page that shows the diagram of a published journey.
 type diagramView struct {
 	*view
 
@@ -53,6 +61,9 @@ type diagramView struct {
 
 // showDiagram shows a journey as a diagram with a side panel.
 func (s screen) showDiagram(r *ui.Request) error {
+	if r.Query("draft") != "" {
+		return s.showEditor(r, nil)
+	}
 	v, err := s.loadView(r, diagramPath)
 	if err != nil {
 		return err
@@ -60,8 +71,8 @@ func (s screen) showDiagram(r *ui.Request) error {
 	page := diagramView{view: v, Problems: tree.Validate(v.set, v.Name, s.types), Command: r.Command("journeys", "draw", v.Name)}
 	if n := v.Diagram.Node(tree.NodeID(r.Query("node"))); n != nil {
 		n.Marks = append(n.Marks, diagram.Selected)
-		page.Selected = describeNode(n, v.set, s.types)
-		page.Problems = slices.DeleteFunc(page.Problems, func(p tree.Problem) bool { return !page.Selected.contains(p.Node) })
+		page.Selected = describeNode(n, v.journey, s.types)
+		page.Problems = slices.DeleteFunc(page.Problems, func(p tree.Problem) bool { return !containsNode(n, p.Node) })
 	}
 	page.SVG = template.HTML(v.Diagram.Element()) //nolint:gosec // package diagram escapes all text
 	return r.Render(ui.Page{Title: v.Name + " – Journeys", Template: "journey-diagram", Data: page, Width: ui.Full})
@@ -76,42 +87,133 @@ func (s screen) showOutline(r *ui.Request) error {
 	return r.Render(ui.Page{Title: v.Name + " – Journeys", Template: "journey-outline", Data: v, Width: ui.Full})
 }
 
-// loadView loads the requested journey for the page at path.
-func (s screen) loadView(r *ui.Request, path string) (*view, error) {
-	set, err := journeys.FetchSet(r.Context(), r.Client, r.RealmPath())
+// loadView loads the requested journey and the rest of its realm for the page at path.
+func (s screen) loadView(r *ui.Request, path string) (v *view, err error) {
+	v = &view{request: r}
+	if v.set, err = journeys.FetchSet(r.Context(), r.Client, r.RealmPath()); err != nil {
+		return nil, err
+	}
+	name := r.Query("name")
+	if r.Query("draft") != "" {
+		err = v.loadDraftJourney(name)
+	} else {
+		err = v.loadPublishedJourney(name)
+	}
 	if err != nil {
 		return nil, err
 	}
-	t, exists := set.Trees[r.Query("name")]
-	if !exists {
-		return nil, ui.NotFound("The journey does not exist", "It may have been deleted or renamed.")
-	}
-	all, err := loadOverview(r, set)
+	all, err := loadOverview(r, v.set)
 	if err != nil {
 		return nil, err
 	}
-	v := &view{summary: all.byName[t.Name], Diagram: diagram.New(t, set, s.types), UncheckedApplications: all.UncheckedApplications, request: r, set: set}
+	v.summary, v.UncheckedApplications = all.byName[name], all.UncheckedApplications
+	return v, s.addDiagram(v, path)
+}
+
+// loadEditor loads the draft of the requested journey, without a diagram. Unlike loadView, it reads nothing else,
+// so that the cost of an edit does not depend on the size of the realm.
+func (s screen) loadEditor(r *ui.Request) (*view, error) {
+	v := &view{request: r, set: &tree.Set{Realm: r.Realm}}
+	if err := v.loadDraftJourney(r.Query("name")); err != nil {
+		return nil, err
+	}
+	v.summary = &summary{Tree: v.journey.Tree}
+	return v, nil
+}
+
+func (v *view) loadPublishedJourney(name string) (err error) {
+	if v.set.Trees[name] == nil {
+		return errNoJourney()
+	}
+	if v.journey, _, err = fetchPublished(v.request, name); err != nil {
+		return err
+	}
+	if v.journey.Tree == nil {
+		return errNoJourney()
+	}
+	if v.PendingDraft, err = loadStoredDraft(v.request, name); v.PendingDraft != nil && !v.PendingDraft.HasChanges() {
+		v.PendingDraft = nil
+	}
+	return err
+}
+
+func (v *view) loadDraftJourney(name string) (err error) {
+	if v.Draft, err = loadDraft(v.request, name); err != nil {
+		return err
+	}
+	v.journey = v.Draft.Journey()
+	v.set = v.set.WithExport(tree.Export{Journeys: []tree.Journey{v.journey}})
+	return nil
+}
+
+// loadInnerTrees adds the trees that the journey calls to v.set.
+func (v *view) loadInnerTrees() error {
+	r, isChecked := v.request, map[string]bool{v.Name: true}
+	for _, config := range v.journey.Nodes {
+		name := tree.InnerTreeName(config)
+		if isChecked[name] || tree.CheckName(name) != nil {
+			continue
+		}
+		isChecked[name] = true
+		raw, err := r.Client.Tree(r.Context(), r.RealmPath(), name)
+		if client.IsStatus(err, http.StatusNotFound) || client.IsStatus(err, http.StatusBadRequest) {
+			continue
+		}
+		if err == nil {
+			v.set.Trees[name], err = tree.DecodeTree(name, raw)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// addDiagram sets the diagram and the navigation of the page at path.
+func (s screen) addDiagram(v *view, path string) (err error) {
+	r := v.request
+	v.Diagram = diagram.New(v.Tree, v.set, s.types)
 	if id := r.Query("login"); id != "" {
 		if v.Login, err = loadLoginPath(r, id, v.Diagram); err != nil {
-			return nil, err
+			return err
 		}
 	}
 	v.addNavigation(path)
 	v.linkNodes(path)
-	if v.Login == nil && (path == diagramPath || path == outlinePath) {
+	if v.Login == nil && v.IsPublished() && (path == diagramPath || path == outlinePath) {
 		s.loadTraffic(v)
 	}
-	return v, nil
+	if v.Draft != nil && path == diagramPath {
+		v.markChanges()
+	}
+	return nil
 }
 
-// journeyURL returns the URL of the page at path for a journey that is reached through via. The page
-// shows the same login and period as the current one.
+// IsPublished reports whether the journey has a published version.
+func (v *view) IsPublished() bool { return v.Draft == nil || v.Draft.Base != "" }
+
+// URL returns the URL of another page of the journey, which also shows the draft if this page does.
+func (v *view) URL(path string, params ...string) string {
+	if v.Draft != nil {
+		params = append(params, "draft", "1")
+	}
+	return v.journeyURL(path, v.Name, v.via, params...)
+}
+
+// journeyURL returns the URL of the page at path for a published journey that is reached through via. The
+// page shows the same login and period as the current one.
 func (v *view) journeyURL(path, name string, via []string, params ...string) string {
 	return v.request.URL(path, append(params, "name", name, "via", strings.Join(via, trailSeparator), "login", v.request.Query("login"), "period", v.request.Query("period"))...)
 }
 
 // DiagramURL returns the URL of the journey's diagram with no node selected.
-func (v *view) DiagramURL() string { return v.journeyURL(diagramPath, v.Name, v.via) }
+func (v *view) DiagramURL() string { return v.URL(diagramPath) }
+
+// PublishedURL returns the URL of the diagram of the journey's published version.
+func (v *view) PublishedURL() string { return v.journeyURL(diagramPath, v.Name, v.via) }
+
+// NodeURL returns the URL of the journey's diagram with a node selected.
+func (v *view) NodeURL(id tree.NodeID) string { return v.URL(diagramPath, "node", string(id)) }
 
 // addNavigation sets the breadcrumb and the tabs of the page at path.
 func (v *view) addNavigation(path string) {
@@ -124,10 +226,14 @@ func (v *view) addNavigation(path string) {
 			v.via = append(v.via, name)
 		}
 	}
-	v.Tabs = []ui.Link{
-		{Text: "Diagram", URL: v.DiagramURL(), Current: path == diagramPath},
-		{Text: "List", URL: v.journeyURL(outlinePath, v.Name, v.via), Current: path == outlinePath},
-		{Text: "History", URL: v.request.URL(historyPath, "name", v.Name), Current: path == historyPath},
+	addTab := func(text, tabPath string) {
+		v.Tabs = append(v.Tabs, ui.Link{Text: text, URL: v.URL(tabPath), Current: path == tabPath})
+	}
+	addTab("Diagram", diagramPath)
+	addTab("List", outlinePath)
+
+	if v.IsPublished() {
+		v.Tabs = append(v.Tabs, ui.Link{Text: "History", URL: v.request.URL(historyPath, "name", v.Name), Current: path == historyPath})
 	}
 }
 
@@ -136,7 +242,7 @@ func (v *view) linkNodes(path string) {
 	innerVia := append(slices.Clone(v.via), v.Name)
 	for _, n := range v.Diagram.Nodes {
 		// The fragment scrolls the node into view without a script.
-		n.URL = v.journeyURL(diagramPath, v.Name, v.via, "node", string(n.ID)) + "#node-" + string(n.ID)
+		n.URL = v.NodeURL(n.ID) + "#node-" + string(n.ID)
 		if v.set.Trees[n.InnerJourney] != nil {
 			n.InnerURL = v.journeyURL(path, n.InnerJourney, innerVia)
 		}

@@ -1,0 +1,154 @@
+package journeys
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"sojourn/actors/shortform"
+	"sojourn/actors/tree"
+	"sojourn/http/console/ui"
+	"sojourn/internal/amjson"
+	"sojourn/internal/realm"
+)
+
+const (
+	scriptedDecisionType = "ScriptedDecisionNode"
+	scriptAttribute      = "script"
+	// newScriptOption is the choice in a node's list of scripts that creates a script.
+	newScriptOption = "new"
+)
+
+// readScriptID returns the value of a node's script attribute, or "".
+func readScriptID(config tree.Config) string {
+	id, _ := amjson.String(config.Attributes[scriptAttribute]) // most nodes have no script
+	return id
+}
+
+// listScripts returns the realm's scripts by ID, with the draft's changes.
+func (v *view) listScripts() (map[string]tree.Script, error) {
+	listed, err := v.request.Client.Scripts(v.request.Context(), v.request.RealmPath())
+	if err != nil {
+		return nil, v.request.Explain(err)
+	}
+	scripts := map[string]tree.Script{}
+	for _, raw := range listed {
+		if s, err := tree.DecodeScript(raw); err == nil { // a script that cannot be decoded cannot run either
+			scripts[s.ID] = s
+		}
+	}
+	maps.Copy(scripts, v.journey.Scripts)
+	return scripts, nil
+}
+
+// offerScripts turns the control of a script attribute into a choice among the realm's scripts.
+func (v *view) offerScripts(c *attributeControl) error {
+	scripts, err := v.listScripts()
+	if err != nil {
+		return err
+	}
+	c.Type, c.Help, c.isDefault = ui.Select, "", false
+	for id, s := range scripts {
+		c.Options = append(c.Options, ui.Option{Value: id, Label: s.Name})
+	}
+	slices.SortFunc(c.Options, func(a, b ui.Option) int { return cmp.Or(cmp.Compare(a.Label, b.Label), cmp.Compare(a.Value, b.Value)) })
+	first := []ui.Option{{Label: "None"}, {Value: newScriptOption, Label: "New script"}}
+	if _, exists := scripts[c.shown]; c.shown == realm.Unset {
+		first[0].Value = realm.Unset
+	} else if !exists && c.shown != "" {
+		first = append(first, ui.Option{Value: c.shown, Label: "Built-in or missing script " + c.shown})
+	}
+	c.Options = append(first, c.Options...)
+	return nil
+}
+
+// selectScript adds the chosen script to the journey, for the selected node of the given type. It returns the value
+// of the node's script attribute.
+func (e *edit) selectScript(typeName, choice string) (json.RawMessage, error) {
+	if choice == "" {
+		return amjson.Marshal(realm.Unset)
+	}
+	if choice == newScriptOption {
+		return e.addScript(typeName, "// The node runs this script.\n")
+	}
+	scripts, err := e.view.listScripts()
+	if s, exists := scripts[choice]; exists {
+		e.Scripts[choice] = s
+	}
+	if err != nil {
+		return nil, err
+	}
+	return amjson.Marshal(choice)
+}
+
+// addScript creates a script for the selected node, and returns its ID as JSON.
+func (e *edit) addScript(typeName, text string) (json.RawMessage, error) {
+	id, err := e.NewID()
+	if err != nil {
+		return nil, err
+	}
+	e.Scripts[id] = shortform.NewScript(id, fmt.Sprintf("%s - %s", e.Tree.Name, e.nameOf(e.selected)), typeName, text)
+	return amjson.Marshal(id)
+}
+
+// initializeScriptedDecision gives the selected node two outcomes, and a script that chooses the second.
+func (e *edit) initializeScriptedDecision() error {
+	id, err := e.addScript(scriptedDecisionType, "// Choose one of the node's outcomes.\naction.goTo(\"false\");\n")
+	if err != nil {
+		return err
+	}
+	return e.Configure(e.selected, map[string]json.RawMessage{scriptAttribute: id, "outcomes": json.RawMessage(`["true","false"]`)})
+}
+
+// editScript shows the script of the selected node, and stores it in the draft when the form is sent.
+func (s screen) editScript(r *ui.Request) error {
+	v, err := s.loadEditor(r)
+	if err != nil {
+		return err
+	}
+	e := s.newEdit(v)
+	script, exists := e.Scripts[readScriptID(e.Nodes[e.selected])]
+	if !exists {
+		return ui.NotFound("The node has no script", "The draft may have changed. Open its diagram again.")
+	}
+	page := ui.Page{Title: script.Name + " – Journeys", Template: "journey-script"}
+	form := ui.Form{Submit: "Apply to the draft", Cancel: v.NodeURL(e.selected), Fields: []ui.Field{
+		{Name: "title", Label: "Name", Value: script.Name, Required: true},
+		{Type: ui.TextArea, Name: "source", Label: "Source code", Value: script.Text, Code: true, Rows: 24},
+	}}
+	token := v.Draft.Token()
+	if r.IsPost() {
+		if err = e.changeScript(script); err == nil {
+			return r.Redirect(form.Cancel, ui.Notice{})
+		}
+		page.Status = form.Reject(r, err)
+	}
+	form.Fields = append(form.Fields, ui.Field{Type: ui.Hidden, Name: "rev", Value: token})
+	page.Data = struct {
+		Journey, Node string
+		Form          ui.Form
+	}{v.Name, e.nameOf(e.selected), form}
+	return r.Render(page)
+}
+
+// changeScript stores the submitted name and source code of a script in the draft.
+func (e *edit) changeScript(script tree.Script) error {
+	if err := e.view.checkRevision(); err != nil {
+		return err
+	}
+	if script.Name = e.request.Field("title"); script.Name == "" {
+		return ui.Invalid("title", "Enter a name.")
+	}
+	// A browser changes all line endings, which alone is no edit.
+	if source := e.request.RawField("source"); source != strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(script.Text) {
+		script.Text = source
+	}
+	e.Scripts[script.ID] = script
+	if err := e.commit(func() (string, error) { return "Edit the script of " + e.nameOf(e.selected), nil }); err != nil {
+		return err
+	}
+	return e.view.saveDraft()
+}
