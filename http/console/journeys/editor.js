@@ -97,9 +97,9 @@ function enableTypeSearch () {
 // or the side panel.
 function findShortcut (event) {
   const key = event.key.toLowerCase()
-  if (event.target.matches('input, select, textarea')) return null
+  if (event.target.matches('input:not([type=checkbox]), textarea')) return null
   if (event.ctrlKey || event.metaKey) return key === 'y' || (key === 'z' && event.shiftKey) ? $('#redo') : key === 'z' && $('#undo')
-  if (event.altKey || !event.target.closest('.workspace')) return null
+  if (!isShortcut(event) || !event.target.closest('.workspace')) return null
   const focusedNode = event.target.closest('.node')
   if (key === 'delete') return (!focusedNode || focusedNode.matches('.selected')) && $('#remove-node')
   return key === 'a' && $('#add-node')
@@ -119,6 +119,7 @@ if ($('.workspace.editing')) {
   canvas.addEventListener('pointerdown', (event) => {
     if (event.button !== 0 || !event.target.matches('.handle')) return
     event.preventDefault()
+    canvas.focus({ preventScroll: true }) // so that Ctrl+Z undoes the connection, and not what was typed
     dragConnection(event)
   })
   addEventListener('keydown', (event) => {
