@@ -64,7 +64,7 @@ func encodeFile(journeys []tree.Journey) ([]byte, error) {
 	var errs []error
 	for _, j := range journeys {
 		var err error
-		if encoded[j.Tree.Name], err = (journeyEncoder{j, types}).encodeJourney(); err != nil {
+		if encoded[j.Tree.Name], _, err = (journeyEncoder{Journey: j, types: types}).encodeJourney(); err != nil {
 			errs = append(errs, fmt.Errorf("journey %q: %w", j.Tree.Name, err))
 		}
 		for _, name := range j.EmailTemplateNames() {
@@ -101,31 +101,33 @@ func encodeEmailTemplate(raw json.RawMessage) (*yaml.Node, error) {
 	return template, nil
 }
 
-// encodeJourney returns the journey's settings and nodes.
-func (e journeyEncoder) encodeJourney() (*yaml.Node, error) {
-	if _, exists := e.Tree.Nodes[e.Tree.Entry]; !exists {
-		return nil, errors.New("it does not start at a node")
+// encodeJourney returns the journey's settings and nodes, and the IDs of the nodes in their order.
+func (e journeyEncoder) encodeJourney() (*yaml.Node, []tree.NodeID, error) {
+	if _, exists := e.Tree.Nodes[e.Tree.Entry]; !exists && !e.isDraft {
+		return nil, nil, errors.New("it does not start at a node")
 	}
 	out := newMapping()
 	if err := errors.Join(addSettings(out, e.Tree), addUIConfig(out, e.Tree)); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	order, names := e.nameNodes()
 	all := newMapping()
 	for _, id := range order {
 		n, err := e.encodeVertex(id, names)
 		if err != nil {
-			return nil, fmt.Errorf("node %q: %w", names[id], err)
+			return nil, nil, fmt.Errorf("node %q: %w", names[id], err)
 		}
 		addPair(all, names[id], n)
 	}
 	addPair(out, "nodes", all)
-	return out, nil
+	return out, order, nil
 }
 
 // addSettings adds the attributes of t that differ from the default to the mapping out.
 func addSettings(out *yaml.Node, t *tree.Tree) error {
-	raw, err := t.Encode()
+	withoutNodes := *t
+	withoutNodes.Nodes = nil
+	raw, err := withoutNodes.Encode()
 	if err != nil {
 		return err
 	}

@@ -19,15 +19,25 @@ type journeyEncoder struct {
 	tree.Journey
 
 	types *node.Registry
+	// isDraft is true if the journey may be incomplete, and if the encoding is not meant to be imported.
+	isDraft bool
+}
+
+// findConfig returns the configuration of a node or of a page's child. Its type is typeName without a prefix,
+// even if the configuration is missing.
+func findConfig(j tree.Journey, id tree.NodeID, typeName string) tree.Config {
+	c := j.Nodes[id]
+	c.ID, c.Type = id, tree.BaseType(typeName)
+	return c
 }
 
 // nameNodes returns the journey's nodes in the order of the file, and a unique name for each node
 // and for both ends of the journey. Unreachable nodes come last, sorted by name.
 func (e journeyEncoder) nameNodes() (order []tree.NodeID, names map[tree.NodeID]string) {
-	order = e.listReachableNodes()
+	order, isReachable := e.listReachableNodes()
 	reachable := len(order)
 	for _, id := range slices.Sorted(maps.Keys(e.Tree.Nodes)) {
-		if !slices.Contains(order[:reachable], id) {
+		if !isReachable[id] {
 			order = append(order, id)
 		}
 	}
@@ -37,11 +47,13 @@ func (e journeyEncoder) nameNodes() (order []tree.NodeID, names map[tree.NodeID]
 			owners[name] = id
 		}
 	}
+	lastNumber := map[string]int{}
 	for _, id := range order {
 		preferred := e.preferredName(id)
 		name := preferred
-		for n := 2; owners[name] != "" && owners[name] != id; n++ {
-			name = fmt.Sprintf("%s %d", preferred, n)
+		for owners[name] != "" && owners[name] != id {
+			lastNumber[preferred] = max(lastNumber[preferred], 1) + 1
+			name = fmt.Sprintf("%s %d", preferred, lastNumber[preferred])
 		}
 		owners[name] = id
 	}
@@ -63,20 +75,21 @@ func (e journeyEncoder) preferredName(id tree.NodeID) string {
 
 // listReachableNodes returns the nodes that a login can reach, depth first, so that the file
 // begins with the path of each node's first outcome.
-func (e journeyEncoder) listReachableNodes() (order []tree.NodeID) {
+func (e journeyEncoder) listReachableNodes() (order []tree.NodeID, isReachable map[tree.NodeID]bool) {
+	isReachable = make(map[tree.NodeID]bool, len(e.Tree.Nodes))
 	var visit func(tree.NodeID)
 	visit = func(id tree.NodeID) {
-		if _, exists := e.Tree.Nodes[id]; !exists || slices.Contains(order, id) {
+		if _, exists := e.Tree.Nodes[id]; !exists || isReachable[id] {
 			return
 		}
-		order = append(order, id)
+		order, isReachable[id] = append(order, id), true
 		edges, _ := e.listEdges(id) // encodeVertex reports the error
 		for _, next := range edges {
 			visit(next.to)
 		}
 	}
 	visit(e.Tree.Entry)
-	return order
+	return order, isReachable
 }
 
 // edge is an outcome of a node and the node that follows it. The field to is empty if the outcome
@@ -92,17 +105,18 @@ func (e journeyEncoder) listEdges(id tree.NodeID) ([]edge, error) {
 	decider, connections := e.findDecider(id)
 	d, _ := e.types.Describe(decider) // a node of an unknown type has no outcomes
 	outcomes := d.Outcomes
-	if outcomes == nil { // a placeholder determines the outcomes
+	if outcomes == nil { // the configuration is invalid, or a placeholder determines the outcomes
 		outcomes = slices.Sorted(maps.Keys(connections))
 	}
 	var edges []edge
-	for i, o := range outcomes {
-		if !slices.Contains(outcomes[:i], o) {
-			edges = append(edges, edge{o, connections[o]})
+	isListed := map[tree.Outcome]bool{}
+	for _, o := range outcomes {
+		if !isListed[o] {
+			edges, isListed[o] = append(edges, edge{o, connections[o]}), true
 		}
 	}
 	for _, o := range slices.Sorted(maps.Keys(connections)) {
-		if !slices.Contains(outcomes, o) && hasPlaceholder(decider) {
+		if !isListed[o] && !e.isDraft && hasPlaceholder(decider) {
 			return nil, fmt.Errorf("whether it has the connected outcome %q may depend on a placeholder", o)
 		}
 	}
@@ -112,20 +126,30 @@ func (e journeyEncoder) listEdges(id tree.NodeID) ([]edge, error) {
 // findDecider returns the node that chooses the outcome of the node id, which for a page is its
 // last child. The connections are keyed by the outcomes of the returned node.
 func (e journeyEncoder) findDecider(id tree.NodeID) (tree.Config, map[tree.Outcome]tree.NodeID) {
-	c, v := e.Nodes[id], e.Tree.Nodes[id]
-	children, _ := tree.Children(c) // encodePageChildren reports the error
-	if len(children) == 0 {
-		return c, v.Connections
+	v := e.Tree.Nodes[id]
+	decider, prefix := findDecidingNode(e.Journey, id, v)
+	if prefix == "" {
+		return decider, v.Connections
 	}
-	last := children[len(children)-1].ID
-	prefix := tree.PageOutcome(cmp.Or(v.Version, c.Version), last, "")
 	connections := map[tree.Outcome]tree.NodeID{}
 	for o, to := range v.Connections {
 		if name, found := strings.CutPrefix(string(o), string(prefix)); found {
 			connections[tree.Outcome(name)] = to
 		}
 	}
-	return e.Nodes[last], connections
+	return decider, connections
+}
+
+// findDecidingNode returns the node that chooses the outcome of the vertex v, and the prefix that its outcomes
+// have in the connections of v.
+func findDecidingNode(j tree.Journey, id tree.NodeID, v tree.Vertex) (_ tree.Config, prefix tree.Outcome) {
+	c := findConfig(j, id, v.Type)
+	children, _ := tree.Children(c) // encodePageChildren reports the error
+	if len(children) == 0 {
+		return c, ""
+	}
+	last := children[len(children)-1]
+	return findConfig(j, last.ID, last.Type), tree.PageOutcome(cmp.Or(v.Version, c.Version), last.ID, "")
 }
 
 func hasPlaceholder(c tree.Config) bool {

@@ -20,12 +20,13 @@ import (
 
 // encodeNode returns the type and the attributes of a node or of a page's child.
 func (e journeyEncoder) encodeNode(id tree.NodeID, typeName string) (*yaml.Node, error) {
-	c, isConfigured := e.Nodes[id]
-	c.Type = tree.BaseType(typeName)
+	_, isConfigured := e.Nodes[id]
+	c := findConfig(e.Journey, id, typeName)
 	d, isKnown := e.types.Describe(c)
 	switch {
 	case !isKnown:
 		return nil, fmt.Errorf("the node type %q is not supported", typeName)
+	case e.isDraft:
 	case !isConfigured:
 		return nil, errors.New("its configuration is missing")
 	case len(d.Errors) > 0:
@@ -125,14 +126,10 @@ func (e journeyEncoder) encodeScript(c tree.Config) (*yaml.Node, error) {
 		return nil, errors.New(`its attribute "script" does not refer to a script by ID`)
 	case !exists:
 		return newString(id), nil
-	case s.Text == "" || strings.HasPrefix(s.Text, "file://"):
+	case !e.isDraft && (s.Text == "" || strings.HasPrefix(s.Text, "file://")):
 		return nil, errors.New("its script is empty or starts with file://")
 	}
-	// JavaScript treats all three line endings alike, even in template literals.
-	source := newText(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(s.Text))
-	context, _ := amjson.String(s.Attributes["context"])
-	version, _ := decodeJSON(s.Attributes["evaluatorVersion"]).(string)
-	settings := map[string]string{"context": context, "language": s.Language, "evaluatorVersion": cmp.Or(version, "1.0")}
+	source, settings := newText(normalizeLineEndings(s.Text)), listScriptSettings(s)
 	out, defaults := newMapping(), defaultScriptSettings(c.Type)
 	for _, name := range slices.Sorted(maps.Keys(settings)) {
 		if settings[name] != defaults[name] {
@@ -144,4 +141,16 @@ func (e journeyEncoder) encodeScript(c tree.Config) (*yaml.Node, error) {
 	}
 	addPair(out, "script", source)
 	return out, nil
+}
+
+// listScriptSettings returns the attributes of s that affect how it runs.
+func listScriptSettings(s tree.Script) map[string]string {
+	context, _ := amjson.String(s.Attributes["context"])
+	version, _ := decodeJSON(s.Attributes["evaluatorVersion"]).(string)
+	return map[string]string{"context": context, "language": s.Language, "evaluatorVersion": cmp.Or(version, "1.0")}
+}
+
+// normalizeLineEndings replaces CRLF and CR with LF. JavaScript treats all three alike, even in template literals.
+func normalizeLineEndings(text string) string {
+	return strings.ReplaceAll(strings.ReplaceAll(text, "\r\n", "\n"), "\r", "\n")
 }

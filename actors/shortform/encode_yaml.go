@@ -17,7 +17,7 @@ import (
 // maxInlineWidth is about the number of characters up to which a list or mapping stays on one line.
 const maxInlineWidth = 80
 
-// spaceMarker replaces a space at the end of a line of block text until marshalYAML restores it.
+// spaceMarker replaces a space at the end of a line of block text while marshalYAML writes it.
 // The YAML library would otherwise write the whole text as one quoted line. The marker is a private
 // use character, and newString quotes any text that contains it.
 const spaceMarker = "\ue000"
@@ -26,6 +26,13 @@ var trailingSpace = regexp.MustCompile(`(?m) $`)
 
 // marshalYAML returns the YAML document whose content is n.
 func marshalYAML(n *yaml.Node) ([]byte, error) {
+	originals := map[*yaml.Node]string{}
+	markTrailingSpaces(n, originals)
+	defer func() {
+		for marked, value := range originals {
+			marked.Value = value
+		}
+	}()
 	var out bytes.Buffer
 	encoder := yaml.NewEncoder(&out)
 	encoder.SetIndent(2)
@@ -36,6 +43,19 @@ func marshalYAML(n *yaml.Node) ([]byte, error) {
 		return nil, err
 	}
 	return bytes.ReplaceAll(out.Bytes(), []byte(spaceMarker+"\n"), []byte(" \n")), nil
+}
+
+// markTrailingSpaces puts spaceMarker into the block text below n, and records each original value.
+func markTrailingSpaces(n *yaml.Node, originals map[*yaml.Node]string) {
+	if n.Style&yaml.FlowStyle != 0 { // it cannot contain block text
+		return
+	}
+	if n.Style&yaml.LiteralStyle != 0 && trailingSpace.MatchString(n.Value) {
+		originals[n], n.Value = n.Value, trailingSpace.ReplaceAllString(n.Value, spaceMarker)
+	}
+	for _, child := range n.Content {
+		markTrailingSpaces(child, originals)
+	}
 }
 
 func newMapping() *yaml.Node { return &yaml.Node{Kind: yaml.MappingNode} }
@@ -74,13 +94,18 @@ func newText(s string) *yaml.Node {
 	if !strings.Contains(s, "\n") || strings.ContainsAny(s, spaceMarker+"\u0085\u2028\u2029") {
 		return newString(s)
 	}
-	block := &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Style: yaml.LiteralStyle, Value: trailingSpace.ReplaceAllString(s, spaceMarker)}
-	var decoded map[string]string
-	data, err := marshalYAML(newSortedMapping(map[string]*yaml.Node{"text": block}))
-	if err != nil || yaml.Unmarshal(data, &decoded) != nil || decoded["text"] != s {
+	block := &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Style: yaml.LiteralStyle, Value: s}
+	if !isWrittenExactly(block) {
 		return newString(s)
 	}
 	return block
+}
+
+// isWrittenExactly reports whether the string n has the same value after it is written and read again.
+func isWrittenExactly(n *yaml.Node) bool {
+	var decoded map[string]string
+	data, err := marshalYAML(newSortedMapping(map[string]*yaml.Node{"text": n}))
+	return err == nil && yaml.Unmarshal(data, &decoded) == nil && decoded["text"] == n.Value
 }
 
 // newValue converts a result of decodeJSON to YAML.

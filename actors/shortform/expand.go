@@ -81,6 +81,15 @@ func isOtherJSON(data []byte) bool {
 type converter struct {
 	types *node.Registry
 	errs  []*textfile.YAMLError
+	// isDraft is true if a journey may be incomplete.
+	isDraft bool
+}
+
+// addIncomplete records an error unless the journey is a draft, for which tree.Validate reports the problem.
+func (c *converter) addIncomplete(err error) {
+	if !c.isDraft {
+		c.addError(err)
+	}
 }
 
 func (c *converter) addError(err error) { c.errs = append(c.errs, textfile.SplitErrors(err)...) }
@@ -149,7 +158,21 @@ func (c *converter) convertJourneys(n *yaml.Node) map[string]any {
 // nodes.
 func (c *converter) convertJourney(p textfile.Pair) map[string]any {
 	errsBefore := len(c.errs)
-	pairs := c.mappingPairs(p.Value)
+	j := c.parseJourney(p.Name(), p.Value)
+	if len(j.vertices) == 0 {
+		if len(c.errs) == errsBefore { // an earlier error would explain the missing nodes better
+			c.addError(textfile.NodeErrorf(p.Key, "journey %q has no nodes", p.Name()))
+		}
+		return nil
+	}
+	definition := j.settings
+	definition["_id"], definition["uiConfig"], definition["entryNodeId"] = p.Name(), j.ui, j.vertices[0].ID
+	definition["nodes"], definition["staticNodes"] = j.layoutNodes()
+	return map[string]any{"tree": definition, "nodes": j.nodes, "innerNodes": j.innerNodes, "scripts": j.scripts}
+}
+
+// parseJourney parses the settings and nodes of a journey from the YAML mapping n.
+func (c *converter) parseJourney(journeyName string, n *yaml.Node) *journeyBuilder {
 	known := map[string]bool{}
 	for _, name := range append(tree.WritableAttributes(), uiConfigKeys()...) {
 		known[name] = true
@@ -157,30 +180,24 @@ func (c *converter) convertJourney(p textfile.Pair) map[string]any {
 	for _, generated := range generatedKeys() {
 		delete(known, generated)
 	}
-	definition, ui := map[string]any{"_id": p.Name()}, map[string]string{}
-	j := journeyBuilder{converter: c, name: p.Name(), nodes: map[string]any{}, innerNodes: map[string]any{}, scripts: map[string]any{}}
-	for _, m := range pairs {
+	j := &journeyBuilder{
+		converter: c, name: journeyName, definition: n, settings: map[string]any{}, ui: map[string]string{},
+		nodes: map[string]any{}, innerNodes: map[string]any{}, scripts: map[string]any{},
+	}
+	for _, m := range c.mappingPairs(n) {
 		switch name := m.Name(); {
 		case !known[name]:
 			c.addError(textfile.UnknownKeyError(m, known))
 		case name == "nodes":
 			j.convertNodes(c.mappingPairs(m.Value))
 		case slices.Contains(uiConfigKeys(), name):
-			ui[name] = string(c.toRawJSON(m.Value))
+			j.ui[name] = string(c.toRawJSON(m.Value))
 		default:
-			definition[name] = c.toRawJSON(m.Value)
-			c.validateTreeAttribute(m, definition[name])
+			j.settings[name] = c.toRawJSON(m.Value)
+			c.validateTreeAttribute(m, j.settings[name])
 		}
 	}
-	if len(j.vertices) == 0 {
-		if len(c.errs) == errsBefore { // an earlier error would explain the missing nodes better
-			c.addError(textfile.NodeErrorf(p.Key, "journey %q has no nodes", p.Name()))
-		}
-		return nil
-	}
-	definition["uiConfig"], definition["entryNodeId"] = ui, j.vertices[0].id
-	definition["nodes"], definition["staticNodes"] = j.layoutNodes()
-	return map[string]any{"tree": definition, "nodes": j.nodes, "innerNodes": j.innerNodes, "scripts": j.scripts}
+	return j
 }
 
 // validateTreeAttribute records an error unless value is valid for the journey-level attribute

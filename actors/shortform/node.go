@@ -1,6 +1,7 @@
 package shortform
 
 import (
+	"cmp"
 	"encoding/json"
 	"maps"
 	"slices"
@@ -34,15 +35,19 @@ type journeyBuilder struct {
 	*converter
 
 	name                       string
+	definition                 *yaml.Node
+	settings                   map[string]any    // the tree's attributes as JSON
+	ui                         map[string]string // the entries of the tree's uiConfig
 	vertices                   []vertex
+	targets                    map[string]tree.NodeID // the nodes and both ends of the journey, by name
 	nodes, innerNodes, scripts map[string]any
 }
 
 // vertex is a node in the journey's graph, with the next node for each outcome.
 type vertex struct {
-	name        string
-	id          tree.NodeID
-	typeName    string
+	parsedNode
+
+	key         *yaml.Node // the node's name
 	connections map[tree.Outcome]tree.NodeID
 }
 
@@ -56,32 +61,43 @@ func (b *journeyBuilder) deriveID(namePath ...string) tree.NodeID {
 type parsedNode struct {
 	tree.Config // Type is empty if the node's type is missing or unsupported
 
-	then     *yaml.Node     // value of the "then" key, which names the next nodes; nil if absent
-	outcomes []tree.Outcome // nil if the node's outcomes are unknown
+	definition *yaml.Node
+	attributes []textfile.Pair // as written, without "type" and "then"
+	schema     []node.Property
+	children   []parsedNode   // the nodes of a page
+	then       *yaml.Node     // value of the "then" key, which names the next nodes; nil if absent
+	outcomes   []tree.Outcome // nil if the node's outcomes are unknown
+}
+
+// findAttribute returns the attribute with the given name as it is written. Its Value is nil if there is none.
+func (c parsedNode) findAttribute(name string) textfile.Pair {
+	if i := slices.IndexFunc(c.attributes, func(p textfile.Pair) bool { return p.Name() == name }); i >= 0 {
+		return c.attributes[i]
+	}
+	return textfile.Pair{}
 }
 
 // convertNodes converts the journey's YAML nodes, given as pairs of name and definition, to the
 // JSON export format, and resolves the connections between them. The first node is the journey's
 // entry node.
 func (b *journeyBuilder) convertNodes(pairs []textfile.Pair) {
-	targets := terminalNodes()
+	b.targets = terminalNodes()
 	for _, p := range pairs {
 		if _, reserved := terminalNodes()[p.Name()]; reserved {
 			b.addError(textfile.NodeErrorf(p.Key, "the name %s is reserved for the end of a journey: rename this node", p.Name()))
 		}
-		targets[p.Name()] = b.deriveID(p.Name())
+		b.targets[p.Name()] = b.deriveID(p.Name())
 	}
 	for _, p := range pairs {
 		c := b.parseNode(p.Value, p.Name())
 		if c.Type == "" {
 			continue
 		}
-		v := vertex{name: p.Name(), id: c.ID, typeName: c.Type}
+		v := vertex{parsedNode: c, key: p.Key}
 		if c.then == nil {
-			b.addError(textfile.NodeErrorf(p.Key, "node %q needs %q to specify the next node", p.Name(), keyThen))
+			b.addIncomplete(textfile.NodeErrorf(p.Key, "node %q needs %q to specify the next node", p.Name(), keyThen))
 		} else {
-			v.connections = b.parseConnections(c, targets)
-			maps.DeleteFunc(v.connections, func(_ tree.Outcome, to tree.NodeID) bool { return to == notConnected })
+			v.connections = b.parseConnections(c)
 		}
 		b.nodes[string(c.ID)] = nodeDocument(c.Config)
 		b.vertices = append(b.vertices, v)
@@ -92,22 +108,21 @@ func (b *journeyBuilder) convertNodes(pairs []textfile.Pair) {
 // keys "type", "then" (the next nodes) and the type's attributes. The node's ID is derived from the
 // names in namePath, so it is the same on every import.
 func (b *journeyBuilder) parseNode(n *yaml.Node, namePath ...string) parsedNode {
-	c := parsedNode{Config: tree.Config{ID: b.deriveID(namePath...), Attributes: map[string]json.RawMessage{}}}
+	c := parsedNode{Config: tree.Config{ID: b.deriveID(namePath...), Attributes: map[string]json.RawMessage{}}, definition: n}
 	if n.Kind == yaml.ScalarNode {
-		c.Type = n.Value
-		b.validateNode(&c, n, nil)
+		c.Type = b.readType(n)
+		b.validateNode(&c, n)
 		return c
 	}
 	typeNode := n
-	var attributes []textfile.Pair
 	for _, p := range b.mappingPairs(n) {
 		switch p.Name() {
 		case keyType:
-			typeNode, c.Type = p.Value, p.Value.Value
+			typeNode, c.Type = p.Value, b.readType(p.Value)
 		case keyThen:
 			c.then = p.Value
 		default:
-			attributes = append(attributes, p)
+			c.attributes = append(c.attributes, p)
 		}
 	}
 	if c.Type == "" {
@@ -117,18 +132,26 @@ func (b *journeyBuilder) parseNode(n *yaml.Node, namePath ...string) parsedNode 
 		return c
 	}
 	maps.Copy(c.Attributes, frodoAttributes(c.Type))
-	for _, p := range attributes {
+	for _, p := range c.attributes {
 		switch {
 		case p.Name() == "nodes" && c.Type == tree.PageType:
-			c.Attributes[p.Name()], c.outcomes = b.convertPageChildren(p.Value, namePath)
+			c.Attributes[p.Name()] = b.convertPageChildren(&c, p.Value, namePath)
 		case p.Name() == "script":
 			c.Attributes[p.Name()] = b.convertScript(p.Value, c.Type, namePath)
 		default:
 			c.Attributes[p.Name()] = b.toRawJSON(p.Value)
 		}
 	}
-	b.validateNode(&c, typeNode, attributes)
+	b.validateNode(&c, typeNode)
 	return c
+}
+
+// readType returns the node type that n names. A draft ignores the prefix "product-", because its view omits it.
+func (b *journeyBuilder) readType(n *yaml.Node) string {
+	if b.isDraft {
+		return tree.BaseType(n.Value)
+	}
+	return n.Value
 }
 
 // frodoAttributes returns the attributes without which frodo cannot export a node of the named type.
@@ -144,7 +167,7 @@ func frodoAttributes(typeName string) map[string]json.RawMessage {
 
 // validateNode records errors for an unsupported node type and for unknown or invalid attributes.
 // It sets c.outcomes, or clears c.Type if the type is unsupported.
-func (b *journeyBuilder) validateNode(c *parsedNode, typeNode *yaml.Node, attributes []textfile.Pair) {
+func (b *journeyBuilder) validateNode(c *parsedNode, typeNode *yaml.Node) {
 	d, ok := b.types.Describe(c.Config)
 	if !ok {
 		b.addError(textfile.NodeErrorf(typeNode, "the node type %q is not supported%s", c.Type, SuggestReplacement(c.Type)))
@@ -154,36 +177,28 @@ func (b *journeyBuilder) validateNode(c *parsedNode, typeNode *yaml.Node, attrib
 	if c.Type != tree.PageType {
 		c.outcomes = d.Outcomes
 	}
-	schema, _ := b.types.Schema(c.Type) // cannot fail: Describe has found the type
-	known := map[string]bool{}
-	for _, p := range schema {
-		known[p.Name] = true
-	}
-	findAttribute := func(name string) textfile.Pair {
-		i := slices.IndexFunc(attributes, func(p textfile.Pair) bool { return p.Name() == name })
-		if i < 0 {
-			return textfile.Pair{Key: typeNode, Value: typeNode}
-		}
-		return attributes[i]
-	}
+	c.schema, _ = b.types.Schema(c.Type) // cannot fail: Describe has found the type
 	for _, name := range d.UnknownAttributes {
-		b.addError(textfile.NodeErrorf(findAttribute(name).Key, "%s has no attribute %q%s", c.Type, name, textfile.DidYouMean(name, known)))
+		known := map[string]bool{}
+		for _, p := range c.schema {
+			known[p.Name] = true
+		}
+		b.addError(textfile.NodeErrorf(cmp.Or(c.findAttribute(name).Key, typeNode), "%s has no attribute %q%s", c.Type, name, textfile.DidYouMean(name, known)))
 	}
 	for _, problem := range d.Errors {
 		name, _, _ := strings.Cut(problem, ": ")
-		b.addError(textfile.NodeErrorf(findAttribute(name).Value, "%s", problem))
+		b.addIncomplete(textfile.NodeErrorf(cmp.Or(c.findAttribute(name).Value, typeNode), "%s", problem))
 	}
 }
 
 // convertPageChildren converts the child nodes of a page node. It returns the page's "nodes"
-// attribute and the page's outcomes, which are those of its last child.
-func (b *journeyBuilder) convertPageChildren(n *yaml.Node, pagePath []string) (json.RawMessage, []tree.Outcome) {
+// attribute, and sets its children and its outcomes, which are those of its last child.
+func (b *journeyBuilder) convertPageChildren(page *parsedNode, n *yaml.Node, pagePath []string) json.RawMessage {
 	if n.Kind != yaml.SequenceNode {
 		b.addError(textfile.NodeErrorf(n, "a page's nodes must be a list, not %s", textfile.DescribeNode(n)))
-		return json.RawMessage("[]"), nil
+		return json.RawMessage("[]")
 	}
 	list, count := make([]map[string]any, 0, len(n.Content)), map[string]int{}
-	var outcomes []tree.Outcome
 	for _, child := range n.Content {
 		typeName := child.Value
 		for i := 0; i+1 < len(child.Content); i += 2 {
@@ -200,10 +215,16 @@ func (b *journeyBuilder) convertPageChildren(n *yaml.Node, pagePath []string) (j
 			continue
 		}
 		d, _ := b.types.Describe(c.Config) // cannot fail: parseNode has validated the type
-		b.innerNodes[string(c.ID)], outcomes = nodeDocument(c.Config), c.outcomes
-		list = append(list, map[string]any{"_id": c.ID, "nodeType": c.Type, "displayName": d.Title})
+		b.innerNodes[string(c.ID)] = nodeDocument(c.Config)
+		page.children, page.outcomes = append(page.children, c), c.outcomes
+		list = append(list, newChildReference(c.ID, c.Type, d.Title))
 	}
-	return b.marshal(n, list), outcomes
+	return b.marshal(n, list)
+}
+
+// newChildReference returns an entry of a page's "nodes" attribute.
+func newChildReference(id tree.NodeID, typeName, displayName string) map[string]any {
+	return map[string]any{"_id": id, "nodeType": typeName, "displayName": displayName}
 }
 
 // providerHandlerPrefix is the name prefix of the node types that take a profile transformation
@@ -234,17 +255,13 @@ func (b *journeyBuilder) convertScript(n *yaml.Node, typeName string, namePath [
 	for name, value := range defaultScriptSettings(typeName) {
 		definition[name] = value
 	}
-	source := n
-	if n.Kind == yaml.MappingNode {
-		for _, p := range b.mappingPairs(n) {
-			if p.Name() == "script" {
-				source = p.Value
-			} else {
-				definition[p.Name()] = b.toRawJSON(p.Value)
-			}
-		}
+	source, settings := b.splitScript(n)
+	for _, p := range settings {
+		definition[p.Name()] = b.toRawJSON(p.Value)
 	}
-	if source.Kind != yaml.ScalarNode || source.Value == "" {
+	if b.isDraft && source.Kind != yaml.ScalarNode {
+		b.addError(textfile.NodeErrorf(source, "script must be source code"))
+	} else if !b.isDraft && (source.Kind != yaml.ScalarNode || source.Value == "") {
 		b.addError(textfile.NodeErrorf(source, "script must be source code, or file:// followed by a path relative to this file"))
 	}
 	if definition["script"] = source.Value; !strings.HasPrefix(source.Value, "file://") {
@@ -255,6 +272,21 @@ func (b *journeyBuilder) convertScript(n *yaml.Node, typeName string, namePath [
 	return b.marshal(n, id)
 }
 
+// splitScript returns the source code in the value n of a "script" attribute, and the script's other attributes.
+func (c *converter) splitScript(n *yaml.Node) (source *yaml.Node, settings []textfile.Pair) {
+	if source = n; n.Kind != yaml.MappingNode {
+		return source, nil
+	}
+	for _, p := range c.mappingPairs(n) {
+		if p.Name() == "script" {
+			source = p.Value
+		} else {
+			settings = append(settings, p)
+		}
+	}
+	return source, settings
+}
+
 // notConnected is the next node of an outcome that the file leaves unconnected on purpose, with an
 // empty list instead of a node name. Unlike null, an empty list cannot be the name of a node.
 const notConnected tree.NodeID = "[]"
@@ -262,20 +294,11 @@ const notConnected tree.NodeID = "[]"
 // parseConnections returns the next node for each outcome of c, from its "then" key. That key holds
 // one node name if c has a single outcome, and otherwise a mapping from outcomes to node names, in
 // which "else" covers all unlisted outcomes.
-func (b *journeyBuilder) parseConnections(c parsedNode, targets map[string]tree.NodeID) map[tree.Outcome]tree.NodeID {
-	target := func(n *yaml.Node) tree.NodeID {
-		if n.Kind == yaml.SequenceNode && len(n.Content) == 0 {
-			return notConnected
-		}
-		id, ok := targets[n.Value]
-		if !ok || n.Kind != yaml.ScalarNode {
-			b.addError(textfile.NodeErrorf(n, "there is no node %s%s", textfile.DescribeNode(n), textfile.DidYouMean(n.Value, targets)))
-		}
-		return id
-	}
+func (b *journeyBuilder) parseConnections(c parsedNode) map[tree.Outcome]tree.NodeID {
 	connections := map[tree.Outcome]tree.NodeID{}
+	defer maps.DeleteFunc(connections, func(_ tree.Outcome, to tree.NodeID) bool { return to == notConnected })
 	if c.then.Kind != yaml.MappingNode {
-		to := target(c.then)
+		to := b.findTarget(c.then)
 		if len(c.outcomes) > 1 {
 			b.addError(textfile.NodeErrorf(c.then, "%s has several outcomes: specify the next node for each of %s", c.Type, joinOutcomes(c.outcomes)))
 		}
@@ -285,29 +308,44 @@ func (b *journeyBuilder) parseConnections(c parsedNode, targets map[string]tree.
 		return connections
 	}
 	var elseTarget tree.NodeID
+	isOutcome := map[string]bool{keyElse: false} // DidYouMean suggests every key
+	for _, outcome := range c.outcomes {
+		isOutcome[string(outcome)] = true
+	}
 	for _, p := range b.mappingPairs(c.then) {
-		o := tree.Outcome(p.Name())
-		known := map[string]bool{keyElse: true}
-		for _, outcome := range c.outcomes {
-			known[string(outcome)] = true
-		}
 		switch {
-		case c.outcomes == nil || slices.Contains(c.outcomes, o):
-			connections[o] = target(p.Value)
+		case c.outcomes == nil || isOutcome[p.Name()]:
+			connections[tree.Outcome(p.Name())] = b.findTarget(p.Value)
 		case p.Name() == keyElse:
-			elseTarget = target(p.Value)
+			elseTarget = b.findTarget(p.Value)
 		default:
-			b.addError(textfile.NodeErrorf(p.Key, "%s has no outcome %q%s; its outcomes are %s", c.Type, p.Name(), textfile.DidYouMean(p.Name(), known), joinOutcomes(c.outcomes)))
+			b.addError(textfile.NodeErrorf(p.Key, "%s has no outcome %q%s; its outcomes are %s", c.Type, p.Name(), textfile.DidYouMean(p.Name(), isOutcome), joinOutcomes(c.outcomes)))
 		}
 	}
 	for _, o := range c.outcomes {
 		if _, connected := connections[o]; !connected && elseTarget == "" {
-			b.addError(textfile.NodeErrorf(c.then, "outcome %q is not connected: add it to \"then\", or use %q for all remaining outcomes", o, keyElse))
+			b.addIncomplete(textfile.NodeErrorf(c.then, "outcome %q is not connected: add it to \"then\", or use %q for all remaining outcomes", o, keyElse))
 		} else if !connected {
 			connections[o] = elseTarget
 		}
 	}
 	return connections
+}
+
+// findTarget returns the ID of the next node that n names, or notConnected.
+func (b *journeyBuilder) findTarget(n *yaml.Node) tree.NodeID {
+	if n.Kind == yaml.SequenceNode && len(n.Content) == 0 {
+		return notConnected
+	}
+	id, ok := b.targets[n.Value]
+	if !ok || n.Kind != yaml.ScalarNode {
+		hint := ""
+		if len(b.errs) < maxReportedErrors { // the search compares all names, which is too slow for every node
+			hint = textfile.DidYouMean(n.Value, b.targets)
+		}
+		b.addError(textfile.NodeErrorf(n, "there is no node %s%s", textfile.DescribeNode(n), hint))
+	}
+	return id
 }
 
 func joinOutcomes(outcomes []tree.Outcome) string {
@@ -336,12 +374,12 @@ const (
 // layoutNodes returns the tree's "nodes" and "staticNodes" sections, with coordinates for a
 // graphical editor. The further a node is from the entry node, the further right it is placed.
 func (b *journeyBuilder) layoutNodes() (nodes, static map[string]any) {
-	depth, rows := map[tree.NodeID]int{b.vertices[0].id: 1}, map[int]int{}
+	depth, rows := map[tree.NodeID]int{b.vertices[0].ID: 1}, map[int]int{}
 	for changed := true; changed; {
 		changed = false
 		for _, v := range b.vertices {
 			for _, to := range v.connections {
-				if column := depth[v.id]; column > 0 && depth[to] == 0 {
+				if column := depth[v.ID]; column > 0 && depth[to] == 0 {
 					depth[to], changed = column+1, true
 				}
 			}
@@ -350,9 +388,9 @@ func (b *journeyBuilder) layoutNodes() (nodes, static map[string]any) {
 	nodes = map[string]any{}
 	lastColumn := 1
 	for _, v := range b.vertices {
-		column := max(depth[v.id], 1)
-		nodes[string(v.id)] = map[string]any{
-			"nodeType": v.typeName, "displayName": v.name, "connections": v.connections, "x": 70 + column*columnSpacing, "y": 120 + rows[column]*rowSpacing,
+		column := max(depth[v.ID], 1)
+		nodes[string(v.ID)] = map[string]any{
+			"nodeType": v.Type, "displayName": v.key.Value, "connections": v.connections, "x": 70 + column*columnSpacing, "y": 120 + rows[column]*rowSpacing,
 		}
 		rows[column]++
 		lastColumn = max(lastColumn, column)
