@@ -56,6 +56,8 @@ func Screen(random io.Reader) ui.Screen {
 			{Path: scriptPath, Get: s.editScript, Post: s.editScript, Role: realm.Administrator, MaxBodyBytes: 3 * realm.MaxDocumentBytes},
 			{Path: discardPath, Get: s.discardDraft, Post: s.discardDraft, Role: realm.Administrator},
 			{Path: outlinePath, Get: s.showOutline, Role: realm.Administrator},
+			{Path: yamlPath, Get: s.showYAML, Post: s.applyYAML, Role: realm.Administrator, MaxBodyBytes: 3 * realm.MaxDocumentBytes},
+			{Path: downloadPath, Get: s.download, Role: realm.Administrator},
 			{Path: loginsPath, Get: s.showEdgeLogins, Role: realm.Administrator, ShowsUsers: true},
 			{Path: historyPath, Get: s.showHistory, Role: realm.Administrator},
 			{Path: rollbackPath, Get: s.rollBack, Post: s.rollBack, Role: realm.Administrator},

@@ -231,6 +231,7 @@ func (v *view) addNavigation(path string) {
 	}
 	addTab("Diagram", diagramPath)
 	addTab("List", outlinePath)
+	addTab("YAML", yamlPath)
 
 	if v.IsPublished() {
 		v.Tabs = append(v.Tabs, ui.Link{Text: "History", URL: v.request.URL(historyPath, "name", v.Name), Current: path == historyPath})
