@@ -52,6 +52,7 @@ func TestFaults(t *testing.T) {
 		"another error":     {"  steps: [[bjensen, Secret1!]]\n  calls: [POST https://a/check: {body: none}]\n  end: {error: ReferenceError}", `expected "ReferenceError"`},
 		"no error":          {"  steps: [[bjensen, x]]\n  end: {error: SyntaxError}", `the journey has ended in failure, "Login failure", expected error`},
 		"a missing answer":  {"  steps: [[bjensen]]", "step 1 has 1 answer to 2 questions"},
+		"too many inputs":   {"  steps: [[[a, b]]]", "step 1: an answer has 2 values, but NameCallback takes 1"},
 		"another journey":   {"  journey: Other", `journey "Other" not found; the available journeys are Login`},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -70,23 +71,33 @@ func TestFaults(t *testing.T) {
 
 func TestRead(t *testing.T) {
 	for text, want := range map[string]string{
-		"user: {}":                 `line 1: unknown key "user"; did you mean users?`,
-		login + "  step: []":       `line 7: unknown key "step"; did you mean steps?`,
-		login + "  steps: [walk]":  `line 7: a step must be a list of answers, "resume", or a mapping with ask and answer, not "walk"`,
-		login + "  end: succes":    `line 7: the expected result must be success, failure, error or suspended, not "succes"`,
-		login + "  calls: [get x]": `line 7: a call must be a method and a URL, such as GET https://api.example.com/, not "get x"`,
-		login + "  name: again":    `line 7: mapping key "name" already defined at line 6`,
-		login + "  session: [a]":   "line 7: session cannot be a list",
-		"cases: [{name: n}]":       "line 1: journey is missing: set it in this case, or at the top of the file for all cases",
-		"cases: [{journey: n}]":    "line 1: the case needs a name",
-		"journey: a":               "line 1: cases are missing",
-		"":                         "the file is empty",
-		"a: b: c":                  "mapping values are not allowed in this context",
-		login + "  realm: 1":       `line 7: unknown key "realm"; valid keys are calls, end, headers, journey, mails, name, parameters, readOnly, session, signedIn, state, steps, stored`,
+		"user: {}":                                        `line 1: unknown key "user"; did you mean users?`,
+		login + "  step: []":                              `line 7: unknown key "step"; did you mean steps?`,
+		login + "  steps: [walk]":                         `line 7: a step must be a list of answers, "resume", or a mapping with ask and answer, not "walk"`,
+		login + "  end: succes":                           `line 7: the expected result must be success, failure, error or suspended, not "succes"`,
+		login + "  calls: [get x]":                        `line 7: a call must be a method and a URL, such as GET https://api.example.com/, not "get x"`,
+		login + "  name: again":                           `line 7: mapping key "name" already defined at line 6`,
+		login + "  session: [a]":                          "line 7: session cannot be a list",
+		login + "  settings: {mfa: {}}":                   `line 7: settings: unknown document "mfa"; valid documents are authentication, session, amSessionPropertyWhitelist, validation, oauth-oidc, sojourn`,
+		"cases: [{name: n}]":                              "line 1: journey is missing: set it in this case, or at the top of the file for all cases",
+		"cases: [{journey: n}]":                           "line 1: the case needs a name",
+		"journey: a":                                      "line 1: cases are missing",
+		"":                                                "the file is empty",
+		"a: b: c":                                         "mapping values are not allowed in this context",
+		login + "  realm: 1":                              `line 7: unknown key "realm"; valid keys are calls, end, forceStart, headers, journey, mails, name, parameters, readOnly, session, settings, signedIn, state, steps, stored`,
 		strings.Replace(login, "- name: n\n", "- 5", 1): `line 6: expected a mapping (key: value), not "5"`,
 	} {
 		if _, err := ParseFile([]byte(text)); err == nil || err.Error() != want {
 			t.Errorf("%q: got %v\nwant %s", text, err, want)
+		}
+	}
+}
+
+func TestInvalidSettingsAreReported(t *testing.T) {
+	for settings, want := range map[string]string{"mod: enrolled": "unknown setting sojourn: mfa.mod", "mode: sometimes": "mfa.mode"} {
+		s, f := suiteOf(t, login+"  settings: {sojourn: {mfa: {"+settings+"}}}")
+		if _, err := s.Run(t.Context(), &f.Cases[0]); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v", settings, err)
 		}
 	}
 }

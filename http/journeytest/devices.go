@@ -102,10 +102,16 @@ func (d *localDriver) username() string {
 }
 
 // nextTOTPCode advances the test's fake clock by one TOTP period and returns the code for that
-// time. It uses the authenticator app that the login is registering, or else the user's enrolled
-// app.
+// time.
 func (d *localDriver) nextTOTPCode() (string, error) {
 	d.sandbox.now = d.sandbox.now.Add(totpPeriod)
+	app, err := d.authenticatorApp()
+	return app.TOTPCode(d.sandbox.now, totpPeriod), err
+}
+
+// authenticatorApp returns the authenticator app that the login is registering, or else the user's
+// enrolled app.
+func (d *localDriver) authenticatorApp() (factor.Device, error) {
 	var app factor.Device
 	profileJSON, err := base64.StdEncoding.DecodeString(d.login.Values.GetString("oathDeviceProfile"))
 	if err == nil && len(profileJSON) > 0 {
@@ -118,5 +124,5 @@ func (d *localDriver) nextTOTPCode() (string, error) {
 	if err == nil && app.Secret == "" {
 		err = errors.New("the user has no authenticator app")
 	}
-	return app.TOTPCode(d.sandbox.now, totpPeriod), err
+	return app, err
 }

@@ -6,5 +6,8 @@
 // clock and random numbers are fixed. [RunRemote] runs the same cases against a server, where only
 // what a client sees can be checked.
 //
+// A [Runner] uses the same environment inside a server, with limits on time and concurrency. It runs
+// stored test files, and interactive logins ([Runner.Try]) that can be recorded as test cases.
+//
 // docs/guides/testing-journeys.md describes the file format.
 package journeytest

@@ -2,9 +2,15 @@ package journeytest
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
+	"maps"
+	"slices"
+	"strings"
 
+	"sojourn/actors/node"
 	"sojourn/actors/tree"
+	"sojourn/internal/amjson"
 	"sojourn/internal/realm"
 )
 
@@ -17,11 +23,18 @@ type documentKey struct {
 	id   string
 }
 
-// newDocumentStore returns an in-memory configuration store that holds realm r and the exported
-// journeys, with their nodes, scripts and identity providers.
-func newDocumentStore(r realm.Name, export tree.Export, types tree.Types) (documentStore, error) {
+// newDocumentStore returns an in-memory configuration store that holds the realm of f and the
+// exported journeys, with their nodes, scripts and identity providers.
+func newDocumentStore(f *File, export tree.Export, types tree.Types) (documentStore, error) {
+	r := f.Realm
 	d := documentStore{{realm.KindRealm, string(r)}: {Kind: realm.KindRealm, ID: string(r), Body: []byte("{}")}}
 	for _, j := range export.Journeys {
+		j = withTestSecrets(j)
+		if slices.ContainsFunc(f.Cases, func(c Case) bool { return c.forceStart && c.journey == j.Tree.Name }) {
+			startable := *j.Tree
+			startable.Enabled, startable.InnerOnly = true, false
+			j.Tree = &startable
+		}
 		all, err := j.Documents(r, types)
 		if err != nil {
 			return nil, fmt.Errorf("journey %q: %w", j.Tree.Name, err)
@@ -32,6 +45,30 @@ func newDocumentStore(r realm.Name, export tree.Export, types tree.Types) (docum
 		}
 	}
 	return d, nil
+}
+
+// withTestSecrets returns a copy of j that runs without the secrets that exports omit. A CAPTCHA
+// node without a secret key gets a dummy one. Identity providers lose their client secrets, which
+// the simulated providers do not need, and which may be placeholders without a value.
+func withTestSecrets(j tree.Journey) tree.Journey {
+	j.Nodes, j.Providers = maps.Clone(j.Nodes), maps.Clone(j.Providers)
+	for id, c := range j.Nodes {
+		const attribute = "secretKey"
+		secret := c.Attributes[attribute]
+		isCaptcha := strings.HasSuffix(tree.BaseType(c.Type), "CaptchaNode")
+		if isCaptcha && c.Attributes != nil && (amjson.IsAbsent(secret) || node.HasPlaceholder(string(secret))) {
+			c.Attributes = maps.Clone(c.Attributes)
+			c.Attributes[attribute] = json.RawMessage(`"test-secret"`)
+			j.Nodes[id] = c
+		}
+	}
+	for name, raw := range j.Providers {
+		if fields, err := amjson.Object(raw); err == nil {
+			delete(fields, realm.ProviderSecretAttribute)
+			j.Providers[name], _ = amjson.Marshal(fields) // cannot fail, because the fields were decoded from JSON
+		}
+	}
+	return j
 }
 
 // Documents returns all configuration documents of one kind, such as journeys or scripts. It

@@ -35,6 +35,8 @@ type Case struct {
 	journey      string
 	signedInUser string // name of the user who already has a session when the case starts
 	readOnly     bool   // the user store rejects all writes
+	forceStart   bool   // start the journey even if it is disabled or inner-only
+	settings     settingsSpec
 	headers      map[string]textfile.StringList
 	parameters   map[string]textfile.StringList
 	steps        []step
@@ -90,6 +92,15 @@ type answer struct {
 	stateKey    string // submit the value that the journey's state has under this key
 	device      string // submit the answer of this simulated device
 	literal     string
+	otherInputs []string // values of the callback's inputs after the first
+}
+
+// answerWithInputs returns the answer that submits values to a callback's inputs, in order.
+func answerWithInputs(values []string) answer {
+	if len(values) == 0 {
+		return answer{keepDefault: true}
+	}
+	return answer{literal: values[0], otherInputs: values[1:]}
 }
 
 // expectedEnd is the expected result of a test case. The zero value means that the case specifies
@@ -165,6 +176,8 @@ func ParseFile(data []byte) (File, error) {
 // and "devices".
 type userSpec map[string]textfile.StringList
 
+func (u userSpec) owns(device string) bool { return slices.Contains(u["devices"], device) }
+
 // UnmarshalYAML decodes a test user, written either as only a password or as a mapping of
 // attributes.
 func (u *userSpec) UnmarshalYAML(n *yaml.Node) error {
@@ -190,6 +203,7 @@ func (c *Case) UnmarshalYAML(n *yaml.Node) error {
 	err := textfile.DecodeFields(n, map[string]any{
 		"name": &c.Name, "journey": &c.journey, "signedIn": &c.signedInUser, "readOnly": &c.readOnly, "headers": &c.headers, "parameters": &c.parameters, "steps": &c.steps,
 		"end": &c.wantEnd, "session": &c.wantSession, "state": &c.wantState, "calls": &c.calls, "mails": &c.wantEmails, "stored": &c.wantUsers,
+		"forceStart": &c.forceStart, "settings": &c.settings,
 	})
 	if err == nil && c.Name == "" {
 		err = textfile.NodeErrorf(n, "the case needs a name")
@@ -288,7 +302,8 @@ func (s *step) parseAnswers(n *yaml.Node) error {
 }
 
 // parseAnswer parses a test's answer to one callback: a literal string, null to keep the default,
-// {state: KEY} for a value from the node state, or {use: DEVICE} for a simulated device's response.
+// {state: KEY} for a value from the node state, {use: DEVICE} for a simulated device's response, or a
+// list of strings for a callback with several inputs.
 func parseAnswer(n *yaml.Node) (answer, error) {
 	var a answer
 	switch n.Kind {
@@ -297,9 +312,14 @@ func parseAnswer(n *yaml.Node) (answer, error) {
 	case yaml.ScalarNode:
 		a.literal, a.keepDefault = n.Value, n.ShortTag() == "!!null"
 		return a, nil
-	case yaml.DocumentNode, yaml.AliasNode, yaml.SequenceNode:
+	case yaml.SequenceNode:
+		var values textfile.StringList
+		if err := values.UnmarshalYAML(n); err != nil || len(values) > 0 {
+			return answerWithInputs(values), err
+		}
+	case yaml.DocumentNode, yaml.AliasNode:
 	}
-	return a, textfile.NodeErrorf(n, "an answer must be a string, {state: KEY} or {use: DEVICE}, not %s", textfile.DescribeNode(n))
+	return a, textfile.NodeErrorf(n, "an answer must be a string, a list of strings, {state: KEY} or {use: DEVICE}, not %s", textfile.DescribeNode(n))
 }
 
 // UnmarshalYAML decodes how a test case expects the login to end: a result such as "success", or a

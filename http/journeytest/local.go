@@ -24,13 +24,14 @@ type localDriver struct {
 	plan        *journey.Plan
 	env         journey.Env
 	login       journey.State
-	transitions []transition
+	visits      []journey.Visit
+	effectCount int
 }
 
 // newLocalDriver returns a driver that runs the journey of test case c in this process, with a fake
 // clock and in-memory users.
 func newLocalDriver(ctx context.Context, s *Suite, c *Case) (*localDriver, error) {
-	sb, err := newSandbox(&s.file, c, s.documents, s.catalog)
+	sb, err := newSandbox(&s.file, c, s.documents, s.catalog, s.runScript)
 	if err != nil {
 		return nil, err
 	}
@@ -38,6 +39,11 @@ func newLocalDriver(ctx context.Context, s *Suite, c *Case) (*localDriver, error
 	settings, err := s.catalog.Settings(ctx, s.file.Realm)
 	if err != nil {
 		return nil, err
+	}
+	if len(c.settings) > 0 {
+		if settings, err = c.settings.resolve(settings.IdentityProviders); err != nil {
+			return nil, fmt.Errorf("settings: %w", err)
+		}
 	}
 	plan, err := s.catalog.CurrentPlan(ctx, s.file.Realm, c.journey)
 	if err != nil {
@@ -107,9 +113,21 @@ func (d *localDriver) advance(ctx context.Context, in journey.Input) (reply, err
 // state, as a server does between requests.
 func (d *localDriver) runStep(ctx context.Context, step func() (journey.State, journey.Step, error)) (reply, error) {
 	once := effect.Invocation{Journey: d.env.JourneyID, Step: d.login.Step, Expires: startTime().Add(time.Hour), Lockout: d.env.Settings.Lockout}
+	if d.testCase.settings != nil {
+		once.Passwords = d.env.Settings.Passwords
+	}
+	if err := ctx.Err(); err != nil {
+		return reply{}, err
+	}
 	d.env.Now = d.sandbox.now
 	var scriptErr error // most recent script error; the node may have turned it into an outcome
 	d.env.RunEffect = func(current *journey.State, request any) (any, time.Time, error) {
+		if d.effectCount++; d.effectCount > maxEffects {
+			return nil, d.sandbox.now, errTooManyEffects
+		}
+		if err := ctx.Err(); err != nil {
+			return nil, d.sandbox.now, err
+		}
 		once.Authorize = func(user identity.Identity, changes account.Changes) error {
 			return current.AuthorizeChange(d.plan, d.env, user, changes)
 		}
@@ -125,9 +143,7 @@ func (d *localDriver) runStep(ctx context.Context, step func() (journey.State, j
 	if err != nil {
 		return reply{}, err
 	}
-	for _, v := range state.Visits() {
-		d.transitions = append(d.transitions, transition{v.Tree, v.Node, string(v.Outcome)})
-	}
+	d.visits = append(d.visits, state.Visits()...)
 	done, ended := next.(journey.Done)
 	if scriptErr != nil && done.Err == nil {
 		fmt.Fprintf(&d.sandbox.log, "%v: the node continued with another outcome\n", scriptErr)

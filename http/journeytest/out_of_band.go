@@ -108,10 +108,8 @@ func (d *localDriver) actOnPhone(ctx context.Context, action string, callbacks [
 		return "", nil
 	case actionScan:
 		err = errors.New("no QR code is shown")
-		for _, c := range callbacks {
-			if code, _ := c.Out("value").(string); strings.HasPrefix(code, "pushauth:") || strings.HasPrefix(code, "mfauth:") {
-				sb.phone, post, err = phonetest.Scan(code, devicePhone)
-			}
+		if code := findPushQRCode(callbacks); code != "" {
+			sb.phone, post, err = phonetest.Scan(code, devicePhone)
 		}
 	default:
 		if action == actionWrongNumber {
@@ -126,6 +124,16 @@ func (d *localDriver) actOnPhone(ctx context.Context, action string, callbacks [
 		return fmt.Sprintf("the phone cannot %s: %v", action, err), nil
 	}
 	return "", nil
+}
+
+// findPushQRCode returns the content of the QR code that enrolls a phone, or "" if none is shown.
+func findPushQRCode(callbacks []callback.Callback) string {
+	for _, c := range callbacks {
+		if code, _ := c.Out("value").(string); strings.HasPrefix(code, "pushauth:") || strings.HasPrefix(code, "mfauth:") {
+			return code
+		}
+	}
+	return ""
 }
 
 // runOutOfBandAction simulates what the user does outside the login page in test step s: acting on

@@ -179,6 +179,13 @@ func (s *step) buildAnswers(d driver, callbacks []callback.Callback) (answers []
 		if answers[index].Values[0], mismatch = parseCallbackValue(callbacks[index], input); mismatch != "" {
 			return nil, mismatch, nil
 		}
+		inputs := callbacks[index].Input
+		if len(a.otherInputs) >= len(inputs) {
+			return nil, fmt.Sprintf("an answer has %d values, but %s takes %d", len(a.otherInputs)+1, callbacks[index].Type, len(inputs)), nil
+		}
+		for i, text := range a.otherInputs {
+			answers[index].Values[i+1] = parseInput(inputs[i+1], text)
+		}
 	}
 	return answers, "", nil
 }
@@ -197,17 +204,22 @@ func parseCallbackValue(c callback.Callback, input string) (value any, mismatch 
 		}
 		return nil, fmt.Sprintf("%q is not among the options %s", input, joinFormatted(labels, strconv.Quote))
 	}
-	switch c.Input[0].Value.(type) {
+	return parseInput(c.Input[0], input), ""
+}
+
+// parseInput converts text to the type of the input's default value, if it is valid for that type.
+func parseInput(input callback.Entry, text string) any {
+	switch input.Value.(type) {
 	case bool:
-		if b, err := strconv.ParseBool(input); err == nil {
-			return b, ""
+		if b, err := strconv.ParseBool(text); err == nil {
+			return b
 		}
 	case int, float64:
-		if n, err := strconv.ParseFloat(input, 64); err == nil {
-			return n, ""
+		if n, err := strconv.ParseFloat(text, 64); err == nil {
+			return n
 		}
 	}
-	return input, ""
+	return text
 }
 
 // describeMismatch returns a message that explains how the login's final reply differs from the

@@ -1,7 +1,6 @@
 package journeytest
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -9,7 +8,6 @@ import (
 	"log/slog"
 	"maps"
 	"math/rand/v2"
-	"slices"
 	"strings"
 	"time"
 
@@ -17,7 +15,6 @@ import (
 	"sojourn/actors/catalog"
 	"sojourn/actors/effect"
 	"sojourn/actors/script"
-	"sojourn/actors/script/machine"
 	"sojourn/cts/clientside"
 	"sojourn/cts/token"
 	"sojourn/internal/mail"
@@ -43,11 +40,13 @@ type sandbox struct {
 	lastPush map[string]string // most recent push message
 
 	pendingCalls []httpCall // expected HTTP calls that have not been made yet
-	callCount    int
-	sentEmails   []email
-	lastTemplate string // ID of the email template that was read most recently
-	failures     []string
-	log          bytes.Buffer
+	// chooseResponse, if set, supplies the response to a request that the test case does not list.
+	chooseResponse func(script.Request) httpCall
+	callCount      int
+	sentEmails     []email
+	lastTemplate   string // ID of the email template that was read most recently
+	failures       []string
+	log            boundedLog
 }
 
 // startTime returns the fixed time at which every test case starts.
@@ -55,7 +54,7 @@ func startTime() time.Time { return time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 
 // newSandbox returns the simulated environment for test case c: a fake clock, in-memory users,
 // simulated MFA devices, and fakes that capture emails and HTTP calls.
-func newSandbox(f *File, c *Case, d documentStore, programs *catalog.Catalog) (*sandbox, error) {
+func newSandbox(f *File, c *Case, d documentStore, programs *catalog.Catalog, runScript ScriptFunc) (*sandbox, error) {
 	sb := &sandbox{documentStore: d, phone: newPhone(), now: startTime(), passkey: newPasskey(), random: rand.NewChaCha8([32]byte{1}), pendingCalls: c.calls}
 	now := func() time.Time { return sb.now }
 	var err error
@@ -63,18 +62,15 @@ func newSandbox(f *File, c *Case, d documentStore, programs *catalog.Catalog) (*
 		return nil, err
 	}
 	sb.users.readOnly = c.readOnly
-	lookupIn := func(values map[string]string) func(string) (string, bool) {
-		return func(name string) (string, bool) { value, ok := values[name]; return value, ok }
-	}
 	logger := slog.New(slog.NewTextHandler(&sb.log, &slog.HandlerOptions{Level: slog.LevelDebug, ReplaceAttr: dropConstantAttrs}))
-	for name, spec := range f.users {
-		if slices.Contains(spec["devices"], devicePasskey) {
+	for _, name := range sortedKeys(f.users) {
+		if f.users[name].owns(devicePasskey) {
 			sb.passkey.UserHandle = passkey.UserHandle(name)
 		}
 	}
 	scripts, err := effect.NewScripts(effect.ScriptsConfig{
 		SendRequest: sb.Call, Tokens: tokenStore{}, Key: []byte("a case"), Variable: lookupIn(f.variables), Secret: lookupIn(f.secrets),
-		CookieName: "iPlanetDirectoryPro", Run: machine.DefaultLimits().Run, Log: logger, Now: now, Rand: sb.random,
+		CookieName: "iPlanetDirectoryPro", Run: runScript, Log: logger, Now: now, Rand: sb.random,
 	})
 	if err != nil {
 		return nil, err
@@ -86,9 +82,21 @@ func newSandbox(f *File, c *Case, d documentStore, programs *catalog.Catalog) (*
 	sb.runner, err = effect.New(effect.Config{
 		Editor: account.Editor{Hash: hashAsPlaintext, Now: now},
 		Users:  sb.users, Suffix: "ou=am-config", Host: loginHost, Meter: &effect.Meters{}, Cookies: fakeCookies{}, Mail: sb, Documents: sb, LookupPlaceholder: lookupIn(f.variables), Scripts: scripts, Logger: logger,
-		Providers: fakeProviders{}, Pushes: sb.pushes, LoadScript: programs.LoadScript,
+		Providers: fakeProviders{}, Pushes: sb.pushes, LoadScript: programs.LoadScript, Directories: fakeDirectory{sb.users}, AnswerHasher: plaintextHasher{},
 	})
 	return sb, err
+}
+
+// lookupIn returns a function that looks a name up in each of the maps in turn.
+func lookupIn(sources ...map[string]string) func(name string) (string, bool) {
+	return func(name string) (string, bool) {
+		for _, values := range sources {
+			if value, ok := values[name]; ok {
+				return value, true
+			}
+		}
+		return "", false
+	}
 }
 
 // dropConstantAttrs is an slog ReplaceAttr function that removes the time and the realm, which add
@@ -114,7 +122,13 @@ func (sb *sandbox) addFailure(format string, args ...any) {
 // call, and returns that call's response. An unexpected request is recorded as a test failure.
 func (sb *sandbox) Call(_ context.Context, r script.Request) (script.Response, error) {
 	sb.callCount++
+	if sb.callCount > maxCalls || len(r.URL) > maxURLBytes {
+		return script.Response{}, &script.Error{Text: fmt.Sprintf("a test allows %d HTTP calls, with URLs of up to %d bytes", maxCalls, maxURLBytes)}
+	}
 	request := r.Method + " " + r.URL
+	if sb.chooseResponse != nil {
+		sb.pendingCalls = []httpCall{sb.chooseResponse(r)}
+	}
 	if len(sb.pendingCalls) == 0 {
 		sb.addFailure("call %d: %s was made, but the case defines no response for it", sb.callCount, request)
 		return script.Response{}, &script.Error{Text: "the case defines no response for " + request}
@@ -171,7 +185,12 @@ func (sb *sandbox) Send(m mail.Message) error {
 	if m.To == "" {
 		return nil
 	}
-	sb.sentEmails = append(sb.sentEmails, email{template: sb.lastTemplate, to: m.To, subject: m.Subject, body: m.Body})
+	if len(sb.sentEmails) == maxEmails {
+		return &mail.PermanentError{Reason: fmt.Sprintf("a test allows %d emails", maxEmails)}
+	}
+	sb.sentEmails = append(sb.sentEmails, email{
+		template: sb.lastTemplate, to: truncate(m.To, maxTextBytes), subject: truncate(m.Subject, maxTextBytes), body: truncate(m.Body, maxEmailBytes),
+	})
 	return nil
 }
 

@@ -8,6 +8,7 @@ import (
 	"sojourn/actors/effect"
 	"sojourn/actors/node"
 	"sojourn/actors/script"
+	"sojourn/actors/script/machine"
 	"sojourn/actors/tree"
 	"sojourn/internal/realm"
 )
@@ -76,7 +77,7 @@ func (s Script) Run(ctx context.Context, in ScriptInput) (ScriptOutput, error) {
 		}
 		f.users[name] = user
 	}
-	sb, err := newSandbox(&f, &Case{}, documentStore{}, nil)
+	sb, err := newSandbox(&f, &Case{}, documentStore{}, nil, machine.DefaultLimits().Run)
 	if err != nil {
 		return ScriptOutput{}, err
 	}

@@ -10,9 +10,10 @@ import (
 
 	"sojourn/actors/catalog"
 	"sojourn/actors/nodes"
+	"sojourn/actors/script"
+	"sojourn/actors/script/machine"
 	"sojourn/actors/tree"
 	"sojourn/http/client"
-	"sojourn/internal/realm"
 )
 
 // Suite holds a file of test cases and the journeys under test. It runs one case at a time, and is
@@ -24,21 +25,29 @@ type Suite struct {
 	set       *tree.Set
 	covered   map[transition]bool // node outcomes that any test case has taken so far
 	refused   []tree.RejectedError
+	runScript ScriptFunc
 }
 
-// New returns a Suite that runs the test cases in f against journeys.
+// ScriptFunc runs a script within its resource limits, as effect.ScriptsConfig.Run does.
+type ScriptFunc = func(context.Context, *script.Program, *script.Input, script.Host) (script.Result, error)
+
+// New returns a Suite that runs the test cases in f against journeys. Scripts run in this process,
+// so a server must use a Runner instead.
 func New(f File, journeys tree.Export) (*Suite, error) {
-	s := &Suite{file: f, covered: map[transition]bool{}, refused: journeys.Rejected, set: (&tree.Set{Realm: f.Realm}).WithExport(journeys)}
+	return newSuite(f, journeys, machine.DefaultLimits().Run)
+}
+
+func newSuite(f File, journeys tree.Export, runScript ScriptFunc) (*Suite, error) {
+	s := &Suite{file: f, runScript: runScript, covered: map[transition]bool{}, refused: journeys.Rejected, set: (&tree.Set{Realm: f.Realm}).WithExport(journeys)}
 	var err error
-	if s.documents, err = newDocumentStore(f.Realm, journeys, nodes.Builtin()); err != nil {
+	if s.documents, err = newDocumentStore(&f, journeys, nodes.Builtin()); err != nil {
 		return nil, err
 	}
 	if err := s.documents.addProviders(f.Realm, f.providers); err != nil {
 		return nil, err
 	}
-	deployment := realm.DefaultDeployment()
-	deployment.PublicOrigin = loginOrigin
-	s.catalog = catalog.New(s.documents, nodes.Builtin(), deployment, slog.New(slog.DiscardHandler), startTime)
+	s.catalog = catalog.New(s.documents, nodes.Builtin(), sandboxDeployment(), slog.New(slog.DiscardHandler), startTime)
+	s.catalog.LookupPlaceholder = lookupIn(f.variables, f.secrets)
 	return s, nil
 }
 
@@ -69,9 +78,9 @@ func (s *Suite) Run(ctx context.Context, c *Case) (Result, error) {
 		return r, fmt.Errorf("prepare case %q: %w", c.Name, err)
 	}
 	_, r.Failures, err = c.run(ctx, d)
-	for _, e := range d.transitions {
-		s.covered[e] = true
-		r.NodePath = append(r.NodePath, nodeDisplayName(s.set, e.tree, e.node)+": "+e.outcome)
+	for _, v := range d.visits {
+		s.covered[transition{v.Tree, v.Node, string(v.Outcome)}] = true
+		r.NodePath = append(r.NodePath, nodeDisplayName(s.set, v.Tree, v.Node)+": "+string(v.Outcome))
 	}
 	r.Log, r.Duration = d.sandbox.logLines(), time.Since(start)
 	return r, err
@@ -122,6 +131,7 @@ func (c *Case) listUncheckedRemotely() []string {
 		{"headers", c.headers != nil},
 		{"mails", c.wantEmails != nil},
 		{"session", c.wantSession != nil},
+		{"settings", c.settings != nil},
 		{"state", c.wantState != nil},
 		{"stored", c.wantUsers != nil},
 	} {

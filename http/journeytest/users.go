@@ -132,8 +132,20 @@ func (u userStore) Update(ctx context.Context, r realm.Name, name string, c iden
 		return user, err
 	}
 	user = identity.Apply(user, c)
-	u.byKey[identity.Key(name)] = user
-	return user, nil
+	return user, u.store(user)
+}
+
+// store stores a new or changed user, unless the record is too large.
+func (u userStore) store(user identity.Identity) error {
+	size := len(user.Hash)
+	for name, values := range user.Attributes {
+		size += len(name) + len(strings.Join(values, ","))
+	}
+	if size > maxUserBytes {
+		return fmt.Errorf("%w: a test user is limited to %d KiB", identity.ErrInvalidValue, maxUserBytes>>10)
+	}
+	u.byKey[identity.Key(user.Name)] = user
+	return nil
 }
 
 // Create stores a new test user with a plain-text password. It fails if the name is invalid or
@@ -149,6 +161,37 @@ func (u userStore) Create(_ context.Context, user identity.Identity, password id
 		return user, identity.ErrReadOnly
 	}
 	user.Hash = identity.Hash(password)
-	u.byKey[identity.Key(user.Name)] = user
-	return user, nil
+	return user, u.store(user)
+}
+
+// fakeDirectory replaces every LDAP directory that a node names with the test users.
+type fakeDirectory struct{ userStore }
+
+func (d fakeDirectory) WithRepository(_ identity.Directory, f func(identity.DirectoryRepository) error) error {
+	return f(d)
+}
+
+// ChangePassword replaces a test user's password if old is the current one.
+func (d fakeDirectory) ChangePassword(ctx context.Context, r realm.Name, name string, old, next identity.Secret, g identity.Guess) (identity.Verdict, identity.Identity, error) {
+	verdict, user, err := d.Authenticate(ctx, r, name, old, g)
+	if err != nil || verdict != identity.Match && verdict != identity.Expired {
+		return verdict, user, err
+	}
+	user, err = d.ResetPassword(ctx, r, name, next)
+	return identity.Match, user, err
+}
+
+func (d fakeDirectory) ResetPassword(ctx context.Context, r realm.Name, name string, next identity.Secret) (identity.Identity, error) {
+	return d.Update(ctx, r, name, identity.SetPassword{Hash: identity.Hash(next)})
+}
+
+// plaintextHasher uses the answer to a security question as its own hash.
+type plaintextHasher struct{}
+
+func (plaintextHasher) Hash(_ context.Context, secret identity.Secret) (identity.Hash, error) {
+	return identity.Hash(secret), nil
+}
+
+func (plaintextHasher) Verify(_ context.Context, hash identity.Hash, secret identity.Secret) (bool, error) {
+	return hash == identity.Hash(secret), nil
 }

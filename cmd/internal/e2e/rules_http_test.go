@@ -20,7 +20,7 @@ func httpRules() importRules {
 			"http/clientstatus":     {"internal/cache"},
 			"http/changelog":        {"internal/amjson"},
 			"http/journeyhistory":   {"actors/node", "actors/tree", "http/changelog", "internal/amjson", "internal/realm"},
-			"http/journeytest":      append(pureCore(), "actors/catalog", "actors/effect", "internal/users/factor", "internal/users/factor/phonetest", "actors/idp", "internal/users/passkey", "internal/users/passkey/passkeytest", "actors/nodes", "actors/script", "actors/script/machine", "cts/clientside", "cts/session", "cts/token", "http/client", "http/wire", "internal/textfile"),
+			"http/journeytest":      append(pureCore(), "actors/catalog", "actors/effect", "internal/users/factor", "internal/users/factor/phonetest", "actors/idp", "internal/users/passkey", "internal/users/passkey/passkeytest", "actors/nodes", "actors/script", "actors/script/machine", "cts/clientside", "cts/session", "cts/token", "http/client", "http/wire", "internal/amjson", "internal/realm/settings", "internal/textfile"),
 			"http/logbook":          {},
 			"http/server":           {"internal/telemetry", "http/wire"},
 			"http/forwardauth":      {"http/api", "actors/account", "internal/users/identity", "actors/journey", "internal/realm", "cts/session"},
