@@ -17,7 +17,7 @@ import (
 
 // newServer returns the whole console, with an hour of logins and the users anna and annabel.
 func newServer(t *testing.T) *consoletest.Server {
-	s := consoletest.New(t, consoletest.Config{Screens: console.Screens(rand.Reader, consoletest.NoJourneys)})
+	s := consoletest.New(t, consoletest.Config{Screens: console.Screens(rand.Reader, consoletest.NoJourneys, consoletest.NewSandbox())})
 	s.AddLockedUser("anna")
 	s.AddUser("/", "annabel", "")
 	s.SetScene("")

@@ -16,23 +16,24 @@ import (
 	"sojourn/http/console/settings"
 	"sojourn/http/console/ui"
 	"sojourn/http/console/users"
+	"sojourn/http/journeytest"
 	manage "sojourn/http/manage/journeys"
 )
 
 // New returns the console's handler. random is the source of temporary passwords and IDs, and must be safe
 // for concurrent use.
-func New(cfg ui.Config, random io.Reader, loadJourneys manage.LoadBuiltIn) (*ui.Handler, error) {
-	return ui.NewHandler(cfg, Screens(random, loadJourneys)...)
+func New(cfg ui.Config, random io.Reader, loadJourneys manage.LoadBuiltIn, sandbox *journeytest.Runner) (*ui.Handler, error) {
+	return ui.NewHandler(cfg, Screens(random, loadJourneys, sandbox)...)
 }
 
 // Screens returns all screens of the console, in the order of their tabs.
-func Screens(random io.Reader, loadJourneys manage.LoadBuiltIn) []ui.Screen {
+func Screens(random io.Reader, loadJourneys manage.LoadBuiltIn, sandbox *journeytest.Runner) []ui.Screen {
 	return []ui.Screen{
 		overview.Screen(),
 		users.Screen(random),
 		groups.Screen(),
 		applications.Screen(),
-		journeys.Screen(random),
+		journeys.Screen(random, sandbox),
 		providers.Screen(loadJourneys),
 		branding.Screen(),
 		settings.Screen(loadJourneys),

@@ -18,14 +18,15 @@ import (
 
 // localDriver is a driver that runs a login in this process, in a sandbox.
 type localDriver struct {
-	suite       *Suite
-	testCase    *Case
-	sandbox     *sandbox
-	plan        *journey.Plan
-	env         journey.Env
-	login       journey.State
-	visits      []journey.Visit
-	effectCount int
+	suite        *Suite
+	testCase     *Case
+	sandbox      *sandbox
+	plan         *journey.Plan
+	env          journey.Env
+	login        journey.State
+	visits       []journey.Visit
+	effectCount  int
+	hasSucceeded bool
 }
 
 // newLocalDriver returns a driver that runs the journey of test case c in this process, with a fake
@@ -149,7 +150,7 @@ func (d *localDriver) runStep(ctx context.Context, step func() (journey.State, j
 		fmt.Fprintf(&d.sandbox.log, "%v: the node continued with another outcome\n", scriptErr)
 	}
 	if ended {
-		d.login = state
+		d.login, d.hasSucceeded = state, done.Success
 		end := reply{result: resultFailure, message: done.Message, cause: done.Err}
 		if done.Success {
 			end.result, end.sessionProperty = resultSuccess, done.Session.Property

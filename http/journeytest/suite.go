@@ -53,8 +53,11 @@ func newSuite(f File, journeys tree.Export, runScript ScriptFunc) (*Suite, error
 
 // Result is the result of one test case. The case passed if Failures is empty.
 type Result struct {
-	Name     string
-	Line     int
+	Name    string
+	Line    int
+	Journey string
+	// SignsIn is true if a login that anyone can start has succeeded without an existing session.
+	SignsIn  bool
 	Failures []string
 	// NodePath lists the nodes that the login went through, with their outcomes. Log holds the
 	// lines that its scripts logged.
@@ -68,7 +71,7 @@ type Result struct {
 // error means that the case could not be run.
 func (s *Suite) Run(ctx context.Context, c *Case) (Result, error) {
 	start := time.Now()
-	r := Result{Name: c.Name, Line: c.Line}
+	r := Result{Name: c.Name, Line: c.Line, Journey: c.journey}
 	if _, ok := s.set.Trees[c.journey]; !ok {
 		r.Failures = []string{s.explainMissingJourney(c.journey)}
 		return r, nil
@@ -82,6 +85,7 @@ func (s *Suite) Run(ctx context.Context, c *Case) (Result, error) {
 		s.covered[transition{v.Tree, v.Node, string(v.Outcome)}] = true
 		r.NodePath = append(r.NodePath, nodeDisplayName(s.set, v.Tree, v.Node)+": "+string(v.Outcome))
 	}
+	r.SignsIn = d.hasSucceeded && c.signedInUser == "" && !c.forceStart
 	r.Log, r.Duration = d.sandbox.logLines(), time.Since(start)
 	return r, err
 }
@@ -106,7 +110,7 @@ func (s *Suite) explainMissingJourney(name string) string {
 // and an error means that the server could not be reached.
 func RunRemote(ctx context.Context, server *client.Client, f *File, c *Case) (Result, error) {
 	start := time.Now()
-	r := Result{Name: c.Name, Line: c.Line, Unchecked: c.listUncheckedRemotely()}
+	r := Result{Name: c.Name, Line: c.Line, Journey: c.journey, Unchecked: c.listUncheckedRemotely()}
 	completed, failures, err := c.run(ctx, &remoteDriver{client: server, realm: string(f.Realm), testCase: c})
 	if !completed {
 		r.Unchecked = append(r.Unchecked, "steps")

@@ -108,7 +108,7 @@ func recordLogins(t *testing.T, subject journeytest.Subject, isThorough bool) (t
 func TestRecordedLoginsPass(t *testing.T) { checkRecordedLogins(t, false) }
 
 func TestRecordedLoginsOfAllUsersPass(t *testing.T) {
-	testenv.SkipUnlessLong(t)
+	testenv.SkipUnlessLong(t, "records about 300 logins")
 	checkRecordedLogins(t, true)
 }
 

@@ -31,6 +31,7 @@ import (
 	"sojourn/http/console"
 	"sojourn/http/console/ui"
 	"sojourn/http/forwardauth"
+	"sojourn/http/journeytest"
 	"sojourn/http/logbook"
 	"sojourn/http/oauth2"
 	"sojourn/http/page"
@@ -72,7 +73,8 @@ func (d *Daemon) serverConfig(
 	if c.HTTP.UsesHTTPS() {
 		hsts = c.HTTP.HSTS
 	}
-	adminConsole, err := console.New(ui.Config{API: routeConsoleCalls(c.HTTP.Path, handler, oauthHandler), Site: deploymentSettings(c.Config).PublicOrigin, LoginPreview: pages.RenderPreview}, rand.Reader, builtin.LoadJourneys)
+	sandbox := journeytest.NewRunner(d.scripts.Run, c.Limits.RequestTime/2) // the rest of the time is for API calls
+	adminConsole, err := console.New(ui.Config{API: routeConsoleCalls(c.HTTP.Path, handler, oauthHandler), Site: deploymentSettings(c.Config).PublicOrigin, LoginPreview: pages.RenderPreview}, rand.Reader, builtin.LoadJourneys, sandbox)
 	if err != nil {
 		return server.Config{}, err
 	}

@@ -4,7 +4,7 @@ func cmdRules() importRules {
 	// The daemon wires all components together.
 	daemonImports := []string{
 		"actors", "actors/*", "actors/script/*", "cluster", "cluster/*", "cts", "cts/*",
-		"http/wire", "http/changelog", "http/journeyhistory", "http/logbook", "http/clientstatus", "http/api", "http/api/*", "http/forwardauth", "http/oauth2", "http/oauth2/dynamic", "http/page", "http/console", "http/console/ui", "http/outbound", "http/server",
+		"http/wire", "http/changelog", "http/journeyhistory", "http/journeytest", "http/logbook", "http/clientstatus", "http/api", "http/api/*", "http/forwardauth", "http/oauth2", "http/oauth2/dynamic", "http/page", "http/console", "http/console/ui", "http/outbound", "http/server",
 		"cmd/internal/config", "cmd/internal/secret", "internal/textfile", "cmd/internal/realmdir", "cmd/internal/builtin", "cmd/internal/daemon/*",
 		"internal/filter", "internal/mail", "internal/mail/smtp", "internal/shellword", "internal/realm", "internal/realm/settings", "internal/users/*",
 	}

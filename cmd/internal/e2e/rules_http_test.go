@@ -37,15 +37,16 @@ func httpRules() importRules {
 			},
 			"http/manage/userimport": {"http/client", "http/wire", "internal/mail", "internal/textencoding", "internal/users/identity", "internal/users/userfile"},
 
-			"http/console":             {"actors/tree", "http/console/*", "http/manage/journeys"},
+			"http/console":             {"actors/tree", "http/journeytest", "http/console/*", "http/manage/journeys"},
 			"http/console/*":           {"http/console/*", "http/manage/*", "http/api", "http/client", "http/clientstatus", "http/logbook", "http/wire", "internal/realm", "cts/session"},
 			"http/console/branding":    {"http/console/ui", "http/manage/*", "http/wire", "internal/language", "internal/realm", "internal/realm/settings"},
-			"http/console/consoletest": {"http/page", "actors/tree", "http/api", "http/api/apitest", "http/console/ui", "http/logbook", "http/wire", "internal/realm", "internal/users/identity", "cts/session"},
+			"http/console/consoletest": {"http/page", "http/journeytest", "actors/script/machine", "actors/tree", "http/api", "http/api/apitest", "http/console/ui", "http/logbook", "http/wire", "internal/realm", "internal/users/identity", "cts/session"},
 			"http/console/audit":       {"http/changelog", "http/console/ui", "internal/realm"},
 			"http/console/settings":    {"actors/tree", "http/client", "http/console/ui", "http/manage/journeys", "http/manage/realms", "http/wire", "internal/amjson", "internal/realm", "internal/realm/settings"},
 			"http/console/ui":          {"http/api", "http/client", "internal/realm", "internal/shellword", "cts/session"},
 
 			"http/console/journeys": {
+				"http/journeytest", "http/page/form", "http/wire", "actors/callback", "internal/language", "internal/textfile",
 				"http/console/logins", "http/console/ui", "http/manage/clients", "http/manage/journeys", "http/changelog", "http/client", "http/logbook",
 				"actors/diagram", "actors/draft", "actors/shortform", "actors/node", "actors/nodes", "actors/tree", "internal/amjson", "internal/realm",
 			},

@@ -13,10 +13,12 @@ import (
 	"testing"
 	"time"
 
+	"sojourn/actors/script/machine"
 	"sojourn/actors/tree"
 	"sojourn/http/api"
 	"sojourn/http/api/apitest"
 	"sojourn/http/console/ui"
+	"sojourn/http/journeytest"
 	"sojourn/http/logbook"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
@@ -131,6 +133,11 @@ func (h *History) countTraffic(_ context.Context, q logbook.TrafficQuery) (logbo
 	h.Lock()
 	defer h.Unlock()
 	return h.Traffic[q.Journey], h.Err
+}
+
+// NewSandbox returns a runner for journey tests whose scripts run in this process.
+func NewSandbox() *journeytest.Runner {
+	return journeytest.NewRunner(machine.DefaultLimits().Run, time.Hour)
 }
 
 // NoJourneys implements journeys.LoadBuiltIn, and returns no journeys.

@@ -33,14 +33,19 @@ func (s screen) download(r *ui.Request) error {
 	if err != nil {
 		return err
 	}
+	sendFile(r, v.Name+"."+format, "application/"+format, data)
+	return nil
+}
+
+// sendFile responds with a file for the browser to save.
+func sendFile(r *ui.Request, name, contentType string, data []byte) {
 	h := r.Raw.Writer.Header()
-	h.Set("Content-Type", "application/"+format)
-	h.Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": v.Name + "." + format}))
+	h.Set("Content-Type", contentType)
+	h.Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": name}))
 	h.Set("Content-Length", strconv.Itoa(len(data)))
 	h.Set("Cache-Control", "no-store")
 	h.Set("X-Content-Type-Options", "nosniff")
 	_, _ = r.Raw.Writer.Write(data) // an error means that the browser has gone
-	return nil
 }
 
 func (s screen) exportYAML(v *view) (data []byte, err error) {

@@ -20,6 +20,8 @@ type editorView struct {
 	Catalog  *nodeCatalog
 	Node     *nodePanel
 	Settings *settingsPanel
+	// Preview is the page that the selected node shows, if the parameter "preview" requests it.
+	Preview *pagePreview
 	// Problems holds those of the selected node, or else all of the journey.
 	Problems tree.Report
 }
@@ -83,6 +85,9 @@ func (s screen) addPanel(page *editorView) (_ *panelForm, err error) {
 	page.Problems = slices.DeleteFunc(page.Problems, func(p tree.Problem) bool {
 		return p.Node != selected.ID && (box.ID != selected.ID || !containsNode(box, p.Node))
 	})
+	if r.Query("preview") != "" {
+		page.Preview = s.previewNode(page.view, box.ID)
+	}
 	if page.Node, err = s.newNodePanel(page.view, box, selected); err != nil {
 		return nil, err
 	}

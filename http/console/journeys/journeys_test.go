@@ -65,7 +65,7 @@ func (s server) storeJourney(name string, enabled bool, nodes ...node) {
 
 // newServer returns a server whose journey Login calls the journey Factor, which calls Login again.
 func newServer(t testing.TB) (server, *consoletest.Browser) {
-	s := server{consoletest.New(t, consoletest.Config{Screens: []ui.Screen{journeys.Screen(rand.Reader), logins.Screen()}})}
+	s := server{consoletest.New(t, consoletest.Config{Screens: []ui.Screen{journeys.Screen(rand.Reader, consoletest.NewSandbox()), logins.Screen()}})}
 	s.storeJourney("Login", true,
 		node{"Ask", "UsernameCollectorNode", "", map[string]string{"outcome": "Check"}},
 		node{"Check", "DataStoreDecisionNode", "", map[string]string{"true": "Second factor", "false": "Again"}},

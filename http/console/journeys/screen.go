@@ -15,12 +15,15 @@ import (
 	"embed"
 	"io"
 	"io/fs"
+	"sync"
 
 	"sojourn/actors/diagram"
 	"sojourn/actors/node"
 	"sojourn/actors/nodes"
 	"sojourn/http/console/logins"
 	"sojourn/http/console/ui"
+	"sojourn/http/journeytest"
+	"sojourn/internal/language"
 	"sojourn/internal/realm"
 )
 
@@ -41,13 +44,16 @@ const (
 
 // screen holds what all requests share.
 type screen struct {
-	types  *node.Registry
-	random io.Reader
+	types         *node.Registry
+	random        io.Reader
+	sandbox       *journeytest.Runner
+	loadLanguages func() (*language.Languages, error)
 }
 
-// Screen returns the Journeys tab. random is the source of IDs, and must be safe for concurrent use.
-func Screen(random io.Reader) ui.Screen {
-	s := screen{types: nodes.Builtin(), random: random}
+// Screen returns the Journeys tab. random is the source of IDs, and must be safe for concurrent use. sandbox
+// runs test logins.
+func Screen(random io.Reader, sandbox *journeytest.Runner) ui.Screen {
+	s := screen{types: nodes.Builtin(), random: random, sandbox: sandbox, loadLanguages: sync.OnceValues(language.Load)}
 	return ui.Screen{
 		Tab: "Journeys", Files: []fs.FS{files, diagram.Styles(), logins.Files()},
 		Routes: []ui.Route{
@@ -59,6 +65,9 @@ func Screen(random io.Reader) ui.Screen {
 			{Path: yamlPath, Get: s.showYAML, Post: s.applyYAML, Role: realm.Administrator, MaxBodyBytes: 3 * realm.MaxDocumentBytes},
 			{Path: downloadPath, Get: s.download, Role: realm.Administrator},
 			{Path: loginsPath, Get: s.showEdgeLogins, Role: realm.Administrator, ShowsUsers: true},
+			{Path: tryPath, Get: s.tryJourney, Post: s.tryJourney, Role: realm.Administrator},
+			{Path: testsPath, Get: s.editTests, Post: s.editTests, Role: realm.Administrator, MaxBodyBytes: realm.MaxDocumentBytes},
+			{Path: testsDownloadPath, Get: s.downloadTests, Role: realm.Administrator},
 			{Path: historyPath, Get: s.showHistory, Role: realm.Administrator},
 			{Path: rollbackPath, Get: s.rollBack, Post: s.rollBack, Role: realm.Administrator},
 		},

@@ -233,6 +233,7 @@ func (v *view) addNavigation(path string) {
 	addTab("List", outlinePath)
 	addTab("YAML", yamlPath)
 
+	addTab("Tests", testsPath)
 	if v.IsPublished() {
 		v.Tabs = append(v.Tabs, ui.Link{Text: "History", URL: v.request.URL(historyPath, "name", v.Name), Current: path == historyPath})
 	}
