@@ -213,6 +213,10 @@ type stepResult struct {
 	// deniedSession identifies the session that the user's session quota prevented this login from
 	// creating.
 	deniedSession session.Handle
+	// previousFrames is where the login was before this step. replayedVisits is the number of the
+	// state's visits that belong to the replayed start.
+	previousFrames []journey.Frame
+	replayedVisits int
 	// replacedSession is the old session of a session upgrade. It is revoked after the login's
 	// result is committed.
 	replacedSession *session.Session

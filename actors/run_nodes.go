@@ -28,7 +28,9 @@ func (j *Journey) runNodes(ctx context.Context) (err error) {
 	case j.next != nil: // the start needed no side effects, so its result is already computed
 	case j.start != nil:
 		j.state, j.next, err = j.catalogPlan.Start(j.env, j.start.Request.NoSession, j.start.Request.Transaction)
+		j.state.Attribution = j.start.state.Attribution
 	default:
+		j.previousFrames, j.replayedVisits = j.state.Frames, len(j.state.Visits())
 		answers := journey.Input{Answers: j.answer.Request.Answers, Resumed: j.suspended != nil}
 		j.state, j.next, err = journey.Advance(j.plan, j.state, answers, j.env)
 	}

@@ -132,7 +132,7 @@ func (js *Journeys) handleForwardedStart(ctx context.Context, m *record.Forwarde
 	if err != nil {
 		return journey.Reply{}, err
 	}
-	msg := js.newStartMessage(m.ID, req, plan, settings)
+	msg := js.newStartMessage(ctx, m.ID, req, plan, settings)
 	msg.Deadline = js.newStepOptions(ctx).Deadline
 	resp := js.executeLocally(ctx, msg)
 	return resp.Reply, resp.Err

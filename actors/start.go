@@ -18,14 +18,16 @@ import (
 // prompt depend only on the request, it returns that prompt, with an authId from which any member
 // can rebuild the state. Otherwise it returns a startMessage, which the caller must route to a
 // journey actor.
-func (js *Journeys) startStateless(id journey.ID, req journey.StartRequest, plan *catalog.Plan, settings *realm.Settings) (journey.Reply, *startMessage, error) {
-	msg := js.newStartMessage(id, req, plan, settings)
+func (js *Journeys) startStateless(
+	ctx context.Context, id journey.ID, req journey.StartRequest, plan *catalog.Plan, settings *realm.Settings,
+) (journey.Reply, *startMessage, error) {
+	msg := js.newStartMessage(ctx, id, req, plan, settings)
 	js.counts.started.Add(1)
 	ask, ok := msg.step.(journey.Ask)
 	if !ok || msg.state.MustStore {
 		return journey.Reply{}, msg, nil
 	}
-	trace := record.Trace{Tree: plan.Name, Version: plan.Version, NoSession: req.NoSession, Request: msg.state.Request}
+	trace := record.Trace{Tree: plan.Name, Version: plan.Version, NoSession: req.NoSession, Request: msg.state.Request, Attribution: msg.state.Attribution}
 	if msg.Store != realm.CTS {
 		trace.Set = js.replicas.InitialSet(id, settings.JourneyReplicas)
 	}
@@ -43,13 +45,15 @@ func (js *Journeys) startStateless(id journey.ID, req journey.StartRequest, plan
 	if settings.AllowlistClaims {
 		js.setAllowlistValue(&ref)
 	}
+	js.reportProgress(Progress{Realm: req.Realm, Visits: msg.state.Visits()}, &msg.state)
 	return journey.Reply{Ref: ref, Ask: &ask, Realm: req.Realm}, nil, nil
 }
 
 // newStartMessage runs a journey's first nodes as far as possible without side effects, and returns
 // the message with which a journey actor continues from there.
-func (js *Journeys) newStartMessage(id journey.ID, req journey.StartRequest, plan *catalog.Plan, settings *realm.Settings) *startMessage {
+func (js *Journeys) newStartMessage(ctx context.Context, id journey.ID, req journey.StartRequest, plan *catalog.Plan, settings *realm.Settings) *startMessage {
 	state, step, _ := plan.Start(js.newEnv(id, record.Digest{}, settings, &req.Request), req.NoSession, req.Transaction) // the only error is that a node needs a side effect; runNodes then runs the start again
+	state.Attribution = js.attribute(ctx, &req, plan, settings)
 	msg := &startMessage{ID: id, Store: settings.JourneyStore, Request: req, plan: plan, state: state, step: step}
 	msg.NewLogin, msg.Settings = true, settings
 	return msg

@@ -234,6 +234,8 @@ type Report struct {
 	Journey journey.ID
 	Realm   realm.Name
 	Tree    string
+	// Attribution holds the login's version number and application.
+	Attribution journey.Attribution
 	// User is the username that the login refers to so far, or empty if there is none yet.
 	User string
 	// AuthLevel is the authentication level that the login has reached.
@@ -257,15 +259,20 @@ type Report struct {
 	FailureReason node.Reason
 }
 
-// reportStep passes a Report of the executed step to Config.OnStep. Retries and steps that failed
-// with an error are not reported, because they do not change the login.
+// reportStep passes the executed step to Config.OnProgress and Config.OnStep. Retries and steps that
+// failed with an error are not reported, because they do not change the login.
 func (j *Journey) reportStep() {
-	if j.journeys.config.OnStep == nil || j.err != nil || j.verdict != verdictAdvance {
+	if j.err != nil || j.verdict != verdictAdvance {
+		return
+	}
+	j.journeys.reportProgress(Progress{Realm: j.ref.Realm, From: j.previousFrames, Visits: j.state.Visits()[j.replayedVisits:], Done: j.done}, &j.state)
+	if j.journeys.config.OnStep == nil {
 		return
 	}
 	r := Report{
 		Journey: j.id, Realm: j.ref.Realm, Tree: j.treeName(), User: j.state.UserForLog(), AuthLevel: int(j.state.Values.GetNumber(node.KeyAuthLevel)), Started: j.state.Started, StepStarted: j.startedAt, At: j.journeys.config.Now(),
 		Expires: j.reply.Ref.Expires, Request: j.env.Request, Visits: j.state.Visits(), Suspended: j.state.Suspended != nil, Resumed: j.isResuming(), Done: j.done,
+		Attribution: j.state.Attribution,
 	}
 	switch {
 	case j.done == nil:
@@ -419,6 +426,7 @@ func (j *Journey) replayStart(ctx context.Context) error {
 		return errors.New("replaying the start of the login gave a different result")
 	}
 	j.state = state
+	j.state.Attribution = j.trace.Attribution
 	return nil
 }
 

@@ -43,6 +43,9 @@ type Catalog struct {
 	// LookupPlaceholder returns the value of a placeholder in a node's configuration. If it is nil,
 	// no placeholder has a value. Set it before using the catalog.
 	LookupPlaceholder func(name string) (string, bool)
+	// LookupVersionNumber returns the number that a journey's history has for the stored journey. If
+	// it is nil, the numbers are unknown. Set it before using the catalog.
+	LookupVersionNumber func(ctx context.Context, r realm.Name, name string) (int, error)
 
 	documents  DocumentStore
 	deployment realm.Deployment

@@ -75,6 +75,9 @@ func (c *Catalog) recompileTree(ctx context.Context, cache *realmCache, r realm.
 		var compiled *journey.Plan
 		if compiled, result.err = journey.Compile(result.set, name, c.types); result.err == nil {
 			result.plan = newPlan(compiled)
+			if err := c.numberPlan(ctx, result); err != nil {
+				return nil, err
+			}
 		}
 	}
 	if old != nil && old.plan != nil && old.plan != result.plan {

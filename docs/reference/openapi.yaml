@@ -2680,6 +2680,27 @@ paths:
         '404': {$ref: '#/components/responses/NotFound'}
         default: {$ref: '#/components/responses/Error'}
 
+  /json/realms/{realm}/realm-config/sojourn/journeys/{name}/versions/{version}:
+    parameters:
+      - {$ref: '#/components/parameters/Realm'}
+      - {name: name, in: path, required: true, schema: {type: string}}
+      - {name: version, in: path, required: true, schema: {type: integer, minimum: 1}}
+    get:
+      tags: [Journeys and nodes]
+      operationId: exportJourneyVersion
+      summary: Export a version of a journey
+      description: Returns 409 if the version is not retained.
+      responses:
+        '200':
+          description: The version, with its nodes and scripts but without secrets.
+          content: {application/json: {schema: {$ref: '#/components/schemas/JourneyExport'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        default: {$ref: '#/components/responses/Error'}
+
   /json/realms/{realm}/realm-config/sojourn/journeys/{name}/difference:
     parameters: [{$ref: '#/components/parameters/Realm'}, {name: name, in: path, required: true, schema: {type: string}}]
     get:
@@ -3809,6 +3830,8 @@ paths:
         - {name: failed, in: query, description: Return only failed logins., schema: {type: boolean}}
         - {name: node, in: query, description: Return only logins that completed the node with this ID., schema: {type: string}}
         - {name: nodeOutcome, in: query, description: The outcome that this node must have had., schema: {type: string}}
+        - {name: version, in: query, description: Only logins that started on this version of the journey., schema: {type: integer, minimum: 1}}
+        - {name: application, in: query, description: Only logins for this OAuth client ID or site origin., schema: {type: string}}
         - {name: from, in: query, description: Client IP or network., schema: {type: string}}
         - {name: since, in: query, schema: {type: string, format: date-time}}
         - {name: until, in: query, schema: {type: string, format: date-time}}
@@ -3863,6 +3886,8 @@ paths:
         - {name: failed, in: query, description: Return only failed logins., schema: {type: boolean}}
         - {name: node, in: query, description: Return only logins that completed the node with this ID., schema: {type: string}}
         - {name: nodeOutcome, in: query, description: The outcome that this node must have had., schema: {type: string}}
+        - {name: version, in: query, description: Only logins that started on this version of the journey., schema: {type: integer, minimum: 1}}
+        - {name: application, in: query, description: Only logins for this OAuth client ID or site origin., schema: {type: string}}
         - {name: from, in: query, description: Client IP or network., schema: {type: string}}
         - {name: since, in: query, schema: {type: string, format: date-time}}
         - {name: until, in: query, schema: {type: string, format: date-time}}
@@ -3911,6 +3936,8 @@ paths:
           in: query
           description: Count only logins that started in the hour of this time, or later.
           schema: {type: string, format: date-time}
+        - {name: version, in: query, description: Only logins that started on this version of the journey., schema: {type: integer, minimum: 1}}
+        - {name: application, in: query, description: Only logins for this OAuth client ID or site origin., schema: {type: string}}
       responses:
         '200':
           description: The counts, summed over the members. They are zero for an unknown journey.
@@ -5062,6 +5089,8 @@ components:
         _id: {type: string}
         realm: {type: string}
         tree: {type: string, description: Journey name.}
+        version: {type: integer, description: The version of the journey that the login ran. Absent if it is unknown.}
+        application: {type: string, description: The OAuth client ID or site origin for which the login was started.}
         user: {type: string}
         client: {type: string, description: Client IP.}
         device: {type: string}
@@ -5078,7 +5107,7 @@ components:
     Minute: {type: object, required: [succeeded, failed], properties: {succeeded: {type: integer}, failed: {type: integer}}}
     JourneyCounts:
       type: object
-      required: [started, succeeded, failed, edges]
+      required: [started, succeeded, failed, edges, left]
       properties:
         started: {type: integer, description: Includes logins that never submitted their first page.}
         succeeded: {type: integer}
@@ -5095,7 +5124,30 @@ components:
               outcome: {type: string}
               name: {type: string, description: The node's display name.}
               count: {type: integer}
+        left:
+          type: array
+          description: The logins that reached a node but took none of its outcomes.
+          items:
+            type: object
+            required: [tree, node, name, count]
+            properties:
+              tree: {type: string}
+              node: {type: string}
+              name: {type: string, description: Empty if no login has completed the node.}
+              count: {type: integer}
+        versions:
+          type: object
+          description: The totals of each version, regardless of the parameter `version`. The key `0` stands for an unknown version.
+          additionalProperties: {$ref: '#/components/schemas/JourneyTotals'}
+        applications:
+          type: object
+          description: The totals of each application, regardless of the parameter `application`. The empty key stands for no application, and `(other)` for the applications beyond the limit.
+          additionalProperties: {$ref: '#/components/schemas/JourneyTotals'}
         missingMembers: {type: array, items: {type: string}, description: Members whose counts are not included.}
+    JourneyTotals:
+      type: object
+      required: [started, succeeded, failed]
+      properties: {started: {type: integer}, succeeded: {type: integer}, failed: {type: integer}}
     LoginStatistics:
       type: object
       required: [minutes, reasons, waiting]

@@ -87,6 +87,7 @@ admin	POST realm-config/sojourn/journeys/{name}?rollback
 admin	POST realm-config/sojourn/journeys/{name}/preview?import
 admin	GET realm-config/sojourn/journeys/{name}/preview/deletion
 admin	GET realm-config/sojourn/journeys/{name}/versions
+admin	GET realm-config/sojourn/journeys/{name}/versions/{version}
 admin	GET realm-config/sojourn/journeys/{name}/difference
 admin	GET realm-config/sojourn/journeys/{name}/draft
 admin	PUT realm-config/sojourn/journeys/{name}/draft

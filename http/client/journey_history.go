@@ -86,6 +86,13 @@ func (c *Client) JourneyVersions(ctx context.Context, realm, name string) ([]cha
 	return fetchResults[changelog.JourneyVersion](ctx, c, request{method: http.MethodGet, path: journeyPath(realm, name) + "/versions"})
 }
 
+// ExportJourneyVersion returns a retained version of a journey, in the format of ExportJourney. It fails
+// with status 409 if the version's content is not retained.
+func (c *Client) ExportJourneyVersion(ctx context.Context, realm, name string, version int) (json.RawMessage, error) {
+	resp, err := c.doChecked(ctx, request{method: http.MethodGet, path: journeyPath(realm, name) + "/versions/" + strconv.Itoa(version), admin: true})
+	return resp.body, err
+}
+
 // CompareJourneyVersions returns the difference between two versions of a journey. If to is zero, it is the
 // latest version. If from is zero, it is the version before to.
 func (c *Client) CompareJourneyVersions(ctx context.Context, realm, name string, from, to int) (changelog.JourneyDifference, error) {

@@ -32,9 +32,14 @@ type definitions map[partKey]json.RawMessage
 // readJourney returns a journey with its nodes and scripts, and a hash of their documents. The revision is
 // empty if there is no such journey. A document that cannot be decoded counts as missing, as in a login.
 func (d definitions) readJourney(name string) (j tree.Journey, revision string) {
+	return assembleJourney(name, func(key partKey) json.RawMessage { return d[key] })
+}
+
+// assembleJourney is like definitions.readJourney. It calls lookup for each part of the journey.
+func assembleJourney(name string, lookup func(partKey) json.RawMessage) (j tree.Journey, revision string) {
 	hash := sha256.New()
 	read := func(kind realm.DocumentKind, id string) json.RawMessage {
-		body := d[partKey{kind, id}]
+		body := lookup(partKey{kind, id})
 		fmt.Fprintf(hash, "%d:%s", len(body), body)
 		return body
 	}

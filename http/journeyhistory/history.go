@@ -59,7 +59,7 @@ func Load(ctx context.Context, store Store, r realm.Name, types *node.Registry) 
 		}
 	}
 	for _, versions := range h.versions {
-		slices.SortFunc(versions, func(a, b version) int { return cmp.Compare(a.Number, b.Number) })
+		slices.SortFunc(versions, compareNumbers)
 	}
 	return h, nil
 }
@@ -106,6 +106,12 @@ func (h *History) Versions(name string) (list []changelog.JourneyVersion, err er
 	}
 	list[0].Current = exists
 	return list, nil
+}
+
+// JourneyAt returns a retained version of a journey, without secrets.
+func (h *History) JourneyAt(name string, number int) (tree.Journey, error) {
+	_, j, err := h.readVersion(name, number)
+	return j, err
 }
 
 // readVersion returns one version of a journey and its content.

@@ -68,6 +68,47 @@ func (s *memoryStore) Documents(_ context.Context, kind realm.DocumentKind, _ re
 	return slices.DeleteFunc(slices.Collect(maps.Values(s.documents)), func(d realm.Document) bool { return d.Kind != kind }), nil
 }
 
+func (s *memoryStore) ViewDocuments(_ context.Context, read func(realm.DocumentGetter) error) error {
+	return read(func(kind realm.DocumentKind, _ realm.Name, id string) (realm.Document, error) {
+		if d, ok := s.documents[partKey{kind, id}]; ok {
+			return d, nil
+		}
+		return realm.Document{}, realm.ErrNoDocument
+	})
+}
+
+func (s *memoryStore) ScanDocuments(ctx context.Context, kind realm.DocumentKind, r realm.Name, from string, visit func(realm.Document) bool) error {
+	all, err := s.Documents(ctx, kind, r)
+	slices.SortFunc(all, func(a, b realm.Document) int { return strings.Compare(a.ID, b.ID) })
+	for _, d := range all {
+		if d.ID >= from && !visit(d) {
+			break
+		}
+	}
+	return err
+}
+
+func TestCurrentNumber(t *testing.T) {
+	s := newStore(t)
+	check := func(name string, want int) {
+		t.Helper()
+		if got, err := CurrentNumber(t.Context(), s, realm.Root, name, nodes.Builtin()); got != want || err != nil {
+			t.Errorf("%s has version %d, %v; want %d", name, got, err, want)
+		}
+	}
+	check("Login", 1) // installed without a recorded version
+	check("Missing", 0)
+	for number := 2; number <= MaxVersions+2; number++ {
+		s.publish(script(strconv.Itoa(number % 2)))
+		check("Login", number)
+	}
+	s.publish(treeWrite("Login2", tree.Success, 0), treeWrite("Login", tree.Success, 50)) // only moves a node
+	check("Login", MaxVersions+2)
+	check("Login2", 1)
+	s.apply(script("written by an earlier release"))
+	check("Login", MaxVersions+3)
+}
+
 func (s *memoryStore) apply(writes ...realm.DocumentWrite) {
 	for _, w := range writes {
 		s.rev++

@@ -21,6 +21,10 @@ type Login struct {
 	ID    string `json:"_id"`
 	Realm string `json:"realm"`
 	Tree  string `json:"tree"`
+	// Version is the journey's version number when the login started, or zero if it is unknown.
+	// Application is the OAuth client or the site for which the login was started, if any.
+	Version     int    `json:"version,omitempty"`
+	Application string `json:"application,omitempty"`
 	// User is the username as it was entered, if any. It may not belong to an existing account.
 	User string `json:"user"`
 	// Client is the IP address of the latest request. Device is the browser and operating system
@@ -139,6 +143,7 @@ func mergeLogin(a, b Login) Login {
 		a.Expires = b.Expires
 	}
 	a.User, a.Tree, a.Device = cmp.Or(a.User, b.User), cmp.Or(a.Tree, b.Tree), cmp.Or(a.Device, b.Device)
+	a.Version, a.Application = cmp.Or(a.Version, b.Version), cmp.Or(a.Application, b.Application)
 	a.Steps = slices.Concat(a.Steps, b.Steps)
 	slices.SortStableFunc(a.Steps, func(x, y Step) int { return cmp.Or(x.At.Compare(y.At), cmp.Compare(x.Member, y.Member)) })
 	a.Steps = slices.CompactFunc(a.Steps, func(x, y Step) bool { // drop duplicates, because a member can report the same step twice

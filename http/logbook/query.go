@@ -28,6 +28,9 @@ type Query struct {
 	// Node restricts the query to logins in which the node with this ID had the outcome NodeOutcome,
 	// or any outcome if that is empty.
 	Node, NodeOutcome string
+	// Version and Application match the fields of Login.
+	Version     int
+	Application string
 	// Since and Until are inclusive bounds on the time of a login's latest activity.
 	Since, Until time.Time
 	// Limit is the maximum number of logins to return, newest first. Zero means DefaultLimit.
@@ -43,7 +46,9 @@ const (
 // Values encodes the query as URL parameters. It omits Within, which is part of the URL path.
 func (q Query) Values() url.Values {
 	v := url.Values{}
-	for name, value := range map[string]string{"id": q.ID, "realm": q.Realm, "tree": q.Tree, "user": q.User, "text": q.Text, "node": q.Node, "nodeOutcome": q.NodeOutcome} {
+	for name, value := range map[string]string{
+		"id": q.ID, "realm": q.Realm, "tree": q.Tree, "user": q.User, "text": q.Text, "node": q.Node, "nodeOutcome": q.NodeOutcome, "application": q.Application,
+	} {
 		if value != "" {
 			v.Set(name, value)
 		}
@@ -59,8 +64,10 @@ func (q Query) Values() url.Values {
 			v.Set(name, at.UTC().Format(time.RFC3339Nano))
 		}
 	}
-	if q.Limit != 0 {
-		v.Set("limit", strconv.Itoa(q.Limit))
+	for name, number := range map[string]int{"limit": q.Limit, "version": q.Version} {
+		if number != 0 {
+			v.Set(name, strconv.Itoa(number))
+		}
 	}
 	return v
 }
@@ -68,8 +75,11 @@ func (q Query) Values() url.Values {
 // ParseQuery decodes and validates URL parameters in the format of Query.Values.
 func ParseQuery(v url.Values) (Query, error) {
 	q := Query{ID: v.Get("id"), Realm: v.Get("realm"), Tree: v.Get("tree"), User: v.Get("user"), Text: v.Get("text"), Limit: DefaultLimit}
-	q.Node, q.NodeOutcome = v.Get("node"), v.Get("nodeOutcome")
+	q.Node, q.NodeOutcome, q.Application = v.Get("node"), v.Get("nodeOutcome"), v.Get("application")
 	var err error
+	if q.Version, err = parseVersion(v.Get("version")); err != nil {
+		return q, err
+	}
 	if s := v.Get("failed"); s != "" {
 		if q.Failed, err = strconv.ParseBool(s); err != nil {
 			return q, fmt.Errorf("failed must be true or false, not %q", s)
@@ -95,6 +105,18 @@ func ParseQuery(v url.Values) (Query, error) {
 	return q, nil
 }
 
+// parseVersion parses a journey's version number, which is zero if s is empty.
+func parseVersion(s string) (int, error) {
+	if s == "" {
+		return 0, nil
+	}
+	number, err := strconv.Atoi(s)
+	if err != nil || number < 1 {
+		return 0, fmt.Errorf("version must be a version number, starting at 1, not %q", s)
+	}
+	return number, nil
+}
+
 // ParseNetwork parses a CIDR prefix such as 10.1.0.0/16, or a single IP address.
 func ParseNetwork(s string) (netip.Prefix, error) {
 	if addr, err := netip.ParseAddr(s); err == nil {
@@ -114,7 +136,17 @@ func (q Query) Matches(l *Login) bool {
 		strings.HasPrefix(l.ID, q.ID) && (q.Realm == "" || q.Realm == l.Realm) && (q.Tree == "" || q.Tree == l.Tree) &&
 		(q.User == "" || matchesUser(l, q.User)) && (q.Text == "" || matchesText(l, q.Text)) &&
 		(!q.Failed || l.Outcome == Failed || l.Outcome == TimedOut || l.Outcome == Refused) && !l.Latest.Before(q.Since) &&
-		(q.Node == "" || slices.ContainsFunc(l.Steps, func(s Step) bool { return slices.ContainsFunc(s.Nodes, q.MatchesNode) }))
+		q.MatchesSegment(Segment{l.Version, l.Application}) && q.matchesPath(l)
+}
+
+// MatchesSegment reports whether s has the version and the application that the query requires.
+func (q Query) MatchesSegment(s Segment) bool {
+	return (q.Version == 0 || q.Version == s.Version) && (q.Application == "" || q.Application == s.Application)
+}
+
+// matchesPath reports whether l has completed the node that the query requires, if any.
+func (q Query) matchesPath(l *Login) bool {
+	return q.Node == "" || slices.ContainsFunc(l.Steps, func(s Step) bool { return slices.ContainsFunc(s.Nodes, q.MatchesNode) })
 }
 
 // MatchesNode reports whether n is the node and outcome that the query requires.

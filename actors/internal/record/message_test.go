@@ -124,14 +124,14 @@ func TestEveryFieldIsKept(t *testing.T) {
 	want.HasStartNonce = false // used only before the first page is sent
 	want.Request = node.Request{Locales: want.Request.Locales, Parameters: want.Request.Parameters}
 	want.Login.Methods = account.Methods{}.With(account.Password, want.Started).With(account.TOTP, want.Started.Add(time.Minute))
-	for format, wantSum := range map[journey.Format]string{journey.FormatJSON: "", journey.FormatBinary: "19a6b55783185181", journey.FormatWithLogin: "154657d6e81545d3"} {
+	for format, wantSum := range map[journey.Format]string{journey.FormatJSON: "", journey.FormatBinary: "19a6b55783185181", journey.FormatWithLogin: "70d7012d30ef59d6"} {
 		raw, err := want.Encode(format)
 		if err != nil {
 			t.Fatal(err)
 		}
 		kept := want
 		if format == journey.FormatBinary {
-			kept.Login = journey.Login{}
+			kept.Login, kept.Attribution = journey.Login{}, journey.Attribution{}
 		}
 		if got, err := journey.Decode(raw); err != nil || !reflect.DeepEqual(got, kept) {
 			t.Errorf("a state of format %d came back as\n%+v, %v\nwant\n%+v", format, got, err, kept)

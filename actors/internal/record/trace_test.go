@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"sojourn/actors/internal/register"
+	"sojourn/actors/journey"
 	"sojourn/actors/node"
 	"sojourn/cluster/placement"
 )
@@ -23,6 +24,7 @@ func TestTraceRoundTrip(t *testing.T) {
 				Parameters: map[string][]string{"goto": {rapid.StringMatching(`[ -~]{0,40}`).Draw(t, "goto")}},
 			}
 		}
+		in.Attribution = journey.Attribution{VersionNumber: rapid.IntRange(0, 300).Draw(t, "number"), Application: rapid.StringMatching(`[ -~]{0,9}`).Draw(t, "application")}
 		for i := range rapid.IntRange(0, 5).Draw(t, "members") {
 			in.Set = append(in.Set, placement.MemberID(fmt.Sprintf("%032x", i)))
 		}

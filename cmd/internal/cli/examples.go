@@ -110,7 +110,7 @@ sojourn journeys export Login --format yaml --file login.yaml`,
 sojourn journeys draw Staff --from staff.yaml --file staff.svg
 sojourn journeys draw Registration --built-in > registration.svg`,
 
-		"journeys counts":   `sojourn journeys counts Login --since 7d`,
+		"journeys counts":   `sojourn journeys counts Login --since 7d --version 3 --application grafana`,
 		"journeys history":  `sojourn journeys history Login --realm /alpha`,
 		"journeys diff":     `sojourn journeys diff Login --from 3 --to 5`,
 		"journeys rollback": `sojourn journeys rollback Login 3 --note "The retry limit locks users out"`,

@@ -13,14 +13,16 @@ import (
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/http/changelog"
 	"sojourn/http/client"
+	"sojourn/http/logbook"
 )
 
 func newJourneysHistoryCommand(env command.Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "history NAME", Short: "List the versions of a journey, with author, time and note", Args: command.RequireArgs("NAME"),
+		Use: "history NAME", Short: "List the versions of a journey, with author, time, success rate and note", Args: command.RequireArgs("NAME"),
 		Long: `List the retained versions of a journey, newest first. The journey may have been deleted.
 A version has no time or author if it was not recorded when it was published, for example
-before an upgrade.`,
+before an upgrade. LOGINS is the number of logins that started on the version, as far as they
+are retained, and SUCCESS is the share of those that succeeded.`,
 	}
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -29,13 +31,45 @@ before an upgrade.`,
 			if err != nil {
 				return explainHistoryError("list the versions of", args[0], realmPath, err)
 			}
-			return command.WriteList(env, *asJSON, versions, []string{"VERSION", "CURRENT", "TIME", "AUTHOR", "VIA", "NOTE"}, formatVersionRow)
+			traffic, err := c.JourneyTraffic(ctx, logbook.TrafficQuery{Realm: realmPath, Journey: args[0]})
+			if err != nil {
+				fmt.Fprintf(env.Stderr, "warning: the success rates are unavailable: %s\n", command.Printable(err.Error()))
+			}
+			warnOfMissingCounts(env, traffic)
+			rows := make([]countedVersion, len(versions))
+			for i, v := range versions {
+				if rows[i].JourneyVersion = v; err == nil {
+					rows[i].Logins, rows[i].MissingMembers = new(traffic.Versions[v.Number]), traffic.MissingMembers
+				}
+			}
+			return command.WriteList(env, *asJSON, rows, []string{"VERSION", "CURRENT", "TIME", "AUTHOR", "VIA", "LOGINS", "SUCCESS", "NOTE"}, formatVersionRow)
 		})
 	}
 	return cmd
 }
 
-func formatVersionRow(v changelog.JourneyVersion) []string {
+// countedVersion is a version of a journey with the logins that started on it.
+type countedVersion struct {
+	changelog.JourneyVersion
+
+	// Logins is nil if the counts are unavailable. It lacks the counts of MissingMembers.
+	Logins         *logbook.Totals `json:"logins,omitempty"`
+	MissingMembers []string        `json:"missingMembers,omitempty"`
+}
+
+// formatLogins returns the number of logins and their success rate, as far as they are known.
+func (v countedVersion) formatLogins() (count, rate string) {
+	switch {
+	case v.Logins == nil:
+		return "", ""
+	case v.Logins.Started == 0:
+		return "0", ""
+	}
+	return strconv.Itoa(v.Logins.Started), strconv.Itoa(v.Logins.SuccessPercent()) + "%"
+}
+
+func formatVersionRow(v countedVersion) []string {
+	logins, rate := v.formatLogins()
 	at, note := "", v.Note
 	if !v.Time.IsZero() {
 		at = v.Time.Local().Format(time.DateTime)
@@ -49,7 +83,7 @@ func formatVersionRow(v changelog.JourneyVersion) []string {
 	if v.TooLarge {
 		note += " (too large to retain)"
 	}
-	return dashIfEmpty(strconv.Itoa(v.Number), formatYesNo(v.Current), at, v.Author, string(v.Via), strings.TrimSpace(note))
+	return dashIfEmpty(strconv.Itoa(v.Number), formatYesNo(v.Current), at, v.Author, string(v.Via), logins, rate, strings.TrimSpace(note))
 }
 
 // explainHistoryError describes the failure of an action on a journey's history.

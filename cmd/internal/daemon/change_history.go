@@ -9,11 +9,13 @@ import (
 	"sojourn/actors/account"
 	"sojourn/actors/catalog"
 	"sojourn/actors/groups"
+	"sojourn/actors/node"
 	"sojourn/actors/nodes"
 	"sojourn/cmd/internal/daemon/audit"
 	"sojourn/cmd/internal/daemon/changes"
 	"sojourn/http/api"
 	"sojourn/http/changelog"
+	"sojourn/http/journeyhistory"
 	"sojourn/http/server"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
@@ -30,6 +32,13 @@ type changeHistory struct {
 func (d *Daemon) newChangeHistory(catalog *catalog.Catalog) changeHistory {
 	history := changes.NewHistory(d.store.Configuration, d.clock.Now, d.isMixedCluster, d.config.componentLog("changes"))
 	return changeHistory{history, realmsWithFallback{catalog}, d.audit}
+}
+
+// versionNumberLookup returns the function that finds the number of a journey's current version.
+func (d *Daemon) versionNumberLookup(types *node.Registry) func(context.Context, realm.Name, string) (int, error) {
+	return func(ctx context.Context, r realm.Name, name string) (int, error) {
+		return journeyhistory.CurrentNumber(ctx, d.store.Configuration, r, name, types)
+	}
 }
 
 // recorder returns a store for configuration documents that records each write in the history and in

@@ -117,7 +117,8 @@ func (d *Daemon) journeysConfig(
 		CanServeReads:   d.store.CanServeReads,
 		IsLeaseOverdue:  d.store.IsLeaseOverdue,
 		DefaultReplicas: c.Journeys.Replicas,
-		OnStart:         d.reportStart,
+		OnStart:         d.loginStartHook(),
+		OnProgress:      d.logins.History.Traffic.Count,
 		OnStep:          d.reportStep,
 		Registry:        d.registry,
 		ReplicaChoices:  d.registry,
@@ -180,19 +181,19 @@ func (d *Daemon) openTraces() {
 	d.addCleanup(d.traces.Close)
 }
 
-// reportStart passes the start of a login to the journey counts and the audit log.
-func (d *Daemon) reportStart(id journey.ID, r *journey.StartRequest) {
-	d.logins.History.Traffic.CountStart(r, d.clock.Now())
-	if d.audit.Enabled() {
-		d.audit.LogLoginStart(id, r)
+// loginStartHook returns the function that audits the start of a login. It returns nil if the audit
+// log is disabled, to save work on every load of a login page.
+func (d *Daemon) loginStartHook() func(journey.ID, *journey.StartRequest) {
+	if !d.audit.Enabled() {
+		return nil
 	}
+	return d.audit.LogLoginStart
 }
 
-// reportStep passes the report of a login step to the login history, the journey counts, the audit
-// log, the metrics and the tracer.
+// reportStep passes the report of a login step to the login history, the audit log, the metrics and
+// the tracer.
 func (d *Daemon) reportStep(r actors.Report) {
 	d.logins.History.RecordStep(r)
-	d.logins.History.Traffic.CountStep(&r)
 	d.audit.LogStep(r)
 	d.monitoring.logins.ObserveStep(r)
 	if d.traces != nil {

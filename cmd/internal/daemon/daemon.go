@@ -197,7 +197,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	d.addCleanup(withNilError(d.sessionFeed.Close))
 	catalog := catalog.New(d.store.Configuration, nodes.Builtin(), deploymentSettings(c.Config), c.Log, d.clock.Now)
 	values := configuredValues{c.Scripts.Values, c.componentLog("scripts"), publicHost(c.HTTP)}
-	catalog.LookupPlaceholder = values.resolvePlaceholder
+	catalog.LookupPlaceholder, catalog.LookupVersionNumber = values.resolvePlaceholder, d.versionNumberLookup(nodes.Builtin())
 	d.changes = d.newChangeHistory(catalog)
 	if c.RealmsDir != "" {
 		if d.realmsDir, err = realmdir.Open(c.RealmsDir, d.changes.recorder(filesOrigin), deploymentSettings(c.Config), c.componentLog("realms")); err != nil {

@@ -1,22 +1,40 @@
 package daemon
 
 import (
+	"errors"
 	"testing"
 	"time"
 
 	"sojourn/actors"
 	"sojourn/actors/callback"
 	"sojourn/actors/journey"
+	"sojourn/internal/realm"
 	"sojourn/internal/users/password"
 )
 
 // BenchmarkJourneyCounts reports the CPU time of counting a failed login of the journey Login, as a share of
 // the time that its start and its step take without HTTP and with the cheapest password hash.
 func BenchmarkJourneyCounts(b *testing.B) {
+	b.Run("direct", func(b *testing.B) { measureCounting(b, "") })
+	b.Run("site", func(b *testing.B) { measureCounting(b, "https://wiki.example.com/pages/start") })
+	b.Run("OAuth", func(b *testing.B) {
+		measureCounting(b, "/am/oauth2/realms/root/authorize?client_id=wiki&code_challenge=E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM&code_challenge_method=S256"+
+			"&redirect_uri=https%3A//wiki.example.com/callback&response_type=code&scope=openid+profile&state=af0ifjsldkj")
+	})
+}
+
+func measureCounting(b *testing.B, gotoURL string) {
+	b.Helper()
 	c := testConfig(b, nil)
 	c.Hashing = password.Params{Memory: 8, Time: 1, Threads: 1}
 	m := start(b, c, nil)
 	request := journey.StartRequest{Realm: where, Tree: "Login"}
+	if gotoURL != "" {
+		request.Request.Parameters = map[string][]string{"goto": {gotoURL}}
+	}
+	if _, _, err := m.store.Configuration.PutDocument(b.Context(), realm.Document{Kind: realm.KindClient, Realm: where, ID: "wiki", Body: []byte("{}")}, realm.Precondition{}); err != nil {
+		b.Fatal(err)
+	}
 	answers := []callback.Answer{{Type: callback.Name, Values: []any{"nobody"}}, {Type: callback.Password, Values: []any{"wrong"}}}
 	before := usedCPU(b)
 	for b.Loop() {
@@ -30,14 +48,25 @@ func BenchmarkJourneyCounts(b *testing.B) {
 	}
 	perLogin := float64(usedCPU(b)-before) / float64(b.N)
 
+	catalog := m.changes.realms.Catalog
+	plan, err := catalog.CurrentPlan(b.Context(), where, "Login")
+	settings, settingsErr := catalog.Settings(b.Context(), where)
+	if err = errors.Join(err, settingsErr); err != nil {
+		b.Fatal(err)
+	}
 	const repetitions = 500_000
-	report := actors.Report{Realm: where, Tree: "Login", Started: time.Now(), Done: &journey.Done{}, Visits: []journey.Visit{
-		{Tree: "Login", Node: anyone, Name: "Sign in", Outcome: "outcome"}, {Tree: "Login", Node: greeting, Name: "Check", Outcome: "false"},
-	}}
+	started := actors.Progress{Realm: where, Tree: "Login", Started: time.Now(), To: []journey.Frame{{Tree: "Login", Node: anyone}}}
+	failed := started
+	failed.From, failed.To, failed.Done = started.To, []journey.Frame{{Tree: "Login", Node: failure}}, &journey.Done{}
+	failed.Visits = []journey.Visit{{Tree: "Login", Node: anyone, Name: "Sign in", Outcome: "outcome"}, {Tree: "Login", Node: greeting, Name: "Check", Outcome: "false"}}
 	before = usedCPU(b)
 	for range repetitions {
-		m.logins.History.Traffic.CountStart(&request, m.clock.Now())
-		m.logins.History.Traffic.CountStep(&report)
+		if !m.isMixedCluster() {
+			started.Attribution = catalog.Attribute(b.Context(), plan, settings, gotoURL)
+		}
+		failed.Attribution = started.Attribution
+		m.logins.History.Traffic.Count(started)
+		m.logins.History.Traffic.Count(failed)
 	}
 	perCount := float64(usedCPU(b)-before) / repetitions
 	b.ReportMetric(perLogin, "login-cpu-ns")

@@ -24,6 +24,7 @@ func (c Config) journeyOperations() []api.Operation {
 		{Method: "GET", Path: path + "/preview/deletion", Run: c.withHistory(c.previewJourneyDeletion)},
 		{Method: "POST", Path: path, Action: "rollback", Run: c.withHistory(c.rollBackJourney)},
 		{Method: "GET", Path: path + "/versions", Run: c.withHistory(listJourneyVersions)},
+		{Method: "GET", Path: path + "/versions/{version}", Run: c.withHistory(c.getJourneyVersion)},
 		{Method: "GET", Path: path + "/difference", Run: c.withHistory(compareJourneyVersions)},
 	}
 }
@@ -74,6 +75,23 @@ func listJourneyVersions(r *api.Request, h *journeyhistory.History, name string)
 		}
 	}
 	return api.WriteResults(r, bodies)
+}
+
+// getJourneyVersion responds with a retained version of a journey, in the format of getJourney.
+func (c Config) getJourneyVersion(r *api.Request, h *journeyhistory.History, name string) error {
+	number, err := strconv.Atoi(r.Path[4])
+	if err != nil || number < 1 {
+		return api.BadRequest("The path must end with a version number, starting at 1")
+	}
+	j, err := h.JourneyAt(name, number)
+	if err != nil {
+		return err
+	}
+	body, err := tree.EncodeExport([]tree.Journey{j}, tree.ExportMeta{}, c.NodeTypes)
+	if err != nil {
+		return err
+	}
+	return r.WriteOK(body)
 }
 
 func compareJourneyVersions(r *api.Request, h *journeyhistory.History, name string) error {

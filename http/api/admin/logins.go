@@ -77,11 +77,14 @@ func (c Cluster) getLoginStats(r *api.Request) error {
 // getJourneyTraffic responds with the counts of the journey that the path names. A journey that does not
 // exist has no counts, unless it was deleted after they were recorded.
 func (c Cluster) getJourneyTraffic(r *api.Request) error {
-	q, err := logbook.ParseQuery(url.Values{"since": r.HTTP.URL.Query()["since"]})
+	params := r.HTTP.URL.Query()
+	q, err := logbook.ParseQuery(url.Values{"since": params["since"], "version": params["version"], "application": params["application"]})
 	if err != nil {
 		return api.BadRequest(err.Error())
 	}
-	traffic, err := c.Traffic(r.Context(), logbook.TrafficQuery{Realm: string(r.Realm), Journey: r.Path[2], Since: q.Since})
+	traffic, err := c.Traffic(r.Context(), logbook.TrafficQuery{
+		Realm: string(r.Realm), Journey: r.Path[2], Since: q.Since, Segment: logbook.Segment{Version: q.Version, Application: q.Application},
+	})
 	if err != nil {
 		return err
 	}

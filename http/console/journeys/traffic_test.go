@@ -17,7 +17,7 @@ func edgeCount(journey, name, outcome string, count int) logbook.EdgeCount {
 func TestCounts(t *testing.T) {
 	s, chief := newServer(t)
 	s.storeJourney("Factor", true, node{"Code", "PasswordCollectorNode", "", map[string]string{"outcome": "success"}})
-	s.History.Traffic = map[string]logbook.Traffic{"Login": {Started: 2000, Succeeded: 500, MissingMembers: []string{"<b>m3"}, Edges: []logbook.EdgeCount{
+	s.History.Traffic = map[string]logbook.Traffic{"Login": {Totals: logbook.Totals{Started: 2000, Succeeded: 500}, MissingMembers: []string{"<b>m3"}, Edges: []logbook.EdgeCount{
 		edgeCount("Login", "Ask", "outcome", 900), edgeCount("Login", "Check", "true", 600), edgeCount("Login", "Check", "false", 300),
 		edgeCount("Login", "Again", "Retry", 250), edgeCount("Login", "Again", "Reject", 50),
 		edgeCount("Factor", "Code", "outcome", 500), edgeCount("Login", "Second factor", "true", 500),

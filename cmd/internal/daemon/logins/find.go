@@ -243,8 +243,10 @@ func (s *search) filters() []*stringFilter {
 	return []*stringFilter{&s.realm, &s.tree, &s.user, &s.client, &s.node, &s.textInUser, &s.textInClient, &s.textInID}
 }
 
-// filtersSteps reports whether the query has a condition on the steps of a login.
-func (s *search) filtersSteps() bool { return s.query.Text != "" || s.query.Node != "" }
+// filtersSteps reports whether the query has a condition on the part of a record that follows its header.
+func (s *search) filtersSteps() bool {
+	return s.query.Text != "" || s.query.Node != "" || s.query.Version != 0 || s.query.Application != ""
+}
 
 // matchingRecords iterates over the records that match the query, among the newest limit records of
 // the loaded file. If filtersSteps is true, the steps of each record are already decoded.
@@ -265,7 +267,7 @@ func (s *search) matchingRecords(limit int64) iter.Seq2[*record, *cursor] {
 				if !inSteps && !s.textInUser.matches(r.user) {
 					continue
 				}
-				if r.decodeSteps(rest); !s.matchesText(r) || !s.matchesNode(r) {
+				if r.decodeSteps(rest); !s.matchesSteps(r) {
 					continue
 				}
 			}
@@ -296,6 +298,12 @@ func (s *search) matchesHeader(r *record) bool {
 		}
 	}
 	return s.realm.matches(r.realm) && s.tree.matches(r.tree) && s.user.matches(r.user) && s.client.matches(r.client)
+}
+
+// matchesSteps reports whether a record, whose steps must be decoded, satisfies the conditions that
+// matchesHeader leaves out.
+func (s *search) matchesSteps(r *record) bool {
+	return s.matchesText(r) && s.matchesNode(r) && s.query.MatchesSegment(logbook.Segment{Version: int(r.version), Application: s.contents.at(r.application)})
 }
 
 // matchesText reports whether Query.Text matches the record's user, login ID, or any of its client

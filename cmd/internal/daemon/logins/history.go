@@ -120,6 +120,7 @@ func (h *History) RecordStep(r actors.Report) {
 	}
 	l := logbook.Login{
 		ID: r.Journey.String(), Realm: string(r.Realm), Tree: r.Tree, User: cloneTruncated(r.User, maxNameBytes), Device: device, Began: r.Started, Expires: r.Expires,
+		Version: r.Attribution.VersionNumber, Application: cloneTruncated(r.Attribution.Application, maxApplicationBytes),
 	}
 	if r.Rejected != "" {
 		h.recordFailedAttempt(l, s, r.Rejected)
@@ -164,6 +165,7 @@ func (h *History) addStep(l logbook.Login, s logbook.Step) {
 		e = &activeLogin{Login: l}
 	}
 	e.User, e.Tree, e.Device, e.Expires = cmp.Or(l.User, e.User), cmp.Or(l.Tree, e.Tree), cmp.Or(l.Device, e.Device), laterOf(l.Expires, e.Expires)
+	e.Version, e.Application = cmp.Or(l.Version, e.Version), cmp.Or(l.Application, e.Application)
 	e.Settle(s)
 	switch {
 	case e.Outcome.Ended():

@@ -24,6 +24,11 @@ type record struct {
 
 	steps []stepRecord
 	nodes []nodeRecord // the nodes of all steps, in order
+
+	// version is the journey's version number, and application an index into the string table. They
+	// are stored last, where earlier releases ignore them, and are zero in the records of those.
+	version     int64
+	application uint32
 }
 
 // attributes holds the fields of a record that many logins share: the outcome code, and indexes
@@ -131,7 +136,7 @@ func (r *record) appendTo(b []byte, prevLatest int64) []byte {
 		b = binary.AppendVarint(b, v.at-r.began)
 		b = binary.AppendUvarint(b, uint64(v.details))
 	}
-	return b
+	return binary.AppendUvarint(binary.AppendVarint(b, r.version), uint64(r.application))
 }
 
 // expiryDelta returns the time from a login's start to its expiry in nanoseconds, which is how
@@ -166,7 +171,7 @@ func (r *record) decodeHeader(c *cursor, prevLatest int64) {
 	r.realm, r.tree, r.user, r.client, r.device, r.reason = c.readStringIndex(), c.readStringIndex(), c.readStringIndex(), c.readStringIndex(), c.readStringIndex(), c.readStringIndex()
 }
 
-// decodeSteps decodes the steps and nodes that follow the record's header.
+// decodeSteps decodes the steps, their nodes and the other fields that follow the record's header.
 func (r *record) decodeSteps(c *cursor) {
 	r.steps, r.nodes = r.steps[:0], r.nodes[:0]
 	nodes := 0
@@ -179,6 +184,7 @@ func (r *record) decodeSteps(c *cursor) {
 	for range min(nodes, len(c.rest)) {
 		r.nodes = append(r.nodes, nodeRecord{at: r.began + c.readVarint(), details: c.readStringIndex()})
 	}
+	r.version, r.application = c.readVarint(), c.readStringIndex()
 }
 
 // cursor decodes values from a byte slice. A read past the end or of malformed data returns zero
@@ -342,7 +348,7 @@ func (d *dictionary) fillRecord(r *record, l *logbook.Login) {
 	*r = record{
 		id: d.internID(l.ID), latest: toUnixNano(l.Latest), began: toUnixNano(l.Began), expires: toUnixNano(l.Expires),
 		attributes: attributes{encodeOutcome(l.Outcome), d.intern(l.Realm), d.intern(l.Tree), d.intern(l.User), d.intern(l.Client), d.intern(l.Device), d.intern(l.Reason)},
-		steps:      r.steps[:0], nodes: r.nodes[:0],
+		steps:      r.steps[:0], nodes: r.nodes[:0], version: int64(l.Version), application: d.intern(l.Application),
 	}
 	for i := range l.Steps {
 		s := &l.Steps[i]
@@ -396,6 +402,7 @@ func (t stringTable) loginFromAttributes(attrs attributes) logbook.Login {
 func (t stringTable) loginFromRecord(r *record, memberName string) logbook.Login {
 	l := t.loginFromHeader(r)
 	l.ID, l.Steps = t.formatID(&r.id), make([]logbook.Step, len(r.steps))
+	l.Version, l.Application = int(r.version), t.at(r.application)
 	nodes := r.nodes
 	for i := range r.steps {
 		s := &r.steps[i]

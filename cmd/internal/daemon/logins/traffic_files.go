@@ -25,9 +25,10 @@ const (
 	trafficSaveInterval = 5 * time.Second
 )
 
-// storedTraffic is the traffic of one journey in one hour.
+// storedTraffic is the traffic of one segment of a journey in one hour.
 type storedTraffic struct {
 	logbook.Traffic
+	logbook.Segment
 
 	Realm   string `json:"realm"`
 	Journey string `json:"journey"`
@@ -53,8 +54,10 @@ func (c *TrafficCounter) copyHour(hour unixHour) (all []storedTraffic) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if counts := c.hours[hour]; counts != nil {
-		for key, sum := range counts.journeys {
-			all = append(all, storedTraffic{sum.Traffic(), key.realm, key.name})
+		for key, segments := range counts.journeys {
+			for segment, sum := range segments {
+				all = append(all, storedTraffic{sum.Traffic(), segment, key.realm, key.name})
+			}
 		}
 	}
 	return all
@@ -124,7 +127,7 @@ func (h *History) loadTraffic(entries []fs.DirEntry) error {
 			continue
 		}
 		for _, t := range all {
-			h.Traffic.update(unixHour(hour), journeyKey{t.Realm, t.Journey}, func(sum *logbook.TrafficSum) { sum.Add(t.Traffic) })
+			h.Traffic.update(unixHour(hour), journeyKey{t.Realm, t.Journey}, t.Segment, func(sum *logbook.TrafficSum) { sum.Add(t.Traffic) })
 		}
 	}
 	// Only the hours that the limit has deleted differ from their files. No login runs yet.
