@@ -102,8 +102,10 @@ type History struct {
 
 	All   []logbook.Login
 	Stats logbook.Figures
-	// Traffic holds the counts of journeys by name.
+	// Traffic holds the counts of journeys by name. The filters of a query do not change them.
 	Traffic map[string]logbook.Traffic
+	// TrafficQuery is the latest query of the counts.
+	TrafficQuery logbook.TrafficQuery
 	// Err makes searches of the history fail.
 	Err error
 }
@@ -132,6 +134,7 @@ func (h *History) Figures(_ context.Context, within string) (logbook.Figures, er
 func (h *History) countTraffic(_ context.Context, q logbook.TrafficQuery) (logbook.Traffic, error) {
 	h.Lock()
 	defer h.Unlock()
+	h.TrafficQuery = q
 	return h.Traffic[q.Journey], h.Err
 }
 

@@ -128,19 +128,13 @@ func (v *view) markChanges() {
 		}
 	}
 	markPort(&v.Diagram.Start, published.Entry)
-	changed, connectionsChanged := v.Draft.ChangedNodes(), published.Entry != v.Entry
+	changed := v.Draft.ChangedNodes()
 	for _, n := range v.Diagram.Nodes {
 		if changed[n.ID] {
 			n.Marks = append(n.Marks, diagram.Changed)
 		}
 		for _, port := range n.Ports {
 			markPort(port, published.Nodes[n.ID].Connections[port.Outcome])
-			connectionsChanged = connectionsChanged || len(port.Marks) > 0
-		}
-	}
-	if connectionsChanged { // the number of users who left at a node follows from the connections to it
-		for _, n := range v.Diagram.Nodes {
-			n.Caption = ""
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"sojourn/http/changelog"
 	"sojourn/http/console/ui"
+	"sojourn/http/logbook"
 )
 
 // historyView is the data of the page that lists a journey's versions.
@@ -12,6 +13,9 @@ type historyView struct {
 	*view
 
 	Versions []changelog.JourneyVersion
+	// Counts has the logins of each version, unless CountsUnavailable gives the reason why it does not.
+	Counts            logbook.Traffic
+	CountsUnavailable string
 	// From and To select the versions to compare, and Difference is the result.
 	From, To   ui.Field
 	Difference changelog.JourneyDifference
@@ -30,6 +34,9 @@ func (s screen) showHistory(r *ui.Request) error {
 	page := historyView{view: v}
 	if page.Versions, err = r.Client.JourneyVersions(r.Context(), r.RealmPath(), v.Name); err != nil {
 		return err
+	}
+	if page.Counts, err = r.Client.JourneyTraffic(r.Context(), logbook.TrafficQuery{Realm: r.RealmPath(), Journey: v.Name}); err != nil {
+		page.CountsUnavailable = r.Explain(err).Message
 	}
 	from, to := parseVersion(r, "from"), parseVersion(r, "to")
 	page.Commands = []string{r.Command("journeys", "history", v.Name)}

@@ -23,8 +23,8 @@ type loginPath struct {
 // visit is one completed node of a login.
 type visit struct{ Node, Outcome, Reason string }
 
-// loadLoginPath fetches a login, and marks its path on d.
-func loadLoginPath(r *ui.Request, id string, d *diagram.Diagram) (*loginPath, error) {
+// loadLoginPath fetches a login of the request's realm.
+func loadLoginPath(r *ui.Request, id string) (*loginPath, error) {
 	login, err := logins.Find(r, id)
 	if err != nil {
 		return nil, err
@@ -32,17 +32,19 @@ func loadLoginPath(r *ui.Request, id string, d *diagram.Diagram) (*loginPath, er
 	if login.Realm != r.RealmPath() {
 		return nil, ui.NotFound("This login belongs to another realm", "Open the diagram from the login's page.")
 	}
-	path := &loginPath{Row: login}
-	var completed []logbook.Node
-	for _, step := range login.Steps {
+	return &loginPath{Row: login}, nil
+}
+
+// listCompleted returns the nodes of the named journey that the login has completed, in order.
+func (p *loginPath) listCompleted(name string) (completed []logbook.Node) {
+	for _, step := range p.Steps {
 		for _, n := range step.Nodes {
-			if n.Tree == d.Name {
+			if n.Tree == name {
 				completed = append(completed, n)
 			}
 		}
 	}
-	path.mark(d, completed)
-	return path, nil
+	return completed
 }
 
 // mark marks the completed nodes with their outcomes, and the node that the login reached last.

@@ -23,7 +23,8 @@ const trailSeparator = "/"
 //   - via: the journeys through which the viewer has reached it, outermost first
 //   - node: the ID of the selected node
 //   - login: the ID of the login whose path is shown
-//   - period: the period whose counts are shown
+//   - period, application: filters of the counts
+//   - version: the version of the outermost journey, which selects both its diagram and its counts
 type view struct {
 	*summary
 
@@ -37,6 +38,8 @@ type view struct {
 	UncheckedApplications int
 	// Login is nil unless a login's path is shown.
 	Login *loginPath
+	// Version is nil unless the request selects a version, or a login that ran one.
+	Version *shownVersion
 	// Traffic is nil unless counts are shown.
 	Traffic *traffic
 
@@ -172,16 +175,24 @@ func (v *view) loadInnerTrees() error {
 // addDiagram sets the diagram and the navigation of the page at path.
 func (s screen) addDiagram(v *view, path string) (err error) {
 	r := v.request
-	v.Diagram = diagram.New(v.Tree, v.set, s.types)
+	v.addNavigation(path)
 	if id := r.Query("login"); id != "" {
-		if v.Login, err = loadLoginPath(r, id, v.Diagram); err != nil {
+		if v.Login, err = loadLoginPath(r, id); err != nil {
 			return err
 		}
 	}
-	v.addNavigation(path)
+	showsCounts := path == diagramPath || path == outlinePath
+	if v.Draft == nil && (showsCounts || path == loginsPath) {
+		if err := v.selectVersion(); err != nil {
+			return err
+		}
+	}
+	v.Diagram = diagram.New(v.Tree, v.set, s.types)
 	v.linkNodes(path)
-	if v.Login == nil && v.IsPublished() && (path == diagramPath || path == outlinePath) {
-		s.loadTraffic(v)
+	if v.Login != nil {
+		v.Login.mark(v.Diagram, v.Login.listCompleted(v.Name))
+	} else if showsCounts && v.IsPublished() {
+		v.loadTraffic()
 	}
 	if v.Draft != nil && path == diagramPath {
 		v.markChanges()
@@ -201,9 +212,12 @@ func (v *view) URL(path string, params ...string) string {
 }
 
 // journeyURL returns the URL of the page at path for a published journey that is reached through via. The
-// page shows the same login and period as the current one.
+// page shows the same login and has the same filters as the current one.
 func (v *view) journeyURL(path, name string, via []string, params ...string) string {
-	return v.request.URL(path, append(params, "name", name, "via", strings.Join(via, trailSeparator), "login", v.request.Query("login"), "period", v.request.Query("period"))...)
+	for _, retained := range []string{"login", "period", "version", "application"} {
+		params = append(params, retained, v.request.Query(retained))
+	}
+	return v.request.URL(path, append(params, "name", name, "via", strings.Join(via, trailSeparator))...)
 }
 
 // DiagramURL returns the URL of the journey's diagram with no node selected.
