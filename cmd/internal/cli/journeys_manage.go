@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -198,51 +197,28 @@ func newJourneysDeleteCommand(env command.Env, member *command.Member) *cobra.Co
 		Use: "delete NAME", Short: "Delete a journey and the nodes that no other journey uses", Args: command.RequireArgs("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
-				stored, err := journeys.FetchContent(ctx, c, realmPath)
+				stored, err := journeys.FetchSet(ctx, c, realmPath)
 				if err != nil {
 					return err
+				}
+				if stored.Trees[args[0]] == nil {
+					return fmt.Errorf("there is no journey %q in realm %s; \"sojourn journeys list\" shows the journeys", args[0], realmPath)
 				}
 				lockout, err := checkDeletion(ctx, c, realmPath, args[0], keepAccess)
 				if err != nil {
 					return err
 				}
-				if err := deleteJourney(ctx, env, c, stored.Set, args[0]); err != nil {
+				deletion, err := journeys.Delete(ctx, c, stored, args[0])
+				if err != nil {
 					return err
 				}
+				fmt.Fprintf(env.Stderr, "deleted journey %s and %d nodes\n", command.Printable(args[0]), deletion.Nodes)
 				warnAboutLockout(env, realmPath, args[0], lockout)
 				warnIfDefaultJourneyMissing(ctx, env, c, realmPath)
-				return nil
+				return deletion.NodeErr
 			})
 		},
 	}
 	cmd.Flags().BoolVar(&keepAccess, "keep-access", false, keepAccessUsage)
 	return cmd
-}
-
-// deleteJourney deletes a journey from the server, together with the nodes that no other journey in
-// stored uses.
-func deleteJourney(ctx context.Context, env command.Env, c *client.Client, stored *tree.Set, journey string) error {
-	realmPath := string(stored.Realm)
-	deleted, ok := stored.Journey(journey)
-	if !ok {
-		return fmt.Errorf("there is no journey %q in realm %s; \"sojourn journeys list\" shows the journeys", journey, realmPath)
-	}
-	delete(stored.Trees, journey)
-	for other := range stored.Trees {
-		kept, _ := stored.Journey(other)
-		for id := range kept.Nodes {
-			delete(deleted.Nodes, id)
-		}
-	}
-	if err := c.DeleteTree(ctx, realmPath, journey); err != nil {
-		return fmt.Errorf("delete journey %q: %w", journey, err)
-	}
-	var errs []error
-	for _, id := range slices.Sorted(maps.Keys(deleted.Nodes)) {
-		if err := c.DeleteNode(ctx, realmPath, deleted.Nodes[id].Type, string(id)); err != nil {
-			errs = append(errs, fmt.Errorf("delete node %s: %w", id, err))
-		}
-	}
-	fmt.Fprintf(env.Stderr, "deleted journey %s and %d nodes\n", command.Printable(journey), len(deleted.Nodes)-len(errs))
-	return errors.Join(errs...)
 }
