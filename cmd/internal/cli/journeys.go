@@ -20,6 +20,7 @@ func newJourneysCommand(env command.Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "journeys", Short: "Manage journeys (authentication flows)"}
 	member := command.AddRealmFlags(env, cmd)
 	cmd.AddCommand(newJourneysHistoryCommand(env, member), newJourneysDiffCommand(env, member), newJourneysRollbackCommand(env, member), newJourneysCountsCommand(env, member))
+	cmd.AddCommand(newJourneysDraftsCommand(env, member), newJourneysStoredTestsCommand(env, member))
 	return command.Group(cmd, newJourneysCheckCommand(env, member), newJourneysTestCommand(env, member), newJourneysAddCommand(env, member), newJourneysUpdateCommand(env, member), newJourneysListCommand(env, member), newJourneysDrawCommand(env, member), newJourneysImportCommand(env, member), newJourneysExportCommand(env, member), newJourneysDeleteCommand(env, member))
 }
 

@@ -35,47 +35,59 @@ test executes the journey's scripts, but simulates users, HTTP calls and emails.
 --server, the test cases run against any server that implements PingAM's REST API. Tests
 against a server skip assertions about a login's internal state.
 
+With --stored, each argument is the name of a journey. The command downloads the journey and
+its stored tests from a Sojourn server, and runs the tests itself, with simulated users, HTTP
+calls and emails. That requires the administrator role.
+
 The exit code is 1 if a test case fails.`,
 		Args: command.RequireArgs("FILE", "..."),
 	}
 	nameFilter := cmd.Flags().String("case", "", "run only cases with this `text` in their names")
+	stored := cmd.Flags().Bool("stored", false, "the arguments name journeys: run their stored tests")
+	useDraft := cmd.Flags().Bool("draft", false, "with --stored, test the drafts instead of the published journeys")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		var server *client.Client
-		if member.Server != "" {
-			tlsConfig, err := member.TLS()
-			if err != nil {
-				return err
-			}
-			if server, err = client.New(client.Config{Base: member.Server, TLS: tlsConfig}); err != nil {
-				return command.UsageErrorf("--server: %w", err)
-			}
-			defer server.Close()
+		runner := testFileRunner{env: env, nameFilter: *nameFilter}
+		switch {
+		case *stored:
+			return runner.runEach(cmd.Context(), member, args, func(r *testFileRunner, name string) error {
+				return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
+					return r.loadStored(ctx, c, realmPath, name, *useDraft)
+				})
+			})
+		case *useDraft:
+			return command.UsageErrorf("--draft requires --stored")
 		}
-		failed := 0
-		var errs []error // errors of test files that could not run; the other files still run
-		for _, path := range args {
-			runner := testFileRunner{env: env, path: path, nameFilter: *nameFilter, server: server}
-			if flag := cmd.Flag("realm"); flag.Changed {
-				name, err := command.ParseRealmFlag(flag.Value.String())
-				if err != nil {
-					return err
-				}
-				runner.realm = realm.Name(name)
-			}
-			if err := runner.run(cmd.Context()); err != nil {
-				if cmd.Context().Err() != nil {
-					return member.ExplainError(cmd.Context(), err)
-				}
-				errs = append(errs, member.ExplainError(cmd.Context(), err))
-			}
-			failed += runner.failed
-		}
-		if failed > 0 {
-			errs = append(errs, fmt.Errorf("%s failed", pluralize(failed, "case")))
-		}
-		return errors.Join(errs...)
+		return runTestFiles(cmd, member, runner, args)
 	}
 	return cmd
+}
+
+// runTestFiles runs the test files at paths, against a server if --server is set.
+func runTestFiles(cmd *cobra.Command, member *command.Member, runner testFileRunner, paths []string) error {
+	if member.Server != "" {
+		tlsConfig, err := member.TLS()
+		if err != nil {
+			return err
+		}
+		if runner.server, err = client.New(client.Config{Base: member.Server, TLS: tlsConfig}); err != nil {
+			return command.UsageErrorf("--server: %w", err)
+		}
+		defer runner.server.Close()
+	}
+	if flag := cmd.Flag("realm"); flag.Changed {
+		name, err := command.ParseRealmFlag(flag.Value.String())
+		if err != nil {
+			return err
+		}
+		runner.realm = realm.Name(name)
+	}
+	return runner.runEach(cmd.Context(), member, paths, func(r *testFileRunner, path string) error {
+		r.path = path
+		if err := r.load(); err != nil {
+			return fmt.Errorf("%s: %w", command.InputName(path), err)
+		}
+		return nil
+	})
 }
 
 // testFileRunner runs the journey test cases of one file and counts the results.
@@ -93,12 +105,31 @@ type testFileRunner struct {
 	suite            *journeytest.Suite
 }
 
+// runEach runs one test file for each argument. load prepares a copy of r for that file. It returns an error if
+// a file cannot run or a case fails.
+func (r *testFileRunner) runEach(ctx context.Context, member *command.Member, args []string, load func(r *testFileRunner, arg string) error) error {
+	failed := 0
+	var errs []error // errors of test files that could not run; the other files still run
+	for _, arg := range args {
+		runner := *r
+		err := load(&runner, arg)
+		if err == nil {
+			err = member.ExplainError(ctx, runner.run(ctx))
+		}
+		if err != nil && ctx.Err() != nil {
+			return err
+		}
+		errs, failed = append(errs, err), failed+runner.failed
+	}
+	if failed > 0 {
+		errs = append(errs, fmt.Errorf("%s failed", pluralize(failed, "case")))
+	}
+	return errors.Join(errs...)
+}
+
 // run runs the file's test cases that match the name filter, and prints the results. A failed test
 // case is counted in r.failed and is not returned as an error.
 func (r *testFileRunner) run(ctx context.Context) error {
-	if err := r.load(); err != nil {
-		return fmt.Errorf("%s: %w", command.InputName(r.path), err)
-	}
 	for i := range r.file.Cases {
 		c := &r.file.Cases[i]
 		if !strings.Contains(c.Name, r.nameFilter) {

@@ -28,7 +28,7 @@ func cmdRules() importRules {
 				"cts", "cts/grant", "cts/logout", "cts/session", "cts/sessions", "http/logbook", "http/server", "http/outbound", "internal/telemetry",
 			},
 			"cmd/internal/cli": {
-				"actors/analysis", "actors/diagram", "http/journeyhistory", "internal/shellword", "actors/script/workers", "http/manage/*", "http/clientstatus",
+				"actors/analysis", "actors/diagram", "actors/draft", "http/journeyhistory", "internal/shellword", "actors/script/workers", "http/manage/*", "http/clientstatus",
 				"cmd/internal/cli/command", "cmd/internal/bench", "cmd/internal/chaos", "http/journeytest", "cmd/internal/realmdir", "cmd/internal/builtin", "actors/shortform", "cmd/internal/config", "cmd/internal/secret", "internal/textfile", "cmd/internal/doctor", "cmd/internal/daemon",
 				"cts/clientside", "cts/session", "http/client", "http/changelog", "http/logbook", "http/page/form", "internal/language", "internal/mail", "http/wire", "internal/users/identity", "actors/node", "actors/nodes", "internal/realm", "actors/script", "actors/script/scriptcheck", "internal/realm/settings", "actors/tree", "internal/users/userfile", "internal/keycloak", "internal/textencoding",
 			},
