@@ -2743,7 +2743,7 @@ paths:
       tags: [Journeys and nodes]
       operationId: putJourneyDraft
       summary: Store the draft of a journey
-      description: No login runs on a draft, and the journey does not have to exist. A realm can have 50 drafts.
+      description: No login runs on a draft, and the journey does not have to exist. A realm can have 200 drafts.
       parameters: [{$ref: '#/components/parameters/IfMatch'}, {$ref: '#/components/parameters/IfNoneMatch'}]
       requestBody:
         content:

@@ -19,7 +19,11 @@ func newJourneysDraftsCommand(env command.Env, member *command.Member) *cobra.Co
 }
 
 func newDraftsListCommand(env command.Env, member *command.Member) *cobra.Command {
-	cmd := &cobra.Command{Use: "list", Short: "List the drafts of a realm, with the author and time of the last edit", Args: command.RequireArgs()}
+	cmd := &cobra.Command{
+		Use: "list", Short: "List the drafts of a realm, with the author and time of the last edit", Args: command.RequireArgs(),
+		Long: `List the drafts of a realm. Unlike the admin console, the command also lists drafts without
+changes, which retain the YAML comments of a published journey.`,
+	}
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {

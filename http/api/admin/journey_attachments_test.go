@@ -95,12 +95,12 @@ func TestJourneyAttachmentLimits(t *testing.T) {
 	_, err := c.PutJourneyTests(ctx, "/", "Login", "", strings.Repeat("x", 250_000))
 	wantStatus(t, "large test file", err, http.StatusRequestEntityTooLarge, "at most 250000 bytes")
 
-	for i := range 50 {
+	for i := range 200 {
 		if err := putDraft(strconv.Itoa(i), "", `{}`); err != nil {
 			t.Fatal(err)
 		}
 	}
-	wantStatus(t, "draft 51", putDraft("Login", "", `{}`), http.StatusConflict, "at most 50 drafts")
+	wantStatus(t, "draft 201", putDraft("Login", "", `{}`), http.StatusConflict, "at most 200 drafts")
 	wantStatus(t, "second creation in a full realm", putDraft("0", "", `{}`), http.StatusPreconditionFailed, "")
 	if err := putDraft("0", "*", `{}`); err != nil {
 		t.Errorf("edit in a full realm: %v", err)
