@@ -75,6 +75,15 @@ func (e Editor) changePageOf(id tree.NodeID, change func(children []tree.Child, 
 }
 
 func (e Editor) setChildren(page tree.NodeID, children []tree.Child) error {
+	encoded, err := encodeChildren(children)
+	if err != nil {
+		return err
+	}
+	return e.Configure(page, map[string]json.RawMessage{"nodes": encoded})
+}
+
+// encodeChildren returns the attribute "nodes" of a page.
+func encodeChildren(children []tree.Child) (json.RawMessage, error) {
 	type reference struct {
 		ID          tree.NodeID `json:"_id"`
 		Type        string      `json:"nodeType"`
@@ -85,9 +94,5 @@ func (e Editor) setChildren(page tree.NodeID, children []tree.Child) error {
 	for i, child := range children {
 		references[i] = reference(child)
 	}
-	encoded, err := amjson.Marshal(references)
-	if err != nil {
-		return err
-	}
-	return e.Configure(page, map[string]json.RawMessage{"nodes": encoded})
+	return amjson.Marshal(references)
 }
