@@ -96,7 +96,7 @@ func TestList(t *testing.T) {
 		s.store(realm.KindClient, fmt.Sprint("app", i), `{}`)
 	}
 	page := chief.Get("/journeys").Expect(http.StatusOK,
-		"State Login Default app0 , app1 , app2 , app3 and 2 more Called by Factor 4 Enabled", "<b>Old 1 Disabled", "Factor wiki Called by Login 1 Enabled")
+		"Actions Login Default app0 , app1 , app2 , app3 and 2 more Called by Factor 4 Enabled", "<b>Old 1 Disabled", "Factor wiki Called by Login 1 Enabled")
 	chief.Get(findLink(t, page, "Old")).Expect(http.StatusOK, "<b>Old Disabled", `outcome "outcome" is not connected`)
 	chief.Get("/journeys?realm=/alpha").Expect(http.StatusOK, "This realm has no journeys", "The default journey Login does not exist", "journeys add login --realm /alpha")
 

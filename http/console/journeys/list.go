@@ -34,6 +34,16 @@ type summary struct {
 	Callers []ui.Link
 }
 
+// listView is the data of the list of journeys.
+type listView struct {
+	*overview
+
+	// Drafts holds the drafts with changes, by journey.
+	Drafts map[string]*openDraft
+	// Unpublished holds the journeys that exist only as drafts, sorted by name.
+	Unpublished []*tree.Tree
+}
+
 // overview holds the summaries of a realm's journeys.
 type overview struct {
 	// Journeys is sorted by name, except that the default journey is first.
@@ -56,7 +66,35 @@ func showList(r *ui.Request) error {
 	if err != nil {
 		return err
 	}
-	return r.Render(ui.Page{Title: "Journeys", Template: "journeys", Data: all, Commands: []string{r.Command("journeys", "list")}})
+	page := listView{overview: all}
+	if page.Drafts, err = loadChangedDrafts(r); err != nil {
+		return err
+	}
+	for _, name := range slices.Sorted(maps.Keys(page.Drafts)) {
+		if set.Trees[name] == nil {
+			page.Unpublished = append(page.Unpublished, page.Drafts[name].Journey().Tree)
+		}
+	}
+	return r.Render(ui.Page{Title: "Journeys", Template: "journeys", Data: page, Commands: []string{r.Command("journeys", "list"), r.Command("journeys", "drafts", "list")}})
+}
+
+// loadChangedDrafts returns the realm's drafts that differ from the version that they started from, by journey.
+func loadChangedDrafts(r *ui.Request) (map[string]*openDraft, error) {
+	listed, err := r.Client.JourneyDrafts(r.Context(), r.RealmPath())
+	if err != nil {
+		return nil, err
+	}
+	drafts := map[string]*openDraft{}
+	for _, entry := range listed {
+		d, err := loadStoredDraft(r, entry.Journey)
+		if err != nil {
+			return nil, err
+		}
+		if d != nil && d.HasChanges() && d.Journey().Tree != nil {
+			drafts[entry.Journey] = d
+		}
+	}
+	return drafts, nil
 }
 
 // loadOverview finds out which applications and journeys use each journey in set.

@@ -33,6 +33,8 @@ var files embed.FS
 // The paths of the screen's pages.
 const (
 	listPath     = "/journeys"
+	createPath   = "/journeys/new"
+	deletePath   = "/journeys/delete"
 	diagramPath  = "/journeys/view"
 	scriptPath   = "/journeys/script"
 	discardPath  = "/journeys/discard"
@@ -58,6 +60,8 @@ func Screen(random io.Reader, sandbox *journeytest.Runner) ui.Screen {
 		Tab: "Journeys", Files: []fs.FS{files, diagram.Styles(), logins.Files()},
 		Routes: []ui.Route{
 			{Path: listPath, Get: showList, Role: realm.Administrator},
+			{Path: createPath, Get: s.createJourney, Post: s.createJourney, Role: realm.Administrator},
+			{Path: deletePath, Get: deleteJourney, Post: deleteJourney, Role: realm.Administrator},
 			{Path: diagramPath, Get: s.showDiagram, Post: s.editDraft, Role: realm.Administrator},
 			{Path: scriptPath, Get: s.editScript, Post: s.editScript, Role: realm.Administrator, MaxBodyBytes: 3 * realm.MaxDocumentBytes},
 			{Path: discardPath, Get: s.discardDraft, Post: s.discardDraft, Role: realm.Administrator},

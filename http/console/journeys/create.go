@@ -1,0 +1,107 @@
+package journeys
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"sojourn/actors/draft"
+	"sojourn/actors/tree"
+	"sojourn/http/console/ui"
+	"sojourn/http/manage/journeys"
+)
+
+// createJourney asks for the name and the starting point of a new journey. When the form is sent, it stores a
+// draft and opens the editor. The parameter "source" selects the journey to copy.
+func (s screen) createJourney(r *ui.Request) error {
+	set, err := journeys.FetchTrees(r.Context(), r.Client, r.RealmPath())
+	if err != nil {
+		return err
+	}
+	dialog := newCreateDialog(r, set)
+	if !r.IsPost() {
+		return r.RenderDialog(dialog, nil)
+	}
+	name := r.Field("name")
+	if err := checkNewName(name, set); err != nil {
+		return r.RenderDialog(dialog, err)
+	}
+	j, warnings, err := s.buildFirstVersion(r, name, r.RawField("source"))
+	if err == nil {
+		err = storeFirstDraft(r, j)
+	}
+	if err != nil {
+		return r.RenderDialog(dialog, err)
+	}
+	return r.Redirect(r.URL(diagramPath, "name", name, "draft", "1"), ui.Notice{Text: "The draft was created. No login uses it until you publish it.", Warnings: warnings})
+}
+
+func newCreateDialog(r *ui.Request, set *tree.Set) ui.Dialog {
+	source := ui.Field{
+		Type: ui.Select, Name: "source", Label: "Starting point", Value: r.Query("source"), Options: []ui.Option{{Label: "Login with username and password"}},
+		Help: "A copy has its own nodes and scripts, and calls the same inner journeys. Secrets, such as an LDAP bind password, are not copied.",
+	}
+	for _, name := range slices.Sorted(maps.Keys(set.Trees)) {
+		source.Options = append(source.Options, ui.Option{Value: name, Label: "Copy of " + name})
+	}
+	return ui.Dialog{
+		Title: "New journey",
+		Intro: "The journey starts as a draft. By default, it asks for a second factor only if it has a node for that.",
+		Form: ui.Form{Submit: "Create draft", Cancel: r.URL(listPath), Fields: []ui.Field{
+			{Name: "name", Label: "Name", Required: true, Help: "Applications and login URLs refer to the journey by this name. You cannot change it later."},
+			source,
+		}},
+	}
+}
+
+// checkNewName returns an error for the form unless a new journey in set can have the name.
+func checkNewName(name string, set *tree.Set) error {
+	switch err := tree.CheckName(name); {
+	case err != nil:
+		return ui.Invalid("name", err.Error())
+	case strings.Contains(name, trailSeparator) || name == "." || name == "..":
+		return ui.Invalid("name", "The name is part of URLs, so it cannot contain a slash, or be one or two dots.")
+	case set.Trees[name] != nil:
+		return ui.Invalid("name", "A journey with this name already exists. Choose another name.")
+	}
+	return nil
+}
+
+// buildFirstVersion returns a copy of the journey source or, if source is empty, a password login.
+func (s screen) buildFirstVersion(r *ui.Request, name, source string) (j tree.Journey, warnings []string, err error) {
+	if source == "" {
+		j, err = draft.NewPasswordLogin(name, s.types, s.random)
+		return j, nil, err
+	}
+	content, err := journeys.FetchContent(r.Context(), r.Client, r.RealmPath())
+	if err != nil {
+		return j, nil, err
+	}
+	original, exists := content.Journey(source)
+	if !exists {
+		return j, nil, ui.Invalid("source", "The journey to copy has been deleted. Choose another starting point.")
+	}
+	j, secrets, err := draft.Copy(original, name, s.types, s.random)
+	if len(secrets) > 0 {
+		warnings = []string{"These secrets were not copied, so enter them again: " + ui.List(secrets) + "."}
+	}
+	return j, warnings, err
+}
+
+// storeFirstDraft stores j as the draft of a journey that is not published. It replaces only a draft without changes,
+// which a deleted journey can leave behind.
+func storeFirstDraft(r *ui.Request, j tree.Journey) error {
+	d := &openDraft{Draft: draft.New(j.Tree.Name, tree.Journey{}, "")}
+	switch stored, err := loadStoredDraft(r, j.Tree.Name); {
+	case err != nil:
+		return err
+	case stored != nil && stored.HasChanges():
+		return ui.Invalid("name", "A draft with this name already exists. Open it from the list of journeys, or choose another name.")
+	case stored != nil:
+		d.Rev = stored.Rev
+	}
+	if err := d.Commit("Create the journey", j); err != nil {
+		return err
+	}
+	return (&view{summary: &summary{Tree: j.Tree}, Draft: d, request: r}).saveDraft()
+}

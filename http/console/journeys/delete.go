@@ -1,0 +1,154 @@
+package journeys
+
+import (
+	"fmt"
+	"net/http"
+
+	"sojourn/http/client"
+	"sojourn/http/console/ui"
+	"sojourn/http/manage/journeys"
+)
+
+// deletion is a published journey that the viewer is about to delete.
+type deletion struct {
+	*view
+
+	// revision identifies the published journey. draftRev is that of its stored draft, if it has one.
+	revision, draftRev string
+}
+
+// deleteJourney asks to confirm the deletion of a journey and its draft, and performs it when the form is sent.
+func deleteJourney(r *ui.Request) error {
+	if r.FromFiles() {
+		return &ui.Error{
+			Status: http.StatusConflict, Title: "The journey cannot be deleted here",
+			Message: "Journeys are managed from files. To delete one, remove it from the server's realms directory.",
+		}
+	}
+	d, err := loadDeletion(r)
+	if err != nil {
+		return err
+	}
+	dialog := d.newDialog()
+	lockout, err := r.Client.PreviewJourneyDeletion(r.Context(), r.RealmPath(), d.Name)
+	if err != nil {
+		return err
+	}
+	guard := d.guardLockout(lockout, dialog.Commands[0])
+	if err := guard.addTo(&dialog); err != nil {
+		return err
+	}
+	if !r.IsPost() {
+		return r.RenderDialog(dialog, nil)
+	}
+	if err := guard.checkConsent(r); err != nil {
+		return r.RenderDialog(dialog, err)
+	}
+	if r.Field("rev") != d.token() {
+		return &ui.Error{
+			Status: http.StatusPreconditionFailed, Title: "The journey has changed",
+			Message: "The journey was not deleted, because it or its draft has changed since you opened the page. Check the journey, and delete it again.",
+		}
+	}
+	warnings, err := d.perform()
+	if err != nil {
+		return r.RenderDialog(dialog, err)
+	}
+	return r.Redirect(r.URL(listPath), ui.Notice{Text: "The journey " + d.Name + " was deleted.", Warnings: warnings, Command: dialog.Commands[0]})
+}
+
+// loadDeletion loads the requested journey, its draft and what uses it.
+func loadDeletion(r *ui.Request) (d deletion, err error) {
+	name := r.Query("name")
+	d.view = &view{request: r}
+	if d.set, err = journeys.FetchSet(r.Context(), r.Client, r.RealmPath()); err != nil {
+		return d, err
+	}
+	if d.set.Trees[name] == nil {
+		return d, errNoJourney()
+	}
+	all, err := loadOverview(r, d.set)
+	if err != nil {
+		return d, err
+	}
+	d.summary, d.UncheckedApplications = all.byName[name], all.UncheckedApplications
+	if _, d.revision, err = r.Client.ExportJourney(r.Context(), r.RealmPath(), name); err != nil {
+		return d, err
+	}
+	stored, err := loadStoredDraft(r, name)
+	if stored != nil {
+		if d.draftRev = stored.Rev; stored.HasChanges() {
+			d.PendingDraft = stored
+		}
+	}
+	return d, err
+}
+
+// token identifies what the confirmation has described.
+func (d deletion) token() string { return d.revision + "/" + d.draftRev }
+
+func (d deletion) newDialog() ui.Dialog {
+	r := d.request
+	dialog := ui.Dialog{
+		Title: "Delete the journey " + d.Name,
+		Intro: "Its scripts, stored tests and history remain, so you can restore it on the command line, except for its secrets.",
+		Effects: append(d.describeUses(), fmt.Sprintf("The journey is deleted with %s that no other journey uses.",
+			ui.Count(len(journeys.ListExclusiveNodes(d.set, d.Name)), "node"))),
+		Form:     ui.Form{Submit: "Delete journey", Destructive: true, Cancel: r.URL(listPath), Fields: []ui.Field{{Type: ui.Hidden, Name: "rev", Value: d.token()}}},
+		Commands: []string{r.CommandOn("journeys delete", []string{d.Name})},
+	}
+	if d.PendingDraft != nil {
+		dialog.Effects = append(dialog.Effects, "Its draft, which "+d.PendingDraft.Author+" edited last, is discarded and cannot be restored.")
+		dialog.Commands = append(dialog.Commands, r.CommandOn("journeys drafts discard", []string{d.Name}))
+	}
+	return dialog
+}
+
+// describeUses returns a sentence for each kind of login that fails without the journey.
+func (d deletion) describeUses() (uses []string) {
+	if d.IsDefault {
+		uses = append(uses, "It is the default journey, so the login page of this realm stops working.")
+	}
+	if names := listLinkTexts(d.Applications); len(names) > 0 {
+		if d.MoreApplications > 0 {
+			names = append(names, ui.Count(d.MoreApplications, "other application"))
+		}
+		uses = append(uses, "Users can no longer sign in to "+ui.List(names)+".")
+	}
+	if names := listLinkTexts(d.Callers); len(names) > 0 {
+		uses = append(uses, "It is an inner journey of "+ui.List(names)+", whose logins can no longer complete.")
+	}
+	switch {
+	case d.UncheckedApplications > 0:
+		uses = append(uses, "This page leaves out "+ui.Count(d.UncheckedApplications, "application")+", which may also use it.")
+	case len(uses) == 0:
+		uses = append(uses, "No application or other journey is configured to use it. Login URLs that name it stop working.")
+	}
+	return uses
+}
+
+func listLinkTexts(links []ui.Link) (texts []string) {
+	for _, link := range links {
+		texts = append(texts, link.Text)
+	}
+	return texts
+}
+
+// perform deletes the journey and then its draft. The warnings name the parts that it could not delete.
+func (d deletion) perform() (warnings []string, err error) {
+	r := d.request
+	result, err := journeys.Delete(r.Context(), r.Client, d.set, d.Name)
+	if err != nil {
+		return nil, err
+	}
+	if result.NodeErr != nil {
+		warnings = append(warnings, "Some of its nodes could not be deleted. No journey uses them.")
+	}
+	if d.draftRev == "" {
+		return warnings, nil
+	}
+	if err := r.Client.DeleteJourneyDraft(r.Context(), r.RealmPath(), d.Name, d.draftRev); err != nil && !client.IsStatus(err, http.StatusNotFound) {
+		warnings = append(warnings, "Its draft could not be discarded, and is still in the list.")
+	}
+	return warnings, nil
+}
