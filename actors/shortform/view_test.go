@@ -149,7 +149,7 @@ func TestExportRetainsCommentsIfImportable(t *testing.T) {
 	}
 }
 
-// checkView fails the test unless applying the view of j changes nothing, and a new setting changes only that.
+// checkView fails the test unless applying the view of j changes nothing, and a small edit changes only that.
 func checkView(t *testing.T, earlier string, j tree.Journey) {
 	text := render(t, earlier, j)
 	if !reflect.DeepEqual(apply(t, text, j), j) {
@@ -161,6 +161,22 @@ func checkView(t *testing.T, earlier string, j tree.Journey) {
 	}
 	if got := render(t, text, changed); strings.Count(got, "#") != strings.Count(text, "#") {
 		t.Errorf("comments were lost:\n%s", got)
+	}
+	order, _ := journeyEncoder{Journey: j, types: builtinTypes}.listReachableNodes()
+	if len(order) == 0 {
+		return
+	}
+	e, last := newEditor(j, 0), order[len(order)-1] // editing it renumbers no other node
+	if err := e.Rename(last, "Renamed"); err != nil {
+		t.Fatal(err)
+	}
+	d, _ := (&tree.Set{Nodes: j.Nodes}).Describe(findConfig(j, last, j.Tree.Nodes[last].Type), builtinTypes)
+	for _, outcome := range d.Outcomes {
+		e.Tree.Nodes[last].Connections[outcome] = tree.Success
+	}
+	e.Providers, e.EmailTemplates, e.Scripts = j.Providers, j.EmailTemplates, j.Scripts
+	if got := listChanges(t, e.Journey, apply(t, render(t, text, e.Journey), j)); len(got) > 0 {
+		t.Errorf("the same edit differs in YAML and in the diagram: %q", got)
 	}
 }
 

@@ -15,6 +15,7 @@ export default async ({ page, open, press, check, api, expect }) => {
 
   await open('/journeys/yaml?name=Staff');
   expect('the published journey is read-only', !await source.isEditable());
+  await check('published');
   await press('Edit as YAML');
   const original = await source.inputValue();
   const comment = `# ${'A comment that is wider than the window. '.repeat(5)}\n${'#\n'.repeat(45)}`;
