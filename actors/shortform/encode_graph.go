@@ -179,9 +179,11 @@ func (e journeyEncoder) encodeVertex(id tree.NodeID, names map[tree.NodeID]strin
 		}
 		addPair(then, string(next.outcome), target)
 	}
-	decider, _ := e.findDecider(id)
-	if d, _ := e.types.Describe(decider); len(d.Outcomes) == 1 {
-		then = then.Content[1]
+	if len(edges) == 1 {
+		decider, _ := e.findDecider(id)
+		if d, _ := e.types.Describe(decider); len(d.Outcomes) == 1 {
+			then = then.Content[1]
+		}
 	}
 	addPair(out, keyThen, inlineIfShort(then))
 	return out, nil

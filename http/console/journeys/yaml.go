@@ -2,6 +2,7 @@ package journeys
 
 import (
 	"net/http"
+	"reflect"
 	"strings"
 
 	"sojourn/actors/shortform"
@@ -121,13 +122,15 @@ func (s screen) stepThroughHistory(r *ui.Request, action string) error {
 
 // commitYAML applies text to the draft and stores it.
 func (s screen) commitYAML(v *view, text string) error {
-	if current, err := s.renderYAML(v); err == nil && current.Text == text { // nothing was edited, or the form was sent twice
-		return nil
+	j, err := shortform.Apply(text, v.journey, s.types, s.random)
+	if err == nil && reflect.DeepEqual(j, v.journey) {
+		if current, err := s.renderYAML(v); err == nil && current.Text == text { // nothing was edited, or the form was sent twice
+			return nil
+		}
 	}
 	if err := v.checkRevision(); err != nil {
 		return err
 	}
-	j, err := shortform.Apply(text, v.journey, s.types, s.random)
 	if len(shortform.ListErrors(err)) > 0 {
 		return err
 	}
