@@ -60,9 +60,23 @@ func (s screen) renderYAML(v *view) (shortform.Document, error) {
 	return shortform.Render(earlier, v.journey, s.types)
 }
 
+// loadYAMLSource loads the requested journey. For a draft it does not read the whole realm, because this page follows
+// each edit.
+func (s screen) loadYAMLSource(r *ui.Request) (*view, error) {
+	if r.Query("draft") == "" {
+		return s.loadView(r, yamlPath)
+	}
+	v, err := s.loadEditor(r)
+	if err != nil {
+		return nil, err
+	}
+	v.addNavigation(yamlPath)
+	return v, v.loadInnerTrees()
+}
+
 // loadYAML loads the requested journey as YAML, with its problems.
 func (s screen) loadYAML(r *ui.Request) (yamlView, error) {
-	v, err := s.loadView(r, yamlPath)
+	v, err := s.loadYAMLSource(r)
 	if err != nil {
 		return yamlView{}, err
 	}

@@ -48,7 +48,7 @@ func TestPublishedYAMLIsReadOnly(t *testing.T) {
 
 func TestYAMLAndDiagramEditOneDraft(t *testing.T) {
 	s, chief := newServer(t)
-	first := chief.Get(draftYAMLPath)
+	first := chief.Get(draftYAMLPath).Expect(http.StatusOK, "No problems found")
 	for range 2 { // a form that is sent twice is applied once
 		applyYAML(t, first, "retryLimit: 7", "retryLimit: 2 # </textarea> agreed").Expect(http.StatusOK, "was applied")
 	}
@@ -119,7 +119,8 @@ func TestJourneyThatYAMLCannotExpress(t *testing.T) {
 func BenchmarkApplyYAML(b *testing.B) {
 	s, chief := newServer(b)
 	s.storeJourney("Login", true, newChain(150)...)
-	page, old, replacement := chief.Get(draftYAMLPath), "    nodes:", "    mustRun: true\n    nodes:"
+	page := applyYAML(b, chief.Get(draftYAMLPath), "    nodes:", "    treeTimeout: 1\n    nodes:")
+	old, replacement := "treeTimeout: 1", "treeTimeout: 2"
 	for b.Loop() {
 		page, old, replacement = applyYAML(b, page, old, replacement), replacement, old
 	}
