@@ -44,9 +44,9 @@ type credentialFindings map[string][]credentialFinding
 
 // analyzeCredentials analyzes the journeys in export as they would run after being imported over
 // earlier. The findings of another journey that this changes are listed under the journey that changes it.
-func analyzeCredentials(earlier *tree.Set, export tree.Export) credentialFindings {
+func analyzeCredentials(earlier journeys.Content, export tree.Export) credentialFindings {
 	findings := credentialFindings{}
-	for _, f := range journeys.AnalyzeCredentials(earlier, export, nil) {
+	for _, f := range journeys.AnalyzeCredentials(earlier, export) {
 		level := levelWarning
 		if f.Unknown {
 			level = levelUnknown
@@ -106,13 +106,12 @@ func (f *credentialFlags) validate(checkedFile string) error {
 }
 
 // readEarlier returns the journeys to compare with, or an empty set if no flag specifies any.
-func (f *credentialFlags) readEarlier(cmd *cobra.Command, env command.Env, member *command.Member) (*tree.Set, error) {
-	earlier := &tree.Set{}
+func (f *credentialFlags) readEarlier(cmd *cobra.Command, env command.Env, member *command.Member) (journeys.Content, error) {
+	earlier := journeys.Content{Set: &tree.Set{}, Scripts: map[string]tree.Script{}}
 	switch {
 	case f.compareServer:
-		err := member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
-			stored, err := journeys.FetchContent(ctx, c, realmPath)
-			earlier = stored.Set
+		err := member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) (err error) {
+			earlier, err = journeys.FetchContent(ctx, c, realmPath)
 			return err
 		})
 		return earlier, err
@@ -122,9 +121,12 @@ func (f *credentialFlags) readEarlier(cmd *cobra.Command, env command.Env, membe
 			err = export.Err()
 		}
 		if err != nil {
-			return nil, fmt.Errorf("--compare: %w", err)
+			return earlier, fmt.Errorf("--compare: %w", err)
 		}
-		return earlier.WithExport(export), nil
+		earlier.Set = earlier.Set.WithExport(export)
+		for _, j := range export.Journeys {
+			maps.Copy(earlier.Scripts, j.Scripts)
+		}
 	}
 	return earlier, nil
 }
@@ -137,5 +139,5 @@ func warnAboutCredentials(ctx context.Context, env command.Env, c *client.Client
 		fmt.Fprintf(env.Stderr, "warning: credentials were not compared with the stored journeys: %s\n", command.Printable(err.Error()))
 		stored.Set = &tree.Set{}
 	}
-	analyzeCredentials(stored.Set, export).write(env.Stderr)
+	analyzeCredentials(stored, export).write(env.Stderr)
 }

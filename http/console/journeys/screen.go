@@ -72,6 +72,8 @@ func Screen(random io.Reader, sandbox *journeytest.Runner) ui.Screen {
 			{Path: tryPath, Get: s.tryJourney, Post: s.tryJourney, Role: realm.Administrator},
 			{Path: testsPath, Get: s.editTests, Post: s.editTests, Role: realm.Administrator, MaxBodyBytes: realm.MaxDocumentBytes},
 			{Path: testsDownloadPath, Get: s.downloadTests, Role: realm.Administrator},
+			{Path: publishPath, Get: s.showReview, Post: s.publishDraft, Role: realm.Administrator},
+			{Path: rebasePath, Post: s.rebaseDraft, Role: realm.Administrator},
 			{Path: historyPath, Get: s.showHistory, Role: realm.Administrator},
 			{Path: rollbackPath, Get: s.rollBack, Post: s.rollBack, Role: realm.Administrator},
 		},

@@ -5,7 +5,9 @@ import (
 	"slices"
 
 	"sojourn/actors/analysis"
+	"sojourn/actors/catalog"
 	"sojourn/actors/nodes"
+	"sojourn/actors/script"
 	"sojourn/actors/tree"
 )
 
@@ -21,15 +23,20 @@ type Finding struct {
 }
 
 // AnalyzeCredentials analyzes the journeys in export as they would run after being imported over earlier,
-// and the other journeys that this changes. changedScripts holds the IDs of the scripts that it changes.
-func AnalyzeCredentials(earlier *tree.Set, export tree.Export, changedScripts []string) (findings []Finding) {
-	c := change{earlier, earlier.WithExport(export), changedScripts}
+// and the other journeys that this changes.
+func AnalyzeCredentials(earlier Content, export tree.Export) (findings []Finding) {
+	c := change{earlier.Set, earlier.Set.WithExport(export), map[string]bool{}}
+	for _, j := range export.Journeys {
+		for id, s := range j.Scripts {
+			c.changedScripts[id] = !earlier.hasScript(id, s)
+		}
+	}
 	imported := map[string]bool{}
 	for _, j := range export.Journeys {
 		imported[j.Tree.Name] = true
 		findings = append(findings, c.analyze(j.Tree.Name, j.Tree.Name)...)
 	}
-	for _, name := range slices.Sorted(maps.Keys(earlier.Trees)) {
+	for _, name := range slices.Sorted(maps.Keys(earlier.Set.Trees)) {
 		if cause := c.findCause(name, export); !imported[name] && cause != "" {
 			findings = append(findings, c.analyze(name, cause)...)
 		}
@@ -37,10 +44,19 @@ func AnalyzeCredentials(earlier *tree.Set, export tree.Export, changedScripts []
 	return findings
 }
 
+// hasScript reports whether the stored or built-in script with the given ID is the same as s.
+func (c Content) hasScript(id string, s tree.Script) bool {
+	if stored, exists := c.Scripts[id]; exists {
+		return catalog.ScriptDefinition(stored) == catalog.ScriptDefinition(s)
+	}
+	builtIn, exists := script.Builtin(id)
+	return exists && builtIn.Text == s.Text
+}
+
 // change holds a realm's journeys before and after an import.
 type change struct {
 	before, after  *tree.Set
-	changedScripts []string
+	changedScripts map[string]bool // by ID
 }
 
 // findCause returns the journey in export that changes the named journey, or "" if that does not change.
@@ -70,7 +86,7 @@ func (c change) findCause(name string, export tree.Export) string {
 func (c change) runsChangedScript(id tree.NodeID) bool {
 	isChanged := func(id tree.NodeID) bool {
 		key := c.after.Nodes[id].ScriptKey()
-		return key != c.before.Nodes[id].ScriptKey() || slices.Contains(c.changedScripts, key)
+		return key != c.before.Nodes[id].ScriptKey() || c.changedScripts[key]
 	}
 	children, _ := tree.Children(c.after.Nodes[id]) // validation reports a malformed page
 	return isChanged(id) || slices.ContainsFunc(children, func(child tree.Child) bool { return isChanged(child.ID) })

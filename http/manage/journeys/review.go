@@ -6,13 +6,10 @@ import (
 	"net/http"
 	"slices"
 
-	"sojourn/actors/catalog"
 	"sojourn/actors/nodes"
-	"sojourn/actors/script"
 	"sojourn/actors/tree"
 	"sojourn/http/changelog"
 	"sojourn/http/client"
-	"sojourn/internal/realm"
 )
 
 // Review holds what an administrator must know before an edited journey is published.
@@ -29,17 +26,21 @@ type Review struct {
 
 // ReviewJourney returns the effects of publishing j, whose stored secrets may be null. It stores nothing.
 func ReviewJourney(ctx context.Context, c *client.Client, realmPath string, j tree.Journey) (*Review, error) {
-	stored, err := FetchSet(ctx, c, realmPath)
+	stored, err := FetchContent(ctx, c, realmPath)
 	if err != nil {
 		return nil, err
 	}
-	resources, err := FetchResources(ctx, c, realmPath)
-	if err != nil {
-		return nil, err
+	resources := &Resources{Scripts: stored.Scripts, templates: map[string]bool{}}
+	for name := range stored.Templates {
+		resources.templates[name] = true
 	}
-	export := tree.Export{Journeys: []tree.Journey{withStoredSecrets(j, stored)}}
-	r := &Review{journey: withoutKnownScripts(j, resources)}
-	r.Problems = slices.Concat(tree.ValidateImport(stored, export, nodes.Builtin())[0].Report, ValidateReferences(j, nil, resources), validateCallers(stored, export))
+	export := tree.Export{Journeys: []tree.Journey{withStoredSecrets(j, stored.Set)}}
+	r := &Review{
+		Problems: slices.Concat(tree.ValidateImport(stored.Set, export, nodes.Builtin())[0].Report, ValidateReferences(j, nil, resources), validateCallers(stored.Set, export)),
+		Findings: AnalyzeCredentials(stored, export), journey: j,
+	}
+	r.journey.Scripts = maps.Clone(j.Scripts)
+	maps.DeleteFunc(r.journey.Scripts, stored.hasScript)
 	body, err := encodeJourney(r.journey)
 	if err == nil {
 		r.Preview, err = c.PreviewJourney(ctx, realmPath, j.Tree.Name, body, client.JourneyOptions{Force: true, Prune: true})
@@ -47,13 +48,6 @@ func ReviewJourney(ctx context.Context, c *client.Client, realmPath string, j tr
 	if err != nil && (!client.IsStatus(err, http.StatusBadRequest) || r.Problems.Err() == nil) {
 		return nil, err
 	}
-	var changedScripts []string
-	for _, o := range r.Objects {
-		if _, isWritten := r.journey.Scripts[o.ID]; isWritten && o.Kind == string(realm.KindScript) {
-			changedScripts = append(changedScripts, o.ID)
-		}
-	}
-	r.Findings = AnalyzeCredentials(stored, export, changedScripts)
 	return r, nil
 }
 
@@ -71,22 +65,6 @@ func withStoredSecrets(j tree.Journey, stored *tree.Set) tree.Journey {
 	for id, config := range j.Nodes {
 		j.Nodes[id], _ = types.KeepSecrets(config, stored.Nodes[id])
 	}
-	return j
-}
-
-// withoutKnownScripts returns j without its unchanged copies of stored and built-in scripts.
-func withoutKnownScripts(j tree.Journey, resources *Resources) tree.Journey {
-	if resources == nil {
-		return j
-	}
-	j.Scripts = maps.Clone(j.Scripts)
-	maps.DeleteFunc(j.Scripts, func(id string, s tree.Script) bool {
-		if stored, exists := resources.Scripts[id]; exists {
-			return catalog.ScriptDefinition(stored) == catalog.ScriptDefinition(s)
-		}
-		builtIn, exists := script.Builtin(id)
-		return exists && builtIn.Text == s.Text
-	})
 	return j
 }
 

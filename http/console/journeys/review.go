@@ -1,0 +1,206 @@
+package journeys
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"net/http"
+	"slices"
+
+	"sojourn/actors/tree"
+	"sojourn/http/changelog"
+	"sojourn/http/client"
+	"sojourn/http/console/ui"
+	"sojourn/http/manage/journeys"
+)
+
+// reviewPage is the data of the page that shows what publishing a draft would do.
+type reviewPage struct {
+	*view
+
+	Review *journeys.Review
+	// IsRedundant is true if the published journey already has the content of the draft.
+	IsRedundant bool
+	// Outdated is nil unless the published journey has changed since the draft began.
+	Outdated *newerVersion
+	// NewFindings and OldFindings divide the findings by whether the published version has them too.
+	NewFindings, OldFindings []journeys.Finding
+	Tests                    testReport
+	Guard                    lockoutGuard
+	Form                     ui.Form
+}
+
+// newerVersion describes how the published journey has changed since a draft began.
+type newerVersion struct {
+	changelog.JourneyVersion
+
+	IsDeleted bool
+}
+
+// loadReview reviews the draft of the requested journey.
+func (s screen) loadReview(r *ui.Request) (*reviewPage, error) {
+	v, err := s.loadEditor(r)
+	if err != nil {
+		return nil, err
+	}
+	p := &reviewPage{view: v}
+	if p.Review, err = journeys.ReviewJourney(r.Context(), r.Client, r.RealmPath(), v.journey); err != nil {
+		return nil, err
+	}
+	if p.IsRedundant = p.Review.Unchanged || !v.Draft.HasChanges(); !p.IsRedundant {
+		if p.Outdated, err = v.findNewerVersion(); err != nil || p.Outdated != nil {
+			return p, err
+		}
+	}
+	for _, f := range p.Review.Findings {
+		if f.Existed {
+			p.OldFindings = append(p.OldFindings, f)
+		} else {
+			p.NewFindings = append(p.NewFindings, f)
+		}
+	}
+	if p.Tests, err = s.runStoredTests(v); err != nil {
+		p.Tests.Problem = r.Explain(err).Message
+	}
+	lockout := p.Review.Lockout
+	p.Guard = v.guardLockout(lockout, r.CommandOn("journeys import", []string{v.Name + ".json"}))
+	p.Guard.IsProven = p.Tests.SignsIn && len(lockout.Problems) == 0 && slices.Equal(lockout.Journeys, []string{v.Name})
+	p.Form = p.newForm()
+	return p, nil
+}
+
+// findNewerVersion returns the published version if it is not the one that the draft began with, or else nil.
+func (v *view) findNewerVersion() (*newerVersion, error) {
+	r := v.request
+	_, revision, err := fetchPublished(r, v.Name)
+	if err != nil || revision == v.Draft.Base {
+		return nil, err
+	}
+	newer := &newerVersion{IsDeleted: revision == ""}
+	versions, err := r.Client.JourneyVersions(r.Context(), r.RealmPath(), v.Name)
+	if err != nil && !client.IsStatus(err, http.StatusNotFound) {
+		return nil, err
+	}
+	if len(versions) > 0 {
+		newer.JourneyVersion = versions[0]
+	}
+	return newer, nil
+}
+
+// Obstacle returns why the draft cannot be published, or "" if it can.
+func (p *reviewPage) Obstacle() string {
+	switch {
+	case p.Outdated != nil:
+		return "The draft was not published, because the published journey has changed since the draft began."
+	case p.Guard.Certain:
+		return p.Guard.Refusal()
+	case p.Review.Problems.Err() != nil:
+		return "The draft has errors. Correct them before you publish it."
+	}
+	return ""
+}
+
+// HasFailingTests reports whether a stored test has failed or could not be run.
+func (p *reviewPage) HasFailingTests() bool {
+	return p.Tests.Failed > 0 || p.Tests.Skipped > 0 || p.Tests.Problem != ""
+}
+
+// listAcknowledgments returns a checkbox for each risk that the viewer must accept.
+func (p *reviewPage) listAcknowledgments() (fields []ui.Field) {
+	if n := len(p.NewFindings); n > 0 {
+		fields = append(fields, ui.Field{Type: ui.Checkbox, Name: "accept-findings", Required: true, Label: "I accept " + ui.Count(n, "new path") + " to success with too few or unknown credentials"})
+	}
+	if p.HasFailingTests() {
+		fields = append(fields, ui.Field{Type: ui.Checkbox, Name: "accept-tests", Required: true, Label: "Publish although the tests do not pass"})
+	}
+	if p.Guard.needsConsent() {
+		fields = append(fields, p.Guard.consentField())
+	}
+	return fields
+}
+
+func (p *reviewPage) newForm() ui.Form {
+	return ui.Form{Action: p.URL(publishPath), Submit: "Publish", Fields: slices.Concat(
+		[]ui.Field{{Name: "note", Label: "Note", Help: "Optional. The history shows it with the new version."}},
+		p.listAcknowledgments(), p.listBindings(),
+	)}
+}
+
+// listBindings returns the hidden fields that tie the form to the draft, and to the risks that the page shows.
+// The risks also depend on other journeys, tests and settings.
+func (p *reviewPage) listBindings() []ui.Field {
+	hash := sha256.New()
+	fmt.Fprintf(hash, "%q %q %#v %t", p.Review.AffectedJourneys, p.Review.Warnings, p.Review.Lockout, p.HasFailingTests())
+	for _, result := range p.Tests.Results {
+		if len(result.Failures) > 0 {
+			fmt.Fprintf(hash, " %q", result.Name)
+		}
+	}
+	for _, f := range p.NewFindings {
+		fmt.Fprintf(hash, " %q %q %q", f.Journey, f.Summary(), f.Path)
+	}
+	return []ui.Field{{Type: ui.Hidden, Name: "rev", Value: p.Draft.Token()}, {Type: ui.Hidden, Name: "review", Value: hex.EncodeToString(hash.Sum(nil))}}
+}
+
+// isFormCurrent reports whether the submitted form was made from this review.
+func (p *reviewPage) isFormCurrent() bool {
+	return !slices.ContainsFunc(p.listBindings(), func(f ui.Field) bool { return p.request.Field(f.Name) != f.Value })
+}
+
+func errReviewChanged() error {
+	return &ui.Error{Status: http.StatusPreconditionFailed, Message: "The draft was not published, because it or its effects have changed since you opened this page. Review it again."}
+}
+
+// checkForm returns why the submitted form must not publish the draft.
+func (p *reviewPage) checkForm() error {
+	switch {
+	case p.Outdated != nil:
+		return &ui.Error{Status: http.StatusPreconditionFailed, Message: p.Obstacle()}
+	case !p.isFormCurrent():
+		return errReviewChanged()
+	case p.Obstacle() != "":
+		return &ui.Error{Status: http.StatusUnprocessableEntity, Message: "The draft was not published."}
+	}
+	for _, field := range p.listAcknowledgments() {
+		if !p.request.Checked(field.Name) {
+			return ui.Invalid(field.Name, "Check this box to continue.")
+		}
+	}
+	return nil
+}
+
+// render responds with the review. failure, if not nil, is the reason why the submitted form was refused.
+func (p *reviewPage) render(failure error) error {
+	r, page := p.request, ui.Page{Title: "Review " + p.Name + " – Journeys", Template: "journey-review", Data: p}
+	if failure != nil {
+		fresh := p.Form.Fields
+		if page.Status = p.Form.Reject(r, failure); page.Status == http.StatusUnauthorized {
+			return failure
+		}
+		page.Alert, p.Form.Error = p.Form.Error, ""
+		for i, field := range fresh {
+			if field.Type != ui.Text && !p.isFormCurrent() { // an acknowledgment applies only to the review that it was given for
+				p.Form.Fields[i] = field
+			}
+		}
+	}
+	return r.Render(page)
+}
+
+// NodeLink returns the link to a node of the draft, or of another journey's published version.
+func (p *reviewPage) NodeLink(journey string, id tree.NodeID, name string) ui.Link {
+	link := ui.Link{Text: cmp.Or(name, string(id)), URL: p.NodeURL(id)}
+	if journey != p.Name {
+		link = ui.Link{Text: journey + " / " + link.Text, URL: p.journeyURL(diagramPath, journey, nil, "node", string(id))}
+	}
+	return link
+}
+
+// Findings returns the findings to list, the new ones first.
+func (p *reviewPage) Findings() []journeys.Finding {
+	return slices.Concat(p.NewFindings, p.OldFindings)
+}
+
+// HistoryURL returns the URL of the journey's versions.
+func (p *reviewPage) HistoryURL() string { return p.journeyURL(historyPath, p.Name, nil) }
