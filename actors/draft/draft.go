@@ -14,7 +14,6 @@ import (
 	"slices"
 
 	"sojourn/actors/tree"
-	"sojourn/internal/amjson"
 )
 
 // The limits of the undo history. Beyond them, the oldest steps are dropped.
@@ -31,7 +30,7 @@ type Draft struct {
 
 	name               string
 	published, current parts
-	encodedPublished   patch // cached, because it is most of the encoding and rarely changes
+	encodedPublished   json.RawMessage // cached, because it is most of the encoding and rarely changes
 	undo, redo         []step
 }
 
@@ -190,53 +189,4 @@ func (d *Draft) Rebase(published tree.Journey, revision string) (conflicts []str
 	*d = Draft{Base: revision, name: d.name, published: theirs, current: merged}
 	slices.Sort(conflicts)
 	return slices.Compact(conflicts), nil
-}
-
-// format is the version of a draft's encoding.
-const format = 1
-
-// encodedDraft is the JSON form of a Draft.
-type encodedDraft struct {
-	Format int    `json:"format"`
-	Base   string `json:"base"`
-	// Published applies to an empty journey, and Changes to the result.
-	Published patch  `json:"published"`
-	Changes   patch  `json:"changes"`
-	Undo      []step `json:"undo,omitempty"`
-	Redo      []step `json:"redo,omitempty"`
-}
-
-// Encode returns the draft as a JSON object.
-func (d *Draft) Encode() (json.RawMessage, error) {
-	var err error
-	if d.encodedPublished == nil {
-		if d.encodedPublished, err = (parts{}).patchTo(d.published); err != nil {
-			return nil, err
-		}
-	}
-	changes, err := d.published.patchTo(d.current)
-	if err != nil {
-		return nil, err
-	}
-	return amjson.Marshal(encodedDraft{format, d.Base, d.encodedPublished, changes, d.undo, d.redo})
-}
-
-// Decode is the inverse of Encode, for the journey with the given name.
-func Decode(name string, data []byte) (*Draft, error) {
-	var e encodedDraft
-	err := json.Unmarshal(data, &e)
-	if err != nil {
-		return nil, err
-	}
-	if e.Format != format {
-		return nil, fmt.Errorf("the format version %d is not supported", e.Format)
-	}
-	d := &Draft{Base: e.Base, name: name, encodedPublished: e.Published, undo: e.Undo, redo: e.Redo}
-	if d.published, err = (parts{}).apply(name, e.Published); err != nil {
-		return nil, err
-	}
-	if d.current, err = d.published.apply(name, e.Changes); err != nil {
-		return nil, err
-	}
-	return d, nil
 }

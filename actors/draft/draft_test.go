@@ -78,12 +78,15 @@ func export(t reporter, j tree.Journey) string {
 	return string(raw)
 }
 
+// decoder is shared, so that a change to a cached journey would show in other tests.
+var decoder draft.Decoder
+
 // reload returns d as it is after it has been stored and loaded.
 func reload(t reporter, d *draft.Draft) *draft.Draft {
 	t.Helper()
 	encoded, err := d.Encode()
 	check(t, err)
-	d, err = draft.Decode(d.Journey().Tree.Name, encoded)
+	d, err = decoder.Decode(d.Journey().Tree.Name, encoded)
 	check(t, err)
 	return d
 }

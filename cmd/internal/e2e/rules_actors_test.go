@@ -10,7 +10,7 @@ func actorsRules() importRules {
 			"actors/callback":            {"internal/codec"},
 			"actors/diagram":             {"actors/diagram/layout", "actors/node", "actors/tree"},
 			"actors/diagram/layout":      {},
-			"actors/draft":               {"actors/node", "actors/tree", "internal/amjson"},
+			"actors/draft":               {"actors/node", "actors/tree", "internal/amjson", "internal/cache"},
 			"actors/account":             {"internal/users/factor", "internal/users/identity", "internal/realm", "cts/session"},
 			"actors/groups":              {"actors/account", "internal/users/identity", "internal/realm", "internal/realm/settings"},
 			"actors/tree":                {"internal/mail", "internal/realm", "internal/amjson"},

@@ -28,7 +28,7 @@ func (s screen) createJourney(r *ui.Request) error {
 	}
 	j, warnings, err := s.buildFirstVersion(r, name, r.RawField("source"))
 	if err == nil {
-		err = storeFirstDraft(r, j)
+		err = s.storeFirstDraft(r, j)
 	}
 	if err != nil {
 		return r.RenderDialog(dialog, err)
@@ -90,9 +90,9 @@ func (s screen) buildFirstVersion(r *ui.Request, name, source string) (j tree.Jo
 
 // storeFirstDraft stores j as the draft of a journey that is not published. It replaces only a draft without changes,
 // which a deleted journey can leave behind.
-func storeFirstDraft(r *ui.Request, j tree.Journey) error {
+func (s screen) storeFirstDraft(r *ui.Request, j tree.Journey) error {
 	d := &openDraft{Draft: draft.New(j.Tree.Name, tree.Journey{}, "")}
-	switch stored, err := loadStoredDraft(r, j.Tree.Name); {
+	switch stored, err := s.loadStoredDraft(r, j.Tree.Name); {
 	case err != nil:
 		return err
 	case stored != nil && stored.HasChanges():

@@ -18,14 +18,14 @@ type deletion struct {
 }
 
 // deleteJourney asks to confirm the deletion of a journey and its draft, and performs it when the form is sent.
-func deleteJourney(r *ui.Request) error {
+func (s screen) deleteJourney(r *ui.Request) error {
 	if r.FromFiles() {
 		return &ui.Error{
 			Status: http.StatusConflict, Title: "The journey cannot be deleted here",
 			Message: "Journeys are managed from files. To delete one, remove it from the server's realms directory.",
 		}
 	}
-	d, err := loadDeletion(r)
+	d, err := s.loadDeletion(r)
 	if err != nil {
 		return err
 	}
@@ -58,7 +58,7 @@ func deleteJourney(r *ui.Request) error {
 }
 
 // loadDeletion loads the requested journey, its draft and what uses it.
-func loadDeletion(r *ui.Request) (d deletion, err error) {
+func (s screen) loadDeletion(r *ui.Request) (d deletion, err error) {
 	name := r.Query("name")
 	d.view = &view{request: r}
 	if d.set, err = journeys.FetchSet(r.Context(), r.Client, r.RealmPath()); err != nil {
@@ -75,7 +75,7 @@ func loadDeletion(r *ui.Request) (d deletion, err error) {
 	if _, d.revision, err = r.Client.ExportJourney(r.Context(), r.RealmPath(), name); err != nil {
 		return d, err
 	}
-	stored, err := loadStoredDraft(r, name)
+	stored, err := s.loadStoredDraft(r, name)
 	if stored != nil {
 		if d.draftRev = stored.Rev; stored.HasChanges() {
 			d.PendingDraft = stored

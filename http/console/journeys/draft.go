@@ -60,7 +60,7 @@ func decodeJourney(raw []byte) (tree.Journey, error) {
 }
 
 // loadStoredDraft returns the stored draft of a journey, or nil if it has none.
-func loadStoredDraft(r *ui.Request, name string) (*openDraft, error) {
+func (s screen) loadStoredDraft(r *ui.Request, name string) (*openDraft, error) {
 	stored, err := r.Client.JourneyDraft(r.Context(), r.RealmPath(), name)
 	if client.IsStatus(err, http.StatusNotFound) {
 		return nil, nil //nolint:nilnil // most journeys have no draft
@@ -69,18 +69,18 @@ func loadStoredDraft(r *ui.Request, name string) (*openDraft, error) {
 		return nil, err
 	}
 	d := &openDraft{Rev: stored.Rev, Author: stored.Author, Time: stored.Time}
-	if d.Draft, err = draft.Decode(name, stored.Content); err != nil {
+	if d.Draft, err = s.drafts.Decode(name, stored.Content); err != nil {
 		d.Draft = draft.New(name, tree.Journey{}, "") // so that it can be replaced or discarded
 	}
 	return d, nil
 }
 
 // loadDraft returns the draft of a journey. A draft without changes follows the published version.
-func loadDraft(r *ui.Request, name string) (*openDraft, error) {
+func (s screen) loadDraft(r *ui.Request, name string) (*openDraft, error) {
 	if tree.CheckName(name) != nil {
 		return nil, errNoJourney()
 	}
-	d, err := loadStoredDraft(r, name)
+	d, err := s.loadStoredDraft(r, name)
 	if err != nil || d != nil && d.HasChanges() {
 		return d, err
 	}

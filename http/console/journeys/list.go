@@ -57,7 +57,7 @@ type overview struct {
 }
 
 // showList lists the realm's journeys.
-func showList(r *ui.Request) error {
+func (s screen) showList(r *ui.Request) error {
 	set, err := journeys.FetchSet(r.Context(), r.Client, r.RealmPath())
 	if err != nil {
 		return err
@@ -67,7 +67,7 @@ func showList(r *ui.Request) error {
 		return err
 	}
 	page := listView{overview: all}
-	if page.Drafts, err = loadChangedDrafts(r); err != nil {
+	if page.Drafts, err = s.loadChangedDrafts(r); err != nil {
 		return err
 	}
 	for _, name := range slices.Sorted(maps.Keys(page.Drafts)) {
@@ -79,14 +79,14 @@ func showList(r *ui.Request) error {
 }
 
 // loadChangedDrafts returns the realm's drafts that differ from the version that they started from, by journey.
-func loadChangedDrafts(r *ui.Request) (map[string]*openDraft, error) {
+func (s screen) loadChangedDrafts(r *ui.Request) (map[string]*openDraft, error) {
 	listed, err := r.Client.JourneyDrafts(r.Context(), r.RealmPath())
 	if err != nil {
 		return nil, err
 	}
 	drafts := map[string]*openDraft{}
 	for _, entry := range listed {
-		d, err := loadStoredDraft(r, entry.Journey)
+		d, err := s.loadStoredDraft(r, entry.Journey)
 		if err != nil {
 			return nil, err
 		}

@@ -18,6 +18,7 @@ import (
 	"sync"
 
 	"sojourn/actors/diagram"
+	"sojourn/actors/draft"
 	"sojourn/actors/node"
 	"sojourn/actors/nodes"
 	"sojourn/http/console/logins"
@@ -48,6 +49,7 @@ const (
 type screen struct {
 	types         *node.Registry
 	random        io.Reader
+	drafts        *draft.Decoder
 	sandbox       *journeytest.Runner
 	loadLanguages func() (*language.Languages, error)
 }
@@ -55,13 +57,13 @@ type screen struct {
 // Screen returns the Journeys tab. random is the source of IDs, and must be safe for concurrent use. sandbox
 // runs test logins.
 func Screen(random io.Reader, sandbox *journeytest.Runner) ui.Screen {
-	s := screen{types: nodes.Builtin(), random: random, sandbox: sandbox, loadLanguages: sync.OnceValues(language.Load)}
+	s := screen{types: nodes.Builtin(), random: random, drafts: new(draft.Decoder), sandbox: sandbox, loadLanguages: sync.OnceValues(language.Load)}
 	return ui.Screen{
 		Tab: "Journeys", Files: []fs.FS{files, diagram.Styles(), logins.Files()},
 		Routes: []ui.Route{
-			{Path: listPath, Get: showList, Role: realm.Administrator},
+			{Path: listPath, Get: s.showList, Role: realm.Administrator},
 			{Path: createPath, Get: s.createJourney, Post: s.createJourney, Role: realm.Administrator},
-			{Path: deletePath, Get: deleteJourney, Post: deleteJourney, Role: realm.Administrator},
+			{Path: deletePath, Get: s.deleteJourney, Post: s.deleteJourney, Role: realm.Administrator},
 			{Path: diagramPath, Get: s.showDiagram, Post: s.editDraft, Role: realm.Administrator},
 			{Path: scriptPath, Get: s.editScript, Post: s.editScript, Role: realm.Administrator, MaxBodyBytes: 3 * realm.MaxDocumentBytes},
 			{Path: discardPath, Get: s.discardDraft, Post: s.discardDraft, Role: realm.Administrator},

@@ -98,9 +98,9 @@ func (s screen) loadView(r *ui.Request, path string) (v *view, err error) {
 	}
 	name := r.Query("name")
 	if r.Query("draft") != "" {
-		err = v.loadDraftJourney(name)
+		err = s.loadDraftJourney(v, name)
 	} else {
-		err = v.loadPublishedJourney(name)
+		err = s.loadPublishedJourney(v, name)
 	}
 	if err != nil {
 		return nil, err
@@ -117,14 +117,14 @@ func (s screen) loadView(r *ui.Request, path string) (v *view, err error) {
 // so that the cost of an edit does not depend on the size of the realm.
 func (s screen) loadEditor(r *ui.Request) (*view, error) {
 	v := &view{request: r, set: &tree.Set{Realm: r.Realm}}
-	if err := v.loadDraftJourney(r.Query("name")); err != nil {
+	if err := s.loadDraftJourney(v, r.Query("name")); err != nil {
 		return nil, err
 	}
 	v.summary = &summary{Tree: v.journey.Tree}
 	return v, nil
 }
 
-func (v *view) loadPublishedJourney(name string) (err error) {
+func (s screen) loadPublishedJourney(v *view, name string) (err error) {
 	if v.set.Trees[name] == nil {
 		return errNoJourney()
 	}
@@ -134,14 +134,14 @@ func (v *view) loadPublishedJourney(name string) (err error) {
 	if v.journey.Tree == nil {
 		return errNoJourney()
 	}
-	if v.PendingDraft, err = loadStoredDraft(v.request, name); v.PendingDraft != nil && !v.PendingDraft.HasChanges() {
+	if v.PendingDraft, err = s.loadStoredDraft(v.request, name); v.PendingDraft != nil && !v.PendingDraft.HasChanges() {
 		v.PendingDraft = nil
 	}
 	return err
 }
 
-func (v *view) loadDraftJourney(name string) (err error) {
-	if v.Draft, err = loadDraft(v.request, name); err != nil {
+func (s screen) loadDraftJourney(v *view, name string) (err error) {
+	if v.Draft, err = s.loadDraft(v.request, name); err != nil {
 		return err
 	}
 	v.journey = v.Draft.Journey()
