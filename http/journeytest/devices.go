@@ -1,7 +1,6 @@
 package journeytest
 
 import (
-	"context"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
@@ -13,6 +12,7 @@ import (
 	"sojourn/actors/callback"
 	"sojourn/actors/node"
 	"sojourn/internal/users/factor"
+	"sojourn/internal/users/identity"
 	"sojourn/internal/users/passkey"
 	"sojourn/internal/users/passkey/passkeytest"
 )
@@ -116,10 +116,8 @@ func (d *localDriver) authenticatorApp() (factor.Device, error) {
 	profileJSON, err := base64.StdEncoding.DecodeString(d.login.Values.GetString("oathDeviceProfile"))
 	if err == nil && len(profileJSON) > 0 {
 		err = json.Unmarshal(profileJSON, &app)
-	} else if user, lookupErr := d.sandbox.users.Lookup(context.Background(), "", d.username()); lookupErr == nil {
-		if apps := factor.Devices(user, factor.OATH); len(apps) > 0 {
-			app = apps[0]
-		}
+	} else if apps := factor.Devices(d.sandbox.users.byKey[identity.Key(d.username())], factor.OATH); len(apps) > 0 {
+		app = apps[0]
 	}
 	if err == nil && app.Secret == "" {
 		err = errors.New("the user has no authenticator app")

@@ -54,6 +54,9 @@ func fillPage(trial *journeytest.Trial, user journeytest.User, random *rand.Rand
 	if len(trial.Shortcuts) > 0 {
 		action.Shortcut = trial.Shortcuts[choose(len(trial.Shortcuts))]
 	}
+	if trial.Attempt.SignedIn != "" && trial.Page.Callbacks[0].Type == callback.Redirect {
+		action.Shortcut = "Sign in at the identity provider as a new user" // the linked account is someone else's
+	}
 	return action
 }
 
