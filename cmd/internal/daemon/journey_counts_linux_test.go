@@ -32,7 +32,7 @@ func measureCounting(b *testing.B, gotoURL string) {
 	if gotoURL != "" {
 		request.Request.Parameters = map[string][]string{"goto": {gotoURL}}
 	}
-	if _, _, err := m.store.Configuration.PutDocument(b.Context(), realm.Document{Kind: realm.KindClient, Realm: where, ID: "wiki", Body: []byte("{}")}, realm.Precondition{}); err != nil {
+	if _, _, err := m.store.PutDocument(b.Context(), realm.Document{Kind: realm.KindClient, Realm: where, ID: "wiki", Body: []byte("{}")}, realm.Precondition{}); err != nil {
 		b.Fatal(err)
 	}
 	answers := []callback.Answer{{Type: callback.Name, Values: []any{"nobody"}}, {Type: callback.Password, Values: []any{"wrong"}}}

@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"sojourn/http/logbook"
-	"sojourn/internal/realm"
 	"sojourn/internal/testenv"
 )
 
@@ -101,8 +100,12 @@ func TestJourneyCountsEqualWhatClientsDid(t *testing.T) {
 	sites[0].namedThen("Asking", "MessageNode", "Agree", `{"message":{"en":"Agreed?"}}`, `"true":"`+success+`","false":"`+failure+`"`)
 	sites[0].putClient("wiki", "{}")
 	applications := [][2]string{
-		{"/am/oauth2/authorize?client_id=wiki", "wiki"}, {"https://Files.example.com/report", "https://files.example.com"},
-		{"/am/oauth2/authorize?client_id=invented", ""}, {"https://invented.example.org/", ""}, {"/#https://invented.example.org", ""}, {"", ""},
+		{"/am/oauth2/authorize?client_id=wiki", "wiki"},
+		{"https://Files.example.com/report", "https://files.example.com"},
+		{"/am/oauth2/authorize?client_id=invented", ""},
+		{"https://invented.example.org/", ""},
+		{"/#https://invented.example.org", ""},
+		{"", ""},
 		{"https://files.example.com/oauth2/start?client_id=wiki", "https://files.example.com"},
 	}
 	version, want := 1, expectedCounts{}
@@ -115,7 +118,8 @@ func TestJourneyCountsEqualWhatClientsDid(t *testing.T) {
 		awaitVersion(t, sites, "Asking", version)
 	}
 	runBatch := func() {
-		sites[0].set(realm.DocumentValidation, `{"validGotoDestinations":["https://*.example.com/*","https://*.example.com/*?*"]}`) // each start resets the demo realm's settings
+		// Each start of a member resets the demo realm's settings.
+		sites[0].changeAs(http.MethodPut, below+"/realm-config/services/validation", `{"validGotoDestinations":["https://*.example.com/*","https://*.example.com/*?*"]}`)
 		awaitVersion(t, sites, "Asking", version)
 		for i := range batch {
 			application := applications[i%len(applications)]
