@@ -134,6 +134,9 @@ func (c *crawler) submitMarkup(form consoletest.Form) {
 // inspect reports markup that has become part of a page, records the page's commands, and returns
 // its links.
 func (c *crawler) inspect(page consoletest.Page) (links []string) {
+	if strings.HasPrefix(page.Header.Get("Content-Disposition"), "attachment") && !strings.Contains(page.Header.Get("Content-Type"), "html") {
+		return nil // a browser saves such a file, and does not render it
+	}
 	if strings.Contains(page.HTML, "&lt;x-y") {
 		c.pagesWithMarkup++
 	}
