@@ -3,50 +3,16 @@
 //
 //   node console-tour.mjs BASE PASSWORD APP mouse|keyboard
 //
-// APP is the URL at which the test starts the application. The script prints each request to the test
-// on a line that starts with "?", and reads the reply from a line of input.
-import { createInterface } from 'node:readline';
+// APP is the URL at which the test starts the application.
 import { openConsole } from './console-browser.mjs';
+import { askTest, operate } from './console-person.mjs';
 import { totpCode } from './totp.mjs';
 
 const [base, password, app, inputDevice] = process.argv.slice(2);
-const replies = createInterface({ input: process.stdin })[Symbol.asyncIterator]();
-const askTest = async (request) => {
-  console.log(`? ${request}`);
-  return (await replies.next()).value;
-};
-
-// operate returns the actions of a person who uses page with the mouse, or with only the keyboard.
-const operate = (page) => {
-  const activate = async (control, key) => {
-    if (inputDevice === 'mouse') return control.click();
-    await control.waitFor();
-    for (let tabs = 0; !await control.evaluate((element) => element === document.activeElement); tabs++) {
-      if (tabs === 100) throw new Error(`the Tab key does not lead to ${control}`);
-      await page.keyboard.press('Tab');
-    }
-    return key && page.keyboard.press(key);
-  };
-  const typeInto = async (control, text) => {
-    await activate(control);
-    await page.keyboard.press('Control+A');
-    await page.keyboard.type(text);
-  };
-  const follow = (control) => Promise.all([page.waitForEvent('load'), activate(control.first(), 'Enter')]);
-  return {
-    typeInto,
-    follow,
-    type: (label, text) => typeInto(page.getByLabel(label, { exact: true }), text),
-    select: (label) => activate(page.getByLabel(label, { exact: true }), 'Space'),
-    openMenu: (name) => activate(page.locator(`summary:text-is("${name}")`), 'Enter'),
-    openTab: (name) => follow(page.getByRole('navigation', { name: 'Console' }).getByRole('link', { name, exact: true })),
-    press: (name) => follow(page.getByRole('main').getByRole('button', { name }).or(page.getByRole('main').getByRole('link', { name }))),
-  };
-};
 
 const session = await openConsole(base, password, `tour-${inputDevice}`);
 await session.run(async ({ page, newPage, expect }) => {
-  const admin = operate(page);
+  const admin = operate(page, inputDevice);
   await admin.openTab('Branding');
   await admin.type('Name', 'Example Corp');
   await admin.type('Color', '#8a1c4a');
@@ -78,7 +44,7 @@ await session.run(async ({ page, newPage, expect }) => {
   await askTest(`start the application with secret ${await page.innerText('output')}`);
 
   const userPage = await newPage();
-  const user = operate(userPage);
+  const user = operate(userPage, inputDevice);
   const submit = () => user.follow(userPage.locator('button.first'));
   await userPage.goto(await askTest('read the invitation'));
   expect('the login pages show the brand', (await userPage.innerText('body')).includes('Example Corp'));

@@ -19,11 +19,8 @@ func TestConsoleTour(t *testing.T) {
 	packages := browserPackages(t)
 	for _, inputDevice := range []string{"mouse", "keyboard"} {
 		t.Run(inputDevice, func(t *testing.T) {
-			proxy := newFront(t)
-			cluster := startTestCluster(t, "", 3, "--set", "http.publicURL="+proxy.site)
-			proxy.hosts = cluster.addresses
-			must(t, cluster.newOperatorClient(t).CreateUser(t.Context(), "/", wire.User{Name: "chief", Password: consolePassword, Admin: new(true)}))
-			base, app := proxy.site+"/am", newExpressApp(t, "wiki")
+			cluster, base := startConsoleCluster(t)
+			app := newExpressApp(t, "wiki")
 
 			script := exec.CommandContext(t.Context(), "node", filepath.Join(packages, "console-tour.mjs"), base, consolePassword, app.url, inputDevice)
 			answerScript(t, script, func(request string) (reply string) {
@@ -41,6 +38,38 @@ func TestConsoleTour(t *testing.T) {
 			})
 		})
 	}
+}
+
+// TestEditorTour changes the journey Login in Chromium, on three members that take turns to serve requests. An
+// administrator adds a retry limit, tries it, saves the run as a test, publishes it, sees a login on the new edge,
+// and rolls back while another login is in progress. The script is .ci/pages/editor-tour.mjs.
+func TestEditorTour(t *testing.T) {
+	packages := browserPackages(t)
+	for _, inputDevice := range []string{"mouse", "keyboard"} {
+		t.Run(inputDevice, func(t *testing.T) {
+			cluster, base := startConsoleCluster(t)
+			must(t, cluster.newOperatorClient(t).CreateUser(t.Context(), "/", wire.User{Name: "ann", Password: consolePassword}))
+			script := exec.CommandContext(t.Context(), "node", filepath.Join(packages, "editor-tour.mjs"), base, consolePassword, inputDevice)
+			answerScript(t, script, func(request string) (reply string) {
+				if request != "run the stored tests" {
+					t.Fatalf("unknown request %q", request)
+				}
+				cluster.runCommand(t, 2, "journeys", "test", "--stored", "Login")
+				return "done"
+			})
+		})
+	}
+}
+
+// startConsoleCluster starts three members behind a proxy, with the administrator "chief". It returns the proxy's
+// base URL.
+func startConsoleCluster(t *testing.T) (_ *testCluster, base string) {
+	t.Helper()
+	proxy := newFront(t)
+	cluster := startTestCluster(t, "", 3, "--set", "http.publicURL="+proxy.site)
+	proxy.hosts = cluster.addresses
+	must(t, cluster.newOperatorClient(t).CreateUser(t.Context(), "/", wire.User{Name: "chief", Password: consolePassword, Admin: new(true)}))
+	return cluster, proxy.site + "/am"
 }
 
 // answerScript runs a script, and replies to each line of its output that starts with "? ".
