@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
-	"sync"
 
 	"sojourn/internal/amjson"
 	"sojourn/internal/cache"
@@ -49,9 +48,9 @@ func Decode(name string, data []byte) (*Draft, error) { return new(Decoder).Deco
 const maxCachedJourneys = 8
 
 // Decoder decodes drafts, and caches their published journeys. Those are the same from one edit to the next, and
-// decoding them would take half of an edit's time. The zero value is ready, and safe for concurrent use.
+// decoding them would take half of an edit's time. The zero value is ready. A Decoder is not safe for concurrent
+// use, but the drafts that it returns are independent of each other.
 type Decoder struct {
-	mu        sync.Mutex
 	published cache.Map[publishedKey, parts]
 }
 
@@ -82,8 +81,6 @@ func (dec *Decoder) Decode(name string, data []byte) (*Draft, error) {
 
 func (dec *Decoder) decodePublished(name string, raw json.RawMessage) (parts, error) {
 	k := publishedKey{name, sha256.Sum256(raw)}
-	dec.mu.Lock()
-	defer dec.mu.Unlock()
 	if published, isCached := dec.published[k]; isCached {
 		return published, nil
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"sync"
 	"time"
 
 	"sojourn/actors/draft"
@@ -25,6 +26,18 @@ type openDraft struct {
 
 // Token identifies the content of the draft, even if it is not stored. Forms carry it in the field "rev".
 func (d *openDraft) Token() string { return d.Rev + "/" + d.Base }
+
+// draftDecoder is a draft.Decoder that all requests share.
+type draftDecoder struct {
+	mu      sync.Mutex
+	decoder draft.Decoder
+}
+
+func (d *draftDecoder) decode(name string, data []byte) (*draft.Draft, error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.decoder.Decode(name, data)
+}
 
 func errNoJourney() error {
 	return ui.NotFound("The journey does not exist", "It may have been deleted or renamed.")
@@ -69,7 +82,7 @@ func (s screen) loadStoredDraft(r *ui.Request, name string) (*openDraft, error) 
 		return nil, err
 	}
 	d := &openDraft{Rev: stored.Rev, Author: stored.Author, Time: stored.Time}
-	if d.Draft, err = s.drafts.Decode(name, stored.Content); err != nil {
+	if d.Draft, err = s.drafts.decode(name, stored.Content); err != nil {
 		d.Draft = draft.New(name, tree.Journey{}, "") // so that it can be replaced or discarded
 	}
 	return d, nil

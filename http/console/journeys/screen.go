@@ -18,7 +18,6 @@ import (
 	"sync"
 
 	"sojourn/actors/diagram"
-	"sojourn/actors/draft"
 	"sojourn/actors/node"
 	"sojourn/actors/nodes"
 	"sojourn/http/console/logins"
@@ -49,7 +48,7 @@ const (
 type screen struct {
 	types         *node.Registry
 	random        io.Reader
-	drafts        *draft.Decoder
+	drafts        *draftDecoder
 	sandbox       *journeytest.Runner
 	loadLanguages func() (*language.Languages, error)
 }
@@ -57,7 +56,7 @@ type screen struct {
 // Screen returns the Journeys tab. random is the source of IDs, and must be safe for concurrent use. sandbox
 // runs test logins.
 func Screen(random io.Reader, sandbox *journeytest.Runner) ui.Screen {
-	s := screen{types: nodes.Builtin(), random: random, drafts: new(draft.Decoder), sandbox: sandbox, loadLanguages: sync.OnceValues(language.Load)}
+	s := screen{types: nodes.Builtin(), random: random, drafts: new(draftDecoder), sandbox: sandbox, loadLanguages: sync.OnceValues(language.Load)}
 	return ui.Screen{
 		Tab: "Journeys", Files: []fs.FS{files, diagram.Styles(), logins.Files()},
 		Routes: []ui.Route{
