@@ -71,7 +71,7 @@ type Lockout struct {
 	Journeys []string `json:"journeys,omitempty"`
 	// Problems describes what would newly prevent administrators from signing in with them.
 	Problems []string `json:"problems,omitempty"`
-	// Certain is true if the problems lock administrators out.
+	// Certain is true if the change is certain to lock administrators out, and false if it only may.
 	Certain bool `json:"certain,omitempty"`
 	// UndoVersion is the version of the changed journey to roll back to, or zero if the journey is new.
 	UndoVersion int `json:"undoVersion,omitempty"`

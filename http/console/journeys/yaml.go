@@ -24,7 +24,7 @@ type yamlView struct {
 	// Unavailable is the reason why YAML cannot express the journey, if it cannot.
 	Unavailable string
 	Findings    []shortform.Finding
-	// Rev is the state of the draft that Text was made from.
+	// Rev identifies the revision of the draft that Text shows.
 	Rev string
 	// IsRejected is true if Text was submitted but not applied. If someone else has changed the draft, Current is
 	// its YAML.

@@ -15,8 +15,8 @@ import (
 type Finding struct {
 	analysis.Finding
 
-	// Journey is the journey in which the path starts. Cause is the imported journey that is Journey, that
-	// it calls, or with which it shares a changed part.
+	// Journey names the journey in which the reported path to success starts. Cause names the imported journey
+	// that affects it: the same journey, one of its inner journeys, or one that shares a changed node or script.
 	Journey, Cause string
 	// Existed is true if the earlier version had the same finding, on the same path with the same scripts.
 	Existed bool
