@@ -3,6 +3,7 @@ package journeys
 import (
 	"fmt"
 	"net/http"
+	"strconv"
 
 	"sojourn/http/changelog"
 	"sojourn/http/client"
@@ -49,7 +50,7 @@ func (s screen) publishDraft(r *ui.Request) error {
 	if err != nil {
 		return page.render(err)
 	}
-	return page.finish(page.describePublication(result))
+	return page.finish(page.describePublication(result), result.Version)
 }
 
 func (p *reviewPage) describePublication(result changelog.Publication) ui.Notice {
@@ -72,13 +73,17 @@ func (p *reviewPage) finishRedundant() error {
 	if !p.Draft.HasChanges() {
 		return p.request.Redirect(p.PublishedURL(), notice)
 	}
-	return p.finish(notice)
+	return p.finish(notice, 0)
 }
 
-// finish removes the published draft, and redirects to the published journey.
-func (p *reviewPage) finish(notice ui.Notice) error {
+// finish removes the published draft, and redirects to the published journey. Unless version is zero, that page
+// counts only the logins on this version, so that earlier logins do not appear on a new connection.
+func (p *reviewPage) finish(notice ui.Notice, version int) error {
 	if err := p.closePublishedDraft(); err != nil {
 		notice.Warnings = append(notice.Warnings, "The draft still exists, because it was edited meanwhile or could not be removed. Review it again, or discard it.")
+	}
+	if version != 0 {
+		return p.request.Redirect(p.request.URL(diagramPath, "name", p.Name, "version", strconv.Itoa(version)), notice)
 	}
 	return p.request.Redirect(p.PublishedURL(), notice)
 }

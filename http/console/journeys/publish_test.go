@@ -132,7 +132,7 @@ func TestPublishWeakerInnerJourney(t *testing.T) {
 
 	accepted := checkBoxes("accept-findings", "acknowledged")
 	accepted.Set("note", "<b>lenient")
-	review.Submit("Publish", accepted).Expect(http.StatusOK, "Version 2 was published", "rollback Password 1")
+	review.Submit("Publish", accepted).Expect(http.StatusOK, "Version 2 was published", "rollback Password 1", "Version 2, current")
 	review.Submit("Publish", accepted).Expect(http.StatusOK, "already has the content of the draft")
 	p.chief.Get("/journeys/history?name=Password").Expect(http.StatusOK, "Version 2 Current <b>lenient")
 	if p.readDraft("Password") != nil {
