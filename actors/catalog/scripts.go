@@ -29,7 +29,7 @@ func (c *Catalog) runsScript(config tree.Config) bool {
 // instead. libraries maps the realm's library scripts to their source code, and is needed only if
 // the script loads any.
 func embedScript(config *tree.Config, def script.Definition, found bool, libraries map[string]string) error {
-	resolved := script.Resolved{Fault: fmt.Sprintf("script %.80q not found", nodeScriptID(*config))}
+	resolved := script.Resolved{Fault: fmt.Sprintf("script %.80q not found", config.ScriptID())}
 	if found {
 		p, err := script.NewProgram(def, libraries)
 		if resolved = (script.Resolved{Program: p}); err != nil {
@@ -42,14 +42,6 @@ func embedScript(config *tree.Config, def script.Definition, found bool, librari
 	}
 	config.Attributes[script.ProgramAttribute] = raw
 	return nil
-}
-
-// nodeScriptID returns the ID of the script that a node is configured to run, or "" if there is
-// none.
-func nodeScriptID(config tree.Config) string {
-	var id string
-	_ = json.Unmarshal(config.Attributes["script"], &id) // a missing or non-string attribute leaves the ID empty
-	return id
 }
 
 // decodeScript decodes a stored script document.
@@ -98,7 +90,7 @@ func (c *Catalog) embedScripts(ctx context.Context, r realm.Name, compiled *comp
 		if !c.runsScript(config) {
 			continue
 		}
-		name := nodeScriptID(config)
+		name := config.ScriptID()
 		s, found, err := c.readNodeScript(ctx, r, name, compiled)
 		if err != nil {
 			return err

@@ -161,7 +161,7 @@ func newLabel(config tree.Config, displayName string, types *node.Registry) Labe
 	if t, known := types.Type(config.Type); known {
 		label.Type = t
 		if !tree.IsDesignerType(config.Type) { // all custom types share one node.Type
-			label.TypeTitle = strings.TrimSuffix(t.Title, " Node")
+			label.TypeTitle = t.ShortTitle()
 		}
 	}
 	label.Name = cmp.Or(displayName, label.TypeTitle)

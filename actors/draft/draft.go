@@ -102,7 +102,7 @@ func (d *Draft) CommitYAML(label string, j tree.Journey, text string) error {
 		return fmt.Errorf("a journey can have at most %d nodes", tree.MaxNodes)
 	}
 	if old := d.Journey().Tree; old != nil && old.BuiltIn() && !j.Tree.BuiltIn() {
-		j = splitJourney(j).assembleJourney() // a copy
+		j = cloneJourney(j)
 		j.Tree.MarkBuiltIn()
 	}
 	next := splitJourney(j).withYAML(text)

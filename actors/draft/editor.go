@@ -9,7 +9,6 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/google/uuid"
 
@@ -80,7 +79,7 @@ func (e Editor) AddNode(typeName string) (tree.NodeID, error) {
 		return "", err
 	}
 	e.Tree.Nodes[config.ID] = tree.Vertex{
-		Type: config.Type, DisplayName: e.findUnusedName(title), Connections: map[tree.Outcome]tree.NodeID{}, Extra: e.findFreePosition(),
+		Type: config.Type, DisplayName: e.findUnusedName(title), Connections: map[tree.Outcome]tree.NodeID{}, Extra: e.Tree.FindFreePosition(1),
 	}
 	return config.ID, nil
 }
@@ -103,7 +102,7 @@ func (e Editor) addConfig(typeName string) (_ tree.Config, title string, err err
 		}
 	}
 	e.Nodes[config.ID] = config
-	return config, strings.TrimSuffix(t.Title, " Node"), nil
+	return config, t.ShortTitle(), nil
 }
 
 // findUnusedName returns name, with a number if a node already has that name.
@@ -117,18 +116,6 @@ func (e Editor) findUnusedName(name string) string {
 		candidate = name + " " + strconv.Itoa(n)
 	}
 	return candidate
-}
-
-// findFreePosition returns coordinates below all nodes. Only other editors, such as PingAM's, use them.
-func (e Editor) findFreePosition() map[string]json.RawMessage {
-	const left, spacing, limit = 290, 120, 1e6
-	bottom := 0.0
-	for _, vertex := range e.Tree.Nodes {
-		if y, err := strconv.ParseFloat(string(vertex.Extra["y"]), 64); err == nil && y < limit {
-			bottom = max(bottom, y)
-		}
-	}
-	return map[string]json.RawMessage{"x": json.RawMessage(strconv.Itoa(left)), "y": json.RawMessage(strconv.Itoa(int(bottom) + spacing))}
 }
 
 // Insert puts a new node onto the connection that begins at an outlet. The node's first outcome leads to where

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"sojourn/actors/tree"
-	"sojourn/internal/amjson"
 )
 
 // AddToPage adds a node with the default configuration of its type to the end of a page. Only the last node of
@@ -75,24 +74,9 @@ func (e Editor) changePageOf(id tree.NodeID, change func(children []tree.Child, 
 }
 
 func (e Editor) setChildren(page tree.NodeID, children []tree.Child) error {
-	encoded, err := encodeChildren(children)
+	encoded, err := tree.EncodeChildren(children)
 	if err != nil {
 		return err
 	}
 	return e.Configure(page, map[string]json.RawMessage{"nodes": encoded})
-}
-
-// encodeChildren returns the attribute "nodes" of a page.
-func encodeChildren(children []tree.Child) (json.RawMessage, error) {
-	type reference struct {
-		ID          tree.NodeID `json:"_id"`
-		Type        string      `json:"nodeType"`
-		Version     string      `json:"nodeVersion,omitempty"`
-		DisplayName string      `json:"displayName"`
-	}
-	references := make([]reference, len(children))
-	for i, child := range children {
-		references[i] = reference(child)
-	}
-	return amjson.Marshal(references)
 }

@@ -87,6 +87,9 @@ func (p parts) assembleJourney() tree.Journey {
 	return j
 }
 
+// cloneJourney returns a copy of j that shares no map with it, without the parts that its tree does not use.
+func cloneJourney(j tree.Journey) tree.Journey { return splitJourney(j).assembleJourney() }
+
 // clonePart returns a copy of a part that shares no map with it.
 func clonePart(part any) any {
 	switch part := part.(type) {

@@ -35,7 +35,7 @@ func NewPasswordLogin(name string, types *node.Registry, random io.Reader) (tree
 // The copy has no links on the login and account pages, and no secrets. omittedSecrets names those secrets,
 // each with its node's type.
 func Copy(source tree.Journey, name string, types *node.Registry, random io.Reader) (_ tree.Journey, omittedSecrets []string, err error) {
-	e := Editor{Journey: splitJourney(source).assembleJourney(), Types: types, Random: random}
+	e := Editor{Journey: cloneJourney(source), Types: types, Random: random}
 	e.Tree.Name = name
 	if err := errors.Join(e.removeLinks(), e.renewScriptIDs(), e.renewNodeIDs()); err != nil {
 		return tree.Journey{}, nil, err
@@ -77,7 +77,7 @@ func (e Editor) renewScriptIDs() (err error) {
 		delete(e.Scripts, old)
 		e.Scripts[s.ID] = s
 		for _, config := range e.Nodes {
-			if id, _ := amjson.String(config.Attributes["script"]); id == old { // most nodes have no script
+			if config.ScriptID() == old {
 				config.Attributes["script"] = json.RawMessage(strconv.Quote(s.ID))
 			}
 		}
@@ -150,6 +150,6 @@ func (m *idMapping) renewChildren(config tree.Config) {
 	for i, child := range children {
 		children[i].ID = m.renew(child.ID)
 	}
-	encoded, err := encodeChildren(children)
+	encoded, err := tree.EncodeChildren(children)
 	config.Attributes["nodes"], m.err = encoded, errors.Join(m.err, err)
 }

@@ -82,3 +82,6 @@ func (t *Type) DefaultInputsAndOutcomes(id tree.NodeID) (inputs []string, outcom
 	}
 	return inputs, outcomes
 }
+
+// ShortTitle returns the type's title without a final "Node", as diagrams and the editor show it.
+func (t *Type) ShortTitle() string { return strings.TrimSuffix(t.Title, " Node") }

@@ -44,6 +44,15 @@ func (r *Registry) OmitSecrets(c tree.Config) (_ tree.Config, omitted []string) 
 	return c, omitted
 }
 
+// OmitJourneySecrets returns j with the secrets of all its nodes replaced by null. It does not modify j.
+func (r *Registry) OmitJourneySecrets(j tree.Journey) tree.Journey {
+	j.Nodes = maps.Clone(j.Nodes)
+	for id, c := range j.Nodes {
+		j.Nodes[id], _ = r.OmitSecrets(c)
+	}
+	return j
+}
+
 // KeepSecrets lets a node be updated without resending its secrets: it returns the new
 // configuration c with omitted secrets copied from the old configuration, stored. An empty string
 // removes a secret. If c would send a secret to a different server, the secret is not copied and

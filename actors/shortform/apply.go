@@ -7,7 +7,6 @@ import (
 	"io"
 	"maps"
 	"slices"
-	"strconv"
 
 	"github.com/google/uuid"
 
@@ -151,14 +150,14 @@ func (a *applier) applyGraph() {
 			newIDs[v.ID] = a.ids[origins[i]]
 		}
 	}
-	bottom := findBottom(a.journey.Tree)
+	added := 0
 	for i, edited := range a.edited.vertices {
 		id := newIDs[edited.ID]
 		var shown vertex
 		v := a.journey.Tree.Nodes[id]
 		if origins[i] == noOrigin {
-			bottom += rowSpacing
-			v = tree.Vertex{Type: edited.Type, Connections: map[tree.Outcome]tree.NodeID{}, Extra: newPosition(bottom)}
+			added++
+			v = tree.Vertex{Type: edited.Type, Connections: map[tree.Outcome]tree.NodeID{}, Extra: a.journey.Tree.FindFreePosition(added)}
 		} else {
 			shown = a.shown.vertices[origins[i]]
 		}
@@ -214,22 +213,6 @@ func replaceConnections(all, shown, edited map[tree.Outcome]tree.NodeID) map[tre
 		}
 	}
 	return edited
-}
-
-// findBottom returns the largest y coordinate of the tree's nodes.
-func findBottom(t *tree.Tree) (bottom int) {
-	const limit = 1e6
-	for _, v := range t.Nodes {
-		if y, err := strconv.ParseFloat(string(v.Extra["y"]), 64); err == nil && y < limit {
-			bottom = max(bottom, int(y))
-		}
-	}
-	return bottom
-}
-
-// newPosition returns coordinates in the first column, for graphical editors such as PingAM's.
-func newPosition(y int) map[string]json.RawMessage {
-	return map[string]json.RawMessage{"x": json.RawMessage(strconv.Itoa(70 + columnSpacing)), "y": json.RawMessage(strconv.Itoa(y))}
 }
 
 // applyNode changes the attributes of a node or of a page's child that differ between shown and edited. For a new

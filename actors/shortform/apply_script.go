@@ -16,7 +16,7 @@ import (
 // applyScript applies the value n of the attribute "script" of the node c. It returns the attribute as JSON, or
 // nil if the node keeps its script, whose content may still change.
 func (a *applier) applyScript(c tree.Config, typeName string, n *yaml.Node, vertexName string) json.RawMessage {
-	id, _ := decodeJSON(c.Attributes["script"]).(string)
+	id := c.ScriptID()
 	switch {
 	case tree.IsDesignerType(typeName):
 		a.edited.addError(textfile.NodeErrorf(n, "a Node Designer type has its own script: remove this attribute"))

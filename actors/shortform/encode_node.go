@@ -119,7 +119,7 @@ func (e journeyEncoder) encodePageChildren(page tree.Config) (*yaml.Node, error)
 // encodeScript returns the source code of the script of the node c, with the script's settings if
 // they differ from the default. It returns only the ID of a script that is not part of the journey.
 func (e journeyEncoder) encodeScript(c tree.Config) (*yaml.Node, error) {
-	id, _ := decodeJSON(c.Attributes["script"]).(string)
+	id := c.ScriptID()
 	s, exists := e.Scripts[id]
 	switch {
 	case !tree.IsScriptID(id) || tree.IsDesignerType(c.Type):

@@ -108,7 +108,7 @@ func (v *view) phraseNode(id tree.NodeID, old, now parsedNode) *yaml.Node {
 // phraseScript returns now, the value of the attribute "script" of the node c, with the settings of old that still
 // apply. If old refers to the same script by its ID, it returns old.
 func (v *view) phraseScript(c tree.Config, old, now *yaml.Node) *yaml.Node {
-	id, _ := decodeJSON(c.Attributes["script"]).(string)
+	id := c.ScriptID()
 	s, exists := v.journey.Scripts[id]
 	if old.Value == id {
 		return old

@@ -4,6 +4,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"sojourn/internal/textfile"
 )
 
 // blankLineMarker is a comment that stands for a blank line, which the YAML library would not write.
@@ -51,21 +53,12 @@ func (d *formattedDocument) expand(n *yaml.Node, isAliased bool) *yaml.Node {
 	isBlockMapping := source.Kind == yaml.MappingNode && source.Style&yaml.FlowStyle == 0
 	for i, child := range source.Content {
 		expanded := d.expand(child, isAliased)
-		if isLaterKey := isBlockMapping && i > 0 && i%2 == 0; isLaterKey && !isAliased && d.followsBlankLine(child) {
+		if isLaterKey := isBlockMapping && i > 0 && i%2 == 0; isLaterKey && !isAliased && textfile.FollowsBlankLine(child, d.lines) {
 			expanded.HeadComment = strings.TrimSpace(blankLineMarker + "\n" + expanded.HeadComment)
 		}
 		out.Content = append(out.Content, expanded)
 	}
 	return out
-}
-
-// followsBlankLine reports whether there is a blank line above a key and its comment.
-func (d *formattedDocument) followsBlankLine(key *yaml.Node) bool {
-	above := key.Line - 2
-	if key.HeadComment != "" {
-		above -= strings.Count(key.HeadComment, "\n") + 1
-	}
-	return above >= 0 && above < len(d.lines) && strings.TrimSpace(d.lines[above]) == ""
 }
 
 // format returns the text of the document, after restoring its anchors and aliases.

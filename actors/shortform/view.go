@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"reflect"
 	"regexp"
 	"slices"
@@ -128,15 +127,6 @@ func ListErrors(err error) (findings []Finding) {
 	return findings
 }
 
-// OmitSecrets returns j with the secrets of its nodes replaced by null.
-func OmitSecrets(j tree.Journey, types *node.Registry) tree.Journey {
-	j.Nodes = maps.Clone(j.Nodes)
-	for id, c := range j.Nodes {
-		j.Nodes[id], _ = types.OmitSecrets(c)
-	}
-	return j
-}
-
 // view is a journey together with what its YAML shows.
 type view struct {
 	journey tree.Journey
@@ -147,7 +137,7 @@ type view struct {
 }
 
 func newView(j tree.Journey, types *node.Registry) (*view, error) {
-	v := &view{journey: j, public: OmitSecrets(j, types), types: types}
+	v := &view{journey: j, public: types.OmitJourneySecrets(j), types: types}
 	definition, ids, err := journeyEncoder{Journey: v.public, types: types, isDraft: true}.encodeJourney()
 	if err != nil {
 		return nil, err

@@ -85,6 +85,25 @@ func DecodeExport(raw []byte, names ...string) (Export, error) {
 	return export, nil
 }
 
+// ErrNotOneJourney reports that an export has no journey, or several.
+var ErrNotOneJourney = errors.New("the export must contain exactly one journey")
+
+// DecodeJourney is like DecodeExport, for an export of one journey. It returns ErrNotOneJourney for any
+// other number of journeys.
+func DecodeJourney(raw []byte) (Journey, error) {
+	export, err := DecodeExport(raw)
+	if err == nil {
+		err = export.Err()
+	}
+	if err != nil {
+		return Journey{}, err
+	}
+	if len(export.Journeys) != 1 {
+		return Journey{}, ErrNotOneJourney
+	}
+	return export.Journeys[0], nil
+}
+
 // importer collects the journeys of one realm from export files.
 type importer struct {
 	selected []string // names of the journeys to import; empty for all

@@ -121,14 +121,7 @@ func normalizePageChildren(c Config) Config {
 	if err != nil || children == nil {
 		return c // leave a malformed page unchanged; Validate reports the error
 	}
-	nodes := make([]map[string]string, len(children))
-	for i, child := range children {
-		nodes[i] = map[string]string{"_id": string(child.ID), "nodeType": child.Type, "displayName": child.DisplayName}
-		if child.Version != "" {
-			nodes[i]["nodeVersion"] = child.Version
-		}
-	}
-	raw, err := amjson.Marshal(nodes)
+	raw, err := EncodeChildren(children)
 	if err != nil {
 		return c
 	}

@@ -7,14 +7,24 @@ import (
 	"sojourn/internal/amjson"
 )
 
+// ScriptID returns the node's attribute "script", or "" if that is missing or not a string. The value
+// may also be a marker such as realm.Unset, which IsScriptID rejects.
+func (c Config) ScriptID() string {
+	var id string
+	if json.Unmarshal(c.Attributes["script"], &id) != nil {
+		return ""
+	}
+	return id
+}
+
 // ScriptKey returns the key in Journey.AllScripts of the script that the node runs: a script ID, or
 // the type name for a Node Designer type. It returns "" if the node runs no script.
 func (c Config) ScriptKey() string {
 	if IsDesignerType(c.Type) {
 		return c.Type
 	}
-	var id string
-	if json.Unmarshal(c.Attributes["script"], &id) != nil || !IsScriptID(id) {
+	id := c.ScriptID()
+	if !IsScriptID(id) {
 		return ""
 	}
 	if uses, err := amjson.String(c.Attributes["useScript"]); err == nil && uses == "false" { // a Device Match node can name a script without running it

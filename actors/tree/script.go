@@ -117,8 +117,7 @@ func IsScriptID(s string) bool { return IsUUID(NodeID(s)) || IsUUID(NodeID(s+"0"
 func (j Journey) ScriptIDs() []string {
 	var ids []string
 	for _, c := range j.Nodes {
-		var id string
-		if json.Unmarshal(c.Attributes["script"], &id) == nil && IsScriptID(id) {
+		if id := c.ScriptID(); IsScriptID(id) {
 			ids = append(ids, id)
 		}
 	}

@@ -48,6 +48,18 @@ func Children(c Config) ([]Child, error) {
 	return children, nil
 }
 
+// EncodeChildren returns the attribute "nodes" of a Page node that has the given children.
+func EncodeChildren(children []Child) (json.RawMessage, error) {
+	objects := make([]map[string]string, len(children))
+	for i, child := range children {
+		objects[i] = map[string]string{"_id": string(child.ID), "nodeType": child.Type, "displayName": child.DisplayName}
+		if child.Version != "" {
+			objects[i]["nodeVersion"] = child.Version
+		}
+	}
+	return amjson.Marshal(objects)
+}
+
 // decodeChild parses one child of a Page node from a JSON object or string.
 func decodeChild(raw json.RawMessage) (Child, error) {
 	var text string

@@ -112,14 +112,11 @@ func (v version) decodeJourney() (tree.Journey, error) {
 	if v.TooLarge {
 		return tree.Journey{}, &VersionError{v.Number, "was too large to retain: choose another version"}
 	}
-	export, err := tree.DecodeExport(v.content)
-	if err == nil {
-		err = export.Err()
-	}
-	if err != nil || len(export.Journeys) != 1 {
+	j, err := tree.DecodeJourney(v.content)
+	if err != nil {
 		return tree.Journey{}, &VersionError{v.Number, fmt.Sprintf("cannot be read (%v): choose another version", err)}
 	}
-	return export.Journeys[0], nil
+	return j, nil
 }
 
 // VersionError reports that the content of a version is not available.

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"sojourn/internal/textfile"
 )
 
 // blankLine is the head comment that the YAML encoder writes as an empty line.
@@ -57,11 +59,7 @@ func editFile(text string, edit func(root *yaml.Node) error) (string, error) {
 // retainBlankLines marks the top-level keys and the cases that follow an empty line in lines.
 func retainBlankLines(root *yaml.Node, lines []string) {
 	mark := func(n *yaml.Node) {
-		above := n.Line - 2
-		if n.HeadComment != "" {
-			above -= strings.Count(n.HeadComment, "\n") + 1
-		}
-		if above >= 0 && above < len(lines) && strings.TrimSpace(lines[above]) == "" {
+		if textfile.FollowsBlankLine(n, lines) {
 			n.HeadComment = blankLine + n.HeadComment
 		}
 	}

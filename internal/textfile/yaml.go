@@ -252,3 +252,13 @@ func ToJSONValue(n *yaml.Node) (any, error) {
 	}
 	return n.Value, nil
 }
+
+// FollowsBlankLine reports whether there is a blank line above n and its comment. lines holds the text from
+// which n was parsed.
+func FollowsBlankLine(n *yaml.Node, lines []string) bool {
+	above := n.Line - 2
+	if n.HeadComment != "" {
+		above -= strings.Count(n.HeadComment, "\n") + 1
+	}
+	return above >= 0 && above < len(lines) && strings.TrimSpace(lines[above]) == ""
+}

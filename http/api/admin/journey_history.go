@@ -52,9 +52,7 @@ func (c Config) getJourney(r *api.Request, h *journeyhistory.History, name strin
 		return realm.ErrNoDocument
 	}
 	if !includesSecrets(r) {
-		for id, config := range j.Nodes {
-			j.Nodes[id], _ = c.NodeTypes.OmitSecrets(config)
-		}
+		j = c.NodeTypes.OmitJourneySecrets(j)
 	}
 	body, err := tree.EncodeExport([]tree.Journey{j}, tree.ExportMeta{}, c.NodeTypes)
 	if err != nil {

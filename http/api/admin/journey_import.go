@@ -89,17 +89,14 @@ func parseJourney(r *api.Request, name string) (tree.Journey, error) {
 	if err != nil {
 		return tree.Journey{}, err
 	}
-	export, err := tree.DecodeExport(body)
-	if err == nil {
-		err = export.Err()
-	}
-	if err != nil {
+	j, err := tree.DecodeJourney(body)
+	switch {
+	case errors.Is(err, tree.ErrNotOneJourney), err == nil && j.Tree.Name != name:
+		return tree.Journey{}, api.BadRequest("The body must contain only the journey named in the path")
+	case err != nil:
 		return tree.Journey{}, api.BadRequest(api.ShortenTo(err.Error(), api.MaxDetailBytes))
 	}
-	if len(export.Journeys) != 1 || export.Journeys[0].Tree.Name != name {
-		return tree.Journey{}, api.BadRequest("The body must contain only the journey named in the path")
-	}
-	return export.Journeys[0], nil
+	return j, nil
 }
 
 // publishOptions specifies how a whole journey is stored. See client.JourneyOptions.

@@ -239,7 +239,7 @@ func (c Config) deleteScript(r *api.Request) error {
 		if err != nil {
 			continue
 		}
-		if usesScript(n, id) {
+		if strings.EqualFold(n.ScriptID(), id) {
 			return api.Error{Status: http.StatusConflict, Message: "The script is used by node " + d.ID + ": change or delete the node first"}
 		}
 	}
@@ -278,9 +278,4 @@ func (c Config) checkScriptUnused(r *api.Request, id string) error {
 		}
 	}
 	return nil
-}
-
-func usesScript(n tree.Config, id string) bool {
-	var scriptID string
-	return json.Unmarshal(n.Attributes["script"], &scriptID) == nil && strings.EqualFold(scriptID, id)
 }

@@ -103,7 +103,7 @@ func rejectEdit(r *ui.Request, dialog ui.Dialog, changed []ui.Field, logoFile st
 
 // describeValue returns the value of a field as text.
 func describeValue(field ui.Field) string {
-	values := splitLines(append([]string{field.Value}, field.Values...)...)
+	values := ui.SplitLines(append([]string{field.Value}, field.Values...)...)
 	i := slices.IndexFunc(field.Options, func(option ui.Option) bool { return option.Value == field.Value && option.Label != "" })
 	switch {
 	case field.Type == ui.Checkbox:

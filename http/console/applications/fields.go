@@ -148,17 +148,6 @@ func describeLifetime(seconds int64) string {
 	return ui.Count(int(seconds), "second")
 }
 
-// splitLines returns the non-empty lines of all texts, without surrounding white space.
-func splitLines(texts ...string) []string {
-	lines := []string{}
-	for line := range strings.Lines(strings.Join(texts, "\n")) {
-		if line = strings.TrimSpace(line); line != "" {
-			lines = append(lines, line)
-		}
-	}
-	return lines
-}
-
 // findChangedFields returns the fields whose submitted value differs from the one that they hold.
 func findChangedFields(r *ui.Request, fields []ui.Field) []ui.Field {
 	return slices.DeleteFunc(slices.Clone(fields), func(field ui.Field) bool {
@@ -168,7 +157,7 @@ func findChangedFields(r *ui.Request, fields []ui.Field) []ui.Field {
 		case ui.Checkbox:
 			return field.Checked == r.Checked(field.Name)
 		default:
-			return slices.Equal(splitLines(append([]string{field.Value}, field.Values...)...), splitLines(r.Fields(field.Name)...))
+			return slices.Equal(ui.SplitLines(append([]string{field.Value}, field.Values...)...), ui.SplitLines(r.Fields(field.Name)...))
 		}
 	})
 }
@@ -186,7 +175,7 @@ func readOptions(r *ui.Request, fields []ui.Field) (o clients.Options) {
 		case texts[name] != nil:
 			*texts[name] = &value
 		case lists[name] != nil:
-			*lists[name] = splitLines(r.Fields(name)...)
+			*lists[name] = ui.SplitLines(r.Fields(name)...)
 		case switches[name] != nil:
 			*switches[name] = new(r.Checked(name))
 		case lifetimes[name] != nil:

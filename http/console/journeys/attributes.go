@@ -153,7 +153,7 @@ func parseAttribute(n notation, text string) (json.RawMessage, error) {
 			return nil, errors.New("enter a whole number")
 		}
 	case asLines:
-		return amjson.Marshal(splitLines(text))
+		return amjson.Marshal(ui.SplitLines(text))
 	case asEntries:
 		return parseEntries(text)
 	case asJSON:
@@ -169,21 +169,10 @@ func parseAttribute(n notation, text string) (json.RawMessage, error) {
 	return amjson.Marshal(text)
 }
 
-// splitLines returns the lines of text that are not blank, without surrounding white space.
-func splitLines(text string) []string {
-	lines := []string{}
-	for line := range strings.Lines(text) {
-		if line = strings.TrimSpace(line); line != "" {
-			lines = append(lines, line)
-		}
-	}
-	return lines
-}
-
 // parseEntries parses the notation asEntries. A secret becomes null.
 func parseEntries(text string) (json.RawMessage, error) {
 	entries := map[string]any{}
-	for i, line := range splitLines(text) {
+	for i, line := range ui.SplitLines(text) {
 		name, value, hasColon := strings.Cut(line, ":")
 		name, value = strings.TrimSpace(name), strings.TrimSpace(value)
 		if _, isRepeated := entries[name]; !hasColon || name == "" || isRepeated {

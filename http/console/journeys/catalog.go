@@ -42,7 +42,7 @@ func (s screen) newCatalog(v *view, anchor *diagram.Node) *nodeCatalog {
 		for _, t := range s.types.Types() {
 			if t.Help.Category == category && !tree.IsDesignerType(t.Name) && (!isForPage || !t.IsStructural()) {
 				summary, _, _ := strings.Cut(t.Help.Purpose, ". ")
-				group.Types = append(group.Types, catalogEntry{t.Name, strings.TrimSuffix(t.Title, " Node"), strings.TrimSuffix(summary, ".") + "."})
+				group.Types = append(group.Types, catalogEntry{t.Name, t.ShortTitle(), strings.TrimSuffix(summary, ".") + "."})
 			}
 		}
 		slices.SortStableFunc(group.Types, func(a, b catalogEntry) int { return strings.Compare(a.Title, b.Title) })

@@ -63,7 +63,7 @@ func describeConfiguration(label diagram.Label, j tree.Journey, types *node.Regi
 			continue
 		}
 		a, isDefault := describeAttribute(p, raw, label.Type.Help.Attributes[p.Name])
-		if script, exists := j.Scripts[readScriptID(j.Nodes[label.ID])]; exists && p.Name == scriptAttribute {
+		if script, exists := j.Scripts[j.Nodes[label.ID].ScriptID()]; exists && p.Name == scriptAttribute {
 			a.Lines, a.Help = []string{script.Name}, ""
 		}
 		if isDefault {

@@ -7,7 +7,6 @@ import (
 	"mime"
 	"strconv"
 
-	"sojourn/actors/shortform"
 	"sojourn/actors/tree"
 	"sojourn/http/console/ui"
 )
@@ -60,7 +59,7 @@ func (s screen) exportYAML(v *view) (data []byte, err error) {
 }
 
 func (s screen) exportJSON(v *view) ([]byte, error) {
-	data, err := tree.EncodeExport([]tree.Journey{shortform.OmitSecrets(v.journey, s.types)}, tree.ExportMeta{}, s.types)
+	data, err := tree.EncodeExport([]tree.Journey{s.types.OmitJourneySecrets(v.journey)}, tree.ExportMeta{}, s.types)
 	if err != nil {
 		return nil, err
 	}

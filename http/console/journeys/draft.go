@@ -53,23 +53,11 @@ func fetchPublished(r *ui.Request, name string) (_ tree.Journey, revision string
 	if err != nil {
 		return tree.Journey{}, "", err
 	}
-	j, err := decodeJourney(raw)
+	j, err := tree.DecodeJourney(raw)
 	if err != nil {
 		return tree.Journey{}, "", fmt.Errorf("decode the journey %q: %w", name, err)
 	}
 	return j, revision, nil
-}
-
-// decodeJourney decodes the API's export of one journey.
-func decodeJourney(raw []byte) (tree.Journey, error) {
-	export, err := tree.DecodeExport(raw)
-	if err == nil {
-		err = export.Err()
-	}
-	if err != nil {
-		return tree.Journey{}, err
-	}
-	return export.Journeys[0], nil
 }
 
 // loadStoredDraft returns the stored draft of a journey, or nil if it has none.

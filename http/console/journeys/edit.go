@@ -32,14 +32,7 @@ func (s screen) editDraft(r *ui.Request) error {
 		return err
 	}
 	e := s.newEdit(v)
-	err = v.checkRevision()
-	if err == nil {
-		err = e.apply(r.Field(actionField))
-	}
-	if err == nil {
-		err = v.saveDraft()
-	}
-	if err != nil {
+	if err := e.applyAndSave(r.Field(actionField)); err != nil {
 		return s.showEditor(r, err)
 	}
 	target := v.NodeURL(e.selected)
@@ -52,6 +45,17 @@ func (s screen) editDraft(r *ui.Request) error {
 func (s screen) newEdit(v *view) *edit {
 	editor := draft.Editor{Journey: v.Draft.Journey(), Types: s.types, Random: s.random}
 	return &edit{Editor: editor, screen: s, view: v, request: v.request, selected: tree.NodeID(v.request.Query("node"))}
+}
+
+// applyAndSave runs the named action and stores the draft, if the form was made from the draft's current state.
+func (e *edit) applyAndSave(action string) error {
+	if err := e.view.checkRevision(); err != nil {
+		return err
+	}
+	if err := e.apply(action); err != nil {
+		return err
+	}
+	return e.view.saveDraft()
 }
 
 // apply runs the named action on the draft.

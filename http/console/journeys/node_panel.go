@@ -62,7 +62,7 @@ func (s screen) newNodePanel(v *view, box *diagram.Node, label diagram.Label) (*
 	config := v.journey.Nodes[label.ID]
 	p := &nodePanel{Label: label, Box: box, IsOnPage: box.ID != label.ID, IsPage: label.Type != nil && label.Type.Name == tree.PageType}
 	p.Form = panelForm{action: configureNodeAction, General: []ui.Field{{Name: "title", Label: "Name", Value: label.Name, Required: true}}}
-	if script, exists := v.journey.Scripts[readScriptID(config)]; exists {
+	if script, exists := v.journey.Scripts[config.ScriptID()]; exists {
 		p.Script = &script
 	}
 	if !p.IsOnPage {

@@ -22,12 +22,6 @@ const (
 	newScriptOption = "new"
 )
 
-// readScriptID returns the value of a node's script attribute, or "".
-func readScriptID(config tree.Config) string {
-	id, _ := amjson.String(config.Attributes[scriptAttribute]) // most nodes have no script
-	return id
-}
-
 // listScripts returns the realm's scripts by ID, with the draft's changes.
 func (v *view) listScripts() (map[string]tree.Script, error) {
 	listed, err := v.request.Client.Scripts(v.request.Context(), v.request.RealmPath())
@@ -110,7 +104,7 @@ func (s screen) editScript(r *ui.Request) error {
 		return err
 	}
 	e := s.newEdit(v)
-	script, exists := e.Scripts[readScriptID(e.Nodes[e.selected])]
+	script, exists := e.Scripts[e.Nodes[e.selected].ScriptID()]
 	if !exists {
 		return ui.NotFound("The node has no script", "The draft may have changed. Open its diagram again.")
 	}

@@ -46,7 +46,7 @@ func (v *view) selectVersion() error {
 		return nil
 	}
 	if err == nil {
-		v.journey, err = decodeJourney(raw)
+		v.journey, err = tree.DecodeJourney(raw)
 	}
 	if err != nil {
 		return fmt.Errorf("load version %d of the journey %q: %w", number, v.Name, err)

@@ -120,13 +120,7 @@ func (s screen) applyYAML(r *ui.Request) error {
 func (s screen) stepThroughHistory(r *ui.Request, action string) error {
 	v, err := s.loadEditor(r)
 	if err == nil {
-		err = v.checkRevision()
-	}
-	if err == nil {
-		err = s.newEdit(v).apply(action)
-	}
-	if err == nil {
-		err = v.saveDraft()
+		err = s.newEdit(v).applyAndSave(action)
 	}
 	if err != nil {
 		return err

@@ -59,9 +59,12 @@ func (r *Request) Fields(name string) []string { return r.Raw.HTTP.PostForm[name
 func (r *Request) Checked(name string) bool { return r.Field(name) != "" }
 
 // Lines returns the non-empty lines of a submitted text area, without surrounding white space.
-func (r *Request) Lines(name string) []string {
+func (r *Request) Lines(name string) []string { return SplitLines(r.RawField(name)) }
+
+// SplitLines returns the non-empty lines of all texts, without surrounding white space. The result is not nil.
+func SplitLines(texts ...string) []string {
 	lines := []string{}
-	for line := range strings.Lines(r.RawField(name)) {
+	for line := range strings.Lines(strings.Join(texts, "\n")) {
 		if line = strings.TrimSpace(line); line != "" {
 			lines = append(lines, line)
 		}

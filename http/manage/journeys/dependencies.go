@@ -40,10 +40,7 @@ func FetchWithDependencies(ctx context.Context, c *client.Client, realmPath stri
 // templates that its scripts may use.
 func (c Content) selfContained(name string) tree.Journey {
 	j, _ := c.Journey(name)
-	types := nodes.Builtin()
-	for id, config := range j.Nodes {
-		j.Nodes[id], _ = types.OmitSecrets(config)
-	}
+	j = nodes.Builtin().OmitJourneySecrets(j)
 	for _, s := range j.AllScripts() {
 		if script.MayRequireLibraries(s.Text) {
 			c.copyLibraries(j.Scripts)

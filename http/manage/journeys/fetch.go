@@ -19,11 +19,9 @@ func FetchTrees(ctx context.Context, c *client.Client, realmPath string) (*tree.
 	}
 	set := &tree.Set{Realm: realm.Name(realmPath), Trees: map[string]*tree.Tree{}, Nodes: map[tree.NodeID]tree.Config{}}
 	for _, raw := range listed {
-		var named struct {
-			ID string `json:"_id"`
-		}
-		if err = json.Unmarshal(raw, &named); err == nil {
-			set.Trees[named.ID], err = tree.DecodeTree(named.ID, raw)
+		name, err := decodeID(raw)
+		if err == nil {
+			set.Trees[name], err = tree.DecodeTree(name, raw)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("decode a journey from the server: %w", err)
