@@ -26,9 +26,9 @@ type Progress struct {
 	Done *journey.Done
 }
 
-// attribute returns the version and the application under which a new login is counted. They are unknown
+// attributeLogin returns the version and the application under which a new login is counted. They are unknown
 // in a mixed cluster, whose encoding of a login's state cannot retain them.
-func (js *Journeys) attribute(ctx context.Context, req *journey.StartRequest, plan *catalog.Plan, settings *realm.Settings) journey.Attribution {
+func (js *Journeys) attributeLogin(ctx context.Context, req *journey.StartRequest, plan *catalog.Plan, settings *realm.Settings) journey.Attribution {
 	if js.isMixedCluster() {
 		return journey.Attribution{}
 	}
@@ -36,7 +36,7 @@ func (js *Journeys) attribute(ctx context.Context, req *journey.StartRequest, pl
 	if values := req.Request.Parameters["goto"]; len(values) > 0 {
 		gotoURL = values[0]
 	}
-	return js.config.Catalog.Attribute(ctx, plan, settings, gotoURL)
+	return js.config.Catalog.AttributeLogin(ctx, plan, settings, gotoURL)
 }
 
 // reportProgress completes p from the login's new state, and passes it to Config.OnProgress. A login that

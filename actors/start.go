@@ -53,7 +53,7 @@ func (js *Journeys) startStateless(
 // the message with which a journey actor continues from there.
 func (js *Journeys) newStartMessage(ctx context.Context, id journey.ID, req journey.StartRequest, plan *catalog.Plan, settings *realm.Settings) *startMessage {
 	state, step, _ := plan.Start(js.newEnv(id, record.Digest{}, settings, &req.Request), req.NoSession, req.Transaction) // the only error is that a node needs a side effect; runNodes then runs the start again
-	state.Attribution = js.attribute(ctx, &req, plan, settings)
+	state.Attribution = js.attributeLogin(ctx, &req, plan, settings)
 	msg := &startMessage{ID: id, Store: settings.JourneyStore, Request: req, plan: plan, state: state, step: step}
 	msg.NewLogin, msg.Settings = true, settings
 	return msg

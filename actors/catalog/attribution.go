@@ -9,10 +9,10 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Attribute returns the version and the application under which a new login on p is counted. gotoURL is
+// AttributeLogin returns the version and the application under which a new login on p is counted. gotoURL is
 // where the login returns to. The caller must have checked that it is an allowed redirect target, because
 // repeating that check would cost more than all the counting.
-func (c *Catalog) Attribute(ctx context.Context, p *Plan, settings *realm.Settings, gotoURL string) journey.Attribution {
+func (c *Catalog) AttributeLogin(ctx context.Context, p *Plan, settings *realm.Settings, gotoURL string) journey.Attribution {
 	a := journey.Attribution{VersionNumber: p.versionNumber}
 	path, query, _ := strings.Cut(gotoURL, "?")
 	if origin := cutOrigin(path); origin != "" && !strings.EqualFold(origin, settings.Deployment.PublicOrigin) {

@@ -118,8 +118,8 @@ func (e Editor) findUnusedName(name string) string {
 	return candidate
 }
 
-// Insert puts a new node onto the connection that begins at an outlet. The node's first outcome leads to where
-// the outlet led before. If that is Failure, all its outcomes do.
+// Insert puts a new node onto the connection that begins at an outlet. The node's first outcome leads to the
+// outlet's earlier target. If that target is Failure, all outcomes of the node lead there.
 func (e Editor) Insert(id tree.NodeID, at Outlet) error {
 	next := e.Tree.Nodes[at.Node].Connections[at.Outcome]
 	if at == (Outlet{}) {
@@ -208,9 +208,9 @@ func (e Editor) Configure(id tree.NodeID, values map[string]json.RawMessage) err
 	return nil
 }
 
-// adjustConnections updates the connections of a node whose outcomes were before. If outcomes have been renamed,
-// or the first one has been replaced, the new outcomes inherit the connections. Other connections of outcomes
-// that no longer exist are removed.
+// adjustConnections updates the connections of a reconfigured node, whose earlier outcomes are in before. If
+// outcomes have been renamed, or the first one has been replaced, the new outcomes inherit the connections. Other
+// connections of outcomes that no longer exist are removed.
 func (e Editor) adjustConnections(id tree.NodeID, before []tree.Outcome) {
 	after, connections := e.listOutcomes(id), e.Tree.Nodes[id].Connections
 	if len(after) == 0 || slices.Equal(before, after) {

@@ -59,7 +59,7 @@ type publishedKey struct {
 	digest [sha256.Size]byte
 }
 
-// Decode is like the function Decode.
+// Decode is the inverse of Draft.Encode, for the journey with the given name.
 func (dec *Decoder) Decode(name string, data []byte) (*Draft, error) {
 	var e encodedDraft
 	err := json.Unmarshal(data, &e)

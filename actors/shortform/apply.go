@@ -202,7 +202,8 @@ func resolveConnections(parsed map[tree.Outcome]tree.NodeID, prefix tree.Outcome
 	return resolved
 }
 
-// replaceConnections returns all with edited instead of shown. The connections that the view hides remain.
+// replaceConnections returns a node's connections after an edit: those in edited, and those in all that the
+// view has not shown. It may modify edited.
 func replaceConnections(all, shown, edited map[tree.Outcome]tree.NodeID) map[tree.Outcome]tree.NodeID {
 	if maps.Equal(shown, edited) {
 		return all

@@ -43,10 +43,10 @@ func moveToFront(content []*yaml.Node, key string) {
 	}
 }
 
-// phraseJourney returns the journey's definition, phrased like old wherever the short form has a choice. It also
-// gives the nodes of old their current names.
+// phraseJourney returns the journey's definition. Where the short form has several ways to write the same thing,
+// it uses the way of old, the earlier text. It also gives the nodes of old their current names.
 func (v *view) phraseJourney(old *journeyBuilder) *yaml.Node {
-	// The numbers that distinguish nodes of the same name change with the connections, so content goes before them.
+	// Nodes of the same name are numbered in an order that changes with the connections, so match by content first.
 	origins := matchVertices(old, v.shown,
 		func(n vertex) string { return string(n.ID) + n.describeContent() },
 		func(n vertex) string {

@@ -19,9 +19,9 @@ type IndexedStore interface {
 	ScanDocuments(ctx context.Context, kind realm.DocumentKind, r realm.Name, from string, visit func(realm.Document) bool) error
 }
 
-// CurrentNumber returns the number that History.Versions reports for a journey's current version, or zero
+// LookupCurrentVersion returns the number that History.Versions reports for a journey's current version, or zero
 // if it reports none. Unlike Load, it reads only the documents of that journey.
-func CurrentNumber(ctx context.Context, store IndexedStore, r realm.Name, name string, types *node.Registry) (int, error) {
+func LookupCurrentVersion(ctx context.Context, store IndexedStore, r realm.Name, name string, types *node.Registry) (int, error) {
 	h := &History{realm: r, types: types, current: definitions{}, versions: map[string][]version{}}
 	if err := store.ViewDocuments(ctx, func(get realm.DocumentGetter) error { return h.loadParts(get, name) }); err != nil {
 		return 0, err

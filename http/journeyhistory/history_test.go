@@ -88,11 +88,11 @@ func (s *memoryStore) ScanDocuments(ctx context.Context, kind realm.DocumentKind
 	return err
 }
 
-func TestCurrentNumber(t *testing.T) {
+func TestLookupCurrentVersion(t *testing.T) {
 	s := newStore(t)
 	check := func(name string, want int) {
 		t.Helper()
-		if got, err := CurrentNumber(t.Context(), s, realm.Root, name, nodes.Builtin()); got != want || err != nil {
+		if got, err := LookupCurrentVersion(t.Context(), s, realm.Root, name, nodes.Builtin()); got != want || err != nil {
 			t.Errorf("%s has version %d, %v; want %d", name, got, err, want)
 		}
 	}

@@ -10,16 +10,16 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Difference returns the parts of the named journey that writes would change, without secrets.
-func (h *History) Difference(name string, writes []realm.DocumentWrite) []changelog.Object {
+// ListChangedObjects returns the parts of the named journey that writes would change, without secrets.
+func (h *History) ListChangedObjects(name string, writes []realm.DocumentWrite) []changelog.Object {
 	after, _ := h.current.with(h.realm, writes)
 	oldJourney, _ := h.Journey(name)
 	newJourney, _ := after.readJourney(name)
 	return h.compareJourneys(oldJourney, newJourney)
 }
 
-// UnusedNodes returns the sorted IDs of the named journey's nodes that no journey uses after writes.
-func (h *History) UnusedNodes(name string, writes []realm.DocumentWrite) []tree.NodeID {
+// ListUnusedNodes returns the sorted IDs of the named journey's nodes that no journey uses after writes.
+func (h *History) ListUnusedNodes(name string, writes []realm.DocumentWrite) []tree.NodeID {
 	after, _ := h.current.with(h.realm, writes)
 	oldJourney, _ := h.Journey(name)
 	unused := oldJourney.Nodes
@@ -40,9 +40,9 @@ func (h *History) UnusedNodes(name string, writes []realm.DocumentWrite) []tree.
 	return slices.Sorted(maps.Keys(unused))
 }
 
-// Effect returns the named journeys with their inner journeys, before and after writes. changed names those
+// SimulateWrites returns the named journeys with their inner journeys, before and after writes. changed names those
 // of them on which logins may run differently, because a tree, node, secret or script differs.
-func (h *History) Effect(names []string, writes []realm.DocumentWrite) (before, after *tree.Set, changed []string) {
+func (h *History) SimulateWrites(names []string, writes []realm.DocumentWrite) (before, after *tree.Set, changed []string) {
 	written, _ := h.current.with(h.realm, writes)
 	before, after = (&tree.Set{Realm: h.realm}).WithExport(tree.Export{}), (&tree.Set{Realm: h.realm}).WithExport(tree.Export{})
 	for _, name := range names {

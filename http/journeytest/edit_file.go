@@ -87,8 +87,8 @@ func findOrAddValue(mapping *yaml.Node, key string) *yaml.Node {
 	return value
 }
 
-// blockCollection returns the mapping or list under a top-level key, in block style, for adding entries.
-func blockCollection(root *yaml.Node, key string, kind yaml.Kind) (*yaml.Node, error) {
+// findOrAddCollection returns the mapping or list under a top-level key, in block style, for adding entries.
+func findOrAddCollection(root *yaml.Node, key string, kind yaml.Kind) (*yaml.Node, error) {
 	value := findOrAddValue(root, key)
 	if value.Tag == "!!null" {
 		value.Kind, value.Tag, value.Value = kind, "", ""

@@ -14,7 +14,7 @@ func (r *Runner) Preview(ctx context.Context, subject Subject, id tree.NodeID) (
 	shortened.Entry = id
 	subject.Journeys = slices.Clone(subject.Journeys)
 	subject.Journeys[len(subject.Journeys)-1].Tree = &shortened
-	err = r.withinLimits(ctx, func(ctx context.Context) error {
+	err = r.runWithinLimits(ctx, func(ctx context.Context) error {
 		for _, user := range []string{"", "plain", "totp", "passkey", "push"} {
 			if trial, err = r.replay(ctx, subject, Attempt{SignedIn: user}); err != nil || trial.WaitingAt == id {
 				return err

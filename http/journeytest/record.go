@@ -20,8 +20,8 @@ const (
 	maxRecordedPromptBytes = 60
 )
 
-// ErrNameTaken means that a test file has a different case with the same name.
-var ErrNameTaken = errors.New("another test has this name: choose a different one")
+// errCaseNameTaken means that a test file has a different case with the same name.
+var errCaseNameTaken = errors.New("another test has this name: choose a different one")
 
 // describeCallbacks returns the expectation that a page has these callbacks.
 func describeCallbacks(callbacks []callback.Callback) []expectedCallback {
@@ -83,7 +83,7 @@ func (t *Trial) AppendCase(name string) (string, error) {
 		return text, nil
 	}
 	if first.Line = added.Line; !reflect.DeepEqual(first, added) {
-		return "", ErrNameTaken
+		return "", errCaseNameTaken
 	}
 	return t.subject.Tests, nil
 }
@@ -100,7 +100,7 @@ func newFileText(r realm.Name, journey string) string {
 
 // addToFile adds the new users and the recorded case to the top-level mapping of a test file.
 func (t *Trial) addToFile(root *yaml.Node, name string) error {
-	users, err := blockCollection(root, "users", yaml.MappingNode)
+	users, err := findOrAddCollection(root, "users", yaml.MappingNode)
 	if err != nil {
 		return err
 	}
@@ -112,7 +112,7 @@ func (t *Trial) addToFile(root *yaml.Node, name string) error {
 		spec.Style = yaml.FlowStyle
 		users.Content = append(users.Content, newString(user), spec)
 	}
-	cases, err := blockCollection(root, "cases", yaml.SequenceNode)
+	cases, err := findOrAddCollection(root, "cases", yaml.SequenceNode)
 	if err != nil {
 		return err
 	}

@@ -32,9 +32,9 @@ func NewRunner(runScript ScriptFunc, timeLimit time.Duration) *Runner {
 	return &Runner{runScript: runScript, timeLimit: timeLimit, slots: make(chan struct{}, maxConcurrentRuns)}
 }
 
-// withinLimits waits for a free slot, and calls run with a context that ends at the time limit. It
+// runWithinLimits waits for a free slot, and calls run with a context that ends at the time limit. It
 // returns an *unavailable.Error if no slot becomes free in time.
-func (r *Runner) withinLimits(ctx context.Context, run func(context.Context) error) error {
+func (r *Runner) runWithinLimits(ctx context.Context, run func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, r.timeLimit)
 	defer cancel()
 	select {
@@ -64,7 +64,7 @@ type Report struct {
 
 // RunFile runs the cases of f against journeys. A case that cannot be run is reported as failed.
 func (r *Runner) RunFile(ctx context.Context, f File, journeys []tree.Journey) (report Report, err error) {
-	err = r.withinLimits(ctx, func(ctx context.Context) error {
+	err = r.runWithinLimits(ctx, func(ctx context.Context) error {
 		suite, err := newSuite(f, tree.Export{Journeys: journeys}, r.runScript)
 		if err != nil {
 			return err

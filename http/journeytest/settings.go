@@ -77,13 +77,13 @@ func selectLoginSettings(inForce []wire.SettingInForce) (settingsSpec, error) {
 			return nil, err
 		}
 		group, name, _ := strings.Cut(s.Setting, ".")
-		childObject(childObject(selected, s.Document), group)[name] = value
+		findOrAddObject(findOrAddObject(selected, s.Document), group)[name] = value
 	}
 	return selected, nil
 }
 
-// childObject returns the JSON object under key in parent, and adds it if there is none.
-func childObject(parent map[string]any, key string) map[string]any {
+// findOrAddObject returns the JSON object under key in parent, and adds it if there is none.
+func findOrAddObject(parent map[string]any, key string) map[string]any {
 	child, ok := parent[key].(map[string]any)
 	if !ok {
 		child = map[string]any{}

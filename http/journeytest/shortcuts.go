@@ -40,7 +40,7 @@ func (d *localDriver) listShortcuts(current reply) (shortcuts []shortcut) {
 		}
 		switch c.Type {
 		case callback.Redirect:
-			shortcuts = append(shortcuts, providerShortcuts()...)
+			shortcuts = append(shortcuts, listProviderShortcuts()...)
 		case callback.PollingWait:
 			shortcuts = append(shortcuts, d.listPhoneShortcuts(current.callbacks)...)
 		}
@@ -96,7 +96,7 @@ func (d *localDriver) listPhoneShortcuts(callbacks []callback.Callback) (shortcu
 	return shortcuts
 }
 
-func providerShortcuts() []shortcut {
+func listProviderShortcuts() []shortcut {
 	signInAs := func(subject, name string) func(*step) {
 		return func(s *step) {
 			s.providerClaims.any = map[string]any{ // OAuth 2.0 providers without OpenID Connect have the subject in "id"

@@ -120,7 +120,7 @@ type Call struct {
 
 // Try replays an attempt in the sandbox.
 func (r *Runner) Try(ctx context.Context, subject Subject, attempt Attempt) (trial *Trial, err error) {
-	err = r.withinLimits(ctx, func(ctx context.Context) error {
+	err = r.runWithinLimits(ctx, func(ctx context.Context) error {
 		if trial, err = r.replay(ctx, subject, attempt); err != nil || trial.Rejected == "" {
 			return err
 		}

@@ -136,7 +136,7 @@ cases:
 	if again := record(t, try(t, subject, trial.Attempt), "true"); again != text {
 		t.Errorf("saving the same case again changed the file to\n%s", again)
 	}
-	if _, err := try(t, subject, Attempt{}).AppendCase("true"); !errors.Is(err, ErrNameTaken) {
+	if _, err := try(t, subject, Attempt{}).AppendCase("true"); !errors.Is(err, errCaseNameTaken) {
 		t.Errorf("a different case with the same name: %v", err)
 	}
 	text, err := SetJourneysFile(text, "T.json")

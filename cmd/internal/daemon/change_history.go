@@ -37,7 +37,7 @@ func (d *Daemon) newChangeHistory(catalog *catalog.Catalog) changeHistory {
 // versionNumberLookup returns the function that finds the number of a journey's current version.
 func (d *Daemon) versionNumberLookup(types *node.Registry) func(context.Context, realm.Name, string) (int, error) {
 	return func(ctx context.Context, r realm.Name, name string) (int, error) {
-		return journeyhistory.CurrentNumber(ctx, d.store.Configuration, r, name, types)
+		return journeyhistory.LookupCurrentVersion(ctx, d.store.Configuration, r, name, types)
 	}
 }
 

@@ -62,7 +62,7 @@ func measureCounting(b *testing.B, gotoURL string) {
 	before = usedCPU(b)
 	for range repetitions {
 		if !m.isMixedCluster() {
-			started.Attribution = catalog.Attribute(b.Context(), plan, settings, gotoURL)
+			started.Attribution = catalog.AttributeLogin(b.Context(), plan, settings, gotoURL)
 		}
 		failed.Attribution = started.Attribution
 		m.logins.History.Traffic.Count(started)

@@ -80,7 +80,7 @@ func awaitVersion(t *testing.T, sites []*site, journey string, version int) {
 			if err != nil || settingsErr != nil || s.isMixedCluster() {
 				return false
 			}
-			attribution := catalog.Attribute(t.Context(), plan, settings, "")
+			attribution := catalog.AttributeLogin(t.Context(), plan, settings, "")
 			counts, missing := s.journeyCounts(journey, logbook.Segment{})
 			return attribution.VersionNumber == version && settings.AllowsGoto("https://files.example.com/") && counts != nil && len(missing) == 0
 		})

@@ -80,7 +80,7 @@ func (c Config) previewJourney(r *api.Request, h *journeyhistory.History, name s
 		return err
 	}
 	_, revision := h.Journey(name)
-	return api.WriteJSON(r, changelog.Preview{Publication: p.describe(result), Objects: h.Difference(name, p.Writes), Unchanged: result.Revision == revision})
+	return api.WriteJSON(r, changelog.Preview{Publication: p.describe(result), Objects: h.ListChangedObjects(name, p.Writes), Unchanged: result.Revision == revision})
 }
 
 // parseJourney returns the named journey from the request's body.
@@ -191,7 +191,7 @@ func (c Config) addWrites(r *api.Request, p *publication, j tree.Journey) error 
 // uses them. Logins in progress are not affected, because they run on a stored copy of their version.
 func (c Config) deleteUnusedNodes(r *api.Request, h *journeyhistory.History, p *publication) {
 	stored, _ := h.Journey(p.Journey)
-	for _, id := range h.UnusedNodes(p.Journey, p.Writes) {
+	for _, id := range h.ListUnusedNodes(p.Journey, p.Writes) {
 		p.Writes = append(p.Writes, realm.DocumentWrite{Document: realm.Document{Kind: realm.KindNode, Realm: r.Realm, ID: string(id)}, Delete: true})
 		if _, secrets := c.NodeTypes.OmitSecrets(stored.Nodes[id]); len(secrets) > 0 {
 			p.warnings = append(p.warnings, fmt.Sprintf("node %q is deleted with its secret %s, which a rollback cannot restore", journeyhistory.NodeNames(stored)[id], strings.Join(secrets, ", ")))

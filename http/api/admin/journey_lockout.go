@@ -34,7 +34,7 @@ func (c Config) checkJourneyLockout(r *api.Request, h *journeyhistory.History, n
 		}
 		rule.SessionJourneys = caller.Trees
 	}
-	before, after, changed := h.Effect(rule.SignInJourneys(), writes)
+	before, after, changed := h.SimulateWrites(rule.SignInJourneys(), writes)
 	if len(changed) == 0 || !isOwnRealm && !c.mayHaveAdministrators(r) {
 		return lockout, nil
 	}

@@ -185,15 +185,15 @@ func parseEntries(text string) (json.RawMessage, error) {
 	return amjson.Marshal(entries)
 }
 
-// removalField returns the checkbox that removes the control's secret.
-func (c *attributeControl) removalField() ui.Field {
+// newRemovalField returns the checkbox that removes the control's secret.
+func (c *attributeControl) newRemovalField() ui.Field {
 	return ui.Field{Type: ui.Checkbox, Name: "remove-" + c.property.Name, Label: "Remove the value of " + c.Label}
 }
 
 // readValue returns the submitted value of the attribute, and false if the viewer has not changed its field. An
 // unchanged attribute thus retains its exact form, or stays unset.
 func (c *attributeControl) readValue(r *ui.Request) (_ json.RawMessage, isChanged bool, err error) {
-	if c.notation == asSecret && r.Checked(c.removalField().Name) {
+	if c.notation == asSecret && r.Checked(c.newRemovalField().Name) {
 		return json.RawMessage(`""`), true, nil
 	}
 	text := r.RawField(c.Name)

@@ -13,7 +13,7 @@ import (
 type deletion struct {
 	*view
 
-	// revision identifies the published journey. draftRev is that of its stored draft, if it has one.
+	// revision is the revision of the published journey, and draftRev that of its stored draft, or "".
 	revision, draftRev string
 }
 
@@ -50,7 +50,7 @@ func (s screen) deleteJourney(r *ui.Request) error {
 			Message: "The journey was not deleted, because it or its draft has changed since you opened the page. Check the journey, and delete it again.",
 		}
 	}
-	warnings, err := d.perform()
+	warnings, err := d.deleteWithDraft()
 	if err != nil {
 		return r.RenderDialog(dialog, err)
 	}
@@ -84,7 +84,7 @@ func (s screen) loadDeletion(r *ui.Request) (d deletion, err error) {
 	return d, err
 }
 
-// token identifies what the confirmation has described.
+// token identifies the journey and the draft that the confirmation describes.
 func (d deletion) token() string { return d.revision + "/" + d.draftRev }
 
 func (d deletion) newDialog() ui.Dialog {
@@ -134,8 +134,8 @@ func listLinkTexts(links []ui.Link) (texts []string) {
 	return texts
 }
 
-// perform deletes the journey and then its draft. The warnings name the parts that it could not delete.
-func (d deletion) perform() (warnings []string, err error) {
+// deleteWithDraft deletes the journey and then its draft. The warnings name the parts that it could not delete.
+func (d deletion) deleteWithDraft() (warnings []string, err error) {
 	r := d.request
 	result, err := journeys.Delete(r.Context(), r.Client, d.set, d.Name)
 	if err != nil {

@@ -13,9 +13,9 @@ import (
 
 const downloadPath = "/journeys/download"
 
-// download responds with a journey or its draft as a file that can be imported, by default as YAML. The
+// downloadJourney responds with a journey or its draft as a file that can be imported, by default as YAML. The
 // file has no secrets.
-func (s screen) download(r *ui.Request) error {
+func (s screen) downloadJourney(r *ui.Request) error {
 	format := cmp.Or(r.Query("format"), "yaml")
 	if format != "yaml" && format != "json" {
 		return ui.Invalid("", `The format must be "yaml" or "json".`)

@@ -21,7 +21,7 @@ type edit struct {
 	screen  screen
 	view    *view
 	request *ui.Request
-	// selected is the node that the edit refers to, and then the node that the next page selects.
+	// selected is the node that the edit refers to. An edit may change it, to select another node on the next page.
 	selected tree.NodeID
 }
 
@@ -73,9 +73,9 @@ func (e *edit) apply(action string) error {
 	case "remove":
 		change = e.removeNode
 	case "up":
-		change = func() (string, error) { return "Move " + e.nameOf(e.selected), e.MoveOnPage(e.selected, -1) }
+		change = func() (string, error) { return "Move " + e.findName(e.selected), e.MoveOnPage(e.selected, -1) }
 	case "down":
-		change = func() (string, error) { return "Move " + e.nameOf(e.selected), e.MoveOnPage(e.selected, 1) }
+		change = func() (string, error) { return "Move " + e.findName(e.selected), e.MoveOnPage(e.selected, 1) }
 	case configureNodeAction:
 		change = e.configureNode
 	case configureJourneyAction:
@@ -95,7 +95,7 @@ func (e *edit) commit(change func() (label string, err error)) error {
 	return toInvalidInput(err)
 }
 
-// toInvalidInput converts an error of package draft, all of which describe the viewer's input.
+// toInvalidInput converts an error of package draft to a form error, because the viewer's input causes all of them.
 func toInvalidInput(err error) error {
 	if _, isExplained := errors.AsType[*ui.Error](err); err == nil || isExplained {
 		return err
@@ -103,8 +103,8 @@ func toInvalidInput(err error) error {
 	return ui.Invalid("", err.Error())
 }
 
-// nameOf returns the name of a node, for the label of a step.
-func (e *edit) nameOf(id tree.NodeID) string {
+// findName returns the name of a node, for the label of a step.
+func (e *edit) findName(id tree.NodeID) string {
 	_, child := e.FindOnPage(id)
 	return fmt.Sprintf("%.60s", cmp.Or(e.Tree.Nodes[id].DisplayName, child.DisplayName, "a node"))
 }
@@ -127,7 +127,7 @@ func (e *edit) addNode() (label string, err error) {
 	if err == nil && e.Nodes[e.selected].Type == scriptedDecisionType {
 		err = e.initializeScriptedDecision()
 	}
-	return "Add " + e.nameOf(e.selected), err
+	return "Add " + e.findName(e.selected), err
 }
 
 // connect applies a connection that was dragged in the diagram. The field "from" is empty for the start.
@@ -135,7 +135,7 @@ func (e *edit) connect() (label string, err error) {
 	r := e.request
 	from := draft.Outlet{Node: tree.NodeID(r.RawField("from")), Outcome: tree.Outcome(r.RawField("outcome"))}
 	if label = "Connect the start"; from.Node != "" {
-		label = "Connect " + e.nameOf(from.Node)
+		label = "Connect " + e.findName(from.Node)
 	}
 	return label, e.Connect(from, tree.NodeID(r.RawField("to")))
 }
@@ -144,5 +144,5 @@ func (e *edit) connect() (label string, err error) {
 func (e *edit) removeNode() (label string, err error) {
 	id := e.selected
 	e.selected, _ = e.FindOnPage(id)
-	return "Remove " + e.nameOf(id), e.Remove(id)
+	return "Remove " + e.findName(id), e.Remove(id)
 }

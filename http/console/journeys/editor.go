@@ -22,7 +22,7 @@ type editorView struct {
 	Settings *settingsPanel
 	// Preview is the page that the selected node shows, if the parameter "preview" requests it.
 	Preview *pagePreview
-	// Problems holds those of the selected node, or else all of the journey.
+	// Problems holds the problems of the selected node, or of the whole journey if no node is selected.
 	Problems tree.Report
 }
 

@@ -40,7 +40,7 @@ func (g lockoutGuard) Refusal() string {
 // needsConsent reports whether the viewer must acknowledge the risk.
 func (g lockoutGuard) needsConsent() bool { return len(g.Journeys) > 0 && !g.IsProven }
 
-func (g lockoutGuard) consentField() ui.Field {
+func (g lockoutGuard) newConsentField() ui.Field {
 	risk := "Administrators sign in with " + ui.List(g.Journeys) + "."
 	if len(g.Problems) > 0 {
 		risk += " After this change, " + strings.Join(g.Problems, "; ") + "."
@@ -56,7 +56,7 @@ func (g lockoutGuard) addTo(dialog *ui.Dialog) error {
 	}
 	if g.needsConsent() {
 		dialog.Effects = append(dialog.Effects, "If you cannot sign in afterward, undo the change with the cluster secret: "+g.UndoCommand)
-		dialog.Form.Fields = append(dialog.Form.Fields, g.consentField())
+		dialog.Form.Fields = append(dialog.Form.Fields, g.newConsentField())
 	}
 	return nil
 }

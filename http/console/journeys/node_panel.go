@@ -82,7 +82,7 @@ func (s screen) newNodePanel(v *view, box *diagram.Node, label diagram.Label) (*
 			section = &p.Form.Collapsed
 		}
 		if *section = append(*section, c.Field); c.notation == asSecret && c.hasSecret() {
-			*section = append(*section, c.removalField())
+			*section = append(*section, c.newRemovalField())
 		}
 	}
 	if p.IsPage {
@@ -180,7 +180,7 @@ func (e *edit) configureNode() (label string, err error) {
 			}
 		}
 	}
-	return "Edit " + e.nameOf(shown.ID), e.configureAttributes(shown)
+	return "Edit " + e.findName(shown.ID), e.configureAttributes(shown)
 }
 
 // configureAttributes applies the submitted attributes of a node.

@@ -32,7 +32,7 @@ func (s screen) publishDraft(r *ui.Request) error {
 		return err
 	}
 	if page.IsRedundant {
-		return page.finishRedundant()
+		return page.finishRedundantPublication()
 	}
 	if err := page.checkForm(); err != nil {
 		return page.render(err)
@@ -43,14 +43,14 @@ func (s screen) publishDraft(r *ui.Request) error {
 			return err
 		}
 		if page.IsRedundant {
-			return page.finishRedundant()
+			return page.finishRedundantPublication()
 		}
 		err = errReviewChanged()
 	}
 	if err != nil {
 		return page.render(err)
 	}
-	return page.finish(page.describePublication(result), result.Version)
+	return page.finishPublication(page.describePublication(result), result.Version)
 }
 
 func (p *reviewPage) describePublication(result changelog.Publication) ui.Notice {
@@ -66,19 +66,19 @@ func (p *reviewPage) describePublication(result changelog.Publication) ui.Notice
 	return notice
 }
 
-// finishRedundant completes the publication of a draft that equals the published journey. That is the case if
+// finishRedundantPublication completes the publication of a draft that equals the published journey. That is the case if
 // the form was sent twice, or if a member failed before it could remove the draft.
-func (p *reviewPage) finishRedundant() error {
+func (p *reviewPage) finishRedundantPublication() error {
 	notice := ui.Notice{Text: "The published journey already has the content of the draft."}
 	if !p.Draft.HasChanges() {
 		return p.request.Redirect(p.PublishedURL(), notice)
 	}
-	return p.finish(notice, 0)
+	return p.finishPublication(notice, 0)
 }
 
-// finish removes the published draft, and redirects to the published journey. Unless version is zero, that page
+// finishPublication removes the published draft, and redirects to the published journey. Unless version is zero, that page
 // counts only the logins on this version, so that earlier logins do not appear on a new connection.
-func (p *reviewPage) finish(notice ui.Notice, version int) error {
+func (p *reviewPage) finishPublication(notice ui.Notice, version int) error {
 	if err := p.closePublishedDraft(); err != nil {
 		notice.Warnings = append(notice.Warnings, "The draft still exists, because it was edited meanwhile or could not be removed. Review it again, or discard it.")
 	}

@@ -115,7 +115,7 @@ func (p *reviewPage) listAcknowledgments() (fields []ui.Field) {
 		fields = append(fields, ui.Field{Type: ui.Checkbox, Name: "accept-tests", Required: true, Label: "Publish although the tests do not pass"})
 	}
 	if p.Guard.needsConsent() {
-		fields = append(fields, p.Guard.consentField())
+		fields = append(fields, p.Guard.newConsentField())
 	}
 	return fields
 }

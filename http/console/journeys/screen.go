@@ -8,6 +8,10 @@
 //	saveDraft     stores the draft under If-Match
 //	showEditor    draws the result after a redirect, with a side panel for the selected node
 //
+// The other tabs of a journey load it with loadView (view.go): yaml.go edits it as text, try*.go and
+// stored_tests.go run it in the sandbox, review.go and publish.go publish it, and traffic.go and history.go show
+// its counts and versions.
+//
 // Every page works without a script. canvas.js and editor.js send the same requests without leaving the page.
 package journeys
 
@@ -68,7 +72,7 @@ func Screen(random io.Reader, sandbox *journeytest.Runner) ui.Screen {
 			{Path: discardPath, Get: s.discardDraft, Post: s.discardDraft, Role: realm.Administrator},
 			{Path: outlinePath, Get: s.showOutline, Role: realm.Administrator},
 			{Path: yamlPath, Get: s.showYAML, Post: s.applyYAML, Role: realm.Administrator, MaxBodyBytes: 3 * realm.MaxDocumentBytes},
-			{Path: downloadPath, Get: s.download, Role: realm.Administrator},
+			{Path: downloadPath, Get: s.downloadJourney, Role: realm.Administrator},
 			{Path: loginsPath, Get: s.showEdgeLogins, Role: realm.Administrator, ShowsUsers: true},
 			{Path: tryPath, Get: s.tryJourney, Post: s.tryJourney, Role: realm.Administrator},
 			{Path: testsPath, Get: s.editTests, Post: s.editTests, Role: realm.Administrator, MaxBodyBytes: realm.MaxDocumentBytes},

@@ -84,7 +84,7 @@ func (e *edit) addScript(typeName, text string) (json.RawMessage, error) {
 	if err != nil {
 		return nil, err
 	}
-	e.Scripts[id] = shortform.NewScript(id, fmt.Sprintf("%s - %s", e.Tree.Name, e.nameOf(e.selected)), typeName, text)
+	e.Scripts[id] = shortform.NewScript(id, fmt.Sprintf("%s - %s", e.Tree.Name, e.findName(e.selected)), typeName, text)
 	return amjson.Marshal(id)
 }
 
@@ -124,7 +124,7 @@ func (s screen) editScript(r *ui.Request) error {
 	page.Data = struct {
 		Journey, Node string
 		Form          ui.Form
-	}{v.Name, e.nameOf(e.selected), form}
+	}{v.Name, e.findName(e.selected), form}
 	return r.Render(page)
 }
 
@@ -141,7 +141,7 @@ func (e *edit) changeScript(script tree.Script) error {
 		script.Text = source
 	}
 	e.Scripts[script.ID] = script
-	if err := e.commit(func() (string, error) { return "Edit the script of " + e.nameOf(e.selected), nil }); err != nil {
+	if err := e.commit(func() (string, error) { return "Edit the script of " + e.findName(e.selected), nil }); err != nil {
 		return err
 	}
 	return e.view.saveDraft()

@@ -203,7 +203,7 @@ func (s screen) newTryView(v *view, trial *journeytest.Trial, state tryState) (*
 		}
 	}
 	t.markPath()
-	t.listVisits(s)
+	t.addVisits(s)
 	return t, nil
 }
 
@@ -226,8 +226,8 @@ func (t *tryView) markPath() {
 	t.SVG = template.HTML(t.Diagram.Element()) //nolint:gosec // package diagram escapes all text
 }
 
-// listVisits lists the completed nodes with the names that their diagrams show.
-func (t *tryView) listVisits(s screen) {
+// addVisits adds the completed nodes with the names that their diagrams show.
+func (t *tryView) addVisits(s screen) {
 	diagrams := map[string]*diagram.Diagram{t.Name: t.Diagram}
 	for _, n := range t.Trial.Path {
 		entry := tryVisit{visit: visit{n.Title(), string(n.Outcome), n.Found}}

@@ -60,8 +60,8 @@ func (s screen) renderYAML(v *view) (shortform.Document, error) {
 	return shortform.Render(earlier, v.journey, s.types)
 }
 
-// loadYAMLSource loads the requested journey. For a draft it does not read the whole realm, because this page follows
-// each edit.
+// loadYAMLSource loads the requested journey. For a draft it does not read the whole realm, because the page is
+// loaded again after each edit.
 func (s screen) loadYAMLSource(r *ui.Request) (*view, error) {
 	if r.Query("draft") == "" {
 		return s.loadView(r, yamlPath)
@@ -104,7 +104,7 @@ func (s screen) showYAML(r *ui.Request) error {
 // applyYAML applies the submitted text to the draft, as one step.
 func (s screen) applyYAML(r *ui.Request) error {
 	if action := r.Field(actionField); action != "" {
-		return s.stepThroughHistory(r, action)
+		return s.undoOrRedoYAML(r, action)
 	}
 	v, err := s.loadEditor(r)
 	if err == nil {
@@ -116,8 +116,8 @@ func (s screen) applyYAML(r *ui.Request) error {
 	return r.Redirect(v.URL(yamlPath), ui.Notice{Text: "The YAML was applied to the draft."})
 }
 
-// stepThroughHistory runs the action "undo" or "redo", and returns to the YAML view.
-func (s screen) stepThroughHistory(r *ui.Request, action string) error {
+// undoOrRedoYAML runs the action "undo" or "redo", and returns to the YAML view.
+func (s screen) undoOrRedoYAML(r *ui.Request, action string) error {
 	v, err := s.loadEditor(r)
 	if err == nil {
 		err = s.newEdit(v).applyAndSave(action)

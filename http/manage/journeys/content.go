@@ -61,8 +61,8 @@ func decodeEach(items []json.RawMessage, listErr error, plural, singular string,
 		return fmt.Errorf("list %s: %w", plural, listErr)
 	}
 	for _, raw := range items {
-		if listErr := decode(raw); listErr != nil {
-			return fmt.Errorf("decode %s from the server: %w", singular, listErr)
+		if err := decode(raw); err != nil {
+			return fmt.Errorf("decode %s from the server: %w", singular, err)
 		}
 	}
 	return nil

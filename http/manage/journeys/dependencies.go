@@ -30,15 +30,15 @@ func FetchWithDependencies(ctx context.Context, c *client.Client, realmPath stri
 	dependencies, _ := content.Set.Dependencies(j.Tree.Name)
 	for _, name := range dependencies.Trees {
 		if name != j.Tree.Name && content.Set.Trees[name] != nil {
-			all = append(all, content.selfContained(name))
+			all = append(all, content.bundleJourney(name))
 		}
 	}
-	return append(all, content.selfContained(j.Tree.Name)), nil
+	return append(all, content.bundleJourney(j.Tree.Name)), nil
 }
 
-// selfContained returns an existing journey without secrets, and with the libraries and email
+// bundleJourney returns an existing journey without secrets, and with the libraries and email
 // templates that its scripts may use.
-func (c Content) selfContained(name string) tree.Journey {
+func (c Content) bundleJourney(name string) tree.Journey {
 	j, _ := c.Journey(name)
 	j = nodes.Builtin().OmitJourneySecrets(j)
 	for _, s := range j.AllScripts() {

@@ -1,4 +1,5 @@
-// Package journeys fetches and stores journeys through the REST API, for the command line and the console.
+// Package journeys fetches, reviews, stores and deletes journeys through the REST API, for the command line and
+// the console.
 package journeys
 
 import (
