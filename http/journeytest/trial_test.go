@@ -55,7 +55,9 @@ func signIn(name, password string) Action {
 
 func try(t *testing.T, subject Subject, attempt Attempt) *Trial {
 	t.Helper()
-	trial, err := NewRunner(machine.DefaultLimits().Run, time.Hour).Try(t.Context(), subject, attempt)
+	limits := machine.DefaultLimits()
+	limits.Time = time.Minute // the CPU time of the whole process counts, including that of parallel tests
+	trial, err := NewRunner(limits.Run, time.Hour).Try(t.Context(), subject, attempt)
 	if err != nil {
 		t.Fatal(err)
 	}

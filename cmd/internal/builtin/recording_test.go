@@ -64,7 +64,9 @@ func fillPage(trial *journeytest.Trial, user journeytest.User, random *rand.Rand
 // it adds logins by each test user, and some with random choices.
 func recordLogins(t *testing.T, subject journeytest.Subject, isThorough bool) (tests string, hasSucceeded bool) {
 	t.Helper()
-	runner := journeytest.NewRunner(machine.DefaultLimits().Run, time.Hour)
+	limits := machine.DefaultLimits()
+	limits.Time = time.Minute // the CPU time of the whole process counts, including that of parallel tests
+	runner := journeytest.NewRunner(limits.Run, time.Hour)
 	try := func(attempt journeytest.Attempt) *journeytest.Trial {
 		trial, err := runner.Try(t.Context(), subject, attempt)
 		if err != nil || trial.Stopped != "" {

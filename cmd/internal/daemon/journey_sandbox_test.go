@@ -75,7 +75,8 @@ func TestTryingAJourneyHasNoRealEffects(t *testing.T) {
 	values := t.TempDir()
 	must(os.WriteFile(filepath.Join(values, "esv.key"), []byte("real-value\n"), 0o600))
 	cfg := testConfig(t, func(c *config.Config) {
-		c.Scripts.Hosts, c.Scripts.Values, c.Limits.RequestTime = []string{address.String()}, values, time.Minute
+		c.Scripts.Hosts, c.Scripts.Values = []string{address.String()}, values
+		c.Limits.RequestTime = 50 * time.Second // the sandbox gets half, and so stops before member.ask gives up
 		c.Mail.Host, c.Mail.Port, c.Mail.From = "127.0.0.1", address.Port, "sojourn@example.com"
 	})
 	cfg.Hashing = password.Params{Memory: 64, Time: 1, Threads: 1}

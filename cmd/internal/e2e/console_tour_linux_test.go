@@ -66,7 +66,7 @@ func TestEditorTour(t *testing.T) {
 func startConsoleCluster(t *testing.T) (_ *testCluster, base string) {
 	t.Helper()
 	proxy := newFront(t)
-	cluster := startTestCluster(t, "", 3, "--set", "http.publicURL="+proxy.site)
+	cluster := startTestCluster(t, "", 3, "--set", "http.publicURL="+proxy.site, "--set", unhurried)
 	proxy.hosts = cluster.addresses
 	must(t, cluster.newOperatorClient(t).CreateUser(t.Context(), "/", wire.User{Name: "chief", Password: consolePassword, Admin: new(true)}))
 	return cluster, proxy.site + "/am"

@@ -140,7 +140,9 @@ func (h *History) countTraffic(_ context.Context, q logbook.TrafficQuery) (logbo
 
 // NewSandbox returns a runner for journey tests whose scripts run in this process.
 func NewSandbox() *journeytest.Runner {
-	return journeytest.NewRunner(machine.DefaultLimits().Run, time.Hour)
+	limits := machine.DefaultLimits()
+	limits.Time = time.Minute // the CPU time of the whole process counts, including that of parallel tests
+	return journeytest.NewRunner(limits.Run, time.Hour)
 }
 
 // NoJourneys implements journeys.LoadBuiltIn, and returns no journeys.
