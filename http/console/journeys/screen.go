@@ -9,7 +9,7 @@
 //	showEditor    draws the result after a redirect, with a side panel for the selected node
 //
 // The other tabs of a journey load it with loadView (view.go): yaml.go edits it as text, try*.go and
-// stored_tests.go run it in the sandbox, review.go and publish.go publish it, and traffic.go and history.go show
+// stored_tests.go run it in the sandbox, review.go and publish.go publish it, and traffic*.go and history.go show
 // its counts and versions.
 //
 // Every page works without a script. canvas.js and editor.js send the same requests without leaving the page.

@@ -2,47 +2,15 @@ package journeys
 
 import (
 	"cmp"
-	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"sojourn/actors/diagram"
 	"sojourn/actors/tree"
-	"sojourn/http/console/logins"
 	"sojourn/http/console/ui"
 	"sojourn/http/logbook"
 )
-
-// period is a value of the parameter "period". Its name is also a value of the flag --since.
-type period struct {
-	name, label string
-	length      time.Duration
-}
-
-const defaultPeriod = 2 // an index into periods()
-
-func periods() []period {
-	const day = 24 * time.Hour
-	return []period{{"1h", "1 hour", time.Hour}, {"1d", "24 hours", day}, {"7d", "7 days", 7 * day}, {"30d", "30 days", 30 * day}}
-}
-
-// selectedPeriod returns the requested period and its start, which is a full hour like those of the counts.
-func selectedPeriod(r *ui.Request) (period, time.Time) {
-	selected := periods()[defaultPeriod]
-	for _, p := range periods() {
-		if p.name == r.Query("period") {
-			selected = p
-		}
-	}
-	return selected, r.Now().Add(-selected.length).Truncate(time.Hour)
-}
-
-// selectedSegment returns the version and the application to which the request restricts the counts.
-func selectedSegment(r *ui.Request) logbook.Segment {
-	return logbook.Segment{Version: max(0, parseVersion(r, "version")), Application: r.Query("application")}
-}
 
 // traffic is the data of the bar that summarizes and filters the counts.
 type traffic struct {
@@ -61,57 +29,6 @@ type traffic struct {
 
 	// counts holds both Edges and Left.
 	counts map[logbook.Edge]int
-}
-
-// menu is a filter of the counts. Label describes its current choice.
-type menu struct {
-	ID, Label string
-	Links     []ui.Link
-}
-
-// maxMenuChoices limits the versions and the applications that the filters offer.
-const maxMenuChoices = 50
-
-// newMenu returns the menu that sets a query parameter to one of values, or removes it.
-func newMenu(r *ui.Request, parameter, selected, labelOfAll, labelPrefix string, values []string) menu {
-	m := menu{ID: parameter + "-filter", Label: labelOfAll, Links: []ui.Link{{Text: labelOfAll, URL: r.URLWith(parameter, ""), Current: selected == ""}}}
-	for _, value := range values[:min(len(values), maxMenuChoices)] {
-		m.Links = append(m.Links, ui.Link{Text: labelPrefix + value, URL: r.URLWith(parameter, value), Current: value == selected})
-	}
-	if selected != "" {
-		m.Label = labelPrefix + selected
-	}
-	return m
-}
-
-// addFilters sets the links that change the filters, and the command that applies the same ones. The menus
-// offer the versions that have logins, newest first, and the applications with the most logins.
-func (t *traffic) addFilters(r *ui.Request, selected period) {
-	for _, p := range periods() {
-		t.Periods = append(t.Periods, ui.Link{Text: p.label, URL: r.URLWith("period", p.name), Current: p == selected})
-	}
-	flags, version := []string{"--since", selected.name}, ""
-	if t.Filter.Version != 0 {
-		version = strconv.Itoa(t.Filter.Version)
-		flags = append(flags, "--version", version)
-	}
-	if t.Filter.Application != "" {
-		flags = append(flags, "--application", t.Filter.Application)
-	}
-	t.Command = r.CommandOn("journeys counts", []string{t.Journey}, flags...)
-
-	var versions []string
-	for _, number := range slices.Backward(slices.Sorted(maps.Keys(t.Versions))) {
-		if number != 0 {
-			versions = append(versions, strconv.Itoa(number))
-		}
-	}
-	applications := slices.SortedFunc(maps.Keys(t.Applications), func(a, b string) int {
-		return cmp.Or(cmp.Compare(t.Applications[b].Started, t.Applications[a].Started), cmp.Compare(a, b))
-	})
-	applications = slices.DeleteFunc(applications, func(name string) bool { return name == "" || name == logbook.OtherApplications })
-	t.VersionMenu = newMenu(r, "version", version, "All versions", "Version ", versions)
-	t.ApplicationMenu = newMenu(r, "application", t.Filter.Application, "All applications", "", applications)
 }
 
 // outermostJourney returns the first journey of the breadcrumb.
@@ -219,37 +136,4 @@ func recordedOutcome(n *diagram.Node, port *diagram.Port) string {
 		return string(port.Outcome)
 	}
 	return strings.TrimPrefix(string(port.Outcome), string(n.Children[len(n.Children)-1].ID)+"-")
-}
-
-// edgeLoginsView is the data of the page that lists the logins behind a count.
-type edgeLoginsView struct {
-	*view
-
-	Node, Outcome, Period string
-	Filter                logbook.Segment
-	Logins                logins.Table
-}
-
-// showEdgeLogins lists the latest logins that took the edge in the parameters "node" and "outcome".
-func (s screen) showEdgeLogins(r *ui.Request) error {
-	v, err := s.loadView(r, loginsPath)
-	if err != nil {
-		return err
-	}
-	n := v.Diagram.Node(tree.NodeID(r.Query("node")))
-	port := findPort(n, r.Query("outcome"))
-	if port == nil {
-		return ui.NotFound("The journey has no such outcome", "The journey may have changed. Open its diagram again.")
-	}
-	selected, since := selectedPeriod(r)
-	filter := selectedSegment(r)
-	found, err := r.Client.Logins(r.Context(), logbook.Query{
-		Within: r.RealmPath(), Realm: r.RealmPath(), Tree: v.outermostJourney(), Since: since, Node: string(n.ID), NodeOutcome: r.Query("outcome"),
-		Version: filter.Version, Application: filter.Application,
-	})
-	if err != nil {
-		return err
-	}
-	page := edgeLoginsView{view: v, Node: n.Name, Outcome: port.Name, Period: selected.label, Filter: filter, Logins: logins.NewTable(r, found, true)}
-	return r.Render(ui.Page{Title: v.Name + " – Journeys", Template: "journey-logins", Data: page, Width: ui.Full})
 }
