@@ -101,11 +101,8 @@ func (d *Draft) CommitYAML(label string, j tree.Journey, text string) error {
 	if len(j.Tree.Nodes) > tree.MaxNodes {
 		return fmt.Errorf("a journey can have at most %d nodes", tree.MaxNodes)
 	}
-	if old := d.Journey().Tree; old != nil && old.BuiltIn() && !j.Tree.BuiltIn() {
-		j = cloneJourney(j)
-		j.Tree.MarkBuiltIn()
-	}
 	next := splitJourney(j).withYAML(text)
+	next.retainBuiltIn(d.current)
 	reverse, err := next.patchTo(d.current)
 	if err != nil || len(reverse) == 0 {
 		return err
@@ -182,6 +179,7 @@ func (d *Draft) Rebase(published tree.Journey, revision string) (conflicts []str
 			merged.set(k, d.current[k])
 		}
 		merged = merged.withDependenciesFrom(d.current, theirs).withYAML(d.YAML())
+		merged.retainBuiltIn(theirs)
 	}
 	if merged[treeKey] == nil {
 		return nil, errors.New("the draft is empty")

@@ -214,6 +214,17 @@ func TestBuiltInJourneyStaysBuiltIn(t *testing.T) {
 	}
 }
 
+func TestRebaseRetainsBuiltIn(t *testing.T) {
+	mine, theirs := newLoginDraft(t), newLoginDraft(t)
+	commit(t, mine, func(e draft.Editor) error { e.Tree.MustRun = true; return nil })
+	commit(t, theirs, renameNode("Ask", "Welcome"))
+	_, err := mine.Rebase(theirs.Journey(), "2")
+	check(t, err)
+	if rebased := reload(t, mine).Journey().Tree; !rebased.BuiltIn() || !rebased.MustRun {
+		t.Errorf("built in: %t, always run: %t", rebased.BuiltIn(), rebased.MustRun)
+	}
+}
+
 func TestRebase(t *testing.T) {
 	removeRisk := func(e draft.Editor) error { return e.Remove(nodeID("Risk")) }
 	for name, c := range map[string]struct {

@@ -124,6 +124,21 @@ func (p parts) withYAML(text string) parts {
 	return p
 }
 
+// retainBuiltIn makes p a built-in journey if earlier is one, so that it still requires an enrolled second factor.
+func (p parts) retainBuiltIn(earlier parts) {
+	if t, exists := clonePart(p[treeKey]).(tree.Tree); exists && earlier.isBuiltIn() && !p.isBuiltIn() {
+		t.MarkBuiltIn()
+		p[treeKey] = t
+	}
+}
+
+func (p parts) isBuiltIn() bool {
+	t, _ := p[treeKey].(tree.Tree) // an empty draft has no tree, and a tree may lack its entry node
+	entry, _ := p[newKey(vertexKind, t.Entry)].(tree.Vertex)
+	t.Nodes = map[tree.NodeID]tree.Vertex{t.Entry: entry}
+	return t.BuiltIn()
+}
+
 // withDependenciesFrom returns the parts that p's tree uses. It takes those that p lacks from the first source
 // that has them, which is necessary if one side of a merge has removed a node that the other has changed.
 func (p parts) withDependenciesFrom(sources ...parts) parts {
