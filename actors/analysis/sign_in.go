@@ -21,3 +21,24 @@ func CanSignIn(set *tree.Set, name string, credentials int, types *node.Registry
 	}
 	return false
 }
+
+// CanSkipSecondFactor reports whether a user who has an authenticator and no session may complete the named
+// journey without using one. A path whose result is unknown counts.
+func CanSkipSecondFactor(set *tree.Set, name string, types *node.Registry) bool {
+	const (
+		secondFactors = totp | push | passkey | deviceKey | recoveryCode
+		countLimit    = 4 // a path that verifies this many credentials is not reported
+	)
+	g := buildGraph(set, name, types)
+	for _, s := range allSituations() {
+		if g == nil || s.signedIn || s.enrolled == 0 {
+			continue
+		}
+		for _, end := range findSuccesses(g, s, countLimit) {
+			if !end.state.created && end.state.verified&secondFactors == 0 {
+				return true
+			}
+		}
+	}
+	return false
+}

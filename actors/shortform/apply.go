@@ -223,14 +223,14 @@ func (a *applier) applyNode(id tree.NodeID, shown parsedNode, edited vertex, ver
 	c, isConfigured := a.journey.Nodes[id]
 	if !isConfigured {
 		c = tree.Config{ID: id, Type: edited.Type, Attributes: map[string]json.RawMessage{}}
-		maps.Copy(c.Attributes, frodoAttributes(c.Type))
+		maps.Copy(c.Attributes, FrodoAttributes(c.Type))
 	}
 	changes := map[string]json.RawMessage{} // nil removes an attribute
 	for _, p := range shown.attributes {
 		property, _ := shown.findProperty(p.Name())
 		// As in an import, omitting a secret retains it.
 		if isSecret := property.Secret && toValue(p.Value) == nil; !isSecret && edited.findAttribute(p.Name()).Key == nil {
-			changes[p.Name()] = frodoAttributes(edited.Type)[p.Name()]
+			changes[p.Name()] = FrodoAttributes(edited.Type)[p.Name()]
 		}
 	}
 	for _, p := range edited.attributes {

@@ -108,7 +108,7 @@ func (e journeyEncoder) encodePageChildren(page tree.Config) (*yaml.Node, error)
 		if err != nil {
 			return nil, fmt.Errorf("node %d of the page: %w", i+1, err)
 		}
-		if len(n.Content) == 2 && len(frodoAttributes(tree.BaseType(child.Type))) == 0 { // only a mapping gets the attributes that frodo needs
+		if len(n.Content) == 2 && len(FrodoAttributes(tree.BaseType(child.Type))) == 0 { // only a mapping gets the attributes that frodo needs
 			n = n.Content[1]
 		}
 		list.Content = append(list.Content, inlineIfShort(n))

@@ -131,7 +131,7 @@ func (b *journeyBuilder) parseNode(n *yaml.Node, namePath ...string) parsedNode 
 		}
 		return c
 	}
-	maps.Copy(c.Attributes, frodoAttributes(c.Type))
+	maps.Copy(c.Attributes, FrodoAttributes(c.Type))
 	for _, p := range c.attributes {
 		switch {
 		case p.Name() == "nodes" && c.Type == tree.PageType:
@@ -154,10 +154,10 @@ func (b *journeyBuilder) readType(n *yaml.Node) string {
 	return n.Value
 }
 
-// frodoAttributes returns the attributes without which frodo cannot export a node of the named type.
-func frodoAttributes(typeName string) map[string]json.RawMessage {
+// FrodoAttributes returns the attributes without which frodo cannot export a node of the named type.
+func FrodoAttributes(typeName string) map[string]json.RawMessage {
 	switch {
-	case strings.HasPrefix(typeName, providerHandlerPrefix):
+	case strings.HasPrefix(typeName, providerHandlerPrefix), typeName == "ConfigProviderNode":
 		return map[string]json.RawMessage{"script": json.RawMessage(strconv.Quote(realm.Unset))}
 	case typeName == "SelectIdPNode":
 		return map[string]json.RawMessage{"filteredProviders": json.RawMessage("[]")}

@@ -66,6 +66,9 @@ func (h *History) compareJourneys(before, after tree.Journey) []changelog.Object
 // listParts returns the parts of j, which may be zero.
 func (h *History) listParts(j tree.Journey, labels nodeLabels) map[partKey]part {
 	parts := map[partKey]part{}
+	for id, s := range j.Scripts {
+		parts[partKey{realm.KindScript, id}] = part{name: s.Name, body: encodeScript(s)}
+	}
 	if j.Tree == nil {
 		return parts
 	}
@@ -80,9 +83,6 @@ func (h *History) listParts(j tree.Journey, labels nodeLabels) map[partKey]part 
 		body, _ := amjson.Marshal(listNodeFields(j, id, name, labels))
 		_, secrets := h.types.OmitSecrets(j.Nodes[id])
 		parts[partKey{realm.KindNode, string(id)}] = part{labels.of(id), body, secrets}
-	}
-	for id, s := range j.Scripts {
-		parts[partKey{realm.KindScript, id}] = part{name: s.Name, body: encodeScript(s)}
 	}
 	return parts
 }

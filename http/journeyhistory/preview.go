@@ -15,6 +15,15 @@ func (h *History) ListChangedObjects(name string, writes []realm.DocumentWrite) 
 	after, _ := h.current.with(h.realm, writes)
 	oldJourney, _ := h.Journey(name)
 	newJourney, _ := after.readJourney(name)
+	if oldJourney.Scripts == nil {
+		oldJourney.Scripts = map[string]tree.Script{}
+	}
+	for id := range newJourney.Scripts { // a stored script that the journey starts to use is not a new script
+		if s, err := tree.DecodeScript(h.current[partKey{realm.KindScript, id}]); err == nil {
+			s.ID = id
+			oldJourney.Scripts[id] = s
+		}
+	}
 	return h.compareJourneys(oldJourney, newJourney)
 }
 

@@ -10,7 +10,7 @@ func httpRules() importRules {
 			"http/api/apitest":      append(pureCore(), "internal/amjson", "internal/filter", "internal/users/factor", "actors/groups", "actors/nodes", "actors/script", "http/api", "http/api/*", "http/client", "http/clientstatus", "http/server", "http/wire", "http/changelog", "http/journeyhistory", "http/logbook", "cts/grant", "cts/session", "cts/sessions"),
 			"http/client":           {"internal/amjson", "http/wire", "http/clientstatus", "http/changelog", "http/logbook"},
 			"http/manage/clients":   {"http/client", "http/clientstatus", "http/wire", "internal/realm", "internal/realm/settings"},
-			"http/manage/journeys":  {"http/changelog", "http/client", "http/journeyhistory", "actors/analysis", "actors/catalog", "actors/nodes", "actors/script", "actors/tree", "internal/realm"},
+			"http/manage/journeys":  {"http/changelog", "http/client", "http/journeyhistory", "http/wire", "actors/analysis", "actors/catalog", "actors/nodes", "actors/script", "actors/tree", "internal/realm"},
 			"http/manage/realms":    {"http/client", "http/manage/journeys", "actors/tree", "internal/realm/settings"},
 			"http/manage/logo":      {},
 			"http/manage/members":   {"cluster/quorum", "http/wire"},

@@ -147,6 +147,9 @@ func (c Config) preparePublication(r *api.Request, h *journeyhistory.History, j 
 	if err := c.addWrites(r, p, j); err != nil {
 		return nil, err
 	}
+	if stored, _ := h.Journey(p.Journey); r.Settings.MFA.Mode == realm.MFABuiltIn && stored.Tree != nil && stored.Tree.BuiltIn() && !j.Tree.BuiltIn() {
+		p.warnings = append(p.warnings, "the journey stops being a built-in journey, so it asks users for their second factor only if it has a node for that")
+	}
 	if o.prune {
 		c.deleteUnusedNodes(r, h, p)
 	}

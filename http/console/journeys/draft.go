@@ -22,7 +22,14 @@ type openDraft struct {
 	// Author and Time describe the latest edit.
 	Author string
 	Time   time.Time
+
+	// decodeErr is the reason why the stored draft cannot be read. Draft is then empty.
+	decodeErr error
 }
+
+// HasChanges reports whether the draft differs from its published version. It assumes so for an unreadable draft,
+// which a later release may have written, so that nothing replaces it.
+func (d *openDraft) HasChanges() bool { return d.decodeErr != nil || d.Draft.HasChanges() }
 
 // Token identifies the content of the draft, even if it is not stored. Forms carry it in the field "rev".
 func (d *openDraft) Token() string { return d.Rev + "/" + d.Base }
@@ -70,8 +77,8 @@ func (s screen) loadStoredDraft(r *ui.Request, name string) (*openDraft, error) 
 		return nil, err
 	}
 	d := &openDraft{Rev: stored.Rev, Author: stored.Author, Time: stored.Time}
-	if d.Draft, err = s.drafts.decode(name, stored.Content); err != nil {
-		d.Draft = draft.New(name, tree.Journey{}, "") // so that it can be replaced or discarded
+	if d.Draft, d.decodeErr = s.drafts.decode(name, stored.Content); d.decodeErr != nil {
+		d.Draft = draft.New(name, tree.Journey{}, "")
 	}
 	return d, nil
 }
@@ -82,6 +89,11 @@ func (s screen) loadDraft(r *ui.Request, name string) (*openDraft, error) {
 		return nil, errNoJourney()
 	}
 	d, err := s.loadStoredDraft(r, name)
+	if d != nil && d.decodeErr != nil {
+		return nil, &ui.Error{Status: http.StatusConflict, Title: "The draft cannot be opened", Message: fmt.Sprintf(
+			"This release cannot read the draft: %v. Open it with the release that stored it, or discard it: %s",
+			d.decodeErr, r.CommandOn("journeys drafts discard", []string{name}))}
+	}
 	if err != nil || d != nil && d.HasChanges() {
 		return d, err
 	}

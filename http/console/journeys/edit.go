@@ -7,6 +7,7 @@ import (
 	"net/url"
 
 	"sojourn/actors/draft"
+	"sojourn/actors/shortform"
 	"sojourn/actors/tree"
 	"sojourn/http/console/ui"
 )
@@ -123,6 +124,9 @@ func (e *edit) addNode() (label string, err error) {
 		err = e.Insert(e.selected, draft.Outlet{})
 	case place == afterOutcome:
 		err = e.Insert(e.selected, draft.Outlet{Node: anchor, Outcome: tree.Outcome(e.request.Query("outcome"))})
+	}
+	if err == nil {
+		err = e.Configure(e.selected, shortform.FrodoAttributes(typeName))
 	}
 	if err == nil && e.Nodes[e.selected].Type == scriptedDecisionType {
 		err = e.initializeScriptedDecision()

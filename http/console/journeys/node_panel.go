@@ -51,19 +51,19 @@ type nodePanel struct {
 	Box              *diagram.Node
 	IsOnPage, IsPage bool
 	Form             panelForm
-	// Script is the node's script if the draft contains it.
+	// Script is the node's script, unless that is built in or missing.
 	Script *tree.Script
 	// Undeclared names the attributes that the node's type does not declare, which the form leaves as they are.
 	Undeclared []string
 }
 
 // newNodePanel returns the panel for a node, which is box or a node on its page.
-func (s screen) newNodePanel(v *view, box *diagram.Node, label diagram.Label) (*nodePanel, error) {
+func (s screen) newNodePanel(v *view, box *diagram.Node, label diagram.Label) (_ *nodePanel, err error) {
 	config := v.journey.Nodes[label.ID]
 	p := &nodePanel{Label: label, Box: box, IsOnPage: box.ID != label.ID, IsPage: label.Type != nil && label.Type.Name == tree.PageType}
 	p.Form = panelForm{action: configureNodeAction, General: []ui.Field{{Name: "title", Label: "Name", Value: label.Name, Required: true}}}
-	if script, exists := v.journey.Scripts[config.ScriptID()]; exists {
-		p.Script = &script
+	if p.Script, err = v.findScript(config); err != nil {
+		return nil, err
 	}
 	if !p.IsOnPage {
 		targets := listTargets(v.Diagram)

@@ -1,13 +1,16 @@
 package journeys
 
 import (
+	"bytes"
 	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"slices"
 
+	"sojourn/actors/shortform"
 	"sojourn/actors/tree"
 	"sojourn/http/changelog"
 	"sojourn/http/client"
@@ -44,14 +47,21 @@ func (s screen) loadReview(r *ui.Request) (*reviewPage, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &reviewPage{view: v}
-	if p.Review, err = journeys.ReviewJourney(r.Context(), r.Client, r.RealmPath(), v.journey); err != nil {
+	published, revision, err := fetchPublished(r, v.Name)
+	if err != nil {
 		return nil, err
 	}
-	if p.IsRedundant = p.Review.Unchanged || !v.Draft.HasChanges(); !p.IsRedundant {
-		if p.Outdated, err = v.findNewerVersion(); err != nil || p.Outdated != nil {
-			return p, err
-		}
+	p, reviewed := &reviewPage{view: v}, v.journey
+	isImported := revision != v.Draft.Base && s.isImportOfDraft(published, v)
+	if isImported {
+		reviewed = published
+	}
+	if p.Review, err = journeys.ReviewJourney(r.Context(), r.Client, r.RealmPath(), reviewed); err != nil {
+		return nil, err
+	}
+	if p.IsRedundant = isImported || p.Review.Unchanged || !v.Draft.HasChanges(); !p.IsRedundant && revision != v.Draft.Base {
+		p.Outdated, err = v.describeNewerVersion(revision)
+		return p, err
 	}
 	for _, f := range p.Review.Findings {
 		if f.Existed {
@@ -70,13 +80,24 @@ func (s screen) loadReview(r *ui.Request) (*reviewPage, error) {
 	return p, nil
 }
 
-// findNewerVersion returns the published version if it is not the one that the draft began with, or else nil.
-func (v *view) findNewerVersion() (*newerVersion, error) {
-	r := v.request
-	_, revision, err := fetchPublished(r, v.Name)
-	if err != nil || revision == v.Draft.Base {
-		return nil, err
+// isImportOfDraft reports whether the published journey has the same YAML as the draft. After the draft's download
+// has been imported, only the IDs of their nodes differ, so updating the draft would duplicate its new nodes.
+func (s screen) isImportOfDraft(published tree.Journey, v *view) bool {
+	if published.Tree == nil {
+		return false
 	}
+	edited := v.journey
+	if v.request.FromFiles() { // a secret that was typed in the draft can never be published
+		edited = s.types.OmitJourneySecrets(edited)
+	}
+	publishedYAML, publishedErr := shortform.Encode([]tree.Journey{published})
+	editedYAML, editedErr := shortform.Encode([]tree.Journey{edited})
+	return publishedErr == nil && editedErr == nil && bytes.Equal(publishedYAML, editedYAML)
+}
+
+// describeNewerVersion describes the published version, whose revision is not the one that the draft began with.
+func (v *view) describeNewerVersion(revision string) (*newerVersion, error) {
+	r := v.request
 	newer := &newerVersion{IsDeleted: revision == ""}
 	versions, err := r.Client.JourneyVersions(r.Context(), r.RealmPath(), v.Name)
 	if err != nil && !client.IsStatus(err, http.StatusNotFound) {
@@ -132,6 +153,7 @@ func (p *reviewPage) newForm() ui.Form {
 func (p *reviewPage) listBindings() []ui.Field {
 	hash := sha256.New()
 	fmt.Fprintf(hash, "%q %q %#v %t", p.Review.AffectedJourneys, p.Review.Warnings, p.Review.Lockout, p.HasFailingTests())
+	_ = json.NewEncoder(hash).Encode(p.Review.Objects) //nolint:errchkjson // they were decoded from JSON
 	for _, result := range p.Tests.Results {
 		if len(result.Failures) > 0 {
 			fmt.Fprintf(hash, " %q", result.Name)

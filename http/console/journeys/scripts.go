@@ -59,8 +59,20 @@ func (v *view) offerScripts(c *attributeControl) error {
 	return nil
 }
 
-// selectScript adds the chosen script to the journey, for the selected node of the given type. It returns the value
-// of the node's script attribute.
+// findScript returns the script of a node from the draft or else from the realm, or nil if neither has it.
+func (v *view) findScript(config tree.Config) (_ *tree.Script, err error) {
+	id, scripts := config.ScriptID(), v.journey.Scripts
+	if _, isInDraft := scripts[id]; !isInDraft && tree.IsScriptID(id) {
+		scripts, err = v.listScripts()
+	}
+	if s, exists := scripts[id]; exists {
+		return &s, nil
+	}
+	return nil, err
+}
+
+// selectScript returns the value of the script attribute for a choice, for the selected node of the given type. It
+// does not copy a script of the realm into the draft, because publishing would then overwrite a newer version.
 func (e *edit) selectScript(typeName, choice string) (json.RawMessage, error) {
 	if choice == "" {
 		return amjson.Marshal(realm.Unset)
@@ -68,12 +80,9 @@ func (e *edit) selectScript(typeName, choice string) (json.RawMessage, error) {
 	if choice == newScriptOption {
 		return e.addScript(typeName, "// The node runs this script.\n")
 	}
-	scripts, err := e.view.listScripts()
-	if s, exists := scripts[choice]; exists {
-		e.Scripts[choice] = s
-	}
-	if err != nil {
-		return nil, err
+	published := e.view.Draft.Published().Scripts
+	if _, isInDraft := e.Scripts[choice]; !isInDraft && published[choice].ID != "" {
+		e.Scripts[choice] = published[choice]
 	}
 	return amjson.Marshal(choice)
 }
@@ -104,8 +113,11 @@ func (s screen) editScript(r *ui.Request) error {
 		return err
 	}
 	e := s.newEdit(v)
-	script, exists := e.Scripts[e.Nodes[e.selected].ScriptID()]
-	if !exists {
+	script, err := v.findScript(e.Nodes[e.selected])
+	if err != nil {
+		return err
+	}
+	if script == nil {
 		return ui.NotFound("The node has no script", "The draft may have changed. Open its diagram again.")
 	}
 	page := ui.Page{Title: script.Name + " – Journeys", Template: "journey-script"}
@@ -115,7 +127,7 @@ func (s screen) editScript(r *ui.Request) error {
 	}}
 	token := v.Draft.Token()
 	if r.IsPost() {
-		if err = e.changeScript(script); err == nil {
+		if err = e.changeScript(*script); err == nil {
 			return r.Redirect(form.Cancel, ui.Notice{})
 		}
 		page.Status = form.Reject(r, err)

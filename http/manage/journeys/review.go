@@ -2,6 +2,7 @@ package journeys
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"net/http"
 	"slices"
@@ -11,6 +12,9 @@ import (
 	"sojourn/http/changelog"
 	"sojourn/http/client"
 )
+
+// kindReplacedScript is the kind of the warning that a draft may overwrite a newer version of a script.
+const kindReplacedScript tree.Kind = "replaced-script"
 
 // Review holds what an administrator must know before an edited journey is published.
 type Review struct {
@@ -41,6 +45,11 @@ func ReviewJourney(ctx context.Context, c *client.Client, realmPath string, j tr
 	}
 	r.journey.Scripts = maps.Clone(j.Scripts)
 	maps.DeleteFunc(r.journey.Scripts, stored.hasScript)
+	skippedFactor, err := validateSecondFactor(ctx, c, realmPath, stored.Set.WithExport(export), j.Tree.Name)
+	if err != nil {
+		return nil, err
+	}
+	r.Problems = slices.Concat(r.Problems, skippedFactor, validateReplacedScripts(stored, r.journey))
 	body, err := encodeJourney(r.journey)
 	if err == nil {
 		r.Preview, err = c.PreviewJourney(ctx, realmPath, j.Tree.Name, body, client.JourneyOptions{Force: true, Prune: true})
@@ -66,6 +75,22 @@ func withStoredSecrets(j tree.Journey, stored *tree.Set) tree.Journey {
 		j.Nodes[id], _ = types.KeepSecrets(config, stored.Nodes[id])
 	}
 	return j
+}
+
+// validateReplacedScripts warns about each script of j that replaces a stored script which the published journey
+// does not use. The journey's revision does not cover such a script, so a newer version of it causes no conflict.
+func validateReplacedScripts(stored Content, j tree.Journey) (report tree.Report) {
+	published, _ := stored.Journey(j.Tree.Name) // a new journey has no scripts
+	for _, id := range slices.Sorted(maps.Keys(j.Scripts)) {
+		_, isUsed := published.Scripts[id]
+		if s, exists := stored.Scripts[id]; exists && !isUsed {
+			report = append(report, tree.Problem{
+				Severity: tree.Warning, Kind: kindReplacedScript, Tree: j.Tree.Name,
+				Text: fmt.Sprintf("the draft replaces the realm's script %q, which may have changed since it was copied into the draft: check the changed lines", s.Name),
+			})
+		}
+	}
+	return report
 }
 
 // validateCallers warns about the journeys that call the one journey of export, if that is disabled.

@@ -1,0 +1,39 @@
+package journeys
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"sojourn/actors/analysis"
+	"sojourn/actors/nodes"
+	"sojourn/actors/tree"
+	"sojourn/http/client"
+	"sojourn/http/wire"
+	"sojourn/internal/realm"
+)
+
+// kindSkippedFactor is the kind of the warning that a journey ignores a second factor that users have enrolled.
+const kindSkippedFactor tree.Kind = "skipped-factor"
+
+// validateSecondFactor warns if the named journey in set signs users in without their second factor, which the
+// server would ask for in a built-in journey.
+func validateSecondFactor(ctx context.Context, c *client.Client, realmPath string, set *tree.Set, name string) (tree.Report, error) {
+	if t := set.Trees[name]; t.BuiltIn() || t.NoSession || !analysis.CanSkipSecondFactor(set, name, nodes.Builtin()) {
+		return nil, nil
+	}
+	settings, err := c.SettingsInForce(ctx, realmPath)
+	if err != nil {
+		return nil, fmt.Errorf("read the setting mfa.mode: %w", err)
+	}
+	if !slices.ContainsFunc(settings, func(s wire.SettingInForce) bool {
+		return s.Document == realm.DocumentSojourn && s.Setting == "mfa.mode" && string(s.Value) == `"builtIn"`
+	}) {
+		return nil, nil
+	}
+	return tree.Report{{
+		Severity: tree.Warning, Kind: kindSkippedFactor, Tree: name,
+		Text: "users who have a second factor can sign in without it, because this is not a built-in journey: " +
+			"add a node for each kind of second factor, or set the realm's mfa.mode to enrolled",
+	}}, nil
+}
