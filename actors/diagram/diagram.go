@@ -70,6 +70,8 @@ type Port struct {
 
 	// Count, if set, is shown on the edge or in the tag. CountURL makes it a link.
 	Count, CountURL string
+	// Weight, if set, becomes the edge's attribute data-weight, by which a stylesheet can set its width.
+	Weight int
 
 	Marks []Mark
 }

@@ -139,7 +139,11 @@ func (c *canvas) drawEdge(e edge, route layout.Route) {
 	if e.from != nil {
 		title = e.from.Name + ": " + title
 	}
-	c.printf(`<g class="%s"><title>%s → %s</title>`, joinClasses("edge", e.port.Marks), escape(title), escape(c.diagram.TargetName(e.port)))
+	c.printf(`<g class="%s"`, joinClasses("edge", e.port.Marks))
+	if e.port.Weight != 0 {
+		c.printf(` data-weight="%d"`, e.port.Weight)
+	}
+	c.printf(`><title>%s → %s</title>`, escape(title), escape(c.diagram.TargetName(e.port)))
 	c.printf(`<path class="line" d="M%d %d`, route[0].X, route[0].Y)
 	for i := 1; i+2 < len(route); i += 2 {
 		c.drawBend(route[i-1], route[i], route[i+1])

@@ -30,6 +30,9 @@ export default async ({ base, page, open, press, check, expect }) => {
   await node('Sign in (Page)').click();
   await panel.locator('[aria-invalid]:focus').waitFor();
   await check('rejected attribute');
+  await Promise.all([page.waitForEvent('dialog').then((dialog) => dialog.dismiss()), node('Sign in (Page)').click()]);
+  await settled();
+  expect('rejected input stays until it is discarded', await panel.getByLabel('Retry Limit', { exact: true }).inputValue() === 'many');
   await panel.getByLabel('Retry Limit', { exact: true }).fill('7');
 
   await drag('Reject', page.locator('.ends .chip', { hasText: 'Failure' }));
@@ -49,6 +52,28 @@ export default async ({ base, page, open, press, check, expect }) => {
   await panel.getByRole('button', { name: 'Apply' }).click();
   expect('input survives a failed request', await hasEdge('Start → Limit'));
 
+  let release;
+  const released = new Promise((resolve) => { release = resolve; });
+  await page.route('**/operate/journeys/view*', (route) => released.then(() => route.continue()), { times: 1 });
+  await panel.getByLabel('Name', { exact: true }).fill('Limit of');
+  await page.keyboard.press('Enter');
+  await page.keyboard.type(' se');
+  release();
+  await settled();
+  await page.keyboard.type('ven');
+  await page.keyboard.press('Enter');
+  expect('typing continues during a request', await hasEdge('Start → Limit of seven'));
+
+  await page.locator('.canvas').press('1');
+  await page.locator('.canvas').evaluate((canvas) => canvas.scrollTo(canvas.scrollWidth, 0));
+  await page.keyboard.press('Control+z');
+  await settled();
+  expect('an edit does not scroll back to the selected node', await page.locator('.node.selected').boundingBox().then(({ x }) => x < 0));
+  await panel.getByRole('link', { name: 'Close' }).click();
+  await settled();
+  await panel.getByRole('link', { name: 'Discard draft' }).dispatchEvent('click', { detail: 2 });
+  await page.getByRole('button', { name: 'Fit' }).click(); // fails if the second click of the double click has left the page
+
   await page.locator('#node-search').fill('code (oath');
   await page.keyboard.press('Enter');
   await panel.getByRole('heading', { name: 'Code', exact: true }).waitFor();
@@ -57,6 +82,12 @@ export default async ({ base, page, open, press, check, expect }) => {
   await panel.getByText('On this page').waitFor();
   await page.locator('.panel:focus').waitFor();
   await check('page');
+  await panel.getByRole('link', { name: 'Add to the page' }).click();
+  await page.locator('#type-search:focus').fill('attribute collector');
+  await page.keyboard.press('Enter');
+  await panel.getByRole('link', { name: 'Sign in' }).click();
+  await panel.locator('.problems').getByRole('link', { name: 'Attribute Collector' }).waitFor();
+  await settled();
   await page.keyboard.press('a');
   await page.locator('#type-search:focus').fill('scripted');
   await page.keyboard.press('Enter');

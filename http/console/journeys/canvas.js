@@ -2,12 +2,15 @@
 // The diagram is an ordinary scrolling element with links. This script adds zooming, dragging and a search for nodes.
 const canvas = $('.canvas')
 const zoomStep = 1.25, minZoom = 0.05, maxZoom = 2
-const minReadableZoom = 0.7
+const minReadableZoom = 0.6
 const dragThreshold = 4 // in pixels; a shorter movement is a click
 
 // The zoom factor is the ratio of the SVG's size to that of its viewBox.
 const currentZoom = (svg) => svg.width.baseVal.value / svg.viewBox.baseVal.width
-const fittingZoom = ({ viewBox: { baseVal: whole } }) => Math.min(1, (canvas.offsetWidth - 2) / whole.width, (canvas.offsetHeight - 2) / whole.height)
+const fittingZoom = ({ viewBox: { baseVal: whole } }) => {
+  const { paddingTop, paddingBottom } = getComputedStyle(canvas) // the space for the buttons that float over the diagram
+  return Math.min(1, (canvas.offsetWidth - 2) / whole.width, (canvas.offsetHeight - parseFloat(paddingTop) - parseFloat(paddingBottom) - 2) / whole.height)
+}
 const centerOf = (element) => {
   const { x, y, width, height } = element.getBoundingClientRect()
   return { clientX: x + width / 2, clientY: y + height / 2 }

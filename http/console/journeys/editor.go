@@ -121,7 +121,7 @@ func (v *view) markChanges() {
 	}
 	markPort := func(p *diagram.Port, publishedTarget tree.NodeID) {
 		if p.Target != publishedTarget || p.Target == "" {
-			p.Count, p.CountURL = "", ""
+			p.Count, p.CountURL, p.Weight = "", "", 0
 		}
 		if p.Target != publishedTarget {
 			p.Marks = append(p.Marks, diagram.Changed)

@@ -80,11 +80,13 @@ func (v *view) countEntries() (entered int) {
 // took none of its outcomes.
 func (v *view) addCounts() {
 	d := v.Diagram
-	d.Start.Count = ui.Number(v.countEntries())
+	entries := v.countEntries()
+	d.Start.Count, d.Start.Weight = ui.Number(entries), weighEdge(entries, entries)
 	for _, n := range d.Nodes {
 		for _, port := range n.Ports {
 			edge := edgeOf(d, n, port)
 			count := v.Traffic.counts[edge]
+			port.Weight = weighEdge(count, entries)
 			if port.Count = ui.Number(count); count > 0 {
 				port.CountURL = v.journeyURL(loginsPath, v.Name, v.via, "node", edge.Node, "outcome", edge.Outcome)
 			}
@@ -93,6 +95,18 @@ func (v *view) addCounts() {
 			n.Caption = ui.Number(left) + " left here"
 		}
 	}
+}
+
+// maxEdgeWeight is the highest weight that traffic.css has a line width for.
+const maxEdgeWeight = 3
+
+// weighEdge returns the weight of an edge that was taken count times in a journey that logins entered entries times.
+// Only an edge that no login took has the weight zero.
+func weighEdge(count, entries int) int {
+	if count == 0 || entries == 0 {
+		return 0
+	}
+	return min(1+maxEdgeWeight*count/entries, maxEdgeWeight)
 }
 
 func (v *view) countLeft(n *diagram.Node) int {

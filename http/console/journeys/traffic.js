@@ -9,20 +9,6 @@ for (const kind of ['pointerup', 'pointercancel', 'blur']) addEventListener(kind
 const identifyPage = (page) => `${location.href} ${page.querySelector('input[name=rev]')?.value}`
 const mayPatchCounts = () => !document.hidden && !isPointerDown && !$('.workspace')?.ariaBusy && !document.activeElement?.matches('input, textarea, select')
 
-// patchDiagramCounts patches the diagram at its current zoom. Longer counts can move the nodes, so it scrolls to keep
-// the node in the middle of the view in place.
-function patchDiagramCounts (svg, next) {
-  const zoom = currentZoom(svg), middle = centerOf(canvas)
-  next.setAttribute('width', next.viewBox.baseVal.width * zoom)
-  next.setAttribute('height', next.viewBox.baseVal.height * zoom)
-  const distance = ({ clientX, clientY }) => Math.hypot(clientX - middle.clientX, clientY - middle.clientY)
-  const [anchor] = [...svg.querySelectorAll('.node .box')].map((box) => ({ box, at: centerOf(box) })).sort((a, b) => distance(a.at) - distance(b.at))
-  patchDOM(svg, next)
-  if (!anchor?.box.isConnected) return
-  const { clientX, clientY } = centerOf(anchor.box)
-  canvas.scrollBy(clientX - anchor.at.clientX, clientY - anchor.at.clientY)
-}
-
 // refreshCounts fetches the page again. It discards the response if the viewer has moved on in the meantime.
 async function refreshCounts () {
   const requested = identifyPage(document), headers = { 'X-Refresh': userActive ? 'used' : 'idle' }
@@ -34,7 +20,7 @@ async function refreshCounts () {
     return
   }
   localizeTimes(page)
-  for (const [selector, patch] of [['.canvas > svg', patchDiagramCounts], ['.traffic', patchDOM], ['#losses', patchDOM], ['.outline table', patchDOM]]) {
+  for (const [selector, patch] of [['.canvas > svg', (_, next) => updateDiagram(next, patchDOM)], ['.traffic', patchDOM], ['#losses', patchDOM], ['.outline table', patchDOM]]) {
     if ($(selector) && page.querySelector(selector)) patch($(selector), page.querySelector(selector))
   }
 }

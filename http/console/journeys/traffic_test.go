@@ -39,6 +39,12 @@ func TestCounts(t *testing.T) {
 	if n := strings.Count(page.HTML, " left "); n != 2 {
 		t.Errorf("%d nodes have lost logins, want 2", n)
 	}
+	page.Expect(http.StatusOK, "Enabled Version 1", "Thicker line: more logins")
+	for edge, weight := range map[string]string{"Start": "3", "Ask: Next": "2", "Check: False": "1"} {
+		if !strings.Contains(page.HTML, `data-weight="`+weight+`"><title>`+edge) {
+			t.Errorf("the edge %s does not have the weight %s", edge, weight)
+		}
+	}
 	listed := chief.Get(findLink(t, page, "False: 300")).Expect(http.StatusOK, "Check had the outcome False", "last 24 hours", "anna")
 	if strings.Contains(listed.HTML, "bruno") {
 		t.Error("the list has a login that took another outcome")

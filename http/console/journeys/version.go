@@ -28,6 +28,7 @@ func (v *view) selectVersion() error {
 		number = selectedSegment(r).Version
 	}
 	if number == 0 && v.Login == nil {
+		v.loadCurrentVersion()
 		return nil
 	}
 	versions, err := r.Client.JourneyVersions(r.Context(), r.RealmPath(), v.Name)
@@ -53,6 +54,14 @@ func (v *view) selectVersion() error {
 	}
 	v.Tree, v.set = v.journey.Tree, v.set.WithExport(tree.Export{Journeys: []tree.Journey{v.journey}})
 	return nil
+}
+
+// loadCurrentVersion sets v.CurrentVersion. A journey is still shown if its history is unavailable.
+func (v *view) loadCurrentVersion() {
+	r := v.request
+	if versions, err := r.Client.JourneyVersions(r.Context(), r.RealmPath(), v.Name); err == nil && len(versions) > 0 {
+		v.CurrentVersion = versions[0].Number
+	}
 }
 
 // findVersion returns the version of the named journey that the login ran, or zero if versions, which is sorted

@@ -35,6 +35,8 @@ type view struct {
 	Login *loginPath
 	// Version is nil unless the request selects a version, or a login that ran one.
 	Version *shownVersion
+	// CurrentVersion is the number of the published version. It is zero if it was not loaded.
+	CurrentVersion int
 	// Traffic is nil unless counts are shown.
 	Traffic *traffic
 
