@@ -22,6 +22,12 @@ export default async ({ page, open, press, check, expect }) => {
   await check('code');
   await press('Enter the current TOTP code');
   await page.locator('#try-result.good:focus').waitFor();
+  await page.goBack({ waitUntil: 'commit' });
+  await page.getByRole('button', { name: 'Enter the current TOTP code' }).waitFor();
+  await page.waitForLoadState();
+  await page.goForward({ waitUntil: 'commit' });
+  await page.locator('#try-result.good:focus').waitFor();
+  await page.waitForLoadState();
   await page.getByLabel('Name of the test').fill('accepts a code at the second attempt');
   await pressEnter();
 
