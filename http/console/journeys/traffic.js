@@ -20,8 +20,9 @@ async function refreshCounts () {
     return
   }
   localizeTimes(page)
-  for (const [selector, patch] of [['.canvas > svg', (_, next) => updateDiagram(next, patchDOM)], ['.traffic', patchDOM], ['#losses', patchDOM], ['.outline table', patchDOM]]) {
-    if ($(selector) && page.querySelector(selector)) patch($(selector), page.querySelector(selector))
+  if (canvas) updateDiagram(page.querySelector('.canvas > svg'), patchDOM)
+  for (const selector of ['.traffic', '.legend', '#losses', '.outline table']) {
+    if ($(selector) && page.querySelector(selector)) patchDOM($(selector), page.querySelector(selector))
   }
 }
 
