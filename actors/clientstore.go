@@ -12,10 +12,10 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// In the JWT store, the client holds a login's whole state, which the HTTP layer encrypts into the
-// authId. The members replicate only a guard record: the current step, the digest of the answers
-// that led to it, and a digest of the state. The guard prevents replay of any other state. For
-// replica.ReplyRetention, the guard also holds the state itself, to serve retries.
+// In a client-side login (the login store "JWT"), the client holds the whole state, which the HTTP
+// layer encrypts into the authId. The members replicate only a guard record: the current step, the
+// digest of the answers that led to it, and a digest of the state. The guard prevents replay of any
+// other state. For replica.ReplyRetention, the guard also holds the state itself, to serve retries.
 
 // hasClientState reports whether the request's authId contains the login's state.
 func (j *Journey) hasClientState() bool { return j.clientPayload != nil }

@@ -54,9 +54,10 @@ type revocationReader interface {
 	Revocation(ctx context.Context, r realm.Name, name string) (id string, marker identity.Revocation, err error)
 }
 
-// revokeReplacedSession revokes the old session after an upgrade to a client-side session. Call it
-// only after the login's result is committed, because the new session does not exist before that.
-// For server-side sessions, the store revokes the old one atomically.
+// revokeReplacedSession revokes the user's previous session after a session upgrade (a new login by a
+// signed-in user) has issued a client-side session. Call it only after the login's result is committed,
+// because the new session does not exist before that. If the new session is server-side, the store
+// revokes the previous one atomically instead.
 func (j *Journey) revokeReplacedSession(ctx context.Context) error {
 	if j.replacedSession == nil {
 		return nil

@@ -52,8 +52,9 @@ func (s *Configuration) WriteDocumentsWith(ctx context.Context, writes, attached
 	return existed, err
 }
 
-// splitAttached returns the attached writes as together if the leader can commit them with a
-// conditional write, and otherwise as later.
+// splitAttached decides when to commit the writes that accompany a document write, such as its history
+// entry. It returns them in the result together if the leader can commit them atomically with a
+// conditional write, and otherwise in the result later.
 func (s *Configuration) splitAttached(attached []realm.DocumentWrite) (together, later []realm.DocumentWrite) {
 	if len(attached) > 0 && s.rpc.AllSupport(placement.ProtocolAttachedWrites) {
 		return attached, nil
@@ -61,8 +62,8 @@ func (s *Configuration) splitAttached(attached []realm.DocumentWrite) (together,
 	return nil, attached
 }
 
-// writeSeparately applies attached writes after the write that they belong to. That write is in
-// effect, so a failure is only logged.
+// writeSeparately commits attached writes, such as a history entry, after the document write that they
+// belong to. The document write is already in effect, so a failure is only logged.
 func (s *Configuration) writeSeparately(ctx context.Context, attached []realm.DocumentWrite) {
 	if _, err := s.WriteDocuments(ctx, attached); err != nil {
 		s.config.Log.Error("cannot record a configuration change: the change is in effect, but the change history may lack it", "err", err)

@@ -15,7 +15,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// groupIndex lists the members of each group of each realm, in name order.
+// groupIndex lists the users in each group of each realm, in name order.
 type groupIndex struct {
 	userScan
 
@@ -23,7 +23,7 @@ type groupIndex struct {
 	spare  *btree.FreeListG[string]            // shared by all groups, to keep small groups small
 }
 
-// indexedGroup is a group that has at least one member.
+// indexedGroup is a group that contains at least one user.
 type indexedGroup struct {
 	name    string                // the first in sort order of the spellings that were seen
 	members *btree.BTreeG[string] // normalized usernames
@@ -84,7 +84,7 @@ func (x *groupIndex) add(userKey []byte, groups []string) {
 	}
 }
 
-// memberNames returns up to limit normalized names of a group's members that sort after afterKey.
+// memberNames returns up to limit normalized names of the users in a group that sort after afterKey.
 func (x *groupIndex) memberNames(r realm.Name, groupKey, afterKey string, limit int) (names []string) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -107,7 +107,7 @@ func (s *Directory) currentGroupIndex(ctx context.Context) (*groupIndex, error) 
 }
 
 // GroupMembers is like Identities, but returns only the users whose identity.Identity.Groups include
-// the group, compared by realm.GroupKey. Its cost depends only on limit, once this member has
+// the group, compared by realm.GroupKey. Its cost depends only on limit, once this cluster member has
 // indexed its users after startup. If ctx is done before that, it returns identity.ErrUnavailable.
 func (s *Directory) GroupMembers(ctx context.Context, r realm.Name, group, after string, limit int) (users []identity.Identity, err error) {
 	index, err := s.currentGroupIndex(ctx)
@@ -135,8 +135,8 @@ func (s *Directory) GroupMembers(ctx context.Context, r realm.Name, group, after
 	return users, err
 }
 
-// GroupSizes returns the number of members of each group that a user of realm r is in. The keys are
-// group names as one of the members spells them. It fails like GroupMembers.
+// GroupSizes returns the number of users in each non-empty group of realm r. The keys are the group
+// names, spelled as in the attributes of one of the group's users. It fails like GroupMembers.
 func (s *Directory) GroupSizes(ctx context.Context, r realm.Name) (map[string]int, error) {
 	index, err := s.currentGroupIndex(ctx)
 	if err != nil {
@@ -151,7 +151,7 @@ func (s *Directory) GroupSizes(ctx context.Context, r realm.Name) (map[string]in
 	return sizes, nil
 }
 
-// GroupSize is like GroupSizes for one group. It returns 0 members for a group that no user is in.
+// GroupSize is like GroupSizes for one group. It returns a count of 0 for a group that no user is in.
 func (s *Directory) GroupSize(ctx context.Context, r realm.Name, group string) (spelling string, members int, err error) {
 	index, err := s.currentGroupIndex(ctx)
 	if err != nil {

@@ -26,7 +26,8 @@ const termSeparator = "\x01"
 type nameIndex struct {
 	userScan
 
-	// realms holds the entries by record.IdentitiesPrefix. It is nil once they have exceeded the limit.
+	// realms holds each realm's index entries, keyed by record.IdentitiesPrefix. It is nil once the
+	// index has exceeded its size limit.
 	realms    map[string]*memory.PackedSet
 	freeBytes int
 }
@@ -75,8 +76,8 @@ func (x *nameIndex) replace(userKey []byte, before, after []string) {
 	}
 }
 
-// entries returns up to limit entries of realm r whose terms start with key, and that sort after the
-// entry after.
+// entries returns up to limit index entries of realm r whose search terms start with key. It returns
+// only entries that sort after the cursor in the argument after.
 func (x *nameIndex) entries(r realm.Name, key, after string, limit int) (found []string, err error) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -96,10 +97,10 @@ func (x *nameIndex) entries(r realm.Name, key, after string, limit int) (found [
 }
 
 // FindIdentities returns up to limit users of realm r who have a name or an email address that starts
-// with text, sorted by that name or address. Pass the previous page's Next as after. The cost depends
-// only on limit, once this member has indexed its users after startup. If ctx is done before that, the
-// error is identity.ErrUnavailable. If the index does not fit in memory, it is
-// identity.ErrSearchUnsupported.
+// with text, sorted by that name or address. To continue a search, pass the previous page's Next in the
+// argument after. The cost depends only on limit, once this member has indexed its users after startup.
+// If ctx is done before that, the error is identity.ErrUnavailable. If the index does not fit in
+// memory, it is identity.ErrSearchUnsupported.
 func (s *Directory) FindIdentities(ctx context.Context, r realm.Name, text, after string, limit int) (page identity.SearchPage, err error) {
 	if err := s.leases.AwaitLease(ctx); err != nil {
 		return page, err

@@ -31,11 +31,11 @@ func (w userWrite) renames() bool {
 // errNeedsLocks makes writeUser plan a write again, with more locks.
 var errNeedsLocks = errors.New("the write needs more locks")
 
-// writeUser commits the write that plan returns for the named user, unless it gives the user a name
-// or an email address that is taken. The leader holds a lock on each such name and address until the
-// write is applied, so two writes cannot both find one free. An address is locked by the database key
-// of a user with that name. Which locks a write needs depends on the stored user, so plan may run
-// more than once.
+// writeUser commits the write that the function plan returns for the named user, unless the write gives
+// the user a username or an email address that is taken. The leader locks each new username and address
+// until the write is applied, so two writes cannot both find it free. The lock key of an address is the
+// database key that a user with that name would have. The locks that a write needs depend on the stored
+// user, so plan may run more than once.
 func (s *Directory) writeUser(ctx context.Context, addsData bool, r realm.Name, name string, plan func() (userWrite, error)) (record.AppliedResult, error) {
 	keys := [][]byte{record.IdentityKey(r, name)}
 	for {
@@ -74,8 +74,9 @@ func appendLockKeys(keys [][]byte, r realm.Name, names ...string) [][]byte {
 	return keys
 }
 
-// addressesToCheck returns the email addresses that the write must find free. There are none while a
-// member runs an earlier release, which would not enforce the rule as the leader.
+// addressesToCheck returns the email addresses that no other user may have for the write to succeed. It
+// returns none while a cluster member runs an earlier release, because that member would not enforce
+// unique addresses if it became the leader.
 func (s *Directory) addressesToCheck(ctx context.Context, r realm.Name, w userWrite) ([]string, error) {
 	addresses := identity.NewEmailClaims(w.before, w.after)
 	if len(addresses) == 0 || w.allowDuplicateEmail || s.config.UniqueEmail == nil || !s.rpc.AllSupport(placement.ProtocolEmailIdentifier) {
@@ -88,7 +89,7 @@ func (s *Directory) addressesToCheck(ctx context.Context, r realm.Name, w userWr
 }
 
 // checkClaims returns identity.ErrNameTaken or identity.ErrEmailTaken if another user has the new name
-// or one of the addresses. The caller must hold their locks.
+// or one of the addresses. The caller must hold the locks for that name and those addresses.
 func (s *Directory) checkClaims(r realm.Name, w userWrite, addresses []string) error {
 	if !w.renames() && len(addresses) == 0 {
 		return nil

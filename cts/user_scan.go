@@ -19,9 +19,9 @@ const userScanBatch = 256
 // viewFunc calls read with a view of the database.
 type viewFunc func(read func(state.View) error) error
 
-// userScan builds an in-memory index from all users while applied changes already update it. A step of
-// the scan holds mu from before it opens its database view, so it never adds an entry whose removal was
-// already observed.
+// userScan builds an in-memory index by scanning all users, while concurrent changes to users already
+// update that index. Each step of the scan locks mu before it opens its database view, so the scan
+// never adds an entry that a change has already removed.
 type userScan struct {
 	mu sync.Mutex // also guards the index
 	// index adds the user with the given database key and stored value to the index.

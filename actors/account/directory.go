@@ -8,9 +8,10 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// An LDAP directory enforces its account state only in a bind. The functions in this file apply
-// that state to everything that skips the bind. Password changes in the directory need no rule for
-// logins, cookies and grants, because they advance the account's revocation marker.
+// An LDAP directory enforces its account state only in a bind. The functions in this file apply that
+// state to everything that skips the bind. A password change in the LDAP directory needs no check here
+// for logins, cookies and grants, because it advances the account's revocation time, which revokes
+// them.
 
 // IsBlocked reports whether an account must get no new session or token, however its user
 // authenticates. That is the case if the account is inactive, which includes an expired LDAP

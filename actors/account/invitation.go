@@ -23,10 +23,11 @@ type Invitation struct {
 	// Secret is a hash of the link's secret.
 	Secret  identity.Digest `json:"secret"`
 	Expires time.Time       `json:"expires"`
-	// Emailed is true if only the account's mailbox got the link, so that using it verifies the address.
+	// Emailed is true if the link was sent only to the account's email address, so that using the link
+	// verifies that address.
 	Emailed bool `json:"emailed,omitempty"`
-	// BySupport is true if support staff issued the invitation. It is then valid only while the account
-	// has no role.
+	// BySupport is true if support staff issued the invitation. The invitation is then valid only while
+	// the account has no role.
 	BySupport bool `json:"bySupport,omitempty"`
 	// Account is a hash of the account's state when the invitation was stored. Editor sets it.
 	Account identity.Digest `json:"account"`
@@ -83,7 +84,7 @@ func hashInvitationPart(data []byte) identity.Digest {
 }
 
 // hashInvitedState returns a hash of everything whose change revokes an invitation: the account's
-// identity, its revocation marker and its email addresses.
+// identity, its last revocation and its email addresses.
 func hashInvitedState(user identity.Identity) identity.Digest {
 	marker := user.Revocation().Logins.UnixMicro()
 	return hashInvitationPart(fmt.Appendf(nil, "%q %q %d %q", user.Realm.Key(), user.AccountID(), marker, user.Values(identity.AttributeEmail)))
@@ -130,14 +131,14 @@ func PendingInvitation(user identity.Identity, settings *realm.Settings, now tim
 	return invitation, true
 }
 
-// Matches reports whether secret, in hexadecimal, is that of the invitation.
+// Matches reports whether the argument secret, in hexadecimal, equals the invitation's Secret.
 func (i Invitation) Matches(secret string) bool {
 	return i.Secret != identity.Digest{} && subtle.ConstantTimeCompare([]byte(i.Secret.String()), []byte(secret)) == 1
 }
 
 // withInvitation returns the attributes to write, extended by the edit's effect on the account's
-// invitation. Any change of credentials removes the invitation in the same write, so that it works once
-// even if the credential is removed later.
+// invitation. Any change of credentials removes the invitation in the same write, so that the
+// invitation works only once, even if the credential is removed later.
 func (op *editOperation) withInvitation(attributes map[string][]string, before identity.Identity, changes Changes) (map[string][]string, error) {
 	next, hadInvitation := op.edit.Invitation, len(before.Attributes[identity.AttributeInvitation]) > 0
 	if next == nil && (!hadInvitation || !changes.NeedStrongestLogin()) {

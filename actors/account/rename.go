@@ -10,8 +10,8 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// planRename returns the change with the account's new name, or without a name if the edit does not
-// rename the account. A rename also records the old name for the devices that store it.
+// planRename adds the account's new name to change. The result has no name if the edit does not rename
+// the account. A rename also records the old name for the devices that store it.
 func (op *editOperation) planRename(ctx context.Context, before identity.Identity, change identity.CompareAndSet) (identity.CompareAndSet, error) {
 	if change.Name == "" && op.edit.NameFollowsEmail && op.CanRename != nil && op.CanRename() {
 		change.Name = identity.NameAfterEmailChange(before, identity.Apply(before, change))

@@ -7,18 +7,20 @@ type pathClass struct{ created, uncertain bool }
 // baseline holds the fewest credentials with which a journey succeeds, for each class of paths.
 type baseline map[pathClass]int
 
-// record lowers the baseline of a class to count.
+// record notes that a path of the given class succeeds with count credentials, if that is the fewest so
+// far.
 func (b baseline) record(class pathClass, count int) {
 	if known, exists := b[class]; !exists || count < known {
 		b[class] = count
 	}
 }
 
-// baselines holds what the earlier version of a journey required in each situation. It is empty if
-// there is no earlier version.
+// baselines holds the fewest credentials that the earlier version of a journey required, for each kind
+// of user (situation). It is empty if there is no earlier version.
 type baselines map[situation]baseline
 
-// computeBaselines returns the baselines of g, which may be nil.
+// computeBaselines returns the fewest credentials with which the journey g succeeds, for each kind of
+// user (situation). g may be nil.
 func computeBaselines(g *graph) baselines {
 	all := baselines{}
 	if g == nil {
@@ -30,8 +32,9 @@ func computeBaselines(g *graph) baselines {
 	return all
 }
 
-// computeBaseline returns the baseline of g in one situation. It raises the search's limit only
-// until every class has a path below it, because larger sets of credentials make the search slower.
+// computeBaseline returns the fewest credentials with which the journey g succeeds for the kind of user
+// s. It raises the search's limit on credentials only until every class of paths has a path below that
+// limit, because larger sets of credentials make the search slower.
 func computeBaseline(g *graph, s situation) baseline {
 	for limit := 2; ; limit++ {
 		b, exact := baseline{}, true
@@ -61,8 +64,9 @@ func (all baselines) countLimit() int {
 	return limit
 }
 
-// baselineFor returns the baseline for a login that succeeds in state s. If the earlier version had
-// no such path in that situation, it returns the lowest baseline of all situations.
+// baselineFor returns how many credentials the journey's earlier version required of a login like the
+// one that succeeds in state s. If the earlier version had no such path for that kind of user, it
+// returns the lowest counts for any kind of user.
 func (all baselines) baselineFor(s state) baseline {
 	for class := range all[s.situation] {
 		if class.created == s.created {
@@ -78,8 +82,9 @@ func (all baselines) baselineFor(s state) baseline {
 	return lowest
 }
 
-// compare reports whether a login that succeeds in state s has, or may have, verified fewer
-// credentials than the earlier version required, and how many that were.
+// compare compares a login that succeeds in state s with the journey's earlier version. It reports
+// whether the login has, or may have, verified fewer credentials. The result before is the number that
+// the earlier version required.
 func (all baselines) compare(s state) (before int, unknown, fewer bool) {
 	b, count := all.baselineFor(s), s.verified.Count()
 	certain, hasCertain := b[pathClass{s.created, false}]

@@ -27,7 +27,8 @@ const (
 	// newAccount stands for having created the account in this login, which proves its ownership.
 	newAccount
 
-	// enough replaces every set that is too large to be reported, to keep the search small.
+	// enough replaces every set that has too many credentials to cause a finding, to keep the search
+	// small.
 	enough = ^Credentials(0)
 )
 

@@ -29,7 +29,8 @@ type Finding struct {
 	// Unknown is true if the result depends on a node that the analysis cannot see into: a script,
 	// an external service, an unknown node type or a missing inner journey.
 	Unknown bool
-	// Decider is the step at such a node. It is nil if the path has none.
+	// Decider is the step at the node that makes the result unknown, such as a script. It is nil if the
+	// path has no such node.
 	Decider *Step
 	// Verified holds the credentials that the path verifies, and Before is how many the earlier
 	// version required. Both are set only for FewerCredentials.

@@ -27,7 +27,7 @@ type vertex struct {
 	inner *vertex
 	// catchesErrors is true if an error in the inner journey takes the outcome "error".
 	catchesErrors bool
-	// branches is true if the login depends on which outcome the node takes.
+	// branches is true if the rest of the login depends on which outcome the node takes.
 	branches bool
 }
 
@@ -39,7 +39,8 @@ type edge struct {
 	to      *vertex
 }
 
-// apply returns the state after the edge, or false if a login in state s cannot take it.
+// apply returns a login's state after it has followed the edge e, or false if a login in state s cannot
+// take that outcome.
 func (e *edge) apply(s state) (_ state, possible bool) {
 	for _, change := range e.effects {
 		if s, possible = change(s); !possible {
@@ -49,7 +50,7 @@ func (e *edge) apply(s state) (_ state, possible bool) {
 	return s, true
 }
 
-// addRule appends what a node does on the given outcome.
+// addRule adds to the edge e the effects that the rule r specifies for the given outcome.
 func (e *edge) addRule(r rule, outcome tree.Outcome) {
 	if effects := slices.Concat(r.always, r.byOutcome[outcome]); len(effects) > 0 {
 		e.effects, e.opacity = append(e.effects, effects...), max(e.opacity, r.opacity)
@@ -171,7 +172,8 @@ func (b graphBuilder) listOutcomes(config tree.Config, definition tree.Vertex, p
 	return outcomes
 }
 
-// findRule returns the rule of a node. A node whose definition is unavailable may do anything.
+// findRule returns the rule that describes how a node changes a login's state. A node whose definition
+// is unavailable may do anything.
 func (b graphBuilder) findRule(config tree.Config, branches bool) rule {
 	t, known := b.types.Type(config.Type)
 	_, configured := b.set.Nodes[config.ID]

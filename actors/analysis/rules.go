@@ -26,13 +26,14 @@ type rule struct {
 	opacity   opacity
 }
 
-// on returns the rule of a node that has effects only if it takes the given outcome.
+// on returns a rule that applies the effects to a login's state only if the node takes the given
+// outcome.
 func on(outcome tree.Outcome, effects ...effect) rule {
 	return rule{byOutcome: map[tree.Outcome][]effect{outcome: effects}}
 }
 
-// opaqueRule returns the rule of a node that may do anything, such as a script. branches is true if
-// the login depends on which outcome the node takes.
+// opaqueRule returns how the analysis models a node that may do anything, such as a script. branches is
+// true if the login depends on which outcome the node takes.
 func opaqueRule(branches bool) rule {
 	if branches {
 		return rule{always: []effect{runScript, decide}, opacity: decides}
@@ -46,8 +47,8 @@ type configuredNode struct {
 	config tree.Config
 }
 
-// rule returns the node's rule. A type that is not listed verifies nothing, so a missing entry
-// causes a false alarm rather than a missed finding.
+// rule returns how the node changes a login's state. A node type that is not listed is assumed to
+// verify nothing, so a missing entry causes a false alarm rather than a missed finding.
 func (n configuredNode) rule(branches bool) rule {
 	switch n.typ.Name {
 	case "ScriptedDecisionNode", "ConfigProviderNode", tree.DesignerTypePrefix, "RESTNode":
@@ -69,7 +70,7 @@ func (n configuredNode) rule(branches bool) rule {
 	return rule{}
 }
 
-// userRule returns the rule of a node that selects the user without verifying a credential.
+// userRule returns how the analysis models a node that selects the user without verifying a credential.
 func (n configuredNode) userRule() (rule, bool) {
 	switch n.typ.Name {
 	case "UsernameCollectorNode", "ValidatedUsernameNode":
@@ -96,7 +97,8 @@ func (n configuredNode) userRule() (rule, bool) {
 	return rule{}, false
 }
 
-// firstFactorRule returns the rule of a node that verifies a credential other than an authenticator.
+// firstFactorRule returns how the analysis models a node that verifies a credential other than an MFA
+// authenticator, such as a password.
 func (n configuredNode) firstFactorRule() (rule, bool) {
 	switch n.typ.Name {
 	case "DataStoreDecisionNode", "AgentDataStoreDecisionNode":
@@ -128,8 +130,8 @@ func (n configuredNode) firstFactorRule() (rule, bool) {
 	return rule{}, false
 }
 
-// providerRule returns the rule of a node that logs the user in at an identity provider.
-// enterProfile is the effect of the profile of a user who has no account.
+// providerRule returns how the analysis models a node that logs the user in at an identity provider.
+// The effect enterProfile applies if the external user has no local account.
 func providerRule(enterProfile effect) rule {
 	return rule{byOutcome: map[tree.Outcome][]effect{
 		"ACCOUNT_EXISTS": {verifyOwner(identityProvider, identified)},
@@ -137,8 +139,8 @@ func providerRule(enterProfile effect) rule {
 	}}
 }
 
-// secondFactorRule returns the rule of a node that verifies an authenticator, or tests whether the
-// user has one.
+// secondFactorRule returns how the analysis models a node that verifies an MFA authenticator, or tests
+// whether the user has one.
 func (n configuredNode) secondFactorRule() (rule, bool) {
 	switch n.typ.Name {
 	case "OathTokenVerifierNode":
@@ -165,7 +167,7 @@ func (n configuredNode) secondFactorRule() (rule, bool) {
 	return rule{}, false
 }
 
-// passkeyRule returns the rule of a WebAuthn Authentication node.
+// passkeyRule returns how the analysis models a WebAuthn Authentication node.
 func (n configuredNode) passkeyRule() rule {
 	c := passkey
 	if readAttribute[string](n, "userVerificationRequirement") == "REQUIRED" {
@@ -180,8 +182,8 @@ func (n configuredNode) passkeyRule() rule {
 	}}
 }
 
-// storageRule returns the rule of a node that creates an account or sets a credential. The engine
-// records an enrollment as an authentication method, but it does not prove who the user is.
+// storageRule returns how the analysis models a node that creates an account or sets a credential. The
+// engine records an enrollment as an authentication method, but it does not prove who the user is.
 func (n configuredNode) storageRule() (rule, bool) {
 	switch n.typ.Name {
 	case "CreateObjectNode":

@@ -31,7 +31,7 @@ type callKey struct {
 	state state
 }
 
-// position is a point that a login can reach within a call.
+// position is a node and a login state that the search of one journey (a call) can reach.
 type position struct {
 	call  *call
 	at    *vertex
@@ -40,7 +40,7 @@ type position struct {
 	decision *edge
 }
 
-// visit is a path from the start of a call to a position.
+// visit is a path that the search has found from the start of a journey to a position.
 type visit struct {
 	position
 
@@ -61,8 +61,8 @@ type search struct {
 	enqueued   int
 }
 
-// findSuccesses returns a shortest path to each position at which a login in the given situation
-// can succeed. Sets of countLimit or more credentials are not distinguished.
+// findSuccesses returns a shortest path to each position at which a login in the given situation can
+// succeed. The search treats all sets of at least countLimit credentials as equal.
 func findSuccesses(g *graph, from situation, countLimit int) []*visit {
 	start := state{situation: from}
 	switch {
@@ -83,7 +83,8 @@ func findSuccesses(g *graph, from situation, countLimit int) []*visit {
 	return slices.DeleteFunc(main.ends, func(end *visit) bool { return end.at != g.success || !end.state.hasUser() })
 }
 
-// startCall returns the call of a journey in the given state, and starts it if it is new.
+// startCall returns the search of the journey that begins at entry with the login state initial, and
+// starts that search if it is new.
 func (s *search) startCall(entry *vertex, initial state) *call {
 	key := callKey{entry, initial}
 	if s.calls[key] == nil {
@@ -160,8 +161,8 @@ func (s *search) returnTo(caller, end *visit) {
 	s.enqueue(next)
 }
 
-// trace returns the steps of the path that ends at v, and the first of its steps that is most likely
-// to make the result unknown, if any.
+// trace returns the steps of the path that ends at v. The result decider is the first of the steps that
+// are most likely to make the analysis inconclusive, such as a script, or nil.
 func (v *visit) trace() (path []Step, decider *Step, truncated bool) {
 	path = []Step{}
 	highest := mayDecide

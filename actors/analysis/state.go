@@ -42,12 +42,13 @@ type state struct {
 	situation
 
 	user userSource
-	// entered holds the values that were entered after the user was determined, and that may
-	// therefore select another account.
+	// entered holds the lookup keys, such as a username, that were entered after the user was
+	// determined, and that may therefore select another account.
 	entered lookupKeys
 	// verified holds the credentials that were verified for the current user.
 	verified Credentials
-	// stored holds the credentials that this login has set. Verifying them proves nothing.
+	// stored holds the credentials that this login has set, such as a newly enrolled device. Verifying
+	// them proves nothing.
 	stored Credentials
 	// unbound holds the credentials that were verified for no account, such as a link to an
 	// entered email address. They count for an account that the login creates.
@@ -97,7 +98,7 @@ func (s state) credit(c Credentials) state {
 // user's. Nodes fall back on the username if no value was entered for their attribute.
 func (s state) mayFindOtherUser(key lookupKeys) bool { return s.entered&(key|byName) != 0 }
 
-// enterName is the effect of collecting a username.
+// enterName models a node that collects a username.
 func enterName(s state) (state, bool) {
 	if s.user != identified {
 		s = s.changeUser(named)
@@ -114,7 +115,7 @@ func enterAttributes(keys lookupKeys) effect {
 	}
 }
 
-// enterProviderProfile is the effect of receiving the profile of an external identity that is linked
+// enterProviderProfile models a node that receives the profile of an external identity that is linked
 // to no account. The profile supplies the username, unless a user is identified.
 func enterProviderProfile(s state) (state, bool) {
 	s.entered |= byEmail | byOtherAttribute
@@ -124,13 +125,13 @@ func enterProviderProfile(s state) (state, bool) {
 	return enterName(s)
 }
 
-// assumeUser is the effect of continuing as an account that the node itself selects.
+// assumeUser models a node that continues the login as an account that the node itself selects.
 func assumeUser(s state) (state, bool) {
 	s.entered &^= byName
 	return s.changeUser(identified), true
 }
 
-// readSession is the effect of a node that falls back on the session's user.
+// readSession models a node that uses the session's user if the login has no other user.
 func readSession(s state) (state, bool) {
 	if s.user == scripted && s.signedIn {
 		s.user = nobody
@@ -138,7 +139,7 @@ func readSession(s state) (state, bool) {
 	return s.useSession(), true
 }
 
-// findUser returns the effect of a successful lookup by key.
+// findUser returns the change to a login's state when a lookup by key finds an account.
 func findUser(key lookupKeys) effect {
 	return func(s state) (state, bool) {
 		if s.mayFindOtherUser(key) {
@@ -153,8 +154,8 @@ func findUser(key lookupKeys) effect {
 	}
 }
 
-// missUser returns the effect of a failed lookup by key, which cannot happen for the name of a
-// user who is known to exist.
+// missUser returns the change to a login's state when a lookup by key finds no account. That outcome is
+// impossible for the name of a user who is known to exist.
 func missUser(key lookupKeys) effect {
 	return func(s state) (state, bool) {
 		exists := s.user == identified || s.useSession().verified != 0
@@ -162,7 +163,7 @@ func missUser(key lookupKeys) effect {
 	}
 }
 
-// verifyPassword is the effect of a password check, which applies to the entered username even if
+// verifyPassword models a successful password check, which applies to the entered username even if
 // another user was identified.
 func verifyPassword(s state) (state, bool) {
 	if s.mayFindOtherUser(byName) {
@@ -182,8 +183,8 @@ func verifyCurrentUser(c Credentials) effect {
 	}
 }
 
-// verifyWithoutIdentifying returns the effect of verifying a credential of the login's user, for a
-// node after which an entered name still replaces that user.
+// verifyWithoutIdentifying models a node that verifies a credential of the login's user, but does not
+// mark that user as identified. A username that is entered later still replaces the user.
 func verifyWithoutIdentifying(c Credentials) effect {
 	return func(s state) (state, bool) {
 		if s = s.useSession(); s.user != identified {
@@ -193,8 +194,8 @@ func verifyWithoutIdentifying(c Credentials) effect {
 	}
 }
 
-// verifyOwner returns the effect of verifying a credential that names its owner, such as a cookie.
-// The owner becomes the login's user, unless a user is identified, whom the owner must then match.
+// verifyOwner models a node that verifies a credential that names its owner, such as a cookie. The
+// owner becomes the login's user. If a user is already identified, the owner must match that user.
 func verifyOwner(c Credentials, source userSource) effect {
 	return func(s state) (state, bool) {
 		if s.user != identified {
@@ -205,8 +206,8 @@ func verifyOwner(c Credentials, source userSource) effect {
 	}
 }
 
-// verifyLookedUp returns the effect of verifying a credential of the identified user, or else of
-// the account found by key. It proves nothing if the login continues under another username.
+// verifyLookedUp models a node that verifies a credential of the identified user, or else of the
+// account found by key. The credential does not count if the login continues under another username.
 func verifyLookedUp(c Credentials, key lookupKeys) effect {
 	return func(s state) (state, bool) {
 		switch {
@@ -222,8 +223,8 @@ func verifyLookedUp(c Credentials, key lookupKeys) effect {
 	}
 }
 
-// verifyLink returns the effect of opening a link that was emailed to the account found by key,
-// which may not be the account of the identified user.
+// verifyLink models a user who opens a link that was emailed to the account found by key. That account
+// may not be the account of the identified user.
 func verifyLink(key lookupKeys) effect {
 	return func(s state) (state, bool) {
 		if s.user == identified && s.mayFindOtherUser(key) {
@@ -241,13 +242,13 @@ func verifyUnbound(c Credentials) effect {
 	}
 }
 
-// sendCode is the effect of sending a one-time code.
+// sendCode models a node that sends a one-time code.
 func sendCode(s state) (state, bool) {
 	s.codeSent = true
 	return s, true
 }
 
-// verifyCode is the effect of entering a valid one-time code. The result is unknown if no node has
+// verifyCode models a node that accepts a valid one-time code. The result is unknown if no node has
 // sent the code to the current user, as when a script delivers it.
 func verifyCode(s state) (state, bool) {
 	s.unbound |= oneTimeCode
@@ -260,7 +261,7 @@ func verifyCode(s state) (state, bool) {
 	return verifyWithoutIdentifying(oneTimeCode)(s)
 }
 
-// createAccount is the effect of creating an account. A user who was identified earlier remains the
+// createAccount models a node that creates an account. A user who was identified earlier remains the
 // login's user, and gains nothing.
 func createAccount(s state) (state, bool) {
 	if s.user != identified {
@@ -270,7 +271,7 @@ func createAccount(s state) (state, bool) {
 	return s, true
 }
 
-// createAndIdentify is the effect of creating an account and continuing as its user.
+// createAndIdentify models a node that creates an account and continues the login as its user.
 func createAndIdentify(s state) (state, bool) {
 	s, _ = createAccount(s.changeUser(named))
 	s.user = identified
@@ -296,10 +297,11 @@ func requireNotEnrolled(c Credentials) effect {
 	return func(s state) (state, bool) { return s, s.enrolled&c == 0 }
 }
 
-// requireUser is the effect of a node that ends a login that has no user.
+// requireUser models a node that ends the login if the login has no user.
 func requireUser(s state) (state, bool) { return s, s.hasUser() }
 
-// runScript is the effect of a script that has only one way to continue. It may name the user.
+// runScript models a script node that has only one way to continue. The script may set the login's
+// user.
 func runScript(s state) (state, bool) {
 	if s.user == nobody {
 		s.user = scripted
@@ -307,7 +309,7 @@ func runScript(s state) (state, bool) {
 	return s, true
 }
 
-// decide is the effect of a decision that the analysis cannot see into.
+// decide models a node whose choice of outcome the analysis cannot predict.
 func decide(s state) (state, bool) {
 	s.undecided = true
 	return s, true

@@ -45,8 +45,8 @@ func (c *Catalog) invitationPlan(ctx context.Context, r realm.Name) (*Plan, erro
 	return newPlan(compiled), nil
 }
 
-// invitationPlanAtVersion returns the journey for invitations, or journey.ErrGone if it has changed. The
-// user then opens the invitation again.
+// invitationPlanAtVersion returns the journey for invitations, or journey.ErrGone if that journey no
+// longer has the given version. The user must then open the invitation again.
 func (c *Catalog) invitationPlanAtVersion(ctx context.Context, r realm.Name, version journey.Version) (*Plan, error) {
 	p, err := c.invitationPlan(ctx, r)
 	if err == nil && p.Version != version {

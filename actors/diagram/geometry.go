@@ -76,8 +76,8 @@ func estimateWidth(r rune) int {
 	return 59
 }
 
-// hasOutcomeRows reports whether the node lists its outcomes. A node that always continues the same
-// way has its only port next to its name instead.
+// hasOutcomeRows reports whether the node lists its outcomes. A node that always continues the same way
+// has a single connection point (port) next to its name instead.
 func (n *Node) hasOutcomeRows() bool {
 	return len(n.Ports) > 1 || len(n.Ports) == 1 && n.Ports[0].Name != nextName
 }
@@ -97,7 +97,7 @@ func (n *Node) rowsTop() int {
 	return chipTop(chips) + chipSpacing
 }
 
-// portY returns the y of the node's port i.
+// portY returns the y of the node's port i, the point at which the edge of an outcome starts.
 func (n *Node) portY(i int) int {
 	if !n.hasOutcomeRows() {
 		return headerHeight / 2
@@ -120,11 +120,12 @@ func (n *Node) outerHeight() int {
 	return n.height() + chipSpacing + tagHeight
 }
 
-// tag is a label with round ends: a node's caption, the count on an edge, or what a port has instead of
-// an edge if it does not lead to a node.
+// tag is a label with round ends. It shows a node's caption, the count on an edge, or the end of an
+// outcome that does not lead to a node.
 type tag struct{ class, text string }
 
-// tagOf returns the tag of a port, or false if the port leads to a node and has no count.
+// tagOf returns the label to draw at an outcome's port, or false if the outcome leads to a node and has
+// no count.
 func (d *Diagram) tagOf(p *Port) (tag, bool) {
 	if d.Node(p.Target) != nil {
 		return tag{"edge-count", p.Count}, p.Count != ""

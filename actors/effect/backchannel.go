@@ -15,8 +15,8 @@ import (
 
 const noTransactionsMessage = "backchannel authentication is not available: it requires release 0.4.0 on all members"
 
-// startForNode creates the transaction of a Backchannel Initialize node. The ID depends on a secret
-// of the server, so the client of the initiating login cannot compute it.
+// startForNode creates the transaction of a Backchannel Initialize node. The transaction's ID depends
+// on a server secret, so the client of the initiating login cannot compute that ID.
 func (t *Transactions) startForNode(ctx context.Context, inv Invocation, r realm.Name, s node.StartTransaction) (node.TransactionStarted, error) {
 	if t == nil || s.Seed == nil {
 		return node.TransactionStarted{ErrorMessage: noTransactionsMessage}, nil

@@ -15,15 +15,15 @@ import (
 // implements it.
 type directoryRealms interface{ HasDirectory(r realm.Name) bool }
 
-// hasDirectory reports whether the realm's users are in an LDAP directory. Its lookup by name already
-// accepts email addresses, unless the operator has turned that off.
+// hasDirectory reports whether the realm's users are in an LDAP directory. An LDAP lookup by name
+// already accepts email addresses, unless the operator has turned that off.
 func (e *Runner) hasDirectory(r realm.Name) bool {
 	users, ok := e.config.Users.(directoryRealms)
 	return ok && users.HasDirectory(r)
 }
 
-// findByEmail returns the account that entered identifies as an email address. It returns the zero
-// Identity if entered is a username or identifies no account.
+// findByEmail returns the account whose email address the user has typed (the argument entered). It
+// returns the zero Identity if that text is a username or identifies no account.
 func (e *Runner) findByEmail(ctx context.Context, r realm.Name, entered string) (identity.Identity, error) {
 	if !identity.MayBeEmail(entered) || e.hasDirectory(r) {
 		return identity.Identity{}, nil
@@ -39,8 +39,9 @@ func (e *Runner) findByEmail(ctx context.Context, r realm.Name, entered string) 
 }
 
 // resolveAuthenticate returns the password check for the account that the user named by its email
-// address. If the journey does not allow that, the check fails like one with a wrong password. It still
-// counts against the account, because two separate counters would reveal that the address exists.
+// address. If the journey does not allow login by email address, the check fails like one with a wrong
+// password. It still counts against the account, because two separate counters would reveal that the
+// address exists.
 func (e *Runner) resolveAuthenticate(ctx context.Context, inv Invocation, r realm.Name, a node.Authenticate) (node.Authenticate, error) {
 	user, err := e.findByEmail(ctx, r, a.User)
 	switch {
@@ -53,8 +54,9 @@ func (e *Runner) resolveAuthenticate(ctx context.Context, inv Invocation, r real
 	return a, err
 }
 
-// resolveUpdate directs a change that counts a failure or locks an account to the account that the user
-// named by its email address. An address would otherwise get around a journey's own lockout.
+// resolveUpdate applies a failure count or a lockout to the right account if the user has entered an
+// email address instead of a username. Otherwise an attacker could use the email address to bypass a
+// journey's own lockout.
 func (e *Runner) resolveUpdate(ctx context.Context, r realm.Name, u node.Update) (node.Update, error) {
 	switch u.Change.(type) {
 	case identity.CountFailure, identity.CountRetry:

@@ -8,8 +8,8 @@ import (
 	"sojourn/internal/realm/settings"
 )
 
-// checkClientAccess returns a *StateError if renaming a group would give its members access to an
-// OAuth client, or withdraw it. Disabled clients count, because they can be enabled later.
+// checkClientAccess returns a *StateError if renaming a group would grant or withdraw access to an
+// OAuth client for the users in that group. Disabled clients count, because they can be enabled later.
 func (s *Service) checkClientAccess(ctx context.Context, r realm.Name, name, newName string) error {
 	documents, err := s.Store.Documents(ctx, realm.KindClient, r)
 	if err != nil {

@@ -40,7 +40,7 @@ type Group struct {
 	Description string `json:"description,omitempty"`
 	// ID is a UUID that survives a rename. It is empty until the group's document is stored.
 	ID string `json:"id"`
-	// Removal is set while the group's members are being removed or moved to a new name.
+	// Removal is set while the group is being deleted or renamed, until all of its users are updated.
 	Removal *Removal `json:"removal,omitempty"`
 	// RenamedFrom is the group's previous name, if any.
 	RenamedFrom string `json:"renamedFrom,omitempty"`
@@ -50,7 +50,7 @@ type Group struct {
 	Members int    `json:"-"`
 }
 
-// unstoredRev is the revision of a group that has members but no document.
+// unstoredRev is the revision of a group that has users but no stored document.
 const unstoredRev = "0"
 
 // Removal records that a group is being deleted or, if NewName is set, renamed. By is the caller who
@@ -112,8 +112,9 @@ func (s *Service) Get(ctx context.Context, r realm.Name, name string) (Group, er
 	return g, err
 }
 
-// List returns the first limit groups of a realm that match and whose realm.GroupKey sorts after afterKey,
-// sorted by that key. It reads no documents beyond the last of them.
+// List returns up to limit groups of a realm for which the function matches returns true. They are
+// sorted by realm.GroupKey, and start after afterKey. It reads no documents beyond the last returned
+// group.
 func (s *Service) List(ctx context.Context, r realm.Name, afterKey string, limit int, matches func(Group) bool) ([]Group, error) {
 	if err := s.CheckRealm(r); err != nil {
 		return nil, err
@@ -199,7 +200,8 @@ func (s *Service) Put(ctx context.Context, r realm.Name, name string, f Fields, 
 	return Group{}, false, realm.ErrConflict
 }
 
-// setFields stores g with the fields f, unless it is stored like that already.
+// setFields stores the group g with the fields f. It writes nothing if the stored group already has
+// those values.
 func (s *Service) setFields(ctx context.Context, r realm.Name, g Group, f Fields, actor account.Actor) (Group, error) {
 	event := Event{Realm: r, Group: g.Name, Operation: "MODIFY", Field: "description", Before: g.Description, Actor: actor}
 	if f.Description != nil {
@@ -240,7 +242,7 @@ func matches(p realm.Precondition, g Group) bool {
 	return !p.IfNoneMatch && (p.IfMatch == "" || p.IfMatch == "*" || p.IfMatch == g.Rev)
 }
 
-// load returns the group in a document, without its number of members.
+// load reads a group from its stored document, without counting the users in the group.
 func (s *Service) load(ctx context.Context, r realm.Name, name string) (Group, error) {
 	d, err := s.Store.Document(ctx, realm.KindGroup, r, realm.GroupKey(name))
 	if errors.Is(err, realm.ErrNoDocument) {

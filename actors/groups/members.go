@@ -14,14 +14,15 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// MaxListed limits the lists that replace a group's members or a user's groups.
+// MaxListed limits the length of a list that replaces all users in a group, or all groups of a user.
 const MaxListed = 1000
 
 // maxConcurrentWrites is how many users are written at once, so that writes share raft log entries.
 const maxConcurrentWrites = 64
 
-// Members returns up to limit members of a group, sorted by name. Pass the last name of the previous
-// page as after. The cost does not depend on the size of the group.
+// Members returns up to limit users who are in a group, sorted by name. To get the next page, pass the
+// last username of the previous page in the argument after. The cost does not depend on the size of the
+// group.
 func (s *Service) Members(ctx context.Context, r realm.Name, name, after string, limit int) ([]identity.Identity, error) {
 	if _, err := s.Get(ctx, r, name); err != nil {
 		return nil, err
@@ -39,8 +40,8 @@ func (s *Service) AddMember(ctx context.Context, r realm.Name, name, username st
 	if err := s.editMember(ctx, r, g.Name, username, identity.Identity.JoinGroup, actor); err != nil {
 		return err
 	}
-	// A removal that starts after this check sees the new member. One that started earlier may have
-	// finished without seeing it.
+	// A deletion or rename of the group that starts after this check sees the newly added user. One
+	// that started earlier may have finished without seeing that user.
 	current, err := s.load(ctx, r, name)
 	if err != nil && !errors.Is(err, ErrNotFound) || current.ID == g.ID && current.Removal == nil {
 		return err
@@ -67,8 +68,8 @@ func (s *Service) RemoveMember(ctx context.Context, r realm.Name, name, username
 	return err
 }
 
-// CheckMembers returns an error if SetMembers would refuse the list or the group's size. The group
-// need not exist yet.
+// CheckMembers returns an error if SetMembers would refuse the list of usernames, or the group's
+// current size. The group need not exist yet.
 func (s *Service) CheckMembers(ctx context.Context, r realm.Name, name string, usernames []string) error {
 	g, err := s.Get(ctx, r, name)
 	switch {
@@ -87,8 +88,8 @@ func (s *Service) CheckMembers(ctx context.Context, r realm.Name, name string, u
 	return nil
 }
 
-// SetMembers replaces the members of an existing group with a list that CheckMembers has accepted.
-// It is not atomic, but can be repeated after an error.
+// SetMembers replaces the users in an existing group with a list that CheckMembers has accepted. It is
+// not atomic, but can be repeated after an error.
 func (s *Service) SetMembers(ctx context.Context, r realm.Name, name string, usernames []string, actor account.Actor) error {
 	current, err := s.Members(ctx, r, name, "", MaxListed)
 	if err != nil {
@@ -153,7 +154,8 @@ func (s *Service) open(ctx context.Context, r realm.Name, name string, actor acc
 	return g, err
 }
 
-// editMember stores the result of edit for a user and a group, and reports a change to OnChange.
+// editMember changes one user's membership in a group by applying the function edit. It stores the
+// result, and reports a change to OnChange.
 func (s *Service) editMember(ctx context.Context, r realm.Name, group, username string, edit func(identity.Identity, string) identity.Identity, actor account.Actor) error {
 	for range maxAttempts {
 		before, err := s.Store.Identity(ctx, r, username)
@@ -179,8 +181,8 @@ func (s *Service) editMember(ctx context.Context, r realm.Name, group, username 
 	return realm.ErrConflict
 }
 
-// writeUser stores the attributes of after. It returns realm.ErrConflict if the stored user differs
-// from before.
+// writeUser stores the attributes of the updated user (after). It returns realm.ErrConflict if the
+// stored user differs from the version that was read (before).
 func (s *Service) writeUser(ctx context.Context, r realm.Name, before, after identity.Identity, actor account.Actor) error {
 	now := s.Now()
 	change := identity.CompareAndSet{Fingerprint: before.Fingerprint(now), At: now, Attributes: before.ChangedAttributes(after)}

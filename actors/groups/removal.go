@@ -15,15 +15,16 @@ import (
 )
 
 const (
-	// membersPerCall is how many members one call of Delete or Rename rewrites, so that it fits in
-	// an HTTP request.
+	// membersPerCall is how many of a group's users one call of Delete or Rename rewrites, so that the
+	// call finishes within an HTTP request.
 	membersPerCall = 2000
-	// removalPageSize is how many members a removal reads at a time.
+	// removalPageSize is how many users are read at a time when a group is deleted or renamed.
 	removalPageSize = 500
 )
 
-// Delete removes all members from a group and then deletes it. It returns the marked group. done is
-// false if members remain; a further call or FinishRemovals continues the work, also after an error.
+// Delete removes all users from a group and then deletes the group. It returns the group, marked as
+// being deleted. done is false if users remain in the group. A further call or FinishRemovals continues
+// the work, even after an error.
 func (s *Service) Delete(ctx context.Context, r realm.Name, name string, p realm.Precondition, actor account.Actor) (g Group, done bool, err error) {
 	if g, err = s.mark(ctx, r, name, "", p, actor); err != nil {
 		return g, false, err
@@ -32,9 +33,8 @@ func (s *Service) Delete(ctx context.Context, r realm.Name, name string, p realm
 	return g, done, err
 }
 
-// Rename moves a group's ID, description and members to an unused name. Its results are like those
-// of Delete. It refuses a name that would change what the realm's settings or clients grant or
-// require.
+// Rename moves a group's ID, description and users to an unused name. Its results are like those of
+// Delete. It refuses a name that would change what the realm's settings or clients grant or require.
 func (s *Service) Rename(ctx context.Context, r realm.Name, settings *realm.Settings, name, newName string, p realm.Precondition, actor account.Actor) (g Group, done bool, err error) {
 	if err := identity.CheckGroupName(newName); err != nil {
 		return g, false, err
@@ -68,8 +68,9 @@ func (s *Service) FinishRemovals(ctx context.Context, r realm.Name) error {
 	return err
 }
 
-// checkNewName returns a *StateError if newName is taken, or if the settings treat it differently
-// from name. Settings refer to groups by name, so a rename would silently change roles or lift MFA.
+// checkNewName returns a *StateError if newName is taken, or if the realm's settings treat newName
+// differently from the group's current name. Settings refer to groups by name, so a rename would
+// silently change roles or lift MFA.
 func (s *Service) checkNewName(ctx context.Context, r realm.Name, settings *realm.Settings, name, newName string) error {
 	if strings.EqualFold(name, newName) {
 		return nil
@@ -107,8 +108,8 @@ func checkNotInRemoval(g Group) error {
 	return &StateError{fmt.Sprintf("The group %q is being renamed to %q: try again when that has finished", g.Name, g.Removal.NewName)}
 }
 
-// mark records in a group's document that it is being renamed to newName, or deleted if that is
-// empty. A group that has the same mark already is returned as it is.
+// mark records in a group's document that the group is being renamed to newName, or deleted if newName
+// is empty. If the document already records the same, the group is returned unchanged.
 func (s *Service) mark(ctx context.Context, r realm.Name, name, newName string, p realm.Precondition, actor account.Actor) (Group, error) {
 	for range maxAttempts {
 		g, err := s.Get(ctx, r, name)
@@ -133,8 +134,8 @@ func (s *Service) mark(ctx context.Context, r realm.Name, name, newName string, 
 	return Group{}, realm.ErrConflict
 }
 
-// checkRenameFinished returns a *StateError if members are still being moved into g. They would
-// otherwise arrive after g is gone.
+// checkRenameFinished returns a *StateError if a rename is still moving users into the group g. Those
+// users would otherwise be added after g is gone.
 func (s *Service) checkRenameFinished(ctx context.Context, r realm.Name, g Group) error {
 	if g.RenamedFrom == "" {
 		return nil
@@ -149,11 +150,13 @@ func (s *Service) checkRenameFinished(ctx context.Context, r realm.Name, g Group
 	return err
 }
 
-// errFinishedElsewhere means that the mark of a removal is gone, because another caller finished it.
+// errFinishedElsewhere means that another caller has already finished the deletion or rename of a
+// group.
 var errFinishedElsewhere = errors.New("the removal has finished")
 
-// continueRemoval rewrites about limit members of the marked group g and, if none remain, removes
-// the mark. It reports whether the removal is complete. Several callers may run it at once.
+// continueRemoval continues the deletion or rename of the group g by rewriting about limit of its
+// users. If no users remain, it finishes the operation. It reports whether the operation is complete.
+// Several callers may run it at once.
 func (s *Service) continueRemoval(ctx context.Context, r realm.Name, g Group, limit int, actor account.Actor) (bool, error) {
 	newName := g.Removal.NewName
 	respells := strings.EqualFold(g.Name, newName) // the group keeps its document
@@ -195,7 +198,7 @@ func (s *Service) continueRemoval(ctx context.Context, r realm.Name, g Group, li
 }
 
 // claimNewName stores the document of the group that g is being renamed to, unless it exists. If
-// another group has taken the name, no member has been moved yet, and the rename is canceled.
+// another group has taken the name, no user has been moved yet, and the rename is canceled.
 func (s *Service) claimNewName(ctx context.Context, r realm.Name, g Group) error {
 	newName := g.Removal.NewName
 	target, err := s.load(ctx, r, newName)
@@ -215,8 +218,9 @@ func (s *Service) claimNewName(ctx context.Context, r realm.Name, g Group) error
 	return nameTaken(newName)
 }
 
-// rewriteMembers makes one pass over the members of the marked group g, and returns how many needed
-// a change. It stops after the page that reaches limit. It skips users who changed concurrently.
+// rewriteMembers makes one pass over the users in the group g, which is being deleted or renamed, and
+// returns how many users needed a change. It stops after the page that reaches limit. It skips users
+// who changed concurrently.
 func (s *Service) rewriteMembers(ctx context.Context, r realm.Name, g Group, limit int, actor account.Actor) (found int, err error) {
 	for after := ""; found < limit; {
 		page, err := s.Store.GroupMembers(ctx, r, g.Name, after, removalPageSize)
@@ -224,8 +228,8 @@ func (s *Service) rewriteMembers(ctx context.Context, r realm.Name, g Group, lim
 			return found, err
 		}
 		after = page[len(page)-1].Name
-		// Check the mark after reading the page, so that the page holds no member of a later group
-		// with this name.
+		// After reading the page, check that the group is still being deleted or renamed, so that the
+		// page holds no user of a later group with this name.
 		if current, err := s.load(ctx, r, g.Name); err != nil && !errors.Is(err, ErrNotFound) {
 			return found, err
 		} else if current.Rev != g.Rev {

@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// maxPages limits the requests for one list of groups, teams or organizations. A longer list
-	// fails the login, because a part of it would withdraw groups that the user still has.
+	// maxPages limits the requests for one list of groups, teams or organizations. A longer list fails
+	// the login, because an incomplete list would withdraw groups that the user still has.
 	maxPages       = 20
 	gitHubPageSize = 100
 )
@@ -65,8 +65,8 @@ func claimStrings(value any) (list []string, ok bool) {
 	return nil, false
 }
 
-// addMemberships adds the tenant, organizations and groups that the provider's settings need to
-// claims, if the identity provider does not report them with the profile.
+// addMemberships adds the user's tenant, organizations and groups to the map claims, if the identity
+// provider's settings need them and the provider does not report them with the profile.
 func (c *Client) addMemberships(ctx context.Context, m *metadata, p *realm.IdentityProvider, tokens map[string]string, claims map[string]any) (err error) {
 	accessToken := tokens[node.AccessToken]
 	if p.IsGitHub() {

@@ -41,8 +41,9 @@ func explainRestriction(p *realm.IdentityProvider, claims map[string]any, verifi
 	return "the user has no verified email address, so the allowed domains cannot be checked"
 }
 
-// isAllowed reports whether allowed is empty or contains one of the values. It ignores the case of
-// ASCII letters only, because Unicode folds other characters, such as the Kelvin sign, to them.
+// isAllowed reports whether the list allowed is empty or contains one of the values. It ignores the
+// case of ASCII letters only, because Unicode folds other characters, such as the Kelvin sign, to ASCII
+// letters.
 func isAllowed(allowed []string, values ...string) bool {
 	return len(allowed) == 0 || slices.ContainsFunc(values, func(value string) bool {
 		return !strings.ContainsFunc(value, func(r rune) bool { return r > unicode.MaxASCII }) && slices.Contains(allowed, strings.ToLower(value))

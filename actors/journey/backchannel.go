@@ -7,9 +7,9 @@ import (
 	"sojourn/actors/node"
 )
 
-// KeyInitialState is the key in Transaction.Data under which a Backchannel Initialize node passes
-// the values with which the approval login's shared state starts. It travels in Data because the
-// message between members has no other field for it.
+// KeyInitialState is the key in Transaction.Data under which a Backchannel Initialize node passes the
+// values with which the approval login's shared state starts. The values are stored in Data because the
+// message between cluster members has no other field for them.
 const KeyInitialState = "sojournInitialState"
 
 // applyData copies the transaction's data into the state of its approval login.

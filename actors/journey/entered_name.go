@@ -7,10 +7,10 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// guardEmailLogin returns the effect to run in place of the requested one. An email address must not
-// pass the password check if the journey has already taken it for a username. A node that looked for
-// the user's passkey, or a script that checked the name against a list, found nothing under the
-// address and may have chosen a weaker path.
+// guardEmailLogin returns the effect to run in place of the requested one. It prevents an email address
+// from passing the password check if the journey has already treated that address as a username. An
+// earlier node, such as a passkey lookup or a script that checks a list of names, would have found
+// nothing under the address, and may have chosen a weaker path.
 func (e *executor) guardEmailLogin(effect any) any {
 	switch effect := effect.(type) {
 	case node.Authenticate:
@@ -31,9 +31,9 @@ func (e *executor) guardEmailLogin(effect any) any {
 	return effect
 }
 
-// followRename continues the login under the new name of an account that it has just renamed. The
-// rename revoked the request's session, which still counts for the rest of this request, so that a
-// login that ends now creates a session in its place.
+// followRename continues the login under the new name of an account that the login has just renamed.
+// The rename has revoked the request's session. That session still counts for the rest of this request,
+// so that a login that ends now creates a replacement session.
 func (e *executor) followRename(renamed node.UserResult) {
 	former, name := renamed.FormerName, renamed.Identity.Name
 	if l := &e.state.Login; l.isForUser(former) {

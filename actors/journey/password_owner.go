@@ -7,9 +7,9 @@ import (
 )
 
 // withPasswordOwner returns callbacks with the account's username added to each prompt for a new
-// password, so that a password manager knows which account to save the password for. The name is
-// added only after the user has proven something, because it could otherwise reveal which account
-// has an email address.
+// password, so that a password manager knows which account to save the password for. The name is added
+// only after the user has passed some authentication step, because the name could otherwise reveal
+// which account has an email address.
 func (e *executor) withPasswordOwner(callbacks []callback.Callback) []callback.Callback {
 	for i, c := range callbacks {
 		if c.Type != callback.CreatePassword || c.Out(callback.OutputUsername) != nil {

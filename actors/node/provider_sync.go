@@ -5,9 +5,9 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// ProviderUpdate is what an identity provider has reported for the account that is linked to Link,
-// and that the login has not stored yet. It is part of the login's state, where scripts cannot
-// change it. It is never modified, only replaced.
+// ProviderUpdate holds the groups and profile that an identity provider has reported, until the login
+// stores them in the account that is linked to the external identity Link. It is part of the login's
+// state, where scripts cannot change it. It is never modified, only replaced.
 type ProviderUpdate struct {
 	Provider string `json:"provider"`
 	Link     string `json:"link"`

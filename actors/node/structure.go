@@ -70,12 +70,13 @@ type InnerTree struct {
 	Node // always nil; embedded only to satisfy the interface
 
 	Tree string
-	// ErrorOutcome makes an error in the inner tree take the outcome "error" instead of failing the
-	// login.
+	// ErrorOutcome specifies what happens after an error in the inner journey. If it is true, this node
+	// continues with its outcome "error". Otherwise the login fails.
 	ErrorOutcome bool
 }
 
-// ErrorOutcome is the outcome of an inner tree that ended with an error.
+// ErrorOutcome is the outcome that an Inner Tree Evaluator node takes when the journey that it calls
+// ends with an error, if InnerTree.ErrorOutcome is true.
 const ErrorOutcome tree.Outcome = "error"
 
 // innerTreeType returns the definition of the InnerTreeEvaluatorNode type, which calls another

@@ -26,7 +26,8 @@ const keySharedRecipients = "emailLinkAccounts"
 // parameterAccount is the link's query parameter that selects one of the accounts.
 const parameterAccount = "account"
 
-// sharedRecipient returns the user's name, followed by what must be unchanged when the link is opened.
+// sharedRecipient returns the user's name, followed by the account data that must still be the same
+// when the emailed link is opened.
 func sharedRecipient(user identity.Identity) string {
 	return fmt.Sprintf("%s\n%s %d", user.Name, user.StableID(), user.Revocation().Logins.UnixMicro())
 }
@@ -77,7 +78,7 @@ func isSameMailbox(a, b string) bool {
 }
 
 // resumeSharedAddress continues the login as the account that the opened link names. If the client did
-// not pass that parameter on, it asks the user to choose among the recipients.
+// not forward the link's account parameter, it asks the user to choose among the recipients.
 func resumeSharedAddress(c *node.Context, recipients []string) (node.Action, error) {
 	names := make([]string, len(recipients))
 	for i, recipient := range recipients {

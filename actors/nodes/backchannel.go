@@ -268,7 +268,8 @@ func backchannelNotificationType() node.Type {
 	}
 }
 
-// Process adds the object in the login state to the transaction that the login approves.
+// Process adds the JSON object under the configured key of the login state to the transaction that the
+// login approves.
 func (n backchannelNotification) Process(c *node.Context) (node.Action, error) {
 	updates, isObject := c.State.Get(n.dataKey).(map[string]any)
 	if !isObject {

@@ -18,7 +18,8 @@ const (
 	firstPasswordName    = "FirstPasswordNode"
 )
 
-// choosePassword is the outcome of a credentialChoice other than choosePasskey.
+// choosePassword is the outcome of a credentialChoice node when the invited user chooses a password
+// rather than a passkey.
 const choosePassword tree.Outcome = "password"
 
 // errInvalidInvitation ends a login whose link is not a pending invitation. It is the same for an unknown
@@ -59,7 +60,8 @@ func newInvitationBuilder(publicTypes *node.Registry) node.InvitationBuilder {
 }
 
 // invitationNodes returns the nodes of the journey for invitations. It offers a passkey only if one of
-// loginNodes lets users sign in with only a passkey, because the user could not come back otherwise.
+// loginNodes lets users sign in with only a passkey, because the user could not sign in again
+// otherwise.
 func invitationNodes(siteName string, loginNodes map[tree.NodeID]tree.Config) []stepUpNode {
 	const check, choose, password, store, passkey, codes = "Check the invitation", "Password or passkey", "Choose a password", "Store the password", "Create a passkey", "Show recovery codes"
 	passkeyLogins := maps.Clone(loginNodes)

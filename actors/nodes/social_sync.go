@@ -40,8 +40,8 @@ func takeMappedGroups(attributes map[string]any) (groups []string) {
 	return groups
 }
 
-// grantGroups returns the groups that a user gets for those that an identity provider has named,
-// and logs the refused ones. It fails if there are too many, because any subset would be arbitrary.
+// grantGroups maps the groups that an identity provider has named to the groups that the user gets, and
+// logs the refused ones. It fails if there are too many groups, because any subset would be arbitrary.
 func grantGroups(c *node.Context, provider *realm.IdentityProvider, link string, named []string) ([]identity.GrantedGroup, error) {
 	mapping := provider.Sync.GroupMapping
 	if provider.Sync.MappedOnly {
@@ -99,9 +99,10 @@ func selectSyncedProfile(attributes map[string]any, verifiedEmail string) map[st
 	return profile
 }
 
-// keepRoleAttributes returns the login state that a mapping script has produced, with the collected
-// attributes that can give a role reset to their values in before. A later node would otherwise
-// store them in the account. For the same reason, it drops the profile in the legacy nodes' format.
+// keepRoleAttributes prevents a mapping script from granting a role. It returns the login state after
+// the script, with the collected attributes that can give a role reset to their values from before the
+// script. A later node would otherwise store them in the account. For the same reason, it drops the
+// profile in the legacy nodes' format.
 func keepRoleAttributes(before, after node.Values) node.Values {
 	after = maps.Clone(after)
 	delete(after, keyUserInfo)

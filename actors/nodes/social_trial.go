@@ -10,7 +10,8 @@ import (
 )
 
 // ProviderTrial is an administrator's test login at an identity provider. It takes the steps of a
-// Social Provider Handler node with the built-in mapping script, up to the first that stores anything.
+// Social Provider Handler node with the built-in mapping script, but stops before the first step that
+// would store data.
 type ProviderTrial struct {
 	Provider *realm.IdentityProvider
 	// State is the OAuth state, and Seed the secret from which the nonce and PKCE verifier are derived.
@@ -25,8 +26,9 @@ type TrialResult struct {
 	LinkedUser         string
 }
 
-// authorizationRequest returns the request of a real login, except that it always returns to this
-// server: an application's own login page could not finish a test login.
+// authorizationRequest returns the authorization request for a test login. It equals that of a real
+// login, except that the redirect URI is always this server's, because an application's own login page
+// could not finish a test login.
 func (t ProviderTrial) authorizationRequest() node.Authorize {
 	provider := *t.Provider
 	provider.RedirectURI = ""

@@ -115,9 +115,10 @@ func (g *Guard) compare(ctx context.Context, c Cluster, e electorate, start samp
 	return v
 }
 
-// measure requests the time of member m and returns how far this member's wall clock is ahead of
-// it, or nil if m does not respond. The local time is the earlier reading start plus half the time
-// since then, so a local clock jump during the request cannot be mistaken for a confirmed time.
+// measure requests the time from cluster member m, and returns how far the local wall clock is ahead of
+// m's clock, or nil if m does not respond. The argument start is a reading of the local clocks from
+// before the request. The local time is computed as start plus half the round trip, so a jump of the
+// local clock during the request cannot be mistaken for a confirmed time.
 func (g *Guard) measure(ctx context.Context, c Cluster, m placement.Member, start sample) *reading {
 	ctx, cancel := context.WithTimeout(ctx, responseTimeout*time.Duration(c.Slow))
 	defer cancel()

@@ -47,9 +47,9 @@ type Entry struct {
 	// directory, even if it has exited. It is zero for release 0.3.0 and earlier. Rolling a member
 	// back to such a release resets it to zero.
 	Protocol int `json:"protocol,omitempty"`
-	// Epoch records the most recent promotion of a standby site to primary at the time when the
-	// directory's last process registered. It is higher for a later promotion, and 0 if there was
-	// none.
+	// Epoch identifies the latest disaster recovery failover (promotion of a standby site to primary)
+	// before this data directory's last process registered. A later failover has a higher value. It is
+	// 0 if there was no failover.
 	Epoch uint64 `json:"epoch,omitempty"`
 	// Standby is true if the data directory belongs to a member of the standby site for disaster
 	// recovery. The raft leader sets it, because standby members do not write their own entries.

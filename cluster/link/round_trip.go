@@ -49,8 +49,8 @@ func (m *roundTripMeter) allowance() time.Duration {
 	return allowanceRoundTrips * time.Duration(m.estimate.Load())
 }
 
-// Allowance returns the time to add to a timeout for m because of its distance: four measured round
-// trips, and at most one second. It returns 0 if there is no connection to m.
+// Allowance returns the time to add to a timeout for cluster member m because of its network latency:
+// four measured round trips, and at most one second. It returns 0 if there is no connection to m.
 func (l *Link) Allowance(m Member) time.Duration {
 	if c := l.existingClient(m); c != nil {
 		return c.roundTrip.allowance()

@@ -200,8 +200,8 @@ func (s *Service) CheckUnredeemed(ctx context.Context, approval Token) error {
 	return err
 }
 
-// RedeemDeviceApproval is RedeemCode for a token of the kind DeviceApproval. A second use returns
-// ErrDeviceCodeUsed and does not revoke the grant, because repeated polls are no sign of theft.
+// RedeemDeviceApproval is like RedeemCode, but for a token of the kind DeviceApproval. A second use
+// returns ErrDeviceCodeUsed and does not revoke the grant, because repeated polls are no sign of theft.
 func (s *Service) RedeemDeviceApproval(ctx context.Context, approval Token, lifetime time.Duration) error {
 	created, err := s.storeNewGrant(ctx, approval, lifetime)
 	switch {

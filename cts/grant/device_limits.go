@@ -23,8 +23,9 @@ const (
 const (
 	maxPendingPerClient  = 2000
 	maxPendingPerNetwork = 100
-	// maxPendingPerNetworkUnderLoad applies once half of the client's slots are taken, so that callers
-	// need more than 500 networks to lock out all others.
+	// maxPendingPerNetworkUnderLoad limits the pending requests from one network once a client has
+	// reached half of its total limit. Callers therefore need more than 500 networks to lock out all
+	// others.
 	maxPendingPerNetworkUnderLoad = 2
 )
 
@@ -35,8 +36,9 @@ const maxConcurrentDeviceStarts = 16
 // ErrTooManyDeviceRequests means that a limit on pending device authorization requests is reached.
 var ErrTooManyDeviceRequests = errors.New("too many pending device authorization requests")
 
-// reserveDeviceSlot stores the slot for the new request d and returns its ID. It returns
-// ErrTooManyDeviceRequests, without a write, if a limit is reached.
+// reserveDeviceSlot counts the new device request d against the limits on pending requests, by storing
+// a record (slot) for it. It returns the slot's ID. It returns ErrTooManyDeviceRequests, without a
+// write, if a limit is reached.
 func (s *Service) reserveDeviceSlot(ctx context.Context, start DeviceStart, d DeviceRequest) (token.ID, error) {
 	client, network := sha256.Sum256(fmt.Appendf(nil, "%q %q", start.Realm, start.Client.ID)), sha256.Sum256([]byte(start.Network))
 	slot := token.ID(slices.Concat(client[:slotClientLen], network[:slotNetworkLen], d.ID[:]))
@@ -57,8 +59,9 @@ func (s *Service) reserveDeviceSlot(ctx context.Context, start DeviceStart, d De
 	return slot, err
 }
 
-// hasFreeSlot reports whether a caller may start a request for a client that has total pending
-// requests, of which inNetwork came from the caller's network.
+// hasFreeSlot reports whether the limits allow another device request for an OAuth client. total is the
+// number of the client's pending requests, and inNetwork is how many of them came from the caller's
+// network.
 func hasFreeSlot(total, inNetwork int) bool {
 	if total < maxPendingPerClient/2 {
 		return inNetwork < maxPendingPerNetwork
@@ -66,8 +69,8 @@ func hasFreeSlot(total, inNetwork int) bool {
 	return total < maxPendingPerClient && inNetwork < maxPendingPerNetworkUnderLoad
 }
 
-// releaseDeviceSlot makes a slot expire now. A failure is harmless, because the slot expires with its
-// request anyway.
+// releaseDeviceSlot stops counting a device request against the limits, by making its slot expire now.
+// A failure is harmless, because the slot expires with its request anyway.
 func (s *Service) releaseDeviceSlot(ctx context.Context, slot token.ID) {
 	_, _, _ = s.config.Store.PutToken(ctx, token.Put{Kind: token.DeviceSlot, ID: slot, Seq: 1, Expires: s.config.Now().UTC()})
 }

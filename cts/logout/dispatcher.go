@@ -20,8 +20,8 @@ const (
 	defaultQueueLimit = 10_000
 	// failureRetention is how long operators can list an abandoned notification.
 	failureRetention = 7 * 24 * time.Hour
-	// finishedRetention is how long the ID of a finished notification stays in use, so that a member
-	// that ends the same session a moment later cannot queue it again.
+	// finishedRetention is how long the ID of a finished notification stays in use, so that another
+	// cluster member that ends the same session a moment later cannot queue the notification again.
 	finishedRetention = time.Minute
 	// maxErrorBytes limits the stored description of a failure, which can quote the application.
 	maxErrorBytes = 400
@@ -37,7 +37,7 @@ const (
 	Abandoned Outcome = "abandoned"
 )
 
-// Attempt reports what became of a notification.
+// Attempt is the result of one attempt to deliver a logout notification.
 type Attempt struct {
 	Notification
 	Outcome Outcome
@@ -49,8 +49,9 @@ type Attempt struct {
 type DispatcherConfig struct {
 	// IsLeader reports whether this member is the raft leader. Call Dispatcher.Restart when that changes.
 	IsLeader func() bool
-	// Send makes one attempt, and returns the application's HTTP status. An *unavailable.Error means
-	// that this member cannot create the logout token at the moment, and does not count as an attempt.
+	// Send makes one attempt to deliver a logout token, and returns the application's HTTP status. An
+	// *unavailable.Error means that this member cannot create the logout token at the moment, and does
+	// not count as an attempt.
 	Send func(context.Context, *realm.Client, Notification) (status int, err error)
 	// OnAttempt is called for each attempt, and for each notification that exceeds QueueLimit.
 	OnAttempt func(Attempt)
@@ -131,8 +132,8 @@ func (d *Dispatcher) schedule(q *queue, t token.Token) {
 	}
 }
 
-// process makes one attempt and stores its outcome. If retry is true, the next attempt is due after
-// delay.
+// process makes one attempt to deliver a logout notification, and stores its outcome. If retry is true,
+// the next attempt is due after delay.
 func (d *Dispatcher) process(ctx context.Context, j *job) (delay time.Duration, retry bool) {
 	if ctx.Err() != nil { // this member is no longer the leader, and its queue is about to close
 		return storeRetryDelay, true
@@ -220,7 +221,8 @@ func (d *Dispatcher) update(ctx context.Context, j *job, body token.Body, lifeti
 	return isPending
 }
 
-// Metrics holds the outcomes of this member's attempts since it started.
+// Metrics counts the outcomes of this member's attempts to deliver logout notifications since it
+// started.
 type Metrics struct {
 	Delivered, Retried, Abandoned int64
 	// Pending is the number of queued notifications. It is 0 unless this member is the leader.

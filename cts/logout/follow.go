@@ -14,7 +14,7 @@ import (
 const maxEventAge = time.Minute
 
 // Follow queues the notifications for sessions that the store ends by itself, because of a quota or a
-// timeout. It handles the events that next returns until next fails.
+// timeout. It reads session events by calling the function next, until that returns an error.
 //
 // Every member follows the events, so that a notification survives the failure of any of them. This also
 // covers server-side sessions that a member of release 0.3.0 ends.

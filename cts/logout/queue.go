@@ -21,8 +21,8 @@ type job struct {
 	timer     *time.Timer // makes the job ready; guarded by queue.mu
 }
 
-// laneKey identifies a lane. Jobs that are over the limit have their own lane, so that they do not wait
-// for an application that hangs.
+// laneKey identifies the queue (lane) of one OAuth client. Notifications that exceed the client's queue
+// limit have a separate lane, so that they do not wait for an application that hangs.
 type laneKey struct {
 	realm     realm.Name
 	client    string
@@ -31,7 +31,8 @@ type laneKey struct {
 
 func (j *job) laneKey() laneKey { return laneKey{j.Realm, j.Client, j.overLimit} }
 
-// lane holds the jobs of one client. Lanes share no workers, so a slow application delays no other.
+// lane holds the pending logout notifications (jobs) of one OAuth client. Lanes share no workers, so a
+// slow application delays no other.
 type lane struct {
 	size    int // jobs that are waiting, ready or running
 	workers int

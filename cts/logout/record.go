@@ -39,7 +39,8 @@ func (a *AppSession) belongsTo(r realm.Name, username string) bool {
 	return a.Realm == r && identity.Key(a.Username) == identity.Key(username)
 }
 
-// findClient returns the client that the application session belongs to, or nil if clients lacks it.
+// findClient returns the OAuth client that the application session belongs to, or nil if it is not in
+// the map clients.
 func (a *AppSession) findClient(clients map[string]*realm.Client) *realm.Client {
 	if c := clients[a.Client]; c != nil && c.Created.Equal(a.ClientCreated) {
 		return c
@@ -47,7 +48,7 @@ func (a *AppSession) findClient(clients map[string]*realm.Client) *realm.Client 
 	return nil
 }
 
-// Notification is a logout token that is due to an application.
+// Notification is a back-channel logout message that must be delivered to an application.
 type Notification struct {
 	AppSession
 	Reason  session.EndReason
@@ -64,7 +65,8 @@ func (n *Notification) serialize(c *codec.Codec) {
 	c.Serialize((*byte)(&n.Reason), &n.EndedAt, &n.Attempts, &n.Error, &n.NextAttempt)
 }
 
-// owner holds what a client-side session's handle lacks to find the session's AppSessions.
+// owner holds the user and the OIDC session ID of a client-side session. They are needed to find the
+// session's AppSessions, and the session's handle does not contain them.
 type owner struct {
 	realm    realm.Name
 	username string

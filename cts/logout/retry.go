@@ -5,10 +5,12 @@ import (
 )
 
 const (
-	// maxAttempts limits the attempts for one notification, which then span about four hours.
+	// maxAttempts limits the delivery attempts for one logout notification. Together they span about
+	// four hours.
 	maxAttempts = 16
-	// maxRejectedAttempts is the limit if the application rejects the token. A rejection is retried at
-	// all because libraries also respond with 400 when they cannot fetch the signing keys.
+	// maxRejectedAttempts limits the delivery attempts if the application rejects the logout token. A
+	// rejection is retried at all because libraries also respond with 400 when they cannot fetch the
+	// signing keys.
 	maxRejectedAttempts = 5
 	firstRetryDelay     = time.Second
 	maxRetryDelay       = time.Hour
@@ -27,8 +29,9 @@ func isRejection(status int) bool {
 	return status >= 300 && status < 500
 }
 
-// retryDelay returns the pause after the given number of failed attempts, of which the last had the
-// given HTTP status, or 0 for no response. ok is false if the notification must be abandoned.
+// retryDelay returns the pause before the next delivery attempt. attempts is the number of failed
+// attempts, and status is the HTTP status of the last one, or 0 for no response. ok is false if the
+// notification must be abandoned.
 func retryDelay(attempts, status int) (delay time.Duration, ok bool) {
 	if attempts >= maxAttempts || attempts >= maxRejectedAttempts && isRejection(status) {
 		return 0, false

@@ -75,7 +75,8 @@ func (s *Service) scanSessions(ctx context.Context, r realm.Name, username strin
 	return found, len(tokens) == maxPerScan, err
 }
 
-// Track stores app for at least tokenLifetime, and at least for minRetention.
+// Track records that an application got an ID token, so that a logout notifies the application. The
+// record is retained for at least tokenLifetime, and at least minRetention.
 //
 // A concurrent logout can miss the record. The caller must therefore check afterward that the grant is
 // still valid: a logout that this check misses is later in the raft log, and finds the record.
@@ -146,8 +147,8 @@ func (s *Service) NotifyUser(ctx context.Context, r realm.Name, username string)
 	return s.notify(ctx, r, username, userPrefix(r, username), session.Destroyed, func(*AppSession, *realm.Client) bool { return true })
 }
 
-// notify ends the user's application sessions under prefix that isAffected selects. The client that
-// isAffected receives is nil if it is not notified anymore.
+// notify ends the user's application sessions whose IDs start with prefix and for which isAffected
+// returns true. isAffected receives a nil client if that client no longer gets logout notifications.
 func (s *Service) notify(
 	ctx context.Context, r realm.Name, username string, prefix []byte, reason session.EndReason, isAffected func(*AppSession, *realm.Client) bool,
 ) error {

@@ -23,8 +23,9 @@ type Change struct {
 	RemovedBefore int `json:"removedBefore,omitempty"`
 }
 
-// MainObject returns the object that represents c in a list: its realm or journey if it has one, because
-// the other objects are then their parts, and otherwise its first object.
+// MainObject returns the object that represents the change c in a list. That is the changed realm or
+// journey if c includes one, because the other objects are then its parts. Otherwise it is the first
+// object.
 func (c Change) MainObject() (main Object) {
 	for i, o := range c.Objects {
 		if i == 0 || o.Kind == "realm" || o.Kind == "tree" && main.Kind != "realm" && main.Kind != "tree" {
@@ -58,7 +59,7 @@ const (
 	ViaServer      Via = "server" // a background task
 )
 
-// Vias returns all interfaces.
+// Vias returns all interfaces through which a change can be made, such as the console.
 func Vias() []Via { return []Via{ViaConsole, ViaCommandLine, ViaREST, ViaFiles, ViaLogin, ViaServer} }
 
 // Operation is what a change did to an object.

@@ -30,8 +30,8 @@ var (
 // Compare returns the attributes that differ between two versions of a JSON object, sorted by path.
 // Either version may be nil. An empty value counts as not set.
 //
-// A value is withheld if its path is in secrets or below one of them, if its name suggests a secret, or
-// if it contains a URL with a password.
+// A value is withheld if its path is at or below one of the paths in the argument secrets, if its name
+// suggests a secret, or if it contains a URL with a password.
 func Compare(before, after json.RawMessage, secrets []string) (fields []Field) {
 	oldValues, newValues := flatten(before), flatten(after)
 	paths := slices.AppendSeq(slices.Collect(maps.Keys(oldValues)), maps.Keys(newValues))
@@ -181,7 +181,8 @@ func (f Field) Lines() []Line {
 	return append(removed, current...)
 }
 
-// markMissing returns lines, with mark on each line that has no counterpart in others.
+// markMissing returns all of the given lines, and sets mark on each line that does not occur in the
+// list others.
 func markMissing(lines, others []string, mark Mark) []Line {
 	counterparts := map[string]int{}
 	for _, text := range others {

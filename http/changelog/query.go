@@ -25,8 +25,8 @@ type Query struct {
 	// Within is a realm's path, and selects that realm and its sub-realms. The API takes it from the
 	// request's URL.
 	Within string
-	// Kind is one of Kinds. Object is a part of an object's ID or name, and Author a whole name. Both
-	// ignore case.
+	// Kind is one of Kinds. Object matches a substring of an object's ID or name, and Author matches an
+	// author's whole name. Object and Author ignore case.
 	Kind, Object, Author string
 	Via                  Via
 	// Since and Until limit the time of the changes, inclusively.

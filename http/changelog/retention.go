@@ -29,7 +29,7 @@ type Compaction struct {
 	// Rewrite replaces the changes with the same IDs. Remove lists the IDs to delete afterward.
 	Rewrite []Change
 	Remove  []string
-	// Lost is the number of changes of which nothing remains.
+	// Lost is the number of changes that are deleted without being summarized.
 	Lost int
 }
 
@@ -82,8 +82,8 @@ func summarizeBursts(history []Change) (result []Change) {
 	return result
 }
 
-// summarize merges a run of changes with one object each, if it is long enough to be a burst. Each
-// summary takes the ID and time of its newest change.
+// summarize merges consecutive single-object changes into summary entries, if there are enough of them
+// to count as a burst. Each summary takes the ID and time of its newest change.
 func summarize(run []Change) (summaries []Change) {
 	if len(run) < minBurst {
 		return run

@@ -49,7 +49,7 @@ func (c *Client) Group(ctx context.Context, realm, name string) (wire.Group, err
 	return doJSON[wire.Group](ctx, c, request{method: http.MethodGet, path: groupPath(realm, name), version: groupsVersion, admin: true})
 }
 
-// GroupWithoutMembers is like Group, but the server does not read the list of members.
+// GroupWithoutMembers is like Group, but the server does not read the list of the group's users.
 func (c *Client) GroupWithoutMembers(ctx context.Context, realm, name string) (wire.Group, error) {
 	query := url.Values{"_fields": {"username,realm,cn,description,_stableId,_memberCount,_role,_deleting,_renamingTo"}}
 	return doJSON[wire.Group](ctx, c, request{method: http.MethodGet, path: groupPath(realm, name), query: query, version: groupsVersion, admin: true})
@@ -102,13 +102,13 @@ func (c *Client) putGroup(ctx context.Context, realm, name string, fields wire.G
 	return g, resp.status == http.StatusCreated, nil
 }
 
-// DeleteGroup removes all members from a group and deletes it. If it fails after the server has
-// started, the server finishes the deletion by itself.
+// DeleteGroup removes all users from a group and deletes it. If it fails after the server has started,
+// the server finishes the deletion by itself.
 func (c *Client) DeleteGroup(ctx context.Context, realm, name string) error {
 	return c.removeGroup(ctx, realm, name, request{method: http.MethodDelete})
 }
 
-// RenameGroup renames a group, which keeps its ID and members. If it fails after the server has
+// RenameGroup renames a group, which keeps its ID and its users. If it fails after the server has
 // started, the server finishes the rename by itself.
 func (c *Client) RenameGroup(ctx context.Context, realm, name, newName string) error {
 	req, err := renameGroupRequest(newName)
@@ -124,12 +124,13 @@ func renameGroupRequest(newName string) (request, error) {
 }
 
 // StartDeleteGroup is like DeleteGroup, but makes one request, which fails with status 412 unless the
-// group has the revision rev. done is false if the server is still removing members.
+// group has the revision rev. done is false if the server is still removing users from the group.
 func (c *Client) StartDeleteGroup(ctx context.Context, realm, name, rev string) (done bool, err error) {
 	return c.startRemoval(ctx, realm, name, rev, request{method: http.MethodDelete})
 }
 
-// StartRenameGroup is to RenameGroup what StartDeleteGroup is to DeleteGroup.
+// StartRenameGroup is like RenameGroup, but makes one request, which fails with status 412 unless the
+// group has the revision rev. done is false if the server is still moving users to the new name.
 func (c *Client) StartRenameGroup(ctx context.Context, realm, name, rev, newName string) (done bool, err error) {
 	req, err := renameGroupRequest(newName)
 	if err != nil {
@@ -167,7 +168,7 @@ func (c *Client) removeGroup(ctx context.Context, realm, name string, req reques
 	})
 }
 
-// GroupMembers yields the members of a group, sorted by name. An error ends the sequence.
+// GroupMembers yields the users in a group, sorted by name. An error ends the sequence.
 func (c *Client) GroupMembers(ctx context.Context, realm, name string) iter.Seq2[wire.Membership, error] {
 	return queryPages[wire.Membership](ctx, c, request{path: groupPath(realm, name) + "/members", query: matchAllQuery(), version: groupsVersion})
 }
@@ -177,8 +178,8 @@ func (c *Client) UserGroups(ctx context.Context, realm, username string) ([]wire
 	return fetchResults[wire.Membership](ctx, c, request{method: http.MethodGet, path: userPath(realm, username) + "/groups", query: matchAllQuery(), version: usersVersion})
 }
 
-// GroupMembersPage returns one page of a group's members, and the cursor of the next page, which is empty
-// after the last.
+// GroupMembersPage returns one page of the users in a group, and the cursor of the next page, which is
+// empty after the last.
 func (c *Client) GroupMembersPage(ctx context.Context, realm, name, cursor string, size int) (members []wire.Membership, next string, err error) {
 	return fetchPageAt[wire.Membership](ctx, c, request{path: groupPath(realm, name) + "/members", query: matchAllQuery(), version: groupsVersion}, cursor, size)
 }

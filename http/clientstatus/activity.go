@@ -102,9 +102,10 @@ func addError(list []Error, e Error) []Error {
 	return list
 }
 
-// chooseErrorToDrop returns the index of the rarest error among those with the most common code, and
-// of the oldest if several are equally rare. A flood of invented redirect URIs therefore displaces
-// neither other kinds of error nor a URI that is refused again and again. The newest error stays.
+// chooseErrorToDrop returns the index of the error to remove from a full list. Among the errors with
+// the most common error code, it picks the least frequent one, and the oldest in a tie. A flood of
+// invented redirect URIs therefore displaces neither other kinds of error nor a URI that is refused
+// again and again. The newest error stays.
 func chooseErrorToDrop(list []Error) int {
 	perCode := map[string]int{}
 	for _, e := range list {

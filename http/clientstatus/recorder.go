@@ -9,8 +9,8 @@ import (
 	"sojourn/internal/cache"
 )
 
-// Limits of a Recorder, which keep it below about 20 MB. Beyond a limit on clients, a random
-// client's record is dropped.
+// Limits of a Recorder, which keep it below about 20 MB. When the number of clients exceeds its limit,
+// a random client's record is dropped.
 const (
 	maxClients           = 20_000
 	maxClientsWithErrors = 1_000
@@ -81,7 +81,8 @@ func (r *Recorder) RecordSuccess(key Key, isLogin bool, now time.Time) {
 	}
 }
 
-// RecordSecret records which secret a client has used while it has two.
+// RecordSecret records whether a client has used its old or its new secret, while both are valid after
+// a rotation.
 func (r *Recorder) RecordSecret(key Key, isOld bool, now time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

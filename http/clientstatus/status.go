@@ -17,7 +17,7 @@ type Page struct {
 	Coverage
 }
 
-// Coverage reports which requests are included in the activity of clients.
+// Coverage reports which time span and which cluster members the statistics of OAuth clients cover.
 type Coverage struct {
 	// Since is the time from which all members that responded have recorded their requests.
 	Since time.Time `json:"since"`

@@ -11,11 +11,13 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// paramGroup names a group whose members may use the application. It can be repeated.
+// paramGroup is the query parameter that names a group whose users may use the application. It can be
+// repeated.
 const paramGroup = "group"
 
-// withGroups returns orig with the proxy's access rule. If the proxy names no realm, the groups are
-// those of the top-level realm, because any realm can have a group of the same name.
+// withGroups returns the original request orig, restricted to the groups that the reverse proxy allows.
+// If the proxy names no realm, the groups are those of the top-level realm, because any realm can have
+// a group of the same name.
 func (orig originalRequest) withGroups(groups []string) originalRequest {
 	if orig.groups = groups; len(groups) > 0 && orig.realm == "" {
 		orig.realm = string(realm.Root)
@@ -23,8 +25,8 @@ func (orig originalRequest) withGroups(groups []string) originalRequest {
 	return orig
 }
 
-// isInAllowedGroup reports whether the user's current groups meet the proxy's access rule. It loads
-// the user only if there is a rule.
+// isInAllowedGroup reports whether the user is currently in one of the groups that the reverse proxy
+// allows. It loads the user only if the proxy restricts access by group.
 func (g *Guard) isInAllowedGroup(r *api.Request, orig originalRequest, sess session.Session) (bool, error) {
 	if len(orig.groups) == 0 {
 		return true, nil

@@ -18,7 +18,8 @@ const (
 
 	maxVersionBytes = 512 << 10 // of the content of one version
 	maxRealmBytes   = 10 << 20  // of the versions of all journeys in a realm
-	// maxPause is the longest pause between requests that can belong to one version.
+	// maxPause is the longest pause between two API requests whose changes are merged into one journey
+	// version.
 	maxPause = 10 * time.Second
 )
 
@@ -44,8 +45,9 @@ type Result struct {
 	Affected []string
 }
 
-// Plan returns the writes that record the versions which p creates in the realm, and that delete the
-// versions which exceed the limits. It returns realm.ErrConflict if p's precondition does not hold.
+// Plan returns the writes that store the journey versions that the publication p creates, and that
+// delete old versions beyond the retention limits. It returns realm.ErrConflict if p's precondition
+// does not hold.
 func (h *History) Plan(p Publication, origin changelog.Origin, now time.Time) (writes []realm.DocumentWrite, result Result, err error) {
 	after, changed := h.current.with(h.realm, p.Writes)
 	if p.Journey != "" {
@@ -84,7 +86,8 @@ func (h *History) Plan(p Publication, origin changelog.Origin, now time.Time) (w
 	return h.listWrites(applyLimits(retained)), result, nil
 }
 
-// Satisfies reports whether p holds for a revision, which is empty if the resource does not exist.
+// Satisfies reports whether the precondition p holds for a resource with the given revision. The
+// revision is empty if the resource does not exist.
 func Satisfies(revision string, p realm.Precondition) bool {
 	if revision == "" {
 		return p.IfMatch == ""
@@ -122,8 +125,8 @@ func appendVersion(versions []version, v version) []version {
 	return append(versions, v)
 }
 
-// applyLimits returns the versions to retain, newest first: the latest ones of each journey, as far as they
-// fit into the realm's limit.
+// applyLimits returns the journey versions to retain, newest first: the latest ones of each journey, as
+// far as they fit into the realm's size limit.
 func applyLimits(byJourney map[string][]version) (retained []version) {
 	for _, versions := range byJourney {
 		retained = append(retained, versions[max(0, len(versions)-MaxVersions):]...)

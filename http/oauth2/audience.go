@@ -38,9 +38,9 @@ func parseResources(q api.Query, c *realm.Client) ([]string, error) {
 	return resources, nil
 }
 
-// accessResources returns the resources for a new access token of g: the requested resources, or
-// else those of the grant that the client may still request. A request can narrow a grant's
-// resources but cannot add to them. A grant without resources permits any of the client's.
+// accessResources returns the resources for a new access token of g: the requested resources, or else
+// those of the grant that the client may still request. A request can narrow a grant's resources but
+// cannot add to them. A grant without resources permits any of the client's audiences.
 func accessResources(g grant.Grant, requested []string, c *realm.Client) ([]string, error) {
 	granted := g.Resources()
 	if len(granted) == 0 {

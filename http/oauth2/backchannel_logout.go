@@ -17,7 +17,7 @@ import (
 const (
 	// LogoutTokenType is the typ header of a logout token, which distinguishes it from other JWTs.
 	LogoutTokenType = "logout+jwt"
-	// logoutEvent is the member of the events claim that marks a JWT as a logout token.
+	// logoutEvent is the key in the events claim that marks a JWT as a logout token.
 	logoutEvent         = "http://schemas.openid.net/event/backchannel-logout"
 	logoutTokenLifetime = 2 * time.Minute
 )

@@ -51,8 +51,8 @@ func (f *authorizeFlow) hasPriorConsent(sess session.Session, u user) (bool, err
 	return coversScopes(append(consents, grants...), f.client, u, f.validated.scopes), nil
 }
 
-// coversScopes reports whether grants has valid entries for client c and user u, and whether they
-// together include all of the scopes.
+// coversScopes reports whether user u has valid grants for client c in the list grants, and whether
+// those grants together include all of the scopes.
 func coversScopes(grants []grant.Grant, c *realm.Client, u user, scopes []string) bool {
 	missing, found := slices.Clone(scopes), false
 	for _, g := range grants {

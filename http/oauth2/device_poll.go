@@ -65,8 +65,8 @@ func (tr tokenRequest) openApproval(deviceCode string) (grant.Token, error) {
 	return approval, tr.config.Grants.CheckUnredeemed(tr.r.Context(), approval)
 }
 
-// pollTracker remembers when devices last polled this member. A forgotten poll only means that the
-// next one is not slowed down.
+// pollTracker remembers when devices last polled this member. If it forgets a poll, the device's next
+// poll is merely not answered with slow_down.
 type pollTracker struct {
 	mu   sync.Mutex
 	last cache.Map[token.ID, time.Time]
@@ -74,8 +74,8 @@ type pollTracker struct {
 
 const maxTrackedPolls = 1 << 14
 
-// record notes a poll, and reports whether it came too soon after the previous one. A fifth of the
-// interval allows for varying network delays.
+// record notes a poll, and reports whether it came too soon after the previous one. A poll may be early
+// by a fifth of the interval, to allow for varying network delays.
 func (p *pollTracker) record(request token.ID, now time.Time, interval time.Duration) (tooSoon bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -108,8 +108,9 @@ func (s *Server) findDeviceRequest(r *api.Request, sess session.Session, userCod
 	return d, err
 }
 
-// countUserCodeAttempt counts an attempt against the caller's network and, unless caller is zero,
-// against that user. Call refund if the code was not wrong.
+// countUserCodeAttempt counts an attempt to enter a user code against the rate limit of the caller's
+// network, and of the signed-in user if the argument caller is not zero. Call the returned function
+// refund if the code was not wrong.
 func (s *Server) countUserCodeAttempt(r *api.Request, caller session.Principal) (refund func(), err error) {
 	limits := map[string]int{callerNetwork(r.ClientIP()): maxAnonymousWrongCodes}
 	if caller.Username != "" {
@@ -136,9 +137,10 @@ func (s *Server) countUserCodeAttempt(r *api.Request, caller session.Principal) 
 	return refund, nil
 }
 
-// askForApproval runs the pending request d through the flow of the authorization endpoint. If
-// decided is false, it has written a page or a login redirect, or returns an error. Otherwise an
-// empty approval means that the user denied the request.
+// askForApproval asks the user to approve the pending device request d, with the same steps as the
+// authorization endpoint. If the result decided is false, askForApproval has written a page or a login
+// redirect, or returns an error. If decided is true, an empty approval means that the user denied the
+// request.
 func (s *Server) askForApproval(r *api.Request, d grant.DeviceRequest, userCode string, params api.Query) (approval string, decided bool, err error) {
 	fromBrowser := selectParams(params, paramCSRF, paramDecision, paramLoginMarker, "ui_locales", "locale") // only the device chooses what is requested
 	fromBrowser.Set(paramUserCode, userCode)

@@ -43,8 +43,8 @@ func (s *Server) checkGrantAllowed(r *api.Request, c *realm.Client, g grant.Gran
 	return err
 }
 
-// denyAccess shows u that the client is restricted to other users. With prompt=none, which forbids
-// pages, it returns the error for the client instead.
+// denyAccess shows the user u a page that says that the client is restricted to other users. With
+// prompt=none, which forbids pages, it returns the error for the client instead.
 func (f *authorizeFlow) denyAccess(u user) error {
 	if f.validated.promptNone {
 		return errUserNotAllowed
@@ -53,8 +53,8 @@ func (f *authorizeFlow) denyAccess(u user) error {
 	return nil
 }
 
-// claimedGroups returns the groups that client c may be told of. The result is never nil, so that
-// it encodes as a list.
+// claimedGroups returns those of a user's groups that client c may receive in the groups claim. The
+// result is never nil, so that it encodes as a list.
 func claimedGroups(groups []string, c *realm.Client) []string {
 	return slices.DeleteFunc(append([]string{}, groups...), func(group string) bool { return !c.ClaimGroups.Allows([]string{group}) })
 }

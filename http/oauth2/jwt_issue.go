@@ -79,8 +79,8 @@ func (tr tokenRequest) grantClaims(g grant.Grant) map[string]any {
 	return claims
 }
 
-// addUserClaims adds the claims about g's user to an access token's claims. about holds the claims
-// of the ID token, so that both tokens agree.
+// addUserClaims adds the claims about g's user to an access token's claims. The argument about holds
+// the claims of the ID token, so that both tokens agree.
 func (tr tokenRequest) addUserClaims(claims map[string]any, g grant.Grant, u user, about map[string]json.RawMessage) {
 	claims["sub"], claims["auth_time"] = about["sub"], g.AuthTime.Unix()
 	if g.ACR != "" {

@@ -21,8 +21,8 @@ type verifiedJWT struct {
 	keys  *jose.JSONWebKeySet // the key set that verified the token
 	// reference is the encrypted grant, from the claim claimReference.
 	reference string
-	// customClaims holds the groups and a script's claims, as JSON members that each start with a
-	// comma.
+	// customClaims holds the groups claim and the claims that a script added, as JSON key-value pairs
+	// that each start with a comma.
 	customClaims []byte
 }
 
@@ -38,8 +38,8 @@ const maxCachedJWTBytes = 4 << 10
 // isJWT distinguishes a JWT from an opaque token, which has no dots.
 func isJWT(rawToken string) bool { return strings.Contains(rawToken, ".") }
 
-// OpenToken is grant.Service.Open for tokens that clients present: it also accepts a JWT where kind
-// is grant.Access. It does not check the token's realm, client or user.
+// OpenToken is like grant.Service.Open, for tokens that clients present. If kind is grant.Access, it
+// also accepts a JWT. It does not check the token's realm, client or user.
 func (s *Server) OpenToken(ctx context.Context, kind grant.Kind, rawToken string) (grant.Token, error) {
 	if kind != grant.Access || !isJWT(rawToken) {
 		return s.config.Grants.Open(ctx, kind, rawToken)
@@ -75,8 +75,8 @@ func (s *Server) verifyJWT(ctx context.Context, rawToken string) (*verifiedJWT, 
 	if json.Unmarshal(signed.UnsafePayloadWithoutVerification(), &claims) != nil || json.Unmarshal(claims[claimReference], &verified.reference) != nil {
 		return nil, grant.ErrInvalidToken
 	}
-	// Open the reference before checking the signature. That rejects forgeries cheaply, and reports
-	// an outage if this member is partitioned and may have missed a key rotation.
+	// Decrypt the embedded grant before checking the signature. That rejects forgeries cheaply, and
+	// reports an outage if this member is partitioned and may have missed a key rotation.
 	if _, err := s.config.Grants.Open(ctx, grant.JWTReference, verified.reference); err != nil {
 		return nil, err
 	}
@@ -112,8 +112,8 @@ func verifySignature(signed *jose.JSONWebSignature, keys *jose.JSONWebKeySet) []
 	return nil
 }
 
-// encodeCustomClaims returns the claims that an introspection response does not already have, as
-// JSON members that each start with a comma.
+// encodeCustomClaims returns the claims that an introspection response does not already have, as JSON
+// key-value pairs that each start with a comma.
 func encodeCustomClaims(claims map[string]json.RawMessage) []byte {
 	var b []byte
 	for _, name := range slices.Sorted(maps.Keys(claims)) {

@@ -144,8 +144,8 @@ type Config struct {
 	Pages    Pages
 	// Activity records the logins and refused requests of each client.
 	Activity *clientstatus.Recorder
-	// Dynamic stores the clients that register themselves, and downloads metadata documents.
-	// Clients must find those clients too.
+	// Dynamic stores the OAuth clients that register themselves (RFC 7591), and downloads client ID
+	// metadata documents. The lookup in Config.Clients must also find these dynamic clients.
 	Dynamic *dynamic.Registry
 	// OnRegistered is called for each client that has registered itself.
 	OnRegistered func(r *api.Request, m dynamic.Metadata)

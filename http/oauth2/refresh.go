@@ -36,9 +36,9 @@ func checkRefreshAllowed(p *realm.Provider, c *realm.Client, g grant.Grant) erro
 	return nil
 }
 
-// checkRefreshActive returns an error that matches grant.ErrInvalidToken unless caller can use the
-// valid refresh token t. Introspection reports a refresh token only to its own client, so that an
-// API cannot mistake it for an access token.
+// checkRefreshActive returns an error that matches grant.ErrInvalidToken unless the calling client can
+// use the valid refresh token t. Introspection reports a refresh token only to its own client, so that
+// an API cannot mistake it for an access token.
 func (s *Server) checkRefreshActive(r *api.Request, caller *realm.Client, t grant.Token) error {
 	if t.Client != caller.ID {
 		return errOtherClient

@@ -36,8 +36,8 @@ func (s *Server) validateToken(r *api.Request, kind grant.Kind, rawToken string)
 	return t, c, err
 }
 
-// validateAccessOrRefreshToken is validateToken for the endpoints that accept both kinds of token.
-// The kind is in the result.
+// validateAccessOrRefreshToken is like validateToken, for the endpoints that accept both kinds of
+// token. The kind is in the result.
 func (s *Server) validateAccessOrRefreshToken(r *api.Request, rawToken string) (grant.Token, *realm.Client, error) {
 	t, c, err := s.validateToken(r, grant.Access, rawToken)
 	if errors.Is(err, grant.ErrInvalidToken) {

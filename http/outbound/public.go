@@ -12,8 +12,8 @@ import (
 )
 
 // NewPublicClient returns an HTTP client for URLs that anonymous callers choose. In addition to the
-// usual SSRF protection, it refuses private networks, except for the hosts that exempt lists by
-// name. It follows no redirects, and retains no connections.
+// usual SSRF protection, it refuses private networks, except for the hosts that are listed by name in
+// the argument exempt. It follows no redirects, and retains no connections.
 func (n Network) NewPublicClient(exempt Hosts) *http.Client {
 	dial := n.Dial
 	n.Dial = func(ctx context.Context, network, address string, control func(string, string, syscall.RawConn) error) (net.Conn, error) {

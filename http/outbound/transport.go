@@ -33,8 +33,8 @@ type Transport struct {
 	proxied map[url.URL]*http.Transport // by proxy; there are at most two
 }
 
-// NewTransport returns a Transport. SSRF protection does not apply to the hosts that hosts lists by
-// name. The Transport does not enforce an allowlist.
+// NewTransport returns a Transport. SSRF protection does not apply to the hosts that are listed by name
+// in the argument hosts. The Transport does not enforce an allowlist.
 func (n Network) NewTransport(hosts Hosts) *Transport {
 	return &Transport{network: n, hosts: hosts, proxied: map[url.URL]*http.Transport{}, direct: &http.Transport{
 		DialContext: hosts.ssrfGuardedDial(n.Dial), TLSClientConfig: n.TLS.Clone(), TLSHandshakeTimeout: requestTimeout, MaxIdleConnsPerHost: maxIdleConnsPerHost,

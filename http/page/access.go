@@ -15,8 +15,9 @@ import (
 
 // This file has the pages that show which applications a user may open.
 
-// ShowAccessDenied renders the 403 page for a user who is in none of an OAuth client's allowed
-// groups. The user can repeat the authorization request in fields with another account, or cancel it.
+// ShowAccessDenied renders the 403 page for a user who is in none of an OAuth client's allowed groups.
+// The page has links to switch to another account and to cancel. The argument fields holds the
+// parameters of the authorization request, which both links repeat.
 func (p *Pages) ShowAccessDenied(r *api.Request, client *realm.Client, username string, fields url.Values) {
 	v := p.newView(r)
 	v.ClientLogo = clientLogo(client)

@@ -17,7 +17,7 @@ type accountDevices struct {
 	justAdded                     bool // the user has just added an authenticator
 }
 
-// renderAccount renders the account page, with each action in the section of its subject.
+// renderAccount renders the account page, with each action in the section that it belongs to.
 func (p *Pages) renderAccount(v *view, user wire.SessionInfo) {
 	profile, ok := p.fetchProfile(v, user)
 	if !ok {
@@ -111,9 +111,9 @@ func (p *Pages) deviceRows(v *view, user wire.SessionInfo) (all accountDevices, 
 	return all, true
 }
 
-// accountJourneys returns the links to the realm's account journeys by the change that they make,
-// as a value of paramSaved. Journeys that are not built in have the key "". Each journey returns to
-// the account page, which then confirms the change.
+// accountJourneys returns the links to the realm's self-service journeys. The map's key identifies the
+// change that a journey makes, and is a value for the query parameter paramSaved. Journeys that are not
+// built in have the key "". Each journey returns to the account page, which then confirms the change.
 func (p *Pages) accountJourneys(v *view, unlinked realm.IdentityProviders) map[string][]action {
 	links := p.TreeLinks(v.r.Context(), v.r.Realm)
 	if links == nil {

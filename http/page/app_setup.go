@@ -16,9 +16,10 @@ import (
 // page can show the QR code again after a wrong code.
 const fieldAppSetup = "setup"
 
-// skipToAppCode confirms a step with a QR code if the journey states that this stores nothing and
-// leads to the prompt for a code. It returns the next reply, and saves the skipped step in v. It
-// returns any other reply unchanged.
+// skipToAppCode automatically submits the login step that shows an authenticator app's QR code, so that
+// the QR code and the prompt for the first code appear on one page. It does so only if the journey
+// states that the step stores nothing and leads to that prompt. It then returns the next reply, and
+// saves the skipped step in v. It returns any other reply unchanged.
 func (p *Pages) skipToAppCode(v *view, reply wire.Reply, resp *api.InternalResponse) (wire.Reply, *api.InternalResponse) {
 	if reply.Step == nil || !form.LeadsToAppCode(reply.Step) {
 		return reply, resp

@@ -16,8 +16,8 @@ type userCodeForm struct {
 	Fields  map[string]string // query parameters that the form must keep
 }
 
-// ShowUserCodeForm renders the form for a user code. With status 400 it reports that entered is
-// wrong, and with status 429 that the user must wait.
+// ShowUserCodeForm renders the form for a user code. With status 400 it reports that the code in the
+// argument entered is wrong, and with status 429 that the user must wait.
 func (p *Pages) ShowUserCodeForm(r *api.Request, status int, entered string) {
 	v := p.newView(r)
 	v.Title, v.Subtitle, v.Action = v.Locale.ConnectDevice, v.Locale.EnterUserCode, r.HTTP.URL.EscapedPath()

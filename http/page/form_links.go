@@ -20,7 +20,8 @@ const (
 	journeyUpdatePassword = "UpdatePassword"
 )
 
-// providerPlaceholder in a link's text repeats the link for each identity provider.
+// providerPlaceholder is a placeholder for a link's text. A link that contains it is repeated for each
+// identity provider.
 const providerPlaceholder = "{{provider}}"
 
 // formLinks holds the links around a login form, by their place on the page.
@@ -30,7 +31,8 @@ type formLinks struct {
 	Autofill       bool     // the script offers the Passkey journey in the username field
 	Providers      []action // buttons below the form
 	Others         []action // plain links below the buttons
-	// Question and Switch lead from signing in to registration, or back.
+	// Question is a text such as "Don't have an account?", and Switch is the link after it. They lead
+	// from the sign-in form to registration, or back.
 	Question string
 	Switch   action
 }
@@ -76,7 +78,7 @@ func (p *Pages) addFormLinks(v *view) {
 	}
 }
 
-// linksForForm returns the links that make sense around the login form f.
+// linksForForm returns the links to show with the login form f, which depend on the form's purpose.
 func (v *view) linksForForm(f *form.Form) formLinks {
 	cancel := v.Locale.TranslatePrompt("Cancel")
 	asksPassword := f.HasPassword && !f.HasNewPassword && !f.CollectsProfile
@@ -115,12 +117,13 @@ func (v *view) registrationLinks() formLinks {
 	return links
 }
 
-// signInLinks returns the links around a form that asks who is signing in.
+// signInLinks returns the links to show on a sign-in form, such as "Forgot password", registration,
+// passkey login and identity providers. asksPassword is true if the form has a password field.
 func (v *view) signInLinks(asksPassword bool) formLinks {
 	all := v.loginLinks()
 	links := formLinks{Passkey: all.passkey, Providers: all.providers, Others: all.others}
-	// An application may require the journey that it names, so only the default journey suggests
-	// another one without being asked.
+	// An application may depend on the journey that it has requested, so only the default journey
+	// offers passkey autofill, which would switch to another journey.
 	links.Autofill = all.passkey.URL != "" && v.Form.Passkey == "" && !v.isNonDefaultJourney()
 	if asksPassword {
 		links.ForgotPassword = all.reset

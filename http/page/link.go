@@ -27,8 +27,8 @@ func (v *view) hasLink() bool { return v.r.Query.Get(paramLink) != "" }
 // it up, so it needs neither the button nor the cookie.
 func (v *view) hasInvitation() bool { return account.IsInvitationToken(v.r.Query.Get(paramLink)) }
 
-// serveLink handles a request for an emailed link that answers no step. It returns false, without
-// writing a response, if the caller must start or resume the login.
+// serveLink handles a request that opens an emailed link without submitting a login step. It returns
+// false, without writing a response, if the caller must start or resume the login.
 func (p *Pages) serveLink(v *view) bool {
 	switch {
 	case !v.hasLink() || v.hasInvitation():
@@ -44,8 +44,8 @@ func (p *Pages) serveLink(v *view) bool {
 	return true
 }
 
-// repeatLinkStep shows the step at which this browser left the login that the link has resumed. It
-// returns false if there is no such step.
+// repeatLinkStep handles a second visit to an emailed link. It shows the login step that this browser
+// had reached after the first visit, and returns false if there is no such step.
 func (p *Pages) repeatLinkStep(v *view) bool {
 	cookie, err := v.r.HTTP.Cookie(v.linkCookieName())
 	if err != nil {
@@ -61,8 +61,9 @@ func (p *Pages) repeatLinkStep(v *view) bool {
 	return true
 }
 
-// trackLinkStep stores the step in reply in the link's cookie, or deletes the cookie if the login has
-// ended. It does nothing unless the page's URL is a single-use link.
+// trackLinkStep stores the login's current step, from the argument reply, in the cookie for the emailed
+// link, or deletes the cookie if the login has ended. It does nothing unless the page's URL is a
+// single-use link.
 func (v *view) trackLinkStep(reply wire.Reply) {
 	if !v.hasLink() || v.hasInvitation() {
 		return

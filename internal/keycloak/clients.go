@@ -159,8 +159,9 @@ func (c clientTranslator) exactURIs(what string, uris []string, check func(strin
 	return exact
 }
 
-// translateFlow translates the client's own browser flow. Such a flow often restricts the client to
-// some users, so the client is disabled if the flow has steps that Sojourn does not apply.
+// translateFlow translates the Keycloak authentication flow that a client uses instead of the realm's
+// browser flow. Such a flow often restricts the client to some users, so the client is disabled if the
+// flow has steps that Sojourn does not apply.
 func (c clientTranslator) translateFlow() {
 	flow := c.client.child("authenticationFlowBindingOverrides").text("browser")
 	if flow == "" {

@@ -136,7 +136,8 @@ func (realm *Realm) hasSettings() bool {
 	return false
 }
 
-// readField reads one field of a realm. Of the users, it retains only what the settings depend on.
+// readField reads one field of a realm. From the list of users, it retains only the facts that affect
+// the realm's settings.
 func (realm *Realm) readField(file string, r fileReader) error {
 	token, err := r.Token()
 	if err != nil {

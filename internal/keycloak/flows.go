@@ -39,8 +39,8 @@ func readFlows(realm object) flows {
 	return f
 }
 
-// authenticators returns the authenticators that a flow and its subflows can run. With
-// unconditional, it omits conditional subflows. The flow is given by its alias or ID.
+// authenticators returns the authenticators that a Keycloak flow and its subflows can run. The argument
+// name is the flow's alias or ID. If unconditional is true, conditional subflows are omitted.
 func (f flows) authenticators(name string, unconditional bool) (names []string) {
 	visited := map[string]bool{}
 	for queue := []string{name}; len(queue) > 0; queue = queue[1:] {
@@ -66,8 +66,8 @@ func (f flows) requiresMFA(name string) bool {
 	return slices.ContainsFunc(f.authenticators(name, true), func(a string) bool { return a == "auth-otp-form" || a == "webauthn-authenticator" })
 }
 
-// unknownAuthenticators returns the authenticators of a flow that the built-in journeys do not
-// replace. They may deny access or require more of some users.
+// unknownAuthenticators returns the authenticators of a flow that the built-in journeys do not replace.
+// Such authenticators may deny access, or require further steps from some users.
 func (f flows) unknownAuthenticators(name string) []string {
 	return slices.DeleteFunc(f.authenticators(name, false), func(a string) bool {
 		return strings.HasPrefix(a, "webauthn-authenticator") || slices.Contains([]string{

@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// object is a JSON object of an export that tracks which fields the translation has read. The report
-// lists all others, so a field that a later Keycloak adds is never lost silently. A field of an
-// unexpected type counts as unread.
+// object is a JSON object of an export that tracks which fields the translation has read. The import
+// report lists the unread fields, so a field that a later Keycloak version adds is never lost silently.
+// A field of an unexpected type counts as unread.
 type object struct {
 	fields map[string]any
 	read   map[string]bool

@@ -18,8 +18,8 @@ type Plan struct {
 	Groups   []Group
 	// Clients and Providers hold documents of the configuration API. They contain secrets.
 	Clients, Providers []Document
-	// LeftOut describes what has no equivalent. Warnings describes what the operator has to do.
-	// Neither contains a secret.
+	// LeftOut describes the parts of the Keycloak realm that have no equivalent in Sojourn. Warnings
+	// describes what the operator has to do. Neither contains a secret.
 	LeftOut, Warnings []string
 }
 
@@ -76,7 +76,8 @@ func (t *translator) leaveOut(format string, args ...any) {
 	t.LeftOut = append(t.LeftOut, fmt.Sprintf(format, args...))
 }
 
-// leaveOutAll reports a list of things that have no equivalent, unless it is empty.
+// leaveOutAll adds to the import report a list of Keycloak items that have no equivalent in Sojourn,
+// unless the list is empty.
 func (t *translator) leaveOutAll(what string, names []string) {
 	if len(names) > 0 {
 		t.leaveOut("%s: %s", what, strings.Join(names, ", "))
@@ -87,7 +88,8 @@ func (t *translator) warn(format string, args ...any) {
 	t.Warnings = append(t.Warnings, fmt.Sprintf(format, args...))
 }
 
-// translateGroups adds the groups below the given path, named as userfile names their members' groups.
+// translateGroups adds the Keycloak groups below the path parent to the plan. It gives them the same
+// names as package userfile does when it imports their users.
 func (t *translator) translateGroups(groups []object, parent string, mapping identity.GroupMapping) {
 	for _, group := range groups {
 		group.ignore("id", "path", "parentId", "subGroupCount", "access")

@@ -10,9 +10,10 @@ import (
 	"sojourn/internal/users/userfile"
 )
 
-// Tighten returns the setting to store in a realm whose current value, in JSON, is given. The MFA
-// policy combines both values, so that a move never requires less than the realm or Keycloak did.
-// isPolicy is true for such a setting, which must be stored even if the realm has its own value.
+// Tighten returns the setting to store, given the realm's current value as JSON. For a setting of the
+// MFA policy it combines both values, so that the import never requires less MFA than the realm or
+// Keycloak did. isPolicy is true for such a setting, which must be stored even if the realm has its own
+// value.
 func (s Setting) Tighten(current json.RawMessage) (tightened Setting, isPolicy bool) {
 	switch s.Path {
 	case "mfa.mode":
@@ -36,7 +37,8 @@ func (t *translator) set(document, path string, value any) {
 	t.Settings = append(t.Settings, Setting{document, path, value})
 }
 
-// setNumber translates a positive number. unit is how many of Keycloak's units make one of Sojourn's.
+// setNumber translates a positive numeric field of the Keycloak realm to a realm setting. unit is how
+// many of Keycloak's units make one of Sojourn's.
 func (t *translator) setNumber(field string, unit int, document, path string) {
 	if n := t.realm.number(field); n > 0 {
 		t.set(document, path, max(1, n/unit))

@@ -6,11 +6,11 @@ import (
 	"strings"
 )
 
-// AllowedGroups is the access rule of an application: the groups whose members may use it. An empty
-// list allows every user.
+// AllowedGroups is the access rule of an application: the groups whose users may use the application.
+// An empty list allows every user.
 type AllowedGroups []string
 
-// Allows reports whether a user who is a member of groups may use the application. Names are
+// Allows reports whether a user who belongs to the given groups may use the application. Names are
 // compared as in RoleGroups. An empty name matches no group.
 func (a AllowedGroups) Allows(groups []string) bool {
 	return len(a) == 0 || slices.ContainsFunc(a, func(name string) bool {
@@ -18,9 +18,9 @@ func (a AllowedGroups) Allows(groups []string) bool {
 	})
 }
 
-// LaunchURL returns the URL at which users open the application: home if that is a web URL, and
-// otherwise the origin of the first redirect URI that a browser can open. It returns "" for a client
-// that has neither, and for a client that does not sign users in.
+// LaunchURL returns the URL at which users open the application: the argument home if that is a web
+// URL, and otherwise the origin of the first redirect URI that a browser can open. It returns "" for a
+// client that has neither, and for a client that does not sign users in.
 func (c *Client) LaunchURL(home string) string {
 	if !slices.Contains(c.GrantTypes, "authorization_code") {
 		return ""

@@ -15,8 +15,8 @@ const MaxMessageRunes = 300
 const (
 	// maxScannedBytes limits how much of a message is searched for secrets.
 	maxScannedBytes = 64 << 10
-	// A secret that is shorter than minSubstringBytes is redacted only as a whole word. Otherwise
-	// the marks inside ordinary words would reveal it.
+	// A secret that is shorter than minSubstringBytes is redacted only as a whole word. Otherwise the
+	// redaction marks inside ordinary words would reveal the secret.
 	minSubstringBytes = 8
 )
 
@@ -56,7 +56,7 @@ func Message(text string, secrets ...string) string {
 	return string(line)
 }
 
-// secretLengthAt returns the length of the first of secrets that starts at text[i], or 0.
+// secretLengthAt returns the length of the first of the given secrets that starts at text[i], or 0.
 func secretLengthAt(text string, i int, secrets []string) int {
 	isWordByte := func(at int) bool {
 		return at >= 0 && at < len(text) && (unicode.IsLetter(rune(text[at])) || unicode.IsDigit(rune(text[at])))

@@ -14,8 +14,8 @@ type grid struct {
 	lanes   [][]*slot // the slots of each lane, from left to right
 }
 
-// slot is a place in a column. It holds a box, or else it is part of a lane: the line along which
-// all edges with the same target and direction pass the column.
+// slot is a position in a column of the layout. It holds either a box or a part of a lane. A lane is
+// the shared line on which all edges with the same target and direction cross columns.
 type slot struct {
 	Box
 
@@ -25,7 +25,7 @@ type slot struct {
 	left, right []*wire // the wires that end at the slot, in the gaps on its two sides
 }
 
-// terminal is the point of a slot at which a wire ends.
+// terminal is the point at which an edge segment (wire) attaches to a box or lane (slot).
 type terminal struct {
 	*slot
 
@@ -34,20 +34,20 @@ type terminal struct {
 
 func (t terminal) level() int { return t.y + t.offset }
 
-// wire is the part of one or more edges that lies in one gap.
+// wire is the segment of one or more edges that lies in the gap between two adjacent columns.
 type wire struct {
 	gap      int
 	from, to terminal
 }
 
-// isTurn reports whether the wire returns to the column that it comes from. An edge that leads back
-// starts and ends with a turn.
+// isTurn reports whether the edge segment w is a U-turn, which returns to the column that it comes
+// from. A backward edge starts and ends with a U-turn.
 func (w *wire) isTurn() bool { return w.from.column == w.to.column }
 
 // rise returns the vertical distance that the wire covers.
 func (w *wire) rise() int { return max(w.from.level()-w.to.level(), w.to.level()-w.from.level()) }
 
-// endsFrom returns the wire's terminal at s, and its other terminal.
+// endsFrom returns the two ends of the edge segment w: near is at the slot s, and far is the other.
 func (w *wire) endsFrom(s *slot) (near, far terminal) {
 	if w.from.slot == s {
 		return w.from, w.to
@@ -99,7 +99,7 @@ type laneKey struct {
 	isBack bool
 }
 
-// gridBuilder remembers the lanes and wires of a grid, so that edges can share them.
+// gridBuilder remembers the lanes and edge segments (wires) of a grid, so that edges can share them.
 type gridBuilder struct {
 	*grid
 
@@ -107,7 +107,8 @@ type gridBuilder struct {
 	wires     map[wire]*wire
 }
 
-// newGrid assigns the boxes of g to columns, and divides its edges into wires.
+// newGrid assigns the boxes of g to columns, and divides its edges into segments (wires), one for each
+// gap between columns that an edge passes through.
 func newGrid(g Graph) *grid {
 	columns := assignColumns(g)
 	count := slices.Max(columns) + 1
@@ -135,7 +136,7 @@ func (b gridBuilder) addSlot(s *slot) *slot {
 	return s
 }
 
-// addEdge connects an outlet to a box, and returns the wires of that edge.
+// addEdge adds an edge from the point outlet to the box target, and returns the edge's segments.
 func (b gridBuilder) addEdge(outlet terminal, target *slot) (path []*wire) {
 	at := outlet
 	extend := func(gap int, to terminal) {
@@ -154,7 +155,8 @@ func (b gridBuilder) addEdge(outlet terminal, target *slot) (path []*wire) {
 	return path
 }
 
-// ensureLaneSlot returns the point at which a lane passes a column, and adds it if it is new.
+// ensureLaneSlot returns the point at which a lane (the shared line of edges with the same target)
+// crosses a column. It adds the point if it is new.
 func (b gridBuilder) ensureLaneSlot(lane laneKey, column int) terminal {
 	if b.laneSlots[lane] == nil {
 		b.laneSlots[lane] = map[int]*slot{}
@@ -165,7 +167,7 @@ func (b gridBuilder) ensureLaneSlot(lane laneKey, column int) terminal {
 	return terminal{slot: b.laneSlots[lane][column]}
 }
 
-// ensureWire returns the grid's wire that equals w, and adds it if it is new.
+// ensureWire returns the grid's edge segment that equals w, and adds it if it is new.
 func (b gridBuilder) ensureWire(w wire) *wire {
 	if known := b.wires[w]; known != nil {
 		return known

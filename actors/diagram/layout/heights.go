@@ -12,11 +12,12 @@ const (
 	// The vertical space between slots. The space below a box has room for a label.
 	spaceBelowBox, spaceAboveBox, spaceBetweenLanes = 36, 24, 16
 
-	// boxPriority is the weight with which a box defends its final height against a lane.
+	// boxPriority is the weight of a box's final y position when a lane of edges competes for the same
+	// space. It is high, so that the lane moves rather than the box.
 	boxPriority = 1000
 )
 
-// wish is the height that a slot would like to have, and how much that matters.
+// wish is the preferred y position of a box or lane (slot), with the weight of that preference.
 type wish struct{ y, weight int }
 
 // assignHeights sets the y of each slot, starting at zero, and returns the height of the grid.
@@ -40,14 +41,14 @@ func (g *grid) assignHeights() int {
 	return bottom - top
 }
 
-// alignedY returns the y of s at which the wire w has no rise.
+// alignedY returns the y position of the slot s at which the edge segment w is horizontal.
 func alignedY(s *slot, w *wire) int {
 	near, far := w.endsFrom(s)
 	return far.level() - near.offset
 }
 
-// wishForMean returns the mean height of the neighbors of s. A box ignores the lanes that lead back
-// to it or from it, because they go around it.
+// wishForMean returns the mean y position of the neighbors of s, as the preferred position of s. For a
+// box it ignores backward edges, because they are routed around the box.
 func wishForMean(s *slot) wish {
 	sum, count := 0, 0
 	for _, wires := range [][]*wire{s.left, s.right} {
@@ -63,8 +64,8 @@ func wishForMean(s *slot) wish {
 	return wish{sum / count, count}
 }
 
-// wishForStraightWire returns the height nearest to the mean at which a wire from the left reaches s
-// in a straight line.
+// wishForStraightWire returns a preferred y position for s at which an edge from the left is
+// horizontal. Of several such positions, it picks the nearest to the mean of the neighbors.
 func wishForStraightWire(s *slot) wish {
 	mean := wishForMean(s).y
 	best, shortest := wish{mean, 1}, math.MaxInt
@@ -97,11 +98,12 @@ type pool struct {
 	sum, weight int64
 }
 
-// origin returns the y at which the pool's slots would like a fully packed column to start.
+// origin returns the pool's preferred position, expressed as the y at which the column would start if
+// it had no spare space between its slots.
 func (p pool) origin() int { return int(math.Round(float64(p.sum) / float64(p.weight))) }
 
-// placeColumn moves the slots of a column as near to their wishes as their order and sizes allow. It
-// uses the pool-adjacent-violators algorithm.
+// placeColumn moves the slots of a column as near to their preferred y positions (wishOf) as their
+// order and sizes allow. It uses the pool-adjacent-violators algorithm.
 func placeColumn(column []*slot, wishOf func(*slot) wish) {
 	offsets := make([]int, len(column)) // the y of each slot in a fully packed column
 	var pools []pool
@@ -126,8 +128,8 @@ func placeColumn(column []*slot, wishOf func(*slot) wish) {
 	}
 }
 
-// straightenLane gives as many consecutive slots of a lane as possible the same height, without
-// moving other slots.
+// straightenLane makes a line of edges (lane) as straight as possible, by giving its consecutive slots
+// the same y position. It moves no other slots.
 func (g *grid) straightenLane(lane []*slot) {
 	for len(lane) > 0 {
 		top, bottom, length := math.MinInt, math.MaxInt, 0
@@ -146,7 +148,8 @@ func (g *grid) straightenLane(lane []*slot) {
 	}
 }
 
-// findFreeRange returns the least and the greatest y that the other slots of its column leave to s.
+// findFreeRange returns the range of y positions to which s can move without moving the other slots of
+// its column.
 func (g *grid) findFreeRange(s *slot) (top, bottom int) {
 	column := g.columns[s.column]
 	top, bottom = math.MinInt, math.MaxInt

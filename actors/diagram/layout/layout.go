@@ -23,25 +23,27 @@ type Graph struct {
 // Box is a rectangle that edges connect.
 type Box struct {
 	Width, Height int
-	// Margin is the space to the right of the box in which edges run straight. It is for labels.
+	// Margin is the width that is reserved for edge labels to the right of the box. Outgoing edges do
+	// not bend within it.
 	Margin int
-	// Inlet is the distance from the top of the box at which edges arrive.
+	// Inlet is the distance from the top of the box to the point where incoming edges arrive.
 	Inlet int
 }
 
 // Edge connects two boxes, which are identified by their index in Graph.Boxes.
 type Edge struct {
 	From, To int
-	// Outlet is the distance from the top of the box From at which the edge leaves.
+	// Outlet is the distance from the top of the source box (From) to the point where the edge leaves
+	// it.
 	Outlet int
 }
 
 // Point is a position. Y grows downward.
 type Point struct{ X, Y int }
 
-// Route is the course of an edge from its outlet to its inlet. It starts and ends with a horizontal
-// segment, and every other segment is horizontal. Only edges that lead back have vertical segments.
-// Routes to the same box may overlap.
+// Route lists the points of an edge from its source box to its target box. It starts and ends with a
+// horizontal segment, and every other segment is horizontal. Only edges that lead back have vertical
+// segments. Routes to the same box may overlap.
 type Route []Point
 
 // Layout is the result of Arrange. All coordinates are between zero and Width or Height.

@@ -14,7 +14,7 @@ const (
 	rowResolution = 1024
 )
 
-// orderRows sorts the slots of each column so that few wires cross.
+// orderRows sorts the slots of each column so that few edges cross.
 func (g *grid) orderRows() {
 	best, fewest := g.copyColumns(), g.countCrossings()
 	for round := 0; round < orderRounds && fewest > 0; round++ {
@@ -49,7 +49,8 @@ func numberRows(column []*slot) {
 	}
 }
 
-// rank orders the terminals of a column from top to bottom. It is positive.
+// rank returns a positive number that orders the edge endpoints (terminals) of a column from top to
+// bottom.
 func (t terminal) rank() int { return 1 + t.row*rowResolution + t.offset*rowResolution/(t.Height+1) }
 
 // sortByNeighbors sorts a column by the mean rank of each slot's neighbors in the column to its left
@@ -109,9 +110,9 @@ func swapNeighbors(column []*slot, swapTies bool) {
 	}
 }
 
-// chord is a wire as an interval along the border of its gap. The border runs up the gap's right
-// side and down its left side, so two wires cross exactly if their chords overlap in part. This
-// holds for turns too.
+// chord represents an edge segment (wire) as an interval along the border of the gap between two
+// columns. The border runs up the gap's right side and down its left side, so two wires cross exactly
+// if their chords overlap in part. This holds for turns too.
 type chord struct{ low, high int }
 
 func (w *wire) chord() chord {
@@ -130,8 +131,8 @@ func (c chord) crosses(other chord) bool {
 		other.low < c.low && c.low < other.high && other.high < c.high
 }
 
-// countCrossingsBetween counts how often the wires of a cross those of b, which is in the same
-// column.
+// countCrossingsBetween counts how often the edges at slot a cross the edges at slot b. Both slots are
+// in the same column.
 func countCrossingsBetween(a, b *slot) (crossings int) {
 	for _, side := range [][2][]*wire{{a.left, b.left}, {a.right, b.right}} {
 		for _, ours := range side[0] {
@@ -146,7 +147,7 @@ func countCrossingsBetween(a, b *slot) (crossings int) {
 	return crossings
 }
 
-// countCrossings counts the pairs of wires that cross, without comparing each pair.
+// countCrossings counts the pairs of edge segments that cross, without comparing each pair.
 func (g *grid) countCrossings() (crossings int) {
 	for _, wires := range g.gaps {
 		chords := make([]chord, len(wires))

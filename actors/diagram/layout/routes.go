@@ -3,11 +3,12 @@ package layout
 import "slices"
 
 const (
-	// trackSpacing is the distance between the vertical segments of turns.
+	// trackSpacing is the distance between the vertical segments of adjacent U-turns in backward edges.
 	trackSpacing = 10
 	// inletLength is the length of the straight line before a box, which has room for an arrowhead.
 	inletLength = 10
-	// The part of a gap in which wires change their height is wider if they rise more steeply.
+	// These constants set the width of the curves between two columns. The curves are wider if they
+	// cover a greater vertical distance.
 	minCurveWidth, maxCurveWidth, risePerWidth = 20, 140, 3
 )
 
@@ -64,8 +65,9 @@ func measureGap(x int, wires []*wire) gap {
 	return g
 }
 
-// assignTracks numbers the destinations of turns, from the column outward. Turns to the same slot
-// share a track. Short turns get the inner tracks, so that longer ones pass around them.
+// assignTracks assigns each U-turn of a backward edge to a vertical line (track), numbered from the
+// column outward. U-turns to the same slot share a track. Short U-turns get the inner tracks, so that
+// longer ones pass around them.
 func assignTracks(turns []*wire) (tracks map[*slot]int, count int) {
 	longest := map[*slot]int{}
 	var destinations []*slot

@@ -8,7 +8,7 @@ import (
 	"sojourn/internal/codec"
 )
 
-// ClientPayload is the data in the authId of a client-side login (the JWT store).
+// ClientPayload is the data in the authId of a client-side login, whose state the client carries.
 type ClientPayload struct {
 	// Set lists the members that track which step this login has reached. The client carries the
 	// login's state, so without their record it could replay an older authId.

@@ -108,7 +108,7 @@ func newGroupsShowCommand(env Env, member *command.Member) *cobra.Command {
 	return member.AddRetryFlag(cmd)
 }
 
-// printGroupDetails prints a group as aligned name-value lines, followed by a table of its members.
+// printGroupDetails prints a group as aligned name-value lines, followed by a table of the users in it.
 func printGroupDetails(env Env, d groupDetails) error {
 	t := tabwriter.NewWriter(env.Stdout, 0, 0, 2, ' ', 0)
 	for _, line := range [][2]string{

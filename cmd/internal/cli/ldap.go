@@ -54,8 +54,8 @@ changes nothing and does not log the user in. The exit code is 1 if any line rep
 	return cmd
 }
 
-// checkLDAPConfig returns only the configuration's problems in the ldap list, so that the list can
-// be tested before the rest of the server is set up.
+// checkLDAPConfig validates the server's configuration, but reports only the errors under the key
+// "ldap". An LDAP connection can therefore be tested before the rest of the server is set up.
 func checkLDAPConfig(loaded config.Loaded) error {
 	invalid, ok := errors.AsType[*config.InvalidError](loaded.Check(daemon.Check))
 	if !ok {

@@ -25,7 +25,7 @@ import (
 )
 
 // keycloakMove applies the plan for one Keycloak realm. Each step adds only what is missing, so an
-// interrupted move can be repeated.
+// interrupted import can be repeated.
 type keycloakMove struct {
 	env       Env
 	source    *keycloak.Realm
@@ -37,8 +37,8 @@ type keycloakMove struct {
 	failed int  // the number of groups, clients and identity providers that the server rejected
 }
 
-// run moves the realm and prints the report. The settings come before the users, so that no user can
-// log in before the MFA policy applies.
+// run imports the Keycloak realm and prints the report. The settings come before the users, so that no
+// user can log in before the MFA policy applies.
 func (m *keycloakMove) run(ctx context.Context, c *client.Client) error {
 	m.printf("Keycloak realm %s becomes realm %s", m.source.Name, m.realmPath)
 	var err error
@@ -70,7 +70,7 @@ func (m *keycloakMove) printf(format string, args ...any) {
 func (m *keycloakMove) canRead() bool { return !m.isNew || !m.users.DryRun }
 
 // add creates a group, client or identity provider unless it exists or this is a dry run. A rejected
-// item is counted and does not stop the move.
+// item is counted and does not stop the import.
 func (m *keycloakMove) add(what string, exists bool, create func() error) error {
 	switch {
 	case exists:
@@ -254,7 +254,8 @@ func (m *keycloakMove) addClients(ctx context.Context, c *client.Client) (err er
 	return nil
 }
 
-// importUsers imports each file of users. Invalid users in one file do not keep out the next file.
+// importUsers imports each file of users. Invalid users in one file do not prevent the import of the
+// next file.
 func (m *keycloakMove) importUsers(ctx context.Context, c *client.Client) (err error) {
 	if m.canRead() {
 		if err := m.users.ReadPolicy(ctx, c, m.realmPath); err != nil {

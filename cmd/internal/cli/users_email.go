@@ -52,8 +52,8 @@ func parseEmailFlag(address string) (string, error) {
 	return address, nil
 }
 
-// storedAttributeName returns the attribute in which a common name such as "email" is stored, and
-// prints a note if that differs from the name.
+// storedAttributeName returns the name of the user attribute that stores a commonly used name such as
+// "email". It prints a note if the two names differ.
 func storedAttributeName(env Env, name string) string {
 	stored, _ := identity.StoredAttributeName(name)
 	if stored != name {
@@ -114,8 +114,8 @@ address with "sojourn users set NAME --email ADDRESS".`,
 	return cmd
 }
 
-// describeDuplicateUsers lists the users who share an address. It notes if a user is disabled, has
-// not verified the address or has it only as a name.
+// describeDuplicateUsers lists the users who share an address. It notes if a user is disabled, has not
+// verified the address or has it only as a username.
 func describeDuplicateUsers(users []wire.DuplicateUser) string {
 	names := make([]string, len(users))
 	for i, user := range users {

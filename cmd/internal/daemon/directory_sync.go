@@ -14,10 +14,11 @@ import (
 )
 
 const (
-	// sessionCheckInterval is the shortest pause between two checks of a realm's sessions.
+	// sessionCheckInterval is the shortest pause between two checks of a realm's sessions against its
+	// LDAP directory.
 	sessionCheckInterval = time.Minute
-	// pausePerSessionUser lengthens that pause in large realms, to at most 20 LDAP searches a second
-	// on average.
+	// pausePerSessionUser lengthens the pause between session checks in large realms, so that they
+	// cause at most 20 LDAP searches a second on average.
 	pausePerSessionUser = 50 * time.Millisecond
 	sessionPageSize     = 500
 	// pruneInterval is the pause between two searches for the records of deleted LDAP entries.
@@ -107,7 +108,8 @@ func (s directorySync) pruneRecords(ctx context.Context) error {
 	return err
 }
 
-// warnOfOldMembers logs an error if a member was rolled back after second factors were stored.
+// warnOfOldMembers logs an error if a cluster member was rolled back to an earlier release after second
+// factors of LDAP users were stored.
 func (s directorySync) warnOfOldMembers(ctx context.Context) {
 	if !s.users.IsMixedCluster() {
 		return

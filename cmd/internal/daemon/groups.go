@@ -17,7 +17,7 @@ import (
 // groupRemovalInterval is how often the leader looks for unfinished deletions and renames of groups.
 const groupRemovalInterval = 30 * time.Second
 
-// newGroups returns the service that manages groups, and changes their members through editor.
+// newGroups returns the service that manages groups, and changes users' memberships through editor.
 func (d *Daemon) newGroups(editor *account.Editor) *groups.Service {
 	return &groups.Service{
 		Store: normalizingStore{d.store}, Rand: rand.Reader, Now: d.clock.Now,

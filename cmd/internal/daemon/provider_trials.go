@@ -51,8 +51,9 @@ func (e *trialEffects) Do(requested any) (result any) {
 	return result
 }
 
-// newNodeContext returns the context in which the node's code runs. Its login ID depends only on the
-// test login and its code, so a repeated request gets the recorded response of the identity provider.
+// newNodeContext returns the node context in which a test login runs. Its login ID depends only on the
+// test login and the authorization code, so a repeated request gets the recorded response of the
+// identity provider.
 func (r trialRunner) newNodeContext(ctx context.Context, t admin.Trial, parameters map[string]string) (*node.Context, *trialEffects) {
 	request := &node.Request{Parameters: map[string][]string{}}
 	for name, value := range parameters {

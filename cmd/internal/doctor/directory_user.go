@@ -45,8 +45,8 @@ func DescribeDirectory(c config.LDAP, about ldap.Description) []Finding {
 	return []Finding{server, login, newFinding("groups", "%s, with %s", nesting, naming), passwords}
 }
 
-// DescribeDirectoryUser explains how Sojourn reads the LDAP user that name identifies, or why it
-// finds none.
+// DescribeDirectoryUser explains how Sojourn reads the LDAP user with the given name, or why it finds
+// none.
 func DescribeDirectoryUser(now time.Time, c config.LDAP, name string, about ldap.Description) []Finding {
 	user := about.User
 	switch {

@@ -21,8 +21,8 @@ type PackedSet struct {
 	bytes  int
 }
 
-// block holds, in order, the items from low up to the next block's low. The first block has an empty
-// low and is never removed.
+// block holds a sorted range of a PackedSet's items. The field low is the range's lower bound, and the
+// range ends at the next block's low. The first block has an empty low and is never removed.
 type block struct{ low, items string }
 
 // NewPackedSet returns an empty set.
@@ -36,8 +36,8 @@ func NewPackedSet() *PackedSet {
 // Bytes returns the total size of the items.
 func (s *PackedSet) Bytes() int { return s.bytes }
 
-// locate returns the block for item, the offset of the first item in it that is not less, and whether
-// that is the item itself.
+// locate returns the block in which item belongs, and the offset of the block's first string that is
+// not less than item. found is true if that string equals item.
 func (s *PackedSet) locate(item string) (b *block, offset int, found bool) {
 	s.blocks.DescendLessOrEqual(&block{low: item}, func(candidate *block) bool {
 		b = candidate

@@ -27,7 +27,7 @@ func (c Config) eachDirectoryRecord(ctx context.Context, realmName realm.Name, v
 	}
 }
 
-// deleteDirectoryRecords deletes the directory records of a realm.
+// deleteDirectoryRecords deletes the local records of a realm's LDAP users.
 func (c Config) deleteDirectoryRecords(ctx context.Context, realmName realm.Name) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(maxConcurrentUserWrites)
@@ -45,13 +45,13 @@ func (c Config) deleteDirectoryRecords(ctx context.Context, realmName realm.Name
 	return err
 }
 
-// recordKey identifies a directory record.
+// recordKey identifies the local record (directory record) of an LDAP user.
 type recordKey struct {
 	realm realm.Name
 	id    string
 }
 
-// restoreDirectoryRecords makes the stored directory records match the backup, and counts each
+// restoreDirectoryRecords makes the local records of LDAP users match the backup, and counts each
 // record that differs as a changed user. It reports whether the backup has a record in scope.
 func (rr *realmRestorer) restoreDirectoryRecords() (found bool, err error) {
 	group, ctx := errgroup.WithContext(rr.r.Context())
@@ -84,8 +84,9 @@ func (rr *realmRestorer) restoreDirectoryRecords() (found bool, err error) {
 	return len(inBackup) > 0, err
 }
 
-// eachSavedRecord calls visit for each directory record in the backup that the restore covers, with
-// the stored record, which has no name if there is none. It returns the keys of the visited records.
+// eachSavedRecord calls visit for each LDAP user's local record in the backup that the restore covers.
+// It also passes the currently stored record, whose Name is empty if there is none. It returns the keys
+// of the visited records.
 func (rr *realmRestorer) eachSavedRecord(ctx context.Context, visit func(current, saved identity.Identity)) (map[recordKey]bool, error) {
 	inScope, visited := map[realm.Name]bool{}, map[recordKey]bool{}
 	for name := range rr.backupRealms {

@@ -10,8 +10,9 @@ import (
 	"sojourn/internal/realm/settings"
 )
 
-// listEffectiveSettings responds with each setting of the realm, or each global setting, with its effective
-// value and where that comes from. A value that is set at this level comes with the one that it overrides.
+// listEffectiveSettings responds with each setting of the realm, or each global setting, with its
+// effective value and where that comes from. For a value that is set at the requested level, the
+// response also has the inherited value that it overrides.
 func (c Config) listEffectiveSettings(r *api.Request, global bool) error {
 	layers, err := c.loadSettingsLayers(r, r.Realm)
 	if err != nil {

@@ -27,8 +27,9 @@ import (
 type BuiltInEmails interface {
 	// Optional returns the templates that apply while a realm stores none, by name.
 	Optional() map[string]json.RawMessage
-	// ForJourney returns the template of a built-in journey, or nil. effective is the template that is
-	// sent for stored, which differs if stored is an unedited template of an earlier release.
+	// ForJourney returns the template of a built-in journey, or nil. The argument stored is the realm's
+	// stored template, and the result effective is the template that is actually sent. The two differ
+	// if stored is an unedited template of an earlier release.
 	ForJourney(name string, stored json.RawMessage) (builtIn, effective json.RawMessage)
 	// SampleValues returns a value for each variable of the built-in templates, except the link.
 	SampleValues(language string, now time.Time) map[string]any

@@ -48,8 +48,8 @@ const trialLifetime = 10 * time.Minute
 
 var errInvalidTrial = api.BadRequest("This test login has expired, or was started by someone else: start a new one")
 
-// newTrial returns a test login, without its state, for the identity provider that the URL names. The
-// identity provider may be disabled.
+// newTrial returns a test login, without its OAuth state, for the identity provider that the URL names.
+// The identity provider may be disabled.
 func newTrial(r *api.Request) (Trial, error) {
 	providers := r.Settings.IdentityProviders
 	at := slices.IndexFunc(providers, func(p *realm.IdentityProvider) bool { return p.Name == api.ResourceName(r) })
@@ -108,7 +108,7 @@ func (p ProviderTrials) finish(r *api.Request) error {
 	return api.WriteJSON(r, result)
 }
 
-// verifyState returns when a test login expires, or the zero time if its state was not issued for
+// verifyState returns when a test login expires, or the zero time if its OAuth state was not issued for
 // this identity provider and caller. The operator has no browser session, so any administrator of the
 // realm can finish a test login that the operator has started.
 func (p ProviderTrials) verifyState(t Trial, callerID string) time.Time {

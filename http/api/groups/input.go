@@ -11,7 +11,8 @@ import (
 	"sojourn/internal/realm"
 )
 
-// groupInput is a group as a client sends it. members is nil if the client sent no list.
+// groupInput is a group as a client sends it. The field members is nil if the client sent no list of
+// users.
 type groupInput struct {
 	name    string
 	fields  groups.Fields

@@ -12,10 +12,10 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// maxPageSize limits the groups or members in one page of query results.
+// maxPageSize limits the groups or group members in one page of query results.
 const maxPageSize = 500
 
-// toWireGroup converts a group to its REST API representation, without the list of members.
+// toWireGroup converts a group to its REST API representation, without the list of its users.
 func toWireGroup(r *api.Request, g groups.Group) wire.Group {
 	w := wire.Group{
 		Name: g.Name, Rev: g.Rev, Username: g.Name, Realm: string(r.Realm), CommonName: []string{g.Name},
@@ -32,8 +32,8 @@ func toWireGroup(r *api.Request, g groups.Group) wire.Group {
 
 func (c Config) readGroup(r *api.Request) error { return c.writeGroup(r, r.Path[0], false, "") }
 
-// writeGroup responds with the stored group; see api.WriteSaved for created and location. A large
-// group is sent without members, because a client might write a truncated list back.
+// writeGroup responds with the stored group; see api.WriteSaved for created and location. A large group
+// is sent without the list of its users, because a client might write a truncated list back.
 func (c Config) writeGroup(r *api.Request, name string, created bool, location string) error {
 	g, err := c.Groups.Get(r.Context(), r.Realm, name)
 	if err != nil {
@@ -105,7 +105,7 @@ func (g filterRecord) Has(field string) bool {
 	return len(values) > 0 && values[0] != ""
 }
 
-// queryMembers responds with one page of a group's members, in name order.
+// queryMembers responds with one page of the users in a group, in name order.
 func (c Config) queryMembers(r *api.Request) error {
 	if queryFilter, err := api.ParseQueryFilter(r); err != nil {
 		return err

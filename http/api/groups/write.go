@@ -48,7 +48,7 @@ func (c Config) putGroup(r *api.Request) error {
 	return c.writeGroup(r, in.name, created, "")
 }
 
-// saveGroup stores a group and its members, and reports whether the group was created.
+// saveGroup stores a group and the list of its users, and reports whether the group was created.
 func (c Config) saveGroup(r *api.Request, in groupInput, p realm.Precondition) (bool, error) {
 	actor, err := r.Actor("")
 	if err == nil && in.members != nil {
@@ -64,7 +64,7 @@ func (c Config) saveGroup(r *api.Request, in groupInput, p realm.Precondition) (
 	return created, err
 }
 
-// deleteGroup deletes a group, or starts to if the group is large.
+// deleteGroup deletes a group. For a large group it only starts the deletion.
 func (c Config) deleteGroup(r *api.Request) error {
 	precondition, err := api.ParsePrecondition(r)
 	if err != nil {
@@ -84,7 +84,7 @@ func (c Config) deleteGroup(r *api.Request) error {
 	return api.WriteJSON(r, map[string]string{"_id": g.Name, "_rev": g.Rev, "success": "true"})
 }
 
-// renameGroup renames a group, or starts to if the group is large.
+// renameGroup renames a group. For a large group it only starts the rename.
 func (c Config) renameGroup(r *api.Request) error {
 	in, err := readGroupInput(r)
 	if err != nil {

@@ -44,8 +44,9 @@ func parseAdvice(s string) (authIndex, error) {
 	return idx, nil
 }
 
-// addAdvice adds one login condition from a composite advice to idx. The value may have a realm
-// prefix, as in "/alpha:Login".
+// addAdvice adds one condition for the login to idx, such as a required journey or authentication
+// level. name and value come from a composite advice, PingAM's XML format for such conditions. The
+// value may have a realm prefix, as in "/alpha:Login".
 func (idx *authIndex) addAdvice(name, value string) error {
 	var realmPath string
 	if strings.HasPrefix(value, "/") {

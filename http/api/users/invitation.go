@@ -129,7 +129,7 @@ func (c Config) revokeInvitation(r *api.Request) error {
 }
 
 // readInvitee returns the user in the request path, and the role in which the caller may manage that
-// user's invitation. Support staff have a role, so they cannot manage their own.
+// user's invitation. Support staff have a role, so they cannot manage their own invitations.
 func (c Config) readInvitee(r *api.Request) (identity.Identity, realm.Role, error) {
 	name, role, err := authorizeTargetUser(r, realm.Support)
 	switch {

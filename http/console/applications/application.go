@@ -16,7 +16,8 @@ type applicationView struct {
 	Row    row
 	Client clients.Client
 	Tabs   []ui.Link
-	// Failure is the error that makes the application fail, if any. Problems are all its latest errors.
+	// Failure is the error that marks the application as failing, or nil. Problems lists all of the
+	// application's latest errors.
 	Failure  *problem
 	Problems []*problem
 	Setup    setup

@@ -14,7 +14,8 @@ type problem struct {
 
 	// Application is the display name. ErrorsLink leads to the application's latest errors.
 	Application, ErrorsLink string
-	// Diff is set if a URI was refused. ReviewLink is set if the viewer can then register it.
+	// Diff is set if a redirect URI was refused. ReviewLink is set if the administrator can register
+	// that URI.
 	Diff       *uriDiff
 	ReviewLink string
 }
@@ -49,15 +50,15 @@ func (p problem) Summary() string {
 	return strings.TrimSuffix(escapeInvisible(p.Reason), ".")
 }
 
-// uriDiff is a refused URI and the most similar registered one, split into the text that both have at
-// their start and end, and what each has in between.
+// uriDiff compares a refused redirect URI with the most similar registered one. It holds their common
+// prefix, their common suffix, and the differing middle part of each.
 type uriDiff struct {
 	Prefix, Refused, Registered, Suffix string
 	// HasRegistered is false if the application has no URI to compare with.
 	HasRegistered bool
 }
 
-// compareURIs compares refused with the registered URI that differs least from it.
+// compareURIs compares a refused redirect URI with the registered URI that differs least from it.
 func compareURIs(refused string, registered []string) uriDiff {
 	refused = escapeInvisible(refused)
 	best := uriDiff{Refused: refused}

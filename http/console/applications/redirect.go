@@ -13,15 +13,15 @@ import (
 // reviewView is the data of the page on which a refused URI can be registered.
 type reviewView struct {
 	Problem *problem
-	// Host is the refused URI's host, as hostOf returns it. IsNewHost is true if no registered
-	// URI has the same.
+	// Host is the refused URI's host, as hostOf returns it. IsNewHost is true if no registered URI has
+	// that host.
 	Host      string
 	IsNewHost bool
 	Form      ui.Form
 }
 
-// reviewRedirect shows a refused URI next to the registered one. Anyone can have sent it, so the
-// viewer must type its host to register it.
+// reviewRedirect shows a refused redirect URI next to the registered one. Anyone can have sent the
+// refused URI, so the administrator must type its host to register it.
 func reviewRedirect(r *ui.Request) error {
 	if r.FromFiles() {
 		return errFromFiles
@@ -57,8 +57,8 @@ func reviewRedirect(r *ui.Request) error {
 	return r.Render(page)
 }
 
-// newReview returns the page for a refused URI, which options would register. Its form is read-only
-// if the URI cannot be registered.
+// newReview returns the page for reviewing a refused redirect URI. The argument options holds the
+// change that would register the URI. The page's form is read-only if the URI cannot be registered.
 func newReview(app applicationView, p *problem, options clients.Options) reviewView {
 	view := reviewView{Problem: p, Host: hostOf(p.RedirectURI), Form: ui.Form{Cancel: app.Row.Link}}
 	view.IsNewHost = !slices.ContainsFunc(slices.Concat(app.Client.Redirects, app.Client.LogoutRedirects), func(uri string) bool { return hostOf(uri) == view.Host })
@@ -87,7 +87,8 @@ func hostOf(uri string) string {
 	return strings.ToLower(u.Hostname())
 }
 
-// registerURI saves options if the viewer has confirmed the host.
+// registerURI registers a refused redirect URI by saving options, if the administrator has confirmed
+// the URI's host.
 func registerURI(r *ui.Request, app clients.Client, view reviewView, options clients.Options) ([]clients.Note, error) {
 	switch {
 	case view.Form.Submit == "":

@@ -68,8 +68,8 @@ func loadClient(r *ui.Request) (clients.Client, error) {
 	return app, explain(err)
 }
 
-// explain converts an error of package clients to the console's. Form fields are named after the
-// flags of the commands, so an invalid option is shown next to its field.
+// explain converts an error of package clients to an error that the console can show. Form fields are
+// named after the flags of the commands, so an invalid option is shown next to its field.
 func explain(err error) error {
 	if invalid, ok := errors.AsType[*clients.OptionError](err); ok {
 		return ui.Invalid(invalid.Flag, strings.ReplaceAll(invalid.Err.Error(), ": pass ", ": enter "))

@@ -7,7 +7,7 @@ import (
 	"sojourn/http/manage/clients"
 )
 
-// setup holds what to enter in an application.
+// setup holds the instructions for configuring an application to log in through Sojourn.
 type setup struct {
 	Client clients.Client
 	Preset clients.Preset

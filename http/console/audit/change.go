@@ -15,7 +15,7 @@ type change struct{ changelog.Change }
 // object is one object of a change, with methods for templates.
 type object struct{ changelog.Object }
 
-// Main returns the object that represents the change.
+// Main returns the changed object that represents the whole change in a list.
 func (c change) Main() object { return object{c.MainObject()} }
 
 // All returns the change's objects, starting with the main one.
@@ -110,7 +110,7 @@ func (o object) Verb() string {
 	}[o.Operation]
 }
 
-// Tone returns the class of the operation's label.
+// Tone returns the CSS class of the operation's label.
 func (o object) Tone() string {
 	return map[string]string{"Added": "good", "Changed": "info", "Deleted": "bad", "Reset": "warn", "Restored": "warn"}[o.Verb()]
 }

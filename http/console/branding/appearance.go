@@ -16,7 +16,8 @@ import (
 )
 
 const (
-	// uploadField holds a logo that was uploaded with a refused form, because a file input cannot be refilled.
+	// uploadField is the form field that carries an uploaded logo when the form is shown again after an
+	// error, because a server cannot prefill a file input.
 	uploadField     = "upload"
 	uploadNameField = "upload-name"
 	removeField     = "remove-logo"
@@ -89,7 +90,8 @@ func formatLinks(links []realm.Link) (lines []string) {
 	return lines
 }
 
-// readAppearance implements readChange.
+// readAppearance reads the submitted form for a realm's name, logo, color, links and CSS. It implements
+// readChange.
 func readAppearance(r *ui.Request, current storedTheme) (change, error) {
 	c := change{settings: pageSettings{}}
 	var assignments []string
@@ -141,7 +143,8 @@ func describeContrast(accent string) string {
 	return fmt.Sprintf("For links and buttons. Its contrast of %.1f:1 against white meets WCAG AA. Dark mode uses a lighter variant.", math.Floor(ratio*10)/10)
 }
 
-// showContrast responds with the contrast check of a color, which the script shows while the viewer types.
+// showContrast responds with the contrast check of a color, which the page's JavaScript shows while the
+// administrator types.
 func showContrast(r *ui.Request) error {
 	return writeFrame(r, "text/plain", []byte(describeContrast(strings.TrimSpace(r.Query("color")))))
 }

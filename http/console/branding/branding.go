@@ -16,7 +16,8 @@ import (
 var files embed.FS
 
 const (
-	// maxThemeFormBytes leaves room for a file that is too large, so that the form can report it at its field.
+	// maxThemeFormBytes limits the size of the branding form. It exceeds the limit on logos, so that an
+	// oversized logo gets an error at its field.
 	maxThemeFormBytes = 3 * logo.MaxFileBytes
 	maxEmailFormBytes = 1 << 20
 	revisionField     = "revision"
@@ -55,7 +56,8 @@ type editor struct {
 	Sections, Languages []ui.Link
 	Form                ui.Form
 	PreviewURL          string
-	// Unsaved is true if the form shows submitted values, which the preview's URL does not.
+	// Unsaved is true if the form shows submitted values that are not stored, and that the preview's
+	// URL therefore does not show.
 	Unsaved bool
 }
 

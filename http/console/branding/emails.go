@@ -12,7 +12,7 @@ import (
 	"sojourn/internal/language"
 )
 
-// email is a template with the words that describe it.
+// email is an email template together with its description for the console.
 type email struct {
 	emails.Template
 
@@ -43,7 +43,8 @@ func describeEmail(t emails.Template) email {
 	return e
 }
 
-// withEmail returns a route's function that loads the template that the query names.
+// withEmail returns a route handler that loads the email template named in the URL's query, and passes
+// it to handle.
 func withEmail(handle func(*ui.Request, email) error) func(*ui.Request) error {
 	return func(r *ui.Request) error {
 		t, err := emails.Find(r.Context(), r.Client, r.RealmPath(), r.Query("name"))
@@ -82,8 +83,9 @@ func (e email) url(r *ui.Request, action, tag string) string {
 	return r.URL("/branding/emails/"+action, "name", e.Name, "language", tag)
 }
 
-// selectText returns the text in the submitted form, or else the stored one. For a language that the
-// template lacks, that is the text of the default language, as a start for a translation.
+// selectText returns the email text in the submitted form, or else the stored text. If the template
+// lacks the selected language, it returns the text of the default language, as a start for a
+// translation.
 func (e email) selectText(r *ui.Request) emails.Text {
 	if r.Fields("body") != nil { // a read-only form submits no text
 		return emails.Text{Subject: r.Field("subject"), Body: r.RawField("body"), Button: r.Field("button")}
@@ -141,7 +143,8 @@ func (e email) fields(text emails.Text) []ui.Field {
 	return fields
 }
 
-// listLanguages links to the languages of the login pages, the template's others, and the selected one.
+// listLanguages returns a link for each language of the login pages, each further language of the email
+// template, and the selected language.
 func (e email) listLanguages(r *ui.Request, builtIn []*language.Language) (links []ui.Link) {
 	var tags []string
 	add := func(tag, name string) {
@@ -165,7 +168,7 @@ func explainTextError(err error) error {
 	return err
 }
 
-// saveEmail stores the submitted text and redirects. It responds only if it succeeds.
+// saveEmail stores the submitted text and redirects. If it fails, it writes no response.
 func saveEmail(r *ui.Request, e email) error {
 	tag, text := e.selectLanguage(r), e.selectText(r)
 	stored, flags := e.Text(tag), []string{"--language", tag}

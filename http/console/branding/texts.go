@@ -25,7 +25,8 @@ func prominentTexts() []string {
 type textsPage struct {
 	editor
 
-	// Prominent and Others divide the form's fields. Others are hidden until the viewer opens them.
+	// Prominent holds the form fields that are always shown. Others holds the fields that are hidden
+	// until the administrator expands them.
 	Prominent, Others []ui.Field
 }
 
@@ -120,8 +121,8 @@ func textFields(builtIn, overrides map[string]string) (prominent, others []ui.Fi
 	return prominent, others
 }
 
-// readTexts implements readChange. The patch repeats the texts of all languages, because the realm may
-// have inherited them so far.
+// readTexts reads the submitted form for the wording of the login pages. It implements readChange. The
+// patch repeats the texts of all languages, because the realm may have inherited them so far.
 func readTexts(r *ui.Request, current storedTheme) (change, error) {
 	languages, err := loadLanguages()
 	if err != nil {

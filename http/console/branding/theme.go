@@ -64,7 +64,7 @@ type change struct {
 // readChange reads a submitted form. With an error, it returns the part of the change that is valid.
 type readChange func(r *ui.Request, current storedTheme) (change, error)
 
-// saveChange stores the submitted form and redirects to target. It responds only if it succeeds.
+// saveChange stores the submitted form and redirects to target. If it fails, it writes no response.
 func saveChange(r *ui.Request, current storedTheme, read readChange, target string) error {
 	c, err := read(r, current)
 	if err != nil {
@@ -95,7 +95,7 @@ func getCommand(r *ui.Request) string {
 	return ui.GlobalCommand("realms", "get", r.RealmPath(), realm.DocumentSojourn)
 }
 
-// previewLogin returns a route's function that shows the login page with the stored theme, or for a POST
+// previewLogin returns a route handler that shows the login page with the stored theme, or for a POST
 // request with the submitted form applied to it.
 func previewLogin(read readChange) func(*ui.Request) error {
 	return func(r *ui.Request) error {

@@ -9,7 +9,7 @@ import (
 	"sojourn/http/wire"
 )
 
-// Member is a cluster member, with the methods that templates show it with.
+// Member is a cluster member, with methods that format it for HTML templates.
 type Member struct{ wire.ClusterMember }
 
 // DisplayName returns the member's name, or its abbreviated ID if it has no name.

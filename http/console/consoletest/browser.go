@@ -118,8 +118,8 @@ func (p Page) Expect(status int, texts ...string) Page {
 	return p
 }
 
-// Submit presses the button with the given label in a POST form. The form is sent with the values
-// that the page shows, including hidden ones, after changes have replaced some of them.
+// Submit presses the button with the given label in a POST form. The form is sent with the values that
+// the page shows, including hidden ones, except for those that the argument changes replaces.
 func (p Page) Submit(label string, changes url.Values) Page {
 	p.browser.t.Helper()
 	for _, form := range p.Forms() {

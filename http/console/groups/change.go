@@ -17,7 +17,8 @@ func descriptionField(value string) ui.Field {
 // revisionField returns the hidden field with the revision that a form was made from.
 func revisionField(g group) ui.Field { return ui.Field{Type: ui.Hidden, Name: "rev", Value: g.Rev} }
 
-// blameField attaches the API's refusal of a group to the field with its description or its name.
+// blameField attaches an API error about a group to the form field that caused it: the description or
+// the name.
 func blameField(r *ui.Request, err error) error {
 	problem := r.Explain(err)
 	switch {
@@ -122,7 +123,8 @@ func describeRename(g group) (effects []string) {
 
 const nothingDepends = "No active application, role or MFA rule of this realm depends on the group."
 
-// describeLoss lists what members lose with the group. subject starts each sentence, such as "Its members".
+// describeLoss returns sentences about what users lose when they no longer belong to the group g. The
+// argument subject starts each sentence, such as "Its members".
 func describeLoss(g group, subject string) (effects []string) {
 	if g.Usage.ApplicationCount > 0 {
 		effects = append(effects, subject+" will lose access to "+g.ApplicationNames()+", unless another group allows it.")
@@ -139,7 +141,8 @@ func describeLoss(g group, subject string) (effects []string) {
 	return effects
 }
 
-// givesViewerRole reports whether the viewer is a member of a group that makes its members administrators.
+// givesViewerRole reports whether the signed-in user belongs to the group g, and g gives the
+// administrator role.
 func givesViewerRole(r *ui.Request, g group) (bool, error) {
 	if g.Usage.Role != realm.Administrator.String() || r.Realm != r.HomeRealm() {
 		return false, nil
@@ -148,8 +151,9 @@ func givesViewerRole(r *ui.Request, g group) (bool, error) {
 	return slices.ContainsFunc(memberships, func(m wire.Membership) bool { return strings.EqualFold(m.Group, g.Name) }), err
 }
 
-// confirmLoss shows the confirmation of an action that takes a group from users, and runs the action when
-// it is confirmed. If isOwnRole is set, the viewer must also acknowledge the loss of their own role.
+// confirmLoss shows the confirmation dialog for an action that removes users from a group, and calls
+// run when it is confirmed. If isOwnRole is true, the signed-in administrator must also acknowledge the
+// loss of their own role.
 func confirmLoss(r *ui.Request, dialog ui.Dialog, isOwnRole bool, run func() error) error {
 	if dialog.Form.Destructive = true; isOwnRole {
 		dialog.Form.Fields = append(dialog.Form.Fields, ui.Acknowledgment("You are an administrator through this group. You may lose access to this console."))

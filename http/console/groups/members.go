@@ -8,7 +8,8 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// addMember handles the form on a group's page that adds a member, and shows it again after a refusal.
+// addMember handles the form on a group's page that adds a user to the group, and shows the form again
+// after an error.
 func addMember(r *ui.Request, g group) error {
 	dialog := ui.Dialog{
 		Title: "Add a member to " + g.Name, Commands: []string{r.CommandOn("groups add-member", []string{g.Name, "USER"})},
@@ -54,7 +55,8 @@ func resolveUser(r *ui.Request, text string) (string, error) {
 	return owners[0].Name, nil
 }
 
-// removeMember shows and handles the confirmation for removing the parameter "member" from a group.
+// removeMember shows and handles the confirmation for removing a user from a group. The request
+// parameter "member" names the user.
 func removeMember(r *ui.Request, g group) error {
 	username := r.Query("member")
 	if username == "" {

@@ -1,4 +1,4 @@
-// Package groups is the console's screen for groups and their members.
+// Package groups is the console's screen for user groups and their memberships.
 package groups
 
 import (
@@ -16,7 +16,7 @@ import (
 //go:embed *.html *.css
 var files embed.FS
 
-// rowsPerPage is the number of groups or members on one page.
+// rowsPerPage is the number of groups or group members on one page.
 const rowsPerPage = 50
 
 // Screen returns the group pages.
@@ -63,14 +63,15 @@ func listGroups(r *ui.Request) error {
 	return r.Render(ui.Page{Title: "Groups", Template: "groups", Data: list, Commands: []string{r.Command("groups", "list")}})
 }
 
-// group is a group together with what depends on it.
+// group is a user group together with the settings and applications that refer to it.
 type group struct {
 	wire.Group
 
 	Usage wire.GroupUsage
 }
 
-// withGroup returns a route function that calls handle with the group that the parameter "name" names.
+// withGroup returns a route handler that loads the group in the request parameter "name", and passes it
+// to handle.
 func withGroup(handle func(*ui.Request, group) error) func(*ui.Request) error {
 	return func(r *ui.Request) (err error) {
 		name := r.Query("name")
@@ -99,7 +100,7 @@ type groupPage struct {
 	Pager ui.Pager
 }
 
-// showGroup shows a group with one page of its members.
+// showGroup shows a group with one page of the users in it.
 func showGroup(r *ui.Request, g group) error {
 	members, next, err := r.Client.GroupMembersPage(r.Context(), r.RealmPath(), g.Name, r.Cursor(), rowsPerPage)
 	if err != nil {

@@ -27,7 +27,8 @@ type setupStep struct {
 	Action ui.Link
 }
 
-// maxBackupAge is the age at which the latest backup no longer completes its step.
+// maxBackupAge is the age of the latest backup at which the checklist shows the backup step as not
+// done.
 const maxBackupAge = 31 * 24 * time.Hour
 
 // newChecklist returns the checklist for setup, or nil if all steps are done.

@@ -34,7 +34,8 @@ func newEditor(r *ui.Request, first ui.Field, settings []setting) editor {
 	return e
 }
 
-// readChanges returns the options for the settings that the viewer has changed, and their flags.
+// readChanges returns the identity provider settings that the administrator has changed in the form,
+// both as options and as the equivalent command-line flags.
 func (e editor) readChanges(r *ui.Request) (o providers.Options, flags []string) {
 	for _, s := range e.settings {
 		if s.isChanged(r) {
@@ -60,7 +61,7 @@ func (e editor) render(r *ui.Request, failure error) error {
 	return r.Render(ui.Page{Title: e.Title, Template: "provider-form", Data: e, Status: status, Width: ui.Narrow, Commands: []string{e.command}})
 }
 
-// explain attaches a validation error to the field that it is about.
+// explain attaches a validation error to the form field that caused it.
 func (e editor) explain(err error) error {
 	option, isOption := errors.AsType[*providers.OptionError](err)
 	invalid, isInvalid := errors.AsType[*realm.SettingError](err)

@@ -10,7 +10,7 @@ const builtInJourneys = "providers"
 
 func addJourneysCommand(r *ui.Request) string { return r.Command("journeys", "add", builtInJourneys) }
 
-// addJourneys returns a route's function that adds the built-in journeys for identity providers, unless
+// addJourneys returns a route handler that adds the built-in journeys for identity providers, unless
 // the realm has journeys with their names.
 func addJourneys(load journeys.LoadBuiltIn) func(*ui.Request) error {
 	return func(r *ui.Request) error {

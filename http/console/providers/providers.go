@@ -43,7 +43,8 @@ func Screen(loadJourneys journeys.LoadBuiltIn) ui.Screen {
 	}
 }
 
-// withProvider returns a route's function that loads the identity provider that the query names.
+// withProvider returns a route handler that loads the identity provider named in the URL's query, and
+// passes it to handle.
 func withProvider(handle func(*ui.Request, providers.Provider) error) func(*ui.Request) error {
 	return func(r *ui.Request) error {
 		p, err := providers.Find(r.Context(), r.Client, r.RealmPath(), r.Query("name"))
@@ -79,7 +80,7 @@ func listAllowed(p providers.Provider) []string {
 	return slices.Concat(p.Allowed.Domains, p.Allowed.Tenants, p.Allowed.Organizations)
 }
 
-// usage holds what the list and the details show about how a realm uses its identity providers.
+// usage describes how a realm uses its identity providers, for the list page and the details page.
 type usage struct {
 	RedirectURI string // the server's, which applies unless a provider has its own
 	Journeys    []string

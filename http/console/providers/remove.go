@@ -60,7 +60,8 @@ func remove(r *ui.Request, p providers.Provider) (failure error) {
 	})
 }
 
-// confirm shows a dialog for an action that ends sign-ins through p, with who depends on p.
+// confirm shows the confirmation dialog for an action that stops sign-ins through the identity provider
+// p. The dialog describes the users and journeys that depend on p.
 func confirm(r *ui.Request, p providers.Provider, failure error, dialog ui.Dialog) error {
 	journeys, err := providers.FindJourneys(r.Context(), r.Client, r.RealmPath())
 	if err != nil {
@@ -83,8 +84,9 @@ func confirm(r *ui.Request, p providers.Provider, failure error, dialog ui.Dialo
 	return r.RenderDialog(dialog, failure)
 }
 
-// describeLinkedUsers states who is affected. An LDAP outage must not prevent disabling a provider, so
-// it reports err in the text.
+// describeLinkedUsers returns a text about the users who are linked to an identity provider. If the
+// search for them failed with err, the text reports that, because an LDAP outage must not prevent
+// disabling an identity provider.
 func describeLinkedUsers(linked providers.LinkedUsers, err error) string {
 	const consequence = "Users who have no other way to sign in lose access."
 	scope := ""

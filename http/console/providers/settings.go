@@ -12,13 +12,13 @@ import (
 	"sojourn/internal/realm"
 )
 
-// setting connects a form field with an option. The field has the name of the option's flag, and shows
-// the current value.
+// setting connects a form field with an option of an identity provider. The field is named after the
+// option's command-line flag, and shows the current value.
 type setting struct {
 	field ui.Field
 	// attribute is the name under which validation errors refer to the setting.
 	attribute string
-	// apply copies the submitted value into the options, and returns the flags that do the same.
+	// apply copies the submitted value into the options, and returns the equivalent command-line flags.
 	apply func(r *ui.Request, o *providers.Options) []string
 }
 

@@ -12,8 +12,8 @@ import (
 	"sojourn/http/wire"
 )
 
-// startTrial shows the link to the identity provider. The browser follows a link, because the
-// Content-Security-Policy forbids a form to redirect to another site.
+// startTrial starts a test login, and shows the link to the identity provider. The browser follows a
+// link, because the Content-Security-Policy forbids a form to redirect to another site.
 func startTrial(r *ui.Request, p providers.Provider) error {
 	page := ui.Page{Title: "Test login", Template: "trial-start", Width: ui.Narrow, Commands: []string{r.CommandOn("providers test", []string{p.Name})}}
 	redirectURI, err := r.Client.ProviderRedirect(r.Context(), r.RealmPath())
@@ -42,8 +42,9 @@ type trialPage struct {
 
 type namedValue struct{ Name, Value string }
 
-// finishTrial shows the result for the identity provider's response, which the page at the redirect URI
-// has posted. It responds without a redirect, because the claims are stored nowhere for a later request.
+// finishTrial shows the result of a test login. The page at the redirect URI posts the identity
+// provider's response to this handler. It responds without a redirect, because the claims are stored
+// nowhere for a later request.
 func finishTrial(r *ui.Request, p providers.Provider) error {
 	response := wire.ProviderTrialResponse{Parameters: map[string]string{}}
 	for name := range r.Raw.HTTP.PostForm {

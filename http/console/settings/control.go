@@ -39,7 +39,7 @@ func (s setting) valueType() valueType {
 	return integerType
 }
 
-// Limits that select a control.
+// Limits that determine which kind of form control edits a setting.
 const (
 	maxRadioButtons = 4
 	maxSingleLine   = 200 // bytes of text

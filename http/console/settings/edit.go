@@ -36,7 +36,8 @@ type editor struct {
 
 	r       *ui.Request
 	setting setting
-	// revision is that of the setting's document. It is read first, so it is never newer than the value.
+	// revision is the revision of the document that stores the setting. It is read before the setting's
+	// value, so it is never newer than that value.
 	revision string
 }
 
@@ -92,8 +93,8 @@ func (s scope) newEditor(r *ui.Request) (editor, error) {
 	return e, nil
 }
 
-// toMergePatch returns the JSON merge patch (RFC 7396) that replaces current with value. A patch is merged
-// into an object, so it needs null for each member that value lacks.
+// toMergePatch returns the JSON merge patch (RFC 7396) that replaces current with value. A patch is
+// merged into an object, so it needs null for each key that the new value lacks.
 func toMergePatch(current, value json.RawMessage) json.RawMessage {
 	var before, after map[string]json.RawMessage
 	if json.Unmarshal(current, &before) != nil || json.Unmarshal(value, &after) != nil || after == nil {

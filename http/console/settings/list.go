@@ -55,7 +55,8 @@ func (s scope) list(r *ui.Request) error {
 	return r.Render(ui.Page{Title: title, Template: "settings", Data: view, Commands: []string{ui.GlobalCommand("realms", "settings", s.commandRealm(r))}})
 }
 
-// findIneffective returns the scope's stored settings that have no effect, with links to those among all.
+// findIneffective returns the scope's stored settings that have no effect, with a link for each one
+// that is in the list all.
 func (s scope) findIneffective(r *ui.Request, all []setting) (linked []ineffective, err error) {
 	found, err := realms.FindIneffective(r.Context(), r.Client, s.apiRealm(r))
 	for _, f := range found {

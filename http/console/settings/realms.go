@@ -93,7 +93,7 @@ func (loadJourneys realmAdder) serve(r *ui.Request) error {
 	return r.Redirect(r.URL(realmsPath), notice)
 }
 
-// atField returns err for display next to a field, if it is the API's refusal of the input.
+// atField attaches err to the named form field, if err means that the API has rejected the input.
 func atField(r *ui.Request, field string, err error) error {
 	problem := *r.Explain(err)
 	if problem.Status == http.StatusBadRequest || problem.Status == http.StatusConflict {

@@ -45,7 +45,8 @@ func (s scope) path() string {
 
 func (s scope) editPath() string { return s.path() + "/edit" }
 
-// apiRealm returns the scope as the API client's argument.
+// apiRealm returns the realm argument with which the API client selects the realm's settings or the
+// global settings.
 func (s scope) apiRealm(r *ui.Request) string {
 	if s.global {
 		return client.Global

@@ -14,7 +14,7 @@ import (
 	"sojourn/internal/realm/settings"
 )
 
-// setting is a setting's definition together with its value in a scope.
+// setting is a setting's definition together with its value in one realm, or in the global settings.
 type setting struct {
 	settings.Setting
 
@@ -51,7 +51,8 @@ func (s setting) isChanged() bool {
 	return s.current.Origin != string(settings.FromDefault) && !equalJSON(s.current.Value, s.Default)
 }
 
-// IsOwn reports whether the value is set in the scope itself, so that it can be reset.
+// IsOwn reports whether the value is set at this level (the realm or the global settings) rather than
+// inherited, so that it can be reset.
 func (s setting) IsOwn() bool { return s.current.Inherited != nil }
 
 // Heading returns the title of the group of settings that s is listed in.

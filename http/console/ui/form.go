@@ -120,7 +120,7 @@ type Dialog struct {
 	// Effects lists what a destructive action affects.
 	Effects []string
 	Form    Form
-	// Commands are the command lines that do the same as the form.
+	// Commands are the command lines that are equivalent to the form.
 	Commands []string
 }
 

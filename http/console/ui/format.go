@@ -17,8 +17,8 @@ func sharedFuncs() template.FuncMap {
 	}
 }
 
-// formatMoment renders t as an HTML time element in UTC, with seconds. The script converts it to
-// the viewer's time zone.
+// formatMoment renders t as an HTML time element in UTC, with seconds. The console's JavaScript
+// converts it to the viewer's time zone.
 func formatMoment(t time.Time) template.HTML { return timeElement(t, "2 Jan 2006 15:04:05") }
 
 // formatMinute is like formatMoment, without seconds.
@@ -72,7 +72,7 @@ func Ago(d time.Duration) string {
 	return fmt.Sprintf("%d days ago", d/day)
 }
 
-// initial returns the first letter or digit of name in upper case, for a tile.
+// initial returns the first letter or digit of name in upper case, for use as an icon.
 func initial(name string) string {
 	for _, c := range name {
 		if unicode.IsLetter(c) || unicode.IsDigit(c) {

@@ -14,11 +14,12 @@ type Notice struct {
 	Text string `json:"t,omitempty"`
 	// Warnings describe consequences that the viewer may not expect.
 	Warnings []string `json:"w,omitempty"`
-	// Command is the command line that does the same. It must not contain a secret.
+	// Command is the command line that is equivalent to the action. It must not contain a secret.
 	Command string `json:"c,omitempty"`
 }
 
-// A notice travels in a cookie, so that any member can show it and a link cannot forge it.
+// A notice is passed to the next page in a cookie, so that any cluster member can show it and a link
+// cannot forge it.
 const (
 	noticeCookie   = "sojourn-console-notice"
 	noticeLifetime = time.Minute

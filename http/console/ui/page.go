@@ -33,12 +33,12 @@ type Page struct {
 	// Status is the HTTP status. Zero means 200.
 	Status int
 	Width  Width
-	// AutoRefresh makes the script reload the content every few seconds while it is visible. Such a
-	// page must not contain text fields.
+	// AutoRefresh makes the console's JavaScript reload the content every few seconds while it is
+	// visible. Such a page must not contain text fields.
 	AutoRefresh bool
 	// Alert is an error message that is shown above the content.
 	Alert string
-	// Commands are the command lines that show or do the same as the page.
+	// Commands are the command lines that are equivalent to the page.
 	Commands []string
 }
 

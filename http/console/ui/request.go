@@ -15,7 +15,8 @@ import (
 	"sojourn/internal/shellword"
 )
 
-// Request is one request to the console, from a viewer who has the role that its route requires.
+// Request is one request to the admin console. The signed-in user (the viewer) has the role that the
+// request's route requires.
 type Request struct {
 	// Raw is the underlying request, for routes that write a response other than a page.
 	Raw *api.Request
@@ -47,7 +48,7 @@ func (r *Request) IsPost() bool { return r.Raw.HTTP.Method == http.MethodPost }
 // Query returns the first value of a query parameter.
 func (r *Request) Query(name string) string { return r.query.Get(name) }
 
-// RealmPath returns the selected realm as a string, which is how Client takes it.
+// RealmPath returns the selected realm as a string, as the methods of r.Client expect it.
 func (r *Request) RealmPath() string { return string(r.Realm) }
 
 // Has reports whether the viewer has at least the given role in the selected realm.
@@ -76,8 +77,8 @@ func (r *Request) FromFiles() bool {
 // CanConfigure reports whether the viewer can change the selected realm's configuration.
 func (r *Request) CanConfigure() bool { return r.IsAdministrator() && !r.FromFiles() }
 
-// PreviewLogin returns the selected realm's login page with an unsaved theme, in a language or else the
-// realm's. The page shows problem as an error, unless that is empty.
+// PreviewLogin renders the selected realm's login page with an unsaved theme. An empty language selects
+// the realm's language. If the argument problem is not empty, the page shows it as an error message.
 func (r *Request) PreviewLogin(theme realm.Theme, language, problem string) ([]byte, error) {
 	return r.handler.cfg.LoginPreview(r.Raw, r.Realm, theme, language, problem)
 }

@@ -27,8 +27,8 @@ func newUserFields(r *ui.Request, emailHelp string) (profile, groups []ui.Field,
 	}, groups, err
 }
 
-// readNewUser returns the user that the fields of newUserFields describe, and the flags of "users add"
-// that do the same.
+// readNewUser returns the user that the fields of newUserFields describe, and the equivalent flags of
+// the command "sojourn users add".
 func readNewUser(r *ui.Request) (user wire.User, flags []string, err error) {
 	user = wire.User{Name: r.Field("name"), Status: string(identity.Active), Attributes: map[string][]string{}}
 	if err := identity.CheckName(identity.StripInvisible(user.Name)); err != nil {
@@ -52,7 +52,7 @@ func readNewUser(r *ui.Request) (user wire.User, flags []string, err error) {
 	return user, flags, nil
 }
 
-// blameField attaches the API's refusal of a user to the form field that it is about.
+// blameField attaches an API error about a user to the form field that caused it.
 func blameField(r *ui.Request, err error) error {
 	if err == nil {
 		return nil
@@ -98,7 +98,8 @@ func (s screen) addUser(r *ui.Request) error {
 	return r.RenderDialog(dialog, blameField(r, err))
 }
 
-// submitNewUser adds the user in the form of addUser, and responds unless it fails.
+// submitNewUser creates the user that the submitted "add user" form describes. If it fails, it writes
+// no response.
 func (s screen) submitNewUser(r *ui.Request) error {
 	user, flags, err := readNewUser(r)
 	if err != nil {
@@ -157,8 +158,9 @@ func inviteNewUser(r *ui.Request) error {
 	return r.RenderDialog(dialog, blameField(r, err))
 }
 
-// submitInvitee adds and invites the user in the form of inviteNewUser, and responds unless it fails. If
-// the form is sent again after a failure, it continues with the user that it has added.
+// submitInvitee creates and invites the user that the submitted invitation form describes. If it fails,
+// it writes no response. If the form is then sent again, it continues with the user that it has already
+// created.
 func submitInvitee(r *ui.Request) error {
 	user, flags, err := readNewUser(r)
 	if err != nil {
@@ -199,8 +201,8 @@ func sendInvitation(r *ui.Request, username string, options wire.InvitationReque
 	return reportInvitation(r, username, options, invitation, ui.Notice{})
 }
 
-// reportInvitation says where an invitation was sent, or shows its link if it was not emailed. added
-// describes the creation of the user, if that was part of the action.
+// reportInvitation reports where an invitation was sent, or shows its link if it was not emailed. The
+// argument added describes the creation of the user, if that was part of the action.
 func reportInvitation(r *ui.Request, username string, options wire.InvitationRequest, invitation wire.Invitation, added ui.Notice) error {
 	var flags []string
 	if options.ValidForSeconds > 0 {

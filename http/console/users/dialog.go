@@ -7,7 +7,8 @@ import (
 	"sojourn/http/console/ui"
 )
 
-// withUser returns a route function that calls handle with the user whom the parameter "user" names.
+// withUser returns a route handler that loads the user in the request parameter "user", and passes it
+// to handle.
 func withUser(handle func(*ui.Request, Summary) error) func(*ui.Request) error {
 	return func(r *ui.Request) error {
 		name := r.Query("user")
@@ -29,7 +30,8 @@ func withUser(handle func(*ui.Request, Summary) error) func(*ui.Request) error {
 type userForm struct {
 	ui.Dialog
 
-	// selfRisk says what viewers lose if they change their own account. They must then confirm it.
+	// selfRisk is the warning for administrators who use the form on their own account. If it is set,
+	// they must acknowledge it.
 	selfRisk string
 	// submit makes the change, provided that the user still has the revision rev. It returns the URL of
 	// the next page.

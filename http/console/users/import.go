@@ -33,7 +33,7 @@ func describeLimits() string {
 type upload struct {
 	FileName string
 	Content  []byte
-	// Options are those that the preview was made with.
+	// Options are the import options that the preview was created with.
 	Options importOptions
 }
 
@@ -168,7 +168,8 @@ func confirmImport(r *ui.Request) error {
 type progress struct {
 	FileName, Command string
 	Job               userimport.Job
-	// Repeated is true if a step was sent again, so that users whom it added may be counted as existing.
+	// Repeated is true if a batch was submitted again. Users that the first attempt added may then be
+	// counted as already existing.
 	Repeated bool
 }
 
@@ -199,7 +200,7 @@ type progressPage struct {
 	progress
 
 	State string
-	// Continues is true if the script should send the form, which runs the next step.
+	// Continues is true if the page's JavaScript should submit the form, which imports the next batch.
 	Continues bool
 }
 

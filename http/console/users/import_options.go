@@ -14,7 +14,8 @@ import (
 // leaveOut is the target of a column that is not imported.
 const leaveOut = "-"
 
-// importOptions holds the choices of a preview. Empty lists and maps are nil.
+// importOptions holds the options that an administrator chooses on the preview page of a user import.
+// Empty lists and maps are nil.
 type importOptions struct {
 	Overwrite, PlaintextPasswords bool
 	// Targets maps a column to the name under which it is read, or to leaveOut.
@@ -85,8 +86,9 @@ func (o importOptions) command(r *ui.Request, fileName string) string {
 	return r.Command(args...)
 }
 
-// formFields returns the fields for the options other than the columns. Their help names the flags to
-// which the importer's messages refer. askForNameColumn adds a field for a file whose columns are unknown.
+// formFields returns the fields for the options other than the columns. Their help texts name the
+// command-line flags, because the importer's messages refer to those flags. askForNameColumn adds a
+// field for a file whose columns are unknown.
 func (o importOptions) formFields(askForNameColumn bool) (common, rare []ui.Field) {
 	if askForNameColumn {
 		common = append(common, ui.Field{Name: "nameColumn", Label: "Column with the user name", Help: "For a table whose columns were not recognized."})
@@ -109,7 +111,8 @@ func (o importOptions) formFields(askForNameColumn bool) (common, rare []ui.Fiel
 	}
 }
 
-// column is a column or field of a file, with how it is read and the choice that changes that.
+// column is a column or field of an import file. It holds how the importer reads the column, and the
+// form control that changes this.
 type column struct {
 	Name   string
 	Uses   []userfile.FieldUse

@@ -12,7 +12,8 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// profileFields returns the fields that each hold the first value of the attribute of their name.
+// profileFields returns the main fields of the profile form. Each field is named after a user
+// attribute, and holds that attribute's first value.
 func profileFields() []ui.Field {
 	return []ui.Field{
 		{Name: "givenName", Label: "First name"},

@@ -35,7 +35,8 @@ func newStateCipher(r *ui.Request, state any) (cipher.AEAD, error) {
 	return cipher.NewGCMWithRandomNonce(block)
 }
 
-// sealState returns the value of the field "state" for state, which is a pointer to a struct.
+// sealState encrypts the state of an import, and returns it as the value for the hidden form field
+// "state". The argument state is a pointer to a struct.
 func sealState(r *ui.Request, state any) (string, error) {
 	aead, err := newStateCipher(r, state)
 	if err != nil {
@@ -52,7 +53,8 @@ func sealState(r *ui.Request, state any) (string, error) {
 	return base64.RawURLEncoding.EncodeToString(aead.Seal(nil, nil, packed.Bytes(), nil)), nil //nolint:gosec // the cipher generates its own random nonce
 }
 
-// openState decodes the submitted field "state" into state, which has the type that sealState was given.
+// openState decrypts the submitted form field "state" into the argument state, which must have the type
+// that was passed to sealState.
 func openState(r *ui.Request, state any) error {
 	aead, err := newStateCipher(r, state)
 	if err != nil {

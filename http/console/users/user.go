@@ -155,8 +155,8 @@ func (u userDetails) MissingFactor() *device {
 	return &factors[0]
 }
 
-// CodeLockEnds maps what the user has entered wrongly too often, such as "recovery codes", to the end of
-// its lockout.
+// CodeLockEnds returns when each of the user's code lockouts ends. The key is the kind of code that was
+// entered wrongly too often, such as "recovery codes".
 func (u userDetails) CodeLockEnds() map[string]time.Time {
 	phrases := map[string]string{
 		"totp": "authenticator app codes", "recoveryCode": "recovery codes", "emailCode": "email codes", "smsCode": "SMS codes",

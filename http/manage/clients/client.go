@@ -56,7 +56,7 @@ type Client struct {
 	Device     bool     `json:"device"`
 	DeviceURL  string   `json:"deviceURL,omitempty"`
 
-	// NoEffect holds the paths of the settings in Ineffective.
+	// NoEffect holds the paths of the settings that the field Ineffective lists.
 	NoEffect    []string               `json:"noEffect,omitempty"`
 	Ineffective []settings.Ineffective `json:"-"`
 

@@ -47,7 +47,8 @@ func (f *flagList) addText(flag string, value *string) {
 	}
 }
 
-// addList repeats the flag for each value. ifEmpty are the arguments that remove all values.
+// addList adds the flag once for each value. For an empty list it adds ifEmpty instead: the
+// command-line arguments that clear the setting.
 func (f *flagList) addList(flag string, values []string, ifEmpty ...string) {
 	if values != nil && len(values) == 0 {
 		*f = append(*f, ifEmpty...)

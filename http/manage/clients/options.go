@@ -24,7 +24,7 @@ type Options struct {
 	// Device allows the device flow (RFC 8628).
 	Device *bool
 
-	// Groups lists the groups whose members may use the client. An empty list allows every user.
+	// Groups lists the groups whose users may use the client. An empty list allows every user.
 	Groups    []string
 	Name, URL *string
 	// Logo is an image data URL, as logo.Read returns it.
@@ -219,7 +219,8 @@ func (o Options) buildAttributes() attributes {
 	return body
 }
 
-// changeGrantTypes returns a client's grant types, given its current ones, after applying Device.
+// changeGrantTypes returns a client's current grant types, with the device flow added or removed as
+// o.Device specifies.
 func (o Options) changeGrantTypes(current []string) []string {
 	types := append([]string{}, current...)
 	switch {

@@ -95,7 +95,8 @@ func (p Preset) Apply(r Registration) (Registration, error) {
 	return r, nil
 }
 
-// resolveURIs returns a preset's URIs for the given base URL, followed by the further ones.
+// resolveURIs returns a preset's URIs for the given base URL, followed by the URIs in the argument
+// further.
 func resolveURIs(baseURL string, preset, further []string) (all []string) {
 	for _, uri := range preset {
 		if strings.HasPrefix(uri, "/") {
@@ -111,8 +112,8 @@ func resolveURIs(baseURL string, preset, further []string) (all []string) {
 	return all
 }
 
-// findBaseURL returns the base URL for which the preset would have created the first matching one of
-// the client's redirect URIs, or "".
+// findBaseURL derives the application's base URL from the client's first redirect URI that matches the
+// preset. It returns "" if no redirect URI matches.
 func (p Preset) findBaseURL(app Client) string {
 	if p.ExampleURL == "" {
 		return ""

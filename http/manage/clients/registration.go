@@ -13,8 +13,8 @@ import (
 	"sojourn/internal/realm"
 )
 
-// EnableRegistration turns on open client registration and client ID metadata documents. Of the
-// options, Scopes, Audiences, Groups and Journey apply to all such clients.
+// EnableRegistration turns on open client registration and client ID metadata documents. The fields
+// Scopes, Audiences, Groups and Journey of o apply to all such clients.
 func EnableRegistration(ctx context.Context, c *client.Client, realmPath string, o Options) ([]Note, error) {
 	if err := o.Check(); err != nil {
 		return nil, err

@@ -19,8 +19,8 @@ import (
 	"sojourn/internal/mail"
 )
 
-// Template is the template that is in effect for one email. Save and Reset fail with status 412 unless
-// the stored template still has its Revision.
+// Template is the template that is in effect for one email. Save and Reset fail with status 412 if the
+// stored template has changed since this value was read.
 type Template struct {
 	wire.EmailTemplate
 
@@ -70,7 +70,8 @@ func Find(ctx context.Context, c *client.Client, realmPath, name string) (Templa
 	return all[at], nil
 }
 
-// Status returns "disabled", "custom" if there is no built-in version, "edited" or "built-in".
+// Status returns the template's status: "disabled", "custom" (there is no built-in version), "edited"
+// or "built-in".
 func (t Template) Status() string {
 	switch {
 	case !t.Decoded.Enabled:

@@ -26,7 +26,7 @@ type Addition struct {
 }
 
 // AddMissing stores the journeys and email templates that the realm does not have yet, and changes no
-// existing ones. With an error, it reports the journeys that it has handled until then.
+// existing ones. If it fails, it also returns the journeys that it handled before the error.
 func AddMissing(ctx context.Context, c *client.Client, realmPath string, journeys []tree.Journey) (additions []Addition, err error) {
 	stored, err := FetchTrees(ctx, c, realmPath)
 	if err != nil {

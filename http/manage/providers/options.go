@@ -8,7 +8,8 @@ import (
 	"sojourn/internal/realm"
 )
 
-// typeSuffix turns a preset into the name of an identity provider type in the REST API.
+// typeSuffix is appended to a preset's name, such as "google", to form the identity provider's type in
+// the REST API.
 const typeSuffix = "Config"
 
 // Presets returns the kinds of identity provider that Add accepts.
@@ -35,8 +36,9 @@ type Options struct {
 
 	SyncGroups, MappedGroupsOnly, SyncProfile *bool
 	GroupsClaim                               *string
-	// MapGroups lists mappings as THEIRS=OURS or THEIRS=>OURS. Those for one of the provider's groups
-	// together replace its stored mapping. UnmapGroups lists the provider's groups whose mapping is removed.
+	// MapGroups maps the identity provider's groups to the realm's groups, as THEIRS=OURS or
+	// THEIRS=>OURS. All entries for one external group together replace that group's stored mapping.
+	// UnmapGroups lists the external groups whose mapping is removed.
 	MapGroups, UnmapGroups []string
 
 	// SkipCheck stores a new Issuer without reading its discovery document.

@@ -18,7 +18,8 @@ import (
 type Provider struct {
 	*realm.IdentityProvider
 
-	// Revision is the version that Change and Remove expect. They fail with status 412 for any other.
+	// Revision is the version that Change and Remove expect. They fail with status 412 if the stored
+	// identity provider has another revision.
 	Revision string
 	document map[string]any
 }

@@ -17,7 +17,8 @@ import (
 // hold all of its state, so another process can continue it. Pending may contain passwords.
 type Job struct {
 	Overwrite bool
-	// Pending holds one JSON line for each entry that has not been sent. Done counts the others.
+	// Pending holds one JSON line for each entry that has not been sent. Done counts the entries that
+	// have been sent.
 	Pending     []byte
 	Done, Total int
 	Result      Result
@@ -70,8 +71,8 @@ func (im *Importer) Predict(ctx context.Context, c *client.Client, realm string,
 	return &result, nil
 }
 
-// loadRelatedUsers gives the predictor the existing users who share a name or an email address with a
-// user of the job.
+// loadRelatedUsers loads the existing users who share a name or an email address with a user in the
+// import job, so that Predict can take them into account.
 func (im *Importer) loadRelatedUsers(ctx context.Context, c *client.Client, realm string, job *Job) error {
 	const maxQueryBytes, bytesPerTerm = 3 << 10, len(` or mail eq ""`)
 	var query client.UserQuery
@@ -101,7 +102,8 @@ func (im *Importer) loadRelatedUsers(ctx context.Context, c *client.Client, real
 	return im.loadUsers(ctx, c, realm, query)
 }
 
-// loadUsers gives the predictor all users who match query.
+// loadUsers loads all existing users who match query into the predictor, which computes the result of a
+// dry run.
 func (im *Importer) loadUsers(ctx context.Context, c *client.Client, realm string, query client.UserQuery) error {
 	for {
 		users, next, err := c.UsersPage(ctx, realm, query)

@@ -31,8 +31,8 @@ type Result struct {
 	Uncertain  int  `json:"-"` // see wire.ImportReport.Uncertain
 }
 
-// addReport adds the server's report on a batch that followed entriesBefore other entries. Each entry is
-// one line of a batch.
+// addReport adds the server's report on one batch of users to r. entriesBefore is the number of the
+// file's entries that precede the batch. Each entry is one line of a batch.
 func (r *Result) addReport(report wire.ImportReport, entriesBefore int) {
 	r.Added, r.Replaced, r.Existing, r.Failed = r.Added+report.Created, r.Replaced+report.Replaced, r.Existing+report.Existing, r.Failed+report.Failed
 	r.Uncertain += report.Uncertain

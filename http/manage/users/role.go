@@ -38,8 +38,8 @@ func AssignRole(user *wire.User, role realm.Role) {
 	}
 }
 
-// ReplaceRole returns the update that replaces the role of the user stored with the role that AssignRole
-// has set in update.
+// ReplaceRole returns the user update that replaces an existing user's role. The argument stored is the
+// user as the server has it, and update holds the new role, as set by AssignRole.
 func ReplaceRole(stored, update wire.User) wire.User {
 	if update.Admin == nil && stored.Admin != nil && *stored.Admin {
 		update.Admin = new(false)

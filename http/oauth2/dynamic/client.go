@@ -42,7 +42,7 @@ func allowedScopes(policy *realm.DynamicClientPolicy) []string {
 	})
 }
 
-// filterScopes returns the scopes that the policy allows and that are among the requested ones.
+// filterScopes returns the requested scopes that the realm's policy for dynamic clients allows.
 func filterScopes(policy *realm.DynamicClientPolicy, requested []string) []string {
 	return slices.DeleteFunc(allowedScopes(policy), func(scope string) bool { return !slices.Contains(requested, scope) })
 }

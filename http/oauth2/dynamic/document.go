@@ -54,10 +54,10 @@ func newDocumentClient(p *realm.Provider, m Metadata) *realm.Client {
 	})
 }
 
-// Describe completes a result of Client with the name and redirect URIs from its metadata document.
-// It returns other kinds of clients unchanged. source is the rate limit key of the caller's IP
-// address. The error is a *MetadataError if the document is missing or invalid, and an
-// *unavailable.Error if that is unknown.
+// Describe adds the name and redirect URIs from a client ID metadata document to the client c, which
+// Registry.Client has returned. It returns other kinds of clients unchanged. source is the rate limit
+// key of the caller's IP address. The error is a *MetadataError if the document is missing or invalid,
+// and an *unavailable.Error if that cannot be determined.
 func (reg *Registry) Describe(ctx context.Context, p *realm.Provider, c *realm.Client, source string) (*realm.Client, error) {
 	if !c.Dynamic || realm.IsRegistrationID(c.ID) {
 		return c, nil

@@ -7,15 +7,15 @@ import (
 	"sojourn/internal/realm"
 )
 
-// protectedClientsPerUser is how many of the clients that one user was the first to use are safe
-// from eviction. Without this limit, one account could fill the realm for months.
+// protectedClientsPerUser limits how many registered clients one user can protect from eviction by
+// being their first user. Without this limit, one account could fill the realm for months.
 const protectedClientsPerUser = 20
 
-// planEviction returns the registrations to delete so that one more fits within limit: all expired
-// ones, and as many others as necessary. ok is false if too few can be evicted.
+// planEviction returns the client registrations to delete so that a new one fits within limit: all
+// expired ones, and as many others as necessary. ok is false if too few can be evicted.
 //
-// Unused clients go first, from the source that has the most of them, so a flood of registrations
-// displaces its own clients.
+// Unused clients are evicted first, starting with the IP address that registered the most of them, so a
+// flood of registrations displaces its own clients.
 func planEviction(stored []realm.Registration, limit int, now time.Time) (evict []realm.Registration, ok bool) {
 	unusedBySource, usedByUser := registrationGroups{}, registrationGroups{}
 	for _, reg := range slices.SortedStableFunc(slices.Values(stored), func(a, b realm.Registration) int { return a.Expires.Compare(b.Expires) }) {

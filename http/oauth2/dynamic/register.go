@@ -11,8 +11,8 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// Each member accepts a burst of registrations from one source and for one realm, and then one more
-// in each interval.
+// Rate limits on client registrations, per IP address and per realm. Each cluster member accepts an
+// initial burst, and then one more registration per interval.
 const (
 	sourceBurst, sourceInterval = 30, 2 * time.Second
 	realmBurst, realmInterval   = 200, 100 * time.Millisecond
@@ -71,8 +71,8 @@ func (reg *Registry) Register(ctx context.Context, r realm.Name, policy *realm.D
 	return response, reg.add(ctx, r, stored, policy.MaxClients)
 }
 
-// checkRate counts a registration against the rate limits. A source that is over its own limit does
-// not use up the realm's.
+// checkRate counts a registration against the rate limits. An IP address (source) that exceeds its own
+// limit does not use up the realm's limit.
 func (reg *Registry) checkRate(r realm.Name, source string, now time.Time) error {
 	if attempt := reg.bySource.Try(source, sourceBurst, now); !attempt.Allowed {
 		return &RateLimitError{attempt.RetryAfter}
@@ -83,8 +83,9 @@ func (reg *Registry) checkRate(r realm.Name, source string, now time.Time) error
 	return nil
 }
 
-// add stores a new registration, and in the same write deletes those that make room for it. Members
-// that add at the same moment can each exceed limit by one, which the next registration corrects.
+// add stores a new registration, and in the same write deletes those that make room for it. Cluster
+// members that add a registration at the same moment can each exceed the limit by one, which the next
+// registration corrects.
 func (reg *Registry) add(ctx context.Context, r realm.Name, added realm.Registration, limit int) error {
 	d, err := encodeRegistration(r, added)
 	if err != nil {

@@ -98,12 +98,13 @@ func (reg *Registry) load(ctx context.Context, r realm.Name, id string) (realm.R
 	return stored, err
 }
 
-// renewalInterval is the time that RecordUse adds to a registration's lifetime, so that it writes at
-// most once in that time.
+// renewalInterval is the extra time that RecordUse adds to a registration's lifetime, so that each
+// registration needs at most one write per interval.
 const renewalInterval = 24 * time.Hour
 
-// RecordUse extends the registration of c, which is about to get tokens for the named user. It does
-// nothing for other kinds of clients. It returns realm.ErrNoClient if c has just been deleted.
+// RecordUse postpones the expiry of the self-registered client c, which is about to get tokens for the
+// named user. It does nothing for other kinds of clients. It returns realm.ErrNoClient if c has just
+// been deleted.
 func (reg *Registry) RecordUse(ctx context.Context, r realm.Name, p *realm.Provider, c *realm.Client, username string) error {
 	if !c.Dynamic || !realm.IsRegistrationID(c.ID) {
 		return nil

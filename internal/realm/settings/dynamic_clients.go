@@ -11,8 +11,8 @@ import (
 	"sojourn/internal/realm"
 )
 
-// maxDynamicClients is the highest limit that a realm can set for its registered clients. Each
-// registration reads all of them.
+// maxDynamicClients is the highest limit that a realm can set for its registered clients. It is bounded
+// because each new registration reads all existing ones.
 const maxDynamicClients = 10_000
 
 // dynamicRegistrationAttributes defines AM's settings for dynamic client registration. Their decoded

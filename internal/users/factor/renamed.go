@@ -22,7 +22,7 @@ func FormerNameValue(deviceID, name string) string {
 	return hex.EncodeToString(sum[:16]) + " " + name
 }
 
-// RegisteredName returns the username that one of the user's devices knows.
+// RegisteredName returns the username under which one of the user's devices was registered.
 func RegisteredName(user identity.Identity, deviceID string) string {
 	prefix := FormerNameValue(deviceID, "")
 	for _, value := range user.Attributes[AttributeFormerNames] {

@@ -21,7 +21,8 @@ var (
 
 // GroupMapping is the operator's explicit mapping from the group names of an outside source to the
 // realm's groups. A key must match exactly, because the source may treat "Admins" and "admins" as
-// different groups with different owners. A key without groups ignores the source's group.
+// different groups with different owners. A key that maps to no groups makes Sojourn ignore that group
+// of the source.
 type GroupMapping map[string][]string
 
 // GrantedGroup is a group of the realm that an outside source gives a user. Mapped is true if the
@@ -37,10 +38,11 @@ type RefusedGroup struct {
 	Reason error // is or wraps ErrRoleGroup, ErrGroupName or ErrTooManyGroups
 }
 
-// GrantGroups decides which groups a user gets from an outside source, such as an identity provider
-// or an imported file. named lists the groups as the source names them. A name in mapping grants
-// the groups that it maps to. Any other name grants the group of that name, unless it resembles a
-// group that carries a role. A caller that accepts only mapped groups drops the others from granted.
+// GrantGroups decides which groups a user gets from an outside source, such as an identity provider or
+// an imported file. The argument named lists the groups as the source names them. A name in mapping
+// grants the groups that it maps to. Any other name grants the group of that name, unless it resembles
+// a group that carries a role. A caller that accepts only mapped groups must drop the others from the
+// result.
 //
 // roles must be those of the user's own realm. The role groups of other realms give the user
 // nothing, although a role in the user's realm also applies in its subrealms.

@@ -66,8 +66,8 @@ func (i Identity) InGroup(group string) bool {
 	return slices.ContainsFunc(i.GroupsAndDNs(), func(name string) bool { return strings.EqualFold(name, group) })
 }
 
-// JoinGroup returns the user as a member of group by an administrator's decision, so that no
-// identity provider withdraws the membership.
+// JoinGroup returns the user with the group added as an administrator's decision, so that no identity
+// provider withdraws the membership.
 func (i Identity) JoinGroup(group string) Identity {
 	return i.withGroup(group).withProviderGroups(slices.DeleteFunc(i.ProviderGroups(), func(p ProviderGroup) bool { return strings.EqualFold(p.Name, group) }))
 }
@@ -75,8 +75,9 @@ func (i Identity) JoinGroup(group string) Identity {
 // LeaveGroup returns the user without group, even if an identity provider granted it.
 func (i Identity) LeaveGroup(group string) Identity { return i.JoinGroup(group).withoutGroup(group) }
 
-// RenameGroup returns the user as a member of the group to instead of from. A membership that an
-// identity provider granted remains the provider's. Other users are returned unchanged.
+// RenameGroup returns the user with the group name in the argument from replaced by the name in the
+// argument to. A membership that an identity provider granted remains the provider's. A user who is not
+// in the group is returned unchanged.
 func (i Identity) RenameGroup(from, to string) Identity {
 	switch {
 	case !i.InGroup(from):
@@ -112,7 +113,8 @@ func (i Identity) withoutGroup(group string) Identity {
 	return i
 }
 
-// withValues returns a copy of the user in which attribute has the values. No values remove it.
+// withValues returns a copy of the user in which attribute has the values. An empty list removes the
+// attribute.
 func (i Identity) withValues(attribute string, values []string) Identity {
 	return SetAttributes{Attributes: map[string][]string{attribute: values}}.apply(i)
 }

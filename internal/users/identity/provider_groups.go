@@ -53,9 +53,9 @@ func (i Identity) withProviderGroups(records []ProviderGroup) Identity {
 	return i.withValues(AttributeProviderGroups, slices.Compact(values))
 }
 
-// SyncProviderGroups returns the attribute changes after which granted, a result of GrantGroups, are
-// exactly the groups that the user has from provider. Memberships that an administrator made or
-// that another provider grants stay. The result is nil if nothing changes. Store it with
+// SyncProviderGroups returns the attribute changes that replace the user's groups from an identity
+// provider with the list granted, which is a result of GrantGroups. Memberships that an administrator
+// made or that another provider grants stay. The result is nil if nothing changes. Store it with
 // CompareAndSet, so that it cannot undo a concurrent change of the user's groups.
 func (i Identity) SyncProviderGroups(provider string, granted []GrantedGroup) map[string][]string {
 	member, fromProviders, stillGranted := groupKeys(i.Groups()), map[string]bool{}, map[string]bool{}
@@ -84,9 +84,9 @@ func (i Identity) SyncProviderGroups(provider string, granted []GrantedGroup) ma
 	return i.ChangedAttributes(i.withValues(AttributeMemberOf, groups).withProviderGroups(records))
 }
 
-// trustedGroups returns the groups through which the user can have a role: all except those that
-// only identity providers granted, without a mapping. GrantGroups refuses such a group if it has a
-// role already; this covers a group that gets its role later.
+// trustedGroups returns the groups through which the user can have a role. It omits each group that the
+// user has only from identity providers and without an explicit mapping. GrantGroups refuses such a
+// group if the group already carries a role; this function covers a group that gets its role later.
 func (i Identity) trustedGroups() []string {
 	groups, records := i.GroupsAndDNs(), i.ProviderGroups()
 	if len(records) == 0 {

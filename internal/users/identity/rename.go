@@ -6,7 +6,7 @@ import (
 )
 
 // withName returns the identity under a new username. An account of release 0.1.0 keeps its stable ID,
-// which was derived from the old name. A uid attribute that repeats the name follows it.
+// which was derived from the old name. If the uid attribute equals the old name, it is changed too.
 func (i Identity) withName(name string, now time.Time) Identity {
 	if i.AccountID() == "" {
 		i = i.WithID(i.DerivedID(), now)
@@ -19,7 +19,7 @@ func (i Identity) withName(name string, now time.Time) Identity {
 }
 
 // NameAfterEmailChange returns the name that an account should get when its attributes change from
-// before to after, or "" to keep its name. An account that is named after its email address follows
+// before to after, or "" to keep its name. An account whose username is its email address is renamed
 // when that address is replaced by a verified one. The old address is then free for its next owner.
 func NameAfterEmailChange(before, after Identity) string {
 	had, _ := before.HasEmail(before.Name)

@@ -7,18 +7,20 @@ import (
 	"time"
 )
 
-// AttributeRevocation holds the account's revocation marker. The marker is an attribute so that a
-// leader of release 0.3.0 writes it atomically with the other parts of a CompareAndSet change.
+// AttributeRevocation holds the times at which the account's logins and tokens were last revoked (see
+// Revocation). They are stored in an attribute so that a leader of release 0.3.0 writes them atomically
+// with the other parts of a CompareAndSet change.
 const AttributeRevocation = "sojournRevocation"
 
 // AttributeInvitation holds the account's invitation, which package account reads and writes.
 const AttributeInvitation = "sojournInvitation"
 
-// Revocation is an account's revocation marker. The zero value means that nothing was ever revoked.
+// Revocation records when an account's logins and tokens were last revoked. It is also called the
+// revocation marker. The zero value means that nothing was ever revoked.
 //
-// A login, cookie or grant records the value of Logins that it saw, and is revoked once the marker
-// has moved past that value, so no clocks are compared. Logins, cookies and grants created by
-// release 0.3.0 recorded no value, and use their creation time instead.
+// A login, cookie or grant records the value of Logins that it saw, and is revoked once the account's
+// revocation time is later than that value, so no clocks are compared. Logins, cookies and grants
+// created by release 0.3.0 recorded no value, and use their creation time instead.
 type Revocation struct {
 	// Logins is the time at which all of the account's unfinished logins were last revoked, for
 	// example by a password change. Each revocation sets a later time than the previous one, even
@@ -72,7 +74,7 @@ func (r Revocation) Next(now time.Time, by Digest, keepTokens bool) Revocation {
 	return r
 }
 
-// Merge returns the marker that revokes everything that r or other revokes.
+// Merge returns the Revocation that revokes everything that r or other revokes.
 func (r Revocation) Merge(other Revocation) Revocation {
 	tokens := maxTime(r.Tokens, other.Tokens)
 	if other.Logins.After(r.Logins) {

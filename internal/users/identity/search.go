@@ -47,7 +47,7 @@ func SearchKey(text string) string {
 
 func truncateTerm(term string) string { return term[:min(len(term), maxSearchTermBytes)] }
 
-// SearchTerms returns, sorted, the texts whose beginnings find the user: the username, the email
+// SearchTerms returns the sorted terms by which a prefix search finds the user: the username, the email
 // addresses, and each full name starting at each of its words, such as "ann lee" and "lee ann".
 func (i Identity) SearchTerms() []string {
 	var terms []string

@@ -18,13 +18,13 @@ type Description struct {
 	// names of its domain, if the service account can read them.
 	ActiveDirectory      bool
 	DNSName, NetBIOSName string
-	// NestedGroups is true if users get the groups that their groups are members of.
+	// NestedGroups is true if users also get the parent groups of their groups.
 	NestedGroups bool
 	// PasswordRefusal says why passwords cannot be changed. It is empty if the configuration allows it.
 	PasswordRefusal string
 
-	// User is the user that the name identifies, and DN is the user's entry. Both are empty if there
-	// is no such user or if the name is Ambiguous.
+	// User is the user with the requested name, and DN identifies that user's entry. Both are empty if
+	// there is no such user or if the name is Ambiguous.
 	User      identity.Identity
 	DN        string
 	Ambiguous bool

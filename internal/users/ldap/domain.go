@@ -142,5 +142,6 @@ func parseInterval(ticks int64) time.Duration {
 	return time.Duration(-ticks) * 100
 }
 
-// indefinitely returns the end of a lock that lasts until an administrator ends it.
+// indefinitely returns a time in the year 9999, as the end of a lockout that lasts until an
+// administrator unlocks the account.
 func indefinitely() time.Time { return time.Date(9999, time.December, 31, 0, 0, 0, 0, time.UTC) }

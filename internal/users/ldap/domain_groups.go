@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// securityGroupFilter matches security groups. Windows grants no membership through a
-	// distribution group, which its members can often edit.
+	// securityGroupFilter matches security groups. Windows grants no membership through a distribution
+	// group, which its own users can often edit.
 	securityGroupFilter = "(groupType:1.2.840.113556.1.4.803:=2147483648)"
 	// inChainRule is the matching rule that follows links transitively (LDAP_MATCHING_RULE_IN_CHAIN).
 	inChainRule = "1.2.840.113556.1.4.1941"
@@ -56,9 +56,10 @@ func (g *groupResolver) readAccountNames(ctx context.Context, dns []string) erro
 	return g.readGroups(ctx, "distinguishedName", keys, g.accountNames)
 }
 
-// readGroups searches the domain for the groups whose attribute has one of the values, and records
-// them in g.dnBySID and g.accountNames. known is the one of these maps that has the values as keys.
-// Values that it already has are not searched again, whether or not they were found.
+// readGroups searches the domain for the groups whose attribute has one of the values, and records them
+// in g.dnBySID and g.accountNames. The argument known is whichever of these two maps is keyed by that
+// attribute's values. Values that are already in known are not searched again, whether or not they were
+// found.
 func (g *groupResolver) readGroups(ctx context.Context, attribute string, values []string, known map[string]string) error {
 	var conditions []string
 	for _, value := range values {
@@ -80,8 +81,8 @@ func (g *groupResolver) readGroups(ctx context.Context, attribute string, values
 	return nil
 }
 
-// memberFilter returns an LDAP filter that matches at least the members of a group, which is given
-// by its short or distinguished name. Outside Active Directory, the filter matches every entry.
+// memberFilter returns an LDAP filter that matches at least the users in a group. The group is given by
+// its short or distinguished name. Outside Active Directory, the filter matches every entry.
 func (g *groupResolver) memberFilter(ctx context.Context, group string) (string, error) {
 	if !g.domain.isActiveDirectory() {
 		return anyEntryFilter, nil

@@ -20,8 +20,9 @@ const (
 	passwordNeverExpires    = 0x10000  // in userAccountControl
 )
 
-// stateAttributes returns the attributes that are read for an account's state, in addition to those
-// that can disable it.
+// stateAttributes returns the LDAP attributes to read for the status of an account's password and, in
+// Active Directory, for the account's expiry and lockout. The attributes that can disable an account
+// are not included.
 func (dom domain) stateAttributes() []string {
 	if dom.isActiveDirectory() {
 		return []string{computedAttribute, expiresAttribute, lockoutAttribute, passwordSetAttribute}
@@ -29,8 +30,8 @@ func (dom domain) stateAttributes() []string {
 	return []string{changedTimeAttribute, identity.AttributeReset}
 }
 
-// addState sets the expiry, lock and password state that Active Directory reports in an entry. The
-// identity of e must have an attribute map.
+// addState reads the account expiry, lockout and password status from an Active Directory entry, and
+// sets them in e.user. The attribute map of e.user must not be nil.
 func (dom domain) addState(e *entry, now time.Time) {
 	user, computed := &e.user, intValue(e.raw, computedAttribute)
 	if expires := parseFileTime(intValue(e.raw, expiresAttribute)); !expires.IsZero() && !now.Before(expires) {

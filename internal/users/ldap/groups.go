@@ -12,7 +12,8 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Nesting specifies whether users also get the groups that their groups are members of.
+// Nesting specifies whether nested groups are resolved, so that users also get the parent groups of
+// their groups.
 type Nesting int
 
 // The choices for nested groups.
@@ -29,7 +30,7 @@ const (
 	maxNestedGroups = 2000
 )
 
-// resolvesNesting reports whether users get the groups that their groups are members of.
+// resolvesNesting reports whether users also get the parent groups of their groups.
 func (c Config) resolvesNesting(dom domain) bool {
 	return !containsFold(c.IgnoredAttributes, memberOfAttribute) &&
 		(c.NestedGroups == NestedAlways || c.NestedGroups == NestedInActiveDirectory && dom.isActiveDirectory())
@@ -110,8 +111,8 @@ func (g *groupResolver) readNested(ctx context.Context, e entry) ([]string, erro
 	return walkGroups(e.user.Groups(), func(dn string) ([]string, error) { return g.readParents(ctx, dn) })
 }
 
-// walkGroups returns the groups that are reachable from the direct ones, without the direct ones.
-// It visits each group once, so cycles are harmless.
+// walkGroups returns the groups that contain a user's direct groups, at any depth. The direct groups
+// are not included. It visits each group once, so cycles are harmless.
 func walkGroups(direct []string, parentsOf func(dn string) ([]string, error)) ([]string, error) {
 	queue, seen := slices.Clone(direct), map[string]bool{}
 	for _, dn := range direct {

@@ -58,8 +58,9 @@ func (dom domain) accountName(name string) string {
 	return ""
 }
 
-// find returns the entry that a name identifies, with only its direct groups. If the first rule
-// that matches any entry matches several, it returns identity.ErrAmbiguous.
+// find returns the entry that a name identifies, with only its direct groups. It tries the ways of
+// matching a name in order of precedence (nameRules). If the first successful one matches several
+// entries, it returns identity.ErrAmbiguous.
 func (d *Repository) find(ctx context.Context, r realm.Name, name string) (entry, error) {
 	if len(name) > identity.MaxNameBytes || identity.Key(identity.StripInvisible(name)) == "" {
 		return entry{}, identity.ErrNotFound

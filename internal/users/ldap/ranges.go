@@ -56,8 +56,8 @@ func (d *Repository) completeRanges(ctx context.Context, c *conn, e *ldap.Entry)
 	return nil
 }
 
-// readRange returns the values of an attribute from the index first, and the index at which to
-// continue, which is zero after the last value.
+// readRange returns the values of an attribute starting at the index in the argument first, and the
+// index at which to continue, which is zero after the last value.
 func (d *Repository) readRange(ctx context.Context, c *conn, dn, attribute string, first int) (values []string, next int, err error) {
 	results, err := d.searchEntries(ctx, c, dn, ldap.ScopeBaseObject, 0, anyEntryFilter, fmt.Sprintf("%s;range=%d-*", attribute, first))
 	if err != nil || len(results) == 0 {

@@ -13,8 +13,8 @@ import (
 )
 
 // decodeCustomAttributes decodes the attributes that a system such as Keycloak or Cognito lets its
-// administrators, and often its users, define. One named "status" is not the account status, and
-// none of them grants groups or a way to log in.
+// administrators, and often its users, define. A custom attribute named "status" is not the account
+// status, and no custom attribute grants groups or a way to log in.
 func (u *entry) decodeCustomAttributes(object field) error {
 	fields, err := object.children()
 	isCognito := !object.isObject()
@@ -114,8 +114,8 @@ func (u *entry) decodeAttribute(f field, name fieldName) {
 	u.uses = append(u.uses, use)
 }
 
-// inspectNested looks for what must not be lost inside an object that is not stored: the fields that
-// the operator mapped, and signs of a second factor.
+// inspectNested searches a nested JSON object that the import does not store. It looks for data that
+// must not be lost: fields that the operator has mapped, and signs of a second factor.
 func (u *entry) inspectNested(object field) {
 	if !object.isObject() || u.depth == maxNesting {
 		return
@@ -157,8 +157,8 @@ func (u *entry) textOf(f field, attribute string) []string {
 	if json.Unmarshal(f.raw, &list) != nil {
 		return nil
 	}
-	// Google lists unverified contact addresses next to the primary one. They must not become ways to
-	// log in or to reset the password.
+	// Google lists unverified contact addresses next to the primary one. These addresses must not
+	// become ways to log in or to reset the password.
 	primary := slices.IndexFunc(list, func(item contact) bool { return item.Primary && item.Address != "" })
 	if attribute == identity.AttributeEmail && primary >= 0 && len(list) > 1 {
 		u.noteNotImported("email addresses other than the primary one")
@@ -180,7 +180,8 @@ func (u *entry) textOf(f field, attribute string) []string {
 	return values
 }
 
-// addValues adds values to an attribute. Only Sojourn's own table can give a user a value twice.
+// addValues adds values to an attribute. Duplicate values are retained only if the file is in Sojourn's
+// own CSV format.
 func (u *entry) addValues(attribute string, values ...string) {
 	for _, value := range values {
 		if pair := [2]string{attribute, value}; !u.values[pair] || u.isOwnTable {

@@ -10,9 +10,9 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// This file defines how a CSV cell holds an attribute's values, for both directions. Values are
-// separated by ";". An apostrophe precedes text that a spreadsheet would run as a formula. Values
-// that would not be read back unchanged in that form are written as a JSON list.
+// This file defines how a CSV cell holds an attribute's values, for both import and export. Values are
+// separated by ";". An apostrophe precedes text that a spreadsheet would run as a formula. Values that
+// would not be read back unchanged in that form are written as a JSON list.
 
 // isOwnHeader reports whether a table follows the conventions of Sojourn's export, which is the
 // case if its username column is spelled as in the documentation.
@@ -41,9 +41,9 @@ func parseCell(column, cell string) field {
 	return field{name: column, values: []string{cell}, isCell: true}
 }
 
-// splitCell returns the values that a cell gives an attribute. Every ";" separates email addresses,
-// groups and links. For other attributes, it does so only in Sojourn's own table, and only if no
-// space follows as it would in a sentence.
+// splitCell splits a CSV cell into the values of an attribute. For email addresses, groups and identity
+// provider links, every ";" separates values. For other attributes, ";" separates values only in
+// Sojourn's own CSV format, and only if no space follows it, as one would in a sentence.
 func splitCell(cell, attribute string, isOwnTable bool) []string {
 	isList := attribute == identity.AttributeEmail || attribute == identity.AttributeUnverifiedEmail || identity.IsGroupAttribute(attribute) || identity.IsLinkAttribute(attribute)
 	if !isList && (!isOwnTable || strings.Contains(cell, "; ")) {

@@ -20,7 +20,7 @@ import (
 // realm setting mfa.groups lists it.
 const MFAGroup = "mfa-required"
 
-// What the fields about second factors are stored as.
+// Texts for the import report that state how fields about second factors are stored.
 const (
 	targetApp         = "authenticator app"
 	targetMFARequired = "the group " + MFAGroup + ", if MFA is required"
@@ -29,7 +29,8 @@ const (
 // Warnings about second factors.
 const (
 	warningMissingFactor = `some users had a second factor that cannot be imported, and cannot log in until you confirm their identity and run "sojourn users remove-device NAME oath"`
-	// WarningMFAGroup is for users who join MFAGroup. It is unnecessary if the realm has that setting.
+	// WarningMFAGroup is the import warning for users who are added to MFAGroup. It is unnecessary if
+	// the realm setting mfa.groups already lists that group.
 	WarningMFAGroup = "some users must use MFA: add the group " + MFAGroup + " to the realm setting mfa.groups"
 	// warningUnknownFactors is for a file that has no field about second factors.
 	warningUnknownFactors = "the file does not say which users have a second factor: if any do, add a field mfaEnabled, or set the realm setting mfa.mode to always"
@@ -50,8 +51,8 @@ func factorKind(n fieldName) fieldKind {
 	return factorField
 }
 
-// coversAllFactors reports whether a field says which users have a second factor. Entra's
-// authentication phones do not, because most of its users have only an authenticator app.
+// coversAllFactors reports whether a field says which users have a second factor. The authentication
+// phone fields of Microsoft Entra ID do not, because most Entra users have only an authenticator app.
 func (n fieldName) coversAllFactors() bool {
 	return n.kind == factorField && !n.contains("authenticationphone", "authenticationalternativephone")
 }

@@ -35,7 +35,7 @@ func jsonField(name string, raw json.RawMessage) field {
 	return field{name: name, values: values, raw: raw}
 }
 
-// label returns the field's name as the Interpretation shows it.
+// label returns the field's name as the import report (Interpretation) shows it.
 func (f field) label() string { return f.parent + f.name }
 
 func (f field) isText() bool { return f.values != nil }

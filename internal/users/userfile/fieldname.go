@@ -11,7 +11,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// fieldKind is what the name of a field says about its meaning.
+// fieldKind is the meaning of a field in an import file, as inferred from the field's name.
 type fieldKind int
 
 const (
@@ -76,7 +76,7 @@ const (
 // maxCachedNames limits the field names whose meaning a Reader retains.
 const maxCachedNames = 4096
 
-// parseName is parseFieldName with a cache, because every entry repeats the same names.
+// parseName calls parseFieldName and caches the result, because every entry repeats the same names.
 func (r *Reader) parseName(label string) fieldName {
 	name, cached := r.names[label]
 	if !cached {
@@ -97,7 +97,8 @@ func (r *Reader) canNameUser(label string) bool {
 	return slices.ContainsFunc(targets, func(target string) bool { return r.parseName(target).usernameRank > 0 })
 }
 
-// mappedFrom returns n as the name that the operator chose for a field whose own name is original.
+// mappedFrom returns n marked as the target of the operator's field mapping. The argument original is
+// the field's own name in the file.
 func (n fieldName) mappedFrom(original fieldName) fieldName {
 	n.isMapped, n.holdsPassword = true, original.kind == passwordField
 	if n.kind == usernameField {

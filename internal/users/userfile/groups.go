@@ -26,8 +26,8 @@ func checkGroupMapping(mapping identity.GroupMapping) error {
 	return nil
 }
 
-// decodeGroups decodes the groups that a field lists. In Sojourn's own table, the columns isMemberOf
-// and memberOf are attributes whose values stay as they are.
+// decodeGroups decodes the groups that a field lists. In Sojourn's own CSV format, the columns
+// isMemberOf and memberOf are attributes whose values stay as they are.
 func (u *entry) decodeGroups(f field, name fieldName) {
 	if u.isOwnTable && identity.IsGroupAttribute(f.name) && f.isText() && !name.isMapped {
 		u.groups[name.attribute] = append(u.groups[name.attribute], u.textOf(f, name.attribute)...)
@@ -70,8 +70,8 @@ func groupsInField(f field) (groups []string, ok bool) {
 	return groups, !slices.Contains(groups, "")
 }
 
-// addGroups makes the user a member of groups as another system names them. A group that the
-// operator has not mapped by its full name gets its short name.
+// addGroups adds the user to groups, which are given by their names in the source system. A group that
+// the operator has not mapped by its full name gets its short name.
 func (u *entry) addGroups(groups ...string) {
 	for _, group := range groups {
 		if _, isMapped := u.reader.options.Groups[group]; !isMapped {
@@ -144,8 +144,8 @@ func normalizeDN(dn string) string {
 	return strings.ToLower(strings.Join(rdns, "\x00"))
 }
 
-// finishGroups gives the user the groups that identity.GrantGroups allows, and those of the others
-// that the user has already.
+// finishGroups gives the user those of the file's groups that identity.GrantGroups allows. A group that
+// it refuses is still retained if the user already belongs to that group.
 func (u *entry) finishGroups() error {
 	options := u.reader.options
 	for _, attribute := range slices.Sorted(maps.Keys(u.groups)) {

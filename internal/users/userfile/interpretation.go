@@ -13,7 +13,7 @@ type Interpretation struct {
 	// Fields lists the columns or fields in the order of the file. A field that was used in several
 	// ways is listed once for each.
 	Fields []FieldUse `json:"fields"`
-	// NotImported lists what users had in the file and do not get in Sojourn.
+	// NotImported lists the user data in the file that is not imported into Sojourn.
 	NotImported []Finding `json:"notImported"`
 	// Warnings lists what the operator has to check or do.
 	Warnings []Finding `json:"warnings"`
@@ -38,7 +38,7 @@ const (
 type FieldUse struct {
 	Field string `json:"field"`
 	Use   Use    `json:"use"`
-	// Detail is what the field is stored or kept as, or why it is left out.
+	// Detail states how the field is stored, or why it is left out.
 	Detail string `json:"detail"`
 	Users  int    `json:"users"`
 }

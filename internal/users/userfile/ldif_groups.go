@@ -32,7 +32,8 @@ func mayStartGroup(line []byte) bool {
 	return bytes.Contains(class, []byte("group")) || bytes.Contains(class, []byte("ipatoken"))
 }
 
-// add indexes the members of an entry if it is a group, or its owner if it is a token.
+// add indexes an LDIF entry: by its group members if the entry is a group, or by its owner if the entry
+// is an OTP token.
 func (g *ldifGroups) add(fields []field) {
 	for _, owner := range valuesOf(fields, "ipatokenOwner") {
 		g.hasTokens[normalizeDN(owner)] = true
@@ -57,8 +58,8 @@ func (g *ldifGroups) add(fields []field) {
 	}
 }
 
-// groupsOf returns the distinguished names of a user's groups, including the groups that contain
-// those groups. It stops just past the number of groups that an import can grant.
+// groupsOf returns the distinguished names of a user's groups, including the groups that contain those
+// groups. It stops as soon as it has found more groups than an import can grant.
 func (g *ldifGroups) groupsOf(user []field) (groups []string) {
 	first := func(name string) string { return strings.Join(valuesOf(user, name), ",") }
 	queue := slices.Concat(g.byMember[normalizeDN(first("dn"))], g.byUID[first("uid")], g.byGID[first("gidNumber")])

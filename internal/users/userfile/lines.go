@@ -2,8 +2,9 @@ package userfile
 
 import "io"
 
-// lineReader is an io.Reader that maps recent file offsets to line numbers. It fails with
-// errEntryTooLong once remaining bytes have been read, so callers reset remaining for each entry.
+// lineReader is an io.Reader that maps recent file offsets to line numbers. The field remaining limits
+// how many bytes it reads before it fails with errEntryTooLong, so callers reset that field for each
+// entry.
 type lineReader struct {
 	src            io.Reader
 	remaining      int

@@ -64,8 +64,8 @@ func newFieldMapping(fields map[string][]string) (fieldMapping, error) {
 
 func mappingKey(name string) string { return strings.ToLower(strings.Join(strings.Fields(name), " ")) }
 
-// find returns the names under which to read a field. names are the spellings by which the operator
-// may refer to it. isMapped is false if the mapping does not mention the field.
+// find returns the names under which to read a field. The argument names holds the spellings by which
+// the operator may refer to that field. isMapped is false if the mapping does not mention the field.
 func (m fieldMapping) find(names ...string) (targets []string, isMapped bool) {
 	if len(m.targets) == 0 {
 		return nil, false

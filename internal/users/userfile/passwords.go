@@ -14,7 +14,7 @@ import (
 	"sojourn/internal/users/password"
 )
 
-// What password fields are stored as.
+// Texts for the import report that state how password fields are stored.
 const (
 	targetHash       = "password hash"
 	targetMustChange = "password must be changed"
@@ -44,7 +44,8 @@ func (u *entry) decodeMustChange(f field, name fieldName) {
 	u.store(f, targetMustChange)
 }
 
-// marksTemporaryPassword reports whether the name of a password field describes a first password.
+// marksTemporaryPassword reports whether the name of a password field describes an initial or temporary
+// password.
 func (n fieldName) marksTemporaryPassword() bool {
 	return n.contains("initial", "temp", "start", "first", "erst", "einmal", "provisoire", "provisional", "inicial", "passwordprofile", "onetime")
 }
@@ -109,8 +110,8 @@ func (u *entry) decodePasswordText(f field, value string) error {
 	return nil
 }
 
-// setPlaintext takes a password that is not hashed, if the operator allows that. Others may have
-// seen it in the file, so the user must change it.
+// setPlaintext accepts a password that is not hashed, if the operator allows that. Other people may
+// have seen the password in the file, so the user must change it.
 func (u *entry) setPlaintext(f field, value string) {
 	switch {
 	case !u.reader.options.PlaintextPasswords:

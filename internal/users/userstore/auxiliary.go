@@ -39,9 +39,9 @@ func (e *Embedded) authenticatorKey(r realm.Name, name string, a identity.Authen
 	return auxiliaryKey{hex.EncodeToString(e.hashUsername(purpose, r, name)[:16])}
 }
 
-// ldapUserKey returns the key of the record that holds the revocation marker for an LDAP username,
-// and the unverified email addresses of an entry without a stable ID. It does not depend on the
-// cluster secret, because rotating the secret must not undo revocations.
+// ldapUserKey returns the key of the record that holds the last revocation times for an LDAP username,
+// and the unverified email addresses of an entry without a stable ID. It does not depend on the cluster
+// secret, because rotating the secret must not undo revocations.
 func ldapUserKey(r realm.Name, name string) auxiliaryKey {
 	sum := sha256.Sum256(auxiliaryHashInput("revocation", r, name))
 	return auxiliaryKey{hex.EncodeToString(sum[:16])}

@@ -115,9 +115,9 @@ func (b ByRealm) Create(ctx context.Context, user identity.Identity, password id
 	return b.repositoryFor(user.Realm).Create(ctx, user, password)
 }
 
-// MoveDirectoryMarker revokes an LDAP user's logins, and possibly tokens, by advancing the stored
-// times of the last revocation to at least the given ones. It returns identity.ErrUnavailable for a
-// realm without an LDAP directory, where these times are stored in the account itself.
+// MoveDirectoryMarker revokes an LDAP user's logins in progress, and the user's tokens too if the given
+// identity.Revocation covers tokens. It does so by advancing the revocation times that are stored for
+// the username. It returns identity.ErrUnavailable if the realm has no LDAP directory.
 func (b ByRealm) MoveDirectoryMarker(ctx context.Context, r realm.Name, name string, to identity.Revocation) error {
 	directory, ok := b.Realms[r.Key()]
 	if !ok {

@@ -10,16 +10,16 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Directory is an identity.Repository for LDAP users. It combines each LDAP entry with the state
-// that the embedded store holds for it: second factors, identity provider links, the revocation
-// marker, unverified email addresses and counters. None of these needs write access to the
+// Directory is an identity.Repository for LDAP users. It combines each LDAP entry with the state that
+// the embedded store holds for it: second factors, identity provider links, the times of the last
+// revocation, unverified email addresses and counters. None of these needs write access to the
 // directory, or a change of its schema.
 type Directory struct {
 	LDAP  identity.DirectoryRepository
 	Local *Embedded
 	// IsMixedCluster reports whether the cluster has members of release 0.3.0. They do not read the
-	// stable IDs of LDAP users, and would reject a login, cookie or transaction that contains one.
-	// They do not read directory records either. Nil means false.
+	// stable IDs of LDAP users, and would reject a login, cookie or transaction that contains one. They
+	// do not read the local records of LDAP users (directory records) either. Nil means false.
 	IsMixedCluster func() bool
 	// Log receives the reason why a second factor or link was not stored. It may be nil.
 	Log *slog.Logger
@@ -51,8 +51,9 @@ func (d Directory) AddLocalState(ctx context.Context, r realm.Name, entry identi
 	return d.combine(state), nil
 }
 
-// recentRevocation is how long a revocation may have been concurrent with a bind. It covers the
-// clock difference that members tolerate.
+// recentRevocation is how far before the start of an LDAP bind a revocation's timestamp can be,
+// although the revocation happened during the bind. It covers the clock difference that cluster members
+// tolerate.
 const recentRevocation = 2 * time.Minute
 
 // Authenticate verifies a password with an LDAP bind. The returned user has the time of the last
@@ -64,8 +65,9 @@ func (d Directory) Authenticate(ctx context.Context, r realm.Name, name string, 
 	if err != nil || verdict != identity.Match || identity.SameName(user.Name, name) {
 		return verdict, user, err
 	}
-	// The user entered another login attribute, such as the email address, so the marker could not
-	// be read before the bind. If it may have moved since, verify the password again.
+	// The user entered another login attribute, such as the email address, so the username's last
+	// revocation time could not be read before the bind. If a revocation may have happened during the
+	// bind, verify the password again.
 	record, err := d.markerRecord(ctx, r, user.Name)
 	if err != nil {
 		return identity.Mismatch, identity.Identity{}, err
@@ -76,8 +78,8 @@ func (d Directory) Authenticate(ctx context.Context, r realm.Name, name string, 
 	return verdict, user, nil
 }
 
-// bind verifies a password. If the marker of the given name moves during the bind, the returned
-// user has the earlier marker.
+// bind verifies a password with an LDAP bind. If the named user's logins are revoked during the bind,
+// the returned user has the revocation times from before the bind, so this login is revoked too.
 func (d Directory) bind(ctx context.Context, r realm.Name, name string, password identity.Secret, g identity.Guess) (identity.Verdict, identity.Identity, error) {
 	before, err := d.markerRecord(ctx, r, name)
 	if err != nil {

@@ -9,15 +9,17 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// An LDAP user has two revocation markers, and the later one applies. The marker for the username
-// works while the LDAP directory is down, and serves token introspection. The marker in the
-// directory record follows a renamed entry, and also accounts for password changes in the directory.
+// A revocation marker (identity.Revocation) holds the times at which a user's logins and tokens were
+// last revoked. An LDAP user has two markers, and the later one applies. The first is stored by
+// username: it works while the LDAP directory is down, and serves token introspection. The second is in
+// the user's local record (directory record), which is stored by the LDAP entry's stable ID: it
+// survives a rename, and also accounts for password changes in the LDAP directory.
 
-// revocations is the revocation state in a directory record.
+// revocations is the revocation state in an LDAP user's local record.
 type revocations struct {
 	marker identity.Revocation
-	// passwordChanged is the entry's latest password change that marker accounts for, by the
-	// directory's clock.
+	// passwordChanged is the time of the LDAP entry's latest password change that the field marker
+	// already accounts for, by the LDAP server's clock.
 	passwordChanged time.Time
 	// sessions is the value for identity.DirectoryState.SessionsRevoked.
 	sessions time.Time
@@ -34,7 +36,7 @@ func readRevocations(record identity.Identity) revocations {
 	return r
 }
 
-// attributes encodes r as attributes of a directory record.
+// attributes encodes r as attributes of an LDAP user's local record.
 func (r revocations) attributes() map[string][]string {
 	return map[string][]string{
 		identity.AttributeRevocation:   r.marker.Values(),
@@ -51,20 +53,21 @@ func (r revocations) observe(state identity.DirectoryState) revocations {
 		r.marker, r.passwordChanged = r.marker.Next(changed, identity.Digest{}, false), changed
 		r.sessions = r.marker.Logins
 	case state.AwaitsNewPassword():
-		// The time of the change is unknown, so take the smallest step. A login that moved the marker
-		// stays exempt, because it may be about to set the new password.
+		// The time of the password change is unknown, so advance the revocation time by the smallest
+		// step. A login that caused the last revocation stays exempt, because it may be about to set
+		// the new password.
 		r.marker = r.marker.Next(time.UnixMicro(1), r.marker.By, false)
 	}
 	return r
 }
 
-// markerRecord returns the record that holds the revocation marker for a username. The record may
+// markerRecord returns the record that holds the last revocation times for a username. The record may
 // not be stored yet.
 func (d Directory) markerRecord(ctx context.Context, r realm.Name, name string) (identity.Identity, error) {
 	return d.Local.readAuxiliary(ctx, ldapUserKey(r, name))
 }
 
-// withMarker returns the user with the given revocation marker.
+// withMarker returns user with its last revocation times replaced by those in marker.
 func withMarker(user identity.Identity, marker identity.Revocation) identity.Identity {
 	var values []string
 	if marker != (identity.Revocation{}) {
@@ -73,12 +76,14 @@ func withMarker(user identity.Identity, marker identity.Revocation) identity.Ide
 	return identity.Apply(user, identity.SetAttributes{Attributes: map[string][]string{identity.AttributeRevocation: values}})
 }
 
-// advance returns marker moved to the revocation to, or beyond it if another revocation came first.
+// advance returns the revocation times in marker, updated for a new revocation, which the last argument
+// describes. The new time is always later than the previous one, even if another revocation came first.
 func advance(marker, to identity.Revocation) identity.Revocation {
 	return marker.Next(to.Logins, to.By, to.Tokens.Before(to.Logins))
 }
 
-// moveMarker advances the revocation marker for a username, without contacting the LDAP directory.
+// moveMarker advances the revocation times that are stored for a username, without contacting the LDAP
+// directory.
 func (d Directory) moveMarker(ctx context.Context, r realm.Name, name string, to identity.Revocation) error {
 	return retryConflicts(func() error {
 		record, err := d.markerRecord(ctx, r, name)
@@ -91,7 +96,8 @@ func (d Directory) moveMarker(ctx context.Context, r realm.Name, name string, to
 	})
 }
 
-// revoke advances both revocation markers of the named user, and returns the user.
+// revoke advances an LDAP user's revocation times in both places where they are stored: by username and
+// by stable ID. It returns the updated user.
 func (d Directory) revoke(ctx context.Context, r realm.Name, name string, to identity.Revocation) (identity.Identity, error) {
 	if err := d.moveMarker(ctx, r, name, to); err != nil {
 		return identity.Identity{}, err
@@ -110,8 +116,8 @@ func (d Directory) revoke(ctx context.Context, r realm.Name, name string, to ide
 	return d.AddLocalState(ctx, r, entry)
 }
 
-// updateRevocations changes the revocation state in an entry's directory record. It does nothing
-// for an entry without a stable ID.
+// updateRevocations changes the revocation state in an LDAP entry's local record. It does nothing for
+// an entry without a stable ID.
 func (d Directory) updateRevocations(ctx context.Context, r realm.Name, entry identity.Identity, change func(revocations) revocations) error {
 	return retryConflicts(func() error {
 		s, err := d.readState(ctx, r, entry)
@@ -123,10 +129,10 @@ func (d Directory) updateRevocations(ctx context.Context, r realm.Name, entry id
 }
 
 // recordOwnPasswordChange notes that Sojourn made the latest password change of an entry, so that
-// account.Editor alone decides what the change revokes. It returns the entry as it is now, or
-// changed if it cannot be read. Errors are ignored, because the password is already stored: the
-// change then counts as made in the directory, which only revokes more. The same applies after a
-// reset by an administrator, whose revocation has not been recorded yet.
+// account.Editor alone decides what the change revokes. It returns the LDAP entry as it is now, or the
+// argument changed if the entry cannot be read. Errors are ignored, because the password is already
+// stored: the change then counts as made directly in the LDAP directory, which only revokes more. The
+// same applies after a reset by an administrator, whose revocation has not been recorded yet.
 func (d Directory) recordOwnPasswordChange(ctx context.Context, r realm.Name, before, changed identity.Identity) identity.Identity {
 	after, err := d.LDAP.Lookup(ctx, r, changed.Name)
 	if err != nil {

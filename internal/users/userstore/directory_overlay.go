@@ -10,7 +10,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// overlayAttributes returns the attributes that are stored in the directory record if the LDAP
+// overlayAttributes returns the attributes that are stored in an LDAP user's local record if the LDAP
 // directory does not accept them.
 func overlayAttributes() []string {
 	return append([]string{
@@ -38,14 +38,16 @@ type overlay struct {
 	hidden []string
 }
 
-// hiddenPrefix starts the name of the record attribute that holds overlay.hidden.
+// hiddenPrefix starts the name of the attribute in an LDAP user's local record that lists the removed
+// or updated LDAP values (overlay.hidden).
 const hiddenPrefix = "sojournHidden-"
 
 func readOverlay(record identity.Identity, attribute string) overlay {
 	return overlay{values: record.Attributes[attribute], hidden: record.Attributes[hiddenPrefix+attribute]}
 }
 
-// addTo adds the record attributes that store the overlay of an attribute.
+// addTo encodes the local override o of the named LDAP attribute, and adds it to attributes, which will
+// be written to the user's local record.
 func (o overlay) addTo(attributes map[string][]string, attribute string) {
 	attributes[attribute], attributes[hiddenPrefix+attribute] = o.values, o.hidden
 }
@@ -69,9 +71,9 @@ func (o overlay) apply(inEntry []string) (values []string) {
 	return values
 }
 
-// update returns the overlay that turns the values in the LDAP entry into the wanted values. A
-// removed value stays hidden even while the entry lacks it, because a replica of the directory may
-// still have it.
+// update returns the local override (overlay) that turns the values in the LDAP entry into the wanted
+// values. A removed value stays hidden even while the entry lacks it, because a replica of the
+// directory may still have it.
 func (o overlay) update(inEntry, wanted []string) (next overlay) {
 	wantedKeys := valueKeys(wanted)
 	for _, key := range o.hidden {
@@ -92,8 +94,8 @@ func (o overlay) update(inEntry, wanted []string) (next overlay) {
 	return next
 }
 
-// valueKey identifies a value of an overlay attribute. The key of a device does not change when the
-// device is used or renamed.
+// valueKey returns a hash that identifies one value of an LDAP attribute that can be overridden
+// locally. The key of a device does not change when the device is used or renamed.
 func valueKey(value string) string {
 	devices, _ := factor.Credentials([]string{value})
 	for credential := range devices {

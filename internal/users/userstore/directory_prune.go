@@ -9,9 +9,10 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// recordRetention is how long a directory record is retained after its LDAP entry has disappeared.
-// It equals Active Directory's default period for restoring a deleted entry. It is long because a
-// wrong filter or baseDN also hides entries, whose users would return without their second factors.
+// recordRetention is how long an LDAP user's local record is retained after its LDAP entry has
+// disappeared. It equals Active Directory's default period for restoring a deleted entry. It is long
+// because a wrong filter or baseDN also hides entries, whose users would return without their second
+// factors.
 const recordRetention = 180 * 24 * time.Hour
 
 const recordPageSize = 500
@@ -23,7 +24,8 @@ type Records interface {
 	DeleteIdentity(ctx context.Context, r realm.Name, name string) error
 }
 
-// eachRecord calls visit for the directory records of a realm, until visit returns an error.
+// eachRecord calls visit for the local record of each LDAP user of a realm, until visit returns an
+// error.
 func eachRecord(ctx context.Context, store Records, r realm.Name, visit func(identity.Identity) error) error {
 	for after := ""; ; {
 		page, err := store.Identities(ctx, identity.DirectoryRecords(r), after, recordPageSize)
@@ -39,9 +41,9 @@ func eachRecord(ctx context.Context, store Records, r realm.Name, visit func(ide
 	}
 }
 
-// PruneRecords looks up the LDAP entry of each directory record in a realm. It notes new usernames
-// and missing entries, and deletes the records whose entries have been missing for recordRetention.
-// It returns the last known usernames of the deleted records, also with an error.
+// PruneRecords deletes the local records of a realm's LDAP users whose entries have been missing from
+// the LDAP directory for recordRetention. In the other records, it notes new usernames and missing
+// entries. It returns the last known usernames of the deleted records, even if it fails.
 func (d Directory) PruneRecords(ctx context.Context, store Records, r realm.Name) (deleted []string, err error) {
 	err = eachRecord(ctx, store, r, func(record identity.Identity) error {
 		entry, err := d.LDAP.Search(ctx, r, identity.AttributeID, record.Name)
@@ -71,7 +73,8 @@ func (d Directory) PruneRecords(ctx context.Context, store Records, r realm.Name
 	return deleted, err
 }
 
-// StoresSecondFactors reports whether any directory record of a realm holds a second factor.
+// StoresSecondFactors reports whether the local record of any LDAP user of a realm holds a second
+// factor.
 func StoresSecondFactors(ctx context.Context, store Records, r realm.Name) (bool, error) {
 	errFound := errors.New("found a second factor")
 	err := eachRecord(ctx, store, r, func(record identity.Identity) error {

@@ -15,9 +15,10 @@ import (
 type directoryState struct {
 	realm realm.Name
 	entry identity.Identity // the user as the LDAP directory has it
-	// record is the directory record for the entry's stable ID. It has no name if none is stored.
+	// record is the local record (directory record) that the embedded store holds for the LDAP entry's
+	// stable ID. Its Name is empty if no record is stored.
 	record identity.Identity
-	// byName is the auxiliary record for the username. Its revocation marker can be read and moved
+	// byName is the auxiliary record for the username. Its revocation times can be read and advanced
 	// without the LDAP directory.
 	byName identity.Identity
 	// lostRecord is true if the entry shows no stable ID, but a record with second factors was stored
@@ -54,7 +55,8 @@ func (d Directory) lookupState(ctx context.Context, r realm.Name, name string) (
 	return d.readState(ctx, r, entry)
 }
 
-// readRecord returns the directory record for a stable ID, or the zero Identity if none is stored.
+// readRecord returns the local record for an LDAP entry's stable ID, or the zero Identity if none is
+// stored.
 func (d Directory) readRecord(ctx context.Context, r realm.Name, id string) (identity.Identity, error) {
 	record, err := d.Local.users.Identity(ctx, identity.DirectoryRecords(r), id)
 	if errors.Is(err, identity.ErrNotFound) {
@@ -92,8 +94,8 @@ func (d Directory) combine(s directoryState) identity.Identity {
 	return withMarker(user, s.byName.Revocation().Merge(revocations.marker))
 }
 
-// writeRecord sets attributes of the directory record in s, and returns the stored record. It
-// creates the record if necessary. It returns realm.ErrConflict if the record has changed since it
+// writeRecord sets attributes of the LDAP user's local record, s.record, and returns the stored record.
+// It creates the record if necessary. It returns realm.ErrConflict if the record has changed since it
 // was read.
 func (d Directory) writeRecord(ctx context.Context, s directoryState, attributes map[string][]string) (identity.Identity, error) {
 	records, id, now := identity.DirectoryRecords(s.realm), s.entry.AccountID(), d.Local.now()
@@ -129,8 +131,8 @@ func retryConflicts(write func() error) error {
 	return identity.ErrOverloaded
 }
 
-// holdsSecondFactor reports whether a directory record has an authenticator app, a passkey or a
-// phone.
+// holdsSecondFactor reports whether an LDAP user's local record has an authenticator app, a passkey or
+// a phone.
 func holdsSecondFactor(record identity.Identity) bool {
 	return len(record.Attributes[string(factor.OATH)])+len(record.Attributes[string(factor.WebAuthn)])+len(record.Attributes[string(factor.Push)]) > 0
 }

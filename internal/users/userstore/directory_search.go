@@ -11,9 +11,9 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Search finds the single LDAP user whose attribute has the value, and adds the state from the
-// embedded store. A search by identity provider link, or by the name that a device knows its user
-// by, covers the directory records.
+// Search finds the single LDAP user whose attribute has the value, and adds the state from the embedded
+// store. A search by identity provider link, or by the username that an MFA device has stored, also
+// covers the local records of LDAP users.
 func (d Directory) Search(ctx context.Context, r realm.Name, attribute, value string) (identity.Identity, error) {
 	switch {
 	case attribute == factor.AttributeFormerNames:
@@ -32,8 +32,8 @@ func (d Directory) searchEntries(ctx context.Context, r realm.Name, attribute, v
 	return d.AddLocalState(ctx, r, entry)
 }
 
-// searchRecords returns the user whose directory record has the attribute value. It returns
-// identity.ErrNotFound if the record's entry no longer exists.
+// searchRecords returns the LDAP user whose local record has the attribute value. It returns
+// identity.ErrNotFound if the user's LDAP entry no longer exists.
 func (d Directory) searchRecords(ctx context.Context, r realm.Name, attribute, value string) (identity.Identity, error) {
 	record, err := d.Local.users.SearchIdentity(ctx, identity.DirectoryRecords(r), attribute, value)
 	if err != nil {
@@ -42,7 +42,8 @@ func (d Directory) searchRecords(ctx context.Context, r realm.Name, attribute, v
 	return d.searchEntries(ctx, r, identity.AttributeID, record.Name)
 }
 
-// searchLink returns the single user who has a link, in the LDAP entry or in the directory record.
+// searchLink returns the single user who has the given identity provider link, in the LDAP entry or in
+// the user's local record.
 func (d Directory) searchLink(ctx context.Context, r realm.Name, attribute, link string) (identity.Identity, error) {
 	var found identity.Identity
 	for _, search := range []func(context.Context, realm.Name, string, string) (identity.Identity, error){d.searchEntries, d.searchRecords} {
@@ -63,8 +64,8 @@ func (d Directory) searchLink(ctx context.Context, r realm.Name, attribute, link
 	return found, nil
 }
 
-// releaseLink removes a link from the record of a deleted LDAP entry, so that it does not make
-// searches ambiguous once another user has it.
+// releaseLink removes an identity provider link from the local record of a deleted LDAP entry, so that
+// searches are not ambiguous once another user has that link.
 func (d Directory) releaseLink(ctx context.Context, r realm.Name, link string) error {
 	records := identity.DirectoryRecords(r)
 	for _, attribute := range identity.LinkAttributes() {

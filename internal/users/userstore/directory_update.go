@@ -12,10 +12,10 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Update applies a change to an LDAP user. Counters, unverified email addresses and the revocation
-// marker are written to the embedded store. A change that sets the marker must contain nothing
-// else. Second factors and identity provider links are written to the embedded store unless the
-// LDAP directory accepts them. Everything else is written to the LDAP directory.
+// Update applies a change to an LDAP user. Counters, unverified email addresses and revocation times
+// are written to the embedded store. A change that sets the revocation times must contain nothing else.
+// Second factors and identity provider links are written to the embedded store unless the LDAP
+// directory accepts them. Everything else is written to the LDAP directory.
 func (d Directory) Update(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
 	var err error
 	switch change := c.(type) {
@@ -62,7 +62,7 @@ func isLocalCounter(c identity.Change) bool {
 	}
 }
 
-// count applies a change of a counter to the user's directory record.
+// count applies a change of a login or retry counter to the LDAP user's local record.
 func (d Directory) count(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
 	s, err := d.lookupState(ctx, r, name)
 	if err != nil {
@@ -82,15 +82,15 @@ func (d Directory) count(ctx context.Context, r realm.Name, name string, c ident
 	return d.combine(s), nil
 }
 
-// Reasons why a value cannot be stored in a directory record.
+// Reasons why a value cannot be stored in an LDAP user's local record.
 var (
 	errNoStableID   = fmt.Errorf("%w: the LDAP entry shows no stable ID: let bindDN read entryUUID or objectGUID", identity.ErrReadOnly)
 	errUnreadable   = fmt.Errorf("%w: the current values cannot be read: grant bindDN read access to the attribute", identity.ErrReadOnly)
 	errMixedCluster = fmt.Errorf("%w: members of release 0.3.0 would not see the change: upgrade all members", identity.ErrReadOnly)
 )
 
-// edit makes one attempt to store a change. If conditional is false, the change's fingerprint is
-// ignored.
+// edit makes one attempt to store a change of an LDAP user's attributes. If conditional is true, it
+// returns realm.ErrConflict unless the user still matches the change's fingerprint.
 func (d Directory) edit(ctx context.Context, r realm.Name, name string, change identity.CompareAndSet, conditional bool) error {
 	s, err := d.lookupState(ctx, r, name)
 	if err != nil {
@@ -132,8 +132,9 @@ func (d Directory) edit(ctx context.Context, r realm.Name, name string, change i
 	return d.storeOverlays(ctx, s, attributes)
 }
 
-// splitAttributes divides the attributes of a change into the overlay attributes that differ from
-// the user's, and the attributes that only the LDAP directory can store.
+// splitAttributes divides the attributes of a change into two maps. overlaid has the attributes that
+// can be stored locally (overlayAttributes) and whose values change. others has the attributes that
+// only the LDAP directory can store.
 func splitAttributes(user identity.Identity, attributes map[string][]string) (overlaid, others map[string][]string) {
 	overlaid, others = map[string][]string{}, map[string][]string{}
 	for attribute, values := range attributes {
@@ -148,8 +149,8 @@ func splitAttributes(user identity.Identity, attributes map[string][]string) (ov
 	return overlaid, others
 }
 
-// hasOverlay reports whether the record has an overlay for any of the attributes. Writing such an
-// attribute to the LDAP directory would leave the overlay outdated.
+// hasOverlay reports whether an LDAP user's local record overrides any of the attributes. Writing such
+// an attribute to the LDAP directory would leave the local override outdated.
 func hasOverlay(record identity.Identity, attributes map[string][]string) bool {
 	for name := range attributes {
 		if !readOverlay(record, name).isEmpty() {
@@ -159,8 +160,8 @@ func hasOverlay(record identity.Identity, attributes map[string][]string) bool {
 	return false
 }
 
-// planOverlays returns the record attributes that give the user the wanted values, or an error that
-// wraps identity.ErrReadOnly if the record must not hold them.
+// planOverlays returns the attributes to write to an LDAP user's local record so that the user has the
+// values in wanted. The error wraps identity.ErrReadOnly if those values must not be stored locally.
 func (d Directory) planOverlays(s directoryState, wanted map[string][]string) (map[string][]string, error) {
 	attributes := map[string][]string{}
 	for name, values := range wanted {
@@ -176,9 +177,10 @@ func (d Directory) planOverlays(s directoryState, wanted map[string][]string) (m
 	return attributes, nil
 }
 
-// checkOverlay returns an error if the record must not hold the wanted values of an attribute. A
-// member of release 0.3.0 sees only the LDAP entry. While one exists, a value therefore cannot be
-// added, and a value of the entry cannot be removed, but the use of a device can be recorded.
+// checkOverlay returns an error if an LDAP user's attribute, such as a list of MFA devices, must not be
+// overridden in the embedded store with the values in wanted. Cluster members of release 0.3.0 see only
+// the LDAP entry. While the cluster has such a member, checkOverlay therefore refuses to add a value or
+// to remove one of the LDAP entry's values. Recording the use of a device is still allowed.
 func (d Directory) checkOverlay(s directoryState, attribute string, wanted []string) error {
 	inEntry := s.entry.Attributes[attribute]
 	switch {
@@ -198,8 +200,8 @@ func (d Directory) checkOverlay(s directoryState, attribute string, wanted []str
 	return nil
 }
 
-// storeOverlays writes the result of planOverlays to the directory record, together with what
-// searches by device and by link need.
+// storeOverlays writes the result of planOverlays to the LDAP user's local record. It also updates the
+// data that is needed to find the user by MFA device or by identity provider link.
 func (d Directory) storeOverlays(ctx context.Context, s directoryState, attributes map[string][]string) error {
 	next := s
 	next.record = identity.Apply(s.record, identity.SetAttributes{Attributes: attributes})
@@ -216,8 +218,8 @@ func (d Directory) storeOverlays(ctx context.Context, s directoryState, attribut
 	return err
 }
 
-// storeUnverifiedEmail stores a user's list of unverified email addresses, for which LDAP schemas
-// have no attribute. It returns the directory record.
+// storeUnverifiedEmail stores a user's list of unverified email addresses, for which LDAP schemas have
+// no attribute. It returns the LDAP user's local record.
 func (d Directory) storeUnverifiedEmail(ctx context.Context, s directoryState, addresses []string) (identity.Identity, error) {
 	attributes := map[string][]string{identity.AttributeUnverifiedEmail: addresses}
 	if s.hasID() {

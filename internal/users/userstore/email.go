@@ -31,8 +31,8 @@ func (e *Embedded) findEmailOwner(ctx context.Context, r realm.Name, address str
 }
 
 // checkNameIsNoEmail returns identity.ErrNameTaken if the name of a new account is another account's
-// verified email address. A name comes before an address at login, so such an account would block the
-// address's owner, also in a realm that allows shared addresses.
+// verified email address. At login, a username takes precedence over an email address, so such an
+// account would block the address's owner, also in a realm that allows shared addresses.
 func (e *Embedded) checkNameIsNoEmail(ctx context.Context, user identity.Identity) error {
 	if !identity.MayBeEmail(user.Name) {
 		return nil

@@ -12,7 +12,7 @@ import (
 )
 
 // Index is the part of the replicated store that lists users. Each list is sorted by identity.Key, and
-// continues after the username after.
+// starts after the username in the argument after.
 type Index interface {
 	Identity(ctx context.Context, r realm.Name, name string) (identity.Identity, error)
 	Identities(ctx context.Context, r realm.Name, after string, limit int) ([]identity.Identity, error)
@@ -21,8 +21,8 @@ type Index interface {
 }
 
 // Candidates returns a page of up to limit users that includes everyone who matches f, and possibly
-// others. It uses an index if f requires a username, the start of a username, an email address or a
-// group, or one of several. For other filters it pages through all users.
+// others. It uses an index if the filter f requires a username, the start of a username, an email
+// address or a group, or one of several such values. For other filters it pages through all users.
 func Candidates(ctx context.Context, index Index, r realm.Name, f filter.Filter, after string, limit int) ([]identity.Identity, error) {
 	comparisons, indexed := indexedComparisons(f)
 	if !indexed {

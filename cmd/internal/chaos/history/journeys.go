@@ -157,8 +157,9 @@ func FormatJourney(steps []Step, journey int) []string {
 	return lines
 }
 
-// FailedJourneys returns the numbers of all logins whose history violates a guarantee, in ascending
-// order.
+// FailedJourneys returns the logins of a chaos run that failed a check: those that got stuck, had an
+// anomaly such as a lost step, or were not shown to be linearizable. Each login is identified by its
+// number ([Step.Journey]), and the numbers are sorted.
 func (v JourneyVerdict) FailedJourneys() []int {
 	journeys := slices.Concat(v.Stuck, v.NotLinearizable, v.Undecided)
 	for _, a := range v.Anomalies {

@@ -14,8 +14,9 @@ import (
 	"sojourn/internal/realm"
 )
 
-// describe returns the history's description of a write, with its difference if compare is set. It reports
-// false if the write changes nothing, or concerns data that is not configuration.
+// describe returns the change history's description of the write w. If compare is true, the description
+// includes the changed fields. The result changed is false if the write changes nothing, or concerns
+// data that is not configuration.
 func describe(w Write, nodeTypes *node.Registry, compare bool) (object changelog.Object, changed bool) {
 	if !slices.Contains(changelog.Kinds(), string(w.Kind)) || bytes.Equal(w.Before, w.After) {
 		return object, false
@@ -38,7 +39,7 @@ func describe(w Write, nodeTypes *node.Registry, compare bool) (object changelog
 	return object, true
 }
 
-// readName returns the name by which people know a document whose ID is not that name, or "".
+// readName returns a document's display name, or "" if the document has no name other than its ID.
 func readName(kind realm.DocumentKind, body []byte) string {
 	switch kind {
 	case realm.KindNode:
@@ -70,8 +71,9 @@ func secretPaths(kind realm.DocumentKind, body []byte, nodeTypes *node.Registry)
 	}
 }
 
-// readable returns the body of a document as the history shows it. A script's source is decoded, and a
-// webhook gains the host of its URL, because the rest of a URL can be a secret.
+// readable converts a configuration document to the form that the change history shows. It decodes a
+// script's source from base64. For a webhook it adds the field "host", because the full URL can contain
+// a secret and is not shown.
 func readable(kind realm.DocumentKind, body []byte) json.RawMessage {
 	if kind != realm.KindScript && kind != realm.KindWebhook {
 		return body

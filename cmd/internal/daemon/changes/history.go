@@ -38,7 +38,8 @@ type History struct {
 
 	lastMicros atomic.Int64 // the time of this member's latest entry
 	grown      atomic.Bool  // entries were written since the last check of the limits
-	// journeyTurn admits one write of journeys at a time, because concurrent ones make each other outdated.
+	// journeyTurn is a semaphore that allows one write of journeys at a time, because concurrent writes
+	// would conflict with each other.
 	journeyTurn chan struct{}
 }
 
@@ -47,8 +48,9 @@ func NewHistory(store Store, now func() time.Time, mixedCluster func() bool, log
 	return &History{Store: store, Now: now, Log: log, MixedCluster: mixedCluster, journeyTurn: make(chan struct{}, 1)}
 }
 
-// startID is the ID of the document in a sub-realm that holds the ID of the entry for its creation.
-// Earlier entries belong to a deleted realm of the same name, so only its parent realms show them.
+// startID is the ID of a document in each sub-realm that points to the history entry for the realm's
+// creation. Earlier entries belong to a deleted realm of the same name, so they are shown only in the
+// parent realms.
 const startID = "start"
 
 // Changes returns a page of the changes that match q.
@@ -67,7 +69,7 @@ func (h *History) Changes(ctx context.Context, q changelog.Query) (changelog.Pag
 // recordTimeout limits the write of an entry for a change that is in effect already.
 const recordTimeout = 10 * time.Second
 
-// Record adds an entry for objects that are not written through a Recorder, and have been changed already.
+// Record adds a history entry for a change that has already happened without going through a Recorder.
 // It continues if ctx is canceled, and logs a failure.
 func (h *History) Record(ctx context.Context, origin changelog.Origin, realmName realm.Name, objects ...changelog.Object) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), recordTimeout)

@@ -38,8 +38,9 @@ func (r Recorder) Documents(ctx context.Context, kind realm.DocumentKind, realmN
 	return r.History.Store.Documents(ctx, kind, realmName)
 }
 
-// PutDocument stores d if p holds. It returns d with its new revision, and whether it was created. So that
-// the history describes the version that is really replaced, the write is conditional on that version.
+// PutDocument stores the document d if the precondition p holds. It returns d with its new revision,
+// and whether it was created. The write is conditional on the version that was read before it, so that
+// the history describes the version that is really replaced.
 func (r Recorder) PutDocument(ctx context.Context, d realm.Document, p realm.Precondition) (stored realm.Document, created bool, err error) {
 	_, err = r.apply(ctx, journeyhistory.Publication{Writes: []realm.DocumentWrite{{Document: d}}}, func(t transaction) (err error) {
 		current := t.replaced[0]
@@ -68,7 +69,7 @@ func (r Recorder) readBack(ctx context.Context, d realm.Document) realm.Document
 	return d
 }
 
-// DeleteDocument deletes a document if p holds, and returns its last version.
+// DeleteDocument deletes a document if the precondition p holds, and returns its last version.
 func (r Recorder) DeleteDocument(ctx context.Context, kind realm.DocumentKind, realmName realm.Name, id string, p realm.Precondition) (deleted realm.Document, err error) {
 	deletion := realm.DocumentWrite{Document: realm.Document{Kind: kind, Realm: realmName, ID: id}, Delete: true}
 	_, err = r.apply(ctx, journeyhistory.Publication{Writes: []realm.DocumentWrite{deletion}}, func(t transaction) error {
@@ -96,8 +97,9 @@ func (r Recorder) WriteDocuments(ctx context.Context, batch []realm.DocumentWrit
 	return existed, err
 }
 
-// PublishJourney writes a whole journey, or returns realm.ErrConflict if the precondition does not hold. The
-// check is atomic with the write, unless the cluster is mixed or the write exceeds one raft entry.
+// PublishJourney writes a whole journey, or returns realm.ErrConflict if the precondition does not
+// hold. The check is atomic with the write, unless the cluster has members of an earlier release or the
+// write exceeds one raft entry.
 func (r Recorder) PublishJourney(ctx context.Context, p journeyhistory.Publication) (journeyhistory.Result, error) {
 	t, err := r.applyBatch(ctx, p)
 	return t.result, err

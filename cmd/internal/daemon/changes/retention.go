@@ -19,7 +19,8 @@ const (
 	maxBatchBytes  = 1 << 20
 )
 
-// NotifyGrown signals that any member has written entries. It does not block.
+// NotifyGrown signals that some cluster member has added history entries, so that the size limits are
+// checked again. It does not block.
 func (h *History) NotifyGrown() { h.grown.Store(true) }
 
 // RunTrimmer keeps the history within its limits while this member is the leader, until ctx is done.
@@ -65,7 +66,8 @@ func (h *History) Trim(ctx context.Context) error {
 	return h.applyCompaction(ctx, changelog.Compact(history, trimmedBytes))
 }
 
-// applyCompaction writes summaries before it deletes what they replace, so an interruption loses nothing.
+// applyCompaction shrinks the stored history. It writes the summaries before it deletes the entries
+// that they replace, so an interruption loses nothing.
 func (h *History) applyCompaction(ctx context.Context, compaction changelog.Compaction) error {
 	var writes []realm.DocumentWrite
 	for _, c := range compaction.Rewrite {
@@ -100,8 +102,9 @@ func (h *History) writeInBatches(ctx context.Context, writes []realm.DocumentWri
 // reinstateTimeout limits the writes that return entries to the history after a restore.
 const reinstateTimeout = time.Minute
 
-// RecordRestore calls restore, which replaces the whole store with a backup, and records that. Afterward
-// the history has the backup's entries and those that it had before, so a restore hides no change.
+// RecordRestore calls the function restore, which replaces the whole store with a backup, and adds a
+// history entry for the restore. Afterward the history has both the backup's entries and its own
+// earlier entries, so a restore hides no change.
 func (h *History) RecordRestore(ctx context.Context, origin changelog.Origin, restore func() error) error {
 	entries, readErr := h.Store.Documents(ctx, realm.KindChange, realm.Root) // a store that cannot be read can still be restored
 	if err := restore(); err != nil {
@@ -116,7 +119,7 @@ func (h *History) RecordRestore(ctx context.Context, origin changelog.Origin, re
 	return nil
 }
 
-// reinstate stores those of entries that the history does not have.
+// reinstate stores each of the given entries that is missing from the history, as after a restore.
 func (h *History) reinstate(ctx context.Context, entries []realm.Document) error {
 	present := map[string]bool{}
 	if err := h.Store.ScanDocuments(ctx, realm.KindChange, realm.Root, "", func(d realm.Document) bool {
