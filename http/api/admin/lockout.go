@@ -105,8 +105,8 @@ func (c lockoutCheck) findCallerRisk() (string, error) {
 	return "Your current session would lose the administrator role. To get it back, you would have to sign in again and meet the new requirement", nil
 }
 
-// findOthersRisk checks for requirements that the realm's other administrators may not meet. A requirement
-// that the caller's own session meets is known to be achievable.
+// findOthersRisk describes how the new settings could lock out the realm's other administrators, such as by a
+// stricter sign-in requirement. A requirement that the caller's own session meets is known to be achievable.
 func (c lockoutCheck) findOthersRisk() (string, error) {
 	before, after := c.before.Administrators, c.after.Administrators
 	for _, group := range c.before.Roles.Administrators {

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"sojourn/actors/tree"
+	"sojourn/http/api/apitest"
 	"sojourn/http/console/consoletest"
 	"sojourn/http/console/journeys"
 	"sojourn/http/console/logins"
@@ -64,8 +65,11 @@ func (s server) storeJourney(name string, enabled bool, nodes ...node) {
 }
 
 // newServer returns a server whose journey Login calls the journey Factor, which calls Login again.
-func newServer(t testing.TB) (server, *consoletest.Browser) {
-	s := server{consoletest.New(t, consoletest.Config{Screens: []ui.Screen{journeys.Screen(rand.Reader, consoletest.NewSandbox()), logins.Screen()}})}
+func newServer(t testing.TB) (server, *consoletest.Browser) { return newServerWith(t, nil) }
+
+// newServerWith is like newServer, and lets configure change the REST API.
+func newServerWith(t testing.TB, configure func(*apitest.Config)) (server, *consoletest.Browser) {
+	s := server{consoletest.New(t, consoletest.Config{API: configure, Screens: []ui.Screen{journeys.Screen(rand.Reader, consoletest.NewSandbox()), logins.Screen()}})}
 	s.storeJourney("Login", true,
 		node{"Ask", "UsernameCollectorNode", "", map[string]string{"outcome": "Check"}},
 		node{"Check", "DataStoreDecisionNode", "", map[string]string{"true": "Second factor", "false": "Again"}},

@@ -32,6 +32,9 @@ type reviewPage struct {
 	Tests                    testReport
 	Guard                    lockoutGuard
 	Form                     ui.Form
+
+	// areTestsUnavailable is true if an outage or a busy sandbox has prevented the tests from running.
+	areTestsUnavailable bool
 }
 
 // newerVersion describes how the published journey has changed since a draft began.
@@ -71,7 +74,8 @@ func (s screen) loadReview(r *ui.Request) (*reviewPage, error) {
 		}
 	}
 	if p.Tests, err = s.runStoredTests(v); err != nil {
-		p.Tests.Problem = r.Explain(err).Message
+		problem := r.Explain(err)
+		p.Tests.Problem, p.areTestsUnavailable = problem.Message, problem.Status == http.StatusServiceUnavailable
 	}
 	lockout := p.Review.Lockout
 	p.Guard = v.guardLockout(lockout, r.CommandOn("journeys import", []string{v.Name + ".json"}))
@@ -179,6 +183,8 @@ func (p *reviewPage) checkForm() error {
 	switch {
 	case p.Outdated != nil:
 		return &ui.Error{Status: http.StatusPreconditionFailed, Message: p.Obstacle()}
+	case !p.isFormCurrent() && p.areTestsUnavailable:
+		return &ui.Error{Status: http.StatusServiceUnavailable, Message: "The draft was not published, because its tests cannot be run right now. Try again in a moment."}
 	case !p.isFormCurrent():
 		return errReviewChanged()
 	case p.Obstacle() != "":
