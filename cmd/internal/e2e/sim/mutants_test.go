@@ -22,9 +22,12 @@ type symptom struct {
 	passes int
 }
 
+const loginAnomaly = "journeys (were (lost|doubled|rolled back|refused)|have a history that is not linearizable)"
+
 var (
 	validAfterLogout  = symptom{"TestSimulatedFaults", "were valid after their acknowledged logout", 1}
-	inconsistentLogin = symptom{"TestSimulatedFaults", "journeys (were (lost|doubled|rolled back|refused)|have a history that is not linearizable)", 1}
+	inconsistentLogin = symptom{"TestSimulatedFaults", loginAnomaly, 1}
+	splitLogin        = symptom{"TestSimulatedEvenSplit", loginAnomaly, 1}
 	notFenced         = symptom{"TestSimulatedSiteLoss", "was not fenced|want it fenced", 1}
 	// This race also depends on goroutine scheduling, which the seed does not control.
 	startedTwice = symptom{"TestPagesOfTheRestarted", "a page was answered with .*, and then with", 10}
@@ -87,7 +90,7 @@ var mutants = map[string]struct {
 		"actors/internal/register/record.go",
 		"next.PrevReplicas = r.Replicas",
 		"next.PrevReplicas = nil",
-		inconsistentLogin,
+		splitLogin,
 	},
 }
 
@@ -103,18 +106,33 @@ func TestMutantsAreCaught(t *testing.T) {
 		t.Skip("builds and runs a cluster of its own: use -mutants 200")
 	}
 	binary := overlay.Build(t)
+	t.Setenv("LONG", "1")
 	for _, name := range slices.Sorted(maps.Keys(mutants)) {
-		t.Run(name, func(t *testing.T) {
-			want := mutants[name].symptom
-			output, err := binary.Run(t, name, "-test.failfast", "-test.timeout", "30m", "-test.run", want.test,
-				"-test.count", strconv.Itoa(want.passes), "-seeds", strconv.Itoa(*mutantSeeds), "-store", "In-Memory")
-			t.Logf("%s", output[max(0, len(output)-2000):])
-			if err == nil {
-				t.Fatalf("not caught in %d seeds", *mutantSeeds)
-			}
-			if !regexp.MustCompile(want.message).Match(output) {
-				t.Errorf("%s failed, but its output does not match %q", want.test, want.message)
-			}
-		})
+		t.Run(name, func(t *testing.T) { findSymptom(t, binary, name) })
 	}
+}
+
+// seedsPerRun is how many seeds run in one process before their output is checked.
+const seedsPerRun = 4
+
+// findSymptom simulates a mutant until it shows its symptom. A mutant may also fail in other ways,
+// which do not count.
+func findSymptom(t *testing.T, binary mutation.Binary, name string) {
+	want := mutants[name].symptom
+	message := regexp.MustCompile(".*(" + want.message + ").*")
+	for range want.passes {
+		for seed := 1; seed <= *mutantSeeds; seed += seedsPerRun {
+			output, err := binary.Run(t, name, "-test.timeout", "10m", "-test.run", "^"+want.test+"$", "-store", "In-Memory",
+				"-seed", strconv.Itoa(seed), "-seeds", strconv.Itoa(min(seedsPerRun, *mutantSeeds-seed+1)))
+			if err == nil {
+				continue
+			}
+			if found := message.Find(output); found != nil {
+				t.Logf("%s", found)
+				return
+			}
+			t.Logf("another failure, with -seed %d:\n%s", seed, output[max(0, len(output)-2000):])
+		}
+	}
+	t.Errorf("%s reported nothing like %q in %d seeds", want.test, want.message, *mutantSeeds)
 }
