@@ -49,6 +49,7 @@ func TestAttacker(t *testing.T) {
 				}
 				for seed := first; seed < end && !covered.hasViolation(*until); seed++ {
 					if seed%len(realms) == i {
+						runStolenLink(t, s, r, seed, covered)
 						runSequence(t, s, r, seed, covered)
 					}
 				}

@@ -239,11 +239,16 @@ func (s *sequence) steal(item string) bool {
 	case holdsLogin:
 		s.stealLogin()
 	case holdsLink:
-		l := s.startOwnerLogin(pick(s, []string{"ResetPassword", "ResetPassword", "UpdateMail", "UpdateMail", "ForgottenUsername", "Registration"}))
-		s.proceed(l, never)
-		l.stolen = item
+		s.stealLink(pick(s, []string{"ResetPassword", "ResetPassword", "UpdateMail", "UpdateMail", "ForgottenUsername", "Registration"}))
 	}
 	return true
+}
+
+// stealLink has the owner run a journey until it emails a link, which the attacker gets.
+func (s *sequence) stealLink(journey string) {
+	l := s.startOwnerLogin(journey)
+	s.proceed(l, never)
+	l.stolen = holdsLink
 }
 
 // stealLogin has the owner leave a login at a random step, where the attacker takes it over.

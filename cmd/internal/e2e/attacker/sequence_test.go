@@ -74,19 +74,27 @@ type action struct {
 	run    func(*sequence) bool
 }
 
-// runSequence runs the sequence of a seed. The seed selects the realm and the mix of devices in turn,
-// and everything else at random.
-func runSequence(t *testing.T, server *server, r *realm, seed int, c *coverage) {
+func newSequence(t *testing.T, server *server, r *realm, seed int, c *coverage) *sequence {
 	s := &sequence{
 		t: t, seed: seed, rand: rand.New(rand.NewPCG(uint64(seed), 0)), server: server, realm: r, coverage: c,
 		owner: &party{name: "owner"}, attacker: &party{name: "attacker"}, emailsSent: map[string]int{},
 	}
-	defer func() {
-		if t.Failed() || *onlySeed >= 0 {
-			t.Logf("repeat with -seed %d\n%s", seed, strings.Join(s.trace, "\n"))
-		}
-	}()
 	s.note("realm %+v", r.realmConfig)
+	return s
+}
+
+// logTrace prints the requests of a sequence that has failed or was selected with -seed.
+func (s *sequence) logTrace() {
+	if s.t.Failed() || *onlySeed >= 0 {
+		s.t.Logf("repeat with -seed %d\n%s", s.seed, strings.Join(s.trace, "\n"))
+	}
+}
+
+// runSequence runs the sequence of a seed. The seed selects the realm and the mix of devices in turn,
+// and everything else at random.
+func runSequence(t *testing.T, server *server, r *realm, seed int, c *coverage) {
+	s := newSequence(t, server, r, seed, c)
+	defer s.logTrace()
 	s.createAccounts()
 	for _, item := range holdings {
 		if s.chance(55) {
