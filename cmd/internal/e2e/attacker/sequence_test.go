@@ -172,7 +172,9 @@ func (s *sequence) enrollDevices(mix int) {
 		default: // an app that another server has written to the LDAP entry
 			d, stored := s.createApp()
 			s.realm.store.(recordStore).entries.writeAttribute(s.t, s.victim, kind.attribute, []string{stored})
-			s.reloadAccount()
+			if s.reloadAccount(); len(s.stored.devices) == 0 {
+				s.check(unreadableRule, "the server ignores an app in an LDAP attribute that it may not write")
+			}
 			d.id = s.stored.devices[0].UUID
 			s.giveDevice(s.owner, d)
 		}
