@@ -40,7 +40,7 @@ func testPods(t *testing.T) {
 		n.start(t, i)
 	}
 	n.leave(t, 0)
-	for i := len(n.pods) - 1; i >= 0; i-- { // in the order of a StatefulSet
+	for i := range slices.Backward(n.pods) { // in the order of a StatefulSet
 		n.leave(t, i)
 		n.stop(t, i)
 		n.place(t, i)
