@@ -38,7 +38,7 @@ func (s *sequence) countGuess(l *login, r request, reason string) {
 		if m != knownPassword { // only a completed login clears wrong passwords
 			g.reset(m)
 		}
-	case r.correct || l.mixed:
+	case r.correct || l.mixed || l.victimName != s.victim:
 		g.atMost[m]++
 	default:
 		g.atMost[m]++

@@ -51,6 +51,9 @@ type login struct {
 	// guess makes the client answer wrongly for that method, and lucky makes it answer correctly
 	// without holding it. avoid lists methods that the owner must not use.
 	guess, lucky, avoid methods
+	// victimName is the victim's name when the login started. After a rename the login may still use that
+	// name, and the server then checks its guesses against no account.
+	victimName string
 	// stolen names the holding that the attacker has taken the login from, if any.
 	stolen string
 
@@ -74,7 +77,7 @@ type request struct {
 }
 
 func (s *sequence) createLogin(by *party, journey string, session *credential) *login {
-	l := &login{id: len(s.attempts) + 1, journey: journey, address: by.address}
+	l := &login{victimName: s.victim, id: len(s.attempts) + 1, journey: journey, address: by.address}
 	l.by, l.asOwnAccount = by, session != nil && session.foreign
 	l.carry(session)
 	s.attempts = append(s.attempts, &l.attempt)
