@@ -120,9 +120,9 @@ func (s tokenStore) commit(ctx context.Context, j *Journey, status *record.Statu
 // be written.
 const finalWriteTimeout = 500 * time.Millisecond
 
-// writeBestEffort writes a successful login's final record, so that a retry need not run the step
-// again. A failure is only logged, because the answers are already committed and a retry produces
-// the same session.
+// writeBestEffort stores the result of a successful login, so that a retried request need not run
+// the last nodes again. A failure is only logged, because the user's last input is already stored,
+// and a retry with it produces the same session.
 func (s tokenStore) writeBestEffort(ctx context.Context, j *Journey, status *record.Status) {
 	ctx, cancel := context.WithTimeout(ctx, finalWriteTimeout)
 	defer cancel()

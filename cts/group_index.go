@@ -151,7 +151,8 @@ func (s *Directory) GroupSizes(ctx context.Context, r realm.Name) (map[string]in
 	return sizes, nil
 }
 
-// GroupSize is like GroupSizes for one group. It returns a count of 0 for a group that no user is in.
+// GroupSize returns a group's name as its users' records spell it, and the number of those users, which
+// may be 0.
 func (s *Directory) GroupSize(ctx context.Context, r realm.Name, group string) (spelling string, members int, err error) {
 	index, err := s.currentGroupIndex(ctx)
 	if err != nil {

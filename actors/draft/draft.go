@@ -147,7 +147,8 @@ func (d *Draft) Undo() error { return d.moveStep(&d.undo, &d.redo, "undo") }
 // Redo repeats the step that was undone last.
 func (d *Draft) Redo() error { return d.moveStep(&d.redo, &d.undo, "redo") }
 
-// moveStep applies and removes the last step of one history, and adds its reversal to the other.
+// moveStep implements undo and redo: it pops a step from one of these stacks, applies it, and pushes its reverse
+// onto the other stack.
 func (d *Draft) moveStep(from, to *[]step, verb string) error {
 	if len(*from) == 0 {
 		return fmt.Errorf("there is nothing to %s", verb)

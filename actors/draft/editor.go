@@ -118,8 +118,8 @@ func (e Editor) findUnusedName(name string) string {
 	return candidate
 }
 
-// Insert puts a new node onto the connection that begins at an outlet. The node's first outcome leads to the
-// outlet's earlier target. If that target is Failure, all outcomes of the node lead there.
+// Insert puts a new node after another node's outcome, or at the start of the journey. The new node's first outcome
+// leads to the node that followed before. If that is Failure, all outcomes of the new node lead there.
 func (e Editor) Insert(id tree.NodeID, at Outlet) error {
 	next := e.Tree.Nodes[at.Node].Connections[at.Outcome]
 	if at == (Outlet{}) {

@@ -16,7 +16,7 @@ const format = 1
 type encodedDraft struct {
 	Format int    `json:"format"`
 	Base   string `json:"base"`
-	// Published is a patch for an empty journey, and Changes applies to its result.
+	// Published holds all parts of the published journey, and Changes the parts that the draft has changed.
 	Published json.RawMessage `json:"published"`
 	Changes   patch           `json:"changes"`
 	Undo      []step          `json:"undo,omitempty"`

@@ -216,8 +216,8 @@ func replaceConnections(all, shown, edited map[tree.Outcome]tree.NodeID) map[tre
 	return edited
 }
 
-// applyNode changes the attributes of a node or of a page's child that differ between shown and edited. For a new
-// node, shown is zero. vertexName names the node in the graph.
+// applyNode applies the attributes that the user has changed in a node's YAML. The arguments shown and edited are
+// that YAML before and after the edit, and shown is zero for a new node. vertexName names the node or its page.
 func (a *applier) applyNode(id tree.NodeID, shown parsedNode, edited vertex, vertexName string) {
 	a.applied[id] = edited
 	c, isConfigured := a.journey.Nodes[id]

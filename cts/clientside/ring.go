@@ -138,7 +138,7 @@ type ringDocument struct {
 
 const ringVersion = 1
 
-// Encode returns the ring as a JSON document, for example:
+// Encode returns the key ring as a JSON document, for example:
 //
 //	{"version":1,"active":2,"generations":[{"number":1,"until":"2026-12-22T07:00:00Z"},{"number":2,"since":"2026-11-22T07:00:00Z"}]}
 func (r Ring) Encode() []byte {

@@ -67,8 +67,8 @@ func changeTypeNumber(change identity.Change) byte {
 	panic(fmt.Sprintf("record: change of type %T", change))
 }
 
-// serializeChangeJSON encodes or decodes the JSON body of a change to a user. number selects the
-// type to decode, which must not be identity.Once.
+// serializeChangeJSON encodes or decodes the JSON body of a change to a user. When decoding, the
+// argument number identifies the type of the change, which must not be the wrapper identity.Once.
 func (c *recordCodec) serializeChangeJSON(number byte, change *identity.Change) {
 	if c.IsEncoding() {
 		data, err := json.Marshal(*change)

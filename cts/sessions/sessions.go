@@ -90,9 +90,9 @@ type Grants interface {
 // Applications notifies the OAuth clients that got ID tokens in a session (back-channel logout). Its
 // methods return once the notifications are replicated, and do not wait for their delivery.
 type Applications interface {
-	// NotifySession notifies the applications of the session with the OIDC session ID sid.
+	// NotifySession sends a back-channel logout to each application that used the session with the OIDC session ID sid.
 	NotifySession(ctx context.Context, r realm.Name, username string, sid session.ID, reason session.EndReason) error
-	// NotifyUser notifies the applications of all of a user's sessions, even of expired ones.
+	// NotifyUser sends a back-channel logout to each application that used any of a user's sessions, even expired ones.
 	NotifyUser(ctx context.Context, r realm.Name, username string) error
 	// RememberOwner records the user of a new client-side session, if ResolveOwner may need it.
 	RememberOwner(ctx context.Context, sess session.Session) error

@@ -72,7 +72,7 @@ type Trial struct {
 	// it, or that has called the inner journey that does.
 	Page      *wire.Step
 	WaitingAt tree.NodeID
-	// Shortcuts describes what a person can do at this point with a device or outside the page.
+	// Shortcuts names the user actions that can be simulated now, such as entering the current TOTP code.
 	Shortcuts []string
 	// End is set once the login has ended.
 	End *End

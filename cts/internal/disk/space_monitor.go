@@ -138,7 +138,7 @@ func (m *SpaceMonitor) levelFor(free uint64) Level {
 func (m *SpaceMonitor) ballastPath() string { return filepath.Join(m.opts.Dir, BallastFile) }
 
 // removeBallast deletes the ballast file, if there is one, to release its reserved space. It
-// returns the resulting free space and level.
+// returns the resulting free disk space, and how critical that amount is.
 func (m *SpaceMonitor) removeBallast(free uint64) (uint64, Level) {
 	if !m.hasBallast {
 		return free, Full

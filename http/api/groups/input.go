@@ -19,8 +19,8 @@ type groupInput struct {
 	members []string
 }
 
-// readGroupInput decodes the request body. It accepts the forms of all of PingAM's resource
-// versions, and a response of this endpoint that is sent back.
+// readGroupInput decodes the request body. It accepts the JSON of every version of PingAM's groups
+// API. A client can also send a group exactly as it has read it.
 func readGroupInput(r *api.Request) (in groupInput, err error) {
 	var fields map[string]json.RawMessage
 	if err := decodeBody(r, &fields); err != nil {

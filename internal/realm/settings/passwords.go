@@ -9,8 +9,8 @@ import (
 // minLengthLimit is the highest minimum password length, in characters, that a realm can configure.
 const minLengthLimit = 128
 
-// passwordAttributes returns the attributes of the "passwords" group: the policy for new passwords,
-// however they are set.
+// passwordAttributes returns the realm settings in the section "passwords". These settings are the
+// policy that every new password must meet.
 func passwordAttributes(p *realm.PasswordPolicy) []attribute {
 	const group = "passwords"
 	return []attribute{

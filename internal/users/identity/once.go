@@ -90,8 +90,8 @@ func (c CountRetry) recordResult(after Identity) ([]byte, bool) {
 	return binary.AppendUvarint(nil, uint64(max(after.Retries[c.Node], 0))), true
 }
 
-// replay answers a duplicate request without counting it again. It returns the current identity
-// with the node's retry counter as the first request left it, which result records.
+// replay answers a duplicate request without counting it again. It returns the current identity,
+// with the Retry Limit node's counter set to the value that the original request stored in result.
 func (c CountRetry) replay(current Identity, result []byte) Identity {
 	count, _ := binary.Uvarint(result)
 	current.Retries = maps.Clone(current.Retries)
@@ -115,7 +115,7 @@ func (CountFailure) recordResult(after Identity) ([]byte, bool) {
 }
 
 // replay answers a duplicate request without counting the failure again. It returns the current
-// identity with the lockout state and status as the first request left them, which result records.
+// identity, with the lockout state and status that the original request stored in result.
 func (CountFailure) replay(current Identity, result []byte) Identity {
 	var s lockoutResult
 	if json.Unmarshal(result, &s) == nil {

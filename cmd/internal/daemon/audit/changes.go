@@ -147,7 +147,8 @@ type GroupChange struct {
 	RunAs, Transaction, Operation string
 	Realm                         realm.Name
 	Group                         string
-	// Field, if not empty, names what changed from Before to After. An empty value is not logged.
+	// Field, if not empty, names what changed from Before to After. Before and After are omitted
+	// from the log if they are empty.
 	Field, Before, After string
 }
 

@@ -21,7 +21,8 @@ import (
 const (
 	trafficExtension = ".counts"
 	trafficTempFile  = "counts.tmp"
-	// trafficSaveInterval is how often changed counts are written, and so how much a crash can lose.
+	// trafficSaveInterval is how often the login counts of journeys are written to disk, and so how
+	// much a crash can lose.
 	trafficSaveInterval = 5 * time.Second
 )
 
@@ -135,6 +136,7 @@ func (h *History) loadTraffic(entries []fs.DirEntry) error {
 	return errors.Join(errs...)
 }
 
+// decodeTraffic decrypts and decodes a file with the login counts of journeys.
 func (d *historyDir) decodeTraffic(data []byte) (all []storedTraffic, err error) {
 	body, keyMatches := bytes.CutPrefix(data, d.magic[:])
 	if !keyMatches {
