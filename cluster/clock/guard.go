@@ -22,8 +22,8 @@ type Guard struct {
 // snapshot is an immutable state together with a cheap way to measure the time since its anchor.
 type snapshot struct {
 	state
-	// anchoredAt is the time.Now reading for the moment at which the Guard last sampled its
-	// clocks. It lets the Guard measure elapsed time with Go's monotonic clock, which is faster
+	// anchoredAt is the time.Now reading for state.anchor, the time from which clock jumps are
+	// measured. It lets the Guard measure elapsed time with Go's monotonic clock, which is faster
 	// than the boot clock but may stop while the machine is suspended.
 	anchoredAt time.Time
 }
