@@ -68,7 +68,7 @@ func TestSubjects(t *testing.T) {
 	}
 }
 
-// Each answer that is not right must be an error, however close it comes.
+// Every incorrect response counts as an error, even if it is almost correct.
 func TestWrongAnswersAreErrors(t *testing.T) {
 	onSession := func(body string) func(*http.Request) string {
 		return func(r *http.Request) string {
@@ -121,7 +121,7 @@ func TestWrongAnswersAreErrors(t *testing.T) {
 			broken = true
 			err = op.do(t.Context())
 			if err == nil {
-				t.Fatal("taken for right")
+				t.Fatal("the incorrect response was accepted")
 			}
 			if strings.Contains(err.Error(), "a.b.c") || strings.Contains(err.Error(), `"t"`) {
 				t.Errorf("the error shows a token: %v", err)
@@ -130,9 +130,8 @@ func TestWrongAnswersAreErrors(t *testing.T) {
 	}
 }
 
-// The echo with a hash costs what the hash costs, and a hash that does not match
-// is an error: nothing else would show that it is verified at all. So is a chore of a
-// login that fails.
+// The echo server's tasks really run: a password hash that does not match fails the request, both in the hash
+// subject and in the login subject. Nothing else would show that the hash is verified at all.
 func TestEchoChores(t *testing.T) {
 	hash, password, err := BcryptHash()
 	if err != nil {
@@ -158,7 +157,7 @@ func TestEchoChores(t *testing.T) {
 			}
 			defer op.close()
 			if err := op.do(t.Context()); (err == nil) != tc.right {
-				t.Errorf("answered with %v", err)
+				t.Errorf("the operation returned %v, which is the wrong result for this case", err)
 			}
 		})
 	}
@@ -182,7 +181,7 @@ func TestStartComparesThePage(t *testing.T) {
 	}
 	other = true
 	if op.do(t.Context()) == nil {
-		t.Error("another page was taken for the journey's")
+		t.Error("a different page was accepted as the journey's first page")
 	}
 }
 
@@ -216,8 +215,8 @@ func TestRunEndsWithItsContext(t *testing.T) {
 	}
 }
 
-// A subject with a concurrency of its own is measured at that one only, in
-// rounds with those that share it.
+// A subject that has its own concurrency levels is measured only at those levels, in the same rounds as the other
+// subjects that use them.
 func TestConcurrencyOfASubject(t *testing.T) {
 	s := serve(t, am{})
 	write, flush := ZeroPageLoginSubject("write", s, demo()), FsyncSubject("fsync", t.TempDir(), os.Getpid())
@@ -248,7 +247,7 @@ func TestPacer(t *testing.T) {
 	for name, tc := range map[string]struct {
 		pace  RoundLimit
 		after time.Duration
-		want  int // operations given of 5 asked for
+		want  int // how many of 5 requested operations are allowed
 	}{
 		"by count":            {RoundLimit{Count: 3}, time.Hour, 3},
 		"by time, within":     {RoundLimit{Duration: time.Second}, time.Second - 1, 5},
@@ -289,7 +288,7 @@ func TestYardstickHasItsSize(t *testing.T) {
 	}
 }
 
-// The clock of a process counts its work, not the time that passes.
+// The CPU clock of a process counts its work, not elapsed time.
 func TestCPUTime(t *testing.T) {
 	before, err := cpuTime(os.Getpid())
 	if err != nil {
@@ -307,11 +306,11 @@ func TestCPUTime(t *testing.T) {
 		t.Errorf("30 ms of work counted as %s", used)
 	}
 	if _, err := cpuTime(1 << 21); err == nil {
-		t.Error("a process that is not there has a clock")
+		t.Error("cpuTime returned no error for a process that does not exist")
 	}
 }
 
-// Do does as many operations as it is told, and one that fails fails it.
+// RunOperations performs exactly the requested number of operations, and returns an error if one of them fails.
 func TestDo(t *testing.T) {
 	var done atomic.Int64
 	count := Subject{Name: "count", PIDs: []int{os.Getpid()}, prepare: func(context.Context) (operation, error) {
@@ -326,11 +325,11 @@ func TestDo(t *testing.T) {
 		t.Errorf("%d of 50 operations, %v", done.Load(), err)
 	}
 	if err := RunOperations(t.Context(), count, 4, 1); !errors.Is(err, errStop) {
-		t.Errorf("an operation failed, and Do said %v", err)
+		t.Errorf("an operation failed, but RunOperations returned %v", err)
 	}
 }
 
-// The workers of a subject share one processor where it says so, and only then.
+// The workers of a subject run with GOMAXPROCS=1 if, and only if, the subject sets OneThread.
 func TestOneThread(t *testing.T) {
 	all := runtime.GOMAXPROCS(0)
 	var had []int

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// TestAnswers: whatever form an answer has, its status and body are read, and the next
-// request of the connection meets the next answer.
+// TestAnswers checks that conn reads the status and body of each form of HTTP response, and that the next request
+// on the connection gets the next response.
 func TestAnswers(t *testing.T) {
 	const plain = "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: 7\r\n\r\n{\"a\":1}"
 	for name, tt := range map[string]struct {
@@ -31,7 +31,7 @@ func TestAnswers(t *testing.T) {
 		"length within text": {[]string{"HTTP/1.1 200 OK\r\nX: Content-Length: 1\r\nContent-Length: 2\r\n\r\n{}"}, 200, "{}"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			listener, err := net.Listen("tcp", "127.0.0.1:0") //nolint:noctx // it is there at once
+			listener, err := net.Listen("tcp", "127.0.0.1:0") //nolint:noctx // Listen does not block
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -17,9 +17,9 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// am answers as a member would, with one user, and counts what it is asked.
+// am is a fake member that has one user.
 type am struct {
-	instead func(r *http.Request) string // a body to answer with instead; empty: the right one
+	instead func(r *http.Request) string // returns a body that overrides the correct response, unless it is empty
 }
 
 const (
@@ -64,8 +64,7 @@ func (a am) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// loopPages are the callbacks of that journey's pages, filled where bench is to
-// fill them.
+// loopPages returns the callbacks of each page of the loop journey, with the inputs that bench must fill in.
 func loopPages() [3]string {
 	return [...]string{
 		`[{"_id":0,"input":[{"name":"IDToken1","value":"bench"}],"output":[],"type":"NameCallback"}]`,
@@ -74,8 +73,7 @@ func loopPages() [3]string {
 	}
 }
 
-// loop answers with the next page of a journey without end. Its authId tells
-// how many were answered.
+// loop responds with the next page of an endless journey. The authId holds the number of pages answered so far.
 func (a am) loop(w io.Writer, authID string, body []byte) {
 	pages, at := loopPages(), 0
 	if authID != "" {
@@ -89,8 +87,8 @@ func (a am) loop(w io.Writer, authID string, body []byte) {
 	_, _ = fmt.Fprintf(w, `{"authId":"loop.%d.c","callbacks":%s}`, at, asked)
 }
 
-// cluster is members that answer alike; asked gets, for each request in order,
-// which member it met. One worker at a time.
+// cluster starts identical fake members. asked returns the index of the member that received each request, in
+// order. It supports only one worker at a time.
 func cluster(t *testing.T, members int) (_ Server, asked func() []int) {
 	t.Helper()
 	var met []int
@@ -98,7 +96,7 @@ func cluster(t *testing.T, members int) (_ Server, asked func() []int) {
 	for i := range members {
 		s := serve(t, am{instead: func(r *http.Request) string {
 			met = append(met, i)
-			if r.URL.Path == "/" { // an echo's
+			if r.URL.Path == "/" { // a request of the echo subject
 				return `{"a":1}`
 			}
 			return ""

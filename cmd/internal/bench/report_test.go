@@ -16,7 +16,7 @@ func record(subject string, round int, ops int64, cpu time.Duration) RoundResult
 	return r
 }
 
-// slower makes each operation of a record take longer.
+// slower adds a delay to the latency of each operation in a round's result.
 func slower(r RoundResult, by time.Duration) RoundResult {
 	all := newHistogram()
 	for _, bar := range r.latency.Distribution() {
@@ -80,11 +80,11 @@ func TestReport(t *testing.T) {
 		case row.Subject == "argon2" && row.Ratio != nil:
 			t.Errorf("a bare hash is compared with echo: %+v", row)
 		case row.Subject == "slow" && (row.AddedLatency == nil || row.AddedTo != "validate" || math.Abs(row.AddedLatency.Min-2) > 0.01 || math.Abs(row.AddedLatency.Max-2) > 0.01):
-			t.Errorf("slow by 2 ms: %+v of %q", row.AddedLatency, row.AddedTo)
+			t.Errorf("added latency is %+v relative to %q, want 2 ms relative to validate", row.AddedLatency, row.AddedTo)
 		case row.Subject != "slow" && row.AddedLatency != nil:
 			t.Errorf("%s is compared by its latency: %+v", row.Subject, row)
 		case strings.HasSuffix(row.Subject, "lonely") && row.Ratio != nil:
-			t.Errorf("%s has a ratio without what it is compared with: %+v", row.Subject, row)
+			t.Errorf("%s has a ratio although its baseline was not measured: %+v", row.Subject, row)
 		}
 	}
 	echo := r.Rows[0]
@@ -106,7 +106,7 @@ func TestReport(t *testing.T) {
 	}
 
 	r.Missed = nil
-	r.CheckLimits([]Limit{{Subject: "slow", Bound: 1.9}}) // whatever its CPU
+	r.CheckLimits([]Limit{{Subject: "slow", Bound: 1.9}}) // the limit applies to latency, regardless of CPU time
 	if len(r.Missed) != 1 || !strings.HasPrefix(r.Missed[0], "slow at concurrency 4 has a p50 that is 2 ms above that of validate") {
 		t.Errorf("missed: %q", r.Missed)
 	}

@@ -15,27 +15,27 @@ import (
 	"sojourn/internal/users/password"
 )
 
-// Requests go to the members in turn: both of a login to two of them, and those
-// of the next login to another two.
+// Requests go to the members round-robin: the two requests of a login go to two different members, and the next
+// login continues with the member after those.
 func TestMembersInTurn(t *testing.T) {
 	for name, tc := range map[string]struct {
 		subject func(Server) Subject
-		before  int   // requests of its preparation
-		want    []int // how far from the first member that was met, for each request
+		before  int   // number of requests that prepare sends
+		want    []int // for each request, the offset of its member from the first request's member
 	}{
 		"login": {func(s Server) Subject { return LoginSubject("login", s, demo()) }, 2, []int{0, 1, 2, 0, 1, 2}},
 		"echo":  {func(s Server) Subject { return EchoSubject("echo", s.Members, []byte(`{"a":1}`)) }, 0, []int{0, 1, 2}},
-		// Of the three pages that are learned first the last leads back to the first.
+		// prepare walks through the three pages once, and the last page leads back to the first.
 		"step":  {func(s Server) Subject { return StepSubject("step", s) }, 4, []int{0, 1, 2, 0}},
 		"write": {func(s Server) Subject { return ZeroPageLoginSubject("write", s, demo()) }, 0, []int{0, 1, 2}},
-		// The session is made before, with two requests, and then asked for.
+		// prepare creates the session with two requests, and each operation then validates it.
 		"validate": {func(s Server) Subject { return ValidateSubject("validate", s, demo(), 1) }, 2, []int{0, 1, 2}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			server, asked := cluster(t, 3)
 			subject := tc.subject(server)
 			if len(subject.PIDs) != 3 {
-				t.Errorf("the CPU of %d processes counts", len(subject.PIDs))
+				t.Errorf("the subject measures the CPU time of %d processes, want 3", len(subject.PIDs))
 			}
 			first := make(map[int]bool)
 			for range 3 { // workers, one after another
@@ -56,7 +56,7 @@ func TestMembersInTurn(t *testing.T) {
 				first[mine[0]] = true
 				for i, want := range tc.want {
 					if (mine[0]+want)%3 != mine[i] {
-						t.Errorf("met %v", mine)
+						t.Errorf("the requests went to the members %v, want round-robin order", mine)
 					}
 				}
 			}
@@ -67,8 +67,7 @@ func TestMembersInTurn(t *testing.T) {
 	}
 }
 
-// Of a cluster, each member's answer is checked: here one of three does not know
-// the session.
+// The response of every member of a cluster is checked. Here, one of three members does not know the session.
 func TestOneMemberAnswersWrong(t *testing.T) {
 	s := serve(t, am{})
 	ignorant := serve(t, am{instead: func(r *http.Request) string {
@@ -90,12 +89,11 @@ func TestOneMemberAnswersWrong(t *testing.T) {
 		}
 	}
 	if failed != 2 {
-		t.Errorf("%d of 6 answers were taken for wrong, want 2", failed)
+		t.Errorf("%d of 6 responses were counted as errors, want 2", failed)
 	}
 }
 
-// What fsync reports has reached a file, one block for each operation, and no
-// file is left.
+// Each operation of the fsync subject writes one block to a file, and closing the operation removes the file.
 func TestFsync(t *testing.T) {
 	folder := t.TempDir()
 	op, err := FsyncSubject("fsync", folder, os.Getpid()).prepare(t.Context())
@@ -119,10 +117,10 @@ func TestFsync(t *testing.T) {
 		t.Errorf("%d files are left, %v", len(files), err)
 	}
 	if err := op.do(t.Context()); err == nil {
-		t.Error("a write to a closed file is a success")
+		t.Error("a write to the closed file succeeded, want an error")
 	}
 	if _, err := FsyncSubject("fsync", folder+"/none", os.Getpid()).prepare(t.Context()); err == nil {
-		t.Error("prepared in a folder that is not there")
+		t.Error("prepare succeeded in a directory that does not exist")
 	}
 }
 
@@ -141,7 +139,7 @@ func TestHashes(t *testing.T) {
 	}
 }
 
-// The idle CPU of several processes is that of all of them.
+// The idle CPU usage of several processes is the sum of their usage.
 func TestMeasureIdle(t *testing.T) {
 	me := Member{PID: os.Getpid()}
 	ctx, stop := context.WithCancelCause(t.Context())
@@ -165,6 +163,6 @@ func TestMeasureIdle(t *testing.T) {
 		t.Errorf("ended with %v, want %v", err, errStop)
 	}
 	if _, err := MeasureIdle(t.Context(), time.Millisecond, Server{Members: []Member{{PID: 1 << 21}}}); err == nil {
-		t.Error("a process that is not there is idle")
+		t.Error("MeasureIdle returned no error for a process that does not exist")
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// A step is a new authId with the next page, and nothing else.
+// A step succeeds only if the response has a new authId and the next page.
 func TestStepsThatAreNone(t *testing.T) {
 	page := func(at int, callbacks string) string {
 		return fmt.Sprintf(`{"authId":"loop.%d.c","callbacks":%s}`, at, callbacks)
@@ -42,23 +42,23 @@ func TestStepsThatAreNone(t *testing.T) {
 			defer op.close()
 			instead = tc.answer
 			if err := op.do(t.Context()); (err == nil) != tc.right {
-				t.Fatalf("answered with %v", err)
+				t.Fatalf("the step returned %v, which is the wrong result for this response", err)
 			}
 			instead = ""
-			if err := op.do(t.Context()); err != nil { // with a journey of its own after an error
+			if err := op.do(t.Context()); err != nil { // starts a new login after an error
 				t.Errorf("the step after it: %v", err)
 			}
 		})
 	}
 }
 
-// A journey that does not come back to its page is no loop, and one that asks
-// for a password none that can be walked.
+// The step subject rejects a journey that asks for a password, and a journey that does not return to its first
+// page.
 func TestLoopsThatAreNone(t *testing.T) {
 	s := serve(t, am{})
 	s.LoopJourney = s.Journey
 	if _, err := StepSubject("step", s).prepare(t.Context()); err == nil {
-		t.Error("a page with a password was answered")
+		t.Error("prepare accepted a journey that asks for a password")
 	}
 	pages := loopPages()
 	s = serve(t, am{instead: func(r *http.Request) string {
@@ -68,12 +68,12 @@ func TestLoopsThatAreNone(t *testing.T) {
 		return ""
 	}})
 	if _, err := StepSubject("step", s).prepare(t.Context()); err == nil {
-		t.Error("a journey that stays at its second page is a loop")
+		t.Error("prepare accepted a journey that stays at its second page as a loop")
 	}
 }
 
-// A journey is left after a hundred answers: the beginning of the next is the
-// only request besides.
+// The step subject abandons a login after maxStepsPerLogin steps. The start of the next login is the only extra
+// request.
 func TestJourneysAreLeft(t *testing.T) {
 	starts, answers := 0, 0
 	s := serve(t, am{instead: func(r *http.Request) string {

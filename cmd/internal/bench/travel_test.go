@@ -8,10 +8,10 @@ import (
 	"testing"
 )
 
-// threePages is a member with a journey of three pages in /alpha.
+// threePages is a fake member that has a journey of three pages in the realm /alpha.
 type threePages struct {
 	t     *testing.T
-	wrong func(at int) string // an answer instead; empty: the right one
+	wrong func(at int) string // returns a body that overrides the correct response, unless it is empty
 	ends  int
 }
 
@@ -25,7 +25,7 @@ func pagesOfThree() [3]string {
 
 func (p *threePages) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if !strings.HasPrefix(r.URL.Path, "/am/json/realms/root/realms/alpha/") {
-		p.t.Errorf("asked for %s", r.URL.Path)
+		p.t.Errorf("unexpected request for %s", r.URL.Path)
 	}
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
@@ -38,7 +38,7 @@ func (p *threePages) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	at, pages := 0, pagesOfThree()
 	if len(body) > 0 {
 		if _, err := fmt.Sscanf(string(body), `{"authId":"three.%d.c"`, &at); err != nil || !strings.HasSuffix(string(body), pages[at]+"}") {
-			p.t.Errorf("answered with %s", body)
+			p.t.Errorf("unexpected request body %s", body)
 		}
 		at++
 	}
@@ -57,8 +57,7 @@ func (p *threePages) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = fmt.Fprintf(w, `{"authId":"three.%d.c","callbacks":%s}`, at, asks)
 }
 
-// A journey is taken to its end each time, and what is no right answer on the way
-// is an error.
+// Each operation runs the journey to its end, and an incorrect response at any step is an error.
 func TestJourneyOfPages(t *testing.T) {
 	m := &threePages{t: t}
 	s := serve(t, m)
@@ -73,8 +72,8 @@ func TestJourneyOfPages(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if m.ends != 6 { // and one to learn it
-		t.Errorf("%d journeys ended, want 6", m.ends)
+	if m.ends != 6 { // five operations, and one login in which prepare learns the pages
+		t.Errorf("%d logins completed, want 6", m.ends)
 	}
 	for name, tc := range map[string]struct {
 		at   int
@@ -98,7 +97,7 @@ func TestJourneyOfPages(t *testing.T) {
 	}
 }
 
-// Many sessions are validated in turn, each made by a journey of its own.
+// The validate subject cycles through several sessions, each created by a separate login.
 func TestValidate(t *testing.T) {
 	m := &threePages{t: t}
 	s := serve(t, m)
@@ -114,6 +113,6 @@ func TestValidate(t *testing.T) {
 		}
 	}
 	if m.ends != 4 {
-		t.Errorf("%d sessions were made, want 4", m.ends)
+		t.Errorf("%d sessions were created, want 4", m.ends)
 	}
 }
