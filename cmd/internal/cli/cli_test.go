@@ -11,7 +11,7 @@ import (
 	"sojourn/cmd/internal/cli/command"
 )
 
-// What a server answers is told as a text, whatever stands in it.
+// Control characters in a server's error message are replaced, so that the server cannot control the terminal.
 func TestErrorsDoNotSteerTerminals(t *testing.T) {
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(http.StatusForbidden)

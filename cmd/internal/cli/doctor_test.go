@@ -6,7 +6,8 @@ import (
 	"sojourn/http/wire"
 )
 
-// A loopback address of another machine would be one of this machine.
+// reachableHTTPAddr does not return the loopback address of a remote member, because it would refer to this
+// machine.
 func TestClientsSide(t *testing.T) {
 	for _, tt := range []struct {
 		name string
@@ -26,6 +27,6 @@ func TestClientsSide(t *testing.T) {
 		}
 	}
 	if got := reachableHTTPAddr(wire.ClusterMember{State: wire.MemberDead, HTTP: "10.0.0.2:8080"}); got != "" {
-		t.Errorf("one that is dead: %q", got)
+		t.Errorf("dead member: got %q, want no address", got)
 	}
 }

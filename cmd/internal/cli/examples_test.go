@@ -9,7 +9,7 @@ import (
 	"sojourn/cmd/internal/cli/command"
 )
 
-// Every command has an example, which is a command line that it takes.
+// Every command has an example, and each example is a valid command line for that command.
 func TestExamples(t *testing.T) {
 	left := commandExamples()
 	var look func(cmd *cobra.Command)
@@ -30,7 +30,7 @@ func TestExamples(t *testing.T) {
 	}
 	look(newRootCommand(Env{}))
 	for path := range left {
-		t.Errorf("there is an example of %q, and no such command", path)
+		t.Errorf("there is an example for %q, but no such command", path)
 	}
 }
 
@@ -55,7 +55,7 @@ func checkExample(t *testing.T, of *cobra.Command, line string) {
 	}
 }
 
-// words splits a command line as a shell does, without all that it expands.
+// words splits a command line as a shell does, but performs no expansions.
 func words(line string) []string {
 	var all []string
 	quote := rune(0)

@@ -12,8 +12,7 @@ import (
 	"sojourn/cmd/internal/config"
 )
 
-// What is asked depends on the answers before, and an answer that cannot be is asked for
-// again.
+// The init wizard's questions depend on earlier answers, and it repeats a question after an invalid answer.
 func TestInitAsks(t *testing.T) {
 	for _, tt := range []struct {
 		name, answers string
@@ -56,7 +55,7 @@ func TestInitAsks(t *testing.T) {
 			}
 			for _, text := range tt.says {
 				if !strings.Contains(said.String(), text) {
-					t.Errorf("it does not say %q:\n%s", text, said.String())
+					t.Errorf("the output does not contain %q:\n%s", text, said.String())
 				}
 			}
 		})

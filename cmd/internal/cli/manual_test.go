@@ -11,7 +11,7 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "write what is generated in docs anew")
 
-// What docs say of settings, commands and nodes is what the program says.
+// The reference pages for settings, commands, configuration and nodes match what the binary generates.
 func TestReferencesAreUpToDate(t *testing.T) {
 	for page, of := range map[string]string{
 		"reference/realm-settings.md":   "settings",

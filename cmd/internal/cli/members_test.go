@@ -22,9 +22,8 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// cluster is what a member tells of a cluster of four: a leader, a voter that
-// is gone, the same host with a new disk, and one with a terminal's nightmare
-// of a name.
+// cluster is a fake member list with four entries: a leader, a dead voter, the same host with a new disk, and a
+// member whose name is a terminal escape sequence.
 type cluster struct {
 	mu   sync.Mutex
 	all  []wire.ClusterMember
@@ -74,9 +73,8 @@ func (x *cluster) Promote(_ context.Context, id string) error {
 	return x.fail
 }
 
-// startCluster is "cluster [no-leader]": it serves the API over four members
-// until the script ends, and tells commands of it by SOJOURN_SERVER and
-// SOJOURN_SECRET_FILE.
+// startCluster implements "cluster [no-leader]". It serves the API for four fake members until the script ends,
+// and sets SOJOURN_SERVER and SOJOURN_SECRET_FILE so that commands use it.
 func startCluster(ts *testscript.TestScript, args []string) {
 	file := ts.MkAbs("cluster-secret")
 	if _, err := os.Stat(file); err != nil {
@@ -106,7 +104,8 @@ func startCluster(ts *testscript.TestScript, args []string) {
 	ts.Setenv("SOJOURN_SECRET_FILE", file)
 }
 
-// A text that means no one member, or more than one, removes none.
+// findMember returns an error unless the text identifies exactly one member, so that a command never removes the
+// wrong one.
 func TestPick(t *testing.T) {
 	all := []wire.ClusterMember{
 		{ID: "aa11", Name: "one"}, {ID: "aa22", Name: "two"}, {ID: "bb", Name: "two"}, {ID: "bb33", Name: "aa1"}, {ID: "cc", Name: ""},
@@ -117,7 +116,7 @@ func TestPick(t *testing.T) {
 	} {
 		m, err := findMember(all, text)
 		if m.ID != want || (err == nil) != (want != "") {
-			t.Errorf("%q means %q, %v; want %q", text, m.ID, err, want)
+			t.Errorf("%q selects %q, %v; want %q", text, m.ID, err, want)
 		}
 	}
 }

@@ -13,8 +13,8 @@ import (
 	"sojourn/http/wire"
 )
 
-// A cluster is whole when nothing has been lacking for a while: not before a restarted
-// member has given its journeys, and not in the moment before a death is noticed.
+// A cluster counts as healthy only after several consecutive checks without a problem. This excludes a restarted
+// member that is still repairing its logins, and the moment before a member's failure is detected.
 func TestUntilWhole(t *testing.T) {
 	none, some, lag := int64(0), int64(3), uint64(0)
 	well := wire.ClusterMember{ID: "11", Name: "m1", Voter: true, Leader: true, State: wire.MemberAlive, Lag: &lag, Outstanding: &none}
@@ -26,9 +26,9 @@ func TestUntilWhole(t *testing.T) {
 	busy, refused := &client.Error{Status: http.StatusServiceUnavailable}, &client.Error{Status: http.StatusUnauthorized}
 	for _, tt := range []struct {
 		name string
-		asks []any // members or errors, the last again and again
+		asks []any // the member or error of each poll; the last one repeats
 		took time.Duration
-		says string // empty: it is whole
+		says string // part of the expected error, or empty if the cluster becomes healthy
 	}{
 		{"well from the start", []any{well}, 4 * memberPollInterval, ""},
 		{"restarted", []any{errors.New("refused"), busy, dead, repairing, well}, 8 * memberPollInterval, ""},

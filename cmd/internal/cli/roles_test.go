@@ -18,7 +18,8 @@ import (
 	"sojourn/cmd/internal/cli/command"
 )
 
-// office is a member with people who have roles there, each with a folder of the own login.
+// office is a running member for tests of the command line. Each user has a separate configuration directory,
+// which stores that user's login.
 type office struct {
 	t      *testing.T
 	dir    string
@@ -34,7 +35,7 @@ func openOffice(t *testing.T, flags ...string) *office {
 	if err := command.CreateSecretFile(o.secret); err != nil {
 		t.Fatal(err)
 	}
-	program, err := exec.LookPath("sojourn") // as scripts have it
+	program, err := exec.LookPath("sojourn") // the same binary that test scripts run
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,13 +61,13 @@ func (o *office) file(name, text string) string {
 	return path
 }
 
-// as runs a command line for somebody; an empty name is whoever has the secret.
+// as runs a command line as the given user. An empty name means the operator, who has the cluster secret.
 func (o *office) as(who, stdin string, args ...string) (code int, stdout, stderr string) {
 	o.t.Helper()
 	return o.until(time.Minute, who, stdin, args...)
 }
 
-// until is as, and interrupts the command after a while.
+// until is like as, but interrupts the command after the given time.
 func (o *office) until(patience time.Duration, who, stdin string, args ...string) (code int, stdout, stderr string) {
 	o.t.Helper()
 	env := Env{Stdin: strings.NewReader(stdin), Environ: []string{"SOJOURN_SERVER=" + o.server}}
@@ -92,8 +93,8 @@ func (o *office) must(who, stdin string, args ...string) string {
 	return stdout
 }
 
-// commands are all that the program has, by their names. Some groups do something themselves:
-// those have flags of their own, or arguments.
+// commands returns all visible commands that perform an action, by name. These include the command groups that
+// have their own flags or arguments.
 func commands(of *cobra.Command) map[string]*cobra.Command {
 	all := map[string]*cobra.Command{}
 	for _, c := range of.Commands() {
@@ -105,8 +106,8 @@ func commands(of *cobra.Command) map[string]*cobra.Command {
 	return all
 }
 
-// tried are the commands that ask a member, with arguments by which they do something each time:
-// the user anna of /alpha is made anew before.
+// tried returns the commands that send requests to a member, with arguments that have an effect on every run. The
+// test recreates the user anna in /alpha before each run.
 func tried(o *office) [][]string {
 	const in = "--realm=/alpha"
 	return [][]string{
@@ -207,17 +208,18 @@ func tried(o *office) [][]string {
 		{"keys list"},
 		{"keys rotate"},
 		{"backup", filepath.Join(o.dir, "all")},
-		{"restore", filepath.Join(o.dir, "backup"), "--yes"}, // the last: it takes back all that was done
+		{"restore", filepath.Join(o.dir, "backup"), "--yes"}, // must be last, because it undoes all changes
 	}
 }
 
-// untried ask a member as well. A test alone cannot do them as somebody with a role.
+// untried lists the other commands that send requests to a member, each with the reason why this test cannot run
+// it.
 var untried = map[string]string{
 	"members promote": "a member alone has its vote",
 }
 
-// rights are the commands by who may use them, as docs/guides/administration.md has them for people. What
-// needs no role is under the empty one.
+// rights returns the role that each command requires, according to the table in docs/guides/administration.md.
+// Commands that need no role have the role "none".
 func rights(t *testing.T) map[string]string {
 	t.Helper()
 	raw, err := os.ReadFile("../../../docs/guides/administration.md")
@@ -243,7 +245,7 @@ func rights(t *testing.T) map[string]string {
 	return all
 }
 
-// With a role people can use the commands that the documentation gives it, and no others.
+// Each role can use the commands that the documentation lists for it, and no others.
 func TestCommandsByRole(t *testing.T) {
 	const none, reader, support, administrator, top = "none", "reader", "support", "administrator", " in the top-level realm"
 	people := []struct {
@@ -276,7 +278,7 @@ func TestCommandsByRole(t *testing.T) {
 	all, documented := commands(newRootCommand(Env{Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: io.Discard})), rights(t)
 	for name := range documented {
 		if name, _, _ := strings.Cut(name, " --"); all[name] == nil {
-			t.Errorf("docs/guides/administration.md gives a role the command %q, which is not there", name)
+			t.Errorf("docs/guides/administration.md lists a role for the command %q, which does not exist", name)
 		}
 	}
 	for _, args := range tried(o) {
@@ -297,16 +299,16 @@ func TestCommandsByRole(t *testing.T) {
 			refused := strings.Contains(said, "403 Forbidden")
 			done := code == 0 || slices.ContainsFunc([]string{"there is no", "has no session", "already", "no member", "no login has", "409 Conflict"}, func(text string) bool { return strings.Contains(said, text) })
 			if code == command.ExitUsage || !refused && !done {
-				t.Errorf("%s: sojourn %q shows nothing of roles: %s", who.name, args, said)
+				t.Errorf("%s: sojourn %q neither succeeded nor was forbidden, so it does not test the role: %s", who.name, args, said)
 			}
 			if refused == may {
-				t.Errorf("sojourn %s takes the role %s, and %s of %s may use it: %t; %s", name, takes, who.name, who.realm, !refused, said)
+				t.Errorf("sojourn %s requires the role %s, but for user %s of realm %s allowed is %t; %s", name, takes, who.name, who.realm, !refused, said)
 			}
 		}
 	}
 	for name := range all {
 		if _, known := untried[name]; !known && documented[name] != none {
-			t.Errorf("the command %q is tried with no role, and docs/guides/administration.md does not say that it needs none", name)
+			t.Errorf("the command %q is not tested with any role, and docs/guides/administration.md does not say that it needs none", name)
 		}
 	}
 }

@@ -39,7 +39,7 @@ func TestScripts(t *testing.T) {
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/script", RequireExplicitExec: true, RequireUniqueNames: true,
 		Setup: func(e *testscript.Env) error {
-			e.Setenv("GORACE", "atexit_sleep_ms=0") // else the race detector makes every command a second longer
+			e.Setenv("GORACE", "atexit_sleep_ms=0") // otherwise the race detector adds a second to every command
 			for name, path := range map[string]string{"KEYCLOAK_REALM": "../../../internal/keycloak/testdata/shop-realm.json", "KEYCLOAK_USERS": samplesDir + "/keycloak.json"} {
 				absolute, err := filepath.Abs(path)
 				if err != nil {
@@ -67,7 +67,7 @@ func TestScripts(t *testing.T) {
 	})
 }
 
-// checkMode is "mode FILE -rw-------": whether a file's permissions are these.
+// checkMode implements "mode FILE -rw-------", which checks a file's permissions.
 func checkMode(ts *testscript.TestScript, neg bool, args []string) {
 	info, err := os.Stat(ts.MkAbs(args[0]))
 	ts.Check(err)
@@ -76,9 +76,9 @@ func checkMode(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// startMember is "member FLAG...": it runs "sojourn serve --dev" with a secret
-// and a data folder of the script's until the script ends, and tells commands
-// of it by SOJOURN_SERVER, SOJOURN_SECRET_FILE, and PASSWORD for the user demo.
+// startMember implements "member FLAG...". It runs "sojourn serve --dev" until the script ends, with a secret and
+// a data directory in the script's working directory. It sets SOJOURN_SERVER and SOJOURN_SECRET_FILE so that
+// commands use the member, and PASSWORD to the password of the user demo.
 func startMember(t *testing.T, ts *testscript.TestScript, args []string) {
 	t.Helper()
 	program := ""
@@ -113,8 +113,8 @@ func serveDev(t *testing.T, program, secretFile, data string, args ...string) (*
 	return fleet.Spawn(context.WithoutCancel(t.Context()), t.Output(), program, args...)
 }
 
-// login is "login USER PASSWORD": it logs in to the script's member and prints
-// the token, or fails.
+// login implements "login USER PASSWORD". It logs in to the script's member and prints the session token, or
+// fails.
 func login() {
 	c, err := client.New(client.Config{Base: os.Getenv("SOJOURN_SERVER")})
 	if err == nil {
@@ -129,13 +129,13 @@ func login() {
 	}
 }
 
-// save is "save NAME": the last standard output, trimmed, as a variable.
+// save implements "save NAME", which stores the last command's trimmed standard output in a variable.
 func save(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Setenv(args[0], strings.TrimSpace(ts.ReadFile("stdout")))
 }
 
-// saveAs is "saveas ENCODING FILE...": it writes files again as an editor on
-// Windows does that was told to save them as windows-1252, utf-8 or utf-16.
+// saveAs implements "saveas ENCODING FILE...". It rewrites files as a Windows editor does when it saves them as
+// windows-1252, utf-8 or utf-16.
 func saveAs(ts *testscript.TestScript, _ bool, args []string) {
 	as := map[string]encoding.Encoding{
 		"windows-1252": charmap.Windows1252, "utf-8": unicode.UTF8BOM, "utf-16": unicode.UTF16(unicode.LittleEndian, unicode.UseBOM),

@@ -11,7 +11,7 @@ import (
 	"sojourn/cmd/internal/cli/command"
 )
 
-// TestServeTellsSystemd: a member says when it answers, and when it leaves.
+// TestServeTellsSystemd checks that a member notifies systemd when it starts, when it is ready and when it stops.
 func TestServeTellsSystemd(t *testing.T) {
 	socket := filepath.Join(t.TempDir(), "notify")
 	manager, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: socket, Net: "unixgram"})

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// runningFuncs is a member of two functions.
+// runningFuncs is a fake member whose methods are the two given functions.
 type runningFuncs struct {
 	run, await func(context.Context) error
 }
@@ -55,7 +55,7 @@ func TestRun(t *testing.T) {
 				return tc.ready
 			})
 			if said != tc.said || !errors.Is(err, tc.want) {
-				t.Errorf("said %t, error %v; want %t, %v", said, err, tc.said, tc.want)
+				t.Errorf("reported ready: %t, error %v; want %t, %v", said, err, tc.said, tc.want)
 			}
 		})
 	}

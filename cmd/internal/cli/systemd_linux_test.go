@@ -39,6 +39,6 @@ func TestNotifyNobody(t *testing.T) {
 		t.Errorf("without a socket: %v", err)
 	}
 	if err := notifySystemd(t.Context(), filepath.Join(t.TempDir(), "gone"), systemdReady); err == nil {
-		t.Error("a socket that is not there is no error")
+		t.Error("got no error for a socket that does not exist")
 	}
 }

@@ -14,9 +14,9 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
-// talk is "talk FILE PROGRAM ARG...": it runs a program at a terminal of its own, and writes what
-// stood there into FILE.out. A line of FILE is waited for, one that begins with "> " is typed
-// then, and "> ^C" is the key.
+// talk implements "talk FILE PROGRAM ARG...". It runs a program in a pseudo-terminal, and writes the terminal's
+// output to FILE.out. A line of FILE that begins with "> " is typed, and "> ^C" sends Ctrl-C. Any other line is
+// output to wait for.
 func talk(ts *testscript.TestScript, neg bool, args []string) {
 	program, err := exec.LookPath(args[1])
 	for dir := range strings.SplitSeq(ts.Getenv("PATH"), string(os.PathListSeparator)) {
@@ -25,19 +25,19 @@ func talk(ts *testscript.TestScript, neg bool, args []string) {
 		}
 	}
 	ts.Check(err)
-	cmd := exec.Command(program, args[2:]...) //nolint:noctx // it ends with its terminal
+	cmd := exec.Command(program, args[2:]...) //nolint:noctx // the program exits when its terminal closes
 	cmd.Args[0], cmd.Dir = args[1], ts.Getenv("WORK")
 	for _, name := range []string{"PATH", "HOME", "XDG_CONFIG_HOME", "SOJOURN_SERVER", "SOJOURN_SECRET_FILE", "SOJOURN_CA", "GORACE"} {
 		cmd.Env = append(cmd.Env, name+"="+ts.Getenv(name))
 	}
 	terminal, err := pty.Start(cmd)
 	ts.Check(err)
-	defer terminal.Close() //nolint:errcheck // nothing is kept in it
+	defer terminal.Close() //nolint:errcheck // the terminal has no data to flush
 	seen := &screen{}
 	read := make(chan struct{})
 	go func() {
 		defer close(read)
-		_, _ = io.Copy(seen, terminal) // it fails when the program has ended
+		_, _ = io.Copy(seen, terminal) // fails when the program exits
 	}()
 	for line := range strings.Lines(ts.ReadFile(args[0])) {
 		line = os.Expand(strings.TrimRight(line, "\n"), ts.Getenv)
@@ -50,7 +50,7 @@ func talk(ts *testscript.TestScript, neg bool, args []string) {
 		case !seen.wait(line):
 			_ = cmd.Process.Kill()
 			<-read
-			ts.Fatalf("%q did not come:\n%s", line, seen.all())
+			ts.Fatalf("timed out waiting for %q in the output:\n%s", line, seen.all())
 		}
 		ts.Check(err)
 	}
@@ -59,15 +59,15 @@ func talk(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Check(os.WriteFile(ts.MkAbs(args[0]+".out"), []byte(seen.all()), 0o600))
 	ts.Logf("%s", seen.all())
 	if failed, ok := errors.AsType[*exec.ExitError](err); (err != nil) != neg || err != nil && !ok {
-		ts.Fatalf("it ended with %v", failed)
+		ts.Fatalf("the program ended with the unexpected result %v", failed)
 	}
 }
 
-// screen is what a program has written.
+// screen collects the output of a program.
 type screen struct {
 	mu   sync.Mutex
 	text bytes.Buffer
-	at   int // behind what was waited for
+	at   int // the offset after the last text that wait found
 }
 
 func (s *screen) Write(p []byte) (int, error) {
@@ -82,7 +82,7 @@ func (s *screen) all() string {
 	return s.text.String()
 }
 
-// wait waits for a text that comes behind the one before.
+// wait waits for text to appear after the previous match, and reports whether it appeared in time.
 func (s *screen) wait(text string) bool {
 	for end := time.Now().Add(20 * time.Second); time.Now().Before(end); time.Sleep(5 * time.Millisecond) {
 		all := s.all()

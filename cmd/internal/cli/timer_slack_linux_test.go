@@ -9,24 +9,25 @@ import (
 	"sojourn/cmd/internal/cli/command"
 )
 
-// TestServeGathersTimers: the kernel may wake each thread of a member a millisecond late.
+// TestServeGathersTimers checks that every thread of a member has a timer slack of one millisecond, which lets the
+// kernel coalesce wakeups.
 func TestServeGathersTimers(t *testing.T) {
 	cmd := newServeCommand(command.Env{Stdout: closed{}, Stderr: io.Discard})
 	cmd.SetArgs([]string{"--dev", "--http", "127.0.0.1:0", "--data", t.TempDir(), "--set", "limits.minFreeDisk=16MiB"})
 	if err := cmd.ExecuteContext(t.Context()); err == nil {
-		t.Fatal("a member serves that cannot say where")
+		t.Fatal("serve succeeded although it could not print its address")
 	}
-	// The runtime panics if the threads answer differently.
+	// The runtime panics if the threads return different values.
 	slack, _, errno := syscall.AllThreadsSyscall(syscall.SYS_PRCTL, syscall.PR_GET_TIMERSLACK, 0, 0)
 	if errno == syscall.ENOTSUP {
-		t.Skip("a build with cgo")
+		t.Skip("AllThreadsSyscall is not supported in a build with cgo")
 	}
 	if errno != 0 || time.Duration(slack) != time.Millisecond {
-		t.Errorf("threads wake up to %v late, %v", time.Duration(slack), errno)
+		t.Errorf("the timer slack is %v (%v), want 1ms", time.Duration(slack), errno)
 	}
 }
 
-// closed is an output that nobody reads.
+// closed is an output on which every write fails.
 type closed struct{}
 
 func (closed) Write([]byte) (int, error) { return 0, io.ErrClosedPipe }
